@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { STATE_VERSION = 4, LAMPORT_BITS = 40, SEQUENCE_MAX = 1023 };
+enum { STATE_VERSION = 5, LAMPORT_BITS = 40, SEQUENCE_MAX = 1023 };
 enum { SCRATCH_KEPT = 1 << 20 };
 
 /* --- the 'S' row --- */
@@ -21,6 +21,7 @@ static void put_state(struct machine *m, uint64_t written)
     buf_put_varint(out, m->last_seq);
     buf_put_varint(out, m->next_handle);
     buf_put_varint(out, m->next_refused);
+    buf_put_varint(out, m->erasures);
     buf_put_varint(out, s->profiles);
     buf_put_varint(out, s->identities);
     buf_put_varint(out, s->events);
@@ -53,6 +54,7 @@ static bool take_state(struct machine *m, struct bytes value)
     m->last_seq = (uint32_t)reader_varint(&r);
     m->next_handle = reader_varint(&r);
     m->next_refused = reader_varint(&r);
+    m->erasures = reader_varint(&r);
     s->profiles = reader_varint(&r);
     s->identities = reader_varint(&r);
     s->events = reader_varint(&r);
@@ -502,4 +504,9 @@ int32_t machine_today(const struct machine *m)
 uint64_t machine_in_flight(const struct machine *m)
 {
     return m->flight.n;
+}
+
+uint64_t machine_erasures(const struct machine *m)
+{
+    return m->erasures;
 }

@@ -30,6 +30,7 @@ struct machine {
     uint64_t last_lamport;
     uint32_t last_seq;
     uint64_t next_handle, next_refused;
+    uint64_t erasures;           /* machine_erasures */
     struct shard_stats counters; /* those that the machine keeps */
     bool dirty;                  /* something of the above is to be written */
     uint64_t digest;             /* of the 'S' row as it was written last; 0: never */

@@ -48,7 +48,7 @@ struct catalogue;
  * another reply: replicas that go by different rules come apart. Nodes of other rules do not join,
  * and a node does not start on data of other rules (node/host/forming.c). What cluster.yml says is
  * no part of it: that is in the log. */
-enum { MACHINE_RULES = 2 };
+enum { MACHINE_RULES = 3 };
 
 /* What changed for the segment index; called during machine_apply and machine_rebuild. */
 typedef void (*machine_emit_cb)(void *ctx, const struct index_op *op);
@@ -123,6 +123,10 @@ const struct cluster_map *machine_map(const struct machine *m);
  * again when the generation is another one. */
 uint64_t machine_watch_generation(const struct machine *m);
 size_t machine_watched(struct machine *m, struct arena *arena, struct index_watch *out);
+
+/* Rises with each command that deleted or carried data of an erased person. The files of a replica
+ * hold such data until they are written anew from a state with this number. */
+uint64_t machine_erasures(const struct machine *m);
 
 /* Merges in flight: MERGING profiles of this shard. */
 uint64_t machine_in_flight(const struct machine *m);
