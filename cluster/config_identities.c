@@ -15,7 +15,7 @@ enum { WILD_MAX = 32, WILD_LEN_MAX = 64 };
 
 static const struct config_key NAMESPACE_KEYS[] = {
     {"name", true},   {"limit", true},    {"priority", false}, {"normalize", false},
-    {"block", false}, {"bridges", false}, {"country", false},
+    {"block", false}, {"bridges", false}, {"country", false},  {"over_limit", false},
 };
 enum { N_NAMESPACE_KEYS = sizeof NAMESPACE_KEYS / sizeof *NAMESPACE_KEYS };
 
@@ -26,6 +26,8 @@ static const char *const NORMALIZE_WORDS[] = {
     [NORMALIZE_EMAIL] = "email",
 };
 enum { N_NORMALIZE_WORDS = sizeof NORMALIZE_WORDS / sizeof *NORMALIZE_WORDS };
+
+static const char *const OVER_LIMIT_WORDS[] = {"refuse", "newest"};
 
 static void add_pattern(struct config_node n, struct schema_namespace *ns, struct bytes pattern)
 {
@@ -127,10 +129,13 @@ static struct schema_namespace read_namespace(struct config_node n, size_t place
         .priority =
             (uint32_t)config_int(config_get(n, "priority"), 1, PRIORITY_MAX, (int64_t)place + 1),
         .bridges = config_bool(config_get(n, "bridges"), true),
+        .keeps_newest = config_choice(config_get(n, "over_limit"), OVER_LIMIT_WORDS, 2, 0) == 1,
         .normalize = (enum normalize)config_choice(config_get(n, "normalize"), NORMALIZE_WORDS,
                                                    N_NORMALIZE_WORDS, NORMALIZE_NONE),
     };
     ns.id = config_names_add(names, name, ns.name, false);
+    if (ns.id >= NAMESPACE_FORMER || strcmp(ns.name, NAMESPACE_FORMER_NAME) == 0)
+        config_fail(name, "expected another name than '%s': it is reserved", ns.name);
     ns.country = read_country(config_get(n, "country"), ns.normalize);
     read_block(config_get(n, "block"), &ns);
     return ns;

@@ -74,6 +74,13 @@ static void compare_namespace(const struct comparing *c, const struct schema_nam
             "identity %s: numbers without a calling code are of another country from now on.",
             now->name);
     compare_limit(c, was, now);
+    if (now->keeps_newest && (!was->keeps_newest || now->limit < was->limit))
+        say(c, SCHEMA_CHANGES,
+            "identity %s: people keep their newest %u; their next event frees the others.",
+            now->name, now->limit);
+    if (was->keeps_newest && !now->keeps_newest)
+        say(c, SCHEMA_CHANGES, "identity %s: one beyond the limit is refused from now on.",
+            now->name);
     if (was->bridges != now->bridges)
         say(c, SCHEMA_CHANGES, "identity %s: %s. People who are joined stay joined.", now->name,
             now->bridges ? "it joins people from now on" : "it joins nobody any more");

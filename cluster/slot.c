@@ -49,3 +49,16 @@ bool one_id_parse(struct bytes text, one_id *out)
     *out = p;
     return true;
 }
+
+uint64_t identity_digest(struct identity i)
+{
+    if (i.ns == NAMESPACE_DIGEST && i.value.len == IDENTITY_DIGEST_SIZE)
+        return bytes_load_u64(i.value.data);
+    return identity_hash(i);
+}
+
+struct identity identity_of_digest(uint64_t digest, uint8_t room[IDENTITY_DIGEST_SIZE])
+{
+    bytes_store_u64(room, digest);
+    return (struct identity){NAMESPACE_DIGEST, bytes_of(room, IDENTITY_DIGEST_SIZE)};
+}

@@ -34,6 +34,14 @@ const char *command_type_name(enum command_type t)
         return "SEGMENT_SYNC";
     case COMMAND_DAY:
         return "DAY";
+    case COMMAND_UNLINK:
+        return "UNLINK";
+    case COMMAND_FREE:
+        return "FREE";
+    case COMMAND_ERASE:
+        return "ERASE";
+    case COMMAND_FORGET:
+        return "FORGET";
     case COMMAND_WATCH_START:
         return "WATCH_START";
     case COMMAND_WATCH_STOP:
@@ -187,6 +195,9 @@ void command_encode_generic(const struct command *c, struct buf *out)
     m.fields = wire_list_of(&s, c->fields, c->n_fields);
     m.explain = c->explain;
     m.convert = c->convert;
+    m.aspect = c->aspect;
+    m.mandate = c->mandate;
+    m.forever = c->forever;
     m.scope = c->scope;
     m.gate = c->gate;
     m.held = binary_of(c->held);
@@ -279,7 +290,11 @@ static struct needs needs_of(enum command_type t)
     case COMMAND_DONE:
     case COMMAND_ABORT:
     case COMMAND_DROP:
+    case COMMAND_ERASE:
         return (struct needs){.profile = true};
+    case COMMAND_UNLINK:
+        return (struct needs){.profile = true, .least_ids = 2, .most_ids = EVENT_IDENTITIES_MAX};
+    case COMMAND_FREE:
     case COMMAND_REPAIR:
         return (struct needs){.profile = true, .least_ids = 1, .most_ids = 1};
     case COMMAND_LOCATE:
@@ -317,6 +332,7 @@ static struct needs needs_of(enum command_type t)
     case COMMAND_CHECK:
     case COMMAND_SEGMENTS:
     case COMMAND_DAY:
+    case COMMAND_FORGET:
     case COMMAND_TYPE_END:
         break;
     }
@@ -326,6 +342,8 @@ static struct needs needs_of(enum command_type t)
 static bool check_needs(struct decoder *d, const struct command *c)
 {
     struct needs n = needs_of(c->type);
+    if (c->type == COMMAND_GET && c->aspect == ASPECT_UNLINK)
+        n.most_ids = EVENT_IDENTITIES_MAX;
     if (n.profile && !c->profile)
         return decoder_fail(d, "missing profile");
     if (n.other && !c->other)
@@ -384,6 +402,8 @@ static bool take_command(struct decoder *d, const ProtobufCMessage *base, void *
 {
     const Wire__Command *m = (const Wire__Command *)base;
     struct command *c = out;
+    if (m->aspect >= ASPECT_END || m->mandate >= MANDATE_END)
+        return decoder_fail(d, "unknown aspect or mandate");
     *c = (struct command){
         .type = (enum command_type)m->type,
         .profile = m->profile,
@@ -409,6 +429,9 @@ static bool take_command(struct decoder *d, const ProtobufCMessage *base, void *
         .by2 = bytes_of_binary(m->by2),
         .explain = m->explain != 0,
         .convert = m->convert != 0,
+        .aspect = (uint8_t)m->aspect,
+        .mandate = (uint8_t)m->mandate,
+        .forever = m->forever != 0,
         .scope = m->scope,
         .gate = m->gate,
         .held = bytes_of_binary(m->held),

@@ -13,7 +13,7 @@ static bool has_others(const struct command *c)
 {
     return c->expr.len || c->by.len || c->today || c->cursor || c->limit || c->age_ms ||
            c->deadline_ms || c->name.len || c->catalogue || c->n_exprs || c->by2.len ||
-           c->n_fields || c->convert || c->explain;
+           c->n_fields || c->convert || c->aspect || c->mandate || c->forever || c->explain;
 }
 DIRECT_KNOWS_ALL_UP_TO(struct command, explain);
 

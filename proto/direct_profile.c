@@ -7,7 +7,8 @@ static size_t room_of(const struct profile_view *v)
 {
     size_t room = v->level.len + pb_room(1, 1) + direct_room_of_values(v->traits, v->n_traits) +
                   direct_room_of_values(v->counters, v->n_counters) +
-                  direct_room_of_list(v->tags, v->n_tags);
+                  direct_room_of_list(v->tags, v->n_tags) +
+                  direct_room_of_names(v->current, v->n_current);
     for (size_t i = 0; i < v->n_ids; i++)
         room += pb_room(0, 3) + v->ids[i].ns.len + v->ids[i].value.len;
     for (size_t i = 0; i < v->n_channels; i++)
@@ -52,7 +53,10 @@ void direct_write_profile(const struct profile_view *v, struct buf *out)
         p = put_channel(p, 6, &v->channels[i]);
     for (size_t i = 0; i < v->n_events; i++)
         p = put_event(p, 7, &v->events[i]);
-    pb_finish(out, pb_put_bytes(p, 8, v->level));
+    p = pb_put_bytes(p, 8, v->level);
+    for (size_t i = 0; i < v->n_current; i++)
+        p = direct_put_pair(p, 9, v->current[i].ns, v->current[i].value);
+    pb_finish(out, p);
 }
 
 /* --- reading --- */
@@ -134,6 +138,9 @@ static bool take_field(struct pb_reader *r, unsigned tag, struct arena *a, void 
         return v->events != NULL;
     case PB_TAG(8, PB_BYTES):
         return pb_read_bytes(r, &v->level);
+    case PB_TAG(9, PB_BYTES):
+        v->current = pb_read_run(r, tag, a, sizeof *v->current, direct_take_name, &v->n_current);
+        return v->current != NULL;
     default:
         return false;
     }

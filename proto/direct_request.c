@@ -13,7 +13,8 @@ static bool has_others(const struct request *r)
 {
     return r->expr.len || r->by.len || r->cursor.len || r->limit || r->name.len || r->n_exprs ||
            r->by2.len || r->n_fields || r->replaces || r->convert || r->explain || r->wait_ms ||
-           r->shard || r->node || r->change.len || r->stale_ok || r->asked_ms;
+           r->shard || r->node || r->change.len || r->stale_ok || r->aspect || r->epoch ||
+           r->fingerprint || r->n_ids || r->force || r->forever || r->asked_ms;
 }
 DIRECT_KNOWS_ALL_UP_TO(struct request, asked_ms);
 

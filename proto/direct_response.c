@@ -6,10 +6,10 @@
 /* Answers to questions about segments and about the cluster. */
 static bool has_others(const struct response *r)
 {
-    return r->count || r->population || r->in_flight || r->partial || r->n_groups || r->n_members ||
-           r->cursor.len || r->n_lines || r->n_shards || r->map_epoch || r->n_findings ||
-           r->n_segments || r->catalogue || r->n_combos || r->rows.len || r->n_rows ||
-           r->n_fields || r->events.len || r->n_events || r->n_explain || r->nanos ||
+    return r->aspect || r->count || r->population || r->in_flight || r->partial || r->n_groups ||
+           r->n_members || r->cursor.len || r->n_lines || r->n_shards || r->map_epoch ||
+           r->n_findings || r->n_segments || r->catalogue || r->n_combos || r->rows.len ||
+           r->n_rows || r->n_fields || r->events.len || r->n_events || r->n_explain || r->nanos ||
            r->n_carrying || r->n_nodes || r->router.len || r->map.len || r->task || r->age_ms ||
            r->schema.len || r->schema_number;
 }

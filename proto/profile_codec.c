@@ -68,6 +68,8 @@ void profile_encode_generic(const struct profile_view *v, struct buf *out)
     m.n_events = v->n_events;
     m.events = events_of(&s, v->events, v->n_events);
     m.level = binary_of(v->level);
+    m.n_current = v->n_current;
+    m.current = named_identities_of(&s, v->current, v->n_current);
     wire_pack(&m.base, out);
     scratch_close(&s);
 }
@@ -136,7 +138,8 @@ static bool take_profile(struct decoder *d, const Wire__Profile *m, struct profi
            take_named_values(d, m->traits, m->n_traits, &v->traits, &v->n_traits) &&
            take_named_values(d, m->counters, m->n_counters, &v->counters, &v->n_counters) &&
            wire_take_list(d, m->tags, m->n_tags, &v->tags, &v->n_tags) && take_channels(d, m, v) &&
-           take_events(d, m, v);
+           take_events(d, m, v) &&
+           take_named_identities(d, m->current, m->n_current, &v->current, &v->n_current);
 }
 
 static enum error_code decode(wire_direct_cb direct, struct bytes b, struct arena *arena,

@@ -39,6 +39,12 @@ const char *reply_status_name(enum reply_status s)
         return "HERE";
     case REPLY_ELSE:
         return "ELSE";
+    case REPLY_PARTED:
+        return "PARTED";
+    case REPLY_ERASING:
+        return "ERASING";
+    case REPLY_ERASED:
+        return "ERASED";
     case REPLY_WRONG_SHARD:
         return "WRONG_SHARD";
     case REPLY_ERROR:
@@ -292,10 +298,12 @@ static bool check_missing(struct decoder *d, const struct reply *r)
 static bool check_needs(struct decoder *d, const struct reply *r)
 {
     bool leads_on = r->status == REPLY_GOTO || r->status == REPLY_CLAIMED ||
-                    r->status == REPLY_KNOWN || r->status == REPLY_MISSING;
+                    r->status == REPLY_KNOWN || r->status == REPLY_MISSING ||
+                    r->status == REPLY_ERASING;
     if (leads_on && !r->profile)
         return decoder_fail(d, "missing profile");
-    if ((r->status == REPLY_MERGING || r->status == REPLY_BUSY) && !r->other)
+    if ((r->status == REPLY_MERGING || r->status == REPLY_BUSY || r->status == REPLY_PARTED) &&
+        !r->other)
         return decoder_fail(d, "missing other");
     if (r->status == REPLY_MERGING && r->n_ids != 2)
         return decoder_fail(d, "missing evidence");

@@ -160,6 +160,33 @@ static bool check_schema(struct checker *c, struct bytes text)
     return check_text(c, text, COMMAND_SCHEMA_MAX, "the schema: more than 1 MiB");
 }
 
+static bool check_id_count(struct checker *c, size_t n, size_t least, size_t most)
+{
+    if (n < least)
+        return fail(c, ERR_INVALID, "missing identity");
+    return n <= most || fail(c, ERR_TOO_LARGE, "too many identities");
+}
+
+static bool check_profile(struct checker *c, const struct request *r)
+{
+    bool parts = r->aspect == ASPECT_UNLINK || r->aspect == ASPECT_FREE;
+    if (r->aspect >= ASPECT_END)
+        return fail(c, ERR_INVALID, "unknown aspect");
+    if (r->id.ns.len == 0 && (r->profile == 0 || parts))
+        return fail(c, ERR_INVALID, parts ? "missing identity" : "missing identity or One-ID");
+    if (r->aspect == ASPECT_UNLINK)
+        return check_id_count(c, r->n_ids, 1, EVENT_IDENTITIES_MAX - 1);
+    return check_id_count(c, r->n_ids, 0, 0);
+}
+
+static bool check_person(struct checker *c, const struct request *r, size_t least_ids,
+                         size_t most_ids)
+{
+    if (r->profile == 0)
+        return fail(c, ERR_INVALID, "missing One-ID");
+    return check_id_count(c, r->n_ids, least_ids, most_ids);
+}
+
 enum error_code request_check(const struct request *r, struct error *err)
 {
     struct checker c = {.err = err};
@@ -174,8 +201,19 @@ enum error_code request_check(const struct request *r, struct error *err)
             (void)fail(&c, ERR_INVALID, "missing identity");
         break;
     case REQUEST_PROFILE:
-        if (r->id.ns.len == 0 && r->profile == 0)
-            (void)fail(&c, ERR_INVALID, "missing identity or One-ID");
+        (void)check_profile(&c, r);
+        break;
+    case REQUEST_UNLINK:
+        (void)check_person(&c, r, 2, EVENT_IDENTITIES_MAX);
+        break;
+    case REQUEST_FREE:
+        (void)check_person(&c, r, 1, 1);
+        break;
+    case REQUEST_ERASE:
+        (void)check_person(&c, r, 0, 0);
+        break;
+    case REQUEST_LINK:
+        (void)check_id_count(&c, r->n_ids, 2, 2);
         break;
     case REQUEST_COUNT:
     case REQUEST_LIST:

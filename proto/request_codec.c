@@ -62,6 +62,14 @@ const char *request_type_name(enum request_type t)
         return "SCHEMA";
     case REQUEST_SCHEMA_APPLY:
         return "SCHEMA_APPLY";
+    case REQUEST_UNLINK:
+        return "UNLINK";
+    case REQUEST_FREE:
+        return "FREE";
+    case REQUEST_ERASE:
+        return "ERASE";
+    case REQUEST_LINK:
+        return "LINK";
     case REQUEST_TYPE_END:
         break;
     }
@@ -109,6 +117,13 @@ void request_encode_generic(const struct request *r, struct buf *out)
     m.ns = binary_of(r->id.ns);
     m.value = binary_of(r->id.value);
     m.profile = r->profile;
+    m.aspect = (uint32_t)r->aspect;
+    m.epoch = r->epoch;
+    m.fingerprint = r->fingerprint;
+    m.n_ids = r->n_ids;
+    m.ids = named_identities_of(&s, r->ids, r->n_ids);
+    m.force = r->force;
+    m.forever = r->forever;
     m.expr = binary_of(r->expr);
     m.by = binary_of(r->by);
     m.cursor = binary_of(r->cursor);
@@ -187,6 +202,11 @@ static bool take_request(struct decoder *d, const ProtobufCMessage *base, void *
         .deadline_ms = m->deadline_ms,
         .id = {bytes_of_binary(m->ns), bytes_of_binary(m->value)},
         .profile = m->profile,
+        .aspect = (enum aspect)m->aspect,
+        .epoch = m->epoch,
+        .fingerprint = m->fingerprint,
+        .force = m->force != 0,
+        .forever = m->forever != 0,
         .expr = bytes_of_binary(m->expr),
         .by = bytes_of_binary(m->by),
         .cursor = bytes_of_binary(m->cursor),
@@ -205,6 +225,7 @@ static bool take_request(struct decoder *d, const ProtobufCMessage *base, void *
     };
     return wire_take_list(d, m->exprs, m->n_exprs, &r->exprs, &r->n_exprs) &&
            wire_take_list(d, m->fields, m->n_fields, &r->fields, &r->n_fields) &&
+           take_named_identities(d, m->ids, m->n_ids, &r->ids, &r->n_ids) &&
            (!m->event || take_event(d, m->event, r)) && check_request(d, r);
 }
 

@@ -33,6 +33,10 @@ static const struct {
     [REQUEST_NODE_TASK] = {"node_task", ROLE_ADMIN, true},
     [REQUEST_SCHEMA] = {"schema", ROLE_READER, false},
     [REQUEST_SCHEMA_APPLY] = {"schema_apply", ROLE_ADMIN, true},
+    [REQUEST_UNLINK] = {"unlink", ROLE_WRITER, true},
+    [REQUEST_FREE] = {"free", ROLE_WRITER, true},
+    [REQUEST_LINK] = {"link", ROLE_WRITER, true}, /* forced: admin (router/route/gate.c) */
+    [REQUEST_ERASE] = {"erase", ROLE_ADMIN, true},
 };
 
 static bool is_listed(enum request_type type)
@@ -54,4 +58,9 @@ bool request_is_audited(enum request_type type)
 const char *request_name(enum request_type type)
 {
     return is_listed(type) ? REQUESTS[type].name : "other";
+}
+
+bool request_changes_person(enum request_type type)
+{
+    return type >= REQUEST_UNLINK && type <= REQUEST_LINK;
 }

@@ -120,6 +120,7 @@ void response_encode_generic(const struct response *r, struct buf *out)
     m.n_refused = r->n_refused;
     m.refused = refused_of(&s, r->refused, r->n_refused);
     m.view = binary_of(r->view);
+    m.aspect = (uint32_t)r->aspect;
     m.count = r->count;
     m.population = r->population;
     m.in_flight = r->in_flight;
@@ -335,6 +336,7 @@ static bool take_response(struct decoder *d, const ProtobufCMessage *base, void 
         .duplicate = m->duplicate != 0,
         .ignored = m->ignored,
         .view = bytes_of_binary(m->view),
+        .aspect = (enum aspect)m->aspect,
         .count = m->count,
         .population = m->population,
         .in_flight = m->in_flight,

@@ -1,6 +1,6 @@
 /* APPLY: links what this shard alone can link, then counts the event. Links come first, the event
  * last: "the message is recorded" means "its links are settled". */
-#include "state.h"
+#include "erase.h"
 
 #include <base/hash.h>
 
@@ -22,7 +22,8 @@ struct applying {
     bool has_behaviour;
     struct fragment fragment; /* of ids[0] */
     uint64_t message;         /* hash of its id */
-    struct refused *refused;  /* here, not by the router */
+    enum mandate mandate;
+    struct refused *refused; /* here, not by the router */
     size_t n_refused, cap_refused;
     bool waits; /* what follows, for what is missing */
     struct missing missing[EVENT_IDENTITIES_MAX];
@@ -65,7 +66,7 @@ static bool make_facts(struct applying *a)
         return false;
     a->has_behaviour = c->behaviour.len > 0;
     facts_builder_init(&b, &a->m->scratch);
-    if (c->source.len) {
+    if (c->source.len && c->mandate == MANDATE_EVENT) {
         struct fact channel = {.kind = FACT_CHANNEL,
                                .sub = c->source,
                                .ts = c->ts,
@@ -99,14 +100,39 @@ static bool answer(struct applying *a, enum reply_status status, one_id profile)
     return false;
 }
 
+/* The message is an erased person's, or has counted for `owner` before its identity was freed. */
+static bool answer_barred(struct applying *a, enum refusal reason, one_id owner)
+{
+    if (reason == REFUSAL_ERASED) {
+        *a->out = (struct reply){.status = REPLY_REFUSED, .reason = reason};
+        return false;
+    }
+    *a->out = (struct reply){.status = REPLY_DUP, .profile = owner};
+    a->out->refused = arena_alloc(a->arena, a->c->n_ids * sizeof *a->out->refused);
+    for (size_t i = 0; a->out->refused && i < a->c->n_ids; i++)
+        a->out->refused[a->out->n_refused++] = (struct skip){a->c->ids[i], reason};
+    a->m->counters.duplicates++;
+    a->m->dirty = true;
+    return false;
+}
+
 /* OPEN. The record is not written before it is known whether it stays: while it is fresh, nobody
  * but this command has heard of it. */
 static bool open_profile(struct applying *a)
 {
     struct machine *m = a->m;
     struct identity i = a->c->ids[0];
+    struct barrier barrier;
     if (is_skipped(a->c, i))
         return answer(a, REPLY_ABSENT, 0);
+    (void)barrier_get(m, i, &barrier);
+    enum refusal reason = barrier_refusal(m, &barrier, a->c);
+    if (a->c->mandate != MANDATE_EVENT) {
+        reply_fail(a->out, ERR_NOT_FOUND, "nobody has the first identity");
+        return false;
+    }
+    if (reason != REFUSAL_NONE)
+        return answer_barred(a, reason, barrier.owner);
     a->p = (struct profile){.id = machine_new_one_id(m, slot_of_identity(i), 0)};
     if (a->p.id == 0) {
         reply_fail(a->out, ERR_INTERNAL, "no One-ID left");
@@ -114,7 +140,7 @@ static bool open_profile(struct applying *a)
     }
     a->p.rec.created = m->clock;
     a->fresh = true;
-    profile_bind(m, &a->p, i, 0);
+    barrier_bind(m, &barrier, &a->p, i);
     return true;
 }
 
@@ -141,16 +167,15 @@ static bool chase_primary(struct applying *a, one_id at)
         bool holds = r->state == PROFILE_LIVE || r->state == PROFILE_MERGING;
         if (holds && record_find(r, i) >= 0)
             return true;
-        one_id to = record_moved_to(r, i);
-        hops += to != 0;
-        if (!to && r->state == PROFILE_REDIRECT)
-            to = r->target;
+        one_id to = profile_next(a->m, r, i);
+        if (!to && r->state == PROFILE_ERASING)
+            return answer(a, REPLY_ERASING, at);
         if (!to)
             return answer(a, REPLY_ABSENT, 0);
+        hops += to >= at;
         at = to;
     }
-    reply_fail(a->out, ERR_INTERNAL, "identity pointers run in a circle");
-    return false;
+    return answer(a, REPLY_GOTO, at);
 }
 
 static bool find_profile(struct applying *a)
@@ -208,11 +233,7 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
     /* Nobody has heard of a fresh One-ID, so it goes whatever the order. */
     bool q_wins = a->fresh || q->id < p->id;
     struct profile *winner = q_wins ? q : p, *loser = q_wins ? p : q;
-    if (loser->rec.n_outbox > 0) {
-        miss(a, j, q->id);
-        return;
-    }
-    enum refusal reason = merge_refusal(m, &winner->rec, &loser->rec);
+    enum refusal reason = merge_refusal(m, &winner->rec, &loser->rec, a->mandate);
     if (reason != REFUSAL_NONE) {
         refuse_link(a, j, reason);
         return;
@@ -230,6 +251,8 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
     }
     if (q_wins)
         *p = *q;
+    if (a->mandate != MANDATE_EVENT)
+        limits_lift(m, p);
 }
 
 /* A known identity of another profile: merge if that is here and free, else the router must. */
@@ -247,10 +270,8 @@ static void link_known(struct applying *a, size_t j, one_id at)
             merge_with(a, j, &q);
             return;
         }
-        one_id to = holds && q.rec.state == PROFILE_MERGING ? 0 : record_moved_to(&q.rec, id);
-        hops += to != 0;
-        if (!to && q.rec.state == PROFILE_REDIRECT)
-            to = q.rec.target;
+        one_id to = profile_next(a->m, &q.rec, id);
+        hops += to >= at;
         if (!to) {
             miss(a, j, at);
             return;
@@ -260,6 +281,16 @@ static void link_known(struct applying *a, size_t j, one_id at)
     miss(a, j, 0);
 }
 
+/* A repeated message displaces nothing. */
+static uint32_t room_for(struct applying *a, name_id id)
+{
+    uint32_t room = a->mandate == MANDATE_FORCE ? UINT32_MAX : limits_room(a->m, &a->p.rec, id);
+    const struct schema_namespace *ns = room ? NULL : schema_namespace_by_id(a->m->o.schema, id);
+    if (ns && newest_applies(ns, &a->p.rec) && !memory_has(a->m, &a->p.memory, a->message))
+        return newest_room(a->m, &a->p.rec, a->c, ns);
+    return room;
+}
+
 /* Identities come in one after another, in the event's order, so that which of them a limit refuses
  * does not depend on where they are. So one that is here waits while an earlier one is missing, and
  * what follows waits with it; several that are elsewhere may be asked for at once, as far as there
@@ -267,7 +298,7 @@ static void link_known(struct applying *a, size_t j, one_id at)
 static bool may_come(struct applying *a, size_t j)
 {
     name_id ns = a->c->ids[j].ns;
-    uint32_t room = limits_room(a->m, &a->p.rec, ns), coming = 0;
+    uint32_t room = room_for(a, ns), coming = 0;
     if (room == 0) {
         refuse_link(a, j, REFUSAL_LIMIT);
         return false;
@@ -279,18 +310,20 @@ static bool may_come(struct applying *a, size_t j)
     return !a->waits;
 }
 
-/* A shared key that is claimed may still turn out to be nobody's. */
-static bool is_claimed(struct applying *a, one_id holder)
+/* Does a LIVE profile of this shard hold it? Else it may be, or turn out to be, nobody's. */
+static bool is_held(struct applying *a, struct identity id, one_id holder)
 {
     struct profile p;
-    return machine_owns(a->m, slot_of_one_id(holder)) && profile_load(a->m, holder, &p) &&
-           p.rec.state == PROFILE_MERGING && p.rec.born_merging;
+    return machine_owns(a->m, slot_of_one_id(holder)) &&
+           profile_load_with(a->m, holder, &id, 1, &p) && p.rec.state == PROFILE_LIVE &&
+           record_find(&p.rec, id) >= 0;
 }
 
 static void link_one(struct applying *a, size_t j)
 {
     struct identity id = a->c->ids[j];
     struct entry e;
+    struct barrier barrier;
     if (record_find(&a->p.rec, id) >= 0 || is_skipped(a->c, id) || !may_come(a, j))
         return;
     if (!machine_owns(a->m, slot_of_identity(id))) {
@@ -298,16 +331,19 @@ static void link_one(struct applying *a, size_t j)
         return;
     }
     if (!entry_get(a->m, id, &e)) {
-        bind_new(a, j);
+        if (barrier_get(a->m, id, &barrier)) /* CLAIM and ABSORB judge its past */
+            miss(a, j, 0);
+        else
+            bind_new(a, j);
         return;
     }
     const struct schema_namespace *ns = schema_namespace_by_id(a->m->o.schema, id.ns);
-    if (ns && !ns->bridges && is_claimed(a, e.profile))
-        miss(a, j, e.profile);
-    else if (ns && !ns->bridges)
+    if (!ns || ns->bridges || a->mandate == MANDATE_FORCE)
+        link_known(a, j, e.profile);
+    else if (is_held(a, id, e.profile))
         refuse_link(a, j, REFUSAL_NON_BRIDGING);
     else
-        link_known(a, j, e.profile);
+        miss(a, j, e.profile);
 }
 
 /* An edge for each pair (primary, other) that is in the profile and was not seen together before.
@@ -320,11 +356,7 @@ static void add_edges(struct applying *a)
         ptrdiff_t k = record_find(r, a->c->ids[j]);
         if (k < 0 || k == i || record_has_edge(r, (size_t)i, (size_t)k))
             continue;
-        struct record_edge e = {.a = (uint32_t)i,
-                                .b = (uint32_t)k,
-                                .message_id = a->c->message_id,
-                                .source = a->c->source,
-                                .ts = a->c->ts};
+        struct record_edge e = {(uint32_t)i, (uint32_t)k, evidence_of(a->c)};
         record_add_edge(r, &a->m->scratch, &e);
         a->p.changed = true;
     }
@@ -332,6 +364,8 @@ static void add_edges(struct applying *a)
 
 static void settle_links(struct applying *a)
 {
+    struct evidence by = evidence_of(a->c);
+    a->mandate = merge_mandate(a->m, &a->p, &by);
     for (size_t j = 1; j < a->c->n_ids; j++)
         link_one(a, j);
     if (a->fresh) {
@@ -371,7 +405,7 @@ static void count_event(struct applying *a)
     f->memory = alone ? p->memory : (struct memory){0};
     fragment_put(m, handle, f);
     bounds_forget_tags(m, p, a->facts);
-    m->counters.events++;
+    m->counters.events += a->c->mandate == MANDATE_EVENT;
     m->dirty = true;
 }
 
@@ -484,8 +518,29 @@ static bool is_answered(struct applying *a)
     }
     if (a->p.rec.state != PROFILE_MERGING)
         return false;
-    reply_locate(a->m, &a->p, a->c->ids[0], a->c->want_content, a->arena, a->out);
+    reply_locate(a->m, &a->p, a->c, a->arena, a->out);
     return true;
+}
+
+/* An event that names an erased identity counts for somebody else if there is somebody. It makes no
+ * new person of its other identities: that would be the erased one. */
+static bool would_bring_back(const struct applying *a)
+{
+    for (size_t i = 0; i < a->c->n_skips && memory_count(&a->p.memory) == 0; i++) {
+        const struct skip *s = &a->c->skips[i];
+        const struct schema_namespace *ns = schema_namespace_by_id(a->m->o.schema, s->id.ns);
+        if (s->reason == REFUSAL_ERASED && ns && ns->bridges)
+            return true;
+    }
+    return false;
+}
+
+static void discard_profile(struct applying *a)
+{
+    profile_save(a->m, &a->p);
+    erase_discard(a->m, &a->p);
+    (void)answer_barred(a, REFUSAL_ERASED, 0);
+    a->out->other = a->p.id;
 }
 
 void apply_event(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
@@ -502,6 +557,10 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         reply_fail(out, ERR_MALFORMED, "facts or behaviour of the event");
         return;
     }
+    for (size_t i = 0; i < c->n_skips; i++) {
+        if (c->skips[i].reason == REFUSAL_ERASED)
+            erase_mark_files(m);
+    }
     if (!find_profile(&a) || !load_content(&a) || is_answered(&a))
         return;
     settle_links(&a);
@@ -511,11 +570,15 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     } else if (memory_has(m, &a.p.memory, a.message)) { /* that of a profile it was merged with */
         emit_view(m, &a.p);
         reply_duplicate(&a);
+        out->other = newest_trim(m, &a.p, c);
+    } else if (would_bring_back(&a)) {
+        discard_profile(&a);
     } else {
         *out = (struct reply){
             .status = REPLY_OK, .profile = a.p.id, .epoch = a.p.rec.epoch, .created = a.fresh};
         count_event(&a);
         record_refusals(&a);
+        out->other = newest_trim(m, &a.p, c);
     }
     profile_save(m, &a.p);
 }

@@ -1,5 +1,5 @@
 /* CHECK: walks the state and says which invariants are broken, with One-IDs and never values. */
-#include "state.h"
+#include "part.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -60,25 +60,17 @@ static bool has_row(struct machine *m, char kind, uint64_t number)
     return store_get(m->o.store, key_of_number(m, kind, number), &value);
 }
 
-static void check_never_links(struct checking *c, const struct record_id *x,
-                              const struct record_id *y, one_id p)
-{
-    for (size_t i = 0; i < x->n_tags; i++) {
-        for (size_t k = 0; k < y->n_tags; k++) {
-            if (x->tags[i].sid == y->tags[k].sid && x->tags[i].side != y->tags[k].side)
-                found(c, p, "holds both sides of an unlink");
-        }
-    }
-}
-
 static void check_entry(struct checking *c, const struct profile *p, const struct record_id *id)
 {
     struct entry e;
-    if (!machine_owns(c->m, slot_of_identity(id->id)))
+    if (id->id.ns == NAMESPACE_FORMER || !machine_owns(c->m, slot_of_identity(id->id)))
         return;
-    if (!entry_get(c->m, id->id, &e))
-        found(c, p->id, "an identity has no index entry");
-    else if (p->rec.state == PROFILE_LIVE && e.version > id->version)
+    if (!entry_get(c->m, id->id, &e)) {
+        if (p->rec.state == PROFILE_LIVE) /* else its winner may have freed it */
+            found(c, p->id, "an identity has no index entry");
+        return;
+    }
+    if (p->rec.state == PROFILE_LIVE && e.version > id->version)
         found(c, p->id, "an identity's index entry is newer than its holder");
     else if (e.version == id->version && e.profile != p->id)
         found(c, p->id, "an identity's index entry points elsewhere at the same version");
@@ -136,11 +128,12 @@ static void check_content(struct checking *c, struct profile *p)
     check_view(c, p);
     c->tabled += tabled_by(c, p);
     c->identities += p->rec.n_ids;
-    for (size_t i = 0; i < p->rec.n_ids; i++) {
+    for (size_t i = 0; i < p->rec.n_ids; i++)
         check_entry(c, p, &p->rec.ids[i]);
-        for (size_t k = i + 1; k < p->rec.n_ids && p->rec.ids[i].n_tags > 0; k++)
-            check_never_links(c, &p->rec.ids[i], &p->rec.ids[k], p->id);
-    }
+    if (limits_has_both_sides(c->m, &p->rec))
+        found(c, p->id, "holds both sides of an unlink");
+    if (!part_is_connected(c->m, &p->rec))
+        found(c, p->id, "its edges do not connect its identities");
 }
 
 static bool check_profile(void *ctx, struct bytes key, struct bytes value)
@@ -162,9 +155,10 @@ static bool check_profile(void *ctx, struct bytes key, struct bytes value)
     if (p.rec.state == PROFILE_LIVE || p.rec.state == PROFILE_MERGING)
         check_content(c, &p);
     c->live += p.rec.state == PROFILE_LIVE;
-    c->merging += p.rec.state == PROFILE_MERGING;
-    c->redirect += p.rec.state == PROFILE_REDIRECT;
-    bool merging = p.rec.state == PROFILE_MERGING, redirect = p.rec.state == PROFILE_REDIRECT;
+    bool merging = p.rec.state == PROFILE_MERGING || p.rec.state == PROFILE_ERASING;
+    bool redirect = p.rec.state == PROFILE_REDIRECT;
+    c->merging += merging;
+    c->redirect += redirect;
     if (has_row(c->m, 'm', p.id) != merging || flight_has(&c->m->flight, p.id) != merging)
         found(c, p.id, "is not listed as a merge in flight as it should be");
     if (has_row(c->m, 't', p.id) != redirect)
@@ -207,6 +201,19 @@ static bool count_entries(void *ctx, struct bytes key, struct bytes value)
     return go_on(c);
 }
 
+static bool count_barred_messages(void *ctx, struct bytes key, struct bytes value)
+{
+    struct checking *c = ctx;
+    struct reader r = reader_of(value);
+    struct memory memory;
+    (void)key;
+    if (memory_take(&r, &memory))
+        c->tabled += memory.table.n;
+    else
+        found(c, 0, "the message ids of a barrier are damaged");
+    return go_on(c);
+}
+
 static bool look_at(void *ctx, struct bytes key, struct bytes value)
 {
     (void)key;
@@ -243,12 +250,24 @@ static void walk_rows(struct checking *c)
         const char *prefix;
         store_scan_cb look;
         bool of_view;
-    } PARTS[] = {
-        {"P", check_profile, false}, {"I", check_index, false}, {"F", count_fragment, false},
-        {"D", count_entries, false}, {"X", look_at, true},      {"G", look_at, true},
-        {"M", look_at, true},        {"S", look_at, true},      {"d", look_at, true},
-        {"g", look_at, true},        {"m", look_at, true},      {"s", look_at, true},
-        {"t", look_at, true},        {"w", look_at, true}};
+    } PARTS[] = {{"P", check_profile, false},
+                 {"I", check_index, false},
+                 {"F", count_fragment, false},
+                 {"D", count_entries, false},
+                 {"z", count_barred_messages, false},
+                 {"Z", look_at, true},
+                 {"x", look_at, true},
+                 {"y", look_at, true},
+                 {"X", look_at, true},
+                 {"G", look_at, true},
+                 {"M", look_at, true},
+                 {"S", look_at, true},
+                 {"d", look_at, true},
+                 {"g", look_at, true},
+                 {"m", look_at, true},
+                 {"s", look_at, true},
+                 {"t", look_at, true},
+                 {"w", look_at, true}};
     for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS && !c->ended; i++) {
         if (c->walk || !PARTS[i].of_view)
             store_scan(c->m->o.store, bytes_of_str(PARTS[i].prefix), PARTS[i].look, c);

@@ -5,6 +5,7 @@
  *   varint n, n identities: identity, varint version, never-link tags, bytes facts,
  *       varint b, b times (u16 bucket, bytes row)
  *   varint e, e edges
+ *   the evidence for the merge
  *
  * It comes from another shard: nothing in it is trusted.
  */
@@ -12,7 +13,7 @@
 
 #include <stdlib.h>
 
-enum { CONTENT_VERSION = 2, CONTENT_BORN_MERGING = 1 };
+enum { CONTENT_VERSION = 3, CONTENT_BORN_MERGING = 1 };
 
 static void put_id(struct machine *m, const struct record_id *id, struct buf *out)
 {
@@ -47,6 +48,7 @@ void content_encode(struct machine *m, const struct profile *p, struct buf *out)
     buf_put_varint(out, r->n_edges);
     for (size_t i = 0; i < r->n_edges; i++)
         edge_put(out, &r->edges[i]);
+    evidence_put(out, &r->evidence);
 }
 
 /* --- reading --- */
@@ -148,13 +150,9 @@ bool content_decode(struct machine *m, struct bytes in, struct content *out)
     if (!r.ok || version != CONTENT_VERSION || flags > CONTENT_BORN_MERGING)
         return false;
     out->born_merging = flags == CONTENT_BORN_MERGING;
+    if (!memory_take_entries(&r, &out->message_ids) || !take_ids(m, &r, out))
+        return false;
     uint64_t n = reader_varint(&r);
-    if (!r.ok || n > reader_left(&r) / MEMORY_ENTRY_SIZE)
-        return false;
-    out->message_ids = reader_take(&r, (size_t)n * MEMORY_ENTRY_SIZE);
-    if (!take_ids(m, &r, out))
-        return false;
-    n = reader_varint(&r);
     if (!r.ok || n > reader_left(&r) / 5)
         return false;
     out->n_edges = (size_t)n;
@@ -163,7 +161,7 @@ bool content_decode(struct machine *m, struct bytes in, struct content *out)
         if (!edge_take(&r, out->n_ids, &out->edges[i]))
             return false;
     }
-    return r.ok && reader_left(&r) == 0;
+    return evidence_take(&r, &out->evidence) && reader_left(&r) == 0;
 }
 
 void content_of_claim(struct machine *m, struct identity id, struct content *out)

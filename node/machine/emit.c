@@ -152,6 +152,8 @@ static void differs(void *ctx, const struct fact *before, const struct fact *aft
         op.on = after != NULL;
         break;
     case FACT_HAS:
+        if (f->name == NAMESPACE_FORMER)
+            return;
         op.kind = INDEX_HAS;
         was = before && before->number > 0;
         op.on = after && after->number > 0;

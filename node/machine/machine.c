@@ -1,4 +1,5 @@
-#include "state.h"
+#include "erase.h"
+#include "part.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -21,6 +22,7 @@ static void put_state(struct machine *m, uint64_t written)
     buf_put_varint(out, m->last_seq);
     buf_put_varint(out, m->next_handle);
     buf_put_varint(out, m->next_refused);
+    buf_put_varint(out, m->barriers);
     buf_put_varint(out, m->erasures);
     buf_put_varint(out, s->profiles);
     buf_put_varint(out, s->identities);
@@ -54,6 +56,7 @@ static bool take_state(struct machine *m, struct bytes value)
     m->last_seq = (uint32_t)reader_varint(&r);
     m->next_handle = reader_varint(&r);
     m->next_refused = reader_varint(&r);
+    m->barriers = reader_varint(&r);
     m->erasures = reader_varint(&r);
     s->profiles = reader_varint(&r);
     s->identities = reader_varint(&r);
@@ -222,7 +225,11 @@ static int slot_of_command(const struct command *c)
     case COMMAND_DONE:
     case COMMAND_ABORT:
     case COMMAND_DROP:
+    case COMMAND_UNLINK:
+    case COMMAND_FREE:
+    case COMMAND_ERASE:
         return slot_of_one_id(c->profile);
+    case COMMAND_FORGET:
     case COMMAND_SEGMENT_DEFINE:
     case COMMAND_SEGMENT_DROP:
     case COMMAND_SEGMENT_SYNC:
@@ -263,10 +270,13 @@ static bool is_complete(const struct command *c)
         if (c->ids[i].ns == 0 || c->ids[i].value.len == 0 ||
             c->ids[i].value.len > IDENTITY_VALUE_MAX)
             return false;
+        if (c->ids[i].ns >= NAMESPACE_FORMER && c->type <= COMMAND_ABSORB)
+            return false;
     }
-    if (c->type == COMMAND_APPLY || c->type == COMMAND_REPAIR)
+    if (c->type == COMMAND_APPLY || c->type == COMMAND_REPAIR || c->type == COMMAND_FREE)
         ids = 1;
-    else if (c->type == COMMAND_CLAIM || c->type == COMMAND_FREEZE || c->type == COMMAND_ABSORB)
+    else if (c->type == COMMAND_CLAIM || c->type == COMMAND_FREEZE || c->type == COMMAND_ABSORB ||
+             c->type == COMMAND_UNLINK)
         ids = 2;
     else if ((c->type == COMMAND_LOCATE || c->type == COMMAND_GET) && c->profile == 0)
         ids = 1;
@@ -320,7 +330,7 @@ static void dispatch(struct machine *m, const struct command *c, struct arena *a
         apply_event(m, c, arena, out);
         break;
     case COMMAND_CLAIM:
-        merge_claim(m, c, out);
+        merge_claim(m, c, arena, out);
         break;
     case COMMAND_FREEZE:
         merge_freeze(m, c, arena, out);
@@ -339,6 +349,14 @@ static void dispatch(struct machine *m, const struct command *c, struct arena *a
         break;
     case COMMAND_DROP:
         drop(m, c, out);
+        break;
+    case COMMAND_UNLINK:
+    case COMMAND_FREE:
+    case COMMAND_ERASE:
+        part_change(m, c, arena, out);
+        break;
+    case COMMAND_FORGET:
+        erase_forget(m, c, out);
         break;
     case COMMAND_SEGMENT_DEFINE:
         segments_define(m, c, arena, out);

@@ -3,6 +3,8 @@
 #include "memory.h"
 #include "state.h"
 
+#include <stdlib.h>
+
 /* Instead of the number of recent ids: they are in a table. */
 enum { IN_TABLE = 0xFF };
 
@@ -12,7 +14,7 @@ static uint32_t time_of(const struct table_entry *e)
     return reader_u32(&r);
 }
 
-static uint64_t count_of(const struct memory *mem)
+uint64_t memory_count(const struct memory *mem)
 {
     return mem->n_recent + mem->table.n;
 }
@@ -120,7 +122,7 @@ static void add_all(struct machine *m, struct memory *mem, const struct seen *se
 
 void memory_add(struct machine *m, struct memory *mem, uint64_t hash)
 {
-    uint64_t n = count_of(mem) + 1;
+    uint64_t n = memory_count(mem) + 1;
     struct seen now = {hash, (uint32_t)(m->clock / 1000)};
     struct trimming t = {.m = m,
                          .now_s = now.at_s,
@@ -154,9 +156,9 @@ static struct seen *all_of(struct machine *m, const struct memory *mem, size_t *
 }
 
 /* The smaller goes into the larger: however often a person merges, each id moves a few times. */
-void memory_join(struct machine *m, struct memory *mem, struct memory *from)
+uint64_t memory_join(struct machine *m, struct memory *mem, struct memory *from)
 {
-    if (count_of(from) > count_of(mem)) {
+    if (memory_count(from) > memory_count(mem)) {
         struct memory t = *mem;
         *mem = *from;
         *from = t;
@@ -167,11 +169,18 @@ void memory_join(struct machine *m, struct memory *mem, struct memory *from)
         if (!memory_has(m, mem, all[i].hash))
             all[fresh++] = all[i];
     }
-    m->counters.counted_apart += n - fresh;
-    m->dirty = true;
     if (fresh > 0)
         add_all(m, mem, all, fresh, NULL);
     memory_delete(m, from);
+    return n - fresh;
+}
+
+void memory_copy(struct machine *m, const struct memory *from, struct memory *out)
+{
+    size_t n;
+    const struct seen *all = all_of(m, from, &n);
+    *out = (struct memory){0};
+    add_all(m, out, all, n, NULL);
 }
 
 void memory_delete(struct machine *m, struct memory *mem)
@@ -223,12 +232,38 @@ bool memory_take(struct reader *r, struct memory *out)
     return r->ok;
 }
 
-void memory_export(struct machine *m, const struct memory *mem, struct buf *out)
+static int newest_first(const void *a, const void *b)
 {
-    size_t n;
-    struct seen *all = all_of(m, mem, &n);
+    const struct seen *x = a, *y = b;
+    if (x->at_s != y->at_s)
+        return x->at_s > y->at_s ? -1 : 1;
+    return x->hash < y->hash ? -1 : x->hash > y->hash;
+}
+
+void memory_export_newest(struct machine *m, const struct memory *mem, size_t most, struct buf *out)
+{
+    size_t n = 0;
+    struct seen *all = most > 0 ? all_of(m, mem, &n) : NULL;
+    if (n > most) {
+        qsort(all, n, sizeof *all, newest_first);
+        n = most;
+    }
     buf_put_varint(out, n);
     put_seen(out, all, n);
+}
+
+void memory_export(struct machine *m, const struct memory *mem, struct buf *out)
+{
+    memory_export_newest(m, mem, SIZE_MAX, out);
+}
+
+bool memory_take_entries(struct reader *r, struct bytes *entries)
+{
+    uint64_t n = reader_varint(r);
+    if (!r->ok || n > reader_left(r) / MEMORY_ENTRY_SIZE)
+        return false;
+    *entries = reader_take(r, (size_t)n * MEMORY_ENTRY_SIZE);
+    return true;
 }
 
 void memory_import(struct machine *m, struct bytes entries, struct memory *out)

@@ -21,9 +21,11 @@ struct memory {
 bool memory_has(struct machine *m, const struct memory *mem, uint64_t hash);
 /* Remembers a message that came now, and lets go of older ones as dedup_* say. */
 void memory_add(struct machine *m, struct memory *mem, uint64_t hash);
-/* Takes all of `from`, which is empty then. Messages that both have were counted for two people:
- * that is counted. */
-void memory_join(struct machine *m, struct memory *mem, struct memory *from);
+/* Takes all of `from`, which is empty then. Returns the number of messages that both had. */
+uint64_t memory_join(struct machine *m, struct memory *mem, struct memory *from);
+/* With rows of its own. */
+void memory_copy(struct machine *m, const struct memory *from, struct memory *out);
+uint64_t memory_count(const struct memory *mem);
 /* Deletes its rows. */
 void memory_delete(struct machine *m, struct memory *mem);
 
@@ -33,6 +35,11 @@ bool memory_take(struct reader *r, struct memory *out);
 
 /* Between shards: varint count, then count times (u64 hash, u32 seconds). */
 void memory_export(struct machine *m, const struct memory *mem, struct buf *out);
+/* The same of the newest so many. */
+void memory_export_newest(struct machine *m, const struct memory *mem, size_t most,
+                          struct buf *out);
+/* Takes an export off the reader, for memory_import. */
+bool memory_take_entries(struct reader *r, struct bytes *entries);
 /* `entries` holds whole entries. */
 void memory_import(struct machine *m, struct bytes entries, struct memory *out);
 

@@ -1,6 +1,8 @@
 /* The merge protocol: CLAIM, FREEZE, ABSORB, DONE, ABORT, and merges inside one shard. The order of
  * the tests in ABSORB is the protocol's; docs/protocol.md says what each one is for. */
-#include "state.h"
+#include "erase.h"
+
+#include <base/hash.h>
 
 #include <assert.h>
 
@@ -15,7 +17,6 @@ static void take_over(struct machine *m, struct profile *w, const struct record 
         struct record_id id = l->ids[i];
         id.version++;
         record_add_id(&w->rec, &m->scratch, &id);
-        record_clear_moved(&w->rec, id.id);
         if (machine_owns(m, slot_of_identity(id.id)))
             entry_repair(m, id.id, (struct entry){w->id, id.version});
     }
@@ -28,15 +29,31 @@ static void take_over(struct machine *m, struct profile *w, const struct record 
     w->changed = true;
 }
 
+enum mandate merge_mandate(struct machine *m, const struct profile *p, const struct evidence *e)
+{
+    if (e->mandate == MANDATE_EVENT || memory_has(m, &p->memory, hash64(e->message_id)))
+        return MANDATE_EVENT;
+    return (enum mandate)e->mandate;
+}
+
+/* Messages that both have were counted for two people, unless an unlink or a barrier copied them.
+ */
+static void join_memory(struct machine *m, struct profile *w, struct memory *brought,
+                        bool may_be_copy)
+{
+    uint64_t common = memory_join(m, &w->memory, brought);
+    if (!may_be_copy && w->rec.n_moved == 0)
+        m->counters.counted_apart += common;
+    m->dirty = true;
+}
+
 void merge_local(struct machine *m, struct profile *w, struct profile *l)
 {
-    assert(w->id < l->id && l->rec.n_outbox == 0);
-    if (l->rec.more.n > 0) /* it may have taken others in the same command */
-        overflow_store(m, &l->rec);
-    overflow_fetch_all(m, &l->rec);
+    assert(w->id < l->id);
+    l->rec = overflow_whole(m, &l->rec);
     emit_remove(m, l->id);
     profile_set_view(w, facts_joined(m, w->view, l->view));
-    memory_join(m, &w->memory, &l->memory);
+    join_memory(m, w, &l->memory, false);
     take_over(m, w, &l->rec);
     record_add_absorbed(&w->rec, &m->scratch, l->id);
     for (size_t i = 0; i < l->rec.n_ids; i++) {
@@ -54,6 +71,8 @@ void merge_fresh(struct machine *m, struct profile *w, struct profile *fresh)
 {
     assert(fresh->rec.state == PROFILE_ABSENT);
     profile_set_view(w, facts_joined(m, w->view, fresh->view));
+    if (memory_count(&fresh->memory) > 0)
+        join_memory(m, w, &fresh->memory, true);
     take_over(m, w, &fresh->rec);
 }
 
@@ -74,12 +93,28 @@ static bool encode_content(struct machine *m, struct profile *p, struct buf *out
     return false;
 }
 
-void merge_claim(struct machine *m, const struct command *c, struct reply *out)
+/* Takes `content`. */
+static void reply_with_content(struct buf *content, struct arena *arena, struct reply *out)
+{
+    out->content = arena_copy(arena, buf_bytes(content));
+    buf_free(content);
+    if (!out->content.data)
+        reply_fail(out, ERR_NOMEM, "no memory for the content");
+}
+
+void merge_claim(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
     struct identity i = c->ids[0];
     struct entry e;
+    struct barrier barrier;
     if (entry_get(m, i, &e)) {
         *out = (struct reply){.status = REPLY_KNOWN, .profile = e.profile, .version = e.version};
+        return;
+    }
+    bool has_past = barrier_get(m, i, &barrier);
+    enum refusal reason = barrier_refusal(m, &barrier, c);
+    if (reason != REFUSAL_NONE) {
+        *out = (struct reply){.status = REPLY_REFUSED, .reason = reason};
         return;
     }
     struct profile l = {.id = machine_new_one_id(m, slot_of_identity(i), c->profile)};
@@ -93,19 +128,25 @@ void merge_claim(struct machine *m, const struct command *c, struct reply *out)
                             .target = c->profile,
                             .target_gate = c->gate,
                             .evid_b = i,
-                            .evid_a = c->ids[1]};
-    profile_bind(m, &l, i, 0);
+                            .evid_a = c->ids[1],
+                            .evidence = evidence_of(c)};
+    barrier_bind(m, &barrier, &l, i);
     profile_move(m, &l, PROFILE_MERGING);
     profile_save(m, &l);
     *out = (struct reply){
         .status = REPLY_CLAIMED, .profile = l.id, .other = c->profile, .epoch = l.rec.epoch};
+    if (!has_past)
+        return;
+    struct buf content = {0};
+    content_encode(m, &l, &content);
+    reply_with_content(&content, arena, out);
 }
 
 /* But for the epoch. */
 static bool may_freeze(const struct profile *l, const struct command *c)
 {
     const struct record *r = &l->rec;
-    return r->state == PROFILE_LIVE && c->other != 0 && c->other < l->id && r->n_outbox == 0 &&
+    return r->state == PROFILE_LIVE && c->other != 0 && c->other < l->id &&
            record_find(r, c->ids[0]) >= 0;
 }
 
@@ -117,15 +158,17 @@ void merge_freeze(struct machine *m, const struct command *c, struct arena *aren
         out->status = REPLY_ABSENT;
         return;
     }
-    if (may_freeze(&l, c) && limits_refuse(m, &l.rec, c->held)) {
-        *out = (struct reply){.status = REPLY_REFUSED, .profile = l.id, .reason = REFUSAL_LIMIT};
+    enum refusal reason = limits_refuse(m, &l.rec, c->held, c->mandate);
+    if (may_freeze(&l, c) && reason != REFUSAL_NONE) {
+        *out = (struct reply){.status = REPLY_REFUSED, .profile = l.id, .reason = reason};
         return;
     }
     if (!may_freeze(&l, c) || l.rec.epoch != c->epoch) {
-        reply_locate(m, &l, c->ids[0], c->want_content, arena, out);
+        reply_locate(m, &l, c, arena, out);
         return;
     }
     struct buf content = {0};
+    l.rec.evidence = evidence_of(c);
     if (!encode_content(m, &l, &content)) {
         *out =
             (struct reply){.status = REPLY_REFUSED, .profile = l.id, .reason = REFUSAL_TOO_LARGE};
@@ -144,10 +187,7 @@ void merge_freeze(struct machine *m, const struct command *c, struct arena *aren
     profile_save(m, &l);
     *out = (struct reply){
         .status = REPLY_FROZEN, .profile = l.id, .other = c->other, .epoch = l.rec.epoch};
-    out->content = arena_copy(arena, buf_bytes(&content));
-    buf_free(&content);
-    if (!out->content.data)
-        reply_fail(out, ERR_NOMEM, "no memory for the content");
+    reply_with_content(&content, arena, out);
 }
 
 /* --- ABSORB --- */
@@ -196,20 +236,17 @@ static struct bytes fold_content(struct machine *m, const struct content *c)
     return facts_folded(m, parts, c->n_ids);
 }
 
-/* The evidence for the merge: b, which came, was seen with a. Who only finishes a merge for
- * somebody else cannot say by which message: then the event's own APPLY adds the edge. */
-static void add_evidence(struct machine *m, struct profile *w, const struct command *c)
+/* The evidence for the merge: b, which came, was seen with a. It travels in the content, so a
+ * helper's ABSORB has it, too. */
+static void add_evidence(struct machine *m, struct profile *w, const struct command *c,
+                         const struct evidence *by)
 {
-    if (c->message_id.len == 0)
-        return;
     ptrdiff_t a = record_find(&w->rec, c->ids[0]), b = record_find(&w->rec, c->ids[1]);
     if (a < 0 || b < 0 || a == b || record_has_edge(&w->rec, (size_t)a, (size_t)b))
         return;
-    struct record_edge e = {.a = (uint32_t)a,
-                            .b = (uint32_t)b,
-                            .message_id = c->message_id,
-                            .source = c->source,
-                            .ts = c->ts};
+    bool b_is_primary = profile_rank(m, c->ids[1].ns) < profile_rank(m, c->ids[0].ns);
+    struct record_edge e = {(uint32_t)(b_is_primary ? b : a), (uint32_t)(b_is_primary ? a : b),
+                            *by};
     record_add_edge(&w->rec, &m->scratch, &e);
     w->changed = true;
 }
@@ -268,6 +305,7 @@ static bool take_content(struct machine *m, const struct command *c, struct cont
     if (c->epoch != 1)
         return false;
     content_of_claim(m, c->ids[1], out);
+    out->evidence = evidence_of(c);
     return true;
 }
 
@@ -288,10 +326,12 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
     profile_set_view(w, facts_joined(m, w->view, view));
     struct memory brought;
     memory_import(m, content->message_ids, &brought);
-    memory_join(m, &w->memory, &brought);
+    join_memory(m, w, &brought, content->born_merging);
     take_over(m, w, &l);
     record_add_absorbed(&w->rec, &m->scratch, c->other);
-    add_evidence(m, w, c);
+    add_evidence(m, w, c, &content->evidence);
+    if (content->evidence.mandate != MANDATE_EVENT)
+        limits_lift(m, w);
     emit_view(m, w);
     for (size_t i = 0; i < l.n_ids; i++)
         emit_fragment(m, w->id, l.ids[i].handle);
@@ -351,9 +391,9 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
         reply_fail(out, ERR_INVALID, "the profile cannot be absorbed here");
         return;
     }
-    enum refusal reason = merge_refusal(m, &w.rec, &l);
     struct bytes view = fold_content(m, &content);
     profile_load_view(m, &w);
+    enum refusal reason = merge_refusal(m, &w.rec, &l, merge_mandate(m, &w, &content.evidence));
     if (reason == REFUSAL_NONE && !bounds_allow_merge(w.view.len, view.len))
         reason = REFUSAL_TOO_LARGE;
     if (reason != REFUSAL_NONE) {
@@ -388,7 +428,11 @@ void merge_done(struct machine *m, const struct command *c, struct reply *out)
 {
     struct profile l;
     *out = (struct reply){.status = REPLY_OK, .profile = c->profile};
-    if (!profile_load(m, c->profile, &l) || !is_merging_at(&l, c))
+    if (!profile_load(m, c->profile, &l))
+        return;
+    if (l.rec.state == PROFILE_ERASING && l.rec.epoch == c->epoch)
+        erase_finish(m, &l, c->content, out);
+    if (!is_merging_at(&l, c))
         return;
     if (!l.rec.born_merging)
         emit_remove(m, l.id);

@@ -7,17 +7,13 @@
  * Values in the table: u8 kind, then
  *   'i'  identity, varint version, varint handle, never-link tags
  *   'e'  u64 and u64 hashes of the two identities, evidence
+ *   'm'  an entry of `moved`
  *   'a'  u64 One-ID that was absorbed */
 #include "state.h"
 
 #include <base/hash.h>
 
 #include <stdlib.h>
-
-static uint64_t hash_of_identity(struct identity id)
-{
-    return hash64_seed(id.value, id.ns);
-}
 
 static uint64_t hash_of_edge(uint64_t a, uint64_t b)
 {
@@ -54,15 +50,15 @@ static void add_fetched_id(struct machine *m, struct record *r, struct reader *i
 
 static void fetch_id(struct machine *m, struct record *r, struct identity id)
 {
-    struct table_iter it = table_row_of(m, &r->more, hash_of_identity(id));
+    struct table_iter it = table_row_of(m, &r->more, identity_digest(id));
     struct table_entry e = {0};
     struct reader in;
     while (table_next(&it, &e)) {
-        if (e.hash != hash_of_identity(id) || !is_kind(&e, 'i', &in))
+        if (e.hash != identity_digest(id) || !is_kind(&e, 'i', &in))
             continue;
         struct reader peek = in;
         struct identity at;
-        if (identity_take(&peek, &at) && identity_equal(at, id)) {
+        if (identity_take(&peek, &at) && identity_matches(at, id)) {
             add_fetched_id(m, r, &in);
             return;
         }
@@ -73,15 +69,16 @@ static void add_fetched_edge(struct machine *m, struct record *r, size_t a, size
                              struct reader *in)
 {
     struct record_edge e = {.a = (uint32_t)a, .b = (uint32_t)b};
-    e.message_id = arena_must_copy(&m->scratch, reader_bytes(in));
-    e.source = arena_must_copy(&m->scratch, reader_bytes(in));
-    e.ts = reader_zigzag(in);
+    if (!evidence_take(in, &e.by))
+        machine_damaged(m, "edge");
+    e.by.message_id = arena_must_copy(&m->scratch, e.by.message_id);
+    e.by.source = arena_must_copy(&m->scratch, e.by.source);
     record_add_edge(r, &m->scratch, &e);
 }
 
 static void fetch_edge(struct machine *m, struct record *r, size_t a, size_t b)
 {
-    uint64_t x = hash_of_identity(r->ids[a].id), y = hash_of_identity(r->ids[b].id);
+    uint64_t x = identity_digest(r->ids[a].id), y = identity_digest(r->ids[b].id);
     struct table_iter it = table_row_of(m, &r->more, hash_of_edge(x, y));
     struct table_entry e = {0};
     struct reader in;
@@ -128,6 +125,27 @@ bool overflow_has_absorbed(struct machine *m, const struct record *r, one_id los
     return false;
 }
 
+bool overflow_find_moved(struct machine *m, const struct record *r, struct identity id,
+                         struct record_moved *out)
+{
+    if (r->n_moved == 0)
+        return false;
+    uint64_t digest = identity_digest(id);
+    for (size_t i = 0; i < r->n_moved; i++) {
+        *out = r->moved[i];
+        if (out->digest == digest)
+            return true;
+    }
+    struct table_iter it = table_row_of(m, &r->more, digest);
+    struct table_entry e = {0};
+    struct reader in;
+    while (table_next(&it, &e)) {
+        if (e.hash == digest && is_kind(&e, 'm', &in) && moved_take(&in, out))
+            return true;
+    }
+    return false;
+}
+
 /* --- fetching all --- */
 
 struct placed {
@@ -151,7 +169,7 @@ static void fetch_all_edges(struct machine *m, struct record *r)
 {
     struct placed *places = arena_must(&m->scratch, r->n_ids * sizeof *places);
     for (size_t i = 0; i < r->n_ids; i++)
-        places[i] = (struct placed){hash_of_identity(r->ids[i].id), i};
+        places[i] = (struct placed){identity_digest(r->ids[i].id), i};
     qsort(places, r->n_ids, sizeof *places, by_hash);
     for (uint32_t row = 0; row < r->more.rows; row++) {
         struct table_iter it = table_row(m, &r->more, row);
@@ -175,6 +193,25 @@ static size_t least(size_t a, size_t b)
     return a < b ? a : b;
 }
 
+static void keep_edges_of_row(struct machine *m, struct record *r)
+{
+    const struct record_edge *all = r->edges;
+    size_t n = r->n_edges;
+    r->n_edges = r->cap_edges = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (record_keeps_edge(&all[i]))
+            record_add_edge(r, &m->scratch, &all[i]);
+    }
+}
+
+static void mark_stored(struct record *r)
+{
+    r->stored_ids = r->n_ids;
+    r->stored_edges = r->n_edges;
+    r->stored_absorbed = r->n_absorbed;
+    r->stored_moved = r->n_moved;
+}
+
 void overflow_fetch_ids(struct machine *m, struct record *r)
 {
     if (r->more.n == 0)
@@ -182,23 +219,23 @@ void overflow_fetch_ids(struct machine *m, struct record *r)
     /* Those fetched before come again; copies of the record keep theirs. */
     r->n_ids = r->cap_ids = least(r->n_ids, RECORD_IDS);
     r->n_absorbed = r->cap_absorbed = least(r->n_absorbed, RECORD_ABSORBED);
-    while (r->n_edges > 0 && !record_keeps_edge(&r->edges[r->n_edges - 1]))
-        r->n_edges--;
-    r->cap_edges = r->n_edges;
+    r->n_moved = r->cap_moved = least(r->n_moved, RECORD_MOVED);
+    keep_edges_of_row(m, r);
     for (uint32_t row = 0; row < r->more.rows; row++) {
         struct table_iter it = table_row(m, &r->more, row);
         struct table_entry e = {0};
         struct reader in;
+        struct record_moved moved;
         while (table_next(&it, &e)) {
             if (is_kind(&e, 'i', &in))
                 add_fetched_id(m, r, &in);
+            else if (is_kind(&e, 'm', &in) && moved_take(&in, &moved))
+                record_add_moved(r, &m->scratch, &moved);
             else if (is_kind(&e, 'a', &in))
                 record_add_absorbed(r, &m->scratch, reader_u64(&in));
         }
     }
-    r->stored_ids = r->n_ids;
-    r->stored_edges = r->n_edges;
-    r->stored_absorbed = r->n_absorbed;
+    mark_stored(r);
 }
 
 void overflow_fetch_all(struct machine *m, struct record *r)
@@ -208,6 +245,23 @@ void overflow_fetch_all(struct machine *m, struct record *r)
     overflow_fetch_ids(m, r);
     fetch_all_edges(m, r);
     r->stored_edges = r->n_edges;
+}
+
+struct record overflow_whole(struct machine *m, struct record *r)
+{
+    if (r->more.n > 0)
+        overflow_store(m, r);
+    struct record all = *r;
+    overflow_fetch_all(m, &all);
+    return all;
+}
+
+void overflow_dissolve(struct machine *m, struct record *r)
+{
+    table_delete(m, &r->more);
+    r->n_counts = r->more_moved = 0;
+    r->has_more_tags = false;
+    r->stored_ids = r->stored_edges = r->stored_absorbed = r->stored_moved = 0;
 }
 
 /* --- storing --- */
@@ -227,20 +281,18 @@ static void put_id(struct machine *m, const struct record_id *id, struct table_e
     buf_put_varint(&m->join, id->version);
     buf_put_varint(&m->join, id->handle);
     never_links_put(&m->join, id->tags, id->n_tags);
-    add_entry(m, out, hash_of_identity(id->id));
+    add_entry(m, out, identity_digest(id->id));
 }
 
 static void put_edge(struct machine *m, const struct record *r, const struct record_edge *e,
                      struct table_entry *out)
 {
-    uint64_t a = hash_of_identity(r->ids[e->a].id), b = hash_of_identity(r->ids[e->b].id);
+    uint64_t a = identity_digest(r->ids[e->a].id), b = identity_digest(r->ids[e->b].id);
     buf_reset(&m->join);
     buf_put_u8(&m->join, 'e');
     buf_put_u64(&m->join, a);
     buf_put_u64(&m->join, b);
-    buf_put_bytes(&m->join, e->message_id);
-    buf_put_bytes(&m->join, e->source);
-    buf_put_zigzag(&m->join, e->ts);
+    evidence_put(&m->join, &e->by);
     add_entry(m, out, hash_of_edge(a, b));
 }
 
@@ -252,6 +304,14 @@ static void put_absorbed(struct machine *m, one_id loser, struct table_entry *ou
     add_entry(m, out, hash_u64(loser));
 }
 
+static void put_moved(struct machine *m, const struct record_moved *moved, struct table_entry *out)
+{
+    buf_reset(&m->join);
+    buf_put_u8(&m->join, 'm');
+    moved_put(&m->join, moved);
+    add_entry(m, out, moved->digest);
+}
+
 static size_t later(size_t stored, size_t kept)
 {
     return stored > kept ? stored : kept;
@@ -259,12 +319,12 @@ static size_t later(size_t stored, size_t kept)
 
 void overflow_store(struct machine *m, struct record *r)
 {
-    if (r->n_ids <= RECORD_IDS && r->n_absorbed <= RECORD_ABSORBED)
+    if (r->n_ids <= RECORD_IDS && r->n_absorbed <= RECORD_ABSORBED && r->n_moved <= RECORD_MOVED)
         return;
     size_t ids = later(r->stored_ids, RECORD_IDS), n = 0;
     size_t absorbed = later(r->stored_absorbed, RECORD_ABSORBED);
-    struct table_entry *list =
-        arena_must(&m->scratch, (r->n_ids + r->n_edges + r->n_absorbed) * sizeof *list);
+    struct table_entry *list = arena_must(
+        &m->scratch, (r->n_ids + r->n_edges + r->n_absorbed + r->n_moved) * sizeof *list);
     for (size_t i = ids; i < r->n_ids; i++) {
         put_id(m, &r->ids[i], &list[n++]);
         record_count_more(r, &m->scratch, r->ids[i].id.ns);
@@ -276,8 +336,11 @@ void overflow_store(struct machine *m, struct record *r)
     }
     for (size_t i = absorbed; i < r->n_absorbed; i++)
         put_absorbed(m, r->absorbed[i], &list[n++]);
-    table_add(m, &r->more, list, n, NULL, NULL);
-    r->stored_ids = r->n_ids;
-    r->stored_edges = r->n_edges;
-    r->stored_absorbed = r->n_absorbed;
+    for (size_t i = later(r->stored_moved, RECORD_MOVED); i < r->n_moved; i++) {
+        put_moved(m, &r->moved[i], &list[n++]);
+        r->more_moved++;
+    }
+    if (n > 0)
+        table_add(m, &r->more, list, n, NULL, NULL);
+    mark_stored(r);
 }

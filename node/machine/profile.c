@@ -4,7 +4,9 @@
  *   ABSENT ── CLAIM ─> MERGING      MERGING ── DONE ───> REDIRECT, or ABSENT after a claim
  *   LIVE ─── FREEZE ─> MERGING      REDIRECT ─ DROP ───> ABSENT
  *   LIVE ─── merged in one entry ─> REDIRECT
- *   LIVE ─── ERASE ──> ERASED
+ *   ABSENT ── UNLINK ─> LIVE
+ *   LIVE ─── ERASE ──> ERASING      ERASING ── DONE ───> ERASED, or ABSENT after a free
+ *   ABSENT ── FREE ──> ERASING
  */
 #include "state.h"
 
@@ -13,10 +15,12 @@
 enum { STATES = PROFILE_ERASED + 1 };
 
 static const bool may_move[STATES][STATES] = {
-    [PROFILE_ABSENT] = {[PROFILE_LIVE] = true, [PROFILE_MERGING] = true},
-    [PROFILE_LIVE] = {[PROFILE_MERGING] = true, [PROFILE_REDIRECT] = true, [PROFILE_ERASED] = true},
+    [PROFILE_ABSENT] = {[PROFILE_LIVE] = true, [PROFILE_MERGING] = true, [PROFILE_ERASING] = true},
+    [PROFILE_LIVE] =
+        {[PROFILE_MERGING] = true, [PROFILE_REDIRECT] = true, [PROFILE_ERASING] = true},
     [PROFILE_MERGING] = {[PROFILE_LIVE] = true, [PROFILE_REDIRECT] = true, [PROFILE_ABSENT] = true},
     [PROFILE_REDIRECT] = {[PROFILE_ABSENT] = true},
+    [PROFILE_ERASING] = {[PROFILE_ERASED] = true, [PROFILE_ABSENT] = true},
 };
 
 static bool has_content(uint8_t state)
@@ -34,8 +38,7 @@ static bool is_in_order(const struct profile *p)
     case PROFILE_LIVE:
         return r->n_ids > 0 && r->target == 0;
     case PROFILE_MERGING:
-        return r->n_ids > 0 && r->target != 0 && r->target < p->id && r->n_outbox == 0 &&
-               r->evid_b.ns != 0;
+        return r->n_ids > 0 && r->target != 0 && r->target < p->id && r->evid_b.ns != 0;
     case PROFILE_REDIRECT:
         return r->target != 0 && r->target < p->id && r->n_edges == 0;
     default:
@@ -47,7 +50,7 @@ static void leave(struct machine *m, struct profile *p)
 {
     if (p->rec.state == PROFILE_LIVE) {
         m->counters.profiles--;
-    } else if (p->rec.state == PROFILE_MERGING) {
+    } else if (p->rec.state == PROFILE_MERGING || p->rec.state == PROFILE_ERASING) {
         flight_remove(&m->flight, p->id);
         store_del(m->o.store, key_of_number(m, 'm', p->id));
     } else if (p->rec.state == PROFILE_REDIRECT) {
@@ -60,7 +63,7 @@ static void enter(struct machine *m, struct profile *p, uint8_t to)
 {
     if (to == PROFILE_LIVE) {
         m->counters.profiles++;
-    } else if (to == PROFILE_MERGING) {
+    } else if (to == PROFILE_MERGING || to == PROFILE_ERASING) {
         flight_add(&m->flight, p->id, m->clock);
         buf_reset(&m->row);
         buf_put_zigzag(&m->row, m->clock);
@@ -71,11 +74,57 @@ static void enter(struct machine *m, struct profile *p, uint8_t to)
     }
 }
 
+uint64_t profile_rank(const struct machine *m, name_id id)
+{
+    const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, id);
+    return ns ? (uint64_t)!ns->bridges << 32 | ns->priority : UINT64_MAX;
+}
+
+size_t profile_witness(const struct machine *m, const struct record *r)
+{
+    size_t best = 0;
+    uint64_t best_rank = UINT64_MAX;
+    for (size_t i = 0; i < r->n_ids && i < RECORD_IDS && r->n_ids > 1; i++) {
+        uint64_t rank = profile_rank(m, r->ids[i].id.ns);
+        if (rank < best_rank) {
+            best = i;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+/* Leaves nothing personal in a record that has fetched all. */
+static void keep_digests(struct machine *m, struct record *r)
+{
+    size_t witness = profile_witness(m, r);
+    struct record_id *ids = arena_must(&m->scratch, r->n_ids * sizeof *ids);
+    uint8_t *room = arena_must(&m->scratch, r->n_ids * IDENTITY_DIGEST_SIZE);
+    for (size_t i = 0; i < r->n_ids; i++, room += IDENTITY_DIGEST_SIZE) {
+        const struct record_id *from = &r->ids[(witness + i) % r->n_ids];
+        ids[i] = (struct record_id){.id = identity_of_digest(identity_digest(from->id), room),
+                                    .version = from->version};
+    }
+    r->ids = ids;
+    r->cap_ids = r->n_ids;
+    overflow_dissolve(m, r);
+}
+
+one_id profile_next(struct machine *m, const struct record *r, struct identity id)
+{
+    struct record_moved moved;
+    if (overflow_find_moved(m, r, id, &moved) && record_find(r, id) < 0)
+        return moved.to;
+    return r->state == PROFILE_REDIRECT ? r->target : 0;
+}
+
 void profile_move(struct machine *m, struct profile *p, uint8_t to)
 {
     assert(p->rec.state < STATES && to < STATES && may_move[p->rec.state][to]);
     if (has_content(p->rec.state) && !has_content(to))
         profile_drop_content(m, p);
+    if (to == PROFILE_REDIRECT || to == PROFILE_ERASING)
+        keep_digests(m, &p->rec);
     if (to != PROFILE_MERGING)
         p->rec.evid_a = p->rec.evid_b = (struct identity){0};
     if (to == PROFILE_LIVE) {
@@ -179,10 +228,24 @@ void profile_save(struct machine *m, struct profile *p)
     p->view_changed = false;
 }
 
+void profile_save_all(struct machine *m, struct profile *p)
+{
+    struct fragment f;
+    if (p->rec.n_ids == 1 && fragment_get(m, p->rec.ids[0].handle, &f)) {
+        f.memory = p->memory;
+        fragment_put(m, p->rec.ids[0].handle, &f);
+        store_del(m->o.store, view_key(m, p->id));
+    }
+    p->changed = p->view_changed = true;
+    profile_save(m, p);
+}
+
 void profile_bind(struct machine *m, struct profile *p, struct identity id, uint32_t version)
 {
     struct record_id row = {.id = id, .version = version, .handle = machine_new_handle(m)};
     struct fragment f = {.facts = facts_of_identity(m, id)};
+    if (p->rec.n_ids == 0)
+        f.memory = p->memory;
     record_add_id(&p->rec, &m->scratch, &row);
     fragment_put(m, row.handle, &f);
     entry_put(m, id, (struct entry){p->id, version});

@@ -1,5 +1,6 @@
 /* The reads: where a profile or identity is, its view, what is left behind, what was refused. */
-#include "state.h"
+#include "erase.h"
+#include "part.h"
 
 #include <stdlib.h>
 
@@ -34,26 +35,75 @@ static void reply_merging(struct machine *m, const struct profile *p, bool want_
         reply_fail(out, ERR_NOMEM, "no memory for the content");
 }
 
-void reply_locate(struct machine *m, const struct profile *p, struct identity id, bool want_content,
+static struct identity digest_in(struct arena *arena, uint64_t digest)
+{
+    uint8_t room[IDENTITY_DIGEST_SIZE];
+    struct identity id = identity_of_digest(digest, room);
+    return (struct identity){id.ns, arena_copy(arena, id.value)};
+}
+
+/* `id` lives in the arena. */
+static void reply_holder(struct identity id, uint32_t version, struct arena *arena,
+                         struct reply *out)
+{
+    out->holders = arena_alloc(arena, sizeof *out->holders);
+    if (!out->holders || !id.value.data) {
+        reply_fail(out, ERR_NOMEM, "no memory for the reply");
+        return;
+    }
+    out->holders[out->n_holders++] = (struct holder){id, version};
+    out->version = version;
+}
+
+static void reply_state(struct machine *m, const struct profile *p, bool want_content,
+                        struct arena *arena, struct reply *out)
+{
+    const struct record *r = &p->rec;
+    if (r->state == PROFILE_LIVE)
+        *out = (struct reply){.status = REPLY_HERE, .profile = p->id, .epoch = r->epoch};
+    else if (r->state == PROFILE_MERGING)
+        reply_merging(m, p, want_content, arena, out);
+    else if (r->state == PROFILE_REDIRECT)
+        *out = (struct reply){.status = REPLY_GOTO, .profile = r->target};
+    else
+        erase_reply(m, p, want_content, arena, out);
+}
+
+static void reply_not_held(struct machine *m, const struct profile *p, struct identity id,
+                           uint32_t least, struct reply *out)
+{
+    struct record_moved moved;
+    if (overflow_find_moved(m, &p->rec, id, &moved) && moved.version >= least)
+        *out = (struct reply){.status = REPLY_GOTO,
+                              .profile = moved.to,
+                              .other = p->id,
+                              .reason = moved.is_freed ? REFUSAL_FREED : REFUSAL_NONE};
+    else if (p->rec.state == PROFILE_REDIRECT)
+        *out = (struct reply){.status = REPLY_GOTO, .profile = p->rec.target};
+    else
+        *out = (struct reply){.status = REPLY_ELSE, .profile = p->id, .epoch = p->rec.epoch};
+}
+
+void reply_locate(struct machine *m, const struct profile *p, const struct command *c,
                   struct arena *arena, struct reply *out)
 {
     const struct record *r = &p->rec;
-    bool asked = id.ns != 0;
-    ptrdiff_t at = asked ? record_find(r, id) : -1;
-    bool content = r->state == PROFILE_LIVE || r->state == PROFILE_MERGING;
-    one_id moved = asked && !(content && at >= 0) ? record_moved_to(r, id) : 0;
-    if (moved) {
-        *out = (struct reply){.status = REPLY_GOTO, .profile = moved};
-    } else if (r->state == PROFILE_MERGING && (!asked || at >= 0)) {
-        reply_merging(m, p, want_content, arena, out);
-    } else if (r->state == PROFILE_REDIRECT) {
-        *out = (struct reply){.status = REPLY_GOTO, .profile = r->target};
-    } else {
-        bool here = r->state == PROFILE_LIVE && (!asked || at >= 0);
-        *out = (struct reply){.status = here ? REPLY_HERE : REPLY_ELSE,
-                              .profile = p->id,
-                              .epoch = r->epoch,
-                              .version = here && asked ? r->ids[at].version : 0};
+    uint32_t least = command_is_read(c->type) ? c->version : 0;
+    ptrdiff_t at = c->n_ids ? record_find(r, c->ids[0]) : -1;
+    if (c->n_ids && (at < 0 || (r->ids[at].version < least && r->state != PROFILE_LIVE))) {
+        reply_not_held(m, p, c->ids[0], least, out);
+        return;
+    }
+    reply_state(m, p, c->want_content, arena, out);
+    if (at >= 0) {
+        struct identity id = r->ids[at].id;
+        out->version = r->ids[at].version;
+        if (out->status == REPLY_HERE && c->ids[0].ns == NAMESPACE_DIGEST)
+            reply_holder((struct identity){id.ns, arena_copy(arena, id.value)}, out->version, arena,
+                         out);
+    } else if (out->status == REPLY_GOTO || out->status == REPLY_MERGING) {
+        const struct record_id *witness = &r->ids[profile_witness(m, r)];
+        reply_holder(digest_in(arena, identity_digest(witness->id)), witness->version, arena, out);
     }
 }
 
@@ -63,19 +113,15 @@ static void reply_to_a_guest(struct machine *m, const struct profile *p, const s
 {
     if (out->status != REPLY_HERE || c->held.len == 0)
         return;
-    if (limits_refuse(m, &p->rec, c->held)) {
-        *out = (struct reply){.status = REPLY_REFUSED, .profile = p->id, .reason = REFUSAL_LIMIT};
+    enum refusal reason = limits_refuse(m, &p->rec, c->held, c->mandate);
+    if (reason != REFUSAL_NONE) {
+        *out = (struct reply){.status = REPLY_REFUSED, .profile = p->id, .reason = reason};
         return;
     }
     out->gate = p->rec.gate;
     out->held = limits_held(m, &p->rec, NULL, 0, arena);
     if (limits_are_tight(m, &p->rec, c->held))
         out->reason = REFUSAL_LIMIT;
-}
-
-static struct identity asked_identity(const struct command *c)
-{
-    return c->n_ids ? c->ids[0] : (struct identity){0};
 }
 
 /* Every event that meets a merging profile helps it: it fetches the content and writes it into the
@@ -113,7 +159,7 @@ void read_locate(struct machine *m, msec_t now_ms, const struct command *c, stru
     } else if (helped && is_lent_out(helped, now_ms)) {
         reply_fail(out, ERR_BUSY, "others are finishing this merge");
     } else if (profile_load_with(m, c->profile, c->ids, c->n_ids, &p)) {
-        reply_locate(m, &p, asked_identity(c), c->want_content, arena, out);
+        reply_locate(m, &p, c, arena, out);
         reply_to_a_guest(m, &p, c, arena, out);
         if (helped)
             lend(helped, now_ms, out->content.len);
@@ -122,35 +168,64 @@ void read_locate(struct machine *m, msec_t now_ms, const struct command *c, stru
     }
 }
 
-static void pack(struct machine *m, struct profile *p, struct arena *arena, struct reply *out)
+static bool pack_aspect(struct machine *m, struct profile *p, const struct command *c,
+                        struct arena *arena, struct bytes *out)
 {
-    if (!view_pack(m, p, arena, &out->content))
-        reply_fail(out, ERR_NOMEM, "no memory for the profile");
+    profile_load_view(m, p);
+    switch ((enum aspect)c->aspect) {
+    case ASPECT_PROFILE:
+        return view_pack(m, p, arena, out);
+    case ASPECT_GRAPH:
+    case ASPECT_UNLINK:
+    case ASPECT_FREE:
+    case ASPECT_ERASE:
+        return preview_pack(m, p, c, arena, out);
+    case ASPECT_RECEIPT:
+    case ASPECT_END:
+        break;
+    }
+    return true;
 }
 
+static void pack(struct machine *m, struct profile *p, const struct command *c, struct arena *arena,
+                 struct reply *out)
+{
+    bool has_content = out->status == REPLY_HERE || out->status == REPLY_MERGING;
+    bool is_erased = out->status == REPLY_ERASING || out->status == REPLY_ERASED;
+    if (has_content && !pack_aspect(m, p, c, arena, &out->content))
+        reply_fail(out, ERR_NOMEM, "no memory for the profile");
+    if (is_erased && c->aspect == ASPECT_RECEIPT)
+        erase_pack_receipt(m, p->id, arena, out);
+}
+
+/* 0: nobody. */
+static one_id first_to_ask(struct machine *m, const struct command *c)
+{
+    struct entry e;
+    struct barrier barrier;
+    if (c->profile || c->n_ids == 0)
+        return c->profile;
+    if (entry_get(m, c->ids[0], &e))
+        return e.profile;
+    return c->aspect == ASPECT_RECEIPT && barrier_get(m, c->ids[0], &barrier) ? barrier.erased : 0;
+}
+
+/* A reader by One-ID must hear of its witness, and that this was freed. */
 void read_get(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
-    one_id at = c->profile;
-    struct entry e;
-    *out = (struct reply){.status = REPLY_ABSENT};
-    if (at == 0) {
-        if (c->n_ids == 0 || !entry_get(m, c->ids[0], &e))
-            return;
-        at = e.profile;
-    }
+    one_id at = first_to_ask(m, c);
     for (int hops = 0; hops < SPLIT_HOPS_MAX; hops++) {
         struct profile p;
-        if (!machine_owns(m, slot_of_one_id(at))) {
+        if (at && !machine_owns(m, slot_of_one_id(at))) {
             *out = (struct reply){.status = REPLY_GOTO, .profile = at};
             return;
         }
         *out = (struct reply){.status = REPLY_ABSENT};
         if (!profile_load_with(m, at, c->ids, c->n_ids, &p))
             return;
-        reply_locate(m, &p, asked_identity(c), false, arena, out);
-        if (out->status == REPLY_HERE || out->status == REPLY_MERGING)
-            pack(m, &p, arena, out);
-        if (out->status != REPLY_GOTO)
+        reply_locate(m, &p, c, arena, out);
+        pack(m, &p, c, arena, out);
+        if (out->status != REPLY_GOTO || c->n_ids == 0 || out->reason == REFUSAL_FREED)
             return;
         at = out->profile;
     }
@@ -204,7 +279,7 @@ static void sweep_row_of(struct sweeping *s, one_id id, struct sweep_row *out)
     if (!profile_load(s->m, id, &p))
         return;
     overflow_fetch_ids(s->m, &p.rec);
-    out->ids = arena_zalloc(s->arena, (p.rec.n_ids + 1) * sizeof *out->ids);
+    out->ids = arena_zalloc(s->arena, (p.rec.n_ids + p.rec.n_moved + 1) * sizeof *out->ids);
     out->absorbed = arena_zalloc(s->arena, (p.rec.n_absorbed + 1) * sizeof *out->absorbed);
     if (!out->ids || !out->absorbed)
         return;
@@ -213,6 +288,9 @@ static void sweep_row_of(struct sweeping *s, one_id id, struct sweep_row *out)
         struct holder *h = &out->ids[out->n_ids++];
         *h = (struct holder){{from.ns, arena_copy(s->arena, from.value)}, p.rec.ids[i].version};
     }
+    for (size_t i = 0; i < p.rec.n_moved; i++)
+        out->ids[out->n_ids++] =
+            (struct holder){digest_in(s->arena, p.rec.moved[i].digest), p.rec.moved[i].version};
     for (size_t i = 0; i < p.rec.n_absorbed; i++)
         out->absorbed[out->n_absorbed++] = p.rec.absorbed[i];
 }
@@ -295,10 +373,9 @@ void read_refused(struct machine *m, const struct command *c, struct arena *aren
         reply_fail(out, ERR_NOMEM, "no memory for the reply");
         return;
     }
-    for (; out->n_refusals < n; number++) {
-        if (!refused_get(m, number, &out->refusals[out->n_refusals]))
-            break;
-        copy_refused(arena, &out->refusals[out->n_refusals++]);
+    for (; out->n_refusals < n && number < m->next_refused; number++) {
+        if (refused_get(m, number, &out->refusals[out->n_refusals]))
+            copy_refused(arena, &out->refusals[out->n_refusals++]);
     }
     out->cursor = number < m->next_refused ? number - 1 : 0;
 }

@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { RECORD_VERSION = 2, FLAG_BORN_MERGING = 1, FLAG_TOO_LARGE = 2 };
+enum { RECORD_VERSION = 3, FLAG_BORN_MERGING = 1, FLAG_TOO_LARGE = 2 };
+enum { TAG_HAS_LEFT = 1, TAG_IS_FREE = 2 };
 
 enum section {
     SECTION_IDS = 1,
@@ -14,7 +15,6 @@ enum section {
     SECTION_EVIDENCE,
     SECTION_EDGES,
     SECTION_MOVED,
-    SECTION_OUTBOX,
     SECTION_ABSORBED,
     SECTION_MORE,
 };
@@ -57,8 +57,10 @@ void never_links_put(struct buf *out, const struct never_link *tags, size_t n)
 {
     buf_put_varint(out, n);
     for (size_t i = 0; i < n; i++) {
-        buf_put_u64(out, tags[i].sid);
-        buf_put_u8(out, tags[i].side);
+        buf_put_u64(out, tags[i].number);
+        buf_put_u8(out, (uint8_t)((tags[i].has_left ? TAG_HAS_LEFT : 0) |
+                                  (tags[i].is_free ? TAG_IS_FREE : 0)));
+        buf_put_bytes(out, tags[i].by);
     }
 }
 
@@ -74,32 +76,65 @@ bool never_links_take(struct reader *r, struct arena *arena, struct never_link *
     *out = arena_must(arena, (size_t)count * sizeof **out);
     *n = (size_t)count;
     for (size_t i = 0; i < *n; i++) {
-        (*out)[i].sid = reader_u64(r);
-        (*out)[i].side = reader_u8(r);
+        (*out)[i].number = reader_u64(r);
+        uint8_t flags = reader_u8(r);
+        (*out)[i].has_left = (flags & TAG_HAS_LEFT) != 0;
+        (*out)[i].is_free = (flags & TAG_IS_FREE) != 0;
+        (*out)[i].by = arena_must_copy(arena, reader_bytes(r));
     }
     return r->ok;
+}
+
+void evidence_put(struct buf *out, const struct evidence *e)
+{
+    buf_put_bytes(out, e->message_id);
+    buf_put_bytes(out, e->source);
+    buf_put_zigzag(out, e->ts);
+    buf_put_u8(out, e->mandate);
+}
+
+bool evidence_take(struct reader *r, struct evidence *out)
+{
+    out->message_id = reader_bytes(r);
+    out->source = reader_bytes(r);
+    out->ts = reader_zigzag(r);
+    out->mandate = reader_u8(r);
+    return r->ok && out->message_id.len <= MESSAGE_ID_MAX && out->source.len <= SOURCE_MAX_LEN &&
+           out->mandate < MANDATE_END;
+}
+
+void moved_put(struct buf *out, const struct record_moved *moved)
+{
+    buf_put_u64(out, moved->digest);
+    buf_put_u64(out, moved->to);
+    buf_put_u32(out, moved->version);
+    buf_put_u32(out, moved->attempt);
+    buf_put_u8(out, moved->is_freed);
+}
+
+bool moved_take(struct reader *r, struct record_moved *out)
+{
+    out->digest = reader_u64(r);
+    out->to = reader_u64(r);
+    out->version = reader_u32(r);
+    out->attempt = reader_u32(r);
+    out->is_freed = reader_u8(r) != 0;
+    return r->ok && out->to != 0;
 }
 
 void edge_put(struct buf *out, const struct record_edge *e)
 {
     buf_put_varint(out, e->a);
     buf_put_varint(out, e->b);
-    buf_put_bytes(out, e->message_id);
-    buf_put_bytes(out, e->source);
-    buf_put_zigzag(out, e->ts);
+    evidence_put(out, &e->by);
 }
 
 bool edge_take(struct reader *r, size_t n_ids, struct record_edge *out)
 {
     uint64_t a = reader_varint(r), b = reader_varint(r);
-    out->message_id = reader_bytes(r);
-    out->source = reader_bytes(r);
-    out->ts = reader_zigzag(r);
-    if (!r->ok || a >= n_ids || b >= n_ids || a > UINT32_MAX || b > UINT32_MAX)
-        return false;
     out->a = (uint32_t)a;
     out->b = (uint32_t)b;
-    return out->message_id.len <= MESSAGE_ID_MAX && out->source.len <= SOURCE_MAX_LEN;
+    return evidence_take(r, &out->by) && a < n_ids && b < n_ids;
 }
 
 /* --- writing --- */
@@ -145,6 +180,7 @@ static void put_merge(const struct record *r, struct buf *out)
     at = section_begin(out, SECTION_EVIDENCE);
     identity_put(out, r->evid_b);
     identity_put(out, r->evid_a);
+    evidence_put(out, &r->evidence);
     section_end(out, at);
 }
 
@@ -164,22 +200,8 @@ static void put_edges(const struct record *r, struct buf *out)
 static void put_moved(const struct record *r, struct buf *out)
 {
     size_t at = section_begin(out, SECTION_MOVED);
-    buf_put_varint(out, r->n_moved);
-    for (size_t i = 0; i < r->n_moved; i++) {
-        identity_put(out, r->moved[i].id);
-        buf_put_u64(out, r->moved[i].to);
-    }
-    section_end(out, at);
-}
-
-static void put_outbox(const struct record *r, struct buf *out)
-{
-    size_t at = section_begin(out, SECTION_OUTBOX);
-    buf_put_varint(out, r->n_outbox);
-    for (size_t i = 0; i < r->n_outbox; i++) {
-        buf_put_u64(out, r->outbox[i].to);
-        buf_put_bytes(out, r->outbox[i].content);
-    }
+    for (size_t i = 0; i < r->n_moved && i < RECORD_MOVED; i++)
+        moved_put(out, &r->moved[i]);
     section_end(out, at);
 }
 
@@ -196,6 +218,7 @@ static void put_more(const struct record *r, struct buf *out)
     size_t at = section_begin(out, SECTION_MORE);
     table_put(out, &r->more);
     buf_put_u8(out, r->has_more_tags);
+    buf_put_varint(out, r->more_moved);
     buf_put_varint(out, r->n_counts);
     for (size_t i = 0; i < r->n_counts; i++) {
         buf_put_u32(out, r->counts[i].ns);
@@ -220,8 +243,6 @@ void record_encode(const struct record *r, struct buf *out)
         put_edges(r, out);
     if (r->n_moved)
         put_moved(r, out);
-    if (r->n_outbox)
-        put_outbox(r, out);
     if (r->n_absorbed)
         put_absorbed(r, out);
     if (r->more.n)
@@ -281,29 +302,13 @@ static bool take_edges(struct reader *r, struct arena *arena, struct record *out
 
 static bool take_moved(struct reader *r, struct arena *arena, struct record *out)
 {
-    if (!take_count(r, 14, &out->n_moved))
-        return false;
-    out->cap_moved = out->n_moved;
-    out->moved = arena_must(arena, out->cap_moved * sizeof *out->moved);
-    for (size_t i = 0; i < out->n_moved; i++) {
-        if (!identity_take(r, &out->moved[i].id))
+    struct record_moved moved;
+    while (reader_left(r) > 0) {
+        if (!moved_take(r, &moved))
             return false;
-        out->moved[i].to = reader_u64(r);
+        record_add_moved(out, arena, &moved);
     }
-    return r->ok;
-}
-
-static bool take_outbox(struct reader *r, struct arena *arena, struct record *out)
-{
-    if (!take_count(r, 9, &out->n_outbox))
-        return false;
-    out->cap_outbox = out->n_outbox;
-    out->outbox = arena_must(arena, out->cap_outbox * sizeof *out->outbox);
-    for (size_t i = 0; i < out->n_outbox; i++) {
-        out->outbox[i].to = reader_u64(r);
-        out->outbox[i].content = reader_bytes(r);
-    }
-    return r->ok;
+    return true;
 }
 
 static bool take_absorbed(struct reader *r, struct arena *arena, struct record *out)
@@ -321,7 +326,7 @@ static bool take_more(struct reader *r, struct arena *arena, struct record *out)
     if (!table_take(r, &out->more))
         return false;
     out->has_more_tags = reader_u8(r) != 0;
-    if (!take_count(r, 8, &out->n_counts))
+    if (!take_u32(r, &out->more_moved) || !take_count(r, 8, &out->n_counts))
         return false;
     out->counts = arena_must(arena, out->n_counts * sizeof *out->counts);
     for (size_t i = 0; i < out->n_counts; i++) {
@@ -340,13 +345,12 @@ static bool take_section(unsigned kind, struct reader *r, struct arena *arena, s
         out->target = reader_u64(r);
         return take_u32(r, &out->target_gate) && out->target != 0;
     case SECTION_EVIDENCE:
-        return identity_take(r, &out->evid_b) && identity_take(r, &out->evid_a);
+        return identity_take(r, &out->evid_b) && identity_take(r, &out->evid_a) &&
+               evidence_take(r, &out->evidence);
     case SECTION_EDGES:
         return take_edges(r, arena, out);
     case SECTION_MOVED:
         return take_moved(r, arena, out);
-    case SECTION_OUTBOX:
-        return take_outbox(r, arena, out);
     case SECTION_ABSORBED:
         return take_absorbed(r, arena, out);
     case SECTION_MORE:
@@ -364,7 +368,8 @@ static bool is_sound(const struct record *r)
     case PROFILE_MERGING:
         return r->n_ids > 0 && r->target != 0 && r->evid_b.ns != 0 && r->evid_a.ns != 0;
     case PROFILE_REDIRECT:
-        return r->target != 0;
+        return r->n_ids > 0 && r->target != 0;
+    case PROFILE_ERASING:
     case PROFILE_ERASED:
         return true;
     default:
@@ -398,6 +403,7 @@ bool record_decode(struct bytes in, struct arena *arena, struct record *out)
     out->stored_ids = out->n_ids;
     out->stored_edges = out->n_edges;
     out->stored_absorbed = out->n_absorbed;
+    out->stored_moved = out->n_moved;
     return is_sound(out);
 }
 
@@ -406,19 +412,10 @@ bool record_decode(struct bytes in, struct arena *arena, struct record *out)
 ptrdiff_t record_find(const struct record *r, struct identity id)
 {
     for (size_t i = 0; i < r->n_ids; i++) {
-        if (identity_equal(r->ids[i].id, id))
+        if (identity_matches(r->ids[i].id, id))
             return (ptrdiff_t)i;
     }
     return -1;
-}
-
-one_id record_moved_to(const struct record *r, struct identity id)
-{
-    for (size_t i = 0; i < r->n_moved; i++) {
-        if (identity_equal(r->moved[i].id, id))
-            return r->moved[i].to;
-    }
-    return 0;
 }
 
 bool record_has_absorbed(const struct record *r, one_id loser)
@@ -497,12 +494,15 @@ void record_count_more(struct record *r, struct arena *arena, name_id ns)
     r->counts = more;
 }
 
-void record_clear_moved(struct record *r, struct identity id)
+void record_add_moved(struct record *r, struct arena *arena, const struct record_moved *moved)
 {
-    for (size_t i = 0; i < r->n_moved; i++) {
-        if (identity_equal(r->moved[i].id, id)) {
-            r->moved[i] = r->moved[--r->n_moved];
-            return;
-        }
-    }
+    r->moved = grown(arena, r->moved, r->n_moved, &r->cap_moved, sizeof *r->moved);
+    r->moved[r->n_moved++] = *moved;
+}
+
+void record_add_tag(struct record_id *id, struct arena *arena, struct never_link tag)
+{
+    size_t cap = id->n_tags;
+    id->tags = grown(arena, id->tags, id->n_tags, &cap, sizeof *id->tags);
+    id->tags[id->n_tags++] = tag;
 }

@@ -1,7 +1,5 @@
 #include "state.h"
 
-#include <base/hash.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -173,114 +171,6 @@ struct bytes facts_of_identity(struct machine *m, struct identity id)
     facts_builder_init(&b, &m->scratch);
     facts_builder_add(&b, &f);
     return facts_built(m, &b);
-}
-
-/* --- refused links --- */
-
-static uint64_t pair_hash(const struct refused_row *row)
-{
-    uint64_t seed = hash_u64((uint64_t)row->id.ns << 32 | row->with.ns) + (uint64_t)row->reason;
-    return hash64_seed(row->with.value, hash64_seed(row->id.value, seed));
-}
-
-/* The number of the pair's row; 0: there is none. */
-static uint64_t pair_number(struct machine *m, uint64_t hash)
-{
-    struct bytes value;
-    if (!store_get(m->o.store, key_of_number(m, 'x', hash), &value))
-        return 0;
-    struct reader r = reader_of(value);
-    uint64_t number = reader_u64(&r);
-    if (!r.ok || number == 0)
-        machine_damaged(m, "refused pair");
-    return number;
-}
-
-/* Two pairs may have one hash: then the row is of the other one. */
-static bool find_pair(struct machine *m, const struct refused_row *row, uint64_t hash,
-                      struct refused_row *out)
-{
-    uint64_t number = pair_number(m, hash);
-    return number && refused_get(m, number, out) && out->reason == row->reason &&
-           identity_equal(out->id, row->id) && identity_equal(out->with, row->with);
-}
-
-static void put_pair(struct machine *m, const struct refused_row *row)
-{
-    buf_reset(&m->row);
-    buf_put_zigzag(&m->row, row->at);
-    buf_put_u64(&m->row, row->profile);
-    buf_put_u8(&m->row, (uint8_t)row->reason);
-    buf_put_u32(&m->row, row->id.ns);
-    buf_put_bytes(&m->row, row->id.value);
-    buf_put_u32(&m->row, row->with.ns);
-    buf_put_bytes(&m->row, row->with.value);
-    buf_put_bytes(&m->row, row->message_id);
-    buf_put_bytes(&m->row, row->source);
-    buf_put_varint(&m->row, row->times);
-    store_put(m->o.store, key_of_number(m, 'X', row->number), buf_bytes(&m->row));
-}
-
-static void drop_pair(struct machine *m, uint64_t number)
-{
-    struct refused_row row;
-    if (!refused_get(m, number, &row))
-        return;
-    uint64_t hash = pair_hash(&row);
-    if (pair_number(m, hash) == number)
-        store_del(m->o.store, key_of_number(m, 'x', hash));
-    store_del(m->o.store, key_of_number(m, 'X', number));
-}
-
-static void begin_pair(struct machine *m, uint64_t number, uint64_t hash)
-{
-    buf_reset(&m->row);
-    buf_put_u64(&m->row, number);
-    store_put(m->o.store, key_of_number(m, 'x', hash), buf_bytes(&m->row));
-    if (number > REFUSED_KEPT)
-        drop_pair(m, number - REFUSED_KEPT);
-}
-
-void refused_note(struct machine *m, const struct refused_row *event)
-{
-    struct refused_row row = *event, before;
-    uint64_t hash = pair_hash(event);
-    if (find_pair(m, event, hash, &before)) {
-        row.number = before.number;
-        row.times = before.times + 1;
-    } else {
-        row.number = m->next_refused++;
-        row.times = 1;
-        begin_pair(m, row.number, hash);
-    }
-    put_pair(m, &row);
-    m->counters.refused++;
-    size_t slots = sizeof m->counters.refused_by / sizeof m->counters.refused_by[0];
-    if ((size_t)row.reason < slots)
-        m->counters.refused_by[row.reason]++;
-    m->dirty = true;
-}
-
-bool refused_get(struct machine *m, uint64_t number, struct refused_row *out)
-{
-    struct bytes value;
-    if (!store_get(m->o.store, key_of_number(m, 'X', number), &value))
-        return false;
-    struct reader r = reader_of(value);
-    *out = (struct refused_row){.number = number};
-    out->at = reader_zigzag(&r);
-    out->profile = reader_u64(&r);
-    out->reason = (enum refusal)reader_u8(&r);
-    out->id.ns = reader_u32(&r);
-    out->id.value = reader_bytes(&r);
-    out->with.ns = reader_u32(&r);
-    out->with.value = reader_bytes(&r);
-    out->message_id = reader_bytes(&r);
-    out->source = reader_bytes(&r);
-    out->times = reader_varint(&r);
-    if (!r.ok)
-        machine_damaged(m, "refused link");
-    return r.ok;
 }
 
 /* --- tombstones --- */

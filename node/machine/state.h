@@ -30,6 +30,7 @@ struct machine {
     uint64_t last_lamport;
     uint32_t last_seq;
     uint64_t next_handle, next_refused;
+    uint64_t barriers;           /* ever written; without any, new identities need no look-up */
     uint64_t erasures;           /* machine_erasures */
     struct shard_stats counters; /* those that the machine keeps */
     bool dirty;                  /* something of the above is to be written */
@@ -114,9 +115,12 @@ struct bytes facts_joined(struct machine *m, struct bytes a, struct bytes b);
 /* The same of any number. */
 struct bytes facts_folded(struct machine *m, const struct bytes *parts, size_t n);
 
-/* Counts a refusal with the row of its pair; `number` and `times` are found here. */
+/* refused.c. Counts a refusal with the row of its pair; `number` and `times` are found here. */
 void refused_note(struct machine *m, const struct refused_row *event);
+/* False: it is not kept, or was forgotten. */
 bool refused_get(struct machine *m, uint64_t number, struct refused_row *out);
+/* Empties the rows that name the identity. */
+void refused_forget(struct machine *m, struct identity id);
 
 /* 't' rows. */
 void tombstone_put(struct machine *m, one_id p, bool born_merging);
@@ -149,6 +153,14 @@ void profile_view_is(struct machine *m, struct profile *p, const struct fragment
 /* The row that a profile of several identities has for its view. False: damaged. */
 bool view_row_take(struct bytes row, struct memory *memory, struct bytes *view);
 void profile_set_view(struct profile *p, struct bytes view);
+/* Writes message ids and view where the number of its identities wants them, and the record. */
+void profile_save_all(struct machine *m, struct profile *p);
+/* Of a namespace: the lowest of an event is its primary. */
+uint64_t profile_rank(const struct machine *m, name_id id);
+/* The place of the identity that an old One-ID follows: its strongest. */
+size_t profile_witness(const struct machine *m, const struct record *r);
+/* Where to look next for an identity that the record does not hold with content; 0: nowhere. */
+one_id profile_next(struct machine *m, const struct record *r, struct identity id);
 /* Writes what changed. */
 void profile_save(struct machine *m, struct profile *p);
 
@@ -172,6 +184,12 @@ void overflow_fetch_ids(struct machine *m, struct record *r);
 /* ... and all edges. */
 void overflow_fetch_all(struct machine *m, struct record *r);
 bool overflow_has_absorbed(struct machine *m, const struct record *r, one_id loser);
+bool overflow_find_moved(struct machine *m, const struct record *r, struct identity id,
+                         struct record_moved *out);
+/* A copy with everything, also of a record that this command has added to. */
+struct record overflow_whole(struct machine *m, struct record *r);
+/* Deletes the table of a record that has fetched all: then anything in it may change or go. */
+void overflow_dissolve(struct machine *m, struct record *r);
 /* Writes what is new; the record's row is the caller's. */
 void overflow_store(struct machine *m, struct record *r);
 
@@ -235,6 +253,7 @@ struct content_id {
 };
 struct content {
     bool born_merging;
+    struct evidence evidence; /* for the merge */
     struct content_id *ids;
     size_t n_ids;
     struct record_edge *edges;
@@ -269,25 +288,50 @@ void emit_profile(struct machine *m, struct profile *p);
 /* --- limits.c --- */
 
 /* May the identities of `l` come to `w`? REFUSAL_NONE, LIMIT or NEVER_LINK. */
-enum refusal merge_refusal(struct machine *m, const struct record *w, const struct record *l);
+enum refusal merge_refusal(struct machine *m, struct record *w, struct record *l,
+                           enum mandate mandate);
+/* After an operator's merge: drops the tags of which the profile holds both sides. */
+void limits_lift(struct machine *m, struct profile *p);
+/* Of a record that has fetched all. */
+bool limits_has_both_sides(struct machine *m, const struct record *r);
 /* How many more identities of the namespace it may take. */
 uint32_t limits_room(const struct machine *m, const struct record *r, name_id ns);
 /* How many identities of each namespace it holds, and how many of `coming` are of it: as struct
  * command has it. Empty: no memory. */
 struct bytes limits_held(struct machine *m, const struct record *r, const struct identity *coming,
                          size_t n_coming, struct arena *arena);
-/* Would a limit break if `r` merged with a profile of another shard that holds `held`? False where
- * `held` is empty. */
-bool limits_refuse(const struct machine *m, const struct record *r, struct bytes held);
+/* As merge_refusal, as far as `held` says it of a profile at another shard. */
+enum refusal limits_refuse(const struct machine *m, const struct record *r, struct bytes held,
+                           enum mandate mandate);
 /* Would one break if that profile came to `r` together with all that is coming to it? */
 bool limits_are_tight(const struct machine *m, const struct record *r, struct bytes held);
 
+/* --- over_limit: newest (newest.c) --- */
+
+/* Does the profile still trade old identities of the namespace for new ones? */
+bool newest_applies(const struct schema_namespace *ns, const struct record *r);
+/* As limits_room, for an event that may displace identities which were linked before it. */
+uint32_t newest_room(struct machine *m, struct record *r, const struct command *c,
+                     const struct schema_namespace *ns);
+/* Frees the oldest beyond each limit, after event `c`. Returns their ERASING record; 0: none. */
+one_id newest_trim(struct machine *m, struct profile *p, const struct command *c);
+/* The place of the one that was linked last, or -1. The record has fetched all. */
+ptrdiff_t newest_current(struct machine *m, const struct record *r, name_id ns);
+
 /* --- commands --- */
+
+static inline struct evidence evidence_of(const struct command *c)
+{
+    return (struct evidence){c->message_id, c->source, c->ts, c->mandate};
+}
+/* An operator's word counts once: a copy of a message that the person has is like any event's. */
+enum mandate merge_mandate(struct machine *m, const struct profile *p, const struct evidence *e);
 
 void apply_event(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
 
-void merge_claim(struct machine *m, const struct command *c, struct reply *out);
+void merge_claim(struct machine *m, const struct command *c, struct arena *arena,
+                 struct reply *out);
 void merge_freeze(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);
 void merge_absorb(struct machine *m, const struct command *c, struct arena *arena,
@@ -346,10 +390,11 @@ void read_sweep(struct machine *m, msec_t now_ms, const struct command *c, struc
                 struct reply *out);
 void read_refused(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);
-/* The state of a loaded profile as LOCATE says it; `id` may be empty (ns 0). */
-void reply_locate(struct machine *m, const struct profile *p, struct identity id, bool want_content,
+/* The state of a loaded profile as LOCATE says it. Of a LOCATE or GET `version` counts. */
+void reply_locate(struct machine *m, const struct profile *p, const struct command *c,
                   struct arena *arena, struct reply *out);
-/* The packed profile. */
+const char *view_namespace(const struct machine *m, name_id id);
+/* The packed profile. Its view is loaded. */
 bool view_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out);
 
 #endif

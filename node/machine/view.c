@@ -202,26 +202,48 @@ static void shape_events(struct shaping *s)
     }
 }
 
+const char *view_namespace(const struct machine *m, name_id id)
+{
+    const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, id);
+    return ns ? ns->name : id == NAMESPACE_FORMER ? NAMESPACE_FORMER_NAME : "?";
+}
+
 static void shape_ids(struct shaping *s, const struct record *r)
 {
     s->v->ids = take(s, r->n_ids, sizeof *s->v->ids);
     for (size_t i = 0; i < r->n_ids && !s->failed; i++) {
-        const struct schema_namespace *ns = schema_namespace_by_id(s->m->o.schema, r->ids[i].id.ns);
-        s->v->ids[s->v->n_ids++] = (struct profile_identity){
-            .ns = bytes_of_str(ns ? ns->name : "?"), .value = r->ids[i].id.value};
+        struct identity id = r->ids[i].id;
+        if (id.ns != NAMESPACE_FORMER)
+            s->v->ids[s->v->n_ids++] =
+                (struct profile_identity){bytes_of_str(view_namespace(s->m, id.ns)), id.value};
+    }
+}
+
+static void shape_current(struct shaping *s, struct record *r)
+{
+    const struct schema *schema = s->m->o.schema;
+    s->v->current = take(s, schema->n_namespaces, sizeof *s->v->current);
+    for (size_t i = 0; i < schema->n_namespaces && !s->failed; i++) {
+        const struct schema_namespace *ns = &schema->namespaces[i];
+        if (ns->keeps_newest && record_count(r, ns->id) > 1)
+            overflow_fetch_all(s->m, r);
+        ptrdiff_t at = ns->keeps_newest ? newest_current(s->m, r, ns->id) : -1;
+        if (at >= 0)
+            s->v->current[s->v->n_current++] =
+                (struct named_identity){bytes_of_str(ns->name), r->ids[at].id.value};
     }
 }
 
 bool view_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out)
 {
     struct profile_view v = {.id = p->id};
-    profile_load_view(m, p);
     overflow_fetch_ids(m, &p->rec);
     struct shaping s = {.m = m, .arena = &m->scratch, .view = p->view, .v = &v};
     s.facts = facts_decode(p->view, &m->scratch, &s.n_facts);
     if (!s.facts)
         return false;
     shape_ids(&s, &p->rec);
+    shape_current(&s, &p->rec);
     shape_traits(&s);
     shape_level(&s);
     shape_tags_and_channels(&s);

@@ -1,5 +1,5 @@
-/* The audit log: who did what only admins may, as JSON lines in a file of its own. No personal
- * data: names of segments, but no expressions. */
+/* The audit log: who changed a person or did what only admins may, as JSON lines in a file of its
+ * own. No personal data: One-IDs and names of segments, but no expressions. */
 #include "parts.h"
 
 #include <proto/security.h>
@@ -70,9 +70,17 @@ static bool append(const struct router *r, struct bytes line)
     return ok;
 }
 
-void audit_note(struct router *r, const struct sender *who, enum request_type type,
-                const char *subject, enum error_code outcome)
+static const char *subject_name(enum request_type type)
 {
+    if (request_changes_person(type))
+        return type == REQUEST_LINK ? "message" : "person";
+    return type == REQUEST_NODE_TASK ? "task" : "segment";
+}
+
+static bool note(struct router *r, const struct sender *who, enum request_type type,
+                 const char *subject, const char *outcome, one_id result)
+{
+    char id[17];
     char name[KEY_NAME_MAX + 1] = "", fingerprint[FINGERPRINT_SIZE] = "";
     struct buf line = {0};
     (void)security_describe(r->net, who, name, fingerprint);
@@ -81,12 +89,29 @@ void audit_note(struct router *r, const struct sender *who, enum request_type ty
     put_field(&line, "name", name);
     put_field(&line, "action", request_name(type));
     if (subject[0])
-        put_field(&line, type == REQUEST_NODE_TASK ? "task" : "segment", subject);
-    put_field(&line, "outcome", error_name(outcome));
+        put_field(&line, subject_name(type), subject);
+    put_field(&line, "outcome", outcome);
+    one_id_format(result, id);
+    if (result)
+        put_field(&line, "result", id);
     buf_put(&line, "}\n", 2);
-    if (!append(r, buf_bytes(&line)))
+    bool is_written = append(r, buf_bytes(&line));
+    if (!is_written)
         log_event(r->log, LOG_LEVEL_ERROR, "audit_not_written",
                   "fingerprint=%s action=%s outcome=%s errno=%d", fingerprint, request_name(type),
-                  error_name(outcome), errno);
+                  outcome, errno);
     buf_free(&line);
+    return is_written;
+}
+
+void audit_note(struct router *r, const struct sender *who, enum request_type type,
+                const char *subject, enum error_code outcome, one_id result)
+{
+    (void)note(r, who, type, subject, error_name(outcome), result);
+}
+
+bool audit_begin(struct router *r, const struct sender *who, enum request_type type,
+                 const char *subject)
+{
+    return subject && note(r, who, type, subject, "BEGUN", 0);
 }

@@ -3,6 +3,8 @@
 
 #include <proto/security.h>
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +37,8 @@ static bool names_segment(const struct request *q)
            q->type == REQUEST_UNWATCH;
 }
 
-/* A copy of the segment's name, perhaps empty, or what happens to which node; NULL: no memory. */
+/* A copy of the segment's name, perhaps empty, a One-ID, or what happens to which node; NULL: no
+ * memory. */
 static char *subject_of(const struct request *q)
 {
     char what[48];
@@ -43,6 +46,13 @@ static char *subject_of(const struct request *q)
         errands_describe(q, what, sizeof what);
         return strdup(what);
     }
+    if (q->type == REQUEST_LINK)
+        (void)snprintf(what, sizeof what, "link-%016" PRIx64 "%s", q->fingerprint,
+                       q->force ? " forced" : "");
+    else
+        one_id_format(q->profile, what);
+    if (request_changes_person(q->type))
+        return strdup(what);
     size_t len = names_segment(q) ? q->name.len : 0;
     char *s = calloc(1, len + 1);
     if (s && len)
@@ -53,14 +63,14 @@ static char *subject_of(const struct request *q)
 enum error_code gate_check(struct router *r, const struct sender *who, const struct request *q,
                            char **subject, struct error *err)
 {
-    unsigned role = request_role(q->type);
+    unsigned role = q->force ? ROLE_ADMIN : request_role(q->type);
     char *s = is_audited(q) ? subject_of(q) : NULL;
     *subject = s;
     if ((who->roles & role) == role)
         return ERR_OK;
     security_note_denied(r->net, who, role);
     if (is_audited(q))
-        audit_note(r, who, q->type, s ? s : "", ERR_DENIED);
+        audit_note(r, who, q->type, s ? s : "", ERR_DENIED, 0);
     free(s);
     *subject = NULL;
     return error_set(err, ERR_DENIED, "%s needs a key with the role %s", request_name(q->type),

@@ -271,7 +271,16 @@ enum error_code gate_check(struct router *r, const struct sender *who, const str
 
 /* --- audit.c --- */
 void audit_note(struct router *r, const struct sender *who, enum request_type type,
-                const char *subject, enum error_code outcome);
+                const char *subject, enum error_code outcome, one_id result);
+/* Notes a change of a person before it is made, since the router may not live to see its end.
+ * False: the line was not written. */
+bool audit_begin(struct router *r, const struct sender *who, enum request_type type,
+                 const char *subject);
+
+/* --- starts.c --- */
+/* Fills `w->start` and the keys of its hints. The saga's arena keeps what the request lent. */
+enum error_code starts_prepare(struct router *r, struct starting *w, const struct request *q,
+                               struct error *err);
 
 /* --- follows.c: batches of events of watched segments --- */
 void follows_start(struct router *r, struct task *t, const struct request *q, msec_t deadline_ms);

@@ -138,10 +138,10 @@ static void end_task(struct router *r, struct task *t)
     r->free_tasks[TASKS_MAX - r->n_tasks--] = t->number;
 }
 
-static void audit_end(struct router *r, struct task *t, enum error_code outcome)
+static void audit_end(struct router *r, struct task *t, enum error_code outcome, one_id result)
 {
     if (t->subject && t->client)
-        audit_note(r, &t->client->sender, t->type, t->subject, outcome);
+        audit_note(r, &t->client->sender, t->type, t->subject, outcome, result);
     free(t->subject);
     t->subject = NULL;
 }
@@ -150,6 +150,10 @@ static const char *answer_text(enum error_code code)
 {
     if (code == ERR_OK)
         return "";
+    if (code == ERR_ERASED)
+        return "the event is of a person who was erased";
+    if (code == ERR_CONFLICT)
+        return "the person has changed since the preview; look again";
     return code == ERR_TIMEOUT ? "no answer from the shards within the deadline" : error_text(code);
 }
 
@@ -199,7 +203,14 @@ static void answer_saga(struct router *r, struct task *t, const struct saga_answ
                             .refused = refused,
                             .n_refused = n,
                             .view = a->content,
+                            .aspect = a->aspect,
                             .age_ms = a->age_ms};
+    if (t->type == REQUEST_LINK && n > 0) {
+        resp.code = ERR_CONFLICT;
+        resp.text = bytes_of_str(refusal_text(refused[0].reason));
+    }
+    if (t->subject)
+        audit_end(r, t, resp.code, resp.profile);
     answer_task(r, t, &resp);
 }
 
@@ -282,7 +293,7 @@ static void learn_catalogue(struct router *r, struct catalogue *c)
 void tasks_end(struct router *r, struct task *t, const struct response *answered)
 {
     struct response resp = *answered;
-    audit_end(r, t, resp.code);
+    audit_end(r, t, resp.code, 0);
     if (t->client)
         answer_task(r, t, &resp);
     end_task(r, t);
@@ -291,7 +302,7 @@ void tasks_end(struct router *r, struct task *t, const struct response *answered
 static void end_gather(struct router *r, struct task *t, const struct response *answered)
 {
     struct response resp = *answered;
-    audit_end(r, t, resp.code);
+    audit_end(r, t, resp.code, 0);
     if (t == r->carrier)
         r->carrier = NULL;
     if (clock_mono_us() - t->began_us >= (usec_t)GATHER_RESEND_MS * 1000)
@@ -334,67 +345,6 @@ static bool ready_saga(struct task *t)
     if (t->saga)
         saga_reset(t->saga);
     return t->saga != NULL;
-}
-
-/* Kept until the event is taken: it may be refused, or prepared again. */
-static void on_ignored(void *ctx, struct bytes source, const char *what)
-{
-    struct task *t = ctx;
-    buf_put_bytes(&t->ignored, source);
-    buf_put_bytes(&t->ignored, bytes_of_str(what));
-}
-
-/* What the decoder lent lives as long as the message's arena: the saga keeps its own copy. */
-static enum error_code prepare_ingest(struct router *r, struct starting *w, const struct request *q,
-                                      struct error *err)
-{
-    struct saga_ingest *in = &w->start.in.ingest;
-    w->start.kind = SAGA_INGEST;
-    if (router_schema_number(r) == 0) /* the own file's would refuse sound events for good */
-        return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");
-    const struct cluster_config *logged = r->catalogue->schema->config;
-    const struct prepare_rules rules = {.schema = &logged->schema,
-                                        .is_strict = logged->is_strict,
-                                        .earliest_ms = logged->earliest_ms,
-                                        .now_ms = r->time_ms,
-                                        .client_ms = r->client_ms,
-                                        .on_ignored = on_ignored,
-                                        .ctx = w->task};
-    enum error_code rc = prepare_event(q->event, &rules, &r->scratch, in, &w->task->n_ignored, err);
-    if (rc != ERR_OK)
-        return rc;
-    in->schema = router_schema_number(r);
-    w->hints = prepare_keep(in, saga_arena(w->task->saga));
-    if (!w->hints)
-        return error_set(err, ERR_NOMEM, "event");
-    w->n = in->n_ids;
-    for (size_t i = 0; i < w->n; i++)
-        w->hints[i] = idcache_announce(r->cache, in->ids[i]);
-    return ERR_OK;
-}
-
-static enum error_code prepare_read(struct router *r, struct starting *w, const struct request *q,
-                                    struct error *err)
-{
-    struct saga_read *in = &w->start.in.read;
-    w->start.kind = SAGA_READ;
-    w->n = 0;
-    *in = (struct saga_read){.want_profile = q->type == REQUEST_PROFILE, .stale_ok = q->stale_ok};
-    if (q->type == REQUEST_PROFILE && q->id.ns.len == 0) {
-        in->profile = q->profile;
-        return q->profile ? ERR_OK
-                          : error_set(err, ERR_INVALID, "an identity or a One-ID is expected");
-    }
-    enum error_code rc = prepare_identity(&q->id, router_schema(r), &r->scratch, &in->id, err);
-    if (rc != ERR_OK)
-        return rc;
-    in->id.value = arena_copy(saga_arena(w->task->saga), in->id.value);
-    if (!in->id.value.data)
-        return error_set(err, ERR_NOMEM, "identity");
-    in->profile = idcache_announce(r->cache, in->id);
-    w->hints = &in->profile;
-    w->n = 1;
-    return ERR_OK;
 }
 
 static msec_t deadline_of(const struct router *r, const struct request *q)
@@ -454,8 +404,7 @@ static void start_all(struct router *r)
 static void refuse_request(struct router *r, struct task *t, enum error_code code, const char *text)
 {
     struct response resp = {.code = code, .text = bytes_of_str(text)};
-    answer_task(r, t, &resp);
-    end_task(r, t);
+    tasks_end(r, t, &resp);
 }
 
 static void start_saga(struct router *r, struct task *t, const struct request *q)
@@ -472,8 +421,7 @@ static void start_saga(struct router *r, struct task *t, const struct request *q
     w->start.seed = hash_u64(++r->seed);
     arena_reset(&r->scratch);
     struct error err;
-    enum error_code rc =
-        q->type == REQUEST_INGEST ? prepare_ingest(r, w, q, &err) : prepare_read(r, w, q, &err);
+    enum error_code rc = starts_prepare(r, w, q, &err);
     if (rc == ERR_OK)
         r->n_starting++;
     else
@@ -557,7 +505,8 @@ static void start_request(struct router *r, struct client_message *c, uint32_t i
     t->item = item;
     t->type = q->type;
     t->subject = subject;
-    if (q->type == REQUEST_INGEST || q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE)
+    if (q->type == REQUEST_INGEST || q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE ||
+        request_changes_person(q->type))
         start_saga(r, t, q);
     else if (q->type == REQUEST_WATCH || q->type == REQUEST_UNWATCH)
         follows_start(r, t, q, deadline_of(r, q));

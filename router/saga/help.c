@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-enum { HELP_ROUNDS_MAX = 64 };
+enum { HELP_ROUNDS_MAX = 64, FORGETS_AT_ONCE = 32 };
 
 /* --- closing: after ABSORBED, the index entries, then DONE --- */
 
@@ -57,7 +57,8 @@ bool closing_pump(struct saga *s)
             send_repair(s, &k->holders[s->closing_holder++], k->winner);
         if (s->closing_holder < k->n_holders)
             continue;
-        send_done(s, k);
+        if (k->loser)
+            send_done(s, k);
         s->closing++;
         s->closing_holder = 0;
     }
@@ -83,6 +84,8 @@ static void finish(struct saga *s)
         ingest_after_help(s);
     else if (s->kind == SAGA_SWEEP)
         sweep_after_help(s);
+    else if (s->kind == SAGA_CHANGE)
+        change_after_help(s);
     else {
         s->answer.helped = s->help.result == HELP_ABSORBED || s->help.result == HELP_ABORTED;
         saga_answer(s);
@@ -137,10 +140,69 @@ static void absorb(struct saga *s, const struct reply *r)
     saga_send(s, CALL_HELP, 0, slot_of_one_id(r->other), c);
 }
 
+/* --- an ERASING record: FORGET at the shards that it names, then DONE --- */
+
+static void pump_forgets(struct saga *s)
+{
+    struct forgetting *f = &s->help.forgetting;
+
+    for (; f->sent < f->n && s->pending < FORGETS_AT_ONCE; f->sent++)
+        saga_send(s, CALL_HELP, (uint32_t)f->sent, (slot_id)(f->slots[f->sent] % SLOT_COUNT),
+                  f->command);
+}
+
+static void forget(struct saga *s, const struct reply *r)
+{
+    struct command *c = saga_command(s, COMMAND_FORGET, 0);
+    size_t size = r->n_members * sizeof *r->members;
+
+    c->content = saga_copy(s, r->content);
+    s->help.epoch = r->epoch;
+    s->help.phase = HELP_FORGET;
+    s->help.forgetting = (struct forgetting){.command = c,
+                                             .slots = memcpy(saga_alloc(s, size), r->members, size),
+                                             .marks = saga_alloc(s, size),
+                                             .n = r->n_members};
+    pump_forgets(s);
+}
+
+static void on_forgotten(struct saga *s, uint32_t at, const struct reply *r)
+{
+    struct forgetting *f = &s->help.forgetting;
+
+    f->marks[at] = r->cursor;
+    if (r->status != REPLY_OK)
+        f->leftover = r->other ? r->other : s->help.at;
+    pump_forgets(s);
+}
+
+static void after_forgets(struct saga *s)
+{
+    const struct forgetting *f = &s->help.forgetting;
+    struct buf marks = {0};
+
+    if (f->leftover) {
+        locate(s, f->leftover);
+        return;
+    }
+    struct command *c = saga_command(s, COMMAND_DONE, s->help.at);
+    for (size_t i = 0; i < f->n; i++)
+        buf_put_varint(&marks, f->marks[i]);
+    c->epoch = s->help.epoch;
+    c->content = saga_copy(s, buf_bytes(&marks));
+    buf_free(&marks);
+    s->help.phase = HELP_CLOSE;
+    saga_send(s, CALL_CLOSE, 0, slot_of_one_id(s->help.at), c);
+}
+
+/* --- replies --- */
+
 static void on_located(struct saga *s, const struct reply *r)
 {
     if (r->status == REPLY_MERGING && r->n_ids == 2 && r->other != 0 && r->other < s->help.at)
         absorb(s, r);
+    else if (r->status == REPLY_ERASING && r->n_members > 0 && r->content.len > 0)
+        forget(s, r);
     else
         next_round(s);
 }
@@ -191,15 +253,18 @@ static void on_absorb(struct saga *s, const struct reply *r)
 
 void help_on_reply(struct saga *s, const struct call *c, const struct reply *r)
 {
-    (void)c;
     if (s->help.phase == HELP_LOCATE)
         on_located(s, r);
     else if (s->help.phase == HELP_ABSORB)
         on_absorb(s, r);
+    else if (s->help.phase == HELP_FORGET)
+        on_forgotten(s, c->at, r);
 }
 
 void help_settle(struct saga *s)
 {
-    if (s->help.phase == HELP_CLOSE && closing_pump(s))
+    if (s->help.phase == HELP_FORGET)
+        after_forgets(s);
+    else if (s->help.phase == HELP_CLOSE && closing_pump(s))
         next_round(s);
 }

@@ -55,6 +55,7 @@ void ingest_send_apply(struct saga *s)
     c->source = g->in.source;
     c->facts = g->in.facts;
     c->behaviour = g->in.behaviour;
+    c->mandate = (uint8_t)g->in.mandate;
     c->version = g->in.schema;
     saga_send(s, CALL_APPLY, 0,
               g->profile ? slot_of_one_id(g->profile) : slot_of_identity(g->in.ids[0]), c);
@@ -120,6 +121,7 @@ void ingest_start(struct saga *s, const struct saga_ingest *in)
     g->sent = g->skip + in->n_ids;
     g->links = NULL;
     g->losers = NULL;
+    g->detours = NULL;
     g->n_links = g->n_losers = g->n_sent = 0;
     g->hops = g->restarts = g->freezes = 0;
     ingest_apply(s);
@@ -197,7 +199,16 @@ static void on_apply(struct saga *s, const struct reply *r)
     g->next = NEXT_AGAIN;
     if (r->status == REPLY_OK || r->status == REPLY_DUP) {
         answer_ok(s, r);
+        g->help = r->other;
         g->next = NEXT_TAIL;
+    } else if (r->status == REPLY_REFUSED) {
+        s->answer = (struct saga_answer){.code = ERR_ERASED};
+        saga_answer(s);
+        g->help = r->other;
+        g->next = NEXT_TAIL;
+    } else if (r->status == REPLY_ERASING) {
+        g->help = r->profile;
+        g->next = NEXT_HELP;
     } else if (r->status == REPLY_STALE) {
         end_by_other_schema(s);
     } else if (r->status == REPLY_GOTO && r->profile != 0 && r->profile != g->profile) {
@@ -219,10 +230,33 @@ static void on_apply(struct saga *s, const struct reply *r)
     }
 }
 
+static void note_detour(struct saga *s, const struct call *c, const struct reply *r)
+{
+    if (!c->write || (r->status != REPLY_GOTO && r->status != REPLY_ABSENT &&
+                      r->status != REPLY_ELSE && r->status != REPLY_ERASED))
+        return;
+    struct detour *d = saga_alloc(s, sizeof *d);
+    *d = (struct detour){c->slot, s->u.ingest.detours};
+    s->u.ingest.detours = d;
+}
+
+/* An old hint has led data of an erased person into logs: their shards must scrub them. */
+static void forget_detours(struct saga *s)
+{
+    bool is_erased = s->answer.code == ERR_ERASED;
+
+    for (size_t i = 0; i < s->answer.n_refused; i++)
+        is_erased = is_erased || s->answer.refused[i].reason == REFUSAL_ERASED;
+    for (const struct detour *d = s->u.ingest.detours; is_erased && d && saga_has_room(s, 1);
+         d = d->next)
+        saga_send(s, CALL_CLOSE, 0, d->slot, saga_command(s, COMMAND_FORGET, 0));
+}
+
 void ingest_on_reply(struct saga *s, const struct call *c, const struct reply *r)
 {
     struct ingest *g = &s->u.ingest;
 
+    note_detour(s, c, r);
     switch (c->purpose) {
     case CALL_APPLY:
         on_apply(s, r);
@@ -240,6 +274,7 @@ void ingest_on_reply(struct saga *s, const struct call *c, const struct reply *r
     case CALL_CLOSE:
     case CALL_HELP:
     case CALL_READ:
+    case CALL_CHANGE:
     case CALL_SWEEP:
     case CALL_ROW:
         break;
@@ -250,8 +285,16 @@ void ingest_on_reply(struct saga *s, const struct call *c, const struct reply *r
  * the message turned out to be recorded already. */
 static void begin_tail(struct saga *s)
 {
+    one_id erasing = s->u.ingest.help;
+
+    if (erasing) {
+        s->u.ingest.help = 0;
+        help_start(s, erasing);
+        return;
+    }
     saga_move(s, STATE_TAIL);
     send_aborts(s);
+    forget_detours(s);
     if (closing_pump(s))
         saga_end(s);
 }
@@ -300,6 +343,10 @@ void ingest_after_help(struct saga *s)
 {
     struct ingest *g = &s->u.ingest;
 
+    if (s->answered) {
+        begin_tail(s);
+        return;
+    }
     if (s->help.result == HELP_ABSORBED && s->help.root == g->profile)
         g->profile = s->help.winner;
     ingest_again(s);
@@ -310,6 +357,8 @@ void ingest_on_refusal(struct saga *s, const struct identity pair[2], enum refus
     struct ingest *g = &s->u.ingest;
     const struct identity *primary = &g->in.ids[0];
 
+    if (g->in.mandate != MANDATE_EVENT) /* the refusal may be that of an event */
+        return;
     if (identity_equal(pair[0], *primary))
         skip_identity(g, pair[1], reason);
     else if (identity_equal(pair[1], *primary))

@@ -7,7 +7,8 @@
  *                    └─ OK, DUP (also out of ABSORB): answered ─> TAIL ─> END
  *       ─ read ───> READ <─> READ_BACKOFF        READ ─> END
  *       ─ help ───> HELP ─> END
- *       ─ sweep ──> SWEEP_ASK ─> HELP | CHECK ─> FIND ─> FIX ─> DROP ─> next row … ─> END
+ *       ─ change ─> CHANGE <─> HELP               CHANGE, HELP ─> TAIL ─> END
+ *       ─ sweep ──> SWEEP_ASK ─> HELP | CHECK ─> FIX ─> DROP ─> next row … ─> END
  *
  * Every state but BACKOFF and READ_BACKOFF has calls in flight; any state may END at the deadline
  * or on an error that repeating cannot help.
@@ -18,13 +19,13 @@
 #include <base/rng.h>
 #include <saga/saga.h>
 
-enum { CALLS_MAX = 160, CALLS_FIRST = 2, HOPS_MAX = 32 };
+enum { CALLS_MAX = 160, CALLS_FIRST = 2, HOPS_MAX = 32, UNLINK_HOPS_MAX = 4096 };
 
 /* Counts a hop from one profile to the next. Redirects lead to smaller One-IDs, so they cannot run
  * in a circle, however many a person has left behind: only other hops count. */
 static inline bool hop_is_one_too_many(uint32_t *hops, one_id from, one_id to)
 {
-    return to >= from && ++*hops > HOPS_MAX;
+    return to >= from && ++*hops > UNLINK_HOPS_MAX;
 }
 
 #define SAGA_STATES(X)                                                                             \
@@ -40,9 +41,9 @@ static inline bool hop_is_one_too_many(uint32_t *hops, one_id from, one_id to)
     X(READ_BACKOFF)                                                                                \
     X(SWEEP_ASK)                                                                                   \
     X(CHECK)                                                                                       \
-    X(FIND)                                                                                        \
     X(FIX)                                                                                         \
     X(DROP)                                                                                        \
+    X(CHANGE)                                                                                      \
     X(END)
 
 enum saga_state {
@@ -62,6 +63,7 @@ enum purpose {
     CALL_CLOSE, /* REPAIR or DONE after a merge */
     CALL_HELP,
     CALL_READ,
+    CALL_CHANGE,
     CALL_SWEEP,
     CALL_ROW /* at: number of what is checked in the row */
 };
@@ -81,7 +83,7 @@ struct call {
 
 /* A committed merge whose index entries and loser are still to be brought up to date. */
 struct closing {
-    one_id loser, winner;
+    one_id loser, winner; /* after an unlink there is no loser */
     uint32_t epoch;
     const struct holder *holders;
     size_t n_holders;
@@ -89,8 +91,23 @@ struct closing {
 
 enum help_result { HELP_NOT_MERGING, HELP_ABSORBED, HELP_ABORTED, HELP_GAVE_UP };
 
+/* The notice of an ERASING record on its way to the shards. */
+struct forgetting {
+    const struct command *command;
+    const one_id *slots;
+    uint64_t *marks;
+    size_t n, sent;
+    one_id leftover; /* a merge that must end first; 0: none */
+};
+
+/* A shard whose log has got an event that did not count there. */
+struct detour {
+    slot_id slot;
+    struct detour *next;
+};
+
 struct help {
-    enum { HELP_IDLE, HELP_LOCATE, HELP_ABSORB, HELP_CLOSE } phase;
+    enum { HELP_IDLE, HELP_LOCATE, HELP_ABSORB, HELP_FORGET, HELP_CLOSE } phase;
     one_id root, at; /* whom to help; whom it is now (root, or what root's target waits for) */
     one_id target;
     uint32_t epoch;
@@ -98,6 +115,7 @@ struct help {
     enum help_result result; /* of root */
     one_id winner;           /* ABSORBED: where root went */
     uint32_t rounds;
+    struct forgetting forgetting;
 };
 
 enum link_state {
@@ -156,13 +174,15 @@ struct ingest {
         NEXT_AGAIN,
         NEXT_TAIL
     } next;      /* when all replies are in */
-    one_id help; /* NEXT_HELP: whom */
+    one_id help; /* NEXT_HELP: whom. NEXT_TAIL: an ERASING record that the event made; 0: none */
+    struct detour *detours;
 };
 
 struct read {
     struct saga_read in;
     struct identity id; /* looked for; value.len == 0: none known */
     one_id profile;     /* asked; 0: the index */
+    uint32_t version;   /* that it has at least, if the last snapshot was absorbed */
     bool hinted;
     uint32_t hops, restarts;
     bool has_snapshot, is_claim;
@@ -177,12 +197,19 @@ struct sweep {
     struct saga_sweep in;
     struct sweep_row *rows;
     size_t n_rows, row;
-    size_t sent;        /* of the row's checks */
-    bool give_up;       /* this row must wait for another sweep */
-    one_id help;        /* an absorbed loser that is still merging */
-    one_id *where;      /* per identity: where to look for its holder; 0: its index is up to date */
-    uint32_t *versions; /* per identity: at that holder */
+    size_t sent;          /* of the row's checks */
+    bool give_up;         /* this row must wait for another sweep */
+    one_id help;          /* an absorbed loser that is still merging */
+    one_id *where;        /* per identity: its holder, or where it is looked for; 0: nobody */
+    struct holder *found; /* per identity: its value and version at that holder */
+    uint32_t *hops;       /* per identity */
     uint32_t helped, dropped;
+};
+
+struct change {
+    struct saga_change in;
+    enum reply_status status; /* of the last reply */
+    one_id other;
 };
 
 /* Thousands are in flight, and each step of one begins with cache misses: what the usual event
@@ -202,6 +229,7 @@ struct saga {
         struct ingest ingest;
         struct read read;
         struct sweep sweep;
+        struct change change;
     } u;
     struct saga_answer answer;
     struct rng rng;
@@ -259,6 +287,12 @@ void link_on_frozen_self(struct saga *s, const struct reply *r);
 void link_on_absorb(struct saga *s, struct loser *l, const struct reply *r);
 void link_self_settle(struct saga *s);
 void link_absorb_settle(struct saga *s);
+
+/* change.c */
+void change_start(struct saga *s, const struct saga_change *in);
+void change_on_reply(struct saga *s, const struct reply *r);
+void change_settle(struct saga *s);
+void change_after_help(struct saga *s);
 
 /* read.c, sweep.c */
 void read_start(struct saga *s, const struct saga_read *in);

@@ -29,6 +29,8 @@ static void put_evidence(struct saga *s, struct command *c, struct identity firs
     c->message_id = g->in.message_id;
     c->ts = g->in.ts;
     c->source = g->in.source;
+    c->scope = g->in.scope;
+    c->mandate = (uint8_t)g->in.mandate;
 }
 
 static uint32_t link_number(const struct ingest *g, const struct link *l)
@@ -42,6 +44,7 @@ static void claim(struct saga *s, struct link *l)
     struct command *c = saga_command(s, COMMAND_CLAIM, g->profile);
 
     l->hinted = false;
+    l->holder = 0;
     c->gate = g->gate;
     put_evidence(s, c, g->in.ids[l->id], g->in.ids[0]);
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_identity(g->in.ids[l->id]), c);
@@ -55,7 +58,8 @@ static void locate(struct saga *s, struct link *l)
     c->ids = saga_alloc(s, sizeof *c->ids);
     c->ids[0] = g->in.ids[l->id];
     c->n_ids = 1;
-    if (is_bridging(g, l->id))
+    c->mandate = (uint8_t)g->in.mandate;
+    if (is_bridging(g, l->id) && l->holder != g->profile)
         c->held = g->held;
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_one_id(l->holder), c);
 }
@@ -82,7 +86,8 @@ static void ask(struct saga *s, struct link *l, one_id holder)
     l->state = LINK_ASKED;
     l->holder = holder;
     l->epoch = 0;
-    if (holder == g->profile || !saga_has_room(s, 1)) {
+    /* Most likely it has just come. If it is still missing, it has left, and the index lags. */
+    if ((holder == g->profile && g->restarts == 0) || !saga_has_room(s, 1)) {
         l->state = LINK_AGAIN;
         return;
     }
@@ -133,7 +138,7 @@ static void on_here(struct saga *s, struct link *l, const struct command *asked,
             l->state = LINK_AGAIN;
         else
             freeze(s, l);
-    } else if (!is_bridging(g, l->id)) {
+    } else if (!is_bridging(g, l->id) && l->holder != g->profile) {
         l->state = LINK_SKIPPED;
         g->skip[l->id] = REFUSAL_NON_BRIDGING;
     } else {
@@ -175,7 +180,7 @@ static void on_refused(struct saga *s, struct link *l, enum refusal reason)
 
     g->skip[l->id] = (uint8_t)(reason == REFUSAL_NONE ? REFUSAL_LIMIT : reason);
     l->state = LINK_SKIPPED;
-    if (!(g->in.hints && g->in.hints[l->id] == l->holder))
+    if (l->holder && !(g->in.hints && g->in.hints[l->id] == l->holder))
         saga_learn(s, g->in.ids[l->id], l->holder);
 }
 
@@ -186,7 +191,7 @@ void link_on_reply(struct saga *s, struct link *l, const struct command *asked,
         l->state = LINK_CLAIMED;
         l->holder = r->profile;
         l->epoch = r->epoch;
-        l->content = bytes_of(NULL, 0);
+        l->content = saga_copy(s, r->content);
     } else if (r->status == REPLY_FROZEN && asked->type == COMMAND_FREEZE) {
         l->state = LINK_FROZEN;
         l->epoch = r->epoch;
@@ -202,7 +207,7 @@ void link_on_reply(struct saga *s, struct link *l, const struct command *asked,
             l->state = LINK_AGAIN;
         else
             ask(s, l, r->profile);
-    } else if (r->status == REPLY_MERGING) {
+    } else if (r->status == REPLY_MERGING || r->status == REPLY_ERASING) {
         l->state = LINK_MERGING;
     } else if (asked->type == COMMAND_CLAIM) {
         l->state = LINK_AGAIN;

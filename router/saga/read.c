@@ -2,7 +2,10 @@
 
 /* Reads never write: they follow the index, `moved` and redirects. A profile that is merging has
  * everything up to its freeze; its target has all of that and more once it has absorbed it. So the
- * snapshot of the former is kept, and the target asked. */
+ * snapshot of the former is kept, and the target asked.
+ *
+ * A One-ID that was merged away follows its witness, an identity of it, so that it finds its own
+ * person after an unlink. */
 
 static void ask(struct saga *s)
 {
@@ -11,10 +14,13 @@ static void ask(struct saga *s)
         saga_command(s, d->in.want_profile ? COMMAND_GET : COMMAND_LOCATE, d->profile);
 
     if (d->id.value.len > 0) {
-        c->ids = saga_alloc(s, sizeof *c->ids);
-        c->ids[0] = d->id;
-        c->n_ids = 1;
+        c->ids = saga_alloc(s, (1 + d->in.n_leaving) * sizeof *c->ids);
+        c->ids[c->n_ids++] = d->id;
+        for (size_t i = 0; i < d->in.n_leaving; i++)
+            c->ids[c->n_ids++] = d->in.leaving[i];
     }
+    c->aspect = (uint8_t)d->in.aspect;
+    c->version = d->version;
     saga_move(s, STATE_READ);
     saga_send(s, CALL_READ, 0, d->profile ? slot_of_one_id(d->profile) : slot_of_identity(d->id),
               c);
@@ -46,8 +52,15 @@ void read_resume(struct saga *s)
 
 static void answer(struct saga *s, one_id profile, struct bytes content)
 {
-    s->answer = (struct saga_answer){
-        .code = ERR_OK, .profile = profile, .content = content, .age_ms = s->u.read.age_ms};
+    if (s->u.read.in.aspect == ASPECT_RECEIPT && content.len == 0) {
+        saga_fail(s, ERR_NOT_FOUND);
+        return;
+    }
+    s->answer = (struct saga_answer){.code = ERR_OK,
+                                     .aspect = s->u.read.in.aspect,
+                                     .profile = profile,
+                                     .content = content,
+                                     .age_ms = s->u.read.age_ms};
     saga_answer(s);
     saga_end(s);
 }
@@ -68,8 +81,8 @@ static void from_the_start(struct saga *s)
 
     d->profile = is_by_identity(d) ? 0 : d->in.profile;
     d->id = d->in.id;
-    d->has_snapshot = d->is_claim = false;
-    d->hops = 0;
+    d->hinted = d->has_snapshot = d->is_claim = false;
+    d->hops = d->version = 0;
     d->restarts++;
     d->is_stale_ok = false; /* replicas that are not equally old may contradict each other */
     d->age_ms = 0;
@@ -106,10 +119,48 @@ static void on_merging(struct saga *s, const struct reply *r)
         answer(s, d->snapshot_profile, d->snapshot);
         return;
     }
-    if (d->id.value.len == 0 && r->n_ids > 0)
-        d->id = saga_copy_identity(s, r->ids[0]);
-    d->hinted = false;
+    d->version = r->version + 1;
     go_to(s, r->other);
+}
+
+static void ask_the_index(struct saga *s)
+{
+    struct read *d = &s->u.read;
+
+    saga_forget(s, d->in.id, d->in.profile);
+    d->hinted = d->has_snapshot = d->is_claim = false;
+    d->profile = 0;
+    d->hops = d->version = 0;
+    ask(s);
+}
+
+/* A hint may be older than the identity's next owner. */
+static void on_erased(struct saga *s, const struct reply *r)
+{
+    if (s->u.read.hinted)
+        ask_the_index(s);
+    else if (r->content.len > 0)
+        answer(s, r->profile, r->content);
+    else
+        saga_fail(s, ERR_NOT_FOUND);
+}
+
+/* The data of a freed witness has stayed with the profile that freed it. */
+static void on_goto(struct saga *s, const struct reply *r)
+{
+    struct read *d = &s->u.read;
+
+    if (r->reason != REFUSAL_FREED) {
+        go_to(s, r->profile);
+    } else if (is_by_identity(d) || r->other == 0) {
+        on_erased(s, r);
+    } else {
+        d->id = (struct identity){0};
+        d->has_snapshot = false;
+        d->version = 0;
+        d->profile = r->other;
+        ask(s);
+    }
 }
 
 /* Nobody there, or somebody who does not hold it. */
@@ -132,16 +183,12 @@ static void on_lost(struct saga *s, const struct reply *r)
         from_the_start(s);
         return;
     }
-    if (d->is_claim && r->status == REPLY_ELSE) {
-        saga_fail(s, ERR_NOT_FOUND);
+    if (d->hinted) {
+        ask_the_index(s);
         return;
     }
-    if (d->hinted) {
-        saga_forget(s, d->in.id, d->in.profile);
-        d->hinted = false;
-        d->profile = 0;
-        d->hops = 0;
-        ask(s);
+    if (d->is_claim && r->status == REPLY_ELSE) {
+        saga_fail(s, ERR_NOT_FOUND);
         return;
     }
     if (r->status == REPLY_ABSENT && (d->profile == 0 || !is_by_identity(d))) {
@@ -157,6 +204,8 @@ void read_on_reply(struct saga *s, const struct reply *r)
 
     if (r->age_ms > d->age_ms)
         d->age_ms = r->age_ms;
+    if (d->id.value.len == 0 && r->n_holders > 0)
+        d->id = saga_copy_identity(s, r->holders[0].id);
     switch ((int)r->status) {
     case REPLY_HERE:
         answer_here(s, r);
@@ -166,7 +215,11 @@ void read_on_reply(struct saga *s, const struct reply *r)
         go_to(s, r->profile);
         break;
     case REPLY_GOTO:
-        go_to(s, r->profile);
+        on_goto(s, r);
+        break;
+    case REPLY_ERASING:
+    case REPLY_ERASED:
+        on_erased(s, r);
         break;
     case REPLY_MERGING:
         on_merging(s, r);

@@ -19,21 +19,21 @@ enum {
 #define BIT(name) (1u << STATE_##name)
 
 static const uint32_t allowed_moves[STATE_COUNT] = {
-    [STATE_IDLE] = BIT(APPLY) | BIT(READ) | BIT(HELP) | BIT(SWEEP_ASK),
+    [STATE_IDLE] = BIT(APPLY) | BIT(READ) | BIT(HELP) | BIT(SWEEP_ASK) | BIT(CHANGE),
     [STATE_APPLY] = BIT(APPLY) | BIT(LINK) | BIT(HELP) | BIT(BACKOFF) | BIT(TAIL),
     [STATE_LINK] = BIT(APPLY) | BIT(FREEZE) | BIT(ABSORB) | BIT(HELP) | BIT(BACKOFF),
     [STATE_FREEZE] = BIT(APPLY) | BIT(FREEZE) | BIT(ABSORB) | BIT(HELP) | BIT(BACKOFF),
     [STATE_ABSORB] = BIT(APPLY) | BIT(LINK) | BIT(FREEZE) | BIT(HELP) | BIT(BACKOFF) | BIT(TAIL),
     [STATE_BACKOFF] = BIT(APPLY),
     [STATE_TAIL] = 0,
-    [STATE_HELP] = BIT(APPLY) | BIT(BACKOFF) | BIT(HELP) | BIT(CHECK),
+    [STATE_HELP] = BIT(APPLY) | BIT(BACKOFF) | BIT(HELP) | BIT(CHECK) | BIT(CHANGE) | BIT(TAIL),
     [STATE_READ] = BIT(READ) | BIT(READ_BACKOFF),
     [STATE_READ_BACKOFF] = BIT(READ),
     [STATE_SWEEP_ASK] = BIT(HELP) | BIT(CHECK),
-    [STATE_CHECK] = BIT(HELP) | BIT(CHECK) | BIT(FIND) | BIT(DROP),
-    [STATE_FIND] = BIT(HELP) | BIT(CHECK) | BIT(FIX),
+    [STATE_CHECK] = BIT(HELP) | BIT(CHECK) | BIT(FIX),
     [STATE_FIX] = BIT(DROP),
     [STATE_DROP] = BIT(HELP) | BIT(CHECK),
+    [STATE_CHANGE] = BIT(HELP) | BIT(TAIL),
     [STATE_END] = 0,
 };
 
@@ -45,13 +45,13 @@ static const char *const state_names[STATE_COUNT] = {
 
 static enum saga_kind kind_of_state(enum saga_state st)
 {
-    if (st >= STATE_APPLY && st <= STATE_TAIL)
+    if (st >= STATE_APPLY && st <= STATE_BACKOFF)
         return SAGA_INGEST;
     if (st == STATE_READ || st == STATE_READ_BACKOFF)
         return SAGA_READ;
     if (st >= STATE_SWEEP_ASK && st <= STATE_DROP)
         return SAGA_SWEEP;
-    return SAGA_NONE;
+    return st == STATE_CHANGE ? SAGA_CHANGE : SAGA_NONE;
 }
 
 /* What holds between two steps, whatever came in. */
@@ -336,6 +336,9 @@ static void on_start(struct saga *s, const struct saga_start *start)
     case SAGA_SWEEP:
         sweep_start(s, &start->in.sweep);
         break;
+    case SAGA_CHANGE:
+        change_start(s, &start->in.change);
+        break;
     case SAGA_NONE:
         assert(false && "a saga of no kind");
         break;
@@ -359,6 +362,8 @@ static void settle(struct saga *s)
         ingest_settle(s);
     else if (s->kind == SAGA_SWEEP)
         sweep_settle(s);
+    else if (s->kind == SAGA_CHANGE)
+        change_settle(s);
 }
 
 static void dispatch(struct saga *s, const struct call *c, const struct reply *r)
@@ -372,6 +377,8 @@ static void dispatch(struct saga *s, const struct call *c, const struct reply *r
         ingest_on_reply(s, c, r);
     } else if (s->kind == SAGA_READ) {
         read_on_reply(s, r);
+    } else if (s->kind == SAGA_CHANGE) {
+        change_on_reply(s, r);
     } else {
         sweep_on_reply(s, c, r);
     }

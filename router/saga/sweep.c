@@ -5,7 +5,8 @@
 /* Clearing up on behalf of one shard: merges that nobody finished, and tombstones that nothing
  * leads to any more. A tombstone may go when every identity it ever held has an index entry beyond
  * it and no profile it absorbed is still merging (one that is could come back to life, once the
- * record that says "absorbed" is gone). Index entries that lag are repaired from the holder. */
+ * record that says "absorbed" is gone). It has only digests: each is followed to its holder, which
+ * knows the value, and the index entry is repaired from there. */
 
 static struct sweep_row *row_of(struct sweep *w)
 {
@@ -58,18 +59,17 @@ static size_t items_of(const struct sweep_row *row)
 
 static void send_check(struct saga *s, size_t item)
 {
-    const struct sweep_row *row = row_of(&s->u.sweep);
-    struct command *c;
+    struct sweep *w = &s->u.sweep;
+    const struct sweep_row *row = row_of(w);
+    size_t i = item - row->n_absorbed;
+    struct command *c =
+        saga_command(s, COMMAND_LOCATE, item < row->n_absorbed ? row->absorbed[item] : w->where[i]);
 
-    if (item < row->n_absorbed) {
-        c = saga_command(s, COMMAND_LOCATE, row->absorbed[item]);
-        saga_send(s, CALL_ROW, (uint32_t)item, slot_of_one_id(row->absorbed[item]), c);
-        return;
+    if (item >= row->n_absorbed) {
+        c->ids = &row->ids[i].id;
+        c->n_ids = 1;
     }
-    c = saga_command(s, COMMAND_LOCATE, 0);
-    c->ids = &row->ids[item - row->n_absorbed].id;
-    c->n_ids = 1;
-    saga_send(s, CALL_ROW, (uint32_t)item, slot_of_identity(c->ids[0]), c);
+    saga_send(s, CALL_ROW, (uint32_t)item, slot_of_one_id(c->profile), c);
 }
 
 static void pump_checks(struct saga *s)
@@ -89,48 +89,17 @@ static void on_check(struct saga *s, size_t item, const struct reply *r)
     if (item < row->n_absorbed) {
         if (r->status == REPLY_MERGING)
             w->help = row->absorbed[item];
-    } else if (r->status == REPLY_KNOWN) {
-        if (r->version <= row->ids[i].version)
-            w->where[i] = r->profile;
-    } else { /* entries do not vanish: without one, nothing is known */
-        w->give_up = true;
-    }
-}
-
-/* --- FIND: who holds the identities whose index entries lag --- */
-
-static void send_find(struct saga *s, size_t i)
-{
-    struct sweep *w = &s->u.sweep;
-    struct command *c = saga_command(s, COMMAND_LOCATE, w->where[i]);
-
-    c->ids = &row_of(w)->ids[i].id;
-    c->n_ids = 1;
-    saga_send(s, CALL_ROW, (uint32_t)i, slot_of_one_id(w->where[i]), c);
-}
-
-static void pump_finds(struct saga *s)
-{
-    struct sweep *w = &s->u.sweep;
-
-    for (; w->sent < row_of(w)->n_ids && saga_has_room(s, 1); w->sent++) {
-        if (w->where[w->sent])
-            send_find(s, w->sent);
-    }
-}
-
-static void on_found(struct saga *s, size_t i, const struct reply *r)
-{
-    struct sweep *w = &s->u.sweep;
-
-    if (r->status == REPLY_GOTO && r->profile != 0 && r->profile < w->where[i]) {
-        w->where[i] = r->profile; /* redirects lead to older profiles, so this ends */
-        send_find(s, i);
-    } else if (r->status == REPLY_HERE && r->version > row_of(w)->ids[i].version) {
-        w->versions[i] = r->version;
+    } else if (r->status == REPLY_GOTO &&
+               !hop_is_one_too_many(&w->hops[i], w->where[i], r->profile)) {
+        w->where[i] = r->profile;
+        send_check(s, item);
+    } else if (r->status == REPLY_HERE && r->n_holders == 1 && r->version > row->ids[i].version) {
+        w->found[i] = (struct holder){saga_copy_identity(s, r->holders[0].id), r->version};
+    } else if (r->status == REPLY_ABSENT || r->status == REPLY_ERASED) {
+        w->where[i] = 0; /* a later holder has ended, so the index is beyond that one */
+    } else if (r->status == REPLY_MERGING || r->status == REPLY_ERASING) {
+        w->help = w->where[i];
     } else {
-        if (r->status == REPLY_MERGING)
-            w->help = w->where[i];
         w->give_up = true;
     }
 }
@@ -146,8 +115,8 @@ static void pump_fixes(struct saga *s)
         if (!w->where[w->sent])
             continue;
         c = saga_command(s, COMMAND_REPAIR, w->where[w->sent]);
-        c->version = w->versions[w->sent];
-        c->ids = &row_of(w)->ids[w->sent].id;
+        c->version = w->found[w->sent].version;
+        c->ids = &w->found[w->sent].id;
         c->n_ids = 1;
         saga_send(s, CALL_ROW, (uint32_t)w->sent, slot_of_identity(c->ids[0]), c);
     }
@@ -165,7 +134,10 @@ static void begin_check(struct saga *s)
     w->give_up = false;
     w->help = 0;
     w->where = saga_alloc(s, n * sizeof *w->where);
-    w->versions = saga_alloc(s, n * sizeof *w->versions);
+    w->found = saga_alloc(s, n * sizeof *w->found);
+    w->hops = saga_alloc(s, n * sizeof *w->hops);
+    for (size_t i = 0; i < n; i++)
+        w->where[i] = row_of(w)->profile;
     pump_checks(s);
 }
 
@@ -197,15 +169,6 @@ static void drop(struct saga *s)
     saga_send(s, CALL_ROW, 0, slot_of_one_id(profile), saga_command(s, COMMAND_DROP, profile));
 }
 
-static bool has_lagging(const struct sweep *w)
-{
-    for (size_t i = 0; i < w->rows[w->row].n_ids; i++) {
-        if (w->where[i])
-            return true;
-    }
-    return false;
-}
-
 static void after_check(struct saga *s)
 {
     struct sweep *w = &s->u.sweep;
@@ -214,27 +177,12 @@ static void after_check(struct saga *s)
         help_start(s, w->help); /* the row is for another sweep then */
     } else if (w->give_up) {
         next_row(s);
-    } else if (!has_lagging(w)) {
-        drop(s);
-    } else {
-        saga_move(s, STATE_FIND);
-        w->sent = 0;
-        pump_finds(s);
-    }
-}
-
-static void after_find(struct saga *s)
-{
-    struct sweep *w = &s->u.sweep;
-
-    if (w->help) {
-        help_start(s, w->help);
-    } else if (w->give_up) {
-        next_row(s);
     } else {
         saga_move(s, STATE_FIX);
         w->sent = 0;
         pump_fixes(s);
+        if (s->pending == 0)
+            drop(s);
     }
 }
 
@@ -248,9 +196,6 @@ void sweep_on_reply(struct saga *s, const struct call *c, const struct reply *r)
     } else if (s->state == STATE_CHECK) {
         on_check(s, c->at, r);
         pump_checks(s);
-    } else if (s->state == STATE_FIND) {
-        on_found(s, c->at, r);
-        pump_finds(s);
     } else if (s->state == STATE_FIX) {
         pump_fixes(s);
     } else if (s->state == STATE_DROP) {
@@ -262,8 +207,6 @@ void sweep_settle(struct saga *s)
 {
     if (s->state == STATE_CHECK)
         after_check(s);
-    else if (s->state == STATE_FIND)
-        after_find(s);
     else if (s->state == STATE_FIX)
         drop(s);
     else

@@ -16,6 +16,12 @@
 
 typedef uint32_t name_id; /* never 0 */
 
+/* Namespaces that no schema may declare. */
+#define NAMESPACE_FORMER UINT32_C(0xFFFFFFFE) /* holds the data of a freed identity; not indexed   \
+                                               */
+#define NAMESPACE_FORMER_NAME "former"
+#define NAMESPACE_DIGEST UINT32_C(0xFFFFFFFF) /* cluster/slot.h */
+
 /* What a name names; part of its hash. */
 enum name_kind { NAME_NAMESPACE = 1, NAME_TRAIT, NAME_EVENT, NAME_FIELD, NAME_LEVEL, NAME_SOURCE };
 
@@ -56,6 +62,7 @@ struct schema_namespace {
     enum normalize normalize;
     const struct phone_plan *country; /* NORMALIZE_PHONE: of numbers without one. NULL: China */
     bool bridges;                     /* may it cause a merge? */
+    bool keeps_newest;                /* one beyond the limit frees the one linked longest ago */
     struct bytes *block; /* patterns of normalised values that are never an identity, lower case */
     size_t n_block;
 };

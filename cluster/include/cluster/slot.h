@@ -27,6 +27,22 @@ static inline bool identity_equal(struct identity a, struct identity b)
 uint64_t identity_hash(struct identity i);
 slot_id slot_of_identity(struct identity i);
 
+/* A digest is the identity_hash in place of the value. Records that outlive their hold on an
+ * identity keep its digest, so that an erase need not find them. It has no slot. */
+enum { IDENTITY_DIGEST_SIZE = 8 };
+/* Of an identity in either form. */
+uint64_t identity_digest(struct identity i);
+/* Borrows `room`. */
+struct identity identity_of_digest(uint64_t digest, uint8_t room[IDENTITY_DIGEST_SIZE]);
+/* As identity_equal; either may be a digest. */
+static inline bool identity_matches(struct identity a, struct identity b)
+{
+    if (a.ns == b.ns)
+        return bytes_equal(a.value, b.value);
+    return (a.ns == NAMESPACE_DIGEST || b.ns == NAMESPACE_DIGEST) &&
+           identity_digest(a) == identity_digest(b);
+}
+
 /* One-ID: 40 bits hybrid time in ms | 14 bits slot | 10 bits sequence. 0 is no profile. Smaller is
  * older and survives a merge. */
 typedef uint64_t one_id;

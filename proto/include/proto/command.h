@@ -27,6 +27,10 @@ enum command_type {
     COMMAND_SEGMENT_DROP,
     COMMAND_SEGMENT_SYNC,
     COMMAND_DAY,
+    COMMAND_UNLINK,
+    COMMAND_FREE,
+    COMMAND_ERASE,
+    COMMAND_FORGET,
     COMMAND_WATCH_START = 24,
     COMMAND_WATCH_STOP,
     COMMAND_MAP,
@@ -76,7 +80,9 @@ enum {
     X(BAD_VALUE, 5, "not a value of the namespace")                                                \
     X(TAG_LIMIT, 6, "too many tags")                                                               \
     X(TOO_LARGE, 7, "the two people are too large to merge")                                       \
-    X(VALUE_LIMIT, 8, "too many different values")
+    X(VALUE_LIMIT, 8, "too many different values")                                                 \
+    X(ERASED, 9, "its person was erased")                                                          \
+    X(FREED, 10, "freed since this message counted")
 
 enum refusal {
 #define X(name, wire, text) REFUSAL_##name = (wire),
@@ -85,6 +91,25 @@ enum refusal {
 };
 const char *refusal_text(enum refusal r);
 const char *refusal_name(enum refusal r);
+
+/* What a GET packs of the profile that it finds. */
+enum aspect {
+    ASPECT_PROFILE, /* proto/request.h */
+    ASPECT_GRAPH,   /* proto/graph.h */
+    ASPECT_UNLINK,  /* the graph with a preview of this change */
+    ASPECT_FREE,
+    ASPECT_ERASE,
+    ASPECT_RECEIPT, /* proto/graph.h; nothing if the person is not erased */
+    ASPECT_END
+};
+
+/* Who asks for a link. */
+enum mandate {
+    MANDATE_EVENT,
+    MANDATE_OPERATOR, /* ends unlinks between the two; `source` is the operator's name */
+    MANDATE_FORCE,    /* ... and passes over limits, `bridges: false`, frees and erasures */
+    MANDATE_END
+};
 
 struct skip {
     struct identity id; /* empty value: not an identity at all (too long, a tag) */
@@ -102,10 +127,14 @@ struct skip {
  *         → OK, DUP (profile, refused), GOTO (profile), ABSENT, MERGING (see LOCATE), MISSING
  *           (profile, epoch, gate, held; missing: indexes into ids that are to be linked now, with a
  *           hint each; refused: those that never can be), STALE (catalogue: the version here): this
- *           shard goes by another schema
+ *           shard goes by another schema; ERASING (profile); REFUSED: it is of an erased person.
+ *           OK and DUP name in `other` an ERASING record of identities that a limit has freed.
+ *         mandate: an operator's link, which counts nothing and opens no profile.
  * CLAIM   ids[0] = i, ids[1] = a, profile = W, gate = W's. At i's slot.
  *         → CLAIMED (profile = L, epoch 1) born MERGING into W with evidence (i, a), empty content;
- *           KNOWN (profile: where the index points)
+ *           KNOWN (profile: where the index points). Where i was freed or erased before: CLAIMED
+ *           with content, or REFUSED (reason)
+ *         CLAIM, FREEZE and ABSORB carry the event's message_id, scope, ts, source and mandate.
  * FREEZE  profile = L, epoch, other = W, gate and held = W's, ids[0] = b in L, ids[1] = a in W. At L.
  *         → FROZEN (epoch + 1, content), REFUSED (reason: a limit would break, or the content is too
  *         large to travel; nothing is frozen), else the state as LOCATE says it
@@ -113,10 +142,17 @@ struct skip {
  *         for the edge; content (empty with epoch 1: that of a CLAIM, b alone). At W.
  *         → ABSORBED (holders: where L's identities are now with what version), REFUSED (reason),
  *           STALE, BUSY (other = where W is merging to)
- * DONE    profile = L, epoch. → OK
+ * DONE    profile = L, epoch; of an ERASING record: content = each FORGET's `cursor` as a varint. → OK
  * ABORT   profile = L, epoch. → OK
  * REPAIR  ids[0] = i, profile = p, version. At i's slot. → OK
  * DROP    profile: a tombstone whose conditions the router has checked. → OK
+ * UNLINK  profile, epoch and cursor = fingerprint (0: any) as a preview gave them, ids[0] stays, the
+ *         other ids leave, source = the operator.
+ *         → PARTED (other: the new profile; holders), MERGING, STALE: the person has changed
+ * FREE    the same; ids[0] is freed. → PARTED (other: an ERASING record), MERGING, STALE
+ * ERASE   the same without ids; forever. → ERASING, ERASED (content: the receipt), MERGING, STALE
+ * FORGET  content: the notice of an ERASING record. Empty: this shard's log has got data of an
+ *         erased person. → OK (cursor: machine_erasures), BUSY (other: finish this merge first)
  * SCHEMA  content: the text of a schema (cluster/schema_version.h), catalogue = the version that the
  *         asker saw; 0: the first one, of a cluster file; convert: traits may change their
  *         policy; version: of the schema that it replaces, 0: any. At shard 0. → as SEGMENT_DEFINE
@@ -139,10 +175,15 @@ struct skip {
  *           for all that the event brings to it), REFUSED (the same, but a limit would break),
  *           GOTO (profile), MERGING (other = target, epoch, gate, ids:
  *           evidence b, a; content if wanted; created: it was born merging), ABSENT, ELSE (whoever it is does not hold it)
+ *           ERASING (epoch; if wanted, content: its notice, members: a slot of each shard that must
+ *           get it), ERASED.
+ *         version: the identity had at least this one; earlier stays of it here do not count.
+ *         ids[0] may be a digest; HERE then has the identity in holders. Without ids, GOTO and MERGING
+ *         name in holders the digest to go on with. GOTO with reason FREED: `other` has freed it.
  *         With profile 0: the index entry of ids[0] at its slot → KNOWN (profile, version), ABSENT.
  * GET     as LOCATE, but the answer carries the packed profile (client.proto Profile) in `content`;
  *         with profile 0 it starts at the index entry and goes on as far as this shard can.
- *         MERGING carries the snapshot as well.
+ *         MERGING carries the snapshot as well. aspect: what is packed; more ids: as in UNLINK.
  * SWEEP   limit, age_ms. → OK: sweep rows: merges left behind for longer than age_ms, tombstones
  *         that may go; cursor: the cluster's time in ms, 0: the shard's node does not know it yet
  * STATS   → OK, stats
@@ -191,8 +232,11 @@ struct command {
     struct skip *skips;
     size_t n_skips;
     bool want_content;
-    uint64_t scope; /* within which message_id is unique; 0: within the person */
-    uint32_t gate;  /* of the profile that shall absorb the other */
+    bool forever;
+    uint8_t aspect;  /* enum aspect */
+    uint8_t mandate; /* enum mandate */
+    uint64_t scope;  /* within which message_id is unique; 0: within the person */
+    uint32_t gate;   /* of the profile that shall absorb the other */
     /* How many identities of each namespace a profile holds: n times u32 namespace, u32 number, u32
      * how many more an event brings. Shards write and read it; routers carry it. Empty: not said.
      */
@@ -231,6 +275,9 @@ enum reply_status {
     REPLY_BUSY,
     REPLY_HERE,
     REPLY_ELSE,
+    REPLY_PARTED,
+    REPLY_ERASING,
+    REPLY_ERASED,
     REPLY_WRONG_SHARD, /* the slot is not served here: refresh the map */
     REPLY_ERROR,       /* error, text */
     REPLY_STATUS_END
@@ -249,7 +296,8 @@ enum sweep_kind { SWEEP_MERGING = 1, SWEEP_TOMBSTONE };
 struct sweep_row {
     enum sweep_kind kind;
     one_id profile;
-    struct holder *ids; /* TOMBSTONE: every identity it ever held, with its version there */
+    struct holder
+        *ids; /* TOMBSTONE: the digest of every identity it ever held, with its version there */
     size_t n_ids;
     one_id *absorbed; /* TOMBSTONE */
     size_t n_absorbed;
@@ -287,9 +335,9 @@ struct shard_stats {
     uint64_t profiles, identities, events, merges, refused, duplicates;
     uint64_t merging; /* merges in flight */
     uint64_t tombstones;
-    uint64_t dedup_cut;     /* message ids let go inside their window */
-    uint64_t counted_apart; /* messages that count for two people who turned out to be one */
-    uint64_t refused_by[9]; /* by enum refusal */
+    uint64_t dedup_cut;      /* message ids let go inside their window */
+    uint64_t counted_apart;  /* messages that count for two people who turned out to be one */
+    uint64_t refused_by[11]; /* by enum refusal */
     uint64_t applied, disk_bytes, memtable_bytes, index_bytes, index_members;
     struct bytes kernels; /* the instruction set that its node's queries run with */
     uint64_t catalogue;

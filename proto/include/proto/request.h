@@ -35,12 +35,18 @@ enum request_type {
     REQUEST_SCHEMA,       /* the schema that the cluster goes by */
     REQUEST_SCHEMA_APPLY, /* another one, from now on */
     REQUEST_RESYNC,       /* this node's replica of the shard shall fetch another's state */
+    REQUEST_UNLINK,       /* ids[0] stays in `profile`, the others leave it */
+    REQUEST_FREE,         /* `profile` gives ids[0] up */
+    REQUEST_ERASE,        /* `profile` */
+    REQUEST_LINK,         /* the two ids are one person */
     REQUEST_TYPE_END
 };
 
 /* The role (trust.h) that may ask for it, and whether it is noted in the audit log. */
 unsigned request_role(enum request_type type);
 bool request_is_audited(enum request_type type);
+/* UNLINK, FREE, ERASE, LINK. */
+bool request_changes_person(enum request_type type);
 /* "segment_define" and the like. */
 const char *request_name(enum request_type type);
 
@@ -89,6 +95,13 @@ struct request {
     const struct event_message *event; /* INGEST */
     struct named_identity id;          /* RESOLVE, PROFILE */
     one_id profile;                    /* PROFILE by One-ID */
+    enum aspect aspect;                /* PROFILE */
+    uint32_t epoch;                    /* UNLINK, FREE, ERASE: as a preview gave it */
+    uint64_t fingerprint; /* ... likewise; 0: any. LINK: a random number, the same in retries */
+    struct named_identity *ids; /* see the types; ASPECT_UNLINK: those that leave */
+    size_t n_ids;
+    bool force;   /* LINK */
+    bool forever; /* ERASE */
     struct bytes expr;
     struct bytes by;
     struct bytes cursor; /* LIST, REFUSED: as the last answer gave it; empty: from the start.
@@ -146,7 +159,9 @@ struct profile_view {
     size_t n_channels;
     struct profile_event *events;
     size_t n_events;
-    struct bytes level; /* empty: none */
+    struct bytes level;             /* empty: none */
+    struct named_identity *current; /* the newest of each namespace with `over_limit: newest` */
+    size_t n_current;
 };
 
 struct named_refusal {
@@ -193,12 +208,13 @@ struct response {
     uint32_t item; /* position of the answered request in the client's message */
     enum error_code code;
     struct bytes text;             /* what and where, when code != OK */
-    one_id profile;                /* INGEST, RESOLVE, PROFILE */
+    one_id profile;                /* of the person; UNLINK: of the one that left */
     bool duplicate;                /* INGEST: the message had been counted before */
     uint32_t ignored;              /* INGEST: parts of the event that were left out */
     struct named_refusal *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;
-    struct bytes view; /* PROFILE: packed; profile_decode */
+    struct bytes view;  /* PROFILE, ERASE: packed ... */
+    enum aspect aspect; /* ... as this says */
     uint64_t count, population, in_flight;
     bool partial; /* a shard did not answer: the numbers cover the others */
     struct count_row *groups;

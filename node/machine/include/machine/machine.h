@@ -7,10 +7,13 @@
  * Store layout (keys; docs/file-formats.md has the values). A row's parts stand right behind it:
  *
  *   'P' be64 one_id                  profile record: state, epoch, identities {ns, value, version,
- *                                    handle, never-link tags}, edges with evidence, moved, outbox,
- *                                    absorbed
+ *                                    handle, never-link tags}, edges with evidence, moved, absorbed
  *   'P' be64 one_id, 'V'             message ids and unified view (derived). A profile of one
  *                                    identity has none: the message ids stand before its fragment
+ *   'P' be64 one_id, 'N'             notice of an ERASING record
+ *   'P' be64 one_id, 'E'             receipt of an erase
+ *   'Z' u64, u64 hashes              barrier of an identity that was freed or erased
+ *   'z' be64 one_id                  the message ids of such barriers
  *   'I' u32 ns, value                index entry of an identity: (one_id, version)
  *   'F' be64 handle                  fragment of an identity: the buckets of its behaviour, and its
  *                                    facts (proto/facts.h)
@@ -18,6 +21,7 @@
  *   'D' be64 number, 'r' be32 n      row of a hash table: what a person has very many of
  *   'X' be64 number                  refused pairs
  *   'x' be64 hash                    where the row of such a pair is
+ *   'y' be64 digest                  the newest such row that names an identity
  *   'G' name, 'g'                    saved segments; the version of these and the schema
  *   's'                              the schema, under its number
  *   'd'                              the day of the shard's log
@@ -128,7 +132,7 @@ size_t machine_watched(struct machine *m, struct arena *arena, struct index_watc
  * hold such data until they are written anew from a state with this number. */
 uint64_t machine_erasures(const struct machine *m);
 
-/* Merges in flight: MERGING profiles of this shard. */
+/* Merges in flight: MERGING and ERASING profiles of this shard. */
 uint64_t machine_in_flight(const struct machine *m);
 /* Tells `emit` of every live profile from nothing (the index is empty). */
 void machine_rebuild(struct machine *m, machine_emit_cb emit, void *ctx);
@@ -136,7 +140,13 @@ void machine_rebuild(struct machine *m, machine_emit_cb emit, void *ctx);
 /* For tests and the simulation: walks the state. Not for the hot path. */
 struct machine_profile {
     one_id id;
-    enum { PROFILE_LIVE = 1, PROFILE_MERGING, PROFILE_REDIRECT, PROFILE_ERASED } state;
+    enum {
+        PROFILE_LIVE = 1,
+        PROFILE_MERGING,
+        PROFILE_REDIRECT,
+        PROFILE_ERASING,
+        PROFILE_ERASED
+    } state;
     uint32_t epoch;
     one_id target;
     const struct holder *ids;

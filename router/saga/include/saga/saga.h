@@ -30,7 +30,7 @@
 
 struct saga;
 
-enum saga_kind { SAGA_NONE, SAGA_INGEST, SAGA_READ, SAGA_HELP, SAGA_SWEEP };
+enum saga_kind { SAGA_NONE, SAGA_INGEST, SAGA_READ, SAGA_HELP, SAGA_SWEEP, SAGA_CHANGE };
 
 /* An event that is ready to be applied. The arrays and bytes live in saga_arena(). */
 struct saga_ingest {
@@ -48,18 +48,28 @@ struct saga_ingest {
     struct bytes source;
     struct bytes facts;
     struct bytes behaviour;
+    enum mandate mandate;
     uint32_t schema; /* the number of the one that it was prepared by */
 };
 
 /* Who is it? By an identity (which lives in saga_arena()), or by One-ID where id.value is empty. */
 struct saga_read {
     struct identity id;
-    one_id profile;    /* by One-ID: the question. By identity: what the cache says, 0: nothing */
-    bool want_profile; /* the packed profile; else the One-ID only */
-    bool stale_ok;     /* any replica may say it, as it is */
+    one_id profile;     /* by One-ID: the question. By identity: what the cache says, 0: nothing */
+    bool want_profile;  /* the packed profile; else the One-ID only */
+    bool stale_ok;      /* any replica may say it, as it is */
+    enum aspect aspect; /* what is packed */
+    const struct identity *leaving; /* ASPECT_UNLINK */
+    size_t n_leaving;
 };
 
-/* Finishes the merge in which `profile` is, if it is in one. */
+/* An UNLINK, FREE or ERASE, which lives in saga_arena(). Answered when freed and erased identities
+ * are nobody's at all shards. ERR_CONFLICT: the person is not as the preview showed them. */
+struct saga_change {
+    const struct command *command;
+};
+
+/* Finishes the merge or the erasure in which `profile` is, if it is in one. */
 struct saga_help {
     one_id profile;
 };
@@ -82,6 +92,7 @@ struct saga_start {
         struct saga_read read;
         struct saga_help help;
         struct saga_sweep sweep;
+        struct saga_change change;
     } in;
 };
 
@@ -97,7 +108,7 @@ struct saga_event {
 
 enum saga_effect_kind {
     SAGA_SEND = 1,    /* call, slot (route by it), write, command */
-    SAGA_ANSWER,      /* answer: exactly once in INGEST, READ, HELP and SWEEP, before END */
+    SAGA_ANSWER,      /* answer: exactly once, before END */
     SAGA_LEARN,       /* id, profile: put into the identity cache */
     SAGA_FORGET,      /* id, profile: drop from the identity cache if it says `profile` */
     SAGA_REFRESH_MAP, /* the cluster map may be old: fetch it, at most every now and then */
@@ -109,12 +120,13 @@ struct saga_answer {
      * or what a shard said */
     enum error_code code;
     bool duplicate;             /* INGEST: the message had been counted before */
-    one_id profile;             /* INGEST, READ: the One-ID */
+    one_id profile;             /* the One-ID; after an UNLINK: the new one */
     const struct skip *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;
     struct bytes content;     /* READ with want_profile: packed (proto/request.h, profile_decode);
                                  may borrow from the reply of the step: perform ANSWER before the
                                  reply goes */
+    enum aspect aspect;       /* of `content`; an ERASE brings its receipt */
     uint32_t age_ms;          /* READ with stale_ok: at most so old */
     uint32_t helped, dropped; /* SWEEP: merges finished, tombstones dropped. HELP: helped */
 };

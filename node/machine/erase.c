@@ -1,0 +1,305 @@
+/* A notice: u8 cause, u64 One-ID of its record, u64 owner, zigzag until, message ids (memory.h),
+ * then to its end: identity, varint version, never-link tags. It comes from another shard: nothing
+ * in it is trusted. */
+#include "erase.h"
+#include "number_set.h"
+
+#include <proto/graph.h>
+
+enum cause { CAUSE_FREED = 1, CAUSE_DISCARDED, CAUSE_ERASED };
+
+struct notice {
+    enum cause cause;
+    one_id number, owner;
+    msec_t until;
+    struct bytes messages;
+    struct record rec; /* its identities */
+};
+
+static struct bytes notice_key(struct machine *m, one_id id)
+{
+    return key_of_part(m, 'P', id, 'N', 0, 0);
+}
+
+static struct bytes receipt_key(struct machine *m, one_id id)
+{
+    return key_of_part(m, 'P', id, 'E', 0, 0);
+}
+
+void erase_mark_files(struct machine *m)
+{
+    m->erasures++;
+    m->dirty = true;
+}
+
+/* --- notices --- */
+
+/* An identity keeps the tags that bar it from its earlier owners. */
+static void put_id(struct machine *m, struct buf *out, const struct record_id *id)
+{
+    struct never_link *tags = arena_must(&m->scratch, id->n_tags * sizeof *tags);
+    size_t n = 0;
+    for (size_t i = 0; i < id->n_tags; i++) {
+        if (id->tags[i].is_free)
+            tags[n++] = id->tags[i];
+    }
+    identity_put(out, id->id);
+    buf_put_varint(out, id->version);
+    never_links_put(out, tags, n);
+}
+
+static bool notice_decode(struct machine *m, struct bytes in, struct notice *out)
+{
+    struct reader r = reader_of(in);
+    *out = (struct notice){.cause = (enum cause)reader_u8(&r)};
+    out->number = reader_u64(&r);
+    out->owner = reader_u64(&r);
+    out->until = reader_zigzag(&r);
+    if (!memory_take_entries(&r, &out->messages))
+        return false;
+    while (reader_left(&r) > 0) {
+        struct record_id id = {0};
+        uint64_t version = identity_take(&r, &id.id) ? reader_varint(&r) : UINT64_MAX;
+        if (version >= INT32_MAX || !never_links_take(&r, &m->scratch, &id.tags, &id.n_tags))
+            return false;
+        id.version = (uint32_t)version;
+        record_add_id(&out->rec, &m->scratch, &id);
+    }
+    return out->cause >= CAUSE_FREED && out->cause <= CAUSE_ERASED && out->number && out->owner;
+}
+
+/* Borrows from the store. */
+static bool notice_get(struct machine *m, one_id id, struct bytes *row, struct notice *out)
+{
+    if (store_get(m->o.store, notice_key(m, id), row) && notice_decode(m, *row, out))
+        return true;
+    machine_damaged(m, "notice");
+    return false;
+}
+
+/* --- beginning --- */
+
+static void begin(struct machine *m, struct profile *p, const struct notice *n,
+                  const struct memory *memory, size_t n_messages)
+{
+    struct buf out = {0};
+    buf_put_u8(&out, (uint8_t)n->cause);
+    buf_put_u64(&out, p->id);
+    buf_put_u64(&out, n->owner);
+    buf_put_zigzag(&out, n->until);
+    memory_export_newest(m, memory, n_messages, &out);
+    overflow_fetch_ids(m, &p->rec);
+    for (size_t i = 0; i < p->rec.n_ids; i++) {
+        if (p->rec.ids[i].id.ns != NAMESPACE_FORMER)
+            put_id(m, &out, &p->rec.ids[i]);
+    }
+    store_put(m->o.store, notice_key(m, p->id), buf_bytes(&out));
+    buf_free(&out);
+    if (n->cause != CAUSE_FREED) {
+        emit_remove(m, p->id);
+        erase_mark_files(m);
+    }
+    p->rec.epoch++;
+    profile_move(m, p, PROFILE_ERASING);
+    profile_save(m, p);
+}
+
+static void put_receipt(struct machine *m, one_id id, const struct receipt *r)
+{
+    buf_reset(&m->row);
+    receipt_encode(r, &m->row);
+    store_put(m->o.store, receipt_key(m, id), buf_bytes(&m->row));
+}
+
+void erase_person(struct machine *m, struct profile *p, const struct command *c)
+{
+    struct notice n = {
+        .cause = CAUSE_ERASED, .owner = p->id, .until = c->forever ? INT64_MAX : m->clock};
+    overflow_fetch_ids(m, &p->rec);
+    struct receipt r = {.at = m->clock,
+                        .by = c->source,
+                        .forever = c->forever,
+                        .identities = p->rec.n_ids - record_count(&p->rec, NAMESPACE_FORMER),
+                        .messages = memory_count(&p->memory)};
+    put_receipt(m, p->id, &r);
+    begin(m, p, &n, &p->memory, SIZE_MAX);
+}
+
+void erase_discard(struct machine *m, struct profile *p)
+{
+    begin(m, p, &(struct notice){.cause = CAUSE_DISCARDED, .owner = p->id}, &p->memory, 0);
+}
+
+void erase_freed(struct machine *m, struct profile *freed, const struct profile *owner,
+                 size_t n_messages)
+{
+    begin(m, freed, &(struct notice){.cause = CAUSE_FREED, .owner = owner->id}, &owner->memory,
+          n_messages);
+}
+
+/* --- FORGET --- */
+
+static bool names_any(struct machine *m, one_id merging, const struct number_set *digests)
+{
+    struct profile p;
+    if (!profile_load(m, merging, &p) || p.rec.state != PROFILE_MERGING)
+        return false;
+    overflow_fetch_ids(m, &p.rec);
+    for (size_t i = 0; i < p.rec.n_ids; i++) {
+        if (number_set_has(digests, identity_digest(p.rec.ids[i].id)))
+            return true;
+    }
+    return number_set_has(digests, identity_digest(p.rec.evid_a));
+}
+
+/* A merge that nobody has finished still holds a copy. The oldest of them, so that all replicas
+ * name the same; 0: none. */
+static one_id find_leftover(struct machine *m, const struct notice *n)
+{
+    struct number_set digests = number_set_new(&m->scratch, n->rec.n_ids);
+    one_id oldest = 0;
+    for (size_t i = 0; i < n->rec.n_ids; i++)
+        digests.items[digests.n++] = identity_digest(n->rec.ids[i].id);
+    number_set_seal(&digests);
+    for (size_t i = 0; i < m->flight.cap; i++) {
+        one_id id = m->flight.slots[i].profile;
+        if (id && (!oldest || id < oldest) && names_any(m, id, &digests))
+            oldest = id;
+    }
+    return oldest;
+}
+
+static void bar(struct machine *m, const struct notice *n, const struct record_id *id)
+{
+    struct barrier b;
+    (void)barrier_get(m, id->id, &b);
+    if (b.next_version > id->version) /* a late copy: it may have a new owner */
+        return;
+    b.next_version = id->version + 1;
+    b.owner = n->owner;
+    b.tags = id->tags;
+    b.n_tags = id->n_tags;
+    if (n->cause == CAUSE_ERASED) {
+        b.erased = n->number;
+        b.until = n->until;
+    }
+    if (n->messages.len > 0) {
+        b.messages = n->number;
+        barrier_put_messages(m, n->number, n->messages);
+    }
+    barrier_put(m, id->id, &b);
+    store_del(m->o.store, key_of_identity(m, id->id));
+}
+
+void erase_forget(struct machine *m, const struct command *c, struct reply *out)
+{
+    struct notice n = {.cause = CAUSE_ERASED};
+    if (c->content.len > 0 && !notice_decode(m, c->content, &n)) {
+        reply_fail(out, ERR_MALFORMED, "notice of the identities to forget");
+        return;
+    }
+    if (n.cause != CAUSE_FREED)
+        erase_mark_files(m);
+    one_id leftover = n.cause != CAUSE_FREED && n.rec.n_ids > 0 ? find_leftover(m, &n) : 0;
+    if (leftover) {
+        *out = (struct reply){.status = REPLY_BUSY, .other = leftover};
+        return;
+    }
+    for (size_t i = 0; i < n.rec.n_ids; i++) {
+        if (machine_owns(m, slot_of_identity(n.rec.ids[i].id)))
+            bar(m, &n, &n.rec.ids[i]);
+        if (n.cause == CAUSE_ERASED)
+            refused_forget(m, n.rec.ids[i].id);
+    }
+    *out = (struct reply){.status = REPLY_OK, .cursor = m->erasures};
+}
+
+/* --- DONE --- */
+
+static bool sign_receipt(struct machine *m, one_id id, struct bytes marks)
+{
+    struct reader in = reader_of(marks);
+    struct bytes row;
+    struct receipt r;
+    struct error err;
+    if (!store_get(m->o.store, receipt_key(m, id), &row) ||
+        receipt_decode(row, &m->scratch, &r, &err) != ERR_OK) {
+        machine_damaged(m, "receipt");
+        return false;
+    }
+    r.n_marks = m->o.map->n_shards;
+    r.marks = arena_must(&m->scratch, r.n_marks * sizeof *r.marks);
+    for (size_t i = 0; i < r.n_marks; i++)
+        r.marks[i] = reader_varint(&in);
+    if (!in.ok)
+        return false;
+    r.marks[m->o.shard] = m->erasures; /* the notice goes only now */
+    put_receipt(m, id, &r);
+    return true;
+}
+
+void erase_finish(struct machine *m, struct profile *p, struct bytes marks, struct reply *out)
+{
+    struct bytes row;
+    struct notice n;
+    if (!notice_get(m, p->id, &row, &n))
+        return;
+    if (n.cause != CAUSE_FREED)
+        erase_mark_files(m);
+    if (n.cause == CAUSE_ERASED && !sign_receipt(m, p->id, marks)) {
+        reply_fail(out, ERR_MALFORMED, "marks of the shards");
+        return;
+    }
+    store_del(m->o.store, notice_key(m, p->id));
+    profile_move(m, p, n.cause == CAUSE_FREED ? PROFILE_ABSENT : PROFILE_ERASED);
+    profile_save(m, p);
+}
+
+/* --- reads --- */
+
+/* Any shard may have refused rows, leftovers or log entries of a person. Freed identities concern
+ * their own shards only. In the order of the shards. */
+static void list_slots(struct machine *m, const struct notice *n, struct reply *out)
+{
+    const struct cluster_map *map = m->o.map;
+    for (size_t i = 0; i < map->n_shards; i++)
+        out->members[i] = SLOT_COUNT;
+    for (size_t slot = 0; slot < SLOT_COUNT && n->cause != CAUSE_FREED; slot++)
+        out->members[map->shard_of_slot[slot]] = slot;
+    for (size_t i = 0; i < n->rec.n_ids; i++) {
+        slot_id slot = slot_of_identity(n->rec.ids[i].id);
+        out->members[map->shard_of_slot[slot]] = slot;
+    }
+    for (size_t i = 0; i < map->n_shards; i++) {
+        if (out->members[i] != SLOT_COUNT)
+            out->members[out->n_members++] = out->members[i];
+    }
+}
+
+void erase_reply(struct machine *m, const struct profile *p, bool want_notice, struct arena *arena,
+                 struct reply *out)
+{
+    struct bytes row;
+    struct notice n;
+    *out = (struct reply){.status = p->rec.state == PROFILE_ERASED ? REPLY_ERASED : REPLY_ERASING,
+                          .profile = p->id,
+                          .epoch = p->rec.epoch};
+    if (out->status == REPLY_ERASED || !want_notice || !notice_get(m, p->id, &row, &n))
+        return;
+    out->content = arena_copy(arena, row);
+    out->members = arena_alloc(arena, m->o.map->n_shards * sizeof *out->members);
+    if (out->content.data && out->members)
+        list_slots(m, &n, out);
+    else
+        reply_fail(out, ERR_NOMEM, "no memory for the notice");
+}
+
+void erase_pack_receipt(struct machine *m, one_id id, struct arena *arena, struct reply *out)
+{
+    struct bytes row;
+    if (!store_get(m->o.store, receipt_key(m, id), &row))
+        return;
+    out->content = arena_copy(arena, row);
+    if (!out->content.data)
+        reply_fail(out, ERR_NOMEM, "no memory for the receipt");
+}

@@ -1,0 +1,56 @@
+/* Identities that become nobody's: those of an erased person, and those that are freed.
+ *
+ * An ERASING record holds them, and has a notice. Any router carries the notice to the shards
+ * (FORGET), which put a barrier in place of each index entry, and then ends the record (DONE).
+ * See docs/protocol.md, "Free and erase". */
+#ifndef MACHINE_ERASE_H
+#define MACHINE_ERASE_H
+
+#include "state.h"
+
+/* --- barrier.c --- */
+
+/* The past of an identity, kept for good under a hash of it. All zero: it has none. */
+struct barrier {
+    uint32_t next_version;
+    one_id owner;    /* the last one */
+    one_id erased;   /* the last erased one; 0: none */
+    msec_t until;    /* events up to this time are that one's; INT64_MAX: for ever */
+    one_id messages; /* the row with the message ids of earlier owners; 0: none */
+    struct never_link *tags;
+    size_t n_tags;
+};
+
+/* Zeroes `out` where there is none. */
+bool barrier_get(struct machine *m, struct identity id, struct barrier *out);
+void barrier_put(struct machine *m, struct identity id, const struct barrier *b);
+/* `entries` as memory_import takes them. */
+void barrier_put_messages(struct machine *m, one_id number, struct bytes entries);
+/* May the event of an APPLY or CLAIM take the identity? REFUSAL_NONE, ERASED or FREED. */
+enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const struct command *c);
+/* Makes it the first identity of a new profile, which inherits tags and message ids. */
+void barrier_bind(struct machine *m, const struct barrier *b, struct profile *p,
+                  struct identity id);
+
+/* --- erase.c --- */
+
+/* Files of this shard hold data of an erased person now (machine_erasures). */
+void erase_mark_files(struct machine *m);
+/* `p` is LIVE and saved, its view loaded. */
+void erase_person(struct machine *m, struct profile *p, const struct command *c);
+/* The same without a receipt, for a profile that no event has counted for. */
+void erase_discard(struct machine *m, struct profile *p);
+/* Makes and saves `freed`, a new record of identities without fragments. Their barriers get the
+ * newest `n_messages` message ids of `owner`. */
+void erase_freed(struct machine *m, struct profile *freed, const struct profile *owner,
+                 size_t n_messages);
+void erase_forget(struct machine *m, const struct command *c, struct reply *out);
+/* DONE of an ERASING record. */
+void erase_finish(struct machine *m, struct profile *p, struct bytes marks, struct reply *out);
+/* The state of an ERASING or ERASED record as LOCATE says it. */
+void erase_reply(struct machine *m, const struct profile *p, bool want_notice, struct arena *arena,
+                 struct reply *out);
+/* Into the reply's content, if there is one. */
+void erase_pack_receipt(struct machine *m, one_id id, struct arena *arena, struct reply *out);
+
+#endif

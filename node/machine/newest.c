@@ -1,0 +1,98 @@
+/* `over_limit: newest`: a person keeps the identities that were linked last, by the events' own
+ * times. The new one comes in first; the event's commit frees the old one. */
+#include "part.h"
+
+#include <stdlib.h>
+
+/* Each trade rewrites the record and leaves a pointer in it. Beyond these bounds the limit refuses.
+ */
+enum { TRADES_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
+
+struct aged {
+    msec_t linked;
+    bool is_named; /* by the event at hand */
+    size_t place;
+};
+
+bool newest_applies(const struct schema_namespace *ns, const struct record *r)
+{
+    return ns->keeps_newest && r->more_moved < TRADES_MAX && r->more.n < TABLE_ENTRIES_MAX;
+}
+
+static int oldest_first(const void *a, const void *b)
+{
+    const struct aged *x = a, *y = b;
+    if (x->linked != y->linked)
+        return x->linked < y->linked ? -1 : 1;
+    if (x->is_named != y->is_named)
+        return x->is_named ? 1 : -1;
+    return x->place < y->place ? -1 : x->place > y->place;
+}
+
+/* An identity is as old as its earliest edge. Those of event `c` (may be NULL) are at least as new
+ * as the event. */
+static size_t sort_by_age(struct machine *m, const struct record *r, name_id ns,
+                          const struct command *c, struct aged **out)
+{
+    struct aged *list = *out = arena_must(&m->scratch, r->n_ids * sizeof *list);
+    size_t n = 0;
+    for (size_t i = 0; i < r->n_ids; i++)
+        list[i] = (struct aged){.linked = INT64_MAX, .place = i};
+    for (size_t i = 0; i < r->n_edges; i++) {
+        const struct record_edge *e = &r->edges[i];
+        if (e->by.ts < list[e->a].linked)
+            list[e->a].linked = e->by.ts;
+        if (e->by.ts < list[e->b].linked)
+            list[e->b].linked = e->by.ts;
+    }
+    for (size_t i = 0; c && i < c->n_ids; i++) {
+        ptrdiff_t at = c->ids[i].ns == ns ? record_find(r, c->ids[i]) : -1;
+        if (at >= 0)
+            list[at] =
+                (struct aged){c->ts > list[at].linked ? c->ts : list[at].linked, true, (size_t)at};
+    }
+    for (size_t i = 0; i < r->n_ids; i++) {
+        if (r->ids[i].id.ns == ns)
+            list[n++] = list[i];
+    }
+    qsort(list, n, sizeof *list, oldest_first);
+    return n;
+}
+
+ptrdiff_t newest_current(struct machine *m, const struct record *r, name_id ns)
+{
+    struct aged *list;
+    size_t n = sort_by_age(m, r, ns, NULL, &list);
+    return n > 0 ? (ptrdiff_t)list[n - 1].place : -1;
+}
+
+uint32_t newest_room(struct machine *m, struct record *r, const struct command *c,
+                     const struct schema_namespace *ns)
+{
+    struct record all = overflow_whole(m, r);
+    struct aged *list;
+    size_t n = sort_by_age(m, &all, ns->id, c, &list);
+    uint32_t room = ns->limit;
+    for (size_t i = 0; i < n && room > 0; i++)
+        room -= list[i].is_named || list[i].linked > c->ts;
+    return room;
+}
+
+one_id newest_trim(struct machine *m, struct profile *p, const struct command *c)
+{
+    bool *leaves = NULL;
+    for (size_t i = 0; i < m->o.schema->n_namespaces && p->rec.n_ids > 1; i++) {
+        const struct schema_namespace *ns = &m->o.schema->namespaces[i];
+        struct aged *list;
+        if (!newest_applies(ns, &p->rec) || record_count(&p->rec, ns->id) <= ns->limit)
+            continue;
+        if (!leaves) {
+            p->rec = overflow_whole(m, &p->rec);
+            leaves = memset(arena_must(&m->scratch, p->rec.n_ids), 0, p->rec.n_ids);
+        }
+        size_t n = sort_by_age(m, &p->rec, ns->id, c, &list);
+        for (size_t k = 0; k + ns->limit < n; k++)
+            leaves[list[k].place] = true;
+    }
+    return leaves ? part_free(m, p, leaves, NULL) : 0;
+}

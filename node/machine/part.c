@@ -1,0 +1,387 @@
+#include "part.h"
+#include "erase.h"
+#include "number_set.h"
+
+#include <base/hash.h>
+
+#include <stdio.h>
+
+/* Message ids that go with an identity which a limit frees: any event can make that happen. */
+enum { DISPLACED_MESSAGES = 256 };
+
+static bool *flags_new(struct machine *m, size_t n)
+{
+    return memset(arena_must(&m->scratch, n), 0, n);
+}
+
+/* --- components, by union-find --- */
+
+static uint32_t root_of(uint32_t *parent, uint32_t i)
+{
+    while (parent[i] != i) {
+        parent[i] = parent[parent[i]];
+        i = parent[i];
+    }
+    return i;
+}
+
+/* False: they were joined already. */
+static bool unite(uint32_t *parent, uint32_t a, uint32_t b)
+{
+    a = root_of(parent, a);
+    b = root_of(parent, b);
+    parent[b] = a;
+    return a != b;
+}
+
+/* Without the edges of identities that are `cut`; that may be NULL. */
+static uint32_t *components_of(struct machine *m, const struct record *r, const bool *cut)
+{
+    uint32_t *parent = arena_must(&m->scratch, r->n_ids * sizeof *parent);
+    for (uint32_t i = 0; i < r->n_ids; i++)
+        parent[i] = i;
+    for (size_t i = 0; i < r->n_edges; i++) {
+        const struct record_edge *e = &r->edges[i];
+        if (!cut || (!cut[e->a] && !cut[e->b]))
+            (void)unite(parent, e->a, e->b);
+    }
+    return parent;
+}
+
+bool part_is_connected(struct machine *m, const struct record *r)
+{
+    uint32_t *parent = components_of(m, r, NULL);
+    for (uint32_t i = 1; i < r->n_ids; i++) {
+        if (unite(parent, 0, i))
+            return false;
+    }
+    return true;
+}
+
+/* --- plans --- */
+
+/* Identities go along if only the named ones connect them with the one that stays. */
+static const char *plan_unlink(struct machine *m, const struct record *r, const struct command *c,
+                               bool *leaves)
+{
+    ptrdiff_t stays = c->n_ids > 1 ? record_find(r, c->ids[0]) : -1;
+    if (stays < 0)
+        return "the person does not have the identity that stays";
+    for (size_t i = 1; i < c->n_ids; i++) {
+        ptrdiff_t at = record_find(r, c->ids[i]);
+        if (at < 0)
+            return "these identities are not all of one person";
+        if (at == stays)
+            return "an identity cannot both stay and leave";
+        leaves[at] = true;
+    }
+    uint32_t *parent = components_of(m, r, leaves);
+    for (uint32_t i = 0; i < r->n_ids; i++)
+        leaves[i] = root_of(parent, i) != root_of(parent, (uint32_t)stays);
+    return NULL;
+}
+
+static const char *plan_free(const struct record *r, const struct command *c, bool *leaves)
+{
+    ptrdiff_t at = c->n_ids == 1 ? record_find(r, c->ids[0]) : -1;
+    if (at < 0 || r->ids[at].id.ns == NAMESPACE_FORMER)
+        return "the person does not have this identity";
+    leaves[at] = true;
+    return NULL;
+}
+
+struct parting part_plan(struct machine *m, const struct record *r, enum aspect change,
+                         const struct command *c)
+{
+    struct parting plan = {.leaves = flags_new(m, r->n_ids)};
+    if (change == ASPECT_UNLINK)
+        plan.obstacle = plan_unlink(m, r, c, plan.leaves);
+    else if (change == ASPECT_FREE)
+        plan.obstacle = plan_free(r, c, plan.leaves);
+    else
+        memset(plan.leaves, true, r->n_ids);
+    for (size_t i = 0; i < r->n_ids; i++)
+        plan.fingerprint += plan.leaves[i] ? identity_digest(r->ids[i].id) : 0;
+    plan.fingerprint |= 1;
+    return plan;
+}
+
+struct record part_side(struct machine *m, const struct record *r, const bool *leaves, bool side)
+{
+    struct record out = {0};
+    uint32_t *place = arena_must(&m->scratch, r->n_ids * sizeof *place);
+    for (size_t i = 0; i < r->n_ids; i++) {
+        place[i] = (uint32_t)out.n_ids;
+        if (leaves[i] == side)
+            record_add_id(&out, &m->scratch, &r->ids[i]);
+    }
+    for (size_t i = 0; i < r->n_edges; i++) {
+        const struct record_edge *e = &r->edges[i];
+        if (leaves[e->a] == side && leaves[e->b] == side)
+            record_add_edge(&out, &m->scratch,
+                            &(struct record_edge){place[e->a], place[e->b], e->by});
+    }
+    return out;
+}
+
+/* --- steps that unlink and free share --- */
+
+static uint32_t attempt_of(const struct command *c)
+{
+    uint64_t hash = (uint64_t)c->type << 32 | c->epoch;
+    for (size_t i = 0; i < c->n_ids; i++)
+        hash = hash_u64(hash + identity_digest(c->ids[i]));
+    return (uint32_t)hash | 1;
+}
+
+/* Points from `p` to the identities of `q`, which are one version on from here. */
+static void hand_over(struct machine *m, struct profile *p, struct profile *q, uint32_t attempt,
+                      bool is_freed)
+{
+    struct record *r = &p->rec;
+    struct number_set digests = number_set_new(&m->scratch, q->rec.n_ids);
+    size_t kept = 0;
+    for (size_t i = 0; i < q->rec.n_ids; i++)
+        digests.items[digests.n++] = identity_digest(q->rec.ids[i].id);
+    number_set_seal(&digests);
+    for (size_t i = 0; i < r->n_moved; i++) {
+        if (!number_set_has(&digests, r->moved[i].digest))
+            r->moved[kept++] = r->moved[i];
+    }
+    r->n_moved = kept;
+    for (size_t i = 0; i < q->rec.n_ids; i++) {
+        struct record_id *id = &q->rec.ids[i];
+        struct record_moved moved = {identity_digest(id->id), q->id, id->version++, attempt,
+                                     is_freed};
+        record_add_moved(r, &m->scratch, &moved);
+        if (machine_owns(m, slot_of_identity(id->id)))
+            entry_repair(m, id->id, (struct entry){q->id, id->version});
+    }
+    r->epoch++;
+}
+
+static void keep_others(struct machine *m, struct profile *p, const bool *leaves)
+{
+    struct record side = part_side(m, &p->rec, leaves, false), *r = &p->rec;
+    overflow_dissolve(m, r);
+    r->ids = side.ids;
+    r->n_ids = r->cap_ids = side.n_ids;
+    r->edges = side.edges;
+    r->n_edges = r->cap_edges = side.n_edges;
+    r->too_large = false;
+    profile_set_view(p, profile_fold(m, r));
+}
+
+/* A new record beside `p`, in the same slot. Its One-ID is 0 if there is none left. */
+static struct profile open_beside(struct machine *m, const struct profile *p, const bool *leaves)
+{
+    struct profile q = {.id = machine_new_one_id(m, slot_of_one_id(p->id), p->id),
+                        .rec = part_side(m, &p->rec, leaves, true)};
+    q.rec.created = m->clock;
+    return q;
+}
+
+/* --- UNLINK --- */
+
+/* The operator says that the named identities are one person, and another than the one that stays.
+ */
+static void mark_named(struct machine *m, struct profile *p, struct profile *q,
+                       const struct command *c)
+{
+    struct never_link tag = {.number = q->id, .by = c->source};
+    struct evidence by = {.source = c->source, .ts = m->clock, .mandate = MANDATE_OPERATOR};
+    uint32_t *parent = components_of(m, &q->rec, NULL);
+    uint32_t first = (uint32_t)record_find(&q->rec, c->ids[1]);
+    record_add_tag(&p->rec.ids[record_find(&p->rec, c->ids[0])], &m->scratch, tag);
+    tag.has_left = true;
+    for (size_t i = 1; i < c->n_ids; i++) {
+        uint32_t at = (uint32_t)record_find(&q->rec, c->ids[i]);
+        record_add_tag(&q->rec.ids[at], &m->scratch, tag);
+        if (unite(parent, first, at))
+            record_add_edge(&q->rec, &m->scratch, &(struct record_edge){first, at, by});
+    }
+}
+
+/* Index entries that are not named, for lack of room, lag: `moved` leads on. */
+static void list_holders(const struct record *r, struct arena *arena, struct reply *out)
+{
+    size_t n = r->n_ids < HOLDERS_MAX ? r->n_ids : HOLDERS_MAX;
+    out->holders = arena_alloc(arena, n * sizeof *out->holders);
+    for (size_t i = 0; out->holders && i < n; i++) {
+        struct identity id = {r->ids[i].id.ns, arena_copy(arena, r->ids[i].id.value)};
+        if (id.value.data)
+            out->holders[out->n_holders++] = (struct holder){id, r->ids[i].version};
+    }
+}
+
+/* Fragments go by their handles. Both keep all message ids: nothing says whose they were. */
+static one_id unlink_side(struct machine *m, struct profile *p, const bool *leaves,
+                          const struct command *c, struct arena *arena, struct reply *out)
+{
+    struct profile q = open_beside(m, p, leaves);
+    if (q.id == 0)
+        return 0;
+    keep_others(m, p, leaves);
+    hand_over(m, p, &q, attempt_of(c), false);
+    mark_named(m, p, &q, c);
+    memory_copy(m, &p->memory, &q.memory);
+    profile_set_view(&q, profile_fold(m, &q.rec));
+    profile_move(m, &q, PROFILE_LIVE);
+    emit_profile(m, p);
+    emit_profile(m, &q);
+    profile_save_all(m, p);
+    profile_save_all(m, &q);
+    list_holders(&q.rec, arena, out);
+    return q.id;
+}
+
+/* --- FREE --- */
+
+bool part_has_data(struct machine *m, const struct record_id *id)
+{
+    struct fragment f;
+    return fragment_get(m, id->handle, &f) && f.facts.len != facts_of_identity(m, id->id).len;
+}
+
+struct bytes part_former_facts(struct machine *m, struct bytes facts)
+{
+    struct facts_iter it = facts_iter_of(facts);
+    struct fact f;
+    buf_reset(&m->join);
+    for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
+        if (f.kind != FACT_HAS)
+            buf_put(&m->join, at, (size_t)(it.r.p - at));
+    }
+    struct bytes data = arena_must_copy(&m->scratch, buf_bytes(&m->join));
+    return facts_joined(m, data, facts_of_identity(m, (struct identity){.ns = NAMESPACE_FORMER}));
+}
+
+/* Fragment, edges and unlinks stay under a name that says nothing of the value. */
+static void make_former(struct machine *m, struct record_id *id, one_id number, size_t place)
+{
+    char name[NAME_MAX_LEN + 48], hex[17];
+    struct record_id was = *id;
+    struct fragment f;
+    one_id_format(number, hex);
+    (void)snprintf(name, sizeof name, "%s-%s-%zu", view_namespace(m, id->id.ns), hex, place);
+    *id = (struct record_id){
+        .id = {NAMESPACE_FORMER, arena_must_copy(&m->scratch, bytes_of_str(name))},
+        .handle = was.handle};
+    for (size_t i = 0; i < was.n_tags; i++) {
+        if (!was.tags[i].is_free)
+            record_add_tag(id, &m->scratch, was.tags[i]);
+    }
+    if (!fragment_get(m, id->handle, &f))
+        return;
+    f.facts = part_former_facts(m, f.facts);
+    fragment_put(m, id->handle, &f);
+}
+
+static size_t count_edges(const struct record *r, size_t at)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < r->n_edges; i++)
+        n += r->edges[i].a == at || r->edges[i].b == at;
+    return n;
+}
+
+one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const struct command *by)
+{
+    struct profile q = open_beside(m, p, leaves);
+    bool *needless = flags_new(m, p->rec.n_ids), has_data = false;
+    if (q.id == 0)
+        return 0;
+    for (size_t i = 0, k = 0; i < p->rec.n_ids; i++) {
+        struct record_id *id = &p->rec.ids[i];
+        if (!leaves[i])
+            continue;
+        make_former(m, id, q.id, k + 1);
+        if (by) {
+            record_add_tag(id, &m->scratch, (struct never_link){q.id, false, true, by->source});
+            record_add_tag(&q.rec.ids[k], &m->scratch,
+                           (struct never_link){q.id, true, true, by->source});
+        }
+        if (part_has_data(m, id)) {
+            has_data = true;
+        } else if (id->n_tags == 0 && count_edges(&p->rec, i) == 1) {
+            needless[i] = true;
+            store_del(m->o.store, key_of_number(m, 'F', id->handle));
+            m->counters.identities--;
+        }
+        k++;
+    }
+    keep_others(m, p, needless);
+    hand_over(m, p, &q, by ? attempt_of(by) : 0, true);
+    emit_view(m, p);
+    profile_save_all(m, p);
+    q.rec.n_edges = 0;
+    erase_freed(m, &q, p, by ? SIZE_MAX : has_data ? DISPLACED_MESSAGES : 0);
+    return q.id;
+}
+
+/* --- the commands --- */
+
+static void reply_erased(struct machine *m, const struct profile *p, struct arena *arena,
+                         struct reply *out)
+{
+    erase_reply(m, p, false, arena, out);
+    erase_pack_receipt(m, p->id, arena, out);
+}
+
+/* Has a copy of the command done it? */
+static bool is_done(struct machine *m, const struct profile *p, const struct command *c,
+                    struct arena *arena, struct reply *out)
+{
+    struct record_moved moved;
+    if (c->type == COMMAND_ERASE) {
+        bool is_erased = p->rec.state == PROFILE_ERASING || p->rec.state == PROFILE_ERASED;
+        if (is_erased && p->rec.epoch == c->epoch + 1)
+            reply_erased(m, p, arena, out);
+        return is_erased;
+    }
+    if (!overflow_find_moved(m, &p->rec, c->ids[c->n_ids - 1], &moved) ||
+        moved.attempt != attempt_of(c))
+        return false;
+    *out = (struct reply){.status = REPLY_PARTED, .profile = p->id, .other = moved.to};
+    return true;
+}
+
+static void carry_out(struct machine *m, struct profile *p, const bool *leaves,
+                      const struct command *c, struct arena *arena, struct reply *out)
+{
+    profile_load_view(m, p);
+    if (c->type == COMMAND_ERASE) {
+        erase_person(m, p, c);
+        reply_erased(m, p, arena, out);
+        return;
+    }
+    *out = (struct reply){.status = REPLY_PARTED, .profile = p->id};
+    out->other = c->type == COMMAND_FREE ? part_free(m, p, leaves, c)
+                                         : unlink_side(m, p, leaves, c, arena, out);
+    if (out->other == 0)
+        reply_fail(out, ERR_INTERNAL, "no One-ID left");
+}
+
+void part_change(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
+{
+    enum aspect change = c->type == COMMAND_UNLINK ? ASPECT_UNLINK
+                         : c->type == COMMAND_FREE ? ASPECT_FREE
+                                                   : ASPECT_ERASE;
+    struct profile p;
+    *out = (struct reply){.status = REPLY_STALE, .profile = c->profile};
+    if (!profile_load(m, c->profile, &p) || is_done(m, &p, c, arena, out))
+        return;
+    if (p.rec.state == PROFILE_MERGING)
+        reply_locate(m, &p, &(struct command){.type = COMMAND_LOCATE}, arena, out);
+    if (p.rec.state != PROFILE_LIVE || p.rec.epoch != c->epoch)
+        return;
+    overflow_fetch_all(m, &p.rec);
+    struct parting plan = part_plan(m, &p.rec, change, c);
+    if (!plan.obstacle && (c->cursor == 0 || c->cursor == plan.fingerprint)) {
+        carry_out(m, &p, plan.leaves, c, arena, out);
+        return;
+    }
+    p.rec.epoch++; /* STALE is final: no late copy may find that it fits again */
+    p.changed = true;
+    profile_save(m, &p);
+}

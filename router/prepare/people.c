@@ -1,0 +1,110 @@
+#include <prepare/people.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static enum error_code keep(struct arena *arena, struct bytes from, struct bytes *out,
+                            struct error *err)
+{
+    *out = arena_copy(arena, from);
+    return from.len == 0 || out->data ? ERR_OK : error_set(err, ERR_NOMEM, "request");
+}
+
+static enum error_code take_usable(const struct named_identity *i, const struct schema *schema,
+                                   struct arena *arena, struct identity *out, struct error *err)
+{
+    enum error_code rc = prepare_identity(i, schema, arena, out, err);
+    return rc == ERR_OK ? keep(arena, out->value, &out->value, err) : rc;
+}
+
+/* Also one that people hold and events cannot name: a former one, or one that was blocked after it
+ * had done its harm. */
+static enum error_code take_held(const struct named_identity *i, const struct schema *schema,
+                                 struct arena *arena, struct identity *out, struct error *err)
+{
+    const struct schema_namespace *ns = schema_namespace_by_name(schema, i->ns);
+    if (bytes_equal(i->ns, bytes_of_str(NAMESPACE_FORMER_NAME)) && i->value.len > 0 &&
+        i->value.len <= IDENTITY_VALUE_MAX) {
+        out->ns = NAMESPACE_FORMER;
+        return keep(arena, i->value, &out->value, err);
+    }
+    if (!ns)
+        return take_usable(i, schema, arena, out, err);
+    struct schema_namespace open = *ns;
+    open.n_block = 0;
+    return take_usable(i, &(struct schema){.namespaces = &open, .n_namespaces = 1}, arena, out,
+                       err);
+}
+
+static enum error_code take_all_held(const struct request *q, const struct schema *schema,
+                                     struct arena *arena, struct identity **out, struct error *err)
+{
+    enum error_code rc = ERR_OK;
+    *out = arena_alloc(arena, (q->n_ids + 1) * sizeof **out);
+    if (!*out)
+        return error_set(err, ERR_NOMEM, "request");
+    for (size_t i = 0; i < q->n_ids && rc == ERR_OK; i++)
+        rc = take_held(&q->ids[i], schema, arena, &(*out)[i], err);
+    return rc;
+}
+
+enum error_code prepare_read(const struct request *q, const struct schema *schema,
+                             struct arena *arena, struct saga_read *out, struct error *err)
+{
+    struct identity *leaving;
+    *out = (struct saga_read){.want_profile = q->type == REQUEST_PROFILE};
+    out->aspect = out->want_profile ? q->aspect : ASPECT_PROFILE;
+    out->stale_ok = q->stale_ok && out->aspect == ASPECT_PROFILE;
+    if (q->id.ns.len == 0) {
+        out->profile = q->profile;
+        return ERR_OK;
+    }
+    if (out->aspect == ASPECT_PROFILE)
+        return take_usable(&q->id, schema, arena, &out->id, err);
+    enum error_code rc = take_all_held(q, schema, arena, &leaving, err);
+    out->leaving = leaving;
+    out->n_leaving = q->n_ids;
+    return rc == ERR_OK ? take_held(&q->id, schema, arena, &out->id, err) : rc;
+}
+
+enum error_code prepare_change(const struct request *q, const struct schema *schema, const char *by,
+                               struct arena *arena, struct saga_change *out, struct error *err)
+{
+    struct command *c = arena_alloc(arena, sizeof *c);
+    if (!c)
+        return error_set(err, ERR_NOMEM, "request");
+    *c = (struct command){.type = q->type == REQUEST_UNLINK ? COMMAND_UNLINK
+                                  : q->type == REQUEST_FREE ? COMMAND_FREE
+                                                            : COMMAND_ERASE,
+                          .profile = q->profile,
+                          .epoch = q->epoch,
+                          .cursor = q->fingerprint,
+                          .forever = q->forever,
+                          .n_ids = q->n_ids};
+    out->command = c;
+    enum error_code rc = take_all_held(q, schema, arena, &c->ids, err);
+    return rc == ERR_OK ? keep(arena, bytes_of_str(by), &c->source, err) : rc;
+}
+
+enum error_code prepare_link(const struct request *q, const struct schema *schema, const char *by,
+                             struct arena *arena, struct saga_ingest *out, struct error *err)
+{
+    struct identity *ids = arena_alloc(arena, 2 * sizeof *ids);
+    char message_id[32];
+    if (!ids)
+        return error_set(err, ERR_NOMEM, "request");
+    *out = (struct saga_ingest){
+        .ids = ids, .n_ids = 2, .mandate = q->force ? MANDATE_FORCE : MANDATE_OPERATOR};
+    enum error_code rc = take_usable(&q->ids[0], schema, arena, &ids[0], err);
+    if (rc == ERR_OK)
+        rc = take_usable(&q->ids[1], schema, arena, &ids[1], err);
+    if (rc != ERR_OK)
+        return rc;
+    if (identity_equal(ids[0], ids[1]))
+        return error_set(err, ERR_INVALID, "two different identities are expected");
+    const struct schema_namespace *second = schema_namespace_by_id(schema, ids[1].ns);
+    out->n_bridging = q->force || (second && second->bridges) ? 2 : 1;
+    (void)snprintf(message_id, sizeof message_id, "link-%016" PRIx64, q->fingerprint);
+    rc = keep(arena, bytes_of_str(message_id), &out->message_id, err);
+    return rc == ERR_OK ? keep(arena, bytes_of_str(by), &out->source, err) : rc;
+}
