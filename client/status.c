@@ -50,6 +50,9 @@ static struct oneid_replica replica_of(struct arena *a, const struct status_repl
                                                      .checkpoint_fails = r->checkpoint_fails,
                                                      .merging = r->merging,
                                                      .stuck = r->stuck,
+                                                     .erasures = r->erasures,
+                                                     .scrubbed = r->scrubbed,
+                                                     .is_scrub_late = r->is_scrub_late,
                                                      .damage = text_of(a, r->damage)};
     _Static_assert(sizeof to.marks / sizeof *to.marks == STATUS_MARKS, "as many as there are");
     for (size_t i = 0; i < STATUS_MARKS; i++)

@@ -65,6 +65,9 @@ static void fill_replica(struct scratch *s, const struct status_replica *from,
     to->checkpoint_fails = from->checkpoint_fails;
     to->merging = from->merging;
     to->stuck = from->stuck;
+    to->erasures = from->erasures;
+    to->scrubbed = from->scrubbed;
+    to->is_scrub_late = from->is_scrub_late;
     to->damage = binary_of(from->damage);
     to->n_marks = STATUS_MARKS;
     to->marks = marks_of(s, from->marks);
@@ -193,6 +196,9 @@ static bool take_replica(struct decoder *d, const Wire__StatusReplica *m, struct
         .checkpoint_fails = m->checkpoint_fails != 0,
         .merging = m->merging,
         .stuck = m->stuck,
+        .erasures = m->erasures,
+        .scrubbed = m->scrubbed,
+        .is_scrub_late = m->is_scrub_late != 0,
         .damage = bytes_of_binary(m->damage),
     };
     for (size_t i = 0; i < STATUS_MARKS && i < m->n_marks; i++)

@@ -87,6 +87,7 @@ static struct status_replica status_of(struct shard *s, msec_t now)
         .checkpoint_fails = s->retry_checkpoint != 0,
         .merging = machine_in_flight(s->machine),
         .stuck = s->view.stuck,
+        .erasures = machine_erasures(s->machine),
     };
     memcpy(out.marks, s->marks, sizeof out.marks);
     return out;

@@ -43,6 +43,9 @@ static struct status_node full_node(struct status_replica *replicas)
                                           .checkpoint_fails = true,
                                           .merging = 19,
                                           .stuck = 20,
+                                          .erasures = 31,
+                                          .scrubbed = 30,
+                                          .is_scrub_late = true,
                                           .damage = bytes_of_str("page 7"),
                                           .marks = {{22, 23}, {24, 25}, {26, 27}, {28, 29}}};
     replicas[1] = (struct status_replica){.shard = 0};
@@ -84,6 +87,7 @@ static void test_a_node_reads_back_as_it_was(void **state)
     assert_true(r->is_leader && r->is_changing && r->is_fetching && r->checkpoint_fails);
     assert_true(r->wanted == 2 && r->wanted_voters == 3 && r->last == 9 && r->stuck == 20);
     assert_int_equal(r->folder, 21);
+    assert_true(r->erasures == 31 && r->scrubbed == 30 && r->is_scrub_late);
     assert_true(bytes_equal(r->damage, bytes_of_str("page 7")));
     assert_true(r->marks[3].index == 28 && r->marks[3].digest == 29);
     assert_int_equal(r->n_members, 2);

@@ -262,6 +262,10 @@ struct oneid_replica {
     bool checkpoint_fails;   /* its disk is full */
     uint64_t merging, stuck; /* merges in flight; of these older than a minute */
     struct oneid_mark marks[4];
+    uint64_t erasures; /* rises with each erase; the same on all replicas at one log index */
+    uint64_t scrubbed; /* the greatest `erasures` of which its files and the node's log are clean */
+    bool
+        is_scrub_late; /* its last scrub failed, or it has waited for longer than `scrub_seconds` */
 };
 /* What a router heard of a node. */
 struct oneid_node {

@@ -56,6 +56,10 @@ struct status_replica {
     uint64_t merging;      /* merges in flight */
     uint64_t stuck;        /* ... of these older than STATUS_STUCK_MS; the leader looks */
     struct status_mark marks[STATUS_MARKS];
+    uint64_t erasures; /* rises with each erase; the same on all replicas at one log index */
+    uint64_t scrubbed; /* the greatest `erasures` of which its files and the node's log are clean */
+    bool
+        is_scrub_late; /* its last scrub failed, or it has waited for longer than `scrub_seconds` */
 };
 
 enum { STATUS_STUCK_MS = 60000 };
