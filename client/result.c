@@ -100,6 +100,7 @@ static struct oneid_metric *metrics_of(struct builder *b, const struct profile_e
     for (size_t i = 0; to && i < n; i++) {
         to[i] = (struct oneid_metric){.event = text_of(b, from[i].name),
                                       .count = from[i].count,
+                                      .first_ms = from[i].first,
                                       .last_ms = from[i].last,
                                       .sums = values_of(b, from[i].sums, from[i].n_sums),
                                       .n_sums = from[i].n_sums};

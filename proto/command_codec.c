@@ -172,6 +172,7 @@ void command_encode_generic(const struct command *c, struct buf *out)
     m.ids = wire_identities_of(&s, c->ids, c->n_ids);
     m.message_id = binary_of(c->message_id);
     m.ts = c->ts;
+    m.day = c->day;
     m.source = binary_of(c->source);
     m.facts = binary_of(c->facts);
     m.behaviour = binary_of(c->behaviour);
@@ -412,6 +413,7 @@ static bool take_command(struct decoder *d, const ProtobufCMessage *base, void *
         .version = m->version,
         .message_id = bytes_of_binary(m->message_id),
         .ts = m->ts,
+        .day = m->day,
         .source = bytes_of_binary(m->source),
         .facts = bytes_of_binary(m->facts),
         .behaviour = bytes_of_binary(m->behaviour),

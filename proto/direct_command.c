@@ -35,7 +35,8 @@ static uint8_t *put_fields(uint8_t *p, const struct command *c)
     p = pb_put_uint(p, 14, c->want_content);
     p = pb_put_fixed64(p, 28, c->scope);
     p = pb_put_uint(p, 29, c->gate);
-    return pb_put_bytes(p, 30, c->held);
+    p = pb_put_bytes(p, 30, c->held);
+    return pb_put_sint(p, 60, c->day);
 }
 
 bool direct_write_command(const struct command *c, struct buf *out)
@@ -45,7 +46,7 @@ bool direct_write_command(const struct command *c, struct buf *out)
     size_t payload = c->message_id.len + c->source.len + c->facts.len + c->behaviour.len +
                      c->content.len + c->held.len + direct_room_of_identities(c->ids, c->n_ids) +
                      direct_room_of_skips(c->skips, c->n_skips);
-    uint8_t *start = buf_reserve(out, payload + pb_room(9, 7));
+    uint8_t *start = buf_reserve(out, payload + pb_room(10, 7));
     uint8_t *content = pb_open(start, TAG_ITEM, payload);
     pb_finish(out, pb_close(content, payload, put_fields(content, c)));
     return true;
@@ -78,6 +79,8 @@ static bool take_field(struct pb_reader *r, unsigned tag, struct arena *a, void 
         return pb_read_bytes(r, &c->message_id);
     case PB_TAG(8, PB_VARINT):
         return pb_read_sint(r, &c->ts);
+    case PB_TAG(60, PB_VARINT):
+        return pb_read_sint(r, &c->day);
     case PB_TAG(9, PB_BYTES):
         return pb_read_bytes(r, &c->source);
     case PB_TAG(10, PB_BYTES):

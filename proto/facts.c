@@ -5,14 +5,13 @@
  *   SUM, HAS, TOTAL         z number, of up to 128 bits
  *   UNION                   z ts
  *   TAG                     z ts, u8 on
- *   CHANNEL, LAST           z ts, z number
+ *   CHANNEL, EVENT          z ts, z (number - ts), z first_day, z (last_day - first_day)
  *
  * where value is u8 type (enum fact_value), then nothing for NULL, z number, or varint length +
  * text.
  *
  * One set of facts has exactly one encoding: equal bytes mean equal facts, and a walk needs no look
- * ahead. The whole key is 6 bytes or more and a join drops one of two equal keys, so a join is
- * never longer than its two inputs together.
+ * ahead.
  */
 #include "facts_item.h"
 
@@ -86,7 +85,7 @@ static bool key_is_valid(const struct fact *f)
     case FACT_MAX:
     case FACT_SUM:
     case FACT_HAS:
-    case FACT_LAST:
+    case FACT_EVENT:
         return f->name && f->sub.len == 0;
     case FACT_UNION:
         return f->name && f->sub.len > 0;
@@ -170,10 +169,12 @@ static void take_by_kind(struct reader *r, struct fact *out)
         out->number = take_u8(r);
         return;
     case FACT_CHANNEL:
-    case FACT_LAST:
+    case FACT_EVENT:
         out->ts = take_zigzag(r);
         out->type = FACT_NUMBER;
-        out->number = take_zigzag(r);
+        out->number = span_end(out->ts, take_zigzag(r));
+        out->first_day = take_zigzag(r);
+        out->last_day = span_end(out->first_day, take_zigzag(r));
         return;
     case FACT_KIND_END:
         break;

@@ -107,9 +107,9 @@ static inline const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, con
     case FACT_TAG:
         return item_skip_varint(p, end) + 1;
     case FACT_CHANNEL:
-    case FACT_LAST:
-        p = item_skip_varint(p, end);
-        return item_skip_varint(p, end);
+    case FACT_EVENT:
+        p = item_skip_varint(item_skip_varint(p, end), end);
+        return item_skip_varint(item_skip_varint(p, end), end);
     case FACT_LATEST:
     case FACT_FIRST:
     case FACT_SOURCE:
@@ -201,6 +201,20 @@ static inline void item_read_sum(const uint8_t *p, const uint8_t *end, struct fa
     f->number = wide_bounded(f->sum);
 }
 
+/* The end of a span is stored as its distance from the start, modulo 2^64. */
+static inline int64_t span_end(int64_t start, int64_t distance)
+{
+    return (int64_t)((uint64_t)start + (uint64_t)distance);
+}
+
+static inline const uint8_t *item_take_span(const uint8_t *p, const uint8_t *end, int64_t *first,
+                                            int64_t *last)
+{
+    p = item_take_zigzag(item_take_zigzag(p, end, first), end, last);
+    *last = span_end(*first, *last);
+    return p;
+}
+
 /* As facts_next reads it. */
 static inline struct fact item_decode(const struct item *i)
 {
@@ -229,9 +243,10 @@ static inline struct fact item_decode(const struct item *i)
         f.number = *item_take_zigzag(p, end, &f.ts);
         break;
     case FACT_CHANNEL:
-    case FACT_LAST:
+    case FACT_EVENT:
         f.type = FACT_NUMBER;
-        (void)item_take_zigzag(item_take_zigzag(p, end, &f.ts), end, &f.number);
+        p = item_take_span(p, end, &f.ts, &f.number);
+        (void)item_take_span(p, end, &f.first_day, &f.last_day);
         break;
     case FACT_KIND_END:
         break;

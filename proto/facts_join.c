@@ -33,7 +33,6 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_LATEST:
     case FACT_SOURCE:
     case FACT_TAG:
-    case FACT_LAST:
         return moment_compare(a, b) >= 0 ? *a : *b;
     case FACT_FIRST:
         return moment_compare(a, b) <= 0 ? *a : *b;
@@ -50,8 +49,11 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_UNION:
         return a->ts <= b->ts ? *a : *b;
     case FACT_CHANNEL:
+    case FACT_EVENT:
         f.ts = a->ts < b->ts ? a->ts : b->ts;
         f.number = a->number > b->number ? a->number : b->number;
+        f.first_day = a->first_day < b->first_day ? a->first_day : b->first_day;
+        f.last_day = a->last_day > b->last_day ? a->last_day : b->last_day;
         return f;
     case FACT_KIND_END:
         break;
@@ -61,7 +63,7 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
 }
 
 /* Writing goes straight to memory that fact_put has reserved: FIXED_MAX bytes hold all of an item
- * but its sub and text (kind, name, two lengths, ts, type, number). */
+ * but its sub and text (kind, name, two lengths, ts, type, number; or a span's four numbers). */
 enum { FIXED_MAX = 1 + 4 + 10 + 10 + 1 + 10 + WIDE_VARINT_MAX };
 
 static inline uint8_t *write_zigzag(uint8_t *p, int64_t v)
@@ -75,6 +77,11 @@ static inline uint8_t *write_bytes(uint8_t *p, struct bytes b)
     if (b.len)
         memcpy(p, b.data, b.len);
     return p + b.len;
+}
+
+static inline uint8_t *write_span(uint8_t *p, int64_t first, int64_t last)
+{
+    return write_zigzag(write_zigzag(p, first), (int64_t)((uint64_t)last - (uint64_t)first));
 }
 
 static uint8_t *write_value(uint8_t *p, const struct fact *f)
@@ -106,8 +113,8 @@ static uint8_t *write_by_kind(uint8_t *p, const struct fact *f)
         *p++ = (uint8_t)f->number;
         return p;
     case FACT_CHANNEL:
-    case FACT_LAST:
-        return write_zigzag(write_zigzag(p, f->ts), f->number);
+    case FACT_EVENT:
+        return write_span(write_span(p, f->ts, f->number), f->first_day, f->last_day);
     case FACT_KIND_END:
         break;
     }
@@ -126,7 +133,7 @@ void fact_put(struct buf *out, const struct fact *f)
     out->len = (size_t)(p - out->data);
 }
 
-/* The same but for what no key and no value tells apart. */
+/* The same but for what no key and no value tells apart. `sum` overlays a span's days. */
 static bool is_same(const struct fact *a, const struct fact *b)
 {
     return a->ts == b->ts && a->type == b->type && a->number == b->number && a->sum == b->sum &&

@@ -42,6 +42,7 @@ static Wire__ProfileEvent **events_of(struct scratch *s, const struct profile_ev
         wire__profile_event__init(to[i]);
         to[i]->name = binary_of(from[i].name);
         to[i]->count = from[i].count;
+        to[i]->first = from[i].first;
         to[i]->last = from[i].last;
         to[i]->n_sums = from[i].n_sums;
         to[i]->sums = named_values_of(s, from[i].sums, from[i].n_sums);
@@ -124,7 +125,8 @@ static bool take_events(struct decoder *d, const Wire__Profile *m, struct profil
     for (size_t i = 0; v->events && i < m->n_events; i++) {
         const Wire__ProfileEvent *from = m->events[i];
         struct profile_event *to = &v->events[i];
-        *to = (struct profile_event){bytes_of_binary(from->name), from->count, from->last, NULL, 0};
+        *to = (struct profile_event){
+            bytes_of_binary(from->name), from->count, from->first, from->last, NULL, 0};
         if (!take_named_values(d, from->sums, from->n_sums, &to->sums, &to->n_sums))
             return false;
     }

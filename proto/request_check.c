@@ -8,6 +8,8 @@ enum {
 };
 
 /* In the words of the language's own errors. */
+enum { FIELD_TEXT_MAX = 1024 }; /* bytes of a field to export or to break down by */
+
 static const char TOO_LONG[] = "column 1: expected at most 65536 bytes, found more";
 _Static_assert(COMMAND_TEXT_MAX == 65536, "what TOO_LONG says");
 
@@ -122,7 +124,7 @@ static bool check_fields(struct checker *c, const struct request *r)
     for (size_t i = 0; i < r->n_fields; i++) {
         if (r->fields[i].len == 0)
             return fail(c, ERR_INVALID, "an empty name of a field");
-        if (!check_text(c, r->fields[i], NAME_MAX_LEN, "the name of a field is too long"))
+        if (!check_text(c, r->fields[i], FIELD_TEXT_MAX, "the name of a field is too long"))
             return false;
     }
     return true;
@@ -135,8 +137,8 @@ static bool check_query(struct checker *c, const struct request *r)
     if (r->type == REQUEST_BREAKDOWN && r->by.len == 0)
         return fail(c, ERR_INVALID, "missing name to break down by");
     return check_text(c, r->expr, COMMAND_TEXT_MAX, TOO_LONG) &&
-           check_text(c, r->by, NAME_MAX_LEN, "name to break down by is too long") &&
-           check_text(c, r->by2, NAME_MAX_LEN, "name to break down by is too long");
+           check_text(c, r->by, FIELD_TEXT_MAX, "name to break down by is too long") &&
+           check_text(c, r->by2, FIELD_TEXT_MAX, "name to break down by is too long");
 }
 
 /* Clients begin and cancel tasks; what else can be done to the map, the cluster does itself. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { EDIT_DISTANCE_MAX = 2 };
+enum { EDIT_DISTANCE_MAX = 2, CHANNEL_DAYS_MAX = 3660 };
 
 /* --- names --- */
 
@@ -110,6 +110,7 @@ enum error_code check_no_function(struct parser *p, const struct token *name)
         if (k != KEYWORD_LEVEL)
             suggest(&s, keyword_text((enum keyword)k));
     }
+    suggest(&s, "first");
     return unknown_name(p, name, "function", &s);
 }
 
@@ -122,7 +123,7 @@ enum error_code check_trait(struct parser *p, const struct token *name,
     if (schema_event_by_name(p->schema, name->text))
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          "column %u: expected a trait, found an event; events are asked for with "
-                         "count(), sum() and last()",
+                         "count(), sum(), first() and last()",
                          name->column);
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_traits; i++)
@@ -156,6 +157,16 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
     if (!is_repeatable(name))
         what[strlen(what) - 1] = '\0';
     return unknown_name(p, name, what, &s);
+}
+
+enum error_code check_enum_field(struct parser *p, const struct schema_field *field,
+                                 const struct token *name)
+{
+    if (field->type == FIELD_ENUM)
+        return ERR_OK;
+    return error_set(p->err, ERR_INVALID,
+                     "column %u: expected an enum field, found number field '%s'", name->column,
+                     field->name);
 }
 
 /* --- metrics --- */
@@ -195,7 +206,10 @@ enum error_code check_window(struct parser *p, const struct token *window, struc
         return error_set(p->err, ERR_INVALID,
                          "column %u: expected a window of at least 1d (1d is today)",
                          window->column);
-    if (days > e->event->keep_days)
+    if (!e->event && days > CHANNEL_DAYS_MAX)
+        return error_set(p->err, ERR_INVALID, "column %u: expected a window of at most %dd",
+                         window->column, CHANNEL_DAYS_MAX);
+    if (e->event && days > e->event->keep_days)
         return error_set(p->err, ERR_INVALID,
                          "column %u: expected a window of at most %ud, for so long event '%s' is "
                          "kept",

@@ -99,7 +99,7 @@ static void put_values(struct buf *out, const struct bytes *values, size_t n, bo
     put(out, ")");
 }
 
-/* Everything of count(...) and sum(...) after the event and its field. */
+/* The conditions, the window and the closing parenthesis of a function. */
 static void put_metric_rest(struct buf *out, const struct expr *e)
 {
     char window[32];
@@ -118,14 +118,17 @@ static void put_metric_rest(struct buf *out, const struct expr *e)
 
 static void put_metric(struct buf *out, const struct expr *e)
 {
-    put(out, e->kind == EXPR_COUNT ? "count(" : e->kind == EXPR_SUM ? "sum(" : "last(");
+    put(out, e->kind == EXPR_COUNT   ? "count("
+             : e->kind == EXPR_SUM   ? "sum("
+             : e->kind == EXPR_FIRST ? "first("
+                                     : "last(");
     put_name(out, bytes_of_str(e->event->name));
     if (e->kind == EXPR_SUM) {
         put(out, ".");
         put_name(out, bytes_of_str(e->field->name));
     }
     put_metric_rest(out, e);
-    if (e->kind == EXPR_LAST)
+    if (e->kind == EXPR_FIRST || e->kind == EXPR_LAST)
         put_bounds(out, e, e->relative ? UNIT_DAYS_AGO : UNIT_DAY);
     else
         put_bounds(out, e, e->kind == EXPR_SUM ? UNIT_MILLIONTH : UNIT_WHOLE);
@@ -189,7 +192,9 @@ void expr_format(const struct expr *e, struct buf *out)
         put_call(out, "tag", e->name);
         break;
     case EXPR_CHANNEL:
-        put_call(out, "channel", e->name);
+        put(out, "channel(");
+        put_name(out, e->name);
+        put_metric_rest(out, e);
         break;
     case EXPR_SEGMENT:
         put_call(out, "segment", e->name);
@@ -206,6 +211,7 @@ void expr_format(const struct expr *e, struct buf *out)
         break;
     case EXPR_COUNT:
     case EXPR_SUM:
+    case EXPR_FIRST:
     case EXPR_LAST:
         put_metric(out, e);
         break;

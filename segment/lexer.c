@@ -11,14 +11,19 @@ static uint8_t ascii_lower(uint8_t c)
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
 }
 
+bool lexer_is_word(struct bytes word, const char *lower_case)
+{
+    struct bytes text = bytes_of_str(lower_case);
+    size_t i = 0;
+    while (text.len == word.len && i < word.len && ascii_lower(word.data[i]) == text.data[i])
+        i++;
+    return text.len == word.len && i == word.len;
+}
+
 enum keyword keyword_of(struct bytes word)
 {
     for (size_t k = 1; k < sizeof keyword_texts / sizeof keyword_texts[0]; k++) {
-        struct bytes text = bytes_of_str(keyword_texts[k]);
-        size_t i = 0;
-        while (text.len == word.len && i < word.len && ascii_lower(word.data[i]) == text.data[i])
-            i++;
-        if (text.len == word.len && i == word.len)
+        if (lexer_is_word(word, keyword_texts[k]))
             return (enum keyword)k;
     }
     return KEYWORD_NONE;

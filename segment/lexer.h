@@ -79,6 +79,8 @@ enum error_code lexer_init(struct lexer *lx, struct bytes text, struct arena *ar
 /* ERR_SYNTAX or ERR_NOMEM; after TOKEN_END it gives TOKEN_END again. */
 enum error_code lexer_next(struct lexer *lx, struct token *out, struct error *err);
 
+/* Compares without regard to the case of ASCII letters. */
+bool lexer_is_word(struct bytes word, const char *lower_case);
 /* The keyword that a word is, whatever its letters' case. */
 enum keyword keyword_of(struct bytes word);
 /* Its text in lower case; NULL for KEYWORD_NONE. */

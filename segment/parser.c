@@ -296,18 +296,23 @@ static enum error_code parse_where(struct parser *p, struct expr *term)
     return rc;
 }
 
+/* window ")", after the sign that stands before it. */
+static enum error_code parse_window(struct parser *p, struct expr *term)
+{
+    enum error_code rc = advance(p);
+    if (!rc)
+        rc = check_window(p, &p->token, term);
+    if (!rc)
+        rc = advance(p);
+    return rc ? rc : take(p, TOKEN_CLOSE, "')'");
+}
+
 /* [ where ] [ "," window ] ")" */
 static enum error_code parse_metric_rest(struct parser *p, struct expr *term)
 {
     enum error_code rc = parse_where(p, term);
-    if (!rc && p->token.kind == TOKEN_COMMA) {
-        rc = advance(p);
-        if (!rc)
-            rc = check_window(p, &p->token, term);
-        if (!rc)
-            rc = advance(p);
-        return rc ? rc : take(p, TOKEN_CLOSE, "')'");
-    }
+    if (!rc && p->token.kind == TOKEN_COMMA)
+        return parse_window(p, term);
     return rc ? rc
               : take(p, TOKEN_CLOSE, term->n_wheres ? "'and', ',' or ')'" : "'where', ',' or ')'");
 }
@@ -323,48 +328,57 @@ static enum error_code parse_count(struct parser *p, struct expr *term)
     return rc ? rc : parse_metric_rest(p, term);
 }
 
-static enum error_code parse_sum(struct parser *p, struct expr *term)
+/* event "." field; `field` gets the token of the latter. */
+static enum error_code parse_event_field(struct parser *p, struct expr *term, struct token *field)
 {
-    struct token name, field;
+    struct token name;
     enum error_code rc = take_name(p, "an event", &name);
     if (!rc)
         rc = check_event(p, &name, &term->event);
     if (!rc)
         rc = take(p, TOKEN_DOT, "'.' and a field");
     if (!rc)
-        rc = take_name(p, "a field", &field);
-    if (!rc)
-        rc = check_field(p, term->event, &field, &term->field);
+        rc = take_name(p, "a field", field);
+    return rc ? rc : check_field(p, term->event, field, &term->field);
+}
+
+static enum error_code parse_sum(struct parser *p, struct expr *term)
+{
+    struct token field;
+    enum error_code rc = parse_event_field(p, term, &field);
     if (!rc)
         rc = check_summed(p, term, &field);
     return rc ? rc : parse_metric_rest(p, term);
 }
 
-/* count(...), sum(...), last(...) and the comparison that follows. */
+/* count(...), sum(...), first(...) or last(...), after the "(". */
+static enum error_code parse_measure(struct parser *p, struct expr *term)
+{
+    struct token name;
+    if (term->kind == EXPR_COUNT)
+        return parse_count(p, term);
+    if (term->kind == EXPR_SUM)
+        return parse_sum(p, term);
+    enum error_code rc = take_name(p, "an event", &name);
+    if (!rc)
+        rc = check_event(p, &name, &term->event);
+    return rc ? rc : take(p, TOKEN_CLOSE, "')'");
+}
+
+/* A measure and the comparison that follows. */
 static enum error_code parse_metric(struct parser *p, enum expr_kind kind, uint32_t column,
                                     struct expr **out)
 {
     struct expr term = {.kind = kind, .column = column};
-    struct token name;
     struct comparison cmp;
-    enum error_code rc;
-    if (kind == EXPR_COUNT) {
-        rc = parse_count(p, &term);
-    } else if (kind == EXPR_SUM) {
-        rc = parse_sum(p, &term);
-    } else {
-        rc = take_name(p, "an event", &name);
-        if (!rc)
-            rc = check_event(p, &name, &term.event);
-        if (!rc)
-            rc = take(p, TOKEN_CLOSE, "')'");
-    }
+    enum error_code rc = parse_measure(p, &term);
     if (!rc)
         rc = parse_comparison(p, &cmp);
     if (rc)
         return rc;
-    return kind == EXPR_LAST ? check_last_comparison(p, &term, &cmp, out)
-                             : check_number_comparison(p, &term, &cmp, out);
+    bool is_day = kind == EXPR_FIRST || kind == EXPR_LAST;
+    return is_day ? check_last_comparison(p, &term, &cmp, out)
+                  : check_number_comparison(p, &term, &cmp, out);
 }
 
 /* tag(x), channel(x), segment(x), has(x), exists(x), after the "(". */
@@ -402,6 +416,8 @@ static enum error_code parse_membership(struct parser *p, enum keyword k, uint32
         e->name = name.text;
     }
     *out = e;
+    if (!rc && k == KEYWORD_CHANNEL && p->token.kind == TOKEN_COMMA)
+        return parse_window(p, e);
     return rc ? rc : take(p, TOKEN_CLOSE, "')'");
 }
 
@@ -447,12 +463,22 @@ static enum error_code parse_keyword(struct parser *p, struct expr **out)
     return rc ? rc : check_level_comparison(p, &word, &cmp, out);
 }
 
+/* `first` is no keyword, because it is a common name: tag(first), cabin = first. */
+static bool is_first(const struct token *t)
+{
+    return t->kind == TOKEN_WORD && lexer_is_word(t->text, "first");
+}
+
 static enum error_code parse_trait(struct parser *p, struct expr **out)
 {
     struct token name = p->token;
     const struct schema_trait *trait;
     struct comparison cmp;
     enum error_code rc = advance(p);
+    if (!rc && p->token.kind == TOKEN_OPEN && is_first(&name)) {
+        rc = advance(p);
+        return rc ? rc : parse_metric(p, EXPR_FIRST, name.column, out);
+    }
     if (!rc && p->token.kind == TOKEN_OPEN && name.kind == TOKEN_WORD)
         rc = check_no_function(p, &name);
     if (!rc)
@@ -569,18 +595,22 @@ static enum error_code check_canonical_size(const struct expr *e, struct error *
                      SEGMENT_TEXT_MAX);
 }
 
+static enum error_code begin(struct parser *p, struct bytes text)
+{
+    if (text.len > SEGMENT_TEXT_MAX)
+        return error_set(p->err, ERR_TOO_LARGE, "column 1: expected at most %d bytes, found %zu",
+                         SEGMENT_TEXT_MAX, text.len);
+    enum error_code rc = lexer_init(&p->lexer, text, p->arena, p->err);
+    return rc ? rc : advance(p);
+}
+
 enum error_code expr_parse(struct bytes text, const struct schema *schema, struct arena *arena,
                            struct expr **out, struct error *err)
 {
     struct parser p = {.schema = schema, .arena = arena, .err = err};
     *out = NULL;
-    if (text.len > SEGMENT_TEXT_MAX)
-        return error_set(err, ERR_TOO_LARGE, "column 1: expected at most %d bytes, found %zu",
-                         SEGMENT_TEXT_MAX, text.len);
     struct expr *e = NULL;
-    enum error_code rc = lexer_init(&p.lexer, text, arena, err);
-    if (!rc)
-        rc = advance(&p);
+    enum error_code rc = begin(&p, text);
     if (!rc)
         rc = parse_or(&p, &e);
     if (!rc && p.token.kind != TOKEN_END)
@@ -590,4 +620,71 @@ enum error_code expr_parse(struct bytes text, const struct schema *schema, struc
     if (!rc)
         *out = e;
     return rc;
+}
+
+bool expr_is_measure(struct bytes text)
+{
+    return text.len > 0 && memchr(text.data, '(', text.len);
+}
+
+static enum error_code take_measure_kind(struct parser *p, enum expr_kind *out)
+{
+    if (at_keyword(p, KEYWORD_COUNT))
+        *out = EXPR_COUNT;
+    else if (at_keyword(p, KEYWORD_SUM))
+        *out = EXPR_SUM;
+    else if (at_keyword(p, KEYWORD_LAST))
+        *out = EXPR_LAST;
+    else if (is_first(&p->token))
+        *out = EXPR_FIRST;
+    else
+        return parser_expected(p, &p->token, "count, sum, first or last");
+    return advance(p);
+}
+
+enum error_code expr_parse_measure(struct bytes text, const struct schema *schema,
+                                   struct arena *arena, struct expr **out, struct error *err)
+{
+    struct parser p = {.schema = schema, .arena = arena, .err = err};
+    struct expr *e = arena_alloc(arena, sizeof *e);
+    *out = NULL;
+    if (!e)
+        return parser_nomem(&p);
+    *e = (struct expr){.column = 1, .lo = INT64_MIN, .hi = INT64_MAX};
+    enum error_code rc = begin(&p, text);
+    if (!rc)
+        rc = take_measure_kind(&p, &e->kind);
+    if (!rc)
+        rc = take(&p, TOKEN_OPEN, "'('");
+    if (!rc)
+        rc = parse_measure(&p, e);
+    if (!rc)
+        rc = take(&p, TOKEN_END, "the end");
+    if (!rc)
+        *out = e;
+    return rc;
+}
+
+bool expr_is_field(struct bytes text)
+{
+    return text.len > 0 && memchr(text.data, '.', text.len);
+}
+
+enum error_code expr_parse_field(struct bytes text, const struct schema *schema,
+                                 struct arena *arena, struct expr_field *out, struct error *err)
+{
+    struct parser p = {.schema = schema, .arena = arena, .err = err};
+    struct expr term = {0};
+    struct token field;
+    enum error_code rc = begin(&p, text);
+    if (!rc)
+        rc = parse_event_field(&p, &term, &field);
+    if (!rc)
+        rc = check_enum_field(&p, term.field, &field);
+    if (!rc && p.token.kind == TOKEN_OPEN)
+        rc = parse_window(&p, &term);
+    *out = (struct expr_field){term.event, term.field, term.window_days};
+    return rc ? rc
+              : take(&p, TOKEN_END,
+                     term.window_days ? "the end" : "a window such as (30d), or the end");
 }

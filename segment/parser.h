@@ -75,6 +75,8 @@ enum error_code check_event(struct parser *p, const struct token *name,
                             const struct schema_event **out);
 enum error_code check_field(struct parser *p, const struct schema_event *event,
                             const struct token *name, const struct schema_field **out);
+enum error_code check_enum_field(struct parser *p, const struct schema_field *field,
+                                 const struct token *name);
 /* May counts (sums of e->field) of e->event be asked for, in this window? `window` may be NULL. */
 enum error_code check_counted(struct parser *p, const struct expr *e, const struct token *name);
 enum error_code check_summed(struct parser *p, const struct expr *e, const struct token *name);

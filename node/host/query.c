@@ -121,6 +121,14 @@ static enum error_code run_list(struct query_run *r, struct reply *out)
 
 /* --- rows --- */
 
+static enum error_code find_measure(struct query_run *r, struct bytes text, struct index_field *out)
+{
+    struct expr *measure = NULL;
+    enum error_code rc = expr_parse_measure(text, r->schema, r->arena, &measure, &r->err);
+    *out = (struct index_field){.kind = INDEX_FIELD_MEASURE, .measure = measure};
+    return rc;
+}
+
 static enum error_code find_field(struct query_run *r, struct bytes name, struct index_field *out)
 {
     static const struct {
@@ -139,6 +147,8 @@ static enum error_code find_field(struct query_run *r, struct bytes name, struct
     out->kind = INDEX_FIELD_LEVEL;
     if (bytes_equal(name, bytes_of_str("level")) && r->schema->level_by)
         return ERR_OK;
+    if (expr_is_measure(name))
+        return find_measure(r, name, out);
     return error_set(&r->err, ERR_UNKNOWN_NAME, "there is no such field to export");
 }
 
@@ -173,6 +183,16 @@ static void put_trait(struct buf *out, enum trait_type type, const struct index_
     }
 }
 
+static void put_measure(struct buf *out, const struct expr *measure, int64_t number)
+{
+    if (measure->kind == EXPR_FIRST || measure->kind == EXPR_LAST)
+        put_date(out, number);
+    else if (measure->kind == EXPR_SUM)
+        rows_put_decimal(out, number);
+    else
+        rows_put_integer(out, number);
+}
+
 static void put_cell(struct buf *out, const struct index_field *f, const struct index_cell *c)
 {
     bool is_list = f->kind == INDEX_FIELD_TAGS || f->kind == INDEX_FIELD_CHANNELS;
@@ -180,6 +200,8 @@ static void put_cell(struct buf *out, const struct index_field *f, const struct 
         rows_put_list(out, c->list, c->present ? c->n_list : 0);
     else if (!c->present)
         rows_put_none(out);
+    else if (f->kind == INDEX_FIELD_MEASURE)
+        put_measure(out, f->measure, c->number);
     else if (f->kind == INDEX_FIELD_LEVEL)
         rows_put_text(out, c->text);
     else
@@ -219,13 +241,13 @@ static enum error_code run_rows(struct query_run *r, struct reply *out)
     return rc == ERR_OK ? pack_rows(r, fields, c->n_fields, &rows, out) : rc;
 }
 
-/* NULL is the level. */
-static enum error_code find_trait(struct query_run *r, struct bytes name,
-                                  const struct schema_trait **out)
+static enum error_code find_by(struct query_run *r, struct bytes name, struct index_by *out)
 {
     static const char LEVEL[] = "level";
-    *out = schema_trait_by_name(r->schema, name);
-    if (*out || (bytes_equal(name, bytes_of_str(LEVEL)) && r->schema->level_by))
+    *out = (struct index_by){.trait = schema_trait_by_name(r->schema, name)};
+    if (expr_is_field(name))
+        return expr_parse_field(name, r->schema, r->arena, &out->field, &r->err);
+    if (out->trait || (bytes_equal(name, bytes_of_str(LEVEL)) && r->schema->level_by))
         return ERR_OK;
     return error_set(&r->err, ERR_UNKNOWN_NAME, "breakdown: there is no such trait");
 }
@@ -233,12 +255,12 @@ static enum error_code find_trait(struct query_run *r, struct bytes name,
 static enum error_code run_breakdown(struct query_run *r, struct reply *out)
 {
     const struct command *c = r->command;
-    const struct schema_trait *by[INDEX_BREAKDOWN_MAX];
+    struct index_by by[INDEX_BREAKDOWN_MAX];
     size_t n_by = c->by2.len ? 2 : 1, n;
     struct index_group *groups;
-    enum error_code rc = find_trait(r, c->by, &by[0]);
+    enum error_code rc = find_by(r, c->by, &by[0]);
     if (rc == ERR_OK && n_by == 2)
-        rc = find_trait(r, c->by2, &by[1]);
+        rc = find_by(r, c->by2, &by[1]);
     if (rc == ERR_OK)
         rc = index_breakdown(r->shard->index, &r->query, by, n_by, GROUPS_MAX, r->arena, &groups,
                              &n, &r->err);

@@ -41,6 +41,8 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
         return;
     clean_dict(c, &c->tags, chunk, gone);
     clean_dict(c, &c->channels, chunk, gone);
+    for (uint32_t i = 0; i < c->n_seen; i++)
+        recency_drop_chunk(&c->mem, &c->seen[i], chunk, gone);
     for (size_t i = 0; i < c->schema->n_namespaces; i++)
         set_remove_chunk(&c->mem, &c->namespaces[i], chunk, gone);
     for (size_t i = 0; i < c->schema->n_traits; i++) {
@@ -52,6 +54,7 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
         column_drop_chunk(&c->mem, &t->column, chunk, gone);
     }
     for (size_t i = 0; i < c->schema->n_events; i++) {
+        column_drop_chunk(&c->mem, &c->events[i].first, chunk, gone);
         column_drop_chunk(&c->mem, &c->events[i].last, chunk, gone);
         metric_drop_chunk(&c->mem, &c->events[i].metric, chunk, gone);
     }
@@ -92,7 +95,7 @@ static void add_member(struct core *c, one_id member)
     (void)ids_add(&c->mem, &c->ids, member);
 }
 
-/* A tag or channel; true when something changed. */
+/* A tag or an element of a set; true when something changed. */
 static bool apply_word(struct core *c, struct dict *d, struct bytes text, uint32_t ordinal, bool on)
 {
     if (on) {
@@ -106,6 +109,21 @@ static bool apply_word(struct core *c, struct dict *d, struct bytes text, uint32
     if (d->values[id].set.n == 0)
         dict_drop(&c->mem, d, id);
     return had;
+}
+
+static void apply_channel(struct core *c, const struct index_op *op, uint32_t ordinal)
+{
+    struct dict *d = &c->channels;
+    uint32_t id = op->on ? dict_find_or_add(&c->mem, d, op->text) : dict_find(d, op->text);
+    if (id == DICT_NONE)
+        return;
+    struct recency *seen = core_reach_seen(c, id);
+    if (!op->on) {
+        recency_drop(&c->mem, seen, ordinal);
+        remove_value(c, d, id, ordinal);
+    } else if (recency_put(&c->mem, seen, ordinal, recency_day(op->number))) {
+        (void)set_add(&c->mem, &d->values[id].set, ordinal);
+    }
 }
 
 static void apply_single(struct core *c, struct trait_index *t, struct bytes text, uint32_t ordinal,
@@ -196,7 +214,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
         (void)apply_word(c, &c->tags, op->text, ordinal, op->on);
         return;
     case INDEX_CHANNEL:
-        (void)apply_word(c, &c->channels, op->text, ordinal, op->on);
+        apply_channel(c, op, ordinal);
         return;
     case INDEX_HAS:
         s = core_namespace(c, op->name);
@@ -213,10 +231,11 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
         if (t && !trait_is_text(t->schema->type))
             apply_number(c, &t->column, op, ordinal);
         return;
+    case INDEX_FIRST:
     case INDEX_LAST:
         e = core_event(c, op->name);
         if (e)
-            apply_number(c, &e->last, op, ordinal);
+            apply_number(c, op->kind == INDEX_FIRST ? &e->first : &e->last, op, ordinal);
         return;
     case INDEX_EVENT:
         apply_event(c, op, ordinal);

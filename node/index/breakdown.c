@@ -2,17 +2,20 @@
  *
  * A dimension of a set trait is split by its values, one register each; what is left of a member
  * has one value per dimension. Where these are few, they are counted in an array of cells, else in
- * the tally. */
+ * the tally. A field of an event is counted member by member, once for each of its values. */
+#include "field_values.h"
 #include "session.h"
 #include "tally.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { CELLS_MAX = 1 << 20 };
+enum { CELLS_MAX = 1 << 20, ADDS_PER_CHECK = 1 << 16 };
 
 struct dimension {
-    const struct trait_index *trait;
+    const struct trait_index *trait; /* NULL: `field` is used */
+    struct field_values field;
+    const struct dict *texts; /* of its values; NULL: they are numbers or levels */
     bool is_level;
     uint32_t n_codes; /* of a text trait or the level: values are numbers below it; else 0 */
     const struct column_chunk *column; /* of the chunk that is being counted */
@@ -28,6 +31,7 @@ struct breakdown {
     uint64_t *cells;   /* by code (n_codes: none); NULL: the tally is used */
     struct reg *split; /* per dimension */
     size_t max_groups;
+    uint32_t adds; /* to the tally, member by member */
     struct error *err;
 };
 
@@ -35,12 +39,12 @@ static enum error_code fail(struct breakdown *b, enum error_code code)
 {
     if (code == ERR_TOO_LARGE)
         return error_set(b->err, code, "the breakdown has more than %zu groups", b->max_groups);
-    return code == ERR_OK ? code : error_set(b->err, code, "no memory left for the query");
+    return code == ERR_NOMEM ? error_set(b->err, code, "no memory left for the query") : code;
 }
 
 static bool is_set(const struct dimension *d)
 {
-    return !d->is_level && d->trait->schema->type == TRAIT_SET;
+    return d->trait && !d->is_level && d->trait->schema->type == TRAIT_SET;
 }
 
 /* False: the member has none. */
@@ -66,14 +70,45 @@ static void set_key(const struct breakdown *b, size_t dim, uint32_t low, struct 
         key->values[dim] = 0;
 }
 
+/* Counts the member under each of its values of dimension `dim` and those behind it. `key` has the
+ * values of traits, and n_values says how many values of each field were found. */
+static enum error_code count_values(struct breakdown *b, size_t dim, const size_t *n_values,
+                                    struct tally_key *key)
+{
+    while (dim < b->n_dims && n_values[dim] == 0)
+        dim++;
+    if (dim == b->n_dims) {
+        enum error_code code = tally_add(&b->tally, key, 1);
+        bool is_due = ++b->adds % ADDS_PER_CHECK == 0;
+        return code == ERR_OK && is_due ? run_check(&b->s.run, b->err) : code;
+    }
+    enum error_code code = ERR_OK;
+    for (size_t i = 0; i < n_values[dim] && code == ERR_OK; i++) {
+        key->values[dim] = b->dims[dim].field.found[i];
+        code = count_values(b, dim + 1, n_values, key);
+    }
+    return code;
+}
+
+static enum error_code count_member(struct breakdown *b, uint32_t low, struct tally_key key)
+{
+    size_t n_values[INDEX_BREAKDOWN_MAX] = {0};
+    for (size_t d = 0; d < b->n_dims; d++) {
+        if (!b->dims[d].trait) {
+            n_values[d] = field_values_of(&b->dims[d].field, low);
+            key.none[d] = n_values[d] == 0;
+        } else if (!is_set(&b->dims[d])) {
+            set_key(b, d, low, &key);
+        }
+    }
+    return count_values(b, 0, n_values, &key);
+}
+
 static enum error_code count_singles(struct breakdown *b, const struct reg *reg,
                                      struct tally_key key)
 {
     REG_EACH(reg, low, {
-        for (size_t d = 0; d < b->n_dims; d++)
-            if (!is_set(&b->dims[d]))
-                set_key(b, d, low, &key);
-        enum error_code code = tally_add(&b->tally, &key, 1);
+        enum error_code code = count_member(b, low, key);
         if (code != ERR_OK)
             return code;
     });
@@ -200,9 +235,16 @@ static enum error_code pour(struct breakdown *b)
 
 static enum error_code count_chunk(struct breakdown *b, uint32_t chunk)
 {
+    enum error_code code = ERR_OK;
     b->chunk = chunk;
-    for (size_t d = 0; d < b->n_dims; d++)
-        b->dims[d].column = column_chunk_at(&b->dims[d].trait->column, chunk);
+    for (size_t d = 0; d < b->n_dims && code == ERR_OK; d++) {
+        if (b->dims[d].trait)
+            b->dims[d].column = column_chunk_at(&b->dims[d].trait->column, chunk);
+        else
+            code = field_values_load(&b->dims[d].field, &b->s.run, chunk, b->err);
+    }
+    if (code != ERR_OK)
+        return code;
     if (b->cells) {
         count_cells(b, b->s.run.result);
         return ERR_OK;
@@ -255,7 +297,7 @@ static int by_order(const void *a, const void *b)
 /* Of the texts, the value with most members comes first; numbers rise. */
 static uint64_t order_of(const struct dimension *d, int64_t value, uint64_t members)
 {
-    if (!d->is_level && trait_is_text(d->trait->schema->type))
+    if (d->texts)
         return UINT64_MAX - members;
     return (uint64_t)value ^ UINT64_C(1) << 63;
 }
@@ -294,8 +336,8 @@ static bool format_value(const struct breakdown *b, const struct dimension *d, i
     struct bytes value = bytes_of(text, 0);
     if (d->is_level)
         value = bytes_of_str(s->levels[v].name);
-    else if (trait_is_text(d->trait->schema->type))
-        value = dict_text(&d->trait->dict, (uint32_t)v);
+    else if (d->texts)
+        value = dict_text(d->texts, (uint32_t)v);
     else if (d->trait->schema->type == TRAIT_NUMBER)
         value.len = decimal_format(v, text);
     else if (d->trait->schema->type == TRAIT_DATE)
@@ -341,8 +383,18 @@ static enum error_code make_groups(struct breakdown *b, struct arena *arena,
     return fail(b, ok ? ERR_OK : ERR_NOMEM);
 }
 
-static enum error_code prepare_dimension(struct breakdown *b, const struct schema_trait *by,
-                                         struct dimension *d)
+static enum error_code prepare_field(struct breakdown *b, const struct expr_field *by,
+                                     int32_t today, struct dimension *d)
+{
+    enum error_code code = field_values_init(&d->field, &b->s.ix->core, by, today, b->err);
+    if (code == ERR_OK)
+        d->texts = &d->field.metric->values[d->field.place];
+    b->has_single = true;
+    return code;
+}
+
+static enum error_code prepare_trait(struct breakdown *b, const struct schema_trait *by,
+                                     struct dimension *d)
 {
     const struct core *c = &b->s.ix->core;
     const struct schema_trait *trait = by ? by : c->schema->level_by;
@@ -350,19 +402,23 @@ static enum error_code prepare_dimension(struct breakdown *b, const struct schem
     d->trait = trait ? core_trait(c, trait->id) : NULL;
     if (!d->trait)
         return error_set(b->err, ERR_UNKNOWN_NAME, "the index has no such trait or level");
-    if (d->is_level)
+    if (d->is_level) {
         d->n_codes = (uint32_t)c->schema->n_levels;
-    else if (trait_is_text(d->trait->schema->type))
-        d->n_codes = d->trait->dict.n;
+    } else if (trait_is_text(d->trait->schema->type)) {
+        d->texts = &d->trait->dict;
+        d->n_codes = d->texts->n;
+    }
     b->has_single = b->has_single || !is_set(d);
     return ERR_OK;
 }
 
-static enum error_code prepare(struct breakdown *b, const struct schema_trait *const *by)
+static enum error_code prepare(struct breakdown *b, const struct index_by *by, int32_t today)
 {
     b->tally.max = b->max_groups;
     for (size_t d = 0; d < b->n_dims; d++) {
-        enum error_code code = prepare_dimension(b, by[d], &b->dims[d]);
+        enum error_code code = by[d].field.event
+                                   ? prepare_field(b, &by[d].field, today, &b->dims[d])
+                                   : prepare_trait(b, by[d].trait, &b->dims[d]);
         if (code != ERR_OK)
             return code;
     }
@@ -374,9 +430,9 @@ static enum error_code prepare(struct breakdown *b, const struct schema_trait *c
 }
 
 enum error_code index_breakdown(struct index *ix, const struct index_query *q,
-                                const struct schema_trait *const *by, size_t n_by,
-                                size_t max_groups, struct arena *arena, struct index_group **out,
-                                size_t *n_out, struct error *err)
+                                const struct index_by *by, size_t n_by, size_t max_groups,
+                                struct arena *arena, struct index_group **out, size_t *n_out,
+                                struct error *err)
 {
     struct breakdown b = {.n_dims = n_by, .max_groups = max_groups, .err = err};
     struct node *root = NULL;
@@ -388,13 +444,15 @@ enum error_code index_breakdown(struct index *ix, const struct index_query *q,
     enum error_code code = session_open(&b.s, ix, q, &root, err);
     if (code != ERR_OK)
         return code;
-    code = prepare(&b, by);
+    code = prepare(&b, by, q->today);
     if (code == ERR_OK)
         code = count_chunks(&b, root);
     if (code == ERR_OK)
         code = pour(&b);
     if (code == ERR_OK)
         code = make_groups(&b, arena, out, n_out);
+    for (size_t d = 0; d < n_by; d++)
+        field_values_close(&b.dims[d].field);
     free(b.cells);
     free(b.split);
     tally_close(&b.tally);

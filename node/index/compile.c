@@ -287,6 +287,26 @@ static enum error_code compile_values(struct compiler *k, const struct expr *e, 
     return code == ERR_OK ? make_pair(k, exists, others, out) : code;
 }
 
+static enum error_code compile_channel(struct compiler *k, const struct expr *e, struct node **out)
+{
+    const struct core *c = k->core;
+    if (e->window_days == 0)
+        return make_set(k, dict_set(&c->channels, e->name), out);
+    uint32_t id = dict_find(&c->channels, e->name);
+    if (id == DICT_NONE || id >= c->n_seen)
+        return make_const(k, false, out);
+    struct node *n = node_new(k, NODE_SEEN);
+    if (!n)
+        return nomem(k);
+    n->seen = &c->seen[id];
+    n->day_from = (int64_t)k->query->today - e->window_days + 1;
+    n->cost = COST_COLUMN;
+    n->regs = 1;
+    n->estimate = c->channels.values[id].set.n;
+    *out = n;
+    return ERR_OK;
+}
+
 static enum error_code compile_range(struct compiler *k, const struct expr *e, struct node **out)
 {
     const struct trait_index *t = e->trait ? core_trait(k->core, e->trait->id) : NULL;
@@ -296,7 +316,7 @@ static enum error_code compile_range(struct compiler *k, const struct expr *e, s
     return make_range(k, &t->column, e->lo, e->hi, e->negate, absent, out);
 }
 
-static enum error_code compile_last(struct compiler *k, const struct expr *e, struct node **out)
+static enum error_code compile_day(struct compiler *k, const struct expr *e, struct node **out)
 {
     const struct event_index *x = e->event ? core_event(k->core, e->event->id) : NULL;
     if (!x)
@@ -306,23 +326,15 @@ static enum error_code compile_last(struct compiler *k, const struct expr *e, st
         lo = int64_add_saturating(lo, k->query->today);
     if (e->relative && hi != INT64_MIN && hi != INT64_MAX)
         hi = int64_add_saturating(hi, k->query->today);
-    return make_range(k, &x->last, lo, hi, e->negate, false, out);
-}
-
-/* The field's place in the index's own schema, -1 when unknown. */
-static int field_place(const struct metric *x, const struct schema_field *f)
-{
-    for (size_t i = 0; f && i < x->event->n_fields; i++)
-        if (x->event->fields[i].id == f->id)
-            return (int)i;
-    return -1;
+    return make_range(k, e->kind == EXPR_FIRST ? &x->first : &x->last, lo, hi, e->negate, false,
+                      out);
 }
 
 /* Unmarks the combinations that do not satisfy the condition. */
 static enum error_code apply_where(struct compiler *k, const struct metric *x,
                                    const struct expr_where *w, bool *match)
 {
-    int field = field_place(x, w->field);
+    int field = metric_field_place(x, w->field);
     int place = field < 0 ? -1 : x->enum_of[field];
     if (place < 0)
         return unknown(k, "field");
@@ -374,7 +386,7 @@ static enum error_code compile_metric(struct compiler *k, const struct expr *e, 
     n->sum = -1;
     n->estimate = population(k) / 2;
     if (e->kind == EXPR_SUM) {
-        int field = field_place(n->metric, e->field);
+        int field = metric_field_place(n->metric, e->field);
         n->sum = field < 0 ? -1 : n->metric->sum_of[field];
         if (n->sum < 0)
             return unknown(k, "field");
@@ -529,7 +541,7 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     case EXPR_TAG:
         return make_set(k, dict_set(&k->core->tags, e->name), out);
     case EXPR_CHANNEL:
-        return make_set(k, dict_set(&k->core->channels, e->name), out);
+        return compile_channel(k, e, out);
     case EXPR_HAS:
         return make_set(k, e->ns ? core_namespace(k->core, e->ns->id) : NULL, out);
     case EXPR_EXISTS:
@@ -544,8 +556,9 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     case EXPR_COUNT:
     case EXPR_SUM:
         return compile_metric(k, e, out);
+    case EXPR_FIRST:
     case EXPR_LAST:
-        return compile_last(k, e, out);
+        return compile_day(k, e, out);
     }
     return error_set(k->err, ERR_INTERNAL, "an expression of an unknown kind");
 }

@@ -26,6 +26,7 @@ static void close_columns(struct core *c, struct mem *m)
         column_close(m, &c->traits[i].column);
     }
     for (size_t i = 0; i < s->n_events; i++) {
+        column_close(m, &c->events[i].first);
         column_close(m, &c->events[i].last);
         metric_close(m, &c->events[i].metric);
     }
@@ -47,6 +48,9 @@ void core_close(struct core *c)
     windows_close(m, &c->windows);
     dict_close(m, &c->tags);
     dict_close(m, &c->channels);
+    for (uint32_t i = 0; i < c->n_seen; i++)
+        recency_close(m, &c->seen[i]);
+    (void)mem_resize(m, c->seen, c->n_seen * sizeof *c->seen, 0);
     watches_close(c);
     ids_close(m, &c->ids);
     close_columns(c, m);
@@ -92,6 +96,17 @@ void core_follow_schema(struct core *c, const struct schema *schema)
     watches_follow_schema(c);
     if (c->today != 0)
         core_expire(c, c->today);
+}
+
+struct recency *core_reach_seen(struct core *c, uint32_t channel)
+{
+    if (channel >= c->n_seen) {
+        uint32_t n = c->channels.cap;
+        c->seen =
+            mem_resize_zero(&c->mem, c->seen, c->n_seen * sizeof *c->seen, n * sizeof *c->seen);
+        c->n_seen = n;
+    }
+    return &c->seen[channel];
 }
 
 struct trait_index *core_trait(const struct core *c, name_id id)

@@ -5,6 +5,7 @@
 #include "column.h"
 #include "dict.h"
 #include "ids.h"
+#include "recency.h"
 #include "watch.h"
 #include "window.h"
 
@@ -23,7 +24,7 @@ struct trait_index {
 
 struct event_index {
     const struct schema_event *schema;
-    struct column last;
+    struct column first, last;
     struct metric metric;
 };
 
@@ -32,6 +33,8 @@ struct core {
     struct mem mem;
     struct ids ids;
     struct dict tags, channels;
+    struct recency *seen; /* by a channel's number; only members of its set have a day */
+    uint32_t n_seen;
     struct set *namespaces; /* in the schema's order, as the next two */
     struct trait_index *traits;
     struct event_index *events;
@@ -58,6 +61,9 @@ void core_expire(struct core *c, int32_t today);
 void core_set_windows(struct core *c, const struct index_window *windows, size_t n);
 /* Frees all dead ordinals of the chunk. */
 void core_clean_chunk(struct core *c, uint32_t chunk);
+
+/* The days of the channel with this number, empty if it is new. */
+struct recency *core_reach_seen(struct core *c, uint32_t channel);
 
 /* NULL where the index has no such name. */
 struct trait_index *core_trait(const struct core *c, name_id id);

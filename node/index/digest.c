@@ -56,6 +56,19 @@ static uint64_t digest_dict(const struct core *c, const struct dict *d, uint64_t
     return sum;
 }
 
+static uint64_t digest_seen(const struct core *c, uint32_t channel)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < c->seen[channel].n; i++) {
+        const struct recency_chunk *chunk = &c->seen[channel].chunks[i];
+        uint64_t name = hash64(dict_text(&c->channels, channel));
+        struct recency_pair p;
+        for (uint32_t at = 0; recency_next(chunk, &at, &p);)
+            sum += digest_member(c, chunk->number << CHUNK_BITS | p.low, mix(name, p.day));
+    }
+    return sum;
+}
+
 /* `texts`: the column holds numbers of its values; NULL: plain numbers. */
 static uint64_t digest_column(const struct core *c, const struct column *column,
                               const struct dict *texts, uint64_t family)
@@ -112,6 +125,8 @@ static uint64_t digest_core(const struct core *c)
 {
     const struct schema *s = c->schema;
     uint64_t sum = digest_dict(c, &c->tags, 1) + digest_dict(c, &c->channels, 2);
+    for (uint32_t i = 0; i < c->n_seen; i++)
+        sum += digest_seen(c, i);
     for (uint32_t ordinal = 0; ordinal < c->ids.next; ordinal++)
         if (is_live(c, ordinal))
             sum += mix(3, ids_member(&c->ids, ordinal));
@@ -127,6 +142,7 @@ static uint64_t digest_core(const struct core *c)
         const struct event_index *e = &c->events[i];
         sum += digest_column(c, &e->last, NULL, mix(7, e->schema->id));
         sum += digest_metric(c, &e->metric, mix(8, e->schema->id));
+        sum += digest_column(c, &e->first, NULL, mix(9, e->schema->id));
     }
     return sum;
 }

@@ -483,6 +483,9 @@ static bool eval_node(struct run *r, const struct node *n, uint32_t chunk, struc
         return eval_metric(r, n, chunk, reg);
     case NODE_WINDOW:
         return eval_window(r, n, chunk, reg, scratch);
+    case NODE_SEEN:
+        recency_since(n->seen, chunk, recency_day(n->day_from), r->kernels, scratch->words);
+        return reg_and_words(reg, scratch->words, r->kernels);
     case NODE_AND:
         return eval_and(r, n, chunk, reg, scratch);
     case NODE_OR:

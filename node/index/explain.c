@@ -18,6 +18,7 @@ static enum index_strategy strategy_of(const struct node *n)
     case NODE_EXISTS:
         return INDEX_BY_SET;
     case NODE_RANGE:
+    case NODE_SEEN:
         return INDEX_BY_COLUMN;
     case NODE_METRIC:
         return INDEX_BY_EVENTS;

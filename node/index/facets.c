@@ -37,6 +37,7 @@ uint64_t facets_of_op(const struct index_op *op)
     case INDEX_VALUE:
     case INDEX_NUMBER:
         return facet_of_name(FACET_TRAIT, op->name);
+    case INDEX_FIRST:
     case INDEX_LAST:
     case INDEX_EVENT:
         return facet_of_name(FACET_EVENT, op->name);
@@ -68,6 +69,7 @@ static uint64_t facets_of_term(const struct expr *e, const struct schema *s)
         return trait ? facet_of_name(FACET_TRAIT, trait->id) : 0;
     case EXPR_COUNT:
     case EXPR_SUM:
+    case EXPR_FIRST:
     case EXPR_LAST:
         return e->event ? facet_of_name(FACET_EVENT, e->event->id) : 0;
     case EXPR_AND:
@@ -90,7 +92,7 @@ uint64_t facets_of_expr(const struct expr *e, const struct schema *s)
 
 bool expr_is_timed(const struct expr *e)
 {
-    if (e->kind == EXPR_COUNT || e->kind == EXPR_SUM || (e->kind == EXPR_LAST && e->relative))
+    if (e->kind == EXPR_COUNT || e->kind == EXPR_SUM || e->relative || e->window_days > 0)
         return true;
     for (size_t i = 0; i < e->n_children; i++)
         if (expr_is_timed(e->children[i]))

@@ -21,6 +21,7 @@ enum part_kind {
     PART_COLUMN,   /* per column and chunk */
     PART_EVENT,    /* per event: its values and combinations */
     PART_METRIC,   /* per event and chunk */
+    PART_RECENCY,  /* the days of channels; as many as it takes */
     PART_WATCH,    /* per watched segment */
     PART_JOURNAL,  /* events of a watched segment; as many as it takes */
     PART_END,      /* once, last */
@@ -30,7 +31,7 @@ enum part_kind {
 enum { FILE_HAS_DEAD = 1, FILE_HAS_AWAY = 2 };
 
 enum dict_family { DICT_TAGS, DICT_CHANNELS, DICT_TRAIT };
-enum column_family { COLUMN_TRAIT, COLUMN_LAST };
+enum column_family { COLUMN_TRAIT, COLUMN_LAST, COLUMN_FIRST };
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
                "the file holds arrays as they lie in RAM");

@@ -1,4 +1,5 @@
 #include "file.h"
+#include "recency_file.h"
 #include "watch_file.h"
 
 #include <base/hash.h>
@@ -185,6 +186,8 @@ static struct column *column_of(const struct loader *l, uint8_t family, uint32_t
 {
     if (family == COLUMN_TRAIT && place < l->core->schema->n_traits)
         return &l->core->traits[place].column;
+    if (family == COLUMN_FIRST && place < l->core->schema->n_events)
+        return &l->core->events[place].first;
     if (family == COLUMN_LAST && place < l->core->schema->n_events)
         return &l->core->events[place].last;
     return NULL;
@@ -401,6 +404,9 @@ static bool load_part(struct loader *l, uint32_t kind, struct bytes payload)
         break;
     case PART_METRIC:
         ok = load_metric(l, &r);
+        break;
+    case PART_RECENCY:
+        ok = recency_file_get(l->core, &r);
         break;
     case PART_WATCH:
         ok = watch_file_get(l->core, &r);

@@ -79,6 +79,8 @@ void index_get_memory(const struct index *ix, struct index_memory *out)
     add_ids(&c->ids, out);
     add_dict(&c->tags, out);
     add_dict(&c->channels, out);
+    for (uint32_t i = 0; i < c->n_seen; i++)
+        out->columns += sizeof *c->seen + recency_bytes(&c->seen[i]);
     for (size_t i = 0; i < c->schema->n_namespaces; i++)
         out->sets += bytes_of_set(&c->namespaces[i]);
     for (size_t i = 0; i < c->schema->n_traits; i++) {
@@ -86,6 +88,7 @@ void index_get_memory(const struct index *ix, struct index_memory *out)
         add_column(&c->traits[i].column, out);
     }
     for (size_t i = 0; i < c->schema->n_events; i++) {
+        add_column(&c->events[i].first, out);
         add_column(&c->events[i].last, out);
         add_metric(&c->events[i].metric, out);
     }

@@ -20,6 +20,14 @@ void metric_init(struct metric *x, const struct schema_event *event)
     }
 }
 
+int metric_field_place(const struct metric *x, const struct schema_field *f)
+{
+    for (size_t i = 0; f && i < x->event->n_fields; i++)
+        if (x->event->fields[i].id == f->id)
+            return (int)i;
+    return -1;
+}
+
 const uint8_t *metric_sum_column(const struct metric_block *b, uint32_t i)
 {
     const uint8_t *p = metric_count_column(b) + (size_t)b->cap * b->count_width;

@@ -58,6 +58,8 @@ struct metric_row {
 
 void metric_init(struct metric *x, const struct schema_event *event);
 void metric_close(struct mem *m, struct metric *x);
+/* The field's place in the index's own schema, -1 when unknown. */
+int metric_field_place(const struct metric *x, const struct schema_field *f);
 /* The number of a combination, made if new; 0 where the event has no enum field. */
 uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple);
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, uint32_t combo,

@@ -15,6 +15,7 @@ enum node_kind {
     NODE_RANGE,  /* the column's value is in (negate: outside) lo..hi; absent ones: `absent` */
     NODE_METRIC, /* likewise count or sum over days; absent rows count as 0 */
     NODE_WINDOW, /* the same, from a registered window */
+    NODE_SEEN,   /* `seen` has day_from or a later day */
     NODE_AND,
     NODE_OR,
     NODE_NOT,
@@ -40,6 +41,7 @@ struct node {
     int64_t day_from, day_to;
     const bool *combos; /* which combinations count; NULL: all */
     const struct window *window;
+    const struct recency *seen;
     const struct expr *source; /* the term that it was made of; NULL: an operator, or what several
                                   terms became, which are then its children */
     uint32_t id;               /* below the program's number of nodes */

@@ -13,6 +13,7 @@ struct hit {
 struct rows {
     struct session s;
     struct page page;
+    int32_t today;
     uint32_t *by_ordinal; /* the page's rows by rising ordinal */
     struct arena *arena;
     struct index_rows *out;
@@ -70,11 +71,11 @@ static enum error_code fill_texts(struct rows *r, size_t field, const struct tra
     return ERR_OK;
 }
 
-static void fill_numbers(struct rows *r, size_t field, const struct trait_index *t)
+static void fill_numbers(struct rows *r, size_t field, const struct column *column)
 {
     for (size_t i = 0; i < r->page.n; i++) {
         struct index_cell *cell = cell_of(r, i, field);
-        cell->present = column_get(&t->column, r->page.rows[i].ordinal, &cell->number);
+        cell->present = column_get(column, r->page.rows[i].ordinal, &cell->number);
     }
 }
 
@@ -245,6 +246,75 @@ static enum error_code fill_lists(struct rows *r, size_t field, const struct dic
     return ERR_OK;
 }
 
+/* --- measures of events --- */
+
+static void total_block(const struct rows *r, const struct group *g, const struct node *n,
+                        const struct metric_block *b, wide_t *totals)
+{
+    for (uint32_t i = 0; i < b->n; i++) {
+        uint16_t low = metric_positions(b)[i];
+        if (!bit_get(g->words, low) || (n->combos && !n->combos[metric_combo_at(b, i)]))
+            continue;
+        totals[row_at(r, g, low)] +=
+            n->sum < 0 ? metric_count_at(b, i) : metric_sum_at(b, (uint32_t)n->sum, i);
+    }
+}
+
+/* Reads the events of each chunk once for all rows of the page. */
+static enum error_code total_events(struct rows *r, const struct node *n, wide_t *totals)
+{
+    enum error_code code = ERR_OK;
+    for (size_t at = 0; at < r->page.n && code == ERR_OK;) {
+        struct group g;
+        at = make_group(r, at, &g);
+        if (g.chunk >= n->metric->n_chunks)
+            break;
+        const struct metric_chunk *c = &n->metric->chunks[g.chunk];
+        for (uint32_t i = 0; i < c->n; i++)
+            if (n->day_from <= c->blocks[i].day && c->blocks[i].day <= n->day_to)
+                total_block(r, &g, n, &c->blocks[i], totals);
+        code = run_check(&r->s.run, r->err);
+    }
+    return code;
+}
+
+static enum error_code fill_totals(struct rows *r, size_t field, const struct node *n)
+{
+    wide_t *totals = calloc(r->page.n + 1, sizeof *totals);
+    if (!totals)
+        return nomem(r);
+    enum error_code code = total_events(r, n, totals);
+    for (size_t i = 0; i < r->page.n; i++)
+        *cell_of(r, i, field) =
+            (struct index_cell){.present = true, .number = wide_bounded(totals[i])};
+    free(totals);
+    return code;
+}
+
+static void fill_window(struct rows *r, size_t field, const struct window *w)
+{
+    for (size_t i = 0; i < r->page.n; i++)
+        *cell_of(r, i, field) =
+            (struct index_cell){.present = true, .number = window_get(w, r->page.rows[i].ordinal)};
+}
+
+/* The measure is compiled as a condition is, so both read the same data. */
+static enum error_code fill_measure(struct rows *r, size_t field, const struct expr *measure)
+{
+    const struct index_query q = {.expr = measure, .today = r->today};
+    struct node *n = NULL;
+    enum error_code code = program_compile(&r->s.ix->core, &q, &r->s.arena, &n, r->err);
+    if (code != ERR_OK)
+        return code;
+    if (n->kind == NODE_METRIC)
+        return fill_totals(r, field, n);
+    if (n->kind == NODE_WINDOW)
+        fill_window(r, field, n->window);
+    else
+        fill_numbers(r, field, n->column);
+    return ERR_OK;
+}
+
 /* --- together --- */
 
 static enum error_code fill_trait(struct rows *r, size_t field, const struct schema_trait *trait)
@@ -256,7 +326,7 @@ static enum error_code fill_trait(struct rows *r, size_t field, const struct sch
         return fill_lists(r, field, &t->dict);
     if (trait_is_text(t->schema->type))
         return fill_texts(r, field, t);
-    fill_numbers(r, field, t);
+    fill_numbers(r, field, &t->column);
     return ERR_OK;
 }
 
@@ -265,6 +335,8 @@ static enum error_code fill_field(struct rows *r, size_t field, const struct ind
     switch (f->kind) {
     case INDEX_FIELD_TRAIT:
         return fill_trait(r, field, f->trait);
+    case INDEX_FIELD_MEASURE:
+        return fill_measure(r, field, f->measure);
     case INDEX_FIELD_LEVEL:
         return fill_levels(r, field);
     case INDEX_FIELD_TAGS:
@@ -320,7 +392,8 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
                                 size_t limit, const struct index_field *fields, size_t n_fields,
                                 struct arena *arena, struct index_rows *out, struct error *err)
 {
-    struct rows r = {.arena = arena, .out = out, .n_fields = n_fields, .err = err};
+    struct rows r = {
+        .today = q->today, .arena = arena, .out = out, .n_fields = n_fields, .err = err};
     struct node *root = NULL;
     *out = (struct index_rows){0};
     enum error_code code = session_open(&r.s, ix, q, &root, err);

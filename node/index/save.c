@@ -1,4 +1,5 @@
 #include "file.h"
+#include "recency_file.h"
 #include "watch_file.h"
 
 #include <base/hash.h>
@@ -265,8 +266,10 @@ static void save_columns(struct saver *s)
         else
             save_column(s, COLUMN_TRAIT, i, &t->column);
     }
-    for (uint32_t i = 0; i < schema->n_events; i++)
+    for (uint32_t i = 0; i < schema->n_events; i++) {
+        save_column(s, COLUMN_FIRST, i, &s->core->events[i].first);
         save_column(s, COLUMN_LAST, i, &s->core->events[i].last);
+    }
 }
 
 static void save_event(struct saver *s, uint32_t place, const struct metric *x)
@@ -315,6 +318,20 @@ static void save_metrics(struct saver *s)
     }
 }
 
+static void save_recency(struct saver *s)
+{
+    const struct core *c = s->core;
+    for (uint32_t channel = 0; channel < c->n_seen; channel++) {
+        for (uint32_t i = 0; i < c->seen[channel].n; i++) {
+            recency_file_put(&s->part, c, channel, &c->seen[channel].chunks[i]);
+            if (s->part.len >= FILE_PART_TARGET_BYTES)
+                end_part(s, PART_RECENCY);
+        }
+    }
+    if (s->part.len > 0)
+        end_part(s, PART_RECENCY);
+}
+
 static void save_journal(struct saver *s, uint32_t slot, const struct watch *w)
 {
     const uint32_t most = FILE_PART_TARGET_BYTES / sizeof(struct journal_event);
@@ -347,6 +364,7 @@ static void save_parts(struct saver *s)
     save_namespaces(s);
     save_columns(s);
     save_metrics(s);
+    save_recency(s);
     save_watches(s);
     buf_put_u32(&s->part, s->place);
     end_part(s, PART_END);

@@ -34,11 +34,15 @@ struct applying {
 
 static void add_totals(struct facts_builder *b, const struct behaviour *e, uint8_t subs[][4])
 {
-    struct fact last = {
-        .kind = FACT_LAST, .name = e->event, .ts = e->ts, .type = FACT_NUMBER, .number = e->day};
+    struct fact span = {.kind = FACT_EVENT,
+                        .name = e->event,
+                        .ts = e->ts,
+                        .number = e->ts,
+                        .first_day = e->day,
+                        .last_day = e->day};
     struct fact count = {
         .kind = FACT_TOTAL, .name = e->event, .type = FACT_NUMBER, .number = e->count};
-    facts_builder_add(b, &last);
+    facts_builder_add(b, &span);
     facts_builder_add(b, &count);
     for (size_t i = 0; i < e->n_fields; i++) {
         if (e->fields[i].type != FIELD_NUMBER)
@@ -71,7 +75,9 @@ static bool make_facts(struct applying *a)
                                .sub = c->source,
                                .ts = c->ts,
                                .type = FACT_NUMBER,
-                               .number = c->ts};
+                               .number = c->ts,
+                               .first_day = c->day,
+                               .last_day = c->day};
         facts_builder_add(&b, &channel);
     }
     if (a->has_behaviour)

@@ -134,6 +134,24 @@ static void differs_trait(struct differing *d, const struct fact *before, const 
     }
 }
 
+static void differs_span(const struct differing *d, const struct fact *before,
+                         const struct fact *after)
+{
+    const struct fact *f = after ? after : before;
+    struct index_op op = {.member = d->p->id, .name = f->name, .text = f->sub, .on = after != NULL};
+    bool has_both = before && after;
+    if (!has_both || before->last_day != after->last_day) {
+        op.kind = f->kind == FACT_EVENT ? INDEX_LAST : INDEX_CHANNEL;
+        op.number = f->last_day;
+        emit(d->m, &op);
+    }
+    if (f->kind == FACT_EVENT && (!has_both || before->first_day != after->first_day)) {
+        op.kind = INDEX_FIRST;
+        op.number = f->first_day;
+        emit(d->m, &op);
+    }
+}
+
 static void differs(void *ctx, const struct fact *before, const struct fact *after)
 {
     struct differing *d = ctx;
@@ -146,11 +164,6 @@ static void differs(void *ctx, const struct fact *before, const struct fact *aft
         was = before && before->number;
         op.on = after && after->number;
         break;
-    case FACT_CHANNEL:
-        op.kind = INDEX_CHANNEL;
-        was = before != NULL;
-        op.on = after != NULL;
-        break;
     case FACT_HAS:
         if (f->name == NAMESPACE_FORMER)
             return;
@@ -158,12 +171,10 @@ static void differs(void *ctx, const struct fact *before, const struct fact *aft
         was = before && before->number > 0;
         op.on = after && after->number > 0;
         break;
-    case FACT_LAST:
-        op.kind = INDEX_LAST;
-        op.on = after != NULL;
-        op.number = f->number;
-        was = before && after && before->number == after->number;
-        break;
+    case FACT_CHANNEL:
+    case FACT_EVENT:
+        differs_span(d, before, after);
+        return;
     case FACT_LATEST:
     case FACT_FIRST:
     case FACT_MIN:

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { STATE_VERSION = 5, LAMPORT_BITS = 40, SEQUENCE_MAX = 1023 };
+enum { STATE_VERSION = 6, LAMPORT_BITS = 40, SEQUENCE_MAX = 1023 };
 enum { SCRATCH_KEPT = 1 << 20 };
 
 /* --- the 'S' row --- */

@@ -191,12 +191,13 @@ static void shape_events(struct shaping *s)
     s->v->events = take(s, schema->n_events, sizeof *s->v->events);
     for (size_t i = 0; i < schema->n_events && !s->failed; i++) {
         const struct schema_event *e = &schema->events[i];
-        const struct fact *last = find_fact(s, FACT_LAST, e->id, bytes_of(NULL, 0));
+        const struct fact *span = find_fact(s, FACT_EVENT, e->id, bytes_of(NULL, 0));
         const struct fact *count = find_fact(s, FACT_TOTAL, e->id, bytes_of(NULL, 0));
-        if (!last)
+        if (!span)
             continue;
         struct profile_event *out = &s->v->events[s->v->n_events++];
-        *out = (struct profile_event){.name = bytes_of_str(e->name), .last = last->ts};
+        *out = (struct profile_event){
+            .name = bytes_of_str(e->name), .first = span->ts, .last = span->number};
         out->count = count ? count->number : 0;
         shape_sums(s, e, out);
     }

@@ -113,8 +113,13 @@ static enum error_code check_by(struct gather *g, struct bytes by)
         return ERR_OK;
     if (schema_trait_by_name(g->schema, by))
         return ERR_OK;
-    return error_set(&g->err, ERR_UNKNOWN_NAME,
-                     "breakdown: unknown trait, expected one of the cluster file's");
+    if (!expr_is_field(by))
+        return error_set(&g->err, ERR_UNKNOWN_NAME,
+                         "breakdown: unknown trait, expected one of the cluster file's, level, or "
+                         "an event's field such as order.category(30d)");
+    struct expr_field field;
+    enum error_code rc = expr_parse_field(by, g->schema, &g->arena, &field, &g->err);
+    return rc == ERR_OK ? rc : error_wrap(&g->err, "breakdown");
 }
 
 static bool is_field(const struct schema *s, struct bytes name)
@@ -128,14 +133,27 @@ static bool is_field(const struct schema *s, struct bytes name)
            (s->level_by && bytes_equal(name, bytes_of_str("level")));
 }
 
+static enum error_code check_field(struct gather *g, struct bytes text)
+{
+    if (is_field(g->schema, text))
+        return ERR_OK;
+    if (!expr_is_measure(text))
+        return error_set(&g->err, ERR_UNKNOWN_NAME,
+                         "expected a trait of the cluster file, level, tags, channels, or a "
+                         "measure such as count(order, 30d)");
+    struct arena scratch;
+    struct expr *measure;
+    arena_init(&scratch, PARSE_ARENA_MAX);
+    enum error_code rc = expr_parse_measure(text, g->schema, &scratch, &measure, &g->err);
+    arena_close(&scratch);
+    return rc;
+}
+
 static enum error_code check_fields(struct gather *g)
 {
     for (size_t i = 0; i < g->command.n_fields; i++) {
-        if (!is_field(g->schema, g->command.fields[i]))
-            return error_set(&g->err, ERR_UNKNOWN_NAME,
-                             "field %zu: expected a trait of the cluster file, level, tags or "
-                             "channels",
-                             i + 1);
+        if (check_field(g, g->command.fields[i]) != ERR_OK)
+            return error_wrap(&g->err, "field %zu", i + 1);
     }
     return ERR_OK;
 }

@@ -486,8 +486,9 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
                          "message_id: it is a rounded number or stands for a missing value, so "
                          "other events would be taken for copies; send the event's own id as text");
     out->ts = r.ts;
+    out->day = clock_day_of_ms(r.ts);
     if (schema_source_numbers_events(r.schema, e->source))
-        out->scope = hash64_seed(e->source, (uint64_t)clock_day_of_ms(out->ts));
+        out->scope = hash64_seed(e->source, (uint64_t)out->day);
     r.moment = r.ts * MOMENTS_A_MS + (e->order ? e->order - 1 : 0);
     rc = note_ignored(&r);
     if (rc == ERR_OK)

@@ -52,6 +52,7 @@ void ingest_send_apply(struct saga *s)
     c->message_id = g->in.message_id;
     c->scope = g->in.scope;
     c->ts = g->in.ts;
+    c->day = g->in.day;
     c->source = g->in.source;
     c->facts = g->in.facts;
     c->behaviour = g->in.behaviour;

@@ -366,8 +366,8 @@ static void breakdowns(struct bench *b)
     struct index_query q = parse(b, "tag(t1)");
     struct index_group *groups = NULL;
     struct error err;
-    const struct schema_trait *by[] = {
-        schema_trait_by_name(&b->config->schema, bytes_of_str("city")), NULL};
+    const struct index_by by[] = {
+        {.trait = schema_trait_by_name(&b->config->schema, bytes_of_str("city"))}, {0}};
     for (size_t n_by = 1; n_by <= 2; n_by++) {
         double best = 1e9;
         size_t n = 0;
@@ -438,10 +438,10 @@ static void pages(struct bench *b)
 {
     const struct schema *s = &b->config->schema;
     const struct index_field fields[] = {
-        {INDEX_FIELD_TRAIT, schema_trait_by_name(s, bytes_of_str("city"))},
-        {INDEX_FIELD_TRAIT, schema_trait_by_name(s, bytes_of_str("points"))},
-        {INDEX_FIELD_LEVEL, NULL},
-        {INDEX_FIELD_TAGS, NULL}};
+        {.kind = INDEX_FIELD_TRAIT, .trait = schema_trait_by_name(s, bytes_of_str("city"))},
+        {.kind = INDEX_FIELD_TRAIT, .trait = schema_trait_by_name(s, bytes_of_str("points"))},
+        {.kind = INDEX_FIELD_LEVEL},
+        {.kind = INDEX_FIELD_TAGS}};
     put(b, "page_of_1000", "us", page_us(b, NULL, 0), 40);
     put(b, "rows_of_1000_with_city_points_level_tags", "us", page_us(b, fields, 4), 0);
     arena_reset(&b->arena);

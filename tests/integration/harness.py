@@ -101,7 +101,7 @@ def patient(text):
 
 class Cluster:
     def __init__(self, nodes=3, shards=6, routers=1, schema=SCHEMA, limits="", folder=None, name="test", replicas=1,
-                 metrics=False, host_of=lambda key: "127.0.0.1", secure=SECURE):
+                 metrics=False, host_of=lambda key: "127.0.0.1", secure=SECURE, timezone="Asia/Shanghai"):
         self.tmp = None if folder else tempfile.TemporaryDirectory(prefix="oneid-it-")
         self.folder = folder or self.tmp.name
         ports = free_ports(2 * (nodes + routers))
@@ -116,7 +116,7 @@ class Cluster:
         lines += [self._member("node", i + 1, e) for i, e in enumerate(node_ends)]
         lines += ["routers:"]
         lines += [self._member("router", i + 1, e) for i, e in enumerate(self.router_ends)]
-        lines += ["timezone: Asia/Shanghai", patient(f"{schema}\n{limits}")]
+        lines += [f"timezone: {timezone}", patient(f"{schema}\n{limits}")]
         with open(self.file, "w", encoding="utf-8") as f:
             f.write("\n".join(lines))
         self.processes = {}

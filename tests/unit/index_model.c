@@ -70,7 +70,8 @@ static void put_channel(struct model *m, struct model_member *x, int i, bool on)
     char text[16];
     model_text(text, sizeof text, 'h', i);
     x->channels = on ? x->channels | 1u << i : x->channels & ~(1u << i);
-    rig_channel(m->rig, x->id, text, on);
+    x->seen[i] = m->today + 1 - below(m, 60);
+    rig_seen(m->rig, x->id, text, x->seen[i], on);
 }
 
 static void put_namespace(struct model *m, struct model_member *x, int i, bool on)
@@ -130,6 +131,8 @@ static void put_last(struct model *m, struct model_member *x, int i, bool on)
 {
     x->has_last[i] = on;
     x->last[i] = m->today + 2 - below(m, 60);
+    x->first[i] = x->last[i] - below(m, 30);
+    rig_first(m->rig, x->id, event_names[i], x->first[i], on);
     rig_last(m->rig, x->id, event_names[i], x->last[i], on);
 }
 
@@ -239,7 +242,7 @@ void model_fill(struct model *m, struct model_member *x)
     for (int i = 0; i < MODEL_TAGS; i++)
         if (tag_chance(m, i))
             put_tag(m, x, i, true);
-    put_channel(m, x, below(m, MODEL_CHANNELS), true);
+    put_channel(m, x, below(m, below(m, 20) ? 3 : MODEL_CHANNELS), true); /* some are rare */
     put_namespace(m, x, below(m, (int)m->rig->schema->n_namespaces), true);
     if (below(m, 3))
         put_single(m, x, "city", &x->city, below(m, below(m, 2) ? MODEL_CITIES : 3));
@@ -391,7 +394,7 @@ static void random_metric(struct model *m, struct expr *e)
 
 static void random_last(struct model *m, struct expr *e)
 {
-    e->kind = EXPR_LAST;
+    e->kind = below(m, 2) ? EXPR_FIRST : EXPR_LAST;
     e->event = schema_event_by_name(m->rig->schema, bytes_of_str(event_names[below(m, 2)]));
     e->relative = below(m, 2);
     int64_t base = e->relative ? 0 : m->today;
@@ -409,6 +412,7 @@ static void random_leaf(struct model *m, struct expr *e)
     case 1:
         e->kind = EXPR_CHANNEL;
         e->name = random_text(m, 'h', MODEL_CHANNELS + 1);
+        e->window_days = (uint32_t)(below(m, 3) ? below(m, 60) + 1 : 0);
         return;
     case 2:
         e->kind = EXPR_HAS;
@@ -551,20 +555,36 @@ static bool row_counts(const struct model *m, const struct model_row *row, const
     return true;
 }
 
-static bool matches_metric(const struct model *m, const struct model_member *x,
-                           const struct expr *e)
+bool model_measure(const struct model *m, const struct model_member *x, const struct expr *e,
+                   int64_t *out)
 {
+    if (e->kind == EXPR_FIRST || e->kind == EXPR_LAST) {
+        int i = strcmp(e->event->name, "order") == 0 ? MODEL_ORDER : MODEL_VIEW;
+        *out = e->kind == EXPR_FIRST ? x->first[i] : x->last[i];
+        return x->has_last[i];
+    }
     wide_t total = 0;
     for (size_t i = 0; i < x->n_rows; i++)
         if (row_counts(m, &x->rows[i], e))
             total += e->kind == EXPR_SUM ? x->rows[i].amount : x->rows[i].count;
-    return in_bounds(e, wide_bounded(total));
+    *out = wide_bounded(total);
+    return true;
 }
 
-static bool matches_last(const struct model *m, const struct model_member *x, const struct expr *e)
+static bool matches_measure(const struct model *m, const struct model_member *x,
+                            const struct expr *e)
 {
-    int i = strcmp(e->event->name, "order") == 0 ? MODEL_ORDER : MODEL_VIEW;
-    return x->has_last[i] && in_bounds(e, x->last[i] - (e->relative ? m->today : 0));
+    int64_t v;
+    return model_measure(m, x, e, &v) && in_bounds(e, v - (e->relative ? m->today : 0));
+}
+
+static bool matches_channel(const struct model *m, const struct model_member *x,
+                            const struct expr *e)
+{
+    for (int i = 0; i < MODEL_CHANNELS; i++)
+        if ((x->channels >> i & 1) && text_is_in('h', i, &e->name, 1))
+            return e->window_days == 0 || m->today - x->seen[i] < (int32_t)e->window_days;
+    return false;
 }
 
 static bool matches_children(const struct model *m, const struct model_member *x,
@@ -589,7 +609,7 @@ bool model_matches(const struct model *m, const struct model_member *x, const st
     case EXPR_TAG:
         return bit_in(x->tags, MODEL_TAGS, 't', &e->name, 1);
     case EXPR_CHANNEL:
-        return bit_in(x->channels, MODEL_CHANNELS, 'h', &e->name, 1);
+        return matches_channel(m, x, e);
     case EXPR_HAS:
         return x->namespaces >> (e->ns - m->rig->schema->namespaces) & 1;
     case EXPR_EXISTS:
@@ -600,9 +620,9 @@ bool model_matches(const struct model *m, const struct model_member *x, const st
         return matches_range(x, e);
     case EXPR_COUNT:
     case EXPR_SUM:
-        return matches_metric(m, x, e);
+    case EXPR_FIRST:
     case EXPR_LAST:
-        return matches_last(m, x, e);
+        return matches_measure(m, x, e);
     case EXPR_SEGMENT:
         break;
     }

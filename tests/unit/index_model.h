@@ -7,7 +7,7 @@
 
 #include <base/rng.h>
 
-enum { MODEL_TAGS = 12, MODEL_CHANNELS = 3, MODEL_INTERESTS = 6, MODEL_CITIES = 300 };
+enum { MODEL_TAGS = 12, MODEL_CHANNELS = 5, MODEL_INTERESTS = 6, MODEL_CITIES = 300 };
 enum { MODEL_BIRTH, MODEL_SCORE, MODEL_POINTS, MODEL_GROWTH, MODEL_NUMBERS };
 enum { MODEL_ORDER, MODEL_VIEW, MODEL_EVENTS };
 
@@ -25,7 +25,7 @@ struct model_member {
     int city, nickname;                             /* -1: none */
     bool has[MODEL_NUMBERS], has_last[MODEL_EVENTS];
     int64_t numbers[MODEL_NUMBERS];
-    int32_t last[MODEL_EVENTS];
+    int32_t first[MODEL_EVENTS], last[MODEL_EVENTS], seen[MODEL_CHANNELS];
     struct model_row *rows;
     size_t n_rows, cap_rows;
 };
@@ -63,6 +63,9 @@ void model_windows(struct model *m);
 struct expr *model_expr(struct model *m, int depth);
 bool model_matches(const struct model *m, const struct model_member *x, const struct expr *e);
 
+/* The value of a count, sum, first or last; false: the member has none. */
+bool model_measure(const struct model *m, const struct model_member *x, const struct expr *e,
+                   int64_t *out);
 /* The name of the member's level, empty below the first. */
 void model_level(const struct model *m, const struct model_member *x, char *out, size_t size);
 /* The texts of values. */

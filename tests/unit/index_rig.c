@@ -70,9 +70,15 @@ void rig_tag(struct rig *r, one_id member, const char *tag, bool on)
 
 void rig_channel(struct rig *r, one_id member, const char *source, bool on)
 {
+    rig_seen(r, member, source, RIG_TODAY, on);
+}
+
+void rig_seen(struct rig *r, one_id member, const char *source, int32_t day, bool on)
+{
     index_apply(r->ix, &(struct index_op){.kind = INDEX_CHANNEL,
                                           .member = member,
                                           .text = bytes_of_str(source),
+                                          .number = day,
                                           .on = on});
 }
 
@@ -99,6 +105,15 @@ void rig_number(struct rig *r, one_id member, const char *trait, int64_t v, bool
                                           .member = member,
                                           .name = trait_id(trait),
                                           .number = v,
+                                          .on = on});
+}
+
+void rig_first(struct rig *r, one_id member, const char *event, int32_t day, bool on)
+{
+    index_apply(r->ix, &(struct index_op){.kind = INDEX_FIRST,
+                                          .member = member,
+                                          .name = event_id(event),
+                                          .number = day,
                                           .on = on});
 }
 

@@ -29,6 +29,8 @@ void rig_channel(struct rig *r, one_id member, const char *source, bool on);
 void rig_has(struct rig *r, one_id member, const char *ns, bool on);
 void rig_value(struct rig *r, one_id member, const char *trait, const char *value, bool on);
 void rig_number(struct rig *r, one_id member, const char *trait, int64_t v, bool on);
+void rig_seen(struct rig *r, one_id member, const char *source, int32_t day, bool on);
+void rig_first(struct rig *r, one_id member, const char *event, int32_t day, bool on);
 void rig_last(struct rig *r, one_id member, const char *event, int32_t day, bool on);
 /* An `order`: amount in millionths; texts may be NULL. */
 void rig_order(struct rig *r, one_id member, int32_t day, int32_t count, int64_t amount,

@@ -243,6 +243,7 @@ struct command world_event(struct world *w, one_id p, unsigned message, const st
                         .n_ids = n,
                         .message_id = arena_copy(&w->arena, bytes_of(text, (size_t)len)),
                         .ts = w->now,
+                        .day = w->now / MSEC_PER_DAY,
                         .source = bytes_of_str("crm"),
                         .facts = world_facts(w, points, NULL, NULL, w->now)};
     c.ids = arena_alloc(&w->arena, n * sizeof *c.ids);

@@ -295,6 +295,7 @@ static struct named_value three_values[] = {
     {.name = B("set"), .type = VALUE_LIST, .list = two_texts, .n_list = 2}};
 static struct event_message an_event = {.message_id = B("m1"),
                                         .ts = -1700000000123,
+                                        .day = -19676,
                                         .source = B("tmall"),
                                         .ids = two_names,
                                         .n_ids = 2,
@@ -386,7 +387,7 @@ static struct profile_view sample_profile(void)
 {
     static struct profile_identity ids[] = {{B("phone"), B("13800138000")}, {B("openid"), B("o")}};
     static struct profile_channel channels[] = {{B("tmall"), 1, 1700000000123}};
-    static struct profile_event events[] = {{B("order"), 3, 9, three_values, 2}};
+    static struct profile_event events[] = {{B("order"), 3, 7, 9, three_values, 2}};
     return (struct profile_view){.id = 5,
                                  .ids = ids,
                                  .n_ids = 2,

@@ -208,6 +208,11 @@ static void test_expr_text_becomes_canonical_text(void **state)
         {"sum(order.amount where category = a, 30d) != 5",
          "sum(order.amount where category = \"a\", 30d) != 5"},
         {"count(order, 30d) in (1, 2)", "count(order, 30d) = 1 or count(order, 30d) = 2"},
+        /* a channel's age, the first day */
+        {"CHANNEL( douyin,030d )", "channel(douyin, 30d)"},
+        {"channel(\"till-1\", 3660d)", "channel(\"till-1\", 3660d)"},
+        {"First (order) > 14d ago", "first(order) >= 13d ago"},
+        {"first(view) < 2020-01-01 and tag(first)", "first(view) <= 2019-12-31 and tag(first)"},
         /* the last day */
         {"last(order) >= 14d ago", "last(order) >= 14d ago"},
         {"last(order) < 14d ago", "last(order) <= 15d ago"},
@@ -336,6 +341,13 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
          "column 9: expected a date such as 2026-01-31, found a window"},
         {"level = 3", ERR_INVALID, "column 9: expected a level, found a number"},
         {"level between gold and silver", ERR_INVALID, "column 15: expected the lower level first"},
+        {"channel(a, 0d)", ERR_INVALID, "column 12: expected a window of at least 1d"},
+        {"channel(a, 3661d)", ERR_INVALID, "column 12: expected a window of at most 3660d"},
+        {"channel(a, 30)", ERR_SYNTAX, "column 12: expected a window such as 30d"},
+        {"tag(a, 30d)", ERR_SYNTAX, "column 6: expected ')'"},
+        {"first(order, 30d) > 1d ago", ERR_SYNTAX, "column 12: expected ')'"},
+        {"frist(order) > 1d ago", ERR_UNKNOWN_NAME,
+         "column 1: unknown function 'frist'; did you mean 'first'?"},
         {"last(order) > 14", ERR_INVALID,
          "column 15: expected a date or days such as 14d ago, found a number"},
         {"last(order) > 14d", ERR_INVALID,
@@ -574,6 +586,37 @@ static void test_expr_needs_levels_to_compare_them(void **state)
                         "column 1: expected a condition; this cluster declares no levels");
 }
 
+static void test_expr_measures_and_fields_stand_alone(void **state)
+{
+    static const struct {
+        const char *text;
+        enum error_code as_measure, as_field;
+    } cases[] = {
+        {"sum(order.amount where category = a, 9d)", ERR_OK, ERR_SYNTAX},
+        {"first(order)", ERR_OK, ERR_UNKNOWN_NAME},
+        {"count(order) > 1", ERR_SYNTAX, ERR_SYNTAX},
+        {"count(order, 401d)", ERR_INVALID, ERR_SYNTAX},
+        {"count(refund)", ERR_INVALID, ERR_SYNTAX},
+        {"tag(a)", ERR_SYNTAX, ERR_SYNTAX},
+        {"", ERR_SYNTAX, ERR_SYNTAX},
+        {"order.category", ERR_SYNTAX, ERR_OK},
+        {"order.\"where\"(400d)", ERR_SYNTAX, ERR_OK},
+        {"order.category(401d)", ERR_SYNTAX, ERR_INVALID},
+        {"order.category(1d) x", ERR_SYNTAX, ERR_SYNTAX},
+        {"order.amount", ERR_SYNTAX, ERR_INVALID},
+        {"order.colour", ERR_SYNTAX, ERR_UNKNOWN_NAME},
+    };
+    struct fixture *f = *state;
+    const struct schema *s = &f->config->schema;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes text = bytes_of_str(cases[i].text);
+        struct expr *e;
+        struct expr_field field;
+        assert_int_equal(expr_parse_measure(text, s, &f->arena, &e, &f->err), cases[i].as_measure);
+        assert_int_equal(expr_parse_field(text, s, &f->arena, &field, &f->err), cases[i].as_field);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -582,6 +625,7 @@ int main(void)
         TEST(test_expr_invalid_text_is_refused_with_column_and_reason),
         TEST(test_expr_errors_do_not_repeat_values),
         TEST(test_expr_fields_are_filled),
+        TEST(test_expr_measures_and_fields_stand_alone),
         TEST(test_expr_last_compares_points_in_time),
         TEST(test_expr_text_size_is_bounded),
         TEST(test_expr_written_out_size_is_bounded),

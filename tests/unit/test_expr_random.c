@@ -129,7 +129,7 @@ static void put_term(struct rng *r, struct buf *b)
         put_metric(r, b);
         break;
     case 5:
-        put(b, "last(order)");
+        put(b, PICK(r, "last(order)", "first(order)"));
         put_ordered_comparison(r, b, rng_below(r, 2) ? random_days : random_date);
         break;
     case 6:
@@ -137,7 +137,8 @@ static void put_term(struct rng *r, struct buf *b)
         break;
     default:
         put(b, PICK(r, "true", "FALSE", "tag(vip)", "tag(\"新 客\")", "channel(douyin)",
-                    "segment(\"not\")", "has(phone)", "exists(birth)", "exists(\"qty\")"));
+                    "channel(douyin, 30d)", "segment(\"not\")", "has(phone)", "exists(birth)",
+                    "exists(\"qty\")"));
     }
 }
 
@@ -165,7 +166,7 @@ static void assert_well_formed(const struct expr *e)
     if (e->kind == EXPR_AND || e->kind == EXPR_OR)
         assert_true(e->n_children >= 2);
     if (e->kind == EXPR_RANGE || e->kind == EXPR_COUNT || e->kind == EXPR_SUM ||
-        e->kind == EXPR_LAST)
+        e->kind == EXPR_FIRST || e->kind == EXPR_LAST)
         assert_true(e->lo <= e->hi);
     if (e->kind == EXPR_VALUES) {
         assert_true(e->n_values > 0 && (e->trait || !e->negate));

@@ -143,7 +143,15 @@ static void test_facts_union_source_tag(void **state)
     expect_join(a, b, b);
 }
 
-static void test_facts_channel_and_last(void **state)
+#define SPAN(first, last)                                                                          \
+    ((struct fact){.kind = FACT_EVENT,                                                             \
+                   .name = 7,                                                                      \
+                   .ts = (first),                                                                  \
+                   .number = (last),                                                               \
+                   .first_day = (first) / 10,                                                      \
+                   .last_day = (last) / 10})
+
+static void test_facts_spans(void **state)
 {
     (void)state;
     struct fact a = {.kind = FACT_CHANNEL, .sub = B("tmall"), .ts = 5, .number = 9}, b = a, w = a;
@@ -152,8 +160,9 @@ static void test_facts_channel_and_last(void **state)
     w.ts = 3;
     expect_join(a, b, w);
 
-    expect_join(NUMBER(FACT_LAST, 5, 100), NUMBER(FACT_LAST, 6, 99), NUMBER(FACT_LAST, 6, 99));
-    expect_join(NUMBER(FACT_LAST, 5, 100), NUMBER(FACT_LAST, 5, 99), NUMBER(FACT_LAST, 5, 100));
+    expect_join(SPAN(50, 50), SPAN(70, 70), SPAN(50, 70));
+    expect_join(SPAN(-30, 90), SPAN(50, 70), SPAN(-30, 90));
+    expect_join(SPAN(INT64_MIN, 0), SPAN(50, INT64_MAX), SPAN(INT64_MIN, INT64_MAX));
 }
 
 static void test_facts_order_is_kind_name_sub(void **state)
@@ -217,6 +226,10 @@ static struct fact random_fact(struct rng *r)
     }
     if (f.kind == FACT_TAG || f.kind == FACT_CHANNEL)
         f.name = 0;
+    if (f.kind == FACT_CHANNEL || f.kind == FACT_EVENT) {
+        f.first_day = (int64_t)rng_below(r, 3) - 1;
+        f.last_day = (int64_t)rng_below(r, 3) - 1;
+    }
     if (f.kind == FACT_TAG)
         f.number = (int64_t)rng_below(r, 2);
     if (f.kind <= FACT_MAX || f.kind == FACT_SOURCE) {
@@ -637,7 +650,7 @@ int main(void)
         cmocka_unit_test(test_facts_min_and_max),
         cmocka_unit_test(test_facts_sums_are_exact),
         cmocka_unit_test(test_facts_union_source_tag),
-        cmocka_unit_test(test_facts_channel_and_last),
+        cmocka_unit_test(test_facts_spans),
         cmocka_unit_test(test_facts_order_is_kind_name_sub),
         cmocka_unit_test(test_facts_join_is_commutative_and_associative),
         cmocka_unit_test(test_facts_join_with_nothing_is_the_same),

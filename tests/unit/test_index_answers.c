@@ -78,8 +78,8 @@ static enum error_code breakdown(struct rig *r, const char *text, const char *fi
                                  const char *second, struct index_group **groups, size_t *n)
 {
     struct index_query q = rig_query(rig_parse(r, text));
-    const struct schema_trait *by[] = {first ? trait_of(r, first) : NULL,
-                                       second ? trait_of(r, second) : NULL};
+    const struct index_by by[] = {{.trait = first ? trait_of(r, first) : NULL},
+                                  {.trait = second ? trait_of(r, second) : NULL}};
     return index_breakdown(r->ix, &q, by, second ? 2 : 1, GROUPS, &r->arena, groups, n, &r->err);
 }
 
@@ -194,7 +194,7 @@ static void test_index_bounds_the_groups_of_a_breakdown(void **state)
     struct rig *r = *state;
     struct index_group *g = NULL;
     size_t n = 0;
-    const struct schema_trait *by[] = {trait_of(r, "points")};
+    const struct index_by by[] = {{.trait = trait_of(r, "points")}};
     struct index_query q = rig_query(rig_parse(r, "true"));
     for (one_id m = 1; m <= GROUPS; m++) {
         rig_add(r, m);
@@ -273,12 +273,13 @@ static void test_index_lists_rows_with_chosen_fields(void **state)
     struct rig *r = *state;
     struct index_rows rows;
     struct index_query q = rig_query(rig_parse(r, "true"));
-    const struct index_field fields[] = {{INDEX_FIELD_TRAIT, trait_of(r, "city")},
-                                         {INDEX_FIELD_TRAIT, trait_of(r, "growth")},
-                                         {INDEX_FIELD_TRAIT, trait_of(r, "interests")},
-                                         {INDEX_FIELD_LEVEL, NULL},
-                                         {INDEX_FIELD_TAGS, NULL},
-                                         {INDEX_FIELD_CHANNELS, NULL}};
+    const struct index_field fields[] = {
+        {.kind = INDEX_FIELD_TRAIT, .trait = trait_of(r, "city")},
+        {.kind = INDEX_FIELD_TRAIT, .trait = trait_of(r, "growth")},
+        {.kind = INDEX_FIELD_TRAIT, .trait = trait_of(r, "interests")},
+        {.kind = INDEX_FIELD_LEVEL},
+        {.kind = INDEX_FIELD_TAGS},
+        {.kind = INDEX_FIELD_CHANNELS}};
     put_groups(r);
     rig_channel(r, 1, "web", true);
     rig_publish(r);
@@ -303,7 +304,7 @@ static void test_index_lists_rows_with_chosen_fields(void **state)
     assert_int_equal(rows.members[3], 6);
     assert_int_equal(rows.next, 0);
     assert_int_equal(cell_at(&rows, 3, 4)->n_list, 0);
-    const struct index_field unknown = {INDEX_FIELD_TRAIT, NULL};
+    const struct index_field unknown = {.kind = INDEX_FIELD_TRAIT};
     assert_int_equal(index_list_rows(r->ix, &q, 0, 9, &unknown, 1, &r->arena, &rows, &r->err),
                      ERR_UNKNOWN_NAME);
 }

@@ -38,9 +38,10 @@ static void test_listing_has_who_is_gone_and_nobody_new(void **state)
     struct rig *r = *state;
     struct index_query q = rig_query(rig_parse(r, "tag(t)"));
     struct index_field fields[] = {
-        {INDEX_FIELD_TRAIT, schema_trait_by_name(r->schema, bytes_of_str("city"))},
-        {INDEX_FIELD_TRAIT, schema_trait_by_name(r->schema, bytes_of_str("points"))},
-        {INDEX_FIELD_TAGS, NULL}};
+        {.kind = INDEX_FIELD_TRAIT, .trait = schema_trait_by_name(r->schema, bytes_of_str("city"))},
+        {.kind = INDEX_FIELD_TRAIT,
+         .trait = schema_trait_by_name(r->schema, bytes_of_str("points"))},
+        {.kind = INDEX_FIELD_TAGS}};
     struct index_rows rows;
     one_id cursor = 0, seen = 0;
     fill(r, 1, MEMBERS);

@@ -66,12 +66,31 @@ static void check_list(struct model *m, const struct expr *e, uint8_t *matched, 
     assert_int_equal(listed, n);
 }
 
+/* The i-th category of the member's orders of 20 days, or of all its views; as value_of. */
+static bool category_of(const struct model *m, const struct model_member *x, int event, int i,
+                        char *out, size_t size)
+{
+    int counts[4] = {0}, n = 0;
+    for (size_t k = 0; k < x->n_rows; k++) {
+        const struct model_row *row = &x->rows[k];
+        bool is_in = event == MODEL_VIEW || (row->day <= m->today && row->day > m->today - 20);
+        if (row->event == event && row->category >= 0 && is_in)
+            counts[row->category] += row->count;
+    }
+    for (int k = 0; k < 4; k++)
+        if (counts[k] > 0 && n++ == i)
+            model_text(out, size, 'g', k);
+    return i == 0 || i < n;
+}
+
 /* The member's value of a trait, the level where it is NULL; of a set trait the values in turn, of
  * which there is at least an empty one that stands for none. False: there are no more. */
 static bool value_of(const struct model *m, const struct model_member *x, const char *trait, int i,
                      char *out, size_t size)
 {
     *out = '\0';
+    if (trait && strchr(trait, '.'))
+        return category_of(m, x, trait[0] == 'o' ? MODEL_ORDER : MODEL_VIEW, i, out, size);
     if (trait && strcmp(trait, "interests") == 0) {
         for (int k = 0; k < MODEL_INTERESTS; k++) {
             if (!(x->interests >> k & 1) || i-- > 0)
@@ -131,10 +150,15 @@ static void check_breakdown(struct model *m, const struct expr *e, const uint8_t
     struct index_group *groups = NULL;
     size_t n = 0, total = 0;
     struct rig *r = m->rig;
-    const struct schema_trait *by[2] = {NULL, NULL};
-    for (size_t i = 0; i < n_by; i++)
-        if (traits[i])
-            by[i] = schema_trait_by_name(r->schema, bytes_of_str(traits[i]));
+    struct index_by by[2] = {0};
+    for (size_t i = 0; i < n_by; i++) {
+        struct bytes name = bytes_of_str(traits[i]);
+        if (expr_is_field(name))
+            assert_int_equal(expr_parse_field(name, r->schema, &r->arena, &by[i].field, &r->err),
+                             ERR_OK);
+        else if (traits[i])
+            by[i].trait = schema_trait_by_name(r->schema, name);
+    }
     assert_int_equal(index_breakdown(r->ix, &q, by, n_by, 1000000, &r->arena, &groups, &n, &r->err),
                      ERR_OK);
     for (size_t g = 0; g < n; g++) {
@@ -155,6 +179,15 @@ static void check_breakdowns(struct model *m, const struct expr *e, const uint8_
     const char *const *pair = pairs[i % 6];
     check_breakdown(m, e, matched, pair, 1);
     check_breakdown(m, e, matched, pair, 2);
+}
+
+static void check_field_breakdowns(struct model *m, const struct expr *e, const uint8_t *matched,
+                                   int i)
+{
+    static const char *const pairs[][2] = {{"order.category(20d)", "view.category"},
+                                           {"view.category", NULL},
+                                           {"interests", "order.category(20d)"}};
+    check_breakdown(m, e, matched, pairs[i % 3], 1 + (size_t)i % 2);
 }
 
 static void check_list_cell(const struct index_cell *cell, uint32_t bits, char kind)
@@ -209,13 +242,16 @@ static void check_rows(struct model *m, const struct expr *e, const uint8_t *mat
     struct index_query q = model_query(m, e);
     struct index_rows rows;
     const struct index_field fields[] = {
-        {INDEX_FIELD_TRAIT, schema_trait_by_name(r->schema, bytes_of_str("city"))},
-        {INDEX_FIELD_TAGS, NULL},
-        {INDEX_FIELD_TRAIT, schema_trait_by_name(r->schema, bytes_of_str("interests"))},
-        {INDEX_FIELD_CHANNELS, NULL},
-        {INDEX_FIELD_LEVEL, NULL},
-        {INDEX_FIELD_TRAIT, schema_trait_by_name(r->schema, bytes_of_str("score"))},
-        {INDEX_FIELD_TRAIT, schema_trait_by_name(r->schema, bytes_of_str("nickname"))}};
+        {.kind = INDEX_FIELD_TRAIT, .trait = schema_trait_by_name(r->schema, bytes_of_str("city"))},
+        {.kind = INDEX_FIELD_TAGS},
+        {.kind = INDEX_FIELD_TRAIT,
+         .trait = schema_trait_by_name(r->schema, bytes_of_str("interests"))},
+        {.kind = INDEX_FIELD_CHANNELS},
+        {.kind = INDEX_FIELD_LEVEL},
+        {.kind = INDEX_FIELD_TRAIT,
+         .trait = schema_trait_by_name(r->schema, bytes_of_str("score"))},
+        {.kind = INDEX_FIELD_TRAIT,
+         .trait = schema_trait_by_name(r->schema, bytes_of_str("nickname"))}};
     size_t n_fields = sizeof fields / sizeof *fields;
     one_id cursor = rng_below(&m->rng, m->n), last = cursor;
     assert_int_equal(
@@ -230,6 +266,31 @@ static void check_rows(struct model *m, const struct expr *e, const uint8_t *mat
     }
     for (one_id id = last + 1; rows.next == 0 && id <= m->n; id++)
         assert_int_equal(matched[id], 0);
+}
+
+static void check_measure(struct model *m, const struct expr *e, const struct expr *measure)
+{
+    struct rig *r = m->rig;
+    struct index_query q = model_query(m, e);
+    struct index_field field = {.kind = INDEX_FIELD_MEASURE, .measure = measure};
+    struct index_rows rows;
+    assert_int_equal(index_list_rows(r->ix, &q, rng_below(&m->rng, m->n), 30, &field, 1, &r->arena,
+                                     &rows, &r->err),
+                     ERR_OK);
+    for (size_t i = 0; i < rows.n; i++) {
+        int64_t v;
+        bool has = model_measure(m, model_member(m, rows.members[i]), measure, &v);
+        assert_int_equal(rows.cells[i].present, has);
+        assert_int_equal(rows.cells[i].number, has ? v : 0);
+    }
+}
+
+static const struct expr *random_measure(struct model *m)
+{
+    const struct expr *e = model_expr(m, 0);
+    while (!e->event)
+        e = model_expr(m, 0);
+    return e;
 }
 
 /* Member by member, dead ones among them. */
@@ -310,6 +371,7 @@ static void check_windows(struct model *m)
         arena_reset(&m->rig->arena);
         const struct expr *e = window_term(m, days % 2, days);
         check_count(m, e, expected(m, e, matched));
+        check_measure(m, e, e);
         check_matches(m, e, matched);
     }
     free(matched);
@@ -327,6 +389,9 @@ static void check_expressions(struct model *m, int n, bool breakdowns)
         check_list(m, e, matched, members);
         check_matches(m, e, matched);
         check_rows(m, e, matched);
+        check_measure(m, e, random_measure(m));
+        if (breakdowns || i == 0)
+            check_field_breakdowns(m, e, matched, i);
         if (breakdowns)
             check_breakdowns(m, e, matched, i);
     }

@@ -207,6 +207,38 @@ static void test_watch_sees_days_pass(void **state)
     assert_string_equal(events_after(r, "s", &all), "+2");
 }
 
+static void test_watch_sees_a_channel_and_a_first_event_age(void **state)
+{
+    struct rig *r = *state;
+    struct index_watch_place all = from_all();
+    index_set_today(r->ix, RIG_TODAY);
+    watch(r, "s", "channel(app, 2d)");
+    rig_add(r, 1);
+    rig_seen(r, 1, "app", RIG_TODAY - 1, true);
+    end(r, 1);
+    assert_string_equal(events_after(r, "s", &all), "+1");
+    index_set_today(r->ix, RIG_TODAY + 1);
+    end(r, 2);
+    assert_string_equal(events_after(r, "s", &all), "-1");
+    rig_seen(r, 1, "app", RIG_TODAY, true);
+    end(r, 3);
+    assert_string_equal(events_after(r, "s", &all), "+1");
+    rig_remove(r, 1); /* as an unlink does */
+    rig_add(r, 1);
+    rig_seen(r, 1, "app", RIG_TODAY - 1, true);
+    end(r, 4);
+    assert_string_equal(events_after(r, "s", &all), "-1");
+
+    watch(r, "s", "first(order) = 1d ago");
+    end(r, 5);
+    rig_first(r, 1, "order", RIG_TODAY, true);
+    end(r, 6);
+    assert_string_equal(events_after(r, "s", &all), "+1");
+    index_set_today(r->ix, RIG_TODAY + 2);
+    end(r, 7);
+    assert_string_equal(events_after(r, "s", &all), "-1");
+}
+
 static void test_watch_redefined_gives_the_differences(void **state)
 {
     struct rig *r = *state;
@@ -367,7 +399,7 @@ static void name_of(int i, char *out)
 static bool has_open_range(const struct expr *e)
 {
     bool ranged = e->kind == EXPR_RANGE || e->kind == EXPR_COUNT || e->kind == EXPR_SUM ||
-                  e->kind == EXPR_LAST;
+                  e->kind == EXPR_FIRST || e->kind == EXPR_LAST;
     if (ranged && e->lo == INT64_MIN && e->hi == INT64_MAX)
         return true;
     for (size_t i = 0; i < e->n_children; i++)
@@ -765,6 +797,7 @@ int main(void)
         TEST(test_watch_does_not_notice_a_merge_that_is_given_up),
         TEST(test_watch_of_new_members_and_negations),
         TEST(test_watch_sees_days_pass),
+        TEST(test_watch_sees_a_channel_and_a_first_event_age),
         TEST(test_watch_redefined_gives_the_differences),
         TEST(test_watch_dropped_and_begun_again_refuses_old_places),
         TEST(test_watch_that_cannot_be_evaluated_says_so),

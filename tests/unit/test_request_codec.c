@@ -421,7 +421,7 @@ static const struct profile_view sample_profile = {
     .n_channels = 1,
     .events =
         (struct profile_event[]){
-            {B("order"), 3, 9,
+            {B("order"), 3, 7, 9,
              (struct named_value[]){{.name = B("amount"), .type = VALUE_REAL, .real = 1e-6}}, 1},
             {B("view"), -1, -1, NULL, 0}},
     .n_events = 2,
@@ -454,7 +454,7 @@ static void test_profile_round_trip(void **state)
     for (size_t i = 0; i < a->n_events; i++) {
         const struct profile_event *x = &a->events[i], *y = &b->events[i];
         assert_bytes(x->name, y->name);
-        assert_true(x->count == y->count && x->last == y->last);
+        assert_true(x->count == y->count && x->first == y->first && x->last == y->last);
         assert_values(x->sums, x->n_sums, y->sums, y->n_sums);
     }
     assert_bytes(a->level, b->level);

@@ -5,6 +5,7 @@
 
 #include "commands.h"
 #include "interrupt.h"
+#include "names.h"
 
 #include <base/clock.h>
 #include <base/whole_file.h>
@@ -48,15 +49,11 @@ static void fail(struct export *x, const char *text)
 static bool split(struct arena *arena, const char *text, const char **out, size_t max, size_t *n)
 {
     for (const char *p = text; p;) {
-        const char *comma = strchr(p, ',');
-        size_t len = comma ? (size_t)(comma - p) : strlen(p);
-        char *word = arena_zalloc(arena, len + 1);
-        if (!word || len == 0 || *n == max)
+        const char *word = names_next(&p, arena);
+        if (!word || *n == max)
             return false;
-        memcpy(word, p, len);
         if (strcmp(word, "one_id") != 0)
             out[(*n)++] = word;
-        p = comma ? comma + 1 : NULL;
     }
     return true;
 }

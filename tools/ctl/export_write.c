@@ -79,8 +79,10 @@ void export_write_head(FILE *out, const struct export_plan *plan)
     if (!plan->csv)
         return;
     (void)fputs("one_id", out);
-    for (size_t i = 0; i < plan->n_fields; i++)
-        (void)fprintf(out, ",%s", plan->fields[i]);
+    for (size_t i = 0; i < plan->n_fields; i++) {
+        (void)fputc(',', out);
+        put_cell(out, (struct oneid_str){plan->fields[i], strlen(plan->fields[i])});
+    }
     for (size_t i = 0; i < plan->n_namespaces; i++)
         (void)fprintf(out, ",%s", plan->namespaces[i]);
     (void)fputs("\r\n", out);

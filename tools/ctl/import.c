@@ -159,9 +159,7 @@ static bool is_blank(struct bytes text)
 
 static void take_line(struct import *m, struct bytes text)
 {
-    static const uint8_t mark[] = {0xEF, 0xBB, 0xBF}; /* begins files, which may be joined */
-    if (text.len >= 3 && memcmp(text.data, mark, 3) == 0)
-        text = bytes_of(text.data + 3, text.len - 3);
+    text = lines_without_mark(text);
     if (is_blank(text))
         return;
     struct complaint c;

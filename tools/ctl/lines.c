@@ -77,3 +77,11 @@ enum error_code lines_fill(struct lines *l, struct error *err)
     l->at_end = n == 0;
     return ERR_OK;
 }
+
+struct bytes lines_without_mark(struct bytes line)
+{
+    static const uint8_t mark[] = {0xEF, 0xBB, 0xBF};
+    if (line.len < sizeof mark || memcmp(line.data, mark, sizeof mark) != 0)
+        return line;
+    return bytes_of(line.data + sizeof mark, line.len - sizeof mark);
+}

@@ -27,6 +27,8 @@ struct lines {
 enum error_code lines_open(struct lines *l, int fd, size_t max, struct error *err);
 void lines_close(struct lines *l);
 enum lines_status lines_next(struct lines *l, struct bytes *text);
+/* A byte order mark begins files, which may have been joined: any line can have one. */
+struct bytes lines_without_mark(struct bytes line);
 /* Reads once, waiting if there is nothing. */
 enum error_code lines_fill(struct lines *l, struct error *err);
 

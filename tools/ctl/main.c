@@ -14,6 +14,8 @@ static const char CHECK_HELP[] =
     "                     there are many: beside all other work, and last in line for it\n";
 static const char EXPORT_HELP[] =
     "  --fields A,B,...   traits, level, tags, channels; one_id stands first in any case\n"
+    "                     Also count(order, 30d), sum(order.amount, 90d), first(order), "
+    "last(order)\n"
     "  --ids NS,NS,...    identities of these namespaces as well (slower: they are not indexed)\n"
     "  --format FORMAT    jsonl (default) or csv\n"
     "  --out FILE         instead of standard output; mode 0600, it holds personal data\n"
@@ -80,16 +82,19 @@ static const struct command COMMANDS[] = {
      "                     then (the file holds personal data: mode 0600)\n"
      "  --in-flight N      events without an answer at a time (default: 1024)\n",
      run_import},
-    {"get", "KEY", 1, TAKES_ROUTER | TAKES_STALE, "A person's profile, by ns:value or by One-ID",
-     NULL, run_get},
+    {"get", "KEY", 1, TAKES_ROUTER | TAKES_STALE | TAKES_IN_FLIGHT,
+     "A person's profile, by ns:value or by One-ID; - reads keys from standard input",
+     "  --in-flight N      with -: keys without an answer at a time (default: 1024)\n", run_get},
     {"count", "EXPR", 1, TAKES_ROUTER | TAKES_EXPLAIN | TAKES_STALE,
      "How many members satisfy a segment expression",
      "  --explain          how the answer came about: terms, strategies, times\n", run_count},
     {"list", "EXPR", 1, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_STALE,
      "Who satisfies it: One-IDs", PAGE_HELP, run_list},
     {"breakdown", "EXPR", 1, TAKES_ROUTER | TAKES_BY | TAKES_STALE,
-     "How many for each value of a trait",
-     "  --by TRAIT[,TRAIT] one or two traits of the cluster file, or level\n", run_breakdown},
+     "How many for each value of a trait or of an event's field",
+     "  --by TRAIT[,TRAIT] one or two traits of the cluster file, level, or enum fields of\n"
+     "                     events: order.category, or with a window 'order.category(30d)'\n",
+     run_breakdown},
     {"export", "EXPR", 1, TAKES_ROUTER | TAKES_CURSOR | TAKES_EXPORT | TAKES_OUT | TAKES_STALE,
      "Everybody who satisfies it, with chosen fields, as JSON lines or CSV", EXPORT_HELP,
      run_export},

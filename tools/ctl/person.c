@@ -1,5 +1,6 @@
 /* get: one profile. */
 #include "commands.h"
+#include "get_many.h"
 #include "session.h"
 #include "show.h"
 
@@ -81,6 +82,7 @@ static void emit_metrics(struct emit *e, const struct oneid_profile *p)
     for (size_t i = 0; i < p->n_events; i++) {
         emit_object(e, p->events[i].event);
         emit_integer(e, "count", p->events[i].count);
+        emit_integer(e, "first", p->events[i].first_ms);
         emit_integer(e, "last", p->events[i].last_ms);
         emit_values(e, "sums", p->events[i].sums, p->events[i].n_sums);
         emit_end(e);
@@ -88,103 +90,108 @@ static void emit_metrics(struct emit *e, const struct oneid_profile *p)
     emit_end(e);
 }
 
-static void emit_profile(const struct oneid_profile *p, const struct oneid_identity *ids,
-                         const struct oneid_str *tags)
+void person_emit(struct emit *e, const struct oneid_profile *p)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_one_id(&e, "one_id", p->one_id);
-    emit_identities(&e, ids, p->n_ids);
-    emit_values(&e, "traits", p->traits, p->n_traits);
-    emit_array(&e, "tags");
+    struct oneid_identity *ids = sorted(p->ids, p->n_ids, sizeof *ids, by_identity);
+    struct oneid_str *tags = sorted(p->tags, p->n_tags, sizeof *tags, by_str);
+    emit_one_id(e, "one_id", p->one_id);
+    emit_identities(e, ids, p->n_ids);
+    emit_values(e, "traits", p->traits, p->n_traits);
+    emit_array(e, "tags");
     for (size_t i = 0; i < p->n_tags; i++)
-        emit_text(&e, NULL, bytes_of_str_of(tags[i]));
-    emit_end(&e);
-    emit_values(&e, "counters", p->counters, p->n_counters);
-    emit_channels(&e, p);
-    emit_metrics(&e, p);
+        emit_text(e, NULL, bytes_of_str_of(tags[i]));
+    emit_end(e);
+    emit_values(e, "counters", p->counters, p->n_counters);
+    emit_channels(e, p);
+    emit_metrics(e, p);
     if (p->level)
-        emit_string(&e, "level", p->level);
+        emit_string(e, "level", p->level);
     else
-        emit_null(&e, "level");
-    emit_end(&e);
+        emit_null(e, "level");
+    free(ids);
+    free(tags);
 }
 
 /* --- for people --- */
 
-static void show_values(const char *what, const struct oneid_value *v, size_t n)
+static void show_values(FILE *out, const char *what, const struct oneid_value *v, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        (void)printf("%-10s %s = ", i ? "" : what, v[i].name);
-        show_value(stdout, &v[i]);
-        (void)printf("\n");
+        (void)fprintf(out, "%-10s %s = ", i ? "" : what, v[i].name);
+        show_value(out, &v[i]);
+        (void)fprintf(out, "\n");
     }
 }
 
-static void show_channels(const struct oneid_profile *p)
+static void show_channels(FILE *out, const struct oneid_profile *p)
 {
     for (size_t i = 0; i < p->n_channels; i++) {
-        (void)printf("%-10s ", i ? "" : "channels");
-        show_text(stdout, p->channels[i].source);
-        (void)printf(", first ");
-        show_time(stdout, p->channels[i].first_ms);
-        (void)printf(", last ");
-        show_time(stdout, p->channels[i].last_ms);
-        (void)printf("\n");
+        (void)fprintf(out, "%-10s ", i ? "" : "channels");
+        show_text(out, p->channels[i].source);
+        (void)fprintf(out, ", first ");
+        show_time(out, p->channels[i].first_ms);
+        (void)fprintf(out, ", last ");
+        show_time(out, p->channels[i].last_ms);
+        (void)fprintf(out, "\n");
     }
 }
 
-static void show_metrics(const struct oneid_profile *p)
+static void show_metrics(FILE *out, const struct oneid_profile *p)
 {
     for (size_t i = 0; i < p->n_events; i++) {
         const struct oneid_metric *m = &p->events[i];
-        (void)printf("%-10s %s: %" PRId64 ", last ", i ? "" : "events", m->event, m->count);
-        show_time(stdout, m->last_ms);
+        (void)fprintf(out, "%-10s %s: %" PRId64 ", first ", i ? "" : "events", m->event, m->count);
+        show_time(out, m->first_ms);
+        (void)fprintf(out, ", last ");
+        show_time(out, m->last_ms);
         for (size_t s = 0; s < m->n_sums; s++) {
-            (void)printf(", sum(%s) = ", m->sums[s].name);
-            show_value(stdout, &m->sums[s]);
+            (void)fprintf(out, ", sum(%s) = ", m->sums[s].name);
+            show_value(out, &m->sums[s]);
         }
-        (void)printf("\n");
+        (void)fprintf(out, "\n");
     }
 }
 
-static void show_profile(const struct oneid_profile *p, const struct oneid_identity *ids,
-                         const struct oneid_str *tags)
+void person_show(FILE *out, const struct oneid_profile *p)
 {
+    struct oneid_identity *ids = sorted(p->ids, p->n_ids, sizeof *ids, by_identity);
+    struct oneid_str *tags = sorted(p->tags, p->n_tags, sizeof *tags, by_str);
     char id[17];
     oneid_format(p->one_id, id);
-    (void)printf("%-10s %s\n", "One-ID", id);
+    (void)fprintf(out, "%-10s %s\n", "One-ID", id);
     for (size_t i = 0; i < p->n_ids; i++) {
-        (void)printf("%-10s %s:", i ? "" : "identities", ids[i].ns);
-        show_text(stdout, ids[i].value);
-        (void)printf("\n");
+        (void)fprintf(out, "%-10s %s:", i ? "" : "identities", ids[i].ns);
+        show_text(out, ids[i].value);
+        (void)fprintf(out, "\n");
     }
-    show_values("traits", p->traits, p->n_traits);
+    show_values(out, "traits", p->traits, p->n_traits);
     for (size_t i = 0; i < p->n_tags; i++) {
-        (void)printf("%s", i ? ", " : "tags       ");
-        show_text(stdout, tags[i]);
+        (void)fprintf(out, "%s", i ? ", " : "tags       ");
+        show_text(out, tags[i]);
     }
-    (void)printf("%s", p->n_tags ? "\n" : "");
-    show_values("counters", p->counters, p->n_counters);
-    show_channels(p);
-    show_metrics(p);
+    (void)fprintf(out, "%s", p->n_tags ? "\n" : "");
+    show_values(out, "counters", p->counters, p->n_counters);
+    show_channels(out, p);
+    show_metrics(out, p);
     if (p->level)
-        (void)printf("%-10s %s\n", "level", p->level);
+        (void)fprintf(out, "%-10s %s\n", "level", p->level);
+    free(ids);
+    free(tags);
 }
 
 /* --- the command --- */
 
 static void print_profile(const struct options *o, const struct oneid_profile *p)
 {
-    struct oneid_identity *ids = sorted(p->ids, p->n_ids, sizeof *ids, by_identity);
-    struct oneid_str *tags = sorted(p->tags, p->n_tags, sizeof *tags, by_str);
-    if (o->json)
-        emit_profile(p, ids, tags);
-    else
-        show_profile(p, ids, tags);
-    free(ids);
-    free(tags);
+    if (!o->json) {
+        person_show(stdout, p);
+        return;
+    }
+    struct emit e;
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    person_emit(&e, p);
+    emit_end(&e);
 }
 
 static struct oneid_result *ask(struct oneid_client *client, const char *key)
@@ -214,6 +221,8 @@ static int check_key(const char *key)
 int run_get(const struct options *o)
 {
     struct session s;
+    if (strcmp(o->args[0], "-") == 0)
+        return get_many(o);
     int rc = check_key(o->args[0]);
     if (rc != EXIT_OK)
         return rc;

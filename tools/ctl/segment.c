@@ -1,6 +1,7 @@
 /* count, list, breakdown: questions in the segment language. */
 #include "commands.h"
 #include "explain.h"
+#include "names.h"
 #include "session.h"
 #include "show.h"
 
@@ -9,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LIST_DEFAULT = 100, PAGE_MAX = 10000, NAME_SIZE = 80 };
+enum { LIST_DEFAULT = 100, PAGE_MAX = 10000 };
 
 /* An empty text goes to no router. */
 static int open_for(struct session *s, const struct options *o)
@@ -124,41 +125,34 @@ static void print_groups(const struct options *o, const struct oneid_result *r, 
     }
 }
 
-/* "a" or "a,b". */
-struct by {
-    char first[NAME_SIZE];
-    const char *second; /* NULL: by one */
-};
-
-static bool split_by(const char *text, struct by *out)
-{
-    const char *comma = strchr(text, ',');
-    size_t len = comma ? (size_t)(comma - text) : strlen(text);
-    if (len >= sizeof out->first)
-        return false;
-    memcpy(out->first, text, len);
-    out->first[len] = '\0';
-    out->second = comma ? comma + 1 : NULL;
-    return len > 0 && (!comma || (comma[1] != '\0' && !strchr(comma + 1, ',')));
-}
-
-int run_breakdown(const struct options *o)
+/* `second` NULL: by one. */
+static int break_down(const struct options *o, const char *first, const char *second)
 {
     struct session s;
-    struct by by;
-    if (!split_by(o->by, &by)) {
-        complain("--by: one trait, or two with a comma between them");
-        return EXIT_USAGE;
-    }
     int rc = open_for(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = oneid_breakdown_two(s.client, o->args[0], by.first, by.second);
+        struct oneid_result *r = oneid_breakdown_two(s.client, o->args[0], first, second);
         if (has_answer(r))
-            print_groups(o, r, by.second != NULL);
+            print_groups(o, r, second != NULL);
         rc = result_check(r);
         oneid_result_free(r);
     }
     session_close(&s);
+    return rc;
+}
+
+int run_breakdown(const struct options *o)
+{
+    struct arena names = {0};
+    const char *rest = o->by, *first = names_next(&rest, &names);
+    bool has_two = rest != NULL;
+    const char *second = has_two ? names_next(&rest, &names) : NULL;
+    int rc = EXIT_USAGE;
+    if (!first || (has_two && !second) || rest)
+        complain("--by: one trait or field, or two with a comma between them");
+    else
+        rc = break_down(o, first, second);
+    arena_close(&names);
     return rc;
 }
 

@@ -147,7 +147,7 @@ struct oneid_channel {
 };
 struct oneid_metric {
     const char *event;
-    int64_t count, last_ms;
+    int64_t count, first_ms, last_ms;
     const struct oneid_value *sums; /* ONEID_REAL */
     size_t n_sums;
 };
@@ -473,13 +473,15 @@ ONEID_API struct oneid_result *oneid_list(struct oneid_client *c, const char *ex
                                           const char *cursor, uint32_t limit);
 /* A page of members with the values of the named fields (traits; level, tags, channels), all from
  * the index: `rows`, of at most `limit` (1 to 10,000), fewer where a shard ends. Cursor as with
- * oneid_list. */
+ * oneid_list. A field may also be a count, sum, first or last of the segment language without its
+ * comparison: "count(order, 30d)" gives ONEID_INTEGER, a sum ONEID_REAL, a day ONEID_TEXT. */
 ONEID_API struct oneid_result *oneid_export(struct oneid_client *c, const char *expr,
                                             const char *const *fields, size_t n_fields,
                                             const char *cursor, uint32_t limit);
+/* `by`: a trait, "level", or an enum field of an event: "order.category", "order.category(30d)". */
 ONEID_API struct oneid_result *oneid_breakdown(struct oneid_client *c, const char *expr,
                                                const char *by);
-/* By one trait, or by two (by2 not NULL). */
+/* By one of these, or by two (by2 not NULL). */
 ONEID_API struct oneid_result *oneid_breakdown_two(struct oneid_client *c, const char *expr,
                                                    const char *by, const char *by2);
 /* A count that says how it came about. */

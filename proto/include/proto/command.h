@@ -224,7 +224,8 @@ struct command {
     struct identity *ids;
     size_t n_ids;
     struct bytes message_id;
-    msec_t ts; /* event time */
+    msec_t ts;   /* event time */
+    int64_t day; /* APPLY: of `ts` in the cluster's time zone, computed by the router */
     struct bytes source;
     struct bytes facts;     /* canonical, proto/facts.h */
     struct bytes behaviour; /* empty: none */

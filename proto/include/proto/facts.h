@@ -28,10 +28,9 @@ enum fact_kind {
     FACT_UNION,  /* name: trait, sub: the element. ts: earliest */
     FACT_SOURCE, /* name: trait, sub: facts_source. As FACT_LATEST within one source */
     FACT_TAG,    /* name 0, sub: tag. number 1 on / 0 off. Greatest ts wins; ties: on */
-    FACT_CHANNEL, /* name 0, sub: source. ts: first seen, number: last seen (ms) */
+    FACT_CHANNEL, /* name 0, sub: source. A span: the earliest and the latest time win */
     FACT_HAS,     /* name: namespace. number: how many identities of it; adds up */
-    FACT_LAST, /* name: event. ts: of the last one, number: its day. Greatest ts wins, ties: greater
-                  day */
+    FACT_EVENT,   /* name: event. A span, as FACT_CHANNEL */
     FACT_TOTAL, /* name: event, sub: empty (count) or a field's name_id as u32 LE (sum). Adds up */
     FACT_KIND_END
 };
@@ -48,14 +47,21 @@ struct fact {
     struct bytes sub;
     msec_t ts; /* LATEST, FIRST, SOURCE, UNION, TAG: ms * MOMENTS_A_MS + order; the others: ms */
     /* FACT_NULL in LATEST and SOURCE: the trait was removed at ts. FIRST, MIN and MAX take no NULL:
-     * a removal has no meaning there. SUM, TAG, CHANNEL, HAS, LAST, TOTAL: FACT_NUMBER, set by
+     * a removal has no meaning there. SUM, TAG, CHANNEL, HAS, EVENT, TOTAL: FACT_NUMBER, set by
      * reading and by the builder alike; UNION: FACT_NULL. */
     enum fact_value type;
     int64_t number; /* whole counts, millionths (number traits), day numbers (dates) */
     struct bytes text;
-    /* SUM, HAS, TOTAL: the exact sum, of which `number` is what 64 bits can say. Set by reading; a
-     * fact that is made needs the number only. */
-    wide_t sum;
+    union {
+        /* SUM, HAS, TOTAL: the exact sum, of which `number` is what 64 bits can say. Set by
+         * reading; a fact that is made needs the number only. */
+        wide_t sum;
+        /* CHANNEL and EVENT span the time from `ts` to `number` (ms). These are the days of both
+         * ends in the cluster's time zone, as routers computed them. */
+        struct {
+            int64_t first_day, last_day;
+        };
+    };
 };
 
 /* --- reading --- */

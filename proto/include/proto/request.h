@@ -140,7 +140,7 @@ struct profile_channel {
 struct profile_event {
     struct bytes name;
     int64_t count;
-    msec_t last;
+    msec_t first, last;
     struct named_value *sums; /* VALUE_REAL */
     size_t n_sums;
 };

@@ -1,9 +1,10 @@
 /* The segment language: text to an expression that is checked against the schema.
  *
  *   expr     = and { "or" and } ;  and = not { "and" not } ;  not = { "not" } primary
- *   primary  = "(" expr ")" | "true" | "false" | "tag" "(" name ")" | "channel" "(" name ")"
+ *   primary  = "(" expr ")" | "true" | "false" | "tag" "(" name ")"
+ *            | "channel" "(" name [ "," days ] ")"
  *            | "has" "(" namespace ")" | "exists" "(" trait ")" | "segment" "(" name ")"
- *            | trait compare | "level" compare | "last" "(" event ")" compare
+ *            | trait compare | "level" compare | ( "first" | "last" ) "(" event ")" compare
  *            | "count" "(" event [ where ] [ "," days ] ")" compare
  *            | "sum" "(" event "." field [ where ] [ "," days ] ")" compare
  *   where    = "where" field compare { "and" field compare }                     (enum fields)
@@ -40,7 +41,7 @@ enum expr_kind {
     EXPR_NOT,     /* children[0] */
     EXPR_CONST,   /* truth */
     EXPR_TAG,     /* name */
-    EXPR_CHANNEL, /* name: a source that is lit */
+    EXPR_CHANNEL, /* name: a source, seen within window_days (0: ever) */
     EXPR_HAS,     /* ns */
     EXPR_EXISTS,  /* trait */
     EXPR_SEGMENT, /* name: a saved segment; resolved by who evaluates */
@@ -51,6 +52,7 @@ enum expr_kind {
     EXPR_RANGE, /* lo <= number(trait) <= hi, inclusive */
     EXPR_COUNT, /* lo <= count(event where, window) <= hi */
     EXPR_SUM,   /* lo <= sum(event.field where, window) <= hi, in millionths */
+    EXPR_FIRST, /* as EXPR_LAST, of first(event) */
     EXPR_LAST,  /* lo <= day of last(event) <= hi; days relative to today or absolute */
 };
 
@@ -86,7 +88,7 @@ struct expr {
     struct expr_where *wheres;
     size_t n_wheres;
     uint32_t window_days; /* 0: everything that is kept */
-    bool relative;        /* EXPR_LAST: lo and hi are offsets to today (-14: 14 days ago) */
+    bool relative;        /* FIRST, LAST: lo and hi are offsets to today (-14: 14 days ago) */
 };
 
 /* Parses and checks. The result and all it holds live in `arena`; strings may borrow from `text`
@@ -99,6 +101,25 @@ struct expr {
  * safe. */
 enum error_code expr_parse(struct bytes text, const struct schema *schema, struct arena *arena,
                            struct expr **out, struct error *err);
+
+/* A measure is a count, sum, first or last without its comparison, such as `count(order, 30d)`.
+ * The bounds of the result are open. Memory and errors as with expr_parse. */
+enum error_code expr_parse_measure(struct bytes text, const struct schema *schema,
+                                   struct arena *arena, struct expr **out, struct error *err);
+/* Is the text meant as a measure, and not as a plain name? */
+bool expr_is_measure(struct bytes text);
+
+/* An enum field of the events in a window: event "." field [ "(" days ")" ]. */
+struct expr_field {
+    const struct schema_event *event;
+    const struct schema_field *field;
+    uint32_t window_days; /* 0: everything that is kept */
+};
+/* Errors as with expr_parse; `arena` is scratch. */
+enum error_code expr_parse_field(struct bytes text, const struct schema *schema,
+                                 struct arena *arena, struct expr_field *out, struct error *err);
+/* Is the text meant as an event's field, and not as a plain name? */
+bool expr_is_field(struct bytes text);
 
 /* Appends a canonical text of the expression (for tests, saved segments). It holds values: not for
  * logs. expr_parse takes it again under the same schema and gives an equal expression. */

@@ -26,7 +26,7 @@
 
 struct index;
 
-enum { INDEX_FORMAT_VERSION = 3, INDEX_CHUNK_BITS = 16 };
+enum { INDEX_FORMAT_VERSION = 4, INDEX_CHUNK_BITS = 16 };
 
 /* Borrows the schema until index_follow_schema gives it another. NULL: out of memory. */
 struct index *index_new(const struct schema *schema);
@@ -55,11 +55,12 @@ enum index_op_kind {
     INDEX_ADD,     /* the member came to life (nothing set yet) */
     INDEX_REMOVE,  /* it is gone, with everything set on it; also its event metrics */
     INDEX_TAG,     /* text: tag; on */
-    INDEX_CHANNEL, /* text: source; on */
+    INDEX_CHANNEL, /* text: source; number: day on which it was last seen; on */
     INDEX_HAS,     /* name: namespace; on */
     INDEX_VALUE,   /* name: enum, string or set trait; text: value; on. One `off` of the old value,
                       one `on` of the new */
     INDEX_NUMBER,  /* name: date, number or counter trait; number; on = exists */
+    INDEX_FIRST,   /* name: event; number: day of the first one; on = there is one */
     INDEX_LAST,    /* name: event; number: day of the last one; on = there is one */
     INDEX_EVENT,   /* name: event; an addition to one day's metrics, see struct index_event */
     INDEX_AWAY,    /* the member is on its way into another shard: in no answer, all is kept */
@@ -228,6 +229,7 @@ enum error_code index_list_members(struct index *ix, const struct index_query *q
  * or is the schema's; values are personal data. */
 enum index_field_kind {
     INDEX_FIELD_TRAIT,
+    INDEX_FIELD_MEASURE,
     INDEX_FIELD_LEVEL,
     INDEX_FIELD_TAGS,
     INDEX_FIELD_CHANNELS
@@ -235,10 +237,11 @@ enum index_field_kind {
 struct index_field {
     enum index_field_kind kind;
     const struct schema_trait *trait; /* INDEX_FIELD_TRAIT */
+    const struct expr *measure;       /* INDEX_FIELD_MEASURE: see expr_parse_measure */
 };
 struct index_cell {
     bool present;       /* false: the member has none (below the first level, for the level) */
-    int64_t number;     /* number (millionths), date (day number), counter */
+    int64_t number;     /* number, sum (millionths); date, first, last (day); counter, count */
     struct bytes text;  /* enum, string, level */
     struct bytes *list; /* set trait, tags, channels: by rising bytes */
     size_t n_list;
@@ -253,13 +256,19 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
                                 size_t limit, const struct index_field *fields, size_t n_fields,
                                 struct arena *arena, struct index_rows *out, struct error *err);
 
-/* Counts by the values of one or two traits of any type; a NULL among them is the level. Members
+/* Counts by the values of one or two dimensions. An event's field counts as a set trait. Members
  * that are in a group several times (a set trait has several values) are counted in each. In the
  * first dimension the values of enum, string and set traits come by falling number of members,
  * then by value, numbers and dates rising, levels from the lowest; `none`, who has no value (a
  * counter that is not there is 0), last. Within each of them the second dimension likewise. Groups
  * without members are left out. Also ERR_TOO_LARGE: there would be more than `max_groups`. */
 enum { INDEX_BREAKDOWN_MAX = 2 };
+/* A trait of any type, or a field of an event; with neither, the level. A member has the value v
+ * of a field if `count(event where field = v, window) >= 1`. */
+struct index_by {
+    const struct schema_trait *trait;
+    struct expr_field field;
+};
 struct index_group {
     struct index_key {
         struct bytes value; /* in the arena; numbers are formatted */
@@ -268,9 +277,9 @@ struct index_group {
     uint64_t members;
 };
 enum error_code index_breakdown(struct index *ix, const struct index_query *q,
-                                const struct schema_trait *const *by, size_t n_by,
-                                size_t max_groups, struct arena *arena, struct index_group **out,
-                                size_t *n_out, struct error *err);
+                                const struct index_by *by, size_t n_by, size_t max_groups,
+                                struct arena *arena, struct index_group **out, size_t *n_out,
+                                struct error *err);
 
 /* --- saving --- */
 

@@ -45,6 +45,7 @@ struct saga_ingest {
     struct bytes message_id;
     uint64_t scope; /* struct command */
     msec_t ts;
+    int32_t day; /* of `ts`, in the cluster's time zone */
     struct bytes source;
     struct bytes facts;
     struct bytes behaviour;

@@ -1,0 +1,97 @@
+#include "field_values.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static enum error_code nomem(struct error *err)
+{
+    return error_set(err, ERR_NOMEM, "no memory left for the query");
+}
+
+enum error_code field_values_init(struct field_values *v, const struct core *c,
+                                  const struct expr_field *field, int32_t today, struct error *err)
+{
+    const struct event_index *e = core_event(c, field->event->id);
+    int place = e ? metric_field_place(&e->metric, field->field) : -1;
+    if (place < 0 || e->metric.enum_of[place] < 0)
+        return error_set(err, ERR_UNKNOWN_NAME, "the index has no such field");
+    *v = (struct field_values){
+        .metric = &e->metric,
+        .place = (uint8_t)e->metric.enum_of[place],
+        .day_from = field->window_days ? (int64_t)today - field->window_days + 1 : INT64_MIN,
+        .day_to = field->window_days ? today : INT64_MAX};
+    size_t n_values = (size_t)e->metric.values[v->place].n + 1;
+    v->heads = calloc(CHUNK_SIZE, sizeof *v->heads);
+    v->counts = calloc(n_values, sizeof *v->counts);
+    v->found = calloc(n_values, sizeof *v->found);
+    return v->heads && v->counts && v->found ? ERR_OK : nomem(err);
+}
+
+void field_values_close(struct field_values *v)
+{
+    free(v->heads);
+    free(v->links);
+    free(v->counts);
+    free(v->found);
+    *v = (struct field_values){0};
+}
+
+static bool make_room(struct field_values *v, size_t more)
+{
+    if (v->n_links + more <= v->room)
+        return true;
+    size_t room = 2 * (v->n_links + more);
+    struct field_link *grown = room <= UINT32_MAX ? realloc(v->links, room * sizeof *grown) : NULL;
+    if (!grown)
+        return false;
+    v->links = grown;
+    v->room = room;
+    return true;
+}
+
+static void link_rows(struct field_values *v, const struct metric_block *b, const uint64_t *members)
+{
+    const struct metric *x = v->metric;
+    for (uint32_t i = 0; i < b->n; i++) {
+        uint16_t low = metric_positions(b)[i];
+        uint32_t value = x->combos.tuples[(size_t)metric_combo_at(b, i) * x->n_enums + v->place];
+        if (value == 0 || !bit_get(members, low))
+            continue;
+        v->links[v->n_links] = (struct field_link){v->heads[low], value - 1, metric_count_at(b, i)};
+        v->heads[low] = (uint32_t)v->n_links++;
+    }
+}
+
+enum error_code field_values_load(struct field_values *v, struct run *run, uint32_t chunk,
+                                  struct error *err)
+{
+    enum error_code code = ERR_OK;
+    uint32_t n_blocks = chunk < v->metric->n_chunks ? v->metric->chunks[chunk].n : 0;
+    memset(v->heads, 0, CHUNK_SIZE * sizeof *v->heads);
+    v->n_links = 1;
+    reg_spread(run->result);
+    for (uint32_t i = 0; i < n_blocks && code == ERR_OK; i++) {
+        const struct metric_block *b = &v->metric->chunks[chunk].blocks[i];
+        if (b->day < v->day_from || b->day > v->day_to)
+            continue;
+        if (!make_room(v, b->n))
+            return nomem(err);
+        link_rows(v, b, run->result->words);
+        code = run_check(run, err);
+    }
+    return code;
+}
+
+size_t field_values_of(struct field_values *v, uint32_t low)
+{
+    size_t n = 0;
+    for (uint32_t i = v->heads[low]; i != 0; i = v->links[i].next)
+        v->counts[v->links[i].value] += v->links[i].count;
+    for (uint32_t i = v->heads[low]; i != 0; i = v->links[i].next) {
+        uint32_t value = v->links[i].value;
+        if (v->counts[value] > 0)
+            v->found[n++] = value;
+        v->counts[value] = 0;
+    }
+    return n;
+}

@@ -1,0 +1,41 @@
+#include "names.h"
+
+#include <string.h>
+
+static bool is_blank(uint8_t c)
+{
+    return c == ' ' || c == '\t';
+}
+
+struct bytes names_trim(struct bytes text)
+{
+    while (text.len > 0 && is_blank(text.data[0]))
+        text = bytes_of(text.data + 1, text.len - 1);
+    while (text.len > 0 && is_blank(text.data[text.len - 1]))
+        text.len--;
+    return text;
+}
+
+static const char *end_of_name(const char *p)
+{
+    int depth = 0;
+    bool is_quoted = false;
+    for (; *p && (*p != ',' || depth > 0 || is_quoted); p++) {
+        if (is_quoted && *p == '\\' && p[1])
+            p++;
+        else if (*p == '"')
+            is_quoted = !is_quoted;
+        else if (!is_quoted)
+            depth += (*p == '(') - (*p == ')');
+    }
+    return p;
+}
+
+const char *names_next(const char **list, struct arena *arena)
+{
+    const char *end = end_of_name(*list);
+    struct bytes name = names_trim(bytes_of(*list, (size_t)(end - *list)));
+    char *copy = name.len ? arena_zalloc(arena, name.len + 1) : NULL;
+    *list = *end ? end + 1 : NULL;
+    return copy ? memcpy(copy, name.data, name.len) : NULL;
+}
