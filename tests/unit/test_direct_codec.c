@@ -295,7 +295,6 @@ static struct named_value three_values[] = {
     {.name = B("set"), .type = VALUE_LIST, .list = two_texts, .n_list = 2}};
 static struct event_message an_event = {.message_id = B("m1"),
                                         .ts = -1700000000123,
-                                        .day = -19676,
                                         .source = B("tmall"),
                                         .ids = two_names,
                                         .n_ids = 2,
@@ -330,6 +329,7 @@ static struct command sample_command(enum command_type t)
                             .n_ids = two ? 2 : one,
                             .message_id = B("m1"),
                             .ts = 1700000000123,
+                            .day = 19675,
                             .source = B("tmall"),
                             .facts = buf_bytes(&facts),
                             .behaviour = buf_bytes(&behaviour),

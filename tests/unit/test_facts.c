@@ -511,7 +511,7 @@ static void test_facts_trait_by_policy(void **state)
     const struct fact items[] = {
         NUMBER(FACT_LATEST, 3, 11), NUMBER(FACT_FIRST, 1, 12),
         NUMBER(FACT_MIN, 0, 13),    NUMBER(FACT_MAX, 0, 14),
-        NUMBER(FACT_SUM, 0, 15),    {FACT_UNION, 7, B("x"), 1, 0, 0, {0}, 0}};
+        NUMBER(FACT_SUM, 0, 15),    {FACT_UNION, 7, B("x"), 1, 0, 0, {0}, {0}}};
     struct buf b = facts_of(items, sizeof items / sizeof items[0]);
     /* Values of all policies compete, but for sums; those without a time are the oldest. */
     static const int64_t WINNERS[] = {11, 13, 11, 14, 15};

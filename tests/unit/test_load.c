@@ -363,7 +363,7 @@ static void test_view_of_an_answer_equals_the_models(void **state)
     const struct oneid_value counters[] = {
         {.name = "points", .type = ONEID_INTEGER, .integer = 12}};
     const struct oneid_value sums[] = {{.name = "amount", .type = ONEID_REAL, .real = 19.99}};
-    const struct oneid_metric events[] = {{"order", 2, 5, sums, 1}, {"view", 3, 5, NULL, 0}};
+    const struct oneid_metric events[] = {{"order", 2, 4, 5, sums, 1}, {"view", 3, 4, 5, NULL, 0}};
     const struct oneid_str tags[] = {load_str("vip"), load_str("new")};
     const struct oneid_profile p = {.ids = ids,
                                     .n_ids = 3,

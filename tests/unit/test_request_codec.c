@@ -423,7 +423,7 @@ static const struct profile_view sample_profile = {
         (struct profile_event[]){
             {B("order"), 3, 7, 9,
              (struct named_value[]){{.name = B("amount"), .type = VALUE_REAL, .real = 1e-6}}, 1},
-            {B("view"), -1, -1, NULL, 0}},
+            {B("view"), -1, -2, -1, NULL, 0}},
     .n_events = 2,
     .level = B("gold"),
 };
