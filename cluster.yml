@@ -43,6 +43,7 @@ earliest: 2000-01-01
 #   name       a-z 0-9 _, a letter first
 #   limit      how many of it one person may hold, 1 to 100000; 1: two of them are two people. One more
 #              is refused, and belongs to whoever is met under it next
+#   over_limit refuse (default), or newest: one more frees the one linked longest ago (docs/people.md)
 #   priority   1 is strongest; left out: the place in this list
 #   normalize  none (default), lower, phone, or email: how writings of the same value become one
 #   country    phone only: whose numbers come without a calling code, such as US; default CN
@@ -57,7 +58,8 @@ identities:
   - {name: douyin,   limit: 5}
   - {name: customer, limit: 5}
   - {name: order,    limit: 1000}
-  - {name: phone,    limit: 3, normalize: phone, country: CN, block: ["13800000000", "13888888888", "400*"]}
+  - {name: phone,    limit: 3, over_limit: newest, normalize: phone, country: CN,
+     block: ["13800000000", "13888888888", "400*"]}
   - {name: device,   limit: 10, bridges: false}
 
 # What is known about a person. For each:

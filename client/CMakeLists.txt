@@ -4,8 +4,8 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 oneid_layer(client
-    HEADERS include/oneid/oneid.h
-    SOURCES blocking.c client.c flight.c nodes.c result.c status.c submit.c turn.c watch.c
+    HEADERS include/oneid/oneid.h include/oneid/people.h
+    SOURCES blocking.c client.c flight.c graph.c nodes.c people.c result.c status.c submit.c turn.c watch.c
     USES oneid_base oneid_cluster oneid_proto)
 
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/oneid.map)
@@ -20,7 +20,7 @@ set_target_properties(oneid PROPERTIES
     LINKER_LANGUAGE C LINK_DEPENDS ${exports})
 
 install(TARGETS oneid EXPORT oneid LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR})
-install(FILES include/oneid/oneid.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/oneid)
+install(FILES include/oneid/oneid.h include/oneid/people.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/oneid)
 install(EXPORT oneid NAMESPACE oneid:: FILE oneidTargets.cmake
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)
 configure_package_config_file(oneidConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/oneidConfig.cmake

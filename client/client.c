@@ -52,6 +52,8 @@ const char *oneid_code_text(enum oneid_code code)
         return "internal error";
     case ONEID_ERR_TOO_OLD:
         return "not kept any more";
+    case ONEID_ERR_ERASED:
+        return "erased";
     case ONEID_ERR_DENIED:
         return "not allowed";
     case ONEID_ERR_CONFLICT:
@@ -75,8 +77,9 @@ enum oneid_code code_of_error(enum error_code code)
     case ERR_SYNTAX:
         return ONEID_ERR_SYNTAX;
     case ERR_NOT_FOUND:
-    case ERR_ERASED:
         return ONEID_ERR_NOT_FOUND;
+    case ERR_ERASED:
+        return ONEID_ERR_ERASED;
     case ERR_BUSY:
         return ONEID_ERR_BUSY;
     case ERR_TIMEOUT:

@@ -108,5 +108,17 @@ bool map_build(const struct response *r, struct arena *arena, struct oneid_resul
 bool result_build(const struct response *r, struct arena *arena, struct oneid_result *out);
 /* The same as a value of its own, to be freed with oneid_result_free; NULL: no memory. */
 struct oneid_result *result_new(const struct response *r);
+static inline bool result_is_ok(const struct oneid_result *r)
+{
+    return r && r->code == ONEID_OK;
+}
+/* Both return `r`, and keep `text`. The second takes NULL. */
+struct oneid_result *result_fail(struct oneid_result *r, enum oneid_code code, const char *text);
+struct oneid_result *result_if_not_found(struct oneid_result *r, const char *text);
+
+/* --- people.c --- */
+/* A graph, preview or receipt: of the person of ids[0], or without ids of `profile`. */
+struct oneid_result *people_ask(struct oneid_client *c, enum aspect aspect,
+                                const struct oneid_identity *ids, size_t n, one_id profile);
 
 #endif

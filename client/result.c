@@ -1,3 +1,4 @@
+#include "builder.h"
 #include "parts.h"
 
 #include <proto/rows.h>
@@ -11,14 +12,7 @@ struct owned_result {
     struct arena arena;
 };
 
-/* What is being built. After the first allocation that failed, everything comes out empty. */
-struct builder {
-    struct arena *arena;
-    bool failed;
-};
-
-/* Zeroed, so that a half-built array holds no wild pointers. */
-static void *array(struct builder *b, size_t n, size_t size)
+void *builder_array(struct builder *b, size_t n, size_t size)
 {
     void *p = n && !b->failed ? arena_zalloc(b->arena, n * size) : NULL;
     if (n && !p)
@@ -40,7 +34,7 @@ static const char *text_of(struct builder *b, struct bytes s)
     return p;
 }
 
-static struct oneid_str str_of(struct builder *b, struct bytes s)
+struct oneid_str builder_str(struct builder *b, struct bytes s)
 {
     const char *p = text_of(b, s);
     return (struct oneid_str){p, b->failed ? 0 : s.len};
@@ -48,15 +42,15 @@ static struct oneid_str str_of(struct builder *b, struct bytes s)
 
 static struct oneid_str *strs_of(struct builder *b, const struct bytes *from, size_t n)
 {
-    struct oneid_str *to = array(b, n, sizeof *to);
+    struct oneid_str *to = builder_array(b, n, sizeof *to);
     for (size_t i = 0; to && i < n; i++)
-        to[i] = str_of(b, from[i]);
+        to[i] = builder_str(b, from[i]);
     return to;
 }
 
 static struct oneid_identity identity_of(struct builder *b, struct bytes ns, struct bytes value)
 {
-    return (struct oneid_identity){ns.len ? text_of(b, ns) : NULL, str_of(b, value)};
+    return (struct oneid_identity){ns.len ? text_of(b, ns) : NULL, builder_str(b, value)};
 }
 
 static enum oneid_type type_of(enum value_type t)
@@ -78,13 +72,13 @@ static enum oneid_type type_of(enum value_type t)
 
 static struct oneid_value *values_of(struct builder *b, const struct named_value *from, size_t n)
 {
-    struct oneid_value *to = array(b, n, sizeof *to);
+    struct oneid_value *to = builder_array(b, n, sizeof *to);
     for (size_t i = 0; to && i < n; i++) {
         to[i] = (struct oneid_value){.name = text_of(b, from[i].name),
                                      .type = type_of(from[i].type),
                                      .integer = from[i].integer,
                                      .real = from[i].real,
-                                     .text = str_of(b, from[i].text),
+                                     .text = builder_str(b, from[i].text),
                                      .list = strs_of(b, from[i].list, from[i].n_list),
                                      .n_list = from[i].n_list};
     }
@@ -96,7 +90,7 @@ static struct oneid_value *values_of(struct builder *b, const struct named_value
 static struct oneid_metric *metrics_of(struct builder *b, const struct profile_event *from,
                                        size_t n)
 {
-    struct oneid_metric *to = array(b, n, sizeof *to);
+    struct oneid_metric *to = builder_array(b, n, sizeof *to);
     for (size_t i = 0; to && i < n; i++) {
         to[i] = (struct oneid_metric){.event = text_of(b, from[i].name),
                                       .count = from[i].count,
@@ -110,20 +104,25 @@ static struct oneid_metric *metrics_of(struct builder *b, const struct profile_e
 
 static struct oneid_profile *profile_of(struct builder *b, const struct profile_view *v)
 {
-    struct oneid_profile *p = array(b, 1, sizeof *p);
-    struct oneid_identity *ids = array(b, v->n_ids, sizeof *ids);
-    struct oneid_channel *channels = array(b, v->n_channels, sizeof *channels);
+    struct oneid_profile *p = builder_array(b, 1, sizeof *p);
+    struct oneid_identity *ids = builder_array(b, v->n_ids, sizeof *ids);
+    struct oneid_identity *current = builder_array(b, v->n_current, sizeof *current);
+    struct oneid_channel *channels = builder_array(b, v->n_channels, sizeof *channels);
     if (b->failed)
         return NULL;
     for (size_t i = 0; i < v->n_ids; i++)
         ids[i] = identity_of(b, v->ids[i].ns, v->ids[i].value);
+    for (size_t i = 0; i < v->n_current; i++)
+        current[i] = identity_of(b, v->current[i].ns, v->current[i].value);
     for (size_t i = 0; i < v->n_channels; i++)
-        channels[i] = (struct oneid_channel){str_of(b, v->channels[i].source), v->channels[i].first,
-                                             v->channels[i].last};
+        channels[i] = (struct oneid_channel){builder_str(b, v->channels[i].source),
+                                             v->channels[i].first, v->channels[i].last};
     *p = (struct oneid_profile){
         .one_id = v->id,
         .ids = ids,
         .n_ids = v->n_ids,
+        .current = current,
+        .n_current = v->n_current,
         .traits = values_of(b, v->traits, v->n_traits),
         .n_traits = v->n_traits,
         .counters = values_of(b, v->counters, v->n_counters),
@@ -139,17 +138,33 @@ static struct oneid_profile *profile_of(struct builder *b, const struct profile_
     return p;
 }
 
-static void add_profile(struct builder *b, const struct response *r, struct oneid_result *out)
+enum error_code builder_profile(struct builder *b, struct bytes packed, struct oneid_profile **out)
 {
     struct profile_view *view = NULL;
     struct error err;
-    if (r->view.len == 0)
+    enum error_code rc = packed.len ? profile_decode(packed, b->arena, &view, &err) : ERR_OK;
+    *out = view ? profile_of(b, view) : NULL;
+    return rc;
+}
+
+static enum error_code unpack_view(struct builder *b, const struct response *r,
+                                   struct oneid_result *out)
+{
+    struct oneid_profile *profile;
+    if (r->aspect == ASPECT_RECEIPT)
+        return builder_receipt(b, r, out);
+    if (r->aspect != ASPECT_PROFILE)
+        return builder_graph(b, r, out);
+    enum error_code rc = builder_profile(b, r->view, &profile);
+    out->profile = profile;
+    return rc;
+}
+
+static void add_profile(struct builder *b, const struct response *r, struct oneid_result *out)
+{
+    enum error_code rc = r->view.len ? unpack_view(b, r, out) : ERR_OK;
+    if (rc == ERR_OK)
         return;
-    enum error_code rc = profile_decode(r->view, b->arena, &view, &err);
-    if (rc == ERR_OK) {
-        out->profile = profile_of(b, view);
-        return;
-    }
     if (rc == ERR_NOMEM)
         b->failed = true;
     out->code = ONEID_ERR_INTERNAL;
@@ -162,7 +177,7 @@ static void add_profile(struct builder *b, const struct response *r, struct onei
 static const char *reason_of(struct builder *b, enum refusal reason)
 {
     struct bytes name = bytes_of_str(refusal_name(reason));
-    char *p = array(b, name.len + 1, 1);
+    char *p = builder_array(b, name.len + 1, 1);
     for (size_t i = 0; p && i < name.len; i++)
         p[i] =
             (char)(name.data[i] >= 'A' && name.data[i] <= 'Z' ? name.data[i] + 32 : name.data[i]);
@@ -171,7 +186,7 @@ static const char *reason_of(struct builder *b, enum refusal reason)
 
 static struct oneid_refused *refused_of(struct builder *b, const struct response *r)
 {
-    struct oneid_refused *to = array(b, r->n_refused, sizeof *to);
+    struct oneid_refused *to = builder_array(b, r->n_refused, sizeof *to);
     for (size_t i = 0; to && i < r->n_refused; i++)
         to[i] = (struct oneid_refused){text_of(b, r->refused[i].ns),
                                        reason_of(b, r->refused[i].reason)};
@@ -180,12 +195,12 @@ static struct oneid_refused *refused_of(struct builder *b, const struct response
 
 static struct oneid_group *groups_of(struct builder *b, const struct response *r)
 {
-    struct oneid_group *to = array(b, r->n_groups, sizeof *to);
+    struct oneid_group *to = builder_array(b, r->n_groups, sizeof *to);
     for (size_t i = 0; to && i < r->n_groups; i++)
-        to[i] = (struct oneid_group){.value = str_of(b, r->groups[i].value),
+        to[i] = (struct oneid_group){.value = builder_str(b, r->groups[i].value),
                                      .none = r->groups[i].none,
                                      .members = r->groups[i].members,
-                                     .value2 = str_of(b, r->groups[i].value2),
+                                     .value2 = builder_str(b, r->groups[i].value2),
                                      .none2 = r->groups[i].none2,
                                      .code = code_of_error(r->groups[i].error)};
     return to;
@@ -193,20 +208,20 @@ static struct oneid_group *groups_of(struct builder *b, const struct response *r
 
 static struct oneid_segment *segments_of(struct builder *b, const struct response *r)
 {
-    struct oneid_segment *to = array(b, r->n_segments, sizeof *to);
+    struct oneid_segment *to = builder_array(b, r->n_segments, sizeof *to);
     for (size_t i = 0; to && i < r->n_segments; i++)
-        to[i] =
-            (struct oneid_segment){str_of(b, r->segments[i].name), str_of(b, r->segments[i].expr),
-                                   r->segments[i].code == ERR_OK};
+        to[i] = (struct oneid_segment){builder_str(b, r->segments[i].name),
+                                       builder_str(b, r->segments[i].expr),
+                                       r->segments[i].code == ERR_OK};
     return to;
 }
 
 static struct oneid_term *terms_of(struct builder *b, const struct explain_row *from, size_t n)
 {
-    struct oneid_term *to = array(b, n, sizeof *to);
+    struct oneid_term *to = builder_array(b, n, sizeof *to);
     for (size_t i = 0; to && i < n; i++)
-        to[i] = (struct oneid_term){.term = str_of(b, from[i].term),
-                                    .strategy = str_of(b, from[i].strategy),
+        to[i] = (struct oneid_term){.term = builder_str(b, from[i].term),
+                                    .strategy = builder_str(b, from[i].strategy),
                                     .depth = from[i].depth,
                                     .estimate = from[i].estimate,
                                     .chunks = from[i].chunks,
@@ -220,7 +235,7 @@ static struct oneid_term *terms_of(struct builder *b, const struct explain_row *
 
 static struct oneid_explain *explain_of(struct builder *b, const struct response *r)
 {
-    struct oneid_explain *to = array(b, r->n_explain, sizeof *to);
+    struct oneid_explain *to = builder_array(b, r->n_explain, sizeof *to);
     for (size_t i = 0; to && i < r->n_explain; i++) {
         const struct explain_shard *s = &r->explain[i];
         to[i] = (struct oneid_explain){.shard = s->shard,
@@ -241,7 +256,7 @@ static struct oneid_value value_of(struct builder *b, const char *name, const st
                                 .type = type_of(v->type),
                                 .integer = v->integer,
                                 .real = v->real,
-                                .text = str_of(b, v->text),
+                                .text = builder_str(b, v->text),
                                 .list = strs_of(b, v->list, v->n_list),
                                 .n_list = v->n_list};
 }
@@ -250,7 +265,7 @@ static struct oneid_value value_of(struct builder *b, const char *name, const st
 static bool fill_row(struct builder *b, struct reader *r, const char *const *names, size_t n,
                      struct oneid_row *row)
 {
-    struct oneid_value *values = array(b, n, sizeof *values);
+    struct oneid_value *values = builder_array(b, n, sizeof *values);
     row->one_id = reader_u64(r);
     row->values = values;
     for (size_t i = 0; values && i < n; i++) {
@@ -269,8 +284,9 @@ static void add_rows(struct builder *b, const struct response *r, struct oneid_r
     struct reader in = reader_of(r->rows);
     if (r->n_rows == 0)
         return;
-    const char **names = array(b, r->n_fields + 1, sizeof(char *));
-    struct oneid_row *rows = r->n_rows <= r->rows.len ? array(b, r->n_rows, sizeof *rows) : NULL;
+    const char **names = builder_array(b, r->n_fields + 1, sizeof(char *));
+    struct oneid_row *rows =
+        r->n_rows <= r->rows.len ? builder_array(b, r->n_rows, sizeof *rows) : NULL;
     for (size_t i = 0; names && i < r->n_fields; i++)
         names[i] = text_of(b, r->fields[i]);
     size_t n = 0;
@@ -287,7 +303,7 @@ static void add_rows(struct builder *b, const struct response *r, struct oneid_r
 
 static uint16_t *carrying_of(struct builder *b, const struct response *r)
 {
-    uint16_t *to = array(b, r->n_carrying, sizeof *to);
+    uint16_t *to = builder_array(b, r->n_carrying, sizeof *to);
     for (size_t i = 0; to && i < r->n_carrying; i++)
         to[i] = (uint16_t)r->carrying[i];
     return to;
@@ -295,7 +311,7 @@ static uint16_t *carrying_of(struct builder *b, const struct response *r)
 
 static struct oneid_refused_line *lines_of(struct builder *b, const struct response *r)
 {
-    struct oneid_refused_line *to = array(b, r->n_lines, sizeof *to);
+    struct oneid_refused_line *to = builder_array(b, r->n_lines, sizeof *to);
     for (size_t i = 0; to && i < r->n_lines; i++) {
         const struct refused_line *l = &r->lines[i];
         to[i] = (struct oneid_refused_line){.number = l->number,
@@ -305,8 +321,8 @@ static struct oneid_refused_line *lines_of(struct builder *b, const struct respo
                                             .id = identity_of(b, l->id.ns, l->id.value),
                                             .with = identity_of(b, l->with.ns, l->with.value),
                                             .reason = reason_of(b, l->reason),
-                                            .message_id = str_of(b, l->message_id),
-                                            .source = str_of(b, l->source),
+                                            .message_id = builder_str(b, l->message_id),
+                                            .source = builder_str(b, l->source),
                                             .times = l->times};
     }
     return to;
@@ -338,7 +354,7 @@ static struct oneid_shard shard_of(struct builder *b, const struct shard_status 
 
 static struct oneid_shard *shards_of(struct builder *b, const struct response *r)
 {
-    struct oneid_shard *to = array(b, r->n_shards, sizeof *to);
+    struct oneid_shard *to = builder_array(b, r->n_shards, sizeof *to);
     for (size_t i = 0; to && i < r->n_shards; i++)
         to[i] = shard_of(b, &r->shards[i]);
     return to;
@@ -346,7 +362,7 @@ static struct oneid_shard *shards_of(struct builder *b, const struct response *r
 
 static uint64_t *numbers_of(struct builder *b, const uint64_t *from, size_t n)
 {
-    uint64_t *to = array(b, n, sizeof *to);
+    uint64_t *to = builder_array(b, n, sizeof *to);
     if (to)
         memcpy(to, from, n * sizeof *to);
     return to;
@@ -354,7 +370,7 @@ static uint64_t *numbers_of(struct builder *b, const uint64_t *from, size_t n)
 
 static const char **findings_of(struct builder *b, const struct response *r)
 {
-    const char **to = array(b, r->n_findings, sizeof(char *));
+    const char **to = builder_array(b, r->n_findings, sizeof(char *));
     for (size_t i = 0; to && i < r->n_findings; i++)
         to[i] = text_of(b, r->findings[i]);
     return to;
@@ -366,7 +382,7 @@ static void add_events(struct builder *b, const struct response *r, struct oneid
     struct reader rows = reader_of(r->events);
     struct watch_row row;
     size_t n = 0, most = r->n_events < r->events.len ? r->n_events : r->events.len;
-    struct oneid_watch_event *to = array(b, most, sizeof *to);
+    struct oneid_watch_event *to = builder_array(b, most, sizeof *to);
     for (; to && n < most && watch_row_next(&rows, &row); n++)
         to[n] = (struct oneid_watch_event){.one_id = row.member,
                                            .enter = row.enter,
@@ -440,6 +456,23 @@ struct oneid_result *result_new(const struct response *r)
         return &o->result;
     oneid_result_free(&o->result);
     return NULL;
+}
+
+struct builder builder_of_result(struct oneid_result *result)
+{
+    return (struct builder){.arena = &((struct owned_result *)(void *)result)->arena};
+}
+
+struct oneid_result *result_fail(struct oneid_result *r, enum oneid_code code, const char *text)
+{
+    r->code = code;
+    r->text = text;
+    return r;
+}
+
+struct oneid_result *result_if_not_found(struct oneid_result *r, const char *text)
+{
+    return r && r->code == ONEID_ERR_NOT_FOUND ? result_fail(r, r->code, text) : r;
 }
 
 void oneid_result_free(struct oneid_result *result)

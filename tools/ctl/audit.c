@@ -42,7 +42,7 @@ static void emit_lines(const struct oneid_result *r)
     emit_end(&e);
 }
 
-static void show_identity(const char *before, const struct oneid_identity *id)
+static void show_named(const char *before, const struct oneid_identity *id)
 {
     if (!id->ns)
         return;
@@ -56,8 +56,8 @@ static void show_line(const struct oneid_refused_line *l)
     oneid_format(l->one_id, person);
     show_time(stdout, l->at_ms);
     (void)printf("  %-12s  %s", l->reason, person);
-    show_identity("  ", &l->id);
-    show_identity(" with ", &l->with);
+    show_named("  ", &l->id);
+    show_named(" with ", &l->with);
     (void)printf("  message ");
     show_text(stdout, l->message_id);
     if (l->source.len) {

@@ -24,6 +24,7 @@ struct export_plan {
 struct export_id_list {
     struct oneid_str *values;
     size_t n;
+    bool has_current; /* that is the first one */
 };
 struct export_ids {
     struct arena arena;

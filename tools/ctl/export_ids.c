@@ -1,6 +1,7 @@
 /* The identities of a page's members: they are not in the segment index, so each profile is asked
  * for by its One-ID. */
 #include "export.h"
+#include "person.h"
 
 #include <string.h>
 
@@ -36,8 +37,15 @@ static void take_namespace(struct asking *a, const struct oneid_profile *p, size
         return;
     }
     for (size_t i = 0; i < p->n_ids; i++) {
-        if (strcmp(p->ids[i].ns, a->plan->namespaces[k]) == 0)
-            list->values[list->n++] = copy(a->ids, p->ids[i].value);
+        if (strcmp(p->ids[i].ns, a->plan->namespaces[k]) != 0)
+            continue;
+        struct oneid_str value = copy(a->ids, p->ids[i].value);
+        list->values[list->n++] = value;
+        if (person_is_current(p, &p->ids[i])) {
+            list->values[list->n - 1] = list->values[0];
+            list->values[0] = value;
+            list->has_current = true;
+        }
     }
 }
 

@@ -90,6 +90,21 @@ void export_write_head(FILE *out, const struct export_plan *plan)
 
 /* --- JSON lines --- */
 
+static void emit_current(struct emit *e, const struct export_plan *plan,
+                         const struct export_id_list *lists)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < plan->n_namespaces; i++) {
+        if (!lists[i].has_current)
+            continue;
+        if (n++ == 0)
+            emit_object(e, "current");
+        emit_text(e, plan->namespaces[i], bytes_of_str_of(lists[i].values[0]));
+    }
+    if (n > 0)
+        emit_end(e);
+}
+
 static void write_json_row(FILE *out, const struct export_plan *plan, const struct oneid_row *row,
                            const struct export_id_list *lists)
 {
@@ -109,6 +124,7 @@ static void write_json_row(FILE *out, const struct export_plan *plan, const stru
     }
     if (plan->n_namespaces)
         emit_end(&e);
+    emit_current(&e, plan, lists);
     emit_end(&e);
 }
 

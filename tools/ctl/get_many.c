@@ -5,6 +5,7 @@
 
 #include "lines.h"
 #include "names.h"
+#include "person.h"
 #include "session.h"
 
 #include <inttypes.h>

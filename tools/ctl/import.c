@@ -79,10 +79,11 @@ static void settle(struct import *m, const struct pending *p, const struct oneid
         m->duplicates += r->duplicate;
         m->ignored += r->duplicate ? 0 : r->ignored;
         m->refused_links += r->duplicate ? 0 : r->n_refused; /* said again, refused once */
-    } else if (is_refusal(r->code)) {
+    } else if (is_refusal(r->code) || r->code == ONEID_ERR_ERASED) {
+        bool keeps_text = r->code != ONEID_ERR_ERASED;
         struct complaint c = {0};
         (void)snprintf(c.reason, sizeof c.reason, "%s", r->text);
-        refuse(m, p->line, &c, buf_bytes(&p->text));
+        refuse(m, p->line, &c, keeps_text ? buf_bytes(&p->text) : bytes_of(NULL, 0));
     } else {
         fail(m, p->line, r->code, r->text);
     }

@@ -73,6 +73,26 @@ static const char KEYGEN_HELP[] =
     "                     router-N, else reader)\n"
     "  --out FOLDER       where to (default: the keys' folder of the cluster file, else here)\n";
 
+#define CHANGE_HELP                                                                                \
+    "  --preview          shows what would happen, and changes nothing\n"                          \
+    "  --yes              does not ask\n"
+
+static const char UNLINK_HELP[] =
+    "STAYS and LEAVES are ns:value. STAYS keeps the One-ID. LEAVES become one other person, with\n"
+    "the identities that only they connect to STAYS. Events do not join the two "
+    "again.\n\n" CHANGE_HELP;
+static const char FREE_HELP[] =
+    "The old owner keeps all that came under it, and cannot get it again.\n\n"
+    "  --to ns:value      this person gets it; else the next event that names it "
+    "decides\n" CHANGE_HELP;
+static const char ERASE_HELP[] =
+    "Old events of the person are refused from now on; a new one begins a new person.\n\n"
+    "  --forever          new events of these identities are refused, too\n" CHANGE_HELP;
+static const char LINK_HELP[] =
+    "  --force            also passes over limits, bridges: false, frees and erasures, and takes\n"
+    "                     a B that nobody has\n"
+    "  --yes              does not ask\n";
+
 static const struct command COMMANDS[] = {
     {"status", "", 0, TAKES_ROUTER, "Routers, nodes and shards: who answers", NULL, run_status},
     {"stats", "", 0, TAKES_ROUTER, "Counts of the cluster and of each shard", NULL, run_stats},
@@ -85,6 +105,21 @@ static const struct command COMMANDS[] = {
     {"get", "KEY", 1, TAKES_ROUTER | TAKES_STALE | TAKES_IN_FLIGHT,
      "A person's profile, by ns:value or by One-ID; - reads keys from standard input",
      "  --in-flight N      with -: keys without an answer at a time (default: 1024)\n", run_get},
+    {"why", "A B", 2, TAKES_ROUTER, "Why two identities are one person, or are kept apart", NULL,
+     run_why},
+    {"graph", "KEY", 1, TAKES_ROUTER | TAKES_DOT,
+     "A person's identities and the messages that link them", "  --dot              for Graphviz\n",
+     run_graph},
+    {"unlink", "STAYS LEAVES...", 2, TAKES_ROUTER | TAKES_MORE | TAKES_PREVIEW | TAKES_YES,
+     "Undoes a wrong merge: each person gets back what was theirs", UNLINK_HELP, run_unlink},
+    {"link", "A B", 2, TAKES_ROUTER | TAKES_FORCE | TAKES_YES,
+     "Merges two people, also after an unlink", LINK_HELP, run_link},
+    {"free", "IDENTITY", 1, TAKES_ROUTER | TAKES_TO | TAKES_PREVIEW | TAKES_YES,
+     "Takes an identity that has changed hands from its old owner", FREE_HELP, run_free},
+    {"erase", "KEY", 1, TAKES_ROUTER | TAKES_FOREVER | TAKES_PREVIEW | TAKES_YES,
+     "Deletes a person with all their data", ERASE_HELP, run_erase},
+    {"erased", "KEY", 1, TAKES_ROUTER, "The receipt of an erase, and which nodes' files are clean",
+     NULL, run_erased},
     {"count", "EXPR", 1, TAKES_ROUTER | TAKES_EXPLAIN | TAKES_STALE,
      "How many members satisfy a segment expression",
      "  --explain          how the answer came about: terms, strategies, times\n", run_count},

@@ -43,6 +43,11 @@ enum option_id {
     OPTION_WAIT,
     OPTION_YES,
     OPTION_CONVERT,
+    OPTION_PREVIEW,
+    OPTION_FORCE,
+    OPTION_FOREVER,
+    OPTION_DOT,
+    OPTION_TO,
     OPTION_QUICK,
     OPTION_KEYS
 };
@@ -85,6 +90,11 @@ static const struct option OPTIONS[] = {
     {"wait", NULL, OPTION_WAIT, false, TAKES_WAIT},
     {"yes", NULL, OPTION_YES, false, TAKES_YES},
     {"convert", NULL, OPTION_CONVERT, false, TAKES_CONVERT},
+    {"preview", NULL, OPTION_PREVIEW, false, TAKES_PREVIEW},
+    {"force", NULL, OPTION_FORCE, false, TAKES_FORCE},
+    {"forever", NULL, OPTION_FOREVER, false, TAKES_FOREVER},
+    {"dot", NULL, OPTION_DOT, false, TAKES_DOT},
+    {"to", NULL, OPTION_TO, true, TAKES_TO},
     {"quick", NULL, OPTION_QUICK, false, TAKES_QUICK},
     {"keys", NULL, OPTION_KEYS, false, TAKES_KEYS},
 };
@@ -234,6 +244,21 @@ static bool apply(struct parser *p, const struct option *o, const char *value)
         return true;
     case OPTION_CONVERT:
         out->convert = true;
+        return true;
+    case OPTION_PREVIEW:
+        out->preview = true;
+        return true;
+    case OPTION_FORCE:
+        out->force = true;
+        return true;
+    case OPTION_FOREVER:
+        out->forever = true;
+        return true;
+    case OPTION_DOT:
+        out->dot = true;
+        return true;
+    case OPTION_TO:
+        out->to = value;
         return true;
     case OPTION_WAIT:
         out->wait = true;

@@ -10,7 +10,7 @@
 
 enum { EXIT_OK = 0, EXIT_PROBLEM = 1, EXIT_USAGE = 2 };
 
-enum { ARGS_MAX = 12, ROUTERS_MAX = 64 };
+enum { ARGS_MAX = 64, ROUTERS_MAX = 64 };
 
 /* Options that only some commands take; bits of `command.takes`. */
 enum {
@@ -32,7 +32,12 @@ enum {
     TAKES_QUICK = 1 << 15,
     TAKES_KEYS = 1 << 16,
     TAKES_YES = 1 << 17,
-    TAKES_CONVERT = 1 << 18
+    TAKES_CONVERT = 1 << 18,
+    TAKES_PREVIEW = 1 << 19,
+    TAKES_FORCE = 1 << 20,
+    TAKES_FOREVER = 1 << 21,
+    TAKES_TO = 1 << 22,
+    TAKES_DOT = 1 << 23
 };
 
 struct options;
@@ -67,8 +72,10 @@ struct options {
     bool stale;
     bool quick; /* of check: not the books */
     bool wait;
-    bool convert;   /* of schema: traits may change their policy */
-    bool yes;       /* of schema: does not ask */
+    bool convert; /* of schema: traits may change their policy */
+    bool yes;     /* does not ask */
+    bool preview, force, forever, dot;
+    const char *to; /* of free */
     bool keys;      /* of refused: by identity */
     uint32_t limit; /* 0: not given */
     uint32_t in_flight;

@@ -1,4 +1,5 @@
 /* get: one profile. */
+#include "person.h"
 #include "commands.h"
 #include "get_many.h"
 #include "session.h"
@@ -39,6 +40,15 @@ static void *sorted(const void *from, size_t n, size_t size, int (*by)(const voi
         memcpy(to, from, n * size);
     qsort(to, n, size, by);
     return to;
+}
+
+bool person_is_current(const struct oneid_profile *p, const struct oneid_identity *id)
+{
+    for (size_t i = 0; i < p->n_current; i++) {
+        if (by_identity(&p->current[i], id) == 0)
+            return true;
+    }
+    return false;
 }
 
 /* --- JSON --- */
@@ -94,8 +104,15 @@ void person_emit(struct emit *e, const struct oneid_profile *p)
 {
     struct oneid_identity *ids = sorted(p->ids, p->n_ids, sizeof *ids, by_identity);
     struct oneid_str *tags = sorted(p->tags, p->n_tags, sizeof *tags, by_str);
-    emit_one_id(e, "one_id", p->one_id);
+    if (p->one_id)
+        emit_one_id(e, "one_id", p->one_id);
     emit_identities(e, ids, p->n_ids);
+    if (p->n_current > 0) {
+        emit_object(e, "current");
+        for (size_t i = 0; i < p->n_current; i++)
+            emit_text(e, p->current[i].ns, bytes_of_str_of(p->current[i].value));
+        emit_end(e);
+    }
     emit_values(e, "traits", p->traits, p->n_traits);
     emit_array(e, "tags");
     for (size_t i = 0; i < p->n_tags; i++)
@@ -158,11 +175,11 @@ void person_show(FILE *out, const struct oneid_profile *p)
     struct oneid_str *tags = sorted(p->tags, p->n_tags, sizeof *tags, by_str);
     char id[17];
     oneid_format(p->one_id, id);
-    (void)fprintf(out, "%-10s %s\n", "One-ID", id);
+    (void)fprintf(out, "%-10s %s\n", "One-ID", p->one_id ? id : "(a new one)");
     for (size_t i = 0; i < p->n_ids; i++) {
         (void)fprintf(out, "%-10s %s:", i ? "" : "identities", ids[i].ns);
         show_text(out, ids[i].value);
-        (void)fprintf(out, "\n");
+        (void)fprintf(out, "%s\n", person_is_current(p, &ids[i]) ? " (current)" : "");
     }
     show_values(out, "traits", p->traits, p->n_traits);
     for (size_t i = 0; i < p->n_tags; i++) {
@@ -194,28 +211,29 @@ static void print_profile(const struct options *o, const struct oneid_profile *p
     emit_end(&e);
 }
 
-static struct oneid_result *ask(struct oneid_client *client, const char *key)
+bool person_parse_identity(const char *text, struct person_key *out)
 {
-    uint64_t person;
-    const char *colon = strchr(key, ':');
-    if (!colon)
-        return oneid_parse(key, &person) ? oneid_profile_of_one_id(client, person) : NULL;
-    char *ns = strndup(key, (size_t)(colon - key));
-    if (!ns)
-        return NULL;
-    struct oneid_identity id = {ns, {colon + 1, strlen(colon + 1)}};
-    struct oneid_result *r = oneid_profile_of_identity(client, &id);
-    free(ns);
-    return r;
+    const char *colon = strchr(text, ':');
+    *out = (struct person_key){0};
+    if (!colon || colon == text) {
+        complain("ns:value is expected, such as phone:13900001234");
+        return false;
+    }
+    (void)snprintf(out->ns, sizeof out->ns, "%.*s", (int)(colon - text), text);
+    out->identity = (struct oneid_identity){out->ns, {colon + 1, strlen(colon + 1)}};
+    out->id = &out->identity;
+    return true;
 }
 
-static int check_key(const char *key)
+bool person_parse_key(const char *text, struct person_key *out)
 {
-    uint64_t person;
-    if (strchr(key, ':') ? key[0] != ':' : oneid_parse(key, &person))
-        return EXIT_OK;
-    complain("get: neither ns:value nor a One-ID (16 hex digits)");
-    return EXIT_USAGE;
+    *out = (struct person_key){0};
+    if (strchr(text, ':') && text[0] != ':')
+        return person_parse_identity(text, out);
+    if (oneid_parse(text, &out->one_id))
+        return true;
+    complain("neither ns:value nor a One-ID (16 hex digits)");
+    return false;
 }
 
 int run_get(const struct options *o)
@@ -223,12 +241,13 @@ int run_get(const struct options *o)
     struct session s;
     if (strcmp(o->args[0], "-") == 0)
         return get_many(o);
-    int rc = check_key(o->args[0]);
-    if (rc != EXIT_OK)
-        return rc;
-    rc = session_open(&s, o);
+    struct person_key key;
+    if (!person_parse_key(o->args[0], &key))
+        return EXIT_USAGE;
+    int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = ask(s.client, o->args[0]);
+        struct oneid_result *r = key.id ? oneid_profile_of_identity(s.client, key.id)
+                                        : oneid_profile_of_one_id(s.client, key.one_id);
         rc = result_check(r);
         if (rc == EXIT_OK && r->profile)
             print_profile(o, r->profile);

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { TELL_MS = 2000 };
 
@@ -162,20 +161,6 @@ static int run_diff(struct session *s, const struct options *o)
     return rc == EXIT_OK && c.n_refused > 0 ? EXIT_PROBLEM : rc;
 }
 
-static bool is_agreed(const struct options *o)
-{
-    char answer[8] = "";
-    if (o->yes)
-        return true;
-    if (isatty(STDIN_FILENO) != 1) {
-        complain("schema apply: nobody is there to ask: --yes is needed");
-        return false;
-    }
-    (void)printf("\nChange the running cluster? [y/N] ");
-    (void)fflush(stdout);
-    return fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y');
-}
-
 /* A router that is asked for the schema has the newest from then on. The others would hear of it
  * within a second. */
 static void tell_routers(const struct session *s, const struct options *o)
@@ -224,7 +209,7 @@ static int run_apply(struct session *s, const struct options *o)
         complain("nothing was changed");
         return EXIT_PROBLEM;
     }
-    return is_agreed(o) ? apply(s, o, compared) : EXIT_PROBLEM;
+    return is_agreed(o, "Change the running cluster?") ? apply(s, o, compared) : EXIT_PROBLEM;
 }
 
 static const struct verb {

@@ -27,6 +27,20 @@ void complain_code(enum oneid_code code, const char *text)
     complain("%s%s%s", oneid_code_text(code), text[0] ? ": " : "", text);
 }
 
+bool is_agreed(const struct options *o, const char *question)
+{
+    char answer[8] = "";
+    if (o->yes)
+        return true;
+    (void)fflush(stdout);
+    if (isatty(STDIN_FILENO) != 1) {
+        complain("%s: nobody is there to ask: --yes is needed", o->command->name);
+        return false;
+    }
+    (void)fprintf(stderr, "\n%s [y/N] ", question);
+    return fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y');
+}
+
 int result_check(const struct oneid_result *r)
 {
     if (!r) {

@@ -26,6 +26,9 @@ void session_close(struct session *s);
 /* The cluster file; NULL: the problem has been told. */
 struct cluster_config *session_config(const struct options *o);
 
+/* --yes, or a yes on the terminal. Tells where nobody can be asked. */
+bool is_agreed(const struct options *o, const char *question);
+
 /* One line to standard error, "oneidctl: ...". */
 void complain(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void complain_code(enum oneid_code code, const char *text);

@@ -15,6 +15,12 @@ void show_text(FILE *out, struct oneid_str s)
     }
 }
 
+void show_identity(FILE *out, const struct oneid_identity *id)
+{
+    (void)fprintf(out, "%s:", id->ns);
+    show_text(out, id->value);
+}
+
 void show_value(FILE *out, const struct oneid_value *v)
 {
     switch (v->type) {

@@ -14,6 +14,8 @@ static inline struct bytes bytes_of_str_of(struct oneid_str s)
 }
 
 void show_text(FILE *out, struct oneid_str s);
+/* "ns:value" */
+void show_identity(FILE *out, const struct oneid_identity *id);
 void show_value(FILE *out, const struct oneid_value *v);
 /* "2026-01-31 12:00:00Z" */
 void show_time(FILE *out, int64_t ms);

@@ -47,6 +47,7 @@ enum oneid_code {
     ONEID_ERR_CANCELLED,   /* the client was closed, or the call cancelled */
     ONEID_ERR_INTERNAL,
     ONEID_ERR_TOO_OLD, /* the events after the token, or the listing, are not kept: begin again */
+    ONEID_ERR_ERASED,  /* the event is of a person who was erased; nothing of it counts */
     ONEID_ERR_DENIED,  /* the key is not allowed, or its role does not allow this */
     ONEID_ERR_CONFLICT /* not possible as the cluster is; the text says why */
 };
@@ -136,8 +137,8 @@ struct oneid_event {
 
 /* --- answers --- */
 
-/* Reasons: limit, never_link, non_bridging, blocked, bad_value, tag_limit, too_large, value_limit
- * (docs/client.md). */
+/* Reasons: limit, never_link, non_bridging, blocked, bad_value, tag_limit, too_large, value_limit,
+ * erased, freed (docs/client.md). */
 struct oneid_refused {
     const char *ns, *reason;
 };
@@ -164,6 +165,9 @@ struct oneid_profile {
     const struct oneid_metric *events;
     size_t n_events;
     const char *level; /* NULL: none */
+    const struct oneid_identity
+        *current; /* the newest of each namespace with `over_limit: newest` */
+    size_t n_current;
 };
 struct oneid_group {
     struct oneid_str value; /* refresh: the segment's name */
@@ -404,6 +408,10 @@ struct oneid_result {
     uint32_t task;                     /* node tasks: the id */
     const char *schema;                /* oneid_schema, oneid_schema_apply: the one in force */
     uint32_t schema_version;
+    const struct oneid_graph *graph; /* these four: oneid/people.h */
+    const struct oneid_why *why;
+    const struct oneid_preview *preview;
+    const struct oneid_receipt *receipt;
 };
 
 ONEID_API void oneid_result_free(struct oneid_result *result);

@@ -1,0 +1,156 @@
+/* liboneid: why identities are one person, and changing that (docs/people.md).
+ *
+ * All calls block, as those at the end of oneid.h do; the result is the caller's, and NULL only
+ * when memory is out. Some make several requests, each with the client's deadline. */
+#ifndef ONEID_PEOPLE_H
+#define ONEID_PEOPLE_H
+
+#include <oneid/oneid.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* --- explaining; needs the role reader --- */
+
+struct oneid_graph_node {
+    struct oneid_identity id; /* namespace "former": the data of an identity that was freed */
+    bool has_data;            /* events lie under it */
+    bool is_founder;          /* the One-ID was first given to it */
+    bool leaves;              /* in a preview */
+};
+
+/* The first message that named two identities together. */
+struct oneid_edge {
+    size_t a, b;                 /* indexes into nodes; a is the stronger one */
+    struct oneid_str message_id; /* empty: an unlink named them together */
+    struct oneid_str source;     /* by_operator: the name of the key; empty without keys */
+    int64_t ts_ms;
+    bool by_operator;
+};
+
+/* One side of an unlink or a free. The other side has the same number. */
+struct oneid_separation {
+    size_t node;
+    uint64_t number; /* of an unlink: the One-ID that it gave out */
+    int64_t at_ms;
+    bool has_left, is_free;
+    struct oneid_str by; /* the name of the operator's key */
+};
+
+struct oneid_graph {
+    const struct oneid_graph_node *nodes; /* at least one; the edges connect all of them */
+    size_t n_nodes;
+    const struct oneid_edge *edges;
+    size_t n_edges;
+    const struct oneid_separation *separations;
+    size_t n_separations;
+    size_t asked; /* the node that the question named */
+};
+
+/* Indexes are into the result's `graph`, which is that of the first identity. */
+struct oneid_why {
+    uint64_t other;     /* One-ID of the second identity; the result's one_id if they are one */
+    const size_t *path; /* one person: a shortest chain of edges, from graph->asked on */
+    size_t n_path;
+    const size_t
+        *apart; /* two people: the separations between them; none: they were never linked */
+    size_t n_apart;
+};
+
+/* `graph` and `one_id`. By One-ID when `id` is NULL. ONEID_ERR_NOT_FOUND. */
+ONEID_API struct oneid_result *oneid_graph_of(struct oneid_client *c,
+                                              const struct oneid_identity *id, uint64_t one_id);
+/* `why` and `graph`. ONEID_ERR_NOT_FOUND: the text says which of the two is nobody's. */
+ONEID_API struct oneid_result *oneid_ask_why(struct oneid_client *c, const struct oneid_identity *a,
+                                             const struct oneid_identity *b);
+
+/* --- changing --- */
+
+enum oneid_change_kind {
+    /* Role writer. ids[0] keeps the One-ID. The other ids, 1 to 63, become another person, with the
+     * identities that only they connect to ids[0]. Events do not join the two again. */
+    ONEID_UNLINK = 1,
+    /* Role writer. ids[0] becomes nobody's. Its data stays with the person, who cannot get it
+       again. */
+    ONEID_FREE,
+    /* Role admin. The person of ids[0], or with n_ids 0 that of one_id. */
+    ONEID_ERASE
+};
+
+struct oneid_change {
+    enum oneid_change_kind kind;
+    const struct oneid_identity *ids;
+    size_t n_ids;
+    uint64_t one_id;
+    const struct oneid_identity *to; /* FREE: this identity's person gets it; NULL: nobody yet */
+    bool forever;                    /* ERASE: new events of these identities are refused, too */
+};
+
+/* A saved segment that the person is in now, or that a side would be in. */
+struct oneid_segment_change {
+    struct oneid_str name;
+    bool now, stays, leaves;
+};
+
+struct oneid_preview {
+    /* As they would be. UNLINK: both; `leaves` has no One-ID yet (0). FREE: `stays` only. ERASE:
+     * `leaves` only. */
+    const struct oneid_profile *stays, *leaves;
+    const struct oneid_segment_change *segments;
+    size_t n_segments;
+    uint64_t one_id, fingerprint; /* with `epoch`: the state that was shown */
+    uint32_t epoch;
+};
+
+struct oneid_receipt_node {
+    uint16_t node;
+    bool answers;
+    bool is_clean; /* none of its files has a byte of the person */
+};
+
+struct oneid_receipt {
+    int64_t at_ms;
+    struct oneid_str by; /* the name of the operator's key */
+    bool forever;
+    uint64_t identities, messages; /* removed; messages as far as their ids were remembered */
+    const uint64_t *marks; /* by shard, to compare with oneid_replica.scrubbed; none while shards
+                              still delete their rows */
+    size_t n_marks;
+    const struct oneid_receipt_node *nodes; /* oneid_erased only */
+    size_t n_nodes;
+};
+
+/* Changes nothing; needs the role reader. `preview`, `graph`, `one_id`. No `preview` where only the
+ * second step of a FREE with `to` is left.
+ * ONEID_ERR_NOT_FOUND; ONEID_ERR_CONFLICT: the text says why the change cannot be made. */
+ONEID_API struct oneid_result *oneid_preview_change(struct oneid_client *c,
+                                                    const struct oneid_change *change);
+/* `shown`: a preview of this change that somebody has agreed to. ONEID_ERR_CONFLICT if other
+ * identities would leave by now; nothing is changed then. NULL: whatever the person is now.
+ *
+ * `one_id`: after UNLINK of the person who left; after FREE of the old owner, or of the new one
+ * with `to`; after ERASE of the erased person, with `receipt`.
+ *
+ * After a timeout the change may have been made. A repetition with the same `shown` is safe. One
+ * without it would free or erase a person who has got the identity meanwhile. */
+ONEID_API struct oneid_result *oneid_make_change(struct oneid_client *c,
+                                                 const struct oneid_change *change,
+                                                 const struct oneid_preview *shown);
+
+/* Role writer. Says that `b` is of the person of `a`, who must exist, and ends unlinks between the
+ * two. `force` (role admin) also passes over limits, `bridges: false`, frees and erasures.
+ * `one_id`; ONEID_ERR_CONFLICT with the reason in `refused`. */
+ONEID_API struct oneid_result *oneid_link(struct oneid_client *c, const struct oneid_identity *a,
+                                          const struct oneid_identity *b, bool force);
+
+/* The `receipt` of an erase, with each node's progress. By One-ID when `id` is NULL; by an identity
+ * as long as nobody has that again. ONEID_ERR_NOT_FOUND: no such person was erased. */
+ONEID_API struct oneid_result *oneid_erased(struct oneid_client *c, const struct oneid_identity *id,
+                                            uint64_t one_id);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

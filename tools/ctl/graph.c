@@ -1,0 +1,234 @@
+/* why and graph: the evidence that makes identities one person. */
+#include "commands.h"
+#include "person.h"
+#include "session.h"
+
+#include <inttypes.h>
+
+static size_t other_end(const struct oneid_edge *e, size_t node)
+{
+    return e->a == node ? e->b : e->a;
+}
+
+/* --- edges and separations --- */
+
+void operator_show(FILE *out, struct oneid_str name)
+{
+    (void)fputs(name.len ? " by " : "", out);
+    show_text(out, name);
+}
+
+void edge_show(FILE *out, const struct oneid_graph *g, const struct oneid_edge *e, size_t from)
+{
+    (void)fputs("  ", out);
+    show_identity(out, &g->nodes[from].id);
+    (void)fputs(" - ", out);
+    show_identity(out, &g->nodes[other_end(e, from)].id);
+    if (e->by_operator) {
+        (void)fputs(e->message_id.len ? "  linked by hand" : "  left together in an unlink", out);
+        operator_show(out, e->source);
+    } else {
+        (void)fputs("  message ", out);
+        show_text(out, e->message_id);
+        (void)fputs(e->source.len ? " from " : "", out);
+        show_text(out, e->source);
+    }
+    (void)fputs(", ", out);
+    show_time(out, e->ts_ms);
+    (void)fputc('\n', out);
+}
+
+void edge_emit(struct emit *out, const struct oneid_graph *g, const struct oneid_edge *e,
+               size_t from)
+{
+    emit_object(out, NULL);
+    emit_identity(out, "from", &g->nodes[from].id);
+    emit_identity(out, "to", &g->nodes[other_end(e, from)].id);
+    emit_text(out, "message_id", bytes_of_str_of(e->message_id));
+    emit_text(out, e->by_operator ? "operator" : "source", bytes_of_str_of(e->source));
+    emit_integer(out, "ts", e->ts_ms);
+    emit_end(out);
+}
+
+static void separation_show(const struct oneid_graph *g, const struct oneid_separation *s)
+{
+    (void)printf("  %s %016" PRIx64, s->is_free ? "free" : "unlink", s->number);
+    operator_show(stdout, s->by);
+    (void)printf(", ");
+    show_time(stdout, s->at_ms);
+    (void)printf(": ");
+    show_identity(stdout, &g->nodes[s->node].id);
+    (void)printf(" %s\n", s->has_left ? "left" : "stayed");
+}
+
+static void separation_emit(struct emit *e, const struct oneid_graph *g,
+                            const struct oneid_separation *s)
+{
+    emit_object(e, NULL);
+    emit_string(e, "action", s->is_free ? "free" : "unlink");
+    emit_one_id(e, "number", s->number);
+    emit_text(e, "operator", bytes_of_str_of(s->by));
+    emit_integer(e, "ts", s->at_ms);
+    emit_identity(e, s->has_left ? "left" : "stayed", &g->nodes[s->node].id);
+    emit_end(e);
+}
+
+/* --- why --- */
+
+static void why_show(const struct oneid_result *r)
+{
+    const struct oneid_graph *g = r->graph;
+    const struct oneid_why *why = r->why;
+    if (why->other == r->one_id)
+        (void)printf("One person, %016" PRIx64 ":\n", r->one_id);
+    else
+        (void)printf("Two people, %016" PRIx64 " and %016" PRIx64 "%s\n", r->one_id, why->other,
+                     why->n_apart ? ", kept apart by:"
+                                  : ". No link joins them; 'oneidctl refused' lists refused ones.");
+    for (size_t i = 0, at = g->asked; i < why->n_path; i++) {
+        edge_show(stdout, g, &g->edges[why->path[i]], at);
+        at = other_end(&g->edges[why->path[i]], at);
+    }
+    for (size_t i = 0; i < why->n_apart; i++)
+        separation_show(g, &g->separations[why->apart[i]]);
+}
+
+static void why_emit(const struct oneid_result *r)
+{
+    const struct oneid_graph *g = r->graph;
+    const struct oneid_why *why = r->why;
+    struct emit e;
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    emit_bool(&e, "same_person", why->other == r->one_id);
+    emit_one_id(&e, "one_id", r->one_id);
+    emit_one_id(&e, "other", why->other);
+    emit_array(&e, "path");
+    for (size_t i = 0, at = g->asked; i < why->n_path; i++) {
+        edge_emit(&e, g, &g->edges[why->path[i]], at);
+        at = other_end(&g->edges[why->path[i]], at);
+    }
+    emit_end(&e);
+    emit_array(&e, "apart");
+    for (size_t i = 0; i < why->n_apart; i++)
+        separation_emit(&e, g, &g->separations[why->apart[i]]);
+    emit_end(&e);
+    emit_end(&e);
+}
+
+int run_why(const struct options *o)
+{
+    struct session s;
+    struct person_key a, b;
+    if (!person_parse_identity(o->args[0], &a) || !person_parse_identity(o->args[1], &b))
+        return EXIT_USAGE;
+    int rc = session_open(&s, o);
+    if (rc == EXIT_OK) {
+        struct oneid_result *r = oneid_ask_why(s.client, a.id, b.id);
+        rc = result_check(r);
+        if (rc == EXIT_OK)
+            (o->json ? why_emit : why_show)(r);
+        oneid_result_free(r);
+    }
+    session_close(&s);
+    return rc;
+}
+
+/* --- graph --- */
+
+static void graph_show(const struct oneid_result *r)
+{
+    const struct oneid_graph *g = r->graph;
+    (void)printf("One-ID %016" PRIx64 "\nidentities\n", r->one_id);
+    for (size_t i = 0; i < g->n_nodes; i++) {
+        (void)printf("  ");
+        show_identity(stdout, &g->nodes[i].id);
+        (void)printf("%s\n", g->nodes[i].has_data ? "  (has data)" : "");
+    }
+    (void)printf("%s", g->n_edges ? "links\n" : "");
+    for (size_t i = 0; i < g->n_edges; i++)
+        edge_show(stdout, g, &g->edges[i], g->edges[i].a);
+    (void)printf("%s", g->n_separations ? "kept apart from others by\n" : "");
+    for (size_t i = 0; i < g->n_separations; i++)
+        separation_show(g, &g->separations[i]);
+}
+
+static void graph_emit(const struct oneid_result *r)
+{
+    const struct oneid_graph *g = r->graph;
+    struct emit e;
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    emit_one_id(&e, "one_id", r->one_id);
+    emit_array(&e, "identities");
+    for (size_t i = 0; i < g->n_nodes; i++) {
+        emit_object(&e, NULL);
+        emit_identity(&e, "id", &g->nodes[i].id);
+        emit_bool(&e, "has_data", g->nodes[i].has_data);
+        emit_end(&e);
+    }
+    emit_end(&e);
+    emit_array(&e, "edges");
+    for (size_t i = 0; i < g->n_edges; i++)
+        edge_emit(&e, g, &g->edges[i], g->edges[i].a);
+    emit_end(&e);
+    emit_array(&e, "apart");
+    for (size_t i = 0; i < g->n_separations; i++)
+        separation_emit(&e, g, &g->separations[i]);
+    emit_end(&e);
+    emit_end(&e);
+}
+
+/* Inside a quoted string of the DOT language. */
+static void dot_text(struct oneid_str s)
+{
+    for (size_t i = 0; i < s.len; i++) {
+        if (s.data[i] == '"' || s.data[i] == '\\')
+            (void)putchar('\\');
+        show_text(stdout, (struct oneid_str){&s.data[i], 1});
+    }
+}
+
+static void graph_dot(const struct oneid_result *r)
+{
+    const struct oneid_graph *g = r->graph;
+    (void)printf("graph \"%016" PRIx64 "\" {\n", r->one_id);
+    for (size_t i = 0; i < g->n_nodes; i++) {
+        (void)printf("  n%zu [label=\"%s:", i, g->nodes[i].id.ns);
+        dot_text(g->nodes[i].id.value);
+        (void)printf("\"%s];\n", g->nodes[i].has_data ? ", shape=box" : "");
+    }
+    for (size_t i = 0; i < g->n_edges; i++) {
+        const struct oneid_edge *e = &g->edges[i];
+        (void)printf("  n%zu -- n%zu [label=\"", e->a, e->b);
+        dot_text(e->message_id);
+        (void)printf("\\n");
+        dot_text(e->source);
+        (void)printf("\\n");
+        show_time(stdout, e->ts_ms);
+        (void)printf("\"%s];\n", e->by_operator ? ", style=dashed" : "");
+    }
+    (void)printf("}\n");
+}
+
+int run_graph(const struct options *o)
+{
+    struct session s;
+    struct person_key key;
+    if (o->dot && o->json) {
+        complain("graph: --dot or --json, not both");
+        return EXIT_USAGE;
+    }
+    if (!person_parse_key(o->args[0], &key))
+        return EXIT_USAGE;
+    int rc = session_open(&s, o);
+    if (rc == EXIT_OK) {
+        struct oneid_result *r = oneid_graph_of(s.client, key.id, key.one_id);
+        rc = result_check(r);
+        if (rc == EXIT_OK)
+            (o->json ? graph_emit : o->dot ? graph_dot : graph_show)(r);
+        oneid_result_free(r);
+    }
+    session_close(&s);
+    return rc;
+}

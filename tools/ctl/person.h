@@ -1,0 +1,44 @@
+/* Naming a person on the command line, and showing one. */
+#ifndef CTL_PERSON_H
+#define CTL_PERSON_H
+
+#include "options.h"
+#include "show.h"
+
+#include <cluster/schema.h>
+#include <oneid/people.h>
+
+/* Points into itself and borrows the text. */
+struct person_key {
+    const struct oneid_identity *id; /* NULL: by One-ID */
+    uint64_t one_id;
+    struct oneid_identity identity;
+    char ns[NAME_MAX_LEN + 2];
+};
+
+/* --- person.c --- */
+/* ns:value. False: the problem has been told. */
+bool person_parse_identity(const char *text, struct person_key *out);
+/* The same, or a One-ID. */
+bool person_parse_key(const char *text, struct person_key *out);
+/* Writes the profile's members into a JSON object that is open. */
+void person_emit(struct emit *e, const struct oneid_profile *p);
+void person_show(FILE *out, const struct oneid_profile *p);
+bool person_is_current(const struct oneid_profile *p, const struct oneid_identity *id);
+
+/* --- graph.c --- */
+/* One line, with the node `from` first. */
+void edge_show(FILE *out, const struct oneid_graph *g, const struct oneid_edge *e, size_t from);
+void edge_emit(struct emit *out, const struct oneid_graph *g, const struct oneid_edge *e,
+               size_t from);
+/* " by NAME"; nothing in a cluster without keys. */
+void operator_show(FILE *out, struct oneid_str name);
+
+/* --- preview.c: of a result that has one --- */
+void preview_show(FILE *out, const struct oneid_result *r);
+void preview_emit(struct emit *e, const struct oneid_result *r);
+
+/* --- erased.c: of a result that has a receipt --- */
+void receipt_print(const struct options *o, const struct oneid_result *r);
+
+#endif

@@ -1,0 +1,152 @@
+/* The people that a change would leave, and what an unlink cannot attribute. */
+#include "person.h"
+
+#include <stdlib.h>
+
+enum move { MOVE_NONE, MOVE_LEAVES, MOVE_ENTERS, MOVE_REMAINS, MOVES };
+static const char *const MOVE_NAMES[MOVES] = {"", "leaves", "enters", "remains"};
+
+static enum move move_of(const struct oneid_segment_change *s, bool of_leaver)
+{
+    if (of_leaver ? s->leaves : s->stays)
+        return s->now ? MOVE_REMAINS : MOVE_ENTERS;
+    return s->now ? MOVE_LEAVES : MOVE_NONE;
+}
+
+static bool is_unlink(const struct oneid_preview *p)
+{
+    return p->stays && p->leaves;
+}
+
+static bool is_cut(const struct oneid_graph *g, const struct oneid_edge *e)
+{
+    return g->nodes[e->a].leaves != g->nodes[e->b].leaves;
+}
+
+/* For each node: both people have used it, and events lie under it. The caller frees it. */
+static bool *find_shared(const struct oneid_graph *g)
+{
+    bool *shared = calloc(g->n_nodes, sizeof *shared);
+    if (!shared)
+        abort();
+    for (size_t i = 0; i < g->n_edges; i++) {
+        const struct oneid_edge *e = &g->edges[i];
+        shared[e->b] |= is_cut(g, e) && !e->by_operator && g->nodes[e->b].has_data;
+    }
+    return shared;
+}
+
+static bool founder_leaves(const struct oneid_graph *g)
+{
+    return g->nodes[0].is_founder && g->nodes[0].leaves;
+}
+
+/* --- for people --- */
+
+static void show_side(FILE *out, const char *title, const struct oneid_preview *p, bool of_leaver)
+{
+    const struct oneid_profile *side = of_leaver ? p->leaves : p->stays;
+    size_t n = 0;
+    if (!side)
+        return;
+    (void)fprintf(out, "%s\n", title);
+    person_show(out, side);
+    for (size_t i = 0; i < p->n_segments; i++) {
+        enum move move = move_of(&p->segments[i], of_leaver);
+        if (move == MOVE_NONE)
+            continue;
+        (void)fprintf(out, "%-10s ", n++ ? "" : "segments");
+        show_text(out, p->segments[i].name);
+        (void)fprintf(out, ": %s\n", MOVE_NAMES[move]);
+    }
+}
+
+static void show_debts(FILE *out, const struct oneid_profile *p, const char *side)
+{
+    for (size_t i = 0; i < p->n_counters; i++) {
+        if (p->counters[i].integer < 0)
+            (void)fprintf(out,
+                          "  %s: below 0 for the person who %s, who may have spent the other's\n",
+                          p->counters[i].name, side);
+    }
+}
+
+static void show_doubts(FILE *out, const struct oneid_result *r)
+{
+    const struct oneid_graph *g = r->graph;
+    bool *shared = find_shared(g);
+    (void)fprintf(out, "\nCANNOT BE ATTRIBUTED\n  These links end. Messages that named both sides "
+                       "count for their strongest identity:\n");
+    for (size_t i = 0; i < g->n_edges; i++) {
+        if (is_cut(g, &g->edges[i]))
+            edge_show(out, g, &g->edges[i], g->edges[i].a);
+    }
+    for (size_t i = 0; i < g->n_nodes; i++) {
+        if (!shared[i])
+            continue;
+        (void)fprintf(out, "  Both used ");
+        show_identity(out, &g->nodes[i].id);
+        (void)fprintf(out, "; events that named nothing stronger %s with it\n",
+                      g->nodes[i].leaves ? "leave" : "stay");
+    }
+    free(shared);
+    show_debts(out, r->preview->stays, "stays");
+    show_debts(out, r->preview->leaves, "leaves");
+    if (founder_leaves(g))
+        (void)fprintf(
+            out,
+            "\nNote: the One-ID was first given to the person who leaves. If other systems have\n"
+            "stored it, name the two the other way round.\n");
+}
+
+void preview_show(FILE *out, const struct oneid_result *r)
+{
+    const struct oneid_preview *p = r->preview;
+    show_side(out, is_unlink(p) ? "STAYS" : "THE OLD OWNER KEEPS", p, false);
+    show_side(out, is_unlink(p) ? "\nLEAVES" : "TO BE ERASED", p, true);
+    if (is_unlink(p))
+        show_doubts(out, r);
+}
+
+/* --- JSON --- */
+
+static void emit_side(struct emit *e, const struct oneid_preview *p, bool of_leaver)
+{
+    const struct oneid_profile *side = of_leaver ? p->leaves : p->stays;
+    if (!side)
+        return;
+    emit_object(e, of_leaver ? "leaves" : "stays");
+    person_emit(e, side);
+    emit_object(e, "segments");
+    for (size_t i = 0; i < p->n_segments; i++) {
+        enum move move = move_of(&p->segments[i], of_leaver);
+        if (move != MOVE_NONE)
+            emit_string(e, p->segments[i].name.data, MOVE_NAMES[move]);
+    }
+    emit_end(e);
+    emit_end(e);
+}
+
+void preview_emit(struct emit *e, const struct oneid_result *r)
+{
+    const struct oneid_graph *g = r->graph;
+    emit_side(e, r->preview, false);
+    emit_side(e, r->preview, true);
+    if (!is_unlink(r->preview))
+        return;
+    emit_array(e, "cut");
+    for (size_t i = 0; i < g->n_edges; i++) {
+        if (is_cut(g, &g->edges[i]))
+            edge_emit(e, g, &g->edges[i], g->edges[i].a);
+    }
+    emit_end(e);
+    bool *shared = find_shared(g);
+    emit_array(e, "shared");
+    for (size_t i = 0; i < g->n_nodes; i++) {
+        if (shared[i])
+            emit_identity(e, NULL, &g->nodes[i].id);
+    }
+    emit_end(e);
+    free(shared);
+    emit_bool(e, "founder_leaves", founder_leaves(g));
+}
