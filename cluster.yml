@@ -69,13 +69,18 @@ identities:
 #            latest (default) or first by time of the event, min, max, sum,
 #            union (set, its only one), source_priority; a counter is always a sum
 #   sources  source_priority only: best first; others come after all of them
+# A counter may have (docs/points.md):
+#   min      0: a negative "add" is a "spend", which is refused where the balance is too small
+#   expires  points last so many `months`, and then until the end that `at` names: day (default),
+#            month_end or year_end
+#   ledger   true: each change is kept for `oneidctl points`; such an event writes one more row
 traits:
   - {name: city,       type: enum}
   - {name: gender,     type: enum}
   - {name: birth,      type: date, merge: source_priority, sources: [crm, tmall]}
   - {name: birth_year, type: number, merge: latest}
   - {name: name,       type: string}
-  - {name: points,     type: counter}
+  - {name: points,     type: counter, min: 0, expires: {months: 12, at: month_end}, ledger: true}
   - {name: growth,     type: counter}
   - {name: interests,  type: set}
 

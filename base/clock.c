@@ -143,3 +143,11 @@ int clock_parse_date(const char *text, int32_t *day)
     *day = n;
     return 0;
 }
+
+int32_t clock_month_start(int32_t day, int months)
+{
+    int year, month, mday;
+    clock_date_of_day(day, &year, &month, &mday);
+    months += month - 1;
+    return clock_day_of_date(year + months / 12, months % 12 + 1, 1);
+}

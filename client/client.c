@@ -58,6 +58,8 @@ const char *oneid_code_text(enum oneid_code code)
         return "not allowed";
     case ONEID_ERR_CONFLICT:
         return "not possible as things are";
+    case ONEID_ERR_SHORT:
+        return "balance too small";
     }
     return "unknown error";
 }
@@ -100,6 +102,8 @@ enum oneid_code code_of_error(enum error_code code)
         return ONEID_ERR_DENIED;
     case ERR_CONFLICT:
         return ONEID_ERR_CONFLICT;
+    case ERR_SHORT:
+        return ONEID_ERR_SHORT;
     case ERR_IO:
     case ERR_CORRUPT:
     case ERR_MISMATCH:

@@ -407,6 +407,8 @@ bool result_build(const struct response *r, struct arena *arena, struct oneid_re
         .one_id = r->profile,
         .duplicate = r->duplicate,
         .ignored = r->ignored,
+        .counter = text_of(&b, r->counter),
+        .balance = r->balance,
         .refused = refused_of(&b, r),
         .n_refused = r->n_refused,
         .count = r->count,

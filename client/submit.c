@@ -126,6 +126,8 @@ static struct event_message turn_event(struct turning *t, const struct oneid_eve
         .n_tags_remove = e->n_tags_remove,
         .adds = turn_values(t, e->adds, e->n_adds),
         .n_adds = e->n_adds,
+        .spends = turn_values(t, e->spends, e->n_spends),
+        .n_spends = e->n_spends,
         .event = bytes_of_str(e->name),
         .fields = turn_values(t, e->fields, e->n_fields),
         .n_fields = e->n_fields,

@@ -3,7 +3,7 @@ oneid_layer(cluster
             include/cluster/schema.h include/cluster/schema_change.h include/cluster/schema_version.h
             include/cluster/slot.h
     SOURCES config.c config_cluster.c config_events.c config_identities.c config_names.c
-            config_node.c config_text.c config_traits.c listen.c map.c nobody.c normalize.c pattern.c phone.c
+            config_node.c config_text.c config_traits.c expiry.c listen.c map.c nobody.c normalize.c pattern.c phone.c
             phone_plans.c placement.c placement_codec.c placement_moves.c placement_plan.c plain.c schema.c
             schema_change.c schema_version.c slot.c
     USES oneid_base

@@ -3,7 +3,8 @@
 #include <string.h>
 
 static const struct config_key TRAIT_KEYS[] = {
-    {"name", true}, {"type", true}, {"merge", false}, {"sources", false}};
+    {"name", true}, {"type", true},     {"merge", false}, {"sources", false},
+    {"min", false}, {"expires", false}, {"ledger", false}};
 enum { N_TRAIT_KEYS = sizeof TRAIT_KEYS / sizeof *TRAIT_KEYS };
 
 static const char *const TYPE_WORDS[] = {
@@ -97,6 +98,39 @@ static void check_merge(struct config_node n, const struct schema_trait *t)
         config_fail(sources, "expected no 'sources': only merge by source_priority uses them");
 }
 
+static struct schema_expiry read_expiry(struct config_node n)
+{
+    static const struct config_key KEYS[] = {{"months", true}, {"at", false}};
+    static const char *const ENDS[] = {
+        [EXPIRY_DAY] = "day", [EXPIRY_MONTH_END] = "month_end", [EXPIRY_YEAR_END] = "year_end"};
+    struct schema_expiry e = {0};
+    if (!config_map(n, KEYS, sizeof KEYS / sizeof *KEYS))
+        return e;
+    e.months = (uint32_t)config_int(config_get(n, "months"), 1, EXPIRY_MONTHS_MAX, 1);
+    e.at = (enum expiry_at)config_choice(config_get(n, "at"), ENDS, sizeof ENDS / sizeof *ENDS,
+                                         EXPIRY_DAY);
+    return e;
+}
+
+static struct config_node counter_key(struct config_node n, const struct schema_trait *t,
+                                      const char *key)
+{
+    struct config_node value = config_get(n, key);
+    if (config_exists(value) && t->type != TRAIT_COUNTER && config_doc_ok(n.doc))
+        config_fail(value, "expected no '%s': only a counter has it", key);
+    return value;
+}
+
+static void read_counter(struct config_node n, struct schema_trait *t)
+{
+    struct config_node min = counter_key(n, t, "min");
+    if (config_int(min, INT32_MIN, INT32_MAX, 0) != 0)
+        config_fail(min, "expected 0: a balance has no other minimum");
+    t->has_min = config_exists(min);
+    t->expires = read_expiry(counter_key(n, t, "expires"));
+    t->has_ledger = config_bool(counter_key(n, t, "ledger"), false);
+}
+
 static struct schema_trait read_trait(struct config_node n, struct config_names *names)
 {
     struct config_node name = config_get(n, "name"), type = config_get(n, "type");
@@ -111,6 +145,7 @@ static struct schema_trait read_trait(struct config_node n, struct config_names 
     if (is_segment_word(t.name))
         config_fail(name, "expected another name: '%s' is a word of the segment language", t.name);
     config_read_sources(config_get(n, "sources"), &t.sources, &t.n_sources);
+    read_counter(n, &t);
     if (config_doc_ok(n.doc))
         check_merge(n, &t);
     return t;

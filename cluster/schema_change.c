@@ -124,6 +124,38 @@ static bool is_text(const struct schema_trait *t)
     return t->type == TRAIT_ENUM || t->type == TRAIT_STRING;
 }
 
+static void compare_expiry(const struct comparing *c, const char *name, struct schema_expiry was,
+                           struct schema_expiry now)
+{
+    if (was.months && !now.months)
+        say(c, SCHEMA_REFUSED,
+            "trait %s: 'expires' cannot go: expired points would come back. Set 'months: %d' for "
+            "new points.",
+            name, EXPIRY_MONTHS_MAX);
+    else if (now.months && !was.months)
+        say(c, SCHEMA_CHANGES,
+            "trait %s: points that are added from now on expire. Present balances never expire, "
+            "and are spent last.",
+            name);
+    else if (was.months != now.months || was.at != now.at)
+        say(c, SCHEMA_CHANGES,
+            "trait %s: points that are added from now on expire by the new rule. Present ones keep "
+            "their day.",
+            name);
+}
+
+static void compare_counter(const struct comparing *c, const struct schema_trait *was,
+                            const struct schema_trait *now)
+{
+    compare_expiry(c, now->name, was->expires, now->expires);
+    if (was->has_min != now->has_min)
+        say(c, SCHEMA_CHANGES, "trait %s: a negative 'add' %s.", now->name,
+            now->has_min ? "is a spend. Negative balances stay" : "may make the balance negative");
+    if (was->has_ledger != now->has_ledger)
+        say(c, SCHEMA_CHANGES, "trait %s: statements list %s.", now->name,
+            now->has_ledger ? "its changes from now on" : "no new changes. Stored entries stay");
+}
+
 static void compare_trait(const struct comparing *c, const struct schema_trait *was,
                           const struct schema_trait *now)
 {
@@ -143,6 +175,8 @@ static void compare_trait(const struct comparing *c, const struct schema_trait *
     else if (!is_same_list(was->sources, was->n_sources, now->sources, now->n_sources))
         say(c, SCHEMA_CHANGES, "trait %s: its sources rank otherwise, also for what is stored.",
             now->name);
+    if (!is_other_type)
+        compare_counter(c, was, now);
 }
 
 static void compare_traits(const struct comparing *c, const struct schema *was,

@@ -176,6 +176,8 @@ void command_encode_generic(const struct command *c, struct buf *out)
     m.source = binary_of(c->source);
     m.facts = binary_of(c->facts);
     m.behaviour = binary_of(c->behaviour);
+    m.bookings = binary_of(c->bookings);
+    m.spend_step = (uint32_t)c->spend_step;
     m.content = binary_of(c->content);
     m.n_skips = c->n_skips;
     m.skips = wire_skips_of(&s, c->skips, c->n_skips);
@@ -417,6 +419,8 @@ static bool take_command(struct decoder *d, const ProtobufCMessage *base, void *
         .source = bytes_of_binary(m->source),
         .facts = bytes_of_binary(m->facts),
         .behaviour = bytes_of_binary(m->behaviour),
+        .bookings = bytes_of_binary(m->bookings),
+        .spend_step = (enum spend_step)m->spend_step,
         .content = bytes_of_binary(m->content),
         .want_content = m->want_content != 0,
         .expr = bytes_of_binary(m->expr),

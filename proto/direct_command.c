@@ -36,6 +36,8 @@ static uint8_t *put_fields(uint8_t *p, const struct command *c)
     p = pb_put_fixed64(p, 28, c->scope);
     p = pb_put_uint(p, 29, c->gate);
     p = pb_put_bytes(p, 30, c->held);
+    p = pb_put_bytes(p, 50, c->bookings);
+    p = pb_put_uint(p, 51, (uint32_t)c->spend_step);
     return pb_put_sint(p, 60, c->day);
 }
 
@@ -44,9 +46,10 @@ bool direct_write_command(const struct command *c, struct buf *out)
     if (!serves(c->type) || has_others(c))
         return false;
     size_t payload = c->message_id.len + c->source.len + c->facts.len + c->behaviour.len +
-                     c->content.len + c->held.len + direct_room_of_identities(c->ids, c->n_ids) +
+                     c->content.len + c->held.len + c->bookings.len +
+                     direct_room_of_identities(c->ids, c->n_ids) +
                      direct_room_of_skips(c->skips, c->n_skips);
-    uint8_t *start = buf_reserve(out, payload + pb_room(10, 7));
+    uint8_t *start = buf_reserve(out, payload + pb_room(11, 8));
     uint8_t *content = pb_open(start, TAG_ITEM, payload);
     pb_finish(out, pb_close(content, payload, put_fields(content, c)));
     return true;
@@ -100,6 +103,12 @@ static bool take_field(struct pb_reader *r, unsigned tag, struct arena *a, void 
         return pb_read_u32(r, &c->gate);
     case PB_TAG(30, PB_BYTES):
         return pb_read_bytes(r, &c->held);
+    case PB_TAG(50, PB_BYTES):
+        return pb_read_bytes(r, &c->bookings);
+    case PB_TAG(51, PB_VARINT):
+        ok = pb_read_u32(r, &number);
+        c->spend_step = (enum spend_step)number;
+        return ok;
     default:
         return false;
     }

@@ -13,13 +13,14 @@ static bool has_others(const struct reply *r)
 {
     return r->n_sweeps || r->n_refusals || r->n_counts || r->n_members || r->cursor ||
            r->population || r->in_flight || r->stats || r->catalogue || r->n_combos ||
-           r->rows.len || r->n_rows || r->n_explain || r->nanos || has_crossings(&r->crossings);
+           r->rows.len || r->n_rows || r->n_explain || r->nanos || has_crossings(&r->crossings) ||
+           r->counter || r->balance;
 }
 DIRECT_KNOWS_ALL_UP_TO(struct reply, nanos);
 
 static bool serves(enum reply_status s)
 {
-    return s >= REPLY_OK && s <= REPLY_ERROR;
+    return s >= REPLY_OK && s < REPLY_STATUS_END;
 }
 
 static uint8_t *put_missing(uint8_t *p, unsigned number, const struct missing *m, size_t n)

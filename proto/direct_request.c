@@ -68,7 +68,7 @@ static uint8_t *put_fields(uint8_t *p, const struct request *r, size_t room)
 
 bool direct_write_request(const struct request *r, struct buf *out)
 {
-    if (!serves(r->type) || has_others(r))
+    if (!serves(r->type) || has_others(r) || (r->event && r->event->n_spends))
         return false;
     size_t room = r->event ? room_of_event(r->event) : 0;
     size_t names = r->id.ns.len + r->id.value.len, expected = room / 2 + names;

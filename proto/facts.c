@@ -2,7 +2,7 @@
  *
  *   LATEST, FIRST, SOURCE   z ts, value
  *   MIN, MAX                value
- *   SUM, HAS, TOTAL         z number, of up to 128 bits
+ *   SUM, HAS, TOTAL, LOT    z number, of up to 128 bits
  *   UNION                   z ts
  *   TAG                     z ts, u8 on
  *   CHANNEL, EVENT          z ts, z (number - ts), z first_day, z (last_day - first_day)
@@ -96,6 +96,8 @@ static bool key_is_valid(const struct fact *f)
         return !f->name && f->sub.len > 0;
     case FACT_TOTAL:
         return f->name && (f->sub.len == 0 || f->sub.len == 4);
+    case FACT_LOT:
+        return f->name && f->sub.len == 4;
     case FACT_KIND_END:
         break;
     }
@@ -158,6 +160,7 @@ static void take_by_kind(struct reader *r, struct fact *out)
     case FACT_SUM:
     case FACT_HAS:
     case FACT_TOTAL:
+    case FACT_LOT:
         take_sum(r, out);
         return;
     case FACT_UNION:

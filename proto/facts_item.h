@@ -121,6 +121,7 @@ static inline const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, con
     case FACT_SUM:
     case FACT_HAS:
     case FACT_TOTAL:
+    case FACT_LOT:
     case FACT_UNION:
         return item_skip_varint(p, end);
     default:
@@ -233,6 +234,7 @@ static inline struct fact item_decode(const struct item *i)
     case FACT_SUM:
     case FACT_HAS:
     case FACT_TOTAL:
+    case FACT_LOT:
         item_read_sum(p, end, &f);
         break;
     case FACT_UNION:

@@ -43,6 +43,7 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_SUM:
     case FACT_HAS:
     case FACT_TOTAL:
+    case FACT_LOT:
         f.sum = sum_of(a) + sum_of(b);
         f.number = wide_bounded(f.sum);
         return f;
@@ -105,6 +106,7 @@ static uint8_t *write_by_kind(uint8_t *p, const struct fact *f)
     case FACT_SUM:
     case FACT_HAS:
     case FACT_TOTAL:
+    case FACT_LOT:
         return wide_store(p, sum_of(f));
     case FACT_UNION:
         return write_zigzag(p, f->ts);

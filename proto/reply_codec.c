@@ -49,6 +49,10 @@ const char *reply_status_name(enum reply_status s)
         return "WRONG_SHARD";
     case REPLY_ERROR:
         return "ERROR";
+    case REPLY_SHORT:
+        return "SHORT";
+    case REPLY_BALANCE:
+        return "BALANCE";
     case REPLY_STATUS_END:
         break;
     }
@@ -169,6 +173,8 @@ void reply_encode_generic(const struct reply *r, struct buf *out)
     m.nanos = r->nanos;
     m.gate = r->gate;
     m.held = binary_of(r->held);
+    m.counter = r->counter;
+    m.balance = r->balance;
     m.crossings = wire_crossings_of(&s, &r->crossings);
     wire_append(&m.base, out);
     scratch_close(&s);
@@ -352,6 +358,8 @@ static bool take_reply(struct decoder *d, const ProtobufCMessage *base, void *ou
         .nanos = m->nanos,
         .gate = m->gate,
         .held = bytes_of_binary(m->held),
+        .counter = m->counter,
+        .balance = m->balance,
         .crossings = wire_crossings(m->crossings),
     };
     return wire_take_identities(d, m->ids, m->n_ids, &r->ids, &r->n_ids) && take_missing(d, m, r) &&

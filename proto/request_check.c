@@ -88,6 +88,7 @@ static bool check_event(struct checker *c, const struct event_message *e)
         return fail(c, ERR_TOO_LARGE, "too many ignored parts");
     count_values(c, e->traits, e->n_traits);
     count_values(c, e->adds, e->n_adds);
+    count_values(c, e->spends, e->n_spends);
     count_values(c, e->fields, e->n_fields);
     count_list(c, e->tags_add, e->n_tags_add);
     count_list(c, e->tags_remove, e->n_tags_remove);

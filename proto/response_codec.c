@@ -117,6 +117,8 @@ void response_encode_generic(const struct response *r, struct buf *out)
     m.profile = r->profile;
     m.duplicate = r->duplicate;
     m.ignored = r->ignored;
+    m.counter = binary_of(r->counter);
+    m.balance = r->balance;
     m.n_refused = r->n_refused;
     m.refused = refused_of(&s, r->refused, r->n_refused);
     m.view = binary_of(r->view);
@@ -335,6 +337,8 @@ static bool take_response(struct decoder *d, const ProtobufCMessage *base, void 
         .profile = m->profile,
         .duplicate = m->duplicate != 0,
         .ignored = m->ignored,
+        .counter = bytes_of_binary(m->counter),
+        .balance = m->balance,
         .view = bytes_of_binary(m->view),
         .aspect = (enum aspect)m->aspect,
         .count = m->count,

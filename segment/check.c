@@ -111,6 +111,7 @@ enum error_code check_no_function(struct parser *p, const struct token *name)
             suggest(&s, keyword_text((enum keyword)k));
     }
     suggest(&s, "first");
+    suggest(&s, "expiring");
     return unknown_name(p, name, "function", &s);
 }
 

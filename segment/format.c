@@ -151,6 +151,16 @@ static void put_trait_term(struct buf *out, const struct expr *e)
                                                      : UNIT_MILLIONTH);
 }
 
+static void put_expiring(struct buf *out, const struct expr *e)
+{
+    put(out, "expiring(");
+    put_name(out, bytes_of_str(e->trait->name));
+    if (!e->window_days)
+        put(out, e->is_next_month ? ", next_month" : ", this_month");
+    put_metric_rest(out, e);
+    put_bounds(out, e, UNIT_WHOLE);
+}
+
 /* How tightly a node binds: a child that binds less tightly than its parent needs parentheses. */
 static int tightness(const struct expr *e)
 {
@@ -204,6 +214,9 @@ void expr_format(const struct expr *e, struct buf *out)
         break;
     case EXPR_EXISTS:
         put_call(out, "exists", bytes_of_str(e->trait->name));
+        break;
+    case EXPR_EXPIRING:
+        put_expiring(out, e);
         break;
     case EXPR_VALUES:
     case EXPR_RANGE:

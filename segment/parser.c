@@ -351,12 +351,29 @@ static enum error_code parse_sum(struct parser *p, struct expr *term)
     return rc ? rc : parse_metric_rest(p, term);
 }
 
-/* count(...), sum(...), first(...) or last(...), after the "(". */
+static enum error_code parse_expiring(struct parser *p, struct expr *term)
+{
+    struct token name;
+    enum error_code rc = take_name(p, "a counter", &name);
+    if (!rc)
+        rc = check_expiring_counter(p, &name, term);
+    if (!rc)
+        rc = take(p, TOKEN_COMMA, "',' and a period");
+    if (!rc)
+        rc = check_period(p, &p->token, term);
+    if (!rc)
+        rc = advance(p);
+    return rc ? rc : take(p, TOKEN_CLOSE, "')'");
+}
+
+/* count(...), sum(...), expiring(...), first(...) or last(...), after the "(". */
 static enum error_code parse_measure(struct parser *p, struct expr *term)
 {
     struct token name;
     if (term->kind == EXPR_COUNT)
         return parse_count(p, term);
+    if (term->kind == EXPR_EXPIRING)
+        return parse_expiring(p, term);
     if (term->kind == EXPR_SUM)
         return parse_sum(p, term);
     enum error_code rc = take_name(p, "an event", &name);
@@ -463,10 +480,11 @@ static enum error_code parse_keyword(struct parser *p, struct expr **out)
     return rc ? rc : check_level_comparison(p, &word, &cmp, out);
 }
 
-/* `first` is no keyword, because it is a common name: tag(first), cabin = first. */
-static bool is_first(const struct token *t)
+/* These two are no keywords, because they are common names: tag(expiring), cabin = first. */
+static bool is_measure_word(const struct token *t, enum expr_kind *kind)
 {
-    return t->kind == TOKEN_WORD && lexer_is_word(t->text, "first");
+    *kind = token_is_word(t, "first") ? EXPR_FIRST : EXPR_EXPIRING;
+    return *kind == EXPR_FIRST || token_is_word(t, "expiring");
 }
 
 static enum error_code parse_trait(struct parser *p, struct expr **out)
@@ -474,10 +492,11 @@ static enum error_code parse_trait(struct parser *p, struct expr **out)
     struct token name = p->token;
     const struct schema_trait *trait;
     struct comparison cmp;
+    enum expr_kind kind;
     enum error_code rc = advance(p);
-    if (!rc && p->token.kind == TOKEN_OPEN && is_first(&name)) {
+    if (!rc && p->token.kind == TOKEN_OPEN && is_measure_word(&name, &kind)) {
         rc = advance(p);
-        return rc ? rc : parse_metric(p, EXPR_FIRST, name.column, out);
+        return rc ? rc : parse_metric(p, kind, name.column, out);
     }
     if (!rc && p->token.kind == TOKEN_OPEN && name.kind == TOKEN_WORD)
         rc = check_no_function(p, &name);
@@ -635,10 +654,8 @@ static enum error_code take_measure_kind(struct parser *p, enum expr_kind *out)
         *out = EXPR_SUM;
     else if (at_keyword(p, KEYWORD_LAST))
         *out = EXPR_LAST;
-    else if (is_first(&p->token))
-        *out = EXPR_FIRST;
-    else
-        return parser_expected(p, &p->token, "count, sum, first or last");
+    else if (!is_measure_word(&p->token, out))
+        return parser_expected(p, &p->token, "count, sum, expiring, first or last");
     return advance(p);
 }
 

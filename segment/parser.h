@@ -62,6 +62,12 @@ enum error_code parser_list_add(struct parser *p, struct expr_list *list, struct
 enum error_code parser_list_join(struct parser *p, enum expr_kind kind, struct expr_list *list,
                                  struct expr **out);
 
+/* expiring.c */
+/* Is it this lower-case word, bare and in any case? */
+bool token_is_word(const struct token *t, const char *word);
+enum error_code check_expiring_counter(struct parser *p, const struct token *name, struct expr *e);
+enum error_code check_period(struct parser *p, const struct token *period, struct expr *e);
+
 /* check.c. `name` is the token that named the thing. */
 enum error_code check_text(struct parser *p, const struct token *name, const char *what,
                            size_t max_len);

@@ -403,6 +403,8 @@ struct catalogue *shard_catalogue(struct shard *s);
 uint64_t host_schema_digest(struct host_shared *h);
 /* True: the command shall go through the log. */
 bool shard_wants_day(struct shard *s, msec_t now, struct command *out);
+/* The same without a pause between attempts. */
+bool shard_has_new_day(struct shard *s, struct command *out);
 
 /* --- watching.c --- */
 /* The index has all changes of the entry s->applied, whose wall clock is `time_ms`. */

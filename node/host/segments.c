@@ -134,13 +134,18 @@ struct catalogue *shard_catalogue(struct shard *s)
     return c;
 }
 
+bool shard_has_new_day(struct shard *s, struct command *out)
+{
+    *out = (struct command){.type = COMMAND_DAY, .today = clock_day_of_ms(shard_time_ms(s))};
+    return s->catalogue->schema && out->today > machine_today(s->machine);
+}
+
 bool shard_wants_day(struct shard *s, msec_t now, struct command *out)
 {
     if (!s->leader || s->stopping || !s->catalogue->schema || now < s->next_day_ms)
         return false;
     s->next_day_ms = now + DAY_RETRY_MS; /* looks at the calendar again then, too */
-    *out = (struct command){.type = COMMAND_DAY, .today = clock_day_of_ms(shard_time_ms(s))};
-    return out->today > machine_today(s->machine);
+    return shard_has_new_day(s, out);
 }
 
 bool shard_wants_schema(const struct shard *s, struct command *out)

@@ -124,8 +124,12 @@ msec_t shard_time_ms(struct shard *s)
 static struct batch *open_batch(struct shard *s, bool read)
 {
     struct batch *b = batch_take(&s->spare);
-    if (!read)
-        batch_begin_entry(b, shard_time_ms(s));
+    struct command day;
+    if (read)
+        return b;
+    batch_begin_entry(b, shard_time_ms(s));
+    if (shard_has_new_day(s, &day)) /* no spend of a new day finds the lots of the old one */
+        batch_add_own(b, &day);
     return b;
 }
 

@@ -4,7 +4,7 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
 endif()
 oneid_layer(index HEADERS include/index/index.h include/index/watch.h
     SOURCES apply.c breakdown.c column.c compile.c core.c dict.c digest.c estimate.c eval.c explain.c
-            facets.c gate.c hold.c ids.c index.c journal.c kernels.c load.c many.c match.c mem.c memory.c metric.c
+            expiry.c facets.c gate.c hold.c ids.c index.c journal.c kernels.c load.c many.c match.c mem.c memory.c metric.c
             page.c query.c reg.c rows.c save.c session.c set.c tally.c watch.c watch_compare.c
             field_values.c recency.c recency_file.c
             watch_file.c watch_read.c window.c ${index_x86}

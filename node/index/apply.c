@@ -1,4 +1,5 @@
 #include "core.h"
+#include "expiry.h"
 #include "hold.h"
 
 /* A dictionary's values of one chunk, by looking at each. */
@@ -52,6 +53,7 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
         else
             clean_dict(c, &t->dict, chunk, gone);
         column_drop_chunk(&c->mem, &t->column, chunk, gone);
+        metric_drop_chunk(&c->mem, &t->lots, chunk, gone);
     }
     for (size_t i = 0; i < c->schema->n_events; i++) {
         column_drop_chunk(&c->mem, &c->events[i].first, chunk, gone);
@@ -240,6 +242,9 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     case INDEX_EVENT:
         apply_event(c, op, ordinal);
         return;
+    case INDEX_LOT:
+        expiry_add(c, op, ordinal);
+        return;
     case INDEX_AWAY:
         if (!ids_is_away(&c->ids, ordinal))
             ids_hide(&c->mem, &c->ids, ordinal);
@@ -251,6 +256,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     case INDEX_ADD:
     case INDEX_REMOVE:
     case INDEX_CROSSED:
+    case INDEX_LAPSE:
         return;
     }
 }
@@ -260,6 +266,10 @@ void core_apply(struct core *c, const struct index_op *op)
     uint32_t ordinal;
     if (op->kind == INDEX_CROSSED) {
         c->crossings = op->crossings;
+        return;
+    }
+    if (op->kind == INDEX_LAPSE) {
+        expiry_lapse(c, (int32_t)op->number);
         return;
     }
     if (c->watches.n > 0)

@@ -1,4 +1,5 @@
 #include "estimate.h"
+#include "expiry.h"
 #include "program.h"
 
 #include <stdlib.h>
@@ -410,6 +411,26 @@ static enum error_code compile_metric(struct compiler *k, const struct expr *e, 
     return compile_wheres(k, e, n->metric, n);
 }
 
+static enum error_code compile_expiring(struct compiler *k, const struct expr *e, struct node **out)
+{
+    const struct trait_index *t = e->trait ? core_trait(k->core, e->trait->id) : NULL;
+    if (!t)
+        return unknown(k, "trait");
+    struct node *n = node_new(k, NODE_METRIC);
+    if (!n)
+        return nomem(k);
+    n->cost = COST_METRIC;
+    n->metric = &t->lots;
+    n->estimate = population(k) / 2;
+    n->lo = e->lo;
+    n->hi = e->hi;
+    n->negate = e->negate;
+    n->absent = in_range(0, e->lo, e->hi, e->negate);
+    expiry_period(e, k->query->today, &n->day_from, &n->day_to);
+    *out = n;
+    return ERR_OK;
+}
+
 /* The sets among the children of a disjunction as one union, which needs no registers of its own
  * per term. */
 static enum error_code unite_sets(struct compiler *k, struct node **children, size_t *n)
@@ -553,6 +574,8 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
         return compile_values(k, e, out);
     case EXPR_RANGE:
         return compile_range(k, e, out);
+    case EXPR_EXPIRING:
+        return compile_expiring(k, e, out);
     case EXPR_COUNT:
     case EXPR_SUM:
         return compile_metric(k, e, out);

@@ -1,4 +1,5 @@
 #include "core.h"
+#include "expiry.h"
 
 static void open_columns(struct core *c, const struct schema *schema)
 {
@@ -7,8 +8,10 @@ static void open_columns(struct core *c, const struct schema *schema)
     c->namespaces = mem_resize_zero(m, NULL, 0, schema->n_namespaces * sizeof *c->namespaces);
     c->traits = mem_resize_zero(m, NULL, 0, schema->n_traits * sizeof *c->traits);
     c->events = mem_resize_zero(m, NULL, 0, schema->n_events * sizeof *c->events);
-    for (size_t i = 0; i < schema->n_traits; i++)
+    for (size_t i = 0; i < schema->n_traits; i++) {
         c->traits[i].schema = &schema->traits[i];
+        expiry_init(&c->traits[i].lots);
+    }
     for (size_t i = 0; i < schema->n_events; i++) {
         c->events[i].schema = &schema->events[i];
         metric_init(&c->events[i].metric, &schema->events[i]);
@@ -24,6 +27,7 @@ static void close_columns(struct core *c, struct mem *m)
     for (size_t i = 0; i < s->n_traits; i++) {
         dict_close(m, &c->traits[i].dict);
         column_close(m, &c->traits[i].column);
+        metric_close(m, &c->traits[i].lots);
     }
     for (size_t i = 0; i < s->n_events; i++) {
         column_close(m, &c->events[i].first);

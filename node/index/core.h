@@ -20,6 +20,7 @@ struct trait_index {
     const struct schema_trait *schema;
     struct dict dict;
     struct column column;
+    struct metric lots; /* expiry.h */
 };
 
 struct event_index {

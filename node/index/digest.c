@@ -137,6 +137,7 @@ static uint64_t digest_core(const struct core *c)
         const struct dict *texts = trait_is_single_text(t->schema->type) ? &t->dict : NULL;
         sum += digest_dict(c, &t->dict, mix(5, t->schema->id));
         sum += digest_column(c, &t->column, texts, mix(6, t->schema->id));
+        sum += digest_metric(c, &t->lots, mix(20, t->schema->id));
     }
     for (size_t i = 0; i < s->n_events; i++) {
         const struct event_index *e = &c->events[i];

@@ -36,6 +36,7 @@ uint64_t facets_of_op(const struct index_op *op)
         return facet_of_name(FACET_NAMESPACE, op->name);
     case INDEX_VALUE:
     case INDEX_NUMBER:
+    case INDEX_LOT:
         return facet_of_name(FACET_TRAIT, op->name);
     case INDEX_FIRST:
     case INDEX_LAST:
@@ -43,6 +44,7 @@ uint64_t facets_of_op(const struct index_op *op)
         return facet_of_name(FACET_EVENT, op->name);
     case INDEX_AWAY:
     case INDEX_CROSSED:
+    case INDEX_LAPSE:
         return 0;
     case INDEX_BACK: /* what changed while it was away was put off */
         return UINT64_MAX;
@@ -66,6 +68,7 @@ static uint64_t facets_of_term(const struct expr *e, const struct schema *s)
         return trait ? facet_of_name(FACET_TRAIT, trait->id) : 0;
     case EXPR_EXISTS:
     case EXPR_RANGE:
+    case EXPR_EXPIRING:
         return trait ? facet_of_name(FACET_TRAIT, trait->id) : 0;
     case EXPR_COUNT:
     case EXPR_SUM:
@@ -97,5 +100,5 @@ bool expr_is_timed(const struct expr *e)
     for (size_t i = 0; i < e->n_children; i++)
         if (expr_is_timed(e->children[i]))
             return true;
-    return false;
+    return e->kind == EXPR_EXPIRING;
 }

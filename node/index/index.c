@@ -93,7 +93,7 @@ static void pending_get_event(struct reader *r, struct index_event *e)
 
 static void pending_put(struct buf *b, const struct index_op *op)
 {
-    bool has_event = op->kind == INDEX_EVENT && op->event;
+    bool has_event = (op->kind == INDEX_EVENT || op->kind == INDEX_LOT) && op->event;
     buf_put_u8(b, (uint8_t)op->kind);
     buf_put_u8(b, (uint8_t)(op->on | has_event << 1));
     buf_put_u64(b, op->member);

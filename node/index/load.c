@@ -357,16 +357,30 @@ static bool load_block(struct loader *l, struct reader *r, struct metric *x, uin
     return get_columns(r, b) && block_is_sound(l, x, chunk, b);
 }
 
-static bool load_metric(struct loader *l, struct reader *r)
+static bool load_blocks(struct loader *l, struct reader *r, struct metric *x)
 {
-    uint32_t place = reader_u32(r), chunk = reader_u32(r), n = reader_u32(r);
-    if (!r->ok || place >= l->core->schema->n_events || !l->events[place] ||
-        chunk >= l->core->ids.n_chunks)
+    uint32_t chunk = reader_u32(r), n = reader_u32(r);
+    if (!r->ok || chunk >= l->core->ids.n_chunks)
         return false;
     for (uint32_t i = 0; i < n; i++)
-        if (!load_block(l, r, &l->core->events[place].metric, chunk))
+        if (!load_block(l, r, x, chunk))
             return false;
     return true;
+}
+
+static bool load_metric(struct loader *l, struct reader *r)
+{
+    uint32_t place = reader_u32(r);
+    return place < l->core->schema->n_events && l->events[place] &&
+           load_blocks(l, r, &l->core->events[place].metric);
+}
+
+static bool load_lots(struct loader *l, struct reader *r)
+{
+    const struct schema *s = l->core->schema;
+    uint32_t place = reader_u32(r);
+    return place < s->n_traits && s->traits[place].type == TRAIT_COUNTER &&
+           load_blocks(l, r, &l->core->traits[place].lots);
 }
 
 static bool load_end(const struct loader *l, struct reader *r)
@@ -404,6 +418,9 @@ static bool load_part(struct loader *l, uint32_t kind, struct bytes payload)
         break;
     case PART_METRIC:
         ok = load_metric(l, &r);
+        break;
+    case PART_LOTS:
+        ok = load_lots(l, &r);
         break;
     case PART_RECENCY:
         ok = recency_file_get(l->core, &r);

@@ -86,6 +86,7 @@ void index_get_memory(const struct index *ix, struct index_memory *out)
     for (size_t i = 0; i < c->schema->n_traits; i++) {
         add_dict(&c->traits[i].dict, out);
         add_column(&c->traits[i].column, out);
+        add_metric(&c->traits[i].lots, out);
     }
     for (size_t i = 0; i < c->schema->n_events; i++) {
         add_column(&c->events[i].first, out);

@@ -302,20 +302,27 @@ static void put_block(struct buf *b, const struct metric_block *x)
         buf_put(b, metric_sum_column(x, i), (size_t)x->n * metric_sum_width(x, i));
 }
 
+static void save_blocks(struct saver *s, uint32_t place, const struct metric *x,
+                        enum part_kind kind)
+{
+    for (uint32_t chunk = 0; chunk < x->n_chunks; chunk++) {
+        buf_put_u32(&s->part, place);
+        buf_put_u32(&s->part, chunk);
+        buf_put_u32(&s->part, x->chunks[chunk].n);
+        for (uint32_t k = 0; k < x->chunks[chunk].n; k++)
+            put_block(&s->part, &x->chunks[chunk].blocks[k]);
+        end_part(s, kind);
+    }
+}
+
 static void save_metrics(struct saver *s)
 {
     for (uint32_t i = 0; i < s->core->schema->n_events; i++) {
-        const struct metric *x = &s->core->events[i].metric;
-        save_event(s, i, x);
-        for (uint32_t chunk = 0; chunk < x->n_chunks; chunk++) {
-            buf_put_u32(&s->part, i);
-            buf_put_u32(&s->part, chunk);
-            buf_put_u32(&s->part, x->chunks[chunk].n);
-            for (uint32_t k = 0; k < x->chunks[chunk].n; k++)
-                put_block(&s->part, &x->chunks[chunk].blocks[k]);
-            end_part(s, PART_METRIC);
-        }
+        save_event(s, i, &s->core->events[i].metric);
+        save_blocks(s, i, &s->core->events[i].metric, PART_METRIC);
     }
+    for (uint32_t i = 0; i < s->core->schema->n_traits; i++)
+        save_blocks(s, i, &s->core->traits[i].lots, PART_LOTS);
 }
 
 static void save_recency(struct saver *s)

@@ -1,5 +1,6 @@
 /* APPLY: links what this shard alone can link, then counts the event. Links come first, the event
  * last: "the message is recorded" means "its links are settled". */
+#include "points.h"
 #include "erase.h"
 
 #include <base/hash.h>
@@ -64,6 +65,8 @@ static bool make_facts(struct applying *a)
     uint8_t subs[EVENT_FIELDS_MAX][4];
     struct facts_builder b;
     if (c->behaviour.len && !behaviour_decode(c->behaviour, &a->behaviour))
+        return false;
+    if (c->bookings.len && !bookings_are_sound(c))
         return false;
     /* Membership is the machine's to say, not an event's. */
     if (facts_has_kind(c->facts, FACT_HAS))
@@ -139,6 +142,8 @@ static bool open_profile(struct applying *a)
     }
     if (reason != REFUSAL_NONE)
         return answer_barred(a, reason, barrier.owner);
+    if (a->c->bookings.len && spend_stops(m, NULL, a->c, a->c->n_ids == 1, a->out))
+        return false;
     a->p = (struct profile){.id = machine_new_one_id(m, slot_of_identity(i), 0)};
     if (a->p.id == 0) {
         reply_fail(a->out, ERR_INTERNAL, "no One-ID left");
@@ -399,6 +404,10 @@ static void count_event(struct applying *a)
     uint64_t handle = p->rec.ids[record_find(&p->rec, a->c->ids[0])].handle;
     struct fragment *f = &a->fragment;
     a->facts = bounds_admit(m, p->view, a->facts, on_left_out, a);
+    if (a->c->bookings.len) {
+        a->facts = facts_joined(m, a->facts, lots_book(m, p->view, a->c));
+        ledger_book(m, handle, f, a->c);
+    }
     bool alone = p->rec.n_ids == 1;
     emit_join(m, p, a->facts);
     f->facts = alone ? p->view : facts_joined(m, f->facts, a->facts);
@@ -549,6 +558,16 @@ static void discard_profile(struct applying *a)
     a->out->other = a->p.id;
 }
 
+/* A spend is tested before the links, too, so that one that fails makes none. */
+static bool is_stopped_early(struct applying *a)
+{
+    if (a->c->bookings.len == 0 || a->fresh || memory_has(a->m, &a->p.memory, a->message) ||
+        !spend_stops(a->m, &a->p, a->c, is_linked(a), a->out))
+        return false;
+    profile_save(a->m, &a->p);
+    return true;
+}
+
 void apply_event(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
     struct applying a;
@@ -567,7 +586,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         if (c->skips[i].reason == REFUSAL_ERASED)
             erase_mark_files(m);
     }
-    if (!find_profile(&a) || !load_content(&a) || is_answered(&a))
+    if (!find_profile(&a) || !load_content(&a) || is_answered(&a) || is_stopped_early(&a))
         return;
     settle_links(&a);
     if (a.n_missing) {
@@ -579,6 +598,9 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         out->other = newest_trim(m, &a.p, c);
     } else if (would_bring_back(&a)) {
         discard_profile(&a);
+    } else if (c->bookings.len && spend_stops(m, &a.p, c, true, out)) {
+        emit_view(m, &a.p);
+        out->other = newest_trim(m, &a.p, c);
     } else {
         *out = (struct reply){
             .status = REPLY_OK, .profile = a.p.id, .epoch = a.p.rec.epoch, .created = a.fresh};

@@ -1,4 +1,5 @@
 /* CHECK: walks the state and says which invariants are broken, with One-IDs and never values. */
+#include "points.h"
 #include "part.h"
 
 #include <stdarg.h>
@@ -16,7 +17,8 @@ struct checking {
     uint64_t walked;                 /* rows */
     bool ended;
     uint64_t live, merging, redirect, identities, fragments;
-    uint64_t tabled, in_tables; /* entries of tables: as their heads say, and as they are */
+    uint64_t tabled, in_tables;    /* entries of tables: as their heads say, and as they are */
+    uint64_t ledgered, in_ledgers; /* blocks of ledgers: the same */
 };
 
 static void found(struct checking *c, one_id p, const char *fmt, ...)
@@ -105,6 +107,7 @@ static bool facts_are_sound(struct checking *c, const struct profile *p)
             found(c, p->id, "a fragment is damaged");
             return false;
         }
+        c->ledgered += ledger_rows(&f);
     }
     if (p->rec.n_ids > 1 && (!store_get(c->m->o.store, view_key(c->m, p->id), &row) ||
                              !view_row_take(row, &memory, &view) || !facts_check(view))) {
@@ -185,8 +188,10 @@ static bool check_index(void *ctx, struct bytes key, struct bytes value)
 static bool count_fragment(void *ctx, struct bytes key, struct bytes value)
 {
     struct checking *c = ctx;
-    (void)value;
     c->fragments += row_kind(key) == 'F';
+    c->in_ledgers += row_kind(key) == 'L';
+    if (row_kind(key) == 'L' && !ledger_check(value))
+        found(c, 0, "a block of a ledger is damaged");
     return go_on(c);
 }
 
@@ -286,6 +291,7 @@ static void balance(struct checking *c)
         found(c, 0, "%s", of_map);
     check_count(c, "fragments", c->fragments, c->identities);
     check_count(c, "entries of tables", c->tabled, c->in_tables);
+    check_count(c, "blocks of ledgers", c->ledgered, c->in_ledgers);
 }
 
 /* Nobody else will ever look at the errors of a view. */

@@ -2,13 +2,14 @@
  *
  *   u8 version, u8 flags (1: born merging),
  *   varint k, k message ids (u64 hash, u32 seconds)
- *   varint n, n identities: identity, varint version, never-link tags, bytes facts,
+ *   varint n, n identities: identity, varint version, never-link tags, bytes facts, bytes ledger,
  *       varint b, b times (u16 bucket, bytes row)
  *   varint e, e edges
  *   the evidence for the merge
  *
  * It comes from another shard: nothing in it is trusted.
  */
+#include "points.h"
 #include "state.h"
 
 #include <stdlib.h>
@@ -23,6 +24,7 @@ static void put_id(struct machine *m, const struct record_id *id, struct buf *ou
     never_links_put(out, id->tags, id->n_tags);
     fragment_get(m, id->handle, &f);
     buf_put_bytes(out, f.facts);
+    buf_put_bytes(out, ledger_export(m, id->handle, &f));
     buf_put_varint(out, f.n_buckets);
     for (size_t i = 0; i < f.n_buckets; i++) {
         struct bytes row = {0};
@@ -102,7 +104,8 @@ static bool take_id(struct machine *m, struct reader *r, struct content_id *out)
     if (version >= UINT32_MAX || !never_links_take(r, &m->scratch, &out->tags, &out->n_tags))
         return false;
     out->facts = reader_bytes(r);
-    if (!r->ok || !facts_are_of(out->facts, out->id))
+    out->ledger = reader_bytes(r);
+    if (!r->ok || !facts_are_of(out->facts, out->id) || !ledger_check(out->ledger))
         return false;
     return take_rows(m, r, out);
 }

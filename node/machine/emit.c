@@ -1,5 +1,6 @@
 /* What the segment index is told, by what differs between two views and translated through the
  * schema: a name that the schema does not know (any more) is not indexed. */
+#include "points.h"
 #include "state.h"
 
 static void emit(struct machine *m, const struct index_op *op)
@@ -35,6 +36,12 @@ void emit_crossings(struct machine *m)
 {
     if (m->o.emit)
         emit(m, &(struct index_op){.kind = INDEX_CROSSED, .crossings = m->counters.crossings});
+}
+
+void emit_lapse(struct machine *m)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_LAPSE, .number = m->today});
 }
 
 /* --- views --- */
@@ -105,8 +112,8 @@ static void let_wait(struct differing *d, const struct schema_trait *t)
 static void emit_waiting(const struct differing *d)
 {
     for (const struct waiting *w = d->waiting; w; w = w->next) {
-        struct fact was = facts_trait(d->p->shown, w->trait);
-        struct fact is = facts_trait(d->p->view, w->trait);
+        struct fact was = lots_trait(d->m, d->p->shown, w->trait);
+        struct fact is = lots_trait(d->m, d->p->view, w->trait);
         emit_trait(d, w->trait, &was, &is);
     }
 }
@@ -126,7 +133,7 @@ static void differs_trait(struct differing *d, const struct fact *before, const 
                               .on = after != NULL};
         if (!before || !after)
             emit(d->m, &op);
-    } else if (!is_current || f->kind == FACT_SOURCE ||
+    } else if (!is_current || f->kind == FACT_SOURCE || t->expires.months ||
                (f->kind != FACT_SUM && facts_trait_is_mixed(d->p->view, t))) {
         let_wait(d, t);
     } else {
@@ -150,6 +157,21 @@ static void differs_span(const struct differing *d, const struct fact *before,
         op.number = f->first_day;
         emit(d->m, &op);
     }
+}
+
+/* The index has the lots that are still valid; the others are out of the balance already. */
+static void differs_lot(struct differing *d, const struct fact *before, const struct fact *after)
+{
+    const struct fact *f = after ? after : before;
+    const struct schema_trait *t = schema_trait_by_id(d->m->o.schema, f->name);
+    if (!t || !t->expires.months)
+        return;
+    struct index_event last = {.day = lot_last_day(f)};
+    struct index_op op = {.kind = INDEX_LOT, .member = d->p->id, .name = t->id, .event = &last};
+    op.number = wide_bounded((after ? after->sum : 0) - (before ? before->sum : 0));
+    if (last.day >= d->m->today)
+        emit(d->m, &op);
+    let_wait(d, t);
 }
 
 static void differs(void *ctx, const struct fact *before, const struct fact *after)
@@ -183,6 +205,9 @@ static void differs(void *ctx, const struct fact *before, const struct fact *aft
     case FACT_UNION:
     case FACT_SOURCE:
         differs_trait(d, before, after);
+        return;
+    case FACT_LOT:
+        differs_lot(d, before, after);
         return;
     case FACT_TOTAL:
     case FACT_KIND_END:

@@ -1,5 +1,6 @@
 /* The merge protocol: CLAIM, FREEZE, ABSORB, DONE, ABORT, and merges inside one shard. The order of
  * the tests in ABSORB is the protocol's; docs/protocol.md says what each one is for. */
+#include "points.h"
 #include "erase.h"
 
 #include <base/hash.h>
@@ -209,6 +210,7 @@ static struct record install(struct machine *m, const struct content *content)
             f.buckets[k] = from->rows[k].bucket;
             behaviour_row_put(m, id.handle, from->rows[k].bucket, from->rows[k].row);
         }
+        ledger_import(m, id.handle, &f, from->ledger);
         fragment_put(m, id.handle, &f);
         record_add_id(&l, &m->scratch, &id);
     }

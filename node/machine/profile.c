@@ -8,6 +8,7 @@
  *   LIVE ─── ERASE ──> ERASING      ERASING ── DONE ───> ERASED, or ABSENT after a free
  *   ABSENT ── FREE ──> ERASING
  */
+#include "points.h"
 #include "state.h"
 
 #include <assert.h>
@@ -272,6 +273,7 @@ void profile_drop_content(struct machine *m, struct profile *p)
             continue;
         if (fragment_get(m, id->handle, &f))
             behaviour_drop(m, id->handle, &f);
+        ledger_drop(m, id->handle, &f);
         if (p->rec.n_ids == 1)
             memory = f.memory;
         store_del(m->o.store, key_of_number(m, 'F', id->handle));

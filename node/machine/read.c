@@ -1,4 +1,5 @@
 /* The reads: where a profile or identity is, its view, what is left behind, what was refused. */
+#include "points.h"
 #include "erase.h"
 #include "part.h"
 
@@ -180,6 +181,8 @@ static bool pack_aspect(struct machine *m, struct profile *p, const struct comma
     case ASPECT_FREE:
     case ASPECT_ERASE:
         return preview_pack(m, p, c, arena, out);
+    case ASPECT_STATEMENT:
+        return statement_pack(m, p, arena, out);
     case ASPECT_RECEIPT:
     case ASPECT_END:
         break;

@@ -97,6 +97,7 @@ bool fragment_get(struct machine *m, uint64_t handle, struct fragment *out)
     }
     struct reader r = reader_of(value);
     bool has_memory = memory_take(&r, &out->memory);
+    out->ledger_blocks = (uint32_t)reader_varint(&r);
     uint64_t n = reader_varint(&r);
     if (!has_memory || !r.ok || n > reader_left(&r) / 2) {
         machine_damaged(m, "fragment");
@@ -115,6 +116,7 @@ void fragment_put(struct machine *m, uint64_t handle, const struct fragment *f)
 {
     buf_reset(&m->row);
     memory_put(&m->row, &f->memory);
+    buf_put_varint(&m->row, f->ledger_blocks);
     buf_put_varint(&m->row, f->n_buckets);
     for (size_t i = 0; i < f->n_buckets; i++)
         buf_put_u16(&m->row, (uint16_t)f->buckets[i]);

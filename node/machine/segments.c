@@ -227,6 +227,7 @@ void day_set(struct machine *m, const struct command *c, struct reply *out)
         buf_put_zigzag(&m->row, m->today);
         store_put(m->o.store, bytes_of_str("d"), buf_bytes(&m->row));
         watch_rows_day_moved(m);
+        emit_lapse(m);
     }
     *out = (struct reply){.status = REPLY_OK};
 }

@@ -101,6 +101,7 @@ struct fragment {
     struct bytes facts;
     int16_t *buckets; /* of behaviour rows, in the order they were made; in the scratch arena */
     size_t n_buckets;
+    uint32_t ledger_blocks; /* ever begun (ledger.c) */
 };
 /* False when it is missing or damaged, which is an error of the state. Facts are not looked at:
  * what the store gives back is what was written to it. */
@@ -250,6 +251,7 @@ struct content_id {
     struct bytes facts;
     struct content_row *rows;
     size_t n_rows;
+    struct bytes ledger;
 };
 struct content {
     bool born_merging;
@@ -274,6 +276,8 @@ void emit_away(struct machine *m, one_id member);
 void emit_back(struct machine *m, one_id member);
 /* After the counters' crossings have changed. */
 void emit_crossings(struct machine *m);
+/* After the day has moved: lots expire. */
+void emit_lapse(struct machine *m);
 /* What differs between p->shown and p->view; then it is shown. */
 void emit_view(struct machine *m, struct profile *p);
 /* Joins the facts of an event into p->view and shows the result: as profile_set_view and emit_view,

@@ -1,4 +1,5 @@
 /* GET's answer: the unified view as the application's words have it. */
+#include "points.h"
 #include "state.h"
 
 #include <proto/request.h>
@@ -38,6 +39,8 @@ static const struct fact *find_fact(const struct shaping *s, enum fact_kind kind
 static struct fact find_trait(const struct shaping *s, const struct schema_trait *t)
 {
     const struct fact *only = NULL;
+    if (t->expires.months)
+        return lots_trait(s->m, s->view, t);
     for (size_t i = 0; i < s->n_facts && s->facts[i].kind <= FACT_SOURCE; i++) {
         if (s->facts[i].name != t->id)
             continue;

@@ -40,15 +40,18 @@ struct preparing {
     msec_t ts;
     int64_t moment; /* of its traits and tags (proto/facts.h) */
     struct facts_builder builder;
+    struct buf bookings;
+    uint32_t n_bookings;
+    bool has_bad_spend;
     uint32_t n_ignored;
     struct error *err;
 };
 
 /* `rc` is the verdict on one part of the event. A part that is refused is left out, unless the
- * rules are strict. */
+ * rules are strict, or it is a spend: the application would hand out the goods for nothing. */
 static enum error_code leave_out(struct preparing *r, enum error_code rc)
 {
-    if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict)
+    if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict || r->has_bad_spend)
         return rc;
     r->n_ignored++;
     if (r->rules->on_ignored)
@@ -357,22 +360,84 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
     return ERR_OK;
 }
 
+/* `where`: the key of the event that it stands under. */
+static enum error_code book(struct preparing *r, const char *where, const struct schema_trait *t,
+                            int64_t amount, bool is_spend)
+{
+    bool is_bounded = is_spend || t->expires.months;
+    if (is_bounded && (amount > BOOKING_AMOUNT_MAX || amount < -BOOKING_AMOUNT_MAX))
+        return wrong_type(r, where, t->name, "at most 1e12 points at a time");
+    if (amount != 0 && (is_bounded || t->has_ledger)) {
+        if (r->n_bookings == BOOKINGS_MAX)
+            return error_set(r->err, ERR_TOO_LARGE, "%s: an event takes at most %d bookings", where,
+                             BOOKINGS_MAX);
+        booking_put(&r->bookings,
+                    &(struct booking){t->id, is_spend, amount});
+        r->n_bookings++;
+    }
+    facts_builder_add(&r->builder,
+                      &(struct fact){.kind = FACT_SUM, .name = t->id, .number = amount});
+    return ERR_OK;
+}
+
+static enum error_code add_spend(struct preparing *r, const struct named_value *v)
+{
+    const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
+    int64_t amount;
+    if (!t)
+        return error_set(r->err, ERR_UNKNOWN_NAME, "spend: unknown counter '%s'",
+                         show(v->name).text);
+    if (t->type != TRAIT_COUNTER)
+        return error_set(r->err, ERR_INVALID, "spend: '%s' is not a counter", t->name);
+    if (!whole_of(r, v, &amount) || amount < 0)
+        return wrong_type(r, "spend", t->name, "a whole number that is not negative");
+    return book(r, "spend", t, -amount, true);
+}
+
+/* Also of a value that is no number. */
+static bool has_minus(const struct named_value *v)
+{
+    if (v->type != VALUE_TEXT)
+        return v->type == VALUE_REAL ? v->real < 0 : v->integer < 0;
+    struct bytes text = trim(v->text);
+    return text.len > 1 && text.data[0] == '-';
+}
+
+static enum error_code add_whole(struct preparing *r, const struct schema_trait *t,
+                                 const struct named_value *v)
+{
+    int64_t amount;
+    enum error_code rc = whole_of(r, v, &amount)
+                             ? book(r, "add", t, amount, t->has_min && amount < 0)
+                             : wrong_type(r, "add", t->name, "a whole number");
+    r->has_bad_spend = rc != ERR_OK && t->has_min && has_minus(v);
+    return rc;
+}
+
 static enum error_code add_counter(struct preparing *r, const struct named_value *v)
 {
     const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
     if (!t)
         return error_set(r->err, ERR_UNKNOWN_NAME, "add: unknown trait '%s'", show(v->name).text);
-    struct fact f = {.kind = FACT_SUM, .name = t->id};
     if (t->merge != MERGE_SUM)
         return error_set(r->err, ERR_INVALID, "add: '%s' is not a counter", t->name);
-    if (t->type == TRAIT_COUNTER) {
-        if (!whole_of(r, v, &f.number))
-            return wrong_type(r, "add", t->name, "a whole number");
-    } else if (!number_of(r, v, &f.number)) {
+    if (t->type == TRAIT_COUNTER)
+        return add_whole(r, t, v);
+    struct fact f = {.kind = FACT_SUM, .name = t->id};
+    if (!number_of(r, v, &f.number))
         return wrong_type(r, "add", t->name, "a number within ±9e12");
-    }
     facts_builder_add(&r->builder, &f);
     return ERR_OK;
+}
+
+/* Moves them to the arena, whatever the verdict `rc` on the event is so far. */
+static enum error_code finish_bookings(struct preparing *r, enum error_code rc, struct bytes *out)
+{
+    if (r->n_bookings == 0)
+        return rc;
+    *out = arena_copy(r->arena, buf_bytes(&r->bookings));
+    buf_free(&r->bookings);
+    return out->data ? rc : error_set(r->err, ERR_NOMEM, "event");
 }
 
 static enum error_code add_tag(struct preparing *r, struct bytes tag, bool on)
@@ -391,6 +456,8 @@ static enum error_code prepare_facts(struct preparing *r, struct bytes *out)
     enum error_code rc = ERR_OK;
     for (size_t i = 0; i < e->n_traits && rc == ERR_OK; i++)
         rc = leave_out(r, add_trait(r, &e->traits[i]));
+    for (size_t i = 0; i < e->n_spends && rc == ERR_OK; i++)
+        rc = add_spend(r, &e->spends[i]);
     for (size_t i = 0; i < e->n_adds && rc == ERR_OK; i++)
         rc = leave_out(r, add_counter(r, &e->adds[i]));
     for (size_t i = 0; i < e->n_tags_remove && rc == ERR_OK; i++)
@@ -495,6 +562,7 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
         rc = prepare_ids(&r, out);
     if (rc == ERR_OK)
         rc = prepare_facts(&r, &out->facts);
+    rc = finish_bookings(&r, rc, &out->bookings);
     if (rc == ERR_OK && e->event.len > 0)
         rc = prepare_behaviour(&r, &out->behaviour);
     *n_ignored = r.n_ignored;
@@ -506,7 +574,8 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
 static size_t kept_bytes(const struct saga_ingest *in)
 {
     size_t n = in->n_ids * (sizeof *in->ids + sizeof *in->hints) + in->n_skips * sizeof *in->skips +
-               in->message_id.len + in->source.len + in->facts.len + in->behaviour.len;
+               in->message_id.len + in->source.len + in->facts.len + in->behaviour.len +
+               in->bookings.len;
     for (size_t i = 0; i < in->n_ids; i++)
         n += in->ids[i].value.len;
     for (size_t i = 0; i < in->n_skips; i++)
@@ -545,6 +614,7 @@ one_id *prepare_keep(struct saga_ingest *in, struct arena *arena)
     in->source = keep_bytes(&at, in->source);
     in->facts = keep_bytes(&at, in->facts);
     in->behaviour = keep_bytes(&at, in->behaviour);
+    in->bookings = keep_bytes(&at, in->bookings);
     in->ids = ids;
     in->skips = skips;
     in->hints = hints;

@@ -154,6 +154,8 @@ static const char *answer_text(enum error_code code)
         return "the event is of a person who was erased";
     if (code == ERR_CONFLICT)
         return "the person has changed since the preview; look again";
+    if (code == ERR_SHORT)
+        return "the balance did not cover this spend; another attempt needs a new message_id";
     return code == ERR_TIMEOUT ? "no answer from the shards within the deadline" : error_text(code);
 }
 
@@ -205,6 +207,12 @@ static void answer_saga(struct router *r, struct task *t, const struct saga_answ
                             .view = a->content,
                             .aspect = a->aspect,
                             .age_ms = a->age_ms};
+    const struct schema_trait *spent =
+        a->counter ? schema_trait_by_id(router_schema(r), a->counter) : NULL;
+    if (spent) {
+        resp.counter = bytes_of_str(spent->name);
+        resp.balance = a->balance;
+    }
     if (t->type == REQUEST_LINK && n > 0) {
         resp.code = ERR_CONFLICT;
         resp.text = bytes_of_str(refusal_text(refused[0].reason));

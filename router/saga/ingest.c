@@ -58,8 +58,10 @@ void ingest_send_apply(struct saga *s)
     c->behaviour = g->in.behaviour;
     c->mandate = (uint8_t)g->in.mandate;
     c->version = g->in.schema;
+    if (g->in.bookings.len)
+        spend_fill(s, c);
     saga_send(s, CALL_APPLY, 0,
-              g->profile ? slot_of_one_id(g->profile) : slot_of_identity(g->in.ids[0]), c);
+              g->profile ? slot_of_one_id(g->profile) : slot_of_identity(c->ids[0]), c);
 }
 
 /* Losers that were refused come back to life beside the next APPLY. */
@@ -125,6 +127,7 @@ void ingest_start(struct saga *s, const struct saga_ingest *in)
     g->detours = NULL;
     g->n_links = g->n_losers = g->n_sent = 0;
     g->hops = g->restarts = g->freezes = 0;
+    g->spend = (struct spending){.step = SPEND_TRY};
     ingest_apply(s);
 }
 
@@ -198,6 +201,8 @@ static void on_apply(struct saga *s, const struct reply *r)
     struct ingest *g = &s->u.ingest;
 
     g->next = NEXT_AGAIN;
+    if (g->in.bookings.len && spend_on_reply(s, r))
+        return;
     if (r->status == REPLY_OK || r->status == REPLY_DUP) {
         answer_ok(s, r);
         g->help = r->other;

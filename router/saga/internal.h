@@ -151,6 +151,15 @@ struct loser {
     enum reply_status status; /* 0: not answered yet */
 };
 
+/* spend.c */
+struct spending {
+    enum spend_step step;
+    uint32_t at;           /* ASK, REFUSE: the place in in.ids of the identity that APPLY names */
+    one_id *holders;       /* one for each of in.ids, 0: none known; NULL until one is asked */
+    int64_t total;         /* of their balances */
+    struct bytes question; /* a booking that names the counter */
+};
+
 struct ingest {
     struct saga_ingest in;
     one_id profile; /* where APPLY goes; 0: to the index entry of the primary */
@@ -176,6 +185,7 @@ struct ingest {
     } next;      /* when all replies are in */
     one_id help; /* NEXT_HELP: whom. NEXT_TAIL: an ERASING record that the event made; 0: none */
     struct detour *detours;
+    struct spending spend;
 };
 
 struct read {
@@ -293,6 +303,12 @@ void change_start(struct saga *s, const struct saga_change *in);
 void change_on_reply(struct saga *s, const struct reply *r);
 void change_settle(struct saga *s);
 void change_after_help(struct saga *s);
+
+/* spend.c, for events with bookings */
+/* Completes an APPLY; it may then name another identity. */
+void spend_fill(struct saga *s, struct command *c);
+/* True: the reply to an APPLY is dealt with. */
+bool spend_on_reply(struct saga *s, const struct reply *r);
 
 /* read.c, sweep.c */
 void read_start(struct saga *s, const struct saga_read *in);

@@ -4,7 +4,7 @@
 # Too large for a sanitizer, or with a preloaded clock.
 set(never_sanitized "^test_(stall|retail|generated|days)\\.")
 # Many processes or much data: they count for two when tests run side by side, and run optimised ...
-set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|ReplicatedCrash|Rotation|orders_that_name_one_phone")
+set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone")
 # ... but for these, so that the sanitizer sees replicas come and go.
 set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere")
 # Also under the thread sanitizer.
@@ -19,6 +19,8 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_executable(oneid-test-digest digest.c)
 target_link_libraries(oneid-test-digest PRIVATE oneid_warnings oneid_store oneid_cluster)
+add_executable(oneid-test-crowd crowd.c)
+target_link_libraries(oneid-test-crowd PRIVATE oneid_warnings oneid_client oneid_json)
 add_executable(oneid-test-other-rules other_rules.c ${PROJECT_SOURCE_DIR}/node/main.c)
 target_include_directories(oneid-test-other-rules PRIVATE $<TARGET_PROPERTY:oneid_host,SOURCE_DIR>)
 target_link_libraries(oneid-test-other-rules PRIVATE oneid_warnings oneid_host)

@@ -1,8 +1,9 @@
 """Days pass when most nodes' clocks say so, and only then."""
 import os
+import time
 import unittest
 
-from harness import Cluster, faketime_library, with_clock, write_clock
+from harness import SCHEMA, Cluster, faketime_library, with_clock, write_clock
 from test_watch import Consumer, listed, watch_once
 
 DAY_S = 86400
@@ -25,7 +26,7 @@ class ShiftedCluster(Cluster):
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class DayTest(unittest.TestCase):
     def setUp(self):
-        c = self.cluster = ShiftedCluster(shards=3, replicas=3)
+        c = self.cluster = ShiftedCluster(shards=3, replicas=3, schema=SCHEMA.replace("name: points,", "name: points, expires: {months: 1},"))
         self.addCleanup(c.stop)
         c.start()
         c.ctl("segment", "define", "active", "count(order, 3d) >= 1")
@@ -62,6 +63,16 @@ class DayTest(unittest.TestCase):
         for key in ("node-1", "node-2"):
             write_clock(c.clock(key), 5 * DAY_S)
         c.wait(lambda: c.count("count(order, 3d) >= 1") == 0, "the router knows the new day")
+        self.expect(active=0, asleep=30)
+
+    def test_points_expire_without_an_event(self):
+        c = self.cluster
+        month_ago = time.strftime("%Y-%m-%dT00:00:00", time.gmtime(time.time() - 26 * DAY_S))
+        c.events([{"message_id": "earn", "ts": month_ago, "ids": {"member": f"a{i}"}, "add": {"points": 100}} for i in range(10)])
+        c.ctl("segment", "define", "active", "points > 0")
+        self.expect(active=10, asleep=20)
+        for key in ("node-1", "node-2"):
+            write_clock(c.clock(key), 6 * DAY_S)
         self.expect(active=0, asleep=30)
 
 

@@ -624,6 +624,7 @@ bool model_matches(const struct model *m, const struct model_member *x, const st
     case EXPR_LAST:
         return matches_measure(m, x, e);
     case EXPR_SEGMENT:
+    case EXPR_EXPIRING:
         break;
     }
     fail_msg("the model has no such expression");

@@ -63,7 +63,7 @@ void model_windows(struct model *m);
 struct expr *model_expr(struct model *m, int depth);
 bool model_matches(const struct model *m, const struct model_member *x, const struct expr *e);
 
-/* The value of a count, sum, first or last; false: the member has none. */
+/* The value of a count, sum, expiring, first or last; false: the member has none. */
 bool model_measure(const struct model *m, const struct model_member *x, const struct expr *e,
                    int64_t *out);
 /* The name of the member's level, empty below the first. */

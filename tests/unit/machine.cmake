@@ -4,3 +4,4 @@ foreach(subject apply bounds check damage map memory merge overflow random schem
 endforeach()
 set_property(TEST test_machine_map APPEND PROPERTY LABELS threads)
 add_dependencies(threaded_tests test_machine_map)
+oneid_test(NAME test_points SOURCES test_points.c machine_rig.c USES oneid_machine oneid_prepare)

@@ -210,6 +210,10 @@ static void test_config_refuses_mistakes_in_traits(void **state)
          "'best'"},
         {"traits: [{name: b, type: date, merge: source_priority}]\n",
          "t.yml:9:39: expected the key 'sources' too: merge by source_priority ranks by it"},
+        {"traits: [{name: b, type: date, ledger: true}]\n",
+         "t.yml:9:40: expected no 'ledger': only a counter has it"},
+        {"traits: [{name: b, type: counter, min: 5}]\n",
+         "t.yml:9:40: expected 0: a balance has no other minimum"},
         {"traits: [{name: b, type: date, sources: [crm]}]\n",
          "t.yml:9:41: expected no 'sources': only merge by source_priority uses them"},
         {"traits: [{name: b, type: date, merge: source_priority, sources: []}]\n",
@@ -411,7 +415,7 @@ static void test_config_reports_the_first_mistake_in_file_order(void **state)
     /* What only follows from a later mistake is not reported: there is no trait to level by. */
     expect_mistake(bytes_of_str("levels: {by: growth, steps: {a: 1}}\ntraits: [7]\n"),
                    "t.yml:2:10: expected a mapping, found '7'; its keys are name, type, merge, "
-                   "sources");
+                   "sources, min, expires, ledger");
 }
 
 static void test_config_names_the_keys_that_are_missing(void **state)

@@ -216,6 +216,7 @@ static struct fact random_fact(struct rng *r)
         f.sub = bytes_of_str(words[rng_below(r, 5)]);
         break;
     case FACT_SOURCE:
+    case FACT_LOT:
         f.sub = bytes_of_str(words[5 + rng_below(r, 2)]);
         break;
     case FACT_TOTAL:

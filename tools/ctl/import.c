@@ -42,7 +42,8 @@ struct import {
     struct pending *pool, *free_pending;
     size_t n_pending, pending_ids;
     uint64_t sent, accepted, duplicates, refused_links, ignored;
-    uint64_t open_line; /* of the lines that failed the first; 0: none did */
+    uint64_t short_spends; /* among the rejected lines */
+    uint64_t open_line;    /* of the lines that failed the first; 0: none did */
     bool failed;
     char why[320]; /* room for a code and an error's message */
 };
@@ -79,6 +80,12 @@ static void settle(struct import *m, const struct pending *p, const struct oneid
         m->duplicates += r->duplicate;
         m->ignored += r->duplicate ? 0 : r->ignored;
         m->refused_links += r->duplicate ? 0 : r->n_refused; /* said again, refused once */
+    } else if (r->code == ONEID_ERR_SHORT) {
+        struct complaint c = {.counter = r->counter, .balance = r->balance};
+        (void)snprintf(c.reason, sizeof c.reason, "%s = %" PRId64 ": %s", r->counter, r->balance,
+                       r->text);
+        refuse(m, p->line, &c, buf_bytes(&p->text));
+        m->short_spends++;
     } else if (is_refusal(r->code) || r->code == ONEID_ERR_ERASED) {
         bool keeps_text = r->code != ONEID_ERR_ERASED;
         struct complaint c = {0};
@@ -237,6 +244,7 @@ static void emit_summary(const struct import *m, double seconds, double rate)
     emit_unsigned(&e, "accepted", m->accepted);
     emit_unsigned(&e, "duplicates", m->duplicates);
     emit_unsigned(&e, "rejected", m->rejects.n);
+    emit_unsigned(&e, "short", m->short_spends);
     emit_unsigned(&e, "refused_links", m->refused_links);
     emit_unsigned(&e, "ignored", m->ignored);
     emit_real(&e, "seconds", seconds);

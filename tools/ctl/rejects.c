@@ -38,6 +38,10 @@ void rejects_add(struct rejects *r, uint64_t line, const struct complaint *c, st
     if (c->column)
         emit_unsigned(&e, "column", c->column);
     emit_string(&e, "reason", c->reason);
+    if (c->counter) {
+        emit_string(&e, "counter", c->counter);
+        emit_integer(&e, "balance", c->balance);
+    }
     if (text.len && bytes_is_utf8(text))
         emit_text(&e, "text", text);
     emit_end(&e);

@@ -276,6 +276,16 @@ static bool read_values(struct event_line *l, const char *what, json_t *object,
     return true;
 }
 
+/* No part of a spend is left out: the event would count without its price. */
+static bool read_spends(struct event_line *l, json_t *v)
+{
+    struct oneid_event *e = &l->event;
+    if (!read_values(l, "spend", v, NULL, &e->spends, &e->n_spends))
+        return false;
+    return json_is_null(v) || (json_is_object(v) && e->n_spends == json_object_size(v)) ||
+           refuse(l, "spend: an object of counters and whole numbers is expected");
+}
+
 static bool read_tags(struct event_line *l, json_t *v)
 {
     struct oneid_event *e = &l->event;
@@ -353,6 +363,8 @@ static bool read_key(struct event_line *l, const char *key, json_t *v)
         return read_values(l, key, v, NULL, &e->adds, &e->n_adds);
     if (strcmp(key, "event") == 0)
         return read_behaviour(l, v);
+    if (strcmp(key, "spend") == 0)
+        return read_spends(l, v);
     if (strcmp(key, "source") != 0)
         leave_out(l, "unknown key '%s'", show(key).text);
     else if (!json_is_null(v) && !read_word(l, v, &e->source))

@@ -29,6 +29,8 @@ int32_t clock_day_of_ms(msec_t wall_ms);
  * low-level date algorithms"). Month and day count from 1. */
 void clock_date_of_day(int32_t day, int *year, int *month, int *mday);
 int32_t clock_day_of_date(int year, int month, int mday);
+/* The first day of the month that is `months` (0 or more) after the month of `day`. */
+int32_t clock_month_start(int32_t day, int months);
 /* "YYYY-MM-DD" of exactly 10 characters to a day number; -1 when it is not a date. */
 int clock_parse_date(const char *text, int32_t *day);
 

@@ -40,7 +40,8 @@
     X(INTERNAL, 24, false, "internal error")                                                       \
     X(TOO_OLD, 25, false, "not kept any more")                                                     \
     X(DENIED, 26, false, "not allowed")                                                            \
-    X(CONFLICT, 27, false, "not possible as things are")
+    X(CONFLICT, 27, false, "not possible as things are")                                           \
+    X(SHORT, 28, false, "balance too small")
 
 enum error_code {
 #define X(name, wire, retry, text) ERR_##name = (wire),

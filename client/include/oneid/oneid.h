@@ -46,10 +46,11 @@ enum oneid_code {
     ONEID_ERR_BUSY,        /* too much in flight: poll and try again */
     ONEID_ERR_CANCELLED,   /* the client was closed, or the call cancelled */
     ONEID_ERR_INTERNAL,
-    ONEID_ERR_TOO_OLD, /* the events after the token, or the listing, are not kept: begin again */
+    ONEID_ERR_TOO_OLD,  /* the events after the token, or the listing, are not kept: begin again */
+    ONEID_ERR_DENIED,   /* the key is not allowed, or its role does not allow this */
+    ONEID_ERR_CONFLICT, /* not possible as the cluster is; the text says why */
     ONEID_ERR_ERASED,  /* the event is of a person who was erased; nothing of it counts */
-    ONEID_ERR_DENIED,  /* the key is not allowed, or its role does not allow this */
-    ONEID_ERR_CONFLICT /* not possible as the cluster is; the text says why */
+    ONEID_ERR_SHORT     /* a spend is refused; the result has `counter` and `balance` */
 };
 
 struct oneid_client;
@@ -126,6 +127,10 @@ struct oneid_event {
     size_t n_tags_add, n_tags_remove;
     const struct oneid_value *adds; /* counters; whole numbers */
     size_t n_adds;
+    /* Counters; whole numbers from 0. Unless the balances cover them all, the event fails with
+     * ONEID_ERR_SHORT, and its message_id stays refused (docs/points.md). */
+    const struct oneid_value *spends;
+    size_t n_spends;
     const char *name; /* of the behaviour; NULL: none */
     const struct oneid_value *fields;
     size_t n_fields;
@@ -360,11 +365,13 @@ struct oneid_map {
 
 struct oneid_result {
     enum oneid_code code;
-    const char *text;                    /* "" when there is nothing to say */
-    uint64_t one_id;                     /* ingest, resolve, profile */
-    bool duplicate;                      /* ingest */
-    uint32_t ignored;                    /* ingest: parts of the event that do not fit the cluster's
-                                            schema and were left out */
+    const char *text;    /* "" when there is nothing to say */
+    uint64_t one_id;     /* ingest, resolve, profile */
+    bool duplicate;      /* ingest */
+    uint32_t ignored;    /* ingest: parts of the event that do not fit the cluster's
+                            schema and were left out */
+    const char *counter; /* ingest with ONEID_ERR_SHORT: its name, and the balance */
+    int64_t balance;
     const struct oneid_refused *refused; /* ingest */
     size_t n_refused;
     const struct oneid_profile *profile;

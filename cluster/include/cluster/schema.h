@@ -80,6 +80,17 @@ enum trait_merge {
     MERGE_SOURCE_PRIORITY, /* best-ranked source; within one source the latest */
 };
 
+enum expiry_at { EXPIRY_DAY, EXPIRY_MONTH_END, EXPIRY_YEAR_END };
+enum { EXPIRY_MONTHS_MAX = 1200 };
+
+/* Points are valid for `months`, and then until the end of that day, month or year. */
+struct schema_expiry {
+    uint32_t months; /* 0: they never expire */
+    enum expiry_at at;
+};
+/* The last day on which points of the day `earned` are valid. */
+int32_t schema_last_day(const struct schema_expiry *e, int32_t earned);
+
 struct schema_trait {
     const char *name;
     name_id id;
@@ -87,6 +98,10 @@ struct schema_trait {
     enum trait_merge merge;
     struct bytes *sources; /* MERGE_SOURCE_PRIORITY: best first; others rank behind all of them */
     size_t n_sources;
+    /* Counters only (docs/points.md). */
+    struct schema_expiry expires;
+    bool has_min;    /* a negative `add` is a spend */
+    bool has_ledger; /* each change is kept for statements */
 };
 
 enum field_type { FIELD_NUMBER, FIELD_ENUM };

@@ -12,6 +12,7 @@
 #include <base/error.h>
 #include <cluster/crossings.h>
 #include <cluster/slot.h>
+#include <proto/points.h>
 
 enum command_type {
     /* Written through the log. */
@@ -100,6 +101,7 @@ enum aspect {
     ASPECT_FREE,
     ASPECT_ERASE,
     ASPECT_RECEIPT, /* proto/graph.h; nothing if the person is not erased */
+    ASPECT_STATEMENT, /* proto/points.h */
     ASPECT_END
 };
 
@@ -130,6 +132,8 @@ struct skip {
  *           shard goes by another schema; ERASING (profile); REFUSED: it is of an erased person.
  *           OK and DUP name in `other` an ERASING record of identities that a limit has freed.
  *         mandate: an operator's link, which counts nothing and opens no profile.
+ *         With spends among its bookings, and spend_step, also → SHORT (profile, 0: nobody; counter,
+ *           balance): refused for good; BALANCE (the same fields): nothing is decided or changed
  * CLAIM   ids[0] = i, ids[1] = a, profile = W, gate = W's. At i's slot.
  *         → CLAIMED (profile = L, epoch 1) born MERGING into W with evidence (i, a), empty content;
  *           KNOWN (profile: where the index points). Where i was freed or erased before: CLAIMED
@@ -229,6 +233,8 @@ struct command {
     struct bytes source;
     struct bytes facts;     /* canonical, proto/facts.h */
     struct bytes behaviour; /* empty: none */
+    struct bytes bookings;  /* proto/points.h; empty: none */
+    enum spend_step spend_step;
     struct bytes content;
     struct skip *skips;
     size_t n_skips;
@@ -281,6 +287,8 @@ enum reply_status {
     REPLY_ERASED,
     REPLY_WRONG_SHARD, /* the slot is not served here: refresh the map */
     REPLY_ERROR,       /* error, text */
+    REPLY_SHORT,
+    REPLY_BALANCE,
     REPLY_STATUS_END
 };
 const char *reply_status_name(enum reply_status s);
@@ -358,6 +366,8 @@ struct reply {
     struct identity *ids; /* MERGING: b, a */
     size_t n_ids;
     enum refusal reason;
+    name_id counter; /* SHORT, BALANCE */
+    int64_t balance;
     struct missing *missing;
     size_t n_missing;
     struct skip

@@ -32,6 +32,7 @@ enum fact_kind {
     FACT_HAS,     /* name: namespace. number: how many identities of it; adds up */
     FACT_EVENT,   /* name: event. A span, as FACT_CHANNEL */
     FACT_TOTAL, /* name: event, sub: empty (count) or a field's name_id as u32 LE (sum). Adds up */
+    FACT_LOT,   /* name: counter, sub: a day. The part of its SUM that expires then. Adds up */
     FACT_KIND_END
 };
 
@@ -53,7 +54,7 @@ struct fact {
     int64_t number; /* whole counts, millionths (number traits), day numbers (dates) */
     struct bytes text;
     union {
-        /* SUM, HAS, TOTAL: the exact sum, of which `number` is what 64 bits can say. Set by
+        /* SUM, HAS, TOTAL, LOT: the exact sum, of which `number` is what 64 bits can say. Set by
          * reading; a fact that is made needs the number only. */
         wide_t sum;
         /* CHANNEL and EVENT span the time from `ts` to `number` (ms). These are the days of both

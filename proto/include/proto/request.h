@@ -82,6 +82,8 @@ struct event_message {
     size_t n_tags_add, n_tags_remove;
     struct named_value *adds; /* counters, VALUE_INTEGER */
     size_t n_adds;
+    struct named_value *spends; /* counters; the event counts only if the balances cover them */
+    size_t n_spends;
     struct bytes event; /* empty: no behaviour */
     struct named_value *fields;
     size_t n_fields;
@@ -211,6 +213,8 @@ struct response {
     one_id profile;                /* of the person; UNLINK: of the one that left */
     bool duplicate;                /* INGEST: the message had been counted before */
     uint32_t ignored;              /* INGEST: parts of the event that were left out */
+    struct bytes counter; /* INGEST with ERR_SHORT: its name, and the balance */
+    int64_t balance;
     struct named_refusal *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;
     struct bytes view;  /* PROFILE, ERASE: packed ... */

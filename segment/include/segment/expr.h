@@ -7,6 +7,7 @@
  *            | trait compare | "level" compare | ( "first" | "last" ) "(" event ")" compare
  *            | "count" "(" event [ where ] [ "," days ] ")" compare
  *            | "sum" "(" event "." field [ where ] [ "," days ] ")" compare
+ *            | "expiring" "(" counter "," ( days | "this_month" | "next_month" ) ")" compare
  *   where    = "where" field compare { "and" field compare }                     (enum fields)
  *   compare  = ( "=" | "!=" | "<" | "<=" | ">" | ">=" ) literal
  *            | [ "not" ] "in" "(" literal { "," literal } ")"
@@ -45,6 +46,8 @@ enum expr_kind {
     EXPR_HAS,     /* ns */
     EXPR_EXISTS,  /* trait */
     EXPR_SEGMENT, /* name: a saved segment; resolved by who evaluates */
+    /* lo <= the points of `trait` that expire <= hi: within window_days, or else in a month. */
+    EXPR_EXPIRING,
     /* The trait is (negate: is not) one of `values`, of which there is at least one: enum, string,
      * set traits. trait NULL: the level, where "none" is among the values for who is below the
      * first level and `negate` is never set. */
@@ -72,6 +75,7 @@ struct expr {
     /* EXPR_VALUES: not in / !=. EXPR_RANGE, COUNT, SUM, LAST: outside lo..hi; a date, number or
      * last day that is not there is not outside either (a counter, count or sum is 0 then). */
     bool negate;
+    bool is_next_month; /* EXPR_EXPIRING without window_days; false: this month */
     struct expr **children;
     size_t n_children;
     struct bytes name; /* EXPR_TAG, EXPR_CHANNEL, EXPR_SEGMENT */
@@ -102,7 +106,7 @@ struct expr {
 enum error_code expr_parse(struct bytes text, const struct schema *schema, struct arena *arena,
                            struct expr **out, struct error *err);
 
-/* A measure is a count, sum, first or last without its comparison, such as `count(order, 30d)`.
+/* A measure is a count, sum, expiring, first or last without its comparison, such as `count(order, 30d)`.
  * The bounds of the result are open. Memory and errors as with expr_parse. */
 enum error_code expr_parse_measure(struct bytes text, const struct schema *schema,
                                    struct arena *arena, struct expr **out, struct error *err);

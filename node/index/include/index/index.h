@@ -66,6 +66,8 @@ enum index_op_kind {
     INDEX_AWAY,    /* the member is on its way into another shard: in no answer, all is kept */
     INDEX_BACK,    /* it did not go, and is in answers again */
     INDEX_CROSSED, /* crossings: what the shard says of such merges from now on */
+    INDEX_LOT,     /* name: counter; number: an addition to its lot that ends on event->day */
+    INDEX_LAPSE,   /* number: today. The lots of earlier days leave all balances */
 };
 
 struct index_event {
@@ -91,8 +93,8 @@ struct index_op {
     struct crossings crossings;
 };
 
-/* Idempotent but for INDEX_EVENT. ADD of a member that is there makes it empty; what is said of an
- * unknown member or name is ignored. */
+/* Idempotent but for INDEX_EVENT and INDEX_LOT. ADD of a member that is there makes it empty; what
+ * is said of an unknown member or name is ignored. */
 void index_apply(struct index *ix, const struct index_op *op);
 /* Hints that a member will be changed after some others: first when about eight others come before
  * it, again when about four do. Where members are in no order, finding one is most of what a change

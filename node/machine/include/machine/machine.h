@@ -18,6 +18,7 @@
  *   'F' be64 handle                  fragment of an identity: the buckets of its behaviour, and its
  *                                    facts (proto/facts.h)
  *   'F' be64 handle, 'R' be16 b      its behaviour in the days of bucket b = day / 64
+ *   'F' be64 handle, 'L' be32 n      block n of its ledger
  *   'D' be64 number, 'r' be32 n      row of a hash table: what a person has very many of
  *   'X' be64 number                  refused pairs
  *   'x' be64 hash                    where the row of such a pair is

@@ -3,7 +3,7 @@
  * facts.
  *
  * Parts that do not fit the schema are left out and told one by one: the rest of the event counts.
- * Where the rules are strict they refuse it.
+ * Where the rules are strict they refuse it. A spend that does not fit always refuses it.
  *
  * Pure but for the process's time zone. One thread for each call. */
 #ifndef PREPARE_PREPARE_H

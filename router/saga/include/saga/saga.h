@@ -49,6 +49,7 @@ struct saga_ingest {
     struct bytes source;
     struct bytes facts;
     struct bytes behaviour;
+    struct bytes bookings; /* proto/points.h */
     enum mandate mandate;
     uint32_t schema; /* the number of the one that it was prepared by */
 };
@@ -122,6 +123,8 @@ struct saga_answer {
     enum error_code code;
     bool duplicate;             /* INGEST: the message had been counted before */
     one_id profile;             /* the One-ID; after an UNLINK: the new one */
+    name_id counter; /* INGEST with ERR_SHORT: a spend from it was refused, at this balance */
+    int64_t balance;
     const struct skip *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;
     struct bytes content;     /* READ with want_profile: packed (proto/request.h, profile_decode);

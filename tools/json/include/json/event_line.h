@@ -11,8 +11,10 @@
 #include <oneid/oneid.h>
 
 struct complaint {
-    size_t column;    /* characters from 1; 0: of the line as a whole */
-    char reason[200]; /* names keys, never values */
+    size_t column;       /* characters from 1; 0: of the line as a whole */
+    char reason[200];    /* names keys, never values */
+    const char *counter; /* not NULL: a spend from it was refused, at this balance */
+    int64_t balance;
 };
 
 struct event_line;

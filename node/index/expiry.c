@@ -1,0 +1,71 @@
+#include "expiry.h"
+
+#include <base/wide.h>
+
+void expiry_init(struct metric *lots)
+{
+    static const struct schema_event ONE_SUM = {.fields = {{.type = FIELD_NUMBER, .summed = true}},
+                                                .n_fields = 1};
+    metric_init(lots, &ONE_SUM);
+}
+
+void expiry_add(struct core *c, const struct index_op *op, uint32_t ordinal)
+{
+    struct trait_index *t = core_trait(c, op->name);
+    if (t && t->schema->type == TRAIT_COUNTER && op->event)
+        metric_add(&c->mem, &t->lots, ordinal, op->event->day, 0, 0, &op->number);
+}
+
+static void lapse_block(struct mem *m, struct column *balances, uint32_t chunk,
+                        const struct metric_block *b)
+{
+    for (uint32_t i = 0; i < b->n; i++) {
+        uint32_t ordinal = chunk << CHUNK_BITS | metric_positions(b)[i];
+        int64_t was;
+        if (column_get(balances, ordinal, &was))
+            column_put(m, balances, ordinal, wide_bounded((wide_t)was - metric_sum_at(b, 0, i)));
+    }
+}
+
+/* True: a balance may have changed. */
+static bool lapse_counter(struct mem *m, struct trait_index *t, int32_t today)
+{
+    bool any = false;
+    for (uint32_t chunk = 0; chunk < t->lots.n_chunks; chunk++) {
+        const struct metric_chunk *days = &t->lots.chunks[chunk];
+        for (uint32_t i = 0; i < days->n && days->blocks[i].day < today; i++) {
+            lapse_block(m, &t->column, chunk, &days->blocks[i]);
+            any = true;
+        }
+    }
+    metric_expire(m, &t->lots, today);
+    return any;
+}
+
+/* Watched segments that look at the counter are compared at all members. */
+static void wake_watches(struct core *c, name_id counter)
+{
+    uint64_t facet = facets_of_op(&(struct index_op){.kind = INDEX_NUMBER, .name = counter});
+    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
+        struct watch *w = c->watches.slots[i];
+        if (w && (w->facets & facet))
+            w->due = true;
+    }
+}
+
+void expiry_lapse(struct core *c, int32_t today)
+{
+    for (size_t i = 0; i < c->schema->n_traits; i++) {
+        if (lapse_counter(&c->mem, &c->traits[i], today))
+            wake_watches(c, c->schema->traits[i].id);
+    }
+}
+
+void expiry_period(const struct expr *e, int32_t today, int64_t *from, int64_t *to)
+{
+    *from = e->is_next_month ? clock_month_start(today, 1) : today;
+    if (e->window_days)
+        *to = (int64_t)today + e->window_days - 1;
+    else
+        *to = (int64_t)clock_month_start(today, e->is_next_month ? 2 : 1) - 1;
+}

@@ -1,0 +1,111 @@
+/* The ledger of a fragment: blocks 'F' handle 'L' number, each a run of (u32 counter, entry as in
+ * proto/points.c) in the order of arrival. An event rewrites the last block only. The oldest blocks
+ * are deleted, so that a busy identity can still travel in a merge. */
+#include "points.h"
+
+enum { BLOCK_FULL_BYTES = 1024, BLOCKS_KEPT = 512 };
+
+static struct bytes block_key(struct machine *m, uint64_t handle, uint32_t number)
+{
+    return key_of_part(m, 'F', handle, 'L', number, 4);
+}
+
+static struct bytes block_get(struct machine *m, uint64_t handle, uint32_t number)
+{
+    struct bytes block;
+    if (store_get(m->o.store, block_key(m, handle, number), &block))
+        return block;
+    machine_damaged(m, "ledger");
+    return bytes_of(NULL, 0);
+}
+
+static void block_begin(struct machine *m, uint64_t handle, struct fragment *f)
+{
+    if (f->ledger_blocks >= BLOCKS_KEPT)
+        store_del(m->o.store, block_key(m, handle, f->ledger_blocks - BLOCKS_KEPT));
+    f->ledger_blocks++;
+}
+
+uint32_t ledger_rows(const struct fragment *f)
+{
+    return f->ledger_blocks < BLOCKS_KEPT ? f->ledger_blocks : BLOCKS_KEPT;
+}
+
+static void append(struct machine *m, uint64_t handle, struct fragment *f, name_id counter,
+                   const struct statement_entry *e)
+{
+    struct bytes last = {0};
+    if (f->ledger_blocks > 0)
+        last = block_get(m, handle, f->ledger_blocks - 1);
+    buf_reset(&m->row);
+    if (last.len > 0 && last.len < BLOCK_FULL_BYTES)
+        buf_put(&m->row, last.data, last.len);
+    else
+        block_begin(m, handle, f);
+    buf_put_u32(&m->row, counter);
+    statement_entry_put(&m->row, e);
+    store_put(m->o.store, block_key(m, handle, f->ledger_blocks - 1), buf_bytes(&m->row));
+}
+
+void ledger_book(struct machine *m, uint64_t handle, struct fragment *f, const struct command *c)
+{
+    struct reader r = reader_of(c->bookings);
+    struct statement_entry e = {
+        .day = (int32_t)c->day, .ts = c->ts, .source = c->source, .message_id = c->message_id};
+    struct booking b;
+    while (booking_next(&r, &b)) {
+        const struct schema_trait *t = schema_trait_by_id(m->o.schema, b.counter);
+        e.amount = b.amount;
+        if (t && t->has_ledger)
+            append(m, handle, f, b.counter, &e);
+    }
+}
+
+struct bytes ledger_export(struct machine *m, uint64_t handle, const struct fragment *f)
+{
+    buf_reset(&m->join);
+    for (uint32_t i = f->ledger_blocks - ledger_rows(f); i < f->ledger_blocks; i++) {
+        struct bytes block = block_get(m, handle, i);
+        buf_put(&m->join, block.data, block.len);
+    }
+    return arena_must_copy(&m->scratch, buf_bytes(&m->join));
+}
+
+bool ledger_next(struct reader *r, name_id *counter, struct statement_entry *out)
+{
+    if (reader_left(r) == 0)
+        return false;
+    *counter = reader_u32(r);
+    return statement_entry_take(r, out);
+}
+
+bool ledger_check(struct bytes entries)
+{
+    struct reader r = reader_of(entries);
+    struct statement_entry e;
+    name_id counter;
+    while (ledger_next(&r, &counter, &e))
+        ;
+    return r.ok;
+}
+
+void ledger_import(struct machine *m, uint64_t handle, struct fragment *f, struct bytes entries)
+{
+    struct reader r = reader_of(entries);
+    struct statement_entry e;
+    name_id counter;
+    for (const uint8_t *start = r.p; ledger_next(&r, &counter, &e);) {
+        struct bytes block = bytes_of(start, (size_t)(r.p - start));
+        if (block.len < BLOCK_FULL_BYTES && reader_left(&r) > 0)
+            continue;
+        block_begin(m, handle, f);
+        store_put(m->o.store, block_key(m, handle, f->ledger_blocks - 1), block);
+        start = r.p;
+    }
+}
+
+void ledger_drop(struct machine *m, uint64_t handle, const struct fragment *f)
+{
+    for (uint32_t i = f->ledger_blocks - ledger_rows(f); i < f->ledger_blocks; i++)
+        store_del(m->o.store, block_key(m, handle, i));
+}

@@ -1,0 +1,122 @@
+#include "points.h"
+
+/* A lot's sub is its last day plus this, big-endian, so that facts sort by day. */
+#define DAY_BIAS INT64_C(0x80000000)
+
+int32_t lot_last_day(const struct fact *lot)
+{
+    int64_t biased = 0;
+    for (size_t i = 0; i < 4; i++)
+        biased = biased << 8 | lot->sub.data[i];
+    return (int32_t)(biased - DAY_BIAS);
+}
+
+static void add_lot(struct facts_builder *b, name_id counter, int32_t last_day, int64_t amount)
+{
+    uint8_t *sub = arena_must(b->arena, 4);
+    for (size_t i = 0; i < 4; i++)
+        sub[i] = (uint8_t)((last_day + DAY_BIAS) >> 8 * (3 - i));
+    struct fact f = {.kind = FACT_LOT, .name = counter, .sub = bytes_of(sub, 4), .number = amount};
+    facts_builder_add(b, &f);
+}
+
+struct lots_iter lots_of(struct bytes view, name_id counter)
+{
+    struct fact none;
+    (void)facts_seek(&view, FACT_LOT, counter, bytes_of(NULL, 0), &none);
+    return (struct lots_iter){facts_iter_of(view), counter};
+}
+
+bool lots_next(struct lots_iter *it, struct statement_lot *out)
+{
+    struct fact f;
+    if (!facts_next(&it->facts, &f) || f.kind != FACT_LOT || f.name != it->counter)
+        return false;
+    *out = (struct statement_lot){lot_last_day(&f), f.number};
+    return true;
+}
+
+/* The counter's sum less the lots that end before `day`. FACT_NULL: nothing was ever added. */
+static struct fact balance_on(struct bytes view, name_id counter, int32_t day)
+{
+    struct fact f;
+    struct statement_lot lot;
+    if (!facts_seek(&view, FACT_SUM, counter, bytes_of(NULL, 0), &f))
+        return (struct fact){.type = FACT_NULL};
+    struct lots_iter it = lots_of(view, counter);
+    while (lots_next(&it, &lot) && lot.last_day < day)
+        f.sum -= lot.amount;
+    f.number = wide_bounded(f.sum);
+    return f;
+}
+
+struct fact lots_trait(const struct machine *m, struct bytes view, const struct schema_trait *t)
+{
+    return t->expires.months ? balance_on(view, t->id, m->today) : facts_trait(view, t);
+}
+
+/* New points pay a debt first: else the debt would come back when they expire. */
+static void credit(struct bytes view, const struct schema_trait *t, const struct booking *b,
+                   int32_t day, struct facts_builder *out)
+{
+    int64_t lasting = balance_on(view, t->id, INT32_MAX).number;
+    int64_t amount = lasting < 0 ? b->amount + lasting : b->amount;
+    if (amount > 0)
+        add_lot(out, t->id, schema_last_day(&t->expires, day), amount);
+}
+
+/* Takes from the lots that end first, from `day` on. The rest comes from points without a lot. */
+static void debit(struct bytes view, const struct booking *b, int32_t day,
+                  struct facts_builder *out)
+{
+    struct lots_iter it = lots_of(view, b->counter);
+    struct statement_lot lot;
+    for (int64_t open = b->amount; open < 0 && lots_next(&it, &lot);) {
+        if (lot.last_day < day || lot.amount <= 0)
+            continue;
+        int64_t change = open > -lot.amount ? open : -lot.amount;
+        add_lot(out, b->counter, lot.last_day, change);
+        open -= change;
+    }
+}
+
+/* A negative `add` reports the past, so it takes from the lots of its own day. */
+static struct bytes book(struct machine *m, struct bytes view, const struct schema_trait *t,
+                         const struct booking *b, int32_t day)
+{
+    struct facts_builder lots;
+    facts_builder_init(&lots, &m->scratch);
+    if (b->amount > 0)
+        credit(view, t, b, day, &lots);
+    else
+        debit(view, b, b->is_spend ? m->today : day, &lots);
+    return facts_built(m, &lots);
+}
+
+/* The view as the event's next booking finds it. */
+static struct bytes view_after(struct machine *m, struct bytes view, const struct booking *b,
+                               struct bytes lots)
+{
+    struct facts_builder sum;
+    struct fact f = {.kind = FACT_SUM, .name = b->counter, .number = b->amount};
+    facts_builder_init(&sum, &m->scratch);
+    facts_builder_add(&sum, &f);
+    return facts_joined(m, view, facts_joined(m, facts_built(m, &sum), lots));
+}
+
+struct bytes lots_book(struct machine *m, struct bytes view, const struct command *c)
+{
+    struct reader r = reader_of(c->bookings);
+    struct bytes all = {0};
+    struct booking b;
+    while (booking_next(&r, &b)) {
+        const struct schema_trait *t = schema_trait_by_id(m->o.schema, b.counter);
+        if (!t || !t->expires.months)
+            continue;
+        struct bytes lots = book(m, view, t, &b, (int32_t)c->day);
+        all = all.len ? facts_joined(m, all, lots) : lots;
+        if (reader_left(&r) > 0)
+            view = view_after(m, view, &b, lots);
+    }
+    return all;
+}

@@ -1,0 +1,141 @@
+/* A person's statement: the ledgers of all fragments and the lots that have expired, by time. */
+#include "points.h"
+
+#include <stdlib.h>
+
+struct line {
+    name_id counter;
+    size_t number; /* in the order of reading, which is that of arrival within a fragment */
+    struct statement_entry entry;
+};
+
+/* The newest lines so far; never more than twice as many as a statement has. */
+struct lines {
+    struct buf array; /* of struct line */
+    size_t n_read;
+};
+
+static size_t lines_count(const struct lines *l)
+{
+    return l->array.len / sizeof(struct line);
+}
+
+static int newest_first(const void *a, const void *b)
+{
+    const struct line *x = a, *y = b;
+    if (x->entry.day != y->entry.day)
+        return x->entry.day > y->entry.day ? -1 : 1;
+    if (x->entry.is_expiry != y->entry.is_expiry)
+        return x->entry.is_expiry ? -1 : 1;
+    if (x->entry.ts != y->entry.ts)
+        return x->entry.ts > y->entry.ts ? -1 : 1;
+    return (x->number < y->number) - (x->number > y->number);
+}
+
+static void keep_newest(struct lines *l)
+{
+    if (l->array.data)
+        qsort(l->array.data, lines_count(l), sizeof(struct line), newest_first);
+    if (lines_count(l) > STATEMENT_ENTRIES_MAX)
+        l->array.len = STATEMENT_ENTRIES_MAX * sizeof(struct line);
+}
+
+static void add_line(struct lines *l, name_id counter, const struct statement_entry *e)
+{
+    struct line line = {counter, l->n_read++, *e};
+    buf_put(&l->array, &line, sizeof line);
+    if (lines_count(l) == 2 * (size_t)STATEMENT_ENTRIES_MAX)
+        keep_newest(l);
+}
+
+static void add_ledger(struct machine *m, uint64_t handle, struct lines *l)
+{
+    struct fragment f;
+    struct statement_entry e;
+    name_id counter;
+    if (!fragment_get(m, handle, &f))
+        return;
+    struct reader r = reader_of(ledger_export(m, handle, &f));
+    while (ledger_next(&r, &counter, &e))
+        add_line(l, counter, &e);
+    if (!r.ok)
+        machine_damaged(m, "ledger");
+}
+
+static void add_expiries(const struct machine *m, struct bytes view, name_id counter,
+                         struct lines *l)
+{
+    struct lots_iter it = lots_of(view, counter);
+    struct statement_lot lot;
+    while (lots_next(&it, &lot) && lot.last_day < m->today) {
+        struct statement_entry e = {
+            .is_expiry = true, .day = lot.last_day, .amount = wide_bounded(-(wide_t)lot.amount)};
+        if (e.amount != 0)
+            add_line(l, counter, &e);
+    }
+}
+
+static void fill_lots(struct machine *m, struct bytes view, name_id counter,
+                      struct statement_account *a)
+{
+    struct statement_lot lot;
+    size_t n = 0;
+    for (struct lots_iter it = lots_of(view, counter); lots_next(&it, &lot);)
+        n++;
+    a->lots = arena_must(&m->scratch, (n + 1) * sizeof lot);
+    for (struct lots_iter it = lots_of(view, counter); lots_next(&it, &lot);) {
+        if (lot.last_day >= m->today && lot.amount != 0)
+            a->lots[a->n_lots++] = lot;
+    }
+}
+
+static void fill_entries(const struct lines *l, name_id counter, wide_t balance,
+                         struct statement_account *a)
+{
+    const struct line *lines = (const void *)l->array.data;
+    for (size_t i = lines_count(l); i-- > 0;) {
+        if (lines[i].counter != counter)
+            continue;
+        a->entries[a->n_entries++] = lines[i].entry;
+        balance -= lines[i].entry.amount;
+    }
+    a->carried = wide_bounded(balance);
+}
+
+static void put_accounts(struct machine *m, struct bytes view, const struct lines *l,
+                         struct buf *out)
+{
+    struct statement_entry *room = arena_must(&m->scratch, (lines_count(l) + 1) * sizeof *room);
+    for (size_t i = 0; i < m->o.schema->n_traits; i++) {
+        const struct schema_trait *t = &m->o.schema->traits[i];
+        if (t->type != TRAIT_COUNTER)
+            continue;
+        struct fact balance = lots_trait(m, view, t);
+        if (balance.type == FACT_NULL && !t->has_ledger)
+            continue;
+        struct statement_account a = {
+            .counter = bytes_of_str(t->name), .balance = balance.number, .entries = room};
+        fill_lots(m, view, t->id, &a);
+        fill_entries(l, t->id, balance.sum, &a);
+        statement_put(out, &a);
+    }
+}
+
+bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out)
+{
+    const struct schema *s = m->o.schema;
+    struct lines l = {0};
+    overflow_fetch_ids(m, &p->rec);
+    for (size_t i = 0; i < p->rec.n_ids; i++)
+        add_ledger(m, p->rec.ids[i].handle, &l);
+    for (size_t i = 0; i < s->n_traits; i++) {
+        if (s->traits[i].expires.months)
+            add_expiries(m, p->view, s->traits[i].id, &l);
+    }
+    keep_newest(&l);
+    buf_reset(&m->row);
+    put_accounts(m, p->view, &l, &m->row);
+    buf_free(&l.array);
+    *out = arena_copy(arena, buf_bytes(&m->row));
+    return out->len == m->row.len;
+}

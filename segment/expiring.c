@@ -1,0 +1,32 @@
+/* The arguments of expiring(counter, period). */
+#include "parser.h"
+
+enum { PERIOD_DAYS_MAX = 36600 };
+
+bool token_is_word(const struct token *t, const char *word)
+{
+    return t->kind == TOKEN_WORD && lexer_is_word(t->text, word);
+}
+
+enum error_code check_expiring_counter(struct parser *p, const struct token *name, struct expr *e)
+{
+    enum error_code rc = check_trait(p, name, &e->trait);
+    if (rc || e->trait->expires.months)
+        return rc;
+    return parser_refuse(p, ERR_INVALID, name, "a counter that is declared with 'expires'");
+}
+
+enum error_code check_period(struct parser *p, const struct token *period, struct expr *e)
+{
+    e->is_next_month = token_is_word(period, "next_month");
+    if (e->is_next_month || token_is_word(period, "this_month"))
+        return ERR_OK;
+    if (period->kind != TOKEN_DAYS)
+        return parser_expected(p, period, "this_month, next_month or days such as 30d");
+    for (size_t i = 0; i < period->text.len && e->window_days <= PERIOD_DAYS_MAX; i++)
+        e->window_days = e->window_days * 10 + (uint32_t)(period->text.data[i] - '0');
+    if (e->window_days >= 1 && e->window_days <= PERIOD_DAYS_MAX)
+        return ERR_OK;
+    return error_set(p->err, ERR_INVALID, "column %u: expected 1d to %dd (1d is today)",
+                     period->column, PERIOD_DAYS_MAX);
+}

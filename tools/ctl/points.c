@@ -1,0 +1,118 @@
+/* points: a person's statement. */
+#include "commands.h"
+#include "session.h"
+#include "show.h"
+
+#include <base/wide.h>
+
+#include <inttypes.h>
+
+enum { SOURCE_WIDTH = 12 };
+
+struct date_text {
+    char text[40];
+};
+
+static struct date_text text_of(struct oneid_date d)
+{
+    struct date_text t;
+    (void)snprintf(t.text, sizeof t.text, "%04d-%02d-%02d", d.year, d.month, d.day);
+    return t;
+}
+
+/* --- JSON --- */
+
+static void emit_entry(struct emit *e, const struct oneid_entry *entry)
+{
+    emit_object(e, NULL);
+    emit_string(e, "day", text_of(entry->date).text);
+    emit_integer(e, "amount", entry->amount);
+    emit_bool(e, "expired", entry->is_expiry);
+    if (!entry->is_expiry) {
+        emit_integer(e, "ts", entry->ts_ms);
+        emit_text(e, "source", bytes_of_str_of(entry->source));
+        emit_text(e, "message_id", bytes_of_str_of(entry->message_id));
+    }
+    emit_end(e);
+}
+
+static void emit_account(struct emit *e, const struct oneid_account *a)
+{
+    emit_object(e, a->counter);
+    emit_integer(e, "balance", a->balance);
+    emit_integer(e, "carried", a->carried);
+    emit_array(e, "lots");
+    for (size_t i = 0; i < a->n_lots; i++) {
+        emit_object(e, NULL);
+        emit_string(e, "last_day", text_of(a->lots[i].last_day).text);
+        emit_integer(e, "amount", a->lots[i].amount);
+        emit_end(e);
+    }
+    emit_end(e);
+    emit_array(e, "entries");
+    for (size_t i = 0; i < a->n_entries; i++)
+        emit_entry(e, &a->entries[i]);
+    emit_end(e);
+    emit_end(e);
+}
+
+static void emit_statement(const struct oneid_result *r)
+{
+    struct emit e;
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    emit_one_id(&e, "one_id", r->one_id);
+    emit_object(&e, "counters");
+    for (size_t i = 0; i < r->n_accounts; i++)
+        emit_account(&e, &r->accounts[i]);
+    emit_end(&e);
+    emit_end(&e);
+}
+
+/* --- for people --- */
+
+static void show_entry(const struct oneid_entry *e, int64_t balance)
+{
+    (void)printf("  ");
+    if (e->is_expiry)
+        (void)printf("%-20s", text_of(e->date).text);
+    else
+        show_time(stdout, e->ts_ms);
+    (void)printf(" %+9" PRId64 " %9" PRId64 "  ", e->amount, balance);
+    if (e->is_expiry) {
+        (void)printf("(expired)\n");
+        return;
+    }
+    show_text(stdout, e->source);
+    (void)printf("%*s ", e->source.len < SOURCE_WIDTH ? SOURCE_WIDTH - (int)e->source.len : 0, "");
+    show_text(stdout, e->message_id);
+    (void)printf("\n");
+}
+
+static void show_account(const struct oneid_account *a)
+{
+    wide_t balance = a->carried;
+    (void)printf("%s = %" PRId64 "\n", a->counter, a->balance);
+    for (size_t i = 0; i < a->n_lots; i++)
+        (void)printf("  %" PRId64 " valid until %s\n", a->lots[i].amount,
+                     text_of(a->lots[i].last_day).text);
+    if (a->n_entries == 0)
+        return;
+    (void)printf("  %-20s %9s %9s  %-*s message\n", "time", "amount", "balance", SOURCE_WIDTH,
+                 "source");
+    if (a->carried != 0)
+        (void)printf("  %-30s %9" PRId64 "\n", "carried", a->carried);
+    for (size_t i = 0; i < a->n_entries; i++) {
+        balance += a->entries[i].amount;
+        show_entry(&a->entries[i], wide_bounded(balance));
+    }
+}
+
+static void show_statement(const struct oneid_result *r)
+{
+    char id[17];
+    oneid_format(r->one_id, id);
+    (void)printf("One-ID %s\n", id);
+    for (size_t i = 0; i < r->n_accounts; i++)
+        show_account(&r->accounts[i]);
+}
