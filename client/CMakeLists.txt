@@ -5,7 +5,7 @@ include(CMakePackageConfigHelpers)
 
 oneid_layer(client
     HEADERS include/oneid/oneid.h include/oneid/people.h
-    SOURCES blocking.c client.c flight.c graph.c nodes.c people.c result.c status.c submit.c turn.c watch.c
+    SOURCES blocking.c client.c flight.c graph.c nodes.c people.c points.c result.c status.c submit.c turn.c watch.c
     USES oneid_base oneid_cluster oneid_proto)
 
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/oneid.map)

@@ -22,10 +22,11 @@ enum error_code builder_profile(struct builder *b, struct bytes packed, struct o
 /* To add to a result of a blocking call. */
 struct builder builder_of_result(struct oneid_result *result);
 
-/* --- graph.c: other aspects; the same errors --- */
+/* --- graph.c, points.c: other aspects; the same errors --- */
 enum error_code builder_graph(struct builder *b, const struct response *r,
                               struct oneid_result *out);
 enum error_code builder_receipt(struct builder *b, const struct response *r,
                                 struct oneid_result *out);
+enum error_code builder_statement(struct builder *b, const struct response *r, struct oneid_result *out);
 
 #endif

@@ -117,7 +117,7 @@ struct oneid_result *result_fail(struct oneid_result *r, enum oneid_code code, c
 struct oneid_result *result_if_not_found(struct oneid_result *r, const char *text);
 
 /* --- people.c --- */
-/* A graph, preview or receipt: of the person of ids[0], or without ids of `profile`. */
+/* Another aspect than the profile: of the person of ids[0], or without ids of `profile`. */
 struct oneid_result *people_ask(struct oneid_client *c, enum aspect aspect,
                                 const struct oneid_identity *ids, size_t n, one_id profile);
 

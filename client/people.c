@@ -36,6 +36,8 @@ static struct oneid_result *run(struct oneid_client *c, struct request r,
 
 static bool has_aspect(const struct oneid_result *r, enum aspect aspect)
 {
+    if (aspect == ASPECT_STATEMENT) /* it may have no accounts */
+        return true;
     if (aspect == ASPECT_RECEIPT)
         return r->receipt != NULL;
     return aspect == ASPECT_GRAPH ? r->graph != NULL : r->preview != NULL;

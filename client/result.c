@@ -153,6 +153,8 @@ static enum error_code unpack_view(struct builder *b, const struct response *r,
     struct oneid_profile *profile;
     if (r->aspect == ASPECT_RECEIPT)
         return builder_receipt(b, r, out);
+    if (r->aspect == ASPECT_STATEMENT)
+        return builder_statement(b, r, out);
     if (r->aspect != ASPECT_PROFILE)
         return builder_graph(b, r, out);
     enum error_code rc = builder_profile(b, r->view, &profile);

@@ -328,6 +328,25 @@ static void test_check_finds_a_missing_block(void **state)
     assert_int_equal(world_run_at(w, 2, &(struct command){.type = COMMAND_CHECK}).n_counts, 1);
 }
 
+static void test_an_unlink_parts_lots_and_an_erasure_drops_the_ledger(void **state)
+{
+    struct world *w = *state;
+    struct identity ids[] = {id_of(w, 1), id_of(w, 2)};
+    SEND(w, .who = {1}, .add = 100, .age_days = 30);
+    SEND(w, .who = {2}, .add = 20);
+    struct command c = {.type = COMMAND_UNLINK, .ids = ids, .n_ids = 2};
+    c.profile = SEND(w, .who = {2, 1}, .spend = 50).profile;
+    assert_int_equal(world_run(w, &c).status, REPLY_PARTED);
+    assert_int_equal(count(w, "points = 100 or points = -30"), 2);
+    assert_int_equal(statement(w, 2).n_entries, 2);
+    assert_short(SEND(w, .who = {2}, .spend = 1), -30);
+    go_to_day(w, today(w) + 40);
+    assert_int_equal(count(w, "points = 0 or points = 20"), 2);
+    c = (struct command){.type = COMMAND_ERASE, .profile = c.profile};
+    assert_int_equal(world_run(w, &c).status, REPLY_ERASING);
+    world_check(w);
+}
+
 /* --- against a model that throws expired points away --- */
 
 enum { PEOPLE = 40, HORIZON = 64 };
@@ -470,6 +489,7 @@ int main(void)
         TEST(test_mistakes_in_expiring_are_refused),
         TEST(test_a_long_ledger_is_bounded_and_still_adds_up),
         TEST(test_check_finds_a_missing_block),
+        TEST(test_an_unlink_parts_lots_and_an_erasure_drops_the_ledger),
         TEST(test_random_deals_days_and_merges),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

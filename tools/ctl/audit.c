@@ -46,8 +46,8 @@ static void show_named(const char *before, const struct oneid_identity *id)
 {
     if (!id->ns)
         return;
-    (void)printf("%s%s:", before, id->ns);
-    show_text(stdout, id->value);
+    (void)fputs(before, stdout);
+    show_identity(stdout, id);
 }
 
 static void show_line(const struct oneid_refused_line *l)

@@ -120,6 +120,8 @@ static const struct command COMMANDS[] = {
      "Deletes a person with all their data", ERASE_HELP, run_erase},
     {"erased", "KEY", 1, TAKES_ROUTER, "The receipt of an erase, and which nodes' files are clean",
      NULL, run_erased},
+    {"points", "KEY", 1, TAKES_ROUTER,
+     "A person's balances, their entries, and the points that will expire", NULL, run_points},
     {"count", "EXPR", 1, TAKES_ROUTER | TAKES_EXPLAIN | TAKES_STALE,
      "How many members satisfy a segment expression",
      "  --explain          how the answer came about: terms, strategies, times\n", run_count},

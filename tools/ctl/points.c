@@ -1,11 +1,13 @@
 /* points: a person's statement. */
 #include "commands.h"
+#include "person.h"
 #include "session.h"
 #include "show.h"
 
 #include <base/wide.h>
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 enum { SOURCE_WIDTH = 12 };
 
@@ -115,4 +117,27 @@ static void show_statement(const struct oneid_result *r)
     (void)printf("One-ID %s\n", id);
     for (size_t i = 0; i < r->n_accounts; i++)
         show_account(&r->accounts[i]);
+}
+
+/* --- the command --- */
+
+int run_points(const struct options *o)
+{
+    struct person_key key;
+    struct session s;
+    if (!person_parse_key(o->args[0], &key))
+        return EXIT_USAGE;
+    int rc = session_open(&s, o);
+    if (rc == EXIT_OK) {
+        struct oneid_result *r =
+            oneid_points(s.client, key.id, key.one_id);
+        rc = result_check(r);
+        if (rc == EXIT_OK && o->json)
+            emit_statement(r);
+        else if (rc == EXIT_OK)
+            show_statement(r);
+        oneid_result_free(r);
+    }
+    session_close(&s);
+    return rc;
 }

@@ -174,6 +174,29 @@ struct oneid_profile {
         *current; /* the newest of each namespace with `over_limit: newest` */
     size_t n_current;
 };
+/* A day of the cluster's time zone. */
+struct oneid_date {
+    int year, month, day;
+};
+struct oneid_lot {
+    struct oneid_date last_day; /* on which the points can be spent */
+    int64_t amount;
+};
+struct oneid_entry {
+    bool is_expiry; /* then it has an amount and a date only: the lot's last day */
+    struct oneid_date date;
+    int64_t ts_ms, amount;
+    struct oneid_str source, message_id;
+};
+/* One counter of a statement. `carried` plus the entries is the balance. */
+struct oneid_account {
+    const char *counter;
+    int64_t balance, carried;
+    const struct oneid_lot *lots; /* that will expire, by day */
+    size_t n_lots;
+    const struct oneid_entry *entries; /* oldest first */
+    size_t n_entries;
+};
 struct oneid_group {
     struct oneid_str value; /* refresh: the segment's name */
     bool none;              /* the members without a value */
@@ -379,7 +402,9 @@ struct oneid_result {
     /* Counts of segments may be off by so many people, up or down, for merges between shards that
      * went on meanwhile; `partial` ones have no such bound. Stats: merges under way. */
     uint64_t in_flight_merges;
-    bool partial; /* a shard did not answer */
+    bool partial;                         /* a shard did not answer */
+    const struct oneid_account *accounts; /* oneid_points */
+    size_t n_accounts;
     const struct oneid_group *groups;
     size_t n_groups;
     const uint64_t *members;
@@ -482,6 +507,10 @@ ONEID_API struct oneid_result *oneid_resolve(struct oneid_client *c,
 ONEID_API struct oneid_result *oneid_profile_of_identity(struct oneid_client *c,
                                                          const struct oneid_identity *id);
 ONEID_API struct oneid_result *oneid_profile_of_one_id(struct oneid_client *c, uint64_t one_id);
+/* The person's statement, with the newest 10,000 entries (docs/points.md). By One-ID when `id` is
+ * NULL. */
+ONEID_API struct oneid_result *oneid_points(struct oneid_client *c, const struct oneid_identity *id,
+                                            uint64_t one_id);
 ONEID_API struct oneid_result *oneid_count(struct oneid_client *c, const char *expr);
 /* A page of at most `limit` members; cursor NULL or "": from the start. */
 ONEID_API struct oneid_result *oneid_list(struct oneid_client *c, const char *expr,
