@@ -54,7 +54,7 @@ uint64_t identity_digest(struct identity i)
 {
     if (i.ns == NAMESPACE_DIGEST && i.value.len == IDENTITY_DIGEST_SIZE)
         return bytes_load_u64(i.value.data);
-    return identity_hash(i);
+    return identity_hash(i) + hash_u64(i.ns); /* a seed alone only permutes short values */
 }
 
 struct identity identity_of_digest(uint64_t digest, uint8_t room[IDENTITY_DIGEST_SIZE])

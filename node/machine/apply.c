@@ -117,7 +117,10 @@ static bool answer_barred(struct applying *a, enum refusal reason, one_id owner)
         return false;
     }
     *a->out = (struct reply){.status = REPLY_DUP, .profile = owner};
-    a->out->refused = arena_alloc(a->arena, a->c->n_ids * sizeof *a->out->refused);
+    a->out->refused =
+        arena_alloc(a->arena, (a->c->n_ids + a->c->n_skips) * sizeof *a->out->refused);
+    for (size_t i = 0; a->out->refused && i < a->c->n_skips; i++)
+        a->out->refused[a->out->n_refused++] = a->c->skips[i];
     for (size_t i = 0; a->out->refused && i < a->c->n_ids; i++)
         a->out->refused[a->out->n_refused++] = (struct skip){a->c->ids[i], reason};
     a->m->counters.duplicates++;

@@ -198,8 +198,10 @@ void erase_forget(struct machine *m, const struct command *c, struct reply *out)
         reply_fail(out, ERR_MALFORMED, "notice of the identities to forget");
         return;
     }
-    if (n.cause != CAUSE_FREED)
+    if (n.cause != CAUSE_FREED) {
         erase_mark_files(m);
+        m->forgot_at = m->clock;
+    }
     one_id leftover = n.cause != CAUSE_FREED && n.rec.n_ids > 0 ? find_leftover(m, &n) : 0;
     if (leftover) {
         *out = (struct reply){.status = REPLY_BUSY, .other = leftover};

@@ -436,6 +436,10 @@ void merge_done(struct machine *m, const struct command *c, struct reply *out)
         erase_finish(m, &l, c->content, out);
     if (!is_merging_at(&l, c))
         return;
+    /* FORGET does not recognise a copy of the erased person whose identities were all freed. */
+    const struct flight_entry *f = m->forgot_at ? flight_find(&m->flight, l.id) : NULL;
+    if (f && f->began <= m->forgot_at)
+        erase_mark_files(m);
     if (!l.rec.born_merging)
         emit_remove(m, l.id);
     profile_move(m, &l, may_be_forgotten(m, &l) ? PROFILE_ABSENT : PROFILE_REDIRECT);

@@ -33,10 +33,11 @@ static struct verdict judge(const struct machine *m, struct bytes view, struct b
     return v;
 }
 
-/* Another hash than that of the message when it counts. */
+/* Another hash than that of the message when it counts. Not by another seed: with seeds that are
+ * close, XXH3 gives the hashes of short texts to their neighbours. */
 static uint64_t refusal_hash(const struct command *c)
 {
-    return hash64_seed(c->message_id, ~c->scope);
+    return ~hash64_seed(c->message_id, c->scope);
 }
 
 static void remember_refusal(struct machine *m, struct profile *p, const struct command *c)

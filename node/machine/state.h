@@ -31,6 +31,7 @@ struct machine {
     uint32_t last_seq;
     uint64_t next_handle, next_refused;
     uint64_t barriers;           /* ever written; without any, new identities need no look-up */
+    msec_t forgot_at;            /* when the notice of an erase last came */
     uint64_t erasures;           /* machine_erasures */
     struct shard_stats counters; /* those that the machine keeps */
     bool dirty;                  /* something of the above is to be written */

@@ -135,7 +135,7 @@ class Changes(People, SharedClusterTest):
         self.assertEqual(self.points(b), 583)
         left = c.json("unlink", a, b, "--yes")["one_id"]
         self.assertEqual((self.get(a), self.get(b)), (seen["stays"], dict(seen["leaves"], one_id=left)))
-        self.assertEqual([json.loads(line)["one_id"] for line in c.ctl(*watch).stdout.splitlines()], [left])
+        self.assertEqual([e["one_id"] for e in map(json.loads, c.ctl(*watch).stdout.splitlines()) if "one_id" in e], [left])
 
     def on_terminal(self, args, answer, meanwhile=lambda: None):
         ours, theirs = pty.openpty()
@@ -165,7 +165,7 @@ class Changes(People, SharedClusterTest):
         self.send("re1", 900, openid="re-old", phone=phone)
         self.send("re2", 7, phone=phone)
         self.send("re3", 1, member="re-new")
-        people = c.stats()["total"]["profiles"]
+        people = c.stats()["profiles"]
         self.fails("new owner", "free", f"phone:{phone}", "--to", "member:re-typo", "--yes")
         self.fails("unlink them", "free", f"phone:{phone}", "--to", "openid:re-old", "--yes")
         for _ in range(2):
@@ -174,7 +174,7 @@ class Changes(People, SharedClusterTest):
         self.send("re4", 10, openid="re-old", phone=phone)
         self.send("re5", 2, phone=phone)
         self.assertEqual((self.points("openid:re-old"), self.points("member:re-new")), (917, 3))
-        self.assertEqual(c.stats()["total"]["profiles"], people)
+        self.assertEqual(c.stats()["profiles"], people)
         self.assertNotIn(phone, c.ctl("graph", "openid:re-old").stdout)
         self.assertEqual(c.json("why", "openid:re-old", "member:re-new")["apart"][0]["action"], "free")
 
@@ -191,12 +191,12 @@ class Changes(People, SharedClusterTest):
         self.send("er2", 6, member="er-b", phone=phone)
         self.assertIn(phone, c.ctl("refused", "--limit", "1000").stdout)
         receipt = c.json("erase", "member:er-a", "--yes")
-        people = c.stats()["total"]["profiles"]
+        people = c.stats()["profiles"]
         self.is_nobody(receipt["one_id"])
         self.assertIn("was erased", self.send("er1", 5, member="er-a", phone=phone, check=False).stderr)
         self.assertIn("was erased", self.send("er3", order="er-o", phone=phone, ts=receipt["ts"] - 1, check=False).stderr)
         self.send("er4", 1, member="er-b", phone=phone, ts=receipt["ts"] - 1)
-        self.assertEqual((c.stats()["total"]["profiles"], self.points("member:er-b")), (people, 7))
+        self.assertEqual((c.stats()["profiles"], self.points("member:er-b")), (people, 7))
         self.assertNotIn(phone, c.ctl("refused", "--limit", "1000").stdout)
         self.assertEqual(c.json("erase", f"phone:{phone}", "--yes")["ts"], receipt["ts"])
         self.send("er5", 2, member="er-a", ts=receipt["ts"] + 1)

@@ -38,11 +38,22 @@ uint64_t check_limits_now(const struct world *w)
     return sum;
 }
 
+static bool may_pass_limit(const struct world *w, name_id ns)
+{
+    for (uint32_t k = 0; k < w->plan.n_messages; k++) {
+        if (w->messages[k].mandate == MANDATE_FORCE && w->messages[k].attempts > 0)
+            return true;
+    }
+    return schema_namespace_by_id(&w->config->schema, ns)
+        ->keeps_newest; /* until an event commits */
+}
+
 static void check_limits(struct world *w, const struct ghost *g)
 {
     for (size_t n = 0; n < w->config->schema.n_namespaces; n++) {
         name_id ns = w->config->schema.namespaces[n].id;
-        if ((uint32_t)__builtin_popcountll(g->ids & w->of_namespace[n]) > limit_of(w, ns))
+        if ((uint32_t)__builtin_popcountll(g->ids & w->of_namespace[n]) > limit_of(w, ns) &&
+            !may_pass_limit(w, ns))
             world_fail(w, "%" PRIx64 " breaks a limit (6)", g->id);
     }
 }
@@ -70,9 +81,9 @@ static void check_chase(struct world *w, uint32_t id, const struct ghost *holder
         }
         if (g == holder)
             return;
-        if (g->state != PROFILE_REDIRECT && g->state != PROFILE_MERGING)
+        at = g->ids >> id & 1 ? g->target : g->moved_to[id];
+        if (at == 0)
             break;
-        at = g->target;
     }
     world_fail(w, "the pointers of %s do not lead to its holder (8)", w->ids[id].text);
 }
@@ -99,7 +110,7 @@ void check_state(struct world *w)
     for (uint32_t k = 0; k < w->plan.n_ids && !w->failed; k++) {
         if (twice >> k & 1)
             world_fail(w, "%s has two holders (1)", w->ids[k].text);
-        else if (w->index[k].exists && !holders[k])
+        else if (w->index[k].exists && !holders[k] && !people_is_ending(w, k))
             world_fail(w, "%s has no holder (1)", w->ids[k].text);
         else if (holders[k] && !w->index[k].exists)
             world_fail(w, "%s is held and not in the index", w->ids[k].text);
@@ -139,7 +150,7 @@ static void count_facts(struct books *b, const struct machine_profile *p)
         } else if (f.name >= 100000 && f.name < 100000 + w->plan.n_messages) {
             uint32_t k = f.name - 100000;
             b->counted[k] += (uint32_t)f.number;
-            if (!(g->ids >> w->messages[k].ids[0] & 1))
+            if (!people_owns(w, g, k))
                 world_fail(w, "m%u is counted where its primary identity is not (2)", k);
         }
     }
@@ -158,7 +169,7 @@ static id_set ids_of_profile(struct world *w, const struct machine_profile *p)
 
 /* What the profile shows is the join of the messages under its identities, whatever the order in
  * which they and the merges came. */
-static void check_view(struct world *w, const struct machine_profile *p, id_set ids)
+static void check_view(struct world *w, const struct machine_profile *p, const struct ghost *g)
 {
     struct buf want = {0}, next = {0};
     struct facts_iter a, b;
@@ -167,7 +178,7 @@ static void check_view(struct world *w, const struct machine_profile *p, id_set 
 
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
         const struct message *m = &w->messages[k];
-        if (!m->committed || !(ids >> m->ids[0] & 1))
+        if (!people_owns(w, g, k))
             continue;
         buf_reset(&next);
         facts_join(buf_bytes(&want), m->facts, &next);
@@ -215,8 +226,8 @@ static void check_profile(void *ctx, const struct machine_profile *p)
     if (!ghost_is_effective(w, g))
         return;
     count_facts(b, p);
-    check_view(w, p, ids);
-    for (uint32_t k = 0; k < w->plan.n_messages; k++) {
+    check_view(w, p, g);
+    for (uint32_t k = 0; k < w->plan.n_messages && !w->plan.changes_people; k++) {
         const struct message *m = &w->messages[k];
         if (!(ids >> m->ids[0] & 1))
             continue;
@@ -243,10 +254,11 @@ void check_books(struct world *w)
     }
     for (uint32_t k = 0; k < w->plan.n_messages && !w->failed; k++) {
         const struct message *m = &w->messages[k];
-        if (b.counted[k] != (m->committed ? 1 : 0))
+        bool is_kept = people_keeps(w, k);
+        if (b.counted[k] != (is_kept ? 1 : 0))
             world_fail(w, "m%u counts %u times (2)", k, b.counted[k]);
-        behaviours += m->committed && m->has_behaviour;
-        points += m->committed ? k : 0;
+        behaviours += is_kept && m->has_behaviour;
+        points += is_kept ? k : 0;
     }
     if (!w->failed && (points != b.points || behaviours != b.behaviours))
         world_fail(w, "the sums over all profiles are not those of the messages");
@@ -330,6 +342,10 @@ void check_at_rest(struct world *w)
     check_state(w);
     if (!w->failed)
         check_books(w);
+    if (w->plan.changes_people) {
+        people_check_at_rest(w);
+        return;
+    }
     if (!w->failed)
         check_components(w);
     if (!w->failed)

@@ -2,6 +2,7 @@
 
 #include <base/hash.h>
 #include <proto/facts.h>
+#include <proto/points.h>
 #include <proto/request.h>
 
 #include <assert.h>
@@ -104,15 +105,17 @@ static void make_facts(struct world *w, uint32_t k)
     struct schema *schema = &w->config->schema;
     struct facts_builder b;
     struct buf out = {0};
-    char tag[16], city[16];
+    char tag[16], city[24];
     struct fact latest = {.kind = FACT_LATEST, .ts = m->ts, .type = FACT_TEXT};
 
     snprintf(tag, sizeof tag, "t%u", k);
-    snprintf(city, sizeof city, "c%u", k);
+    snprintf(city, sizeof city, "c%u%s", k, w->plan.changes_people ? "#mark" : "");
     facts_builder_init(&b, &w->arena);
     add_fact(&b, FACT_SUM, 100000 + k, NULL, 0, 1);
     add_fact(&b, FACT_SUM, schema_trait_by_name(schema, bytes_of_str("points"))->id, NULL, 0, k);
     add_fact(&b, FACT_TAG, 0, tag, m->ts, 1);
+    if (m->cash)
+        add_fact(&b, FACT_SUM, name_id_of(NAME_TRAIT, bytes_of_str("cash")), NULL, 0, m->cash);
     latest.name = schema_trait_by_name(schema, bytes_of_str("city"))->id;
     latest.text = bytes_of_str(city);
     facts_builder_add(&b, &latest);
@@ -141,6 +144,26 @@ static void make_behaviour(struct world *w, struct message *m)
     buf_free(&out);
 }
 
+/* Some are operators' links, some earn or spend, some are newer than any erase. */
+static void vary_message(struct world *w, struct message *m)
+{
+    struct buf out = {0};
+
+    if (world_chance(w, 500))
+        m->ts += INT64_C(100) * MSEC_PER_DAY;
+    if (m->n_ids == 2 && world_chance(w, 500)) {
+        snprintf(m->text, sizeof m->text, "link%u", (unsigned)(m - w->messages));
+        m->mandate = w->seed % 2 && world_chance(w, 500) ? MANDATE_FORCE : MANDATE_OPERATOR;
+        m->n_bridging = m->mandate == MANDATE_FORCE ? 2 : m->n_bridging;
+    } else if (world_chance(w, 400)) {
+        m->cash = world_chance(w, 500) ? 100 : -100;
+        booking_put(&out, &(struct booking){name_id_of(NAME_TRAIT, bytes_of_str("cash")),
+                                            m->cash < 0, m->cash});
+        m->bookings = arena_copy(&w->arena, buf_bytes(&out));
+        buf_free(&out);
+    }
+}
+
 void client_plan(struct world *w)
 {
     struct rng rng = rng_of_seed(w->seed); /* its own: seeds stay what they are */
@@ -152,6 +175,8 @@ void client_plan(struct world *w)
         choose_ids(w, m);
         if (k > 0 && rng_below(&rng, 10) == 0)
             make_copy(w, k, &rng);
+        if (w->plan.changes_people)
+            vary_message(w, m);
         make_facts(w, k);
         if (rng_below(&w->rng, 3) == 0)
             make_behaviour(w, m);
@@ -191,6 +216,13 @@ void client_on_answer(struct world *w, uint32_t message, const struct saga_answe
 {
     struct message *m = &w->messages[message];
 
+    if ((a->code == ERR_ERASED && w->seen.erases) || (a->code == ERR_SHORT && m->cash < 0) ||
+        (a->code == ERR_NOT_FOUND && m->mandate)) {
+        w->seen.replays += a->code == ERR_ERASED;
+        w->seen.shorts += a->code == ERR_SHORT;
+        client_on_acked(w, message);
+        return;
+    }
     if (a->code != ERR_OK) {
         if (!error_is_retryable(a->code))
             world_fail(w, "m%u is answered %s", message, error_name(a->code));
@@ -243,14 +275,17 @@ uint32_t client_ask(struct world *w, uint32_t id)
                           .want_profile = rng_below(&w->rng, 3) != 0,
                           .acks = w->acks,
                           .asked_at = w->steps};
-    if (id >= w->plan.n_ids) {
+    if (id >= w->plan.n_ids || (w->plan.changes_people && world_chance(w, 300))) {
         d->id = IDS_MAX;
         d->message = some_told(w);
         if (d->message < MESSAGES_MAX)
             d->profile = w->messages[d->message].told;
         d->want_profile = true;
     }
-    return w->n_reads++;
+    w->n_reads++;
+    if (w->plan.changes_people)
+        sights_note(w);
+    return w->n_reads - 1;
 }
 
 static id_set ids_of_view(struct world *w, const struct profile_view *v)
@@ -356,7 +391,10 @@ void client_on_read(struct world *w, uint32_t read, const struct saga_answer *a)
     if (a->code == ERR_NOT_FOUND) {
         d->answered = true;
         d->shown = d->id < IDS_MAX;
-        check_not_found(w, d, read);
+        if (w->plan.changes_people)
+            sights_check(w, read, 0, 0);
+        else
+            check_not_found(w, d, read);
         return;
     }
     if (a->code != ERR_OK) {
@@ -367,7 +405,9 @@ void client_on_read(struct world *w, uint32_t read, const struct saga_answer *a)
     d->answered = true;
     if (!d->want_profile) {
         const struct ghost *g = ghost_find(w, a->profile);
-        if (!g || (d->id < IDS_MAX && !(g->ids >> d->id & 1)))
+        if (w->plan.changes_people)
+            sights_check(w, read, a->profile, 0);
+        else if (!g || (d->id < IDS_MAX && !(g->ids >> d->id & 1)))
             world_fail(w, "read %u resolves to a profile that never held it", read);
         return;
     }
@@ -380,5 +420,8 @@ void client_on_read(struct world *w, uint32_t read, const struct saga_answer *a)
                    v->id);
     d->shown = true;
     take_tags(w, d, read, v);
-    check_view(w, d, read, v);
+    if (w->plan.changes_people)
+        sights_check(w, read, a->profile, ids_of_view(w, v));
+    else
+        check_view(w, d, read, v);
 }

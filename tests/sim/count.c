@@ -13,9 +13,7 @@ enum { LISTING_SLOT = 1, PAGE = 3 };
 /* Is it a person with a phone? One that is only claimed is nobody yet. */
 static bool is_counted(struct world *w, const struct ghost *g)
 {
-    bool is_claim = g->state == PROFILE_MERGING && g->born_merging;
-
-    return (g->ids & w->of_namespace[PHONE]) && !is_claim && ghost_is_effective(w, g);
+    return (g->ids & w->of_namespace[PHONE]) && ghost_is_person(w, g);
 }
 
 void count_note(struct world *w)
@@ -223,7 +221,7 @@ void count_ask_shard(struct world *w, uint32_t slot, uint32_t shard, uint32_t ca
 void count_open(struct world *w)
 {
     w->count_rng = rng_of_seed(w->seed);
-    for (uint32_t i = 0; i < COUNTS_MAX; i++)
+    for (uint32_t i = 0; i < (w->plan.changes_people ? LISTING_SLOT : COUNTS_MAX); i++)
         world_schedule(w, soon(w, 60), EVENT_COUNT)->a = i;
 }
 

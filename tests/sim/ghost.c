@@ -62,12 +62,17 @@ bool ghost_is_effective(struct world *w, const struct ghost *g)
 {
     const struct ghost *target;
 
-    if (!g->exists || g->state == PROFILE_REDIRECT || g->state == PROFILE_ERASED)
+    if (!g->exists || g->state > PROFILE_MERGING)
         return false;
     if (g->state == PROFILE_LIVE)
         return true;
     target = ghost_find(w, g->target);
     return !(target && target->exists && has_absorbed(target, g->id));
+}
+
+bool ghost_is_person(struct world *w, const struct ghost *g)
+{
+    return !g->born_merging && ghost_is_effective(w, g);
 }
 
 /* --- how a profile may change --- */
@@ -112,7 +117,7 @@ static void check_freeze(struct world *w, const struct ghost *now, const struct 
 {
     if (now->target >= now->id)
         world_fail(w, "%" PRIx64 " merges into a younger profile (5)", now->id);
-    for (size_t i = 0; i < c->n_ids && c->type == COMMAND_FREEZE; i++) {
+    for (size_t i = 0; i < c->n_ids && c->type == COMMAND_FREEZE && !c->mandate; i++) {
         uint32_t id = world_id_of(w, c->ids[i]);
         if (id == IDS_MAX || !w->ids[id].bridges)
             world_fail(w, "a shared key is the evidence of a merge");
@@ -122,48 +127,27 @@ static void check_freeze(struct world *w, const struct ghost *now, const struct 
 
 static bool move_is_allowed(uint8_t from, uint8_t to, enum command_type by)
 {
-    switch (by) {
-    case COMMAND_APPLY: /* a merge inside the shard */
-        return from == PROFILE_LIVE && to == PROFILE_REDIRECT;
+    switch ((int)by) {
+    case COMMAND_APPLY: /* a merge inside the shard, or a profile that is discarded */
+        return from == PROFILE_LIVE && (to == PROFILE_REDIRECT || to == PROFILE_ERASING);
     case COMMAND_FREEZE:
         return from == PROFILE_LIVE && to == PROFILE_MERGING;
     case COMMAND_DONE:
-        return from == PROFILE_MERGING && to == PROFILE_REDIRECT;
+        return (from == PROFILE_MERGING && to == PROFILE_REDIRECT) ||
+               (from == PROFILE_ERASING && to == PROFILE_ERASED);
     case COMMAND_ABORT:
         return from == PROFILE_MERGING && to == PROFILE_LIVE;
-    case COMMAND_CLAIM:
-    case COMMAND_ABSORB:
-    case COMMAND_REPAIR:
-    case COMMAND_DROP:
-    case COMMAND_LOCATE:
-    case COMMAND_GET:
-    case COMMAND_SWEEP:
-    case COMMAND_STATS:
-    case COMMAND_REFUSED:
-    case COMMAND_CHECK:
-    case COMMAND_SEGMENT_DEFINE:
-    case COMMAND_SEGMENT_DROP:
-    case COMMAND_SEGMENT_SYNC:
-    case COMMAND_DAY:
-    case COMMAND_WATCH_START:
-    case COMMAND_WATCH_STOP:
-    case COMMAND_MAP:
-    case COMMAND_SCHEMA:
-    case COMMAND_WATCH_READ:
-    case COMMAND_SEGMENTS:
-    case COMMAND_LEAD:
-    case COMMAND_RESYNC:
-    case COMMAND_REFRESH:
-    case COMMAND_OVERLAP:
-    case COMMAND_ROWS:
-    case COMMAND_HOLD:
-    case COMMAND_COUNT:
-    case COMMAND_LIST:
-    case COMMAND_BREAKDOWN:
-    case COMMAND_TYPE_END:
-        break;
+    case COMMAND_ERASE:
+        return from == PROFILE_LIVE && to == PROFILE_ERASING;
+    default:
+        return false;
     }
-    return false;
+}
+
+static bool may_part(const struct world *w, const struct command *c)
+{
+    return c->type == COMMAND_UNLINK || c->type == COMMAND_FREE ||
+           (c->type == COMMAND_APPLY && w->plan.keeps_newest);
 }
 
 static void check_change(struct world *w, const struct ghost *was, const struct ghost *now,
@@ -185,7 +169,7 @@ static void check_change(struct world *w, const struct ghost *was, const struct 
         check_freeze(w, now, c);
     if (now->state == PROFILE_LIVE && (now->ids & ~was->ids))
         check_ids_rise(w, now);
-    if (was->exists && (was->ids & ~now->ids))
+    if (was->exists && (was->ids & ~now->ids) && !may_part(w, c))
         world_fail(w, "%" PRIx64 " lost an identity", now->id);
 }
 
@@ -195,8 +179,9 @@ static void check_dropped(struct world *w, const struct ghost *was, const struct
 {
     bool forgotten = (c->type == COMMAND_DONE || c->type == COMMAND_ABORT) && was->born_merging &&
                      was->state == PROFILE_MERGING;
+    bool freed = c->type == COMMAND_DONE && was->state == PROFILE_ERASING;
 
-    if (!forgotten && !(c->type == COMMAND_DROP && was->state == PROFILE_REDIRECT))
+    if (!forgotten && !freed && !(c->type == COMMAND_DROP && was->state == PROFILE_REDIRECT))
         world_fail(w, "%" PRIx64 " vanishes in state %d by a command of type %d", was->id,
                    (int)was->state, (int)c->type);
     for (uint32_t i = 0; i < w->plan.n_ids; i++) {
@@ -219,6 +204,37 @@ struct refreshing {
     const struct command *command;
 };
 
+static void load_graph(struct world *w, struct ghost *g, const struct record *r)
+{
+    uint8_t room[IDENTITY_DIGEST_SIZE];
+
+    g->is_changed = true;
+    g->n_held = r->n_ids;
+    g->held = world_alloc(w, r->n_ids * sizeof *g->held);
+    for (size_t i = 0; i < r->n_ids; i++)
+        g->held[i] = identity_digest(r->ids[i].id);
+    g->n_edges = r->n_edges;
+    g->edges = world_alloc(w, r->n_edges * sizeof *g->edges);
+    for (size_t i = 0; i < r->n_edges; i++) {
+        const struct record_edge *e = &r->edges[i];
+        g->edges[i] =
+            (struct ghost_edge){e->a, e->b, e->by.message_id.len ? hash64(e->by.message_id) : 0,
+                                e->by.mandate != MANDATE_EVENT};
+    }
+    for (size_t i = 0; i < r->n_moved; i++) {
+        uint32_t id = world_id_of(w, identity_of_digest(r->moved[i].digest, room));
+        if (id < IDS_MAX)
+            g->moved_to[id] = r->moved[i].to;
+    }
+    g->strongest = IDS_MAX;
+    for (size_t n = 0; n < 4 && g->strongest == IDS_MAX; n++) {
+        for (size_t i = 0; i < r->n_ids && r->n_ids <= RECORD_IDS && g->strongest == IDS_MAX; i++) {
+            uint32_t id = world_id_of(w, r->ids[i].id);
+            g->strongest = w->of_namespace[n] >> id & 1 ? id : IDS_MAX;
+        }
+    }
+}
+
 static void load(struct world *w, struct ghost *g, const struct record *r)
 {
     g->exists = true;
@@ -231,7 +247,8 @@ static void load(struct world *w, struct ghost *g, const struct record *r)
     for (size_t i = 0; i < r->n_ids; i++) {
         uint32_t id = world_id_of(w, r->ids[i].id);
         if (id == IDS_MAX) {
-            world_fail(w, "%" PRIx64 " holds an identity from nowhere", g->id);
+            if (!w->plan.changes_people) /* else people.c knows the former ones */
+                world_fail(w, "%" PRIx64 " holds an identity from nowhere", g->id);
             continue;
         }
         g->ids |= UINT64_C(1) << id;
@@ -266,6 +283,8 @@ static bool refresh_one(void *ctx, struct bytes key, struct bytes value)
     if (record_decode(value, &w->scratch, &r)) {
         overflow_fetch_all(w->shards[f->shard].machine, &r);
         load(w, g, &r);
+        if (w->plan.changes_people)
+            load_graph(w, g, &r);
         check_change(w, &was, g, f->command);
     } else {
         world_fail(w, "the record of %" PRIx64 " does not decode", g->id);
@@ -290,7 +309,8 @@ static void refresh_index(struct world *w, uint32_t shard, const struct command 
             continue;
         now.exists =
             machine_index_entry(w->shards[shard].machine, w->ids[i].id, &now.profile, &now.version);
-        if (e->exists && (now.exists ? now.version < e->version : !is_given_back(w, e, c)))
+        if (e->exists && (now.exists ? now.version < e->version
+                                     : !is_given_back(w, e, c) && !people_is_ending(w, i)))
             world_fail(w, "the index version of %s falls (7)", w->ids[i].text);
         *e = now;
     }
@@ -306,7 +326,7 @@ static id_set ids_of(const struct message *m)
 }
 
 /* The message that the command is of: copies have the same message id and other identities. */
-static struct message *message_of(struct world *w, const struct command *c)
+struct message *ghost_message_of(struct world *w, const struct command *c)
 {
     struct message *like = NULL;
     id_set ids = 0;
@@ -335,7 +355,7 @@ static void note_event(struct world *w, const struct command *c, const struct re
 
     w->seen.gotos += r->status == REPLY_GOTO;
     w->seen.dups += r->status == REPLY_DUP;
-    if ((r->status != REPLY_OK && r->status != REPLY_DUP) || !(m = message_of(w, c)))
+    if ((r->status != REPLY_OK && r->status != REPLY_DUP) || !(m = ghost_message_of(w, c)))
         return;
     if (r->status == REPLY_OK && (m->committed || m->is_twin)) {
         world_fail(w, "a message is applied twice (2)");
@@ -380,7 +400,7 @@ static void check_event(struct world *w, const struct command *c, const struct r
     const struct ghost *g = ghost_find(w, r->profile);
     struct message *m;
 
-    if ((r->status != REPLY_OK && r->status != REPLY_DUP) || !(m = message_of(w, c)))
+    if ((r->status != REPLY_OK && r->status != REPLY_DUP) || !(m = ghost_message_of(w, c)))
         return;
     if (!g || !g->exists || (g->ids & m->linked) != m->linked ||
         (r->status == REPLY_OK && g->state != PROFILE_LIVE)) {
@@ -404,8 +424,9 @@ static void check_event(struct world *w, const struct command *c, const struct r
 void ghost_refresh(struct world *w, uint32_t shard, const struct command *c, const struct reply *r)
 {
     struct refreshing f = {w, shard, c};
+    bool is_plain_event = c->type == COMMAND_APPLY && !w->plan.changes_people;
 
-    if (c->type == COMMAND_APPLY)
+    if (is_plain_event)
         note_event(w, c, r);
     else if (c->type == COMMAND_ABSORB)
         note_merge(w, c, r);
@@ -422,6 +443,8 @@ void ghost_refresh(struct world *w, uint32_t shard, const struct command *c, con
         if (c->type == COMMAND_ABORT)
             g->ids = 0;
     }
-    if (c->type == COMMAND_APPLY && !w->failed)
+    if (is_plain_event && !w->failed)
         check_event(w, c, r);
+    if (w->plan.changes_people && !w->failed)
+        people_note(w, c, r);
 }

@@ -13,9 +13,9 @@
 enum { MUTATION_SEEDS = 1500 };
 
 /* Seeds that found something once. */
-static const uint64_t regressions[] = {27,      42,      53,      155,     1024,    1034,
-                                       10675,   502039,  1036656, 1038747, 1013116, 1066481,
-                                       1072002, 2071864, 2083498, 2000630, 5000186, 5000327};
+static const uint64_t regressions[] = {
+    27,      42,      53,      155,     1024,    1034,    10675,   502039,  1036656, 1038747,
+    1013116, 1066481, 1072002, 2071864, 2083498, 2000630, 5000186, 5000327, 7000008};
 
 /* What happened in all seeds. Each of these must have. */
 #define COUNTS(X)                                                                                  \
@@ -36,12 +36,16 @@ static const uint64_t regressions[] = {27,      42,      53,      155,     1024,
     X(checkpoints)                                                                                 \
     X(changes) X(transfers) X(wipes) X(cuts) X(pauses) X(ordered) X(counts) X(bounds) X(clocks)
 #define NEW_COUNTS(X) X(ends) X(damages) X(schemas) /* from seed CHANGES_SCHEMA_FROM on */
+#define PEOPLE_COUNTS(X)                                                                           \
+    X(unlinks)                                                                                     \
+    X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts)          \
+        X(old_ids)
 #define ENV_COUNTS(X) X(installs) X(trims) X(truncations) X(loads)
 
 struct totals {
     uint64_t commands;
 #define FIELD(name) uint64_t name;
-    COUNTS(FIELD) NEW_COUNTS(FIELD) ENV_COUNTS(FIELD)
+    COUNTS(FIELD) NEW_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) ENV_COUNTS(FIELD)
 #undef FIELD
 };
 
@@ -54,6 +58,7 @@ static void add(struct totals *t)
 #define ADD(name) t->name += world.seen.name;
     COUNTS(ADD)
     NEW_COUNTS(ADD)
+    PEOPLE_COUNTS(ADD)
 #undef ADD
 #define ADD(name) t->name += world.env.counts.name;
     ENV_COUNTS(ADD)
@@ -106,6 +111,9 @@ static bool is_lively(const struct totals *t, uint64_t first, uint64_t seeds)
     if (first >= CHANGES_SCHEMA_FROM) {
         NEW_COUNTS(SHOW)
     }
+    if (first >= CHANGES_PEOPLE_FROM) {
+        PEOPLE_COUNTS(SHOW)
+    }
 #undef SHOW
     printf("\n");
     return seeds < 100 || all;
@@ -137,7 +145,7 @@ static uint64_t first_seed(enum mutation m)
         [MUTATION_INSTALL_NOTHING] = 283, [MUTATION_LEADER_CLOCK] = 36,
     };
 
-    return list[m] ? list[m] : 1;
+    return (m >= MUTATION_EPOCH_OPEN ? CHANGES_PEOPLE_FROM : 0) + (list[m] ? list[m] : 1);
 }
 
 static int run_mutations(void)
@@ -145,10 +153,10 @@ static int run_mutations(void)
     int failures = 0;
 
     for (enum mutation m = MUTATION_NONE + 1; m < MUTATION_END; m++) {
-        uint64_t seed = first_seed(m), hash;
-        while (seed <= MUTATION_SEEDS && run(seed, m, false, &hash, NULL))
+        uint64_t seed = first_seed(m), last = seed + MUTATION_SEEDS, hash;
+        while (seed <= last && run(seed, m, false, &hash, NULL))
             seed++;
-        if (seed > MUTATION_SEEDS) {
+        if (seed > last) {
             printf("FAILED: not noticed: %s\n", mutation_name(m));
             failures++;
         } else {

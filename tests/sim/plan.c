@@ -12,12 +12,19 @@ static uint32_t pick(struct world *w, const uint32_t *list, size_t n)
 #define PICK(w, ...)                                                                               \
     pick(w, (const uint32_t[]){__VA_ARGS__}, sizeof((const uint32_t[]){__VA_ARGS__}) / 4)
 
+static bool is_of_replicas(enum mutation m)
+{
+    return m >= MUTATION_ACK_UNCOMMITTED && m < MUTATION_EPOCH_OPEN;
+}
+
 /* Big groups are dear: they get fewer shards, and fewer messages. */
 static void plan_groups(struct world *w)
 {
     struct plan *p = &w->plan;
 
-    p->n_replicas = w->mutation >= MUTATION_ACK_UNCOMMITTED ? 3 : PICK(w, 1, 1, 3, 3, 3, 5);
+    p->n_replicas = is_of_replicas(w->mutation) ? 3 : PICK(w, 1, 1, 3, 3, 3, 5);
+    if (w->seed >= CHANGES_PEOPLE_FROM)
+        p->n_replicas = w->seed % 8 == 0 ? 3 : 1;
     p->n_shards = world_between(w, 2, p->n_replicas == 1 ? SHARDS_MAX : 3);
     p->n_nodes = p->n_replicas + (p->n_replicas == 1 ? 2 : world_between(w, 0, 2));
     p->checkpoint_every = PICK(w, 5, 12, 40, 100000);
@@ -84,10 +91,25 @@ static void plan_rough(struct world *w)
     w->env.disk_max = 150;
 }
 
+/* Few identities, so that operators and events meet. */
+static void plan_people(struct world *w)
+{
+    struct plan *p = &w->plan;
+
+    p->changes_people = true;
+    p->changes_schema = w->seed % 10 == 1 && w->mutation == MUTATION_NONE;
+    p->keeps_newest = w->seed % 3 == 0;
+    p->n_ids = world_between(w, 4, w->seed % 7 == 0 ? IDS_MAX : 16);
+    p->n_messages = world_between(w, 10, p->n_ids > 16 ? 70 : 35);
+    p->n_reads = world_between(w, 10, 80);
+    p->n_changes = world_between(w, 2, CHANGES_MAX);
+    p->digest_every = 16;
+}
+
 void plan_make(struct world *w)
 {
     struct plan *p = &w->plan;
-    bool is_rough = w->mutation >= MUTATION_ACK_UNCOMMITTED;
+    bool is_rough = is_of_replicas(w->mutation);
     bool faults = rng_below(&w->rng, 8) != 0 || is_rough;
 
     plan_groups(w);
@@ -106,6 +128,8 @@ void plan_make(struct world *w)
     p->jumps = world_between(w, 0, 2);
     p->changes_schema =
         w->seed >= CHANGES_SCHEMA_FROM && w->seed % 3 != 0 && w->mutation == MUTATION_NONE;
+    if (w->seed >= CHANGES_PEOPLE_FROM)
+        plan_people(w);
     if (!faults)
         return;
     p->loss = world_between(w, 0, 80);
@@ -127,8 +151,10 @@ void plan_ids(struct world *w)
         const struct schema_namespace *ns =
             schema_namespace_by_name(&w->config->schema, bytes_of_str(name));
         assert(ns);
-        snprintf(u->text, sizeof u->text, "%c%u", name[0], i);
+        snprintf(u->text, sizeof u->text, "%c%u%s", name[0], i,
+                 w->plan.changes_people ? "#mark" : "");
         u->id = (struct identity){ns->id, bytes_of_str(u->text)};
+        u->digest = identity_digest(u->id);
         u->bridges = ns->bridges;
         u->slot = slot_of_identity(u->id);
         w->of_namespace[ns - w->config->schema.namespaces] |= UINT64_C(1) << i;

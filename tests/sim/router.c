@@ -136,21 +136,56 @@ void router_tell(struct world *w, uint32_t router, uint32_t shard, const struct 
 
 /* --- mutations on the way out --- */
 
-/* The message ids of the person stand first. */
-static struct command without_message_ids(struct world *w, const struct command *c)
+/* Bytes before the message ids of content, and before the time and message ids of a notice. */
+enum { CONTENT_HEAD = 2, NOTICE_HEAD = 17 };
+
+static struct command without(struct world *w, const struct command *c, bool time, bool message_ids)
 {
     struct command out = *c;
     struct buf b = {0};
     struct reader r = reader_of(c->content);
+    struct bytes head = reader_take(&r, c->type == COMMAND_FORGET ? NOTICE_HEAD : CONTENT_HEAD);
 
-    buf_put_u8(&b, reader_u8(&r));
-    buf_put_u8(&b, reader_u8(&r));
-    reader_take(&r, (size_t)reader_varint(&r) * 12);
-    buf_put_varint(&b, 0);
+    buf_put(&b, head.data, head.len);
+    if (c->type == COMMAND_FORGET)
+        buf_put_zigzag(&b, reader_zigzag(&r) * !time);
+    if (message_ids) {
+        reader_take(&r, (size_t)reader_varint(&r) * 12);
+        buf_put_varint(&b, 0);
+    }
     buf_put(&b, r.p, reader_left(&r));
     out.content = arena_copy(&w->scratch, buf_bytes(&b));
     buf_free(&b);
     return out;
+}
+
+static void mutate_for_people(struct world *w, struct command *c)
+{
+    bool is_change = c->type >= COMMAND_UNLINK && c->type <= COMMAND_ERASE;
+
+    if (world_lacks(w, MUTATION_EPOCH_OPEN) && is_change)
+        c->epoch = ghost_find(w, c->profile)->epoch;
+    if (world_lacks(w, MUTATION_FORCE_ALL) &&
+        (c->type == COMMAND_FREEZE || c->type == COMMAND_LOCATE) && !c->mandate)
+        c->mandate = MANDATE_OPERATOR;
+    if (world_lacks(w, MUTATION_NO_EVIDENCE) && c->type == COMMAND_FREEZE)
+        c->message_id = bytes_of(NULL, 0);
+    if (world_lacks(w, MUTATION_SPEND_UNTESTED))
+        c->bookings = bytes_of(NULL, 0);
+    if (c->type != COMMAND_FORGET || c->content.len == 0)
+        return;
+    *c = without(w, c, world_lacks(w, MUTATION_BARRIER_NO_TIME),
+                 world_lacks(w, MUTATION_BARRIER_NO_MESSAGES));
+    if (world_lacks(w, MUTATION_FORGET_NOTHING))
+        c->content = bytes_of(NULL, 0);
+}
+
+static void mutate_reply(const struct world *w, struct reply *r)
+{
+    if (world_lacks(w, MUTATION_NO_WITNESS) && r->status == REPLY_GOTO)
+        r->n_holders = 0;
+    if (world_lacks(w, MUTATION_LEFTOVER_STAYS) && r->status == REPLY_BUSY && r->profile == 0)
+        r->status = REPLY_OK;
 }
 
 static void abort_first(struct world *w, uint32_t router, const struct command *absorb)
@@ -172,12 +207,14 @@ static struct command mutated(struct world *w, uint32_t router, const struct com
     if (world_lacks(w, MUTATION_REPAIR_WRONG) && c->type == COMMAND_REPAIR)
         out.version += 3;
     if (world_lacks(w, MUTATION_EMPTY_CONTENT) && c->type == COMMAND_ABSORB && c->content.len > 0)
-        out = without_message_ids(w, c);
+        out = without(w, c, false, true);
     if (world_lacks(w, MUTATION_GATE_OPEN) && c->type == COMMAND_ABSORB &&
         ghost_find(w, c->profile))
         out.gate = ghost_find(w, c->profile)->gate;
     if (world_lacks(w, MUTATION_SKIP_ANY) && c->type == COMMAND_APPLY && c->n_ids > 2)
         out.n_ids = 2;
+    if (w->mutation >= MUTATION_EPOCH_OPEN)
+        mutate_for_people(w, &out);
     return out;
 }
 
@@ -191,6 +228,8 @@ static void answer(struct world *w, uint32_t router, struct saga_slot *s,
         client_on_answer(w, s->request, a);
     else if (s->kind == SAGA_READ)
         client_on_read(w, s->request, a);
+    else if (s->kind == SAGA_CHANGE)
+        operator_on_answer(w, s->request, a);
     else {
         w->seen.helped += a->helped;
         w->seen.dropped += a->dropped;
@@ -282,6 +321,8 @@ static const struct reply *take_replies(struct world *w, const struct packet *p)
     } else if (n != p->n) {
         world_fail(w, "%zu replies to %u commands", n, p->n);
     }
+    for (size_t i = 0; i < p->n && !w->failed; i++)
+        mutate_reply(w, &list[i]);
     return list;
 }
 
@@ -374,6 +415,8 @@ void router_ingest(struct world *w, uint32_t router, uint32_t message)
         .ts = m->ts,
         .source = bytes_of_str("sim"),
         .schema = w->routers[router].schema,
+        .mandate = m->mandate,
+        .bookings = m->bookings,
         .facts = m->facts,
         .behaviour = m->behaviour};
     if (world_lacks(w, MUTATION_ACK_EARLY)) {
@@ -400,6 +443,15 @@ void router_read(struct world *w, uint32_t router, uint32_t read)
     s.in.read.want_profile = d->want_profile;
     world_trace(w, "r%u read %u of %u", router, read, d->id);
     start(w, router, slot, read, &s);
+}
+
+void router_change(struct world *w, uint32_t router, uint32_t change)
+{
+    uint32_t slot = begin(w, router);
+    struct saga_start s = {.kind = SAGA_CHANGE, .in.change.command = &w->changes[change].command};
+
+    if (slot < SLOTS_MAX)
+        start(w, router, slot, change, &s);
 }
 
 static void drop_all(struct world *w, uint32_t router)

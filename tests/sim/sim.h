@@ -19,7 +19,8 @@
  * shard.c   the model                   replica.c  a replica's shell: entries, reads, checkpoints
  * node.c    start, crash, wiped disks   router.c   sagas, cache, batches, who leads
  * client.c  messages, retries, reads    history.c  linearizability
- * count.c   counts of people
+ * count.c   counts of people             operator.c unlinks, frees, erases
+ * people.c  what these must do          sights.c   what reads may show meanwhile
  * ghost.c   the shadow                  check.c    what must hold of it
  */
 #ifndef SIM_SIM_H
@@ -53,6 +54,7 @@ enum {
     CACHE_MAX = 16,
     MEMBERS_MAX = 16,
     SCHEMAS_MAX = 4,
+    CHANGES_MAX = 16,
     CLOCK_SLACK_MS = 1000,             /* what a good clock may be off */
     ENDS_MAX = NODES_MAX + ROUTERS_MAX /* of the network: nodes, then routers */
 };
@@ -82,6 +84,16 @@ enum mutation {
     MUTATION_INSTALL_NOTHING, /* a snapshot is taken for installed without its state */
     MUTATION_OWN_CLOCK,       /* replicas apply by their own clocks */
     MUTATION_LEADER_CLOCK,    /* a leader's own clock decides the log's time */
+    /* From here on in seeds from CHANGES_PEOPLE_FROM; mutation_name says what they are. */
+    MUTATION_EPOCH_OPEN,
+    MUTATION_FORCE_ALL,
+    MUTATION_NO_EVIDENCE,
+    MUTATION_NO_WITNESS,
+    MUTATION_BARRIER_NO_MESSAGES,
+    MUTATION_BARRIER_NO_TIME,
+    MUTATION_FORGET_NOTHING,
+    MUTATION_LEFTOVER_STAYS,
+    MUTATION_SPEND_UNTESTED,
     MUTATION_END
 };
 
@@ -91,11 +103,18 @@ typedef uint64_t id_set;
 struct universe_id {
     struct identity id;
     char text[16];
+    uint64_t digest;
     bool bridges;
     slot_id slot;
 };
 
 /* --- the shadow --- */
+
+struct ghost_edge {
+    uint32_t a, b;    /* places in `held` */
+    uint64_t message; /* hash of its id; 0: it has none */
+    bool by_operator;
+};
 
 struct ghost {
     one_id id;
@@ -108,6 +127,12 @@ struct ghost {
     bool born_merging;
     id_set ids;
     uint32_t version[IDS_MAX];
+    one_id moved_to[IDS_MAX];
+    uint64_t *held; /* digests of its identities, former ones too; in the world's arena */
+    struct ghost_edge *edges;
+    size_t n_held, n_edges;
+    uint32_t strongest; /* of its identities; IDS_MAX: it has none, or too many to say */
+    bool is_changed;    /* by the last command */
     one_id *absorbed;
     size_t n_absorbed;
     uint64_t row_hash;
@@ -129,11 +154,14 @@ struct message {
     uint32_t n_ids, n_bridging;
     msec_t ts;
     bool has_behaviour;
-    struct bytes facts, behaviour;
+    struct bytes facts, behaviour, bookings;
+    enum mandate mandate;
+    int64_t cash; /* below 0: a spend */
     /* What the shards did: the truth. */
     bool committed;
-    bool is_twin;  /* not counted, because ... */
-    uint32_t twin; /* ... this one counts for the same person */
+    uint64_t committed_at; /* number of the command */
+    bool is_twin;          /* not counted, because ... */
+    uint32_t twin;         /* ... this one counts for the same person */
     one_id profile;
     id_set linked; /* primary and what was not refused, as of the first answer */
     id_set joined; /* the same with what copies linked later */
@@ -157,6 +185,13 @@ struct read_op {
     bool shown; /* with its content, or as not found */
     uint64_t asked_at, answered_at;
     uint64_t saw[MESSAGES_MAX / 64]; /* messages that it showed, by number */
+};
+
+/* An operator's UNLINK, FREE or ERASE. */
+struct change {
+    struct command command; /* type 0: not chosen yet */
+    struct identity ids[3];
+    bool is_applied, is_answered, is_refused;
 };
 
 /* --- network --- */
@@ -202,6 +237,7 @@ enum event_kind {
     EVENT_JUMP,        /* all wall clocks go on by days */
     EVENT_COUNT,       /* a: count that begins */
     EVENT_COUNT_SHARD, /* a: count, b: shard that is read, c: its call */
+    EVENT_CHANGE,      /* a: change that is sent, b: also if it was answered */
     EVENT_SCHEMA       /* it changes, or is carried on */
 };
 
@@ -336,6 +372,8 @@ struct count {
 enum { HEARS_ENDS_FROM = 3000000 };
 /* Nor does the schema change in seeds below. */
 enum { CHANGES_SCHEMA_FROM = 5000000 };
+/* Nor do operators and spends come in. */
+enum { CHANGES_PEOPLE_FROM = 7000000 };
 
 struct plan { /* what the seed decided */
     uint32_t n_shards, n_replicas, n_nodes, n_routers, n_ids, n_messages, n_reads;
@@ -348,7 +386,9 @@ struct plan { /* what the seed decided */
         pause; /* of 1000 */
     bool has_admin;
     bool hears_ends; /* nodes notice that others' connections end, at times wrongly */
-    bool changes_schema;
+    bool changes_schema, changes_people;
+    bool keeps_newest; /* of phones */
+    uint32_t n_changes;
     uint32_t wipe;                           /* of 1000 */
     uint32_t damage;                         /* of 1000; 0 in seeds below HEARS_ENDS_FROM */
     uint64_t checkpoint_every, digest_every; /* entries */
@@ -387,6 +427,9 @@ struct world {
     struct message messages[MESSAGES_MAX];
     struct read_op reads[READS_MAX];
     uint32_t n_reads, acks;
+    struct change changes[CHANGES_MAX];
+    struct lives *lives;   /* people.c */
+    struct sights *sights; /* sights.c */
     struct ghost *ghosts;
     size_t n_ghosts, cap_ghosts;
     struct ghost_entry index[IDS_MAX];
@@ -402,6 +445,8 @@ struct world {
         uint64_t twins, merges, refused, claims, helped, dropped, dups, crashes, reads, gotos;
         uint64_t elections, referrals, lost, checkpoints, changes, transfers, wipes, cuts, pauses,
             ordered, ends, clocks, counts, bounds, listings, damages, schemas;
+        uint64_t unlinks, frees, displaced, erases, relinks, rebirths, replays, spends, shorts,
+            old_ids;
     } seen; /* what happened: a simulation in which nothing happens proves nothing */
 };
 
@@ -528,6 +573,7 @@ void router_flush(struct world *w, uint32_t router, uint32_t life);
 void router_tick(struct world *w, uint32_t router, uint32_t slot, uint32_t generation);
 void router_ingest(struct world *w, uint32_t router, uint32_t message);
 void router_read(struct world *w, uint32_t router, uint32_t read);
+void router_change(struct world *w, uint32_t router, uint32_t change);
 void router_sweep(struct world *w, uint32_t router);
 void router_crash(struct world *w, uint32_t router);
 
@@ -546,6 +592,41 @@ void ghost_refresh(struct world *w, uint32_t shard, const struct command *c, con
 void ghost_close(struct world *w);
 /* Does this profile hold its identities as of now? */
 bool ghost_is_effective(struct world *w, const struct ghost *g);
+
+/* Not a claim, which is nobody yet. */
+bool ghost_is_person(struct world *w, const struct ghost *g);
+/* The message that an APPLY is of; NULL: the run has failed. */
+struct message *ghost_message_of(struct world *w, const struct command *c);
+
+/* operator.c */
+void operator_plan(struct world *w);
+void operator_send(struct world *w, uint32_t change, bool is_late_copy);
+void operator_on_applied(struct world *w, const struct command *c);
+void operator_on_answer(struct world *w, uint32_t change, const struct saga_answer *a);
+bool operator_is_done(const struct world *w);
+
+/* people.c: where plan.changes_people, but for the first two */
+/* Does the message's data belong into this profile? */
+bool people_owns(const struct world *w, const struct ghost *g, uint32_t message);
+/* Has it counted, and is not erased? */
+bool people_keeps(const struct world *w, uint32_t message);
+void people_open(struct world *w);
+/* After the shadow has followed a command. */
+void people_note(struct world *w, const struct command *c, const struct reply *r);
+/* Was the identity freed or erased, and is still in the index? */
+bool people_is_ending(const struct world *w, uint32_t id);
+/* The person that an identity or a One-ID leads to; NULL: nobody. */
+const struct ghost *people_of_identity(struct world *w, uint32_t id);
+/* `*is_known`: false if nothing is promised of it any more. */
+const struct ghost *people_of_one_id(struct world *w, one_id p, bool *is_known);
+void people_check_at_rest(struct world *w);
+
+/* sights.c */
+void sights_open(struct world *w);
+/* After each command, and when a read is asked. */
+void sights_note(struct world *w);
+/* `profile` 0: not found. `ids` and the read's `saw` count if it wanted the profile. */
+void sights_check(struct world *w, uint32_t read, one_id profile, id_set ids);
 
 /* check.c */
 void check_time(struct world *w, uint32_t shard, const struct replica_entry *e);

@@ -20,12 +20,13 @@ static const char schema_text[] = "cluster: simulation\n"
                                   "timezone: UTC\n"
                                   "identities:\n"
                                   "  - {name: member, limit: 1}\n"
-                                  "  - {name: phone, limit: 3}\n"
+                                  "  - {name: phone, limit: %s}\n"
                                   "  - {name: openid, limit: 20}\n"
                                   "  - {name: device, limit: 4, bridges: false}\n"
                                   "traits:\n"
                                   "  - {name: city, type: enum, merge: latest}\n"
                                   "  - {name: points, type: counter}\n"
+                                  "  - {name: cash, type: counter, ledger: true}\n"
                                   "tags: {max_per_profile: 2000}\n"
                                   "events:\n"
                                   "  order: {fields: {amount: number}, metrics: [count, "
@@ -55,6 +56,15 @@ const char *mutation_name(enum mutation m)
         [MUTATION_EMPTY_CONTENT] = "content without message ids",
         [MUTATION_SKIP_ANY] = "missing identity left out silently",
         [MUTATION_GATE_OPEN] = "gate always open",
+        [MUTATION_EPOCH_OPEN] = "a change names the epoch as it is",
+        [MUTATION_FORCE_ALL] = "events pass over unlinks",
+        [MUTATION_NO_EVIDENCE] = "a merge does not keep its message",
+        [MUTATION_NO_WITNESS] = "old One-IDs follow redirects only",
+        [MUTATION_BARRIER_NO_MESSAGES] = "barriers without message ids",
+        [MUTATION_BARRIER_NO_TIME] = "barriers without the time of the erase",
+        [MUTATION_FORGET_NOTHING] = "FORGET without its notice",
+        [MUTATION_LEFTOVER_STAYS] = "an erase does not wait for unfinished merges",
+        [MUTATION_SPEND_UNTESTED] = "spends without their condition",
     };
     return names[m];
 }
@@ -119,7 +129,8 @@ void world_trace(struct world *w, const char *fmt, ...)
 uint32_t world_id_of(const struct world *w, struct identity id)
 {
     for (uint32_t i = 0; i < w->plan.n_ids; i++) {
-        if (identity_equal(w->ids[i].id, id))
+        if (id.ns == NAMESPACE_DIGEST ? w->ids[i].digest == identity_digest(id)
+                                      : identity_equal(w->ids[i].id, id))
             return i;
     }
     return IDS_MAX;
@@ -187,7 +198,8 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
     w->trace = trace;
     w->rng = rng_of_seed(seed * UINT64_C(0x9E3779B97F4A7C15) + 1);
     plan_make(w);
-    snprintf(text, sizeof text, schema_text, w->plan.n_shards);
+    snprintf(text, sizeof text, schema_text, w->plan.n_shards,
+             w->plan.keeps_newest ? "2, over_limit: newest" : "3");
     if (cluster_config_parse("simulation.yml", bytes_of_str(text), &w->config, &err) != ERR_OK) {
         fprintf(stderr, "%s\n", err.msg);
         abort();
@@ -203,6 +215,11 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
     plan_faults(w);
     count_open(w);
     schema_open(w, text);
+    if (!w->plan.changes_people)
+        return;
+    people_open(w);
+    sights_open(w);
+    operator_plan(w);
 }
 
 void world_close(struct world *w)
@@ -373,6 +390,9 @@ static void handle(struct world *w, const struct event *e)
     case EVENT_COUNT_SHARD:
         count_ask_shard(w, e->a, e->b, e->c);
         break;
+    case EVENT_CHANGE:
+        operator_send(w, e->a, e->b != 0);
+        break;
     case EVENT_SCHEMA:
         schema_visit(w);
         break;
@@ -411,7 +431,7 @@ static bool is_all_acked(const struct world *w)
         if (!w->messages[i].acked)
             return false;
     }
-    return true;
+    return operator_is_done(w);
 }
 
 /* Sagas of events that were acknowledged through another try may still be on their way. */
@@ -433,7 +453,8 @@ static bool is_busy(struct world *w)
         if (w->heap[i].packet && w->heap[i].kind != EVENT_TO_REPLICA)
             return true;
     }
-    return !is_all_acked(w) || has_ingest(w) || has_state(w, PROFILE_MERGING) || !admin_is_done(w);
+    return !is_all_acked(w) || has_ingest(w) || has_state(w, PROFILE_MERGING) ||
+           has_state(w, PROFILE_ERASING) || !admin_is_done(w);
 }
 
 /* No more faults: everything must come to its end, with nothing but retries and sweeps. */
@@ -447,8 +468,8 @@ static void heal(struct world *w)
         run_until(w, w->now + 500);
     if (!w->failed && !is_all_acked(w))
         world_fail(w, "a message was not acknowledged in %d s without faults", 100);
-    if (!w->failed && has_state(w, PROFILE_MERGING))
-        world_fail(w, "a merge was left behind");
+    if (!w->failed && (has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING)))
+        world_fail(w, "a merge or an erasure was left behind");
     if (!w->failed && !admin_is_done(w))
         world_fail(w, "a group has not come back in %d s without faults", 100);
 }
@@ -505,6 +526,6 @@ void world_run(struct world *w)
     read_all(w);
     if (!w->failed)
         settle_groups(w);
-    if (!w->failed)
+    if (!w->failed && !w->plan.changes_people)
         history_check(w);
 }

@@ -63,10 +63,12 @@ static inline struct command full_command(const struct fixture *f, enum command_
         .version = 12,
         .ids = two_ids,
         .n_ids =
-            t == COMMAND_APPLY || t == COMMAND_CLAIM || t == COMMAND_FREEZE || t == COMMAND_ABSORB
+            t == COMMAND_APPLY || t == COMMAND_CLAIM || t == COMMAND_FREEZE ||
+                    t == COMMAND_ABSORB || t == COMMAND_UNLINK
                 ? 2
-            : t == COMMAND_REPAIR || t == COMMAND_LOCATE || t == COMMAND_GET ? 1
-                                                                             : 0,
+            : t == COMMAND_REPAIR || t == COMMAND_FREE || t == COMMAND_LOCATE || t == COMMAND_GET
+                ? 1
+                : 0,
         .message_id = B("m1"),
         .ts = -1700000000123,
         .source = B("tmall"),

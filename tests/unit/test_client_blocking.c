@@ -262,6 +262,10 @@ static struct response answer_to(const struct request *q, struct bytes profile)
         return status_answer();
     case REQUEST_LEAD:
     case REQUEST_RESYNC:
+    case REQUEST_UNLINK:
+    case REQUEST_FREE:
+    case REQUEST_ERASE:
+    case REQUEST_LINK:
         return (struct response){.code = q->shard == 7 && q->node == 3 ? ERR_OK : ERR_NOT_FOUND};
     case REQUEST_NODES:
     case REQUEST_NODE_TASK:

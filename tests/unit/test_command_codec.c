@@ -16,7 +16,8 @@ static const enum command_type all_types[] = {
     COMMAND_SEGMENTS,     COMMAND_REFRESH,      COMMAND_OVERLAP,
     COMMAND_ROWS,         COMMAND_WATCH_START,  COMMAND_WATCH_STOP,
     COMMAND_WATCH_READ,   COMMAND_LEAD,         COMMAND_MAP,
-    COMMAND_HOLD,         COMMAND_RESYNC};
+    COMMAND_HOLD,         COMMAND_RESYNC,       COMMAND_UNLINK,
+    COMMAND_FREE,         COMMAND_ERASE,        COMMAND_FORGET};
 enum { N_TYPES = sizeof all_types / sizeof all_types[0] };
 
 static void assert_command(const struct command *a, const struct command *b)
@@ -109,7 +110,8 @@ static void test_command_required_fields(void **state)
     for (size_t i = 0; i < N_TYPES; i++) {
         enum command_type t = all_types[i];
         struct command c = full_command(f, t), *got;
-        bool to_profile = t >= COMMAND_CLAIM && t <= COMMAND_DROP;
+        bool to_profile = (t >= COMMAND_CLAIM && t <= COMMAND_DROP) ||
+                          (t >= COMMAND_UNLINK && t <= COMMAND_ERASE);
         c.profile = 0;
         if (to_profile)
             refuse(f, c, "missing profile");
@@ -124,7 +126,7 @@ static void test_command_required_fields(void **state)
             assert_int_equal(decode_one(f, &c, &got, NULL), ERR_OK);
         c = full_command(f, t);
         c.n_ids = 0;
-        if (t <= COMMAND_ABSORB || t == COMMAND_REPAIR)
+        if (t <= COMMAND_ABSORB || t == COMMAND_REPAIR || t == COMMAND_UNLINK || t == COMMAND_FREE)
             refuse(f, c, "missing identity");
         c.profile = 0;
         if (t == COMMAND_LOCATE || t == COMMAND_GET)

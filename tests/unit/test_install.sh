@@ -12,7 +12,7 @@ cmake --install "$build" --prefix "$prefix/usr" >/dev/null
 
 # Nothing but the client is installed, and nothing but its API shows.
 find "$prefix/usr" -type f -o -type l | sed "s|$prefix/usr/||" | sort >"$prefix/files"
-if grep -vE '^(include/oneid/oneid\.h|lib.*/(liboneid\.so(\.[0-9.]+)?|cmake/oneid/oneid[A-Za-z-]*\.cmake|pkgconfig/oneid\.pc))$' "$prefix/files"; then
+if grep -vE '^(include/oneid/(oneid|people)\.h|lib.*/(liboneid\.so(\.[0-9.]+)?|cmake/oneid/oneid[A-Za-z-]*\.cmake|pkgconfig/oneid\.pc))$' "$prefix/files"; then
     echo "installed, but not of the client" >&2
     exit 1
 fi
@@ -22,7 +22,7 @@ if grep -v '^oneid_' "$prefix/symbols"; then
     echo "exported, but not of the API" >&2
     exit 1
 fi
-grep -oE '\boneid_[a-z0-9_]+\(' "$prefix/usr/include/oneid/oneid.h" | tr -d '(' | sort -u >"$prefix/declared"
+grep -ohE '\boneid_[a-z0-9_]+\(' "$prefix"/usr/include/oneid/*.h | tr -d '(' | sort -u >"$prefix/declared"
 if ! diff "$prefix/symbols" "$prefix/declared"; then
     echo "the header and the library differ" >&2
     exit 1

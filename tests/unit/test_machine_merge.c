@@ -99,21 +99,21 @@ static void test_merge_too_large_is_refused_before_it_begins(void **state)
     world_check(w);
 }
 
-/* Who helps does not know the message: the event's own APPLY must still find no edge. */
-static void test_merge_helped_leaves_the_evidence_to_the_event(void **state)
+/* A helper does not know the message: it comes with the content. */
+static void test_merge_helped_keeps_its_evidence(void **state)
 {
     struct world *w = *state;
     struct pair p = make_pair(w);
-    struct reply f = freeze(w, &p, 0);
     struct identity ids[2] = {p.a, p.b}, both[2] = {p.b, p.a};
-    struct command c = world_pair(COMMAND_ABSORB, p.w, p.l, 1, ids);
+    struct command c = world_pair(COMMAND_FREEZE, p.l, p.w, 0, both);
+    c.message_id = bytes_of_str("m9");
+    struct reply f = world_run(w, &c);
+    c = world_pair(COMMAND_ABSORB, p.w, p.l, 1, ids);
     c.content = f.content;
     c.message_id = c.source = bytes_of(NULL, 0);
     c.ts = 0;
     assert_int_equal(world_run(w, &c).status, REPLY_ABSORBED);
-    uint64_t before = store_digest(w->stores[0]);
-    assert_int_equal(world_apply(w, p.w, 9, both, 2, 5).status, REPLY_OK);
-    assert_true(store_digest(w->stores[0]) != before);
+    world_check(w);
     struct bytes record;
     uint8_t key[9] = {'P'};
     for (int i = 0; i < 8; i++)
@@ -604,7 +604,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_merge_between_shards),
         TEST(test_merge_too_large_is_refused_before_it_begins),
-        TEST(test_merge_helped_leaves_the_evidence_to_the_event),
+        TEST(test_merge_helped_keeps_its_evidence),
         TEST(test_merge_claim_leaves_no_tombstone),
         TEST(test_merge_claim_with_its_real_content_is_the_same),
         TEST(test_merge_in_one_shard_by_commands),

@@ -274,7 +274,7 @@ struct seen {
 static unsigned place_of(const struct game *g, struct identity id)
 {
     for (unsigned i = 0; i < IDS; i++) {
-        if (identity_equal(g->ids[i], id))
+        if (identity_matches(g->ids[i], id))
             return i;
     }
     fail();

@@ -79,7 +79,7 @@ static struct sweep_row tombstone(struct holder *ids, size_t n, one_id *absorbed
                               .n_absorbed = n_absorbed};
 }
 
-static void test_sweep_drops_when_all_indexes_are_beyond(void **state)
+static void test_sweep_drops_when_a_later_holder_has_ended(void **state)
 {
     struct rig *g = *state;
     struct holder ids[] = {{rig_id("a"), 1}};
@@ -90,10 +90,10 @@ static void test_sweep_drops_when_all_indexes_are_beyond(void **state)
     start(g, &row, 1);
     assert_int_equal(g->n_sent, 2);
     assert_int_equal(rig_sent(g, 0, COMMAND_LOCATE)->profile, R);
-    assert_int_equal(rig_sent(g, 1, COMMAND_LOCATE)->profile, 0);
+    assert_int_equal(rig_sent(g, 1, COMMAND_LOCATE)->profile, Q);
     second = g->sent[1].call;
     rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_ABSENT});
-    rig_reply(g, second, (struct reply){.status = REPLY_KNOWN, .profile = P, .version = 2});
+    rig_reply(g, second, (struct reply){.status = REPLY_ERASED});
     assert_int_equal(rig_only(g, COMMAND_DROP)->profile, Q);
     rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_OK});
     assert_int_equal(g->answer.dropped, 1);
@@ -107,12 +107,13 @@ static void test_sweep_repairs_a_lagging_index_before_it_drops(void **state)
     const struct command *c;
 
     start(g, &row, 1);
-    rig_reply(g, g->sent[0].call,
-              (struct reply){.status = REPLY_KNOWN, .profile = Q, .version = 1});
     assert_int_equal(rig_only(g, COMMAND_LOCATE)->profile, Q);
     rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_GOTO, .profile = P});
     assert_int_equal(rig_only(g, COMMAND_LOCATE)->profile, P);
-    rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_HERE, .profile = P, .version = 2});
+    rig_reply(
+        g, g->sent[0].call,
+        (struct reply){
+            .status = REPLY_HERE, .profile = P, .version = 2, .holders = ids, .n_holders = 1});
     c = rig_only(g, COMMAND_REPAIR);
     assert_int_equal(c->profile, P);
     assert_int_equal(c->version, 2);
@@ -132,7 +133,7 @@ static void test_sweep_keeps_a_tombstone_while_a_loser_is_merging(void **state)
     start(g, &row, 1);
     second = g->sent[1].call;
     rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_MERGING, .profile = R});
-    rig_reply(g, second, (struct reply){.status = REPLY_KNOWN, .profile = P, .version = 2});
+    rig_reply(g, second, (struct reply){.status = REPLY_ERASED});
     assert_int_equal(rig_only(g, COMMAND_LOCATE)->profile, R); /* helps it instead */
     rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_GOTO, .profile = P});
     assert_true(g->ended);
@@ -146,9 +147,8 @@ static void test_sweep_keeps_a_tombstone_whose_holder_is_unknown(void **state)
     struct sweep_row row = tombstone(ids, 1, NULL, 0);
 
     start(g, &row, 1);
-    rig_reply(g, g->sent[0].call,
-              (struct reply){.status = REPLY_KNOWN, .profile = Q, .version = 1});
-    rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_ABSENT});
+    rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_GOTO, .profile = P});
+    rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_ELSE});
     assert_true(g->ended);
     assert_int_equal(g->answer.dropped, 0);
 }
@@ -168,8 +168,7 @@ static void test_sweep_checks_more_identities_than_fit_at_once(void **state)
         calls[tail++] = g->sent[k].call;
     assert_true(tail < 500);
     while (head < tail) {
-        rig_reply(g, calls[head++],
-                  (struct reply){.status = REPLY_KNOWN, .profile = P, .version = 2});
+        rig_reply(g, calls[head++], (struct reply){.status = REPLY_ERASED});
         if (head == 500)
             break;
         for (size_t k = 0; k < g->n_sent; k++)
@@ -185,7 +184,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
         T(test_sweep_of_nothing_ends),
         T(test_sweep_helps_a_merge_left_behind),
-        T(test_sweep_drops_when_all_indexes_are_beyond),
+        T(test_sweep_drops_when_a_later_holder_has_ended),
         T(test_sweep_repairs_a_lagging_index_before_it_drops),
         T(test_sweep_keeps_a_tombstone_while_a_loser_is_merging),
         T(test_sweep_keeps_a_tombstone_whose_holder_is_unknown),

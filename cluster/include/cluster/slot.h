@@ -27,7 +27,7 @@ static inline bool identity_equal(struct identity a, struct identity b)
 uint64_t identity_hash(struct identity i);
 slot_id slot_of_identity(struct identity i);
 
-/* A digest is the identity_hash in place of the value. Records that outlive their hold on an
+/* A digest is a 64-bit hash in place of the value. Records that outlive their hold on an
  * identity keep its digest, so that an erase need not find them. It has no slot. */
 enum { IDENTITY_DIGEST_SIZE = 8 };
 /* Of an identity in either form. */

@@ -1,0 +1,558 @@
+/* What unlinks, frees, erases and spends must do: a model that follows the committed commands.
+ * Numbers in brackets are the invariants of docs/protocol.md.
+ *
+ * A *life* is an identity from its index entry's beginning until it is erased. When it is freed,
+ * the life goes on as a former identity, and the next owner begins another. A message's data
+ * belongs to the life that its primary had at the commit, wherever that goes. */
+#include "sim.h"
+
+#include <base/hash.h>
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { LIVES_MAX = 2048, PAIRS_MAX = 1024, GHOSTS_MAX = 4096, PHONE = 1 };
+
+struct life {
+    uint32_t id;
+    uint64_t digest;
+    one_id holder;      /* 0: nobody */
+    one_id erased_with; /* 0: it is not erased */
+    bool is_former;
+};
+
+struct pair {
+    struct life *a, *b;
+    uint32_t freed; /* a separation from each life of this identity, if b is NULL */
+    uint64_t since; /* number of the command */
+};
+
+struct lives {
+    struct life all[LIVES_MAX];
+    size_t n;
+    struct life *now[IDS_MAX], *under[MESSAGES_MAX], *witness[GHOSTS_MAX];
+    id_set ending;
+    id_set erased; /* and has had no life since */
+    id_set late;   /* a message that counts for somebody else has named it since */
+    msec_t barred_until[IDS_MAX];
+    id_set knows[MESSAGES_MAX]; /* by the first message with an id: it must not count for these */
+    struct pair links[PAIRS_MAX], apart[PAIRS_MAX];
+    size_t n_links, n_apart;
+};
+
+static id_set bit(uint32_t id)
+{
+    return UINT64_C(1) << id;
+}
+
+void people_open(struct world *w)
+{
+    w->lives = world_alloc(w, sizeof *w->lives);
+}
+
+/* --- questions --- */
+
+bool people_keeps(const struct world *w, uint32_t message)
+{
+    return w->messages[message].committed && !(w->lives && w->lives->under[message]->erased_with);
+}
+
+bool people_owns(const struct world *w, const struct ghost *g, uint32_t message)
+{
+    const struct message *m = &w->messages[message];
+
+    return m->committed &&
+           (w->lives ? w->lives->under[message]->holder == g->id : (g->ids & bit(m->ids[0])) != 0);
+}
+
+bool people_is_ending(const struct world *w, uint32_t id)
+{
+    return w->lives && (w->lives->ending & bit(id));
+}
+
+const struct ghost *people_of_identity(struct world *w, uint32_t id)
+{
+    return w->lives->now[id] ? ghost_find(w, w->lives->now[id]->holder) : NULL;
+}
+
+const struct ghost *people_of_one_id(struct world *w, one_id p, bool *is_known)
+{
+    const struct ghost *g = ghost_find(w, p);
+
+    if (!g || g->state >= PROFILE_ERASING)
+        return NULL;
+    if (ghost_is_person(w, g))
+        return g;
+    const struct life *witness = w->lives->witness[g - w->ghosts];
+    *is_known = witness && !witness->is_former;
+    for (size_t i = 0; i < w->n_ghosts && *is_known; i++) { /* a tombstone on its way has gone */
+        const struct ghost *t = &w->ghosts[i];
+        *is_known = !(t->dropped && t->state == PROFILE_REDIRECT && !t->born_merging &&
+                      ((t->ids & bit(witness->id)) || t->moved_to[witness->id]));
+    }
+    return witness ? ghost_find(w, witness->holder) : NULL;
+}
+
+static struct life *life_of(struct lives *l, uint64_t digest)
+{
+    for (size_t i = l->n; i-- > 0;) {
+        if (l->all[i].digest == digest)
+            return &l->all[i];
+    }
+    return NULL;
+}
+
+static id_set named_by(const struct message *m)
+{
+    id_set all = 0;
+
+    for (uint32_t i = 0; i < m->n_ids; i++)
+        all |= bit(m->ids[i]);
+    return all;
+}
+
+static void add_pair(struct pair *list, size_t *n, struct pair pair)
+{
+    for (size_t i = 0; i < *n; i++) {
+        if (list[i].a == pair.a && list[i].b == pair.b)
+            return;
+    }
+    if (*n == PAIRS_MAX)
+        abort();
+    list[(*n)++] = pair;
+}
+
+/* --- lives begin and end --- */
+
+static void begin_life(struct world *w, uint32_t id, const struct command *c)
+{
+    struct lives *l = w->lives;
+
+    if (l->n == LIVES_MAX || w->n_ghosts > GHOSTS_MAX)
+        abort();
+    if (c->ts <= l->barred_until[id] && c->mandate != MANDATE_FORCE)
+        world_fail(w, "an old event brings %s back (10)", w->ids[id].text);
+    w->seen.rebirths += (l->erased & bit(id)) != 0;
+    l->erased &= ~bit(id);
+    l->now[id] = &l->all[l->n++];
+    *l->now[id] = (struct life){.id = id, .digest = w->ids[id].digest};
+}
+
+static void follow_index(struct world *w, const struct command *c)
+{
+    struct lives *l = w->lives;
+
+    for (uint32_t id = 0; id < w->plan.n_ids; id++) {
+        if (!w->index[id].exists) {
+            l->ending &= ~bit(id);
+            l->now[id] = NULL;
+        } else if (!l->now[id] && !(l->ending & bit(id))) {
+            begin_life(w, id, c);
+        }
+    }
+}
+
+/* A limit frees without message ids unless data lies under the identity. */
+static void displace(struct world *w, const struct life *life)
+{
+    w->seen.displaced++;
+    for (uint32_t k = 0; k < w->plan.n_messages; k++) {
+        if (w->lives->under[k] == life)
+            return;
+    }
+    for (uint32_t k = 0; k < w->plan.n_messages; k++)
+        w->lives->knows[k] &= ~bit(life->id);
+}
+
+static void free_life(struct world *w, struct life *life, const struct ghost *g, size_t place,
+                      const struct command *c)
+{
+    struct lives *l = w->lives;
+    char name[64];
+
+    snprintf(name, sizeof name, "%s-%016" PRIx64 "-%zu",
+             schema_namespace_by_id(&w->config->schema, w->ids[life->id].id.ns)->name, g->id,
+             place + 1);
+    life->digest = identity_digest((struct identity){NAMESPACE_FORMER, bytes_of_str(name)});
+    life->is_former = true;
+    if (c->type != COMMAND_FREE) {
+        displace(w, life);
+        return;
+    }
+    w->seen.frees++;
+    add_pair(l->apart, &l->n_apart, (struct pair){life, NULL, life->id, w->commands});
+}
+
+static void erase_life(struct world *w, struct life *life, const struct ghost *g,
+                       const struct command *c)
+{
+    struct lives *l = w->lives;
+
+    life->erased_with = g->id;
+    if (life->is_former)
+        return;
+    l->erased |= bit(life->id);
+    l->barred_until[life->id] = c->forever ? INT64_MAX : machine_clock(w->shards[g->shard].machine);
+}
+
+/* `g` has become ERASING. A discarded profile's lives just end: data under them would be missed. */
+static void end_lives(struct world *w, const struct ghost *g, const struct command *c,
+                      const struct reply *r)
+{
+    struct lives *l = w->lives;
+
+    if (c->type != COMMAND_APPLY)
+        operator_on_applied(w, c);
+    w->seen.erases += c->type == COMMAND_ERASE;
+    l->ending |= g->ids;
+    for (size_t i = 0; i < g->n_held; i++) {
+        struct life *life = life_of(l, g->held[i]);
+        if (!life->is_former)
+            l->now[life->id] = NULL;
+        if (c->type == COMMAND_ERASE)
+            erase_life(w, life, g, c);
+        else if (r->status != REPLY_REFUSED)
+            free_life(w, life, g, i, c);
+    }
+}
+
+static void find_holders(struct world *w)
+{
+    struct lives *l = w->lives;
+
+    for (size_t i = 0; i < l->n; i++)
+        l->all[i].holder = 0;
+    for (const struct ghost *g = w->ghosts; g < w->ghosts + w->n_ghosts; g++) {
+        if (!ghost_is_person(w, g))
+            continue;
+        for (size_t i = 0; i < g->n_held; i++) {
+            struct life *life = life_of(l, g->held[i]);
+            if (!life || life->erased_with || life->holder)
+                world_fail(w, "%" PRIx64 " holds an identity that is erased or another's (10)",
+                           g->id);
+            else
+                life->holder = g->id;
+        }
+    }
+}
+
+/* --- events --- */
+
+static id_set *knows_of(struct world *w, const struct message *m)
+{
+    uint32_t first = 0;
+
+    while (strcmp(w->messages[first].text, m->text) != 0)
+        first++;
+    return &w->lives->knows[first];
+}
+
+static bool has_counted(const struct world *w, const struct message *m)
+{
+    for (uint32_t k = 0; k < w->plan.n_messages; k++) {
+        if (w->messages[k].committed && strcmp(w->messages[k].text, m->text) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Before the identities that it displaces have ended. */
+static void note_event(struct world *w, struct message *m, const struct reply *r)
+{
+    struct lives *l = w->lives;
+    id_set linked = named_by(m);
+    const struct ghost *g = ghost_find(w, r->profile);
+
+    for (size_t i = 0; i < r->n_refused; i++)
+        linked &= ~bit(world_id_of(w, r->refused[i].id));
+    for (uint32_t i = 1; i < m->n_ids && g->state == PROFILE_LIVE; i++) {
+        if (linked & bit(m->ids[i]))
+            add_pair(l->links, &l->n_links,
+                     (struct pair){.a = l->now[m->ids[0]], .b = l->now[m->ids[i]]});
+    }
+    if (r->status == REPLY_DUP) {
+        m->is_twin = !m->committed;
+        if (!has_counted(w, m))
+            world_fail(w, "%s is a duplicate of nothing (2)", m->text);
+        return;
+    }
+    if (m->committed || (*knows_of(w, m) & (g->ids | linked)))
+        world_fail(w, "%s counts again (2)", m->text);
+    for (size_t i = 0; i < r->n_refused; i++) {
+        if (r->refused[i].reason != REFUSAL_ERASED)
+            l->late |= l->erased & bit(world_id_of(w, r->refused[i].id));
+    }
+    m->committed = true;
+    m->committed_at = w->commands;
+    l->under[m - w->messages] = l->now[m->ids[0]];
+    *knows_of(w, m) |= g->ids | linked;
+}
+
+static void check_commit(struct world *w, const struct message *m, const struct ghost *g)
+{
+    const struct schema_namespace *phone =
+        &machine_schema(w->shards[g->shard].machine)->namespaces[PHONE];
+    int64_t cash = 0;
+
+    for (uint32_t k = 0; k < w->plan.n_messages; k++)
+        cash += people_owns(w, g, k) ? w->messages[k].cash : 0;
+    w->seen.spends += m->cash < 0;
+    if (m->cash < 0 && cash < 0)
+        world_fail(w, "%s spends what the person does not have (27)", m->text);
+    if (phone->keeps_newest &&
+        (uint32_t)__builtin_popcountll(g->ids & w->of_namespace[PHONE]) > phone->limit)
+        world_fail(w, "%s leaves too many phones (6)", m->text);
+}
+
+/* --- links and separations --- */
+
+static bool is_backed(struct world *w, const struct ghost *g, const struct ghost_edge *e)
+{
+    id_set ends =
+        bit(life_of(w->lives, g->held[e->a])->id) | bit(life_of(w->lives, g->held[e->b])->id);
+
+    for (const struct message *m = w->messages; m < w->messages + w->plan.n_messages; m++) {
+        if ((ends & bit(m->ids[0])) && !(ends & ~named_by(m)) &&
+            hash64(bytes_of_str(m->text)) == e->message)
+            return true;
+    }
+    return e->message == 0 && e->by_operator && w->seen.unlinks > 0;
+}
+
+static void check_edges(struct world *w, const struct ghost *g)
+{
+    bool *reached = arena_zalloc(&w->scratch, g->n_held);
+    size_t n = 1;
+
+    reached[0] = true;
+    for (size_t before = 0; before < n;) {
+        before = n;
+        for (const struct ghost_edge *e = g->edges; e < g->edges + g->n_edges; e++) {
+            n += reached[e->a] != reached[e->b];
+            reached[e->a] = reached[e->b] = reached[e->a] || reached[e->b];
+        }
+    }
+    if (n < g->n_held)
+        world_fail(w, "the edges of %" PRIx64 " do not connect its identities (21)", g->id);
+    for (size_t i = 0; i < g->n_edges; i++) {
+        if (!is_backed(w, g, &g->edges[i]))
+            world_fail(w, "%" PRIx64 " has an edge that no message says (14)", g->id);
+    }
+}
+
+static void note_unlink(struct world *w, const struct command *c, one_id left)
+{
+    struct lives *l = w->lives;
+    struct life *stays = l->now[world_id_of(w, c->ids[0])];
+
+    w->seen.unlinks++;
+    operator_on_applied(w, c);
+    for (size_t i = 1; i < c->n_ids; i++) {
+        struct life *leaves = l->now[world_id_of(w, c->ids[i])];
+        if (stays->holder != c->profile || leaves->holder != left)
+            world_fail(w, "an unlink does not part those that it names (14)");
+        add_pair(l->apart, &l->n_apart, (struct pair){stays, leaves, 0, w->commands});
+    }
+    for (size_t i = l->n_links; i-- > 0;) {
+        if ((l->links[i].a->holder == left) != (l->links[i].b->holder == left))
+            l->links[i] = l->links[--l->n_links];
+    }
+}
+
+/* An operator's link of the person's identities that was not finished when they were separated. */
+static bool is_asked_for(struct world *w, const struct pair *p, const struct reply *r)
+{
+    const struct ghost *displaced = ghost_find(w, r->other);
+    id_set ids = ghost_find(w, p->a->holder)->ids | (displaced ? displaced->ids : 0);
+
+    for (const struct message *m = w->messages; m < w->messages + w->plan.n_messages; m++) {
+        if (m->mandate >= (p->b ? MANDATE_OPERATOR : MANDATE_FORCE) && !(named_by(m) & ~ids) &&
+            (!m->committed || m->committed_at > p->since))
+            return true;
+    }
+    return false;
+}
+
+/* A link that ends an unlink ends it for all the identities that it named. */
+static void end_separation(struct lives *l, uint64_t since)
+{
+    for (size_t i = 0; i < l->n_apart; i++) {
+        if (l->apart[i].since == since)
+            l->apart[i].a = NULL;
+    }
+}
+
+static void check_pairs(struct world *w, const struct reply *r)
+{
+    struct lives *l = w->lives;
+
+    for (const struct pair *p = l->links; p < l->links + l->n_links; p++) {
+        if (!p->a || !p->b || (p->a->holder && p->b->holder && p->a->holder != p->b->holder))
+            world_fail(w, "a link was acknowledged, and its ends are two people (14)");
+    }
+    for (const struct pair *p = l->apart; p < l->apart + l->n_apart; p++) {
+        const struct life *b = p->b ? p->b : l->now[p->freed];
+        if (!p->a || !b || !b->holder || p->a->holder != b->holder)
+            continue;
+        if (!is_asked_for(w, p, r))
+            world_fail(w, "%s is back with %s (%d)", w->ids[b->id].text,
+                       p->b ? "the person that it left" : "its old owner", p->b ? 6 : 22);
+        w->seen.relinks++;
+        end_separation(l, p->since);
+    }
+}
+
+/* --- erased data --- */
+
+struct search {
+    struct world *w;
+    bool is_at_rest;
+    const struct ghost *person; /* else only this one's messages */
+};
+
+static bool is_gone(const struct search *s, char kind, uint32_t number, bool is_refused_row)
+{
+    const struct lives *l = s->w->lives;
+
+    if (kind != 'c')
+        return s->is_at_rest && (l->erased & ~(is_refused_row ? l->late : 0) & bit(number));
+    const struct life *life = l->under[number];
+    if (!life || !life->erased_with || s->is_at_rest)
+        return life && life->erased_with;
+    return !life->is_former && life->erased_with == s->person->id;
+}
+
+/* Identities and cities are a letter, a number, and "#mark". */
+static void search_text(const struct search *s, struct bytes text, uint8_t row)
+{
+    for (size_t at = 2; at + 5 <= text.len; at++) {
+        size_t from = at;
+        if (text.data[at] != '#' || memcmp(text.data + at, "#mark", 5) != 0)
+            continue;
+        while (text.data[from - 1] <= '9')
+            from--;
+        const char *mark = (const char *)text.data + from - 1;
+        uint32_t number = 0;
+        for (size_t i = from; i < at; i++)
+            number = number * 10 + (uint32_t)(text.data[i] - '0');
+        if (is_gone(s, mark[0], number, row == 'X'))
+            world_fail(s->w, "%c%u is erased, and in a row of kind %c (26)", mark[0], number, row);
+    }
+}
+
+static bool search_row(void *ctx, struct bytes key, struct bytes value)
+{
+    search_text(ctx, key, key.data[0]);
+    search_text(ctx, value, key.data[0]);
+    return true;
+}
+
+static void search_stores(struct world *w, const struct ghost *person)
+{
+    struct search s = {w, person == NULL, person};
+
+    for (uint32_t i = 0; i < w->plan.n_shards && w->seen.erases; i++)
+        store_scan(w->shards[i].store, bytes_of(NULL, 0), search_row, &s);
+}
+
+/* --- after each command --- */
+
+/* While `now` still has the lives that the command ends. */
+static void note_witness(struct world *w, const struct ghost *g, const struct command *c)
+{
+    bool is_frozen =
+        c->type == COMMAND_FREEZE || (c->type == COMMAND_APPLY && g->state == PROFILE_REDIRECT);
+
+    if (is_frozen)
+        w->lives->witness[g - w->ghosts] =
+            g->strongest < IDS_MAX ? w->lives->now[g->strongest] : NULL;
+}
+
+static void check_changed(struct world *w, struct ghost *g)
+{
+    g->is_changed = false;
+    if (g->state == PROFILE_ERASED)
+        search_stores(w, g);
+    if (!ghost_is_person(w, g))
+        return;
+    check_edges(w, g);
+    for (uint32_t k = 0; k < w->plan.n_messages; k++)
+        w->lives->knows[k] |= w->lives->knows[k] & g->ids ? g->ids : 0;
+}
+
+void people_note(struct world *w, const struct command *c, const struct reply *r)
+{
+    bool is_event = c->type == COMMAND_APPLY && c->facts.len > 0 &&
+                    (r->status == REPLY_OK || r->status == REPLY_DUP);
+    struct message *m = is_event ? ghost_message_of(w, c) : NULL;
+    struct ghost *end = w->ghosts + w->n_ghosts;
+
+    follow_index(w, c);
+    if (m)
+        note_event(w, m, r);
+    for (const struct ghost *g = w->ghosts; g < end; g++) {
+        if (g->is_changed)
+            note_witness(w, g, c);
+    }
+    for (const struct ghost *g = w->ghosts; g < end; g++) {
+        if (g->is_changed && g->state == PROFILE_ERASING)
+            end_lives(w, g, c, r);
+    }
+    find_holders(w);
+    if (r->status == REPLY_PARTED && r->n_holders > 0)
+        note_unlink(w, c, r->other);
+    if (m && r->status == REPLY_OK)
+        check_commit(w, m, ghost_find(w, r->profile));
+    for (struct ghost *g = w->ghosts; g < end && !w->failed; g++) {
+        if (g->is_changed)
+            check_changed(w, g);
+    }
+    check_pairs(w, r);
+    sights_note(w);
+}
+
+/* --- at rest --- */
+
+/* The segment index has each person with the points, orders and phones that are theirs (23). */
+static void check_indexed(struct world *w, const struct ghost *g)
+{
+    struct index_query q = {.today = (int32_t)(world_wall(w) / MSEC_PER_DAY) + 200};
+    unsigned points = 0, orders = 0;
+    one_id found = 0, next;
+    size_t n = 0;
+    struct expr *e = NULL;
+    struct error err;
+    char text[120];
+
+    for (uint32_t k = 0; k < w->plan.n_messages; k++) {
+        points += people_owns(w, g, k) ? k : 0;
+        orders += people_owns(w, g, k) && w->messages[k].has_behaviour;
+    }
+    snprintf(text, sizeof text, "points = %u and count(order, 1000d) = %u and %s has(phone)",
+             points, orders, g->ids & w->of_namespace[PHONE] ? "" : "not");
+    if (expr_parse(bytes_of_str(text), &w->config->schema, &w->scratch, &e, &err) != ERR_OK)
+        abort();
+    q.expr = e;
+    if (index_list_members(w->shards[g->shard].index, &q, g->id - 1, 1, &found, &n, &next, &err) !=
+            ERR_OK ||
+        found != g->id)
+        world_fail(w, "the index does not have %" PRIx64 " with %s (23)", g->id, text);
+}
+
+void people_check_at_rest(struct world *w)
+{
+    struct reply r;
+
+    search_stores(w, NULL);
+    for (size_t i = 0; i < w->n_ghosts; i++) {
+        if (w->ghosts[i].exists && w->ghosts[i].state == PROFILE_LIVE)
+            check_indexed(w, &w->ghosts[i]);
+    }
+    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+        (void)machine_check(w->shards[s].machine, NULL, &w->scratch, &r);
+        if (r.n_counts > 0)
+            world_fail(w, "check: %.*s", (int)r.counts[0].value.len,
+                       (const char *)r.counts[0].value.data);
+    }
+}
