@@ -129,3 +129,4 @@ limits:
   watch_events: 1000000    # enter and exit events of watched segments that each shard keeps
   watch_idle_days: 7       # a watch that nobody asks for ends after so many days
   election_ms: 700         # of silence, up to twice as long, until another replica would lead
+  scrub_seconds: 43200     # an erased person has left all files of a running node within this time

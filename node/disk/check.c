@@ -20,12 +20,13 @@ static bool is_root(const struct tree *t, uint64_t last_page)
     return t->root >= N_METAS && t->root <= last_page && t->depth > 0 && t->depth <= DEPTH_MAX;
 }
 
-/* Everything of one meta page that can be judged without the other. */
+/* Everything of one meta page that can be judged without the other. LMDB keeps the flags that a
+ * file was made with among those of the free tree. */
 static bool meta_is_sound(const struct meta_page *m, uint64_t number, uint64_t page_bytes)
 {
     return m->header.number == number && m->header.flags == PAGE_META && m->magic == META_MAGIC &&
            m->version == META_VERSION && m->free_tree.pad == page_bytes &&
-           m->free_tree.flags == DB_INTEGER_KEY && m->main_tree.flags == 0 &&
+           (m->free_tree.flags & ~MDB_NOSUBDIR) == DB_INTEGER_KEY && m->main_tree.flags == 0 &&
            m->last_page < UINT64_MAX / page_bytes - 1 && m->last_page >= N_METAS - 1 &&
            is_root(&m->free_tree, m->last_page) && is_root(&m->main_tree, m->last_page);
 }

@@ -1,4 +1,4 @@
-/* Copies of an environment: made, judged, and put in place of another one. */
+/* Copies of an environment: judged, and put in place of another one. */
 #include "check.h"
 #include "parts.h"
 
@@ -9,48 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* LMDB's own messages know nothing of the copy, so the file is named here. */
-static enum error_code copy_failed(const struct disk *d, const char *file, int rc,
-                                   struct error *err)
-{
-    if (rc == MDB_INCOMPATIBLE) /* LMDB found another number of pages than its meta page tells */
-        return error_set(err, ERR_CORRUPT, "%s: cannot be copied: pages are lost", d->file);
-    struct disk named = {0};
-    disk_name_file(&named, file);
-    return disk_error(&named, rc, "cannot write a copy", err);
-}
-
-enum error_code disk_copy(struct disk *d, const char *file, struct error *err)
-{
-    int fd = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DISK_FILE_MODE);
-    if (fd < 0)
-        return error_set_sys(err, ERR_IO, errno, "%s: cannot make the file", file);
-    int rc = mdb_env_copyfd2(d->env, fd, MDB_CP_COMPACT);
-    if (rc == 0 && fsync(fd) != 0)
-        rc = errno;
-    if (close(fd) != 0 && rc == 0)
-        rc = errno;
-    if (rc == 0)
-        return ERR_OK;
-    (void)unlink(file);
-    return copy_failed(d, file, rc, err);
-}
-
-static enum error_code open_env(struct disk *d, const char *file, struct error *err)
-{
-    int rc = mdb_env_create(&d->env);
-    if (rc == 0)
-        rc = mdb_env_set_mapsize(d->env, d->options.map_bytes);
-    if (rc == 0)
-        rc = mdb_env_set_maxdbs(d->env, DISK_DBS_MAX);
-    if (rc == 0)
-        rc = mdb_env_open(d->env, file,
-                          MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD,
-                          DISK_FILE_MODE);
-    return rc ? disk_error(d, rc, "cannot open", err) : ERR_OK;
-}
-
-/* A copy has no free pages, and so every byte that its meta page speaks of. */
+/* A copy has every byte that its meta page speaks of. */
 static enum error_code check_length(const struct disk *d, const char *file, struct error *err)
 {
     struct file_check c;
@@ -76,7 +35,7 @@ enum error_code disk_open_copy(struct disk *d, const struct disk_options *o, con
     bool found = false;
     enum error_code code = check_length(d, file, err);
     if (code == ERR_OK)
-        code = open_env(d, file, err);
+        code = disk_open_env(d, file, MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK, err);
     if (code == ERR_OK)
         code = disk_open_existing(d, &found, err);
     if (code == ERR_OK && !found)

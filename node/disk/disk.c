@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -178,8 +179,7 @@ static enum error_code stamp_check(const struct disk *d, struct bytes record, st
     return ERR_OK;
 }
 
-/* Reads the stamp and the handles of an existing file; *found says whether there was a stamp. A
- * compacted copy of a file starts to count transactions anew, so its stamp may be ahead. */
+/* Reads the stamp and the handles of an existing file; *found says whether there was a stamp. */
 static enum error_code read_stamp(struct disk *d, MDB_txn *txn, bool *found, struct error *err)
 {
     int rc = mdb_dbi_open(txn, NULL, 0, &d->stamp_dbi);
@@ -241,15 +241,21 @@ enum error_code disk_open_existing(struct disk *d, bool *found, struct error *er
     return rc ? disk_error(d, rc, "cannot read", err) : ERR_OK;
 }
 
+int disk_create_dbs(struct disk *d, MDB_txn *txn)
+{
+    int rc = mdb_dbi_open(txn, NULL, 0, &d->stamp_dbi);
+    for (unsigned i = 0; i < d->options.n_dbs && rc == 0; i++)
+        rc = mdb_dbi_open(txn, d->options.dbs[i], MDB_CREATE, &d->dbi[i]);
+    return rc;
+}
+
 static enum error_code create(struct disk *d, struct error *err)
 {
     MDB_txn *txn;
     enum error_code code = disk_begin(d, 0, &txn, err);
     if (code != ERR_OK)
         return code;
-    int rc = mdb_dbi_open(txn, NULL, 0, &d->stamp_dbi);
-    for (unsigned i = 0; i < d->options.n_dbs && rc == 0; i++)
-        rc = mdb_dbi_open(txn, d->options.dbs[i], MDB_CREATE, &d->dbi[i]);
+    int rc = disk_create_dbs(d, txn);
     if (rc != 0) {
         mdb_txn_abort(txn);
         return disk_error(d, rc, "cannot create", err);
@@ -269,11 +275,8 @@ static enum error_code fill_lock_file(const struct disk *d, struct error *err)
     return rc ? disk_error(d, rc, "cannot make lock.mdb beside it", err) : ERR_OK;
 }
 
-static enum error_code open_env(struct disk *d, struct error *err)
+enum error_code disk_open_env(struct disk *d, const char *path, unsigned flags, struct error *err)
 {
-    enum error_code code = fill_lock_file(d, err);
-    if (code != ERR_OK)
-        return code;
     int rc = mdb_env_create(&d->env);
     if (rc != 0)
         return disk_error(d, rc, "cannot open", err);
@@ -282,7 +285,7 @@ static enum error_code open_env(struct disk *d, struct error *err)
     if (rc == 0)
         rc = mdb_env_set_maxdbs(d->env, DISK_DBS_MAX);
     if (rc == 0)
-        rc = mdb_env_open(d->env, d->path, MDB_NOTLS | MDB_NORDAHEAD, DISK_FILE_MODE);
+        rc = mdb_env_open(d->env, path, flags | MDB_NOTLS | MDB_NORDAHEAD, DISK_FILE_MODE);
     return rc ? disk_error(d, rc, "cannot open", err) : ERR_OK;
 }
 
@@ -293,16 +296,26 @@ static enum error_code set_size(const char *path, uint64_t size, struct error *e
                : error_set_sys(err, ERR_IO, errno, "%s: cannot resize", path);
 }
 
+static void remove_unfinished_rewrite(const struct disk *d)
+{
+    char file[PATH_MAX];
+    (void)snprintf(file, sizeof file, "%s/" DISK_REWRITE_NAME, d->path);
+    (void)unlink(file);
+}
+
 static enum error_code open_checked(struct disk *d, const char *data, struct error *err)
 {
     struct file_check c;
+    remove_unfinished_rewrite(d);
     enum error_code code =
         d->options.is_checked ? check_file(data, &c, err) : check_pages(data, NULL, NULL, &c, err);
     if (code == ERR_OK && c.size < c.needed) /* the pages that are missing are free */
         code = set_size(data, c.needed, err);
     if (code != ERR_OK)
         return code;
-    code = open_env(d, err);
+    code = fill_lock_file(d, err);
+    if (code == ERR_OK)
+        code = disk_open_env(d, d->path, 0, err);
     bool found = false;
     if (code == ERR_OK)
         code = disk_open_existing(d, &found, err);

@@ -1,10 +1,11 @@
-/* What disk.c lends to copy.c. Private to disk/. */
+/* What disk.c lends to copy.c and rewrite.c. Private to disk/. */
 #ifndef DISK_PARTS_H
 #define DISK_PARTS_H
 
 #include <disk/disk.h>
 
 #define DISK_DATA_NAME "data.mdb"
+#define DISK_REWRITE_NAME "rewrite.mdb"
 
 enum { DISK_FILE_MODE = 0600 };
 
@@ -17,6 +18,10 @@ enum error_code disk_make_folder(const char *path, struct error *err);
 /* On the folder d->path. Keeps a second process away: two writers of one replica would each believe
  * in their own log. */
 enum error_code disk_take_lock(struct disk *d, struct error *err);
+/* Makes d->env; `flags` are added to the usual ones. */
+enum error_code disk_open_env(struct disk *d, const char *path, unsigned flags, struct error *err);
+/* Opens the handles, and makes the databases that are missing. Returns LMDB's code. */
+int disk_create_dbs(struct disk *d, MDB_txn *txn);
 /* Reads the stamp and the handles of an open environment; *found: it has a stamp. */
 enum error_code disk_open_existing(struct disk *d, bool *found, struct error *err);
 

@@ -66,6 +66,10 @@ void figures_refused(struct shard *s, enum error_code code)
       "1: its state cannot be used and waits for another replica's", x->st.damage.len > 0)         \
     X("oneid_shard_checkpoint_fails", GAUGE, "1: the disk is full, the checkpoint is tried again", \
       x->st.checkpoint_fails)                                                                      \
+    X("oneid_shard_unscrubbed_seconds", GAUGE, "Age of the oldest erasure that is not scrubbed",   \
+      metric_read(&x->f->unscrubbed_s))                                                            \
+    X("oneid_shard_scrub_is_late", GAUGE, "1: its last scrub failed, or one is overdue",           \
+      x->st.is_scrub_late)                                                                         \
     X("oneid_shard_voters", GAUGE, "Voting replicas, as the leader knows", x->voters)              \
     X("oneid_shard_wanted_voters", GAUGE, "Voting replicas that the map wants", x->st.wanted_voters)
 

@@ -115,7 +115,9 @@ static enum error_code open_log(struct host *h, struct error *err)
     (void)snprintf(path, sizeof path, "%s/log", s->folder);
     cluster_map_init(&s->slots, s->config);
     s->n_shards = s->slots.n_shards;
+    s->scrubs.pace.deadline_ms = (msec_t)s->config->scrub_seconds * 1000;
     if (pthread_mutex_init(&s->placing, NULL) != 0 ||
+        pthread_mutex_init(&s->scrubs.lock, NULL) != 0 ||
         pthread_mutex_init(&s->schema.lock, NULL) != 0 || !maps_open(s))
         return error_set(err, ERR_NOMEM, "cluster map");
     h->is_placed = true;
@@ -195,6 +197,8 @@ static enum error_code open_outboxes(struct host *h, struct error *err)
         rc = outbox_open(net, "log", &h->to_log, err);
     if (rc == ERR_OK)
         rc = outbox_open(net, "checkpoint", &h->to_checkpoint, err);
+    if (rc == ERR_OK)
+        rc = outbox_open(net, "checkpoint", &h->log_thread.to_checkpoint, err);
     if (rc == ERR_OK)
         rc = outbox_open(net, "watch", &h->to_watch, err);
     if (rc == ERR_OK)
@@ -398,6 +402,7 @@ void host_close(struct host *h)
     outbox_close(h->to_front);
     outbox_close(h->to_log);
     outbox_close(h->to_checkpoint);
+    outbox_close(h->log_thread.to_checkpoint);
     outbox_close(h->to_watch);
     outbox_close(h->front.to_watch);
     outbox_close(h->front.to_log);
@@ -427,6 +432,7 @@ void host_close(struct host *h)
     if (h->is_placed) {
         maps_close(&h->shared);
         (void)pthread_mutex_destroy(&h->shared.placing);
+        (void)pthread_mutex_destroy(&h->shared.scrubs.lock);
         (void)pthread_mutex_destroy(&h->shared.schema.lock);
     }
     free(h);

@@ -96,6 +96,10 @@ static void take_group(struct log_thread *t, struct write_group *g)
             add_forgetting(t, m);
             continue;
         }
+        if (m->kind == MESSAGE_LOG_SCRUB) {
+            log_scrub_add(t, m);
+            continue;
+        }
         if (m->kind == MESSAGE_OPEN) { /* in its place: what was sent before it is written before */
             g->open = m->shard;
             message_free(m);
@@ -174,6 +178,7 @@ static void make_durable(struct log_thread *t, struct write_group *g)
     struct error err;
     enum error_code rc;
     while ((rc = write_group(t, g, &err)) == ERR_DISK_FULL) {
+        wal_rewrite_cancel(t->wal);
         if (!atomic_exchange(&t->shared->disk_full, true))
             log_event(t->shared->log, LOG_LEVEL_ERROR, "disk_full",
                       "what=log action=\"free space; writes are refused until then\" text=\"%s\"",
@@ -224,6 +229,7 @@ void *log_thread_main(void *log_thread)
     struct log_thread *t = log_thread;
     struct write_group g = {.n = 0};
     struct waitable wait = {.inbox = t->inbox};
+    log_scrub_notice(t);
     while (!g.stop) {
         g.n = 0;
         g.open = NULL;
@@ -234,9 +240,13 @@ void *log_thread_main(void *log_thread)
             write_all(t, &g);
         if (g.open)
             placing_open(t->shared, t->wal, g.open);
+        if (g.open || g.is_forgotten)
+            log_scrub_notice(t);
+        long wait_ms = log_scrub_step(t);
         if (g.n == 0 && !g.forget && !g.open && !g.stop)
-            (void)endpoint_wait(&wait, 1, -1);
+            (void)endpoint_wait(&wait, 1, wait_ms);
     }
+    log_scrub_close(t);
     while (t->forgetting) {
         struct message *m = t->forgetting;
         t->forgetting = m->next;

@@ -1,6 +1,7 @@
 #include "message.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 struct message *message_new(enum message_kind kind)
 {
@@ -17,6 +18,8 @@ void message_free(struct message *m)
 {
     if (!m)
         return;
+    if (m->kind == MESSAGE_FREE_FILE)
+        (void)close((int)m->n);
     frame_close(&m->frame);
     buf_free(&m->content);
     free(m->entries);

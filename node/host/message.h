@@ -20,7 +20,7 @@ enum message_kind {
     MESSAGE_TO_PEER,         /* → front: node, frame */
     MESSAGE_PEER_LOST,       /* front → shard: node: its connections ended */
     MESSAGE_CHECKPOINT,      /* shard → checkpoint: shard */
-    MESSAGE_CHECKPOINT_DONE, /* checkpoint → shard: code */
+    MESSAGE_CHECKPOINT_DONE, /* checkpoint → shard: code; n: 1: the index was saved */
     MESSAGE_CHECK,        /* shard → check: shard, seq: of the walk; n: 0: the file alone, 1: the
                              books, too; code: DISK_FULL: the last checkpoint does not hold all */
     MESSAGE_CHECKED,      /* check → shard: seq, content: an encoded reply; empty: no answer */
@@ -38,6 +38,11 @@ enum message_kind {
     MESSAGE_DROP,          /* front → shard: it is to be given up */
     MESSAGE_LOG_FORGET,    /* shard → log: shard: nothing of it stays in the log */
     MESSAGE_LOG_FORGOTTEN, /* log → shard: that is durable */
+    MESSAGE_REWRITE,       /* shard → checkpoint: shard: one step of rewriting its state */
+    MESSAGE_REWRITTEN,     /* checkpoint → shard: code; n: 1: the new file is whole */
+    MESSAGE_FREE_FILE,     /* → checkpoint: n: a descriptor that message_free closes */
+    MESSAGE_LOG_SCRUB,     /* shard → log: shard, seq: erasures to record after a rewrite */
+    MESSAGE_LOG_SCRUBBED,  /* log → shard: code */
     MESSAGE_STOP           /* drain and end */
 };
 
@@ -60,7 +65,7 @@ struct message {
     enum error_code code;
     msec_t received_ms;   /* REQUEST: monotonic, when the front got it */
     uint16_t age_ms;      /* REQUEST to query threads: of what they see, 0: the leader's */
-    struct message *next; /* in the queue of the query threads, or of LOG_FORGET */
+    struct message *next; /* in the queue of the query threads, of LOG_FORGET or LOG_SCRUB */
 };
 
 struct message *message_new(enum message_kind kind);

@@ -4,6 +4,7 @@
 
 #include "message.h"
 #include "query_pool.h"
+#include "scrub.h"
 
 #include <base/logger.h>
 #include <cluster/map.h>
@@ -70,6 +71,7 @@ struct host_shared {
     _Atomic size_t n_folders;  /* `folders` and members.list[i].node of those never change again */
     _Atomic folder_id folders[CLUSTER_NODES_MAX]; /* newest of members.list[i]; 0: not heard of */
     struct query_pool queries;
+    struct scrub_pace scrubs;
 };
 
 /* The shard's part in its Raft group, see shard_group.c. */
@@ -180,6 +182,7 @@ struct shard_figures {
     struct latency commit; /* from an entry's submission here to its answers */
     metric in_flight;      /* entries submitted and not applied */
     metric sends_held;     /* messages to others that wait for the disk */
+    metric unscrubbed_s;   /* age of the oldest erasure that its files may still hold */
     metric events, duplicates, merges, refused_links, profiles, identities; /* of the state */
 };
 
@@ -236,6 +239,8 @@ struct shard {
     struct install install;
     struct damage damage;
     struct check check;
+    struct scrub scrub;
+    _Atomic unsigned n_copying;          /* jobs that make a copy of its state */
     bool gave_up;                        /* told to end on a full disk: no checkpoint any more */
     _Atomic uint64_t in_flight;          /* merges, for query threads */
     struct batch *filling;               /* commands of this loop turn */
@@ -488,6 +493,8 @@ struct log_thread {
     pthread_t thread;
     bool started;
     struct inbox *inbox;
+    struct outbox *to_checkpoint;
+    struct log_scrub scrub;
     struct message *forgetting; /* LOG_FORGET, in order: the log is rid of the first one's shard bit
                                    by bit, beside the others' writes */
 };

@@ -8,7 +8,10 @@ enum { NAME_BYTES = 32 };
 static const struct {
     const char *name;
     size_t bytes; /* of the value: 4 or 8 */
-} RECORDS[] = {[RECORD_SINCE] = {"since", 4}, [RECORD_INSTALLED] = {"installed", 8}};
+} RECORDS[] = {[RECORD_SINCE] = {"since", 4},
+               [RECORD_INSTALLED] = {"installed", 8},
+               [RECORD_SCRUBBED] = {"scrubbed", 8},
+               [RECORD_REMAINS] = {"remains", 4}};
 
 static void name_of(enum record which, shard_id shard, char *name)
 {

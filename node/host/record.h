@@ -6,8 +6,10 @@
 #include <wal/wal.h>
 
 enum record {
-    RECORD_SINCE,    /* of the replica that is here, where that is not 0 (cluster/map.h) */
-    RECORD_INSTALLED /* how far a state goes that came from another replica */
+    RECORD_SINCE,     /* of the replica that is here, where that is not 0 (cluster/map.h) */
+    RECORD_INSTALLED, /* how far a state goes that came from another replica */
+    RECORD_SCRUBBED,  /* the erasures of which the replica's files are clean */
+    RECORD_REMAINS /* under shard 0, for all: a shard has left since the log was last rewritten */
 };
 
 /* 0: there is none. ERR_CORRUPT with its name. */

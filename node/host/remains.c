@@ -16,10 +16,18 @@ enum {
 
 enum error_code remains_forget(struct wal *wal, shard_id shard, bool *done, struct error *err)
 {
-    enum error_code rc = wal_forget(wal, shard, FORGET_ENTRIES, done, err);
+    struct wal_shard w;
+    *done = false;
+    enum error_code rc = wal_load(wal, shard, &w, err);
+    if (rc == ERR_OK && w.term > 0) /* the node will not hear of the shard's erasures any more */
+        rc = record_put(wal, RECORD_REMAINS, 0, 1, err);
+    if (rc == ERR_OK)
+        rc = wal_forget(wal, shard, FORGET_ENTRIES, done, err);
     if (rc != ERR_OK || !*done)
         return rc;
     rc = record_forget(wal, RECORD_SINCE, shard, err);
+    if (rc == ERR_OK)
+        rc = record_forget(wal, RECORD_SCRUBBED, shard, err);
     return rc == ERR_OK ? record_forget(wal, RECORD_INSTALLED, shard, err) : rc;
 }
 

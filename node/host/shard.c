@@ -265,6 +265,7 @@ static void start_checkpoint(struct shard *s)
         s->checkpoint_index = s->applied;
         s->dirty_since = 0;
         s->log_bytes = 0;
+        scrub_checkpoint_begun(s);
     }
     s->checkpointing = true;
     s->retry_checkpoint = 0;
@@ -284,12 +285,12 @@ static void maybe_checkpoint(struct shard *s, msec_t now)
         return;
     bool old = now - s->dirty_since >= (msec_t)s->shared->config->checkpoint_seconds * 1000;
     /* Events that change little (duplicates) fill the log and not the memtable. */
-    if (s->stopping || old || check_wants_checkpoint(s) ||
+    if (s->stopping || old || check_wants_checkpoint(s) || s->scrub.phase == SCRUB_CHECKPOINT ||
         store_active_bytes(s->store) >= memtable_limit(s) || s->log_bytes >= memtable_limit(s))
         start_checkpoint(s);
 }
 
-static void on_checkpoint_done(struct shard *s, enum error_code code)
+static void on_checkpoint_done(struct shard *s, enum error_code code, bool is_index_saved)
 {
     if (code != ERR_OK) {         /* a full disk: all else has ended the process */
         s->gave_up = s->stopping; /* the log has it all: going without one loses nothing */
@@ -299,6 +300,7 @@ static void on_checkpoint_done(struct shard *s, enum error_code code)
         return;
     }
     store_release_frozen(s->store);
+    scrub_checkpoint_done(s, is_index_saved);
     s->checkpointing = false;
     s->gave_up = s->stopping && s->is_grouped; /* a follower would never be done: entries go on
                                                   coming */
@@ -367,7 +369,13 @@ static void take_messages(struct shard *s)
             install_fetched(s, m->code, m->seq);
             break;
         case MESSAGE_CHECKPOINT_DONE:
-            on_checkpoint_done(s, m->code);
+            on_checkpoint_done(s, m->code, m->n != 0);
+            break;
+        case MESSAGE_REWRITTEN:
+            scrub_copied(s, m);
+            break;
+        case MESSAGE_LOG_SCRUBBED:
+            scrub_logged(s, m->code);
             break;
         case MESSAGE_CHECKED:
             check_walked(s, m);
@@ -400,6 +408,9 @@ static void take_messages(struct shard *s)
         case MESSAGE_LOG_INSTALL:
         case MESSAGE_FETCH_STATE:
         case MESSAGE_JOB_DONE:
+        case MESSAGE_REWRITE:
+        case MESSAGE_FREE_FILE:
+        case MESSAGE_LOG_SCRUB:
             break; /* never sent to a shard */
         }
         message_free(m);
@@ -423,7 +434,7 @@ static bool is_drained(const struct shard *s)
 
 static long wait_ms(const struct shard *s, msec_t now, bool published)
 {
-    if (!published)
+    if (!published || scrub_has_work(s, now))
         return 1;
     msec_t next = replica_next_timeout(s->replica);
     if (s->retry_checkpoint && s->retry_checkpoint < next)
@@ -442,6 +453,7 @@ void *shard_main(void *shard)
         damage_main(s);
         return NULL;
     }
+    scrub_notice(s);
     (void)replica_start(s->replica, clock_mono_ms(), &effects);
     shard_perform(s, &effects);
     bool published = true;
@@ -467,10 +479,12 @@ void *shard_main(void *shard)
         install_tick(s, now);
         if (s->stopping && s->flying && now >= s->stop_until)
             drop_all(s); /* no majority is there to take them */
+        scrub_tick(s, now);
         propose_own(s, now);
         published = index_publish(s->index);
         shard_tell_news(s);
-        if (published) /* the saved index is to hold all that the frozen memtable does */
+        /* The saved index is to hold all that the frozen memtable does. */
+        if (published && !scrub_copy(s, now))
             maybe_checkpoint(s, now);
         check_tick(s, now);
         atomic_store_explicit(&s->in_flight, machine_in_flight(s->machine), memory_order_release);

@@ -195,6 +195,7 @@ void shard_apply(struct shard *s, const struct replica_entry *e)
     }
     s->applied = e->index;
     mark(s);
+    scrub_notice(s);
     if (s->applied > s->index_loaded)
         shard_end_index_entry(s, time_ms);
 }

@@ -22,8 +22,10 @@ void drop_take(struct shard *s, const struct message *m)
 {
     if (m->kind == MESSAGE_REQUEST && m->envelope.type != MESSAGE_PEER)
         message_answer_error(s->to_front, m, ERR_WRONG_SHARD, "the shard left this node");
-    else if (m->kind == MESSAGE_CHECKPOINT_DONE)
+    else if (m->kind == MESSAGE_CHECKPOINT_DONE || m->kind == MESSAGE_REWRITTEN)
         s->checkpointing = false;
+    else if (m->kind == MESSAGE_LOG_SCRUBBED)
+        scrub_logged(s, m->code);
     else if (m->kind == MESSAGE_STATE_FETCHED || m->kind == MESSAGE_LOG_INSTALLED)
         s->install.phase = INSTALL_NONE;
     else if (m->kind == MESSAGE_LOG_ENTRIES)
@@ -37,7 +39,7 @@ void drop_take(struct shard *s, const struct message *m)
 void drop_tick(struct shard *s)
 {
     if (s->drop != DROP_WAITING || s->checkpointing || s->install.phase != INSTALL_NONE ||
-        s->group.is_loading)
+        s->group.is_loading || s->scrub.phase == SCRUB_LOG)
         return;
     struct message *m = message_new(MESSAGE_LOG_FORGET);
     m->shard = s;

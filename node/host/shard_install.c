@@ -284,6 +284,7 @@ void install_logged(struct shard *s)
     drop_snapshot(&i->snapshot);
     log_event(s->shared->log, LOG_LEVEL_INFO, "state_in_place", "shard=%u applied=%llu ms=%lld",
               s->id, (unsigned long long)s->applied, (long long)(clock_mono_ms() - began));
+    scrub_notice(s);
     (void)replica_installed(s->replica, clock_mono_ms(), s->applied, &effects);
     shard_perform(s, &effects);
 }

@@ -134,6 +134,8 @@ static enum error_code open_replica(struct shard *s, struct wal *wal, struct err
         return rc;
     uint64_t durable = store_durable_index(s->store), installed = 0;
     rc = record_get(wal, RECORD_INSTALLED, s->id, &installed, err);
+    if (rc == ERR_OK)
+        rc = record_get(wal, RECORD_SCRUBBED, s->id, &s->scrub.scrubbed, err);
     if (rc != ERR_OK)
         return rc;
     /* Ahead of the log is only a state that came from another replica, until the entries have. */
@@ -204,6 +206,7 @@ enum error_code shard_open_state(struct shard *s, bool is_checked, struct error 
 
 void shard_close_state(struct shard *s)
 {
+    scrub_close(s);
     if (s->index) /* borrows the machine's schema */
         index_free(s->index);
     shard_close_segments(s);
@@ -254,6 +257,7 @@ static void begin_anew(struct shard *s)
 {
     s->group = (struct group){0};
     s->install = (struct install){.phase = INSTALL_NONE};
+    s->scrub = (struct scrub){.phase = SCRUB_IDLE};
     s->drop = DROP_NONE;
     s->filling = s->ready = s->flying = s->reads = NULL;
     s->flying_tail = &s->flying;

@@ -42,6 +42,9 @@ void transfer_name_copy(char *path, size_t size, const char *folder, shard_id sh
                         const struct transfer_copy *c);
 /* The name without its folder; false: it is no such name. */
 bool transfer_parse_name(const char *name, shard_id *shard, struct transfer_copy *c);
+/* May a copy of the shard from before log index `applied` be on the disk? `remove`: whole ones are
+ * removed, and their readers begin again. Any thread. */
+bool transfer_has_old_copy(struct shard *s, uint64_t applied, bool remove);
 
 /* --- receiving.c: one shard's state on its way in --- */
 

@@ -1,5 +1,6 @@
 #include "transfer.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -46,6 +47,26 @@ bool transfer_parse_name(const char *name, shard_id *shard, struct transfer_copy
     transfer_name_copy(again, sizeof again, "", *shard, c);
     return strcmp(again + 1, name) == 0 && c->size > 0 && c->chunk_bytes >= TRANSFER_CHUNK_MIN &&
            c->chunk_bytes <= TRANSFER_CHUNK_MAX;
+}
+
+bool transfer_has_old_copy(struct shard *s, uint64_t applied, bool remove)
+{
+    char folder[TRANSFER_PATH_MAX];
+    bool has = atomic_load(&s->n_copying) > 0; /* its name does not tell its index yet */
+    (void)snprintf(folder, sizeof folder, "%s/copies", s->shared->folder);
+    DIR *dir = opendir(folder);
+    if (!dir)
+        return errno != ENOENT;
+    for (const struct dirent *e; (e = readdir(dir)) != NULL;) { /* NOLINT(concurrency-mt-unsafe) */
+        struct transfer_copy c;
+        shard_id shard;
+        if (!transfer_parse_name(e->d_name, &shard, &c) || shard != s->id || c.applied >= applied)
+            continue;
+        if (!remove || unlinkat(dirfd(dir), e->d_name, 0) != 0)
+            has = true;
+    }
+    (void)closedir(dir);
+    return has;
 }
 
 /* A copy must not take the space that the log needs. */
@@ -167,8 +188,13 @@ static void *run(void *job)
     struct host_shared *h = j->shard->shared;
     struct outbox *done;
     msec_t began = clock_mono_ms();
-    j->error.code =
-        j->kind == TRANSFER_JOB_COPY ? make_copy(j, &j->error) : check_received(j, &j->error);
+    if (j->kind == TRANSFER_JOB_COPY) {
+        (void)atomic_fetch_add(&j->shard->n_copying, 1);
+        j->error.code = make_copy(j, &j->error);
+        (void)atomic_fetch_sub(&j->shard->n_copying, 1);
+    } else {
+        j->error.code = check_received(j, &j->error);
+    }
     j->took_ms = clock_mono_ms() - began;
     struct error err;
     if (outbox_open(h->net, "transfer", &done, &err) != ERR_OK)

@@ -88,6 +88,8 @@ static struct status_replica status_of(struct shard *s, msec_t now)
         .merging = machine_in_flight(s->machine),
         .stuck = s->view.stuck,
         .erasures = machine_erasures(s->machine),
+        .scrubbed = s->scrub.scrubbed,
+        .is_scrub_late = scrub_is_late(s, now),
     };
     memcpy(out.marks, s->marks, sizeof out.marks);
     return out;
@@ -137,6 +139,7 @@ void view_say(struct shard *s, msec_t now)
         return;
     look_for_stuck(s, now);
     count(s);
+    metric_set(&s->figures.unscrubbed_s, (uint64_t)scrub_age_ms(s, now) / 1000);
     struct status_replica status = status_of(s, now);
     struct status_member members[VIEW_MEMBERS_MAX];
     status.n_members = copy_members(s, members);

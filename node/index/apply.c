@@ -64,6 +64,23 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
     ids_release_dead(&c->mem, &c->ids, chunk);
 }
 
+enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force)
+{
+    if (*cursor >= c->ids.n_chunks) {
+        for (size_t i = 0; i < c->schema->n_events; i++)
+            metric_drop_unused(&c->mem, &c->events[i].metric);
+        return INDEX_SCRUB_DONE;
+    }
+    const uint64_t *dead = c->ids.chunks[*cursor].dead;
+    if (dead && holds_need(c->holds, *cursor, dead)) {
+        if (!force)
+            return INDEX_SCRUB_LISTED;
+        holds_end(c->holds, *cursor, dead);
+    }
+    core_clean_chunk(c, (*cursor)++);
+    return INDEX_SCRUB_MORE;
+}
+
 static bool find_member(struct core *c, one_id member, uint32_t *ordinal)
 {
     if (c->recent != 0 && c->recent == member) {
@@ -89,6 +106,13 @@ static void remove_member(struct core *c, one_id member)
     bool is_due = ids_kill(&c->mem, &c->ids, ordinal) % CORE_DEAD_MAX == 0;
     if (is_due && !(c->holds && holds_need(c->holds, chunk, c->ids.chunks[chunk].dead)))
         core_clean_chunk(c, chunk);
+}
+
+static void erase_member(struct core *c, one_id member)
+{
+    remove_member(c, member);
+    if (c->holds)
+        holds_erase(c->holds, &c->ids, member);
 }
 
 static void add_member(struct core *c, one_id member)
@@ -255,6 +279,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
         return;
     case INDEX_ADD:
     case INDEX_REMOVE:
+    case INDEX_ERASE:
     case INDEX_CROSSED:
     case INDEX_LAPSE:
         return;
@@ -278,6 +303,8 @@ void core_apply(struct core *c, const struct index_op *op)
         add_member(c, op->member);
     else if (op->kind == INDEX_REMOVE)
         remove_member(c, op->member);
+    else if (op->kind == INDEX_ERASE)
+        erase_member(c, op->member);
     else if (find_member(c, op->member, &ordinal))
         apply_to_member(c, op, ordinal);
 }

@@ -166,6 +166,20 @@ bool column_get(const struct column *c, uint32_t ordinal, int64_t *out)
     return true;
 }
 
+/* Values that do not exist are saved, too, and a base may have been made from one of them. */
+static void chunk_wipe(struct mem *m, struct column_chunk *c, const uint64_t *gone)
+{
+    uint32_t kept = 0;
+    for (uint32_t w = 0; w < c->cap / 64; w++) {
+        for (uint64_t bits = gone[w]; bits; bits &= bits - 1)
+            raw_put(c->data, c->width, w * 64 + (uint32_t)__builtin_ctzll(bits), 0);
+        if (c->exists[w])
+            kept = w * 64 + (uint32_t)__builtin_ctzll(c->exists[w]);
+    }
+    if (c->base != 0 && c->width < 8)
+        chunk_reframe(m, c, column_chunk_value(c, kept));
+}
+
 void column_drop_chunk(struct mem *m, struct column *c, uint32_t chunk, const uint64_t *gone)
 {
     if (!column_chunk_at(c, chunk))
@@ -180,6 +194,8 @@ void column_drop_chunk(struct mem *m, struct column *c, uint32_t chunk, const ui
     cc->n = n;
     if (n == 0)
         chunk_close(m, cc);
+    else
+        chunk_wipe(m, cc, gone);
 }
 
 void column_close(struct mem *m, struct column *c)

@@ -30,7 +30,7 @@ struct column {
 void column_put(struct mem *m, struct column *c, uint32_t ordinal, int64_t value);
 bool column_drop(struct mem *m, struct column *c, uint32_t ordinal);
 bool column_get(const struct column *c, uint32_t ordinal, int64_t *out);
-/* Takes out the positions of one chunk that `gone` has. */
+/* Takes out the positions of one chunk that `gone` has, and leaves no trace of their values. */
 void column_drop_chunk(struct mem *m, struct column *c, uint32_t chunk, const uint64_t *gone);
 void column_close(struct mem *m, struct column *c);
 /* NULL where nothing exists in the chunk. */

@@ -62,6 +62,8 @@ void core_expire(struct core *c, int32_t today);
 void core_set_windows(struct core *c, const struct index_window *windows, size_t n);
 /* Frees all dead ordinals of the chunk. */
 void core_clean_chunk(struct core *c, uint32_t chunk);
+/* index_scrub. */
+enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force);
 
 /* The days of the channel with this number, empty if it is new. */
 struct recency *core_reach_seen(struct core *c, uint32_t channel);

@@ -27,6 +27,7 @@ uint64_t facets_of_op(const struct index_op *op)
     switch (op->kind) {
     case INDEX_ADD:
     case INDEX_REMOVE:
+    case INDEX_ERASE:
         return FACET_LIFE;
     case INDEX_TAG:
         return facet_of_text(FACET_TAG, op->text);

@@ -166,6 +166,40 @@ bool holds_need(struct holds *h, uint32_t chunk, const uint64_t *members)
     return needed;
 }
 
+void holds_end(struct holds *h, uint32_t chunk, const uint64_t *members)
+{
+    must(pthread_mutex_lock(&h->lock));
+    for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++)
+        if (h->list[i] && meets(hold_chunk(h->list[i], chunk), members))
+            drop(&h->list[i]);
+    must(pthread_mutex_unlock(&h->lock));
+}
+
+static void erase_in_chunk(struct hold *hold, uint64_t *listed, const struct ids_chunk *c,
+                           one_id member)
+{
+    for (uint32_t w = 0; listed && c->dead && w < CHUNK_WORDS; w++) {
+        for (uint64_t bits = listed[w] & c->dead[w]; bits; bits &= bits - 1) {
+            uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(bits);
+            if (c->members[low] != member)
+                continue;
+            bit_clear(listed, low);
+            hold->n--;
+        }
+    }
+}
+
+void holds_erase(struct holds *h, const struct ids *ids, one_id member)
+{
+    must(pthread_mutex_lock(&h->lock));
+    for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++) {
+        struct hold *hold = h->list[i];
+        for (uint32_t chunk = 0; hold && chunk < hold->n_chunks; chunk++)
+            erase_in_chunk(hold, hold->chunks[chunk], &ids->chunks[chunk], member);
+    }
+    must(pthread_mutex_unlock(&h->lock));
+}
+
 /* --- beginning a listing --- */
 
 static enum error_code fill(struct session *s, const struct node *root, struct hold *hold,

@@ -4,7 +4,7 @@
 #ifndef INDEX_HOLD_H
 #define INDEX_HOLD_H
 
-#include "mem.h"
+#include "ids.h"
 
 #include <base/clock.h>
 #include <index/index.h>
@@ -38,6 +38,10 @@ struct hold *holds_pin(struct holds *h, uint64_t listing);
 void holds_unpin(struct holds *h, struct hold *hold);
 /* The writer: is one of these members in a listing? */
 bool holds_need(struct holds *h, uint32_t chunk, const uint64_t *members);
+/* The writer, inside the gate: ends the listings that have one of them. */
+void holds_end(struct holds *h, uint32_t chunk, const uint64_t *members);
+/* The writer, inside the gate: takes every dead ordinal of the member out of all listings. */
+void holds_erase(struct holds *h, const struct ids *ids, one_id member);
 
 struct hold *hold_new(uint64_t listing, uint32_t n_chunks);
 void hold_free(struct hold *hold);

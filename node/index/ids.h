@@ -3,7 +3,7 @@
  * An ordinal is free, live, away or dead. One that is away is of a member that is in no answer for
  * a while. A dead one belonged to a member that is gone and may still lie in sets and columns; it
  * becomes free when its chunk is cleaned. New members take the lowest free
- * ordinal, so that the same changes give the same ordinals on every replica.
+ * ordinal.
  */
 #ifndef INDEX_IDS_H
 #define INDEX_IDS_H

@@ -365,6 +365,17 @@ bool index_publish(struct index *ix)
     return true;
 }
 
+enum index_scrubbed index_scrub(struct index *ix, uint32_t *cursor, bool force)
+{
+    if (!writer_enter(ix)) {
+        if (!gate_write(&ix->gate))
+            return INDEX_SCRUB_MORE;
+        pending_apply(ix);
+        ix->mode = WRITER_INSIDE;
+    }
+    return core_scrub(&ix->core, cursor, force);
+}
+
 void index_get_stats(const struct index *ix, struct index_stats *out)
 {
     out->members = ix->core.ids.n_live;

@@ -61,19 +61,24 @@ void metric_block_row(const struct metric_block *b, uint32_t i, struct metric_ro
         out->sums[k] = metric_sum_at(b, k, i);
 }
 
+static void store_combo(struct metric_block *b, size_t at, uint32_t combo)
+{
+    uint8_t *p = b->data + (size_t)b->cap * 2;
+    if (b->combo_width == 1)
+        p[at] = (uint8_t)combo;
+    else if (b->combo_width == 2)
+        ((uint16_t *)(void *)p)[at] = (uint16_t)combo;
+    else if (b->combo_width == 4)
+        ((uint32_t *)(void *)p)[at] = combo;
+}
+
 /* Writes a row that fits the block's widths. */
 static void block_store(struct metric_block *b, uint32_t i, const struct metric_row *row)
 {
     size_t at = (size_t)i;
     ((uint16_t *)(void *)b->data)[at] = row->low;
-    uint8_t *p = b->data + (size_t)b->cap * 2;
-    if (b->combo_width == 1)
-        p[at] = (uint8_t)row->combo;
-    else if (b->combo_width == 2)
-        ((uint16_t *)(void *)p)[at] = (uint16_t)row->combo;
-    else if (b->combo_width == 4)
-        ((uint32_t *)(void *)p)[at] = row->combo;
-    p += (size_t)b->cap * b->combo_width;
+    store_combo(b, at, row->combo);
+    uint8_t *p = b->data + (size_t)b->cap * (2u + b->combo_width);
     if (b->count_width == 1)
         p[at] = (uint8_t)(int8_t)row->count;
     else
@@ -357,6 +362,14 @@ uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple)
     return c->slots[slot] - 1;
 }
 
+static void combos_close(struct mem *m, struct metric *x)
+{
+    for (uint32_t i = 0; i < x->n_enums; i++)
+        dict_close(m, &x->values[i]);
+    (void)mem_resize(m, x->combos.tuples, (size_t)x->combos.cap * x->n_enums * sizeof(uint32_t), 0);
+    (void)mem_resize(m, x->combos.slots, x->combos.n_slots * sizeof(uint32_t), 0);
+}
+
 void metric_close(struct mem *m, struct metric *x)
 {
     for (uint32_t i = 0; i < x->n_chunks; i++) {
@@ -365,9 +378,70 @@ void metric_close(struct mem *m, struct metric *x)
         (void)mem_resize(m, c->blocks, c->cap * sizeof *c->blocks, 0);
     }
     (void)mem_resize(m, x->chunks, x->n_chunks * sizeof *x->chunks, 0);
-    for (uint32_t i = 0; i < x->n_enums; i++)
-        dict_close(m, &x->values[i]);
-    (void)mem_resize(m, x->combos.tuples, (size_t)x->combos.cap * x->n_enums * sizeof(uint32_t), 0);
-    (void)mem_resize(m, x->combos.slots, x->combos.n_slots * sizeof(uint32_t), 0);
+    combos_close(m, x);
     *x = (struct metric){0};
+}
+
+/* --- combinations that no row has --- */
+
+/* Returns how many combinations it has marked for the first time. */
+static uint32_t mark_used(const struct metric_chunk *c, uint32_t *is_used)
+{
+    uint32_t n = 0;
+    for (uint32_t k = 0; k < c->n; k++) {
+        for (uint32_t i = 0; i < c->blocks[k].n; i++) {
+            uint32_t combo = metric_combo_at(&c->blocks[k], i);
+            n += !is_used[combo];
+            is_used[combo] = 1;
+        }
+    }
+    return n;
+}
+
+static uint32_t copy_combo(struct mem *m, const struct metric *from, uint32_t combo,
+                           struct metric *to)
+{
+    uint32_t tuple[EVENT_FIELDS_MAX] = {0};
+    for (uint32_t i = 0; i < from->n_enums; i++) {
+        uint32_t value = from->combos.tuples[(size_t)combo * from->n_enums + i];
+        if (value)
+            tuple[i] =
+                1 + dict_find_or_add(m, &to->values[i], dict_text(&from->values[i], value - 1));
+    }
+    return metric_combo_of(m, to, tuple);
+}
+
+/* No number grows, so each row still fits. */
+static void renumber_rows(struct metric_block *b, const uint32_t *numbers)
+{
+    for (uint32_t i = 0; i < b->n; i++)
+        store_combo(b, i, numbers[metric_combo_at(b, i)]);
+}
+
+/* `numbers` says which combinations are used, and then their new numbers. */
+static void keep_used(struct mem *m, struct metric *x, uint32_t *numbers)
+{
+    struct metric old = *x;
+    memset(x->values, 0, sizeof x->values);
+    x->combos = (struct metric_combos){0};
+    for (uint32_t i = 0; i < old.combos.n; i++)
+        if (numbers[i])
+            numbers[i] = copy_combo(m, &old, i, x);
+    for (uint32_t i = 0; i < x->n_chunks; i++)
+        for (uint32_t k = 0; k < x->chunks[i].n; k++)
+            renumber_rows(&x->chunks[i].blocks[k], numbers);
+    combos_close(m, &old);
+}
+
+void metric_drop_unused(struct mem *m, struct metric *x)
+{
+    uint32_t n = x->combos.n, used = 0;
+    if (n == 0)
+        return;
+    uint32_t *numbers = mem_resize_zero(m, NULL, 0, n * sizeof *numbers);
+    for (uint32_t i = 0; i < x->n_chunks && used < n; i++)
+        used += mark_used(&x->chunks[i], numbers);
+    if (used < n)
+        keep_used(m, x, numbers);
+    (void)mem_resize(m, numbers, n * sizeof *numbers, 0);
 }

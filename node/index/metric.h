@@ -68,6 +68,8 @@ void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, 
 void metric_expire(struct mem *m, struct metric *x, int32_t from);
 /* Drops the rows of positions that `gone` has. */
 void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const uint64_t *gone);
+/* Drops the combinations and texts that no row has; the others get new numbers. */
+void metric_drop_unused(struct mem *m, struct metric *x);
 
 /* A day's block, made if new, and its rows one by one. */
 struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t chunk, int32_t day);

@@ -3,7 +3,7 @@
 #include "shard_cache.h"
 
 #include <base/restart.h>
-#include <disk/disk.h>
+#include <disk/rewrite.h>
 
 #include <assert.h>
 #include <stdlib.h>
@@ -24,6 +24,7 @@ struct wal {
     struct disk disk;
     MDB_txn *txn; /* the open write transaction */
     struct shard_cache shards;
+    struct rewrite rewrite;
 };
 
 struct key {
@@ -109,6 +110,7 @@ static enum error_code node_put(struct wal *w, const struct key *key, struct byt
 {
     assert(w->txn);
     MDB_val k = disk_val(key_bytes(key)), v = {SUM_BYTES + value.len, NULL};
+    rewrite_note(&w->rewrite, NODE, key_bytes(key), v.mv_size);
     int rc = mdb_put(w->txn, w->disk.dbi[NODE], &k, &v, MDB_RESERVE);
     if (rc != 0)
         return disk_error(&w->disk, rc, "cannot write", err);
@@ -315,6 +317,7 @@ void wal_close(struct wal *w)
     if (!w)
         return;
     wal_abort(w);
+    rewrite_cancel(&w->rewrite);
     shard_cache_close(&w->shards);
     disk_close(&w->disk);
     free(w);
@@ -443,6 +446,7 @@ static enum error_code delete_entries(struct wal *w, uint16_t shard, uint64_t fr
     enum error_code code = ERR_OK;
     for (uint64_t index = from; index <= to && code == ERR_OK; index++) {
         struct key want = log_key(shard, index);
+        rewrite_note(&w->rewrite, LOG, key_bytes(&want), 0);
         MDB_val k = disk_val(key_bytes(&want)), v;
         rc = mdb_cursor_get(cursor, &k, &v, index == from ? MDB_SET_RANGE : MDB_NEXT);
         if (rc == MDB_NOTFOUND || (rc == 0 && !bytes_equal(disk_bytes_of(k), key_bytes(&want))))
@@ -454,10 +458,12 @@ static enum error_code delete_entries(struct wal *w, uint16_t shard, uint64_t fr
     return code;
 }
 
-static int put_entry(MDB_cursor *cursor, uint16_t shard, uint64_t index, const struct wal_entry *e)
+static int put_entry(struct wal *w, MDB_cursor *cursor, uint16_t shard, uint64_t index,
+                     const struct wal_entry *e)
 {
     struct key key = log_key(shard, index);
     MDB_val k = disk_val(key_bytes(&key)), v = {ENTRY_HEADER + e->data.len, NULL};
+    rewrite_note(&w->rewrite, LOG, key_bytes(&key), v.mv_size);
     int rc = mdb_cursor_put(cursor, &k, &v, MDB_RESERVE | MDB_NOOVERWRITE);
     if (rc != 0)
         return rc;
@@ -481,7 +487,7 @@ static enum error_code put_entries(struct wal *w, uint16_t shard, uint64_t index
     if (rc != 0)
         return disk_error(&w->disk, rc, "cannot append", err);
     for (size_t i = 0; i < n && rc == 0; i++)
-        rc = put_entry(cursor, shard, index + i, &entries[i]);
+        rc = put_entry(w, cursor, shard, index + i, &entries[i]);
     mdb_cursor_close(cursor);
     if (rc == MDB_KEYEXIST)
         return damaged(w, shard, index, "found behind the end of the log", err);
@@ -572,6 +578,7 @@ static enum error_code node_del(struct wal *w, const struct key *key, struct err
 {
     assert(w->txn);
     MDB_val k = disk_val(key_bytes(key));
+    rewrite_note(&w->rewrite, NODE, key_bytes(key), 0);
     int rc = mdb_del(w->txn, w->disk.dbi[NODE], &k, NULL);
     return rc == 0 || rc == MDB_NOTFOUND ? ERR_OK : disk_error(&w->disk, rc, "cannot delete", err);
 }
@@ -690,4 +697,21 @@ enum error_code wal_del_meta(struct wal *w, const char *name, struct error *err)
 uint64_t wal_disk_bytes(const struct wal *w)
 {
     return disk_bytes(&w->disk);
+}
+
+enum error_code wal_rewrite_step(struct wal *w, uint64_t bytes, bool *is_whole, struct error *err)
+{
+    assert(!w->txn);
+    return rewrite_step(&w->rewrite, &w->disk, bytes, is_whole, err);
+}
+
+enum error_code wal_rewrite_finish(struct wal *w, int *old_fd, struct error *err)
+{
+    assert(!w->txn);
+    return rewrite_finish(&w->rewrite, &w->disk, old_fd, err);
+}
+
+void wal_rewrite_cancel(struct wal *w)
+{
+    rewrite_cancel(&w->rewrite);
 }

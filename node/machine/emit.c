@@ -20,6 +20,12 @@ void emit_remove(struct machine *m, one_id member)
         emit(m, &(struct index_op){.kind = INDEX_REMOVE, .member = member});
 }
 
+void emit_erase(struct machine *m, one_id member)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_ERASE, .member = member});
+}
+
 void emit_away(struct machine *m, one_id member)
 {
     if (m->o.emit)

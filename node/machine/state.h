@@ -272,6 +272,7 @@ void content_of_claim(struct machine *m, struct identity id, struct content *out
 
 void emit_add(struct machine *m, one_id member);
 void emit_remove(struct machine *m, one_id member);
+void emit_erase(struct machine *m, one_id member);
 /* It merges into a profile of another shard; that was given up. */
 void emit_away(struct machine *m, one_id member);
 void emit_back(struct machine *m, one_id member);

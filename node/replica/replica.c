@@ -477,7 +477,8 @@ enum error_code replica_submit(struct replica *r, msec_t now, const struct bytes
 static void trim_done(struct replica *r, const struct pending_write *w)
 {
     r->trimming = false;
-    if (r->installing || w->snapshot.index <= r->snapshot.index)
+    if (r->installing ||
+        (w->snapshot.index <= r->snapshot.index && w->trim_upto < r->entries.first))
         return;
     struct raft_event event = {.type = RAFT_SNAPSHOT};
     event.snapshot.metadata =
@@ -618,6 +619,20 @@ enum error_code replica_checkpointed(struct replica *r, msec_t now, uint64_t ind
         return finish(r, ERR_INTERNAL, out);
     }
     replica_write_trim(r, trim_point(r, index), &s);
+    return finish(r, ERR_OK, out);
+}
+
+enum error_code replica_trim(struct replica *r, msec_t now, uint64_t upto,
+                             struct replica_effects *out)
+{
+    assert(r->started);
+    enum error_code code = begin(r, now, out);
+    if (code)
+        return code;
+    if (upto > r->snapshot.index || upto > r->applied)
+        return finish(r, ERR_INVALID, out);
+    if (upto >= r->entries.first && !r->trimming && !r->installing)
+        replica_write_trim(r, upto, &r->snapshot);
     return finish(r, ERR_OK, out);
 }
 

@@ -4,13 +4,12 @@
 
 #include <base/hash.h>
 #include <base/restart.h>
-#include <disk/disk.h>
+#include <disk/rewrite.h>
 
 #include <assert.h>
-#include <stdatomic.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { SUM_BYTES = 4, STATE = 0 };
 
@@ -27,13 +26,51 @@ struct store {
     bool has_frozen, frozen_is_written;
     bool frozen_is_tainted; /* frozen after a read had failed: must not be written */
     uint64_t frozen_index, durable_index, disk_bytes;
-    uint64_t written;         /* see store_take_written */
-    struct error failed;      /* sticky */
-    _Atomic unsigned n_views; /* that are open */
-    struct store *view_of;    /* owns `disk`; NULL: this is no view */
+    uint64_t written;    /* see store_take_written */
+    struct error failed; /* sticky */
+    struct rewrite rewrite;
+    pthread_mutex_t file_lock; /* of n_readers; held while the file is replaced */
+    unsigned n_readers;        /* views, checks and copies */
+    struct store *view_of;     /* owns `disk`; NULL: this is no view */
     store_damage_cb on_damage;
     void *damage_ctx;
 };
+
+static struct store *store_new(void)
+{
+    struct store *s = calloc(1, sizeof *s);
+    if (!s || pthread_mutex_init(&s->file_lock, NULL) != 0) {
+        free(s);
+        return NULL;
+    }
+    memtable_init(&s->active, 0, &s->pool);
+    memtable_init(&s->base, 0, NULL);
+    return s;
+}
+
+static void pin_file(struct store *s)
+{
+    (void)pthread_mutex_lock(&s->file_lock);
+    s->n_readers++;
+    (void)pthread_mutex_unlock(&s->file_lock);
+}
+
+static void unpin_file(struct store *s)
+{
+    (void)pthread_mutex_lock(&s->file_lock);
+    s->n_readers--;
+    (void)pthread_mutex_unlock(&s->file_lock);
+}
+
+static void end_reading(struct store *s)
+{
+    if (s->cursor)
+        mdb_cursor_close(s->cursor);
+    if (s->read)
+        mdb_txn_abort(s->read);
+    s->cursor = NULL;
+    s->read = NULL;
+}
 
 static void fail(struct store *s, const struct error *e)
 {
@@ -78,11 +115,9 @@ static enum error_code open_disk(struct store *s, const struct store_options *o,
 enum error_code store_open(const struct store_options *o, struct store **out, struct error *err)
 {
     *out = NULL;
-    struct store *s = calloc(1, sizeof *s);
+    struct store *s = store_new();
     if (!s)
         return error_set(err, ERR_NOMEM, "out of memory");
-    memtable_init(&s->active, 0, &s->pool);
-    memtable_init(&s->base, 0, NULL);
     enum error_code code = o->path ? open_disk(s, o, err) : ERR_OK;
     if (code != ERR_OK) {
         store_close(s);
@@ -100,13 +135,12 @@ void store_close(struct store *s)
     memtable_close(&s->frozen);
     memtable_close(&s->base);
     chunk_pool_close(&s->pool);
-    assert(atomic_load(&s->n_views) == 0);
-    if (s->cursor)
-        mdb_cursor_close(s->cursor);
-    if (s->read)
-        mdb_txn_abort(s->read);
+    assert(s->n_readers == 0);
+    (void)pthread_mutex_destroy(&s->file_lock);
+    rewrite_cancel(&s->rewrite);
+    end_reading(s);
     if (s->view_of)
-        (void)atomic_fetch_sub(&s->view_of->n_views, 1);
+        unpin_file(s->view_of);
     else if (s->on_disk)
         disk_close(&s->disk);
     free(s);
@@ -117,15 +151,13 @@ enum error_code store_view_open(struct store *s, struct store **out, struct erro
     *out = NULL;
     if (!s->on_disk)
         return error_set(err, ERR_USAGE, "a store without a file has no views");
-    struct store *v = calloc(1, sizeof *v);
+    struct store *v = store_new();
     if (!v)
         return error_set(err, ERR_NOMEM, "out of memory");
-    memtable_init(&v->active, 0, &v->pool);
-    memtable_init(&v->base, 0, NULL);
+    pin_file(s);
     v->disk = s->disk;
     v->on_disk = true;
     v->view_of = s;
-    (void)atomic_fetch_add(&s->n_views, 1);
     enum error_code code = disk_begin(&v->disk, MDB_RDONLY, &v->read, err);
     if (code == ERR_OK)
         code = disk_read_mark(&v->disk, v->read, &v->durable_index, err);
@@ -145,7 +177,10 @@ void store_view_on_damage(struct store *view, store_damage_cb cb, void *ctx)
 
 enum error_code store_check(struct store *s, store_go_on go_on, void *ctx, struct error *err)
 {
-    return s->on_disk ? disk_check(&s->disk, go_on, ctx, err) : ERR_OK;
+    pin_file(s);
+    enum error_code code = s->on_disk ? disk_check(&s->disk, go_on, ctx, err) : ERR_OK;
+    unpin_file(s);
+    return code;
 }
 
 uint64_t store_rows(const struct store *s)
@@ -425,6 +460,7 @@ static int write_records(struct store *s, MDB_txn *txn, const struct memtable_or
     unsigned flags = st.ms_entries == 0 ? MDB_APPEND : 0;
     for (uint64_t i = 0; i < s->frozen.count && rc == 0; i++) {
         struct memtable_record r = memtable_at(&order[i]);
+        rewrite_note(&s->rewrite, STATE, r.key, SUM_BYTES + r.value.len);
         rc = write_record(cursor, &r, flags);
     }
     mdb_cursor_close(cursor);
@@ -469,6 +505,8 @@ enum error_code store_write_frozen(struct store *s, struct error *err)
     enum error_code code = write_order(s, order, err);
     restart_on_fault(false);
     free(order);
+    if (code == ERR_DISK_FULL)
+        rewrite_cancel(&s->rewrite);
     s->frozen_is_written = code == ERR_OK;
     return code;
 }
@@ -511,23 +549,10 @@ enum error_code store_copy_to(struct store *s, const char *path, uint64_t *appli
 {
     if (!s->on_disk)
         return error_set(err, ERR_USAGE, "a store without a file cannot be copied");
-    restart_on_fault(true);
-    enum error_code code = disk_copy(&s->disk, path, err);
-    restart_on_fault(false);
-    if (code != ERR_OK)
-        return code;
-    /* What was copied is whatever was committed when LMDB began: the copy itself knows. */
-    struct disk copy;
-    struct disk_options o = s->disk.options;
-    o.is_checked = true; /* whoever gets it looks at it */
-    code = disk_open_copy(&copy, &o, path, err);
-    if (code != ERR_OK) {
-        (void)unlink(path);
-        return code;
-    }
-    *applied = copy.mark;
-    disk_close(&copy);
-    return ERR_OK;
+    pin_file(s);
+    enum error_code code = disk_copy(&s->disk, path, applied, err);
+    unpin_file(s);
+    return code;
 }
 
 enum error_code store_check_copy(const struct store_options *o, const char *path, uint64_t *applied,
@@ -548,4 +573,38 @@ enum error_code store_install(const struct store_options *o, const char *path, s
     struct disk_options options = disk_options_of(o);
     options.is_checked = true;
     return disk_install(&options, path, err);
+}
+
+enum error_code store_rewrite_step(struct store *s, uint64_t bytes, bool *is_whole,
+                                   struct error *err)
+{
+    assert(s->on_disk && !s->has_frozen);
+    return rewrite_step(&s->rewrite, &s->disk, bytes, is_whole, err);
+}
+
+static enum error_code replace_file(struct store *s, int *old_fd, struct error *err)
+{
+    end_reading(s);
+    enum error_code code = rewrite_finish(&s->rewrite, &s->disk, old_fd, err);
+    if (code != ERR_OK && code != ERR_DISK_FULL)
+        return code;
+    s->disk_bytes = disk_bytes(&s->disk);
+    enum error_code reading = disk_begin(&s->disk, MDB_RDONLY, &s->read, err);
+    return reading == ERR_OK ? code : reading;
+}
+
+enum error_code store_rewrite_finish(struct store *s, int *old_fd, struct error *err)
+{
+    *old_fd = -1;
+    (void)pthread_mutex_lock(&s->file_lock);
+    enum error_code code = s->n_readers == 0
+                               ? replace_file(s, old_fd, err)
+                               : error_set(err, ERR_BUSY, "%s: is being read", s->disk.file);
+    (void)pthread_mutex_unlock(&s->file_lock);
+    return code;
+}
+
+void store_rewrite_cancel(struct store *s)
+{
+    rewrite_cancel(&s->rewrite);
 }

@@ -311,6 +311,7 @@ void serve_copied(struct serve *s, msec_t now, const struct transfer_copy *copy,
     } else {
         (void)error_set(&t->error, ERR_UNAVAILABLE, "the state is at %llu, asked for was %llu",
                         (unsigned long long)copy->applied, (unsigned long long)t->wanted);
+        t->copy = *copy; /* all of it is in the file's name */
         (void)emit(s, SERVE_DROP, t);
     }
     move(t, SLOT_FAILED);

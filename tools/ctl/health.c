@@ -400,6 +400,11 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
                      r->shard, n->node, r->dirty_ms / 1000, r->memtable_bytes >> 20);
         finding_mend(f, "the disk of node %u is too slow for what is written, or its log says why",
                      n->node);
+    } else if (r->is_scrub_late) {
+        f = finding_add(l, FINDING_SCRUB_LATE);
+        finding_says(f, "the files of shard %u on node %u may still hold erased people", r->shard,
+                     n->node);
+        finding_mend(f, "see scrub_postponed in the log of node %u, and free space there", n->node);
     } else {
         return;
     }

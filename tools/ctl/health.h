@@ -14,6 +14,7 @@
     X(NODE_CUT_OFF, "node_cut_off")                                                                \
     X(NODE_STOPPING, "node_stopping")                                                              \
     X(THREAD_STUCK, "thread_stuck")                                                                \
+    X(SCRUB_LATE, "scrub_late")                                                                    \
     X(REPLICA_DAMAGED, "replica_damaged")                                                          \
     X(NO_LEADER, "no_leader")                                                                      \
     X(NOT_SERVED, "not_served")                                                                    \

@@ -120,6 +120,8 @@ static void emit_replicas(struct emit *e, const struct survey *v,
         emit_unsigned(e, "lag", lag_of(leader, m));
         if (r) {
             emit_unsigned(e, "applied", r->applied);
+            emit_unsigned(e, "erasures", r->erasures);
+            emit_unsigned(e, "scrubbed", r->scrubbed);
             emit_bool(e, "fetching", r->is_fetching);
             if (r->damage[0])
                 emit_string(e, "damage", r->damage);

@@ -52,6 +52,7 @@ struct cluster_config {
     uint32_t log_keep_mb;        /* 64: of a replicated shard's log, kept below a checkpoint for
                                     replicas that were away; who lacks more gets the state */
     uint32_t log_join_mb;        /* 1024: ... and so much more while one is being given the state */
+    uint32_t scrub_seconds;      /* 43200: from an erase until a replica's files are clean */
     uint32_t redirect_days;   /* (schema) 400: how long a merged One-ID still leads to its person */
     uint32_t map_gb;          /* 256: largest size of one LMDB file */
     uint32_t router_cache_mb; /* 256: the identity cache of a router */

@@ -79,10 +79,10 @@ enum error_code disk_check_write(const struct disk *d, const struct disk_keys *k
 /* Turns an MDB_* or errno number into ours; `doing` is a phrase as in "cannot write". */
 enum error_code disk_error(const struct disk *d, int rc, const char *doing, struct error *err);
 
-/* A compacting copy of the last commit into the new file `file` (there must be none), synced. Any
- * thread, beside transactions of others; it waits for none of them. On failure there is no file.
- * ERR_DISK_FULL; ERR_CORRUPT: the tree has pages that lead nowhere. */
-enum error_code disk_copy(struct disk *d, const char *file, struct error *err);
+/* A row-by-row copy (see rewrite.h) of the last commit into the new file `file` (there must be
+ * none), synced. Any thread, beside transactions of others; it waits for none of them. On failure
+ * there is no file. ERR_DISK_FULL; ERR_CORRUPT: a row is damaged or missing. */
+enum error_code disk_copy(struct disk *d, const char *file, uint64_t *mark, struct error *err);
 /* Opens such a copy for reading alone, whoever made it: the stamp must agree with `o` (whose path
  * is not used) and the file must be exactly as long as it says; its pages are looked at as by
  * disk_open. Errors as disk_open's. */

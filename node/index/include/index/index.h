@@ -68,6 +68,7 @@ enum index_op_kind {
     INDEX_CROSSED, /* crossings: what the shard says of such merges from now on */
     INDEX_LOT,     /* name: counter; number: an addition to its lot that ends on event->day */
     INDEX_LAPSE,   /* number: today. The lots of earlier days leave all balances */
+    INDEX_ERASE,   /* as REMOVE, and it leaves all listings, even if it was removed before */
 };
 
 struct index_event {
@@ -109,6 +110,16 @@ bool index_publish(struct index *ix);
 /* Drops event metrics of days that no window can reach (keep_days), and ignores additions to them
  * from now on; cheap to call each day. */
 void index_expire(struct index *ix, int32_t today);
+
+/* One step, between log entries, of dropping all values that only removed members had; `*cursor` is
+ * 0 at first. After the last step a saved index has only the One-IDs of members that were removed
+ * before the first. Answers do not change. Publish afterwards. */
+enum index_scrubbed {
+    INDEX_SCRUB_DONE,
+    INDEX_SCRUB_MORE,
+    INDEX_SCRUB_LISTED /* a listing needs a removed member; `force` ends such listings instead */
+};
+enum index_scrubbed index_scrub(struct index *ix, uint32_t *cursor, bool force);
 
 /* A window over the last days of one metric, without conditions on its fields, that queries will
  * ask for often. It is kept at write time, in 1 to 8 bytes a member. */
@@ -208,8 +219,8 @@ enum error_code index_count_explain(struct index *ix, const struct index_query *
 
 /* Fixes who satisfies the query now, under the number `q->listing` that the caller chose, for lists
  * that are to be of one membership: who is gone meanwhile is still in them, with what was known
- * last. Kept as long as it is used once in INDEX_LISTING_IDLE_MS, and while there are not
- * INDEX_LISTINGS_MAX that were used later. `*members`: how many they are. Also ERR_BUSY. */
+ * last, unless erased. Kept as long as it is used once in INDEX_LISTING_IDLE_MS, and while there
+ * are not INDEX_LISTINGS_MAX that were used later. `*members`: how many they are. Also ERR_BUSY. */
 enum { INDEX_LISTINGS_MAX = 64, INDEX_LISTING_IDLE_MS = 10 * 60 * 1000 };
 #define INDEX_LISTING_GONE "the listing is not kept any more: begin again"
 enum error_code index_begin_listing(struct index *ix, const struct index_query *q,

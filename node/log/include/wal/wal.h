@@ -92,4 +92,15 @@ enum error_code wal_del_meta(struct wal *w, const char *name, struct error *err)
 
 uint64_t wal_disk_bytes(const struct wal *w);
 
+/* Rewriting: a new file without the bytes that were dropped before its first step takes the place
+ * of the old one. Transactions may come between steps. */
+
+/* Begins or goes on, by about `bytes`. An error cancels the rewrite and harms nothing. ERR_CORRUPT:
+ * the old file is damaged. */
+enum error_code wal_rewrite_step(struct wal *w, uint64_t bytes, bool *is_whole, struct error *err);
+/* Right after a step that was whole. The caller closes `*old_fd` unless it is -1, which may take
+ * long. ERR_DISK_FULL: cancelled. Any other error is final. */
+enum error_code wal_rewrite_finish(struct wal *w, int *old_fd, struct error *err);
+void wal_rewrite_cancel(struct wal *w);
+
 #endif

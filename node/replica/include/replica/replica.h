@@ -210,6 +210,11 @@ enum error_code replica_peer_lost(struct replica *r, msec_t now, uint64_t id,
  * while another trim is pending. ERR_INVALID: above what was handed out by APPLY. */
 enum error_code replica_checkpointed(struct replica *r, msec_t now, uint64_t index,
                                      struct replica_effects *out);
+/* Drops trailing entries up to `upto`, which the durable state holds, even if followers lack them.
+ * Nothing happens while another trim is pending. ERR_INVALID: above the snapshot, or not applied.
+ */
+enum error_code replica_trim(struct replica *r, msec_t now, uint64_t upto,
+                             struct replica_effects *out);
 /* From now on, see replica_options. */
 void replica_set_trailing(struct replica *r, uint64_t trailing);
 /* A linearizable read: READ_READY or READ_FAILED with this token, now or later, exactly once

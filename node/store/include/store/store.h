@@ -104,7 +104,22 @@ enum error_code store_check(struct store *s, store_go_on go_on, void *ctx, struc
 /* Rows in the file; 0 without one. */
 uint64_t store_rows(const struct store *s);
 
-/* Snapshots: the LMDB file as a compact copy, which another node puts in place of its own. */
+/* Rewriting: a new file without the bytes that checkpoints had deleted before its first step takes
+ * the place of the old one. Checkpoints may come between steps; one that finds the disk full
+ * cancels the rewrite. Nothing may be frozen during these calls. */
+
+/* Begins or goes on, by about `bytes`; may run on another thread beside the owner's reads and
+ * writes. An error cancels the rewrite and harms nothing. ERR_CORRUPT: the old file is damaged. */
+enum error_code store_rewrite_step(struct store *s, uint64_t bytes, bool *is_whole,
+                                   struct error *err);
+/* The owner, after a step that was whole and before the next checkpoint. Ends all borrows. The
+ * caller closes `*old_fd` unless it is -1, which may take long. ERR_BUSY: a view, check or copy
+ * reads the file; step again later. ERR_DISK_FULL: cancelled. Any other error is final. */
+enum error_code store_rewrite_finish(struct store *s, int *old_fd, struct error *err);
+void store_rewrite_cancel(struct store *s);
+
+/* Snapshots: the LMDB file as a copy without deleted bytes, which another node puts in place of its
+ * own. */
 
 /* Copies what the file holds (memtables are not in it) to the new file `path`, synced, and says the
  * applied index of that. Any thread, beside reads, checkpoints and other copies; store_close must

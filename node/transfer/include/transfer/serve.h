@@ -31,7 +31,7 @@ enum serve_effect_type {
     SERVE_READ,  /* .copy, .offset, .len: read the file and answer whoever sent this request with
                     that chunk; serve_lost when it cannot be read */
     SERVE_COPY,  /* .copy.id, .shard: make a copy, and say so with serve_copied */
-    SERVE_DROP   /* .copy.id: remove its file, if there is one */
+    SERVE_DROP   /* .copy: remove its file, if there is one */
 };
 
 struct serve_effect {
