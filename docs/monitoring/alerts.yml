@@ -29,6 +29,13 @@ groups:
         annotations:
           summary: "node {{ $labels.instance }} cannot write: its disk is full"
           action: "free space: it goes on by itself"
+      - alert: OneidScrubLate
+        expr: oneid_shard_scrub_is_late == 1
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "the files of shard {{ $labels.shard }} on {{ $labels.instance }} may still hold erased people"
+          action: "see scrub_postponed in its log, and free space"
       - alert: OneidDiskNearlyFull
         expr: oneid_node_disk_free_bytes / oneid_node_disk_bytes < 0.1
         for: 5m

@@ -6,6 +6,8 @@ oneid_test(NAME test_index_random SOURCES test_index_random.c index_model.c inde
 target_include_directories(test_index_random PRIVATE $<TARGET_PROPERTY:oneid_index,SOURCE_DIR>)
 oneid_test(NAME test_index_save SOURCES test_index_save.c index_rig.c
     USES oneid_index oneid_segment oneid_cluster)
+oneid_test(NAME test_index_scrub SOURCES test_index_scrub.c index_rig.c
+    USES oneid_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_threads SOURCES test_index_threads.c index_rig.c
     USES oneid_index oneid_segment oneid_cluster Threads::Threads THREADS)
 oneid_test(NAME test_index_watch SOURCES test_index_watch.c index_model.c index_rig.c

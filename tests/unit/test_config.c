@@ -304,6 +304,7 @@ static void test_config_default_file_states_the_default_limits(void **state)
     assert_int_equal(c->checkpoint_seconds, d->checkpoint_seconds);
     assert_int_equal(c->log_keep_mb, d->log_keep_mb);
     assert_int_equal(c->log_join_mb, d->log_join_mb);
+    assert_int_equal(c->scrub_seconds, d->scrub_seconds);
     assert_int_equal(c->redirect_days, d->redirect_days);
     assert_int_equal(c->map_gb, d->map_gb);
     assert_int_equal(c->router_cache_mb, d->router_cache_mb);

@@ -406,6 +406,13 @@ static void test_checkpoint_trims_all_but_trailing(void **state)
     assert_int_equal(status(f).first, 7);
     assert_int_equal(status(f).snapshot, 9);
     assert_int_equal(f->disk.n, 5);
+
+    assert_int_equal(replica_trim(f->replica, f->now, 10, &f->effects), ERR_INVALID);
+    assert_int_equal(replica_trim(f->replica, f->now, 9, &f->effects), ERR_OK);
+    watch(f);
+    persist(f);
+    assert_int_equal(status(f).first, 10);
+    assert_int_equal(f->disk.n, 2);
 }
 
 static void test_checkpoint_twice_or_too_high_does_nothing(void **state)
