@@ -493,6 +493,10 @@ static void trim_done(struct replica *r, const struct pending_write *w)
         return;
     }
     entries_trim(&r->entries, w->trim_upto);
+    /* replica_trim repeats a snapshot. The engine wants a newer one; the step sets the index again.
+     */
+    if (r->raft.trail.snapshot.index == w->snapshot.index)
+        r->raft.trail.snapshot.index--;
     replica_step(r, &event);
 }
 

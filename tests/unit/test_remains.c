@@ -22,6 +22,7 @@ struct world {
     struct log_thread thread;
     struct wal *wal;
     struct outbox *to_log;
+    struct inbox *checkpoint;
 };
 
 static void ok(enum error_code rc, const struct error *err)
@@ -83,6 +84,7 @@ static int setup(void **state)
     w->shared.shards = w->shards;
     w->shared.n_shards = 2;
     assert_true(maps_open(&w->shared));
+    assert_int_equal(pthread_mutex_init(&w->shared.scrubs.lock, NULL), 0);
     w->wal = open_at(w->log);
     w->thread = (struct log_thread){.shared = &w->shared, .wal = w->wal};
     for (shard_id i = 0; i < 2; i++) {
@@ -217,6 +219,8 @@ static void open_boxes(struct world *w)
     ok(inbox_open(w->shared.net, "log", &w->thread.inbox, &err), &err);
     ok(inbox_open(w->shared.net, "shards", &w->shards[SHARD].inbox, &err), &err);
     ok(outbox_open(w->shared.net, "log", &w->to_log, &err), &err);
+    ok(inbox_open(w->shared.net, "checkpoint", &w->checkpoint, &err), &err);
+    ok(outbox_open(w->shared.net, "checkpoint", &w->thread.to_checkpoint, &err), &err);
     for (shard_id i = 0; i < 2; i++)
         ok(outbox_open(w->shared.net, "shards", &w->shards[i].to_shard, &err), &err);
 }
@@ -227,6 +231,10 @@ static void close_boxes(struct world *w)
     for (shard_id i = 0; i < 2; i++)
         outbox_close(w->shards[i].to_shard);
     outbox_close(w->to_log);
+    for (struct message *m; (m = inbox_take(w->checkpoint)) != NULL;)
+        message_free(m);
+    outbox_close(w->thread.to_checkpoint);
+    inbox_close(w->checkpoint);
     inbox_close(w->shards[SHARD].inbox);
     inbox_close(w->thread.inbox);
     net_close(w->shared.net);

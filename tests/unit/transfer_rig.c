@@ -136,7 +136,7 @@ static void serve_perform(struct rig *r, const struct serve_effects *effects, si
             break;
         case SERVE_DROP:
             f = find_file(r, e.copy.id);
-            if (f)
+            if (f && f->copy.sum == e.copy.sum) /* the sum is in a real file's name */
                 drop_file(f);
             break;
         }
