@@ -96,7 +96,7 @@ static void begin(struct machine *m, struct profile *p, const struct notice *n,
     store_put(m->o.store, notice_key(m, p->id), buf_bytes(&out));
     buf_free(&out);
     if (n->cause != CAUSE_FREED) {
-        emit_remove(m, p->id);
+        emit_erase(m, p->id);
         erase_mark_files(m);
     }
     p->rec.epoch++;
