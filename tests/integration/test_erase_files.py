@@ -133,6 +133,9 @@ class EraseFilesTest(unittest.TestCase):
         c.kill("node-4")
         c.kill("node-5")
         shutil.rmtree(self.data / "node-5")
+        for shard in range(SHARDS):  # as if a slow node were still fetching them
+            shutil.copy(self.data / f"node-4/shard-{shard}/data.mdb",
+                        self.data / f"node-1/copies/shard-{shard}.{1:016x}.1.4096.{1 << 20}.{0:016x}.copy")
         c.start_node(5)
         self.erase()
         c.wait(lambda: {path.split("/")[0] for path in self.found()} == {"node-4"}, "only the node that is away has marks")
@@ -150,7 +153,7 @@ class EraseFilesTest(unittest.TestCase):
         obstacle = self.data / "node-1/shard-0/rewrite.mdb"
         obstacle.mkdir()
         self.erase()
-        c.wait(lambda: "scrub_late" in c.ctl("status", "--json", check=False).stdout, "status reports the failure")
+        c.wait(lambda: "scrub_late" in c.ctl("check", "--json", check=False).stdout, "check reports the failure")
         self.add_others(100)
         obstacle.rmdir()
         self.check_clean(1)
