@@ -13,7 +13,7 @@ SCHEMA = IDENTITIES + """traits:
   - {name: city, type: enum}
   - {name: name, type: string}
   - {name: interests, type: set}
-  - {name: points, type: counter}
+  - {name: points, type: counter, expires: {months: 12, at: year_end}}
 events:
   order: {fields: {amount: number, category: enum}, metrics: [count, sum(amount)], keep_days: 400}
 """
