@@ -13,7 +13,6 @@
 
 enum {
     ASK_MS = 200,
-    MARGIN_MS = 200,    /* questions of one asker seem so much younger or older to the leader */
     PATIENCE_MS = 8000, /* with a silent one: it may have found damage, and start again */
     TEXT_BYTES = 400,
     MEMBERS_MAX = VIEW_MEMBERS_MAX
@@ -60,7 +59,7 @@ static void send_to_peer(struct shard *s, node_id node, const struct command *c,
 
 static void ask(struct shard *s, struct check_peer *p, msec_t since, msec_t now)
 {
-    msec_t age = now - since - MARGIN_MS;
+    msec_t age = now - since - CHECK_MARGIN_MS;
     struct command c = {.type = COMMAND_CHECK, .age_ms = age > 0 ? (uint32_t)age : 0};
     p->asked_ms = now;
     send_to_peer(s, p->node, &c, (uint64_t)(now - (msec_t)c.age_ms));

@@ -97,7 +97,7 @@ void check_answer(struct shard *s, const struct command *c, struct arena *arena,
     if (is_found) {
         k->asked_ms = now;
         answer_found(k, arena, out);
-        check_add_damage(s, (msec_t)c->age_ms, arena, out);
+        check_add_damage(s, (msec_t)c->age_ms + (s->leader ? 0 : 2 * CHECK_MARGIN_MS), arena, out);
     }
     bool has_peers = s->leader && atomic_load_explicit(&s->is_grouped, memory_order_relaxed);
     bool all = !has_peers || check_peers(s, now - (msec_t)c->age_ms, now, arena, out);

@@ -418,6 +418,9 @@ void shard_end_index_entry(struct shard *s, msec_t time_ms);
 void shard_tell_news(struct shard *s);
 
 /* --- checking.c: on the shard's thread, a few steps each --- */
+/* Questions of one asker seem so much younger or older to the leader. It tells its followers an
+ * age that is less by this. */
+enum { CHECK_MARGIN_MS = 200 };
 /* A CHECK: begins a walk, or says how far it is, or what it found. A replica that does not lead
  * looks at its file alone. */
 void check_answer(struct shard *s, const struct command *c, struct arena *arena, struct reply *out);

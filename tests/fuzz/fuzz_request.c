@@ -4,7 +4,7 @@
 #include "generic.h"
 
 #include <proto/envelope.h>
-#include <proto/request.h>
+#include <proto/graph.h>
 
 #include <stdlib.h>
 
@@ -119,6 +119,17 @@ static void compare_responses(const struct envelope *e, enum error_code code,
     arena_close(&arena);
 }
 
+static void try_graph(struct bytes view, struct arena *arena)
+{
+    struct graph g;
+    struct receipt receipt;
+    (void)receipt_decode(view, arena, &receipt, NULL);
+    if (graph_decode(view, arena, &g, NULL) != ERR_OK)
+        return;
+    for (size_t i = 0; i < g.n_edges; i++)
+        again(g.edges[i].a < g.n_nodes && g.edges[i].b < g.n_nodes);
+}
+
 static void try_responses(const struct envelope *e, struct arena *arena)
 {
     struct response *r;
@@ -131,6 +142,7 @@ static void try_responses(const struct envelope *e, struct arena *arena)
     for (size_t i = 0; i < n; i++) {
         response_encode(&r[i], &one);
         try_profile(r[i].view, arena);
+        try_graph(r[i].view, arena);
     }
     code = response_decode(buf_bytes(&one), (uint32_t)n, arena, &r, &n, NULL);
     again(code == ERR_TOO_LARGE || code == ERR_OK);

@@ -15,7 +15,7 @@ enum { MUTATION_SEEDS = 1500 };
 /* Seeds that found something once. */
 static const uint64_t regressions[] = {
     27,      42,      53,      155,     1024,    1034,    10675,   502039,  1036656, 1038747,
-    1013116, 1066481, 1072002, 2071864, 2083498, 2000630, 5000186, 5000327, 7000008};
+    1013116, 1066481, 1072002, 2071864, 2083498, 2000630, 5000186, 5000327, 7000008, 7001880};
 
 /* What happened in all seeds. Each of these must have. */
 #define COUNTS(X)                                                                                  \
@@ -38,8 +38,7 @@ static const uint64_t regressions[] = {
 #define NEW_COUNTS(X) X(ends) X(damages) X(schemas) /* from seed CHANGES_SCHEMA_FROM on */
 #define PEOPLE_COUNTS(X)                                                                           \
     X(unlinks)                                                                                     \
-    X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts)          \
-        X(old_ids)
+    X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
 #define ENV_COUNTS(X) X(installs) X(trims) X(truncations) X(loads)
 
 struct totals {

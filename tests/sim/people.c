@@ -51,6 +51,15 @@ void people_open(struct world *w)
     w->lives = world_alloc(w, sizeof *w->lives);
 }
 
+static struct life *life_of(struct lives *l, uint64_t digest)
+{
+    for (size_t i = l->n; i-- > 0;) {
+        if (l->all[i].digest == digest)
+            return &l->all[i];
+    }
+    return NULL;
+}
+
 /* --- questions --- */
 
 bool people_keeps(const struct world *w, uint32_t message)
@@ -85,22 +94,13 @@ const struct ghost *people_of_one_id(struct world *w, one_id p, bool *is_known)
     if (ghost_is_person(w, g))
         return g;
     const struct life *witness = w->lives->witness[g - w->ghosts];
-    *is_known = witness && !witness->is_former;
+    *is_known = witness && !witness->is_former && life_of(w->lives, witness->digest) == witness;
     for (size_t i = 0; i < w->n_ghosts && *is_known; i++) { /* a tombstone on its way has gone */
         const struct ghost *t = &w->ghosts[i];
         *is_known = !(t->dropped && t->state == PROFILE_REDIRECT && !t->born_merging &&
                       ((t->ids & bit(witness->id)) || t->moved_to[witness->id]));
     }
     return witness ? ghost_find(w, witness->holder) : NULL;
-}
-
-static struct life *life_of(struct lives *l, uint64_t digest)
-{
-    for (size_t i = l->n; i-- > 0;) {
-        if (l->all[i].digest == digest)
-            return &l->all[i];
-    }
-    return NULL;
 }
 
 static id_set named_by(const struct message *m)

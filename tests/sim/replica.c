@@ -373,15 +373,17 @@ static void store_drop(struct store **s)
     *s = NULL;
 }
 
-/* Only where the model was looked at, so that what comes back can be compared. */
-static void begin_checkpoint(struct hosted *h)
+/* Only where the model was looked at, so that what comes back can be compared. `is_timed`: as
+ * after checkpoint_seconds, however little has changed. */
+static void begin_checkpoint(struct hosted *h, bool is_timed)
 {
     struct world *w = h->world;
     struct event *e;
 
-    if (h->frozen || h->r.installing ||
-        h->r.state.applied < h->r.saved.applied + w->plan.checkpoint_every ||
-        h->r.state.applied % w->plan.digest_every != 0)
+    if (h->frozen || h->r.installing)
+        return;
+    if (!is_timed && (h->r.state.applied < h->r.saved.applied + w->plan.checkpoint_every ||
+                      h->r.state.applied % w->plan.digest_every != 0))
         return;
     h->frozen = state_copy(h->store, h->shard);
     h->frozen_as = h->r.state;
@@ -433,6 +435,8 @@ static void replace_lost(struct hosted *h)
     if (!w->nodes[h->node].up)
         return;
     if (!can_give(w, from, h) || from->r.saved.applied + 1 < h->r.disk.first) {
+        if (w->healed && can_give(w, from, h) && from->r.state.applied > from->r.saved.applied)
+            begin_checkpoint(from, true);
         fetch_later(h);
         return;
     }
@@ -554,7 +558,7 @@ static void on_crash(struct fake_replica *fake)
 
 static void on_after(struct fake_replica *fake)
 {
-    begin_checkpoint(fake->owner);
+    begin_checkpoint(fake->owner, false);
 }
 
 static void on_fail(struct fake_replica *fake, const char *what)

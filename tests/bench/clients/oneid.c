@@ -9,7 +9,7 @@
  */
 #include "common.h"
 
-#include <oneid/oneid.h>
+#include <oneid/people.h>
 
 #include <math.h>
 #include <stdbool.h>
@@ -325,6 +325,43 @@ static void ask_all(struct oneid_client *c, size_t repeats)
     lines_free(&l);
 }
 
+/* --- changes of people, one at a time --- */
+
+static struct oneid_result *change_one(struct oneid_client *c, const char *verb, long person)
+{
+    char key[24];
+    struct oneid_str value = {key, (size_t)snprintf(key, sizeof key, "P%ld", person)};
+    const struct oneid_identity ids[2] = {{"tmall", value}, {"douyin", value}};
+    const struct oneid_value one = {.name = "points", .type = ONEID_INTEGER, .integer = 1};
+    struct oneid_event e = {
+        .message_id = {verb, strlen(verb)}, .ids = ids, .n_ids = 1, .adds = &one, .spends = &one};
+    struct oneid_change change = {.kind = ONEID_UNLINK, .ids = ids, .n_ids = 2};
+    e.n_adds = strcmp(verb, "add") == 0;
+    e.n_spends = strcmp(verb, "spend") == 0;
+    if (e.n_adds || e.n_spends)
+        return oneid_ingest(c, &e);
+    if (strcmp(verb, "erase") == 0)
+        change = (struct oneid_change){.kind = ONEID_ERASE, .ids = ids, .n_ids = 1};
+    else if (strcmp(verb, "unlink") != 0)
+        die("expected add, spend, unlink or erase, found '%s'", verb);
+    return oneid_make_change(c, &change, NULL);
+}
+
+static void change_all(struct oneid_client *c, const char *verb, long n)
+{
+    struct latencies l = {0};
+    double begin = now_s();
+    for (long i = 0; i < n; i++) {
+        double asked = now_s();
+        struct oneid_result *r = change_one(c, verb, i);
+        latencies_add(&l, now_s() - asked);
+        expect_ok(r, verb);
+        oneid_result_free(r);
+    }
+    latencies_print(&l, now_s() - begin, 0);
+    latencies_free(&l);
+}
+
 int main(int argc, char **argv)
 {
     const char *command = argc > 2 ? argv[1] : "";
@@ -339,9 +376,12 @@ int main(int argc, char **argv)
     } else if (strcmp(command, "ask") == 0 && argc == 4) {
         c = connect_to(argv[2], 1);
         ask_all(c, (size_t)number_of(argv[3], 1, "REPEATS"));
+    } else if (strcmp(command, "change") == 0 && argc == 5) {
+        c = connect_to(argv[2], 1);
+        change_all(c, argv[3], number_of(argv[4], 1, "PEOPLE"));
     } else {
         die("usage: bench_oneid dump ROUTER | get ROUTER IDS IN_FLIGHT SECONDS | "
-            "ask ROUTER REPEATS");
+            "ask ROUTER REPEATS | change ROUTER VERB PEOPLE");
     }
     oneid_close(c);
     if (fflush(stdout) != 0 || ferror(stdout))
