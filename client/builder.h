@@ -27,6 +27,7 @@ enum error_code builder_graph(struct builder *b, const struct response *r,
                               struct oneid_result *out);
 enum error_code builder_receipt(struct builder *b, const struct response *r,
                                 struct oneid_result *out);
-enum error_code builder_statement(struct builder *b, const struct response *r, struct oneid_result *out);
+enum error_code builder_statement(struct builder *b, const struct response *r,
+                                  struct oneid_result *out);
 
 #endif

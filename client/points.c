@@ -13,8 +13,12 @@ static struct oneid_date date_of(int32_t day)
 
 static struct oneid_entry entry_of(struct builder *b, const struct statement_entry *e)
 {
-    return (struct oneid_entry){.is_expiry = e->is_expiry, .date = date_of(e->day), .ts_ms = e->ts, .amount = e->amount,
-        .source = builder_str(b, e->source), .message_id = builder_str(b, e->message_id)};
+    return (struct oneid_entry){.is_expiry = e->is_expiry,
+                                .date = date_of(e->day),
+                                .ts_ms = e->ts,
+                                .amount = e->amount,
+                                .source = builder_str(b, e->source),
+                                .message_id = builder_str(b, e->message_id)};
 }
 
 static struct oneid_account account_of(struct builder *b, const struct statement_account *a)
@@ -25,8 +29,13 @@ static struct oneid_account account_of(struct builder *b, const struct statement
         lots[i] = (struct oneid_lot){date_of(a->lots[i].last_day), a->lots[i].amount};
     for (size_t i = 0; entries && i < a->n_entries; i++)
         entries[i] = entry_of(b, &a->entries[i]);
-    return (struct oneid_account){.counter = builder_str(b, a->counter).data, .balance = a->balance, .carried = a->carried,
-        .lots = lots, .n_lots = a->n_lots, .entries = entries, .n_entries = a->n_entries};
+    return (struct oneid_account){.counter = builder_str(b, a->counter).data,
+                                  .balance = a->balance,
+                                  .carried = a->carried,
+                                  .lots = lots,
+                                  .n_lots = a->n_lots,
+                                  .entries = entries,
+                                  .n_entries = a->n_entries};
 }
 
 /* Appends struct oneid_account to `list`. */
@@ -43,7 +52,8 @@ static enum error_code take_accounts(struct builder *b, struct bytes packed, str
     return ERR_OK;
 }
 
-enum error_code builder_statement(struct builder *b, const struct response *r, struct oneid_result *out)
+enum error_code builder_statement(struct builder *b, const struct response *r,
+                                  struct oneid_result *out)
 {
     struct buf list = {0};
     enum error_code rc = take_accounts(b, r->view, &list);
@@ -56,7 +66,8 @@ enum error_code builder_statement(struct builder *b, const struct response *r, s
     return rc;
 }
 
-struct oneid_result *oneid_points(struct oneid_client *c, const struct oneid_identity *id, uint64_t profile)
+struct oneid_result *oneid_points(struct oneid_client *c, const struct oneid_identity *id,
+                                  uint64_t profile)
 {
     return people_ask(c, ASPECT_STATEMENT, id, id != NULL, profile);
 }

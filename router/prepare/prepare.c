@@ -371,8 +371,7 @@ static enum error_code book(struct preparing *r, const char *where, const struct
         if (r->n_bookings == BOOKINGS_MAX)
             return error_set(r->err, ERR_TOO_LARGE, "%s: an event takes at most %d bookings", where,
                              BOOKINGS_MAX);
-        booking_put(&r->bookings,
-                    &(struct booking){t->id, is_spend, amount});
+        booking_put(&r->bookings, &(struct booking){t->id, is_spend, amount});
         r->n_bookings++;
     }
     facts_builder_add(&r->builder,

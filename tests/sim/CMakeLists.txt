@@ -11,7 +11,7 @@ target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_r
     oneid_cluster oneid_base)
 set_target_properties(sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/sim)
 add_test(NAME test_sim COMMAND sim)
-add_test(NAME test_sim_people COMMAND sim --first 7000000)
+add_test(NAME test_sim_people COMMAND sim --people)
 # A sanitizer makes a seed ten times as dear. The seeds that found something once always run.
 if(ONEID_SANITIZE OR ONEID_COVERAGE)
     target_compile_definitions(sim PRIVATE SEEDS_DEFAULT=15)

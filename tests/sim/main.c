@@ -1,9 +1,9 @@
-/* sim [--seed N] [--first N] [--seeds N] [--trace] [--mutation N] [--mutations]
+/* sim [--seed N] [--first N] [--people] [--seeds N] [--trace] [--mutation N] [--mutations]
  *
  * Runs seeds, some of them twice, and then compares the hashes of the traces. Without arguments the
- * numbers come from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--mutation` takes a guard out
- * (enum mutation); `--mutations` takes one guard out at a
- * time and wants the checks to notice each. */
+ * numbers come from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--people` goes to the seeds that have
+ * operators and spends. `--mutation` takes a guard out (enum mutation); `--mutations` takes one
+ * guard out at a time and wants the checks to notice each. */
 #include "sim.h"
 
 #include <inttypes.h>
@@ -110,7 +110,7 @@ static bool is_lively(const struct totals *t, uint64_t first, uint64_t seeds)
     if (first >= CHANGES_SCHEMA_FROM) {
         NEW_COUNTS(SHOW)
     }
-    if (first >= CHANGES_PEOPLE_FROM) {
+    if (first % SEEDS_A_ROUND >= CHANGES_PEOPLE_FROM) {
         PEOPLE_COUNTS(SHOW)
     }
 #undef SHOW
@@ -182,6 +182,8 @@ int main(int argc, char **argv)
         const char *next = i + 1 < argc ? argv[i + 1] : NULL;
         if (strcmp(argv[i], "--trace") == 0) {
             trace = true;
+        } else if (strcmp(argv[i], "--people") == 0) {
+            first = first - first % SEEDS_A_ROUND + CHANGES_PEOPLE_FROM;
         } else if (strcmp(argv[i], "--mutations") == 0) {
             mutations = true;
         } else if (strcmp(argv[i], "--mutation") == 0 && next) {
@@ -198,8 +200,9 @@ int main(int argc, char **argv)
             seeds = number(next, 1);
             i++;
         } else {
-            fprintf(stderr, "sim [--seed N] [--first N] [--seeds N] [--trace] [--mutation N] "
-                            "[--mutations]\n");
+            fprintf(stderr,
+                    "sim [--seed N] [--first N] [--people] [--seeds N] [--trace] [--mutation N] "
+                    "[--mutations]\n");
             return 2;
         }
     }

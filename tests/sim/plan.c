@@ -23,7 +23,7 @@ static void plan_groups(struct world *w)
     struct plan *p = &w->plan;
 
     p->n_replicas = is_of_replicas(w->mutation) ? 3 : PICK(w, 1, 1, 3, 3, 3, 5);
-    if (w->seed >= CHANGES_PEOPLE_FROM)
+    if (w->seed % SEEDS_A_ROUND >= CHANGES_PEOPLE_FROM)
         p->n_replicas = w->seed % 8 == 0 ? 3 : 1;
     p->n_shards = world_between(w, 2, p->n_replicas == 1 ? SHARDS_MAX : 3);
     p->n_nodes = p->n_replicas + (p->n_replicas == 1 ? 2 : world_between(w, 0, 2));
@@ -128,7 +128,7 @@ void plan_make(struct world *w)
     p->jumps = world_between(w, 0, 2);
     p->changes_schema =
         w->seed >= CHANGES_SCHEMA_FROM && w->seed % 3 != 0 && w->mutation == MUTATION_NONE;
-    if (w->seed >= CHANGES_PEOPLE_FROM)
+    if (w->seed % SEEDS_A_ROUND >= CHANGES_PEOPLE_FROM)
         plan_people(w);
     if (!faults)
         return;

@@ -372,8 +372,8 @@ struct count {
 enum { HEARS_ENDS_FROM = 3000000 };
 /* Nor does the schema change in seeds below. */
 enum { CHANGES_SCHEMA_FROM = 5000000 };
-/* Nor do operators and spends come in. */
-enum { CHANGES_PEOPLE_FROM = 7000000 };
+/* Operators and spends come in from here on, in each round of seeds. */
+enum { CHANGES_PEOPLE_FROM = 7000000, SEEDS_A_ROUND = 10000000 };
 
 struct plan { /* what the seed decided */
     uint32_t n_shards, n_replicas, n_nodes, n_routers, n_ids, n_messages, n_reads;

@@ -129,8 +129,7 @@ int run_points(const struct options *o)
         return EXIT_USAGE;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r =
-            oneid_points(s.client, key.id, key.one_id);
+        struct oneid_result *r = oneid_points(s.client, key.id, key.one_id);
         rc = result_check(r);
         if (rc == EXIT_OK && o->json)
             emit_statement(r);

@@ -49,7 +49,7 @@ enum oneid_code {
     ONEID_ERR_TOO_OLD,  /* the events after the token, or the listing, are not kept: begin again */
     ONEID_ERR_DENIED,   /* the key is not allowed, or its role does not allow this */
     ONEID_ERR_CONFLICT, /* not possible as the cluster is; the text says why */
-    ONEID_ERR_ERASED,  /* the event is of a person who was erased; nothing of it counts */
+    ONEID_ERR_ERASED,   /* the event is of a person who was erased; nothing of it counts */
     ONEID_ERR_SHORT     /* a spend is refused; the result has `counter` and `balance` */
 };
 

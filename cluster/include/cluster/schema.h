@@ -17,8 +17,7 @@
 typedef uint32_t name_id; /* never 0 */
 
 /* Namespaces that no schema may declare. */
-#define NAMESPACE_FORMER UINT32_C(0xFFFFFFFE) /* holds the data of a freed identity; not indexed   \
-                                               */
+#define NAMESPACE_FORMER UINT32_C(0xFFFFFFFE) /* the data of a freed identity; not indexed */
 #define NAMESPACE_FORMER_NAME "former"
 #define NAMESPACE_DIGEST UINT32_C(0xFFFFFFFF) /* cluster/slot.h */
 

@@ -100,7 +100,7 @@ enum aspect {
     ASPECT_UNLINK,  /* the graph with a preview of this change */
     ASPECT_FREE,
     ASPECT_ERASE,
-    ASPECT_RECEIPT, /* proto/graph.h; nothing if the person is not erased */
+    ASPECT_RECEIPT,   /* proto/graph.h; nothing if the person is not erased */
     ASPECT_STATEMENT, /* proto/points.h */
     ASPECT_END
 };

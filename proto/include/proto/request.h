@@ -209,10 +209,10 @@ struct explain_shard {
 struct response {
     uint32_t item; /* position of the answered request in the client's message */
     enum error_code code;
-    struct bytes text;             /* what and where, when code != OK */
-    one_id profile;                /* of the person; UNLINK: of the one that left */
-    bool duplicate;                /* INGEST: the message had been counted before */
-    uint32_t ignored;              /* INGEST: parts of the event that were left out */
+    struct bytes text;    /* what and where, when code != OK */
+    one_id profile;       /* of the person; UNLINK: of the one that left */
+    bool duplicate;       /* INGEST: the message had been counted before */
+    uint32_t ignored;     /* INGEST: parts of the event that were left out */
     struct bytes counter; /* INGEST with ERR_SHORT: its name, and the balance */
     int64_t balance;
     struct named_refusal *refused; /* INGEST: identities that were not linked, and why */

@@ -121,8 +121,8 @@ struct saga_answer {
     /* OK, TIMEOUT, NOT_FOUND (READ), ERASED, BUSY (INGEST: it is to be prepared by another schema),
      * or what a shard said */
     enum error_code code;
-    bool duplicate;             /* INGEST: the message had been counted before */
-    one_id profile;             /* the One-ID; after an UNLINK: the new one */
+    bool duplicate;  /* INGEST: the message had been counted before */
+    one_id profile;  /* the One-ID; after an UNLINK: the new one */
     name_id counter; /* INGEST with ERR_SHORT: a spend from it was refused, at this balance */
     int64_t balance;
     const struct skip *refused; /* INGEST: identities that were not linked, and why */
