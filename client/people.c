@@ -72,10 +72,12 @@ static bool is_sound(const struct oneid_change *change)
            (!change->forever || change->kind == ONEID_ERASE);
 }
 
-static bool was_freed(const struct oneid_graph *g)
+/* Has an operator linked the identity that was asked for with this node? */
+static bool is_bound_to(const struct oneid_graph *g, size_t node)
 {
-    for (size_t i = 0; i < g->n_separations; i++) {
-        if (g->separations[i].node == g->asked && g->separations[i].is_free)
+    for (const struct oneid_edge *e = g->edges; e && e < g->edges + g->n_edges; e++) {
+        if (e->by_operator &&
+            ((e->a == node && e->b == g->asked) || (e->b == node && e->a == g->asked)))
             return true;
     }
     return false;
@@ -90,7 +92,10 @@ static struct oneid_result *preview_rebind(struct oneid_client *c,
                                           "owner, and the next event takes the freed identity");
     struct oneid_result *r = people_ask(c, ASPECT_FREE, change->ids, change->n_ids, 0);
     bool is_same = result_is_ok(r) && r->one_id == owner->one_id;
-    if (r && (r->code == ONEID_ERR_NOT_FOUND || (is_same && was_freed(r->graph)))) {
+    if (r && (r->code == ONEID_ERR_NOT_FOUND ||
+              (is_same && is_bound_to(r->graph, owner->graph->asked)))) {
+        static const struct oneid_preview NOTHING_TO_FREE = {0};
+        owner->preview = &NOTHING_TO_FREE;
         oneid_result_free(r);
         return owner;
     }
@@ -129,12 +134,16 @@ static struct oneid_result *change_as(struct oneid_client *c, const struct oneid
     return run(c, q, change->ids, change->kind == ONEID_ERASE ? 0 : change->n_ids);
 }
 
-static struct oneid_result *change_unseen(struct oneid_client *c, const struct oneid_change *change)
+static struct oneid_result *change_unseen(struct oneid_client *c, const struct oneid_change *change,
+                                          bool may_change)
 {
     for (int attempt = 1;; attempt++) {
         struct oneid_result *seen = oneid_preview_change(c, change);
-        if (!result_is_ok(seen) || !seen->preview)
+        if (!result_is_ok(seen) || seen->preview->one_id == 0)
             return seen;
+        if (!may_change)
+            return result_fail(seen, ONEID_ERR_CONFLICT,
+                               "somebody has got the identity since the preview");
         struct oneid_result *r = change_as(c, change, seen->preview, 0);
         oneid_result_free(seen);
         if (!r || r->code != ONEID_ERR_CONFLICT || attempt == ATTEMPTS_MAX)
@@ -148,14 +157,15 @@ struct oneid_result *oneid_make_change(struct oneid_client *c, const struct onei
 {
     if (!is_sound(change))
         return oneid_preview_change(c, change);
-    struct oneid_result *r =
-        shown ? change_as(c, change, shown, shown->fingerprint) : change_unseen(c, change);
+    struct oneid_result *r = shown && shown->one_id
+                                 ? change_as(c, change, shown, shown->fingerprint)
+                                 : change_unseen(c, change, !shown);
     if (!result_is_ok(r) || !change->to)
         return r;
     oneid_result_free(r);
     r = oneid_link(c, change->to, change->ids, false);
     if (r && r->code == ONEID_ERR_CONFLICT)
-        r->text = "the identity is freed, but its link with the new owner was refused";
+        r->text = "no old owner has the identity, but its link with the new owner was refused";
     return r;
 }
 
@@ -194,7 +204,9 @@ struct oneid_result *oneid_erased(struct oneid_client *c, const struct oneid_ide
 {
     struct oneid_result *r = people_ask(c, ASPECT_RECEIPT, id, id != NULL, profile);
     if (!result_is_ok(r))
-        return result_if_not_found(r, "no such person was erased");
+        return result_if_not_found(
+            r, id ? "no such person was erased, or the identity is in use again: ask by One-ID"
+                  : "no such person was erased");
     struct oneid_result *status = oneid_status(c);
     if (!result_is_ok(status)) {
         oneid_result_free(r);

@@ -5,6 +5,8 @@
 
 #include <base/hash.h>
 
+enum { DISPLACED_MESSAGES_MAX = 10000 };
+
 struct refused {
     struct skip skip;
     struct identity with; /* what it was not linked with, or the tag */
@@ -295,12 +297,14 @@ static void link_known(struct applying *a, size_t j, one_id at)
     miss(a, j, 0);
 }
 
-/* A repeated message displaces nothing. */
+/* A repeated message displaces nothing. A displaced identity may take a copy of all message ids. */
 static uint32_t room_for(struct applying *a, name_id id)
 {
     uint32_t room = a->mandate == MANDATE_FORCE ? UINT32_MAX : limits_room(a->m, &a->p.rec, id);
     const struct schema_namespace *ns = room ? NULL : schema_namespace_by_id(a->m->o.schema, id);
-    if (ns && newest_applies(ns, &a->p.rec) && !memory_has(a->m, &a->p.memory, a->message))
+    if (ns && newest_applies(ns, &a->p.rec) &&
+        memory_count(&a->p.memory) <= DISPLACED_MESSAGES_MAX &&
+        !memory_has(a->m, &a->p.memory, a->message))
         return newest_room(a->m, &a->p.rec, a->c, ns);
     return room;
 }
@@ -540,15 +544,29 @@ static bool is_answered(struct applying *a)
     return true;
 }
 
+/* No data, and no message ids but those that the barrier of the primary gave it. */
+static bool is_nobody_yet(const struct applying *a)
+{
+    struct facts_iter it = facts_iter_of(a->p.view);
+    struct fact f;
+    struct barrier barrier;
+    while (facts_next(&it, &f)) {
+        if (f.kind != FACT_HAS || f.name == NAMESPACE_FORMER)
+            return false;
+    }
+    (void)barrier_get(a->m, a->c->ids[0], &barrier);
+    return memory_count(&a->p.memory) == barrier_count_messages(a->m, &barrier);
+}
+
 /* An event that names an erased identity counts for somebody else if there is somebody. It makes no
  * new person of its other identities: that would be the erased one. */
 static bool would_bring_back(const struct applying *a)
 {
-    for (size_t i = 0; i < a->c->n_skips && memory_count(&a->p.memory) == 0; i++) {
+    for (size_t i = 0; i < a->c->n_skips; i++) {
         const struct skip *s = &a->c->skips[i];
         const struct schema_namespace *ns = schema_namespace_by_id(a->m->o.schema, s->id.ns);
         if (s->reason == REFUSAL_ERASED && ns && ns->bridges)
-            return true;
+            return is_nobody_yet(a);
     }
     return false;
 }

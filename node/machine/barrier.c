@@ -2,20 +2,55 @@
 
 #include <base/hash.h>
 
-/* 128 bits: each new identity of the cluster is compared with all barriers of its shard. */
-static struct bytes barrier_key(struct machine *m, struct identity id)
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { HEX = 16, FORMER_TAIL = 3 * HEX + 1 };
+
+struct barrier_key barrier_key_of(struct identity id)
 {
-    uint64_t first = identity_hash(id);
-    (void)key_of_number(m, 'Z', first);
-    buf_put_u64(&m->key, hash64_seed(id.value, hash_u64(first)));
+    uint64_t digest = identity_digest(id);
+    return (struct barrier_key){digest, hash64_seed(id.value, hash_u64(digest))};
+}
+
+struct identity former_of(struct machine *m, struct identity id, one_id number)
+{
+    struct barrier_key key = barrier_key_of(id);
+    char name[NAME_MAX_LEN + FORMER_TAIL + 2];
+    (void)snprintf(name, sizeof name, "%s-%016" PRIx64 "-%016" PRIx64 "%016" PRIx64,
+                   view_namespace(m, id.ns), number, key.digest, key.check);
+    return (struct identity){NAMESPACE_FORMER, arena_must_copy(&m->scratch, bytes_of_str(name))};
+}
+
+bool former_parse(struct identity former, one_id *number, struct barrier_key *key)
+{
+    if (former.value.len < FORMER_TAIL)
+        return false;
+    const uint8_t *tail = former.value.data + former.value.len - FORMER_TAIL,
+                  *hashes = tail + HEX + 1;
+    return one_id_parse(bytes_of(tail, HEX), number) &&
+           one_id_parse(bytes_of(hashes, HEX), &key->digest) &&
+           one_id_parse(bytes_of(hashes + HEX, HEX), &key->check);
+}
+
+static struct bytes row_key(struct machine *m, struct barrier_key key)
+{
+    (void)key_of_number(m, 'Z', key.digest);
+    buf_put_u64(&m->key, key.check);
     return buf_bytes(&m->key);
 }
 
 bool barrier_get(struct machine *m, struct identity id, struct barrier *out)
 {
+    *out = (struct barrier){0};
+    return m->barriers > 0 && barrier_get_by_key(m, barrier_key_of(id), out);
+}
+
+bool barrier_get_by_key(struct machine *m, struct barrier_key key, struct barrier *out)
+{
     struct bytes value;
     *out = (struct barrier){0};
-    if (m->barriers == 0 || !store_get(m->o.store, barrier_key(m, id), &value))
+    if (!store_get(m->o.store, row_key(m, key), &value))
         return false;
     struct reader r = reader_of(value);
     out->next_version = reader_u32(&r);
@@ -28,7 +63,7 @@ bool barrier_get(struct machine *m, struct identity id, struct barrier *out)
     return true;
 }
 
-void barrier_put(struct machine *m, struct identity id, const struct barrier *b)
+void barrier_put(struct machine *m, struct barrier_key key, const struct barrier *b)
 {
     buf_reset(&m->row);
     buf_put_u32(&m->row, b->next_version);
@@ -37,7 +72,7 @@ void barrier_put(struct machine *m, struct identity id, const struct barrier *b)
     buf_put_zigzag(&m->row, b->until);
     buf_put_varint(&m->row, b->messages);
     never_links_put(&m->row, b->tags, b->n_tags);
-    store_put(m->o.store, barrier_key(m, id), buf_bytes(&m->row));
+    store_put(m->o.store, row_key(m, key), buf_bytes(&m->row));
     m->barriers++;
     m->dirty = true;
 }
@@ -67,6 +102,12 @@ static bool get_messages(struct machine *m, const struct barrier *b, struct memo
     return false;
 }
 
+uint64_t barrier_count_messages(struct machine *m, const struct barrier *b)
+{
+    struct memory memory;
+    return get_messages(m, b, &memory) ? memory_count(&memory) : 0;
+}
+
 /* An event without a time of its own is as new as its replay, so message ids count, too. */
 enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const struct command *c)
 {
@@ -76,10 +117,9 @@ enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const s
         get_messages(m, b, &memory) && memory_has(m, &memory, hash64_seed(c->message_id, c->scope));
     if (!is_old && !is_known)
         return REFUSAL_NONE;
-    if (!b->erased)
-        return REFUSAL_FREED;
-    erase_mark_files(m);
-    return REFUSAL_ERASED;
+    if (b->erased)
+        erase_mark_files(m);
+    return is_old || b->owner == b->erased ? REFUSAL_ERASED : REFUSAL_FREED;
 }
 
 void barrier_bind(struct machine *m, const struct barrier *b, struct profile *p, struct identity id)

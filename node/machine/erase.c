@@ -16,6 +16,8 @@ struct notice {
     struct record rec; /* its identities */
 };
 
+static const struct memory NO_MESSAGES;
+
 static struct bytes notice_key(struct machine *m, one_id id)
 {
     return key_of_part(m, 'P', id, 'N', 0, 0);
@@ -80,19 +82,17 @@ static bool notice_get(struct machine *m, one_id id, struct bytes *row, struct n
 /* --- beginning --- */
 
 static void begin(struct machine *m, struct profile *p, const struct notice *n,
-                  const struct memory *memory, size_t n_messages)
+                  const struct memory *memory)
 {
     struct buf out = {0};
     buf_put_u8(&out, (uint8_t)n->cause);
     buf_put_u64(&out, p->id);
     buf_put_u64(&out, n->owner);
     buf_put_zigzag(&out, n->until);
-    memory_export_newest(m, memory, n_messages, &out);
+    memory_export(m, memory, &out);
     overflow_fetch_ids(m, &p->rec);
-    for (size_t i = 0; i < p->rec.n_ids; i++) {
-        if (p->rec.ids[i].id.ns != NAMESPACE_FORMER)
-            put_id(m, &out, &p->rec.ids[i]);
-    }
+    for (size_t i = 0; i < p->rec.n_ids; i++)
+        put_id(m, &out, &p->rec.ids[i]);
     store_put(m->o.store, notice_key(m, p->id), buf_bytes(&out));
     buf_free(&out);
     if (n->cause != CAUSE_FREED) {
@@ -122,19 +122,19 @@ void erase_person(struct machine *m, struct profile *p, const struct command *c)
                         .identities = p->rec.n_ids - record_count(&p->rec, NAMESPACE_FORMER),
                         .messages = memory_count(&p->memory)};
     put_receipt(m, p->id, &r);
-    begin(m, p, &n, &p->memory, SIZE_MAX);
+    begin(m, p, &n, &p->memory);
 }
 
 void erase_discard(struct machine *m, struct profile *p)
 {
-    begin(m, p, &(struct notice){.cause = CAUSE_DISCARDED, .owner = p->id}, &p->memory, 0);
+    begin(m, p, &(struct notice){.cause = CAUSE_DISCARDED, .owner = p->id}, &NO_MESSAGES);
 }
 
 void erase_freed(struct machine *m, struct profile *freed, const struct profile *owner,
-                 size_t n_messages)
+                 bool with_messages)
 {
-    begin(m, freed, &(struct notice){.cause = CAUSE_FREED, .owner = owner->id}, &owner->memory,
-          n_messages);
+    begin(m, freed, &(struct notice){.cause = CAUSE_FREED, .owner = owner->id},
+          with_messages ? &owner->memory : &NO_MESSAGES);
 }
 
 /* --- FORGET --- */
@@ -156,10 +156,16 @@ static bool names_any(struct machine *m, one_id merging, const struct number_set
  * name the same; 0: none. */
 static one_id find_leftover(struct machine *m, const struct notice *n)
 {
-    struct number_set digests = number_set_new(&m->scratch, n->rec.n_ids);
+    struct number_set digests = number_set_new(&m->scratch, 2 * n->rec.n_ids);
     one_id oldest = 0;
-    for (size_t i = 0; i < n->rec.n_ids; i++)
-        digests.items[digests.n++] = identity_digest(n->rec.ids[i].id);
+    for (size_t i = 0; i < n->rec.n_ids; i++) {
+        struct identity id = n->rec.ids[i].id;
+        struct barrier_key key;
+        one_id freed;
+        digests.items[digests.n++] = identity_digest(id);
+        if (id.ns == NAMESPACE_FORMER && former_parse(id, &freed, &key))
+            digests.items[digests.n++] = key.digest;
+    }
     number_set_seal(&digests);
     for (size_t i = 0; i < m->flight.cap; i++) {
         one_id id = m->flight.slots[i].profile;
@@ -176,19 +182,55 @@ static void bar(struct machine *m, const struct notice *n, const struct record_i
     if (b.next_version > id->version) /* a late copy: it may have a new owner */
         return;
     b.next_version = id->version + 1;
-    b.owner = n->owner;
+    if (n->cause != CAUSE_DISCARDED)
+        b.owner = n->owner;
     b.tags = id->tags;
     b.n_tags = id->n_tags;
     if (n->cause == CAUSE_ERASED) {
         b.erased = n->number;
         b.until = n->until;
+    } else if (b.until == INT64_MAX) { /* a forced link has ended "for ever" */
+        b.until = m->clock;
     }
     if (n->messages.len > 0) {
         b.messages = n->number;
         barrier_put_messages(m, n->number, n->messages);
     }
-    barrier_put(m, id->id, &b);
+    barrier_put(m, barrier_key_of(id->id), &b);
     store_del(m->o.store, key_of_identity(m, id->id));
+}
+
+/* Events of a former identity were the erased person's until it was freed. */
+static void forget_former(struct machine *m, const struct notice *n, struct identity former)
+{
+    struct barrier_key key;
+    struct barrier b;
+    one_id freed;
+    if (n->cause != CAUSE_ERASED || !former_parse(former, &freed, &key))
+        return;
+    refused_forget(m, key.digest);
+    if (!barrier_get_by_key(m, key, &b))
+        return;
+    msec_t freed_at = ONE_ID_EPOCH_MS + (msec_t)one_id_lamport(freed);
+    if (b.messages == freed)
+        b.owner = n->number;
+    if (b.until < freed_at || b.messages == freed)
+        b.erased = n->number;
+    if (b.until < freed_at)
+        b.until = freed_at;
+    barrier_put(m, key, &b);
+}
+
+static void forget(struct machine *m, const struct notice *n, const struct record_id *id)
+{
+    if (id->id.ns == NAMESPACE_FORMER) {
+        forget_former(m, n, id->id);
+        return;
+    }
+    if (machine_owns(m, slot_of_identity(id->id)))
+        bar(m, n, id);
+    if (n->cause == CAUSE_ERASED)
+        refused_forget(m, identity_digest(id->id));
 }
 
 void erase_forget(struct machine *m, const struct command *c, struct reply *out)
@@ -198,21 +240,15 @@ void erase_forget(struct machine *m, const struct command *c, struct reply *out)
         reply_fail(out, ERR_MALFORMED, "notice of the identities to forget");
         return;
     }
-    if (n.cause != CAUSE_FREED) {
+    if (n.cause != CAUSE_FREED)
         erase_mark_files(m);
-        m->forgot_at = m->clock;
-    }
     one_id leftover = n.cause != CAUSE_FREED && n.rec.n_ids > 0 ? find_leftover(m, &n) : 0;
     if (leftover) {
         *out = (struct reply){.status = REPLY_BUSY, .other = leftover};
         return;
     }
-    for (size_t i = 0; i < n.rec.n_ids; i++) {
-        if (machine_owns(m, slot_of_identity(n.rec.ids[i].id)))
-            bar(m, &n, &n.rec.ids[i]);
-        if (n.cause == CAUSE_ERASED)
-            refused_forget(m, n.rec.ids[i].id);
-    }
+    for (size_t i = 0; i < n.rec.n_ids; i++)
+        forget(m, &n, &n.rec.ids[i]);
     *out = (struct reply){.status = REPLY_OK, .cursor = m->erasures};
 }
 

@@ -21,9 +21,22 @@ struct barrier {
     size_t n_tags;
 };
 
+/* 128 bits: each new identity of the cluster is compared with all barriers of its shard. */
+struct barrier_key {
+    uint64_t digest, check;
+};
+struct barrier_key barrier_key_of(struct identity id);
+
+/* The name of a former identity has the number of its free and the key of its barrier, so that an
+ * erase reaches that, too. In the scratch arena. */
+struct identity former_of(struct machine *m, struct identity id, one_id number);
+bool former_parse(struct identity former, one_id *number, struct barrier_key *key);
+
 /* Zeroes `out` where there is none. */
 bool barrier_get(struct machine *m, struct identity id, struct barrier *out);
-void barrier_put(struct machine *m, struct identity id, const struct barrier *b);
+bool barrier_get_by_key(struct machine *m, struct barrier_key key, struct barrier *out);
+uint64_t barrier_count_messages(struct machine *m, const struct barrier *b);
+void barrier_put(struct machine *m, struct barrier_key key, const struct barrier *b);
 /* `entries` as memory_import takes them. */
 void barrier_put_messages(struct machine *m, one_id number, struct bytes entries);
 /* May the event of an APPLY or CLAIM take the identity? REFUSAL_NONE, ERASED or FREED. */
@@ -40,10 +53,10 @@ void erase_mark_files(struct machine *m);
 void erase_person(struct machine *m, struct profile *p, const struct command *c);
 /* The same without a receipt, for a profile that no event has counted for. */
 void erase_discard(struct machine *m, struct profile *p);
-/* Makes and saves `freed`, a new record of identities without fragments. Their barriers get the
- * newest `n_messages` message ids of `owner`. */
+/* Makes and saves `freed`, a new record of identities without fragments. Their barriers get
+ * the message ids of `owner` if `with_messages`. */
 void erase_freed(struct machine *m, struct profile *freed, const struct profile *owner,
-                 size_t n_messages);
+                 bool with_messages);
 void erase_forget(struct machine *m, const struct command *c, struct reply *out);
 /* DONE of an ERASING record. */
 void erase_finish(struct machine *m, struct profile *p, struct bytes marks, struct reply *out);

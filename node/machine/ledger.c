@@ -63,8 +63,14 @@ void ledger_book(struct machine *m, uint64_t handle, struct fragment *f, const s
 
 struct bytes ledger_export(struct machine *m, uint64_t handle, const struct fragment *f)
 {
+    return ledger_export_newest(m, handle, f, ledger_rows(f));
+}
+
+struct bytes ledger_export_newest(struct machine *m, uint64_t handle, const struct fragment *f,
+                                  uint32_t rows)
+{
     buf_reset(&m->join);
-    for (uint32_t i = f->ledger_blocks - ledger_rows(f); i < f->ledger_blocks; i++) {
+    for (uint32_t i = f->ledger_blocks - rows; i < f->ledger_blocks; i++) {
         struct bytes block = block_get(m, handle, i);
         buf_put(&m->join, block.data, block.len);
     }

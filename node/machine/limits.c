@@ -140,7 +140,7 @@ uint32_t limits_room(const struct machine *m, const struct record *r, name_id ns
 
 /* An entry of namespace 0 is a side of a separation. Those that are not named are left to ABSORB.
  */
-enum { HELD_SIZE = 12, HELD_SIDES_MAX = 64 };
+enum { HELD_SIDES_MAX = 64 };
 
 static void put_sides(struct buf *out, const struct record *r)
 {

@@ -120,3 +120,52 @@ struct bytes lots_book(struct machine *m, struct bytes view, const struct comman
     }
     return all;
 }
+
+/* --- after an unlink --- */
+
+/* The part of a fragment's negative lot that the profile does not have, and has other points for:
+ * those that end later, or never. Not above 0. */
+static int64_t misplaced(struct bytes view, const struct fact *taken)
+{
+    struct fact lot;
+    if (taken->number >= 0 || !facts_find(view, FACT_LOT, taken->name, taken->sub, &lot) ||
+        lot.number >= 0)
+        return 0;
+    int64_t owed = lot.number > taken->number ? lot.number : taken->number;
+    int64_t later = balance_on(view, taken->name, lot_last_day(taken) + 1).number;
+    return later <= 0 ? 0 : owed > -later ? owed : -later;
+}
+
+/* The fragment of the spend gets the correction, so that it goes along at the next unlink. */
+static void settle_fragment(struct machine *m, struct profile *p, uint64_t handle, bool writes)
+{
+    struct fragment f;
+    struct fact taken;
+    bool is_changed = false;
+    if (!fragment_get(m, handle, &f))
+        return;
+    for (struct facts_iter it = facts_iter_of(f.facts); facts_next(&it, &taken);) {
+        struct booking b = {taken.name, true,
+                            taken.kind == FACT_LOT ? misplaced(p->view, &taken) : 0};
+        struct facts_builder lots;
+        if (b.amount == 0)
+            continue;
+        facts_builder_init(&lots, &m->scratch);
+        add_lot(&lots, b.counter, lot_last_day(&taken), -b.amount);
+        debit(p->view, &b, lot_last_day(&taken), &lots);
+        struct bytes correction = facts_built(m, &lots);
+        profile_set_view(p, facts_joined(m, p->view, correction));
+        f.facts = facts_joined(m, f.facts, correction);
+        is_changed = true;
+    }
+    if (is_changed && writes)
+        fragment_put(m, handle, &f);
+}
+
+void lots_settle(struct machine *m, struct profile *p, bool writes)
+{
+    if (!facts_has_kind(p->view, FACT_LOT))
+        return;
+    for (size_t i = 0; i < p->rec.n_ids; i++)
+        settle_fragment(m, p, p->rec.ids[i].handle, writes);
+}

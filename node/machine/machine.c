@@ -23,7 +23,6 @@ static void put_state(struct machine *m, uint64_t written)
     buf_put_varint(out, m->next_handle);
     buf_put_varint(out, m->next_refused);
     buf_put_varint(out, m->barriers);
-    buf_put_zigzag(out, m->forgot_at);
     buf_put_varint(out, m->erasures);
     buf_put_varint(out, s->profiles);
     buf_put_varint(out, s->identities);
@@ -58,7 +57,6 @@ static bool take_state(struct machine *m, struct bytes value)
     m->next_handle = reader_varint(&r);
     m->next_refused = reader_varint(&r);
     m->barriers = reader_varint(&r);
-    m->forgot_at = reader_zigzag(&r);
     m->erasures = reader_varint(&r);
     s->profiles = reader_varint(&r);
     s->identities = reader_varint(&r);

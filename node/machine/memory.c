@@ -3,8 +3,6 @@
 #include "memory.h"
 #include "state.h"
 
-#include <stdlib.h>
-
 /* Instead of the number of recent ids: they are in a table. */
 enum { IN_TABLE = 0xFF };
 
@@ -232,29 +230,12 @@ bool memory_take(struct reader *r, struct memory *out)
     return r->ok;
 }
 
-static int newest_first(const void *a, const void *b)
-{
-    const struct seen *x = a, *y = b;
-    if (x->at_s != y->at_s)
-        return x->at_s > y->at_s ? -1 : 1;
-    return x->hash < y->hash ? -1 : x->hash > y->hash;
-}
-
-void memory_export_newest(struct machine *m, const struct memory *mem, size_t most, struct buf *out)
-{
-    size_t n = 0;
-    struct seen *all = most > 0 ? all_of(m, mem, &n) : NULL;
-    if (n > most) {
-        qsort(all, n, sizeof *all, newest_first);
-        n = most;
-    }
-    buf_put_varint(out, n);
-    put_seen(out, all, n);
-}
-
 void memory_export(struct machine *m, const struct memory *mem, struct buf *out)
 {
-    memory_export_newest(m, mem, SIZE_MAX, out);
+    size_t n;
+    struct seen *all = all_of(m, mem, &n);
+    buf_put_varint(out, n);
+    put_seen(out, all, n);
 }
 
 bool memory_take_entries(struct reader *r, struct bytes *entries)

@@ -35,9 +35,6 @@ bool memory_take(struct reader *r, struct memory *out);
 
 /* Between shards: varint count, then count times (u64 hash, u32 seconds). */
 void memory_export(struct machine *m, const struct memory *mem, struct buf *out);
-/* The same of the newest so many. */
-void memory_export_newest(struct machine *m, const struct memory *mem, size_t most,
-                          struct buf *out);
 /* Takes an export off the reader, for memory_import. */
 bool memory_take_entries(struct reader *r, struct bytes *entries);
 /* `entries` holds whole entries. */

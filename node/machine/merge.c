@@ -114,6 +114,11 @@ void merge_claim(struct machine *m, const struct command *c, struct arena *arena
     }
     bool has_past = barrier_get(m, i, &barrier);
     enum refusal reason = barrier_refusal(m, &barrier, c);
+    if (reason == REFUSAL_NONE && barrier.n_tags > 0) { /* before its message ids are copied */
+        struct record_id tagged = {.tags = barrier.tags, .n_tags = barrier.n_tags};
+        reason =
+            limits_refuse(m, &(struct record){.ids = &tagged, .n_ids = 1}, c->held, c->mandate);
+    }
     if (reason != REFUSAL_NONE) {
         *out = (struct reply){.status = REPLY_REFUSED, .reason = reason};
         return;
@@ -436,10 +441,6 @@ void merge_done(struct machine *m, const struct command *c, struct reply *out)
         erase_finish(m, &l, c->content, out);
     if (!is_merging_at(&l, c))
         return;
-    /* FORGET does not recognise a copy of the erased person whose identities were all freed. */
-    const struct flight_entry *f = m->forgot_at ? flight_find(&m->flight, l.id) : NULL;
-    if (f && f->began <= m->forgot_at)
-        erase_mark_files(m);
     if (!l.rec.born_merging)
         emit_remove(m, l.id);
     profile_move(m, &l, may_be_forgotten(m, &l) ? PROFILE_ABSENT : PROFILE_REDIRECT);

@@ -1,13 +1,9 @@
 #include "part.h"
 #include "erase.h"
 #include "number_set.h"
+#include "points.h"
 
 #include <base/hash.h>
-
-#include <stdio.h>
-
-/* Message ids that go with an identity which a limit frees: any event can make that happen. */
-enum { DISPLACED_MESSAGES = 256 };
 
 static bool *flags_new(struct machine *m, size_t n)
 {
@@ -226,6 +222,8 @@ static one_id unlink_side(struct machine *m, struct profile *p, const bool *leav
     mark_named(m, p, &q, c);
     memory_copy(m, &p->memory, &q.memory);
     profile_set_view(&q, profile_fold(m, &q.rec));
+    lots_settle(m, p, true);
+    lots_settle(m, &q, true);
     profile_move(m, &q, PROFILE_LIVE);
     emit_profile(m, p);
     emit_profile(m, &q);
@@ -256,17 +254,12 @@ struct bytes part_former_facts(struct machine *m, struct bytes facts)
     return facts_joined(m, data, facts_of_identity(m, (struct identity){.ns = NAMESPACE_FORMER}));
 }
 
-/* Fragment, edges and unlinks stay under a name that says nothing of the value. */
-static void make_former(struct machine *m, struct record_id *id, one_id number, size_t place)
+/* Fragment, edges and unlinks stay, under a name without the value. */
+static void make_former(struct machine *m, struct record_id *id, one_id number)
 {
-    char name[NAME_MAX_LEN + 48], hex[17];
     struct record_id was = *id;
     struct fragment f;
-    one_id_format(number, hex);
-    (void)snprintf(name, sizeof name, "%s-%s-%zu", view_namespace(m, id->id.ns), hex, place);
-    *id = (struct record_id){
-        .id = {NAMESPACE_FORMER, arena_must_copy(&m->scratch, bytes_of_str(name))},
-        .handle = was.handle};
+    *id = (struct record_id){.id = former_of(m, was.id, number), .handle = was.handle};
     for (size_t i = 0; i < was.n_tags; i++) {
         if (!was.tags[i].is_free)
             record_add_tag(id, &m->scratch, was.tags[i]);
@@ -295,7 +288,7 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
         struct record_id *id = &p->rec.ids[i];
         if (!leaves[i])
             continue;
-        make_former(m, id, q.id, k + 1);
+        make_former(m, id, q.id);
         if (by) {
             record_add_tag(id, &m->scratch, (struct never_link){q.id, false, true, by->source});
             record_add_tag(&q.rec.ids[k], &m->scratch,
@@ -315,7 +308,7 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
     emit_view(m, p);
     profile_save_all(m, p);
     q.rec.n_edges = 0;
-    erase_freed(m, &q, p, by ? SIZE_MAX : has_data ? DISPLACED_MESSAGES : 0);
+    erase_freed(m, &q, p, by || has_data);
     return q.id;
 }
 

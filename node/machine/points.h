@@ -25,6 +25,10 @@ int32_t lot_last_day(const struct fact *lot);
 struct fact lots_trait(const struct machine *m, struct bytes view, const struct schema_trait *t);
 /* The changes to the lots of `view` that the bookings make: facts in the scratch arena. */
 struct bytes lots_book(struct machine *m, struct bytes view, const struct command *c);
+/* After an unlink: spends that took from the other side's lots take from the profile's own instead,
+ * as far as it has any. Changes the view, and with `writes` the fragments. All identities are
+ * fetched. */
+void lots_settle(struct machine *m, struct profile *p, bool writes);
 
 /* --- spend.c --- */
 
@@ -42,6 +46,9 @@ bool spend_stops(struct machine *m, struct profile *p, const struct command *c, 
 void ledger_book(struct machine *m, uint64_t handle, struct fragment *f, const struct command *c);
 /* The entries that are kept, oldest first, in the scratch arena. */
 struct bytes ledger_export(struct machine *m, uint64_t handle, const struct fragment *f);
+/* The same of its newest so many rows. */
+struct bytes ledger_export_newest(struct machine *m, uint64_t handle, const struct fragment *f,
+                                  uint32_t rows);
 /* False at the end, and at bytes that are no entry (then `r->ok` is false). */
 bool ledger_next(struct reader *r, name_id *counter, struct statement_entry *out);
 bool ledger_check(struct bytes entries);

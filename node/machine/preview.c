@@ -1,5 +1,6 @@
 /* The graph of a profile, and what a change would make of the person. Writes nothing. */
 #include "part.h"
+#include "points.h"
 
 #include <proto/graph.h>
 
@@ -156,6 +157,8 @@ static bool shape_preview(struct machine *m, const struct profile *p, const stru
     } else {
         *stays = side_of(m, p, plan.leaves, false);
         *leaves = side_of(m, p, plan.leaves, true);
+        lots_settle(m, stays, false);
+        lots_settle(m, leaves, false);
     }
     return pack_person(m, stays, &g->stays) && pack_person(m, leaves, &g->leaves) &&
            shape_segments(m, people, g);

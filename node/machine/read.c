@@ -78,6 +78,7 @@ static void reply_not_held(struct machine *m, const struct profile *p, struct id
         *out = (struct reply){.status = REPLY_GOTO,
                               .profile = moved.to,
                               .other = p->id,
+                              .version = moved.version,
                               .reason = moved.is_freed ? REFUSAL_FREED : REFUSAL_NONE};
     else if (p->rec.state == PROFILE_REDIRECT)
         *out = (struct reply){.status = REPLY_GOTO, .profile = p->rec.target};

@@ -179,10 +179,10 @@ bool refused_get(struct machine *m, uint64_t number, struct refused_row *out)
     return true;
 }
 
-void refused_forget(struct machine *m, struct identity id)
+void refused_forget(struct machine *m, uint64_t digest)
 {
     struct stored_pair pair;
-    uint64_t digest = identity_digest(id), number = pointer_get(m, 'y', digest);
+    uint64_t number = pointer_get(m, 'y', digest);
     if (number != 0)
         pointer_drop(m, 'y', digest, number);
     for (; get_pair(m, number, &pair); number = pair.links[pair.links[0].digest != digest].older) {

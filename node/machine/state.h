@@ -31,7 +31,6 @@ struct machine {
     uint32_t last_seq;
     uint64_t next_handle, next_refused;
     uint64_t barriers;           /* ever written; without any, new identities need no look-up */
-    msec_t forgot_at;            /* when the notice of an erase last came */
     uint64_t erasures;           /* machine_erasures */
     struct shard_stats counters; /* those that the machine keeps */
     bool dirty;                  /* something of the above is to be written */
@@ -122,7 +121,7 @@ void refused_note(struct machine *m, const struct refused_row *event);
 /* False: it is not kept, or was forgotten. */
 bool refused_get(struct machine *m, uint64_t number, struct refused_row *out);
 /* Empties the rows that name the identity. */
-void refused_forget(struct machine *m, struct identity id);
+void refused_forget(struct machine *m, uint64_t digest);
 
 /* 't' rows. */
 void tombstone_put(struct machine *m, one_id p, bool born_merging);

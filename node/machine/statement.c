@@ -3,6 +3,9 @@
 
 #include <stdlib.h>
 
+/* Rows of ledgers that one statement reads, and one more for each identity. */
+enum { ROWS_READ_MAX = 1024 };
+
 struct line {
     name_id counter;
     size_t number; /* in the order of reading, which is that of arrival within a fragment */
@@ -48,14 +51,26 @@ static void add_line(struct lines *l, name_id counter, const struct statement_en
         keep_newest(l);
 }
 
-static void add_ledger(struct machine *m, uint64_t handle, struct lines *l)
+static uint64_t count_rows(struct machine *m, const struct record *r)
+{
+    struct fragment f;
+    uint64_t n = 0;
+    for (size_t i = 0; i < r->n_ids; i++)
+        n += fragment_get(m, r->ids[i].handle, &f) ? ledger_rows(&f) : 0;
+    return n;
+}
+
+static void add_ledger(struct machine *m, uint64_t handle, uint64_t all_rows, struct lines *l)
 {
     struct fragment f;
     struct statement_entry e;
     name_id counter;
     if (!fragment_get(m, handle, &f))
         return;
-    struct reader r = reader_of(ledger_export(m, handle, &f));
+    uint64_t rows = ledger_rows(&f);
+    if (all_rows > ROWS_READ_MAX)
+        rows = (rows * ROWS_READ_MAX + all_rows - 1) / all_rows;
+    struct reader r = reader_of(ledger_export_newest(m, handle, &f, (uint32_t)rows));
     while (ledger_next(&r, &counter, &e))
         add_line(l, counter, &e);
     if (!r.ok)
@@ -126,8 +141,9 @@ bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, s
     const struct schema *s = m->o.schema;
     struct lines l = {0};
     overflow_fetch_ids(m, &p->rec);
+    uint64_t all_rows = count_rows(m, &p->rec);
     for (size_t i = 0; i < p->rec.n_ids; i++)
-        add_ledger(m, p->rec.ids[i].handle, &l);
+        add_ledger(m, p->rec.ids[i].handle, all_rows, &l);
     for (size_t i = 0; i < s->n_traits; i++) {
         if (s->traits[i].expires.months)
             add_expiries(m, p->view, s->traits[i].id, &l);

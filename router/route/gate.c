@@ -50,7 +50,8 @@ static char *subject_of(const struct request *q)
         (void)snprintf(what, sizeof what, "link-%016" PRIx64 "%s", q->fingerprint,
                        q->force ? " forced" : "");
     else
-        one_id_format(q->profile, what);
+        (void)snprintf(what, sizeof what, "%016" PRIx64 "%s", q->profile,
+                       q->forever ? " forever" : "");
     if (request_changes_person(q->type))
         return strdup(what);
     size_t len = names_segment(q) ? q->name.len : 0;
@@ -73,6 +74,6 @@ enum error_code gate_check(struct router *r, const struct sender *who, const str
         audit_note(r, who, q->type, s ? s : "", ERR_DENIED, 0);
     free(s);
     *subject = NULL;
-    return error_set(err, ERR_DENIED, "%s needs a key with the role %s", request_name(q->type),
-                     role_name(role));
+    return error_set(err, ERR_DENIED, "%s needs a key with the role %s",
+                     q->force ? "force" : request_name(q->type), role_name(role));
 }

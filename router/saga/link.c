@@ -46,6 +46,8 @@ static void claim(struct saga *s, struct link *l)
     l->hinted = false;
     l->holder = 0;
     c->gate = g->gate;
+    if (held_has_tags(g->held))
+        c->held = g->held;
     put_evidence(s, c, g->in.ids[l->id], g->in.ids[0]);
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_identity(g->in.ids[l->id]), c);
 }

@@ -198,10 +198,22 @@ static void on_lost(struct saga *s, const struct reply *r)
     from_the_start(s);
 }
 
+/* The profile that was asked for is merging, and its witness has made more than this one step. The
+ * merge may have been given up, and the witness have come by an unlink. */
+static bool is_in_doubt(const struct read *d, const struct reply *r)
+{
+    return !is_by_identity(d) && d->has_snapshot && d->snapshot_profile == d->in.profile &&
+           r->version > d->version;
+}
+
 void read_on_reply(struct saga *s, const struct reply *r)
 {
     struct read *d = &s->u.read;
 
+    if (is_in_doubt(d, r)) {
+        from_the_start(s);
+        return;
+    }
     if (r->age_ms > d->age_ms)
         d->age_ms = r->age_ms;
     if (d->id.value.len == 0 && r->n_holders > 0)

@@ -208,6 +208,32 @@ class Changes(People, SharedClusterTest):
         c.ctl("erase", "member:er-a", "--forever", "--yes")
         self.assertIn("was erased", self.send("er6", member="er-a", ts=receipt["ts"] + 3600000, check=False).stderr)
 
+    def test_events_of_a_displaced_number_neither_count_again_nor_survive_an_erase(self):
+        c, phone, then = self.cluster, "13900190000", int(time.time() * 1000) - 60000
+        history = [{"message_id": f"di{i}", "ids": {"phone": phone, "device": "di-shared"}, "add": {"points": 1}} for i in range(300)]
+        self.send("di-other", member="di-other", device="di-shared")
+        c.events(history)
+        for n in range(4):
+            self.send(f"di-link{n}", member="di-a", phone=f"1390019000{n}", ts=then + n)
+        c.events(history)
+        self.is_nobody(f"phone:{phone}")
+        self.assertIn(phone, c.ctl("refused", "--limit", "1000").stdout)
+        c.ctl("erase", "member:di-a", "--forever", "--yes")
+        self.assertNotIn(phone, c.ctl("refused", "--limit", "1000").stdout)
+        self.assertIn("was erased", c.events(history, check=False).stderr)
+        self.assertIn("was erased", self.send("di-late", phone=phone, ts=then, check=False).stderr)
+        self.assertIn("was erased", self.send("di-both", phone=[phone, "13900190003"], ts=then + 3600000, check=False).stderr)
+        self.is_nobody(f"phone:{phone}")
+        self.send("di-next-owner", 2, phone=phone, ts=then + 3600000)
+        self.assertEqual(self.points(f"phone:{phone}"), 2)
+
+    def test_a_number_is_not_taken_from_an_owner_who_was_not_shown(self):
+        self.send("un1", member="un-a")
+        _, said = self.on_terminal(("free", "phone:13900200001", "--to", "member:un-a"), b"y\n",
+                                   lambda: self.send("un2", 4, member="un-b", phone="13900200001"))
+        self.assertIn("since the preview", said)
+        self.assertEqual(self.points("phone:13900200001"), 4)
+
     def test_people_with_many_identities_part_and_join_again(self):
         c = self.cluster
         c.events([{"ids": {"tmall": f"big-{i % 2}", "order": f"big-{i}", "phone": "13900180001"}, "add": {"points": 1 + i % 2}}

@@ -7,6 +7,7 @@
 #include "sim.h"
 
 #include <base/hash.h>
+#include <erase.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -133,6 +134,8 @@ static void begin_life(struct world *w, uint32_t id, const struct command *c)
         abort();
     if (c->ts <= l->barred_until[id] && c->mandate != MANDATE_FORCE)
         world_fail(w, "an old event brings %s back (10)", w->ids[id].text);
+    if (l->barred_until[id] == INT64_MAX) /* the forced link ends it */
+        l->barred_until[id] = 0;
     w->seen.rebirths += (l->erased & bit(id)) != 0;
     l->erased &= ~bit(id);
     l->now[id] = &l->all[l->n++];
@@ -165,16 +168,13 @@ static void displace(struct world *w, const struct life *life)
         w->lives->knows[k] &= ~bit(life->id);
 }
 
-static void free_life(struct world *w, struct life *life, const struct ghost *g, size_t place,
+static void free_life(struct world *w, struct life *life, const struct ghost *g,
                       const struct command *c)
 {
     struct lives *l = w->lives;
-    char name[64];
 
-    snprintf(name, sizeof name, "%s-%016" PRIx64 "-%zu",
-             schema_namespace_by_id(&w->config->schema, w->ids[life->id].id.ns)->name, g->id,
-             place + 1);
-    life->digest = identity_digest((struct identity){NAMESPACE_FORMER, bytes_of_str(name)});
+    life->digest =
+        identity_digest(former_of(w->shards[g->shard].machine, w->ids[life->id].id, g->id));
     life->is_former = true;
     if (c->type != COMMAND_FREE) {
         displace(w, life);
@@ -213,7 +213,7 @@ static void end_lives(struct world *w, const struct ghost *g, const struct comma
         if (c->type == COMMAND_ERASE)
             erase_life(w, life, g, c);
         else if (r->status != REPLY_REFUSED)
-            free_life(w, life, g, i, c);
+            free_life(w, life, g, c);
     }
 }
 
@@ -420,7 +420,7 @@ static bool is_gone(const struct search *s, char kind, uint32_t number, bool is_
     const struct life *life = l->under[number];
     if (!life || !life->erased_with || s->is_at_rest)
         return life && life->erased_with;
-    return !life->is_former && life->erased_with == s->person->id;
+    return life->erased_with == s->person->id;
 }
 
 /* Identities and cities are a letter, a number, and "#mark". */

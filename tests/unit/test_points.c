@@ -341,7 +341,7 @@ static void test_an_unlink_parts_lots_and_an_erasure_drops_the_ledger(void **sta
     assert_int_equal(statement(w, 2).n_entries, 2);
     assert_short(SEND(w, .who = {2}, .spend = 1), -30);
     go_to_day(w, today(w) + 40);
-    assert_int_equal(count(w, "points = 0 or points = 20"), 2);
+    assert_int_equal(count(w, "points = 0"), 2); /* the spender's own 20 do not come back */
     c = (struct command){.type = COMMAND_ERASE, .profile = c.profile, .epoch = 1};
     assert_int_equal(world_run(w, &c).status, REPLY_ERASING);
     world_check(w);

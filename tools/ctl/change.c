@@ -67,11 +67,15 @@ static int offer(struct session *s, const struct options *o, const struct oneid_
                                             [ONEID_FREE] = "Hand the identity over?",
                                             [ONEID_ERASE] =
                                                 "Erase this person? It cannot be undone."};
-    if (is_shown(o, change) && seen->preview)
+    if (is_shown(o, change) && seen->preview->one_id)
         preview_show(stream_for_people(o), seen);
     else if (is_shown(o, change))
         (void)fprintf(stream_for_people(o),
                       "No old owner has the identity; it only gets linked.\n");
+    if (is_shown(o, change) && change->to)
+        (void)fprintf(stream_for_people(o), "\nThe person of %s gets it.\n", o->to);
+    if (is_shown(o, change) && change->forever)
+        (void)fprintf(stream_for_people(o), "\nThese identities will be refused for ever.\n");
     if (o->preview && o->json)
         emit_outcome(seen, NULL);
     if (o->preview)
@@ -166,11 +170,11 @@ static int show_party(struct session *s, const struct options *o, const struct o
     struct oneid_result *r = oneid_profile_of_identity(s->client, id);
     int rc = may_be_new ? EXIT_OK : EXIT_PROBLEM;
     if (r && r->code == ONEID_ERR_NOT_FOUND)
-        complain("link: nobody has %s", name);
+        complain("link: nobody has the %s identity", name);
     else
         rc = result_check(r);
-    if (r && r->profile && !o->yes) {
-        (void)fprintf(stream_for_people(o), "\n%s\n", name);
+    if (r && r->profile && !(o->yes && o->json)) {
+        (void)fprintf(stream_for_people(o), "\nThe %s person:\n", name);
         person_show(stream_for_people(o), r->profile);
     }
     oneid_result_free(r);
@@ -180,8 +184,14 @@ static int show_party(struct session *s, const struct options *o, const struct o
 static int link_pair(struct session *s, const struct options *o, const struct oneid_identity *a,
                      const struct oneid_identity *b)
 {
-    if (show_party(s, o, a, "A", false) != EXIT_OK ||
-        show_party(s, o, b, "B", o->force) != EXIT_OK || !is_agreed(o, "Make them one person?"))
+    if (show_party(s, o, a, "first", false) != EXIT_OK ||
+        show_party(s, o, b, "second", o->force) != EXIT_OK)
+        return EXIT_PROBLEM;
+    if (o->preview && o->json)
+        emit_outcome(NULL, NULL);
+    if (o->preview)
+        return EXIT_OK;
+    if (!is_agreed(o, "Make them one person?"))
         return EXIT_PROBLEM;
     struct oneid_result *r = oneid_link(s->client, a, b, o->force);
     int rc = check_change(o, r);

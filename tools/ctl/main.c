@@ -90,8 +90,7 @@ static const char ERASE_HELP[] =
     "  --forever          new events of these identities are refused, too\n" CHANGE_HELP;
 static const char LINK_HELP[] =
     "  --force            also passes over limits, bridges: false, frees and erasures, and takes\n"
-    "                     a B that nobody has\n"
-    "  --yes              does not ask\n";
+    "                     a B that nobody has\n" CHANGE_HELP;
 
 static const struct command COMMANDS[] = {
     {"status", "", 0, TAKES_ROUTER, "Routers, nodes and shards: who answers", NULL, run_status},
@@ -112,7 +111,7 @@ static const struct command COMMANDS[] = {
      run_graph},
     {"unlink", "STAYS LEAVES...", 2, TAKES_ROUTER | TAKES_MORE | TAKES_PREVIEW | TAKES_YES,
      "Undoes a wrong merge: each person gets back what was theirs", UNLINK_HELP, run_unlink},
-    {"link", "A B", 2, TAKES_ROUTER | TAKES_FORCE | TAKES_YES,
+    {"link", "A B", 2, TAKES_ROUTER | TAKES_FORCE | TAKES_PREVIEW | TAKES_YES,
      "Merges two people, also after an unlink", LINK_HELP, run_link},
     {"free", "IDENTITY", 1, TAKES_ROUTER | TAKES_TO | TAKES_PREVIEW | TAKES_YES,
      "Takes an identity that has changed hands from its old owner", FREE_HELP, run_free},

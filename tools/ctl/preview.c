@@ -23,7 +23,7 @@ static bool is_cut(const struct oneid_graph *g, const struct oneid_edge *e)
     return g->nodes[e->a].leaves != g->nodes[e->b].leaves;
 }
 
-/* For each node: both people have used it, and events lie under it. The caller frees it. */
+/* For each node: the other side's messages have named it. The caller frees it. */
 static bool *find_shared(const struct oneid_graph *g)
 {
     bool *shared = calloc(g->n_nodes, sizeof *shared);
@@ -31,9 +31,18 @@ static bool *find_shared(const struct oneid_graph *g)
         abort();
     for (size_t i = 0; i < g->n_edges; i++) {
         const struct oneid_edge *e = &g->edges[i];
-        shared[e->b] |= is_cut(g, e) && !e->by_operator && g->nodes[e->b].has_data;
+        shared[e->b] |= is_cut(g, e) && !e->by_operator;
     }
     return shared;
+}
+
+static bool side_has_data(const struct oneid_graph *g, bool leaves)
+{
+    for (size_t i = 0; i < g->n_nodes; i++) {
+        if (g->nodes[i].leaves == leaves && g->nodes[i].has_data)
+            return true;
+    }
+    return false;
 }
 
 static bool founder_leaves(const struct oneid_graph *g)
@@ -84,10 +93,11 @@ static void show_doubts(FILE *out, const struct oneid_result *r)
     for (size_t i = 0; i < g->n_nodes; i++) {
         if (!shared[i])
             continue;
-        (void)fprintf(out, "  Both used ");
+        (void)fprintf(out, "  ");
         show_identity(out, &g->nodes[i].id);
-        (void)fprintf(out, "; events that named nothing stronger %s with it\n",
-                      g->nodes[i].leaves ? "leave" : "stay");
+        (void)fprintf(out, " %s%s, though the other side has used it\n",
+                      g->nodes[i].leaves ? "leaves" : "stays",
+                      g->nodes[i].has_data ? " with all events under it" : "");
     }
     free(shared);
     show_debts(out, r->preview->stays, "stays");
@@ -96,7 +106,30 @@ static void show_doubts(FILE *out, const struct oneid_result *r)
         (void)fprintf(
             out,
             "\nNote: the One-ID was first given to the person who leaves. If other systems have\n"
-            "stored it, name the two the other way round.\n");
+            "stored it, name the two the other way round, and add the shared identities that must "
+            "leave.\n");
+    if (!side_has_data(g, true) || !side_has_data(g, false))
+        (void)fprintf(
+            out, "\nNote: one side gets no data. To part two people, name an account of each.\n");
+}
+
+static void show_freed(FILE *out, const struct oneid_graph *g)
+{
+    size_t n_users = 0;
+    for (size_t i = 0; i < g->n_edges; i++)
+        n_users += g->edges[i].b == g->asked && !g->edges[i].by_operator;
+    (void)fprintf(out, "\nFREED\n");
+    show_identity(out, &g->nodes[g->asked].id);
+    (void)fprintf(out, "\n");
+    if (n_users < 2)
+        return;
+    (void)fprintf(
+        out, "\nNote: these have used it, and stay one person. If one is the new owner's, use\n"
+             "'oneidctl unlink OLD IDENTITY NEW' instead.\n");
+    for (size_t i = 0; i < g->n_edges; i++) {
+        if (g->edges[i].b == g->asked)
+            edge_show(out, g, &g->edges[i], g->edges[i].a);
+    }
 }
 
 void preview_show(FILE *out, const struct oneid_result *r)
@@ -106,6 +139,8 @@ void preview_show(FILE *out, const struct oneid_result *r)
     show_side(out, is_unlink(p) ? "\nLEAVES" : "TO BE ERASED", p, true);
     if (is_unlink(p))
         show_doubts(out, r);
+    else if (p->stays)
+        show_freed(out, r->graph);
 }
 
 /* --- JSON --- */

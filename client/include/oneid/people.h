@@ -121,9 +121,9 @@ struct oneid_receipt {
     size_t n_nodes;
 };
 
-/* Changes nothing; needs the role reader. `preview`, `graph`, `one_id`. No `preview` where only the
- * second step of a FREE with `to` is left.
- * ONEID_ERR_NOT_FOUND; ONEID_ERR_CONFLICT: the text says why the change cannot be made. */
+/* Changes nothing; needs the role reader. `preview`, `graph`, `one_id`. The preview is all zero
+ * where only the second step of a FREE with `to` is left. ONEID_ERR_NOT_FOUND; ONEID_ERR_CONFLICT:
+ * the text says why the change cannot be made. */
 ONEID_API struct oneid_result *oneid_preview_change(struct oneid_client *c,
                                                     const struct oneid_change *change);
 /* `shown`: a preview of this change that somebody has agreed to. ONEID_ERR_CONFLICT if other

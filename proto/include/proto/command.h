@@ -75,7 +75,7 @@ enum {
 #define REFUSAL_LIST(X)                                                                            \
     X(NONE, 0, "none")                                                                             \
     X(LIMIT, 1, "limit of the namespace")                                                          \
-    X(NEVER_LINK, 2, "kept apart by an unlink")                                                    \
+    X(NEVER_LINK, 2, "kept apart by an unlink or a free")                                          \
     X(NON_BRIDGING, 3, "shared key known elsewhere")                                               \
     X(BLOCKED, 4, "blocked value")                                                                 \
     X(BAD_VALUE, 5, "not a value of the namespace")                                                \
@@ -134,7 +134,7 @@ struct skip {
  *         mandate: an operator's link, which counts nothing and opens no profile.
  *         With spends among its bookings, and spend_step, also → SHORT (profile, 0: nobody; counter,
  *           balance): refused for good; BALANCE (the same fields): nothing is decided or changed
- * CLAIM   ids[0] = i, ids[1] = a, profile = W, gate = W's. At i's slot.
+ * CLAIM   ids[0] = i, ids[1] = a, profile = W, gate = W's, held = W's if it has tags. At i's slot.
  *         → CLAIMED (profile = L, epoch 1) born MERGING into W with evidence (i, a), empty content;
  *           KNOWN (profile: where the index points). Where i was freed or erased before: CLAIMED
  *           with content, or REFUSED (reason)
@@ -265,6 +265,13 @@ struct command {
     bool convert;
     bool explain;
 };
+
+/* Entries of `held` with namespace 0 stand last, and are never-link tags. */
+enum { HELD_SIZE = 12 };
+static inline bool held_has_tags(struct bytes held)
+{
+    return held.len >= HELD_SIZE && bytes_load_u32(held.data + held.len - HELD_SIZE) == 0;
+}
 
 enum reply_status {
     REPLY_OK = 1,
