@@ -178,7 +178,7 @@ static bool is_clean(const struct oneid_node *n, const struct oneid_receipt *rec
         if (r->shard >= receipt->n_marks || r->scrubbed < receipt->marks[r->shard])
             return false;
     }
-    return n->answers && receipt->n_marks > 0;
+    return n->answers && !n->has_remains && receipt->n_marks > 0;
 }
 
 static struct oneid_result *add_nodes(struct oneid_result *r, const struct oneid_result *status)

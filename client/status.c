@@ -77,6 +77,7 @@ static bool fill_node(struct arena *a, const struct status_node *n, struct oneid
     to->schema_digest = n->schema_digest;
     to->disk_full = n->disk_full;
     to->is_stopping = n->is_stopping;
+    to->has_remains = n->has_remains;
     to->disk_free = n->disk_free;
     to->disk_total = n->disk_total;
     to->log_bytes = n->log_bytes;

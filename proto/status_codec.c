@@ -99,6 +99,7 @@ void status_node_encode(const struct status_node *n, struct buf *out)
     m.schema_digest = n->schema_digest;
     m.disk_full = n->disk_full;
     m.is_stopping = n->is_stopping;
+    m.has_remains = n->has_remains;
     m.disk_free = n->disk_free;
     m.disk_total = n->disk_total;
     m.log_bytes = n->log_bytes;
@@ -233,6 +234,7 @@ static bool take_node(struct decoder *d, const Wire__StatusNode *m, struct statu
         .schema_digest = m->schema_digest,
         .disk_full = m->disk_full != 0,
         .is_stopping = m->is_stopping != 0,
+        .has_remains = m->has_remains != 0,
         .disk_free = m->disk_free,
         .disk_total = m->disk_total,
         .log_bytes = m->log_bytes,

@@ -260,8 +260,7 @@ static enum error_code create(struct disk *d, struct error *err)
         mdb_txn_abort(txn);
         return disk_error(d, rc, "cannot create", err);
     }
-    code = disk_commit(d, txn, 0, err);
-    return code ? code : disk_sync_folder(d->path, err);
+    return disk_commit(d, txn, 0, err);
 }
 
 /* LMDB writes to its lock file through a map: with a hole in it, a full disk would be a SIGBUS. */
@@ -321,6 +320,8 @@ static enum error_code open_checked(struct disk *d, const char *data, struct err
         code = disk_open_existing(d, &found, err);
     if (code == ERR_OK && !found)
         code = create(d, err);
+    if (code == ERR_OK) /* the file is new, or the last process may have died after renaming it */
+        code = disk_sync_folder(d->path, err);
     if (code != ERR_OK && c.is_new && d->env) {
         /* What LMDB wrote before the disk was full is not a file that can be opened again. */
         mdb_env_close(d->env);

@@ -32,6 +32,13 @@ void rewrite_cancel(struct rewrite *r)
     release(r);
 }
 
+int rewrite_abandon(struct rewrite *r)
+{
+    int fd = r->to.path ? open(r->to.path, O_RDONLY | O_CLOEXEC) : -1;
+    rewrite_cancel(r);
+    return fd;
+}
+
 static enum error_code begin(struct rewrite *r, const struct disk *d, const char *file,
                              struct error *err)
 {

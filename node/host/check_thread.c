@@ -30,6 +30,7 @@ static bool is_wanted(void *ctx)
     struct shard *s = w->shard;
     return atomic_load_explicit(&s->check.walk, memory_order_relaxed) == w->walk &&
            !atomic_load_explicit(&s->replacing, memory_order_relaxed) &&
+           !atomic_load_explicit(&s->is_file_claimed, memory_order_relaxed) &&
            !atomic_load_explicit(&s->shared->stopping, memory_order_relaxed);
 }
 

@@ -236,6 +236,8 @@ void *log_thread_main(void *log_thread)
         g.is_forgotten = false;
         take_group(t, &g);
         g.forget = t->forgetting;
+        if (g.forget || g.open) /* before the shard's state changes */
+            atomic_store(&t->shared->is_log_clean, false);
         if (g.n > 0 || g.forget)
             write_all(t, &g);
         if (g.open)

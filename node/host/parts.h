@@ -64,6 +64,7 @@ struct host_shared {
     _Atomic uint64_t refused_frames; /* malformed or foreign messages that came in */
     struct host_schema schema;
     _Atomic uint64_t log_disk_bytes;
+    _Atomic bool is_log_clean; /* of the shards that have left; false until the log thread knows */
     struct host_figures figures;
     msec_t serving_since;      /* monotonic */
     struct members members;    /* the front's, once the threads run */
@@ -241,6 +242,7 @@ struct shard {
     struct check check;
     struct scrub scrub;
     _Atomic unsigned n_copying;          /* jobs that make a copy of its state */
+    _Atomic bool is_file_claimed;        /* by an urgent scrub: checks end, and no copy begins */
     bool gave_up;                        /* told to end on a full disk: no checkpoint any more */
     _Atomic uint64_t in_flight;          /* merges, for query threads */
     struct batch *filling;               /* commands of this loop turn */

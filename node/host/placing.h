@@ -48,6 +48,8 @@ enum error_code remains_remove(const char *folder, struct error *err);
 enum error_code remains_renew(struct shard *s, struct wal *wal, struct error *err);
 /* Main thread: what an interrupted giving up left behind goes. */
 enum error_code remains_clean(struct host_shared *h, struct wal *wal, struct error *err);
+/* Any thread: may the node's files hold data that the replicas in `status` do not account for? */
+bool remains_exist(struct host_shared *h, const struct status_node *status);
 
 /* --- shard_drop.c: the shard thread. From drop_begin on, until s->drop is DROP_DONE, it hands its
  * messages to drop_take and calls drop_tick; then drop_end, and it ends --- */

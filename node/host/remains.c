@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -101,4 +102,47 @@ enum error_code remains_clean(struct host_shared *h, struct wal *wal, struct err
     }
     maps_release(map);
     return rc;
+}
+
+static bool is_reported(const struct status_node *status, unsigned long shard)
+{
+    for (size_t i = 0; i < status->n_replicas; i++)
+        if (status->replicas[i].shard == shard)
+            return true;
+    return false;
+}
+
+/* The name of an unfinished copy does not tell its shard. */
+static bool is_unreported_name(const struct status_node *status, const char *name)
+{
+    if (strncmp(name, "shard-", strlen("shard-")) == 0)
+        return !is_reported(status, strtoul(name + strlen("shard-"), NULL, 10));
+    return strncmp(name, "making-", strlen("making-")) == 0;
+}
+
+static bool has_unreported_files(const struct status_node *status, const char *folder)
+{
+    bool has = false;
+    DIR *dir = opendir(folder);
+    if (!dir)
+        return errno != ENOENT;
+    for (const struct dirent *e; (e = readdir(dir)) != NULL;) /* NOLINT(concurrency-mt-unsafe) */
+        has = has || is_unreported_name(status, e->d_name);
+    (void)closedir(dir);
+    return has;
+}
+
+/* The shards come first: once one is absent, the log's flag and the folders show its remains. */
+bool remains_exist(struct host_shared *h, const struct status_node *status)
+{
+    char copies[PATH_BYTES];
+    for (size_t i = 0; i < h->n_shards; i++) {
+        struct shard *s = &h->shards[i];
+        if (!is_reported(status, i) &&
+            (atomic_load(&s->state) != SHARD_ABSENT || atomic_load(&s->n_copying) > 0))
+            return true;
+    }
+    (void)snprintf(copies, sizeof copies, "%s/copies", h->folder);
+    return !atomic_load(&h->is_log_clean) || has_unreported_files(status, h->folder) ||
+           has_unreported_files(status, copies);
 }

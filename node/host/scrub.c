@@ -50,6 +50,7 @@ static void move(struct shard *s, enum scrub_phase to)
         give_turn(s);
     s->scrub.phase = to;
     s->scrub.again_ms = 0;
+    atomic_store(&s->is_file_claimed, false);
 }
 
 void scrub_notice(struct shard *s)
@@ -82,8 +83,6 @@ static void abandon(struct shard *s)
 {
     struct scrub *k = &s->scrub;
     msec_t now = clock_mono_ms();
-    if (k->phase == SCRUB_STATE)
-        store_rewrite_cancel(s->store);
     move(s, SCRUB_IDLE);
     k->next.since_ms = k->round.since_ms;
     k->again_ms = now + pace_retry_ms(now - k->began_ms);
@@ -118,6 +117,13 @@ static bool is_interrupted(const struct shard *s)
     return s->stopping || install_is_pending(s);
 }
 
+static void interrupt(struct shard *s)
+{
+    if (s->scrub.phase == SCRUB_STATE || s->scrub.phase == SCRUB_REPLACE)
+        scrub_free_file(s->to_checkpoint, store_rewrite_abandon(s->store));
+    scrub_close(s);
+}
+
 /* --- the index --- */
 
 static void clean_index(struct shard *s, msec_t now)
@@ -150,20 +156,26 @@ void scrub_checkpoint_done(struct shard *s, bool is_index_saved)
 
 /* --- the state --- */
 
-static bool can_copy(const struct shard *s, msec_t now)
+/* While readers delay the replacement, the new file only follows the checkpoints. */
+static bool can_copy(const struct shard *s)
 {
-    return s->scrub.phase == SCRUB_STATE && !s->checkpointing && now >= s->scrub.again_ms;
+    if (s->checkpointing)
+        return false;
+    if (s->scrub.phase == SCRUB_REPLACE)
+        return s->scrub.copied != store_durable_index(s->store) || !store_has_readers(s->store);
+    return s->scrub.phase == SCRUB_STATE;
 }
 
 bool scrub_copy(struct shard *s, msec_t now)
 {
     bool yields = s->scrub.yields;
     s->scrub.yields = false;
-    if (yields || !can_copy(s, now))
+    if (yields || !can_copy(s))
         return false;
     struct message *m = message_new(MESSAGE_REWRITE);
     m->shard = s;
     s->checkpointing = true;
+    s->scrub.step_ms = now;
     message_send(s->to_checkpoint, m);
     return true;
 }
@@ -181,12 +193,14 @@ static void replace_state(struct shard *s)
 {
     struct error err;
     int old_fd;
+    if (s->scrub.phase == SCRUB_STATE)
+        move(s, SCRUB_REPLACE);
     enum error_code rc = store_rewrite_finish(s->store, &old_fd, &err);
     scrub_free_file(s->to_checkpoint, old_fd);
     if (rc == ERR_OK) {
         move(s, SCRUB_TRIM);
     } else if (rc == ERR_BUSY) {
-        s->scrub.again_ms = clock_mono_ms() + LOOK_MS;
+        s->scrub.copied = store_durable_index(s->store);
     } else if (rc == ERR_DISK_FULL) {
         scrub_log_failure(s->shared, &err);
         fail(s);
@@ -199,6 +213,8 @@ void scrub_copied(struct shard *s, const struct message *m)
 {
     s->checkpointing = false;
     s->scrub.yields = true;
+    if (!has_turn(s->scrub.phase))
+        scrub_charge(s->shared, clock_mono_ms() - s->scrub.step_ms);
     if (m->code != ERR_OK)
         fail(s);
     else if (m->n)
@@ -289,7 +305,7 @@ void scrub_tick(struct shard *s, msec_t now)
         return;
     if (is_interrupted(s)) {
         if (!s->checkpointing)
-            scrub_close(s);
+            interrupt(s);
         return;
     }
     pad_log(s);
@@ -299,13 +315,15 @@ void scrub_tick(struct shard *s, msec_t now)
         begin_round(s, now);
     else if (k->phase == SCRUB_INDEX)
         clean_index(s, now);
+    else if (k->phase == SCRUB_REPLACE)
+        atomic_store(&s->is_file_claimed, is_urgent(s, now));
     else if (k->phase == SCRUB_TRIM)
         trim(s, now);
 }
 
-bool scrub_has_work(const struct shard *s, msec_t now)
+bool scrub_has_work(const struct shard *s)
 {
-    return s->scrub.phase == SCRUB_INDEX || can_copy(s, now);
+    return s->scrub.phase == SCRUB_INDEX || can_copy(s);
 }
 
 msec_t scrub_age_ms(const struct shard *s, msec_t now)

@@ -1,6 +1,6 @@
 /* Removes the bytes of erased people from a replica's files while it serves. Private to host/.
  *
- *   IDLE ─▶ INDEX ─▶ CHECKPOINT ─▶ SAVING ─▶ STATE ─▶ TRIM ─▶ LOG ─▶ IDLE
+ *   IDLE ─▶ INDEX ─▶ CHECKPOINT ─▶ SAVING ─▶ STATE ─▶ REPLACE ─▶ TRIM ─▶ LOG ─▶ IDLE
  *           └──────── has the node's turn ────────┘
  *
  * A round covers the erasures that were applied when it began. Only its end is recorded, in the
@@ -24,6 +24,7 @@ enum scrub_phase {
     SCRUB_CHECKPOINT, /* waits for a checkpoint to begin */
     SCRUB_SAVING,     /* the checkpoint saves the index and deletes the rows */
     SCRUB_STATE,      /* the checkpoint thread rewrites the state, between checkpoints */
+    SCRUB_REPLACE,    /* the new file is whole; waits for checks and copies that read the old one */
     SCRUB_TRIM,       /* waits for followers and old copies, and trims the log */
     SCRUB_LOG         /* the log thread rewrites the log and records the round */
 };
@@ -41,6 +42,8 @@ struct scrub {
     struct scrub_goal round, next; /* `next`: applied since the round began */
     uint32_t cursor;               /* of index_scrub */
     msec_t began_ms, again_ms;     /* monotonic: the round; its next attempt */
+    msec_t step_ms;                /* monotonic: when the last step of the rewrite began */
+    uint64_t copied;               /* REPLACE: index of the checkpoint that the new file equals */
     uint64_t padded;               /* the index behind which this leader has proposed an entry */
     bool yields;                   /* a checkpoint may go before the next step */
     bool has_failed;               /* since the last whole round */
@@ -57,14 +60,14 @@ void scrub_notice(struct shard *s);
 /* In each loop turn, before index_publish. */
 void scrub_tick(struct shard *s, msec_t now);
 /* True: the loop shall not sleep. */
-bool scrub_has_work(const struct shard *s, msec_t now);
+bool scrub_has_work(const struct shard *s);
 void scrub_checkpoint_begun(struct shard *s);
 void scrub_checkpoint_done(struct shard *s, bool is_index_saved);
 /* Where a checkpoint could begin. True: a step of the rewrite has begun instead. */
 bool scrub_copy(struct shard *s, msec_t now);
 void scrub_copied(struct shard *s, const struct message *m);
 void scrub_logged(struct shard *s, enum error_code code);
-/* Before the state is closed. */
+/* Before the state is closed, which cancels its rewrite. */
 void scrub_close(struct shard *s);
 /* Age of the oldest erasure that is not scrubbed; 0: none. */
 msec_t scrub_age_ms(const struct shard *s, msec_t now);

@@ -11,7 +11,7 @@ enum {
 
 static void start_again(struct log_thread *t)
 {
-    wal_rewrite_cancel(t->wal);
+    scrub_free_file(t->to_checkpoint, wal_rewrite_abandon(t->wal));
     t->scrub.again_ms = 0;
 }
 
@@ -22,13 +22,19 @@ void log_scrub_add(struct log_thread *t, struct message *m)
     start_again(t);
 }
 
+static void set_remains(struct log_thread *t, bool has_remains)
+{
+    t->scrub.has_remains = has_remains;
+    atomic_store(&t->shared->is_log_clean, !has_remains);
+}
+
 void log_scrub_notice(struct log_thread *t)
 {
     struct error err;
     uint64_t remains;
     if (record_get(t->wal, RECORD_REMAINS, 0, &remains, &err) != ERR_OK)
         host_fatal(t->shared, "log_damaged", 0, &err);
-    t->scrub.has_remains = remains != 0;
+    set_remains(t, remains != 0);
     if (remains)
         start_again(t);
 }
@@ -54,7 +60,7 @@ static enum error_code finish(struct log_thread *t, struct error *err)
     if (rc == ERR_OK)
         rc = record_all(t, err);
     if (rc == ERR_OK)
-        t->scrub.has_remains = false;
+        set_remains(t, false);
     else if (rc != ERR_DISK_FULL)
         host_fatal(t->shared, "log_write_failed", 0, err);
     atomic_store_explicit(&t->shared->log_disk_bytes, wal_disk_bytes(t->wal), memory_order_relaxed);

@@ -434,7 +434,7 @@ static bool is_drained(const struct shard *s)
 
 static long wait_ms(const struct shard *s, msec_t now, bool published)
 {
-    if (!published || scrub_has_work(s, now))
+    if (!published || scrub_has_work(s))
         return 1;
     msec_t next = replica_next_timeout(s->replica);
     if (s->retry_checkpoint && s->retry_checkpoint < next)

@@ -129,6 +129,8 @@ static enum error_code describe(struct transfer_job *j, struct error *err)
 
 static enum error_code make_copy(struct transfer_job *j, struct error *err)
 {
+    if (atomic_load(&j->shard->is_file_claimed))
+        return error_set(err, ERR_BUSY, "a scrub is replacing the state; ask again");
     enum error_code rc = check_space(j, err);
     if (rc != ERR_OK)
         return rc;

@@ -1,6 +1,6 @@
 /* What a shard says of itself for other threads: the answer to STATUS, and metrics. The shard says
  * it every so often, so that nobody has to ask its thread, which may be what is stuck. */
-#include "parts.h"
+#include "placing.h"
 
 #include <base/clock.h>
 #include <base/hash.h>
@@ -211,6 +211,7 @@ void view_encode(struct host_shared *h, struct buf *out)
     for (size_t i = 0; replicas && parts && i < n; i++)
         node.n_replicas += host_shard(h, (shard_id)i) &&
                            view_read(&h->shards[i], now, &replicas[node.n_replicas], &parts[i]);
+    node.has_remains = remains_exist(h, &node);
     status_node_encode(&node, out);
     maps_release(map);
     free(replicas);

@@ -711,6 +711,11 @@ enum error_code wal_rewrite_finish(struct wal *w, int *old_fd, struct error *err
     return rewrite_finish(&w->rewrite, &w->disk, old_fd, err);
 }
 
+int wal_rewrite_abandon(struct wal *w)
+{
+    return rewrite_abandon(&w->rewrite);
+}
+
 void wal_rewrite_cancel(struct wal *w)
 {
     rewrite_cancel(&w->rewrite);

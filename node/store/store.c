@@ -604,7 +604,15 @@ enum error_code store_rewrite_finish(struct store *s, int *old_fd, struct error 
     return code;
 }
 
-void store_rewrite_cancel(struct store *s)
+bool store_has_readers(struct store *s)
 {
-    rewrite_cancel(&s->rewrite);
+    (void)pthread_mutex_lock(&s->file_lock);
+    bool has = s->n_readers > 0;
+    (void)pthread_mutex_unlock(&s->file_lock);
+    return has;
+}
+
+int store_rewrite_abandon(struct store *s)
+{
+    return rewrite_abandon(&s->rewrite);
 }

@@ -4,11 +4,11 @@
 # Too large for a sanitizer, or with a preloaded clock.
 set(never_sanitized "^test_(stall|retail|generated|days|figures)\\.")
 # Many processes or much data: they count for two when tests run side by side, and run optimised ...
-set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone")
+set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone|deadline_wins_over|briefly_away_needs_no_copy")
 # ... but for these, so that the sanitizer sees replicas come and go.
-set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere")
+set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere|briefly_away_needs_no_copy")
 # Also under the thread sanitizer.
-set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_conversion_keeps")
+set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing")
 # In `tools/test all` only.
 set(long "one_importer_in_the_generated_order|^test_retail")
 

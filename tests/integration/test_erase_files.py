@@ -158,6 +158,26 @@ class EraseFilesTest(unittest.TestCase):
         obstacle.rmdir()
         self.check_clean(1)
 
+    def test_drained_node_is_pending_while_it_has_remains(self):
+        self.open(nodes=2, replicas=1)
+        c = self.cluster
+
+        def states():
+            out = c.ctl("erased", f"member:{mark('member', 0)}", "--json", check=False).stdout
+            return re.findall(r'"files": ?"(\w+)"', out)
+        obstacle = self.data / "node-2/log/rewrite.mdb"
+        obstacle.mkdir()
+        c.ctl("node", "drain", "2", "--wait")
+        c.wait(lambda: "shard_given_up" in c.log("node-2"), "the shard has left")
+        self.erase()
+        c.wait(lambda: states() == ["clean", "pending"], "only the drained node is pending")
+        self.assertEqual(list(self.found("node-2/log/*")), ["node-2/log/data.mdb"])
+        c.kill("node-2")
+        obstacle.rmdir()
+        c.start_node(2)
+        c.wait(lambda: states() == ["clean", "clean"], "both nodes are clean")
+        self.assertEqual(self.found(), {})
+
 
 if __name__ == "__main__":
     unittest.main()

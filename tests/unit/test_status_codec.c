@@ -58,6 +58,7 @@ static struct status_node full_node(struct status_replica *replicas)
                                 .schema_digest = UINT64_MAX,
                                 .disk_full = true,
                                 .is_stopping = true,
+                                .has_remains = true,
                                 .disk_free = 6,
                                 .disk_total = 7,
                                 .log_bytes = 8,
@@ -82,7 +83,7 @@ static void test_a_node_reads_back_as_it_was(void **state)
     status_node_encode(got, &b);
     assert_true(bytes_equal(buf_bytes(&a), buf_bytes(&b)));
     assert_int_equal(got->n_replicas, 2);
-    assert_true(got->wall_ms == -2 && got->disk_full && got->is_stopping);
+    assert_true(got->wall_ms == -2 && got->disk_full && got->is_stopping && got->has_remains);
     const struct status_replica *r = &got->replicas[0];
     assert_true(r->is_leader && r->is_changing && r->is_fetching && r->checkpoint_fails);
     assert_true(r->wanted == 2 && r->wanted_voters == 3 && r->last == 9 && r->stuck == 20);

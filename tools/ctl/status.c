@@ -96,6 +96,7 @@ static void emit_nodes(struct emit *e, const struct survey *v)
             emit_unsigned(e, "disk_total", n->disk_total);
             emit_bool(e, "disk_full", n->disk_full);
             emit_bool(e, "stopping", n->is_stopping);
+            emit_bool(e, "remains", n->has_remains);
         } else {
             emit_string(e, "text", any->nodes[i].text);
         }

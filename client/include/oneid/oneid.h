@@ -309,6 +309,7 @@ struct oneid_node {
     int64_t up_ms;
     uint64_t folder, map_epoch, map_digest, schema_digest;
     bool disk_full, is_stopping;
+    bool has_remains; /* its files may hold data that `replicas` does not account for */
     uint64_t disk_free, disk_total, log_bytes, refused;
     uint32_t checkpoint_seconds;
     const struct oneid_replica *replicas;

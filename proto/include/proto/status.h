@@ -72,6 +72,7 @@ struct status_node {
     uint64_t map_epoch, map_digest, schema_digest;
     bool disk_full; /* the log cannot be written */
     bool is_stopping;
+    bool has_remains; /* its files may hold data that `replicas` does not account for */
     uint64_t disk_free, disk_total; /* bytes, of the file system of its folder; 0: not known */
     uint64_t log_bytes;             /* of the log of all its shards, on disk */
     uint64_t refused;               /* malformed or foreign messages that came in */

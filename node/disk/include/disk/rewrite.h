@@ -33,5 +33,7 @@ enum error_code rewrite_step(struct rewrite *r, struct disk *d, uint64_t bytes, 
 enum error_code rewrite_finish(struct rewrite *r, struct disk *d, int *old_fd, struct error *err);
 /* Removes the new file, if there is one. */
 void rewrite_cancel(struct rewrite *r);
+/* The same, but the caller frees the file: the result is like `*old_fd` of rewrite_finish. */
+int rewrite_abandon(struct rewrite *r);
 
 #endif

@@ -101,6 +101,9 @@ enum error_code wal_rewrite_step(struct wal *w, uint64_t bytes, bool *is_whole, 
 /* Right after a step that was whole. The caller closes `*old_fd` unless it is -1, which may take
  * long. ERR_DISK_FULL: cancelled. Any other error is final. */
 enum error_code wal_rewrite_finish(struct wal *w, int *old_fd, struct error *err);
+/* Cancels. The caller closes the result like `*old_fd`. */
+int wal_rewrite_abandon(struct wal *w);
+/* Cancels and frees the space at once, which may take long. */
 void wal_rewrite_cancel(struct wal *w);
 
 #endif

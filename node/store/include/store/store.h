@@ -116,7 +116,10 @@ enum error_code store_rewrite_step(struct store *s, uint64_t bytes, bool *is_who
  * caller closes `*old_fd` unless it is -1, which may take long. ERR_BUSY: a view, check or copy
  * reads the file; step again later. ERR_DISK_FULL: cancelled. Any other error is final. */
 enum error_code store_rewrite_finish(struct store *s, int *old_fd, struct error *err);
-void store_rewrite_cancel(struct store *s);
+/* True: store_rewrite_finish would return ERR_BUSY now. */
+bool store_has_readers(struct store *s);
+/* Cancels. The caller closes the result like `*old_fd`. */
+int store_rewrite_abandon(struct store *s);
 
 /* Snapshots: the LMDB file as a copy without deleted bytes, which another node puts in place of its
  * own. */
