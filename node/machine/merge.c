@@ -175,6 +175,10 @@ void merge_freeze(struct machine *m, const struct command *c, struct arena *aren
     }
     struct buf content = {0};
     l.rec.evidence = evidence_of(c);
+    if (c->mandate != MANDATE_EVENT) { /* of a refused link only one side has the message */
+        profile_load_view(m, &l);
+        l.rec.evidence.mandate = (uint8_t)merge_mandate(m, &l, &l.rec.evidence);
+    }
     if (!encode_content(m, &l, &content)) {
         *out =
             (struct reply){.status = REPLY_REFUSED, .profile = l.id, .reason = REFUSAL_TOO_LARGE};

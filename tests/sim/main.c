@@ -16,7 +16,7 @@ enum { MUTATION_SEEDS = 1500 };
 static const uint64_t regressions[] = {27,      42,      53,      155,     1024,    1034,
                                        10675,   502039,  1036656, 1038747, 1013116, 1066481,
                                        1072002, 2071864, 2083498, 2000630, 5000186, 5000327,
-                                       7000008, 7001880, 7010147};
+                                       7000008, 7001880, 7010147, 7019356, 7026060};
 
 /* What happened in all seeds. Each of these must have. */
 #define COUNTS(X)                                                                                  \
