@@ -10,6 +10,9 @@
 
 #include <assert.h>
 
+/* Walks spend their time in these; the result of a call would go through memory. */
+#define ITEM_INLINE __attribute__((always_inline)) static inline
+
 /* kind, name | length of the sub, sub | value | the next item */
 struct item {
     const uint8_t *at, *sub, *value, *next;
@@ -41,7 +44,7 @@ static inline unsigned item_varint_len(uint64_t eight)
     return last ? (unsigned)__builtin_ctzll(last) / 8 + 1 : 0;
 }
 
-static inline const uint8_t *item_skip_varint(const uint8_t *p, const uint8_t *end)
+ITEM_INLINE const uint8_t *item_skip_varint(const uint8_t *p, const uint8_t *end)
 {
     uint64_t eight;
     unsigned len = item_load8(p, end, &eight) ? item_varint_len(eight) : 0;
@@ -92,7 +95,7 @@ static inline const uint8_t *item_skip_bytes(const uint8_t *p, const uint8_t *en
     return p + len;
 }
 
-static inline const uint8_t *item_skip_typed(const uint8_t *p, const uint8_t *end)
+ITEM_INLINE const uint8_t *item_skip_typed(const uint8_t *p, const uint8_t *end)
 {
     const uint8_t *from;
     uint8_t type = p < end ? *p++ : FACT_NULL;
@@ -101,7 +104,7 @@ static inline const uint8_t *item_skip_typed(const uint8_t *p, const uint8_t *en
     return type == FACT_TEXT ? item_skip_bytes(p, end, &from) : p;
 }
 
-static inline const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, const uint8_t *end)
+ITEM_INLINE const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, const uint8_t *end)
 {
     switch (kind) {
     case FACT_TAG:
@@ -132,7 +135,7 @@ static inline const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, con
 }
 
 /* The item at p < end. */
-static inline struct item item_at(const uint8_t *p, const uint8_t *end)
+ITEM_INLINE struct item item_at(const uint8_t *p, const uint8_t *end)
 {
     struct item i = {.at = p, .sub = p + 6};
     assert(end - p > 5);
@@ -217,7 +220,7 @@ static inline const uint8_t *item_take_span(const uint8_t *p, const uint8_t *end
 }
 
 /* As facts_next reads it. */
-static inline struct fact item_decode(const struct item *i)
+ITEM_INLINE struct fact item_decode(const struct item *i)
 {
     struct fact f = {.kind = item_kind(i), .name = item_name(i), .sub = item_sub(i)};
     const uint8_t *p = i->value, *end = i->next;

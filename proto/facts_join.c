@@ -144,8 +144,8 @@ static bool is_same(const struct fact *a, const struct fact *b)
 
 /* Walks `from` up to the first item that does not stand before `to`; `*item` is that item where
  * there is one. */
-static const uint8_t *skip_before(const uint8_t *from, const uint8_t *end, const struct item *to,
-                                  struct item *item)
+ITEM_INLINE const uint8_t *skip_before(const uint8_t *from, const uint8_t *end,
+                                       const struct item *to, struct item *item)
 {
     while (from < end) {
         *item = item_at(from, end);

@@ -436,6 +436,8 @@ void machine_prefetch(struct machine *m, const struct command *c, enum store_hin
         store_prefetch(m->o.store, key_of_number(m, 'P', c->profile), hint);
     else if (c->n_ids > 0)
         store_prefetch(m->o.store, key_of_identity(m, c->ids[0]), hint);
+    if (c->profile && (c->type == COMMAND_APPLY || c->type == COMMAND_GET))
+        store_prefetch(m->o.store, view_key(m, c->profile), hint);
 }
 
 void machine_end_entry(struct machine *m)

@@ -3,11 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static uint8_t *put_big_endian(uint8_t *p, uint64_t v, size_t width)
+static void put_big_endian(uint8_t *p, uint64_t v, size_t width)
 {
     for (size_t i = width; i-- > 0;)
         *p++ = (uint8_t)(v >> 8 * i);
-    return p;
 }
 
 struct bytes key_of_number(struct machine *m, char kind, uint64_t number)
@@ -15,7 +14,7 @@ struct bytes key_of_number(struct machine *m, char kind, uint64_t number)
     buf_reset(&m->key);
     uint8_t *p = buf_reserve(&m->key, 1 + 8);
     p[0] = (uint8_t)kind;
-    (void)put_big_endian(p + 1, number, 8);
+    bytes_store_u64(p + 1, __builtin_bswap64(number));
     m->key.len = 1 + 8;
     return buf_bytes(&m->key);
 }
@@ -26,7 +25,7 @@ struct bytes key_of_part(struct machine *m, char kind, uint64_t number, char par
     key_of_number(m, kind, number);
     uint8_t *p = buf_reserve(&m->key, 1 + width);
     p[0] = (uint8_t)part_kind;
-    (void)put_big_endian(p + 1, part, width);
+    put_big_endian(p + 1, part, width);
     m->key.len += 1 + width;
     return buf_bytes(&m->key);
 }

@@ -8,6 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
+enum {
+    FACTS_USUAL_BYTES = 512
+}; /* growing the buffer step by step would cost more than filling it */
+
 /* A name from outside, fit for a message: names are not personal data, but may hold any byte. */
 struct shown {
     char text[48];
@@ -466,6 +470,7 @@ static enum error_code prepare_facts(struct preparing *r, struct bytes *out)
     if (rc != ERR_OK)
         return rc;
     struct buf b = {0};
+    (void)buf_reserve(&b, FACTS_USUAL_BYTES);
     if (!facts_builder_finish(&r->builder, &b)) {
         buf_free(&b);
         return error_set(r->err, ERR_NOMEM, "event");

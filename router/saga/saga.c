@@ -12,8 +12,9 @@ enum {
     ARENA_KEPT =
         256 * 1024, /* what a saga that carried a great profile may keep for the next one */
     CACHE_LINE = 64,
-    HOT_BYTES = 512,   /* of struct saga: what the usual event touches */
-    INPUT_BYTES = 256, /* the same, of the arena */
+    HOT_BYTES =
+        offsetof(struct saga, help) + CACHE_LINE, /* of struct saga: what the usual event touches */
+    INPUT_BYTES = 256 + sizeof(struct command),   /* the same, of the arena */
 };
 
 #define BIT(name) (1u << STATE_##name)
