@@ -13,6 +13,8 @@ oneid_test(NAME test_index_threads SOURCES test_index_threads.c index_rig.c
 oneid_test(NAME test_index_watch SOURCES test_index_watch.c index_model.c index_rig.c
     USES oneid_index oneid_segment oneid_cluster Threads::Threads THREADS)
 target_include_directories(test_index_watch PRIVATE $<TARGET_PROPERTY:oneid_index,SOURCE_DIR>)
+oneid_test(NAME test_index_journal SOURCES test_index_journal.c index_rig.c USES oneid_index oneid_segment oneid_cluster)
+target_include_directories(test_index_journal PRIVATE $<TARGET_PROPERTY:oneid_index,SOURCE_DIR>)
 oneid_test(NAME test_index_answers SOURCES test_index_answers.c index_rig.c
     USES oneid_index oneid_segment oneid_cluster)
 oneid_test(NAME test_recency SOURCES test_recency.c index_rig.c

@@ -63,7 +63,7 @@ running=$(pids)
 kill -KILL "$(cat "$folder/data/node-7.pid")"
 cluster down >/dev/null || failed "down"
 for pid in $running; do
-    [ ! -e "/proc/$pid" ] || [ "$(ps -o stat= -p "$pid" | cut -c1)" = Z ] || failed "$pid is still there"
+    [ ! -e "/proc/$pid/exe" ] || failed "$pid is still there"
 done
 if cluster status >/dev/null 2>&1; then failed "status of nothing is a problem"; fi
 cluster down >/dev/null || failed "down again"

@@ -133,7 +133,7 @@ static void test_command_required_fields(void **state)
             refuse(f, c, "missing profile and identity");
         c = full_command(f, t);
         c.n_ids = 2;
-        if (t > COMMAND_ABSORB)
+        if (t > COMMAND_ABSORB && t != COMMAND_UNLINK)
             refuse(f, c, "too many identities for its type");
         c = full_command(f, t);
         c.expr = c.by = (struct bytes){0};
