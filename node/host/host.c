@@ -121,11 +121,11 @@ static enum error_code open_log(struct host *h, struct error *err)
         pthread_mutex_init(&s->schema.lock, NULL) != 0 || !maps_open(s))
         return error_set(err, ERR_NOMEM, "cluster map");
     h->is_placed = true;
-    struct wal_options o = {.path = path,
-                            .map_bytes = (uint64_t)s->config->map_gb << 30,
-                            .cluster_id = s->slots.cluster_id,
-                            .node = s->node};
+    struct wal_options o = {.path = path, .cluster_id = s->slots.cluster_id, .node = s->node};
     enum error_code rc = wal_open(&o, &h->wal, err);
+    if (rc == ERR_OK && wal_torn_bytes(h->wal) > 0)
+        log_event(s->log, LOG_LEVEL_INFO, "log_end_cut", "bytes=%llu",
+                  (unsigned long long)wal_torn_bytes(h->wal));
     if (rc == ERR_OK)
         rc = load_map(h, err);
     if (rc != ERR_OK)
@@ -197,8 +197,6 @@ static enum error_code open_outboxes(struct host *h, struct error *err)
         rc = outbox_open(net, "log", &h->to_log, err);
     if (rc == ERR_OK)
         rc = outbox_open(net, "checkpoint", &h->to_checkpoint, err);
-    if (rc == ERR_OK)
-        rc = outbox_open(net, "checkpoint", &h->log_thread.to_checkpoint, err);
     if (rc == ERR_OK)
         rc = outbox_open(net, "watch", &h->to_watch, err);
     if (rc == ERR_OK)
@@ -402,7 +400,6 @@ void host_close(struct host *h)
     outbox_close(h->to_front);
     outbox_close(h->to_log);
     outbox_close(h->to_checkpoint);
-    outbox_close(h->log_thread.to_checkpoint);
     outbox_close(h->to_watch);
     outbox_close(h->front.to_watch);
     outbox_close(h->front.to_log);

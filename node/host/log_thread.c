@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-enum { GROUP_MAX = 1024, DISK_FULL_RETRY_MS = 1000, READ_BYTES_MAX = 8 << 20 };
+enum { GROUP_MAX = 1024, DISK_FULL_RETRY_MS = 1000, SEAL_IDLE_MS = 200, READ_BYTES_MAX = 8 << 20 };
 
 struct write_group {
     struct message *items[GROUP_MAX];
@@ -71,6 +71,60 @@ static void read_entries(struct log_thread *t, struct message *m)
     buf_free(&r.entries);
     m->kind = MESSAGE_LOG_ENTRIES;
     message_send(m->shard->to_shard, m);
+}
+
+/* --- upkeep --- */
+
+/* False: the disk is full. */
+static bool tidy(struct log_thread *t)
+{
+    struct error err;
+    enum error_code rc = wal_tidy(t->wal, &err);
+    if (rc != ERR_OK && rc != ERR_DISK_FULL)
+        host_fatal(t->shared, rc == ERR_CORRUPT ? "log_damaged" : "log_write_failed", 0, &err);
+    return rc == ERR_OK;
+}
+
+/* Each step returns the milliseconds until its next one; -1: there is none. */
+static long tidy_step(struct log_thread *t, msec_t now)
+{
+    if (wal_is_tidy(t->wal))
+        return -1;
+    if (now < t->tidy_ms)
+        return (long)(t->tidy_ms - now);
+    if (!tidy(t))
+        t->tidy_ms = now + DISK_FULL_RETRY_MS;
+    return 0;
+}
+
+static long seal_step(struct log_thread *t, msec_t now)
+{
+    struct error err;
+    if (wal_is_sealed(t->wal))
+        return -1;
+    if (now < t->seal_ms)
+        return (long)(t->seal_ms - now);
+    enum error_code rc = wal_seal(t->wal, &err);
+    if (rc != ERR_OK && rc != ERR_DISK_FULL)
+        host_fatal(t->shared, "log_write_failed", 0, &err);
+    t->seal_ms = now + SEAL_IDLE_MS;
+    return 0;
+}
+
+static long sooner(long a_ms, long b_ms)
+{
+    return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
+}
+
+static long upkeep_step(struct log_thread *t)
+{
+    msec_t now = clock_mono_ms();
+    long wait_ms = log_scrub_step(t);
+    if (wait_ms != 0)
+        wait_ms = sooner(wait_ms, tidy_step(t, now));
+    wait_ms = sooner(wait_ms, seal_step(t, now));
+    atomic_store_explicit(&t->shared->log_disk_bytes, wal_disk_bytes(t->wal), memory_order_relaxed);
+    return wait_ms;
 }
 
 /* --- writing --- */
@@ -178,7 +232,9 @@ static void make_durable(struct log_thread *t, struct write_group *g)
     struct error err;
     enum error_code rc;
     while ((rc = write_group(t, g, &err)) == ERR_DISK_FULL) {
-        wal_rewrite_cancel(t->wal);
+        if (!wal_is_tidy(t->wal) && tidy(t))
+            continue;
+        (void)seal_step(t, clock_mono_ms());
         if (!atomic_exchange(&t->shared->disk_full, true))
             log_event(t->shared->log, LOG_LEVEL_ERROR, "disk_full",
                       "what=log action=\"free space; writes are refused until then\" text=\"%s\"",
@@ -211,7 +267,7 @@ static void write_all(struct log_thread *t, struct write_group *g)
     usec_t began = clock_mono_us();
     make_durable(t, g);
     latency_add(&t->shared->figures.log_write, clock_mono_us() - began);
-    atomic_store_explicit(&t->shared->log_disk_bytes, wal_disk_bytes(t->wal), memory_order_relaxed);
+    t->seal_ms = clock_mono_ms() + SEAL_IDLE_MS;
     for (size_t i = 0; i < g->n; i++) {
         struct message *m = g->items[i];
         if (m->kind == MESSAGE_MAP) {
@@ -244,7 +300,7 @@ void *log_thread_main(void *log_thread)
             placing_open(t->shared, t->wal, g.open);
         if (g.open || g.is_forgotten)
             log_scrub_notice(t);
-        long wait_ms = log_scrub_step(t);
+        long wait_ms = upkeep_step(t);
         if (g.n == 0 && !g.forget && !g.open && !g.stop)
             (void)endpoint_wait(&wait, 1, wait_ms);
     }

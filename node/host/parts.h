@@ -498,7 +498,7 @@ struct log_thread {
     pthread_t thread;
     bool started;
     struct inbox *inbox;
-    struct outbox *to_checkpoint;
+    msec_t tidy_ms, seal_ms; /* monotonic: wal_tidy and wal_seal wait until then */
     struct log_scrub scrub;
     struct message *forgetting; /* LOG_FORGET, in order: the log is rid of the first one's shard bit
                                    by bit, beside the others' writes */

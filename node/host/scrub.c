@@ -117,10 +117,20 @@ static bool is_interrupted(const struct shard *s)
     return s->stopping || install_is_pending(s);
 }
 
+/* Takes the descriptor of a replaced file, or -1: the checkpoint thread closes it. */
+static void free_file(struct outbox *to_checkpoint, int fd)
+{
+    if (fd < 0)
+        return;
+    struct message *m = message_new(MESSAGE_FREE_FILE);
+    m->n = (size_t)fd;
+    message_send(to_checkpoint, m);
+}
+
 static void interrupt(struct shard *s)
 {
     if (s->scrub.phase == SCRUB_STATE || s->scrub.phase == SCRUB_REPLACE)
-        scrub_free_file(s->to_checkpoint, store_rewrite_abandon(s->store));
+        free_file(s->to_checkpoint, store_rewrite_abandon(s->store));
     scrub_close(s);
 }
 
@@ -180,15 +190,6 @@ bool scrub_copy(struct shard *s, msec_t now)
     return true;
 }
 
-void scrub_free_file(struct outbox *to_checkpoint, int fd)
-{
-    if (fd < 0)
-        return;
-    struct message *m = message_new(MESSAGE_FREE_FILE);
-    m->n = (size_t)fd;
-    message_send(to_checkpoint, m);
-}
-
 static void replace_state(struct shard *s)
 {
     struct error err;
@@ -196,7 +197,7 @@ static void replace_state(struct shard *s)
     if (s->scrub.phase == SCRUB_STATE)
         move(s, SCRUB_REPLACE);
     enum error_code rc = store_rewrite_finish(s->store, &old_fd, &err);
-    scrub_free_file(s->to_checkpoint, old_fd);
+    free_file(s->to_checkpoint, old_fd);
     if (rc == ERR_OK) {
         move(s, SCRUB_TRIM);
     } else if (rc == ERR_BUSY) {

@@ -26,7 +26,7 @@ enum scrub_phase {
     SCRUB_STATE,      /* the checkpoint thread rewrites the state, between checkpoints */
     SCRUB_REPLACE,    /* the new file is whole; waits for checks and copies that read the old one */
     SCRUB_TRIM,       /* waits for followers and old copies, and trims the log */
-    SCRUB_LOG         /* the log thread rewrites the log and records the round */
+    SCRUB_LOG         /* the log thread replaces all segments and records the round */
 };
 
 struct scrub_goal {
@@ -76,13 +76,11 @@ bool scrub_is_late(const struct shard *s, msec_t now);
 /* Any thread. */
 void scrub_charge(struct host_shared *h, msec_t work_ms);
 void scrub_log_failure(struct host_shared *h, const struct error *err);
-/* Takes the descriptor of a replaced file, or -1: the checkpoint thread closes it. */
-void scrub_free_file(struct outbox *to_checkpoint, int fd);
 
 /* --- scrub_log.c: the log thread --- */
 struct log_scrub {
     struct message *waiting; /* LOG_SCRUB, linked by `next` */
-    bool has_remains;        /* free pages hold entries of a shard that has left */
+    bool has_remains;        /* segments hold entries of a shard that has left */
     msec_t again_ms;         /* monotonic: after a failure */
 };
 

@@ -1,17 +1,14 @@
-/* Rewrites the node's log between its transactions, for all shards that wait for that. A new reason
- * starts the rewrite again, because the new file may have the entries that were just deleted. A
- * shard asks once and then waits, so the rewrite comes to an end. */
+/* Scrubs the node's log between its transactions, for all shards that wait for that. A new reason
+ * starts the scrub again, because the new segments may have the entries that were just dropped. A
+ * shard asks once and then waits, so the scrub comes to an end. */
 #include "parts.h"
 #include "record.h"
 
-enum {
-    STEP_BYTES = 1 << 20, /* the shards' writes wait for a step */
-    RETRY_MS = 10000
-};
+enum { RETRY_MS = 10000 };
 
 static void start_again(struct log_thread *t)
 {
-    scrub_free_file(t->to_checkpoint, wal_rewrite_abandon(t->wal));
+    wal_scrub(t->wal);
     t->scrub.again_ms = 0;
 }
 
@@ -54,16 +51,9 @@ static enum error_code record_all(struct log_thread *t, struct error *err)
 
 static enum error_code finish(struct log_thread *t, struct error *err)
 {
-    int old_fd;
-    enum error_code rc = wal_rewrite_finish(t->wal, &old_fd, err);
-    scrub_free_file(t->to_checkpoint, old_fd);
-    if (rc == ERR_OK)
-        rc = record_all(t, err);
+    enum error_code rc = record_all(t, err);
     if (rc == ERR_OK)
         set_remains(t, false);
-    else if (rc != ERR_DISK_FULL)
-        host_fatal(t->shared, "log_write_failed", 0, err);
-    atomic_store_explicit(&t->shared->log_disk_bytes, wal_disk_bytes(t->wal), memory_order_relaxed);
     return rc;
 }
 
@@ -81,17 +71,17 @@ static void answer_all(struct log_thread *t, enum error_code code)
 long log_scrub_step(struct log_thread *t)
 {
     struct error err;
-    bool is_whole;
     if (!t->scrub.waiting && !t->scrub.has_remains)
         return -1;
     msec_t now = clock_mono_ms();
     if (now < t->scrub.again_ms)
         return (long)(t->scrub.again_ms - now);
-    enum error_code rc = wal_rewrite_step(t->wal, STEP_BYTES, &is_whole, &err);
-    if (rc == ERR_CORRUPT)
-        host_fatal(t->shared, "log_damaged", 0, &err);
+    enum error_code rc = wal_tidy(t->wal, &err);
+    bool is_whole = rc == ERR_OK && wal_is_scrubbed(t->wal);
     if (is_whole)
         rc = finish(t, &err);
+    if (rc != ERR_OK && rc != ERR_DISK_FULL)
+        host_fatal(t->shared, rc == ERR_CORRUPT ? "log_damaged" : "log_write_failed", 0, &err);
     scrub_charge(t->shared, clock_mono_ms() - now);
     if (rc != ERR_OK) {
         scrub_log_failure(t->shared, &err);

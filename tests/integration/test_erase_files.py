@@ -49,7 +49,7 @@ class EraseFilesTest(unittest.TestCase):
         self.others = 0
         self.add_others(OTHERS)
         self.add_person()
-        for pattern, kinds in (("*/log/data.mdb", STORED), ("*/shard-*/data.mdb", STORED), ("*/shard-*/index", INDEXED)):
+        for pattern, kinds in (("*/log/*.seg", STORED), ("*/shard-*/data.mdb", STORED), ("*/shard-*/index", INDEXED)):
             self.cluster.wait(lambda p=pattern, k=kinds: list(self.found(p).values()).count(k) >= replicas,
                               f"all marks are in {pattern}")
 
@@ -113,7 +113,7 @@ class EraseFilesTest(unittest.TestCase):
         c = self.cluster
         c.kill("node-3")
         states = [self.opened(f"node-{n}/shard-{s}/data.mdb") for n in (1, 2) for s in range(SHARDS)]
-        own = [self.opened("node-3/shard-*/data.mdb"), self.opened("node-3/log/data.mdb")]
+        own = [self.opened("node-3/shard-*/data.mdb"), self.opened("node-3/log/*.seg")]
         self.erase()
         self.add_others(100)
         for state in states:
@@ -165,13 +165,14 @@ class EraseFilesTest(unittest.TestCase):
         def states():
             out = c.ctl("erased", f"member:{mark('member', 0)}", "--json", check=False).stdout
             return re.findall(r'"files": ?"(\w+)"', out)
-        obstacle = self.data / "node-2/log/rewrite.mdb"
+        head = max(self.data.glob("node-2/log/*.seg"))
+        obstacle = head.with_stem(f"{int(head.stem) + 1:012}")
         obstacle.mkdir()
         c.ctl("node", "drain", "2", "--wait")
         c.wait(lambda: "shard_given_up" in c.log("node-2"), "the shard has left")
         self.erase()
         c.wait(lambda: states() == ["clean", "pending"], "only the drained node is pending")
-        self.assertEqual(list(self.found("node-2/log/*")), ["node-2/log/data.mdb"])
+        self.assertTrue(self.found("node-2/log/*.seg"))
         c.kill("node-2")
         obstacle.rmdir()
         c.start_node(2)

@@ -22,7 +22,6 @@ struct world {
     struct log_thread thread;
     struct wal *wal;
     struct outbox *to_log;
-    struct inbox *checkpoint;
 };
 
 static void ok(enum error_code rc, const struct error *err)
@@ -219,8 +218,6 @@ static void open_boxes(struct world *w)
     ok(inbox_open(w->shared.net, "log", &w->thread.inbox, &err), &err);
     ok(inbox_open(w->shared.net, "shards", &w->shards[SHARD].inbox, &err), &err);
     ok(outbox_open(w->shared.net, "log", &w->to_log, &err), &err);
-    ok(inbox_open(w->shared.net, "checkpoint", &w->checkpoint, &err), &err);
-    ok(outbox_open(w->shared.net, "checkpoint", &w->thread.to_checkpoint, &err), &err);
     for (shard_id i = 0; i < 2; i++)
         ok(outbox_open(w->shared.net, "shards", &w->shards[i].to_shard, &err), &err);
 }
@@ -231,10 +228,6 @@ static void close_boxes(struct world *w)
     for (shard_id i = 0; i < 2; i++)
         outbox_close(w->shards[i].to_shard);
     outbox_close(w->to_log);
-    for (struct message *m; (m = inbox_take(w->checkpoint)) != NULL;)
-        message_free(m);
-    outbox_close(w->thread.to_checkpoint);
-    inbox_close(w->checkpoint);
     inbox_close(w->shards[SHARD].inbox);
     inbox_close(w->thread.inbox);
     net_close(w->shared.net);

@@ -1,16 +1,18 @@
-/* States and logs that are written anew while they change. */
-#include "wal_rig.h"
-
+/* States that are written anew while they change. */
 #include <base/rng.h>
 #include <store/store.h>
 
 #include <file_search.h>
 #include <tempdir.h>
 
+#include <setjmp.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include <cmocka.h>
 
 enum { KEYS = 2000, STEP = 4000, ALL = 1 << 30 };
 
@@ -31,7 +33,7 @@ static struct bytes key_of(size_t i, const char *tail)
 {
     static char key[32];
     (void)snprintf(key, sizeof key, "%05zu%s", i, tail);
-    return b(key);
+    return bytes_of_str(key);
 }
 
 static void set(struct fixture *f, size_t i, uint64_t value)
@@ -52,7 +54,7 @@ static void checkpoint(struct fixture *f)
 
 static bool has_secret(const char *dir, const char *name)
 {
-    return file_has(tempdir_path(dir, name), b("SECRET"));
+    return file_has(tempdir_path(dir, name), bytes_of_str("SECRET"));
 }
 
 static bool has_new_file(const struct fixture *f)
@@ -69,7 +71,7 @@ static int setup(void **state)
     open_store(&f);
     for (size_t i = 0; i < KEYS; i++) {
         set(&f, i, i + 1);
-        store_put(f.store, key_of(i, "SECRET"), b("SECRET"));
+        store_put(f.store, key_of(i, "SECRET"), bytes_of_str("SECRET"));
     }
     checkpoint(&f);
     for (size_t i = 0; i < KEYS; i++)
@@ -198,7 +200,7 @@ static void test_damaged_row_is_not_copied(void **state)
     struct fixture *f = *state;
     static const uint8_t large[1 << 20];
     bool is_whole;
-    store_put(f->store, b("large"), bytes_of(large, sizeof large));
+    store_put(f->store, bytes_of_str("large"), bytes_of(large, sizeof large));
     checkpoint(f);
     FILE *file = fopen(tempdir_path(f->dir, "data.mdb"), "r+b");
     assert_non_null(file);
@@ -206,66 +208,6 @@ static void test_damaged_row_is_not_copied(void **state)
     assert_int_equal(fputc(1, file), 1);
     assert_int_equal(fclose(file), 0);
     assert_int_equal(store_rewrite_step(f->store, ALL, &is_whole, NULL), ERR_CORRUPT);
-}
-
-static void trim(struct wal *w, uint16_t shard, uint64_t index)
-{
-    struct wal_snapshot s = {.index = index, .term = 1, .conf_index = 1, .conf = b("conf")};
-    assert_int_equal(wal_trim(w, shard, index, &s, NULL), ERR_OK);
-}
-
-static struct wal *log_with_trimmed_secret(const char *dir)
-{
-    struct wal *w = open_at(dir);
-    struct wal_entry secret = entry(1, "SECRET");
-    begin(w);
-    assert_int_equal(wal_append(w, 1, 1, &secret, 1, NULL), ERR_OK);
-    append(w, 1, 2, 1, "bcd");
-    append(w, 2, 1, 1, "xy");
-    assert_int_equal(wal_put_vote(w, 1, 1, 1, NULL), ERR_OK);
-    assert_int_equal(wal_put_meta(w, "gone", b("x"), NULL), ERR_OK);
-    commit(w);
-    begin(w);
-    trim(w, 1, 1);
-    commit(w);
-    assert_true(has_secret(dir, "data.mdb"));
-    return w;
-}
-
-/* Each step copies one row. Every kind of write comes after each number of steps. */
-static void test_log_follows_transactions_between_steps(void **state)
-{
-    (void)state;
-    for (int steps = 0; steps < 10; steps++) {
-        char *dir = tempdir_make();
-        struct wal *w = log_with_trimmed_secret(dir);
-        struct buf none = {0};
-        bool is_whole;
-        int old_fd;
-        for (int i = 0; i < steps; i++)
-            assert_int_equal(wal_rewrite_step(w, 1, &is_whole, NULL), ERR_OK);
-        begin(w);
-        trim(w, 1, 2);
-        append(w, 1, 4, 2, "DE");
-        append(w, 2, 3, 1, "z");
-        assert_int_equal(wal_put_vote(w, 1, 2, 9, NULL), ERR_OK);
-        assert_int_equal(wal_del_meta(w, "gone", NULL), ERR_OK);
-        commit(w);
-        begin(w);
-        append(w, 2, 1, 3, "never");
-        wal_abort(w);
-        assert_int_equal(wal_rewrite_step(w, ALL, &is_whole, NULL), ERR_OK);
-        assert_int_equal(wal_rewrite_finish(w, &old_fd, NULL), ERR_OK);
-        assert_int_equal(close(old_fd), 0);
-        assert_false(has_secret(dir, "data.mdb"));
-        w = reopen(w, dir);
-        assert_log(w, 1, 3, "cDE");
-        assert_log(w, 2, 1, "xyz");
-        assert_vote(w, 1, 2, 9);
-        assert_int_equal(wal_get_meta(w, "gone", &none, NULL), ERR_NOT_FOUND);
-        wal_close(w);
-        tempdir_remove(dir);
-    }
 }
 
 int main(void)
@@ -278,7 +220,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_full_disk_cancels_and_harms_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(test_crash_leaves_the_old_state, setup, teardown),
         cmocka_unit_test_setup_teardown(test_damaged_row_is_not_copied, setup, teardown),
-        cmocka_unit_test(test_log_follows_transactions_between_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

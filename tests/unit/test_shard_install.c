@@ -58,10 +58,7 @@ static void open_wal(struct world *w)
     struct error err = {0};
     char path[700];
     (void)snprintf(path, sizeof path, "%s/log", w->dir);
-    struct wal_options o = {.path = path,
-                            .map_bytes = UINT64_C(1) << 30,
-                            .cluster_id = w->shared.slots.cluster_id,
-                            .node = 1};
+    struct wal_options o = {.path = path, .cluster_id = w->shared.slots.cluster_id, .node = 1};
     ok(wal_open(&o, &w->wal, &err), &err);
 }
 

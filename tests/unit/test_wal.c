@@ -1,3 +1,4 @@
+#include "wal_model.h"
 #include "wal_rig.h"
 
 #include <base/rng.h>
@@ -13,6 +14,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#define FIRST "000000000001.seg"
 
 static void test_wal_keeps_entries_and_votes_of_several_shards(void **state)
 {
@@ -261,25 +264,12 @@ static void test_wal_of_another_cluster_or_node_is_refused(void **state)
     tempdir_remove(dir);
 }
 
-/* Reads the whole data file; the caller frees. */
-static uint8_t *slurp(const char *dir, size_t *len)
-{
-    FILE *f = fopen(tempdir_path(dir, "data.mdb"), "rb");
-    assert_non_null(f);
-    assert_int_equal(fseek(f, 0, SEEK_END), 0);
-    *len = (size_t)ftell(f);
-    rewind(f);
-    uint8_t *p = malloc(*len);
-    assert_int_equal(fread(p, 1, *len, f), *len);
-    assert_int_equal(fclose(f), 0);
-    return p;
-}
-
 static void flip_where(const char *dir, const char *pattern)
 {
-    size_t len, n = strlen(pattern), found = 0;
-    uint8_t *p = slurp(dir, &len);
-    int fd = open(tempdir_path(dir, "data.mdb"), O_WRONLY);
+    struct buf all = read_file(tempdir_path(dir, FIRST));
+    size_t len = all.len, n = strlen(pattern), found = 0;
+    const uint8_t *p = all.data;
+    int fd = open(tempdir_path(dir, FIRST), O_WRONLY);
     assert_true(fd >= 0);
     for (size_t i = 0; i + n <= len; i++) {
         if (memcmp(p + i, pattern, n) != 0)
@@ -290,7 +280,7 @@ static void flip_where(const char *dir, const char *pattern)
     }
     assert_true(found > 0);
     assert_int_equal(close(fd), 0);
-    free(p);
+    buf_free(&all);
 }
 
 static void test_wal_finds_damaged_entries(void **state)
@@ -307,7 +297,7 @@ static void test_wal_finds_damaged_entries(void **state)
     struct error err;
     assert_int_equal(wal_read(w, 6, 1, read_cb, &r, &err), ERR_CORRUPT);
     assert_int_equal(r.n, 1);
-    assert_non_null(strstr(err.msg, "data.mdb: shard 6, entry 2"));
+    assert_non_null(strstr(err.msg, FIRST ": shard 6, entry 2"));
     assert_null(strstr(err.msg, "DAMAGED"));
     wal_close(w);
     tempdir_remove(dir);
@@ -325,12 +315,16 @@ static void test_wal_finds_damaged_records_of_the_node(void **state)
     commit(w);
     flip_where(dir, "DAMAGED-MAP");
     struct buf out = {0};
-    assert_int_equal(wal_get_meta(w, "map", &out, NULL), ERR_CORRUPT);
+    assert_int_equal(wal_get_meta(w, "map", &out, NULL), ERR_OK); /* from memory */
+    assert_true(bytes_equal(buf_bytes(&out), b("DAMAGED-MAP")));
+    buf_free(&out);
     wal_close(w);
-    flip_where(dir, "DAMAGED-CONF");
     struct wal_options o = options(dir);
-    struct error err;
-    assert_int_equal(wal_open(&o, &w, &err), ERR_CORRUPT);
+    assert_int_equal(wal_open(&o, &w, NULL), ERR_CORRUPT);
+    flip_where(dir, "@AMAGED-MAP"); /* back */
+    wal_close(open_at(dir));
+    flip_where(dir, "DAMAGED-CONF");
+    assert_int_equal(wal_open(&o, &w, NULL), ERR_CORRUPT);
     tempdir_remove(dir);
 }
 
@@ -361,18 +355,14 @@ static void test_wal_cut_short_is_refused(void **state)
         commit(w);
     }
     wal_close(w);
-    size_t len;
-    uint8_t *p = slurp(dir, &len);
-    free(p);
     struct wal_options o = options(dir);
     struct error err;
     static const off_t SIZES[] = {1, 100, 4096, 5000, 8192, 12288};
     for (size_t i = sizeof SIZES / sizeof *SIZES; i-- > 0;) {
-        assert_true((size_t)SIZES[i] < len);
-        assert_int_equal(truncate(tempdir_path(dir, "data.mdb"), SIZES[i]), 0);
+        assert_int_equal(truncate(tempdir_path(dir, FIRST), SIZES[i]), 0);
         assert_int_equal(wal_open(&o, &w, &err), ERR_CORRUPT);
         struct stat st;
-        assert_int_equal(stat(tempdir_path(dir, "data.mdb"), &st), 0);
+        assert_int_equal(stat(tempdir_path(dir, FIRST), &st), 0);
         assert_int_equal(st.st_size, SIZES[i]);
     }
     tempdir_remove(dir);
@@ -398,7 +388,7 @@ static void test_wal_full_disk_changes_nothing_and_can_be_tried_again(void **sta
     memset(large, 'L', 1 << 20);
     struct wal_entry e = {.term = 1, .data = bytes_of(large, 1 << 20)};
     (void)signal(SIGXFSZ, SIG_IGN);
-    /* one limit on a page's border, one within a page: a short write looks different to LMDB */
+    /* one limit on a page's border, one within a page */
     static const rlim_t EXTRA[] = {65536, 65536 + 1000};
     for (size_t i = 0; i < 2; i++) {
         limit_file_size((rlim_t)wal_disk_bytes(w) + EXTRA[i]);
@@ -422,129 +412,78 @@ static void test_wal_full_disk_changes_nothing_and_can_be_tried_again(void **sta
     tempdir_remove(dir);
 }
 
-enum { M_SHARDS = 4, M_MAX = 400 };
-
-struct model_shard {
-    uint64_t first, last, term, vote, snapshot_index, snapshot_term;
-    struct {
-        uint64_t term;
-        size_t len;
-        uint8_t fill;
-    } entry[M_MAX];
-};
-
-struct model_read {
-    const struct model_shard *m;
-    uint64_t next;
-};
-
-static enum error_code model_cb(void *ctx, uint64_t index, const struct wal_entry *e)
+static void test_wal_quiet_shard_and_old_record_pin_nothing(void **state)
 {
-    struct model_read *r = ctx;
-    assert_int_equal(index, r->next++);
-    assert_int_equal(e->term, r->m->entry[index].term);
-    assert_int_equal(e->type, index % 3);
-    assert_int_equal(e->data.len, r->m->entry[index].len);
-    for (size_t i = 0; i < e->data.len; i++)
-        assert_int_equal(e->data.data[i], r->m->entry[index].fill);
-    return ERR_OK;
-}
-
-static void model_compare(struct wal *w, const struct model_shard *m)
-{
-    for (uint16_t shard = 0; shard < M_SHARDS; shard++) {
-        struct wal_shard s;
-        assert_int_equal(wal_load(w, shard, &s, NULL), ERR_OK);
-        assert_int_equal(s.first_index, m[shard].first);
-        assert_int_equal(s.last_index, m[shard].last);
-        assert_int_equal(s.term, m[shard].term);
-        assert_int_equal(s.vote, m[shard].vote);
-        assert_int_equal(s.snapshot.index, m[shard].snapshot_index);
-        assert_int_equal(s.snapshot.term, m[shard].snapshot_term);
-        struct model_read r = {&m[shard], s.first_index};
-        struct error err = {0};
-        if (wal_read(w, shard, s.first_index, model_cb, &r, &err) != ERR_OK)
-            fail_msg("%s", err.msg);
-        assert_int_equal(r.next, s.last_index + 1);
+    (void)state;
+    char *dir = tempdir_make();
+    struct wal *w = open_at(dir);
+    struct buf out = {0};
+    begin(w);
+    append(w, 0, 1, 1, "quiet");
+    assert_int_equal(wal_put_vote(w, 0, 3, 9, NULL), ERR_OK);
+    assert_int_equal(wal_put_meta(w, "map", b("old"), NULL), ERR_OK);
+    commit(w);
+    for (uint64_t i = 1; i <= 40 * SEGMENT_BYTES / BLOCK; i++) {
+        begin(w);
+        append(w, 1, i, 1, "e");
+        trim(w, 1, i);
+        commit(w);
+        assert_int_equal(wal_tidy(w, NULL), ERR_OK);
+        assert_true(wal_disk_bytes(w) <= UINT64_C(16) * SEGMENT_BYTES);
     }
+    assert_int_equal(access(tempdir_path(dir, FIRST), F_OK), -1);
+    w = reopen(w, dir);
+    assert_log(w, 0, 1, "quiet");
+    assert_vote(w, 0, 3, 9);
+    assert_int_equal(wal_get_meta(w, "map", &out, NULL), ERR_OK);
+    assert_true(bytes_equal(buf_bytes(&out), b("old")));
+    buf_free(&out);
+    wal_close(w);
+    tempdir_remove(dir);
 }
 
-static void model_append(struct wal *w, uint16_t shard, struct model_shard *m, struct rng *rng)
+static void commit_or_abort(struct wal_model *m, struct wal *w, struct rng *rng)
 {
-    static uint8_t data[8][9000];
-    uint64_t keep = m->last - m->snapshot_index;
-    uint64_t index = m->last + 1 - (rng_below(rng, 4) ? 0 : rng_below(rng, keep + 1));
-    uint64_t n = rng_below(rng, 8);
-    if (index + n >= M_MAX)
-        n = 0;
-    if (n > 0 && rng_below(rng, 5) == 0)
-        m->term++;
-    struct wal_entry e[8];
-    for (uint64_t i = 0; i < n; i++) {
-        size_t len = rng_below(rng, rng_below(rng, 8) ? 300 : sizeof data[i]);
-        m->entry[index + i].term = m->term;
-        m->entry[index + i].len = len;
-        m->entry[index + i].fill = (uint8_t)rng_u64(rng);
-        memset(data[i], m->entry[index + i].fill, len);
-        e[i] = (struct wal_entry){m->term, (uint8_t)((index + i) % 3), bytes_of(data[i], len)};
+    struct wal_model before = *m;
+    begin(w);
+    wal_model_change(m, w, rng);
+    assert_true(wal_model_equals(m, w));
+    if (rng_below(rng, 5) == 0) {
+        wal_abort(w);
+        *m = before;
+    } else {
+        commit(w);
     }
-    assert_int_equal(wal_put_vote(w, shard, m->term, m->vote, NULL), ERR_OK);
-    assert_int_equal(wal_append(w, shard, index, e, n, NULL), ERR_OK);
-    m->last = index + n - 1;
+    assert_int_equal(wal_tidy(w, NULL), ERR_OK);
+    assert_true(wal_model_equals(m, w));
 }
 
-static void model_trim(struct wal *w, uint16_t shard, struct model_shard *m, struct rng *rng)
+static void scrub_between_commits(struct wal_model *m, struct wal *w, const char *dir,
+                                  struct rng *rng)
 {
-    if (m->last < m->first || m->last == m->snapshot_index)
-        return;
-    uint64_t at = m->snapshot_index + 1 + rng_below(rng, m->last - m->snapshot_index);
-    if (at < m->first)
-        return;
-    uint64_t upto = rng_below(rng, at + 1);
-    struct wal_snapshot s = {.index = at, .term = m->entry[at].term, .conf = b("conf")};
-    assert_int_equal(wal_trim(w, shard, upto, &s, NULL), ERR_OK);
-    m->snapshot_index = at;
-    m->snapshot_term = s.term;
-    if (upto >= m->first)
-        m->first = upto + 1;
+    struct wal_model asked = *m;
+    assert_true(wal_model_has_remains(&asked, dir));
+    wal_scrub(w);
+    while (!wal_is_scrubbed(w))
+        commit_or_abort(m, w, rng);
+    assert_false(wal_model_has_remains(&asked, dir));
 }
 
 static void run_model(uint64_t seed)
 {
-    static struct model_shard now[M_SHARDS], before[M_SHARDS];
-    memset(now, 0, sizeof now);
-    for (size_t i = 0; i < M_SHARDS; i++)
-        now[i].first = 1;
+    struct wal_model m = {0};
     struct rng rng = rng_of_seed(seed);
     char *dir = tempdir_make();
     struct wal *w = open_at(dir);
-    for (int round = 0; round < 400; round++) {
-        memcpy(before, now, sizeof now);
-        begin(w);
-        for (uint64_t n = 1 + rng_below(&rng, 6); n > 0; n--) {
-            uint16_t shard = (uint16_t)rng_below(&rng, M_SHARDS);
-            uint64_t dice = rng_below(&rng, 8);
-            if (dice == 0)
-                model_trim(w, shard, &now[shard], &rng);
-            else if (dice == 1) {
-                now[shard].vote = rng_below(&rng, 9);
-                assert_int_equal(wal_put_vote(w, shard, ++now[shard].term, now[shard].vote, NULL),
-                                 ERR_OK);
-            } else
-                model_append(w, shard, &now[shard], &rng);
-        }
-        if (rng_below(&rng, 5) == 0) {
-            wal_abort(w);
-            memcpy(now, before, sizeof now);
-        } else {
-            commit(w);
-        }
+    for (uint64_t round = 1; round <= 800; round++) {
+        commit_or_abort(&m, w, &rng);
+        if (round % (25 * seed * seed) == 0)
+            scrub_between_commits(&m, w, dir, &rng);
         if (rng_below(&rng, 20) == 0)
             w = reopen(w, dir);
-        if (rng_below(&rng, 10) == 0)
-            model_compare(w, now);
     }
-    model_compare(w, now);
+    tidy(w);
+    assert_true(wal_model_equals(&m, w));
     wal_close(w);
     tempdir_remove(dir);
 }
@@ -576,7 +515,8 @@ static void commit_until_killed(const char *dir, int fd)
             if (wal_trim(w, 1, index - 20, &snapshot, NULL) != ERR_OK)
                 _exit(1);
         }
-        if (wal_commit(w, NULL) != ERR_OK || write(fd, &index, sizeof index) != sizeof index)
+        if (wal_commit(w, NULL) != ERR_OK || write(fd, &index, sizeof index) != sizeof index ||
+            wal_tidy(w, NULL) != ERR_OK)
             _exit(1);
     }
 }
@@ -644,6 +584,7 @@ int main(void)
         cmocka_unit_test(test_wal_falling_terms_are_damage),
         cmocka_unit_test(test_wal_cut_short_is_refused),
         cmocka_unit_test(test_wal_full_disk_changes_nothing_and_can_be_tried_again),
+        cmocka_unit_test(test_wal_quiet_shard_and_old_record_pin_nothing),
         cmocka_unit_test(test_wal_agrees_with_a_model),
         cmocka_unit_test(test_wal_killed_in_the_middle_has_all_that_was_told),
     };

@@ -4,13 +4,22 @@
 
 #include <wal/wal.h>
 
+#include <tempdir.h>
+
+#include <fcntl.h>
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
+
+enum { BLOCK = 4096, SEGMENT_BYTES = 32 * BLOCK };
 
 static inline struct bytes b(const char *s)
 {
@@ -20,7 +29,7 @@ static inline struct bytes b(const char *s)
 static inline struct wal_options options(const char *path)
 {
     return (struct wal_options){
-        .path = path, .map_bytes = UINT64_C(64) << 30, .cluster_id = 0xC1, .node = 2};
+        .path = path, .segment_bytes = SEGMENT_BYTES, .cluster_id = 0xC1, .node = 2};
 }
 
 static inline struct wal *open_at(const char *path)
@@ -102,6 +111,56 @@ static inline void assert_vote(struct wal *w, uint16_t shard, uint64_t term, uin
     assert_int_equal(wal_load(w, shard, &s, NULL), ERR_OK);
     assert_int_equal(s.term, term);
     assert_int_equal(s.vote, vote);
+}
+
+static inline void trim(struct wal *w, uint16_t shard, uint64_t index)
+{
+    struct wal_snapshot s = {.index = index, .term = 1, .conf_index = 1, .conf = b("conf")};
+    assert_int_equal(wal_trim(w, shard, index, &s, NULL), ERR_OK);
+}
+
+static inline void tidy(struct wal *w)
+{
+    for (int steps = 0; !wal_is_tidy(w); steps++) {
+        assert_true(steps < 1000);
+        assert_int_equal(wal_tidy(w, NULL), ERR_OK);
+    }
+}
+
+/* Sorted; at least one. The caller frees with globfree. */
+static inline glob_t files_in(const char *dir, const char *pattern)
+{
+    glob_t files;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    assert_int_equal(glob(tempdir_path(dir, pattern), 0, NULL, &files), 0);
+    return files;
+}
+
+static inline struct buf read_descriptor(int fd)
+{
+    struct stat st;
+    struct buf all = {0};
+    assert_int_equal(fstat(fd, &st), 0);
+    size_t len = (size_t)st.st_size;
+    assert_int_equal(pread(fd, buf_reserve(&all, len), len, 0), len);
+    all.len = len;
+    return all;
+}
+
+static inline struct buf read_file(const char *path)
+{
+    int fd = open(path, O_RDONLY);
+    struct buf all = read_descriptor(fd);
+    assert_int_equal(close(fd), 0);
+    return all;
+}
+
+static inline void write_file(const char *path, struct bytes data)
+{
+    int fd = open(path, O_WRONLY | O_CREAT, 0600);
+    assert_int_equal(write(fd, data.data, data.len), data.len);
+    assert_int_equal(ftruncate(fd, (off_t)data.len), 0);
+    assert_int_equal(close(fd), 0);
 }
 
 #endif

@@ -1,5 +1,5 @@
-/* An LMDB environment as store/ and log/ need it: opened with checks, stamped with whom it belongs
- * to, its errors turned into ours. Only those two folders see this header.
+/* An LMDB environment as store/ needs it: opened with checks, stamped with whom it belongs
+ * to, its errors turned into ours. Only that folder sees this header.
  *
  * The main database holds, beside LMDB's own table of named databases, one record: the stamp
  * (magic, format version, cluster, owner, the number of the transaction that wrote it, a mark). It

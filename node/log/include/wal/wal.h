@@ -1,9 +1,9 @@
-/* The synced log of a node: the Raft logs, terms and votes of all its shards in one LMDB file.
+/* The synced log of a node: the Raft logs, terms and votes of all its shards, in segment files that
+ * are allocated ahead and deleted whole (docs/file-formats.md, "The log").
  *
- * Key = shard, index (big-endian); every value carries a check sum. All changes between wal_begin
- * and wal_commit are one synced transaction. Threads: one at a time (the node's log thread; before
- * it starts, the thread that opens). The module does no locking.
- */
+ * All changes between wal_begin and wal_commit are one transaction: one write and one sync. Reads
+ * see the open transaction. Threads: one at a time, any one; other threads read by asking the
+ * node's log thread. */
 #ifndef WAL_WAL_H
 #define WAL_WAL_H
 
@@ -13,15 +13,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { WAL_FORMAT_VERSION = 2 };
+enum { WAL_FORMAT_VERSION = 3 };
 
 struct wal;
 
 struct wal_options {
-    const char *path; /* folder, made if absent */
-    uint64_t map_bytes;
-    uint64_t cluster_id; /* ERR_MISMATCH when the folder belongs to another cluster ... */
-    uint16_t node;       /* ... or another node, or has a newer format */
+    const char *path;       /* folder, made if absent */
+    uint64_t segment_bytes; /* of the smallest segment; 0: 1 MiB. The largest has 32 times that */
+    uint64_t cluster_id;    /* ERR_MISMATCH when the folder belongs to another cluster ... */
+    uint16_t node;          /* ... or another node, or has another format */
 };
 
 struct wal_entry {
@@ -43,10 +43,13 @@ struct wal_shard {
     uint64_t first_index, last_index; /* last < first: no entries */
 };
 
-/* ERR_BUSY when another process has the folder open. ERR_CORRUPT names file and place. A file cut
- * short is recognised here, not by a SIGBUS later. */
+/* Reads and checks all segments, and cuts off a torn end. ERR_BUSY: another process has the folder
+ * open. ERR_CORRUPT names file and place; no file has changed. */
 enum error_code wal_open(const struct wal_options *o, struct wal **out, struct error *err);
+/* Aborts and seals. Accepts NULL. */
 void wal_close(struct wal *w);
+/* The length of the end that wal_open cut off. */
+uint64_t wal_torn_bytes(const struct wal *w);
 
 enum error_code wal_load(struct wal *w, uint16_t shard, struct wal_shard *out, struct error *err);
 /* Entries from..last in order, checked for gaps, check sums and falling terms. The callback's bytes
@@ -76,13 +79,14 @@ enum error_code wal_trim(struct wal *w, uint16_t shard, uint64_t upto,
 enum error_code wal_forget(struct wal *w, uint16_t shard, uint64_t max, bool *done,
                            struct error *err);
 /* Synced. ERR_DISK_FULL: nothing of the transaction happened, the caller may do it all again later.
+ * Transactions without entries, such as trims, have a reserve on a full disk.
  * Any other error is final: the process must stop, the state of the disk is unknown. */
 enum error_code wal_commit(struct wal *w, struct error *err);
 /* Does nothing when no transaction is open, as after a failed wal_commit. */
 void wal_abort(struct wal *w);
 
-/* A small value of the node's own (the cluster map, ...), in the same transaction discipline. The
- * name has at most 255 characters; wal_get_meta appends to `out`. */
+/* A small value of the node's own (the cluster map, ...), in the same transaction discipline.
+ * wal_get_meta appends to `out`. */
 enum error_code wal_put_meta(struct wal *w, const char *name, struct bytes value,
                              struct error *err);
 enum error_code wal_get_meta(struct wal *w, const char *name, struct buf *out,
@@ -92,18 +96,21 @@ enum error_code wal_del_meta(struct wal *w, const char *name, struct error *err)
 
 uint64_t wal_disk_bytes(const struct wal *w);
 
-/* Rewriting: a new file without the bytes that were dropped before its first step takes the place
- * of the old one. Transactions may come between steps. */
+/* Upkeep, between transactions. Errors as wal_commit's. */
 
-/* Begins or goes on, by about `bytes`. An error cancels the rewrite and harms nothing. ERR_CORRUPT:
- * the old file is damaged. */
-enum error_code wal_rewrite_step(struct wal *w, uint64_t bytes, bool *is_whole, struct error *err);
-/* Right after a step that was whole. The caller closes `*old_fd` unless it is -1, which may take
- * long. ERR_DISK_FULL: cancelled. Any other error is final. */
-enum error_code wal_rewrite_finish(struct wal *w, int *old_fd, struct error *err);
-/* Cancels. The caller closes the result like `*old_fd`. */
-int wal_rewrite_abandon(struct wal *w);
-/* Cancels and frees the space at once, which may take long. */
-void wal_rewrite_cancel(struct wal *w);
+/* False: wal_tidy has work. The owner calls it after each commit and while idle, until this holds.
+ */
+bool wal_is_tidy(const struct wal *w);
+/* One step towards deleting the oldest segment. It carries some of its live entries forward: an
+ * eighth of `segment_bytes` more than the last commit wrote, rounded up to a whole entry. */
+enum error_code wal_tidy(struct wal *w, struct error *err);
+/* Makes wal_tidy replace all present segments. A restart forgets the request. */
+void wal_scrub(struct wal *w);
+/* True: no file has a byte that was dropped before the last wal_scrub, also after a crash. */
+bool wal_is_scrubbed(const struct wal *w);
+/* Records that all commits so far were synced. Until then, or until the next commit, damage to the
+ * last one looks like a torn write. The owner calls it when the log has been idle for a while. */
+enum error_code wal_seal(struct wal *w, struct error *err);
+bool wal_is_sealed(const struct wal *w);
 
 #endif
