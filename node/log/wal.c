@@ -394,12 +394,9 @@ enum error_code wal_tidy(struct wal *w, struct error *err)
 {
     struct chain *c = &w->chain;
     enum error_code rc = check_writable(w, err);
-    if (rc == ERR_OK && !can_delete(c) && c->folder.span.last == w->scrub_upto) {
-        rc = chain_roll(c, 0, err);
-        if (rc != ERR_DISK_FULL || !shall_carry(w) || !is_oldest_light(c))
-            return rc;
-        rc = ERR_OK; /* the oldest segment can make room for the new head */
-    }
+    /* A scrub leaves the head last, so that many requests do not pile up empty segments. */
+    if (rc == ERR_OK && !wal_is_scrubbed(w) && c->folder.span.first == c->folder.span.last)
+        return chain_roll(c, 0, err);
     if (rc == ERR_OK && !can_delete(c) && shall_carry(w))
         rc = carry(w, err);
     return rc == ERR_OK && can_delete(c) ? chain_delete_oldest(c, err) : rc;

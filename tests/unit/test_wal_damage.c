@@ -183,7 +183,6 @@ static void test_damaged_entry_is_not_carried_forward(void **state)
     data.data[BLOCK + FRAME_HEADER + 7] ^= 4;
     write_file(tempdir_path(dir, FIRST), buf_bytes(&data));
     wal_scrub(w);
-    assert_int_equal(wal_tidy(w, NULL), ERR_OK); /* begins a segment */
     assert_int_equal(wal_tidy(w, NULL), ERR_CORRUPT);
     wal_close(w);
     buf_free(&data);
