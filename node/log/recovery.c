@@ -2,6 +2,7 @@
 
 #include "frame.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -107,6 +108,7 @@ static enum error_code check_end(const struct chain *c, struct bytes head, uint6
 {
     static const uint8_t ZEROS[FRAME_BLOCK];
     uint64_t segment = c->folder.span.last, end = chain_file(c, segment)->end;
+    assert(head.data);
     if (end < c->folder.span.sealed || has_header_behind(c, segment, head, end))
         return damaged(c, segment, end, DAMAGED_COMMIT, err);
     for (uint64_t at = end; at + FRAME_BLOCK <= head.len; at += FRAME_BLOCK)
