@@ -13,6 +13,7 @@ enum {
     LEAST_BYTES = 1 << 20,
     GROWTH_MAX = 32, /* the largest segment, in smallest ones */
     RESERVE_SHARE = 8,
+    LARGE_SHARE = 32, /* a large frame takes more than this share of the smallest segment */
     SMALL_FRAME_BYTES = 32 << 10,
     MEAN_OVER_FRAMES = 32
 };
@@ -141,6 +142,24 @@ static void consider_filling(struct chain *c, uint64_t frame_bytes)
 
 /* --- writing --- */
 
+/* Fresh pages of the page cache cost a large frame more than moving it to an aligned address. If
+ * the file system refuses a direct write, a plain one follows. The frame keeps only its length. */
+static int write_large(const struct chain_file *file, struct buf *frame, size_t *written)
+{
+    size_t more = 0;
+    (void)buf_reserve(frame, FRAME_BLOCK);
+    uint8_t *aligned = frame->data + -(uintptr_t)frame->data % FRAME_BLOCK;
+    memmove(aligned, frame->data, frame->len);
+    (void)fcntl(file->fd, F_SETFL, O_DIRECT);
+    int sys = log_file_write(file->fd, file->end, bytes_of(aligned, frame->len), written);
+    (void)fcntl(file->fd, F_SETFL, 0);
+    if (sys == EINVAL)
+        sys = log_file_write(file->fd, file->end + *written,
+                             bytes_of(aligned + *written, frame->len - *written), &more);
+    *written += more;
+    return sys;
+}
+
 static enum error_code write_frame(struct chain *c, const struct chain_file *file, uint64_t segment,
                                    struct buf *frame, struct error *err)
 {
@@ -148,7 +167,9 @@ static enum error_code write_frame(struct chain *c, const struct chain_file *fil
     size_t written;
     frame_finish(frame, frame_key(f->salt, segment, file->end));
     assert(file->end + frame->len <= file->size);
-    int sys = log_file_write(file->fd, file->end, buf_bytes(frame), &written);
+    int sys = frame->len > frame_round_up(c->least_bytes / LARGE_SHARE)
+                  ? write_large(file, frame, &written)
+                  : log_file_write(file->fd, file->end, buf_bytes(frame), &written);
     /* A copy-on-write file system can run out of space inside an allocated file. */
     if (sys != 0 && log_file_zero(file->fd, file->end, written) != 0)
         return log_folder_break(f, sys, "cannot take back a partial write", err);

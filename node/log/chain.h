@@ -41,8 +41,8 @@ void chain_keep(struct chain *c, uint64_t segment, uint64_t bytes);
 /* Allocates the next head, unless it exists or the disk is full. */
 void chain_prepare(struct chain *c);
 
-/* Writes and syncs the frame of the pending changes, and keeps them. The end of each segment is a
- * reserve: on a full disk it takes the frames that lead to free space. */
+/* Writes and syncs the frame of the pending changes, and keeps them; its bytes are used up. The end
+ * of each segment is a reserve: on a full disk it takes the frames that lead to free space. */
 enum error_code chain_append(struct chain *c, struct buf *frame, bool may_use_reserve,
                              struct error *err);
 /* Begins a new head with room for a frame of `bytes`. */
