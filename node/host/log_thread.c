@@ -1,5 +1,5 @@
-/* The one thread that writes the node's log: everything that waits goes into one synced
- * transaction, whichever shard it is from. */
+/* The one thread that writes the node's log: the writes that wait go into one synced
+ * transaction of limited size, whichever shard they are from. */
 #include "placing.h"
 
 #include <base/clock.h>
@@ -8,6 +8,7 @@
 #include <string.h>
 
 enum { GROUP_MAX = 1024, DISK_FULL_RETRY_MS = 1000, SEAL_IDLE_MS = 200, READ_BYTES_MAX = 8 << 20 };
+enum { GROUP_BYTES = 16 << 20 }; /* the write that reaches this ends its group */
 
 struct write_group {
     struct message *items[GROUP_MAX];
@@ -137,13 +138,23 @@ static void add_forgetting(struct log_thread *t, struct message *m)
     *at = m;
 }
 
+static size_t entry_bytes(const struct message *m)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; m->kind == MESSAGE_LOG_WRITE && i < m->write.n_entries; i++)
+        bytes += m->write.entries[i].data.len;
+    return bytes;
+}
+
 static void take_group(struct log_thread *t, struct write_group *g)
 {
     struct message *m;
-    while (g->n < GROUP_MAX && (m = inbox_take(t->inbox))) {
+    size_t bytes = 0;
+    while (g->n < GROUP_MAX && bytes < GROUP_BYTES && (m = inbox_take(t->inbox))) {
         if (m->kind == MESSAGE_LOG_WRITE || m->kind == MESSAGE_LOG_INSTALL ||
             m->kind == MESSAGE_MAP) {
             g->items[g->n++] = m;
+            bytes += entry_bytes(m);
             continue;
         }
         if (m->kind == MESSAGE_LOG_FORGET) {

@@ -99,7 +99,7 @@ static void discard_spare(struct chain *c, const char *name)
     forget_spare(c);
 }
 
-/* Returns 0 or an errno. A failed allocation may hold a part of the space, so the file goes. */
+/* Returns 0 or an errno. A failed allocation may hold a part of the space, so it is undone. */
 static int allocate_spare(struct chain *c, uint64_t bytes)
 {
     int sys;
@@ -116,16 +116,20 @@ static int allocate_spare(struct chain *c, uint64_t bytes)
     while (sys == EINTR);
     if (sys == 0)
         c->spare.size = bytes;
-    else
+    else if (c->spare.size == 0 || ftruncate(c->spare.fd, (off_t)c->spare.size) != 0)
         discard_spare(c, LOG_SPARE_NAME);
     return sys;
 }
 
-void chain_prepare(struct chain *c)
+int chain_prepare(struct chain *c)
 {
     uint64_t most = GROWTH_MAX * c->least_bytes;
-    if (c->spare.fd < 0 && allocate_spare(c, c->used / 2 < most ? c->used / 2 : most) != 0)
-        (void)allocate_spare(c, 0);
+    return c->spare.fd < 0 ? allocate_spare(c, c->used / 2 < most ? c->used / 2 : most) : 0;
+}
+
+bool chain_lacks_space(const struct chain *c)
+{
+    return c->is_full || c->spare.fd < 0;
 }
 
 /* The first write to an allocated block still changes metadata, which slows a small commit down.
@@ -198,7 +202,7 @@ static enum error_code promote_spare(struct chain *c, struct buf *base, struct e
     c->spare.start = c->spare.end = base->len;
     chain_add(c, c->spare);
     forget_spare(c);
-    chain_prepare(c);
+    (void)chain_prepare(c);
     return ERR_OK;
 }
 
@@ -206,7 +210,9 @@ enum error_code chain_roll(struct chain *c, uint64_t bytes, struct error *err)
 {
     struct buf base = {0};
     int sys = janitor_stop_filling(c->janitor);
-    if (sys != 0)
+    if (sys == ENOSPC || sys == EDQUOT) /* the zeros are optional */
+        discard_spare(c, LOG_SPARE_NAME);
+    else if (sys != 0)
         return log_folder_break(&c->folder, sys, "cannot sync the spare segment", err);
     frame_begin(&base);
     buf_put_u64(&base, 0); /* the file's size, once it is known */
@@ -262,9 +268,9 @@ enum error_code chain_delete_oldest(struct chain *c, struct error *err)
     rc = unlinkat(f->fd, log_name_of(was.first).text, 0) == 0
              ? log_folder_sync(f, f->fd, err)
              : log_folder_break(f, errno, "cannot delete a segment", err);
-    if (rc == ERR_OK && c->spare.fd < 0) { /* the log needs the space now */
+    if (rc == ERR_OK && chain_lacks_space(c)) { /* the log needs the space now */
         (void)close(file.fd);
-        chain_prepare(c);
+        (void)chain_prepare(c);
     } else {
         janitor_free(c->janitor, file.fd);
     }

@@ -38,8 +38,10 @@ struct chain_file *chain_file(const struct chain *c, uint64_t segment);
 void chain_add(struct chain *c, struct chain_file file);
 /* A frame of `bytes` with the pending changes is now at the end of the segment: keeps them. */
 void chain_keep(struct chain *c, uint64_t segment, uint64_t bytes);
-/* Allocates the next head, unless it exists or the disk is full. */
-void chain_prepare(struct chain *c);
+/* Allocates the next head, unless it exists. Returns 0 or an errno. */
+int chain_prepare(struct chain *c);
+/* There is no spare, or the last attempt to begin a segment failed. */
+bool chain_lacks_space(const struct chain *c);
 
 /* Writes and syncs the frame of the pending changes, and keeps them; its bytes are used up. The end
  * of each segment is a reserve: on a full disk it takes the frames that lead to free space. */

@@ -117,6 +117,7 @@ int janitor_stop_filling(struct janitor *j)
     while (j->is_writing)
         (void)pthread_cond_wait(&j->changed, &j->lock);
     int sys = j->sync_errno;
+    j->sync_errno = 0;
     (void)pthread_mutex_unlock(&j->lock);
     return sys;
 }

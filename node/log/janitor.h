@@ -13,7 +13,7 @@ struct janitor *janitor_open(void);
 void janitor_close(struct janitor *j);
 /* Keeps `fd` until janitor_stop_filling. */
 void janitor_fill(struct janitor *j, int fd, uint64_t size_bytes);
-/* Waits for one small write at most. Returns the errno of a failed sync, or 0. */
+/* Waits for one small write at most. Returns the errno of a failed sync, once, or 0. */
 int janitor_stop_filling(struct janitor *j);
 /* Takes the descriptor of an unlinked file. */
 void janitor_free(struct janitor *j, int fd);

@@ -214,6 +214,6 @@ enum error_code recovery_run(struct chain *c, uint64_t *torn_bytes, struct error
     if (rc == ERR_OK)
         rc = c->folder.span.last > 0 ? settle_head(c, *torn_bytes, err) : chain_roll(c, 0, err);
     if (rc == ERR_OK)
-        chain_prepare(c);
+        (void)chain_prepare(c);
     return rc;
 }

@@ -272,6 +272,15 @@ static void end_transaction(struct wal *w)
         buf_free(&w->frame);
 }
 
+/* Without a spare, the rest of the head is kept for the frames that lead to free space. */
+static enum error_code write_transaction(struct wal *w, struct error *err)
+{
+    int sys = w->has_entries ? chain_prepare(&w->chain) : 0;
+    if (sys != 0)
+        return log_folder_fail(&w->chain.folder, sys, "cannot allocate a segment", err);
+    return chain_append(&w->chain, &w->frame, !w->has_entries, err);
+}
+
 enum error_code wal_commit(struct wal *w, struct error *err)
 {
     assert(w->frame.len > 0);
@@ -281,8 +290,9 @@ enum error_code wal_commit(struct wal *w, struct error *err)
         rc = damaged(w, shard, contents_shard(&w->chain.contents, shard).last_index + 1,
                      "would be missing before the snapshot", err);
     else if (w->frame.len > FRAME_HEADER)
-        rc = chain_append(&w->chain, &w->frame, !w->has_entries, err);
-    w->last_commit_bytes = w->frame.len;
+        rc = write_transaction(w, err);
+    if (rc == ERR_OK)
+        w->last_commit_bytes = w->frame.len;
     end_transaction(w);
     return rc;
 }
@@ -328,20 +338,27 @@ static bool can_delete(const struct chain *c)
            chain_file(c, c->folder.span.first)->live == 0;
 }
 
+/* Must the oldest segment go, however many live entries it has, and even if it is the head? */
+static bool must_replace(const struct wal *w)
+{
+    const struct chain *c = &w->chain;
+    return !wal_is_scrubbed(w) || (chain_lacks_space(c) && c->used > 2 * c->live + c->least_bytes);
+}
+
 static bool shall_carry(const struct wal *w)
 {
     const struct chain *c = &w->chain;
     const struct chain_file *head = chain_file(c, c->folder.span.last);
     if (c->folder.span.first == c->folder.span.last)
         return false;
-    return !wal_is_scrubbed(w) || (c->is_full && is_oldest_light(c)) ||
+    return must_replace(w) || (chain_lacks_space(c) && is_oldest_light(c)) ||
            c->used - (head->end - head->start) >
                USED_PER_LIVE * c->live + SLACK_SEGMENTS * c->least_bytes;
 }
 
 bool wal_is_tidy(const struct wal *w)
 {
-    return wal_is_scrubbed(w) && !can_delete(&w->chain) && !shall_carry(w);
+    return !must_replace(w) && !can_delete(&w->chain) && !shall_carry(w);
 }
 
 /* Copies the next entries of the cursor's segment into the frame. */
@@ -395,9 +412,11 @@ enum error_code wal_tidy(struct wal *w, struct error *err)
     struct chain *c = &w->chain;
     enum error_code rc = check_writable(w, err);
     /* A scrub leaves the head last, so that many requests do not pile up empty segments. */
-    if (rc == ERR_OK && !wal_is_scrubbed(w) && c->folder.span.first == c->folder.span.last)
+    if (rc == ERR_OK && must_replace(w) && c->folder.span.first == c->folder.span.last)
         return chain_roll(c, 0, err);
     if (rc == ERR_OK && !can_delete(c) && shall_carry(w))
         rc = carry(w, err);
-    return rc == ERR_OK && can_delete(c) ? chain_delete_oldest(c, err) : rc;
+    while (rc == ERR_OK && can_delete(c))
+        rc = chain_delete_oldest(c, err);
+    return rc;
 }

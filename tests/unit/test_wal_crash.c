@@ -196,8 +196,13 @@ WRAP(ssize_t, pwrite, int fd, const void *data, size_t len, off_t at)
 
 WRAP(int, posix_fallocate, int fd, off_t at, off_t len)
 {
-    if (before_call() || (world.capacity && look_at_folder() + (uint64_t)len > world.capacity))
+    if (before_call())
         return ENOSPC;
+    off_t size = lseek(fd, 0, SEEK_END);
+    if (world.capacity && look_at_folder() + (uint64_t)(len - size) > world.capacity) {
+        assert_int_equal(ftruncate(fd, size + 1), 0); /* it keeps a part */
+        return ENOSPC;
+    }
     return __real_posix_fallocate(fd, at, len);
 }
 
@@ -397,6 +402,71 @@ static void test_trim_frees_a_full_disk_despite_a_quiet_shard(void **state)
     end_world();
 }
 
+static void begin_small_disk(uint64_t segments)
+{
+    begin_world(1);
+    world.capacity = segments * SEGMENT_BYTES + BLOCK;
+    world.wal = open_at(world.dir);
+}
+
+/* Tidies and tries again, as the log thread does. */
+static enum error_code put_blocks(uint16_t shard, uint64_t index, size_t blocks)
+{
+    static const uint8_t DATA[8 * SEGMENT_BYTES] = "x";
+    const struct wal_entry e = {.term = 1, .data = {DATA, blocks * BLOCK - 100}};
+    for (int steps = 0;; steps++) {
+        assert_true(steps < 1000);
+        begin(world.wal);
+        assert_int_equal(wal_append(world.wal, shard, index, &e, 1, NULL), ERR_OK);
+        enum error_code rc = wal_commit(world.wal, NULL);
+        if (rc != ERR_DISK_FULL || wal_is_tidy(world.wal) || wal_tidy(world.wal, NULL) != ERR_OK)
+            return rc;
+    }
+}
+
+static void commit_trim(uint16_t shard, uint64_t index)
+{
+    begin(world.wal);
+    trim(world.wal, shard, index);
+    commit(world.wal);
+}
+
+static void test_failed_growth_keeps_the_spare(void **state)
+{
+    (void)state;
+    begin_small_disk(3);
+    uint64_t before = look_at_folder();
+    assert_int_equal(put_blocks(1, 1, 200), ERR_DISK_FULL);
+    assert_int_equal(look_at_folder(), before);
+    end_world();
+}
+
+static void test_full_disk_frees_dead_segments_behind_a_heavy_one(void **state)
+{
+    (void)state;
+    begin_small_disk(8);
+    assert_int_equal(put_blocks(0, 1, 24), ERR_OK);
+    uint64_t last = fill_disk(world.wal, 0);
+    assert_int_equal(put_blocks(1, last + 1, 200), ERR_DISK_FULL);
+    last = fill_disk(world.wal, last);
+    commit_trim(1, last);
+    assert_int_equal(put_blocks(1, last + 1, 64), ERR_OK);
+    world.wal = reopen(world.wal, world.dir);
+    assert_log(world.wal, 0, 1, "x");
+    end_world();
+}
+
+static void test_full_disk_replaces_a_large_dead_head(void **state)
+{
+    (void)state;
+    begin_small_disk(14);
+    for (uint64_t index = 1; index <= 4; index++) {
+        assert_int_equal(put_blocks(1, index, 200), ERR_OK);
+        commit_trim(1, index);
+    }
+    end_world();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +474,9 @@ int main(void)
         cmocka_unit_test(test_each_call_fails_and_the_power_fails_soon_after),
         cmocka_unit_test(test_commit_is_one_write_and_one_sync),
         cmocka_unit_test(test_trim_frees_a_full_disk_despite_a_quiet_shard),
+        cmocka_unit_test(test_failed_growth_keeps_the_spare),
+        cmocka_unit_test(test_full_disk_frees_dead_segments_behind_a_heavy_one),
+        cmocka_unit_test(test_full_disk_replaces_a_large_dead_head),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
