@@ -554,6 +554,11 @@ static bool is_nobody_yet(const struct applying *a)
         if (f.kind != FACT_HAS || f.name == NAMESPACE_FORMER)
             return false;
     }
+    for (size_t i = 0; i < a->p.rec.n_ids && memory_count(&a->p.memory) > 0; i++) {
+        const struct record_id *id = &a->p.rec.ids[i];
+        if (i == 0 ? !identity_equal(id->id, a->c->ids[0]) : id->version > 1)
+            return false; /* an unlink may have given them to a person without data */
+    }
     (void)barrier_get(a->m, a->c->ids[0], &barrier);
     return memory_count(&a->p.memory) == barrier_count_messages(a->m, &barrier);
 }

@@ -13,10 +13,10 @@
 enum { MUTATION_SEEDS = 1500 };
 
 /* Seeds that found something once. */
-static const uint64_t regressions[] = {27,      42,      53,      155,     1024,    1034,
-                                       10675,   502039,  1036656, 1038747, 1013116, 1066481,
-                                       1072002, 2071864, 2083498, 2000630, 5000186, 5000327,
-                                       7000008, 7001880, 7010147, 7019356, 7026060};
+static const uint64_t regressions[] = {
+    27,      42,      53,      155,     1024,    1034,    10675,   502039,  1036656,
+    1038747, 1013116, 1066481, 1072002, 2071864, 2083498, 2000630, 5000186, 5000327,
+    7000008, 7001880, 7010147, 7019356, 7026060, 7079013, 7081673};
 
 /* What happened in all seeds. Each of these must have. */
 #define COUNTS(X)                                                                                  \
@@ -127,7 +127,7 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
     for (size_t i = 0; i < sizeof regressions / sizeof regressions[0] && n > 1; i++)
         failures += !run_checked(regressions[i], false, false, &t);
     for (uint64_t s = first; s < first + n && failures < 5; s++)
-        failures += !run_checked(s, trace, s % 50 == 0, &t);
+        failures += !run_checked(s, trace, s % RUNS_TWICE_EVERY == 0, &t);
     if (!failures && !is_lively(&t, first, n)) {
         printf("FAILED: too little happened\n");
         failures++;

@@ -383,6 +383,18 @@ static void end_separation(struct lives *l, uint64_t since)
     }
 }
 
+/* One command may bring a freed identity back, and displace it. */
+static bool is_together(struct world *w, const struct pair *p, const struct reply *r)
+{
+    const struct life *b = p->b ? p->b : w->lives->now[p->freed];
+    const struct ghost *displaced =
+        r->status == REPLY_OK || r->status == REPLY_DUP ? ghost_find(w, r->other) : NULL;
+
+    if (!b)
+        return displaced && (displaced->ids & bit(p->freed)) && p->a->holder == r->profile;
+    return b->holder && p->a->holder == b->holder;
+}
+
 static void check_pairs(struct world *w, const struct reply *r)
 {
     struct lives *l = w->lives;
@@ -392,11 +404,10 @@ static void check_pairs(struct world *w, const struct reply *r)
             world_fail(w, "a link was acknowledged, and its ends are two people (14)");
     }
     for (const struct pair *p = l->apart; p < l->apart + l->n_apart; p++) {
-        const struct life *b = p->b ? p->b : l->now[p->freed];
-        if (!p->a || !b || !b->holder || p->a->holder != b->holder)
+        if (!p->a || !is_together(w, p, r))
             continue;
         if (!is_asked_for(w, p, r))
-            world_fail(w, "%s is back with %s (%d)", w->ids[b->id].text,
+            world_fail(w, "%s is back with %s (%d)", w->ids[p->b ? p->b->id : p->freed].text,
                        p->b ? "the person that it left" : "its old owner", p->b ? 6 : 22);
         w->seen.relinks++;
         end_separation(l, p->since);

@@ -55,6 +55,7 @@ enum {
     MEMBERS_MAX = 16,
     SCHEMAS_MAX = 4,
     CHANGES_MAX = 16,
+    RUNS_TWICE_EVERY = 50,             /* seeds */
     CLOCK_SLACK_MS = 1000,             /* what a good clock may be off */
     ENDS_MAX = NODES_MAX + ROUTERS_MAX /* of the network: nodes, then routers */
 };
@@ -459,7 +460,7 @@ bool world_chance(struct world *w, uint32_t of_1000);
 uint32_t world_between(struct world *w, uint32_t least, uint32_t most);
 msec_t world_wall(const struct world *w);
 void world_fail(struct world *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* One line of the trace; its text is hashed whether it is printed or not. */
+/* One line of the trace; its text is hashed if it is printed, or the seed runs twice. */
 void world_trace(struct world *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void *world_alloc(struct world *w, size_t size);
 uint32_t world_id_of(const struct world *w, struct identity id); /* IDS_MAX: not one of ours */

@@ -116,6 +116,8 @@ void world_trace(struct world *w, const char *fmt, ...)
     va_list ap;
     int n;
 
+    if (!w->trace && w->seed % RUNS_TWICE_EVERY != 0)
+        return;
     va_start(ap, fmt);
     n = vsnprintf(line, sizeof line, fmt, ap);
     va_end(ap);
