@@ -1,4 +1,4 @@
-/* What disk.c lends to copy.c and rewrite.c. Private to disk/. */
+/* Internals of disk.c that copy.c and rewrite.c use. Private to disk/. */
 #ifndef DISK_PARTS_H
 #define DISK_PARTS_H
 

@@ -5,7 +5,7 @@
 
 #include "state.h"
 
-/* What a change would take out. */
+/* The identities that a change would take out of a profile. */
 struct parting {
     const char *obstacle; /* why it cannot; NULL: it can */
     bool *leaves;         /* by place in the record */

@@ -12,7 +12,7 @@ static void on_ignored(void *ctx, struct bytes source, const char *what)
     buf_put_bytes(&t->ignored, bytes_of_str(what));
 }
 
-/* What the decoder lent lives as long as the message's arena: the saga keeps its own copy. */
+/* Decoded fields live only as long as the message's arena: the saga keeps its own copy. */
 static enum error_code start_event(struct router *r, struct starting *w, const struct request *q,
                                    struct error *err)
 {

@@ -1,4 +1,4 @@
-/* What unlinks, frees, erases and spends must do: a model that follows the committed commands.
+/* A model of unlinks, frees, erases and spends that follows the committed commands.
  * Numbers in brackets are the invariants of docs/protocol.md.
  *
  * A *life* is an identity from its index entry's beginning until it is erased. When it is freed,

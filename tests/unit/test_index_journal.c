@@ -85,7 +85,7 @@ static void tell(struct rig *r, enum index_op_kind kind, one_id member)
     index_apply(r->ix, &(struct index_op){.kind = kind, .member = member});
 }
 
-/* Who is on the way into another shard is not counted, and has not left before he is there. */
+/* A member in transit to another shard is not counted, and exits only on arrival there. */
 static void test_watch_does_not_notice_a_merge_that_is_given_up(void **state)
 {
     struct rig *r = *state;

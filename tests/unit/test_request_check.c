@@ -46,7 +46,7 @@ static void test_check_of_a_change_of_the_map(void **state)
     c.request.listen = bytes_of(big, sizeof big);
     expect_change(&c, ERR_TOO_LARGE);
     expect_change(&(struct placement_change){.op = PLACEMENT_CANCEL, .task = 9}, ERR_OK);
-    /* What only the cluster does itself. */
+    /* These operations are internal to the cluster. */
     expect_change(&(struct placement_change){.op = PLACEMENT_SEED, .map = B("map")}, ERR_INVALID);
     expect_change(&(struct placement_change){.op = PLACEMENT_SETTLE, .shard = 1}, ERR_INVALID);
     expect_change(&(struct placement_change){.op = PLACEMENT_READ}, ERR_INVALID);

@@ -93,7 +93,7 @@ enum refusal {
 const char *refusal_text(enum refusal r);
 const char *refusal_name(enum refusal r);
 
-/* What a GET packs of the profile that it finds. */
+/* The form in which a GET returns the profile. */
 enum aspect {
     ASPECT_PROFILE, /* proto/request.h */
     ASPECT_GRAPH,   /* proto/graph.h */
@@ -105,7 +105,7 @@ enum aspect {
     ASPECT_END
 };
 
-/* Who asks for a link. */
+/* The authority behind a link request. */
 enum mandate {
     MANDATE_EVENT,
     MANDATE_OPERATOR, /* ends unlinks between the two; `source` is the operator's name */
