@@ -5,8 +5,8 @@
  * frequent erasures cost 2 % of the time. From half of the deadline on, an erasure is urgent and
  * waits for nothing but the turn. Times are monotonic; `since` is when the oldest erasure that
  * waits was applied. */
-#ifndef HOST_PACE_H
-#define HOST_PACE_H
+#ifndef TURN_PACE_H
+#define TURN_PACE_H
 
 #include <base/clock.h>
 

@@ -1,0 +1,85 @@
+/* The state of one replica: store, machine and segment index, kept in step with each other.
+ *
+ * The shell opens and closes a state. In between it has one owner at a time: the shard's loop, or a
+ * worker that the loop has lent it to. Other threads may use `store` and `index` as far as their
+ * headers allow, the atomic fields, and state_catalogue. */
+#ifndef STATE_STATE_H
+#define STATE_STATE_H
+
+#include <base/logger.h>
+#include <index/index.h>
+#include <machine/machine.h>
+#include <proto/status.h>
+#include <state/batch.h>
+#include <store/store.h>
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+struct schema_version;
+
+struct state_options {
+    const struct cluster_map *slots; /* kept */
+    shard_id shard;
+    uint32_t watch_events; /* cluster/config.h */
+    struct log *log;       /* kept; may be NULL */
+    /* Called with the first and each later schema, before the state uses it. May be NULL. */
+    void (*on_schema)(void *ctx, const struct schema_version *v);
+    void *ctx;
+};
+
+struct state {
+    struct state_options options;
+    struct store *store;
+    struct machine *machine;
+    struct index *index;
+    uint64_t applied;      /* log index */
+    uint64_t index_loaded; /* the segment index was loaded with all entries up to this one */
+    uint64_t erased_at;    /* a log index at which the state has all its machine_erasures */
+    struct status_mark marks[STATUS_MARKS];
+    int32_t index_today;       /* the day that the index was told; 0: none */
+    uint64_t watch_generation; /* of the watches that the index was told; 0: none */
+    pthread_mutex_t catalogue_lock;
+    struct catalogue *catalogue; /* the owner changes the pointer, under the lock */
+
+    _Atomic uint64_t merging;     /* machine_in_flight, for queries */
+    _Atomic bool is_file_claimed; /* by an urgent scrub: checks end, and no copy begins */
+    _Atomic uint64_t walk;        /* number of the wanted check; any other one ends at once */
+    _Atomic uint64_t walked_rows, walk_rows; /* its progress, and the end of that */
+};
+
+/* A committed log entry; one allocation with its data. */
+struct committed {
+    struct committed *next;
+    uint64_t index, term;
+    struct batch *batch; /* owned: its requests, if they wait here for answers; else NULL */
+    size_t len;          /* 0: an entry of Raft's own */
+    uint8_t data[];
+};
+/* Frees `e` and all that follow it. Accepts NULL. */
+void committed_free(struct committed *e);
+
+/* Takes the store, also on failure. Loads the segment index from `index_path`, or rebuilds it where
+ * that is NULL, old or damaged. May take long. ERR_CORRUPT, ERR_NOMEM. */
+enum error_code state_open(const struct state_options *o, struct store *store,
+                           const char *index_path, struct state **out, struct error *err);
+/* No other thread may use it any more. Accepts NULL. */
+void state_close(struct state *s);
+
+/* Applies the next entry, and fills the answers of its batch. Resets `scratch`. A slow entry
+ * (entry_reader) may wait for running queries. After an error nothing may be answered.
+ * ERR_MALFORMED: the entry is damaged. ERR_CORRUPT: the state is. */
+enum error_code state_apply(struct state *s, struct committed *e, struct arena *scratch,
+                            struct error *err);
+/* For workers: applies a list, and waits until the segment index shows all of it. */
+enum error_code state_apply_all(struct state *s, struct committed *list, struct error *err);
+/* The reply lives in `arena`. Look at state_error before sending it. */
+void state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
+                struct reply *out);
+/* The sticky error of the store or the machine. */
+enum error_code state_error(const struct state *s, struct error *err);
+
+/* The schema and the saved segments. Any thread; the caller drops it. */
+struct catalogue *state_catalogue(struct state *s);
+
+#endif

@@ -1,0 +1,116 @@
+/* The facts that a node's loops share with each other and with the shell: the map, the members, the
+ * cluster's time, and each shard's last report of itself. Any thread; no call waits for long. */
+#ifndef TURN_BOARD_H
+#define TURN_BOARD_H
+
+#include <base/logger.h>
+#include <meta/members.h>
+#include <metrics/metrics.h>
+#include <turn/mail.h>
+#include <turn/pace.h>
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+/*   ABSENT ─▶ OPENING ─▶ RUNNING ─▶ DROPPING ─▶ REMOVING ─▶ ABSENT
+ *              ▲   ▼                   ▲
+ *              LOST ───────────────────┘       A full disk leads from OPENING back to ABSENT. */
+enum shard_phase {
+    SHARD_ABSENT,
+    SHARD_OPENING,
+    SHARD_RUNNING,
+    SHARD_LOST,     /* its state is damaged: it fetches another replica's */
+    SHARD_DROPPING, /* the map does not want it here: it waits for its jobs */
+    SHARD_REMOVING
+};
+
+enum { GROUP_MEMBERS_MAX = 64 };
+
+struct shard_report {
+    struct status_replica status; /* board_read_report points it at the two below */
+    char damage[DAMAGE_BYTES];
+    struct status_member members[GROUP_MEMBERS_MAX];
+};
+
+/* Why a shard did not take a message of commands or reads. */
+enum refused_for {
+    REFUSED_NOT_LEADER,
+    REFUSED_DISK_FULL,
+    REFUSED_BUSY,
+    REFUSED_SHUTDOWN,
+    REFUSED_MALFORMED,
+    REFUSED_KINDS
+};
+
+struct shard_figures {
+    metric entries, commands, reads, elections, refused[REFUSED_KINDS];
+    struct latency commit; /* from an entry's submission here to its answers */
+    metric in_flight;      /* entries submitted and not committed */
+    metric sends_held;     /* messages to others that wait for the disk */
+    metric unscrubbed_s;   /* age of the oldest erasure that its files may still hold */
+    metric is_quiet;       /* 1: beats stand in for its Raft heartbeats */
+    metric events, duplicates, merges, refused_links, profiles, identities; /* of the state */
+};
+
+/* Written by the shard's loop, but for `settled`. */
+struct board_shard {
+    _Atomic int phase; /* enum shard_phase */
+    _Atomic bool is_leader;
+    _Atomic uint64_t settled; /* the newest map_shard.changed that a leader has fulfilled */
+    struct shard_figures figures;
+    msec_t reported_ms; /* under the board's lock, like `report`; monotonic; 0: never */
+    struct shard_report report;
+};
+
+struct board {
+    /* Constant. */
+    const struct cluster_config *config;
+    const struct cluster_map *slots; /* the map of a first start: cluster id, shards, slots */
+    node_id node;
+    folder_id folder;
+    struct log *log;
+    struct board_shard *shards; /* by id, slots->n_shards of them */
+
+    _Atomic bool disk_full;       /* set by the shell: the log cannot be written */
+    _Atomic uint64_t refused;     /* malformed or foreign messages */
+    _Atomic uint64_t epoch;       /* of `map` */
+    _Atomic uint64_t saved_epoch; /* of the map in the log */
+    _Atomic msec_t time_ahead;    /* the cluster's time minus the monotonic clock */
+
+    pthread_mutex_t lock; /* of the rest */
+    struct board_map *map;
+    struct members members;
+    struct pace pace;
+};
+
+/* The caller sets the constant fields but `shards`, and zeroes the rest. */
+void board_init(struct board *b);
+void board_close(struct board *b);
+
+/* Copies the map. */
+void board_put_map(struct board *b, const struct cluster_map *map);
+/* The present map, to be released. NULL: the node has none yet. */
+const struct cluster_map *board_hold_map(struct board *b);
+/* Accepts NULL. */
+void board_release_map(const struct cluster_map *map);
+
+void board_put_members(struct board *b, const struct members *m);
+/* The newest folder of a node; 0: not heard of. */
+folder_id board_folder_of(struct board *b, node_id node);
+/* The folder with which a node founded the cluster; 0: this node is no founder. */
+folder_id board_founder_of(struct board *b, node_id node);
+
+/* The cluster's time at the monotonic time `now`; 0: not known yet. */
+msec_t board_time_ms(struct board *b, msec_t now);
+
+/* NULL withdraws the last report. */
+void board_put_report(struct board *b, shard_id shard, msec_t now, const struct shard_report *r);
+/* False: the shard is not here, or has not reported yet. */
+bool board_read_report(struct board *b, shard_id shard, msec_t now, struct shard_report *out);
+
+/* The functions of pace.h, under the lock. */
+bool board_take_scrub_turn(struct board *b, msec_t since, msec_t now);
+void board_give_scrub_turn(struct board *b);
+void board_charge_scrub(struct board *b, msec_t work_ms, msec_t now);
+
+#endif
