@@ -1,4 +1,4 @@
-foreach(part disk store log index machine replica meta transfer host)
+foreach(part disk store log index machine replica meta transfer state turn shard core host)
     add_subdirectory(${part})
 endforeach()
 

@@ -7,8 +7,7 @@
 #ifndef CORE_NODE_H
 #define CORE_NODE_H
 
-#include <turn/board.h>
-#include <turn/mail.h>
+#include <turn/turn.h>
 
 struct node;
 
@@ -20,13 +19,7 @@ struct node_options {
     const struct cluster_map *map; /* copied: of the last SAVE_MAP; NULL: none */
     struct log *log;               /* kept; may be NULL */
     uint16_t n_loops;              /* from 1 */
-    /* In bytes; node_limits_of gives those of production. */
-    struct node_limits {
-        uint64_t memtable; /* of a shard, or of its log since the last checkpoint: starts one */
-        uint64_t log_keep, log_join; /* cluster/config.h */
-        size_t entry_cache;          /* applied entries that a replica keeps in memory */
-        size_t turn;                 /* entries that a turn applies itself; workers apply more */
-    } limits;
+    struct node_limits limits;     /* node_limits_of gives those of production */
 };
 
 struct node_time {

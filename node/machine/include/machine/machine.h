@@ -53,7 +53,7 @@ struct catalogue;
  * another reply: replicas that go by different rules come apart. Nodes of other rules do not join,
  * and a node does not start on data of other rules (node/host/forming.c). What cluster.yml says is
  * no part of it: that is in the log. */
-enum { MACHINE_RULES = 3 };
+enum { MACHINE_RULES = 4 };
 
 /* What changed for the segment index; called during machine_apply and machine_rebuild. */
 typedef void (*machine_emit_cb)(void *ctx, const struct index_op *op);

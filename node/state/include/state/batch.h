@@ -28,6 +28,7 @@ struct batch {
     size_t n_commands;
     uint64_t index, term; /* of the entry, once it is submitted */
     usec_t submitted_us;
+    unsigned n_spares; /* from this one to the end of a list of spare ones */
     struct batch *next;
 };
 

@@ -79,6 +79,9 @@ void state_read(struct state *s, msec_t time_ms, const struct command *c, struct
 /* The sticky error of the store or the machine. */
 enum error_code state_error(const struct state *s, struct error *err);
 
+/* Adds a copy of a line to the reply of a CHECK. False: no memory. */
+bool state_add_finding(struct reply *r, const char *text, struct arena *arena);
+
 /* The schema and the saved segments. Any thread; the caller drops it. */
 struct catalogue *state_catalogue(struct state *s);
 

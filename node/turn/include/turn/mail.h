@@ -134,6 +134,8 @@ void mail_free(struct mail *m);
 
 /* An ANSWER. Takes `message`, which was begun with envelope_begin, and fills in its envelope. */
 struct mail *mail_answer(const struct peer *to, const struct envelope *e, struct buf *message);
+/* The same for a SEND. */
+struct mail *mail_to_node(node_id node, const struct envelope *e, struct buf *message);
 /* An ANSWER of type ERROR to the request `asked`. `epoch`: of the node's map. `leader`: 0 but for
  * NOT_LEADER. */
 struct mail *mail_error(const struct peer *to, const struct envelope *asked, uint64_t epoch,

@@ -1,7 +1,7 @@
 /* Which change of members a leader makes next, so that its group becomes the one that the map
  * wants. A function of values. */
-#ifndef HOST_ROSTER_H
-#define HOST_ROSTER_H
+#ifndef SHARD_ROSTER_H
+#define SHARD_ROSTER_H
 
 #include <meta/members.h>
 #include <replica/replica.h>

@@ -1,0 +1,280 @@
+#include "front.h"
+
+#include <base/alloc.h>
+
+#include <stdlib.h>
+
+enum {
+    /* After a link ended, the node's last messages over its own link come in first. A replica that
+     * heard its leader once more would wait for its election time-out. */
+    LOST_MS = 20,
+    SUBSCRIBED_MS = 30000 /* routers ask again every few seconds */
+};
+
+void front_init(struct front *f, struct loop *loop, const struct members *members)
+{
+    f->loop = loop;
+    f->turn = &loop->turn;
+    peers_init(&f->peers, f->turn, members);
+}
+
+void front_close(struct front *f)
+{
+    mails_free(&f->ended);
+}
+
+/* --- the map --- */
+
+static void send_map(struct turn *t, const struct peer *to, uint64_t request_id)
+{
+    struct buf message = {0};
+    struct envelope e = {.type = MESSAGE_MAP_REPLY, .epoch = t->epoch, .request_id = request_id};
+    (void)envelope_begin(&message);
+    cluster_map_encode(t->map, &message);
+    turn_forward(t, MAIL_ANSWER, mail_answer(to, &e, &message));
+}
+
+static void subscribe(struct front *f, const struct mail *m)
+{
+    struct subscriber *place = f->subscribers;
+    for (struct subscriber *s = place; s < f->subscribers + FRONT_SUBSCRIBERS_MAX; s++) {
+        bool fits = s->asked_ms == 0 || memcmp(&s->peer, &m->peer, sizeof s->peer) == 0;
+        if (fits || s->asked_ms < place->asked_ms)
+            place = s;
+        if (fits)
+            break;
+    }
+    *place = (struct subscriber){m->peer, m->envelope.request_id, f->turn->now};
+}
+
+static void answer_map_request(struct front *f, struct mail *m)
+{
+    if (m->envelope.flags & ENVELOPE_MAP_SUBSCRIBE)
+        subscribe(f, m);
+    if (!f->turn->map) {
+        turn_refuse(f->turn, m, ERR_UNAVAILABLE, "the node has no cluster map yet");
+        return;
+    }
+    send_map(f->turn, &m->peer, m->envelope.request_id);
+    mail_free(m);
+}
+
+static void adopt_map(struct front *f, const struct cluster_map *map)
+{
+    struct turn *t = f->turn;
+    log_event(t->board->log, LOG_LEVEL_INFO, "map", "epoch=%llu", (unsigned long long)map->epoch);
+    board_put_map(t->board, map);
+    turn_follow_map(t);
+    struct mail *save = turn_emit(t, MAIL_SAVE_MAP, 0);
+    save->number = map->epoch;
+    cluster_map_encode(map, &save->bytes);
+    for (size_t i = 0; i < FRONT_SUBSCRIBERS_MAX && f->subscribers[i].asked_ms; i++) {
+        if (t->now - f->subscribers[i].asked_ms < SUBSCRIBED_MS)
+            send_map(t, &f->subscribers[i].peer, f->subscribers[i].request_id);
+    }
+}
+
+/* Only committed maps leave shard 0, so a later epoch is always right. A founder first writes the
+ * first entries of its shards, which it does only by the first map. */
+static void take_map(struct front *f, struct bytes encoded)
+{
+    const struct board *b = f->turn->board;
+    struct error err;
+    if (!f->is_ready && f->turn->epoch <= 1)
+        return;
+    struct cluster_map *map = alloc_or_abort(sizeof *map);
+    enum error_code rc = cluster_map_decode(encoded, map, &err);
+    if (rc == ERR_OK &&
+        (map->cluster_id != b->slots->cluster_id || map->n_shards != b->slots->n_shards))
+        rc = error_set(&err, ERR_MISMATCH, "it is of another cluster");
+    if (rc != ERR_OK)
+        log_event(b->log, LOG_LEVEL_ERROR, "map_refused", "text=\"%s\"", err.msg);
+    else if (map->epoch > f->turn->epoch)
+        adopt_map(f, map);
+    free(map);
+}
+
+/* --- dealing; each of these takes its mail --- */
+
+static void give_to_loop(struct front *f, uint16_t loop, enum mail_kind kind, struct mail *m)
+{
+    m->kind = kind;
+    m->loop = loop;
+    if (loop == 0)
+        loop_take(f->loop, m);
+    else
+        mails_push(&f->turn->out->loops, m);
+}
+
+static void give_to_shard(struct front *f, enum mail_kind kind, struct mail *m)
+{
+    m->shard = m->envelope.shard;
+    give_to_loop(f, m->shard % f->loop->n_loops, kind, m);
+}
+
+static void split_bundle(struct front *f, node_id from, struct reader *r)
+{
+    uint16_t n = f->loop->n_loops;
+    struct buf *parts = zalloc_or_abort(n * sizeof *parts);
+    struct bundle_item item;
+    while (bundle_next_item(r, &item))
+        bundle_put_item(&parts[item.shard % n], &item);
+    for (uint16_t i = 0; i < n; i++) {
+        if (parts[i].len == 0)
+            continue;
+        struct mail *m = mail_new(MAIL_BUNDLE);
+        m->node = from;
+        m->bytes = parts[i];
+        m->envelope.body = buf_bytes(&m->bytes);
+        give_to_loop(f, i, MAIL_BUNDLE, m);
+    }
+    free(parts);
+}
+
+static void take_bundle(struct front *f, struct mail *m)
+{
+    struct reader r = reader_of(m->envelope.body);
+    node_id from = reader_u16(&r);
+    r.ok = from != 0 && from == m->node && from != f->turn->board->node;
+    if (r.ok && f->loop->n_loops == 1) {
+        m->envelope.body = reader_take(&r, reader_left(&r));
+        give_to_loop(f, 0, MAIL_BUNDLE, m);
+        return;
+    }
+    if (r.ok)
+        split_bundle(f, from, &r);
+    if (!r.ok)
+        f->turn->board->refused++;
+    mail_free(m);
+}
+
+static bool has_shard(const struct front *f, const struct mail *m)
+{
+    return m->envelope.shard < f->turn->board->slots->n_shards;
+}
+
+static void take_shard_request(struct front *f, struct mail *m)
+{
+    enum message_type type = m->envelope.type;
+    if (type != MESSAGE_SHARD_WRITE && type != MESSAGE_SHARD_READ && type != MESSAGE_SHARD_QUERY &&
+        type != MESSAGE_SHARD_WATCH && type != MESSAGE_FETCH)
+        turn_refuse(f->turn, m, ERR_MALFORMED, "a node does not take this type of message");
+    else if (type == MESSAGE_FETCH && !m->node)
+        turn_refuse(f->turn, m, ERR_DENIED, "only nodes may fetch a state");
+    else if (!has_shard(f, m))
+        turn_refuse(f->turn, m, ERR_WRONG_SHARD, "the shard is not on this node");
+    else
+        give_to_shard(f, MAIL_SHARD_REQUEST, m);
+}
+
+static void take_request(struct front *f, struct mail *m)
+{
+    struct turn *t = f->turn;
+    struct error err;
+    enum error_code rc = envelope_decode(buf_bytes(&m->bytes), &m->envelope, &err);
+    enum message_type type = m->envelope.type;
+    m->received_ms = t->now;
+    if (rc != ERR_OK) {
+        turn_refuse(t, m, rc, err.msg);
+    } else if (type == MESSAGE_PEER) {
+        take_bundle(f, m);
+    } else if (type == MESSAGE_HELLO && m->node) {
+        peers_hear(&f->peers, m);
+        mail_free(m);
+    } else if (f->peers.members.state == MEMBERS_FORMING) {
+        turn_refuse(t, m, ERR_UNAVAILABLE, "the node waits for the others of a new cluster");
+    } else if (type == MESSAGE_MAP_REQUEST) {
+        answer_map_request(f, m);
+    } else if (type == MESSAGE_STATUS || type == MESSAGE_CANCEL) {
+        turn_forward(t, type == MESSAGE_STATUS ? MAIL_STATUS : MAIL_CANCEL_QUERY, m);
+    } else {
+        take_shard_request(f, m);
+    }
+}
+
+static void take_reply(struct front *f, struct mail *m)
+{
+    const struct envelope *e = &m->envelope;
+    if (envelope_decode(buf_bytes(&m->bytes), &m->envelope, NULL) != ERR_OK) {
+        f->turn->board->refused++;
+    } else if (e->type == MESSAGE_HELLO_REPLY) {
+        peers_hear(&f->peers, m);
+    } else if (e->type == MESSAGE_MAP_REPLY) {
+        take_map(f, e->body);
+    } else if ((e->type == MESSAGE_SHARD_REPLY || e->type == MESSAGE_ERROR) && has_shard(f, m)) {
+        give_to_shard(f, MAIL_SHARD_REPLY, m);
+        return;
+    }
+    mail_free(m);
+}
+
+void front_take(struct front *f, struct mail *m)
+{
+    if (m->kind == MAIL_REQUEST) {
+        take_request(f, m);
+    } else if (m->kind == MAIL_LINK_REPLY) {
+        take_reply(f, m);
+    } else if (m->kind == MAIL_LINK_ENDED) {
+        m->received_ms = f->turn->now;
+        mails_push(&f->ended, m);
+    } else if (m->kind == MAIL_MAP) {
+        take_map(f, buf_bytes(&m->bytes));
+        mail_free(m);
+    } else if (m->kind == MAIL_SAVE_MAP) {
+        f->turn->board->saved_epoch = m->number;
+        mail_free(m);
+    } else if (m->kind == MAIL_SAVE_MEMBERS) {
+        peers_saved(&f->peers);
+        mail_free(m);
+    } else {
+        loop_take(f->loop, m);
+    }
+}
+
+/* --- steps --- */
+
+static void tell_loss(struct front *f, node_id node)
+{
+    log_event(f->turn->board->log, LOG_LEVEL_INFO, "node_lost",
+              "node=%u text=\"its connection ended: shards that it leads choose another leader\"",
+              node);
+    for (uint16_t i = 0; i < f->loop->n_loops; i++) {
+        struct mail *m = mail_new(MAIL_NODE_LOST);
+        m->node = node;
+        give_to_loop(f, i, MAIL_NODE_LOST, m);
+    }
+}
+
+static bool are_shards_open(const struct turn *t)
+{
+    for (shard_id i = 0; t->map && i < t->map->n_shards; i++) {
+        int phase = t->board->shards[i].phase;
+        if (cluster_map_holder(t->map, i, t->board->node) && phase != SHARD_RUNNING &&
+            phase != SHARD_LOST)
+            return false;
+    }
+    return true;
+}
+
+static void get_ready(struct front *f)
+{
+    struct turn *t = f->turn;
+    if (!t->map && f->peers.members.state == MEMBERS_FOUNDER)
+        adopt_map(f, t->board->slots);
+    f->is_ready = are_shards_open(t);
+    turn_due_at_tick(t, t->now);
+}
+
+msec_t front_step(struct front *f)
+{
+    struct turn *t = f->turn;
+    while (f->ended.first && t->now >= f->ended.first->received_ms + LOST_MS) {
+        tell_loss(f, f->ended.first->node);
+        mail_free(mails_pop(&f->ended));
+    }
+    t->due = f->ended.first ? f->ended.first->received_ms + LOST_MS : TURN_NEVER;
+    if (!f->is_ready && peers_are_formed(&f->peers))
+        get_ready(f);
+    turn_due(t, peers_step(&f->peers));
+    return t->due;
+}

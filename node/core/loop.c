@@ -1,0 +1,109 @@
+#include "loop.h"
+
+#include <base/alloc.h>
+
+#include <stdlib.h>
+
+void loop_init(struct loop *l, struct board *board, uint16_t number, uint16_t n_loops,
+               struct node_limits limits)
+{
+    size_t n = ((size_t)board->slots->n_shards + n_loops - 1 - number) / n_loops;
+    *l = (struct loop){.n_loops = n_loops, .n = n};
+    turn_init(&l->turn, board, number, limits);
+    l->shards = alloc_or_abort(n * sizeof(struct shard *));
+    l->due = zalloc_or_abort(n * sizeof *l->due);
+    for (size_t i = 0; i < n; i++)
+        l->shards[i] = shard_open(&l->turn, (shard_id)(i * n_loops + number));
+}
+
+void loop_close(struct loop *l)
+{
+    for (size_t i = 0; i < l->n; i++)
+        shard_close(l->shards[i]);
+    free(l->shards);
+    free(l->due);
+    turn_close(&l->turn);
+}
+
+static void make_all_due(struct loop *l)
+{
+    memset(l->due, 0, l->n * sizeof *l->due);
+}
+
+/* A node speaks only for its own replicas. */
+static void take_bundle(struct loop *l, const struct mail *m)
+{
+    struct board *board = l->turn.board;
+    struct reader r = reader_of(m->envelope.body);
+    struct bundle_item item;
+    while (r.ok && bundle_next_item(&r, &item)) {
+        size_t i = item.shard / l->n_loops;
+        r.ok = i < l->n && (item.type == BUNDLE_BEAT || node_of_replica(item.from) == m->node);
+        if (r.ok && shard_hear(l->shards[i], m->node, &item))
+            l->due[i] = 0;
+    }
+    if (!r.ok)
+        board->refused++;
+}
+
+void loop_take(struct loop *l, struct mail *m)
+{
+    if (m->kind == MAIL_BUNDLE) {
+        take_bundle(l, m);
+    } else if (m->kind == MAIL_NODE_LOST) {
+        for (size_t i = 0; i < l->n; i++)
+            shard_node_lost(l->shards[i], m->node);
+        make_all_due(l);
+    } else if (m->kind == MAIL_STOP) {
+        l->turn.stopping_ms = l->turn.now;
+        make_all_due(l);
+    } else {
+        size_t i = m->shard / l->n_loops;
+        l->due[i] = 0;
+        shard_take(l->shards[i], m);
+        return;
+    }
+    mail_free(m);
+}
+
+static void beat(struct loop *l)
+{
+    l->beat_ms = l->turn.next_tick + l->turn.tick_ms;
+    for (size_t i = 0; i < l->n; i++) {
+        if (shard_beat(l->shards[i]))
+            l->due[i] = 0;
+    }
+}
+
+static msec_t sooner(msec_t a, msec_t b)
+{
+    return a < b ? a : b;
+}
+
+msec_t loop_step(struct loop *l)
+{
+    struct turn *t = &l->turn;
+    uint64_t saved_epoch = t->board->saved_epoch;
+    if (l->epoch != t->epoch || l->saved_epoch != saved_epoch) {
+        l->epoch = t->epoch;
+        l->saved_epoch = saved_epoch;
+        make_all_due(l);
+    }
+    if (t->now >= l->beat_ms)
+        beat(l);
+    msec_t next = l->beat_ms;
+    for (size_t i = 0; i < l->n; i++) {
+        if (l->due[i] <= t->now && !t->out->fatal)
+            l->due[i] = shard_step(l->shards[i]);
+        next = sooner(next, l->due[i]);
+    }
+    return sooner(next, turn_end(t));
+}
+
+bool loop_is_drained(const struct loop *l)
+{
+    bool is_drained = l->turn.stopping_ms != 0;
+    for (size_t i = 0; i < l->n && is_drained; i++)
+        is_drained = shard_is_drained(l->shards[i]);
+    return is_drained;
+}

@@ -1,0 +1,121 @@
+#include <core/node.h>
+
+#include "front.h"
+
+#include <base/alloc.h>
+#include <meta/greeting.h>
+
+#include <stdlib.h>
+
+enum {
+    ENTRY_CACHE_BYTES = 16 << 20,
+    ENTRY_CACHES_BYTES = 256 << 20, /* of all shards */
+    TURN_BYTES = 1 << 20            /* some thousand events, some ten milliseconds */
+};
+
+struct node {
+    struct board board;
+    struct front front;
+    uint16_t n_loops;
+    struct loop loops[];
+};
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+struct node_limits node_limits_of(const struct cluster_config *c)
+{
+    return (struct node_limits){.memtable = (uint64_t)c->memtable_mb << 20,
+                                .log_keep = (uint64_t)c->log_keep_mb << 20,
+                                .log_join = (uint64_t)c->log_join_mb << 20,
+                                .entry_cache =
+                                    least(ENTRY_CACHE_BYTES, ENTRY_CACHES_BYTES / c->n_shards),
+                                .turn = TURN_BYTES};
+}
+
+struct node *node_open(const struct node_options *o)
+{
+    struct node *n = zalloc_or_abort(sizeof *n + o->n_loops * sizeof *n->loops);
+    struct board *b = &n->board;
+    b->config = o->config;
+    b->slots = o->slots;
+    b->node = o->members->self;
+    b->folder = members_self(o->members)->folder;
+    b->log = o->log;
+    board_init(b);
+    if (o->map) {
+        board_put_map(b, o->map);
+        b->saved_epoch = o->map->epoch;
+    }
+    n->n_loops = o->n_loops;
+    for (uint16_t i = 0; i < n->n_loops; i++)
+        loop_init(&n->loops[i], b, i, n->n_loops, o->limits);
+    front_init(&n->front, &n->loops[0], o->members);
+    return n;
+}
+
+void node_close(struct node *n)
+{
+    if (!n)
+        return;
+    front_close(&n->front);
+    for (uint16_t i = 0; i < n->n_loops; i++)
+        loop_close(&n->loops[i]);
+    board_close(&n->board);
+    free(n);
+}
+
+msec_t node_step(struct node *n, uint16_t loop, struct mails *events, struct node_time now,
+                 struct effects *out)
+{
+    struct loop *l = &n->loops[loop];
+    turn_begin(&l->turn, now.mono_us, out);
+    if (loop != 0) {
+        for (struct mail *m; (m = mails_pop(events));)
+            loop_take(l, m);
+        return loop_step(l);
+    }
+    n->front.peers.wall_ms = now.wall_ms;
+    for (struct mail *m; (m = mails_pop(events));)
+        front_take(&n->front, m);
+    msec_t front_due = front_step(&n->front);
+    msec_t loop_due = loop_step(l);
+    return front_due < loop_due ? front_due : loop_due;
+}
+
+static node_id greeter_of(struct bytes body)
+{
+    struct greeting g;
+    return greeting_decode(body, &g, NULL) == ERR_OK ? members_hello_node(g.hello) : 0;
+}
+
+bool node_claim(struct bytes message, node_id *node)
+{
+    struct envelope e;
+    *node = 0;
+    if (envelope_decode(message, &e, NULL) != ERR_OK)
+        return false;
+    struct reader body = reader_of(e.body);
+    if (e.type == MESSAGE_PEER)
+        *node = reader_u16(&body);
+    else if (e.type == MESSAGE_HELLO)
+        *node = greeter_of(e.body);
+    return e.type == MESSAGE_PEER || e.type == MESSAGE_HELLO || e.type == MESSAGE_FETCH;
+}
+
+struct board *node_board(struct node *n)
+{
+    return &n->board;
+}
+
+bool node_is_ready(const struct node *n)
+{
+    return n->front.is_ready;
+}
+
+bool node_is_drained(const struct node *n, uint16_t loop)
+{
+    return loop_is_drained(&n->loops[loop]);
+}

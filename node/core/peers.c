@@ -1,0 +1,242 @@
+#include "peers.h"
+
+#include <meta/greeting.h>
+
+enum { GREET_MS = 1000, GREET_AT_START_MS = 100, COMPLAIN_MS = 5000 };
+
+void peers_init(struct peers *p, struct turn *t, const struct members *members)
+{
+    *p = (struct peers){.turn = t, .members = *members};
+    clocks_init(&p->clocks);
+    board_put_members(t->board, members);
+}
+
+/* A node that forgot what it said could agree to two groups of founders. */
+static bool may_speak(const struct peers *p)
+{
+    return !p->members.is_unsaved && p->n_saving == 0;
+}
+
+bool peers_are_formed(const struct peers *p)
+{
+    return p->members.state != MEMBERS_FORMING && may_speak(p);
+}
+
+/* --- links --- */
+
+/* The cluster file goes before the map. NULL: neither names the node. */
+static const char *endpoint_of(const struct turn *t, node_id node)
+{
+    const struct cluster_config *c = t->board->config;
+    for (size_t i = 0; i < c->n_nodes; i++) {
+        if (c->nodes[i].id == node)
+            return c->nodes[i].listen;
+    }
+    const struct map_node *of = t->map ? cluster_map_node(t->map, node) : NULL;
+    return of ? of->listen : NULL;
+}
+
+static void keep_links(struct peers *p)
+{
+    struct turn *t = p->turn;
+    for (size_t i = 0; t->map && i < t->map->n_nodes; i++) {
+        if (!members_add(&p->members, t->map->nodes[i].id))
+            log_event(t->board->log, LOG_LEVEL_ERROR, "too_many_nodes",
+                      "node=%u text=\"too many nodes came and went; restart this node\"",
+                      t->map->nodes[i].id);
+    }
+    for (size_t i = 1; i < p->members.n; i++) {
+        const char *endpoint = endpoint_of(t, p->members.list[i].node);
+        if (p->has_link[i] == (endpoint != NULL))
+            continue;
+        p->has_link[i] = endpoint != NULL;
+        struct mail *m = turn_emit(t, endpoint ? MAIL_OPEN_LINK : MAIL_CLOSE_LINK, 0);
+        m->node = p->members.list[i].node;
+        if (endpoint)
+            buf_put(&m->bytes, endpoint, strlen(endpoint) + 1);
+    }
+}
+
+/* --- greetings --- */
+
+static void agree_on_time(struct peers *p)
+{
+    struct turn *t = p->turn;
+    const struct cluster_map *map = t->map ? t->map : t->board->slots;
+    node_id nodes[CLUSTER_NODES_MAX];
+    for (size_t i = 0; i < map->n_nodes; i++)
+        nodes[i] = map->nodes[i].id;
+    clocks_hear(&p->clocks, t->board->node, p->wall_ms, t->now);
+    if (clocks_agree(&p->clocks, nodes, map->n_nodes, t->now))
+        t->board->time_ahead = p->clocks.ahead_ms;
+}
+
+static void list_settled(const struct turn *t, struct greeting *g)
+{
+    g->n_settled = 0;
+    for (shard_id i = 0; t->map && i < t->map->n_shards; i++) {
+        const struct map_shard *place = &t->map->shards[i];
+        const struct board_shard *own = &t->board->shards[i];
+        if (place->is_moving && own->is_leader && own->settled == place->changed)
+            g->settled[g->n_settled++] = (struct greeting_settled){i, place->changed};
+    }
+}
+
+static struct buf greeting_message(const struct peers *p)
+{
+    struct buf hello = {0}, message = {0};
+    struct greeting g;
+    members_put_hello(&p->members, &hello);
+    g.rules = MACHINE_RULES;
+    g.hello = buf_bytes(&hello);
+    g.epoch = p->turn->epoch;
+    g.wall_ms = p->wall_ms;
+    list_settled(p->turn, &g);
+    (void)envelope_begin(&message);
+    greeting_encode(&g, &message);
+    buf_free(&hello);
+    return message;
+}
+
+static void send_to(struct peers *p, node_id node, enum message_type type, struct buf message)
+{
+    turn_forward(p->turn, MAIL_SEND,
+                 mail_to_node(node, &(struct envelope){.type = type}, &message));
+}
+
+static void greet(struct peers *p)
+{
+    struct turn *t = p->turn;
+    keep_links(p);
+    agree_on_time(p);
+    for (size_t i = 1; i < p->members.n && may_speak(p); i++) {
+        if (p->has_link[i])
+            send_to(p, p->members.list[i].node, MESSAGE_HELLO, greeting_message(p));
+    }
+    p->epoch = t->epoch;
+    p->greet_ms =
+        turn_tick_at(t, t->now + (t->map && p->clocks.is_agreed ? GREET_MS : GREET_AT_START_MS));
+}
+
+static enum error_code check_rules(struct peers *p, const struct greeting *g, struct error *err)
+{
+    if (g->rules == MACHINE_RULES)
+        return ERR_OK;
+    (void)error_set(err, ERR_MISMATCH,
+                    "node %u goes by rules %u, this one by rules %d: all nodes of a cluster need "
+                    "releases with the same",
+                    members_hello_node(g->hello), g->rules, MACHINE_RULES);
+    if (p->members.state == MEMBERS_FORMING)
+        turn_fatal(p->turn, 0, "start_failed", err, false);
+    else
+        log_event(p->turn->board->log, LOG_LEVEL_WARN, "other_rules", "text=\"%s\"", err->msg);
+    return ERR_MISMATCH;
+}
+
+static void learn(struct peers *p, node_id from, const struct greeting *g)
+{
+    struct turn *t = p->turn;
+    struct buf request = {0};
+    board_put_members(t->board, &p->members);
+    clocks_hear(&p->clocks, from, g->wall_ms, t->now);
+    if (!p->clocks.is_agreed)
+        agree_on_time(p);
+    for (const struct greeting_settled *s = g->settled; s < g->settled + g->n_settled; s++) {
+        if (s->shard < t->board->slots->n_shards && s->changed > t->board->shards[s->shard].settled)
+            t->board->shards[s->shard].settled = s->changed;
+    }
+    if (g->epoch > t->epoch && peers_are_formed(p)) {
+        (void)envelope_begin(&request);
+        send_to(p, from, MESSAGE_MAP_REQUEST, request);
+    }
+}
+
+static enum error_code take_greeting(struct peers *p, const struct mail *m, struct error *err)
+{
+    struct greeting g;
+    node_id from;
+    enum error_code rc = greeting_decode(m->envelope.body, &g, err);
+    if (rc != ERR_OK)
+        return rc;
+    if (members_hello_node(g.hello) != m->node)
+        return error_set(err, ERR_DENIED, "a node may only send its own hello");
+    rc = check_rules(p, &g, err);
+    if (rc == ERR_OK)
+        rc = members_hear(&p->members, g.hello, &from, err);
+    if (rc == ERR_OK && members_find(&p->members, from))
+        learn(p, from, &g);
+    return rc;
+}
+
+void peers_hear(struct peers *p, const struct mail *m)
+{
+    struct turn *t = p->turn;
+    struct error err;
+    if (take_greeting(p, m, &err) != ERR_OK) {
+        t->board->refused++;
+        if (p->members.state == MEMBERS_FORMING)
+            log_event(t->board->log, LOG_LEVEL_WARN, "hello_refused", "text=\"%s\"", err.msg);
+    }
+    if (m->envelope.type != MESSAGE_HELLO || !may_speak(p))
+        return;
+    struct buf message = greeting_message(p);
+    struct envelope e = {
+        .type = MESSAGE_HELLO_REPLY, .epoch = t->epoch, .request_id = m->envelope.request_id};
+    turn_forward(t, MAIL_ANSWER, mail_answer(&m->peer, &e, &message));
+}
+
+/* --- founding --- */
+
+static void log_missing_nodes(const struct peers *p)
+{
+    const struct board *b = p->turn->board;
+    for (const struct member *m = p->members.list; m < p->members.list + p->members.n; m++) {
+        if (!members_waits_for(&p->members, m))
+            continue;
+        if (m->differs)
+            log_event(b->log, LOG_LEVEL_ERROR, "cluster_file_differs",
+                      "node=%u text=\"its cluster file names other nodes, shards or replicas than "
+                      "%s: a new cluster begins when all have the same\"",
+                      m->node, b->config->path);
+        else
+            log_event(b->log, LOG_LEVEL_WARN, "waiting_for_node",
+                      "node=%u heard=%d text=\"a new cluster begins when all its nodes are there\"",
+                      m->node, m->folder != 0);
+    }
+}
+
+static void form(struct peers *p)
+{
+    struct turn *t = p->turn;
+    if (members_form(&p->members) != MEMBERS_FORMING) {
+        board_put_members(t->board, &p->members);
+        log_event(t->board->log, LOG_LEVEL_INFO, "formed", "as=%s folder=%llx",
+                  p->members.state == MEMBERS_FOUNDER ? "founder" : "joiner",
+                  (unsigned long long)t->board->folder);
+    } else if (t->now >= p->complain_ms) {
+        if (p->complain_ms)
+            log_missing_nodes(p);
+        p->complain_ms = t->now + COMPLAIN_MS;
+    }
+}
+
+void peers_saved(struct peers *p)
+{
+    p->n_saving--;
+    p->greet_ms = 0;
+}
+
+msec_t peers_step(struct peers *p)
+{
+    struct turn *t = p->turn;
+    if (p->members.state == MEMBERS_FORMING)
+        form(p);
+    if (p->members.is_unsaved) {
+        members_encode(&p->members, &turn_emit(t, MAIL_SAVE_MEMBERS, 0)->bytes);
+        p->members.is_unsaved = false;
+        p->n_saving++;
+    }
+    if (t->now >= p->greet_ms || p->epoch != t->epoch)
+        greet(p);
+    return p->greet_ms;
+}

@@ -1,0 +1,32 @@
+/* The other nodes: links and greetings. By greetings a node founds or joins the cluster
+ * (meta/members.h), agrees on the time (meta/clocks.h), and hears of newer maps and settled shards.
+ */
+#ifndef CORE_PEERS_H
+#define CORE_PEERS_H
+
+#include <meta/clocks.h>
+#include <turn/turn.h>
+
+/* Times are monotonic, but for `wall_ms`. */
+struct peers {
+    struct turn *turn;
+    msec_t wall_ms;     /* of this turn; the owner sets it */
+    msec_t greet_ms;    /* the next greeting */
+    msec_t complain_ms; /* the next line about nodes that a new cluster waits for */
+    uint64_t epoch;     /* of the map that the others were told of */
+    unsigned n_saving;  /* SAVE_MEMBERS that have not come back */
+    struct members members;
+    bool has_link[CLUSTER_NODES_MAX]; /* as members.list */
+    struct clocks clocks;
+};
+
+void peers_init(struct peers *p, struct turn *t, const struct members *members);
+/* A HELLO, which it answers, or a HELLO_REPLY. */
+void peers_hear(struct peers *p, const struct mail *m);
+void peers_saved(struct peers *p);
+/* Returns when the next step is due. */
+msec_t peers_step(struct peers *p);
+/* True: the node has founded or joined, durably. */
+bool peers_are_formed(const struct peers *p);
+
+#endif

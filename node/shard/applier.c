@@ -1,0 +1,168 @@
+#include "applier.h"
+
+#include <base/alloc.h>
+#include <index/watch.h>
+#include <segment/catalogue.h>
+
+enum { GATHER_BYTES = 8 << 10 };
+
+static void note_state(struct applier *a)
+{
+    const struct state *s = a->state;
+    a->time_ms = machine_clock(s->machine);
+    a->today = machine_today(s->machine);
+    a->has_schema = s->catalogue->schema != NULL;
+    a->memtable_bytes = store_active_bytes(s->store);
+}
+
+void applier_set_state(struct applier *a, struct state *s)
+{
+    *a = (struct applier){.group = a->group, .state = s, .is_published = true};
+    if (s)
+        note_state(a);
+}
+
+static void take_committed(struct applier *a)
+{
+    struct group *g = a->group;
+    struct entry_reader r;
+    if (!g->committed)
+        return;
+    for (const struct committed *e = g->committed; e; e = e->next) {
+        a->backlog_bytes += e->len;
+        a->is_slow = a->is_slow || (entry_open(bytes_of(e->data, e->len), &r) && r.is_slow);
+    }
+    if (a->backlog)
+        a->newest->next = g->committed;
+    else
+        a->backlog = g->committed;
+    a->newest = g->newest;
+    g->committed = NULL;
+}
+
+static struct committed *take_backlog(struct applier *a)
+{
+    struct committed *list = a->backlog;
+    a->backlog = NULL;
+    a->backlog_bytes = 0;
+    a->is_slow = false;
+    return list;
+}
+
+static void finish_entry(struct applier *a, struct committed *e)
+{
+    struct turn *t = a->group->turn;
+    struct shard_figures *figures = &group_board(a->group)->figures;
+    if (e->len == 0)
+        return;
+    metric_bump(&figures->entries, 1);
+    a->log_bytes += e->len;
+    if (a->dirty_since == 0)
+        a->dirty_since = t->now;
+    if (!e->batch)
+        return;
+    metric_bump(&figures->commands, e->batch->n_commands);
+    latency_add(&figures->commit, t->now_us - e->batch->submitted_us);
+    turn_answer_batch(t, e->batch, 0);
+    e->batch = NULL;
+}
+
+static void finish(struct applier *a, struct committed *list, enum error_code code,
+                   const struct error *err)
+{
+    if (code != ERR_OK) {
+        turn_fatal(a->group->turn, a->group->shard,
+                   code == ERR_MALFORMED ? "log_damaged" : "store_failed", err,
+                   code == ERR_CORRUPT);
+        a->state = NULL;
+        return;
+    }
+    for (struct committed *e = list; e; e = e->next)
+        finish_entry(a, e);
+    a->is_published = false;
+    note_state(a);
+}
+
+static bool is_heavy(const struct applier *a)
+{
+    return a->is_slow || a->backlog_bytes > a->group->turn->apply_left;
+}
+
+static void apply_backlog(struct applier *a)
+{
+    struct turn *t = a->group->turn;
+    struct error err;
+    enum error_code rc = ERR_OK;
+    t->apply_left -= a->backlog_bytes;
+    struct committed *list = take_backlog(a);
+    for (struct committed *e = list; e && rc == ERR_OK; e = e->next)
+        rc = state_apply(a->state, e, &t->scratch, &err);
+    finish(a, list, rc, &err);
+    committed_free(list);
+}
+
+void applier_step(struct applier *a, bool is_awaited)
+{
+    const struct turn *t = a->group->turn;
+    take_committed(a);
+    bool is_due = is_awaited || a->group->role.leader || t->is_tick || t->stopping_ms ||
+                  a->backlog_bytes >= GATHER_BYTES;
+    if (a->backlog && applier_state(a) && !is_heavy(a) && (is_due || a->backlog->batch))
+        apply_backlog(a);
+    applier_publish(a);
+}
+
+void applier_publish(struct applier *a)
+{
+    struct turn *t = a->group->turn;
+    if (a->is_published || !applier_state(a))
+        return;
+    a->is_published = index_publish(a->state->index);
+    if (!a->is_published)
+        turn_due(t, t->now + 1);
+    uint64_t news = index_watch_pushed(a->state->index);
+    if (news != a->news)
+        (void)turn_emit(t, MAIL_NEWS, a->group->shard);
+    a->news = news;
+}
+
+struct mail *applier_lend(struct applier *a, enum mail_kind kind)
+{
+    struct mail *m = turn_job(a->group->turn, kind, a->group->shard);
+    m->state = a->state;
+    a->is_lent = true;
+    return m;
+}
+
+void applier_plan(struct applier *a)
+{
+    struct turn *t = a->group->turn;
+    if (a->group->committed)
+        turn_due(t, t->now);
+    if (!a->backlog || !applier_state(a))
+        return;
+    if (!is_heavy(a)) {
+        turn_due_at_tick(t, t->now);
+        return;
+    }
+    struct mail *m = applier_lend(a, MAIL_APPLY);
+    m->committed = take_backlog(a);
+    m->error = zalloc_or_abort(sizeof *m->error);
+}
+
+void applier_applied(struct applier *a, struct mail *apply)
+{
+    a->is_lent = false;
+    finish(a, apply->committed, apply->code, apply->error);
+}
+
+void applier_abandon(struct applier *a)
+{
+    struct committed *list = take_backlog(a);
+    for (struct committed *e = list; e; e = e->next) {
+        if (e->batch)
+            turn_redirect_batch(a->group->turn, e->batch, 0);
+        e->batch = NULL;
+    }
+    committed_free(list);
+}

@@ -1,0 +1,51 @@
+/* Applies committed entries to the state, and sends their answers.
+ *
+ * The loop applies ordinary entries itself. For a slow entry, or more entries than a turn has time
+ * for, it lends the state to a worker; the replica goes on voting and storing entries meanwhile.
+ * Entries that nobody waits for, as at a follower, gather until the next tick. */
+#ifndef SHARD_APPLIER_H
+#define SHARD_APPLIER_H
+
+#include "group.h"
+
+/* Zero it, and set `group`. */
+struct applier {
+    struct group *group;
+    struct state *state; /* NULL while another one is being installed */
+    bool is_lent;
+    bool is_published; /* queries see all that was applied */
+    struct committed *backlog, *newest;
+    size_t backlog_bytes;
+    bool is_slow;       /* an entry of the backlog is */
+    uint64_t news;      /* events of watched segments that the shell was told of */
+    msec_t dirty_since; /* monotonic: the oldest change that no checkpoint has; 0: none */
+    uint64_t log_bytes; /* of the entries since then */
+    /* Of the state when the loop last had it: */
+    msec_t time_ms;
+    int32_t today;
+    bool has_schema;
+    uint64_t memtable_bytes;
+};
+
+/* Goes on with this state, or with none. The backlog is empty. */
+void applier_set_state(struct applier *a, struct state *s);
+/* NULL: the loop does not have it now. */
+static inline struct state *applier_state(const struct applier *a)
+{
+    return a->is_lent ? NULL : a->state;
+}
+
+/* Takes the group's committed entries and applies those that are due. `is_awaited`: a read waits.
+ */
+void applier_step(struct applier *a, bool is_awaited);
+/* Lets queries see the changes, if none runs. */
+void applier_publish(struct applier *a);
+/* At the end of a step: lends the state if the loop must not apply the backlog itself. */
+void applier_plan(struct applier *a);
+void applier_applied(struct applier *a, struct mail *apply);
+/* Starts a job that has the state to itself, until the caller clears `is_lent`. */
+struct mail *applier_lend(struct applier *a, enum mail_kind kind);
+/* Drops the backlog; its clients must retry. */
+void applier_abandon(struct applier *a);
+
+#endif

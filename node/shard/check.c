@@ -1,0 +1,149 @@
+#include "check.h"
+
+#include <stdio.h>
+
+enum { FORGET_MS = 10 * 60 * 1000, WALK_EVERY_MS = 24 * 60 * 60 * 1000 };
+
+static struct state *state_of(const struct check *k)
+{
+    return k->checkpoint->applier->state;
+}
+
+static void number_walk(struct check *k)
+{
+    struct state *s = state_of(k);
+    s->walked_rows = 0;
+    s->walk_rows = store_rows(s->store);
+    s->walk = ++k->walk;
+}
+
+/* Not a turn_job: it may wait behind long walks of other shards, and a removal shall not. */
+static void start_walk(struct check *k, bool with_books, enum error_code code)
+{
+    struct group *g = k->peers.group;
+    struct mail *m = turn_emit(g->turn, MAIL_CHECK, g->shard);
+    m->number = k->walk;
+    m->flag = with_books;
+    m->code = code;
+    k->phase = CHECK_WALKING;
+    k->walked_ms = g->turn->now;
+}
+
+static void walk_when_written(struct check *k)
+{
+    if (k->checkpoint->done >= k->awaited)
+        start_walk(k, true, ERR_OK);
+    else if (k->checkpoint->phase == CHECKPOINT_FAILED)
+        start_walk(k, true, ERR_DISK_FULL);
+}
+
+static void begin(struct check *k)
+{
+    struct checkpoint *c = k->checkpoint;
+    number_walk(k);
+    if (!k->is_leader) {
+        start_walk(k, false, ERR_OK);
+        return;
+    }
+    k->phase = CHECK_WAITING;
+    k->awaited = c->applier->dirty_since ? checkpoint_ask(c) : c->begun;
+    walk_when_written(k);
+}
+
+static void add_damage(const struct check *k, const char *outcome, struct arena *arena,
+                       struct reply *out)
+{
+    char text[DAMAGE_BYTES + 80];
+    (void)snprintf(text, sizeof text, "its state was damaged, %s: %s", outcome, k->damage);
+    (void)state_add_finding(out, text, arena);
+}
+
+void check_answer_lost(const struct check *k, struct arena *arena, struct reply *out)
+{
+    *out = (struct reply){.status = REPLY_OK};
+    add_damage(k, "another replica's is being fetched", arena, out);
+}
+
+static void answer_found(struct check *k, msec_t since, struct arena *arena, struct reply *out)
+{
+    struct reply *found;
+    struct error err;
+    size_t n;
+    k->asked_ms = k->peers.group->turn->now;
+    if (reply_decode(buf_bytes(&k->found), 1, arena, &found, &n, &err) == ERR_OK)
+        *out = *found;
+    else
+        *out = (struct reply){.status = REPLY_ERROR, .error = ERR_NOMEM};
+    if (k->damaged_ms && k->damaged_ms > since - (k->is_leader ? 0 : 2 * CHECK_MARGIN_MS))
+        add_damage(k, "and was replaced", arena, out);
+}
+
+void check_answer(struct check *k, const struct command *c, struct arena *arena, struct reply *out)
+{
+    const struct turn *t = k->peers.group->turn;
+    msec_t since = t->now - (msec_t)c->age_ms;
+    bool is_found = k->found.len > 0 && k->found_ms > since;
+    *out = (struct reply){.status = REPLY_OK};
+    if (is_found)
+        answer_found(k, since, arena, out);
+    bool has_peers = !k->is_leader || check_peers_collect(&k->peers, since, arena, out);
+    if (is_found && has_peers)
+        return;
+    if (t->stopping_ms) {
+        *out = (struct reply){.status = REPLY_ERROR, .error = ERR_SHUTDOWN};
+        return;
+    }
+    if (!is_found && k->phase == CHECK_NONE)
+        begin(k);
+    *out = (struct reply){.status = REPLY_BUSY,
+                          .other = k->walk,
+                          .cursor = state_of(k)->walked_rows,
+                          .population = state_of(k)->walk_rows};
+}
+
+void check_walked(struct check *k, struct mail *job)
+{
+    if (k->phase != CHECK_WALKING || job->number != k->walk)
+        return; /* it was cancelled */
+    k->phase = CHECK_NONE;
+    if (job->bytes.len == 0 || (k->is_leader && !job->flag))
+        return; /* the next request begins another one */
+    buf_free(&k->found);
+    k->found = job->bytes;
+    job->bytes = (struct buf){0};
+    k->found_ms = k->asked_ms = k->peers.group->turn->now;
+}
+
+void check_step(struct check *k)
+{
+    const struct group *g = k->peers.group;
+    msec_t now = g->turn->now;
+    if (k->is_leader != g->role.leader || g->turn->stopping_ms) {
+        k->is_leader = g->role.leader;
+        check_cancel(k);
+    }
+    if (k->phase == CHECK_WAITING)
+        walk_when_written(k);
+    if (k->walked_ms == 0)
+        k->walked_ms = now; /* opening a state reads all of it */
+    if (k->phase == CHECK_NONE && now - k->walked_ms >= WALK_EVERY_MS) {
+        number_walk(k);
+        start_walk(k, false, ERR_OK);
+    }
+    if (k->found.len > 0 && now - k->asked_ms >= FORGET_MS)
+        buf_free(&k->found);
+}
+
+void check_cancel(struct check *k)
+{
+    k->phase = CHECK_NONE;
+    if (state_of(k))
+        state_of(k)->walk = 0;
+    check_close(k);
+}
+
+void check_close(struct check *k)
+{
+    buf_free(&k->found);
+    check_peers_forget(&k->peers);
+}

@@ -1,0 +1,34 @@
+/* The other replicas' files, for CHECK at a leader: damage at a follower shall be found before that
+ * follower leads.
+ *
+ * Each time that a router asks the leader, the leader asks its followers, as a router would ask for
+ * a stale read. An answer counts for all checks that began before the one it was asked for. */
+#ifndef SHARD_CHECK_PEERS_H
+#define SHARD_CHECK_PEERS_H
+
+#include "lead.h"
+
+/* The repeated requests of one check seem up to so much younger or older to the leader. */
+enum { CHECK_MARGIN_MS = 200 };
+
+/* Zero it, and set `group`. Times are monotonic. */
+struct check_peers {
+    struct group *group;
+    struct check_peer {
+        node_id node; /* 0: none */
+        msec_t asked_ms, heard_ms;
+        msec_t since_ms;  /* `found` counts for checks that began before */
+        struct buf found; /* an encoded reply */
+    } list[CLUSTER_REPLICAS_MAX + 1];
+};
+
+/* True: all followers that answer have read their files since then, and their findings were added.
+ * Else they are asked. */
+bool check_peers_collect(struct check_peers *k, msec_t since, struct arena *arena,
+                         struct reply *out);
+void check_peers_answered(struct check_peers *k, const struct mail *reply);
+void check_peers_forget(struct check_peers *k);
+/* Answers RESYNC: the replica that it names gives up its state. */
+void check_peers_resync(struct lead *l, const struct command *c, struct reply *out);
+
+#endif

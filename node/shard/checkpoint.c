@@ -1,0 +1,99 @@
+#include "checkpoint.h"
+
+#include <base/hash.h>
+
+enum {
+    RETRY_MS = 1000,
+    TRAILING_ENTRIES = 1 << 20 /* kept for followers that are away, within log_keep_mb */
+};
+
+uint64_t checkpoint_ask(struct checkpoint *c)
+{
+    c->wanted = c->begun + 1;
+    return c->wanted;
+}
+
+static void start_job(struct checkpoint *c)
+{
+    struct group *g = c->applier->group;
+    c->phase = CHECKPOINT_WRITING;
+    turn_job(g->turn, MAIL_CHECKPOINT, g->shard)->state = c->applier->state;
+}
+
+void checkpoint_written(struct checkpoint *c, const struct mail *job)
+{
+    const struct group *g = c->applier->group;
+    c->phase = job->code == ERR_OK ? CHECKPOINT_WRITTEN : CHECKPOINT_FAILED;
+    c->is_index_saved = job->flag;
+    c->retry_ms = g->turn->now + RETRY_MS;
+    /* The log has everything. A follower would never be done, since entries keep coming. */
+    c->is_last = g->turn->stopping_ms && (job->code != ERR_OK || !group_is_alone(g));
+}
+
+static void finish(struct checkpoint *c)
+{
+    struct group *g = c->applier->group;
+    struct store *store = c->applier->state->store;
+    struct replica_effects effects;
+    store_release_frozen(store);
+    c->phase = CHECKPOINT_IDLE;
+    c->done = c->begun;
+    /* One entry in any case: a replica that joins is asked for the term of its last one. */
+    replica_set_trailing(g->replica, group_is_alone(g) ? 1 : TRAILING_ENTRIES);
+    (void)replica_checkpointed(g->replica, group_wake(g), store_durable_index(store), &effects);
+    group_perform(g, &effects);
+}
+
+void checkpoint_step(struct checkpoint *c)
+{
+    struct turn *t = c->applier->group->turn;
+    if (c->phase == CHECKPOINT_WRITTEN)
+        finish(c);
+    if (c->phase != CHECKPOINT_FAILED || c->is_last)
+        return;
+    if (t->now >= c->retry_ms)
+        start_job(c);
+    else
+        turn_due_at_tick(t, c->retry_ms);
+}
+
+/* Up to a quarter early, so that shards and replicas do not all write at once. */
+static msec_t due_ms(const struct checkpoint *c)
+{
+    const struct group *g = c->applier->group;
+    msec_t period = (msec_t)g->turn->board->config->checkpoint_seconds * 1000;
+    msec_t part = (msec_t)(hash_u64(hash_u64(g->id + c->begun) + g->shard) % 256);
+    return c->applier->dirty_since + period - period * part / 1024;
+}
+
+static bool is_due(const struct checkpoint *c)
+{
+    const struct applier *a = c->applier;
+    struct turn *t = a->group->turn;
+    if (c->begun < c->wanted)
+        return true;
+    if (a->dirty_since == 0)
+        return false;
+    turn_due_at_tick(t, due_ms(c));
+    /* Duplicate events fill the log and not the memtable. */
+    return t->stopping_ms || t->now >= due_ms(c) || a->memtable_bytes >= t->limits.memtable ||
+           a->log_bytes >= t->limits.memtable;
+}
+
+/* The saved index must hold all that the frozen memtable does: hence `is_published`. */
+void checkpoint_begin(struct checkpoint *c)
+{
+    struct applier *a = c->applier;
+    if (c->phase != CHECKPOINT_IDLE || c->is_last || !a->is_published || !is_due(c))
+        return;
+    store_freeze(a->state->store, a->state->applied);
+    a->dirty_since = 0;
+    a->log_bytes = a->memtable_bytes = 0;
+    c->begun++;
+    start_job(c);
+}
+
+bool checkpoint_is_drained(const struct checkpoint *c)
+{
+    return c->is_last || (c->phase == CHECKPOINT_IDLE && c->applier->dirty_since == 0);
+}

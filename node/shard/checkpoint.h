@@ -1,0 +1,39 @@
+/* Decides when a replica writes its memtable and segment index to the disk, and trims its log then.
+ *
+ *   IDLE ─▶ WRITING ─▶ WRITTEN ─▶ IDLE
+ *            ▲   ▼
+ *           FAILED      the disk is full */
+#ifndef SHARD_CHECKPOINT_H
+#define SHARD_CHECKPOINT_H
+
+#include "applier.h"
+
+enum checkpoint_phase {
+    CHECKPOINT_IDLE,
+    CHECKPOINT_WRITING,
+    CHECKPOINT_WRITTEN,
+    CHECKPOINT_FAILED
+};
+
+/* Zero it, and set `applier`. */
+struct checkpoint {
+    struct applier *applier;
+    enum checkpoint_phase phase;
+    uint64_t begun, done; /* so many */
+    uint64_t wanted;      /* one begins as long as `begun` is less */
+    bool is_index_saved;  /* by the last one */
+    bool is_last;         /* the node stops: no other one begins */
+    msec_t retry_ms;      /* monotonic; FAILED */
+};
+
+/* Asks for a checkpoint of the present state. Returns the value that `done` has after it. */
+uint64_t checkpoint_ask(struct checkpoint *c);
+void checkpoint_written(struct checkpoint *c, const struct mail *job);
+/* Both need the state. The first ends or repeats a checkpoint, the second begins one that is due.
+ */
+void checkpoint_step(struct checkpoint *c);
+void checkpoint_begin(struct checkpoint *c);
+/* True: a node that stops need not wait for one. */
+bool checkpoint_is_drained(const struct checkpoint *c);
+
+#endif

@@ -1,0 +1,75 @@
+#include "duties.h"
+
+#include <cluster/placement.h>
+
+enum { AGAIN_MS = 200, PROPOSALS_MAX = 32 };
+
+struct proposals {
+    struct turn *turn;
+    size_t n;
+    struct command list[PROPOSALS_MAX];
+};
+
+static void add_change(struct proposals *p, const struct placement_change *change)
+{
+    struct buf content = {0};
+    placement_change_encode(change, &content);
+    p->list[p->n++] = (struct command){
+        .type = COMMAND_MAP, .content = arena_copy(&p->turn->scratch, buf_bytes(&content))};
+    buf_free(&content);
+}
+
+static void add_first_map(struct proposals *p)
+{
+    struct buf map = {0};
+    cluster_map_encode(p->turn->map, &map);
+    add_change(p, &(struct placement_change){.op = PLACEMENT_SEED, .map = buf_bytes(&map)});
+    buf_free(&map);
+}
+
+static void add_settled(struct proposals *p, const struct cluster_map *map)
+{
+    for (shard_id i = 0; i < map->n_shards && p->n < PROPOSALS_MAX; i++) {
+        uint64_t changed = map->shards[i].changed;
+        if (map->shards[i].is_moving && p->turn->board->shards[i].settled == changed)
+            add_change(p, &(struct placement_change){
+                              .op = PLACEMENT_SETTLE, .shard = i, .changed = changed});
+    }
+}
+
+static void propose_for_cluster(struct writes *w, const struct cluster_map *map)
+{
+    struct proposals p;
+    p.turn = w->group->turn;
+    p.n = 0;
+    if (!w->applier->has_schema)
+        p.list[p.n++] =
+            (struct command){.type = COMMAND_SCHEMA, .content = p.turn->board->config->schema_text};
+    if (map)
+        add_settled(&p, map);
+    else
+        add_first_map(&p);
+    if (p.n > 0)
+        (void)writes_propose(w, p.list, p.n);
+}
+
+void duties_step(struct duties *d, const struct state *s)
+{
+    struct writes *w = d->writes;
+    struct group *g = w->group;
+    struct turn *t = g->turn;
+    const struct cluster_map *map = g->shard == 0 ? machine_map(s->machine) : NULL;
+    if (map && map->epoch > t->epoch)
+        cluster_map_encode(map, &turn_emit(t, MAIL_MAP, 0)->bytes);
+    if (!g->role.leader || t->stopping_ms)
+        return;
+    if (!w->flying && !w->applier->backlog && writes_have_new_day(w))
+        (void)writes_propose(w, NULL, 0);
+    if (g->shard != 0)
+        return;
+    if (t->now >= d->again_ms) {
+        d->again_ms = t->now + AGAIN_MS;
+        propose_for_cluster(w, map);
+    }
+    turn_due_at_tick(t, d->again_ms);
+}

@@ -1,0 +1,17 @@
+/* The commands that a leader proposes unasked: each new day, and at shard 0 the first schema, the
+ * first map and the end of each move. Every replica of shard 0 also passes new maps to the front.
+ */
+#ifndef SHARD_DUTIES_H
+#define SHARD_DUTIES_H
+
+#include "writes.h"
+
+/* Zero it, and set `writes`. */
+struct duties {
+    struct writes *writes;
+    msec_t again_ms; /* monotonic: no proposal before then */
+};
+
+void duties_step(struct duties *d, const struct state *s);
+
+#endif

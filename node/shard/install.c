@@ -1,0 +1,50 @@
+#include "install.h"
+
+enum { AGAIN_MS = 1000 };
+
+void install_begin(struct install *i, uint64_t at_least)
+{
+    i->phase = INSTALL_WAITING;
+    i->at_least = at_least;
+}
+
+/* The leader has such a state, or will soon. Without one, all holders are asked. 0: nobody. */
+static node_id next_source(struct install *i)
+{
+    const struct group *g = i->group;
+    const struct map_shard *p = group_place(g);
+    if (!g->role.leader && group_leader(g))
+        return group_leader(g);
+    for (size_t k = 0; k < p->n_holders; k++) {
+        node_id node = p->holders[i->asked++ % p->n_holders].node;
+        if (node != g->turn->board->node)
+            return node;
+    }
+    return 0;
+}
+
+void install_step(struct install *i)
+{
+    struct turn *t = i->group->turn;
+    if (i->phase != INSTALL_WAITING || t->stopping_ms)
+        return;
+    if (t->now < i->again_ms) {
+        turn_due_at_tick(t, i->again_ms);
+        return;
+    }
+    node_id source = next_source(i);
+    if (!source)
+        return;
+    struct mail *m = turn_job(t, MAIL_FETCH, i->group->shard);
+    m->node = source;
+    m->number = i->at_least;
+    i->phase = INSTALL_FETCHING;
+}
+
+void install_fetched(struct install *i, const struct mail *fetch)
+{
+    bool is_good = fetch->code == ERR_OK && fetch->number >= i->at_least;
+    i->phase = is_good ? INSTALL_FETCHED : INSTALL_WAITING;
+    i->applied = fetch->number;
+    i->again_ms = i->group->turn->now + AGAIN_MS;
+}

@@ -1,0 +1,29 @@
+/* Fetches another replica's state, again and again until one is on the disk (docs/raft.md,
+ * "Snapshots"). Any replica's state will do that holds a given log index.
+ *
+ *   NONE ─▶ FETCHING ─▶ FETCHED       The shard puts it in place.
+ *            ▲    ▼
+ *           WAITING */
+#ifndef SHARD_INSTALL_H
+#define SHARD_INSTALL_H
+
+#include "group.h"
+
+enum install_phase { INSTALL_NONE, INSTALL_FETCHING, INSTALL_WAITING, INSTALL_FETCHED };
+
+/* Zero it, and set `group`. */
+struct install {
+    struct group *group;
+    enum install_phase phase;
+    uint64_t at_least; /* log index */
+    uint64_t applied;  /* of the fetched state */
+    msec_t again_ms;   /* monotonic; WAITING */
+    size_t asked;      /* holders of the shard, in turn */
+};
+
+/* Begins with the next step. */
+void install_begin(struct install *i, uint64_t at_least);
+void install_step(struct install *i);
+void install_fetched(struct install *i, const struct mail *fetch);
+
+#endif

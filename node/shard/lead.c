@@ -1,0 +1,231 @@
+#include "lead.h"
+
+#include "roster.h"
+
+enum {
+    LOOK_MS = 200,
+    SETTLED_MS = 3000, /* it leads for so long before it hands over to the map's choice */
+    HAND_OVER_MS = 1500,
+    HAND_OVER_AGAIN_MS = 20000,
+    STUCK_MS = 2000,
+    STUCK_AGAIN_MS = 5000,
+    NEARLY_ALL = 16 /* entries that an heir may lack when submitting stops for it */
+};
+
+/* The group as its leader sees it now. */
+struct sight {
+    struct replica_status st;
+    size_t n;
+    struct replica_member members[GROUP_MEMBERS_MAX];
+};
+
+static void look(const struct group *g, struct sight *v)
+{
+    replica_get_status(g->replica, &v->st);
+    v->n = replica_members(g->replica, v->members, GROUP_MEMBERS_MAX);
+}
+
+static const struct replica_member *voter_on(const struct sight *v, node_id node)
+{
+    for (const struct replica_member *m = v->members; m < v->members + v->n; m++) {
+        if (node_of_replica(m->id) == node && m->role == REPLICA_VOTER)
+            return m;
+    }
+    return NULL;
+}
+
+/* A leader whose disk is full or hangs answers nobody, and its heartbeats keep others from leading.
+ */
+static bool is_stuck(const struct group *g)
+{
+    return g->turn->board->disk_full ||
+           (g->written_seq > g->durable_seq && g->turn->now - g->progress_ms >= STUCK_MS);
+}
+
+/* --- handing over --- */
+
+bool lead_is_handing_over(const struct lead *l)
+{
+    return l->heir && l->group->role.leader && l->group->role.term == l->term;
+}
+
+static void begin_hand_over(struct lead *l, uint64_t heir)
+{
+    struct turn *t = l->group->turn;
+    l->heir = heir;
+    l->is_asked = false;
+    l->hand_until = t->now + HAND_OVER_MS;
+    l->hand_again = t->now + HAND_OVER_AGAIN_MS;
+    l->group->is_at_rest = false;
+    bundles_release(&t->bundles);
+    turn_due(t, t->now);
+}
+
+/* The engine says "your turn" once, and an heir that lacks entries ignores it. */
+static void continue_hand_over(struct lead *l, const struct sight *v)
+{
+    struct group *g = l->group;
+    struct replica_effects effects;
+    const struct replica_member *heir = voter_on(v, node_of_replica(l->heir));
+    if (!heir || g->turn->now >= l->hand_until) {
+        log_event(g->turn->board->log, LOG_LEVEL_INFO, "leadership_transfer_timeout",
+                  "shard=%u node=%u", g->shard, node_of_replica(l->heir));
+        l->heir = 0;
+        return;
+    }
+    if (l->is_asked || heir->match != v->st.last || (v->st.applied < v->st.last && !is_stuck(g)))
+        return;
+    l->is_asked = replica_transfer(g->replica, group_wake(g), heir->id, &effects) == ERR_OK;
+    group_perform(g, &effects);
+}
+
+static struct reply refusal(enum error_code code, const char *text)
+{
+    return (struct reply){.status = REPLY_ERROR, .error = code, .text = bytes_of_str(text)};
+}
+
+void lead_transfer(struct lead *l, node_id to, struct reply *out)
+{
+    struct sight v;
+    look(l->group, &v);
+    const struct replica_member *heir = voter_on(&v, to);
+    bool can_begin = l->group->role.leader && !lead_is_handing_over(l);
+    *out = (struct reply){.status = REPLY_OK};
+    if (to == l->group->turn->board->node)
+        return;
+    if (!heir)
+        *out = refusal(ERR_NOT_FOUND, "the node has no voter of the shard");
+    else if (can_begin && v.st.is_changing) /* the replica would refuse */
+        *out = refusal(ERR_BUSY, "the shard's members change");
+    else if (can_begin)
+        begin_hand_over(l, heir->id);
+}
+
+/* The voter with the longest log, of those that answer; 0: none. */
+static uint64_t best_heir(const struct group *g, const struct sight *v)
+{
+    const struct replica_member *best = NULL;
+    for (const struct replica_member *m = v->members; m < v->members + v->n; m++) {
+        if (m->id != g->id && m->role == REPLICA_VOTER && group_is_near(g, m->id) &&
+            (!best || m->match > best->match))
+            best = m;
+    }
+    return best ? best->id : 0;
+}
+
+/* The map's first choice, or any wanted replica if this one is not wanted. 0: none is ready. */
+static uint64_t wanted_leader(const struct group *g, const struct sight *v)
+{
+    const struct map_shard *p = group_place(g);
+    uint64_t other = 0;
+    for (size_t i = 0; i < p->n_replicas; i++) {
+        const struct replica_member *m = voter_on(v, p->holders[i].node);
+        if (p->holders[i].node == g->turn->board->node)
+            return 0;
+        if (!m || !group_is_near(g, m->id) || m->match + NEARLY_ALL < v->st.last)
+            continue;
+        if (i == 0)
+            return m->id;
+        other = m->id;
+    }
+    return other;
+}
+
+/* 0: this replica goes on leading. */
+static uint64_t next_leader(struct lead *l, const struct sight *v)
+{
+    const struct group *g = l->group;
+    const struct turn *t = g->turn;
+    if (t->stopping_ms) {
+        bool is_first = !l->has_tried;
+        l->has_tried = true;
+        return is_first ? best_heir(g, v) : 0;
+    }
+    if (is_stuck(g) && !group_is_alone(g)) {
+        if (t->now < l->stuck_again)
+            return 0;
+        l->stuck_again = t->now + STUCK_AGAIN_MS;
+        log_event(t->board->log, LOG_LEVEL_WARN, "leader_stuck",
+                  "shard=%u text=\"the disk is full or does not answer; another node shall lead\"",
+                  g->shard);
+        return best_heir(g, v);
+    }
+    bool is_time = t->now - g->led_since >= SETTLED_MS && t->now >= l->hand_again;
+    return is_time && !v->st.is_changing ? wanted_leader(g, v) : 0;
+}
+
+/* --- members --- */
+
+static void change_member(struct group *g, const struct roster_change *c)
+{
+    struct replica_effects effects;
+    if (replica_change(g->replica, group_wake(g), c->id, c->role, &effects) == ERR_OK)
+        log_event(g->turn->board->log, LOG_LEVEL_INFO, "member_change",
+                  "shard=%u node=%u folder=%llx role=%d", g->shard, node_of_replica(c->id),
+                  (unsigned long long)folder_of_replica(c->id), c->role);
+    group_perform(g, &effects);
+}
+
+/* True: the members are as the map wants them, and that is committed. */
+static bool mend_members(struct group *g, const struct sight *v)
+{
+    const struct map_shard *p = group_place(g);
+    struct roster_place places[CLUSTER_REPLICAS_MAX];
+    uint64_t want[CLUSTER_REPLICAS_MAX];
+    bool is_there[GROUP_MEMBERS_MAX];
+    struct roster r = {.have = v->members, .n_have = v->n, .is_there = is_there, .self = g->id};
+    struct roster_change change;
+    if (v->st.is_changing)
+        return false;
+    for (size_t i = 0; i < v->n; i++)
+        is_there[i] = group_is_near(g, v->members[i].id);
+    for (size_t i = 0; i < p->n_replicas; i++) {
+        const struct map_replica *h = &p->holders[i];
+        places[i] =
+            (struct roster_place){h->node, h->since, board_folder_of(g->turn->board, h->node)};
+    }
+    roster_want(&r, places, p->n_replicas, want);
+    if (!roster_next(&r, &change))
+        return r.is_complete && v->n == r.n_want && !roster_has_others(&r);
+    change_member(g, &change);
+    return false;
+}
+
+static void decide(struct lead *l, const struct sight *v)
+{
+    struct group *g = l->group;
+    const struct map_shard *p = group_place(g);
+    uint64_t heir = next_leader(l, v);
+    g->is_at_rest = false;
+    if (heir)
+        begin_hand_over(l, heir);
+    if (heir || g->turn->stopping_ms || !mend_members(g, v))
+        return;
+    if (p->is_moving) /* for the leader of shard 0, which ends the move */
+        group_board(g)->settled = p->changed;
+    g->is_at_rest = p->holders[0].node == g->turn->board->node;
+}
+
+void lead_step(struct lead *l)
+{
+    struct group *g = l->group;
+    struct turn *t = g->turn;
+    struct sight v;
+    if (!g->role.leader)
+        return;
+    if (l->term != g->role.term) {
+        l->term = g->role.term;
+        l->heir = 0;
+        l->has_tried = false; /* a node that stops may be handed the lead again */
+    }
+    if (l->heir || t->stopping_ms || t->now >= l->look_again) {
+        l->look_again = t->now + LOOK_MS;
+        look(g, &v);
+        if (l->heir)
+            continue_hand_over(l, &v);
+        else
+            decide(l, &v);
+    }
+    if (!g->is_at_rest || group_place(g)->is_moving)
+        turn_due_at_tick(t, l->look_again);
+}

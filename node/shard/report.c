@@ -1,0 +1,146 @@
+#include "report.h"
+
+#include <segment/catalogue.h>
+
+#include <stdio.h>
+
+enum { BUSY_MS = 250, IDLE_MS = 2000, SWEEP_MS = 10000, STUCK_ROWS = 1024 };
+
+static struct reply read_own(struct turn *t, struct state *s, const struct command *c)
+{
+    struct reply reply = {0};
+    arena_reset(&t->scratch);
+    state_read(s, board_time_ms(t->board, t->now), c, &t->scratch, &reply);
+    return reply;
+}
+
+/* Routers finish merges within seconds: older ones are stuck. */
+static void count_stuck(struct report *r, struct state *s)
+{
+    static const struct command sweep = {
+        .type = COMMAND_SWEEP, .limit = STUCK_ROWS, .age_ms = STATUS_STUCK_MS};
+    struct turn *t = r->group->turn;
+    if (!r->group->role.leader || r->status.merging == 0) {
+        r->status.stuck = 0;
+        return;
+    }
+    if (r->swept_ms && t->now - r->swept_ms < SWEEP_MS)
+        return;
+    r->swept_ms = t->now;
+    struct reply reply = read_own(t, s, &sweep);
+    r->status.stuck = 0;
+    for (size_t i = 0; i < reply.n_sweeps; i++)
+        r->status.stuck += reply.sweeps[i].kind == SWEEP_MERGING;
+}
+
+static void describe_state(struct report *r, struct state *s)
+{
+    static const struct command ask = {.type = COMMAND_STATS};
+    struct shard_figures *f = &group_board(r->group)->figures;
+    struct status_replica *out = &r->status;
+    out->applied = s->applied;
+    out->catalogue = s->catalogue->version;
+    out->merging = machine_in_flight(s->machine);
+    out->erasures = machine_erasures(s->machine);
+    memcpy(out->marks, s->marks, sizeof out->marks);
+    count_stuck(r, s);
+    const struct shard_stats *stats = read_own(r->group->turn, s, &ask).stats;
+    if (!stats)
+        return;
+    out->memtable_bytes = stats->memtable_bytes;
+    out->disk_bytes = stats->disk_bytes;
+    out->index_bytes = stats->index_bytes;
+    out->index_members = stats->index_members;
+    metric_set(&f->events, stats->events);
+    metric_set(&f->duplicates, stats->duplicates);
+    metric_set(&f->merges, stats->merges);
+    metric_set(&f->refused_links, stats->refused);
+    metric_set(&f->profiles, stats->profiles);
+    metric_set(&f->identities, stats->identities);
+}
+
+static void describe_group(const struct group *g, struct status_replica *out,
+                           struct status_member *members)
+{
+    struct replica_member list[GROUP_MEMBERS_MAX];
+    struct replica_status st;
+    replica_get_status(g->replica, &st);
+    out->is_leader = g->role.leader;
+    out->leader = group_leader(g);
+    out->led_ms = g->led_since ? g->turn->now - g->led_since : 0;
+    out->is_changing = st.is_changing;
+    out->is_fetching = g->state_from != 0;
+    out->term = st.term;
+    out->commit = st.commit;
+    out->first = st.first;
+    out->last = st.last;
+    out->snapshot = st.snapshot;
+    out->n_members = replica_members(g->replica, list, GROUP_MEMBERS_MAX);
+    for (size_t i = 0; i < out->n_members; i++)
+        members[i] = (struct status_member){.node = node_of_replica(list[i].id),
+                                            .folder = folder_of_replica(list[i].id),
+                                            .role = (enum status_role)list[i].role,
+                                            .match = list[i].match};
+}
+
+static void describe_work(struct report *r)
+{
+    const struct turn *t = r->group->turn;
+    struct shard_figures *f = &group_board(r->group)->figures;
+    uint64_t held = 0;
+    r->status.memtable_limit = t->limits.memtable;
+    r->status.dirty_ms = r->applier->dirty_since ? t->now - r->applier->dirty_since : 0;
+    r->status.checkpoint_fails = r->checkpoint->phase == CHECKPOINT_FAILED;
+    r->status.scrubbed = r->scrub->scrubbed;
+    r->status.is_scrub_late = scrub_is_late(r->scrub);
+    for (const struct mail *m = r->group->held.first; m; m = m->next)
+        held++;
+    metric_set(&f->sends_held, held);
+    metric_set(&f->in_flight, r->writes->n_flying);
+    metric_set(&f->is_quiet, r->group->is_quiet);
+    metric_set(&f->unscrubbed_s, (uint64_t)scrub_age_ms(r->scrub) / 1000);
+}
+
+static void put(struct report *r, struct shard_report *out)
+{
+    const struct group *g = r->group;
+    out->status.shard = g->shard;
+    out->status.folder = folder_of_replica(g->id);
+    out->status.wanted = group_place(g)->holders[0].node;
+    out->status.wanted_voters = group_place(g)->n_replicas;
+    r->reported_ms = g->turn->now;
+    board_put_report(g->turn->board, g->shard, g->turn->now, out);
+    turn_due_at_tick(g->turn, g->turn->now + IDLE_MS);
+}
+
+/* A client that has its erase acknowledged asks next whether the files are clean. */
+static bool has_news(const struct report *r, const struct state *s)
+{
+    return r->reported_ms == 0 || r->status.leader != group_leader(r->group) ||
+           (s && r->status.erasures != machine_erasures(s->machine));
+}
+
+void report_step(struct report *r)
+{
+    struct turn *t = r->group->turn;
+    struct state *s = applier_state(r->applier);
+    struct shard_report out;
+    if (!has_news(r, s) && (!t->is_tick || t->now - r->reported_ms < BUSY_MS)) {
+        turn_due_at_tick(t, r->reported_ms + BUSY_MS);
+        return;
+    }
+    if (s)
+        describe_state(r, s);
+    describe_group(r->group, &r->status, out.members);
+    describe_work(r);
+    out.status = r->status;
+    memset(out.damage, 0, sizeof out.damage);
+    put(r, &out);
+}
+
+void report_lost(struct report *r, const char *damage)
+{
+    struct shard_report out = {.status.is_fetching = !group_is_alone(r->group)};
+    (void)snprintf(out.damage, sizeof out.damage, "%s", damage);
+    put(r, &out);
+}

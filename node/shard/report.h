@@ -1,0 +1,25 @@
+/* Puts a shard's status and figures on the board, for STATUS and for Prometheus. So nobody has to
+ * ask its loop, which may be the part that is stuck. */
+#ifndef SHARD_REPORT_H
+#define SHARD_REPORT_H
+
+#include "scrub.h"
+
+/* Zero it, and set the first five. Times are monotonic. */
+struct report {
+    const struct group *group;
+    const struct applier *applier;
+    const struct writes *writes;
+    const struct checkpoint *checkpoint;
+    const struct scrub *scrub;
+    msec_t reported_ms;
+    msec_t swept_ms;              /* for stuck merges */
+    struct status_replica status; /* the last one: its figures stay while the state is lent */
+};
+
+/* Reports a few times a second while the shard is stepped, and every two seconds otherwise. */
+void report_step(struct report *r);
+/* For a replica without a state. */
+void report_lost(struct report *r, const char *damage);
+
+#endif

@@ -1,0 +1,527 @@
+#include <shard/shard.h>
+
+#include "check.h"
+#include "duties.h"
+#include "install.h"
+#include "reads.h"
+#include "report.h"
+
+#include <base/alloc.h>
+#include <base/hash.h>
+
+#include <assert.h>
+#include <stdlib.h>
+
+enum {
+    OPEN_AGAIN_MS = 1000,
+    STOP_PATIENCE_MS = 5000 /* for entries that no majority takes while the node stops */
+};
+
+struct shard {
+    struct turn *turn;
+    shard_id id;
+    enum shard_phase phase;
+    bool is_drained;
+    struct group group;
+    struct lead lead;
+    struct applier applier;
+    struct writes writes;
+    struct reads reads;
+    struct duties duties;
+    struct checkpoint checkpoint;
+    struct install install;
+    struct scrub scrub;
+    struct report report;
+    struct check check;
+    uint32_t since;       /* as in the map that it was opened by */
+    msec_t open_again_ms; /* monotonic; after a full disk */
+};
+
+static void init(struct shard *s, struct turn *t, shard_id id)
+{
+    struct group *g = &s->group;
+    struct applier *a = &s->applier;
+    struct checkpoint *c = &s->checkpoint;
+    struct writes *w = &s->writes;
+    *s = (struct shard){
+        .turn = t,
+        .id = id,
+        .group = {.turn = t, .shard = id},
+        .lead = {.group = g},
+        .applier = {.group = g, .is_published = true},
+        .writes = {.group = g, .lead = &s->lead, .applier = a},
+        .reads = {.group = g},
+        .duties = {.writes = w},
+        .checkpoint = {.applier = a},
+        .install = {.group = g},
+        .scrub = {.group = g, .applier = a, .checkpoint = c, .writes = w},
+        .report = {.group = g, .applier = a, .writes = w, .checkpoint = c, .scrub = &s->scrub},
+        /* An earlier replica's walk may still come back. */
+        .check = {.checkpoint = c, .peers.group = g, .walk = s->check.walk}};
+}
+
+static void close_parts(struct shard *s)
+{
+    writes_close(&s->writes);
+    reads_close(&s->reads);
+    check_close(&s->check);
+    committed_free(s->applier.backlog);
+    group_close(&s->group);
+}
+
+struct shard *shard_open(struct turn *t, shard_id id)
+{
+    struct shard *s = zalloc_or_abort(sizeof *s);
+    init(s, t, id);
+    return s;
+}
+
+void shard_close(struct shard *s)
+{
+    close_parts(s);
+    free(s);
+}
+
+static void move(struct shard *s, enum shard_phase to)
+{
+    static const unsigned MOVES[] = {[SHARD_ABSENT] = 1U << SHARD_OPENING,
+                                     [SHARD_OPENING] = 1U << SHARD_RUNNING | 1U << SHARD_LOST |
+                                                       1U << SHARD_ABSENT,
+                                     [SHARD_RUNNING] = 1U << SHARD_DROPPING,
+                                     [SHARD_LOST] = 1U << SHARD_OPENING | 1U << SHARD_DROPPING,
+                                     [SHARD_DROPPING] = 1U << SHARD_REMOVING,
+                                     [SHARD_REMOVING] = 1U << SHARD_ABSENT};
+    assert(MOVES[s->phase] & 1U << to);
+    s->phase = to;
+    group_board(&s->group)->phase = (int)to;
+    if (to == SHARD_DROPPING || to == SHARD_ABSENT)
+        board_put_report(s->turn->board, s->id, 0, NULL);
+}
+
+static bool is_running(const struct shard *s)
+{
+    return s->phase == SHARD_RUNNING && !s->is_drained;
+}
+
+/* --- coming --- */
+
+/* The first entry of a new cluster's shard names the founders as voters. */
+static void put_first_entry(const struct shard *s, struct buf *out)
+{
+    struct board *b = s->turn->board;
+    const struct map_shard *p = group_place(&s->group);
+    uint64_t voters[CLUSTER_REPLICAS_MAX];
+    if (s->turn->epoch != 1 || !board_founder_of(b, b->node))
+        return;
+    for (size_t i = 0; i < p->n_replicas; i++)
+        voters[i] = replica_id_of(board_founder_of(b, p->holders[i].node), p->holders[i].node, 0);
+    struct error err = {.code = replica_bootstrap(voters, p->n_replicas, out),
+                        .msg = "the first configuration"};
+    if (err.code != ERR_OK)
+        turn_fatal(s->turn, s->id, "shard_not_taken", &err, false);
+}
+
+static void begin_open(struct shard *s)
+{
+    struct turn *t = s->turn;
+    struct opening *o = zalloc_or_abort(sizeof *o);
+    s->group.id = replica_id_of(t->board->folder, t->board->node, s->since);
+    o->since = s->since;
+    o->is_alone = group_is_alone(&s->group);
+    o->options = (struct replica_options){
+        .id = s->group.id,
+        .seed = (uint32_t)hash_u64(hash_u64(s->group.id) + s->id),
+        .election_timeout_ms = t->election_ms,
+        .heartbeat_ms = t->heartbeat_ms - t->tick_ms / 2, /* heartbeats then wait for a tick */
+        .trailing_bytes = t->limits.log_keep,
+        .joining_bytes = t->limits.log_join,
+        .cache_bytes = t->limits.entry_cache};
+    put_first_entry(s, &o->first_entry);
+    turn_job(t, MAIL_OPEN, s->id)->opening = o;
+    move(s, SHARD_OPENING);
+}
+
+/* Vote and log stay as they are: for its group the replica is only away (docs/raft.md). */
+static void lose_state(struct shard *s, const struct opening *o)
+{
+    memcpy(s->check.damage, o->damage, sizeof s->check.damage);
+    s->check.damaged_ms = s->turn->now;
+    install_begin(&s->install, o->at_least);
+    move(s, SHARD_LOST);
+    if (o->is_alone)
+        log_event(
+            s->turn->board->log, LOG_LEVEL_ERROR, "state_lost",
+            "shard=%u action=\"restore the node's folder from a backup\" text=\"no other node "
+            "has the shard: it answers nothing\"",
+            s->id);
+}
+
+static void on_opened(struct shard *s, struct mail *job)
+{
+    struct opening *o = job->opening;
+    s->install.phase = INSTALL_NONE;
+    if (job->code == ERR_CORRUPT) {
+        lose_state(s, o);
+    } else if (job->code != ERR_OK) {
+        s->open_again_ms = s->turn->now + OPEN_AGAIN_MS;
+        move(s, SHARD_ABSENT);
+    } else {
+        log_event(s->turn->board->log, LOG_LEVEL_INFO, "shard_taken", "shard=%u since=%u", s->id,
+                  s->since);
+        s->scrub.scrubbed = o->scrubbed;
+        s->report.reported_ms = 0;
+        applier_set_state(&s->applier, job->state);
+        move(s, SHARD_RUNNING);
+        group_start(&s->group, o->replica);
+        o->replica = NULL;
+    }
+}
+
+static void step_lost(struct shard *s)
+{
+    install_step(&s->install);
+    report_lost(&s->report, s->check.damage);
+    if (s->install.phase == INSTALL_FETCHED && !s->turn->stopping_ms)
+        begin_open(s);
+}
+
+/* --- going --- */
+
+/* The replica gets no more events: its writes would stay in the log. */
+static void begin_drop(struct shard *s)
+{
+    group_board(&s->group)->is_leader = false;
+    writes_abandon(&s->writes);
+    reads_abandon(&s->reads);
+    applier_abandon(&s->applier);
+    check_cancel(&s->check);
+    if (s->install.phase == INSTALL_FETCHING)
+        (void)turn_emit(s->turn, MAIL_CANCEL_FETCH, s->id);
+    move(s, SHARD_DROPPING);
+}
+
+static void step_dropping(struct shard *s)
+{
+    applier_publish(&s->applier); /* queries may wait for that */
+    if (s->turn->jobs[s->id] > 0 || !s->applier.is_published)
+        return;
+    scrub_abandon(&s->scrub);
+    applier_set_state(&s->applier, NULL);
+    (void)turn_job(s->turn, MAIL_REMOVE, s->id);
+    move(s, SHARD_REMOVING);
+}
+
+static void on_removed(struct shard *s)
+{
+    log_event(s->turn->board->log, LOG_LEVEL_INFO, "shard_given_up", "shard=%u", s->id);
+    move(s, SHARD_ABSENT);
+    close_parts(s);
+    init(s, s->turn, s->id);
+}
+
+/* Only by a map that is durable: a node that restarts must never go on with a replica that it has
+ * wiped, under the id that it promised with. */
+static void follow_map(struct shard *s)
+{
+    struct turn *t = s->turn;
+    if (!t->map || t->epoch > t->board->saved_epoch || t->stopping_ms)
+        return;
+    const struct map_replica *here = cluster_map_holder(t->map, s->id, t->board->node);
+    if (s->phase == SHARD_RUNNING || s->phase == SHARD_LOST) {
+        if (!here || here->since != s->since)
+            begin_drop(s);
+    } else if (s->phase == SHARD_ABSENT && here) {
+        s->since = here->since;
+        if (t->now >= s->open_again_ms)
+            begin_open(s);
+        else
+            turn_due(t, s->open_again_ms);
+    }
+}
+
+/* --- another replica's state --- */
+
+static bool can_replace_state(const struct shard *s)
+{
+    return applier_state(&s->applier) && !s->applier.backlog && s->applier.is_published &&
+           s->checkpoint.phase == CHECKPOINT_IDLE && !s->turn->stopping_ms &&
+           (s->scrub.phase == SCRUB_IDLE || s->scrub.phase == SCRUB_LOG);
+}
+
+static void step_install(struct shard *s)
+{
+    const struct group *g = &s->group;
+    if (s->install.phase == INSTALL_NONE) {
+        log_event(s->turn->board->log, LOG_LEVEL_INFO, "state_needed",
+                  "shard=%u from=%u index=%llu", s->id, g->state_from,
+                  (unsigned long long)g->snapshot.index);
+        install_begin(&s->install, g->snapshot.index);
+    }
+    install_step(&s->install);
+    if (s->install.phase != INSTALL_FETCHED || !can_replace_state(s))
+        return;
+    check_cancel(&s->check);
+    applier_set_state(&s->applier, NULL);
+    struct mail *m = turn_job(s->turn, MAIL_INSTALL, s->id);
+    m->write.snapshot = g->snapshot;
+    m->number = s->install.applied;
+}
+
+static void on_installed(struct shard *s, struct state *state)
+{
+    struct group *g = &s->group;
+    struct replica_effects effects;
+    applier_set_state(&s->applier, state);
+    s->install.phase = INSTALL_NONE;
+    g->state_from = 0;
+    (void)replica_installed(g->replica, group_wake(g), state->applied, &effects);
+    group_perform(g, &effects);
+}
+
+/* --- requests --- */
+
+static void read_command(struct shard *s, const struct command *c, struct arena *arena,
+                         struct reply *out)
+{
+    if (c->type == COMMAND_LEAD)
+        lead_transfer(&s->lead, (node_id)c->other, out);
+    else if (c->type == COMMAND_RESYNC)
+        check_peers_resync(&s->lead, c, out);
+    else if (c->type == COMMAND_CHECK)
+        check_answer(&s->check, c, arena, out);
+    else
+        state_read(s->applier.state, board_time_ms(s->turn->board, s->turn->now), c, arena, out);
+}
+
+/* Takes the request. */
+static void answer_read(struct shard *s, struct mail *request)
+{
+    struct turn *t = s->turn;
+    struct batch *b = batch_take(&t->spare);
+    struct error err;
+    if (batch_add(b, &request->peer, &request->envelope, &err) != ERR_OK) {
+        batch_give(&t->spare, b);
+        turn_refuse(t, request, err.code, err.msg);
+        return;
+    }
+    for (size_t i = 0; i < b->n_commands; i++) {
+        struct reply reply = {0};
+        arena_reset(&t->scratch);
+        read_command(s, &b->first->commands[i], &t->scratch, &reply);
+        batch_put_reply(b->first, &reply);
+    }
+    if (state_error(s->applier.state, &err) != ERR_OK)
+        turn_fatal(t, s->id, "store_failed", &err, err.code == ERR_CORRUPT);
+    metric_bump(&group_board(&s->group)->figures.reads, b->n_commands);
+    turn_answer_batch(t, b, request->age_ms);
+    mail_free(request);
+}
+
+/* Queries see all that was applied: the index lets none in before it is published. */
+static void answer_reads(struct shard *s)
+{
+    for (struct mail *m; (m = reads_next(&s->reads, s->applier.state->applied));) {
+        if (m->envelope.type == MESSAGE_SHARD_QUERY)
+            turn_forward(s->turn, MAIL_QUERY, m);
+        else
+            answer_read(s, m);
+    }
+}
+
+/* False: it is no CHECK of this very replica. */
+static bool answer_check_of_lost(struct shard *s, const struct mail *request)
+{
+    const struct envelope *e = &request->envelope;
+    struct reply reply;
+    struct error err;
+    if (e->type != MESSAGE_SHARD_READ || e->items != 1 ||
+        !(group_is_alone(&s->group) || e->flags & ENVELOPE_STALE_OK))
+        return false;
+    struct batch *b = batch_take(&s->turn->spare);
+    if (batch_add(b, &request->peer, e, &err) != ERR_OK ||
+        b->first->commands[0].type != COMMAND_CHECK) {
+        batch_give(&s->turn->spare, b);
+        return false;
+    }
+    check_answer_lost(&s->check, &b->arena, &reply);
+    batch_put_reply(b->first, &reply);
+    turn_answer_batch(s->turn, b, 0);
+    return true;
+}
+
+static void refuse(struct shard *s, struct mail *m)
+{
+    struct turn *t = s->turn;
+    if (t->stopping_ms)
+        turn_refuse(t, m, ERR_SHUTDOWN, "the node is shutting down");
+    else if (s->phase == SHARD_LOST && answer_check_of_lost(s, m))
+        mail_free(m);
+    else if (s->phase == SHARD_LOST && group_is_alone(&s->group))
+        turn_refuse(t, m, ERR_UNAVAILABLE, "the shard's state is damaged, see oneidctl check");
+    else if (s->phase == SHARD_LOST || s->phase == SHARD_OPENING)
+        turn_redirect(t, m, 0);
+    else if (m->envelope.epoch != t->epoch)
+        turn_refuse(t, m, ERR_STALE_EPOCH, "the map has changed: the shard is not on this node");
+    else
+        turn_refuse(t, m, ERR_WRONG_SHARD, "the shard is not on this node");
+}
+
+static void take_request(struct shard *s, struct mail *m)
+{
+    if (s->phase != SHARD_RUNNING || s->turn->stopping_ms)
+        refuse(s, m);
+    else if (m->envelope.type == MESSAGE_SHARD_WRITE)
+        writes_add(&s->writes, m);
+    else if (m->envelope.type == MESSAGE_SHARD_WATCH)
+        turn_forward(s->turn, MAIL_WATCH, m);
+    else if (m->envelope.type == MESSAGE_FETCH)
+        turn_forward(s->turn, MAIL_SERVE_COPY, m);
+    else
+        reads_add(&s->reads, m);
+}
+
+/* --- events --- */
+
+static void finish_replica_job(struct shard *s, const struct mail *job)
+{
+    if (!is_running(s))
+        return;
+    if (job->kind == MAIL_WRITE)
+        group_written(&s->group, job->write.seq);
+    else if (job->kind == MAIL_LOAD)
+        group_loaded(&s->group, job);
+    else
+        on_installed(s, job->state);
+}
+
+static void finish_job(struct shard *s, struct mail *job)
+{
+    assert(s->turn->jobs[s->id] > 0);
+    s->turn->jobs[s->id]--;
+    if (job->kind == MAIL_WRITE || job->kind == MAIL_LOAD || job->kind == MAIL_INSTALL)
+        finish_replica_job(s, job);
+    else if (job->kind == MAIL_APPLY)
+        applier_applied(&s->applier, job);
+    else if (job->kind == MAIL_CHECKPOINT)
+        checkpoint_written(&s->checkpoint, job);
+    else if (job->kind == MAIL_FETCH)
+        install_fetched(&s->install, job);
+    else if (job->kind == MAIL_OPEN)
+        on_opened(s, job);
+    else if (job->kind == MAIL_REMOVE)
+        on_removed(s);
+    else
+        scrub_job_done(&s->scrub, job);
+}
+
+void shard_take(struct shard *s, struct mail *m)
+{
+    if (m->kind == MAIL_SHARD_REQUEST) {
+        take_request(s, m);
+        return;
+    }
+    if (m->kind == MAIL_SHARD_REPLY)
+        check_peers_answered(&s->check.peers, m);
+    else if (m->kind == MAIL_CHECK)
+        check_walked(&s->check, m);
+    else if (!s->is_drained)
+        finish_job(s, m);
+    mail_free(m);
+}
+
+bool shard_hear(struct shard *s, node_id from, const struct bundle_item *item)
+{
+    if (!is_running(s))
+        return false;
+    if (item->type == BUNDLE_BEAT)
+        return group_hear_beat(&s->group, from, item->token);
+    group_receive(&s->group, item);
+    return true;
+}
+
+void shard_node_lost(struct shard *s, node_id node)
+{
+    if (is_running(s))
+        group_node_lost(&s->group, node);
+}
+
+bool shard_beat(struct shard *s)
+{
+    return is_running(s) && group_beat(&s->group);
+}
+
+/* --- steps --- */
+
+static void step_with_state(struct shard *s)
+{
+    bool is_installing = s->group.state_from != 0;
+    checkpoint_step(&s->checkpoint);
+    check_step(&s->check);
+    answer_reads(s);
+    duties_step(&s->duties, s->applier.state);
+    scrub_step(&s->scrub, is_installing || s->turn->stopping_ms);
+    if (!is_installing && !scrub_has_file(&s->scrub) && !lead_is_handing_over(&s->lead))
+        checkpoint_begin(&s->checkpoint);
+}
+
+static void step_running(struct shard *s)
+{
+    reads_step(&s->reads); /* before the tick, at which an idle group falls quiet */
+    group_tick(&s->group);
+    lead_step(&s->lead);
+    reads_step(&s->reads);
+    writes_step(&s->writes);
+    applier_step(&s->applier, s->reads.confirmed.first != NULL);
+    if (applier_state(&s->applier))
+        step_with_state(s);
+    if (s->group.state_from)
+        step_install(s);
+    report_step(&s->report);
+    applier_plan(&s->applier);
+    group_plan(&s->group);
+}
+
+/* A follower's log and state are never done: entries keep coming. */
+static bool has_work_left(const struct shard *s)
+{
+    const struct group *g = &s->group;
+    if (s->writes.flying || s->writes.waiting.first || s->reads.waiting.first ||
+        s->applier.is_lent || !s->applier.is_published || scrub_has_file(&s->scrub) ||
+        s->checkpoint.phase == CHECKPOINT_WRITING || lead_is_handing_over(&s->lead))
+        return true;
+    if (g->role.leader && g->written_seq > g->durable_seq)
+        return true;
+    return !g->state_from && !checkpoint_is_drained(&s->checkpoint);
+}
+
+static void step_stopping(struct shard *s)
+{
+    struct turn *t = s->turn;
+    if (t->now - t->stopping_ms >= STOP_PATIENCE_MS)
+        writes_abandon(&s->writes);
+    s->is_drained = s->phase != SHARD_RUNNING || !has_work_left(s);
+    turn_due_at_tick(t, t->now);
+}
+
+msec_t shard_step(struct shard *s)
+{
+    struct turn *t = s->turn;
+    if (s->is_drained)
+        return TURN_NEVER;
+    t->due = TURN_NEVER;
+    follow_map(s);
+    if (s->phase == SHARD_RUNNING)
+        step_running(s);
+    else if (s->phase == SHARD_LOST)
+        step_lost(s);
+    else if (s->phase == SHARD_DROPPING)
+        step_dropping(s);
+    if (t->stopping_ms)
+        step_stopping(s);
+    return t->due;
+}
+
+bool shard_is_drained(const struct shard *s)
+{
+    return s->is_drained;
+}

@@ -1,0 +1,156 @@
+#include "writes.h"
+
+enum {
+    FLYING_MAX = 4,
+    ENTRY_BYTES = 2 << 20,   /* the request that reaches this ends its entry */
+    BACKLOG_BYTES = 8 << 20, /* committed and not applied: no more is submitted */
+    MEMTABLE_OVERFLOW = 4    /* times the limit: writes are refused until a checkpoint ends */
+};
+
+void writes_add(struct writes *w, struct mail *request)
+{
+    struct turn *t = w->group->turn;
+    if (!w->group->role.leader)
+        turn_redirect(t, request, group_leader(w->group));
+    else if (t->board->disk_full)
+        turn_refuse(t, request, ERR_DISK_FULL, "the node's disk is full");
+    else if (w->applier->memtable_bytes > MEMTABLE_OVERFLOW * t->limits.memtable)
+        turn_refuse(t, request, ERR_BUSY, "a checkpoint is behind");
+    else
+        mails_push(&w->waiting, request);
+}
+
+/* The cluster's time, but never before that of an applied entry. */
+static msec_t entry_time_ms(const struct writes *w)
+{
+    msec_t now = board_time_ms(w->group->turn->board, w->group->turn->now);
+    return now > w->applier->time_ms ? now : w->applier->time_ms;
+}
+
+static bool is_new_day(const struct writes *w, msec_t time_ms)
+{
+    return w->applier->has_schema && clock_day_of_ms(time_ms) > w->applier->today;
+}
+
+bool writes_have_new_day(const struct writes *w)
+{
+    return is_new_day(w, entry_time_ms(w));
+}
+
+static struct batch *begin_entry(struct writes *w)
+{
+    struct batch *b = batch_take(&w->group->turn->spare);
+    msec_t time_ms = entry_time_ms(w);
+    batch_begin_entry(b, time_ms);
+    if (is_new_day(w, time_ms)) /* no spend of a new day may find the lots of the old one */
+        batch_add_own(b, &(struct command){.type = COMMAND_DAY, .today = clock_day_of_ms(time_ms)});
+    return b;
+}
+
+static bool can_submit(const struct writes *w)
+{
+    return w->group->role.leader && w->n_flying < FLYING_MAX && !lead_is_handing_over(w->lead) &&
+           w->applier->backlog_bytes < BACKLOG_BYTES;
+}
+
+static void push_flying(struct writes *w, struct batch *b)
+{
+    struct batch **at = &w->flying;
+    while (*at)
+        at = &(*at)->next;
+    *at = b;
+    w->n_flying++;
+}
+
+static struct batch *pop_flying(struct writes *w)
+{
+    struct batch *b = w->flying;
+    w->flying = b->next;
+    w->n_flying--;
+    b->next = NULL;
+    return b;
+}
+
+/* Takes the batch. */
+static void submit(struct writes *w, struct batch *b)
+{
+    struct group *g = w->group;
+    struct replica_effects effects = {0};
+    struct bytes entry = buf_bytes(&b->entry);
+    b->term = g->role.term;
+    b->submitted_us = g->turn->now_us;
+    if (b->first &&
+        replica_submit(g->replica, group_wake(g), &entry, 1, &b->index, &effects) == ERR_OK)
+        push_flying(w, b);
+    else
+        turn_redirect_batch(g->turn, b, 0);
+    group_perform(g, &effects);
+}
+
+bool writes_propose(struct writes *w, const struct command *commands, size_t n)
+{
+    if (!can_submit(w))
+        return false;
+    struct batch *b = begin_entry(w);
+    for (size_t i = 0; i < n; i++)
+        batch_add_own(b, &commands[i]);
+    submit(w, b);
+    return true;
+}
+
+static void submit_waiting(struct writes *w)
+{
+    struct batch *b = begin_entry(w);
+    struct error err;
+    for (struct mail *m; b->entry.len < ENTRY_BYTES && (m = mails_pop(&w->waiting));) {
+        enum error_code rc = batch_add(b, &m->peer, &m->envelope, &err);
+        if (rc == ERR_OK)
+            mail_free(m);
+        else
+            turn_refuse(w->group->turn, m, rc, err.msg);
+    }
+    submit(w, b);
+}
+
+static node_id other_leader(const struct group *g)
+{
+    return g->role.leader ? 0 : group_leader(g);
+}
+
+static void abandon_flying(struct writes *w)
+{
+    while (w->flying)
+        turn_redirect_batch(w->group->turn, pop_flying(w), other_leader(w->group));
+}
+
+void writes_abandon(struct writes *w)
+{
+    abandon_flying(w);
+    for (struct mail *m; (m = mails_pop(&w->waiting));)
+        turn_redirect(w->group->turn, m, other_leader(w->group));
+}
+
+void writes_step(struct writes *w)
+{
+    struct group *g = w->group;
+    for (struct committed *e = g->committed; e && w->flying; e = e->next) {
+        if (e->index == w->flying->index && e->term == w->flying->term)
+            e->batch = pop_flying(w);
+    }
+    if (!g->role.leader)
+        writes_abandon(w);
+    else if (w->flying && w->flying->term != g->role.term)
+        abandon_flying(w);
+    while (w->waiting.first && can_submit(w))
+        submit_waiting(w);
+    if (w->flying)
+        group_hedge(g, w->flying->submitted_us / 1000);
+    else if (w->waiting.first)
+        turn_due_at_tick(g->turn, g->turn->now);
+}
+
+void writes_close(struct writes *w)
+{
+    mails_free(&w->waiting);
+    batch_free(w->flying);
+}

@@ -1,0 +1,32 @@
+/* A leader's writes, from the request to the commit. All requests that wait become one log entry; a
+ * few entries are in flight at a time. */
+#ifndef SHARD_WRITES_H
+#define SHARD_WRITES_H
+
+#include "applier.h"
+#include "lead.h"
+
+/* Zero it, and set the first three. */
+struct writes {
+    struct group *group;
+    const struct lead *lead;
+    const struct applier *applier;
+    struct mails waiting;
+    struct batch *flying; /* submitted, in log order */
+    size_t n_flying;
+};
+
+/* Takes a SHARD_WRITE. */
+void writes_add(struct writes *w, struct mail *request);
+/* Gives the group's committed entries their batches, refuses the batches that were lost in an
+ * election, and submits the requests that wait. */
+void writes_step(struct writes *w);
+/* Submits commands of the shard's own. False: not now. */
+bool writes_propose(struct writes *w, const struct command *commands, size_t n);
+/* True: the next entry will begin with a new day. */
+bool writes_have_new_day(const struct writes *w);
+/* The outcome of in-flight batches is unknown; clients must retry. */
+void writes_abandon(struct writes *w);
+void writes_close(struct writes *w);
+
+#endif

@@ -1,0 +1,165 @@
+#include <state/batch.h>
+
+#include <base/alloc.h>
+
+#include <stdlib.h>
+
+enum {
+    ARENA_MAX = 1 << 30,   /* the decoded commands of one entry */
+    SPARE_BYTES = 4 << 20, /* that a spare batch holds on to */
+    SPARES_MAX = 16,
+    ANSWER_MAX = 48 << 20, /* links end at MESSAGE_SIZE_MAX */
+    SLOW_AT = 8            /* offset of the flag in an entry */
+};
+
+static void free_answers(struct batch *b)
+{
+    for (struct batch_request *q = b->first; q; q = q->next)
+        buf_free(&q->answer);
+}
+
+struct batch *batch_take(struct batch **spare)
+{
+    struct batch *b = *spare;
+    if (b) {
+        *spare = b->next;
+    } else {
+        b = zalloc_or_abort(sizeof *b);
+        arena_init(&b->arena, ARENA_MAX);
+    }
+    b->last = &b->first;
+    b->n_commands = 0;
+    b->next = NULL;
+    return b;
+}
+
+void batch_give(struct batch **spare, struct batch *b)
+{
+    b->n_spares = *spare ? (*spare)->n_spares + 1 : 1;
+    b->next = NULL;
+    if (b->n_spares > SPARES_MAX) {
+        batch_free(b);
+        return;
+    }
+    free_answers(b);
+    b->first = NULL;
+    arena_reset(&b->arena);
+    arena_shrink(&b->arena, SPARE_BYTES);
+    buf_reset(&b->entry);
+    if (b->entry.cap > SPARE_BYTES)
+        buf_free(&b->entry);
+    b->next = *spare;
+    *spare = b;
+}
+
+void batch_free(struct batch *b)
+{
+    for (struct batch *next; b; b = next) {
+        next = b->next;
+        free_answers(b);
+        arena_close(&b->arena);
+        buf_free(&b->entry);
+        free(b);
+    }
+}
+
+void batch_begin_entry(struct batch *b, msec_t time_ms)
+{
+    buf_put_u64(&b->entry, (uint64_t)time_ms);
+    buf_put_u8(&b->entry, 0);
+}
+
+static bool is_slow(enum command_type type)
+{
+    return type == COMMAND_SCHEMA || type == COMMAND_SEGMENT_DEFINE ||
+           type == COMMAND_SEGMENT_DROP || type == COMMAND_SEGMENT_SYNC || type == COMMAND_DAY ||
+           type == COMMAND_WATCH_START;
+}
+
+static enum error_code decode(struct arena *arena, const struct envelope *e,
+                              struct batch_request *q, struct error *err)
+{
+    struct bytes body = arena_copy(arena, e->body);
+    if (e->body.len && !body.data)
+        return error_set(err, ERR_NOMEM, "request");
+    enum error_code rc = command_decode(body, e->items, arena, &q->commands, &q->n, err);
+    for (size_t i = 0; rc == ERR_OK && i < q->n; i++) {
+        enum command_type type = q->commands[i].type;
+        if (command_is_read(type) != (e->type == MESSAGE_SHARD_READ) || type >= COMMAND_COUNT)
+            rc = error_set(err, ERR_MALFORMED, "command %zu does not belong into this message", i);
+    }
+    return rc;
+}
+
+static void put_in_entry(struct batch *b, const struct envelope *e, const struct batch_request *q)
+{
+    buf_put_u32(&b->entry, e->items);
+    buf_put_bytes(&b->entry, e->body);
+    for (size_t i = 0; i < q->n; i++) {
+        if (is_slow(q->commands[i].type))
+            b->entry.data[SLOW_AT] = 1;
+    }
+}
+
+enum error_code batch_add(struct batch *b, const struct peer *from, const struct envelope *e,
+                          struct error *err)
+{
+    struct batch_request *q = arena_zalloc(&b->arena, sizeof *q);
+    if (!q)
+        return error_set(err, ERR_NOMEM, "request");
+    enum error_code rc = decode(&b->arena, e, q, err);
+    if (rc != ERR_OK)
+        return rc;
+    q->is_own = !from;
+    if (from)
+        q->peer = *from;
+    q->envelope = *e;
+    q->envelope.body = bytes_of(NULL, 0);
+    (void)envelope_begin(&q->answer);
+    *b->last = q;
+    b->last = &q->next;
+    b->n_commands += q->n;
+    if (e->type == MESSAGE_SHARD_WRITE)
+        put_in_entry(b, e, q);
+    return ERR_OK;
+}
+
+/* It goes through the codec, so that the leader applies exactly the command that others read. */
+void batch_add_own(struct batch *b, const struct command *c)
+{
+    struct buf body = {0};
+    struct error err;
+    command_encode(c, &body);
+    struct envelope e = {.type = MESSAGE_SHARD_WRITE, .items = 1, .body = buf_bytes(&body)};
+    (void)batch_add(b, NULL, &e, &err); /* else it is proposed again */
+    buf_free(&body);
+}
+
+/* A reply that would make the message too long becomes BUSY: every command may be repeated. */
+void batch_put_reply(struct batch_request *q, const struct reply *r)
+{
+    static const struct reply again = {.status = REPLY_ERROR, .error = ERR_BUSY};
+    size_t before = q->answer.len;
+    reply_encode(r, &q->answer);
+    if (before > ENVELOPE_SIZE && q->answer.len > ANSWER_MAX) {
+        q->answer.len = before;
+        reply_encode(&again, &q->answer);
+    }
+}
+
+bool entry_open(struct bytes entry, struct entry_reader *out)
+{
+    out->r = reader_of(entry);
+    out->time_ms = (msec_t)reader_u64(&out->r);
+    out->is_slow = reader_u8(&out->r) != 0;
+    return out->r.ok;
+}
+
+bool entry_next(struct entry_reader *r, uint32_t *items, struct bytes *body)
+{
+    if (!r->r.ok || reader_left(&r->r) == 0)
+        return false;
+    *items = reader_u32(&r->r);
+    *body = reader_bytes(&r->r);
+    return r->r.ok;
+}

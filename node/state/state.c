@@ -1,0 +1,332 @@
+#include <state/state.h>
+
+#include <base/alloc.h>
+#include <index/watch.h>
+#include <segment/catalogue.h>
+
+#include <stdlib.h>
+#include <time.h>
+
+enum {
+    HINT_FAR = 8, /* the rows of the command so far ahead are prefetched */
+    HINT_NEAR = 4,
+    WATCH_TEXTS_MAX = 16 << 20,
+    NAP_NS = 1000000
+};
+
+void committed_free(struct committed *e)
+{
+    for (struct committed *next; e; e = next) {
+        next = e->next;
+        batch_free(e->batch);
+        free(e);
+    }
+}
+
+/* --- the segment index follows the machine --- */
+
+static void on_change(void *ctx, const struct index_op *op)
+{
+    struct state *s = ctx;
+    if (s->applied >= s->index_loaded)
+        index_apply(s->index, op);
+}
+
+static void fill_index(struct state *s, const char *why)
+{
+    if (s->applied > 0)
+        log_event(s->options.log, LOG_LEVEL_WARN, "index_rebuild", "shard=%u why=\"%s\"",
+                  s->options.shard, why);
+    s->index_loaded = s->applied;
+    s->watch_generation = 0;
+    s->index_today = 0;
+    machine_rebuild(s->machine, on_change, s);
+}
+
+/* The windows of saved segments are kept at write time. Those beyond the bound are added up when a
+ * query needs them. */
+static void set_windows(struct state *s)
+{
+    struct index_window windows[INDEX_WINDOWS_MAX];
+    const struct catalogue *c = s->catalogue;
+    struct error err;
+    size_t n = 0;
+    for (size_t i = 0; i < c->n; i++) {
+        if (c->entries[i].code == ERR_OK)
+            n = index_windows_of(segment_expr(c->entries[i].segment), windows, n,
+                                 INDEX_WINDOWS_MAX);
+    }
+    if (index_set_windows(s->index, windows, n, &err) != ERR_OK)
+        log_event(s->options.log, LOG_LEVEL_WARN, "windows_not_kept", "shard=%u text=\"%s\"",
+                  s->options.shard, err.msg);
+}
+
+static void set_watches(struct state *s)
+{
+    struct index_watch list[INDEX_WATCHES_MAX];
+    struct arena texts;
+    arena_init(&texts, WATCH_TEXTS_MAX);
+    index_set_watches(s->index, list, machine_watched(s->machine, &texts, list));
+    arena_close(&texts);
+    s->watch_generation = machine_watch_generation(s->machine);
+}
+
+static void end_index_entry(struct state *s, msec_t time_ms)
+{
+    if (s->index_today != machine_today(s->machine)) {
+        s->index_today = machine_today(s->machine);
+        index_expire(s->index, s->index_today);
+        index_set_today(s->index, s->index_today);
+    }
+    if (s->watch_generation != machine_watch_generation(s->machine))
+        set_watches(s);
+    index_end_entry(s->index, s->applied, time_ms);
+}
+
+/* Running queries have deadlines, and new ones wait. */
+static void wait_for_queries(void)
+{
+    (void)nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
+}
+
+static void tell_schema(const struct state *s, const struct schema_version *v)
+{
+    if (v && s->options.on_schema)
+        s->options.on_schema(s->options.ctx, v);
+}
+
+static void follow_schema(struct state *s)
+{
+    enum index_followed done;
+    while ((done = index_follow_schema(s->index, machine_schema(s->machine))) == INDEX_IN_USE)
+        wait_for_queries();
+    if (done == INDEX_EMPTIED)
+        fill_index(s, "the schema changed");
+}
+
+static void follow_catalogue(struct state *s)
+{
+    struct catalogue *now = machine_catalogue(s->machine), *was = s->catalogue;
+    if (now == was)
+        return;
+    if (now->schema != was->schema) {
+        tell_schema(s, now->schema);
+        follow_schema(s);
+    }
+    (void)catalogue_keep(now);
+    (void)pthread_mutex_lock(&s->catalogue_lock);
+    s->catalogue = now;
+    (void)pthread_mutex_unlock(&s->catalogue_lock);
+    catalogue_drop(was);
+    set_windows(s);
+}
+
+struct catalogue *state_catalogue(struct state *s)
+{
+    (void)pthread_mutex_lock(&s->catalogue_lock);
+    struct catalogue *c = catalogue_keep(s->catalogue);
+    (void)pthread_mutex_unlock(&s->catalogue_lock);
+    return c;
+}
+
+/* --- opening --- */
+
+static enum error_code new_index(struct state *s, struct error *err)
+{
+    index_free(s->index);
+    s->index = index_new(machine_schema(s->machine));
+    if (!s->index)
+        return error_set(err, ERR_NOMEM, "index");
+    index_set_watch_events(s->index, s->options.watch_events);
+    return ERR_OK;
+}
+
+static enum error_code load_index(struct state *s, const char *path, struct error *err)
+{
+    enum error_code rc = path ? new_index(s, err) : error_set(err, ERR_NOT_FOUND, "no file");
+    if (rc == ERR_OK)
+        rc = index_load(s->index, path, s->options.slots->cluster_id, s->options.shard, 0, err);
+    if (rc != ERR_OK)
+        return rc;
+    s->index_loaded = index_applied(s->index);
+    return s->index_loaded < s->applied ? error_set(err, ERR_MISMATCH, "older than the state") : rc;
+}
+
+static enum error_code open_index(struct state *s, const char *path, struct error *err)
+{
+    struct error why;
+    if (load_index(s, path, &why) != ERR_OK) {
+        if (new_index(s, err) != ERR_OK)
+            return ERR_NOMEM;
+        fill_index(s, why.msg);
+        end_index_entry(s, 0);
+    }
+    set_windows(s);
+    (void)index_publish(s->index);
+    return store_error(s->store, err);
+}
+
+enum error_code state_open(const struct state_options *o, struct store *store,
+                           const char *index_path, struct state **out, struct error *err)
+{
+    struct state *s = zalloc_or_abort(sizeof *s);
+    struct machine_options machine = {
+        .store = store, .map = o->slots, .shard = o->shard, .emit = on_change, .emit_ctx = s};
+    s->options = *o;
+    s->store = store;
+    s->applied = s->erased_at = store_durable_index(store);
+    (void)pthread_mutex_init(&s->catalogue_lock, NULL);
+    enum error_code rc = machine_open(&machine, &s->machine, err);
+    if (rc == ERR_OK) {
+        s->catalogue = catalogue_keep(machine_catalogue(s->machine));
+        s->merging = machine_in_flight(s->machine);
+        tell_schema(s, s->catalogue->schema);
+        rc = open_index(s, index_path, err);
+    }
+    *out = rc == ERR_OK ? s : NULL;
+    if (rc != ERR_OK)
+        state_close(s);
+    return rc;
+}
+
+void state_close(struct state *s)
+{
+    if (!s)
+        return;
+    index_free(s->index); /* it borrows the machine's schema */
+    if (s->catalogue)
+        catalogue_drop(s->catalogue);
+    if (s->machine)
+        machine_close(s->machine);
+    store_close(s->store);
+    (void)pthread_mutex_destroy(&s->catalogue_lock);
+    free(s);
+}
+
+/* --- applying --- */
+
+enum error_code state_error(const struct state *s, struct error *err)
+{
+    enum error_code rc = store_error(s->store, err);
+    return rc != ERR_OK ? rc : machine_error(s->machine, err);
+}
+
+static void prefetch(struct state *s, const struct command *c, enum store_hint store,
+                     enum index_hint index)
+{
+    machine_prefetch(s->machine, c, store);
+    if (c->profile)
+        index_prefetch(s->index, c->profile, index);
+}
+
+static void apply_request(struct state *s, msec_t time_ms, struct batch_request *q,
+                          struct arena *arena)
+{
+    for (size_t i = 0; i < q->n; i++) {
+        struct reply reply = {0};
+        if (i + HINT_FAR < q->n)
+            prefetch(s, &q->commands[i + HINT_FAR], STORE_HINT_FIRST, INDEX_HINT_FIRST);
+        if (i + HINT_NEAR < q->n)
+            prefetch(s, &q->commands[i + HINT_NEAR], STORE_HINT_SECOND, INDEX_HINT_SECOND);
+        machine_apply(s->machine, time_ms, &q->commands[i], arena, &reply);
+        follow_catalogue(s);
+        if (!q->is_own)
+            batch_put_reply(q, &reply);
+    }
+}
+
+/* False: the entry is damaged. */
+static bool apply_requests(struct state *s, struct entry_reader *r, struct batch *decoded,
+                           struct arena *scratch)
+{
+    struct batch_request stored = {.is_own = true};
+    struct bytes body;
+    uint32_t items;
+    if (decoded) {
+        for (struct batch_request *q = decoded->first; q; q = q->next)
+            apply_request(s, r->time_ms, q, scratch);
+        return true;
+    }
+    while (entry_next(r, &items, &body)) {
+        if (command_decode(body, items, scratch, &stored.commands, &stored.n, NULL) != ERR_OK)
+            return false;
+        apply_request(s, r->time_ms, &stored, scratch);
+    }
+    return r->r.ok;
+}
+
+static void mark(struct state *s)
+{
+    static const unsigned BITS[STATUS_MARKS] = {0, 6, 10, 14};
+    for (size_t i = 0; i < STATUS_MARKS; i++) {
+        if (s->applied % (UINT64_C(1) << BITS[i]) == 0)
+            s->marks[i] = (struct status_mark){s->applied, machine_digest(s->machine)};
+    }
+}
+
+enum error_code state_apply(struct state *s, struct committed *e, struct arena *scratch,
+                            struct error *err)
+{
+    struct entry_reader r = {.time_ms = 0};
+    uint64_t erasures = machine_erasures(s->machine);
+    if (e->len > 0) {
+        arena_reset(scratch);
+        if (!entry_open(bytes_of(e->data, e->len), &r) || !apply_requests(s, &r, e->batch, scratch))
+            return error_set(err, ERR_MALFORMED, "log entry %llu does not decode",
+                             (unsigned long long)e->index);
+        machine_end_entry(s->machine);
+    }
+    s->applied = e->index;
+    mark(s);
+    if (machine_erasures(s->machine) != erasures)
+        s->erased_at = e->index;
+    atomic_store_explicit(&s->merging, machine_in_flight(s->machine), memory_order_release);
+    if (s->applied > s->index_loaded)
+        end_index_entry(s, r.time_ms);
+    return state_error(s, err);
+}
+
+enum error_code state_apply_all(struct state *s, struct committed *list, struct error *err)
+{
+    struct arena scratch;
+    enum error_code rc = ERR_OK;
+    arena_init(&scratch, 0);
+    for (struct committed *e = list; e && rc == ERR_OK; e = e->next)
+        rc = state_apply(s, e, &scratch, err);
+    arena_close(&scratch);
+    while (rc == ERR_OK && !index_publish(s->index))
+        wait_for_queries();
+    return rc;
+}
+
+void state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
+                struct reply *out)
+{
+    struct index_stats index;
+    machine_read(s->machine, time_ms, c, arena, out);
+    struct shard_stats *stats = out->stats ? arena_alloc(arena, sizeof *stats) : NULL;
+    if (!stats)
+        return;
+    index_get_stats(s->index, &index);
+    *stats = *out->stats;
+    stats->applied = s->applied;
+    stats->disk_bytes = store_disk_bytes(s->store);
+    stats->memtable_bytes = store_active_bytes(s->store);
+    stats->index_bytes = index.bytes;
+    stats->index_members = index.members;
+    stats->kernels = bytes_of_str(index_kernels());
+    out->stats = stats;
+}
+
+bool state_add_finding(struct reply *r, const char *text, struct arena *arena)
+{
+    struct count_row *rows = arena_zalloc(arena, (r->n_counts + 1) * sizeof *rows);
+    if (!rows)
+        return false;
+    if (r->n_counts > 0)
+        memcpy(rows, r->counts, r->n_counts * sizeof *rows);
+    rows[r->n_counts].value = arena_copy(arena, bytes_of_str(text));
+    rows[r->n_counts++].members = 1;
+    r->counts = rows;
+    return true;
+}

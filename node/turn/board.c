@@ -1,0 +1,156 @@
+#include <turn/board.h>
+
+#include <base/alloc.h>
+
+#include <stddef.h>
+#include <stdlib.h>
+
+static const msec_t TIME_UNKNOWN = INT64_MIN;
+
+struct board_map {
+    struct cluster_map map; /* first: holders know only its address */
+    _Atomic unsigned refs;
+};
+
+static void lock(struct board *b)
+{
+    (void)pthread_mutex_lock(&b->lock);
+}
+
+static void unlock(struct board *b)
+{
+    (void)pthread_mutex_unlock(&b->lock);
+}
+
+void board_init(struct board *b)
+{
+    (void)pthread_mutex_init(&b->lock, NULL);
+    b->shards = zalloc_or_abort(b->slots->n_shards * sizeof *b->shards);
+    b->time_ahead = TIME_UNKNOWN;
+    b->pace.deadline_ms = (msec_t)b->config->scrub_seconds * 1000;
+}
+
+static void release(struct board_map *m)
+{
+    if (m && atomic_fetch_sub_explicit(&m->refs, 1, memory_order_acq_rel) == 1)
+        free(m);
+}
+
+void board_close(struct board *b)
+{
+    release(b->map);
+    free(b->shards);
+    (void)pthread_mutex_destroy(&b->lock);
+}
+
+void board_put_map(struct board *b, const struct cluster_map *map)
+{
+    struct board_map *next = alloc_or_abort(sizeof *next);
+    atomic_init(&next->refs, 1);
+    next->map = *map;
+    lock(b);
+    struct board_map *was = b->map;
+    b->map = next;
+    b->epoch = map->epoch;
+    unlock(b);
+    release(was);
+}
+
+const struct cluster_map *board_hold_map(struct board *b)
+{
+    lock(b);
+    struct board_map *m = b->map;
+    if (m)
+        atomic_fetch_add_explicit(&m->refs, 1, memory_order_relaxed);
+    unlock(b);
+    return m ? &m->map : NULL;
+}
+
+void board_release_map(const struct cluster_map *map)
+{
+    union {
+        const struct cluster_map *held;
+        struct board_map *whole;
+    } at = {map};
+    release(at.whole);
+}
+
+void board_put_members(struct board *b, const struct members *m)
+{
+    lock(b);
+    memcpy(&b->members, m, offsetof(struct members, list) + m->n * sizeof *m->list);
+    unlock(b);
+}
+
+folder_id board_folder_of(struct board *b, node_id node)
+{
+    lock(b);
+    const struct member *m = members_find(&b->members, node);
+    folder_id folder = m ? m->folder : 0;
+    unlock(b);
+    return folder;
+}
+
+folder_id board_founder_of(struct board *b, node_id node)
+{
+    lock(b);
+    const struct member *m = members_find(&b->members, node);
+    folder_id folder = m && b->members.state == MEMBERS_FOUNDER ? m->founder : 0;
+    unlock(b);
+    return folder;
+}
+
+msec_t board_time_ms(struct board *b, msec_t now)
+{
+    msec_t ahead = b->time_ahead;
+    return ahead == TIME_UNKNOWN ? 0 : now + ahead;
+}
+
+static void copy_report(struct shard_report *to, const struct shard_report *from)
+{
+    memcpy(to, from,
+           offsetof(struct shard_report, members) + from->status.n_members * sizeof *from->members);
+}
+
+void board_put_report(struct board *b, shard_id shard, msec_t now, const struct shard_report *r)
+{
+    lock(b);
+    b->shards[shard].reported_ms = r ? now : 0;
+    if (r)
+        copy_report(&b->shards[shard].report, r);
+    unlock(b);
+}
+
+bool board_read_report(struct board *b, shard_id shard, msec_t now, struct shard_report *out)
+{
+    lock(b);
+    msec_t reported_ms = b->shards[shard].reported_ms;
+    copy_report(out, &b->shards[shard].report);
+    unlock(b);
+    out->status.said_ms = now > reported_ms ? now - reported_ms : 0;
+    out->status.members = out->members;
+    out->status.damage = bytes_of_str(out->damage);
+    return reported_ms != 0;
+}
+
+bool board_take_scrub_turn(struct board *b, msec_t since, msec_t now)
+{
+    lock(b);
+    bool is_taken = pace_take(&b->pace, since, now);
+    unlock(b);
+    return is_taken;
+}
+
+void board_give_scrub_turn(struct board *b)
+{
+    lock(b);
+    pace_give(&b->pace);
+    unlock(b);
+}
+
+void board_charge_scrub(struct board *b, msec_t work_ms, msec_t now)
+{
+    lock(b);
+    pace_charge(&b->pace, work_ms, now);
+    unlock(b);
+}

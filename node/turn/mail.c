@@ -1,0 +1,101 @@
+#include <turn/mail.h>
+
+#include <base/alloc.h>
+
+#include <stdlib.h>
+
+struct mail *mail_new(enum mail_kind kind)
+{
+    struct mail *m = alloc_or_abort(sizeof *m); /* calloc bypasses glibc's per-thread cache */
+    *m = (struct mail){.kind = kind};
+    return m;
+}
+
+void mail_free(struct mail *m)
+{
+    if (!m)
+        return;
+    if (m->opening) {
+        buf_free(&m->opening->first_entry);
+        replica_close(m->opening->replica);
+        free(m->opening);
+    }
+    buf_free(&m->bytes);
+    committed_free(m->committed);
+    free(m->entries);
+    free(m->error);
+    free(m);
+}
+
+static struct mail *of_message(enum mail_kind kind, const struct envelope *e, struct buf *message)
+{
+    struct mail *m = mail_new(kind);
+    envelope_finish(message, 0, e);
+    m->bytes = *message;
+    *message = (struct buf){0};
+    return m;
+}
+
+struct mail *mail_answer(const struct peer *to, const struct envelope *e, struct buf *message)
+{
+    struct mail *m = of_message(MAIL_ANSWER, e, message);
+    m->peer = *to;
+    return m;
+}
+
+struct mail *mail_to_node(node_id node, const struct envelope *e, struct buf *message)
+{
+    struct mail *m = of_message(MAIL_SEND, e, message);
+    m->node = node;
+    return m;
+}
+
+struct mail *mail_error(const struct peer *to, const struct envelope *asked, uint64_t epoch,
+                        enum error_code code, const char *text, node_id leader)
+{
+    struct buf message = {0};
+    struct envelope e = {.type = MESSAGE_ERROR,
+                         .shard = asked->shard,
+                         .epoch = epoch,
+                         .request_id = asked->request_id,
+                         .items = leader};
+    (void)envelope_begin(&message);
+    wire_error_encode(code, text, &message);
+    return mail_answer(to, &e, &message);
+}
+
+void mails_push(struct mails *q, struct mail *m)
+{
+    m->next = NULL;
+    mails_append(q, &(struct mails){m, m});
+}
+
+struct mail *mails_pop(struct mails *q)
+{
+    struct mail *m = q->first;
+    if (!m)
+        return NULL;
+    q->first = m->next;
+    if (!q->first)
+        q->last = NULL;
+    m->next = NULL;
+    return m;
+}
+
+void mails_append(struct mails *to, struct mails *from)
+{
+    if (!from->first)
+        return;
+    if (to->last)
+        to->last->next = from->first;
+    else
+        to->first = from->first;
+    to->last = from->last;
+    *from = (struct mails){0};
+}
+
+void mails_free(struct mails *q)
+{
+    for (struct mail *m; (m = mails_pop(q));)
+        mail_free(m);
+}
