@@ -2,6 +2,7 @@
 
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/select.h>
 #include <time.h>
 
@@ -167,6 +168,12 @@ static void send_what_is_due(struct drive *d, usec_t now)
     }
 }
 
+static struct timespec timespec_of(usec_t us)
+{
+    return (struct timespec){.tv_sec = (time_t)(us / 1000000),
+                             .tv_nsec = (long)(us % 1000000) * 1000};
+}
+
 /* Requests are due at microseconds and oneid_poll waits in milliseconds. */
 static void wait_until(struct drive *d, usec_t due)
 {
@@ -180,19 +187,27 @@ static void wait_until(struct drive *d, usec_t due)
     fd_set readable;
     FD_ZERO(&readable);
     FD_SET(fd, &readable);
-    struct timespec t = {.tv_sec = (time_t)(gap / 1000000),
-                         .tv_nsec = (long)(gap % 1000000) * 1000};
+    struct timespec t = timespec_of(gap);
     pselect(fd + 1, &readable, NULL, NULL, &t, NULL);
+}
+
+static void sleep_until(usec_t due)
+{
+    usec_t gap = due - clock_mono_us();
+    struct timespec t = timespec_of(gap);
+    if (gap > 0)
+        (void)nanosleep(&t, NULL);
 }
 
 static void turn(struct drive *d)
 {
     enum { WAIT_MS = 50 };
-    if (d->o->rate <= 0 || d->ended || !d->free) {
+    bool is_blocked = !d->free || d->ready != OP_KINDS;
+    if (d->o->rate <= 0 || d->ended || is_blocked)
         oneid_poll(d->client, WAIT_MS);
-        return;
-    }
-    if (oneid_poll(d->client, 0) == 0)
+    else if (d->in_flight == 0)
+        sleep_until(due_at(d, 0));
+    else if (oneid_poll(d->client, 0) == 0)
         wait_until(d, due_at(d, 0));
 }
 
@@ -266,6 +281,8 @@ static bool open_slots(struct drive *d)
 
 static bool run(struct drive *d)
 {
+    /* By default Linux ends a sleep up to 50 us late, which an open loop would count as latency. */
+    (void)prctl(PR_SET_TIMERSLACK, 1UL);
     wait_for_start(d);
     d->began = d->measure_from = clock_mono_us();
     d->measure->began_ms = d->measure->from_ms = clock_wall_ms();

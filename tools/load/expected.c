@@ -151,7 +151,7 @@ enum error_code samples_write(const char *path, const struct gen_model *m, uint6
         n = all;
     bool ok = true;
     for (uint64_t i = 0; i < n && ok; i++)
-        ok = write_sample(f.out, m, (uint64_t)((double)i / (double)n * (double)all), &scratch);
+        ok = write_sample(f.out, m, (uint64_t)((double)all / (double)n * (double)i), &scratch);
     buf_free(&scratch);
     if (ok)
         return whole_file_keep(&f, err);
