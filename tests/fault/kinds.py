@@ -3,7 +3,7 @@ import json
 import signal
 import time
 
-from world import CLOCK_NODE, DISK_NODE, HOSTS, ROUTERS
+from world import CLOCK_NODE, DISK_NODES, HOSTS, ROUTERS
 
 
 def some_node(w):
@@ -136,11 +136,22 @@ def slow(w):
 
 
 def disk(w):
-    """The disk of a node is full for a while."""
-    w.say(f"node-{DISK_NODE}{'' if DISK_NODE in w.cluster.members else ' (not in the cluster)'}")
-    w.cluster.fill_disk()
+    """The disk of a node is full until its log has used up the preallocated segments, and for a while after that.
+
+    The run fails if the node never reports a full log."""
+    c = w.cluster
+    node = w.rng.choice([n for n in DISK_NODES if n in c.members])
+
+    def is_full():
+        c.fill_disk(node)  # again, because the node deletes dead segments
+        return c.is_log_full(node)
+
+    c.fill_disk(node)
+    began = time.monotonic()
+    c.wait(is_full, f"the log of node {node} is full")
+    w.say(f"node-{node} full after {time.monotonic() - began:.1f} s")
     pause(w, 2, 6)
-    w.cluster.free_disk()
+    c.free_disk(node)
 
 
 def clock(w):

@@ -11,7 +11,8 @@ from harness import BIN, Cluster, with_clock, write_clock  # noqa: E402
 
 NODES, ROUTERS, SHARDS = 3, 2, 6
 SPARE = NODES + 1  # a node that the cluster begins without
-DISK_NODE, CLOCK_NODE = 3, 2  # the ones with a small disk, and with a clock that can be set
+DISK_NODES = (3, 4)  # have a small disk; at most one of them is the spare
+CLOCK_NODE = 2  # has a clock that can be set
 DISK_MB = 2048  # hundreds of rounds fill 512 with logs and states
 HOSTS = [f"node-{i + 1}" for i in range(SPARE)] + [f"router-{i + 1}" for i in range(ROUTERS)] + ["client"]
 
@@ -69,10 +70,10 @@ class FaultCluster(Cluster):
         self.clock_library = clock_library
         self.clock_file = os.path.join(folder, "clock")
         self.set_clock(0)
-        if small_disk:
-            os.makedirs(self.node_folder(DISK_NODE), mode=0o700)
+        for node in DISK_NODES if small_disk else ():
+            os.makedirs(self.node_folder(node), mode=0o700)
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MB}m,mode=0700", "tmpfs",
-                            self.node_folder(DISK_NODE)], check=True)
+                            self.node_folder(node)], check=True)
 
     def is_of_other(self, line, nodes):
         """Is that the line of a node that is none of these?"""
@@ -111,9 +112,9 @@ class FaultCluster(Cluster):
     def set_clock(self, seconds):
         write_clock(self.clock_file, seconds)
 
-    def fill_disk(self):
+    def fill_disk(self, node):
         """Leaves nothing free on the small disk; the file that does it is removed by free_disk."""
-        with open(os.path.join(self.node_folder(DISK_NODE), "filler"), "wb", buffering=0) as f:
+        with open(os.path.join(self.node_folder(node), "filler"), "ab", buffering=0) as f:
             for size in (1 << 20, 4096):
                 try:
                     while f.write(b"\0" * size) > 0:
@@ -121,8 +122,13 @@ class FaultCluster(Cluster):
                 except OSError:
                     pass
 
-    def free_disk(self):
-        os.remove(os.path.join(self.node_folder(DISK_NODE), "filler"))
+    def is_log_full(self, node):
+        """Whether the node reports that it cannot write its log."""
+        out = self.ctl("status", "--json", "--deadline", "2000", check=False).stdout
+        return bool(out) and any(n["node"] == node and n.get("disk_full") for n in json.loads(out)["nodes"])
+
+    def free_disk(self, node):
+        os.remove(os.path.join(self.node_folder(node), "filler"))
 
     def wipe(self, key):
         folder = self.node_folder(int(key.split("-")[1]))
@@ -138,7 +144,8 @@ class FaultCluster(Cluster):
         return ended
 
     def unmount(self):
-        subprocess.run(["umount", "-l", self.node_folder(DISK_NODE)], check=False, capture_output=True)
+        for node in DISK_NODES:
+            subprocess.run(["umount", "-l", self.node_folder(node)], check=False, capture_output=True)
 
     def remove(self):
         self.unmount()
