@@ -3,7 +3,8 @@ add_executable(index_bench index_bench.c)
 target_link_libraries(index_bench PRIVATE oneid_warnings oneid_test_support oneid_index oneid_segment oneid_cluster Threads::Threads)
 
 # The measuring clients. Those of the peers are built where the peer's library is (tools/packages bench).
-add_library(oneid_bench_common STATIC clients/common.c)
+add_library(oneid_bench_common STATIC clients/common.c clients/pace.c)
+set_source_files_properties(clients/pace.c clients/floor.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll, O_DIRECT
 target_include_directories(oneid_bench_common PUBLIC clients)
 target_link_libraries(oneid_bench_common PRIVATE oneid_warnings)
 
@@ -15,9 +16,11 @@ function(oneid_bench_client system)
 endfunction()
 
 oneid_bench_client(oneid oneid_client m)
+oneid_bench_client(floor)
 pkg_check_modules(LIBPQ QUIET IMPORTED_TARGET libpq)
 if(LIBPQ_FOUND)
     oneid_bench_client(postgresql PkgConfig::LIBPQ Threads::Threads)
+    oneid_bench_client(postgresql_single PkgConfig::LIBPQ oneid_gen)
 endif()
 pkg_check_modules(HIREDIS QUIET IMPORTED_TARGET hiredis)
 if(HIREDIS_FOUND)

@@ -20,7 +20,7 @@ except ImportError:
     print("skipped: Debian's package python3-numpy is not installed")
     sys.exit(77)
 
-from lib import dataset, members, questions, suite_rejoin, suite_scale, truth, workload  # noqa: E402
+from lib import dataset, members, questions, single, suite_hands, suite_rejoin, suite_scale, truth, workload  # noqa: E402
 from lib.rows import Rows, Sample, ratio, table_of  # noqa: E402
 from lib.system import Answer  # noqa: E402
 
@@ -170,6 +170,28 @@ class RejoinTest(unittest.TestCase):
                 self.assertFalse(self.votes(**other))
 
 
+class HandsTest(unittest.TestCase):
+    def test_only_the_window_is_counted(self):
+        script = """   7  10.000000: NR 0 (3, 0)
+                       7  10.600000: NR 0 (3, 0)
+                       8  10.700000: prev_comm=a b prev_pid=9 prev_prio=120 prev_state=R+ ==> next_comm=c
+                       7  11.400000: prev_comm=a prev_pid=7 prev_prio=120 prev_state=D ==> next_comm=c
+                       7  11.600000: NR 0 (3, 0)"""
+        self.assertEqual(suite_hands.count(script, {"0": "read"}, 1), {7: {"read": 1, suite_hands.SLEEPS: 1}, 8: {suite_hands.PREEMPTIONS: 1}})
+
+    def test_idle_counts_are_subtracted(self):
+        busy, idle = {7: {"read": 25}, 8: {"read": 45}}, {7: {"read": 5}, 8: {"read": 5}}
+        self.assertEqual(suite_hands.per_request(busy, idle, [7, 8], 10), {"read": 3})
+
+
+class SingleTest(unittest.TestCase):
+    def test_an_event_too_many_is_noticed(self):
+        programs = os.environ["ONEID_BIN"]
+        with tempfile.TemporaryDirectory() as folder, self.assertRaisesRegex(truth.Mismatch, r"events \d+ instead of"):
+            with single.running(single.Shipped(programs, f"{folder}/oneid"), single.Population(programs, folder, PERSONS)) as system:
+                subprocess.run(system.command("update", "--requests", 1), check=True, capture_output=True)
+
+
 class RunTest(unittest.TestCase):
     """The whole of it on next to no data."""
 
@@ -198,6 +220,16 @@ class RunTest(unittest.TestCase):
         self.expect(names, "ingest of JSON lines", "ingest from memory", "profile by identity, 1 in flight", "segment, ten terms",
                     "100 saved segments", "import of", "memory of the index", "disk", "restart to serving after kill -9",
                     "ingest beside 20 counts a second", "a node without its folder", "  ingest meanwhile", "300 members that name one phone", "  events of that person", "index alone")
+
+    def test_single_gives_rows(self):
+        names = self.run_bench("--only", "single", "--parts", "events", "floor")
+        self.expect(names, "100 events/s one by one")
+
+    @unittest.skipUnless(os.environ.get("ONEID_TEST_LONG"), "in tools/test all only")
+    def test_all_parts_of_single_and_hands_give_rows(self):
+        names = self.run_bench("--only", "single", "--only", "hands")
+        self.expect(names, "100 events/s one by one, 1 s, p99: 8 shards to 6", "profile, 1 in flight", "idle, threads",
+                    "hands" if suite_hands.missing() else "an event, leader: system calls")
 
     @unittest.skipUnless(os.environ.get("ONEID_TEST_LONG"), "in tools/test all only")
     def test_peers_that_are_installed_are_right(self):

@@ -30,6 +30,7 @@ class Size:
     rounds: int
     get_seconds: int
     mixed_seconds: int
+    single_seconds: int
     repeats: int       # of a segment question
     quiet_seconds: int
     load_requests: int  # of an ingest by oneid-load
@@ -38,12 +39,12 @@ class Size:
 
 
 FULL = Size(persons=300000, base_persons=BASE_PERSONS, copies=(10, 100), growth=(1, 10, 100), growth_shards=10, rounds=3, get_seconds=4,
-            mixed_seconds=10, repeats=9, quiet_seconds=30, load_requests=1000000, full=True)
+            mixed_seconds=10, single_seconds=20, repeats=9, quiet_seconds=30, load_requests=1000000, full=True)
 QUICK = Size(persons=60000, base_persons=BASE_PERSONS, copies=(10,), growth=(1, 10), growth_shards=1, rounds=3, get_seconds=1,
-             mixed_seconds=3, repeats=5, quiet_seconds=3, load_requests=200000, full=False)
+             mixed_seconds=3, single_seconds=2, repeats=5, quiet_seconds=3, load_requests=200000, full=False)
 # For the test of the benchmark itself: its figures mean nothing.
 TINY = Size(persons=1000, base_persons=1000, copies=(12,), growth=(1, 12), growth_shards=1, rounds=1, get_seconds=1, mixed_seconds=1, repeats=2,
-            quiet_seconds=0, load_requests=3000, full=True, is_trial=True)
+            single_seconds=1, quiet_seconds=0, load_requests=3000, full=True, is_trial=True)
 
 
 class Context:

@@ -38,9 +38,21 @@ def _family(pids):
             yield int(name), int(name) in roots, ticks
 
 
+def cpu_clock(pid):
+    """Seconds that all threads of a process have used, to the nanosecond; 0 if it is gone."""
+    try:
+        return time.clock_gettime(~pid << 3 | 2)  # Linux's clock_getcpuclockid, which Python lacks
+    except OSError:
+        return 0.0
+
+
 def cpu_of(pids):
     """Seconds that these processes and their children have used, also those that ended."""
-    return sum(sum(ticks if is_root else ticks[:2]) for _, is_root, ticks in _family(pids)) / TICKS
+    return sum(cpu_clock(pid) + (sum(ticks[2:]) / TICKS if is_root else 0) for pid, is_root, ticks in _family(pids))
+
+
+def threads_of(pids):
+    return sum(len(os.listdir(f"/proc/{pid}/task")) for pid in pids)
 
 
 def memory_of(pids):

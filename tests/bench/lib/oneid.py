@@ -54,13 +54,17 @@ class Oneid(System):
 
     # --- the cluster ---
 
-    def start(self, variant=None):
+    def configure(self):
+        """Writes the cluster file and the keys into a fresh folder."""
         self.fresh_folder()
         with open(f"{HERE}/../schema.yml", encoding="utf-8") as f:
             schema = f.read()
         self.cluster = harness(self.programs).Cluster(nodes=self.layout.nodes, shards=self.layout.shards, schema=schema, limits=self.layout.limits,
                                                       folder=self.folder, name="bench", replicas=self.layout.replicas,
                                                       secure=self.layout.keys)
+
+    def start(self, variant=None):
+        self.configure()
         try:
             self.cluster.start()
         except BaseException:

@@ -65,7 +65,7 @@ class PostgreSQL(System):
         if not self.bin:
             return "PostgreSQL is not installed"
         if not os.path.exists(self.client):
-            return "bench_postgresql is not built (libpq-dev)"
+            return f"{os.path.basename(self.client)} is not built (libpq-dev)"
         return None
 
     # --- the server ---
@@ -91,11 +91,30 @@ class PostgreSQL(System):
         with open(settings, encoding="utf-8") as f, open(f"{self.folder}/db/postgresql.conf", "a", encoding="utf-8") as out:
             out.write(f.read())
 
-    def start(self, variant):
-        self.variant, self.port = variant, machine.free_ports(1)[0]
+    def _launch(self, settings):
+        self.process = Process([*self._as_owner(), f"{self.bin}/postgres", "-D", f"{self.folder}/db", "-p", str(self.port),
+                                *[f"--{s}" for s in settings]], f"{self.folder}.log", cwd="/")
+
+    def start_primary(self, settings=()):
+        """An empty server. Each setting is `name=value` and overrides the file."""
+        self.port = machine.free_ports(1)[0]
         self._init()
-        self.process = Process([*self._as_owner(), f"{self.bin}/postgres", "-D", f"{self.folder}/db"], f"{self.folder}.log", cwd="/")
+        self._launch(settings)
         self.process.wait_until(self._is_ready, "PostgreSQL answers")
+
+    def start_standby(self, primary, settings):
+        self.port = machine.free_ports(1)[0]
+        self.fresh_folder()
+        self._own(self.folder)
+        machine.run([*self._as_owner(), f"{self.bin}/pg_basebackup", "-h", "127.0.0.1", "-p", str(primary.port), "-U", "postgres",
+                     "-D", f"{self.folder}/db", "--write-recovery-conf", "--checkpoint=fast", "--no-sync", "--create-slot",
+                     f"--slot=standby_{self.port}"], folder="/")
+        self._launch(settings)
+        self.process.wait_until(lambda: machine.is_listening(self.port), "the standby listens")
+
+    def start(self, variant):
+        self.variant = variant
+        self.start_primary()
         self._script("schema.sql")
         if variant.options.get("live_indexes"):
             self._script("live_indexes.sql")
@@ -127,6 +146,7 @@ class PostgreSQL(System):
                               stderr=subprocess.PIPE, check=False, **options)
         if done.returncode != 0:
             raise RuntimeError(f"psql: {done.stderr.decode(errors='replace')[-1500:]}")
+        return done.stdout
 
     def _sql(self, text):
         self._psql("-c", text)

@@ -1,0 +1,106 @@
+"""Requests one by one on the shipped cluster.yml, beside PostgreSQL and the machine's floor. One system runs at a time."""
+import os
+import time
+
+from . import machine
+from .rows import Sample
+from .single import Floor, Population, Replicated, Shipped, running
+
+COLUMNS = (("p50_ms", "p50", "ms"), ("p99_ms", "p99", "ms"), ("all_us", "CPU of all processes", "µs a request"),
+           ("client_us", "CPU of the client alone", "µs a request"))
+EVENT_TARGETS = {1000: {"p50_ms": 1.5, "p99_ms": 10, "all_us": 400}, 3000: {"p99_ms": 20}}
+READ_TARGETS = {"p99_ms": 0.3}
+MANY_SHARDS_TARGET = 1.25  # times the figure of 6 shards
+QUORUMS = {"postgresql": 1, "postgresql-both": 2}
+SETTLE_S = 3
+
+
+class Single:
+    def __init__(self, ctx, args):
+        self.ctx, self.parts = ctx, args.parts
+        self.seconds = args.seconds or ctx.size.single_seconds
+        rates = args.rates or [(rate, None) for rate in ((100,) if ctx.size.is_trial else (300, 1000, 3000))]
+        self.runs = [(rate, seconds or self.seconds) for rate, seconds in rates]
+        self.many_shards, self.idle_shards = (8, 12) if ctx.size.is_trial else (100, 1000 if ctx.size.full else 100)
+        self.population = Population(ctx.programs, ctx.folder, args.members or ctx.size.persons // 3)
+        self.floors = ctx.peers(Floor) if "floor" in self.parts else []
+
+    def oneid(self, **layout):
+        return Shipped(self.ctx.programs, self.ctx.scratch("oneid"), **layout)
+
+    def report(self, title, timings, targets):
+        """The first of {label: Timing} is the row's value, the others stand beside it."""
+        (label, first), *peers = timings.items()
+        for field, column, unit in COLUMNS:
+            self.ctx.rows.add(f"{title}, {column}: {label}", unit, Sample([getattr(first, field)], [t.others for t in timings.values()]),
+                              {name: getattr(t, field) for name, t in peers}, at_most=targets.get(field))
+
+    def time_events(self, system, label):
+        """{label: a Timing for each run}."""
+        timings = []
+        os.sync()  # the write-back of the set-up would slow the first syncs
+        self.ctx.quiet()
+        for rate, seconds in self.runs:
+            t = system.events(rate, seconds)
+            self.ctx.say(f"{label}, {rate:,}/s: p50 {t.p50_ms:.2f} ms, p99 {t.p99_ms:.2f} ms, {t.all_us:.0f} µs of CPU an event")
+            timings.append(t)
+        return {label: timings}
+
+    def events_of_oneid(self, part, **layout):
+        if part not in self.parts:
+            return {}
+        with running(self.oneid(**layout), self.population) as system:
+            return self.time_events(system, system.name)
+
+    def events_of_peers(self):
+        results, quorums = {}, [n for part, n in QUORUMS.items() if part in self.parts]
+        for peer in self.ctx.peers(Replicated) if quorums else ():
+            with running(peer, self.population):
+                for n in quorums:
+                    peer.set_quorum(n)
+                    results |= self.time_events(peer, f"{peer.name}, ANY {n} of 2 standbys")
+        for floor in self.floors:
+            results |= self.time_events(floor, floor.name)
+        return results
+
+    def events(self):
+        few, many = self.events_of_oneid("events"), self.events_of_oneid("shards", shards=self.many_shards)
+        results = few | many | self.events_of_peers()
+        for i, (rate, seconds) in enumerate(self.runs if results else ()):
+            title, targets = f"{rate:,} events/s one by one, {seconds} s", EVENT_TARGETS.get(rate, {}) if few else {}
+            self.report(title, {label: timings[i] for label, timings in results.items()}, targets)
+            for a, b in zip(many.values(), few.values()):
+                for field, column, _ in COLUMNS[:3]:
+                    self.ctx.rows.add(f"{title}, {column}: {self.many_shards} shards to 6", "times", getattr(a[i], field) / getattr(b[i], field),
+                                      at_most=MANY_SHARDS_TARGET if field in targets else None)
+
+    def reads(self, replicas):
+        with running(self.oneid(replicas=replicas), self.population) as system:
+            self.ctx.quiet()
+            timings = {system.name: system.reads(self.seconds)}
+        timings |= {floor.name: floor.reads(replicas, self.seconds) for floor in self.floors}
+        self.report("profile, 1 in flight", timings, READ_TARGETS)
+
+    def idle(self, shards):
+        system, rows = self.oneid(shards=shards), self.ctx.rows
+        try:
+            system.start()
+            system.wait_for_leaders()
+            time.sleep(min(SETTLE_S, self.seconds))
+            pids = system.pids()
+            run = machine.run(["sleep", str(self.seconds)], pids)
+            rows.add(f"idle, CPU: {system.name}", "% of a core", 100 * run.server_s / run.wall_s)
+            rows.add(f"idle, threads: {system.name}", "threads", machine.threads_of(pids))
+            rows.add(f"idle, memory of the nodes: {system.name}", "MB", machine.memory_of(system.node_pids()) / 1e6)
+        finally:
+            system.stop()
+
+
+def single(ctx, args):
+    """`args` has the options of the suite: parts, rates, seconds and members."""
+    suite = Single(ctx, args)
+    suite.events()
+    for replicas in (3, 1) if "profile" in args.parts else ():
+        suite.reads(replicas)
+    for shards in (6, suite.idle_shards) if "idle" in args.parts else ():
+        suite.idle(shards)
