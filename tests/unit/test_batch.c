@@ -1,5 +1,5 @@
 /* Commands that a shard puts into its log itself. */
-#include "parts.h"
+#include <state/batch.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,7 +15,7 @@ static void test_an_own_command_borrows_nothing(void **state)
 {
     (void)state;
     char text[] = "a change of the map";
-    struct batch *b = batch_new();
+    struct batch *spare = NULL, *b = batch_take(&spare);
     struct entry_reader entry;
     struct arena arena;
     struct command *commands;
@@ -26,10 +26,10 @@ static void test_an_own_command_borrows_nothing(void **state)
     struct command c = {.type = COMMAND_MAP, .content = bytes_of_str(text)};
     batch_add_own(b, &c);
     memset(text, 'x', strlen(text));
-    assert_int_equal(b->n_requests, 1);
+    assert_int_equal(b->n_commands, 1);
     assert_true(bytes_equal(b->first->commands[0].content, bytes_of_str("a change of the map")));
     assert_true(entry_open(buf_bytes(&b->entry), &entry));
-    assert_int_equal(entry.now_ms, 1234);
+    assert_int_equal(entry.time_ms, 1234);
     assert_true(entry_next(&entry, &items, &body));
     arena_init(&arena, 1 << 20);
     assert_int_equal(command_decode(body, items, &arena, &commands, &n, NULL), ERR_OK);

@@ -1,0 +1,12 @@
+oneid_test(NAME test_batch SOURCES test_batch.c USES oneid_state)
+oneid_test(NAME test_pace SOURCES test_pace.c USES oneid_turn)
+foreach(name roster lead)
+    oneid_test(NAME test_${name} SOURCES test_${name}.c USES oneid_shard)
+    target_include_directories(test_${name} PRIVATE $<TARGET_PROPERTY:oneid_shard,SOURCE_DIR>)
+endforeach()
+target_link_options(test_lead PRIVATE -Wl,--wrap=replica_get_status -Wl,--wrap=replica_members
+    -Wl,--wrap=replica_transfer)
+foreach(name node node_check node_scrub)
+    oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_core)
+endforeach()
+target_link_options(test_node_scrub PRIVATE -Wl,--wrap=machine_erasures -Wl,--wrap=store_has_readers)

@@ -1,0 +1,65 @@
+/* Three node cores on one clock, with a network and disks that take no time. A test holds jobs back
+ * or cuts a node off, and counts mail. The simulation (tests/sim) adds chance and crashes. */
+#ifndef TESTS_NODE_RIG_H
+#define TESTS_NODE_RIG_H
+
+#include <core/node.h>
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+enum { RIG_NODES = 3, RIG_SHARDS_MAX = 30, RIG_LOOPS_MAX = 2 };
+
+struct rig_node {
+    struct node *core;
+    struct state *states[RIG_SHARDS_MAX];
+    struct mails events[RIG_LOOPS_MAX];
+    msec_t due[RIG_LOOPS_MAX];
+    bool is_cut_off;
+    bool holds[MAIL_FATAL];              /* jobs of these kinds wait in `held` */
+    enum error_code results[MAIL_FATAL]; /* of checkpoints and scrub jobs */
+    struct mails held;
+    struct rig_counts {
+        unsigned made[MAIL_FATAL];    /* effects by kind */
+        unsigned records;             /* turns that wrote to the log */
+        unsigned bundles, raft_items; /* received */
+    } counts;
+};
+
+extern struct rig {
+    msec_t now;
+    uint16_t n_loops;
+    struct cluster_config *config;
+    struct cluster_map slots;
+    struct rig_node nodes[1 + RIG_NODES]; /* by id */
+    struct mails answers;                 /* to the test's requests */
+    struct arena arena;
+} rig;
+
+/* Runs until all shards are quiet and led where the map says. */
+void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops);
+int rig_close(void **state);
+/* 0: until nothing happens any more at the present time. */
+void rig_run(msec_t ms);
+void rig_reset_counts(void);
+/* Does the node's held jobs, and holds no more. */
+void rig_release(node_id node);
+
+/* The next rig_run delivers it. */
+void rig_send(node_id node, shard_id shard, uint16_t flags, struct command c);
+/* A write that changes nothing. */
+void rig_write(node_id node, shard_id shard);
+/* Takes the oldest answer: ERR_NOT_FOUND if there is none, else the code of its message. */
+struct rig_answer {
+    enum error_code code;
+    uint16_t age_ms;
+    struct reply reply;
+};
+struct rig_answer rig_answer(void);
+
+struct status_replica rig_status(node_id node, shard_id shard);
+
+#endif

@@ -1,0 +1,180 @@
+/* The node's core: how many messages and log records its work takes. Times are the rig's. Shards 0,
+ * 3, 6 ... are led by node 1. */
+#include "node_rig.h"
+
+static const struct command STATS = {.type = COMMAND_STATS};
+
+/* Deferred messages leave at ticks; beats do too. */
+static void run_past_a_tick_of_node_1(void)
+{
+    unsigned *sends = &rig.nodes[1].counts.made[MAIL_SEND];
+    for (*sends = 0; *sends == 0;)
+        rig_run(1);
+    rig_reset_counts();
+}
+
+static void test_a_turn_is_one_message_and_one_record_for_all_shards(void **state)
+{
+    (void)state;
+    rig_open(30, 3, 1);
+    run_past_a_tick_of_node_1();
+    for (shard_id i = 0; i < 30; i += 3)
+        rig_write(1, i);
+    rig_run(0);
+    for (int i = 0; i < 10; i++)
+        assert_int_equal(rig_answer().code, ERR_OK);
+    for (node_id id = 1; id <= 2; id++) {
+        assert_int_equal(rig.nodes[id].counts.bundles, 1);
+        assert_int_equal(rig.nodes[id].counts.records, 1);
+        assert_int_equal(rig.nodes[id].counts.made[MAIL_WRITE], 10);
+    }
+}
+
+static void test_spare_follower_gets_its_entries_together(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 1);
+    run_past_a_tick_of_node_1();
+    for (int i = 0; i < 20; i++) {
+        rig_write(1, 3);
+        rig_run(1);
+        assert_int_equal(rig_answer().code, ERR_OK);
+    }
+    rig_run(30);
+    assert_int_equal(rig.nodes[2].counts.records, 20);
+    assert_int_equal(rig.nodes[3].counts.records, 1);
+    assert_int_equal(rig.nodes[3].counts.made[MAIL_WRITE], 20);
+}
+
+static void test_spare_follower_stands_in_for_a_late_one(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 1);
+    for (int is_read = 0; is_read < 2; is_read++) {
+        run_past_a_tick_of_node_1();
+        rig.nodes[2].is_cut_off = true;
+        if (is_read)
+            rig_send(1, 3, 0, STATS);
+        else
+            rig_write(1, 3);
+        rig_run(0);
+        assert_int_equal(rig_answer().code, ERR_NOT_FOUND);
+        rig_run(5);
+        assert_int_equal(rig_answer().code, ERR_OK);
+        rig.nodes[2].is_cut_off = false;
+        rig_run(2000);
+    }
+}
+
+static void test_quiet_shards_send_no_raft_messages_and_stay_fresh(void **state)
+{
+    (void)state;
+    rig_open(30, 3, 2);
+    rig_run(20000);
+    for (node_id id = 1; id <= RIG_NODES; id++)
+        assert_int_equal(rig.nodes[id].counts.raft_items, 0);
+    rig_send(2, 3, ENVELOPE_STALE_OK, STATS);
+    rig_run(0);
+    assert_in_range(rig_answer().age_ms, 1, 100);
+    rig.nodes[2].is_cut_off = true;
+    rig_run(5000);
+    rig_send(2, 3, ENVELOPE_STALE_OK, STATS);
+    rig_run(0);
+    assert_in_range(rig_answer().age_ms, 5000, 5100);
+}
+
+static void test_quiet_shards_replace_a_silent_leader(void **state)
+{
+    (void)state;
+    rig_open(30, 3, 2);
+    rig.nodes[1].is_cut_off = true;
+    rig_send(1, 3, 0, STATS);
+    rig_run(2 * (msec_t)rig.config->election_ms + 200);
+    assert_int_equal(rig_answer().code, ERR_NOT_LEADER);
+    for (shard_id i = 0; i < 30; i += 3) {
+        assert_false(rig_status(1, i).is_leader);
+        assert_true(rig_status(2, i).is_leader || rig_status(3, i).is_leader);
+    }
+}
+
+static void test_slow_entry_holds_up_only_its_own_shard(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 1);
+    uint64_t term = rig_status(1, 3).term;
+    rig.nodes[1].holds[MAIL_APPLY] = true;
+    rig_send(1, 3, 0, (struct command){.type = COMMAND_DAY, .today = 1});
+    rig_run(1);
+    rig_write(1, 3);
+    rig_run(1);
+    rig_send(1, 3, 0, STATS);
+    rig_write(1, 0);
+    rig_run(10000);
+    assert_int_equal(rig_answer().code, ERR_OK);
+    assert_int_equal(rig_answer().code, ERR_NOT_FOUND);
+    assert_int_equal(rig_status(2, 3).term, term);
+    rig_release(1);
+    assert_int_equal(rig_answer().code, ERR_OK);
+    assert_int_equal(rig_answer().code, ERR_OK);
+    assert_int_equal(rig_answer().reply.stats->applied, rig_status(2, 3).applied);
+}
+
+static void test_node_that_stops_hands_over_and_writes_checkpoints(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 1);
+    rig_write(1, 3);
+    mails_push(&rig.nodes[1].events[0], mail_new(MAIL_STOP));
+    rig_run(200);
+    assert_true(node_is_drained(rig.nodes[1].core, 0));
+    assert_int_equal(rig_answer().code, ERR_NOT_LEADER);
+    assert_true(rig_status(2, 3).is_leader || rig_status(3, 3).is_leader);
+    assert_true(store_durable_index(rig.nodes[1].states[0]->store) > 0);
+}
+
+/* `proven`: the node that the sender's key belongs to. Returns the refusals of node 1. */
+static uint64_t send_bundle(node_id proven, node_id sender, struct bundle_item item, size_t cut)
+{
+    struct mail *m = mail_new(MAIL_REQUEST);
+    (void)envelope_begin(&m->bytes);
+    buf_put_u16(&m->bytes, sender);
+    bundle_put_item(&m->bytes, &item);
+    m->bytes.len -= cut;
+    envelope_finish(&m->bytes, 0, &(struct envelope){.type = MESSAGE_PEER});
+    m->node = proven;
+    mails_push(&rig.nodes[1].events[0], m);
+    rig_run(0);
+    return atomic_exchange(&node_board(rig.nodes[1].core)->refused, 0);
+}
+
+static void test_forged_and_damaged_bundles_are_refused(void **state)
+{
+    (void)state;
+    struct bundle_item item = {.shard = 1, .type = BUNDLE_RAFT, .from = replica_id_of(7, 2, 0)};
+    rig_open(6, 3, 2);
+    assert_int_equal(send_bundle(2, 2, item, 0), 0);
+    assert_int_equal(send_bundle(0, 2, item, 0), 1);
+    assert_int_equal(send_bundle(3, 3, item, 0), 1);
+    for (size_t cut = 1; cut < 20; cut++)
+        assert_int_equal(send_bundle(2, 2, item, cut), 1);
+    item.shard = 6;
+    assert_int_equal(send_bundle(2, 2, item, 0), 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_a_turn_is_one_message_and_one_record_for_all_shards,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_spare_follower_gets_its_entries_together, rig_close),
+        cmocka_unit_test_teardown(test_spare_follower_stands_in_for_a_late_one, rig_close),
+        cmocka_unit_test_teardown(test_quiet_shards_send_no_raft_messages_and_stay_fresh,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_quiet_shards_replace_a_silent_leader, rig_close),
+        cmocka_unit_test_teardown(test_slow_entry_holds_up_only_its_own_shard, rig_close),
+        cmocka_unit_test_teardown(test_node_that_stops_hands_over_and_writes_checkpoints,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_forged_and_damaged_bundles_are_refused, rig_close),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

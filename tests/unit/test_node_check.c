@@ -1,0 +1,130 @@
+/* CHECK at a shard: which walk answers which request. The rig's walks give their number as
+ * `cursor`.
+ */
+#include "node_rig.h"
+
+static struct rig_node *const node = &rig.nodes[1];
+
+static struct reply ask(uint32_t age_ms)
+{
+    rig_send(1, 3, 0, (struct command){.type = COMMAND_CHECK, .age_ms = age_ms});
+    rig_run(0);
+    struct rig_answer a = rig_answer();
+    assert_int_equal(a.code, ERR_OK);
+    return a.reply;
+}
+
+static void change_state(void)
+{
+    rig_write(1, 3);
+    rig_run(0);
+    assert_int_equal(rig_answer().code, ERR_OK);
+}
+
+static void test_clean_shard_is_walked_at_once_and_once_for_all(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    node->holds[MAIL_CHECK] = true;
+    assert_int_equal(ask(0).status, REPLY_BUSY);
+    node->states[3]->walked_rows = 5;
+    assert_int_equal(ask(0).cursor, 5);
+    assert_int_equal(node->counts.made[MAIL_CHECKPOINT], 0);
+    assert_int_equal(node->counts.made[MAIL_CHECK], 1);
+    rig_release(1);
+    assert_int_equal(ask(10).status, REPLY_OK);
+}
+
+static void test_findings_answer_only_checks_that_began_before(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    (void)ask(0);
+    rig_run(1000);
+    assert_int_equal(ask(1001).cursor, 1);
+    assert_int_equal(ask(999).status, REPLY_BUSY);
+    assert_int_equal(ask(999).cursor, 2);
+}
+
+static void test_walk_waits_for_a_checkpoint_of_the_present_state(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    node->holds[MAIL_CHECKPOINT] = true;
+    change_state();
+    rig_run(61000); /* a checkpoint is under way, and is not enough */
+    change_state();
+    rig_reset_counts();
+    (void)ask(0);
+    assert_int_equal(node->counts.made[MAIL_CHECK], 0);
+    rig_release(1);
+    assert_int_equal(node->counts.made[MAIL_CHECKPOINT], 1);
+    assert_int_equal(node->counts.made[MAIL_CHECK], 1);
+}
+
+static void test_full_disk_has_the_last_checkpoint_walked(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    node->holds[MAIL_CHECK] = true;
+    node->results[MAIL_CHECKPOINT] = ERR_DISK_FULL;
+    change_state();
+    (void)ask(0);
+    assert_int_equal(node->held.first->code, ERR_DISK_FULL);
+}
+
+static void test_stop_ends_the_walk(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    node->holds[MAIL_CHECK] = true;
+    (void)ask(0);
+    assert_int_equal(node->states[3]->walk, 1);
+    mails_push(&node->events[0], mail_new(MAIL_STOP));
+    rig_run(0);
+    assert_int_equal(node->states[3]->walk, 0);
+}
+
+static void test_findings_are_forgotten_and_files_are_read_daily(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    (void)ask(0);
+    rig.now += MSEC_PER_DAY / 2;
+    rig_run(0);
+    assert_int_equal(node->counts.made[MAIL_CHECK], 1);
+    assert_int_equal(ask(MSEC_PER_DAY).status, REPLY_BUSY);
+    node->holds[MAIL_CHECK] = true;
+    rig.now += MSEC_PER_DAY;
+    rig_run(100);
+    assert_int_equal(node->counts.made[MAIL_CHECK], 4); /* of both its shards */
+    assert_false(node->held.first->flag);
+}
+
+static void test_leader_waits_for_its_followers(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 2);
+    rig.nodes[3].holds[MAIL_CHECK] = true;
+    for (uint32_t age_ms = 0; age_ms < 2500; age_ms += 500) {
+        assert_int_equal(ask(age_ms).status, REPLY_BUSY);
+        rig_run(500);
+    }
+    rig_release(3);
+    (void)ask(2500);
+    assert_int_equal(ask(2500).status, REPLY_OK);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_clean_shard_is_walked_at_once_and_once_for_all, rig_close),
+        cmocka_unit_test_teardown(test_findings_answer_only_checks_that_began_before, rig_close),
+        cmocka_unit_test_teardown(test_walk_waits_for_a_checkpoint_of_the_present_state, rig_close),
+        cmocka_unit_test_teardown(test_full_disk_has_the_last_checkpoint_walked, rig_close),
+        cmocka_unit_test_teardown(test_stop_ends_the_walk, rig_close),
+        cmocka_unit_test_teardown(test_findings_are_forgotten_and_files_are_read_daily, rig_close),
+        cmocka_unit_test_teardown(test_leader_waits_for_its_followers, rig_close),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
