@@ -125,6 +125,7 @@ limits:
   map_gb: 256              # largest size of a shard's state; address space, not disk
   router_cache_mb: 256     # memory of a router for known identities
   deadline_ms: 10000       # of a request that names none
+  # loops: 2               # threads of a node that run shards; left out: its share of the cores
   # query_threads: 4       # of a node, for segment questions; left out: one a core, at most 4
   watch_events: 1000000    # enter and exit events of watched segments that each shard keeps
   watch_idle_days: 7       # a watch that nobody asks for ends after so many days

@@ -226,6 +226,7 @@ static const struct limit LIMITS[] = {
     LIMIT(map_gb, 1, 16384, 256),
     LIMIT(router_cache_mb, 1, 1048576, 256),
     LIMIT(deadline_ms, 100, 600000, 10000),
+    LIMIT(loops, 1, CLUSTER_LOOPS_MAX, 0),
     LIMIT(query_threads, 1, 256, 0),
     LIMIT(watch_events, 1000, 100000000, 1000000),
     SCHEMA_LIMIT(watch_idle_days, 1, 3660, 7),

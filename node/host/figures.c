@@ -1,22 +1,14 @@
-/* What a node shows to Prometheus, and whether it serves. On the HTTP port's thread: reads what
- * shards last said (view.c) and figures that are atomics. */
-#include "parts.h"
+#include "figures.h"
+
+#include "node_status.h"
 
 #include <proto/security.h>
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
-enum { SAID_MS = 5000 }; /* a shard's thread says something about once a second */
-
-void figures_refused(struct shard *s, enum error_code code)
-{
-    enum refused_for why = code == ERR_NOT_LEADER  ? REFUSED_NOT_LEADER
-                           : code == ERR_DISK_FULL ? REFUSED_DISK_FULL
-                           : code == ERR_BUSY      ? REFUSED_BUSY
-                           : code == ERR_SHUTDOWN  ? REFUSED_SHUTDOWN
-                                                   : REFUSED_MALFORMED;
-    metric_bump(&s->figures.refused[why], 1);
-}
+enum { SAID_MS = 5000 }; /* a shard that has not reported for so long is stuck */
 
 /* --- figures of each shard --- */
 
@@ -26,6 +18,8 @@ void figures_refused(struct shard *s, enum error_code code)
     X("oneid_shard_has_leader", GAUGE, "1: this replica knows who leads", x->st.leader != 0)       \
     X("oneid_shard_is_away", GAUGE, "1: the leader is not where the map wants it",                 \
       x->st.is_leader && x->st.leader != x->st.wanted)                                             \
+    X("oneid_shard_is_quiet", GAUGE, "1: the shard is idle and sends no Raft heartbeats",          \
+      metric_read(&x->f->is_quiet))                                                                \
     X("oneid_shard_term", GAUGE, "Raft term", x->st.term)                                          \
     X("oneid_shard_commit_index", GAUGE, "Log index that a majority has", x->st.commit)            \
     X("oneid_shard_applied_index", GAUGE, "Log index that the state has", x->st.applied)           \
@@ -37,7 +31,7 @@ void figures_refused(struct shard *s, enum error_code code)
     X("oneid_shard_commands_total", COUNTER, "Commands answered through the log by this leader",   \
       metric_read(&x->f->commands))                                                                \
     X("oneid_shard_reads_total", COUNTER, "Reads answered", metric_read(&x->f->reads))             \
-    X("oneid_shard_entries_in_flight", GAUGE, "Entries submitted and not yet applied",             \
+    X("oneid_shard_entries_in_flight", GAUGE, "Entries submitted and not yet committed",           \
       metric_read(&x->f->in_flight))                                                               \
     X("oneid_shard_sends_held", GAUGE, "Messages to other replicas that wait for the disk",        \
       metric_read(&x->f->sends_held))                                                              \
@@ -76,7 +70,7 @@ void figures_refused(struct shard *s, enum error_code code)
 /* What is shown of one shard. */
 struct shot {
     struct status_replica st;
-    struct view_parts parts;
+    struct shard_report report; /* `st` points into it */
     const struct shard_figures *f;
     uint64_t voters;
     char labels[24];
@@ -99,7 +93,7 @@ static void show_ages(const struct shot *shots, size_t n, struct buf *out)
     metrics_family(out, DIRTY, METRIC_GAUGE, "Age of the oldest change that is in no checkpoint");
     for (size_t i = 0; i < n; i++)
         metrics_real(out, DIRTY, shots[i].labels, (double)shots[i].st.dirty_ms / 1000);
-    metrics_family(out, SAID, METRIC_GAUGE, "Since the shard's thread last said something");
+    metrics_family(out, SAID, METRIC_GAUGE, "Since the shard last reported");
     for (size_t i = 0; i < n; i++)
         metrics_real(out, SAID, shots[i].labels, (double)shots[i].st.said_ms / 1000);
 }
@@ -113,7 +107,7 @@ static void show_lags(const struct shot *shots, size_t n, node_id self, struct b
     for (size_t i = 0; i < n; i++) {
         const struct status_replica *st = &shots[i].st;
         for (size_t k = 0; st->is_leader && k < st->n_members; k++) {
-            const struct status_member *m = &shots[i].parts.members[k];
+            const struct status_member *m = &shots[i].report.members[k];
             if (m->node == self)
                 continue;
             (void)snprintf(labels, sizeof labels, "%s,peer=\"%u\"", shots[i].labels, m->node);
@@ -147,15 +141,16 @@ static void show_commits(const struct shot *shots, size_t n, struct buf *out)
         metrics_latency(out, NAME, shots[i].labels, &shots[i].f->commit);
 }
 
-static bool take(struct shard *s, msec_t now, struct shot *x)
+static bool take(struct board *b, shard_id shard, msec_t now, struct shot *x)
 {
-    if (!view_read(s, now, &x->st, &x->parts))
+    if (!board_read_report(b, shard, now, &x->report))
         return false;
-    x->f = &s->figures;
+    x->st = x->report.status;
+    x->f = &b->shards[shard].figures;
     x->voters = 0;
     for (size_t i = 0; x->st.is_leader && i < x->st.n_members; i++)
-        x->voters += x->parts.members[i].role == STATUS_VOTER;
-    (void)snprintf(x->labels, sizeof x->labels, "shard=\"%u\"", s->id);
+        x->voters += x->report.members[i].role == STATUS_VOTER;
+    (void)snprintf(x->labels, sizeof x->labels, "shard=\"%u\"", shard);
     return true;
 }
 
@@ -180,27 +175,32 @@ static void show_latency(struct buf *out, const char *name, const char *help,
     metrics_latency(out, name, "", l);
 }
 
-static void show_node(struct host_shared *h, msec_t now, struct buf *out)
+static void show_node(struct process *p, msec_t now, struct buf *out)
 {
-    const struct host_figures *f = &h->figures;
+    const struct process_figures *f = &p->figures;
     uint64_t free_bytes, total_bytes;
-    view_disk(h, &free_bytes, &total_bytes);
+    node_status_disk(p, &free_bytes, &total_bytes);
     show_gauge(out, "oneid_node_up_seconds", "Since the node began to serve",
-               (uint64_t)(now - h->serving_since) / 1000);
-    show_gauge(out, "oneid_node_map_epoch", "Epoch of its cluster map", h->map.epoch);
+               (uint64_t)(now - p->started_ms) / 1000);
+    show_gauge(out, "oneid_node_map_epoch", "Epoch of its cluster map",
+               atomic_load(&p->board->epoch));
     show_gauge(out, "oneid_node_disk_full", "1: the log cannot be written, writes are refused",
-               atomic_load(&h->disk_full));
+               atomic_load(&p->board->disk_full));
     show_gauge(out, "oneid_node_disk_free_bytes", "Left on the file system of its folder",
                free_bytes);
     show_gauge(out, "oneid_node_disk_bytes", "Size of the file system of its folder", total_bytes);
     show_gauge(out, "oneid_node_log_bytes", "The log of all its shards, on disk",
-               metric_read(&h->log_disk_bytes));
+               metric_read(&f->log_bytes));
     show_counter(out, "oneid_node_refused_messages_total", "Malformed or foreign messages",
-                 metric_read(&h->refused_frames));
+                 metric_read(&p->board->refused));
     show_counter(out, "oneid_node_queries_failed_total", "Segment questions that ended in an error",
                  metric_read(&f->queries_failed));
     show_counter(out, "oneid_node_checkpoints_failed_total", "Checkpoints given up on a full disk",
                  metric_read(&f->checkpoints_failed));
+    show_gauge(out, "oneid_node_loops", "Threads that run its shards", p->n_loops);
+    show_counter(out, "oneid_node_loop_commits_total",
+                 "Transactions of the log that a loop synced itself",
+                 metric_read(&f->loop_commits));
     show_latency(out, "oneid_node_query_seconds", "Segment questions, without waiting", &f->query);
     show_latency(out, "oneid_node_log_write_seconds", "Synced transactions of the log",
                  &f->log_write);
@@ -217,19 +217,19 @@ static void show_security(const struct net *net, struct buf *out)
 #undef X
 }
 
-void figures_show(void *host, struct buf *out)
+void figures_show(void *process, struct buf *out)
 {
-    struct host_shared *h = host;
+    struct process *p = process;
     msec_t now = clock_mono_ms();
-    struct shot *shots = calloc(h->n_shards + 1, sizeof *shots);
+    struct shot *shots = calloc(p->slots->n_shards, sizeof *shots);
     size_t n = 0;
-    for (size_t i = 0; shots && i < h->n_shards; i++)
-        n += host_shard(h, (shard_id)i) && take(&h->shards[i], now, &shots[n]);
-    show_node(h, now, out);
-    show_security(h->net, out);
+    for (size_t i = 0; shots && i < p->slots->n_shards; i++)
+        n += take(p->board, (shard_id)i, now, &shots[n]);
+    show_node(p, now, out);
+    show_security(p->net, out);
     show_shards(shots, n, out);
     show_ages(shots, n, out);
-    show_lags(shots, n, h->node, out);
+    show_lags(shots, n, p->node, out);
     show_refused(shots, n, out);
     show_commits(shots, n, out);
     free(shots);
@@ -247,23 +247,23 @@ static void say_of_shard(struct buf *out, shard_id shard, const char *text)
     say(out, line);
 }
 
-bool figures_is_serving(void *host, struct buf *out)
+bool figures_is_serving(void *process, struct buf *out)
 {
-    struct host_shared *h = host;
+    struct process *p = process;
     msec_t now = clock_mono_ms();
     struct shot x;
-    if (atomic_load(&h->stopping)) {
+    if (atomic_load(&p->is_stopping)) {
         say(out, "shutting down");
         return false;
     }
-    if (atomic_load(&h->disk_full)) {
+    if (atomic_load(&p->board->disk_full)) {
         say(out, "the disk is full");
         return false;
     }
-    for (size_t i = 0; i < h->n_shards; i++) {
-        if (!host_shard(h, (shard_id)i))
+    for (size_t i = 0; i < p->slots->n_shards; i++) {
+        if (!process_has_shard(p, (shard_id)i))
             continue;
-        if (!take(&h->shards[i], now, &x) || x.st.said_ms > SAID_MS) {
+        if (!take(p->board, (shard_id)i, now, &x) || x.st.said_ms > SAID_MS) {
             say_of_shard(out, (shard_id)i, "says nothing");
             return false;
         }

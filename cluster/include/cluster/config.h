@@ -9,6 +9,7 @@
 enum {
     CLUSTER_NODES_MAX = 256,
     CLUSTER_SHARDS_MAX = 1024,
+    CLUSTER_LOOPS_MAX = 16,
     CLUSTER_ROUTERS_MAX = 256,
     CLUSTER_REPLICAS_MAX = 7
 };
@@ -57,6 +58,7 @@ struct cluster_config {
     uint32_t map_gb;          /* 256: largest size of one LMDB file */
     uint32_t router_cache_mb; /* 256: the identity cache of a router */
     uint32_t deadline_ms;     /* 10000: of a request that names none */
+    uint32_t loops;           /* of a node; 0: its share of the machine's cores */
     uint32_t query_threads;   /* of a node; 0: as many as it has cores, at most 4 */
     uint32_t watch_events;    /* 1000000: of watched segments, kept by each shard */
     uint32_t watch_idle_days; /* (schema) 7: a watch that nobody asks for ends after so long */

@@ -1,11 +1,9 @@
-/* A node process: the shell around the shards that the cluster map gives it.
+/* A node process: the shell around core/node.h. It owns the sockets, threads, clocks and files.
  *
- *   front ──┬─ shard 0 ──┬── log thread (one synced transaction for all that wait)
- *     │     └─ shard 3 ──┴── checkpoint thread
- *     ├─ query threads (segment index)
- *     └─ transfer thread (states from and to other nodes)
- *
- * Threads share nothing but what is said at `struct shard`, and talk through inboxes.
+ *   sockets ─▶ loop ─▶ node_step ─┬─▶ sockets
+ *               ▲                 ├─▶ log_writer ─┐
+ *               │                 └─▶ workers ────┤
+ *               └──── finished jobs, answers ─────┘
  */
 #ifndef HOST_HOST_H
 #define HOST_HOST_H
@@ -16,7 +14,9 @@
 struct host;
 
 /* Opens the node's folder, recovers its shards and starts to serve. `config` and `log` are kept.
- * Errors say what to do: another process holds the folder, the port is in use, damaged files ... */
+ * Errors say what to do: another process holds the folder, the port is in use, damaged files ...
+ * ERR_SHUTDOWN: SIGTERM or SIGINT, which the caller has blocked, came first. A failure after the
+ * threads have started logs `start_failed` and ends the process with status 1. */
 enum error_code host_open(const struct cluster_config *config, node_id id, struct log *log,
                           struct host **out, struct error *err);
 /* Drains, checkpoints and ends all threads. */

@@ -1,0 +1,37 @@
+/* One shard's state on its way in: the shell around fetch.h, on the transfer thread.
+ *
+ * <shard>/incoming.mdb is being received. It becomes install.mdb once it is checked and durable. */
+#ifndef COPIES_RECEIVING_H
+#define COPIES_RECEIVING_H
+
+#include "transfer_job.h"
+
+#include <files/shard_folder.h>
+#include <transfer/fetch.h>
+
+struct receiving {
+    struct transfer_jobs *jobs;
+    struct shard_folder folder;
+    struct mail *job;    /* the FETCH; NULL: none */
+    struct fetch *fetch; /* NULL: none */
+    struct link *link;
+    int file;
+    bool checking; /* the fetch is done, a job looks at what came */
+    bool full;     /* it was said that the disk is full */
+    uint64_t asker, at_least;
+    node_id from;
+    msec_t began_ms;
+    struct transfer_copy copy;
+};
+
+/* Takes a FETCH, and gives it back to its loop at the end. */
+void receiving_begin(struct receiving *r, struct mail *m, uint64_t asker);
+void receiving_take(struct receiving *r);
+void receiving_tick(struct receiving *r, msec_t now);
+void receiving_checked(struct receiving *r, const struct transfer_job *j);
+/* The FETCH goes back at once, or after a running check. */
+void receiving_cancel(struct receiving *r);
+/* Frees the FETCH. */
+void receiving_close(struct receiving *r);
+
+#endif

@@ -1,0 +1,168 @@
+#include "transfer_job.h"
+
+#include <files/damage.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+enum { SPARE_BYTES = 16 << 20 };
+
+/* A copy must not take the space that the log needs. */
+static enum error_code check_space(const struct transfer_job *j, struct error *err)
+{
+    struct shard_folder f = shard_folder_of(j->jobs->process, j->shard);
+    char data[TRANSFER_PATH_MAX];
+    struct stat st;
+    struct statvfs fs;
+    (void)snprintf(data, sizeof data, "%s/data.mdb", f.path);
+    if (stat(data, &st) != 0 || statvfs(j->folder, &fs) != 0)
+        return error_set_sys(err, ERR_IO, errno, "cannot look at %s", data);
+    uint64_t needed = (uint64_t)st.st_size + (uint64_t)st.st_size / 4 + SPARE_BYTES;
+    uint64_t there = (uint64_t)fs.f_bavail * fs.f_frsize;
+    if (there >= needed)
+        return ERR_OK;
+    return error_set(err, ERR_DISK_FULL,
+                     "no space for a copy: %" PRIu64 " MB are free, of %" PRIu64, there >> 20,
+                     needed >> 20);
+}
+
+/* Sums of all chunks, as they are in the file. */
+static enum error_code sum_chunks(struct transfer_copy *c, int fd, uint64_t *sums, uint8_t *chunk,
+                                  struct error *err)
+{
+    uint64_t n = transfer_chunks(c);
+    for (uint64_t i = 0; i < n; i++) {
+        uint64_t at = i * c->chunk_bytes;
+        uint32_t len = transfer_chunk_len(c, at);
+        ssize_t got = pread(fd, chunk, len, (off_t)at);
+        if (got != (ssize_t)len)
+            return error_set_sys(err, ERR_IO, got < 0 ? errno : EIO, "cannot read a copy");
+        sums[i] = transfer_sum_chunk(c->id, at, bytes_of(chunk, len));
+    }
+    c->sum = transfer_sum_whole(c, sums);
+    return ERR_OK;
+}
+
+static enum error_code describe(struct transfer_job *j, struct error *err)
+{
+    struct transfer_copy *c = &j->copy;
+    struct stat st;
+    int fd = open(j->file, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || fstat(fd, &st) != 0) {
+        enum error_code rc = error_set_sys(err, ERR_IO, errno, "%s: cannot look at it", j->file);
+        if (fd >= 0)
+            (void)close(fd);
+        return rc;
+    }
+    c->size = (uint64_t)st.st_size;
+    c->chunk_bytes = TRANSFER_CHUNK;
+    uint8_t *chunk = malloc(TRANSFER_CHUNK);
+    uint64_t *sums = malloc((size_t)transfer_chunks(c) * sizeof *sums);
+    enum error_code rc = chunk && sums ? sum_chunks(c, fd, sums, chunk, err)
+                                       : error_set(err, ERR_NOMEM, "no memory to sum a copy");
+    free(chunk);
+    free(sums);
+    (void)close(fd);
+    return rc;
+}
+
+static enum error_code copy_state(struct transfer_job *j, struct state *state, struct error *err)
+{
+    if (atomic_load(&state->is_file_claimed))
+        return error_set(err, ERR_BUSY, "a scrub is replacing the state; ask again");
+    enum error_code rc = check_space(j, err);
+    if (rc == ERR_OK)
+        rc = store_check(state->store, NULL, NULL, err);
+    if (rc == ERR_CORRUPT) /* the receiver would refuse the copy, and ask here again */
+        damage_found(j->jobs->process, "copy_not_made", j->shard, err);
+    return rc == ERR_OK ? store_copy_to(state->store, j->file, &j->copy.applied, err) : rc;
+}
+
+static enum error_code make_copy(struct transfer_job *j, struct state_slot *slot, struct error *err)
+{
+    struct state *state = state_slot_hold(slot);
+    if (!state)
+        return error_set(err, ERR_WRONG_SHARD, "the shard is not on this node");
+    enum error_code rc = copy_state(j, state, err);
+    state_slot_release(slot);
+    if (rc != ERR_OK)
+        return rc;
+    rc = describe(j, err);
+    if (rc == ERR_OK) {
+        copy_files_name(j->kept, sizeof j->kept, j->folder, j->shard, &j->copy);
+        if (rename(j->file, j->kept) != 0)
+            rc = error_set_sys(err, ERR_IO, errno, "%s: cannot be renamed", j->file);
+    }
+    if (rc != ERR_OK)
+        (void)unlink(j->file);
+    return rc;
+}
+
+static int sync_path(const char *path, int flags)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
+    if (fd < 0)
+        return errno;
+    int rc = fsync(fd) == 0 ? 0 : errno;
+    (void)close(fd);
+    return rc;
+}
+
+static enum error_code check_received(struct transfer_job *j, struct error *err)
+{
+    struct shard_folder f = shard_folder_of(j->jobs->process, j->shard);
+    struct store_options o = shard_folder_store(&f);
+    int sys = sync_path(j->file, 0);
+    if (sys != 0)
+        return error_set_sys(err, ERR_IO, sys, "%s: cannot sync", j->file);
+    enum error_code rc = store_check_copy(&o, j->file, &j->copy.applied, err);
+    if (rc != ERR_OK)
+        return rc;
+    if (rename(j->file, j->kept) != 0)
+        return error_set_sys(err, ERR_IO, errno, "%s: cannot be renamed", j->file);
+    sys = sync_path(j->folder, O_DIRECTORY);
+    return sys ? error_set_sys(err, ERR_IO, sys, "%s: cannot sync the folder", j->folder) : ERR_OK;
+}
+
+static void *run(void *job)
+{
+    struct transfer_job *j = job;
+    struct state_slot *slot = &j->jobs->process->states[j->shard];
+    msec_t began = clock_mono_ms();
+    if (j->kind == TRANSFER_JOB_COPY) {
+        (void)atomic_fetch_add(&slot->n_copying, 1);
+        j->error.code = make_copy(j, slot, &j->error);
+        (void)atomic_fetch_sub(&slot->n_copying, 1);
+    } else {
+        j->error.code = check_received(j, &j->error);
+    }
+    j->took_ms = clock_mono_ms() - began;
+    (void)outbox_put(j->jobs->to_done, j); /* the inbox outlives all jobs */
+    return NULL;
+}
+
+bool transfer_job_start(struct transfer_jobs *jobs, struct transfer_job *j)
+{
+    j->jobs = jobs;
+    if (thread_start(&j->thread, "copy", run, j, NULL) != ERR_OK)
+        return false;
+    jobs->n++;
+    return true;
+}
+
+struct transfer_job *transfer_job_take(struct transfer_jobs *jobs)
+{
+    struct transfer_job *j = inbox_take(jobs->done);
+    if (j) {
+        thread_join(&j->thread);
+        jobs->n--;
+    }
+    return j;
+}

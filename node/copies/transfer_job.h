@@ -1,0 +1,39 @@
+/* The long steps of a transfer, each on a thread of its own. */
+#ifndef COPIES_TRANSFER_JOB_H
+#define COPIES_TRANSFER_JOB_H
+
+#include <copies/copy_files.h>
+#include <process/thread.h>
+
+/* The running jobs. They belong to the transfer thread. */
+struct transfer_jobs {
+    struct process *process;
+    struct inbox *done; /* of struct transfer_job */
+    struct outbox *to_done;
+    size_t n;
+};
+
+enum transfer_job_kind {
+    TRANSFER_JOB_COPY, /* copies the shard's state into `file`, then renames it to what it is */
+    TRANSFER_JOB_CHECK /* reads all of `file`, makes it durable, renames it to `kept` */
+};
+
+struct transfer_job {
+    enum transfer_job_kind kind;
+    struct transfer_jobs *jobs;
+    struct thread thread;
+    shard_id shard;
+    char file[TRANSFER_PATH_MAX], kept[TRANSFER_PATH_MAX];
+    char folder[TRANSFER_PATH_MAX]; /* of both */
+    struct transfer_copy copy;      /* COPY: the id; then all of it. CHECK: then `applied` */
+    uint64_t asker;                 /* CHECK: which fetch */
+    msec_t took_ms;
+    struct error error; /* code ERR_OK: it went well */
+};
+
+/* Takes the job. False: no thread could be made, and the caller keeps it. */
+bool transfer_job_start(struct transfer_jobs *jobs, struct transfer_job *j);
+/* A finished job, which the caller frees; NULL: none. */
+struct transfer_job *transfer_job_take(struct transfer_jobs *jobs);
+
+#endif

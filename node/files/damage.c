@@ -1,0 +1,62 @@
+#include <files/damage.h>
+
+#include <base/restart.h>
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+static const char NOTE[] = "damaged";
+
+static void sync_folder(const struct shard_folder *f)
+{
+    int fd = open(f->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0) {
+        (void)fsync(fd);
+        (void)close(fd);
+    }
+}
+
+void damage_note(const struct shard_folder *f, const char *why)
+{
+    int fd = open(shard_folder_file(f, NOTE).text, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return;
+    ssize_t n = write(fd, why, strlen(why));
+    (void)n;
+    (void)fsync(fd);
+    (void)close(fd);
+    sync_folder(f);
+}
+
+bool damage_recall(const struct shard_folder *f, struct error *why)
+{
+    char text[DAMAGE_BYTES] = "";
+    int fd = open(shard_folder_file(f, NOTE).text, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    ssize_t n = read(fd, text, sizeof text - 1);
+    (void)close(fd);
+    (void)error_set(why, ERR_CORRUPT, "%s", n > 0 ? text : "it was found damaged");
+    return true;
+}
+
+void damage_forget(const struct shard_folder *f)
+{
+    if (unlink(shard_folder_file(f, NOTE).text) == 0)
+        sync_folder(f);
+}
+
+void damage_found(struct process *p, const char *event, shard_id shard, const struct error *why)
+{
+    if (why->code != ERR_CORRUPT)
+        process_fatal(p, event, shard, why);
+    log_event(p->log, LOG_LEVEL_ERROR, event,
+              "node=%u shard=%u code=%s action=\"the node starts again without this state\" "
+              "text=\"%s\"",
+              p->node, shard, error_name(why->code), why->msg);
+    struct shard_folder f = shard_folder_of(p, shard);
+    damage_note(&f, why->msg);
+    (void)restart_now();
+    process_fatal(p, event, shard, why);
+}

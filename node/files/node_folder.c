@@ -1,0 +1,146 @@
+#include <files/node_folder.h>
+
+#include <meta/meta.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+
+static const char MEMBERS_NAME[] = "members", RULES_NAME[] = "rules";
+static const msec_t EPOCH_MS = INT64_C(1577836800000); /* 2020-01-01 */
+
+/* mkdir -p, 0700. */
+static enum error_code make_folder(const char *path, struct error *err)
+{
+    char part[600];
+    size_t n = strlen(path);
+    if (n >= sizeof part)
+        return error_set(err, ERR_USAGE, "the path of the data folder is too long");
+    for (size_t i = 1; i <= n; i++) {
+        if (path[i] != '/' && path[i] != '\0')
+            continue;
+        memcpy(part, path, i);
+        part[i] = '\0';
+        if (mkdir(part, 0700) != 0 && errno != EEXIST)
+            return error_set_sys(err, ERR_IO, errno, "%s", part);
+    }
+    return ERR_OK;
+}
+
+enum error_code node_folder_lock(const char *folder, int *fd, struct error *err)
+{
+    char path[600];
+    *fd = -1;
+    enum error_code rc = make_folder(folder, err);
+    if (rc != ERR_OK)
+        return rc;
+    (void)snprintf(path, sizeof path, "%s/lock", folder);
+    *fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (*fd < 0)
+        return error_set_sys(err, ERR_IO, errno, "%s", path);
+    if (flock(*fd, LOCK_EX | LOCK_NB) != 0)
+        return error_set(err, ERR_USAGE, "%s: another oneid-node is running on this folder",
+                         folder);
+    return ERR_OK;
+}
+
+enum error_code node_folder_open_log(const struct process *p, struct shared_log *log,
+                                     struct cluster_map *map, struct error *err)
+{
+    char path[600];
+    struct wal *wal;
+    (void)snprintf(path, sizeof path, "%s/log", p->folder);
+    struct wal_options o = {.path = path, .cluster_id = p->slots->cluster_id, .node = p->node};
+    enum error_code rc = wal_open(&o, &wal, err);
+    if (rc != ERR_OK)
+        return rc;
+    shared_log_init(log, wal);
+    if (wal_torn_bytes(wal) > 0)
+        log_event(p->log, LOG_LEVEL_INFO, "log_end_cut", "bytes=%llu",
+                  (unsigned long long)wal_torn_bytes(wal));
+    memset(map, 0, sizeof *map);
+    rc = meta_load_map(wal, p->config, map, err);
+    return rc == ERR_NOT_FOUND ? ERR_OK : rc;
+}
+
+static enum error_code new_folder(folder_id *out, struct error *err)
+{
+    uint64_t seconds = (uint64_t)((clock_wall_ms() - EPOCH_MS) / 1000);
+    uint16_t random;
+    if (getrandom(&random, sizeof random, 0) != sizeof random)
+        return error_set_sys(err, ERR_IO, errno, "random numbers");
+    *out = (seconds & UINT32_MAX) << FOLDER_RANDOM_BITS | random;
+    return ERR_OK;
+}
+
+static enum error_code put(struct shared_log *log, const char *name, struct bytes value,
+                           struct error *err)
+{
+    enum error_code rc = wal_begin(log->wal, err);
+    if (rc == ERR_OK)
+        rc = wal_put_meta(log->wal, name, value, err);
+    return shared_log_finish(log, rc, err);
+}
+
+static enum error_code store(struct shared_log *log, struct members *m, struct error *err)
+{
+    struct buf b = {0};
+    if (!m->is_unsaved)
+        return ERR_OK;
+    members_encode(m, &b);
+    enum error_code rc = put(log, MEMBERS_NAME, buf_bytes(&b), err);
+    m->is_unsaved = m->is_unsaved && rc != ERR_OK;
+    buf_free(&b);
+    return rc;
+}
+
+/* All replicas must apply the entries in the log by the same rules. */
+static enum error_code check_rules(const struct process *p, struct shared_log *log,
+                                   struct error *err)
+{
+    struct buf b = {0};
+    enum error_code rc = wal_get_meta(log->wal, RULES_NAME, &b, err);
+    if (rc == ERR_NOT_FOUND) {
+        buf_put_u32(&b, MACHINE_RULES);
+        rc = put(log, RULES_NAME, buf_bytes(&b), err);
+    } else if (rc == ERR_OK) {
+        struct reader r = reader_of(buf_bytes(&b));
+        uint32_t rules = reader_u32(&r);
+        if (rules != MACHINE_RULES)
+            rc = error_set(err, ERR_MISMATCH,
+                           "%s was written by rules %u, this release goes by rules %d: start the "
+                           "release that wrote it",
+                           p->folder, rules, MACHINE_RULES);
+    }
+    buf_free(&b);
+    return rc;
+}
+
+enum error_code node_folder_load_members(const struct process *p, struct shared_log *log,
+                                         struct members *out, struct error *err)
+{
+    struct buf b = {0};
+    folder_id folder = 0;
+    enum error_code rc = check_rules(p, log, err);
+    if (rc == ERR_OK)
+        rc = new_folder(&folder, err);
+    if (rc != ERR_OK)
+        return rc;
+    members_init(out, p->slots, p->node, folder);
+    rc = wal_get_meta(log->wal, MEMBERS_NAME, &b, err);
+    if (rc == ERR_NOT_FOUND)
+        rc = store(log, out, err);
+    else if (rc == ERR_OK)
+        rc = members_decode(out, buf_bytes(&b), err);
+    buf_free(&b);
+    return rc;
+}
+
+enum error_code node_folder_put_members(struct wal *wal, struct bytes encoded, struct error *err)
+{
+    return wal_put_meta(wal, MEMBERS_NAME, encoded, err);
+}

@@ -1,0 +1,61 @@
+#include <files/shard_folder.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+struct shard_folder shard_folder_of(struct process *p, shard_id shard)
+{
+    struct shard_folder f = {.process = p, .shard = shard};
+    (void)snprintf(f.path, sizeof f.path, "%s/shard-%u", p->folder, shard);
+    return f;
+}
+
+struct shard_path shard_folder_file(const struct shard_folder *f, const char *name)
+{
+    struct shard_path path;
+    (void)snprintf(path.text, sizeof path.text, "%s/%s", f->path, name);
+    return path;
+}
+
+struct store_options shard_folder_store(const struct shard_folder *f)
+{
+    return (struct store_options){.path = f->path,
+                                  .map_bytes = (uint64_t)f->process->config->map_gb << 30,
+                                  .cluster_id = f->process->slots->cluster_id,
+                                  .shard = f->shard};
+}
+
+enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_checked,
+                                        struct state **out, struct error *err)
+{
+    struct process *p = f->process;
+    struct store *store;
+    struct store_options so = shard_folder_store(f);
+    so.is_checked = is_checked;
+    enum error_code rc = store_open(&so, &store, err);
+    if (rc != ERR_OK)
+        return rc;
+    struct state_options o = {.slots = p->slots,
+                              .shard = f->shard,
+                              .watch_events = p->config->watch_events,
+                              .log = p->log,
+                              .on_schema = process_note_schema,
+                              .ctx = p};
+    return state_open(&o, store, shard_folder_file(f, "index").text, out, err);
+}
+
+enum error_code shard_folder_remove(const struct shard_folder *f, struct error *err)
+{
+    DIR *dir = opendir(f->path);
+    if (!dir)
+        return errno == ENOENT ? ERR_OK : error_set_sys(err, ERR_IO, errno, "%s", f->path);
+    for (const struct dirent *e; (e = readdir(dir)) != NULL;) { /* NOLINT(concurrency-mt-unsafe) */
+        if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
+            (void)unlinkat(dirfd(dir), e->d_name, 0);
+    }
+    (void)closedir(dir);
+    return rmdir(f->path) == 0 ? ERR_OK : error_set_sys(err, ERR_IO, errno, "%s", f->path);
+}

@@ -1,0 +1,41 @@
+/* The thread of one loop: it waits for events, steps the core, and performs the effects. */
+#ifndef HOST_LOOP_H
+#define HOST_LOOP_H
+
+#include "log_writer.h"
+#include "sockets.h"
+#include "workers.h"
+
+#include <core/node.h>
+#include <process/thread.h>
+
+#include <semaphore.h>
+
+struct loop {
+    /* The owner sets these and zeroes the rest. */
+    uint16_t no;
+    struct process *process;
+    struct node *node;
+    struct sockets *sockets; /* NULL but for loop 0 */
+    struct log_writer *log;
+    struct workers *workers;
+
+    struct thread thread;
+    sem_t drained;
+    /* The thread's own: */
+    struct mails events;
+    msec_t due_ms;  /* monotonic: the next turn without events */
+    unsigned stops; /* the first STOP drains the core, the second ends the thread */
+    bool is_drained;
+};
+
+enum error_code loop_start(struct loop *l, struct error *err);
+
+/* The owner calls these three in order. They do nothing unless the loop was started. */
+void loop_drain(struct loop *l);
+/* The loop goes on afterwards, because other threads may need its sockets. */
+void loop_wait_drained(struct loop *l);
+/* Sends the answers that were posted before, and ends the thread. */
+void loop_stop(struct loop *l);
+
+#endif

@@ -1,0 +1,60 @@
+#include "node_status.h"
+
+#include <files/remains.h>
+
+#include <stdlib.h>
+#include <sys/statvfs.h>
+
+void node_status_disk(const struct process *p, uint64_t *free_bytes, uint64_t *total_bytes)
+{
+    struct statvfs fs;
+    *free_bytes = *total_bytes = 0;
+    if (statvfs(p->folder, &fs) != 0)
+        return;
+    *free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+    *total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
+}
+
+static void encode(struct process *p, struct shared_log *log, struct buf *out)
+{
+    size_t n = p->slots->n_shards;
+    const struct cluster_map *map = board_hold_map(p->board);
+    struct status_replica *replicas = calloc(n + 1, sizeof *replicas);
+    struct shard_report *reports = calloc(n + 1, sizeof *reports);
+    msec_t now = clock_mono_ms();
+    struct status_node node = {.node = p->node,
+                               .folder = p->board->folder,
+                               .wall_ms = clock_wall_ms(),
+                               .up_ms = now - p->started_ms,
+                               .map_epoch = map ? map->epoch : 0,
+                               .map_digest = map ? cluster_map_digest(map) : 0,
+                               .schema_digest = atomic_load(&p->schema_digest),
+                               .disk_full = atomic_load(&p->board->disk_full),
+                               .is_stopping = atomic_load(&p->is_stopping),
+                               .log_bytes = atomic_load(&p->figures.log_bytes),
+                               .refused = atomic_load(&p->board->refused),
+                               .checkpoint_seconds = p->config->checkpoint_seconds,
+                               .replicas = replicas};
+    node_status_disk(p, &node.disk_free, &node.disk_total);
+    for (size_t i = 0; replicas && reports && i < n; i++) {
+        if (board_read_report(p->board, (shard_id)i, now, &reports[i]))
+            replicas[node.n_replicas++] = reports[i].status;
+    }
+    node.has_remains = remains_exist(p, log, &node);
+    status_node_encode(&node, out);
+    board_release_map(map);
+    free(replicas);
+    free(reports);
+}
+
+void node_status_answer(struct process *p, struct shared_log *log, struct mail *request)
+{
+    struct buf out = {0};
+    struct envelope e = {.type = MESSAGE_STATUS_REPLY,
+                         .epoch = atomic_load(&p->board->epoch),
+                         .request_id = request->envelope.request_id};
+    (void)envelope_begin(&out);
+    encode(p, log, &out);
+    process_post(p, mail_answer(&request->peer, &e, &out));
+    mail_free(request);
+}

@@ -1,0 +1,100 @@
+#include "state_jobs.h"
+
+#include "log_scrub.h"
+
+#include <copies/copy_files.h>
+#include <files/damage.h>
+
+#include <unistd.h>
+
+enum { REWRITE_STEP_BYTES = 16 << 20 };
+
+void state_jobs_apply(struct process *p, struct mail *m)
+{
+    m->code = state_apply_all(m->state, m->committed, m->error);
+    process_post(p, m);
+}
+
+/* The index first: it holds all that the frozen memtable does, and a file that is ahead of the
+ * state is good, while one that is behind would have to be made again from the profiles, without
+ * the events of watched segments. */
+static bool save_index(struct process *p, const struct mail *m)
+{
+    struct error err;
+    struct shard_folder f = shard_folder_of(p, m->shard);
+    enum error_code rc = index_save(m->state->index, shard_folder_file(&f, "index").text,
+                                    p->slots->cluster_id, m->shard, 0, &err);
+    if (rc != ERR_OK) /* it can be made again from the profiles */
+        log_event(p->log, LOG_LEVEL_WARN, "index_not_saved", "shard=%u text=\"%s\"", m->shard,
+                  err.msg);
+    return rc == ERR_OK;
+}
+
+static enum error_code write_checkpoint(struct process *p, const struct mail *m)
+{
+    struct error err;
+    enum error_code rc = store_write_frozen(m->state->store, &err);
+    if (rc == ERR_DISK_FULL) {
+        log_event(p->log, LOG_LEVEL_ERROR, "disk_full",
+                  "what=checkpoint shard=%u action=\"free space; it is tried again\" text=\"%s\"",
+                  m->shard, err.msg);
+        return rc;
+    }
+    if (rc != ERR_OK)
+        damage_found(p, "checkpoint_failed", m->shard, &err);
+    return ERR_OK;
+}
+
+void state_jobs_checkpoint(struct process *p, struct mail *m)
+{
+    usec_t began = clock_mono_us();
+    m->flag = save_index(p, m);
+    m->code = write_checkpoint(p, m);
+    if (m->code == ERR_OK)
+        latency_add(&p->figures.checkpoint, clock_mono_us() - began);
+    else
+        metric_add(&p->figures.checkpoints_failed, 1);
+    process_post(p, m);
+}
+
+void state_jobs_rewrite(struct process *p, struct mail *m)
+{
+    struct error err;
+    m->code = store_rewrite_step(m->state->store, REWRITE_STEP_BYTES, &m->flag, &err);
+    if (m->code == ERR_CORRUPT)
+        damage_found(p, "scrub_failed", m->shard, &err);
+    if (m->code != ERR_OK)
+        log_scrub_postponed(p, &err);
+    process_post(p, m);
+}
+
+/* Freeing a large file takes long, so the shard gets its state back first. */
+static void post_and_free_file(struct process *p, struct mail *m, int fd)
+{
+    process_post(p, m);
+    if (fd >= 0)
+        (void)close(fd);
+}
+
+void state_jobs_finish_rewrite(struct process *p, struct mail *m)
+{
+    struct error err;
+    int old_fd;
+    m->code = store_rewrite_finish(m->state->store, &old_fd, &err);
+    if (m->code == ERR_DISK_FULL)
+        log_scrub_postponed(p, &err);
+    else if (m->code != ERR_OK && m->code != ERR_BUSY)
+        damage_found(p, "scrub_failed", m->shard, &err);
+    post_and_free_file(p, m, old_fd);
+}
+
+void state_jobs_cancel_rewrite(struct process *p, struct mail *m)
+{
+    post_and_free_file(p, m, store_rewrite_abandon(m->state->store));
+}
+
+void state_jobs_find_copies(struct process *p, struct mail *m)
+{
+    m->code = copy_files_has_old(p, m->shard, m->number, m->flag) ? ERR_BUSY : ERR_OK;
+    process_post(p, m);
+}

@@ -1,0 +1,98 @@
+#include "workers.h"
+
+#include "check_job.h"
+#include "file_jobs.h"
+#include "node_status.h"
+#include "state_jobs.h"
+
+#include <process/thread.h>
+
+#include <assert.h>
+
+enum {
+    THREADS_MIN = 4, /* of a pool whose jobs may wait for queries or the disk */
+    /* Against a loop they get a third and a tenth of its time. Both must finish: writes are refused
+     * when checkpoints fall behind, and LMDB reuses no page while a check reads. */
+    CHECKPOINT_NICE = 5,
+    CHECK_NICE = 10
+};
+
+static void run(void *workers, struct mail *m)
+{
+    struct workers *w = workers;
+    if (m->kind == MAIL_APPLY)
+        state_jobs_apply(w->process, m);
+    else if (m->kind == MAIL_CHECKPOINT)
+        state_jobs_checkpoint(w->process, m);
+    else if (m->kind == MAIL_REWRITE)
+        state_jobs_rewrite(w->process, m);
+    else if (m->kind == MAIL_FINISH_REWRITE)
+        state_jobs_finish_rewrite(w->process, m);
+    else if (m->kind == MAIL_CANCEL_REWRITE)
+        state_jobs_cancel_rewrite(w->process, m);
+    else if (m->kind == MAIL_FIND_COPIES)
+        state_jobs_find_copies(w->process, m);
+    else if (m->kind == MAIL_CHECK)
+        check_job_run(w->process, m);
+    else if (m->kind == MAIL_STATUS)
+        node_status_answer(w->process, w->log, m);
+    else
+        file_jobs_run(w->process, w->log, m);
+}
+
+static struct pool *pool_of(const struct workers *w, enum mail_kind kind)
+{
+    if (kind == MAIL_APPLY || kind == MAIL_FINISH_REWRITE || kind == MAIL_CANCEL_REWRITE)
+        return w->apply;
+    if (kind == MAIL_CHECKPOINT || kind == MAIL_REWRITE || kind == MAIL_FIND_COPIES)
+        return w->checkpoint;
+    assert(kind == MAIL_CHECK || kind == MAIL_STATUS);
+    return kind == MAIL_CHECK ? w->check : w->status;
+}
+
+void workers_put(struct workers *w, struct mail *m)
+{
+    if (m->kind == MAIL_QUERY || m->kind == MAIL_CANCEL_QUERY)
+        query_threads_put(w->queries, m);
+    else if (m->kind == MAIL_WATCH || m->kind == MAIL_NEWS)
+        watch_thread_put(w->watch, m);
+    else if (m->kind == MAIL_FETCH || m->kind == MAIL_CANCEL_FETCH || m->kind == MAIL_SERVE_COPY)
+        transfer_thread_put(w->transfer, m);
+    else
+        pool_put(pool_of(w, m->kind), m);
+}
+
+enum error_code workers_open(struct workers *w, struct process *p, struct shared_log *log,
+                             struct error *err)
+{
+    size_t cores = thread_cores(), n = cores > THREADS_MIN ? cores : THREADS_MIN;
+    const struct {
+        struct pool **pool;
+        struct pool_options options;
+    } pools[] = {{&w->apply, {"apply", n, 0, run, w}},
+                 {&w->files, {"files", n, 0, run, w}},
+                 {&w->checkpoint, {"checkpoint", 1, CHECKPOINT_NICE, run, w}},
+                 {&w->check, {"check", 1, CHECK_NICE, run, w}},
+                 {&w->status, {"status", 1, 0, run, w}}};
+    *w = (struct workers){.process = p, .log = log};
+    enum error_code rc = query_threads_open(p, &w->queries, err);
+    if (rc == ERR_OK)
+        rc = watch_thread_open(p, &w->watch, err);
+    if (rc == ERR_OK)
+        rc = transfer_thread_open(p, &w->transfer, err);
+    for (size_t i = 0; i < sizeof pools / sizeof *pools && rc == ERR_OK; i++)
+        rc = pool_open(&pools[i].options, pools[i].pool, err);
+    return rc;
+}
+
+void workers_close(struct workers *w)
+{
+    query_threads_close(w->queries);
+    watch_thread_close(w->watch);
+    transfer_thread_close(w->transfer);
+    pool_close(w->status);
+    pool_close(w->check);
+    pool_close(w->checkpoint);
+    pool_close(w->files);
+    pool_close(w->apply);
+}

@@ -1,0 +1,32 @@
+/* Performs effects.work (turn/mail.h). Each class of work has its own threads, so that a job of
+ * minutes does not delay one for which a shard waits. */
+#ifndef HOST_WORKERS_H
+#define HOST_WORKERS_H
+
+#include <copies/transfer_thread.h>
+#include <files/shared_log.h>
+#include <process/pool.h>
+#include <query/query_threads.h>
+#include <query/watch_thread.h>
+
+struct workers {
+    struct process *process;
+    struct shared_log *log;
+    struct pool *apply;      /* jobs to which a shard has lent its state */
+    struct pool *files;      /* OPEN, INSTALL and REMOVE, from the log writer */
+    struct pool *checkpoint; /* and the steps of a scrub */
+    struct pool *check, *status;
+    struct query_threads *queries;
+    struct watch_thread *watch;
+    struct transfer_thread *transfer;
+};
+
+/* Close it after a failure, too. */
+enum error_code workers_open(struct workers *w, struct process *p, struct shared_log *log,
+                             struct error *err);
+/* Waits for the running jobs and frees the others. Accepts a zeroed struct. */
+void workers_close(struct workers *w);
+/* Any loop. Takes the mail. */
+void workers_put(struct workers *w, struct mail *m);
+
+#endif

@@ -1,0 +1,67 @@
+/* The data that all threads of a node's shell share, and their way back to the loops. Any thread
+ * may call between process_open and process_close. */
+#ifndef PROCESS_PROCESS_H
+#define PROCESS_PROCESS_H
+
+#include <process/mailbox.h>
+#include <process/state_slot.h>
+#include <turn/board.h>
+
+struct process_figures {
+    struct latency query, log_write, checkpoint;
+    metric queries_failed, checkpoints_failed, log_bytes, loop_commits;
+};
+
+struct process {
+    /* The owner sets these; they are constant while threads run. */
+    const struct cluster_config *config;
+    const struct cluster_map *slots; /* cluster_map_init of `config` */
+    node_id node;
+    uint16_t n_loops;
+    struct log *log;     /* may be NULL */
+    char folder[512];    /* <data>/node-<id> */
+    struct board *board; /* may be set after process_open */
+
+    struct net *net;
+    struct mailbox loops[CLUSTER_LOOPS_MAX];
+    struct state_slot *states; /* by shard */
+    msec_t started_ms;         /* monotonic */
+    _Atomic bool is_ready;     /* node_is_ready has held */
+    _Atomic bool is_stopping;  /* the process was told to end */
+    struct process_figures figures;
+
+    /* The newest schema that a shard of this node has had; 0: none yet. */
+    pthread_mutex_t schema_lock; /* of the number */
+    uint32_t schema_number;
+    _Atomic uint64_t schema_digest;
+};
+
+/* The owner has set its fields and zeroed the rest. Close it after a failure, too. */
+enum error_code process_open(struct process *p, struct error *err);
+/* Closes the states and the net. Accepts a zeroed process. */
+void process_close(struct process *p);
+
+/* Gives a finished job or an ANSWER to the loop `m->loop`. */
+void process_post(struct process *p, struct mail *m);
+/* The same for a list, with one wake-up for each loop. */
+void process_post_all(struct process *p, struct mails *list);
+/* Answers with a SHARD_REPLY of `n` replies. Takes `message`, begun with envelope_begin. */
+void process_reply(struct process *p, const struct mail *request, struct buf *message, size_t n);
+void process_refuse(struct process *p, const struct mail *request, enum error_code code,
+                    const char *text);
+
+/* False: the shard is not here, or on its way in or out. */
+bool process_has_shard(const struct process *p, shard_id shard);
+/* state_slot_hold for a request. NULL: `err` has the refusal. */
+struct state *process_hold_state(struct process *p, shard_id shard, struct error *err);
+/* An unqueued link that accepts only the keys of `node`. */
+enum error_code process_link(struct process *p, node_id node, const char *endpoint,
+                             struct link **out, struct error *err);
+/* For state_options.on_schema: the process counts days in the newest schema's time zone. */
+void process_note_schema(void *process, const struct schema_version *v);
+
+/* Logs the error and ends the process, because going on would lose data or answer wrongly. */
+_Noreturn void process_fatal(const struct process *p, const char *event, shard_id shard,
+                             const struct error *err);
+
+#endif

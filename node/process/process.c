@@ -1,0 +1,141 @@
+#include <process/process.h>
+
+#include <base/hash.h>
+#include <proto/security.h>
+#include <segment/catalogue.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum error_code process_open(struct process *p, struct error *err)
+{
+    p->started_ms = clock_mono_ms();
+    p->states = calloc(p->slots->n_shards, sizeof *p->states);
+    if (!p->states)
+        return error_set(err, ERR_NOMEM, "shards");
+    (void)pthread_mutex_init(&p->schema_lock, NULL);
+    for (size_t i = 0; i < p->slots->n_shards; i++)
+        state_slot_init(&p->states[i]);
+    enum error_code rc = net_open(&p->net, err);
+    for (unsigned i = 0; i < p->n_loops && rc == ERR_OK; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "loop-%u", i);
+        rc = mailbox_open(&p->loops[i], p->net, name, err);
+    }
+    return rc;
+}
+
+void process_close(struct process *p)
+{
+    if (!p->states)
+        return;
+    for (size_t i = 0; i < p->n_loops; i++)
+        mailbox_close(&p->loops[i]);
+    for (size_t i = 0; i < p->slots->n_shards; i++)
+        state_slot_close(&p->states[i]);
+    free(p->states);
+    net_close(p->net);
+    (void)pthread_mutex_destroy(&p->schema_lock);
+}
+
+void process_post(struct process *p, struct mail *m)
+{
+    mailbox_put(&p->loops[m->loop], m);
+}
+
+void process_post_all(struct process *p, struct mails *list)
+{
+    if (!list->first)
+        return;
+    struct mails by_loop[CLUSTER_LOOPS_MAX] = {0};
+    for (struct mail *m; (m = mails_pop(list));)
+        mails_push(&by_loop[m->loop], m);
+    for (size_t i = 0; i < p->n_loops; i++)
+        mailbox_put_all(&p->loops[i], &by_loop[i]);
+}
+
+void process_reply(struct process *p, const struct mail *request, struct buf *message, size_t n)
+{
+    struct envelope e = {.type = MESSAGE_SHARD_REPLY,
+                         .shard = request->envelope.shard,
+                         .flags = request->age_ms,
+                         .epoch = atomic_load(&p->board->epoch),
+                         .request_id = request->envelope.request_id,
+                         .items = (uint32_t)n};
+    process_post(p, mail_answer(&request->peer, &e, message));
+}
+
+void process_refuse(struct process *p, const struct mail *request, enum error_code code,
+                    const char *text)
+{
+    uint64_t epoch = atomic_load(&p->board->epoch);
+    process_post(p, mail_error(&request->peer, &request->envelope, epoch, code, text, 0));
+}
+
+bool process_has_shard(const struct process *p, shard_id shard)
+{
+    if (shard >= p->slots->n_shards)
+        return false;
+    int phase = atomic_load(&p->board->shards[shard].phase);
+    return phase == SHARD_RUNNING || phase == SHARD_LOST;
+}
+
+struct state *process_hold_state(struct process *p, shard_id shard, struct error *err)
+{
+    if (!process_has_shard(p, shard)) {
+        (void)error_set(err, ERR_WRONG_SHARD, "the shard is not on this node");
+        return NULL;
+    }
+    struct state *state = state_slot_hold(&p->states[shard]);
+    if (!state)
+        (void)error_set(err, ERR_UNAVAILABLE, "the replica gets another state");
+    return state;
+}
+
+enum error_code process_link(struct process *p, node_id node, const char *endpoint,
+                             struct link **out, struct error *err)
+{
+    enum error_code rc = net_know_node(p->net, endpoint, node, err);
+    if (rc == ERR_OK)
+        rc = link_open_unqueued(p->net, endpoint, out, err);
+    return rc == ERR_OK ? ERR_OK : error_wrap(err, "node %u", node);
+}
+
+static void take_schema(struct process *p, const struct schema_version *v)
+{
+    struct error err;
+    p->schema_number = v->number;
+    atomic_store(&p->schema_digest, hash64(schema_version_text(v)));
+    if (clock_set_timezone(v->config->timezone) != 0) {
+        (void)error_set(&err, ERR_CONFIG,
+                        "this system lacks the cluster's time zone %s: install tzdata",
+                        v->config->timezone);
+        process_fatal(p, "unknown_timezone", 0, &err);
+    }
+    if (!bytes_equal(schema_version_text(v), p->config->schema_text))
+        log_event(
+            p->log, LOG_LEVEL_WARN, "other_schema",
+            "version=%u text=\"%s has another schema than the cluster, which goes by its own: "
+            "see 'oneidctl schema diff'\"",
+            v->number, p->config->path);
+}
+
+void process_note_schema(void *process, const struct schema_version *v)
+{
+    struct process *p = process;
+    (void)pthread_mutex_lock(&p->schema_lock);
+    if (v->number > p->schema_number)
+        take_schema(p, v);
+    (void)pthread_mutex_unlock(&p->schema_lock);
+}
+
+void process_fatal(const struct process *p, const char *event, shard_id shard,
+                   const struct error *err)
+{
+    log_event(p->log, LOG_LEVEL_ERROR, event,
+              "node=%u shard=%u code=%s action=stopping text=\"%s\"", p->node, shard,
+              error_name(err->code), err->msg);
+    (void)fprintf(stderr, "oneid-node %u: %s: %s\n", p->node, event, err->msg);
+    _exit(1);
+}

@@ -1,0 +1,23 @@
+/* One question to one shard's index. */
+#ifndef QUERY_QUERY_H
+#define QUERY_QUERY_H
+
+#include <segment/catalogue.h>
+#include <state/state.h>
+
+struct query_run {
+    const struct schema *schema;
+    struct state *state;
+    const struct command *command;
+    struct catalogue *catalogue; /* of the shard, for as long as the question runs */
+    const bool *cancelled;       /* as in index_query */
+    msec_t received_ms;          /* monotonic: the deadline counts from here */
+    struct arena *arena;
+    struct index_query query; /* all but the expression */
+    struct error err;
+};
+
+/* The answer to r->command lives in r->arena; the error is in r->err. */
+enum error_code query_run(struct query_run *r, struct reply *out);
+
+#endif

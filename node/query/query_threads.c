@@ -1,0 +1,172 @@
+#include <query/query_threads.h>
+
+#include "query.h"
+#include "query_pool.h"
+
+#include <process/thread.h>
+
+#include <stdlib.h>
+
+enum { QUERY_ARENA_MAX = 128 << 20, THREADS_DEFAULT_MAX = 4 };
+
+struct query_thread {
+    struct query_threads *all;
+    size_t no;
+    struct thread thread;
+};
+
+struct query_threads {
+    struct process *process;
+    struct query_pool pool;
+    struct query_thread threads[];
+};
+
+/* Runs one question; the error is in r->err. */
+static enum error_code run_query(struct query_run *r, struct reply *out)
+{
+    const struct command *c = r->command;
+    r->query = (struct index_query){
+        .schema = r->catalogue->schema ? r->schema : NULL,
+        .today = c->today,
+        .deadline_mono_ms = c->deadline_ms ? r->received_ms + c->deadline_ms : 0,
+        .cancelled = r->cancelled,
+        .segment = catalogue_expr,
+        .segment_ctx = r->catalogue,
+        .crossings = &out->crossings,
+    };
+    out->status = REPLY_OK;
+    out->in_flight = atomic_load_explicit(&r->state->merging, memory_order_acquire);
+    return query_run(r, out);
+}
+
+/* A question is answered by exactly the schema that it was checked by, and where it names saved
+ * segments by exactly the version that it means. */
+static bool is_other_version(const struct query_run *r, struct reply *out)
+{
+    const struct schema_version *schema = r->catalogue->schema;
+    if (r->command->version == (schema ? schema->number : 0) &&
+        (r->command->catalogue == 0 || r->command->catalogue == r->catalogue->version))
+        return false;
+    *out = (struct reply){.status = REPLY_STALE, .catalogue = r->catalogue->version};
+    return true;
+}
+
+static void answer_one(struct process *p, struct query_run *r, struct buf *out)
+{
+    struct reply reply = {0};
+    usec_t began = clock_mono_us();
+    enum error_code rc = is_other_version(r, &reply) ? ERR_OK : run_query(r, &reply);
+    bool stopping = atomic_load_explicit(&p->is_stopping, memory_order_relaxed);
+    if (rc == ERR_CANCELLED && stopping) /* the router shall ask another node */
+        rc = error_set(&r->err, ERR_SHUTDOWN, "the node is shutting down");
+    if (rc != ERR_OK)
+        reply =
+            (struct reply){.status = REPLY_ERROR, .error = rc, .text = bytes_of_str(r->err.msg)};
+    usec_t took = clock_mono_us() - began;
+    latency_add(&p->figures.query, took);
+    if (rc != ERR_OK)
+        metric_add(&p->figures.queries_failed, 1);
+    reply.nanos = (uint64_t)took * 1000;
+    reply_encode(&reply, out);
+}
+
+static enum error_code answer(struct query_thread *t, const struct mail *m, struct arena *arena,
+                              struct error *err)
+{
+    struct process *p = t->all->process;
+    struct command *commands;
+    size_t n;
+    if (atomic_load(&p->is_stopping))
+        return error_set(err, ERR_SHUTDOWN, "the node is shutting down");
+    enum error_code rc =
+        command_decode(m->envelope.body, m->envelope.items, arena, &commands, &n, err);
+    if (rc != ERR_OK)
+        return rc;
+    struct state *state = process_hold_state(p, m->envelope.shard, err);
+    if (!state)
+        return err->code;
+    struct buf out = {0};
+    (void)envelope_begin(&out);
+    struct catalogue *catalogue = state_catalogue(state);
+    for (size_t i = 0; i < n; i++) {
+        struct query_run run = {.schema = catalogue_schema(catalogue),
+                                .state = state,
+                                .command = &commands[i],
+                                .catalogue = catalogue,
+                                .cancelled = &t->all->pool.work[t->no].cancelled,
+                                .received_ms = m->received_ms,
+                                .arena = arena};
+        answer_one(p, &run, &out);
+    }
+    catalogue_drop(catalogue);
+    state_slot_release(&p->states[m->envelope.shard]);
+    process_reply(p, m, &out, n);
+    return ERR_OK;
+}
+
+static void *serve(void *query_thread)
+{
+    struct query_thread *t = query_thread;
+    struct query_pool *pool = &t->all->pool;
+    struct mail *m;
+    struct arena arena;
+    arena_init(&arena, QUERY_ARENA_MAX);
+    while ((m = query_pool_take(pool, t->no))) {
+        struct error err;
+        if (answer(t, m, &arena, &err) != ERR_OK)
+            process_refuse(t->all->process, m, err.code, err.msg);
+        query_pool_done(pool, t->no);
+        mail_free(m);
+        arena_reset(&arena);
+    }
+    arena_close(&arena);
+    return NULL;
+}
+
+enum error_code query_threads_open(struct process *p, struct query_threads **out, struct error *err)
+{
+    size_t n = p->config->query_threads, cores = thread_cores();
+    if (n == 0)
+        n = cores < THREADS_DEFAULT_MAX ? cores : THREADS_DEFAULT_MAX;
+    struct query_threads *q = *out = calloc(1, sizeof *q + n * sizeof *q->threads);
+    if (!q)
+        return error_set(err, ERR_NOMEM, "query threads");
+    q->process = p;
+    enum error_code rc = query_pool_open(&q->pool, n, p->slots->n_shards, err);
+    for (size_t i = 0; i < n && rc == ERR_OK; i++) {
+        q->threads[i] = (struct query_thread){.all = q, .no = i};
+        rc = thread_start(&q->threads[i].thread, "query", serve, &q->threads[i], err);
+    }
+    return rc;
+}
+
+void query_threads_stop(struct query_threads *q)
+{
+    if (!q || !q->pool.work)
+        return;
+    query_pool_stop(&q->pool);
+    for (size_t i = 0; i < q->pool.n_threads; i++)
+        thread_join(&q->threads[i].thread);
+}
+
+void query_threads_close(struct query_threads *q)
+{
+    if (!q)
+        return;
+    query_threads_stop(q);
+    query_pool_close(&q->pool);
+    free(q);
+}
+
+void query_threads_put(struct query_threads *q, struct mail *m)
+{
+    if (m->kind == MAIL_CANCEL_QUERY)
+        query_pool_cancel(&q->pool, &m->peer, m->envelope.request_id);
+    else if (query_pool_put(&q->pool, m))
+        return;
+    else if (atomic_load(&q->process->is_stopping))
+        process_refuse(q->process, m, ERR_SHUTDOWN, "the node is shutting down");
+    else
+        process_refuse(q->process, m, ERR_BUSY, "too many questions wait at the node");
+    mail_free(m);
+}
