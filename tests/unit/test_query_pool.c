@@ -24,11 +24,11 @@ static int teardown(void **state)
     return 0;
 }
 
-static const struct peer ANN = {.len = 1, .id = {1}}, BEA = {.len = 1, .id = {2}};
+static const struct peer ANN = {1}, BEA = {2};
 
 static void put(uint16_t shard, const struct peer *peer, uint64_t request_id)
 {
-    struct message *m = message_new(MESSAGE_REQUEST);
+    struct mail *m = mail_new(MAIL_QUERY);
     m->peer = *peer;
     m->envelope = (struct envelope){.shard = shard, .request_id = request_id};
     assert_true(query_pool_put(&pool, m));
@@ -36,10 +36,10 @@ static void put(uint16_t shard, const struct peer *peer, uint64_t request_id)
 
 static void take(size_t thread, uint64_t request_id)
 {
-    struct message *m = query_pool_take(&pool, thread);
+    struct mail *m = query_pool_take(&pool, thread);
     assert_non_null(m);
     assert_int_equal(m->envelope.request_id, request_id);
-    message_free(m);
+    mail_free(m);
 }
 
 static void test_pool_first_come_first_served(void **state)
@@ -111,9 +111,9 @@ static void test_pool_hands_out_the_rest_once_it_is_stopped(void **state)
     take(1, 2);
     assert_true(pool.work[1].cancelled);
     assert_null(query_pool_take(&pool, 0));
-    struct message *late = message_new(MESSAGE_REQUEST);
+    struct mail *late = mail_new(MAIL_QUERY);
     assert_false(query_pool_put(&pool, late));
-    message_free(late);
+    mail_free(late);
 }
 
 static void test_pool_bounds_what_waits(void **state)
@@ -121,9 +121,9 @@ static void test_pool_bounds_what_waits(void **state)
     (void)state;
     for (uint64_t i = 0; i < QUERY_QUEUE_MAX; i++)
         put(0, &ANN, i + 1);
-    struct message *more = message_new(MESSAGE_REQUEST);
+    struct mail *more = mail_new(MAIL_QUERY);
     assert_false(query_pool_put(&pool, more));
-    message_free(more);
+    mail_free(more);
 }
 
 int main(void)

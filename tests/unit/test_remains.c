@@ -1,9 +1,12 @@
 /* What a node has of a shard that it gives up goes bit by bit, beside other shards' writes; and
  * what a crash or a stop in the middle leaves, at the next start. */
-#include "placing.h"
-#include "record.h"
+#include "file_jobs.h"
+#include "log_writer.h"
+#include "process_rig.h"
 #include "wal_rig.h"
 
+#include <files/record.h>
+#include <files/remains.h>
 #include <tempdir.h>
 
 #include <fcntl.h>
@@ -17,11 +20,13 @@ enum { NODE = 2, SHARD = 1, OTHER = 0, ENTRIES = 10000, SINCE = 7, INSTALLED = 4
 struct world {
     char *dir;
     char log[600], folder[600]; /* of the shard's state */
-    struct host_shared shared;
-    struct shard shards[2];
-    struct log_thread thread;
+    struct cluster_config config;
+    struct process_rig rig;
+    struct cluster_map map;
+    struct shared_log shared;
     struct wal *wal;
-    struct outbox *to_log;
+    struct pool *files;
+    struct log_writer *writer;
 };
 
 static void ok(enum error_code rc, const struct error *err)
@@ -33,19 +38,17 @@ static void ok(enum error_code rc, const struct error *err)
 static void start_again(struct world *w)
 {
     w->wal = reopen(w->wal, w->log);
-    w->thread.wal = w->wal;
+    w->shared.wal = w->wal;
 }
 
 /* The map has the shard on this node since that epoch; 0: not at all. */
 static void put_map(struct world *w, uint32_t since)
 {
-    static struct cluster_map map;
-    map = (struct cluster_map){.epoch = 20, .n_shards = 2};
-    map.shards[OTHER] = map.shards[SHARD] =
+    w->map = (struct cluster_map){.epoch = 20, .n_shards = 2};
+    w->map.shards[OTHER] = w->map.shards[SHARD] =
         (struct map_shard){.n_replicas = 1, .n_holders = 1, .holders = {{.node = NODE + 1U}}};
     if (since)
-        map.shards[SHARD].holders[0] = (struct map_replica){.since = since, .node = NODE};
-    assert_true(maps_put(&w->shared, &map));
+        w->map.shards[SHARD].holders[0] = (struct map_replica){.since = since, .node = NODE};
 }
 
 static void put_remains(struct world *w)
@@ -78,19 +81,10 @@ static int setup(void **state)
     w->dir = tempdir_make();
     (void)snprintf(w->log, sizeof w->log, "%s/log", w->dir);
     (void)snprintf(w->folder, sizeof w->folder, "%s/shard-%d", w->dir, SHARD);
-    (void)snprintf(w->shared.folder, sizeof w->shared.folder, "%s", w->dir);
-    w->shared.node = NODE;
-    w->shared.shards = w->shards;
-    w->shared.n_shards = 2;
-    assert_true(maps_open(&w->shared));
-    assert_int_equal(pthread_mutex_init(&w->shared.scrubs.lock, NULL), 0);
+    w->rig.slots.n_shards = 2;
+    process_rig_open(&w->rig, &w->config, NODE, w->dir);
     w->wal = open_at(w->log);
-    w->thread = (struct log_thread){.shared = &w->shared, .wal = w->wal};
-    for (shard_id i = 0; i < 2; i++) {
-        w->shards[i].shared = &w->shared;
-        w->shards[i].id = i;
-    }
-    (void)snprintf(w->shards[SHARD].folder, sizeof w->shards[SHARD].folder, "%s", w->folder);
+    shared_log_init(&w->shared, w->wal);
     put_remains(w);
     *state = w;
     return 0;
@@ -99,8 +93,8 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     struct world *w = *state;
-    wal_close(w->wal);
-    maps_close(&w->shared);
+    shared_log_close(&w->shared);
+    process_rig_close(&w->rig);
     tempdir_remove(w->dir);
     free(w);
     return 0;
@@ -142,7 +136,7 @@ static void forget_a_part(struct world *w)
     bool done = true;
     uint64_t before = entries_left(w);
     begin(w->wal);
-    ok(remains_forget(w->wal, SHARD, &done, &err), &err);
+    ok(remains_forget(&w->shared, SHARD, &done, &err), &err);
     commit(w->wal);
     assert_false(done);
     start_again(w);
@@ -181,7 +175,7 @@ static void test_a_crash_while_a_shard_is_forgotten_is_made_up_for_at_the_start(
     assert_int_equal(record_of(w, RECORD_SINCE), SINCE);
     assert_int_equal(record_of(w, RECORD_INSTALLED), INSTALLED);
     assert_vote(w->wal, SHARD, 3, 9);
-    ok(remains_clean(&w->shared, w->wal, &err), &err);
+    ok(remains_clean(&w->rig.process, &w->shared, &w->map, &err), &err);
     assert_gone(w);
     assert_int_equal(record_of(w, RECORD_SINCE), 0);
     start_again(w);
@@ -195,140 +189,144 @@ static void test_a_shard_that_comes_back_half_forgotten_begins_anew(void **state
     struct error err = {0};
     put_map(w, SINCE + 2);
     forget_a_part(w);
-    ok(remains_clean(&w->shared, w->wal, &err), &err);
+    ok(remains_clean(&w->rig.process, &w->shared, &w->map, &err), &err);
     assert_true(has_folder(w)); /* the map has it here */
-    w->shards[SHARD].since = SINCE + 2;
-    ok(remains_renew(&w->shards[SHARD], w->wal, &err), &err);
+    struct shard_folder f = shard_folder_of(&w->rig.process, SHARD);
+    ok(remains_renew(&f, &w->shared, SINCE + 2, &err), &err);
     assert_gone(w);
     assert_int_equal(record_of(w, RECORD_SINCE), SINCE + 2);
     begin(w->wal);
     append(w->wal, SHARD, 1, 1, "new");
     commit(w->wal);
-    ok(remains_renew(&w->shards[SHARD], w->wal, &err), &err); /* the same: it stays */
+    ok(remains_renew(&f, &w->shared, SINCE + 2, &err), &err); /* the same: it stays */
     assert_log(w->wal, SHARD, 1, "new");
 }
 
 /* --- beside the writes of others --- */
 
-/* The shards' answers come into one inbox, so that their order shows. */
-static void open_boxes(struct world *w)
+static void run_file_job(void *world, struct mail *m)
+{
+    struct world *w = world;
+    file_jobs_run(&w->rig.process, &w->shared, m);
+}
+
+static void start_writer(struct world *w)
 {
     struct error err = {0};
-    ok(net_open(1, &w->shared.net, &err), &err);
-    ok(inbox_open(w->shared.net, "log", &w->thread.inbox, &err), &err);
-    ok(inbox_open(w->shared.net, "shards", &w->shards[SHARD].inbox, &err), &err);
-    ok(outbox_open(w->shared.net, "log", &w->to_log, &err), &err);
-    for (shard_id i = 0; i < 2; i++)
-        ok(outbox_open(w->shared.net, "shards", &w->shards[i].to_shard, &err), &err);
+    ok(pool_open(&(struct pool_options){"files", 1, 0, run_file_job, w}, &w->files, &err), &err);
+    ok(log_writer_open(&w->rig.process, &w->shared, w->files, &w->writer, &err), &err);
 }
 
-static void close_boxes(struct world *w)
+static void stop_writer(struct world *w)
 {
-    assert_null(inbox_take(w->shards[SHARD].inbox));
-    for (shard_id i = 0; i < 2; i++)
-        outbox_close(w->shards[i].to_shard);
-    outbox_close(w->to_log);
-    inbox_close(w->shards[SHARD].inbox);
-    inbox_close(w->thread.inbox);
-    net_close(w->shared.net);
+    log_writer_close(w->writer);
+    pool_close(w->files);
+    start_again(w);
 }
 
-static void tell_log(struct world *w, enum message_kind kind, shard_id shard)
+static struct mail *add_job(struct mails *jobs, enum mail_kind kind, shard_id shard)
 {
-    struct message *m = message_new(kind);
-    m->shard = &w->shards[shard];
-    message_send(w->to_log, m);
+    struct mail *m = mail_new(kind);
+    m->shard = shard;
+    mails_push(jobs, m);
+    return m;
 }
 
-static void assert_told(struct world *w, enum message_kind kind, shard_id shard)
+static void assert_told(struct world *w, enum mail_kind kind, shard_id shard)
 {
-    struct waitable wait = {.inbox = w->shards[SHARD].inbox};
-    struct message *m;
-    while (!(m = inbox_take(w->shards[SHARD].inbox)))
-        (void)endpoint_wait(&wait, 1, -1);
+    struct mail *m = process_rig_take(&w->rig);
     assert_int_equal(m->kind, kind);
-    assert_ptr_equal(m->shard, &w->shards[shard]);
-    message_free(m);
+    assert_int_equal(m->shard, shard);
+    mail_free(m);
 }
 
 static void test_writes_of_others_do_not_wait_until_a_shard_is_forgotten(void **state)
 {
     struct world *w = *state;
-    open_boxes(w);
-    tell_log(w, MESSAGE_LOG_FORGET, SHARD);
-    tell_log(w, MESSAGE_LOG_WRITE, OTHER);
-    tell_log(w, MESSAGE_LOG_FORGET, OTHER);
-    assert_int_equal(pthread_create(&w->thread.thread, NULL, log_thread_main, &w->thread), 0);
-    assert_told(w, MESSAGE_LOG_DONE, OTHER);
-    assert_told(w, MESSAGE_LOG_FORGOTTEN, SHARD);
-    assert_told(w, MESSAGE_LOG_FORGOTTEN, OTHER);
-    tell_log(w, MESSAGE_STOP, OTHER);
-    assert_int_equal(pthread_join(w->thread.thread, NULL), 0);
-    close_boxes(w);
-    start_again(w);
+    struct mails jobs = {0}, durable = {0};
+    start_writer(w);
+    (void)add_job(&jobs, MAIL_REMOVE, SHARD);
+    (void)add_job(&jobs, MAIL_WRITE, OTHER);
+    (void)add_job(&jobs, MAIL_REMOVE, OTHER);
+    log_writer_put(w->writer, &jobs, &durable);
+    assert_told(w, MAIL_WRITE, OTHER);
+    assert_told(w, MAIL_REMOVE, SHARD);
+    assert_told(w, MAIL_REMOVE, OTHER);
+    stop_writer(w);
     assert_log(w->wal, SHARD, 1, "");
     assert_log(w->wal, OTHER, 1, "");
     assert_int_equal(record_of(w, RECORD_SINCE), 0);
+    assert_false(has_folder(w));
 }
 
 static void test_a_node_that_stops_leaves_the_rest_to_its_next_start(void **state)
 {
     struct world *w = *state;
     struct error err = {0};
+    struct mails jobs = {0}, durable = {0};
     put_map(w, 0);
-    open_boxes(w);
-    tell_log(w, MESSAGE_LOG_FORGET, SHARD);
-    tell_log(w, MESSAGE_STOP, OTHER);
-    (void)log_thread_main(&w->thread); /* ends by itself */
-    close_boxes(w);
-    start_again(w);
+    start_writer(w);
+    (void)add_job(&jobs, MAIL_REMOVE, SHARD);
+    (void)add_job(&jobs, MAIL_STOP, 0);
+    log_writer_put(w->writer, &jobs, &durable);
+    stop_writer(w);
     assert_true(entries_left(w) > 0);
     assert_int_equal(record_of(w, RECORD_SINCE), SINCE);
-    ok(remains_clean(&w->shared, w->wal, &err), &err);
+    ok(remains_clean(&w->rig.process, &w->shared, &w->map, &err), &err);
     assert_gone(w);
 }
 
-/* --- before it --- */
-
-static bool has_told_log(struct world *w)
+/* As a loop does it. */
+static void write_term(struct world *w, uint64_t term)
 {
-    struct message *m = inbox_take(w->thread.inbox);
-    bool is_told = m && m->kind == MESSAGE_LOG_FORGET && m->shard == &w->shards[SHARD];
-    assert_true(is_told || !m);
-    message_free(m);
-    return is_told;
+    struct mails jobs = {0}, durable = {0};
+    add_job(&jobs, MAIL_WRITE, OTHER)->write =
+        (struct replica_write){.has_vote = true, .term = term};
+    log_writer_put(w->writer, &jobs, &durable);
+    mailbox_take(&w->rig.process.loops[0], &w->rig.posted);
+    mails_append(&w->rig.posted, &durable);
 }
 
-static void test_a_checkpoint_under_way_is_waited_for(void **state)
+/* The first write of each pair finds the log held, and the second must not overtake it. */
+static void test_writes_stay_in_order_whichever_thread_commits_them(void **state)
 {
     struct world *w = *state;
-    struct shard *s = &w->shards[SHARD];
-    const struct message done = {.kind = MESSAGE_CHECKPOINT_DONE, .code = ERR_DISK_FULL};
-    open_boxes(w);
-    s->to_log = w->to_log;
-    s->checkpointing = true;
-    drop_begin(s);
-    drop_tick(s);
-    assert_false(has_told_log(w));
-    drop_take(s, &done);
-    drop_tick(s);
-    assert_true(has_told_log(w));
-    close_boxes(w);
+    start_writer(w);
+    for (uint64_t term = 1; term < 100; term += 2) {
+        (void)shared_log_hold(&w->shared);
+        write_term(w, term);
+        assert_null(w->rig.posted.first);
+        shared_log_release(&w->shared);
+        write_term(w, term + 1);
+        for (uint64_t i = 0; i < 2; i++) {
+            struct mail *m = process_rig_take(&w->rig);
+            assert_int_equal(m->write.term, term + i);
+            mail_free(m);
+        }
+    }
+    stop_writer(w);
+    assert_vote(w->wal, OTHER, 100, 0);
 }
 
-/* Giving shards up is what frees the disk. */
-static void test_a_checkpoint_that_failed_is_not_waited_for(void **state)
+static void test_a_load_reads_a_bounded_piece_and_nothing_trimmed(void **state)
 {
     struct world *w = *state;
-    struct shard *s = &w->shards[SHARD];
-    open_boxes(w);
-    s->to_log = w->to_log;
-    s->checkpointing = true;
-    s->retry_checkpoint = 1; /* the disk was full */
-    drop_begin(s);
-    drop_tick(s);
-    assert_true(has_told_log(w));
-    close_boxes(w);
+    struct mails jobs = {0}, durable = {0};
+    start_writer(w);
+    for (uint64_t from = 10; from <= 11; from++) {
+        struct mail *m = add_job(&jobs, MAIL_LOAD, SHARD);
+        m->number = from;
+        m->n = ENTRIES;
+    }
+    log_writer_put(w->writer, &jobs, &durable);
+    struct mail *trimmed = process_rig_take(&w->rig), *piece = process_rig_take(&w->rig);
+    assert_int_equal(trimmed->n, 0);
+    assert_in_range(piece->n, 1, ENTRIES / 2);
+    assert_int_equal(piece->entries[piece->n - 1].index, 10 + piece->n);
+    assert_true(bytes_equal(piece->entries[piece->n - 1].data, b("entry")));
+    mail_free(trimmed);
+    mail_free(piece);
+    stop_writer(w);
 }
 
 int main(void)
@@ -340,8 +338,8 @@ int main(void)
         IN_WORLD(test_a_shard_that_comes_back_half_forgotten_begins_anew),
         IN_WORLD(test_writes_of_others_do_not_wait_until_a_shard_is_forgotten),
         IN_WORLD(test_a_node_that_stops_leaves_the_rest_to_its_next_start),
-        IN_WORLD(test_a_checkpoint_under_way_is_waited_for),
-        IN_WORLD(test_a_checkpoint_that_failed_is_not_waited_for),
+        IN_WORLD(test_writes_stay_in_order_whichever_thread_commits_them),
+        IN_WORLD(test_a_load_reads_a_bounded_piece_and_nothing_trimmed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,10 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "parts.h"
+#include "process_rig.h"
+
+#include <files/install.h>
+#include <files/opening.h>
 
 #include <retail_yaml.h>
 #include <tempdir.h>
@@ -25,8 +28,13 @@ struct world {
     char *dir;
     char copy[700]; /* of another replica's state */
     struct cluster_config *config;
-    struct host_shared shared;
-    struct shard shard;
+    struct process_rig rig;
+    struct shard_folder folder;
+    struct shared_log log;
+    uint32_t since;
+    bool is_alone;
+    struct opening opening;
+    struct state *state;
     struct wal *wal;
 };
 
@@ -49,7 +57,7 @@ static struct store_options options(const struct world *w, const char *folder)
 {
     return (struct store_options){.path = folder,
                                   .map_bytes = (uint64_t)w->config->map_gb << 30,
-                                  .cluster_id = w->shared.slots.cluster_id,
+                                  .cluster_id = w->rig.slots.cluster_id,
                                   .shard = SHARD};
 }
 
@@ -58,7 +66,7 @@ static void open_wal(struct world *w)
     struct error err = {0};
     char path[700];
     (void)snprintf(path, sizeof path, "%s/log", w->dir);
-    struct wal_options o = {.path = path, .cluster_id = w->shared.slots.cluster_id, .node = 1};
+    struct wal_options o = {.path = path, .cluster_id = w->rig.slots.cluster_id, .node = 1};
     ok(wal_open(&o, &w->wal, &err), &err);
 }
 
@@ -94,20 +102,6 @@ static void write_old_log(struct world *w)
     buf_free(&conf);
 }
 
-/* The shard is on nodes 1 to 3, on the first one since that epoch. */
-static void put_map(struct world *w, uint32_t since)
-{
-    static struct cluster_map map;
-    map = w->shared.slots;
-    map.epoch = since + 1;
-    map.shards[SHARD].n_replicas = map.shards[SHARD].n_holders = 3;
-    for (node_id i = 0; i < 3; i++)
-        map.shards[SHARD].holders[i] = (struct map_replica){.node = i + 1U, .since = i ? 0 : since};
-    if (!w->shared.map.now)
-        assert_true(maps_open(&w->shared));
-    assert_true(maps_put(&w->shared, &map));
-}
-
 static void make(struct world *w)
 {
     struct error err = {0};
@@ -115,13 +109,9 @@ static void make(struct world *w)
     *w = (struct world){.dir = tempdir_make()};
     ok(cluster_config_parse("cluster.yml", bytes_of_str(RETAIL_YAML), &w->config, &err), &err);
     w->config->map_gb = 1;
-    w->shared.config = w->config;
-    w->shared.node = 1;
-    cluster_map_init(&w->shared.slots, w->config);
-    w->shared.n_shards = w->shared.slots.n_shards;
-    put_map(w, 0);
-    members_init(&w->shared.members, &w->shared.slots, 1, 7);
-    (void)snprintf(w->shared.folder, sizeof w->shared.folder, "%s", w->dir);
+    cluster_map_init(&w->rig.slots, w->config);
+    process_rig_open(&w->rig, w->config, 1, w->dir);
+    w->folder = shard_folder_of(&w->rig.process, SHARD);
 
     char folder[700];
     uint64_t applied;
@@ -143,7 +133,7 @@ static void make(struct world *w)
 
 static void unmake(struct world *w)
 {
-    maps_close(&w->shared);
+    process_rig_close(&w->rig);
     cluster_config_close(w->config);
     tempdir_remove(w->dir);
 }
@@ -242,16 +232,20 @@ static void run_and_die(struct world *w, enum step last)
 static enum error_code open_shard(struct world *w, struct error *err)
 {
     open_wal(w);
-    w->shard = (struct shard){.shared = &w->shared, .id = SHARD};
-    assert_int_equal(pthread_rwlock_init(&w->shard.in_place, NULL), 0);
-    return shard_open(&w->shard, w->wal, err);
+    shared_log_init(&w->log, w->wal);
+    w->opening = (struct opening){.since = w->since,
+                                  .is_alone = w->is_alone,
+                                  .options = {.id = replica_id_of(7, 1, w->since),
+                                              .election_timeout_ms = 1000,
+                                              .heartbeat_ms = 100}};
+    return opening_run(&w->folder, &w->log, &w->opening, &w->state, err);
 }
 
 static void close_shard(struct world *w)
 {
-    shard_close_replica(&w->shard);
-    (void)pthread_rwlock_destroy(&w->shard.in_place);
-    wal_close(w->wal);
+    replica_close(w->opening.replica);
+    state_slot_empty(&w->rig.process.states[SHARD]);
+    shared_log_close(&w->log);
 }
 
 static void check_opens(struct world *w, bool is_new)
@@ -263,16 +257,16 @@ static void check_opens(struct world *w, bool is_new)
     struct replica_effects effects;
     struct replica_status st;
     ok(open_shard(w, &err), &err);
-    assert_int_equal(store_durable_index(w->shard.store), is_new ? NEW_INDEX : OLD_INDEX);
-    assert_true(store_get(w->shard.store, bytes_of_str("zz-which"), &which));
+    assert_int_equal(store_durable_index(w->state->store), is_new ? NEW_INDEX : OLD_INDEX);
+    assert_true(store_get(w->state->store, bytes_of_str("zz-which"), &which));
     assert_true(bytes_equal(which, bytes_of_str(is_new ? "new" : "old")));
     ok(wal_load(w->wal, SHARD, &ws, &err), &err);
     assert_int_equal(ws.term, TERM); /* what was promised stays promised */
     assert_int_equal(ws.vote, voter(2));
     assert_int_equal(ws.snapshot.index, is_new ? SNAPSHOT_INDEX : 0);
     assert_int_equal(ws.last_index, is_new ? SNAPSHOT_INDEX : OLD_INDEX);
-    assert_int_equal(replica_start(w->shard.replica, 1, &effects), ERR_OK);
-    replica_get_status(w->shard.replica, &st);
+    assert_int_equal(replica_start(w->opening.replica, 1, &effects), ERR_OK);
+    replica_get_status(w->opening.replica, &st);
     assert_int_equal(st.n_voters, 3);
     close_shard(w);
     shard_path(w, "incoming.mdb", path);
@@ -331,11 +325,10 @@ static void test_a_state_ahead_of_its_log_is_still_refused(void **state)
 
 static void assert_is_lost(const struct world *w, const char *why)
 {
-    assert_true(w->shard.damage.is_lost);
-    assert_non_null(strstr(w->shard.damage.why, why));
-    assert_null(w->shard.store);
-    assert_null(w->shard.replica);
-    assert_true(atomic_load(&w->shard.replacing)); /* no other thread uses it */
+    assert_non_null(strstr(w->opening.damage, why));
+    assert_null(w->state);
+    assert_null(w->opening.replica);
+    assert_null(state_slot_hold(&w->rig.process.states[SHARD]));
 }
 
 static void test_a_damaged_state_is_not_put_in_place(void **state)
@@ -368,7 +361,7 @@ static void test_a_state_older_than_the_log_is_lost(void **state)
     assert_int_equal(unlink(path), 0);
     ok(open_shard(&w, &err), &err);
     assert_is_lost(&w, "the log begins after 180");
-    assert_int_equal(w.shard.damage.at_least, SNAPSHOT_INDEX);
+    assert_int_equal(w.opening.at_least, SNAPSHOT_INDEX);
     close_shard(&w);
     unmake(&w);
 }
@@ -384,14 +377,13 @@ static void damage_state(const struct world *w)
     assert_int_equal(close(fd), 0);
 }
 
-/* As its thread does when the state has come. */
 static void replace_state(struct world *w)
 {
     struct error err = {0};
     char path[700];
     shard_path(w, "install.mdb", path);
     copy_file(w->copy, path, SIZE_MAX);
-    ok(install_replace(&w->shard, &err), &err);
+    ok(install_replace(&w->folder, &w->state, &err), &err);
 }
 
 /* The log and all promises stay; the state is another replica's, and ahead of the log. */
@@ -406,22 +398,21 @@ static void test_a_damaged_state_is_replaced_and_the_vote_kept(void **state)
     for (int crashes = 0; crashes < 2; crashes++) {
         ok(open_shard(&w, &err), &err);
         assert_is_lost(&w, "data.mdb: page");
-        if (crashes == 0) /* with the new state in place, before the log knows of it */
+        if (crashes == 0) /* with the new state in place, before the note is gone */
             replace_state(&w);
         close_shard(&w);
     }
+    copy_file(w.copy, shard_folder_file(&w.folder, "install.mdb").text, SIZE_MAX);
     ok(open_shard(&w, &err), &err);
-    replace_state(&w);
-    ok(shard_open(&w.shard, w.wal, &err), &err);
     for (int again = 0; again < 2; again++) {
-        assert_false(w.shard.damage.is_lost);
-        assert_int_equal(store_durable_index(w.shard.store), NEW_INDEX);
+        assert_non_null(w.state);
+        assert_int_equal(store_durable_index(w.state->store), NEW_INDEX);
         ok(wal_load(w.wal, SHARD, &ws, &err), &err);
         assert_int_equal(ws.term, TERM);
         assert_int_equal(ws.vote, voter(2));
         assert_int_equal(ws.last_index, OLD_INDEX);
         struct replica_effects effects;
-        assert_int_equal(replica_start(w.shard.replica, 1, &effects), ERR_OK);
+        assert_int_equal(replica_start(w.opening.replica, 1, &effects), ERR_OK);
         close_shard(&w);
         if (!again)
             ok(open_shard(&w, &err), &err);
@@ -444,6 +435,8 @@ static void test_a_state_that_was_noted_as_damaged_is_not_opened(void **state)
     ok(open_shard(&w, &err), &err);
     assert_is_lost(&w, "a row does not decode");
     close_shard(&w);
+    w.is_alone = true; /* no other state will come */
+    check_opens(&w, false);
     unmake(&w);
 }
 
@@ -457,17 +450,15 @@ static void test_a_shard_that_comes_back_begins_anew(void **state)
     struct wal_shard ws;
     make(&w);
     ok(open_shard(&w, &err), &err);
-    uint64_t was = w.shard.replica_id;
     close_shard(&w);
-    put_map(&w, 5);
+    w.since = 5;
     for (int again = 0; again < 2; again++) {
         ok(open_shard(&w, &err), &err);
-        assert_int_not_equal(w.shard.replica_id, was);
-        assert_int_equal(store_durable_index(w.shard.store), again ? 3 : 0);
+        assert_int_equal(store_durable_index(w.state->store), again ? 3 : 0);
         ok(wal_load(w.wal, SHARD, &ws, &err), &err);
         assert_int_equal(ws.term, again ? 9 : 0);
         if (!again) { /* what it does from now on stays */
-            put_marker(w.shard.store, "anew", 3);
+            put_marker(w.state->store, "anew", 3);
             ok(wal_begin(w.wal, &err), &err);
             ok(wal_put_vote(w.wal, SHARD, 9, voter(2), &err), &err);
             struct wal_snapshot snapshot = {.index = 3, .term = 8, .conf_index = 1};
@@ -477,9 +468,7 @@ static void test_a_shard_that_comes_back_begins_anew(void **state)
             ok(wal_commit(w.wal, &err), &err);
             buf_free(&conf);
         }
-        shard_close_replica(&w.shard);
-        (void)pthread_rwlock_destroy(&w.shard.in_place);
-        wal_close(w.wal);
+        close_shard(&w);
     }
     unmake(&w);
 }

@@ -6,7 +6,11 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "transfer.h"
+#include "process_rig.h"
+
+#include <copies/copy_files.h>
+#include <copies/transfer_thread.h>
+#include <files/shard_folder.h>
 
 #include <tempdir.h>
 
@@ -14,6 +18,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -27,14 +32,13 @@ struct node {
     struct cluster_config config;
     struct cluster_node entries[2];
     char *listen[2]; /* what the entries point to */
-    struct host_shared shared;
-    struct shard shards[SHARD + 1], *shard;
-    struct transfer_thread transfer;
+    struct process_rig rig;
+    struct shard_folder folder;
+    struct state state; /* only its store */
+    struct transfer_thread *transfer;
     struct server *server;
-    struct inbox *front_inbox;
-    struct outbox *to_transfer;
+    struct mailbox fetched;
     pthread_t front;
-    bool front_runs;
     atomic_bool stop;
     _Atomic int64_t pass;     /* requests that the front still lets through; -1: all */
     _Atomic uint64_t damaged; /* answers to be damaged, each n-th; 0: none */
@@ -43,60 +47,54 @@ struct node {
 
 /* --- the front --- */
 
-static void front_request(struct node *n, struct outbox *to_transfer)
+static void front_request(struct node *n)
 {
-    struct message *m;
+    struct mail *m;
     struct frame frame = {0};
     struct peer peer;
     while (server_recv(n->server, &peer, &frame)) {
-        m = message_new(MESSAGE_REQUEST);
+        m = mail_new(MAIL_SERVE_COPY);
         m->peer = peer;
-        frame_move(&m->frame, &frame);
+        buf_put(&m->bytes, frame.bytes.data, frame.bytes.len);
+        frame_close(&frame);
         int64_t pass = atomic_load(&n->pass);
         if (pass > 0)
             atomic_store(&n->pass, pass - 1);
-        if (pass == 0 || envelope_decode(frame_bytes(&m->frame), &m->envelope, NULL) != ERR_OK)
-            message_free(m);
+        if (pass == 0 || envelope_decode(buf_bytes(&m->bytes), &m->envelope, NULL) != ERR_OK)
+            mail_free(m);
         else if (m->envelope.type == MESSAGE_FETCH)
-            message_send(to_transfer, m);
+            transfer_thread_put(n->transfer, m);
         else
-            message_free(m);
+            mail_free(m);
     }
 }
 
-static void front_answer(struct node *n, struct message *m)
+static void front_answer(struct node *n, struct mail *m)
 {
     uint64_t no = atomic_fetch_add(&n->answers, 1) + 1, each = atomic_load(&n->damaged);
-    struct bytes b = frame_bytes(&m->frame);
-    struct frame changed = {0};
-    if (each > 0 && no % each == 0) {
-        struct buf copy = {0};
-        buf_put(&copy, b.data, b.len);
-        copy.data[b.len - 1] ^= 4;
-        assert_int_equal(frame_of_buf(&changed, &copy), ERR_OK);
-        (void)server_send(n->server, &m->peer, &changed);
-        frame_close(&changed);
-    } else {
-        (void)server_send(n->server, &m->peer, &m->frame);
-    }
-    message_free(m);
+    if (each > 0 && no % each == 0)
+        m->bytes.data[m->bytes.len - 1] ^= 4;
+    (void)server_send_bytes(n->server, &m->peer, buf_bytes(&m->bytes));
+    mail_free(m);
 }
 
 static void *front(void *node)
 {
     struct node *n = node;
-    struct outbox *to_transfer;
-    struct message *m;
-    if (outbox_open(n->shared.net, "transfer", &to_transfer, NULL) != ERR_OK)
-        abort();
+    struct mailbox *posted = &n->rig.process.loops[0];
     while (!atomic_load(&n->stop)) {
-        struct waitable wait[] = {{.server = n->server}, {.inbox = n->front_inbox}};
-        front_request(n, to_transfer);
-        while ((m = inbox_take(n->front_inbox)))
-            front_answer(n, m);
+        struct waitable wait[] = {{.server = n->server}, {.inbox = posted->inbox}};
+        struct mails mails = {0};
+        front_request(n);
+        mailbox_take(posted, &mails);
+        for (struct mail *m; (m = mails_pop(&mails));) {
+            if (m->kind == MAIL_ANSWER)
+                front_answer(n, m);
+            else
+                mailbox_put(&n->fetched, m);
+        }
         (void)endpoint_wait(wait, 2, 20);
     }
-    outbox_close(to_transfer);
     return NULL;
 }
 
@@ -111,11 +109,11 @@ static void ok(enum error_code rc, const struct error *err)
 static void open_store(struct node *n)
 {
     struct error err = {0};
-    struct store_options o = {.path = n->shard->folder,
+    struct store_options o = {.path = n->folder.path,
                               .map_bytes = UINT64_C(1) << 30,
                               .cluster_id = CLUSTER,
                               .shard = SHARD};
-    ok(store_open(&o, &n->shard->store, &err), &err);
+    ok(store_open(&o, &n->state.store, &err), &err);
 }
 
 /* Some `mb` of rows that depend on the seed alone. */
@@ -128,60 +126,36 @@ static void fill(struct node *n, uint64_t seed, unsigned mb, uint64_t applied)
         (void)snprintf(key, sizeof key, "key%u", i);
         for (size_t k = 0; k < sizeof value; k++)
             value[k] = (uint8_t)((seed * 31 + i) * (k + 7) >> 3);
-        store_put(n->shard->store, bytes_of_str(key), bytes_of(value, sizeof value));
+        store_put(n->state.store, bytes_of_str(key), bytes_of(value, sizeof value));
     }
-    store_freeze(n->shard->store, applied);
-    ok(store_write_frozen(n->shard->store, &err), &err);
-    store_release_frozen(n->shard->store);
+    store_freeze(n->state.store, applied);
+    ok(store_write_frozen(n->state.store, &err), &err);
+    store_release_frozen(n->state.store);
 }
 
 static void start(struct node *n)
 {
     struct error err = {0};
-    struct net *net;
-    ok(net_open(1, &net, &err), &err);
-    n->shared.net = net;
+    struct net *net = n->rig.process.net;
     ok(server_open(
            net, n->entries[n->id - 1].listen ? n->entries[n->id - 1].listen : "tcp://127.0.0.1:*",
            MESSAGE_SIZE_MAX, &n->server, &err),
        &err);
-    ok(inbox_open(net, "front", &n->front_inbox, &err), &err);
-    ok(inbox_open(net, "transfer", &n->transfer.inbox, &err), &err);
-    ok(inbox_open(net, "shard-3", &n->shard->inbox, &err), &err);
-    ok(outbox_open(net, "transfer", &n->to_transfer, &err), &err);
-    ok(outbox_open(net, "front", &n->transfer.to_front, &err), &err);
-    n->transfer.shared = &n->shared;
-    ok(outbox_open(net, "shard-3", &n->shard->to_shard, &err), &err);
+    ok(mailbox_open(&n->fetched, net, "fetched", &err), &err);
+    ok(transfer_thread_open(&n->rig.process, &n->transfer, &err), &err);
     atomic_store(&n->pass, -1);
     atomic_store(&n->stop, false);
-    assert_int_equal(pthread_create(&n->transfer.thread, NULL, transfer_thread_main, &n->transfer),
-                     0);
     assert_int_equal(pthread_create(&n->front, NULL, front, n), 0);
-}
-
-static void drop_inbox(struct inbox *b)
-{
-    struct message *m;
-    while ((m = inbox_take(b)))
-        message_free(m);
-    inbox_close(b);
 }
 
 static void stop(struct node *n)
 {
-    message_send(n->to_transfer, message_new(MESSAGE_STOP));
-    assert_int_equal(pthread_join(n->transfer.thread, NULL), 0);
+    transfer_thread_stop(n->transfer);
     atomic_store(&n->stop, true);
     assert_int_equal(pthread_join(n->front, NULL), 0);
-    outbox_close(n->to_transfer);
-    outbox_close(n->transfer.to_front);
-    outbox_close(n->shard->to_shard);
-    drop_inbox(n->shard->inbox);
-    drop_inbox(n->transfer.inbox);
-    drop_inbox(n->front_inbox);
+    transfer_thread_close(n->transfer);
+    mailbox_close(&n->fetched);
     server_close(n->server);
-    net_close(n->shared.net);
-    n->transfer = (struct transfer_thread){0};
 }
 
 static void set_endpoint(struct node *n, node_id of, const char *endpoint)
@@ -198,19 +172,15 @@ static void make(struct node *n, node_id id)
     n->config.nodes = n->entries;
     n->config.n_nodes = 2;
     n->config.map_gb = 1;
-    n->shared.config = &n->config;
-    n->shared.slots.cluster_id = CLUSTER;
-    n->shared.node = id;
-    assert_true(maps_open(&n->shared));
-    n->shared.shards = n->shards;
-    n->shared.n_shards = SHARD + 1;
-    n->shard = &n->shards[SHARD];
-    n->shard->shared = &n->shared;
-    atomic_store(&n->shard->state, SHARD_OPEN);
-    n->shard->id = SHARD;
-    (void)snprintf(n->shared.folder, sizeof n->shared.folder, "%s", n->dir);
-    (void)snprintf(n->shard->folder, sizeof n->shard->folder, "%s/shard-3", n->dir);
-    assert_int_equal(pthread_rwlock_init(&n->shard->in_place, NULL), 0);
+    n->rig.slots.cluster_id = CLUSTER;
+    n->rig.slots.n_shards = SHARD + 1;
+    n->rig.slots.shards[SHARD] =
+        (struct map_shard){.n_replicas = 1, .n_holders = 1, .holders = {{.node = id}}};
+    process_rig_open(&n->rig, &n->config, id, n->dir);
+    board_put_map(&n->rig.board, &n->rig.slots);
+    atomic_store(&n->rig.board.shards[SHARD].phase, SHARD_RUNNING);
+    n->folder = shard_folder_of(&n->rig.process, SHARD);
+    state_slot_fill(&n->rig.process.states[SHARD], &n->state);
     open_store(n);
     start(n);
     set_endpoint(n, id, server_endpoint(n->server));
@@ -219,9 +189,9 @@ static void make(struct node *n, node_id id)
 static void unmake(struct node *n)
 {
     stop(n);
-    store_close(n->shard->store);
-    assert_int_equal(pthread_rwlock_destroy(&n->shard->in_place), 0);
-    maps_close(&n->shared);
+    store_close(n->state.store);
+    atomic_store(&n->rig.process.states[SHARD].state, NULL);
+    process_rig_close(&n->rig);
     for (int i = 0; i < 2; i++)
         free(n->listen[i]);
     tempdir_remove(n->dir);
@@ -250,20 +220,20 @@ static void unmake_pair(struct pair *p)
 
 static void ask(struct node *n, node_id from, uint64_t at_least)
 {
-    struct message *m = message_new(MESSAGE_FETCH_STATE);
-    m->shard = n->shard;
+    struct mail *m = mail_new(MAIL_FETCH);
+    m->shard = SHARD;
     m->node = from;
-    m->seq = at_least;
-    message_send(n->to_transfer, m);
+    m->number = at_least;
+    transfer_thread_put(n->transfer, m);
 }
 
 /* The shard's answer; NULL after `seconds`. */
-static struct message *answer_within(struct node *n, int seconds)
+static struct mail *answer_within(struct node *n, int seconds)
 {
     msec_t end = clock_mono_ms() + seconds * 1000;
-    struct waitable wait = {.inbox = n->shard->inbox};
+    struct waitable wait = {.inbox = n->fetched.inbox};
     while (clock_mono_ms() < end) {
-        struct message *m = inbox_take(n->shard->inbox);
+        struct mail *m = inbox_take(n->fetched.inbox);
         if (m)
             return m;
         (void)endpoint_wait(&wait, 1, 100);
@@ -273,12 +243,12 @@ static struct message *answer_within(struct node *n, int seconds)
 
 static enum error_code answer(struct node *n, uint64_t *applied)
 {
-    struct message *m = answer_within(n, WAIT_S);
+    struct mail *m = answer_within(n, WAIT_S);
     assert_non_null(m);
-    assert_int_equal(m->kind, MESSAGE_STATE_FETCHED);
+    assert_int_equal(m->kind, MAIL_FETCH);
     enum error_code code = m->code;
-    *applied = m->seq;
-    message_free(m);
+    *applied = m->number;
+    mail_free(m);
     return code;
 }
 
@@ -304,18 +274,18 @@ static void check_state(struct pair *p, uint64_t applied)
     char file[700];
     struct error err = {0};
     uint64_t here = 0, there = 0;
-    struct store_options o = {.path = p->b.shard->folder,
+    struct store_options o = {.path = p->b.folder.path,
                               .map_bytes = UINT64_C(1) << 30,
                               .cluster_id = CLUSTER,
                               .shard = SHARD};
-    (void)snprintf(file, sizeof file, "%s/install.mdb", p->b.shard->folder);
-    store_close(p->b.shard->store);
+    (void)snprintf(file, sizeof file, "%s/install.mdb", p->b.folder.path);
+    store_close(p->b.state.store);
     ok(store_install(&o, file, &err), &err);
     open_store(&p->b);
-    assert_int_equal(store_durable_index(p->b.shard->store), applied);
-    store_scan(p->a.shard->store, bytes_of(NULL, 0), same, p->b.shard->store);
-    store_scan(p->a.shard->store, bytes_of(NULL, 0), count_rows, &there);
-    store_scan(p->b.shard->store, bytes_of(NULL, 0), count_rows, &here);
+    assert_int_equal(store_durable_index(p->b.state.store), applied);
+    store_scan(p->a.state.store, bytes_of(NULL, 0), same, p->b.state.store);
+    store_scan(p->a.state.store, bytes_of(NULL, 0), count_rows, &there);
+    store_scan(p->b.state.store, bytes_of(NULL, 0), count_rows, &here);
     assert_int_equal(here, there);
 }
 
@@ -358,7 +328,7 @@ static void test_a_state_moves_from_node_to_node(void **state)
     ask(&p->b, 1, 50);
     assert_int_equal(answer(&p->b, &applied), ERR_OK);
     assert_int_equal(applied, 50);
-    assert_int_equal(size_of(p->b.shard->folder, "incoming.mdb"), 0);
+    assert_int_equal(size_of(p->b.folder.path, "incoming.mdb"), 0);
     check_state(p, 50);
     wait_for_copies(&p->a, 0); /* closed: gone */
     unmake_pair(p);
@@ -410,12 +380,31 @@ static void test_a_receiver_that_restarts_begins_again(void **state)
         (void)endpoint_wait(NULL, 0, 5);
     }
     stop(&p->b);
-    assert_int_equal(size_of(p->b.shard->folder, "incoming.mdb"), 0);
+    assert_int_equal(size_of(p->b.folder.path, "incoming.mdb"), 0);
     atomic_store(&p->a.pass, -1);
     start(&p->b);
     ask(&p->b, 1, 50);
     assert_int_equal(answer(&p->b, &applied), ERR_OK);
     check_state(p, 50);
+    unmake_pair(p);
+}
+
+static void test_a_cancelled_fetch_comes_back_once(void **state)
+{
+    (void)state;
+    struct pair *p = make_pair(1);
+    uint64_t applied;
+    atomic_store(&p->a.pass, 0);
+    ask(&p->b, 1, 50);
+    for (int i = 0; i < 2; i++) {
+        struct mail *m = mail_new(MAIL_CANCEL_FETCH);
+        m->shard = SHARD;
+        transfer_thread_put(p->b.transfer, m);
+    }
+    assert_int_equal(answer(&p->b, &applied), ERR_CANCELLED);
+    atomic_store(&p->a.pass, -1);
+    ask(&p->b, 1, 50);
+    assert_int_equal(answer(&p->b, &applied), ERR_OK);
     unmake_pair(p);
 }
 
@@ -439,9 +428,9 @@ static void test_a_full_disk_is_waited_out(void **state)
     wait_for_copies(&p->a, 1);
     limit_file_size((7 << 20) + 1000);
     atomic_store(&p->a.pass, -1);
-    struct message *m = answer_within(&p->b, 4);
+    struct mail *m = answer_within(&p->b, 4);
     assert_null(m);
-    uint64_t size = size_of(p->b.shard->folder, "incoming.mdb");
+    uint64_t size = size_of(p->b.folder.path, "incoming.mdb");
     assert_in_range(size, 5 << 20, (7 << 20) + 1000);
     limit_file_size(RLIM_INFINITY);
     assert_int_equal(answer(&p->b, &applied), ERR_OK);
@@ -456,13 +445,12 @@ static void test_what_cannot_be_is_answered_with_a_reason(void **state)
     uint64_t applied;
     ask(&p->b, 9, 50);
     assert_int_equal(answer(&p->b, &applied), ERR_NOT_FOUND);
-    p->a.shared.slots.cluster_id =
-        CLUSTER; /* but b belongs elsewhere: found before it is in place */
-    p->b.shared.slots.cluster_id = CLUSTER + 1;
+    p->a.rig.slots.cluster_id = CLUSTER; /* but b belongs elsewhere: found before it is in place */
+    p->b.rig.slots.cluster_id = CLUSTER + 1;
     ask(&p->b, 1, 50);
     assert_int_equal(answer(&p->b, &applied), ERR_MISMATCH);
-    assert_int_equal(size_of(p->b.shard->folder, "install.mdb"), 0);
-    assert_int_equal(size_of(p->b.shard->folder, "incoming.mdb"), 0);
+    assert_int_equal(size_of(p->b.folder.path, "install.mdb"), 0);
+    assert_int_equal(size_of(p->b.folder.path, "incoming.mdb"), 0);
     unmake_pair(p);
 }
 
@@ -477,18 +465,18 @@ static void test_names_of_copies_say_all(void **state)
                                     .sum = 1};
     struct transfer_copy got;
     shard_id shard;
-    transfer_name_copy(path, sizeof path, "", 513, &c);
-    assert_true(transfer_parse_name(path + 1, &shard, &got));
+    copy_files_name(path, sizeof path, "", 513, &c);
+    assert_true(copy_files_parse(path + 1, &shard, &got));
     assert_int_equal(shard, 513);
     assert_int_equal(got.id, c.id);
     assert_int_equal(got.applied, c.applied);
     assert_int_equal(got.size, c.size);
     assert_int_equal(got.chunk_bytes, c.chunk_bytes);
     assert_int_equal(got.sum, c.sum);
-    assert_false(transfer_parse_name("shard-1.0.0.0.0.0.copy", &shard, &got));
-    assert_false(transfer_parse_name("making-0123", &shard, &got));
+    assert_false(copy_files_parse("shard-1.0.0.0.0.0.copy", &shard, &got));
+    assert_false(copy_files_parse("making-0123", &shard, &got));
     path[strlen(path) - 1] = 'X';
-    assert_false(transfer_parse_name(path + 1, &shard, &got));
+    assert_false(copy_files_parse(path + 1, &shard, &got));
 }
 
 int main(void)
@@ -499,6 +487,7 @@ int main(void)
         cmocka_unit_test(test_a_state_moves_over_damaged_messages),
         cmocka_unit_test(test_a_sender_that_restarts_goes_on_with_its_copy),
         cmocka_unit_test(test_a_receiver_that_restarts_begins_again),
+        cmocka_unit_test(test_a_cancelled_fetch_comes_back_once),
         cmocka_unit_test(test_a_full_disk_is_waited_out),
         cmocka_unit_test(test_what_cannot_be_is_answered_with_a_reason),
     };
