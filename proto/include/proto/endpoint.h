@@ -1,37 +1,23 @@
-/* ZeroMQ behind a small face: servers (ROUTER), links (DEALER), and mailboxes between the threads
- * of one process. A socket belongs to the thread that uses it.
- */
+/* Servers (ZeroMQ ROUTER), links (DEALER), and mailboxes between the threads of one process.
+ *
+ * All I/O runs on the owner's thread. A turn is: endpoint_wait, receive, send. Sending only appends
+ * to a buffer, and receiving only reads sockets that endpoint_wait found readable, so nothing
+ * connects or arrives unless the owner calls endpoint_wait (a timeout of 0 is enough).
+ *
+ * An endpoint is "tcp://HOST:PORT", with an IPv4 address or a host name. */
 #ifndef PROTO_ENDPOINT_H
 #define PROTO_ENDPOINT_H
 
-#include <base/bytes.h>
-#include <base/error.h>
+#include <proto/frame.h>
 
-#include <stdbool.h>
-
-/* One context for each process. */
+/* The keys and the mailboxes of a process. */
 struct net;
-enum error_code net_open(int io_threads, struct net **out, struct error *err);
-/* Waits until the sockets are closed. */
+enum error_code net_open(struct net **out, struct error *err);
+/* Close its servers, links and mailboxes first. */
 void net_close(struct net *n);
 
-/* An owned message; zero-initialised is empty. Move it, never copy the struct. */
-struct frame {
-    _Alignas(8) unsigned char opaque[64];
-    bool full;
-};
-struct bytes frame_bytes(const struct frame *f);
-/* Takes the buffer's memory for good (no copy) and empties the buffer. */
-enum error_code frame_of_buf(struct frame *f, struct buf *b);
-enum error_code frame_copy(struct frame *f, struct bytes b);
-void frame_move(struct frame *to, struct frame *from);
-void frame_close(struct frame *f);
-
-/* Who sent a message to a server: an opaque routing id. */
-struct peer {
-    uint8_t len;
-    uint8_t id[31];
-};
+/* A connection accepts no further message while this many bytes wait to be written. */
+enum { SEND_QUEUE_BYTES = 64 << 20 };
 
 /* Who sent a message, as far as the process may know: roles (trust.h) and the number of the key. On
  * a plain net everybody may do everything. */
@@ -46,25 +32,36 @@ struct server;
  * that sends more is cut off. */
 enum error_code server_open(struct net *n, const char *endpoint, int64_t max_message,
                             struct server **out, struct error *err);
+/* Waits up to 200 ms for pending bytes to leave. */
 void server_close(struct server *s);
-/* Only senders with this role (trust.h) are heard; others are answered with ERR_DENIED. */
+/* The handshake refuses keys without this role (trust.h). A connected key that loses the role gets
+ * ERR_DENIED for each message. */
 void server_require(struct server *s, unsigned role);
 /* Who sent what server_recv gave last. */
 struct sender server_sender(const struct server *s);
 /* Is that the key of node `node` (its name on the list is node-N; 0: of any node)? Always on a
  * plain net. Routers have the same role, but must not speak for a node's replicas. */
 bool server_heard_node(const struct server *s, unsigned node);
-/* false: nothing waits. Frames that are not [peer, one part] are dropped and counted; so are those
- * of senders that are not allowed (any more), who are told so. */
+/* Returns the next message, round robin over the connections. Reads only as fast as it is called.
+ * False: nothing more in this turn. Messages of revoked keys are answered with ERR_DENIED. */
 bool server_recv(struct server *s, struct peer *from, struct frame *f);
-/* Takes the frame; a peer that is gone or whose queue is full loses it: false, counted. */
+/* Returns a connection whose end server_recv has found, after its last message. The server keeps
+ * only the latest endings; an owner that takes all of them in every turn misses none. */
+bool server_take_closed(struct server *s, struct peer *closed);
+/* Queues the message, which it borrows. False: the peer is gone or its queue is full. */
+bool server_send_bytes(struct server *s, const struct peer *to, struct bytes message);
+/* The same, but takes the frame, also on failure. */
 bool server_send(struct server *s, const struct peer *to, struct frame *f);
+/* Writes now: one system call for each connection with pending bytes. Never blocks. */
+void server_flush(struct server *s);
+/* Counts failed sends, denied messages, and messages that ended their connection. */
 uint64_t server_dropped(const struct server *s);
 /* Where it listens, with the port that "tcp://…:*" was given. Borrowed from the server. */
 const char *server_endpoint(const struct server *s);
 
 struct link;
-/* Connects in the background, again and again; only a malformed endpoint is an error. */
+/* Connects from the first endpoint_wait on, and reconnects. Messages wait for a connection.
+ * ERR_INVALID: the endpoint is malformed. */
 enum error_code link_open(struct net *n, const char *endpoint, struct link **out,
                           struct error *err);
 /* As link_open, but nothing waits for a connection: link_send says false while there is none, and
@@ -72,7 +69,10 @@ enum error_code link_open(struct net *n, const char *endpoint, struct link **out
  * is away for long would cost memory, and get all of it, long outdated, when it comes back. */
 enum error_code link_open_unqueued(struct net *n, const char *endpoint, struct link **out,
                                    struct error *err);
+/* Drops pending bytes. */
 void link_close(struct link *l);
+/* Drops the connection and all queued messages, and connects again. Not counted as an ending. */
+void link_reset(struct link *l);
 /* What is known of why there is no connection: for messages, not for decisions, since anybody on
  * the way could have made it look so. */
 enum link_trouble {
@@ -82,15 +82,19 @@ enum link_trouble {
 };
 enum link_trouble link_trouble(const struct link *l);
 /* How many connections of it have ended: with each, the process at the other end has probably died,
- * or was out of reach for seconds. Known about 20 ms later; no descriptor tells. */
-unsigned link_endings(struct link *l);
+ * or was out of reach for seconds. */
+unsigned link_endings(const struct link *l);
 /* Is there a connection now, as far as is known? */
-bool link_is_up(struct link *l);
+bool link_is_up(const struct link *l);
+/* False: nothing more in this turn. */
 bool link_recv(struct link *l, struct frame *f);
-/* Takes the frame; false (and the frame is kept) when the queue to the peer is full, or see
- * link_open_unqueued. Success says
- * that it is queued, no more: what was on its way when a connection broke is lost. */
+/* Queues the message, which it borrows. False: the queue is full, or see link_open_unqueued. A
+ * connection that breaks loses its queued messages. */
+bool link_send_bytes(struct link *l, struct bytes message);
+/* The same, but takes the frame on success. */
 bool link_send(struct link *l, struct frame *f);
+/* Writes now: one system call if bytes are pending. Never blocks. */
+void link_flush(struct link *l);
 
 /* Thread to thread: pointers, many senders, one receiver. Ownership of what is pointed to moves. */
 struct inbox;
@@ -108,20 +112,26 @@ void outbox_close(struct outbox *b);
  * and the message still belongs to the caller. */
 bool outbox_put(struct outbox *b, void *message);
 
-/* Waits until one of them has something, or timeout_ms passed (-1: for ever). `ready[i]` says
- * which. Also wakes, with none ready, on a signal. */
 struct waitable {
-    struct server *server; /* exactly one of these is set */
+    struct server *server; /* at most one of these is set */
     struct link *link;
     struct inbox *inbox;
-    int fd; /* when none of the above is */
-    bool ready;
+    int fd; /* when none of the above is; ignored if negative, else costs a second system call */
+    bool ready; /* a message may wait, or the link went up or down */
 };
+/* Flushes, then waits until an item is ready, a signal arrives or timeout_ms has passed (-1: no
+ * limit). Returns the number of ready items. Costs one epoll_wait for each wake-up.
+ *
+ * Items that are passed together form a wait set (one epoll instance) and stay in it. A wait drives
+ * the connects, handshakes and writes of the whole set, but reports only the listed items. So an
+ * owner applies backpressure by leaving its server out, and the replies still leave. All items of a
+ * set belong to one thread; they may move to another thread only together. */
 int endpoint_wait(struct waitable *items, size_t n, long timeout_ms);
 
-/* A descriptor that becomes readable when something may wait at the link (edge-triggered, as
- * ZMQ_FD): drain with link_recv until it says false, after link_send as well, since sending can
- * take the edge. */
-int link_fd(struct link *l);
+/* For foreign event loops: call endpoint_wait when this descriptor is readable. It belongs to the
+ * wait set and is valid while the same items are used. -1: no descriptor is left. */
+int endpoint_fd(struct waitable *items, size_t n);
+/* Also call endpoint_wait after this time. -1: no timer runs. Servers and links only. */
+long endpoint_next_timeout_ms(const struct waitable *items, size_t n);
 
 #endif
