@@ -5,7 +5,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/epoll.h>
 #include <unistd.h>
 
 enum {
@@ -137,30 +136,6 @@ bool oneid_parse(const char *text, uint64_t *id)
 
 /* --- opening and closing --- */
 
-enum error_code router_connect(struct oneid_client *c, struct router_link *r, struct error *err)
-{
-    enum error_code rc = link_open(c->net, r->endpoint, &r->link, err);
-    r->endings = 0;
-    r->is_up = false;
-    if (rc != ERR_OK)
-        return rc;
-    struct epoll_event e = {.events = EPOLLIN};
-    if (epoll_ctl(c->fd, EPOLL_CTL_ADD, link_fd(r->link), &e) == 0)
-        return ERR_OK;
-    link_close(r->link);
-    r->link = NULL;
-    return error_set(err, ERR_IO, "watching the connection to %s", r->endpoint);
-}
-
-void router_disconnect(struct oneid_client *c, struct router_link *r)
-{
-    if (!r->link)
-        return;
-    (void)epoll_ctl(c->fd, EPOLL_CTL_DEL, link_fd(r->link), NULL);
-    link_close(r->link);
-    r->link = NULL;
-}
-
 static enum error_code open_routers(struct oneid_client *c, const struct oneid_options *o,
                                     struct error *err)
 {
@@ -174,9 +149,11 @@ static enum error_code open_routers(struct oneid_client *c, const struct oneid_o
         if (!r->endpoint)
             return error_set(err, ERR_NOMEM, "client");
         c->n_routers++;
-        enum error_code rc = router_connect(c, r, err);
+        enum error_code rc = link_open(c->net, r->endpoint, &r->link, err);
         if (rc != ERR_OK)
             return rc;
+        c->waits[i].link = r->link;
+        c->fd = endpoint_fd(c->waits, i + 1);
     }
     return ERR_OK;
 }
@@ -233,9 +210,6 @@ static enum error_code check_options(const struct oneid_options *o, struct error
 static enum error_code open_client(struct oneid_client *c, const struct oneid_options *o,
                                    struct error *err)
 {
-    c->fd = epoll_create1(EPOLL_CLOEXEC);
-    if (c->fd < 0)
-        return error_set(err, ERR_IO, "no descriptor left");
     c->stale_ok = o->stale_ok;
     c->deadline_ms = o->deadline_ms ? o->deadline_ms : DEADLINE_MS;
     c->retry_ms = o->retry_ms ? o->retry_ms : RETRY_MS;
@@ -244,7 +218,7 @@ static enum error_code open_client(struct oneid_client *c, const struct oneid_op
     arena_init(&c->message, MESSAGE_MEMORY_MAX);
     if (!flight_open(&c->flight, o->max_in_flight ? o->max_in_flight : IN_FLIGHT))
         return error_set(err, ERR_NOMEM, "client");
-    enum error_code rc = net_open(1, &c->net, err);
+    enum error_code rc = net_open(&c->net, err);
     if (rc == ERR_OK)
         rc = secure(c, o, err);
     return rc == ERR_OK ? open_routers(c, o, err) : rc;
@@ -280,12 +254,10 @@ void oneid_close(struct oneid_client *c)
     c->closing = true;
     turn_cancel_all(c);
     for (size_t i = 0; i < c->n_routers; i++) {
-        router_disconnect(c, &c->routers[i]);
+        link_close(c->routers[i].link);
         free(c->routers[i].endpoint);
     }
     net_close(c->net);
-    if (c->fd >= 0)
-        (void)close(c->fd);
     flight_close(&c->flight);
     arena_close(&c->building);
     arena_close(&c->message);

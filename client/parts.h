@@ -28,9 +28,9 @@ struct oneid_client {
     struct net *net;
     struct router_link *routers;
     size_t n_routers;
-    size_t active; /* new requests go there, until it is silent */
-    struct waitable *waits;
-    int fd; /* epoll over the links */
+    size_t active;          /* new requests go there, until it is silent */
+    struct waitable *waits; /* the links, one for each router */
+    int fd;                 /* of the links' wait set */
     uint32_t deadline_ms, retry_ms;
     bool stale_ok;
     struct flight flight;
@@ -39,7 +39,6 @@ struct oneid_client {
     struct arena answering; /* of one result */
     struct rng rng;
     msec_t wake_ms; /* no call has anything to do before this; INT64_MAX: never */
-    bool poke;      /* something was sent after the last look at what has come */
     uint64_t last_call;
     int64_t stamped;        /* the last event without a time, in moments (proto/facts.h) */
     _Atomic bool interrupt; /* everything that is under way shall end */
@@ -53,8 +52,6 @@ struct oneid_client {
 enum oneid_code code_of_error(enum error_code code);
 /* Notes the text for oneid_error_text and returns the code. */
 enum oneid_code client_refuse(struct oneid_client *c, enum oneid_code code, const char *text);
-enum error_code router_connect(struct oneid_client *c, struct router_link *r, struct error *err);
-void router_disconnect(struct oneid_client *c, struct router_link *r);
 
 /* --- submit.c --- */
 /* Checks, encodes and queues it; the result goes to `waiter` when that is not NULL, else to `cb`.

@@ -21,7 +21,7 @@ enum {
     PATIENCE_DOUBLINGS_MS = 60000,
     NEAR = 4,        /* answers between the announcement of a callback's context and its use */
     FAR = 8,         /* the same, of a call */
-    LOOK_MS = 250,   /* at the least so often is looked for interrupts and ends */
+    LOOK_MS = 250,   /* the longest time between two checks for an interrupt */
     STALE_MS = 10000 /* a connection silent for so long is made anew */
 };
 
@@ -101,7 +101,7 @@ static void end_late(struct oneid_client *c, struct call *call)
     }
     bool heard = was_heard_since(c, call->start_ms);
     const struct link *link = c->routers[call->router].link;
-    enum link_trouble trouble = link && !heard ? link_trouble(link) : LINK_NO_TROUBLE;
+    enum link_trouble trouble = heard ? LINK_NO_TROUBLE : link_trouble(link);
     if (trouble != LINK_NO_TROUBLE) {
         (void)snprintf(text, sizeof text, "%s %s", c->routers[call->router].endpoint,
                        trouble == LINK_KEY_REFUSED
@@ -132,14 +132,12 @@ static void send_cancel(struct oneid_client *c, const struct call *call, const s
 {
     struct router_link *r = &c->routers[call->router];
     struct buf out = {0};
-    struct frame f = {.full = false};
     size_t head = envelope_begin(&out);
     buf_put_u32(&out, a->item);
     struct envelope e = {.type = MESSAGE_CANCEL, .request_id = a->sent->request_id, .items = 1};
     envelope_finish(&out, head, &e);
-    if (r->link && frame_of_buf(&f, &out) == ERR_OK)
-        (void)link_send(r->link, &f);
-    frame_close(&f);
+    (void)link_send_bytes(r->link, buf_bytes(&out));
+    link_flush(r->link);
     buf_free(&out);
 }
 
@@ -198,14 +196,12 @@ static void ask_again(struct oneid_client *c, const struct router_link *r, msec_
 }
 
 /* What waited in the old connection is gone with it; its calls are sent again as they get due. */
-static bool make_anew(struct oneid_client *c, struct router_link *r, msec_t now)
+static void make_anew(struct oneid_client *c, struct router_link *r, msec_t now)
 {
-    router_disconnect(c, r);
-    if (router_connect(c, r, NULL) != ERR_OK)
-        return false;
+    link_reset(r->link);
+    r->is_up = false;
     r->waiting_ms = 0;
     ask_again(c, r, now);
-    return true;
 }
 
 static size_t gather_batch(const struct router_link *r, struct call **calls, size_t *bytes)
@@ -234,9 +230,7 @@ static bool send_batch(struct router_link *r, struct call *const *calls, size_t 
                          .request_id = request_id,
                          .items = (uint32_t)n};
     envelope_finish(&out, head, &e);
-    struct frame f = {.full = false};
-    bool ok = frame_of_buf(&f, &out) == ERR_OK && link_send(r->link, &f);
-    frame_close(&f);
+    bool ok = link_send_bytes(r->link, buf_bytes(&out));
     buf_free(&out);
     return ok;
 }
@@ -249,9 +243,8 @@ static bool flush_batch(struct oneid_client *c, struct router_link *r, msec_t no
     size_t n = gather_batch(r, calls, &bytes);
     if (n == 0)
         return false;
-    bool stale = r->waiting_ms && now - r->waiting_ms >= STALE_MS;
-    if ((stale || !r->link) && !make_anew(c, r, now))
-        return false;
+    if (r->waiting_ms && now - r->waiting_ms >= STALE_MS)
+        make_anew(c, r, now);
     uint64_t request_id = flight_send(&c->flight, calls, n);
     if (request_id == 0 || !send_batch(r, calls, n, bytes, request_id)) {
         flight_unsend(&c->flight, request_id);
@@ -267,7 +260,6 @@ static bool flush_batch(struct oneid_client *c, struct router_link *r, msec_t no
         calls[i]->retry_ms = now + calls[i]->patience_ms;
         wake_at(c, wake_of(calls[i]));
     }
-    c->poke = true;
     return true;
 }
 
@@ -275,6 +267,7 @@ static void flush_router(struct oneid_client *c, struct router_link *r, msec_t n
 {
     while (flush_batch(c, r, now))
         ;
+    link_flush(r->link);
 }
 
 static void flush_all(struct oneid_client *c, msec_t now)
@@ -441,10 +434,9 @@ static void take_frame(struct oneid_client *c, const struct frame *f, msec_t now
 static void receive_all(struct oneid_client *c, msec_t now)
 {
     struct frame f = {.full = false};
-    c->poke = false;
     for (size_t i = 0; i < c->n_routers; i++) {
         struct router_link *r = &c->routers[i];
-        while (r->link && c->ran < TURN_CALLBACKS && link_recv(r->link, &f)) {
+        while (c->ran < TURN_CALLBACKS && link_recv(r->link, &f)) {
             r->heard_ms = now;
             r->waiting_ms = 0;
             take_frame(c, &f, now);
@@ -453,15 +445,15 @@ static void receive_all(struct oneid_client *c, msec_t now)
     frame_close(&f);
 }
 
-/* A router that has died ends its connection. With no other to ask, what it was sent waits for it
- * as long as for one that is slow. */
+/* Calls that were sent on a connection that has ended are sent again at once. An idle client
+ * learns of the end only after it has sent its next call. */
 static void look_at_links(struct oneid_client *c, msec_t now)
 {
     for (size_t i = 0; i < c->n_routers; i++) {
         struct router_link *r = &c->routers[i];
-        unsigned endings = r->link ? link_endings(r->link) : 0;
-        r->is_up = r->link && link_is_up(r->link);
-        if (endings == r->endings || c->n_routers == 1)
+        unsigned endings = link_endings(r->link);
+        r->is_up = link_is_up(r->link);
+        if (endings == r->endings)
             continue;
         r->endings = endings;
         leave_router(c, i);
@@ -506,32 +498,28 @@ static bool has_queued(const struct oneid_client *c)
 
 /* --- the turn --- */
 
-static void work(struct oneid_client *c, msec_t now)
-{
-    c->dispatching = true;
-    flush_all(c, now);
-    receive_all(c, now);
-    look_at_links(c, now);
-    expire(c, now);
-    if (has_queued(c))
-        flush_all(c, now);
-    c->dispatching = false;
-}
-
-static void wait_for_work(struct oneid_client *c, msec_t until, msec_t now)
+static long wait_ms(const struct oneid_client *c, msec_t until, msec_t now)
 {
     if (c->wake_ms < until)
         until = c->wake_ms;
     if (now + LOOK_MS < until) /* an interrupt may come just before the wait begins */
         until = now + LOOK_MS;
-    msec_t ms = until - now;
-    size_t n = 0;
-    for (size_t i = 0; i < c->n_routers; i++) {
-        if (c->routers[i].link)
-            c->waits[n++] = (struct waitable){.link = c->routers[i].link};
-    }
-    if (ms > 0)
-        (void)endpoint_wait(c->waits, n, ms < INT_MAX ? (long)ms : INT_MAX);
+    return until > now ? (long)(until - now) : 0;
+}
+
+/* Writes, waits until `until` at most, reads. Returns the time after the wait. */
+static msec_t turn(struct oneid_client *c, msec_t until, msec_t now)
+{
+    c->dispatching = true;
+    flush_all(c, now);
+    (void)endpoint_wait(c->waits, c->n_routers, wait_ms(c, until, now));
+    now = clock_mono_ms();
+    receive_all(c, now);
+    look_at_links(c, now);
+    expire(c, now);
+    flush_all(c, now);
+    c->dispatching = false;
+    return now;
 }
 
 int oneid_poll(struct oneid_client *c, int timeout_ms)
@@ -543,11 +531,9 @@ int oneid_poll(struct oneid_client *c, int timeout_ms)
     c->ran = 0;
     for (;;) {
         take_interrupt(c, now);
-        work(c, now);
+        now = turn(c, c->flight.n > 0 ? until : now, now);
         if (c->ran || now >= until || c->flight.n == 0)
             return c->ran;
-        wait_for_work(c, until, now);
-        now = clock_mono_ms();
     }
 }
 
@@ -557,10 +543,8 @@ bool turn_pause(struct oneid_client *c, msec_t ms)
     msec_t now = clock_mono_ms(), end = now + ms;
     while (now < end && c->interrupts == interrupts) {
         take_interrupt(c, now);
-        work(c, now);
-        if (c->interrupts == interrupts)
-            wait_for_work(c, end, now);
-        now = clock_mono_ms();
+        c->ran = 0;
+        now = turn(c, c->interrupts == interrupts ? end : now, now);
     }
     return c->interrupts == interrupts;
 }
@@ -569,10 +553,11 @@ int oneid_next_timeout_ms(struct oneid_client *c)
 {
     if (c->flight.n == 0)
         return -1;
-    if (c->poke || has_queued(c))
+    if (has_queued(c))
         return 0;
     msec_t left = c->wake_ms - clock_mono_ms();
-    if (left > LOOK_MS && c->n_routers > 1)
-        left = LOOK_MS; /* for connections that end */
+    long links_ms = endpoint_next_timeout_ms(c->waits, c->n_routers);
+    if (links_ms >= 0 && links_ms < left)
+        left = links_ms;
     return left < 0 ? 0 : left < INT_MAX ? (int)left : INT_MAX;
 }

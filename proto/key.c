@@ -1,5 +1,7 @@
 #include <proto/key.h>
 
+#include "zmtp/z85.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -7,21 +9,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zmq.h>
 
 enum { RAW_KEY = 32, FINGERPRINT_BYTES = 10 };
 
 bool key_is_valid(struct bytes text)
 {
-    static const char Z85[] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^"
-                              "!/*?&<>()[]{}@%$#";
-    char copy[KEY_SIZE] = "";
     uint8_t raw[RAW_KEY];
-    if (text.len != KEY_LEN || memchr(text.data, 0, text.len))
-        return false;
-    memcpy(copy, text.data, text.len);
-    bool ok = strspn(copy, Z85) == KEY_LEN && zmq_z85_decode(raw, copy) != NULL;
-    sodium_memzero(copy, sizeof copy);
+    bool ok = z85_decode_key(text, raw);
     sodium_memzero(raw, sizeof raw);
     return ok;
 }
@@ -41,7 +35,7 @@ bool key_name_is_valid(struct bytes name)
 void key_fingerprint(const char *public_key, char out[FINGERPRINT_SIZE])
 {
     uint8_t raw[RAW_KEY] = {0}, hash[crypto_generichash_BYTES];
-    (void)zmq_z85_decode(raw, public_key);
+    (void)z85_decode_key(bytes_of_str(public_key), raw);
     (void)crypto_generichash(hash, sizeof hash, raw, sizeof raw, NULL, 0);
     (void)sodium_bin2hex(out, FINGERPRINT_SIZE, hash, FINGERPRINT_BYTES);
 }
@@ -54,14 +48,24 @@ enum error_code key_pair_make(const char *name, struct key_pair *out, struct err
                          "a key's name has 1 to %d of a-z, 0-9, '-', '_' and '.', not '%.80s'",
                          KEY_NAME_MAX, name);
     (void)snprintf(out->name, sizeof out->name, "%s", name);
-    if (zmq_curve_keypair(out->public_key, out->secret_key) != 0)
-        return error_set(err, ERR_INTERNAL, "this libzmq was built without CURVE");
+    uint8_t public_key[RAW_KEY], secret_key[RAW_KEY];
+    if (sodium_init() < 0 || crypto_box_keypair(public_key, secret_key) != 0)
+        return error_set(err, ERR_INTERNAL, "libsodium cannot make a key pair");
+    z85_encode_key(public_key, out->public_key);
+    z85_encode_key(secret_key, out->secret_key);
+    sodium_memzero(secret_key, sizeof secret_key);
     return ERR_OK;
 }
 
 bool key_public_of(const char *secret_key, char out[KEY_SIZE])
 {
-    return zmq_curve_public(out, secret_key) == 0;
+    uint8_t secret[RAW_KEY], derived[RAW_KEY];
+    bool ok = sodium_init() >= 0 && z85_decode_key(bytes_of_str(secret_key), secret) &&
+              crypto_scalarmult_base(derived, secret) == 0;
+    sodium_memzero(secret, sizeof secret);
+    if (ok)
+        z85_encode_key(derived, out);
+    return ok;
 }
 
 void key_pair_wipe(struct key_pair *pair)

@@ -1,15 +1,26 @@
-/* Who may do what in a process: the keys by number, their limits, refusals. zap.c asks about keys,
- * endpoint.c about messages, routers about requests. */
-#include "curve.h"
+/* Who may do what in a process: the keys by number, their limits, refusals. Servers ask about
+ * keys and messages, routers about requests. */
+#include "keyring.h"
+#include "net/net.h"
+#include "zmtp/z85.h"
 
 #include <errno.h>
+#include <poll.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LOG_EVERY_MS = 1000, KEYS_MAX = 1 << 16, MILLI = 1000, PASSED_MAX_MS = 1000000 };
+enum {
+    RELOAD_MS = 500,
+    LOG_EVERY_MS = 1000,
+    KEYS_MAX = 1 << 16,
+    MILLI = 1000,
+    PASSED_MAX_MS = 1000000
+};
 
 static void lock(struct security *s)
 {
@@ -149,30 +160,48 @@ static bool take_list(struct security *s, struct trust_list *list)
     struct trust_list *old = ok ? s->trust : list;
     if (ok)
         s->trust = list;
+    s->epoch++;
     unlock(s);
     trust_free(old);
     return ok;
 }
 
-bool security_number(struct security *s, const char *key, uint32_t *number)
+static void note_unknown(struct security *s, const char *key, const char *address)
 {
-    lock(s);
-    *number = find_key(s, key);
-    bool allowed = *number != SENDER_NO_KEY && s->keys[*number].who.roles != 0;
-    unlock(s);
-    return allowed;
+    char fingerprint[FINGERPRINT_SIZE], why[96];
+    key_fingerprint(key, fingerprint);
+    (void)snprintf(why, sizeof why, "not on the list of allowed keys, from %s", address);
+    security_note(s, REFUSED_UNKNOWN, "", fingerprint, why);
 }
 
-bool security_identify(struct security *s, const char *user_id, struct sender *out)
+bool security_admit(struct security *s, const uint8_t key[CURVE_KEY], unsigned role,
+                    const char *address, uint32_t *number)
+{
+    char text[KEY_SIZE];
+    z85_encode_key(key, text);
+    lock(s);
+    *number = find_key(s, text);
+    struct sender from = {*number == SENDER_NO_KEY ? 0 : s->keys[*number].who.roles, *number};
+    unlock(s);
+    if (from.roles == 0) {
+        note_unknown(s, text, address);
+        return false;
+    }
+    if ((from.roles & role) != role) {
+        security_note_role(s, &from, role);
+        return false;
+    }
+    count(&s->counters.accepted);
+    return true;
+}
+
+bool security_identify(struct security *s, uint32_t number, struct sender *out)
 {
     struct trusted who = {.key = ""};
-    char *end = NULL;
-    unsigned long number = user_id ? strtoul(user_id, &end, 10) : SENDER_NO_KEY;
     *out = (struct sender){0, SENDER_NO_KEY};
-    bool known = user_id && *end == '\0' && number < KEYS_MAX &&
-                 state_of(s, (uint32_t)number, &who) && who.roles != 0;
+    bool known = state_of(s, number, &who) && who.roles != 0;
     if (known)
-        *out = (struct sender){who.roles, (uint32_t)number};
+        *out = (struct sender){who.roles, number};
     else
         security_note(s, REFUSED_REVOKED, who.name, who.fingerprint,
                       "not on the list of allowed keys any more");
@@ -350,6 +379,7 @@ enum error_code net_know_node(struct net *n, const char *endpoint, unsigned node
         free(k->name);
         k->name = name;
         k->n_keys = 0;
+        s->epoch++;
     }
     unlock(s);
     if (k)
@@ -447,12 +477,45 @@ void security_reload(struct security *s)
               "action=\"the old list stays\" text=\"%s\"", err.msg);
 }
 
+/* A thread of its own reads the file, so that a slow file system does not stall a loop. */
+static void *watch_file(void *security)
+{
+    struct security *s = security;
+    struct pollfd stop = {.fd = s->stop_fd, .events = POLLIN};
+    while (poll(&stop, 1, RELOAD_MS) <= 0)
+        security_reload(s);
+    return NULL;
+}
+
+static enum error_code start_watching(struct security *s, struct error *err)
+{
+    s->stop_fd = eventfd(0, EFD_CLOEXEC);
+    int sys = s->stop_fd < 0 ? errno : pthread_create(&s->thread, NULL, watch_file, s);
+    s->started = sys == 0;
+    return s->started ? ERR_OK : error_set_sys(err, ERR_IO, sys, "cannot watch %s", s->allowed);
+}
+
+static void stop_watching(struct security *s)
+{
+    if (s->started) {
+        (void)eventfd_write(s->stop_fd, 1);
+        (void)pthread_join(s->thread, NULL);
+    }
+    if (s->stop_fd >= 0)
+        (void)close(s->stop_fd);
+}
+
 /* --- opening and closing --- */
 
-static enum error_code open_security(struct net *n, struct security *s,
-                                     const struct security_options *o, struct error *err)
+static enum error_code open_security(struct security *s, const struct security_options *o,
+                                     struct error *err)
 {
-    s->own = *o->own;
+    if (sodium_init() < 0)
+        return error_set(err, ERR_INTERNAL, "libsodium cannot start");
+    if (!z85_decode_key(bytes_of_str(o->own->public_key), s->own.public_key) ||
+        !z85_decode_key(bytes_of_str(o->own->secret_key), s->own.secret_key))
+        return error_set(err, ERR_CONFIG,
+                         "the key pair is damaged: expected keys of 40 characters");
     s->log = o->log;
     enum error_code rc = take_servers(s, o, err);
     if (rc != ERR_OK || !o->allowed)
@@ -462,7 +525,7 @@ static enum error_code open_security(struct net *n, struct security *s,
         return error_set(err, ERR_NOMEM, "allowed keys");
     rc = security_load(s, err);
     s->serves = o->serves;
-    return rc == ERR_OK && s->serves ? zap_start(n, s, err) : rc;
+    return rc == ERR_OK && s->serves ? start_watching(s, err) : rc;
 }
 
 enum error_code net_secure(struct net *n, const struct security_options *o, struct error *err)
@@ -471,8 +534,8 @@ enum error_code net_secure(struct net *n, const struct security_options *o, stru
     if (!s)
         return error_set(err, ERR_NOMEM, "security");
     (void)pthread_mutex_init(&s->mutex, NULL);
-    s->wake_fd = -1;
-    enum error_code rc = open_security(n, s, o, err);
+    s->stop_fd = -1;
+    enum error_code rc = open_security(s, o, err);
     if (rc != ERR_OK) {
         security_close(s);
         return rc;
@@ -485,7 +548,7 @@ void security_close(struct security *s)
 {
     if (!s)
         return;
-    zap_stop(s);
+    stop_watching(s);
     for (size_t i = 0; i < s->n_servers; i++) {
         free(s->servers[i].endpoint);
         free(s->servers[i].name);
@@ -495,7 +558,7 @@ void security_close(struct security *s)
     trust_free(s->trust);
     free(s->keys);
     free(s->allowed);
-    key_pair_wipe(&s->own);
+    sodium_memzero(&s->own, sizeof s->own);
     (void)pthread_mutex_destroy(&s->mutex);
     free(s);
 }

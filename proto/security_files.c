@@ -1,5 +1,5 @@
 /* Security as a cluster file says it: which files hold the keys of a process, a tool, a server. */
-#include "curve.h"
+#include "keyring.h"
 
 #include <errno.h>
 #include <stdio.h>

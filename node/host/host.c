@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { IO_THREADS = 1, QUERY_THREADS_DEFAULT = 4, SERVER_MESSAGE_MAX = MESSAGE_SIZE_MAX };
+enum { QUERY_THREADS_DEFAULT = 4, SERVER_MESSAGE_MAX = MESSAGE_SIZE_MAX };
 
 struct host {
     struct host_shared shared;
@@ -309,7 +309,7 @@ enum error_code host_open(const struct cluster_config *config, node_id id, struc
     if (rc == ERR_OK)
         rc = lock_folder(h, err);
     if (rc == ERR_OK)
-        rc = net_open(IO_THREADS, &h->shared.net, err);
+        rc = net_open(&h->shared.net, err);
     if (rc == ERR_OK)
         rc = secure(h, err);
     if (rc == ERR_OK) /* before the long part: a port in use shows at once */

@@ -43,7 +43,7 @@ static void tell_watchers(struct front *f)
 
 static bool is_same_peer(const struct peer *a, const struct peer *b)
 {
-    return a->len == b->len && memcmp(a->id, b->id, a->len) == 0;
+    return a->id == b->id;
 }
 
 void placing_watch(struct front *f, const struct message *m)

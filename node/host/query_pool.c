@@ -86,7 +86,7 @@ static struct message *next_message(struct query_pool *p)
 
 static bool is_of(const struct peer *a, const struct peer *b)
 {
-    return a->len == b->len && memcmp(a->id, b->id, a->len) == 0;
+    return a->id == b->id;
 }
 
 static void cancel_work(struct query_work *w)

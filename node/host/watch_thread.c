@@ -166,8 +166,7 @@ static bool is_superseded(struct waiting *w, const struct parked *p, const struc
     struct command *a, *b;
     size_t n_a, n_b;
     const struct message *m = p->message;
-    if (m->envelope.shard != by->envelope.shard || m->peer.len != by->peer.len ||
-        memcmp(m->peer.id, by->peer.id, by->peer.len) != 0)
+    if (m->envelope.shard != by->envelope.shard || m->peer.id != by->peer.id)
         return false;
     arena_reset(&w->arena);
     if (command_decode(m->envelope.body, m->envelope.items, &w->arena, &a, &n_a, NULL) != ERR_OK ||

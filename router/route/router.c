@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 enum {
-    IO_THREADS = 1,
     TURN_MESSAGES = 256,
     CLIENT_MESSAGE_MAX = 16 << 20,
     ARENA_MAX = 256 << 20,
@@ -55,7 +54,7 @@ static enum error_code open_parts(struct router *r, const char *listen, struct e
         return error_set(err, ERR_NOMEM, "router");
     enum error_code rc = open_tasks(r, err);
     if (rc == ERR_OK)
-        rc = net_open(IO_THREADS, &r->net, err);
+        rc = net_open(&r->net, err);
     if (rc == ERR_OK) {
         char name[16];
         (void)snprintf(name, sizeof name, "router-%u", r->id);

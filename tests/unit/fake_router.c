@@ -10,7 +10,7 @@
 
 void fake_open(struct fake_router *f)
 {
-    assert_int_equal(net_open(1, &f->net, NULL), ERR_OK);
+    assert_int_equal(net_open(&f->net, NULL), ERR_OK);
     assert_int_equal(server_open(f->net, "tcp://127.0.0.1:*", 16 << 20, &f->server, NULL), ERR_OK);
 }
 

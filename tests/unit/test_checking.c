@@ -23,7 +23,7 @@ static int setup(void **state)
     static struct world w;
     struct store_options o = {.map_bytes = 1 << 20};
     w = (struct world){0};
-    assert_int_equal(net_open(1, &w.shared.net, NULL), ERR_OK);
+    assert_int_equal(net_open(&w.shared.net, NULL), ERR_OK);
     assert_int_equal(inbox_open(w.shared.net, "check", &w.walks, NULL), ERR_OK);
     assert_int_equal(outbox_open(w.shared.net, "check", &w.shard.to_check, NULL), ERR_OK);
     assert_int_equal(store_open(&o, &w.shard.store, NULL), ERR_OK);

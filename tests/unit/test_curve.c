@@ -65,7 +65,7 @@ static void open_server(struct fixture *f, int key, const char *endpoint)
 {
     struct error err = {0};
     struct security_options o = {.own = &f->keys[key], .allowed = f->allowed, .serves = true};
-    assert_int_equal(net_open(1, &f->net, NULL), ERR_OK);
+    assert_int_equal(net_open(&f->net, NULL), ERR_OK);
     if (net_secure(f->net, &o, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     if (server_open(f->net, endpoint, MESSAGE_MAX, &f->server, &err) != ERR_OK)
@@ -94,7 +94,7 @@ static struct caller open_caller(const struct fixture *f, int key, int port,
     (void)snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%d", port);
     struct known_server server = {.endpoint = endpoint, .keys = server_keys};
     struct security_options o = {.own = &f->keys[key], .servers = &server, .n_servers = 1};
-    assert_int_equal(net_open(1, &c.net, NULL), ERR_OK);
+    assert_int_equal(net_open(&c.net, NULL), ERR_OK);
     if (server_keys && net_secure(c.net, &o, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     if (link_open(c.net, endpoint, &c.link, &err) != ERR_OK)
@@ -236,7 +236,7 @@ static void test_curve_plain_text_is_not_heard(void **state)
 static void test_curve_a_plain_server_hears_nothing(void **state)
 {
     struct fixture *f = *state, plain = *f;
-    assert_int_equal(net_open(1, &plain.net, NULL), ERR_OK);
+    assert_int_equal(net_open(&plain.net, NULL), ERR_OK);
     assert_int_equal(server_open(plain.net, "tcp://127.0.0.1:*", MESSAGE_MAX, &plain.server, NULL),
                      ERR_OK);
     plain.port = atoi(strrchr(server_endpoint(plain.server), ':') + 1);
@@ -354,7 +354,7 @@ static void test_curve_a_list_is_needed_to_begin(void **state)
     struct net *n = NULL;
     struct error err;
     struct security_options o = {.own = &f->keys[SERVER], .allowed = f->allowed, .serves = true};
-    assert_int_equal(net_open(1, &n, NULL), ERR_OK);
+    assert_int_equal(net_open(&n, NULL), ERR_OK);
     write_allowed(f, "");
     assert_int_equal(net_secure(n, &o, &err), ERR_CONFIG);
     assert_non_null(strstr(err.msg, "expected at least one key"));
@@ -429,7 +429,7 @@ static void test_curve_a_node_that_came_later_is_known_by_its_name(void **state)
     struct caller c = {NULL, NULL};
     struct error err = {0};
     struct security_options o = {.own = &f->keys[READER], .allowed = f->allowed};
-    assert_int_equal(net_open(1, &c.net, NULL), ERR_OK);
+    assert_int_equal(net_open(&c.net, NULL), ERR_OK);
     assert_int_equal(net_know_node(c.net, f->endpoint, 1, &err), ERR_OK); /* plain: nothing */
     assert_int_equal(net_secure(c.net, &o, &err), ERR_OK);
     assert_int_equal(net_know_node(c.net, f->endpoint, 2, &err), ERR_OK); /* it has no key */

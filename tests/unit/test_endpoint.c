@@ -29,7 +29,7 @@ struct fixture {
 static int setup(void **state)
 {
     struct fixture *f = calloc(1, sizeof *f);
-    assert_int_equal(net_open(1, &f->net, NULL), ERR_OK);
+    assert_int_equal(net_open(&f->net, NULL), ERR_OK);
     assert_int_equal(server_open(f->net, "tcp://127.0.0.1:*", SMALL, &f->server, NULL), ERR_OK);
     assert_int_equal(link_open(f->net, server_endpoint(f->server), &f->link, NULL), ERR_OK);
     *state = f;

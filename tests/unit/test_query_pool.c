@@ -24,7 +24,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static const struct peer ANN = {.len = 1, .id = {1}}, BEA = {.len = 1, .id = {2}};
+static const struct peer ANN = {1}, BEA = {2};
 
 static void put(uint16_t shard, const struct peer *peer, uint64_t request_id)
 {

@@ -214,7 +214,7 @@ static void test_a_shard_that_comes_back_half_forgotten_begins_anew(void **state
 static void open_boxes(struct world *w)
 {
     struct error err = {0};
-    ok(net_open(1, &w->shared.net, &err), &err);
+    ok(net_open(&w->shared.net, &err), &err);
     ok(inbox_open(w->shared.net, "log", &w->thread.inbox, &err), &err);
     ok(inbox_open(w->shared.net, "shards", &w->shards[SHARD].inbox, &err), &err);
     ok(outbox_open(w->shared.net, "log", &w->to_log, &err), &err);

@@ -139,7 +139,7 @@ static void start(struct node *n)
 {
     struct error err = {0};
     struct net *net;
-    ok(net_open(1, &net, &err), &err);
+    ok(net_open(&net, &err), &err);
     n->shared.net = net;
     ok(server_open(
            net, n->entries[n->id - 1].listen ? n->entries[n->id - 1].listen : "tcp://127.0.0.1:*",

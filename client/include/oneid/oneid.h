@@ -61,7 +61,7 @@ struct oneid_options {
     uint32_t deadline_ms;   /* default of a request; 0: 10,000 */
     uint32_t max_in_flight; /* 0: 4,096. One more gives ONEID_ERR_BUSY */
     uint32_t retry_ms;      /* without an answer for so long, ask the next router; 0: 2,000.
-                               One whose connection ends is left within 250 ms */
+                               One whose connection ends is left at once */
     /* Encryption (docs/security.md): the client's own key file, as oneidctl keygen makes it, and
      * for each router its public key of 40 characters, or several with spaces between them while it
      * is being changed. Both NULL: plain text, which routers take on loopback addresses only. */
@@ -78,8 +78,8 @@ struct oneid_options {
 ONEID_API const char *oneid_version(void);
 ONEID_API const char *oneid_code_text(enum oneid_code code);
 
-/* Connects in the background: a router that is away is no error here. `text` (may be NULL) gets
- * what was wrong. */
+/* Does not connect yet (the first call or oneid_poll does): a router that is away is no error here.
+ * `text` (may be NULL) gets what was wrong. */
 ONEID_API enum oneid_code oneid_open(const struct oneid_options *options, struct oneid_client **out,
                                      char *text, size_t text_size);
 /* Every outstanding callback runs with ONEID_ERR_CANCELLED first. */

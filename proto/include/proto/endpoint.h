@@ -18,6 +18,8 @@ void net_close(struct net *n);
 
 /* A connection accepts no further message while this many bytes wait to be written. */
 enum { SEND_QUEUE_BYTES = 64 << 20 };
+/* With more handshakes under way, a server ends the oldest one of the busiest address. */
+enum { SERVER_HANDSHAKES_MAX = 256 };
 
 /* Who sent a message, as far as the process may know: roles (trust.h) and the number of the key. On
  * a plain net everybody may do everything. */
@@ -129,7 +131,7 @@ struct waitable {
 int endpoint_wait(struct waitable *items, size_t n, long timeout_ms);
 
 /* For foreign event loops: call endpoint_wait when this descriptor is readable. It belongs to the
- * wait set and is valid while the same items are used. -1: no descriptor is left. */
+ * wait set and is valid while the same items are used. */
 int endpoint_fd(struct waitable *items, size_t n);
 /* Also call endpoint_wait after this time. -1: no timer runs. Servers and links only. */
 long endpoint_next_timeout_ms(const struct waitable *items, size_t n);

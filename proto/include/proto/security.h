@@ -2,9 +2,9 @@
  *
  * A net that was secured speaks nothing else: its servers take only keys of the allowed-keys file
  * (trust.h), which is read again when it changes, and its links accept only the keys by which the
- * server they go to is known. One thread of the net answers libzmq's questions about keys (ZAP) and
- * reads the file. Keys are looked up for each message, so that one that is taken off the list is
- * refused from then on, connected or not.
+ * server they go to is known. One thread of the net watches
+ * the file if the net has servers. Keys are looked up for each message, so that one that is taken
+ * off the list is refused from then on, connected or not.
  *
  * All but net_secure may be called by any thread. */
 #ifndef PROTO_SECURITY_H

@@ -1,17 +1,16 @@
 /* Mailboxes between the threads of one process.
  *
- * A queue behind a mutex, and an eventfd that is only written to when the owner sleeps. ZeroMQ's
- * inproc sockets do the same work with two to four system calls for each message and for each look
- * into an empty queue; with five thread changes in the way of a request that was a third of its
- * CPU.
- */
+ * A queue behind a mutex, and an eventfd that is only written to when the owner sleeps. The eventfd
+ * is never read: every write is a new edge for epoll, and the 64-bit counter cannot fill up. */
 #include "net.h"
+#include "wait.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -29,6 +28,8 @@ struct mailbox {
 };
 
 struct inbox {
+    struct source source;
+    struct watcher watcher;
     struct net *net;
     struct mailbox *box;
     /* Taken from the queue at once, given out one by one. */
@@ -100,6 +101,25 @@ static struct mailbox *mailbox_new(const char *name)
     return b;
 }
 
+static bool is_ready(void *inbox, bool will_sleep)
+{
+    struct inbox *in = inbox;
+    lock(&in->box->mutex);
+    bool some = in->at < in->n || in->box->n > 0;
+    in->box->sleeping = will_sleep && !some;
+    unlock(&in->box->mutex);
+    return some;
+}
+
+static enum error_code watch(struct inbox *in, struct error *err)
+{
+    static const struct source_ops OPS = {.is_ready = is_ready};
+    in->watcher = (struct watcher){.fd = in->box->fd, .events = EPOLLIN};
+    if (!source_init(&in->source, &OPS) || !watcher_start(&in->watcher, &in->source))
+        return error_set_sys(err, ERR_IO, errno, "inbox %s", in->box->name);
+    return ERR_OK;
+}
+
 enum error_code inbox_open(struct net *n, const char *name, struct inbox **out, struct error *err)
 {
     *out = NULL;
@@ -118,9 +138,12 @@ enum error_code inbox_open(struct net *n, const char *name, struct inbox **out, 
     unlock(&n->mutex);
     in->net = n;
     in->box = b;
-    if (doubled) {
+    enum error_code rc = doubled
+                             ? error_set(err, ERR_IO, "inbox %s: there is one of that name", name)
+                             : watch(in, err);
+    if (rc != ERR_OK) {
         inbox_close(in);
-        return error_set(err, ERR_IO, "inbox %s: there is one of that name", name);
+        return rc;
     }
     *out = in;
     return ERR_OK;
@@ -135,6 +158,8 @@ void inbox_close(struct inbox *in)
     in->box->closed = true;
     unlock(&in->box->mutex);
     unlock(&in->net->mutex);
+    watcher_stop(&in->watcher);
+    source_close(&in->source);
     release(in->net, in->box);
     free(in);
 }
@@ -158,36 +183,6 @@ void *inbox_take(struct inbox *in)
         in->n = take_some(in->box, in->taken, TAKE_MAX);
     }
     return in->at < in->n ? in->taken[in->at++] : NULL;
-}
-
-int inbox_fd(const struct inbox *in)
-{
-    return in->box->fd;
-}
-
-bool inbox_sleep(struct inbox *in)
-{
-    if (in->at < in->n)
-        return true;
-    lock(&in->box->mutex);
-    bool some = in->box->n > 0;
-    in->box->sleeping = !some;
-    unlock(&in->box->mutex);
-    return some;
-}
-
-bool inbox_wake(struct inbox *in, bool readable)
-{
-    uint64_t count;
-    /* Whatever is in the queue: a sender writes after it has put, and its message may be taken in
-     * between. A write that nobody takes back would wake us for ever. */
-    if (readable)
-        (void)!read(in->box->fd, &count, sizeof count);
-    lock(&in->box->mutex);
-    bool some = in->box->n > 0;
-    in->box->sleeping = false;
-    unlock(&in->box->mutex);
-    return some || in->at < in->n;
 }
 
 enum error_code outbox_open(struct net *n, const char *name, struct outbox **out, struct error *err)

@@ -1,0 +1,74 @@
+/* The keys of a process, as servers and links use them (security.c). Private to proto/. */
+#ifndef PROTO_KEYRING_H
+#define PROTO_KEYRING_H
+
+#include "zmtp/curvezmq.h"
+
+#include <base/clock.h>
+#include <proto/security.h>
+
+#include <pthread.h>
+
+enum { SERVER_KEYS_MAX = 8 };
+
+/* Every key that was ever on the list, so that its number stays. */
+struct key_state {
+    struct trusted who; /* roles 0: not on the list any more */
+    int64_t tokens;     /* thousandths of requests that it may still make; below 0: owed */
+    msec_t filled_ms;
+    uint32_t in_flight;
+};
+
+enum refusal { REFUSED_UNKNOWN, REFUSED_HANDSHAKE, REFUSED_REVOKED, REFUSED_ROLE, REFUSED_LIMIT };
+enum { REFUSALS = REFUSED_LIMIT + 1 };
+
+struct known {
+    char *endpoint, *name;
+    char (*keys)[KEY_SIZE]; /* where there is no name */
+    size_t n_keys;
+};
+
+struct security {
+    struct curve_keys own;
+    struct log *log;
+    char *allowed; /* NULL: none */
+    bool serves;
+    pthread_mutex_t mutex; /* guards all below, but the counters */
+    struct known *servers;
+    size_t n_servers;
+    struct trust_list *trust;
+    struct key_state *keys;
+    size_t n_keys, cap_keys;
+    msec_t logged_ms[REFUSALS]; /* 0: never */
+    uint64_t unlogged[REFUSALS];
+    struct security_counters counters;
+    _Atomic uint64_t epoch; /* rises when the keys of servers may have changed */
+    pthread_t thread;       /* watches the allowed-keys file */
+    bool started;
+    int stop_fd;           /* readable: the thread ends */
+    uint64_t signature[4]; /* of the file that was read last: device, inode, size, time */
+};
+
+void security_close(struct security *s);
+/* Counts, and logs a line a second of each kind. Without the mutex held; fields may be "". */
+void security_note(struct security *s, enum refusal kind, const char *name, const char *fingerprint,
+                   const char *why);
+/* The roles of the key with this number, as of now. False: not on the list (any more),
+ * and that has been noted. */
+bool security_identify(struct security *s, uint32_t number, struct sender *out);
+/* Is the sender's key of that name, or one that begins so? */
+bool security_has_name(struct security *s, const struct sender *from, const char *name,
+                       bool is_prefix);
+/* Its role does not allow what it asked for. */
+void security_note_role(struct security *s, const struct sender *from, unsigned role);
+/* Decides a handshake, and counts or logs the outcome. True: the key is listed with the role. */
+bool security_admit(struct security *s, const uint8_t key[CURVE_KEY], unsigned role,
+                    const char *address, uint32_t *number);
+/* The keys by which the server there is known, as of now. */
+size_t security_server_keys(struct security *s, const char *endpoint, char (*out)[KEY_SIZE],
+                            size_t max);
+/* Reads the allowed-keys file; the first time, or when it has changed. */
+enum error_code security_load(struct security *s, struct error *err);
+void security_reload(struct security *s);
+
+#endif

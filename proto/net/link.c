@@ -1,0 +1,361 @@
+/* Links: one connection to a server, made again whenever it fails. */
+#include "../keyring.h"
+#include "../zmtp/z85.h"
+#include "address.h"
+#include "connection.h"
+#include "net.h"
+
+#include <proto/envelope.h>
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum {
+    RETRY_MS = 50, /* between attempts; doubles with each failure */
+    LOOKUP_POLL_MS = 2,
+    LOOKUP_EVERY_MS = 1000,
+    STEPS_PER_CALL = 32
+};
+
+struct policy {
+    bool queues;                     /* messages wait for a connection */
+    msec_t connect_ms, handshake_ms; /* both count from the start of an attempt */
+    msec_t retry_max_ms;
+    int unacknowledged_ms;
+};
+static const struct policy QUEUED = {true, HANDSHAKE_MS, HANDSHAKE_MS, 1000, UNACKNOWLEDGED_MS};
+/* Links inside the cluster give up early: TCP backs off, so a connection that outlives a network
+ * partition would stay useless for as long again. */
+static const struct policy UNQUEUED = {false, 500, 2000, 200, 2000};
+
+/* DOWN -> CONNECTING -> HANDSHAKING -> UP, and from each of them back to DOWN. */
+enum link_state { DOWN, CONNECTING, HANDSHAKING, UP };
+
+struct link {
+    struct source source;
+    const struct policy *policy;
+    struct security *security; /* NULL: plain text */
+    char *endpoint;
+    struct address address;
+    enum link_state state;
+    struct connection connection;
+    struct buf backlog; /* messages that wait for a connection, each after its length */
+    struct frame next;  /* received, but not taken yet */
+    msec_t due_ms;      /* the next attempt (DOWN), the next trim (UP), else the attempt's end */
+    msec_t tried_ms, retry_ms; /* the start of the last attempt, and the time to the next */
+    msec_t next_lookup_ms;
+    char key[KEY_SIZE];  /* the server's key in this attempt */
+    size_t key_turn;     /* selects among the server's keys */
+    uint64_t keys_epoch; /* at which `key` was last found trusted */
+    unsigned endings;
+    enum link_trouble trouble;
+};
+
+static void disconnect(struct link *l)
+{
+    if (l->state == UP) {
+        l->endings++;
+        l->source.has_news = true;
+    }
+    connection_close(&l->connection);
+    l->state = DOWN;
+    l->due_ms = l->tried_ms + l->retry_ms;
+    msec_t longest = l->policy->retry_max_ms;
+    l->retry_ms = 2 * l->retry_ms < longest ? 2 * l->retry_ms : longest;
+}
+
+/* --- the server's keys --- */
+
+/* False: no key of the server is known. */
+static bool choose_key(struct link *l)
+{
+    char keys[SERVER_KEYS_MAX][KEY_SIZE];
+    struct security *s = l->security;
+    if (!s)
+        return true;
+    if (s->allowed && !s->serves)
+        security_reload(s); /* a client has no thread for this */
+    l->keys_epoch = atomic_load(&s->epoch);
+    size_t n = security_server_keys(s, l->endpoint, keys, SERVER_KEYS_MAX);
+    if (n > 0)
+        memcpy(l->key, keys[l->key_turn % n], KEY_SIZE);
+    return n > 0;
+}
+
+static void disconnect_if_revoked(struct link *l)
+{
+    char keys[SERVER_KEYS_MAX][KEY_SIZE];
+    if (!l->security || l->state == DOWN || l->keys_epoch == atomic_load(&l->security->epoch))
+        return;
+    l->keys_epoch = atomic_load(&l->security->epoch);
+    size_t n = security_server_keys(l->security, l->endpoint, keys, SERVER_KEYS_MAX);
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(keys[i], l->key) == 0)
+            return;
+    }
+    disconnect(l);
+}
+
+/* --- connecting --- */
+
+static void on_event(void *connection, uint32_t events)
+{
+    connection_note(connection, events);
+}
+
+static bool dial(struct link *l)
+{
+    const struct sockaddr_in *to = &l->address.ip;
+    int fd = connection_socket(l->policy->unacknowledged_ms);
+    if (fd < 0)
+        return false;
+    if (connect(fd, (const struct sockaddr *)to, sizeof *to) != 0 && errno != EINPROGRESS) {
+        (void)close(fd);
+        return false;
+    }
+    return connection_init(&l->connection, fd, &l->source, on_event, &l->connection);
+}
+
+/* An attempt uses the last known address while the name is looked up for the next one. */
+static void start_attempt(struct link *l, msec_t now)
+{
+    address_update(&l->address);
+    if (now >= l->next_lookup_ms) {
+        address_refresh(&l->address);
+        l->next_lookup_ms = now + LOOKUP_EVERY_MS;
+    }
+    l->tried_ms = now;
+    if (!l->address.is_known) {
+        l->due_ms = l->address.lookup ? now + LOOKUP_POLL_MS : l->next_lookup_ms;
+    } else if (choose_key(l) && dial(l)) {
+        l->state = CONNECTING;
+        l->due_ms = now + l->policy->connect_ms;
+    } else {
+        disconnect(l);
+    }
+}
+
+static void start_handshake(struct link *l)
+{
+    uint8_t key[CURVE_KEY] = {0};
+    struct zmtp_options o = {.max_message = MESSAGE_SIZE_MAX, .server_key = key};
+    if (l->security) {
+        o.own = &l->security->own;
+        (void)z85_decode_key(bytes_of_str(l->key), key);
+    }
+    connection_begin(&l->connection, &o);
+    connection_flush(&l->connection);
+    l->state = HANDSHAKING;
+    l->due_ms = l->tried_ms + l->policy->handshake_ms;
+}
+
+static void drive_connect(struct link *l, msec_t now)
+{
+    const struct connection *c = &l->connection;
+    if (c->is_writable && !c->is_ending) {
+        start_handshake(l);
+    } else if (c->is_ending || now >= l->due_ms) {
+        l->trouble = LINK_NO_TROUBLE;
+        disconnect(l);
+    }
+}
+
+static void come_up(struct link *l, msec_t now)
+{
+    l->state = UP;
+    l->source.has_news = true;
+    l->trouble = LINK_NO_TROUBLE;
+    l->retry_ms = RETRY_MS;
+    l->due_ms = now + TRIM_MS;
+    for (struct reader r = reader_of(buf_bytes(&l->backlog)); reader_left(&r) > 0;)
+        zmtp_send(&l->connection.zmtp, reader_bytes(&r), &l->connection.out.buf);
+    buf_free(&l->backlog);
+}
+
+static void fail_handshake(struct link *l, enum zmtp_event last)
+{
+    if (l->security)
+        l->trouble = last == ZMTP_REFUSED ? LINK_KEY_REFUSED : LINK_NO_HANDSHAKE;
+    if (last != ZMTP_REFUSED)
+        l->key_turn++;
+    disconnect(l);
+}
+
+static void drive_handshake(struct link *l, msec_t now)
+{
+    struct connection *c = &l->connection;
+    struct frame none = {0};
+    enum zmtp_event event = ZMTP_NEEDS_INPUT;
+    while (connection_has_input(c) && !connection_is_over(c) && c->zmtp.state != ZMTP_OPEN)
+        event = connection_step(c, &none);
+    if (c->zmtp.state == ZMTP_OPEN)
+        come_up(l, now);
+    else if (now >= l->due_ms)
+        disconnect(l); /* says nothing about keys: the owner itself may have been idle */
+    else if (connection_is_over(c))
+        fail_handshake(l, event);
+}
+
+/* --- traffic --- */
+
+/* Reads ahead by one message, so that a wait already notices the end of the connection. */
+static void read_next(struct link *l)
+{
+    struct connection *c = &l->connection;
+    for (int i = 0; i < STEPS_PER_CALL; i++) {
+        if (l->state != UP || l->next.full || !connection_has_input(c))
+            return;
+        (void)connection_step(c, &l->next);
+        if (connection_is_over(c))
+            disconnect(l);
+    }
+}
+
+bool link_recv(struct link *l, struct frame *f)
+{
+    read_next(l);
+    frame_move(f, &l->next);
+    return f->full;
+}
+
+bool link_send_bytes(struct link *l, struct bytes message)
+{
+    disconnect_if_revoked(l);
+    if (l->state == UP)
+        return connection_send(&l->connection, message);
+    if (!l->policy->queues || l->backlog.len >= SEND_QUEUE_BYTES)
+        return false;
+    buf_put_bytes(&l->backlog, message);
+    return true;
+}
+
+bool link_send(struct link *l, struct frame *f)
+{
+    if (!link_send_bytes(l, frame_bytes(f)))
+        return false;
+    frame_close(f);
+    return true;
+}
+
+void link_flush(struct link *l)
+{
+    connection_flush(&l->connection);
+}
+
+/* --- the link as a source --- */
+
+static void flush(void *link)
+{
+    link_flush(link);
+}
+
+static msec_t due_ms(const void *link)
+{
+    const struct link *l = link;
+    return l->state == UP && !connection_has_buffers(&l->connection) ? NEVER_MS : l->due_ms;
+}
+
+static void drive(void *link, msec_t now)
+{
+    struct link *l = link;
+    disconnect_if_revoked(l);
+    if (l->state == CONNECTING)
+        drive_connect(l, now);
+    if (l->state == HANDSHAKING)
+        drive_handshake(l, now);
+    read_next(l);
+    link_flush(l);
+    if (l->state == DOWN && now >= l->due_ms)
+        start_attempt(l, now);
+    if (l->state == UP && now >= l->due_ms) {
+        connection_trim(&l->connection);
+        l->due_ms = now + TRIM_MS;
+    }
+}
+
+static bool is_ready(void *link, bool will_sleep)
+{
+    const struct link *l = link;
+    (void)will_sleep;
+    return l->next.full || (l->state == UP && connection_has_input(&l->connection));
+}
+
+static const struct source_ops OPS = {flush, due_ms, drive, is_ready};
+
+/* --- opening and closing --- */
+
+static enum error_code init(struct link *l, const char *endpoint, struct error *err)
+{
+    if (!address_init(&l->address, endpoint) || l->address.ip.sin_port == 0)
+        return error_set(err, ERR_INVALID, "cannot connect to %s: expected tcp://HOST:PORT",
+                         endpoint);
+    l->endpoint = strdup(endpoint);
+    if (!l->endpoint || !source_init(&l->source, &OPS))
+        return error_set_sys(err, ERR_IO, errno, "cannot connect to %s", endpoint);
+    return ERR_OK;
+}
+
+static enum error_code open_link(struct net *n, const char *endpoint, const struct policy *policy,
+                                 struct link **out, struct error *err)
+{
+    *out = NULL;
+    struct link *l = malloc(sizeof *l);
+    if (!l)
+        return error_set(err, ERR_NOMEM, "link to %s", endpoint);
+    *l = (struct link){.policy = policy, .security = n->security, .retry_ms = RETRY_MS};
+    enum error_code rc = init(l, endpoint, err);
+    if (rc == ERR_OK)
+        *out = l;
+    else
+        link_close(l);
+    return rc;
+}
+
+enum error_code link_open(struct net *n, const char *endpoint, struct link **out, struct error *err)
+{
+    return open_link(n, endpoint, &QUEUED, out, err);
+}
+
+enum error_code link_open_unqueued(struct net *n, const char *endpoint, struct link **out,
+                                   struct error *err)
+{
+    return open_link(n, endpoint, &UNQUEUED, out, err);
+}
+
+void link_reset(struct link *l)
+{
+    connection_close(&l->connection);
+    buf_free(&l->backlog);
+    frame_close(&l->next);
+    l->state = DOWN;
+    l->due_ms = 0;
+    l->retry_ms = RETRY_MS;
+}
+
+void link_close(struct link *l)
+{
+    if (!l)
+        return;
+    link_reset(l);
+    source_close(&l->source);
+    address_close(&l->address);
+    free(l->endpoint);
+    free(l);
+}
+
+enum link_trouble link_trouble(const struct link *l)
+{
+    return l->trouble;
+}
+
+unsigned link_endings(const struct link *l)
+{
+    return l->endings;
+}
+
+bool link_is_up(const struct link *l)
+{
+    return l->state == UP;
+}

@@ -1,0 +1,528 @@
+/* Servers: a listening socket and its connections.
+ *
+ * A connection is a stranger until its handshake has succeeded. endpoint_wait drives strangers,
+ * within fixed budgets. After that the connection has an id, and only server_recv reads from it. */
+#include "../keyring.h"
+#include "address.h"
+#include "connection.h"
+#include "net.h"
+
+#include <proto/envelope.h>
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum {
+    BACKLOG = 1024,
+    LINGER_MS = 200,
+    ACCEPT_PAUSE_MS = 50, /* after the process has run out of descriptors or memory */
+    /* Budgets of one turn. A handshake takes three steps, so they keep up with the accepts. */
+    TURN_ACCEPTS = 8,
+    TURN_HANDSHAKE_STEPS = 32,
+    TURN_BYTES = 8 << 20,
+    TURN_IDLE_STEPS = 1024 /* steps of server_recv that yield no message; each ending is one */
+};
+
+struct client {
+    struct connection connection;
+    struct server *server;
+    uint64_t id;  /* 0: a stranger */
+    uint32_t key; /* its number (keyring.h) */
+    struct in_addr address;
+    msec_t deadline_ms; /* of the handshake */
+    size_t siblings;    /* other strangers with this address */
+    struct ring in_strangers, in_input, in_output;
+};
+
+struct server {
+    struct source source;
+    struct net *net;
+    struct watcher listener;
+    msec_t accept_ms, trim_ms; /* when each is due */
+    size_t max_message;
+    unsigned required; /* role */
+    char endpoint[sizeof "tcp://:65535" + INET_ADDRSTRLEN];
+
+    struct ring strangers; /* oldest first */
+    size_t n_strangers;
+    struct client **clients; /* all others, by rising id */
+    size_t n_clients, cap_clients;
+    struct ring stranger_input, input, output; /* connections with work, in the order of service */
+
+    uint64_t turn_bytes, turn_idle_steps; /* spent in this turn */
+    struct peer closed[TURN_IDLE_STEPS];  /* a circular buffer */
+    uint64_t n_closed, n_closed_taken;
+    struct sender sender; /* of the last message */
+    uint64_t dropped;
+};
+
+/* --- connections --- */
+
+static void schedule(struct client *c)
+{
+    struct server *s = c->server;
+    if (connection_has_input(&c->connection))
+        ring_append(c->id ? &s->input : &s->stranger_input, &c->in_input);
+    if (c->connection.is_writable && connection_unsent(&c->connection) > 0)
+        ring_append(&s->output, &c->in_output);
+}
+
+static void on_client_event(void *client, uint32_t events)
+{
+    struct client *c = client;
+    connection_note(&c->connection, events);
+    schedule(c);
+}
+
+static void free_client(struct client *c)
+{
+    struct security *security = c->server->net->security;
+    if (security)
+        (void)atomic_fetch_add_explicit(&security->counters.ended, 1, memory_order_relaxed);
+    ring_remove(&c->in_input);
+    ring_remove(&c->in_output);
+    connection_close(&c->connection);
+    free(c);
+}
+
+/* The index of the first client with at least this id. */
+static size_t index_of(const struct server *s, uint64_t id)
+{
+    size_t low = 0, high = s->n_clients;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (s->clients[middle]->id < id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static bool add_client(struct server *s, struct client *c)
+{
+    if (s->n_clients == s->cap_clients) {
+        size_t cap = s->cap_clients ? 2 * s->cap_clients : 16;
+        struct client **more = realloc(s->clients, cap * sizeof *more);
+        if (!more)
+            return false;
+        s->clients = more;
+        s->cap_clients = cap;
+    }
+    c->id = atomic_fetch_add(&s->net->last_peer, 1) + 1;
+    s->clients[s->n_clients++] = c;
+    return true;
+}
+
+static void end_client(struct server *s, struct client *c)
+{
+    size_t i = index_of(s, c->id);
+    s->n_clients--;
+    memmove(&s->clients[i], &s->clients[i + 1], (s->n_clients - i) * sizeof *s->clients);
+    s->closed[s->n_closed++ % TURN_IDLE_STEPS].id = c->id;
+    if (s->n_closed - s->n_closed_taken > TURN_IDLE_STEPS)
+        s->n_closed_taken++;
+    free_client(c);
+}
+
+bool server_take_closed(struct server *s, struct peer *closed)
+{
+    if (s->n_closed_taken == s->n_closed)
+        return false;
+    *closed = s->closed[s->n_closed_taken++ % TURN_IDLE_STEPS];
+    return true;
+}
+
+/* --- strangers --- */
+
+static void join_strangers(struct server *s, struct client *c)
+{
+    for (struct client *o = ring_next(&s->strangers); o; o = ring_next(&o->in_strangers)) {
+        bool is_sibling = o->address.s_addr == c->address.s_addr;
+        o->siblings += is_sibling;
+        c->siblings += is_sibling;
+    }
+    ring_append(&s->strangers, &c->in_strangers);
+    s->n_strangers++;
+}
+
+static void leave_strangers(struct server *s, struct client *c)
+{
+    ring_remove(&c->in_strangers);
+    s->n_strangers--;
+    for (struct client *o = ring_next(&s->strangers); o; o = ring_next(&o->in_strangers))
+        o->siblings -= o->address.s_addr == c->address.s_addr;
+}
+
+static void end_stranger(struct server *s, struct client *c, const char *why)
+{
+    if (s->net->security)
+        security_note(s->net->security, REFUSED_HANDSHAKE, "", "", why);
+    leave_strangers(s, c);
+    free_client(c);
+}
+
+/* Ends the oldest handshake of the address that has the most. */
+static void evict_stranger(struct server *s)
+{
+    struct client *victim = ring_next(&s->strangers);
+    for (struct client *o = victim; o; o = ring_next(&o->in_strangers)) {
+        if (o->siblings > victim->siblings)
+            victim = o;
+    }
+    if (victim)
+        end_stranger(s, victim, "too many handshakes are under way");
+}
+
+/* Takes the socket. */
+static void add_stranger(struct server *s, int fd, struct in_addr address, msec_t now)
+{
+    struct client *c = malloc(sizeof *c);
+    if (!c) {
+        (void)close(fd);
+        return;
+    }
+    *c = (struct client){.server = s, .address = address, .deadline_ms = now + HANDSHAKE_MS};
+    if (!connection_init(&c->connection, fd, &s->source, on_client_event, c)) {
+        free(c);
+        return;
+    }
+    ring_init(&c->in_strangers, c);
+    ring_init(&c->in_input, c);
+    ring_init(&c->in_output, c);
+    struct zmtp_options o = {.is_server = true,
+                             .max_message = s->max_message,
+                             .own = s->net->security ? &s->net->security->own : NULL};
+    connection_begin(&c->connection, &o);
+    schedule(c);
+    join_strangers(s, c);
+    if (s->n_strangers > SERVER_HANDSHAKES_MAX)
+        evict_stranger(s);
+}
+
+static void on_listener_event(void *server, uint32_t events)
+{
+    struct server *s = server;
+    (void)events;
+    if (s->accept_ms == NEVER_MS)
+        s->accept_ms = 0;
+}
+
+static void accept_some(struct server *s, msec_t now)
+{
+    for (int i = 0; i < TURN_ACCEPTS && now >= s->accept_ms; i++) {
+        struct sockaddr_in from = {0};
+        socklen_t size = sizeof from;
+        int fd =
+            accept4(s->listener.fd, (struct sockaddr *)&from, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (fd >= 0)
+            add_stranger(s, fd, from.sin_addr, now);
+        else if (errno == EAGAIN)
+            s->accept_ms = NEVER_MS;
+        else if (errno != ECONNABORTED)
+            s->accept_ms = now + ACCEPT_PAUSE_MS;
+    }
+}
+
+static void judge(struct server *s, struct client *c)
+{
+    char address[INET_ADDRSTRLEN] = "";
+    struct zmtp *z = &c->connection.zmtp;
+    (void)inet_ntop(AF_INET, &c->address, address, sizeof address);
+    bool is_allowed =
+        security_admit(s->net->security, z->curve.peer, s->required, address, &c->key);
+    zmtp_judge(z, is_allowed, &c->connection.out.buf);
+}
+
+static void step_stranger(struct server *s, struct client *c)
+{
+    struct frame none = {0};
+    if (connection_step(&c->connection, &none) == ZMTP_CLIENT_KEY)
+        judge(s, c);
+    if (connection_is_over(&c->connection)) {
+        connection_flush(&c->connection); /* an ERROR may be pending */
+        end_stranger(s, c, "no CURVE handshake with an allowed key, for this server's key");
+        return;
+    }
+    if (c->connection.zmtp.state == ZMTP_OPEN) {
+        if (!add_client(s, c)) {
+            end_stranger(s, c, "out of memory");
+            return;
+        }
+        leave_strangers(s, c);
+    }
+    schedule(c);
+}
+
+static void drive_strangers(struct server *s, msec_t now)
+{
+    struct client *c;
+    for (int i = 0; i < TURN_HANDSHAKE_STEPS && (c = ring_pop(&s->stranger_input)); i++)
+        step_stranger(s, c);
+    while ((c = ring_next(&s->strangers)) && now >= c->deadline_ms)
+        end_stranger(s, ring_pop(&s->strangers), "the handshake took too long");
+}
+
+/* --- sending --- */
+
+bool server_send_bytes(struct server *s, const struct peer *to, struct bytes message)
+{
+    size_t i = index_of(s, to->id);
+    struct client *c = i < s->n_clients ? s->clients[i] : NULL;
+    if (!c || c->id != to->id || !connection_send(&c->connection, message)) {
+        s->dropped++;
+        return false;
+    }
+    schedule(c);
+    return true;
+}
+
+bool server_send(struct server *s, const struct peer *to, struct frame *f)
+{
+    bool is_queued = server_send_bytes(s, to, frame_bytes(f));
+    frame_close(f);
+    return is_queued;
+}
+
+void server_flush(struct server *s)
+{
+    for (struct client *c; (c = ring_pop(&s->output));) {
+        connection_flush(&c->connection);
+        schedule(c); /* a failed write becomes input */
+    }
+}
+
+/* --- receiving --- */
+
+static void deny(struct client *c, struct bytes request, const char *text)
+{
+    struct envelope asked = {.request_id = 0};
+    struct buf out = {0};
+    (void)envelope_decode(request, &asked, NULL);
+    struct envelope e = {.type = MESSAGE_ERROR, .request_id = asked.request_id};
+    size_t head = envelope_begin(&out);
+    wire_error_encode(ERR_DENIED, text, &out);
+    envelope_finish(&out, head, &e);
+    (void)connection_send(&c->connection, buf_bytes(&out));
+    buf_free(&out);
+    c->server->dropped++;
+}
+
+/* The list of keys may have changed since the handshake. */
+static bool admit(struct server *s, struct client *c, struct bytes message)
+{
+    struct security *security = s->net->security;
+    if (!security)
+        return true;
+    if (!security_identify(security, c->key, &s->sender)) {
+        deny(c, message, "the key is not allowed any more");
+        return false;
+    }
+    if ((s->sender.roles & s->required) == s->required)
+        return true;
+    security_note_role(security, &s->sender, s->required);
+    deny(c, message, "the key's role does not allow this");
+    return false;
+}
+
+/* True: `f` holds a message for the owner. */
+static bool step_client(struct server *s, struct client *c, struct frame *f)
+{
+    uint64_t before = c->connection.bytes_read;
+    enum zmtp_event event = connection_step(&c->connection, f);
+    s->turn_bytes += c->connection.bytes_read - before;
+    if (connection_is_over(&c->connection)) {
+        s->dropped += event == ZMTP_VIOLATION;
+        end_client(s, c);
+        return false;
+    }
+    bool has_message = event == ZMTP_MESSAGE && admit(s, c, frame_bytes(f));
+    schedule(c);
+    return has_message;
+}
+
+bool server_recv(struct server *s, struct peer *from, struct frame *f)
+{
+    while (s->turn_bytes < TURN_BYTES && s->turn_idle_steps < TURN_IDLE_STEPS) {
+        struct client *c = ring_pop(&s->input);
+        if (!c)
+            break;
+        struct peer peer = {c->id};
+        if (step_client(s, c, f)) {
+            *from = peer;
+            return true;
+        }
+        s->turn_idle_steps++;
+    }
+    frame_close(f);
+    return false;
+}
+
+void server_require(struct server *s, unsigned role)
+{
+    s->required = role;
+}
+
+struct sender server_sender(const struct server *s)
+{
+    return s->sender;
+}
+
+bool server_heard_node(const struct server *s, unsigned node)
+{
+    char expected[16] = "node-";
+    struct security *security = s->net->security;
+    if (!security)
+        return true;
+    if (node)
+        (void)snprintf(expected, sizeof expected, "node-%u", node);
+    bool heard = security_has_name(security, &s->sender, expected, node == 0);
+    if (!heard)
+        security_note_role(security, &s->sender, ROLE_NODE);
+    return heard;
+}
+
+/* --- the server as a source --- */
+
+static void flush(void *server)
+{
+    server_flush(server);
+}
+
+static msec_t due_ms(const void *server)
+{
+    const struct server *s = server;
+    const struct client *oldest = ring_next(&s->strangers);
+    msec_t due = ring_next(&s->stranger_input) ? 0 : s->accept_ms;
+    if (oldest && oldest->deadline_ms < due)
+        due = oldest->deadline_ms;
+    return s->n_clients > 0 && s->trim_ms < due ? s->trim_ms : due;
+}
+
+static void drive(void *server, msec_t now)
+{
+    struct server *s = server;
+    s->turn_bytes = s->turn_idle_steps = 0;
+    drive_strangers(s, now);
+    accept_some(s, now);
+    server_flush(s);
+    if (now < s->trim_ms)
+        return;
+    for (size_t i = 0; i < s->n_clients; i++)
+        connection_trim(&s->clients[i]->connection);
+    s->trim_ms = now + TRIM_MS;
+}
+
+static bool is_ready(void *server, bool will_sleep)
+{
+    const struct server *s = server;
+    (void)will_sleep;
+    return ring_next(&s->input) != NULL;
+}
+
+static const struct source_ops OPS = {flush, due_ms, drive, is_ready};
+
+/* --- opening and closing --- */
+
+/* False: see errno. */
+static bool listen_at(struct server *s, struct sockaddr_in at)
+{
+    char host[INET_ADDRSTRLEN] = "";
+    socklen_t size = sizeof at;
+    int fd = connection_socket(UNACKNOWLEDGED_MS);
+    s->listener =
+        (struct watcher){.fd = fd, .events = EPOLLIN, .on_event = on_listener_event, .ctx = s};
+    if (fd < 0 || bind(fd, (struct sockaddr *)&at, size) != 0 || listen(fd, BACKLOG) != 0 ||
+        getsockname(fd, (struct sockaddr *)&at, &size) != 0)
+        return false;
+    (void)inet_ntop(AF_INET, &at.sin_addr, host, sizeof host);
+    (void)snprintf(s->endpoint, sizeof s->endpoint, "tcp://%s:%u", host, ntohs(at.sin_port));
+    return source_init(&s->source, &OPS) && watcher_start(&s->listener, &s->source);
+}
+
+static struct server *server_new(struct net *n, size_t max_message)
+{
+    struct server *s = calloc(1, sizeof *s);
+    if (!s)
+        return NULL;
+    s->net = n;
+    s->max_message = max_message;
+    s->accept_ms = NEVER_MS;
+    s->sender = (struct sender){n->security ? 0 : ROLE_ALL, SENDER_NO_KEY};
+    ring_init(&s->strangers, NULL);
+    ring_init(&s->stranger_input, NULL);
+    ring_init(&s->input, NULL);
+    ring_init(&s->output, NULL);
+    return s;
+}
+
+enum error_code server_open(struct net *n, const char *endpoint, int64_t max_message,
+                            struct server **out, struct error *err)
+{
+    struct address at;
+    *out = NULL;
+    if (n->security && !n->security->serves)
+        return error_set(err, ERR_IO, "cannot listen at %s: no list of allowed keys", endpoint);
+    if (!address_init(&at, endpoint) || !address_resolve(&at))
+        return error_set(err, ERR_IO,
+                         "cannot listen at %s: expected tcp://HOST:PORT with a known host",
+                         endpoint);
+    struct server *s = server_new(n, (size_t)max_message);
+    if (!s)
+        return error_set(err, ERR_NOMEM, "server at %s", endpoint);
+    if (!listen_at(s, at.ip)) {
+        enum error_code rc = error_set_sys(err, ERR_IO, errno, "cannot listen at %s", endpoint);
+        server_close(s);
+        return rc;
+    }
+    *out = s;
+    return ERR_OK;
+}
+
+static void linger(struct connection *c, msec_t end_ms)
+{
+    while (connection_unsent(c) > 0 && !c->is_ending) {
+        struct pollfd p = {.fd = c->watcher.fd, .events = POLLOUT};
+        msec_t left = end_ms - clock_mono_ms();
+        if (left <= 0 || poll(&p, 1, (int)left) <= 0)
+            return;
+        connection_note(c, EPOLLOUT);
+        connection_flush(c);
+    }
+}
+
+void server_close(struct server *s)
+{
+    if (!s)
+        return;
+    watcher_stop(&s->listener);
+    if (s->listener.fd >= 0)
+        (void)close(s->listener.fd);
+    server_flush(s);
+    msec_t end_ms = clock_mono_ms() + LINGER_MS;
+    for (size_t i = 0; i < s->n_clients; i++) {
+        linger(&s->clients[i]->connection, end_ms);
+        free_client(s->clients[i]);
+    }
+    for (struct client *c; (c = ring_pop(&s->strangers));)
+        free_client(c);
+    source_close(&s->source);
+    free(s->clients);
+    free(s);
+}
+
+uint64_t server_dropped(const struct server *s)
+{
+    return s->dropped;
+}
+
+const char *server_endpoint(const struct server *s)
+{
+    return s->endpoint;
+}
