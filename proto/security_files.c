@@ -1,5 +1,6 @@
 /* Security as a cluster file says it: which files hold the keys of a process, a tool, a server. */
 #include "keyring.h"
+#include "net/net.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -86,7 +86,7 @@ class SecurityTest(SecuredTest):
         # Clients are no nodes, whatever their role.
         out = self.cluster.ctl("stats", "--router", f"tcp://127.0.0.1:{self.cluster.node_ports[0]}", "--server-key",
                                f"{self.keys}/node-1.pub", "--key", f"{self.keys}/admin.key", "--deadline", "1500", check=False)
-        self.refused(out, "the key's role does not allow this")
+        self.refused(out, "does not allow this client's key")
         self.assertIn("role_denied", self.cluster.log("node-1"))
         # A router by its public key alone, without the cluster file.
         out = self.cluster.ctl("count", "tag(vip)", "--server-key", f"{self.keys}/router-1.pub", "--key",

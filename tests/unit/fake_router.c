@@ -62,7 +62,7 @@ static void send_buf(struct fake_router *f, const struct peer *to, struct buf *o
     struct frame frame = {.full = false};
     assert_int_equal(frame_of_buf(&frame, out), ERR_OK);
     (void)server_send(f->server, to, &frame);
-    frame_close(&frame);
+    server_flush(f->server);
 }
 
 void fake_answer(struct fake_router *f, const struct fake_message *m, const struct response *r,

@@ -1,5 +1,6 @@
 #include "fake_router.h"
 
+#include <base/clock.h>
 #include <oneid/oneid.h>
 #include <proto/facts.h>
 
@@ -103,11 +104,26 @@ static enum oneid_code submit(struct oneid_client *c, const char *message_id, st
     return oneid_submit_ingest(c, &e, 0, on_result, seen);
 }
 
-/* Lets the client send, and takes what comes out at the router. */
+/* Runs the client and the routers' handshakes until this router has a message. The client gets a
+ * turn only when the contract of oneid_fd demands one. */
+static void await_message(struct world *w, int router, struct fake_message *m)
+{
+    struct waitable routers[] = {{.server = w->fakes[0].server, .fd = -1},
+                                 {.server = w->fakes[1].server, .fd = -1}};
+    struct pollfd client = {.fd = oneid_fd(w->client), .events = POLLIN};
+    msec_t end = clock_mono_ms() + FAKE_WAIT_MS;
+    (void)endpoint_wait(routers, ROUTERS, 0);
+    while (!fake_take(&w->fakes[router], m, 1)) {
+        assert_true(clock_mono_ms() < end);
+        if (poll(&client, 1, 0) == 1 || oneid_next_timeout_ms(w->client) == 0)
+            (void)oneid_poll(w->client, 0);
+    }
+}
+
 static void expect_message(struct world *w, int router, struct fake_message *m, size_t n)
 {
     (void)oneid_poll(w->client, 0);
-    assert_true(fake_take(&w->fakes[router], m, FAKE_WAIT_MS));
+    await_message(w, router, m);
     assert_int_equal(m->n, n);
 }
 
@@ -284,7 +300,7 @@ static void test_events_without_a_time_keep_their_order(void **state)
         assert_int_equal(submit(w->client, "m", &seen[i]), ONEID_OK);
     (void)oneid_poll(w->client, 0);
     while (n < N) {
-        assert_true(fake_take(&w->fakes[0], &m, FAKE_WAIT_MS));
+        await_message(w, 0, &m);
         for (size_t i = 0; i < m.n; i++, n++) {
             const struct event_message *e = m.requests[i].event;
             assert_in_range(e->order, 1, MOMENTS_A_MS);
@@ -484,7 +500,28 @@ static void test_router_that_died_is_left_at_once(void **state)
     fake_open(&w->fakes[0]); /* for the teardown */
 }
 
-/* Nor is one that has died asked after a retryable answer. */
+static void test_idle_client_survives_a_restart_of_its_only_router(void **state)
+{
+    struct world *w = *state;
+    struct fake_router *fake = &w->fakes[0];
+    struct response r = {.profile = 4};
+    char endpoint[64];
+    (void)snprintf(endpoint, sizeof endpoint, "%s", fake_endpoint(fake));
+    open_client(w, 1, PATIENT_MS, PATIENT_MS, 0);
+    for (int i = 0; i < 2; i++) {
+        struct fake_message m;
+        (void)submit(w->client, "m", &w->seen[i]);
+        expect_message(w, 0, &m, 1);
+        fake_answer(fake, &m, &r, 1);
+        expect_callbacks(w, 1);
+        assert_int_equal(w->seen[i].code, ONEID_OK);
+        fake_forget(&m);
+        server_close(fake->server);
+        assert_int_equal(server_open(fake->net, endpoint, 1 << 20, &fake->server, NULL), ERR_OK);
+    }
+}
+
+/* A router that has died is not asked after a retryable answer. */
 static void test_dead_router_is_passed_over(void **state)
 {
     struct world *w = *state;
@@ -688,7 +725,7 @@ static void test_large_load_goes_out_in_several_messages(void **state)
     size_t taken = 0, messages = 0;
     while (taken < N) {
         struct fake_message m;
-        assert_true(fake_take(&w->fakes[0], &m, FAKE_WAIT_MS));
+        await_message(w, 0, &m);
         struct response *r = calloc(m.n, sizeof *r);
         for (size_t i = 0; i < m.n; i++)
             r[i] = (struct response){.item = (uint32_t)i, .profile = taken + i + 1};
@@ -727,6 +764,7 @@ int main(void)
         T(test_router_that_shuts_down_is_left_at_once),
         T(test_router_that_died_is_left_at_once),
         T(test_dead_router_is_passed_over),
+        T(test_idle_client_survives_a_restart_of_its_only_router),
         T(test_client_of_several_routers_looks_at_their_connections),
         T(test_no_word_until_the_deadline_is_unavailable),
         T(test_router_that_spoke_but_not_to_this_is_a_timeout),

@@ -295,14 +295,25 @@ static enum error_code await_error(struct fixture *f, struct caller *c, uint64_t
 static void test_curve_a_role_that_is_missing_is_told_so(void **state)
 {
     struct fixture *f = *state;
-    server_require(f->server, ROLE_NODE);
     struct caller c = open_caller(f, WRITER, f->port, f->keys[SERVER].public_key);
+    exchange(f, &c, "hello");
+    server_require(f->server, ROLE_NODE);
     struct caller node = open_caller(f, SERVER_NEW, f->port, f->keys[SERVER].public_key);
     assert_int_equal(await_error(f, &c, 77), ERR_DENIED);
     assert_true(atomic_load(&security_counters(f->net)->denied) > 0);
     exchange(f, &node, "I am one");
     close_caller(&c);
     close_caller(&node);
+}
+
+static void test_curve_the_handshake_checks_the_role(void **state)
+{
+    struct fixture *f = *state;
+    server_require(f->server, ROLE_NODE);
+    struct caller c = open_caller(f, WRITER, f->port, f->keys[SERVER].public_key);
+    expect_silence(f, &c, &security_counters(f->net)->denied);
+    assert_int_equal(atomic_load(&security_counters(f->net)->accepted), 0);
+    close_caller(&c);
 }
 
 static void test_curve_a_revoked_key_is_refused_although_connected(void **state)
@@ -547,6 +558,7 @@ int main(void)
         CURVE_TEST(test_curve_a_plain_server_hears_nothing),
         CURVE_TEST(test_curve_another_server_hears_nothing),
         CURVE_TEST(test_curve_a_role_that_is_missing_is_told_so),
+        CURVE_TEST(test_curve_the_handshake_checks_the_role),
         CURVE_TEST(test_curve_a_revoked_key_is_refused_although_connected),
         CURVE_TEST(test_curve_a_damaged_list_changes_nothing),
         CURVE_TEST(test_curve_a_list_is_needed_to_begin),

@@ -1,8 +1,6 @@
 #include <proto/endpoint.h>
 #include <proto/envelope.h>
 
-#include "net.h"
-
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -13,12 +11,55 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
-#include <zmq.h>
+
 #include <cmocka.h>
 
 enum { PATIENCE_MS = 20000, SMALL = 1000 };
+
+/* The linker routes three system calls through these counters. */
+static struct calls {
+    unsigned recv, send, epoll_wait;
+} calls;
+
+#define COUNTED(type, name, parameters, arguments)                                                 \
+    type real_##name parameters __asm__("__real_" #name);                                          \
+    type counted_##name parameters __asm__("__wrap_" #name);                                       \
+    type counted_##name parameters                                                                 \
+    {                                                                                              \
+        calls.name++;                                                                              \
+        return real_##name arguments;                                                              \
+    }
+COUNTED(ssize_t, recv, (int fd, void *to, size_t n, int flags), (fd, to, n, flags))
+COUNTED(ssize_t, send, (int fd, const void *from, size_t n, int flags), (fd, from, n, flags))
+COUNTED(int, epoll_wait, (int fd, struct epoll_event *to, int n, int ms), (fd, to, n, ms))
+
+/* After this, a wait for either of them drives both. */
+static void join(struct server *s, struct link *l)
+{
+    struct waitable both[] = {{.server = s}, {.link = l}};
+    assert_true(endpoint_fd(both, 2) >= 0);
+}
+
+static void await_state(struct link *l, bool is_up)
+{
+    struct waitable w = {.link = l};
+    while (link_is_up(l) != is_up)
+        assert_int_equal(endpoint_wait(&w, 1, PATIENCE_MS), 1);
+}
+
+static struct link *connect_link(struct net *n, struct server *s)
+{
+    struct link *l;
+    assert_int_equal(link_open(n, server_endpoint(s), &l, NULL), ERR_OK);
+    join(s, l);
+    await_state(l, true);
+    return l;
+}
 
 struct fixture {
     struct net *net;
@@ -31,7 +72,7 @@ static int setup(void **state)
     struct fixture *f = calloc(1, sizeof *f);
     assert_int_equal(net_open(&f->net, NULL), ERR_OK);
     assert_int_equal(server_open(f->net, "tcp://127.0.0.1:*", SMALL, &f->server, NULL), ERR_OK);
-    assert_int_equal(link_open(f->net, server_endpoint(f->server), &f->link, NULL), ERR_OK);
+    f->link = connect_link(f->net, f->server);
     *state = f;
     return 0;
 }
@@ -105,40 +146,105 @@ static void test_endpoint_request_and_answer(void **state)
     assert_int_equal(server_dropped(f->server), 0);
 }
 
-/* A socket that was found empty is not asked again; what comes, or came while it sent, must show
- * all the same, as often as one waits for it. */
+static struct peer peer_of_link(struct server *s, struct link *l)
+{
+    struct frame f = {0};
+    struct peer peer;
+    send_text(l, "hello");
+    assert_true(server_await(s, &peer, &f));
+    frame_close(&f);
+    return peer;
+}
+
+static void test_endpoint_turn_costs_one_write_one_wait_one_read(void **state)
+{
+    struct fixture *fix = *state;
+    struct frame f = {0};
+    struct peer from = peer_of_link(fix->server, fix->link);
+    struct waitable both[] = {{.server = fix->server}, {.link = fix->link}};
+    struct pollfd arrived = {.fd = endpoint_fd(both, 2), .events = POLLIN};
+    calls = (struct calls){0};
+    for (int i = 0; i < 3; i++)
+        send_text(fix->link, "x");
+    link_flush(fix->link);
+    assert_int_equal(poll(&arrived, 1, PATIENCE_MS), 1);
+    assert_int_equal(endpoint_wait(both, 2, PATIENCE_MS), 1);
+    while (server_recv(fix->server, &from, &f))
+        assert_true(server_send(fix->server, &from, &f));
+    assert_false(link_recv(fix->link, &f));
+    server_flush(fix->server);
+    assert_int_equal(poll(&arrived, 1, PATIENCE_MS), 1);
+    assert_int_equal(endpoint_wait(both, 2, PATIENCE_MS), 1);
+    for (int i = 0; i < 4; i++)
+        assert_int_equal(link_recv(fix->link, &f), i < 3);
+    assert_false(server_recv(fix->server, &from, &f));
+    assert_int_equal(calls.send, 2);
+    assert_int_equal(calls.epoll_wait, 2);
+    assert_int_equal(calls.recv, 2);
+}
+
 static void test_endpoint_wait_shows_what_was_left(void **state)
 {
     struct fixture *fix = *state;
-    struct frame f = {.full = false};
+    struct frame f = {0};
     struct peer from;
-    send_text(fix->link, "hello");
-    expect_exchange(fix->server, fix->link, "hello");
-    for (int round = 0; round < 200; round++) {
-        struct waitable at_server = {.server = fix->server}, at_link = {.link = fix->link};
-        assert_false(server_recv(fix->server, &from, &f));
-        assert_false(link_recv(fix->link, &f));
-        send_text(fix->link, "one");
-        for (int again = 0; again < 2; again++)
-            assert_int_equal(endpoint_wait(&at_server, 1, PATIENCE_MS), 1);
+    struct waitable at_server = {.server = fix->server}, at_link = {.link = fix->link};
+    for (int i = 0; i < 3; i++)
+        send_text(fix->link, "x");
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(endpoint_wait(&at_server, 1, PATIENCE_MS), 1);
         assert_true(server_recv(fix->server, &from, &f));
         assert_true(server_send(fix->server, &from, &f));
-        send_text(fix->link, "two"); /* may take in what announced the answer */
-        for (int again = 0; again < 2; again++)
-            assert_int_equal(endpoint_wait(&at_link, 1, PATIENCE_MS), 1);
-        assert_true(link_recv(fix->link, &f));
-        assert_true(server_await(fix->server, &from, &f));
-        /* Two at once, of which one is taken without waiting. */
-        struct pollfd at_fd = {.fd = link_fd(fix->link), .events = POLLIN};
-        assert_false(link_recv(fix->link, &f));
-        for (int i = 0; i < 2; i++) {
-            assert_int_equal(frame_copy(&f, bytes_of_str("three")), ERR_OK);
-            assert_true(server_send(fix->server, &from, &f));
-        }
-        assert_int_equal(poll(&at_fd, 1, PATIENCE_MS), 1);
-        assert_true(link_recv(fix->link, &f) || link_await(fix->link, &f));
+    }
+    for (int i = 0; i < 3; i++) {
         assert_int_equal(endpoint_wait(&at_link, 1, PATIENCE_MS), 1);
         assert_true(link_recv(fix->link, &f));
+    }
+    frame_close(&f);
+}
+
+static void test_endpoint_server_alternates_between_connections(void **state)
+{
+    struct fixture *fix = *state;
+    struct link *other = connect_link(fix->net, fix->server);
+    struct frame f = {0};
+    struct peer from, modest = peer_of_link(fix->server, other);
+    struct waitable w = {.server = fix->server};
+    struct pollfd arrived = {.fd = endpoint_fd(&w, 1), .events = POLLIN};
+    for (int i = 0; i < 100; i++)
+        send_text(fix->link, "greedy");
+    assert_true(server_await(fix->server, &from, &f));
+    send_text(other, "modest");
+    link_flush(other);
+    assert_int_equal(poll(&arrived, 1, PATIENCE_MS), 1);
+    assert_int_equal(endpoint_wait(&w, 1, 0), 1);
+    for (int i = 0; i < 2; i++)
+        assert_true(server_recv(fix->server, &from, &f));
+    assert_int_equal(from.id, modest.id);
+    frame_close(&f);
+    link_close(other);
+}
+
+static void test_endpoint_server_that_does_not_read_still_replies(void **state)
+{
+    static uint8_t large[1 << 20];
+    struct fixture *fix = *state;
+    struct frame f = {0};
+    struct peer peer = peer_of_link(fix->server, fix->link);
+    struct waitable at_link = {.link = fix->link};
+    size_t n = 0;
+    calls.recv = 0;
+    for (; link_send_bytes(fix->link, bytes_of(large, SMALL)); n++) {
+        assert_true(n < 4 * SEND_QUEUE_BYTES / SMALL);
+        if (n % 1000 == 0)
+            assert_int_equal(endpoint_wait(&at_link, 1, 0), 0);
+    }
+    assert_int_equal(calls.recv, 0);
+    for (n = 0; server_send_bytes(fix->server, &peer, bytes_of(large, sizeof large)); n++)
+        assert_true(n < SEND_QUEUE_BYTES / sizeof large);
+    for (n = 0; n < SEND_QUEUE_BYTES / sizeof large; n++) {
+        assert_true(link_await(fix->link, &f));
+        assert_true(bytes_equal(frame_bytes(&f), bytes_of(large, sizeof large)));
     }
     frame_close(&f);
 }
@@ -167,210 +273,186 @@ static void test_endpoint_malformed_names(void **state)
     assert_null(s);
 }
 
-static void test_endpoint_link_may_come_first(void **state)
+static uint16_t port_of(const struct server *s)
+{
+    return (uint16_t)atoi(strrchr(server_endpoint(s), ':') + 1);
+}
+
+static void test_endpoint_link_finds_a_host_by_name(void **state)
 {
     struct fixture *f = *state;
-    char path[] = "/tmp/oneid-endpoint-XXXXXX", endpoint[64];
-    assert_non_null(mkdtemp(path));
-    (void)snprintf(endpoint, sizeof endpoint, "ipc://%s/s", path);
+    char endpoint[64];
     struct link *l;
-    struct server *s;
+    (void)snprintf(endpoint, sizeof endpoint, "tcp://localhost:%u", port_of(f->server));
     assert_int_equal(link_open(f->net, endpoint, &l, NULL), ERR_OK);
+    join(f->server, l);
     send_text(l, "early");
-    assert_int_equal(server_open(f->net, endpoint, SMALL, &s, NULL), ERR_OK);
-    expect_exchange(s, l, "early");
+    expect_exchange(f->server, l, "early");
     link_close(l);
-    server_close(s);
-    (void)snprintf(endpoint, sizeof endpoint, "%s/s", path);
-    (void)unlink(endpoint);
-    assert_int_equal(rmdir(path), 0);
+}
+
+/* No message arrives before the next ending. */
+static struct peer await_closed(struct server *s)
+{
+    struct waitable w = {.server = s};
+    struct frame f = {0};
+    struct peer peer;
+    while (!server_take_closed(s, &peer)) {
+        assert_int_equal(endpoint_wait(&w, 1, PATIENCE_MS), 1);
+        assert_false(server_recv(s, &peer, &f));
+    }
+    return peer;
 }
 
 static void test_endpoint_sender_of_too_much_is_cut_off(void **state)
 {
+    static const uint8_t big[SMALL + 1];
     struct fixture *f = *state;
-    struct link *greedy;
-    char big[2 * SMALL];
-    memset(big, 'x', sizeof big - 1);
-    big[sizeof big - 1] = '\0';
-    assert_int_equal(link_open(f->net, server_endpoint(f->server), &greedy, NULL), ERR_OK);
-    send_text(greedy, big);
-    send_text(f->link, "fine");
-    expect_exchange(f->server, f->link, "fine");
-    link_close(greedy);
-}
-
-static void test_endpoint_unknown_peer_loses_its_answer(void **state)
-{
-    struct fixture *f = *state;
-    struct frame answer = frame_with("x");
-    struct peer nobody = {.len = 5, .id = {0, 1, 2, 3, 4}};
-    assert_false(server_send(f->server, &nobody, &answer));
-    assert_false(answer.full);
+    struct peer peer = peer_of_link(f->server, f->link);
+    assert_true(link_send_bytes(f->link, bytes_of(big, sizeof big)));
+    assert_int_equal(await_closed(f->server).id, peer.id);
     assert_int_equal(server_dropped(f->server), 1);
 }
 
-static void test_endpoint_gone_peer_loses_its_answer(void **state)
+static void test_endpoint_answer_to_a_gone_peer_reaches_nobody(void **state)
 {
     struct fixture *f = *state;
-    struct link *leaving;
-    struct frame got = {.full = false};
-    struct peer from;
-    assert_int_equal(link_open(f->net, server_endpoint(f->server), &leaving, NULL), ERR_OK);
-    send_text(leaving, "bye");
-    assert_true(server_await(f->server, &from, &got));
-    frame_close(&got);
-    link_close(leaving);
-    bool sent;
-    do {
-        struct frame answer = frame_with("x");
-        sent = server_send(f->server, &from, &answer);
-        assert_false(answer.full);
-        struct waitable w = {.server = f->server};
-        (void)endpoint_wait(&w, 1, 1);
-    } while (sent);
+    struct frame got = {0};
+    struct peer gone;
+    (void)peer_of_link(f->server, f->link);
+    send_text(f->link, "bye");
+    link_flush(f->link);
+    link_reset(f->link); /* the message and the end arrive with one event */
+    assert_true(server_await(f->server, &gone, &got));
+    assert_int_equal(await_closed(f->server).id, gone.id);
+    assert_int_not_equal(peer_of_link(f->server, f->link).id, gone.id);
+    assert_false(server_send(f->server, &gone, &got));
+    assert_false(got.full);
     assert_int_equal(server_dropped(f->server), 1);
 }
 
-static void send_parts(void *socket, int n)
-{
-    for (int i = 0; i < n; i++)
-        assert_int_equal(zmq_send(socket, "part", 4, i + 1 < n ? ZMQ_SNDMORE : 0), 4);
-}
+/* --- strangers --- */
 
-static void test_endpoint_multipart_junk_is_dropped(void **state)
-{
-    struct fixture *f = *state;
-    void *ctx = zmq_ctx_new(), *stranger = zmq_socket(ctx, ZMQ_DEALER);
-    const char long_name[] = "a routing id of more than thirty-one bytes";
-    void *named = zmq_socket(ctx, ZMQ_DEALER);
-    assert_int_equal(zmq_setsockopt(named, ZMQ_ROUTING_ID, long_name, sizeof long_name), 0);
-    assert_int_equal(zmq_connect(stranger, server_endpoint(f->server)), 0);
-    assert_int_equal(zmq_connect(named, server_endpoint(f->server)), 0);
-    send_parts(stranger, 2);
-    send_parts(stranger, 5);
-    send_parts(stranger, 1);
-    struct frame got = {.full = false};
-    struct peer from;
-    assert_true(server_await(f->server, &from, &got));
-    assert_true(bytes_equal(frame_bytes(&got), bytes_of_str("part")));
-    assert_int_equal(server_dropped(f->server), 2);
-    frame_close(&got);
-
-    send_parts(named, 1);
-    struct waitable w = {.server = f->server};
-    while (server_dropped(f->server) == 2) {
-        assert_int_equal(endpoint_wait(&w, 1, PATIENCE_MS), 1);
-        assert_false(server_recv(f->server, &from, &got));
-    }
-    assert_int_equal(server_dropped(f->server), 3);
-    assert_int_equal(zmq_close(stranger), 0);
-    assert_int_equal(zmq_close(named), 0);
-    assert_int_equal(zmq_ctx_term(ctx), 0);
-}
-
-static void send_garbage(const char *endpoint, const void *data, size_t n)
+/* Connects from 127.0.0.`host`. */
+static int dial(const struct server *s, uint32_t host)
 {
     int fd = socket(AF_INET, SOCK_STREAM, 0);
-    struct sockaddr_in to = {.sin_family = AF_INET};
-    to.sin_port = htons((uint16_t)atoi(strrchr(endpoint, ':') + 1));
-    to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    assert_int_equal(connect(fd, (const struct sockaddr *)&to, sizeof to), 0);
-    assert_int_equal(send(fd, data, n, MSG_NOSIGNAL), (ssize_t)n);
-    assert_int_equal(shutdown(fd, SHUT_WR), 0);
-    char answer[256];
-    while (recv(fd, answer, sizeof answer, 0) > 0)
-        ;
-    assert_int_equal(close(fd), 0);
+    struct sockaddr_in at = {.sin_family = AF_INET};
+    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host);
+    assert_int_equal(bind(fd, (const struct sockaddr *)&at, sizeof at), 0);
+    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    at.sin_port = htons(port_of(s));
+    assert_int_equal(connect(fd, (const struct sockaddr *)&at, sizeof at), 0);
+    return fd;
 }
 
-static void test_endpoint_garbage_does_not_disturb(void **state)
+/* False: the server has ended the connection. */
+static bool await_bytes(struct server *s, int fd)
+{
+    char bytes[256];
+    struct waitable w[] = {{.server = s}, {.fd = fd}};
+    assert_int_equal(endpoint_wait(w, 2, PATIENCE_MS), 1);
+    assert_true(w[1].ready);
+    return recv(fd, bytes, sizeof bytes, 0) > 0;
+}
+
+static void test_endpoint_garbage_and_silence_end_a_connection(void **state)
 {
     struct fixture *f = *state;
-    uint8_t noise[5000];
-    for (size_t i = 0; i < sizeof noise; i++)
-        noise[i] = (uint8_t)(i * i * 31 >> 3);
-    const char *http = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
-    send_garbage(server_endpoint(f->server), http, strlen(http));
-    send_garbage(server_endpoint(f->server), noise, sizeof noise);
-    noise[0] = 0xFF; /* as a ZMTP greeting begins */
-    send_garbage(server_endpoint(f->server), noise, sizeof noise);
+    int fds[] = {dial(f->server, 1), dial(f->server, 1)};
+    assert_int_equal(send(fds[0], "GET /", 5, 0), 5);
+    for (int i = 0; i < 2; i++) {
+        while (await_bytes(f->server, fds[i]))
+            ;
+        assert_int_equal(close(fds[i]), 0);
+    }
     send_text(f->link, "still here");
     expect_exchange(f->server, f->link, "still here");
 }
 
+static void test_endpoint_busiest_address_loses_its_oldest_handshake(void **state)
+{
+    enum { N = SERVER_HANDSHAKES_MAX + 1 };
+    struct fixture *f = *state;
+    struct pollfd fds[N];
+    (void)peer_of_link(f->server, f->link);
+    for (int i = 0; i < N; i++)
+        fds[i] = (struct pollfd){.fd = dial(f->server, i == 0 ? 2 : 3), .events = POLLIN};
+    for (int i = 0; i < N; i++)
+        assert_true(await_bytes(f->server, fds[i].fd));
+    assert_false(await_bytes(f->server, fds[1].fd));
+    assert_int_equal(poll(fds, N, 0), 1);
+    for (int i = 0; i < N; i++)
+        assert_int_equal(close(fds[i].fd), 0);
+}
+
+static void test_endpoint_server_pauses_without_descriptors(void **state)
+{
+    struct fixture *f = *state;
+    struct waitable w = {.server = f->server};
+    struct rlimit usual;
+    int fd = dial(f->server, 1);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, usual.rlim_max}), 0);
+    calls.epoll_wait = 0;
+    (void)endpoint_wait(&w, 1, 100);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_in_range(calls.epoll_wait, 1, 10);
+    assert_true(await_bytes(f->server, fd));
+    assert_int_equal(close(fd), 0);
+}
+
+/* --- links without a server --- */
+
 static void test_endpoint_full_queue_keeps_the_frame(void **state)
 {
+    static uint8_t large[1 << 20];
     struct fixture *f = *state;
-    struct link *l;
-    assert_int_equal(link_open(f->net, "ipc:///tmp/oneid-nobody-is-here", &l, NULL), ERR_OK);
     struct frame one = frame_with("1");
-    size_t n = 0;
-    for (; n < 1000000 && link_send(l, &one); n++)
-        one = frame_with("1");
-    assert_in_range(n, 1, 999999);
+    link_reset(f->link);
+    for (size_t n = 0; n < SEND_QUEUE_BYTES / sizeof large; n++)
+        assert_true(link_send_bytes(f->link, bytes_of(large, sizeof large)));
+    assert_false(link_send(f->link, &one));
     assert_true(bytes_equal(frame_bytes(&one), bytes_of_str("1")));
     frame_close(&one);
-    link_close(l);
 }
 
-static void test_endpoint_unqueued_link_keeps_the_frame_until_there_is_a_peer(void **state)
+static void test_endpoint_links_outlive_their_server(void **state)
 {
     struct fixture *f = *state;
-    char path[] = "/tmp/oneid-endpoint-XXXXXX", endpoint[64];
-    assert_non_null(mkdtemp(path));
-    (void)snprintf(endpoint, sizeof endpoint, "ipc://%s/s", path);
-    struct link *l;
-    struct server *s;
-    assert_int_equal(link_open_unqueued(f->net, endpoint, &l, NULL), ERR_OK);
-    struct frame one = frame_with("1");
-    assert_false(link_send(l, &one));
-    assert_true(bytes_equal(frame_bytes(&one), bytes_of_str("1")));
-    assert_int_equal(server_open(f->net, endpoint, SMALL, &s, NULL), ERR_OK);
-    struct waitable none = {.fd = -1};
-    for (int i = 0; i < PATIENCE_MS && !link_send(l, &one); i++)
-        (void)endpoint_wait(&none, 0, 1);
-    assert_false(one.full);
-    expect_exchange(s, l, "1");
-    link_close(l);
-    server_close(s);
-    (void)snprintf(endpoint, sizeof endpoint, "%s/s", path);
-    (void)unlink(endpoint);
-    assert_int_equal(rmdir(path), 0);
-}
-
-static bool is_up_soon(struct link *l, bool expected)
-{
-    struct waitable w = {.link = l};
-    for (int i = 0; i < PATIENCE_MS && link_is_up(l) != expected; i++)
-        (void)endpoint_wait(&w, 1, 1);
-    return link_is_up(l) == expected;
-}
-
-static void test_endpoint_lost_link_is_noticed(void **state)
-{
-    struct fixture *f = *state;
-    struct link *l;
-    struct server *s;
+    struct link *unqueued;
     char endpoint[64];
-    assert_int_equal(server_open(f->net, "tcp://127.0.0.1:*", SMALL, &s, NULL), ERR_OK);
-    (void)snprintf(endpoint, sizeof endpoint, "%s", server_endpoint(s));
-    assert_int_equal(link_open_unqueued(f->net, endpoint, &l, NULL), ERR_OK);
-    struct frame one = frame_with("1");
-    struct waitable none = {.fd = -1};
-    for (int i = 0; i < PATIENCE_MS && !link_send(l, &one); i++)
-        (void)endpoint_wait(&none, 0, 1);
-    expect_exchange(s, l, "1");
-    assert_true(is_up_soon(l, true));
-    server_close(s);
-    assert_int_equal(link_endings(l), 0);
-    assert_true(is_up_soon(l, false));
-    assert_int_equal(link_endings(l), 1);
-    assert_int_equal(server_open(f->net, endpoint, SMALL, &s, NULL), ERR_OK);
-    assert_true(is_up_soon(l, true));
-    assert_int_equal(link_endings(l), 1); /* also for who has not looked meanwhile */
-    link_close(l);
-    server_close(s);
+    (void)snprintf(endpoint, sizeof endpoint, "%s", server_endpoint(f->server));
+    assert_int_equal(link_open_unqueued(f->net, endpoint, &unqueued, NULL), ERR_OK);
+    assert_false(link_send_bytes(unqueued, bytes_of_str("early")));
+    join(f->server, unqueued);
+    await_state(unqueued, true);
+    server_close(f->server);
+    for (int i = 0; i < 3; i++) { /* raises no SIGPIPE */
+        send_text(f->link, "lost");
+        link_flush(f->link);
+    }
+    await_state(unqueued, false);
+    await_state(f->link, false);
+    assert_false(link_send_bytes(unqueued, bytes_of_str("refused")));
+    send_text(f->link, "queued");
+    assert_int_equal(server_open(f->net, endpoint, SMALL, &f->server, NULL), ERR_OK);
+    join(f->server, unqueued);
+    expect_exchange(f->server, f->link, "queued");
+    await_state(unqueued, true);
+    assert_int_equal(link_endings(unqueued), 1);
+    link_close(unqueued);
+}
+
+static void test_endpoint_forked_child_closes_without_harm(void **state)
+{
+    struct fixture *f = *state;
+    pid_t child = fork();
+    if (child == 0)
+        _exit(teardown(state));
+    assert_int_equal(waitpid(child, NULL, 0), child);
+    send_text(f->link, "still here");
+    expect_exchange(f->server, f->link, "still here");
 }
 
 /* --- frames --- */
@@ -488,22 +570,6 @@ static void test_inbox_closed_leaves_the_message(void **state)
     outbox_close(out);
 }
 
-/* A sender lets go of the queue, its message is taken, and only then it writes to wake the owner.
- */
-static void test_inbox_late_wake_is_taken_back(void **state)
-{
-    struct fixture *f = *state;
-    struct inbox *in;
-    assert_int_equal(inbox_open(f->net, "late", &in, NULL), ERR_OK);
-    struct waitable w = {.inbox = in};
-    const uint64_t one = 1;
-    assert_int_equal(write(inbox_fd(in), &one, sizeof one), sizeof one);
-    assert_int_equal(endpoint_wait(&w, 1, 0), 0);
-    struct pollfd p = {.fd = inbox_fd(in), .events = POLLIN};
-    assert_int_equal(poll(&p, 1, 0), 0);
-    inbox_close(in);
-}
-
 /* --- waiting --- */
 
 static void test_wait_says_which(void **state)
@@ -526,7 +592,6 @@ static void test_wait_says_which(void **state)
     assert_true(w[2].ready);
     assert_int_equal(endpoint_wait(w, 4, PATIENCE_MS), 2);
     assert_true(w[2].ready && w[3].ready);
-    assert_true(link_fd(f->link) >= 0);
     assert_ptr_equal(inbox_take(in), &message);
     outbox_close(out);
     inbox_close(in);
@@ -559,23 +624,25 @@ int main(void)
 {
     struct CMUnitTest tests[] = {
         cmocka_unit_test(test_endpoint_request_and_answer),
+        cmocka_unit_test(test_endpoint_turn_costs_one_write_one_wait_one_read),
         cmocka_unit_test(test_endpoint_wait_shows_what_was_left),
+        cmocka_unit_test(test_endpoint_server_alternates_between_connections),
+        cmocka_unit_test(test_endpoint_server_that_does_not_read_still_replies),
         cmocka_unit_test(test_endpoint_port_in_use),
         cmocka_unit_test(test_endpoint_malformed_names),
-        cmocka_unit_test(test_endpoint_link_may_come_first),
+        cmocka_unit_test(test_endpoint_link_finds_a_host_by_name),
         cmocka_unit_test(test_endpoint_sender_of_too_much_is_cut_off),
-        cmocka_unit_test(test_endpoint_unknown_peer_loses_its_answer),
-        cmocka_unit_test(test_endpoint_gone_peer_loses_its_answer),
-        cmocka_unit_test(test_endpoint_multipart_junk_is_dropped),
-        cmocka_unit_test(test_endpoint_garbage_does_not_disturb),
+        cmocka_unit_test(test_endpoint_answer_to_a_gone_peer_reaches_nobody),
+        cmocka_unit_test(test_endpoint_garbage_and_silence_end_a_connection),
+        cmocka_unit_test(test_endpoint_busiest_address_loses_its_oldest_handshake),
+        cmocka_unit_test(test_endpoint_server_pauses_without_descriptors),
         cmocka_unit_test(test_endpoint_full_queue_keeps_the_frame),
-        cmocka_unit_test(test_endpoint_unqueued_link_keeps_the_frame_until_there_is_a_peer),
-        cmocka_unit_test(test_endpoint_lost_link_is_noticed),
+        cmocka_unit_test(test_endpoint_links_outlive_their_server),
+        cmocka_unit_test(test_endpoint_forked_child_closes_without_harm),
         cmocka_unit_test(test_frame_takes_a_buffer_with_slack),
         cmocka_unit_test(test_frame_of_nothing),
         cmocka_unit_test(test_inbox_from_many_threads),
         cmocka_unit_test(test_inbox_closed_leaves_the_message),
-        cmocka_unit_test(test_inbox_late_wake_is_taken_back),
         cmocka_unit_test(test_wait_says_which),
         cmocka_unit_test(test_wait_ends_on_a_signal),
     };
