@@ -122,7 +122,7 @@ limits:
   log_keep_mb: 64          # of a replicated shard's log, kept for replicas that were away for a while
   log_join_mb: 1024        # ... and so much more of it while one is being given the state
   redirect_days: 400       # how long a One-ID that was merged away still leads to its person
-  map_gb: 256              # largest size of a shard's state; address space, not disk
+  # map_gb: 256            # largest size of a shard's state (address space); at most 65536 / shards
   router_cache_mb: 256     # memory of a router for known identities
   deadline_ms: 10000       # of a request that names none
   # query_threads: 4       # of a node, for segment questions; left out: one a core, at most 4

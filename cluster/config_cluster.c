@@ -237,6 +237,19 @@ static const struct limit LIMITS[] = {
 #undef ROW
 enum { N_LIMITS = sizeof LIMITS / sizeof *LIMITS };
 
+/* One node may hold all shards. Their maps may take half of its 128 TiB of address space; copies
+ * and rewrites need the rest. */
+static void fit_maps(struct config_node map_gb, struct cluster_config *c)
+{
+    enum { ALL_MAPS_GB = 64 << 10 };
+    if ((uint64_t)c->map_gb * c->n_shards <= ALL_MAPS_GB)
+        return;
+    c->map_gb = (uint32_t)(ALL_MAPS_GB / c->n_shards);
+    if (config_exists(map_gb))
+        config_fail(map_gb, "expected at most %u, because %u shards share 64 TiB of address space",
+                    c->map_gb, (unsigned)c->n_shards);
+}
+
 void config_read_limits(struct config_node n, struct cluster_config *c)
 {
     struct config_key keys[N_LIMITS];
@@ -248,6 +261,8 @@ void config_read_limits(struct config_node n, struct cluster_config *c)
         uint32_t v = (uint32_t)config_int(config_get(n, l->key), l->min, l->max, l->fallback);
         memcpy((uint8_t *)c + l->offset, &v, sizeof v);
     }
+    if (config_doc_ok(n.doc))
+        fit_maps(config_get(n, "map_gb"), c);
     if (config_doc_ok(n.doc) && c->dedup_max < c->dedup_min)
         config_fail(config_exists(config_get(n, "dedup_max")) ? config_get(n, "dedup_max")
                                                               : config_get(n, "dedup_min"),

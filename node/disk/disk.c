@@ -1,6 +1,7 @@
 #include <disk/disk.h>
 
 #include "check.h"
+#include "commit.h"
 #include "parts.h"
 
 #include <base/hash.h>
@@ -417,7 +418,7 @@ enum error_code disk_commit(struct disk *d, MDB_txn *txn, uint64_t mark, struct 
         mdb_txn_abort(txn);
         return disk_error(d, rc, "cannot write", err);
     }
-    rc = mdb_txn_commit(txn);
+    rc = commit_trickling(txn, d->is_urgent);
     if (rc == 0)
         return ERR_OK;
     if (rc == EIO)

@@ -34,7 +34,7 @@ void rewrite_cancel(struct rewrite *r)
 
 int rewrite_abandon(struct rewrite *r)
 {
-    int fd = r->to.path ? open(r->to.path, O_RDONLY | O_CLOEXEC) : -1;
+    int fd = r->to.path ? open(r->to.path, O_RDWR | O_CLOEXEC) : -1;
     rewrite_cancel(r);
     return fd;
 }
@@ -303,12 +303,17 @@ enum error_code rewrite_finish(struct rewrite *r, struct disk *d, int *old_fd, s
     char data[PATH_MAX];
     assert(r->to.env && is_at_end(r) && r->changed.len == 0);
     (void)snprintf(data, sizeof data, "%s/" DISK_DATA_NAME, d->path);
-    *old_fd = open(data, O_RDONLY | O_CLOEXEC);
+    *old_fd = open(data, O_RDWR | O_CLOEXEC);
     if (rename(r->to.path, data) != 0) {
         enum error_code code = disk_error(d, errno, "cannot replace it", err);
         rewrite_cancel(r);
         return code;
     }
     release(r);
-    return reopen(d, err);
+    enum error_code code = reopen(d, err);
+    if (code != ERR_OK && *old_fd >= 0) { /* a crash may bring it back, so it must not shrink */
+        (void)close(*old_fd);
+        *old_fd = -1;
+    }
+    return code;
 }

@@ -3,6 +3,7 @@
 #include "watch_file.h"
 
 #include <base/hash.h>
+#include <base/trickle.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -396,6 +397,27 @@ static enum error_code sync_folder(const char *path, struct error *err)
     return code;
 }
 
+static enum error_code sync_file(int fd, struct error *err)
+{
+    int sys = trickle_write_back(fd, NULL);
+    if (sys == 0 && fsync(fd) != 0)
+        sys = errno;
+    return sys ? error_set_sys(err, ERR_IO, sys, "syncing the index file") : ERR_OK;
+}
+
+static enum error_code replace_file(const char *temporary, const char *path, struct error *err)
+{
+    int old = open(path, O_RDWR | O_CLOEXEC); /* or the rename would free all its blocks at once */
+    enum error_code code = rename(temporary, path) == 0
+                               ? sync_folder(path, err)
+                               : error_set_sys(err, ERR_IO, errno, "renaming the index file");
+    if (code == ERR_OK)
+        trickle_close(old);
+    else if (old >= 0)
+        (void)close(old);
+    return code;
+}
+
 /* Inside the gate: the file's bytes, not yet synced. */
 static enum error_code save_locked(struct saver *s, uint64_t cluster_id, uint16_t shard,
                                    uint64_t store_index)
@@ -420,8 +442,8 @@ static enum error_code save_file(struct index *ix, const char *temporary, uint64
         gate_read_end(&ix->gate);
     }
     buf_free(&s.part);
-    if (code == ERR_OK && fsync(fd) != 0)
-        code = error_set_sys(err, ERR_IO, errno, "syncing the index file");
+    if (code == ERR_OK)
+        code = sync_file(fd, err);
     if (close(fd) != 0 && code == ERR_OK)
         code = error_set_sys(err, ERR_IO, errno, "closing the index file");
     return code;
@@ -435,11 +457,9 @@ enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_
     if (n < 0 || (size_t)n >= sizeof temporary)
         return error_set(err, ERR_INVALID, "the index file's path is too long");
     enum error_code code = save_file(ix, temporary, cluster_id, shard, store_index, err);
-    if (code == ERR_OK && rename(temporary, path) != 0)
-        code = error_set_sys(err, ERR_IO, errno, "renaming the index file");
-    if (code != ERR_OK) {
+    if (code == ERR_OK)
+        code = replace_file(temporary, path, err);
+    if (code != ERR_OK)
         (void)unlink(temporary);
-        return code;
-    }
-    return sync_folder(path, err);
+    return code;
 }

@@ -251,29 +251,45 @@ enum error_code chain_append(struct chain *c, struct buf *frame, bool may_use_re
     return ERR_OK;
 }
 
-enum error_code chain_delete_oldest(struct chain *c, struct error *err)
+static enum error_code unlink_segments(struct log_folder *f, uint64_t first, size_t n,
+                                       struct error *err)
+{
+    for (size_t i = 0; i < n; i++)
+        if (unlinkat(f->fd, log_name_of(first + i).text, 0) != 0)
+            return log_folder_break(f, errno, "cannot delete a segment", err);
+    return log_folder_sync(f, f->fd, err);
+}
+
+static void release_files(struct chain *c, size_t n, bool at_once)
+{
+    struct chain_file *files = chain_file(c, c->folder.span.first);
+    for (size_t i = 0; i < n; i++) {
+        c->size -= files[i].size;
+        c->used -= files[i].end - files[i].start;
+        if (at_once)
+            (void)close(files[i].fd);
+        else
+            janitor_free(c->janitor, files[i].fd);
+    }
+    c->files.len -= n * sizeof *files;
+    memmove(files, files + n, c->files.len);
+}
+
+enum error_code chain_delete_dead(struct chain *c, struct error *err)
 {
     struct log_folder *f = &c->folder;
     struct log_span was = f->span;
-    struct chain_file file = *chain_file(c, was.first);
-    assert(file.live == 0 && was.first < was.last);
+    size_t n = 0;
+    while (was.first + n < was.last && chain_file(c, was.first + n)->live == 0)
+        n++;
     enum error_code rc =
-        log_folder_put_span(f, (struct log_span){was.first + 1, was.last, head_of(c)->end}, err);
+        log_folder_put_span(f, (struct log_span){was.first + n, was.last, head_of(c)->end}, err);
     if (rc != ERR_OK)
         return rc;
-    c->files.len -= sizeof file;
-    memmove(c->files.data, c->files.data + sizeof file, c->files.len);
-    c->size -= file.size;
-    c->used -= file.end - file.start;
-    rc = unlinkat(f->fd, log_name_of(was.first).text, 0) == 0
-             ? log_folder_sync(f, f->fd, err)
-             : log_folder_break(f, errno, "cannot delete a segment", err);
-    if (rc == ERR_OK && chain_lacks_space(c)) { /* the log needs the space now */
-        (void)close(file.fd);
+    rc = unlink_segments(f, was.first, n, err);
+    release_files(c, n, rc != ERR_OK || chain_lacks_space(c));
+    if (rc == ERR_OK)
         (void)chain_prepare(c);
-    } else {
-        janitor_free(c->janitor, file.fd);
-    }
     return rc;
 }
 

@@ -49,8 +49,8 @@ enum error_code chain_append(struct chain *c, struct buf *frame, bool may_use_re
                              struct error *err);
 /* Begins a new head with room for a frame of `bytes`. */
 enum error_code chain_roll(struct chain *c, uint64_t bytes, struct error *err);
-/* It has no live entries and is not the head. Needs no space. */
-enum error_code chain_delete_oldest(struct chain *c, struct error *err);
+/* Deletes the oldest segments that have no live entries, except the head. Needs no space. */
+enum error_code chain_delete_dead(struct chain *c, struct error *err);
 bool chain_is_sealed(const struct chain *c);
 /* Notes the head's end in the manifest. */
 enum error_code chain_seal(struct chain *c, struct error *err);

@@ -2,14 +2,14 @@
 
 #include "log_folder.h"
 
+#include <base/trickle.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
-
-enum { CHUNK_BYTES = 256 << 10 }; /* a commit may queue behind one in the device */
 
 struct janitor {
     pthread_t thread;
@@ -27,14 +27,16 @@ static void free_file(struct janitor *j)
     j->to_free.len -= 4;
     int fd = (int)bytes_load_u32(j->to_free.data + j->to_free.len);
     (void)pthread_mutex_unlock(&j->lock);
-    (void)close(fd);
+    trickle_close(fd);
     (void)pthread_mutex_lock(&j->lock);
 }
 
 static void fill_chunk(struct janitor *j)
 {
+    usec_t began = clock_mono_us();
     int fd = j->fd;
-    uint64_t at = j->at, len = j->size - at < CHUNK_BYTES ? j->size - at : CHUNK_BYTES;
+    uint64_t at = j->at,
+             len = j->size - at < TRICKLE_PIECE_BYTES ? j->size - at : TRICKLE_PIECE_BYTES;
     j->is_writing = true;
     (void)pthread_mutex_unlock(&j->lock);
     bool is_written = log_file_zero(fd, at, len) == 0;
@@ -46,6 +48,9 @@ static void fill_chunk(struct janitor *j)
     if (sys != 0)
         j->sync_errno = sys;
     (void)pthread_cond_broadcast(&j->changed);
+    (void)pthread_mutex_unlock(&j->lock);
+    trickle_pause(began);
+    (void)pthread_mutex_lock(&j->lock);
 }
 
 static void *run(void *janitor)

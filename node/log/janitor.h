@@ -15,7 +15,7 @@ void janitor_close(struct janitor *j);
 void janitor_fill(struct janitor *j, int fd, uint64_t size_bytes);
 /* Waits for one small write at most. Returns the errno of a failed sync, once, or 0. */
 int janitor_stop_filling(struct janitor *j);
-/* Takes the descriptor of an unlinked file. */
+/* Takes the descriptor of a file that is durably unlinked. */
 void janitor_free(struct janitor *j, int fd);
 
 #endif

@@ -200,6 +200,8 @@ static enum error_code settle_head(struct chain *c, uint64_t torn_bytes, struct 
     if (sys != 0)
         return log_folder_fail(&c->folder, sys, "cannot repair the end of the log", err);
     enum error_code rc = log_folder_sync(&c->folder, head->fd, err);
+    /* Reading has cached the unused end in large folios, which make small writes expensive. */
+    (void)posix_fadvise(head->fd, (off_t)head->end, 0, POSIX_FADV_DONTNEED);
     return rc == ERR_OK ? chain_seal(c, err) : rc;
 }
 

@@ -12,8 +12,9 @@
 
 enum {
     FRAME_KEEP_BYTES = 16 << 20, /* a larger buffer is freed after its transaction */
-    USED_PER_LIVE = 3,           /* beyond this ratio, entries are carried forward ... */
-    SLACK_SEGMENTS = 4,          /* ... if the excess is more than so many smallest segments */
+    PACED_USED_PER_LIVE = 3,     /* beyond this ratio, entries are carried at the pace of commits */
+    MAX_USED_PER_LIVE = 5,       /* beyond this one, at full speed */
+    SLACK_SEGMENTS = 4,          /* both ratios allow so many smallest segments more */
     STEPS_A_SEGMENT = 8,         /* a step carries this share of a smallest segment */
     LOOK_COST_BYTES = 2          /* looking at a place counts as carrying so much */
 };
@@ -30,14 +31,19 @@ struct wal {
     struct buf frame; /* of the open transaction; empty: there is none */
     bool has_entries; /* the transaction appends some */
     struct carry_cursor cursor;
-    uint64_t last_commit_bytes; /* 0 once a step has followed it */
-    uint64_t scrub_upto;        /* the segments up to this one must go */
+    uint64_t credit_bytes; /* committed since the last step; at most a step and a commit */
+    uint64_t scrub_upto;   /* the segments up to this one must go */
     uint64_t torn_bytes;
 };
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
+}
+
+static uint64_t step_bytes(const struct wal *w)
+{
+    return w->chain.least_bytes / STEPS_A_SEGMENT;
 }
 
 static enum error_code damaged(const struct wal *w, uint16_t shard, uint64_t index,
@@ -292,7 +298,7 @@ enum error_code wal_commit(struct wal *w, struct error *err)
     else if (w->frame.len > FRAME_HEADER)
         rc = write_transaction(w, err);
     if (rc == ERR_OK)
-        w->last_commit_bytes = w->frame.len;
+        w->credit_bytes = least(w->credit_bytes, step_bytes(w)) + w->frame.len;
     end_transaction(w);
     return rc;
 }
@@ -345,15 +351,23 @@ static bool must_replace(const struct wal *w)
     return !wal_is_scrubbed(w) || (chain_lacks_space(c) && c->used > 2 * c->live + c->least_bytes);
 }
 
+static bool exceeds_ratio(const struct chain *c, uint64_t used_per_live)
+{
+    const struct chain_file *head = chain_file(c, c->folder.span.last);
+    return c->used - (head->end - head->start) >
+           used_per_live * c->live + SLACK_SEGMENTS * c->least_bytes;
+}
+
+/* Carrying a segment full of live entries frees nothing. Without the pace, the steps would follow
+ * each other until they reach the waste behind it, and delay every commit meanwhile. */
 static bool shall_carry(const struct wal *w)
 {
     const struct chain *c = &w->chain;
-    const struct chain_file *head = chain_file(c, c->folder.span.last);
     if (c->folder.span.first == c->folder.span.last)
         return false;
     return must_replace(w) || (chain_lacks_space(c) && is_oldest_light(c)) ||
-           c->used - (head->end - head->start) >
-               USED_PER_LIVE * c->live + SLACK_SEGMENTS * c->least_bytes;
+           exceeds_ratio(c, w->credit_bytes >= step_bytes(w) ? PACED_USED_PER_LIVE
+                                                             : MAX_USED_PER_LIVE);
 }
 
 bool wal_is_tidy(const struct wal *w)
@@ -394,9 +408,9 @@ static enum error_code carry(struct wal *w, struct error *err)
     if (at.segment != c->folder.span.first)
         at = (struct carry_cursor){.segment = c->folder.span.first};
     frame_begin(&w->frame);
-    enum error_code rc =
-        collect(w, &at, FRAME_BLOCK + c->least_bytes / STEPS_A_SEGMENT + w->last_commit_bytes, err);
-    w->last_commit_bytes = 0;
+    uint64_t budget = w->credit_bytes > step_bytes(w) ? w->credit_bytes : step_bytes(w);
+    enum error_code rc = collect(w, &at, FRAME_BLOCK + budget, err);
+    w->credit_bytes = 0;
     if (rc == ERR_OK)
         rc = apply(w, FRAME_HEADER, err);
     if (rc == ERR_OK && w->frame.len > FRAME_HEADER)
@@ -416,7 +430,7 @@ enum error_code wal_tidy(struct wal *w, struct error *err)
         return chain_roll(c, 0, err);
     if (rc == ERR_OK && !can_delete(c) && shall_carry(w))
         rc = carry(w, err);
-    while (rc == ERR_OK && can_delete(c))
-        rc = chain_delete_oldest(c, err);
+    if (rc == ERR_OK && can_delete(c))
+        rc = chain_delete_dead(c, err);
     return rc;
 }

@@ -13,7 +13,8 @@ enum {
     UNIT_BITS = 17, /* of a place: 131072 units of 16 bytes are a chunk */
     CHUNKS_MAX = 1 << 15,
     ALONE_BYTES = CHUNK_BYTES / 8, /* a larger record gets a chunk of its own */
-    SLOTS_MIN = 1 << 10
+    FIRST_CHUNK_BYTES = 1024,
+    SLOTS_MIN = 16
 };
 
 _Static_assert(CHUNK_BYTES == UNIT_BYTES << UNIT_BITS, "a place names every unit of a chunk");
@@ -96,7 +97,7 @@ void memtable_init(struct memtable *m, uint64_t expected, struct chunk_pool *poo
 void memtable_close(struct memtable *m)
 {
     for (uint32_t i = 1; i < m->n_chunks; i++) {
-        if (m->chunks[i].alone)
+        if (m->chunks[i].heap_bytes)
             free(m->chunks[i].data);
         else if (m->pool)
             pool_give(m->pool, m->chunks[i].data);
@@ -159,14 +160,13 @@ static uint8_t *usual_chunk(struct memtable *m)
 {
     if (m->pool && m->pool->n > 0)
         return m->pool->chunks[--m->pool->n];
-    return pages_alloc(CHUNK_BYTES, m->n_chunks > 1); /* the first one may stay nearly empty */
+    return pages_alloc(CHUNK_BYTES, true);
 }
 
-/* Adds an empty chunk, a usual one (alone == 0) or one for a single record of so many bytes, and
- * returns its number. */
-static uint32_t chunk_add(struct memtable *m, size_t alone)
+/* Adds an empty chunk and returns its number. */
+static uint32_t chunk_add(struct memtable *m, size_t heap_bytes)
 {
-    size_t size = alone ? alone : CHUNK_BYTES;
+    size_t size = heap_bytes ? heap_bytes : CHUNK_BYTES;
     if (m->n_chunks == CHUNKS_MAX - 1) {
         (void)fprintf(stderr, "oneid: a memtable outgrew %d chunks\n", CHUNKS_MAX);
         abort();
@@ -177,9 +177,22 @@ static uint32_t chunk_add(struct memtable *m, size_t alone)
         m->cap_chunks = cap;
         m->n_chunks = m->n_chunks ? m->n_chunks : 1;
     }
-    uint8_t *data = must(alone ? malloc(size) : usual_chunk(m), size);
-    m->chunks[m->n_chunks] = (struct memtable_chunk){.data = data, .alone = (uint32_t)alone};
+    uint8_t *data = must(heap_bytes ? malloc(size) : usual_chunk(m), size);
+    m->chunks[m->n_chunks] =
+        (struct memtable_chunk){.data = data, .heap_bytes = (uint32_t)heap_bytes};
     return m->n_chunks++;
+}
+
+static size_t chunk_room(const struct memtable_chunk *c)
+{
+    return (c->heap_bytes ? c->heap_bytes : CHUNK_BYTES) - c->used;
+}
+
+/* Chunks double in size until a huge page pays. */
+static uint32_t chunk_add_next(struct memtable *m, size_t record_bytes)
+{
+    size_t size = FIRST_CHUNK_BYTES + m->record_bytes + record_bytes;
+    return chunk_add(m, size < CHUNK_BYTES / 2 ? size : 0);
 }
 
 /* A new record with the key and room for a value of `value_len` that may grow. */
@@ -190,8 +203,8 @@ static uint32_t record_new(struct memtable *m, struct bytes key, size_t value_le
     uint32_t number = m->open_chunk;
     if (size > ALONE_BYTES)
         number = chunk_add(m, size);
-    else if (number == 0 || size > CHUNK_BYTES - m->chunks[number].used)
-        number = m->open_chunk = chunk_add(m, 0);
+    else if (number == 0 || size > chunk_room(&m->chunks[number]))
+        number = m->open_chunk = chunk_add_next(m, size);
     uint32_t place = number << UNIT_BITS | m->chunks[number].used / UNIT_BYTES;
     m->chunks[number].used += (uint32_t)size;
     m->record_bytes += size;

@@ -2,8 +2,8 @@
  * since its last checkpoint, deletions included.
  *
  * Open addressing with linear probing over 8-byte slots (32 hash bits, 32-bit place of a record);
- * records lie in chunks of 2 MiB. The hash bits suffice to grow the table without touching a
- * record. Space of replaced records is not reused before the whole table goes.
+ * records lie in chunks that grow from 1 KiB to 2 MiB. The hash bits suffice to grow the table
+ * without touching a record. Space of replaced records is not reused before the whole table goes.
  *
  * One owner writes; any number of threads may read while nobody writes. Running out of memory
  * aborts: there is no way to go on that would not lose data.
@@ -39,9 +39,9 @@ struct memtable {
     uint64_t count; /* keys, deleted ones included */
     struct memtable_chunk {
         uint8_t *data;
-        uint32_t used;  /* bytes that hold records */
-        uint32_t alone; /* bytes of a chunk that was made for one record; 0: a usual one */
-    } * chunks;         /* from number 1 on */
+        uint32_t used;       /* bytes that hold records */
+        uint32_t heap_bytes; /* its size if it is from malloc; 0: a usual one of 2 MiB */
+    } * chunks;              /* from number 1 on */
     uint32_t n_chunks, cap_chunks;
     uint32_t open_chunk;     /* where the next record goes; 0: none yet */
     uint64_t record_bytes;   /* of all records, replaced ones included */

@@ -12,6 +12,7 @@
 #include <string.h>
 
 enum { SUM_BYTES = 4, STATE = 0 };
+enum { URGENT_SHARE = 8, URGENT_MIN_BYTES = 512 << 10 };
 
 static const char *const DBS[] = {"state"};
 
@@ -25,6 +26,7 @@ struct store {
     struct chunk_pool pool;
     bool has_frozen, frozen_is_written;
     bool frozen_is_tainted; /* frozen after a read had failed: must not be written */
+    atomic_bool is_urgent;  /* the checkpoint shall write at full speed */
     uint64_t frozen_index, durable_index, disk_bytes;
     uint64_t written;    /* see store_take_written */
     struct error failed; /* sticky */
@@ -107,6 +109,7 @@ static enum error_code open_disk(struct store *s, const struct store_options *o,
     if (code != ERR_OK)
         return code;
     s->on_disk = true;
+    s->disk.is_urgent = &s->is_urgent;
     s->durable_index = s->disk.mark;
     s->disk_bytes = disk_bytes(&s->disk);
     return disk_begin(&s->disk, MDB_RDONLY, &s->read, err);
@@ -283,12 +286,21 @@ void store_prefetch(const struct store *s, struct bytes key, enum store_hint hin
         memtable_prefetch_record(&s->active, hash);
 }
 
+/* A checkpoint may take its time only while the next memtable fills slowly. */
+static void consider_urgency(struct store *s)
+{
+    if (s->has_frozen &&
+        s->active.record_bytes > URGENT_MIN_BYTES + s->frozen.record_bytes / URGENT_SHARE)
+        atomic_store_explicit(&s->is_urgent, true, memory_order_relaxed);
+}
+
 void store_put(struct store *s, struct bytes key, struct bytes value)
 {
     assert(key.len > 0 && key.len <= STORE_KEY_MAX && !s->view_of);
     uint64_t hash = hash64(key);
     s->written += hash64_seed(value, hash);
     memtable_put(&s->active, hash, key, value);
+    consider_urgency(s);
 }
 
 void store_del(struct store *s, struct bytes key)
@@ -422,6 +434,7 @@ void store_freeze(struct store *s, uint64_t applied_index)
     s->frozen_is_written = false;
     s->frozen_is_tainted = s->failed.code != ERR_OK;
     s->has_frozen = true;
+    atomic_store_explicit(&s->is_urgent, false, memory_order_relaxed);
     /* About as many keys will come until the next time: growing the table step by step would stop
      * the owner each time. */
     memtable_init(&s->active, expected, &s->pool);

@@ -378,6 +378,17 @@ static void test_config_schema_text_is_of_the_schema_alone(void **state)
     cluster_config_close(is);
 }
 
+static void test_config_maps_fit_the_address_space(void **state)
+{
+    (void)state;
+    struct cluster_config *c = parse_sound(file_with("shards: 1024\n"));
+    assert_int_equal(c->map_gb, 64);
+    cluster_config_close(c);
+    expect_mistake(bytes_of_str(file_with("limits: {map_gb: 16384}\n")),
+                   "t.yml:13:18: limits.map_gb: expected at most 10922, because 6 shards share 64 "
+                   "TiB of address space");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +404,7 @@ int main(void)
         cmocka_unit_test(test_config_block_patterns),
         cmocka_unit_test(test_config_open_reads_the_file),
         cmocka_unit_test(test_config_data_is_relative_to_the_folder_of_the_file),
+        cmocka_unit_test(test_config_maps_fit_the_address_space),
         cmocka_unit_test(test_config_close_takes_nothing),
         cmocka_unit_test(test_config_default_file_is_sound),
         cmocka_unit_test(test_config_default_file_states_the_default_limits),

@@ -568,6 +568,35 @@ static void test_wal_killed_in_the_middle_has_all_that_was_told(void **state)
     tempdir_remove(dir);
 }
 
+/* Returns the steps of wal_tidy that follow the commit. */
+static unsigned commit_and_tidy(struct wal *w, uint64_t index, size_t bytes)
+{
+    static const uint8_t DATA[BLOCK];
+    const struct wal_entry e = {.term = 1, .data = {DATA, bytes}};
+    unsigned steps = 0;
+    begin(w);
+    assert_int_equal(wal_append(w, 0, index, &e, 1, NULL), ERR_OK);
+    commit(w);
+    for (; !wal_is_tidy(w); steps++)
+        assert_int_equal(wal_tidy(w, NULL), ERR_OK);
+    return steps;
+}
+
+static void test_wal_carries_at_the_pace_of_commits(void **state)
+{
+    (void)state;
+    enum { FULL = 200, SMALL = 1000 };
+    char *dir = tempdir_make();
+    struct wal *w = open_at(dir);
+    for (uint64_t i = 1; i <= FULL; i++)
+        assert_int_equal(commit_and_tidy(w, i, BLOCK - 100), 0);
+    for (uint64_t i = 1; i <= SMALL; i++)
+        assert_in_range(commit_and_tidy(w, FULL + i, 10), 0, 1);
+    assert_int_equal(access(tempdir_path(dir, FIRST), F_OK), -1);
+    wal_close(w);
+    tempdir_remove(dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -585,6 +614,7 @@ int main(void)
         cmocka_unit_test(test_wal_cut_short_is_refused),
         cmocka_unit_test(test_wal_full_disk_changes_nothing_and_can_be_tried_again),
         cmocka_unit_test(test_wal_quiet_shard_and_old_record_pin_nothing),
+        cmocka_unit_test(test_wal_carries_at_the_pace_of_commits),
         cmocka_unit_test(test_wal_agrees_with_a_model),
         cmocka_unit_test(test_wal_killed_in_the_middle_has_all_that_was_told),
     };

@@ -54,7 +54,7 @@ struct cluster_config {
     uint32_t log_join_mb;        /* 1024: ... and so much more while one is being given the state */
     uint32_t scrub_seconds;      /* 43200: from an erase until a replica's files are clean */
     uint32_t redirect_days;   /* (schema) 400: how long a merged One-ID still leads to its person */
-    uint32_t map_gb;          /* 256: largest size of one LMDB file */
+    uint32_t map_gb;          /* 256, at most 65536 / shards: largest size of one LMDB file */
     uint32_t router_cache_mb; /* 256: the identity cache of a router */
     uint32_t deadline_ms;     /* 10000: of a request that names none */
     uint32_t query_threads;   /* of a node; 0: as many as it has cores, at most 4 */

@@ -14,6 +14,7 @@
 #include <base/error.h>
 
 #include <lmdb.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -39,6 +40,7 @@ struct disk {
     MDB_dbi stamp_dbi, dbi[DISK_DBS_MAX]; /* in the order of options.dbs */
     int lock_fd;                          /* holds the lock against a second process */
     uint64_t mark;                        /* what the stamp said at open: the user's number */
+    const atomic_bool *is_urgent;         /* the user may set it: see trickle_write_back */
     char *path;
     char file[256]; /* the data file's path (its end, when it is long), for messages */
 };

@@ -101,8 +101,8 @@ uint64_t wal_disk_bytes(const struct wal *w);
 /* False: wal_tidy has work. The owner calls it after each commit and while idle, until this holds.
  */
 bool wal_is_tidy(const struct wal *w);
-/* One step towards deleting the oldest segment. It carries some of its live entries forward: an
- * eighth of `segment_bytes` more than the last commit wrote, rounded up to a whole entry. Then
+/* One step towards deleting the oldest segment. It carries some of its live entries forward: up to
+ * an eighth of `segment_bytes` more than the last commit wrote, rounded up to a whole entry. Then
  * it deletes segments as long as the oldest has no live entries. */
 enum error_code wal_tidy(struct wal *w, struct error *err);
 /* Makes wal_tidy replace all present segments. A restart forgets the request. */

@@ -77,7 +77,9 @@ bool store_has_frozen(const struct store *s);
 /* Freezes the active memtable, which holds everything up to `applied_index`. None may be frozen. */
 void store_freeze(struct store *s, uint64_t applied_index);
 /* Writes the frozen memtable and the applied index, synced. On ERR_DISK_FULL nothing was changed
- * and it may be called again; any other error is final for the process. */
+ * and it may be called again; any other error is final for the process. It trickles
+ * (base/trickle.h) until the active memtable has an eighth of the frozen one's size, plus 512 KiB.
+ */
 enum error_code store_write_frozen(struct store *s, struct error *err);
 /* After a successful write: lets the frozen memtable go. */
 void store_release_frozen(struct store *s);
@@ -113,8 +115,9 @@ uint64_t store_rows(const struct store *s);
 enum error_code store_rewrite_step(struct store *s, uint64_t bytes, bool *is_whole,
                                    struct error *err);
 /* The owner, after a step that was whole and before the next checkpoint. Ends all borrows. The
- * caller closes `*old_fd` unless it is -1, which may take long. ERR_BUSY: a view, check or copy
- * reads the file; step again later. ERR_DISK_FULL: cancelled. Any other error is final. */
+ * caller closes `*old_fd` unless it is -1, best with trickle_close; that may take long. ERR_BUSY: a
+ * view, check or copy reads the file; step again later. ERR_DISK_FULL: cancelled. Any other error
+ * is final. */
 enum error_code store_rewrite_finish(struct store *s, int *old_fd, struct error *err);
 /* True: store_rewrite_finish would return ERR_BUSY now. */
 bool store_has_readers(struct store *s);

@@ -1,0 +1,24 @@
+/* Writes back and frees large files in small pieces. A device serves requests in order, so the
+ * log's sync would otherwise wait for all of such work; now it waits for one piece.
+ *
+ * These calls block and sleep: they are for background threads. */
+#ifndef BASE_TRICKLE_H
+#define BASE_TRICKLE_H
+
+#include <base/clock.h>
+
+#include <stdatomic.h>
+
+enum { TRICKLE_PIECE_BYTES = 128 << 10 };
+
+/* Sends the file's dirty pages to the device. This makes nothing durable: the caller syncs next,
+ * which also writes all that is left. Stops early once `*is_urgent` (may be NULL) is true.
+ * Returns 0 or an errno. An error counts as a failed sync, because Linux reports it only once. */
+int trickle_write_back(int fd, const atomic_bool *is_urgent);
+/* Takes `fd`; accepts -1. If it is open for writing and the file has no name any more, the file
+ * shrinks step by step first. The removal of the name must be durable. */
+void trickle_close(int fd);
+/* Leaves the device to others after a piece of work that began at that time (clock_mono_us). */
+void trickle_pause(usec_t began_us);
+
+#endif
