@@ -16,7 +16,8 @@ static bool save_index(struct checkpoint_thread *t, struct shard *s)
     struct error err;
     char path[700];
     (void)snprintf(path, sizeof path, "%s/index", s->folder);
-    enum error_code rc = index_save(s->index, path, t->shared->slots.cluster_id, s->id, 0, &err);
+    enum error_code rc = index_save_trickling(s->index, path, t->shared->slots.cluster_id, s->id, 0,
+                                              store_urgency(s->store), &err);
     if (rc != ERR_OK) /* it can be made again from the profiles */
         log_event(t->shared->log, LOG_LEVEL_WARN, "index_not_saved", "shard=%u text=\"%s\"", s->id,
                   err.msg);

@@ -397,21 +397,22 @@ static enum error_code sync_folder(const char *path, struct error *err)
     return code;
 }
 
-static enum error_code sync_file(int fd, struct error *err)
+static enum error_code sync_file(int fd, const atomic_bool *is_urgent, struct error *err)
 {
-    int sys = trickle_write_back(fd, NULL);
+    int sys = trickle_write_back(fd, is_urgent);
     if (sys == 0 && fsync(fd) != 0)
         sys = errno;
     return sys ? error_set_sys(err, ERR_IO, sys, "syncing the index file") : ERR_OK;
 }
 
-static enum error_code replace_file(const char *temporary, const char *path, struct error *err)
+static enum error_code replace_file(const char *temporary, const char *path,
+                                    const atomic_bool *is_urgent, struct error *err)
 {
     int old = open(path, O_RDWR | O_CLOEXEC); /* or the rename would free all its blocks at once */
     enum error_code code = rename(temporary, path) == 0
                                ? sync_folder(path, err)
                                : error_set_sys(err, ERR_IO, errno, "renaming the index file");
-    if (code == ERR_OK)
+    if (code == ERR_OK && !atomic_load(is_urgent))
         trickle_close(old);
     else if (old >= 0)
         (void)close(old);
@@ -430,7 +431,8 @@ static enum error_code save_locked(struct saver *s, uint64_t cluster_id, uint16_
 }
 
 static enum error_code save_file(struct index *ix, const char *temporary, uint64_t cluster_id,
-                                 uint16_t shard, uint64_t store_index, struct error *err)
+                                 uint16_t shard, uint64_t store_index, const atomic_bool *is_urgent,
+                                 struct error *err)
 {
     int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
     if (fd < 0)
@@ -443,23 +445,31 @@ static enum error_code save_file(struct index *ix, const char *temporary, uint64
     }
     buf_free(&s.part);
     if (code == ERR_OK)
-        code = sync_file(fd, err);
+        code = sync_file(fd, is_urgent, err);
     if (close(fd) != 0 && code == ERR_OK)
         code = error_set_sys(err, ERR_IO, errno, "closing the index file");
+    return code;
+}
+
+enum error_code index_save_trickling(struct index *ix, const char *path, uint64_t cluster_id,
+                                     uint16_t shard, uint64_t store_index,
+                                     const atomic_bool *is_urgent, struct error *err)
+{
+    char temporary[PATH_MAX];
+    int n = snprintf(temporary, sizeof temporary, "%s.tmp", path);
+    if (n < 0 || (size_t)n >= sizeof temporary)
+        return error_set(err, ERR_INVALID, "the index file's path is too long");
+    enum error_code code = save_file(ix, temporary, cluster_id, shard, store_index, is_urgent, err);
+    if (code == ERR_OK)
+        code = replace_file(temporary, path, is_urgent, err);
+    if (code != ERR_OK)
+        (void)unlink(temporary);
     return code;
 }
 
 enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err)
 {
-    char temporary[PATH_MAX];
-    int n = snprintf(temporary, sizeof temporary, "%s.tmp", path);
-    if (n < 0 || (size_t)n >= sizeof temporary)
-        return error_set(err, ERR_INVALID, "the index file's path is too long");
-    enum error_code code = save_file(ix, temporary, cluster_id, shard, store_index, err);
-    if (code == ERR_OK)
-        code = replace_file(temporary, path, err);
-    if (code != ERR_OK)
-        (void)unlink(temporary);
-    return code;
+    atomic_bool is_urgent = true;
+    return index_save_trickling(ix, path, cluster_id, shard, store_index, &is_urgent, err);
 }

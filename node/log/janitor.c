@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+enum { BACKLOG_FILES = 16 }; /* beyond this, space matters more than latency */
+
 struct janitor {
     pthread_t thread;
     pthread_mutex_t lock; /* guards the rest */
@@ -26,8 +28,12 @@ static void free_file(struct janitor *j)
 {
     j->to_free.len -= 4;
     int fd = (int)bytes_load_u32(j->to_free.data + j->to_free.len);
+    bool is_urgent = j->is_closing || j->to_free.len / 4 >= BACKLOG_FILES;
     (void)pthread_mutex_unlock(&j->lock);
-    trickle_close(fd);
+    if (is_urgent)
+        (void)close(fd);
+    else
+        trickle_close(fd);
     (void)pthread_mutex_lock(&j->lock);
 }
 

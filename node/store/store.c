@@ -440,6 +440,11 @@ void store_freeze(struct store *s, uint64_t applied_index)
     memtable_init(&s->active, expected, &s->pool);
 }
 
+atomic_bool *store_urgency(struct store *s)
+{
+    return &s->is_urgent;
+}
+
 /* One record into LMDB, at the cursor. */
 static int write_record(MDB_cursor *cursor, const struct memtable_record *r, unsigned flags)
 {

@@ -150,7 +150,7 @@ static void test_config_sections_that_may_be_left_out(void **state)
     assert_int_equal(c->memtable_mb, 64);
     assert_int_equal(c->checkpoint_seconds, 60);
     assert_int_equal(c->redirect_days, 400);
-    assert_int_equal(c->map_gb, 256);
+    assert_int_equal(c->map_gb, 64); /* of 1,024 shards */
     assert_int_equal(c->router_cache_mb, 256);
     assert_false(c->is_strict);
     assert_int_equal(c->earliest_ms, INT64_C(946684800000));
@@ -381,11 +381,11 @@ static void test_config_schema_text_is_of_the_schema_alone(void **state)
 static void test_config_maps_fit_the_address_space(void **state)
 {
     (void)state;
-    struct cluster_config *c = parse_sound(file_with("shards: 1024\n"));
-    assert_int_equal(c->map_gb, 64);
+    struct cluster_config *c = parse_sound(file_with("shards: 6\n"));
+    assert_int_equal(c->map_gb, 256);
     cluster_config_close(c);
     expect_mistake(bytes_of_str(file_with("limits: {map_gb: 16384}\n")),
-                   "t.yml:13:18: limits.map_gb: expected at most 10922, because 6 shards share 64 "
+                   "t.yml:13:18: expected at most 10922, because 6 shards share 64 "
                    "TiB of address space");
 }
 

@@ -155,6 +155,9 @@ static void test_memtable_holds_large_values_and_reuses_chunks(void **state)
         put(&m, b("small"), b("s"));
         put(&m, b("large"), bytes_of(large, size));
         put(&m, b("middle"), bytes_of(large, size / 12));
+        assert_int_equal(pool.n, round > 0); /* no usual chunk so far */
+        put(&m, b("page"), bytes_of(large, 4096));
+        assert_int_equal(pool.n, 0);
         put(&m, b("small2"), b("s2"));
         assert_int_equal(get(&m, b("large"), &v), MEMTABLE_PRESENT);
         assert_true(bytes_equal(v, bytes_of(large, size)));

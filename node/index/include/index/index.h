@@ -21,6 +21,7 @@
 #include <cluster/slot.h>
 #include <segment/expr.h>
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -302,6 +303,10 @@ enum error_code index_breakdown(struct index *ix, const struct index_query *q,
  * synced: the writer does not wait for it. */
 enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err);
+/* The same beside a log that takes commits: it trickles (base/trickle.h) until `*is_urgent`. */
+enum error_code index_save_trickling(struct index *ix, const char *path, uint64_t cluster_id,
+                                     uint16_t shard, uint64_t store_index,
+                                     const atomic_bool *is_urgent, struct error *err);
 /* Loads into an empty index. ERR_NOT_FOUND, ERR_CORRUPT, ERR_MISMATCH (other schema, shard,
  * cluster, version, or not of `store_index`): the index is still empty and the caller rebuilds from
  * the profiles. It may be ahead of `store_index`: replay skips what index_applied covers. Writer's

@@ -19,6 +19,7 @@
 #include <base/bytes.h>
 #include <base/error.h>
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -78,9 +79,12 @@ bool store_has_frozen(const struct store *s);
 void store_freeze(struct store *s, uint64_t applied_index);
 /* Writes the frozen memtable and the applied index, synced. On ERR_DISK_FULL nothing was changed
  * and it may be called again; any other error is final for the process. It trickles
- * (base/trickle.h) until the active memtable has an eighth of the frozen one's size, plus 512 KiB.
- */
+ * (base/trickle.h) until the checkpoint is urgent. */
 enum error_code store_write_frozen(struct store *s, struct error *err);
+/* Says whether the checkpoint is urgent. store_freeze clears the flag. The store sets it once the
+ * active memtable has an eighth of the frozen one's size plus 512 KiB. Any thread may set it too,
+ * for example at a stop. */
+atomic_bool *store_urgency(struct store *s);
 /* After a successful write: lets the frozen memtable go. */
 void store_release_frozen(struct store *s);
 
