@@ -2,6 +2,8 @@
 
 #include "log_folder.h"
 
+#include <base/trickle.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -9,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { CHUNK_BYTES = 256 << 10 }; /* a commit may queue behind one in the device */
+enum { BACKLOG_FILES = 16 }; /* beyond this, space matters more than latency */
 
 struct janitor {
     pthread_t thread;
@@ -26,15 +28,21 @@ static void free_file(struct janitor *j)
 {
     j->to_free.len -= 4;
     int fd = (int)bytes_load_u32(j->to_free.data + j->to_free.len);
+    bool is_urgent = j->is_closing || j->to_free.len / 4 >= BACKLOG_FILES;
     (void)pthread_mutex_unlock(&j->lock);
-    (void)close(fd);
+    if (is_urgent)
+        (void)close(fd);
+    else
+        trickle_close(fd);
     (void)pthread_mutex_lock(&j->lock);
 }
 
 static void fill_chunk(struct janitor *j)
 {
+    usec_t began = clock_mono_us();
     int fd = j->fd;
-    uint64_t at = j->at, len = j->size - at < CHUNK_BYTES ? j->size - at : CHUNK_BYTES;
+    uint64_t at = j->at,
+             len = j->size - at < TRICKLE_PIECE_BYTES ? j->size - at : TRICKLE_PIECE_BYTES;
     j->is_writing = true;
     (void)pthread_mutex_unlock(&j->lock);
     bool is_written = log_file_zero(fd, at, len) == 0;
@@ -46,6 +54,9 @@ static void fill_chunk(struct janitor *j)
     if (sys != 0)
         j->sync_errno = sys;
     (void)pthread_cond_broadcast(&j->changed);
+    (void)pthread_mutex_unlock(&j->lock);
+    trickle_pause(began);
+    (void)pthread_mutex_lock(&j->lock);
 }
 
 static void *run(void *janitor)
