@@ -5,8 +5,6 @@
 #include <copies/copy_files.h>
 #include <files/damage.h>
 
-#include <unistd.h>
-
 enum { REWRITE_STEP_BYTES = 16 << 20 };
 
 void state_jobs_apply(struct process *p, struct mail *m)
@@ -68,15 +66,7 @@ void state_jobs_rewrite(struct process *p, struct mail *m)
     process_post(p, m);
 }
 
-/* Freeing a large file takes long, so the shard gets its state back first. */
-static void post_and_free_file(struct process *p, struct mail *m, int fd)
-{
-    process_post(p, m);
-    if (fd >= 0)
-        (void)close(fd);
-}
-
-void state_jobs_finish_rewrite(struct process *p, struct mail *m)
+int state_jobs_finish_rewrite(struct process *p, struct mail *m)
 {
     struct error err;
     int old_fd;
@@ -85,12 +75,15 @@ void state_jobs_finish_rewrite(struct process *p, struct mail *m)
         log_scrub_postponed(p, &err);
     else if (m->code != ERR_OK && m->code != ERR_BUSY)
         damage_found(p, "scrub_failed", m->shard, &err);
-    post_and_free_file(p, m, old_fd);
+    process_post(p, m);
+    return old_fd;
 }
 
-void state_jobs_cancel_rewrite(struct process *p, struct mail *m)
+int state_jobs_cancel_rewrite(struct process *p, struct mail *m)
 {
-    post_and_free_file(p, m, store_rewrite_abandon(m->state->store));
+    int old_fd = store_rewrite_abandon(m->state->store);
+    process_post(p, m);
+    return old_fd;
 }
 
 void state_jobs_find_copies(struct process *p, struct mail *m)

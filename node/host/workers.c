@@ -5,6 +5,7 @@
 #include "node_status.h"
 #include "state_jobs.h"
 
+#include <base/trickle.h>
 #include <process/thread.h>
 
 #include <assert.h>
@@ -17,6 +18,22 @@ enum {
     CHECK_NICE = 10
 };
 
+static void free_file(void *unused, struct mail *m)
+{
+    (void)unused;
+    trickle_close((int)m->n);
+    mail_free(m);
+}
+
+static void free_later(struct workers *w, int fd)
+{
+    if (fd < 0)
+        return;
+    struct mail *m = mail_new(MAIL_REMOVE);
+    m->n = (size_t)fd;
+    pool_put(w->freeing, m);
+}
+
 static void run(void *workers, struct mail *m)
 {
     struct workers *w = workers;
@@ -27,9 +44,9 @@ static void run(void *workers, struct mail *m)
     else if (m->kind == MAIL_REWRITE)
         state_jobs_rewrite(w->process, m);
     else if (m->kind == MAIL_FINISH_REWRITE)
-        state_jobs_finish_rewrite(w->process, m);
+        free_later(w, state_jobs_finish_rewrite(w->process, m));
     else if (m->kind == MAIL_CANCEL_REWRITE)
-        state_jobs_cancel_rewrite(w->process, m);
+        free_later(w, state_jobs_cancel_rewrite(w->process, m));
     else if (m->kind == MAIL_FIND_COPIES)
         state_jobs_find_copies(w->process, m);
     else if (m->kind == MAIL_CHECK)
@@ -73,6 +90,7 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
                  {&w->files, {"files", n, 0, run, w}},
                  {&w->checkpoint, {"checkpoint", 1, CHECKPOINT_NICE, run, w}},
                  {&w->check, {"check", 1, CHECK_NICE, run, w}},
+                 {&w->freeing, {"free", 1, 0, free_file, NULL}},
                  {&w->status, {"status", 1, 0, run, w}}};
     *w = (struct workers){.process = p, .log = log};
     enum error_code rc = query_threads_open(p, &w->queries, err);
@@ -95,4 +113,5 @@ void workers_close(struct workers *w)
     pool_close(w->checkpoint);
     pool_close(w->files);
     pool_close(w->apply);
+    pool_close(w->freeing);
 }

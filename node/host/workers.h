@@ -15,6 +15,7 @@ struct workers {
     struct pool *apply;      /* jobs to which a shard has lent its state */
     struct pool *files;      /* OPEN, INSTALL and REMOVE, from the log writer */
     struct pool *checkpoint; /* and the steps of a scrub */
+    struct pool *freeing;    /* closes deleted files, which takes long */
     struct pool *check, *status;
     struct query_threads *queries;
     struct watch_thread *watch;

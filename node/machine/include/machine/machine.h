@@ -51,7 +51,7 @@ struct catalogue;
 /* The version of the rules that are in the code: how events find people, what is merged, refused,
  * kept and thrown away. Raise it with each change by which the same log would give another state or
  * another reply: replicas that go by different rules come apart. Nodes of other rules do not join,
- * and a node does not start on data of other rules (node/host/forming.c). What cluster.yml says is
+ * and a node does not start on data of other rules (files/node_folder.h). What cluster.yml says is
  * no part of it: that is in the log. */
 enum { MACHINE_RULES = 3 };
 
