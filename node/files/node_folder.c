@@ -99,8 +99,8 @@ static enum error_code store(struct shared_log *log, struct members *m, struct e
 }
 
 /* All replicas must apply the entries in the log by the same rules. */
-static enum error_code check_rules(const struct process *p, struct shared_log *log,
-                                   struct error *err)
+static enum error_code check_stored_rules(const struct process *p, struct shared_log *log,
+                                          struct error *err)
 {
     struct buf b = {0};
     enum error_code rc = wal_get_meta(log->wal, RULES_NAME, &b, err);
@@ -125,7 +125,7 @@ enum error_code node_folder_load_members(const struct process *p, struct shared_
 {
     struct buf b = {0};
     folder_id folder = 0;
-    enum error_code rc = check_rules(p, log, err);
+    enum error_code rc = check_stored_rules(p, log, err);
     if (rc == ERR_OK)
         rc = new_folder(&folder, err);
     if (rc != ERR_OK)

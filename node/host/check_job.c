@@ -3,7 +3,6 @@
 #include <files/damage.h>
 
 #include <stdio.h>
-#include <string.h>
 
 struct walking {
     struct process *process;
@@ -18,19 +17,6 @@ static bool is_wanted(void *ctx)
     return atomic_load(&w->state->walk) == w->walk && !atomic_load(&w->state->is_file_claimed) &&
            !state_slot_is_closing(&w->process->states[w->shard]) &&
            !atomic_load(&w->process->is_stopping);
-}
-
-static bool add_finding(struct reply *r, const char *text, struct arena *arena)
-{
-    struct count_row *rows = arena_zalloc(arena, (r->n_counts + 1) * sizeof *rows);
-    if (!rows)
-        return false;
-    if (r->n_counts > 0)
-        memcpy(rows, r->counts, r->n_counts * sizeof *rows);
-    rows[r->n_counts].value = arena_copy(arena, bytes_of_str(text));
-    rows[r->n_counts++].members = 1;
-    r->counts = rows;
-    return true;
 }
 
 static bool go_on(void *ctx, uint64_t rows)
@@ -51,7 +37,7 @@ static void tell_unopened(struct reply *r, const struct error *err, struct arena
         return;
     }
     (void)snprintf(text, sizeof text, "nothing can be looked at: %s", err->msg);
-    (void)add_finding(r, text, arena);
+    (void)state_add_finding(r, text, arena);
 }
 
 static bool walk_view(struct walking *w, struct store *view, struct arena *arena, struct reply *out)
@@ -101,10 +87,11 @@ static bool walk_shard(struct walking *w, const struct mail *m, struct arena *ar
     out->cursor = applied;
     out->population = rows;
     return m->code == ERR_OK ||
-           add_finding(out,
-                       "what is newer than the last checkpoint was not looked at: the next one "
-                       "cannot be written, the disk is full",
-                       arena);
+           state_add_finding(
+               out,
+               "what is newer than the last checkpoint was not looked at: the next one "
+               "cannot be written, the disk is full",
+               arena);
 }
 
 static void answer(struct process *p, struct mail *m, struct arena *arena)

@@ -1,6 +1,6 @@
-/* Linked before the node's library, this makes a node that says it is of the next release's rules.
- */
+/* Linked before the node's libraries, this makes a node with the next release's rules. */
 #include <machine/machine.h>
 
 #define MACHINE_RULES (MACHINE_RULES + 1)
-#include <forming.c>
+#include <core/peers.c>
+#include <files/node_folder.c>
