@@ -1,4 +1,5 @@
-foreach(part disk store log index machine replica meta transfer state turn shard core host)
+foreach(part disk store log index machine replica meta transfer state turn shard core
+        process files query copies host)
     add_subdirectory(${part})
 endforeach()
 

@@ -22,7 +22,7 @@ target_link_libraries(oneid-test-digest PRIVATE oneid_warnings oneid_store oneid
 add_executable(oneid-test-crowd crowd.c)
 target_link_libraries(oneid-test-crowd PRIVATE oneid_warnings oneid_client oneid_json)
 add_executable(oneid-test-other-rules other_rules.c ${PROJECT_SOURCE_DIR}/node/main.c)
-target_include_directories(oneid-test-other-rules PRIVATE ${PROJECT_SOURCE_DIR}/node)
+target_include_directories(oneid-test-other-rules PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(oneid-test-other-rules PRIVATE oneid_warnings oneid_host)
 
 file(GLOB files CONFIGURE_DEPENDS test_*.py)

@@ -2,5 +2,5 @@
 #include <machine/machine.h>
 
 #define MACHINE_RULES (MACHINE_RULES + 1)
-#include <core/peers.c>
-#include <files/node_folder.c>
+#include <node/core/peers.c>
+#include <node/files/node_folder.c>
