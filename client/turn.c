@@ -507,6 +507,15 @@ static long wait_ms(const struct oneid_client *c, msec_t until, msec_t now)
     return until > now ? (long)(until - now) : 0;
 }
 
+/* Requests of finished calls must not reach a router that comes back, perhaps hours later. */
+static void drop_obsolete(struct oneid_client *c, msec_t now)
+{
+    for (size_t i = 0; i < c->n_routers && c->flight.n == 0; i++) {
+        if (!c->routers[i].is_up && c->routers[i].waiting_ms)
+            make_anew(c, &c->routers[i], now);
+    }
+}
+
 /* Writes, waits until `until` at most, reads. Returns the time after the wait. */
 static msec_t turn(struct oneid_client *c, msec_t until, msec_t now)
 {
@@ -517,6 +526,7 @@ static msec_t turn(struct oneid_client *c, msec_t until, msec_t now)
     receive_all(c, now);
     look_at_links(c, now);
     expire(c, now);
+    drop_obsolete(c, now);
     flush_all(c, now);
     c->dispatching = false;
     return now;

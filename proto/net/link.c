@@ -178,7 +178,9 @@ static void fail_handshake(struct link *l, enum zmtp_event last)
 {
     if (l->security)
         l->trouble = last == ZMTP_REFUSED ? LINK_KEY_REFUSED : LINK_NO_HANDSHAKE;
-    if (last != ZMTP_REFUSED)
+    if (last == ZMTP_REFUSED)
+        buf_free(&l->backlog);
+    else
         l->key_turn++;
     disconnect(l);
 }

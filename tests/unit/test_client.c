@@ -550,8 +550,7 @@ static void test_dead_router_is_passed_over(void **state)
     fake_open(&w->fakes[1]); /* for the teardown */
 }
 
-/* Ended connections have no descriptor. */
-static void test_client_of_several_routers_looks_at_their_connections(void **state)
+static void test_event_loop_is_woken_by_an_ended_connection(void **state)
 {
     struct world *w = *state;
     struct fake_message m;
@@ -559,7 +558,11 @@ static void test_client_of_several_routers_looks_at_their_connections(void **sta
     (void)submit(w->client, "m1", w->seen);
     expect_message(w, 0, &m, 1);
     (void)oneid_poll(w->client, 0);
-    assert_in_range(oneid_next_timeout_ms(w->client), 0, 250);
+    fake_forget(&m);
+    fake_close(&w->fakes[0]);
+    struct pollfd p = {.fd = oneid_fd(w->client), .events = POLLIN};
+    assert_int_equal(poll(&p, 1, FAKE_WAIT_MS), 1);
+    await_message(w, 1, &m);
     fake_forget(&m);
 }
 
@@ -765,7 +768,7 @@ int main(void)
         T(test_router_that_died_is_left_at_once),
         T(test_dead_router_is_passed_over),
         T(test_idle_client_survives_a_restart_of_its_only_router),
-        T(test_client_of_several_routers_looks_at_their_connections),
+        T(test_event_loop_is_woken_by_an_ended_connection),
         T(test_no_word_until_the_deadline_is_unavailable),
         T(test_router_that_spoke_but_not_to_this_is_a_timeout),
         T(test_close_cancels_what_is_in_flight),

@@ -91,7 +91,7 @@ bool link_is_up(const struct link *l);
 /* False: nothing more in this turn. */
 bool link_recv(struct link *l, struct frame *f);
 /* Queues the message, which it borrows. False: the queue is full, or see link_open_unqueued. A
- * connection that breaks loses its queued messages. */
+ * connection that breaks or whose key is refused loses its queued messages. */
 bool link_send_bytes(struct link *l, struct bytes message);
 /* The same, but takes the frame on success. */
 bool link_send(struct link *l, struct frame *f);
