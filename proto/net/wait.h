@@ -14,7 +14,7 @@
 
 #define NEVER_MS INT64_MAX
 
-/* Each function gets the source's owner. All but is_ready may be NULL. */
+/* `owner` is the struct that begins with the source. All but is_ready may be NULL. */
 struct source_ops {
     void (*flush)(void *owner);
     msec_t (*due_ms)(const void *owner);    /* the latest time for the next `drive` */

@@ -83,11 +83,13 @@ static enum spoil any_spoil(struct hostile *h, const struct target *to)
         return h->only;
     if (below(h, 4000) == 0)
         return SPOIL_OVERSIZED;
+    if (below(h, 300) == 0) /* rare as well, because it ends the connection */
+        return SPOIL_PARTS;
     if (h->trade == TRADE_WRITER && to->node == 0 && chance(h, 20) && h->n_once < ONCE_MAX)
         return SPOIL_ONCE;
     if (h->trade >= TRADE_ROUTER && to->node != 0 && chance(h, 25))
         return SPOIL_FORGED;
-    return (enum spoil)below(h, SPOIL_OVERSIZED);
+    return (enum spoil)below(h, SPOIL_PARTS);
 }
 
 static void remember(struct hostile *h, struct bytes b)
