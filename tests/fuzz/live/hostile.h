@@ -108,5 +108,8 @@ void spoil(struct hostile *h, const struct target *to, enum spoil how, struct bu
 /* The cluster's number in a greeting (meta/greeting.h); 0: it is none. */
 uint64_t hello_cluster(struct bytes greeting, struct greeting *out, uint64_t *digest);
 bool hostile_may_send(struct hostile *h, const struct target *to, struct bytes message);
+/* Appends the body of a PEER from node `sender` with a Raft message of replica `from`. */
+void put_bundle(struct hostile *h, node_id sender, uint64_t from, const struct target *to,
+                struct buf *out);
 
 #endif

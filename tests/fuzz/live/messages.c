@@ -210,13 +210,6 @@ static enum message_type any_node_type(struct hostile *h)
 }
 
 /* From a replica of its own node, as far as the key says, to one of the other. */
-static void put_peer(struct hostile *h, const struct target *to, struct buf *out)
-{
-    buf_put_u64(out, rng_u64(&h->rng) << 16 | h->node);
-    buf_put_u64(out, to->replica_folder << 16 | to->node);
-    forge_raft_of(&h->rng, out);
-}
-
 static void make_for_node(struct hostile *h, const struct target *to, struct buf *out)
 {
     struct envelope e = {.type = any_node_type(h),
@@ -229,7 +222,7 @@ static void make_for_node(struct hostile *h, const struct target *to, struct buf
         put_fetch(h, out);
         break;
     case MESSAGE_PEER:
-        put_peer(h, to, out);
+        put_bundle(h, h->node, rng_u64(&h->rng) << 16 | h->node, to, out);
         break;
     case MESSAGE_MAP_REQUEST:
     case MESSAGE_STATUS:

@@ -3,6 +3,7 @@
 
 #include <proto/command.h>
 #include <proto/request.h>
+#include <turn/bundle.h>
 #include <transfer/message.h>
 
 #include <string.h>
@@ -102,6 +103,23 @@ static uint64_t folder_of(const struct hostile *h, node_id node)
     return 1;
 }
 
+void put_bundle(struct hostile *h, node_id sender, uint64_t from, const struct target *to,
+                struct buf *out)
+{
+    struct buf raft = {0};
+    forge_raft_of(&h->rng, &raft);
+    buf_put_u16(out, sender);
+    bundle_put_item(out, &(struct bundle_item){.shard = (shard_id)below(h, SHARDS),
+                                               .type = BUNDLE_BEAT,
+                                               .token = rng_u64(&h->rng)});
+    bundle_put_item(out, &(struct bundle_item){.shard = (shard_id)below(h, SHARDS),
+                                               .type = BUNDLE_RAFT,
+                                               .from = from,
+                                               .to = to->replica_folder << 16 | to->node,
+                                               .message = buf_bytes(&raft)});
+    buf_free(&raft);
+}
+
 /* A replica that is really there, and whose words would count. */
 static void put_forged_peer(struct hostile *h, const struct target *to, struct buf *out)
 {
@@ -109,9 +127,7 @@ static void put_forged_peer(struct hostile *h, const struct target *to, struct b
     struct envelope e = {
         .type = MESSAGE_PEER, .shard = (uint16_t)below(h, SHARDS), .request_id = h->request_id};
     size_t offset = envelope_begin(out);
-    buf_put_u64(out, folder_of(h, from) << 16 | from);
-    buf_put_u64(out, to->replica_folder << 16 | to->node);
-    forge_raft_of(&h->rng, out);
+    put_bundle(h, chance(h, 50) ? from : h->node, folder_of(h, from) << 16 | from, to, out);
     envelope_finish(out, offset, &e);
 }
 
@@ -257,10 +273,14 @@ static bool are_harmless(struct hostile *h, const struct envelope *e)
 static bool is_its_own_raft(struct hostile *h, struct bytes body)
 {
     struct reader r = reader_of(body);
-    uint64_t from = reader_u64(&r);
-    (void)reader_u64(&r);
-    return h->trade == TRADE_NODE && (node_id)from == h->node && r.ok &&
-           forge_is_raft(&h->arena, bytes_of(r.p, reader_left(&r)));
+    struct bundle_item item;
+    if (h->trade != TRADE_NODE || reader_u16(&r) != h->node)
+        return false;
+    while (bundle_next_item(&r, &item)) {
+        if ((node_id)item.from == h->node && forge_is_raft(&h->arena, item.message))
+            return true;
+    }
+    return false;
 }
 
 uint64_t hello_cluster(struct bytes greeting, struct greeting *out, uint64_t *digest)
