@@ -10,7 +10,7 @@
 enum {
     ENTRY_CACHE_BYTES = 16 << 20,
     ENTRY_CACHES_BYTES = 256 << 20, /* of all shards */
-    TURN_BYTES = 1 << 20            /* some thousand events, some ten milliseconds */
+    TURN_BYTES = 128 << 10          /* about a thousand commands, some milliseconds */
 };
 
 struct node {
