@@ -13,10 +13,18 @@ uint64_t checkpoint_ask(struct checkpoint *c)
     return c->wanted;
 }
 
+/* Other checkpoints trickle to the disk, so that the log's syncs do not wait behind them. */
+static void hurry_if_awaited(struct checkpoint *c)
+{
+    if (c->done < c->wanted || c->applier->group->turn->stopping_ms)
+        *store_urgency(c->applier->state->store) = true;
+}
+
 static void start_job(struct checkpoint *c)
 {
     struct group *g = c->applier->group;
     c->phase = CHECKPOINT_WRITING;
+    hurry_if_awaited(c);
     turn_job(g->turn, MAIL_CHECKPOINT, g->shard)->state = c->applier->state;
 }
 
@@ -47,6 +55,8 @@ static void finish(struct checkpoint *c)
 void checkpoint_step(struct checkpoint *c)
 {
     struct turn *t = c->applier->group->turn;
+    if (c->phase == CHECKPOINT_WRITING)
+        hurry_if_awaited(c);
     if (c->phase == CHECKPOINT_WRITTEN)
         finish(c);
     if (c->phase != CHECKPOINT_FAILED || c->is_last)

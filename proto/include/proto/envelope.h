@@ -6,7 +6,7 @@
  *   16 u64 request id     24 u32 items in the body   28 u32 length of the body in bytes
  *   32 body: a protobuf message (client.proto, shard.proto)
  *
- * A front thread routes by the envelope alone and never opens the body.
+ * A node's front routes requests by the envelope alone.
  */
 #ifndef PROTO_ENVELOPE_H
 #define PROTO_ENVELOPE_H
@@ -42,9 +42,8 @@ enum message_type {
     MESSAGE_CANCEL, /* → who was asked: the message of this request id is not wanted any more; to a
                        router the body is the u32 items of it that are not. No answer */
     MESSAGE_SHARD_WATCH, /* router → node: reads of watched segments, answered when there is news */
-    MESSAGE_PEER,  /* node → node: u64 from, u64 to (replicas of the shard), and what the one
-                      has to say to the other (replica/replica.h). No answer */
-    MESSAGE_HELLO, /* node → node: which folder it has (meta/members.h) */
+    MESSAGE_PEER,        /* node → node: the Raft messages and beats of a turn. No answer */
+    MESSAGE_HELLO,       /* node → node: which folder it has (meta/members.h) */
     MESSAGE_HELLO_REPLY,  /* the answer: the same of the other one */
     MESSAGE_FETCH,        /* node → node: asks about a copy of a shard's state (node/transfer) */
     MESSAGE_FETCH_REPLY,  /* its answer */

@@ -3,7 +3,7 @@
  * In RAM, derived from the profiles' unified views. Each member has a dense 32-bit ordinal; a chunk
  * is 2^16 ordinals (see docs/segment-index.md).
  *
- * Threads and consistency: one writer (the shard thread) and any number of query threads. A query
+ * Threads and consistency: one writer (the state's owner) and any number of query threads. A query
  * sees the index at one point of the shard's log: the writer's changes collect in a pending list
  * and index_publish() puts them in only when no query is running; it never waits. While changes are
  * pending, new queries wait for the running ones to end and the changes to go in, so that a query
@@ -39,7 +39,7 @@ enum error_code index_use_kernels(const char *name, struct error *err);
 const char *index_kernels(void);
 void index_free(struct index *ix);
 
-/* --- writer: the shard thread --- */
+/* --- writer: the state's owner --- */
 
 /* Goes by another schema from here on, and borrows it. Columns that mean the same in both stay.
  * Windows are to be registered again. */

@@ -15,7 +15,7 @@
 
 enum { INDEX_WATCHES_MAX = 64, INDEX_WATCH_EVENTS = 1 << 20 };
 
-/* --- writer: the shard thread --- */
+/* --- writer: the state's owner --- */
 
 struct index_watch {
     struct bytes name; /* of the segment */

@@ -6,7 +6,7 @@
  * one at a time. Each event fills a list of effects that the shell performs in order before the
  * next event. One owner, one thread; replicas share nothing.
  *
- * Writes are asynchronous: a WRITE is handed to the log thread and reported by replica_persisted
+ * Writes are asynchronous: a WRITE is handed to the log and reported by replica_persisted
  * once durable. Writes become durable in the order of their numbers, or not at all (crash).
  */
 #ifndef REPLICA_REPLICA_H
@@ -118,7 +118,7 @@ struct replica_load {
 };
 
 enum replica_effect_type {
-    REPLICA_WRITE,       /* .write: to the log thread. What it borrows stays valid until
+    REPLICA_WRITE,       /* .write: to the log. What it borrows stays valid until
                             replica_persisted(seq) or replica_close, longer than the other effects */
     REPLICA_SEND,        /* .send */
     REPLICA_APPLY,       /* .entry: the next committed entry, without gaps. Only a REPLICA_COMMAND

@@ -4,8 +4,8 @@
  * memtable, writes it to LMDB in one synced transaction together with the applied index (on a
  * thread of its own), and releases it. Reads look at the active memtable, the frozen one, LMDB.
  *
- * Threads: everything belongs to the owner (the shard thread), except store_write_frozen, which one
- * other thread may run between store_freeze and store_release_frozen, and store_copy_to and
+ * Threads: everything belongs to the owner (one thread at a time), except store_write_frozen, which
+ * one other thread may run between store_freeze and store_release_frozen, and store_copy_to and
  * store_view_open, which any thread may run while the store is open.
  *
  * Errors: a read that fails (damaged value, LMDB error) answers "absent" and sets a sticky error,
