@@ -24,7 +24,9 @@ enum {
 
 static struct bytes queue_bytes(const struct byte_queue *q)
 {
-    return bytes_of(q->buf.data ? q->buf.data + q->done : NULL, q->buf.len - q->done);
+    if (!q->buf.data)
+        return bytes_of(NULL, 0);
+    return bytes_of(q->buf.data + q->done, q->buf.len - q->done);
 }
 
 /* Moves the rest to the front once it is the smaller part, so the cost stays linear. */

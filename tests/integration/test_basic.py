@@ -90,7 +90,9 @@ class BasicTest(ClusterTest):
         self.cluster.events([{"message_id": f"a{i}", "ids": {"member": "A", "phone": p}} for i, p in enumerate(phones)])
         held = self.cluster.json("get", "member:A")["identities"]["phone"]
         free = [p for p in phones if f"+86{p}" not in held]
-        self.assertEqual((len(held), self.cluster.count("true"), self.cluster.stats()["identities"]), (3, 1, 4))
+        self.assertEqual((len(held), self.cluster.count("true")), (3, 1))
+        # A saga removes index entries after its answer.
+        self.cluster.wait(lambda: self.cluster.stats()["identities"] == 4, "the refused phones have left the index")
         self.cluster.events([{"message_id": f"b{i}", "ids": {"member": f"B{i}", "phone": p}} for i, p in enumerate(free)])
         self.assertEqual((self.cluster.count("true"), self.cluster.count("has(phone)")), (1 + len(free), 1 + len(free)))
 

@@ -83,7 +83,7 @@ static enum spoil any_spoil(struct hostile *h, const struct target *to)
         return h->only;
     if (below(h, 4000) == 0)
         return SPOIL_OVERSIZED;
-    if (below(h, 300) == 0) /* rare as well, because it ends the connection */
+    if (below(h, 100) == 0) /* rare as well, because it ends the connection */
         return SPOIL_PARTS;
     if (h->trade == TRADE_WRITER && to->node == 0 && chance(h, 20) && h->n_once < ONCE_MAX)
         return SPOIL_ONCE;

@@ -31,7 +31,8 @@ def peer(name, h):
     found = [f"{name}: {h[what]} answers were {what}" for what in ("unreadable", "granted") if h[what]]
     if (h["answers"] == 0) != (name == "unlisted"):
         found.append(f"{name}: {h['answers']} answers")
-    if name != "unlisted" and h["denied"] == 0:
+    # A router allows an admin everything, and nodes refuse its handshake.
+    if name not in ("unlisted", "admin") and h["denied"] == 0:
         found.append(f"{name}: nothing was denied")
     unsaid = [how for how, n in h["sent"].items() if n == 0 and how not in RARE]
     if name.startswith("node") and h["sent"]["forged"] == 0:
