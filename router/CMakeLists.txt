@@ -1,6 +1,6 @@
-foreach(part saga prepare gather follow route)
+foreach(part saga prepare gather follow route serve)
     add_subdirectory(${part})
 endforeach()
 
 add_executable(oneid-router main.c)
-target_link_libraries(oneid-router PRIVATE oneid_warnings oneid_route Threads::Threads)
+target_link_libraries(oneid-router PRIVATE oneid_warnings oneid_serve Threads::Threads)

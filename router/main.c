@@ -1,5 +1,5 @@
 /* oneid-router: one process of a cluster file's `routers`. */
-#include <route/router.h>
+#include <serve/serve.h>
 
 #include <base/clock.h>
 #include <base/descriptors.h>
@@ -26,7 +26,7 @@ struct options {
 
 struct watcher {
     sigset_t set;
-    struct router *router;
+    struct serve *serve;
     struct log *log;
 };
 
@@ -57,7 +57,7 @@ static void *watch_signals(void *ctx)
             continue;
         if (sig != SIGHUP) {
             log_event(w->log, LOG_LEVEL_INFO, "stopping", "signal=%d", sig);
-            router_stop(w->router);
+            serve_stop(w->serve);
             return NULL;
         }
         struct error err;
@@ -78,7 +78,7 @@ static int run(const struct options *o, const struct cluster_config *config, str
         return 1;
     }
     pthread_t thread;
-    enum error_code rc = router_open(config, (uint16_t)o->router, w->log, &w->router, &err);
+    enum error_code rc = serve_open(config, (uint16_t)o->router, w->log, &w->serve, &err);
     if (rc == ERR_OK && pthread_create(&thread, NULL, watch_signals, w) != 0)
         rc = error_set(&err, ERR_NOMEM, "starting a thread");
     if (rc != ERR_OK) {
@@ -86,14 +86,14 @@ static int run(const struct options *o, const struct cluster_config *config, str
                   err.msg);
         if (o->log)
             (void)fprintf(stderr, "oneid-router: %s\n", err.msg);
-        router_close(w->router);
+        serve_close(w->serve);
         log_close(w->log);
         return 1;
     }
     log_event(w->log, LOG_LEVEL_INFO, "serving", "pid=%ld", (long)getpid());
-    router_run(w->router);
+    serve_run(w->serve);
     (void)pthread_join(thread, NULL);
-    router_close(w->router);
+    serve_close(w->serve);
     log_event(w->log, LOG_LEVEL_INFO, "stopped", "pid=%ld", (long)getpid());
     log_close(w->log);
     return 0;

@@ -1,5 +1,5 @@
-oneid_layer(route HEADERS include/route/firsts.h include/route/idcache.h include/route/ignored.h include/route/known.h include/route/router.h
-    SOURCES audit.c errands.c figures.c firsts.c follows.c gate.c idcache.c ignored.c known.c maps.c nodes.c router.c shards.c
-        starts.c surveys.c tasks.c
+# The router as a core. The test router_has_no_io checks the symbols that it uses.
+oneid_layer(route HEADERS include/route/figures.h include/route/ports.h include/route/router.h
+    SOURCES agenda.c answers.c audit.c carrier.c errands.c firsts.c follows.c gate.c gathers.c idcache.c ignored.c
+        known.c maps.c nodes.c router.c sagas.c schemas.c shards.c starts.c surveys.c sweeps.c tasks.c turn.c
     USES oneid_base oneid_metrics oneid_cluster oneid_proto oneid_saga oneid_gather oneid_follow oneid_prepare)
-target_include_directories(oneid_route PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

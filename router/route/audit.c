@@ -1,18 +1,7 @@
-/* The audit log: who changed a person or did what only admins may, as JSON lines in a file of its
- * own. No personal data: One-IDs and names of segments, but no expressions. */
-#include "parts.h"
+#include "audit.h"
 
-#include <proto/security.h>
-
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
-#include <unistd.h>
-
-enum { PATH_SIZE = 1200 };
 
 /* A JSON string; text that is not UTF-8 was refused before. */
 static void put_string(struct buf *b, const char *s)
@@ -41,33 +30,14 @@ static void put_field(struct buf *b, const char *name, const char *value)
     put_string(b, value);
 }
 
-static void put_time(struct buf *b)
+static void put_time(struct buf *b, msec_t wall_ms)
 {
-    char text[48];
-    struct timespec ts;
-    struct tm tm;
-    (void)clock_gettime(CLOCK_REALTIME, &ts);
-    (void)gmtime_r(&ts.tv_sec, &tm);
-    size_t n = strftime(text, sizeof text, "{\"time\":\"%Y-%m-%dT%H:%M:%S", &tm);
-    buf_put(b, text, n);
-    int more = snprintf(text, sizeof text, ".%03ldZ\"", ts.tv_nsec / 1000000);
-    buf_put(b, text, (size_t)more);
-}
-
-/* Opened for each line: these are rare, and whoever moves the file away need not tell the router.
- */
-static bool append(const struct router *r, struct bytes line)
-{
-    char path[PATH_SIZE];
-    (void)snprintf(path, sizeof path, "%s/router-%u.audit.jsonl", r->config->data, r->id);
-    (void)mkdir(r->config->data, 0700);
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    bool ok = fd >= 0 && write(fd, line.data, line.len) == (ssize_t)line.len;
-    int sys = errno;
-    if (fd >= 0)
-        (void)close(fd);
-    errno = sys;
-    return ok;
+    char text[96];
+    int year, month, mday, ms = (int)(wall_ms % MSEC_PER_DAY);
+    clock_date_of_day((int32_t)(wall_ms / MSEC_PER_DAY), &year, &month, &mday);
+    int n = snprintf(text, sizeof text, "{\"time\":\"%04d-%02d-%02dT%02d:%02d:%02d.%03dZ\"", year,
+                     month, mday, ms / 3600000, ms / 60000 % 60, ms / 1000 % 60, ms % 1000);
+    buf_put(b, text, (size_t)n);
 }
 
 static const char *subject_name(enum request_type type)
@@ -77,16 +47,16 @@ static const char *subject_name(enum request_type type)
     return type == REQUEST_NODE_TASK ? "task" : "segment";
 }
 
-static bool note(struct router *r, const struct sender *who, enum request_type type,
+static bool note(const struct turn *t, const struct router_client *who, enum request_type type,
                  const char *subject, const char *outcome, one_id result)
 {
     char id[17];
-    char name[KEY_NAME_MAX + 1] = "", fingerprint[FINGERPRINT_SIZE] = "";
+    struct router_key_name key = {0};
     struct buf line = {0};
-    (void)security_describe(r->net, who, name, fingerprint);
-    put_time(&line);
-    put_field(&line, "fingerprint", fingerprint);
-    put_field(&line, "name", name);
+    t->o.ports->name_key(t->o.ctx, who, &key);
+    put_time(&line, t->wall_ms);
+    put_field(&line, "fingerprint", key.fingerprint);
+    put_field(&line, "name", key.name);
     put_field(&line, "action", request_name(type));
     if (subject[0])
         put_field(&line, subject_name(type), subject);
@@ -95,23 +65,23 @@ static bool note(struct router *r, const struct sender *who, enum request_type t
     if (result)
         put_field(&line, "result", id);
     buf_put(&line, "}\n", 2);
-    bool is_written = append(r, buf_bytes(&line));
-    if (!is_written)
-        log_event(r->log, LOG_LEVEL_ERROR, "audit_not_written",
-                  "fingerprint=%s action=%s outcome=%s errno=%d", fingerprint, request_name(type),
-                  outcome, errno);
+    int sys = t->o.ports->audit(t->o.ctx, buf_bytes(&line));
+    if (sys != 0)
+        log_event(t->o.log, LOG_LEVEL_ERROR, "audit_not_written",
+                  "fingerprint=%s action=%s outcome=%s errno=%d", key.fingerprint,
+                  request_name(type), outcome, sys);
     buf_free(&line);
-    return is_written;
+    return sys == 0;
 }
 
-void audit_note(struct router *r, const struct sender *who, enum request_type type,
+void audit_note(const struct turn *t, const struct router_client *who, enum request_type type,
                 const char *subject, enum error_code outcome, one_id result)
 {
-    (void)note(r, who, type, subject, error_name(outcome), result);
+    (void)note(t, who, type, subject, error_name(outcome), result);
 }
 
-bool audit_begin(struct router *r, const struct sender *who, enum request_type type,
+bool audit_begin(const struct turn *t, const struct router_client *who, enum request_type type,
                  const char *subject)
 {
-    return subject && note(r, who, type, subject, "BEGUN", 0);
+    return subject && note(t, who, type, subject, "BEGUN", 0);
 }

@@ -1,105 +1,92 @@
-/* Questions about the cluster map, and changes of it. */
-#include "parts.h"
+#include "errands.h"
 
 #include <cluster/listen.h>
 #include <cluster/placement.h>
+#include <gather/errand.h>
 
-#include <stdio.h>
 #include <string.h>
 
-/* The map as this router has it. */
-static void answer_at_once(struct router *r, struct task *t)
-{
-    struct buf map = {0};
-    cluster_map_encode(&r->map, &map);
-    struct response resp = {.map = buf_bytes(&map), .map_epoch = r->map.epoch};
-    tasks_end(r, t, &resp);
-    buf_free(&map);
-}
-
-static void perform(struct router *r, struct task *t, enum errand_step step)
+static void perform(struct errands *e, struct task *t, enum errand_step step)
 {
     if (step == ERRAND_SEND)
-        shards_send(r, ERRAND_SHARD, LANE_WRITE, errand_command(t->errand),
-                    (struct ref){t->number, t->generation, 0});
+        shards_send(e->shards, ERRAND_SHARD, LANE_WRITE, errand_command(t->state), task_ref(t, 0));
     if (step != ERRAND_ANSWER) {
-        r->wake_ms[t->number] = errand_wake_ms(t->errand);
+        tasks_wake_at(e->tasks, t, errand_wake_ms(t->state));
         return;
     }
-    struct response resp = *errand_answer(t->errand);
+    struct response resp = *errand_answer(t->state);
     if (resp.map.len)
-        maps_take(r, 0, resp.map); /* the client may go on by it at once */
-    resp.map_epoch = r->map.epoch;
-    tasks_end(r, t, &resp);
+        maps_take(e->maps, 0, resp.map); /* the client may go on by it at once */
+    resp.map_epoch = e->maps->map.epoch;
+    tasks_end(e->tasks, t, &resp);
 }
 
 /* As the cluster file's own rule: plain text stays on this machine. */
-static bool is_exposed(const struct router *r, const struct request *q)
+static bool is_exposed(const struct errands *e, const struct request *q)
 {
     struct placement_change c;
     char listen[MAP_ENDPOINT_MAX] = "";
-    if (q->type != REQUEST_NODE_TASK || !r->config->security.plain ||
+    if (q->type != REQUEST_NODE_TASK || !e->turn->o.config->security.plain ||
         placement_change_decode(q->change, &c, NULL) != ERR_OK || c.op != PLACEMENT_BEGIN ||
         c.request.listen.len == 0 || c.request.listen.len >= sizeof listen)
-        return false; /* what is wrong with it otherwise shard 0 says */
+        return false; /* shard 0 reports other mistakes */
     memcpy(listen, c.request.listen.data, c.request.listen.len);
     return !listen_is_loopback(listen);
 }
 
-void errands_start(struct router *r, struct task *t, const struct request *q, msec_t deadline_ms)
+static void ask_shard(struct errands *e, struct task *t, const struct request *q)
 {
-    if (is_exposed(r, q)) {
-        struct response resp = {
-            .code = ERR_INVALID,
-            .text = bytes_of_str("security: none is for this machine only: expected an endpoint "
-                                 "\"tcp://127.0.0.1:port\"; or give the cluster keys")};
-        tasks_end(r, t, &resp);
-        return;
-    }
-    if (q->type == REQUEST_NODES && q->stale_ok) {
-        answer_at_once(r, t);
-        return;
-    }
     struct buf read = {0};
-    struct placement_change look = {.op = PLACEMENT_READ};
-    placement_change_encode(&look, &read);
+    placement_change_encode(&(struct placement_change){.op = PLACEMENT_READ}, &read);
     struct bytes change = q->type == REQUEST_NODES ? buf_bytes(&read) : q->change;
-    t->errand = errand_new(change, r->now, deadline_ms);
+    t->state = errand_new(change, e->turn->now, t->deadline_ms);
     buf_free(&read);
-    if (t->errand) {
-        perform(r, t, errand_tick(t->errand, r->now));
-        return;
-    }
-    struct response resp = {.code = ERR_NOMEM, .text = bytes_of_str(error_text(ERR_NOMEM))};
-    tasks_end(r, t, &resp);
+    if (t->state)
+        perform(e, t, errand_tick(t->state, e->turn->now));
+    else
+        tasks_fail(e->tasks, t, ERR_NOMEM, NULL);
 }
 
-void errands_reply(struct router *r, struct task *t, const struct reply *reply)
+static void on_start(void *owner, struct task *t, const struct request *q)
 {
-    perform(r, t, errand_reply(t->errand, reply, r->now));
+    struct errands *e = owner;
+    struct response own = {.map = buf_bytes(&e->maps->encoded), .map_epoch = e->maps->map.epoch};
+    if (is_exposed(e, q))
+        tasks_fail(e->tasks, t, ERR_INVALID,
+                   "security: none is for this machine only: expected an endpoint "
+                   "\"tcp://127.0.0.1:port\"; or give the cluster keys");
+    else if (q->type == REQUEST_NODES && q->stale_ok)
+        tasks_end(e->tasks, t, &own);
+    else
+        ask_shard(e, t, q);
 }
 
-void errands_tick(struct router *r, struct task *t)
+static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
+                     const struct reply *reply)
 {
-    enum errand_step step = errand_tick(t->errand, r->now);
-    metric_bump(&r->figures.resends, step == ERRAND_SEND);
-    perform(r, t, step);
+    struct errands *e = owner;
+    (void)shard;
+    (void)call;
+    perform(e, t, errand_reply(t->state, reply, e->turn->now));
 }
 
-void errands_describe(const struct request *q, char *out, size_t size)
+static void on_tick(void *owner, struct task *t)
 {
-    static const char *const NAMES[MAP_TASK_KINDS] = {[MAP_TASK_ADD] = "add",
-                                                      [MAP_TASK_DRAIN] = "drain",
-                                                      [MAP_TASK_REMOVE] = "remove",
-                                                      [MAP_TASK_REPLACE] = "replace"};
-    struct placement_change c;
-    out[0] = '\0';
-    if (placement_change_decode(q->change, &c, NULL) != ERR_OK)
-        return;
-    if (c.op == PLACEMENT_CANCEL)
-        (void)snprintf(out, size, "cancel %u", c.task);
-    else if (c.op == PLACEMENT_BEGIN && c.request.kind == MAP_TASK_REPLACE)
-        (void)snprintf(out, size, "replace %u %u", c.request.node, c.request.other);
-    else if (c.op == PLACEMENT_BEGIN)
-        (void)snprintf(out, size, "%s %u", NAMES[c.request.kind], c.request.node);
+    struct errands *e = owner;
+    enum errand_step step = errand_tick(t->state, e->turn->now);
+    metric_bump(&e->turn->figures.resends, step == ERRAND_SEND);
+    perform(e, t, step);
 }
+
+static void on_cancel(void *owner, struct task *t)
+{
+    struct errands *e = owner;
+    tasks_end_cancelled(e->tasks, t);
+}
+
+static void on_free(void *state)
+{
+    errand_free(state);
+}
+
+const struct task_kind ERRANDS_KIND = {on_start, on_reply, on_tick, on_cancel, on_free};

@@ -1,4 +1,20 @@
-#include <route/firsts.h>
+#include "firsts.h"
+
+#include <stdlib.h>
+
+bool firsts_init(struct firsts *f, size_t n_tasks, size_t n_sets)
+{
+    *f = (struct firsts){.entries = calloc(n_sets, sizeof *f->entries),
+                         .n_sets = n_sets,
+                         .tasks = calloc(n_tasks, sizeof *f->tasks)};
+    return f->entries && f->tasks;
+}
+
+void firsts_close(struct firsts *f)
+{
+    free(f->entries);
+    free(f->tasks);
+}
 
 static bool is_live(const struct firsts *f, const struct firsts_entry *e)
 {
@@ -7,7 +23,7 @@ static bool is_live(const struct firsts *f, const struct firsts_entry *e)
 
 static struct firsts_task *bringer_of(struct firsts *f, uint64_t key)
 {
-    const struct firsts_entry *set = f->entries[key % FIRSTS_SETS];
+    const struct firsts_entry *set = f->entries[key & (f->n_sets - 1)];
     for (size_t i = 0; i < FIRSTS_WAYS; i++) {
         if (set[i].key == key && is_live(f, &set[i]))
             return &f->tasks[set[i].task];
@@ -18,7 +34,7 @@ static struct firsts_task *bringer_of(struct firsts *f, uint64_t key)
 /* Nobody waits for an identity whose set is full. */
 static void bring(struct firsts *f, uint32_t task, uint64_t key)
 {
-    struct firsts_entry *set = f->entries[key % FIRSTS_SETS];
+    struct firsts_entry *set = f->entries[key & (f->n_sets - 1)];
     for (size_t i = 0; i < FIRSTS_WAYS; i++) {
         if (!is_live(f, &set[i])) {
             set[i] = (struct firsts_entry){key, task, f->tasks[task].ticket};

@@ -1,57 +1,73 @@
-/* Performs the effects of follow cores. */
-#include "parts.h"
+#include "follows.h"
 
-#include <base/hash.h>
-
-static void perform(struct router *r, struct task *t)
+void follows_close(struct follows *f)
 {
-    for (size_t i = 0; i < r->follow_effects.n; i++) {
-        const struct follow_effect *e = &r->follow_effects.items[i];
-        struct ref ref = {t->number, t->generation, e->call};
+    follow_effects_free(&f->effects);
+}
+
+static void perform(struct follows *f, struct task *t)
+{
+    for (size_t i = 0; i < f->effects.n; i++) {
+        const struct follow_effect *e = &f->effects.items[i];
+        struct ref ref = task_ref(t, e->call);
         switch (e->kind) {
         case FOLLOW_START:
-            shards_send(r, e->shard, LANE_WRITE, e->command, ref);
+            shards_send(f->shards, e->shard, LANE_WRITE, e->command, ref);
             break;
         case FOLLOW_READ:
-            shards_send(r, e->shard, LANE_WATCH, e->command, ref);
+            shards_send(f->shards, e->shard, LANE_WATCH, e->command, ref);
             break;
         case FOLLOW_ANSWER:
-            tasks_end(r, t, e->answer);
+            tasks_end(f->tasks, t, e->answer);
             return;
         }
     }
-    r->wake_ms[t->number] = follow_wake_ms(t->follow);
+    tasks_wake_at(f->tasks, t, follow_wake_ms(t->state));
 }
 
-void follows_start(struct router *r, struct task *t, const struct request *q, msec_t deadline_ms)
+static void on_start(void *owner, struct task *t, const struct request *q)
 {
+    struct follows *f = owner;
     struct follow_begin begin = {.request = q,
-                                 .cluster_id = r->map.cluster_id,
-                                 .number = hash_u64(++r->seed) | 1,
-                                 .n_shards = r->map.n_shards,
-                                 .today = clock_day_of_ms(r->time_ms),
-                                 .deadline_ms = deadline_ms};
-    r->follow_effects.n = 0;
-    t->follow = follow_new(&begin, r->now, &r->follow_effects);
-    if (!t->follow) {
-        struct response resp = {.code = ERR_NOMEM, .text = bytes_of_str(error_text(ERR_NOMEM))};
-        tasks_end(r, t, &resp);
-        return;
-    }
-    perform(r, t);
+                                 .cluster_id = f->maps->map.cluster_id,
+                                 .number = turn_random(f->turn) | 1,
+                                 .n_shards = f->maps->map.n_shards,
+                                 .today = clock_day_of_ms(turn_cluster_ms(f->turn)),
+                                 .deadline_ms = t->deadline_ms};
+    f->effects.n = 0;
+    t->state = follow_new(&begin, f->turn->now, &f->effects);
+    if (t->state)
+        perform(f, t);
+    else
+        tasks_fail(f->tasks, t, ERR_NOMEM, NULL);
 }
 
-void follows_reply(struct router *r, struct task *t, shard_id shard, uint32_t call,
-                   const struct reply *reply)
+static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
+                     const struct reply *reply)
 {
-    r->follow_effects.n = 0;
-    follow_reply(t->follow, shard, call, reply, r->now, &r->follow_effects);
-    perform(r, t);
+    struct follows *f = owner;
+    f->effects.n = 0;
+    follow_reply(t->state, shard, call, reply, f->turn->now, &f->effects);
+    perform(f, t);
 }
 
-void follows_tick(struct router *r, struct task *t)
+static void on_tick(void *owner, struct task *t)
 {
-    r->follow_effects.n = 0;
-    follow_tick(t->follow, r->now, &r->follow_effects);
-    perform(r, t);
+    struct follows *f = owner;
+    f->effects.n = 0;
+    follow_tick(t->state, f->turn->now, &f->effects);
+    perform(f, t);
 }
+
+static void on_cancel(void *owner, struct task *t)
+{
+    struct follows *f = owner;
+    tasks_end_cancelled(f->tasks, t);
+}
+
+static void on_free(void *state)
+{
+    follow_free(state);
+}
+
+const struct task_kind FOLLOWS_KIND = {on_start, on_reply, on_tick, on_cancel, on_free};

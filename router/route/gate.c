@@ -1,27 +1,30 @@
-/* What clients may ask for: roles, limits of their keys, and what is noted of it. */
-#include "parts.h"
+#include "gate.h"
 
-#include <proto/security.h>
+#include "audit.h"
+
+#include <cluster/placement.h>
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum error_code gate_take(struct router *r, const struct envelope *e, struct error *err)
+static void describe_node_task(const struct request *q, char *out, size_t size)
 {
-    struct sender who = server_sender(r->server);
-    return security_take(r->net, &who, e->items, e->body.len, r->now, err);
-}
-
-void gate_return(struct router *r, const struct sender *who, uint32_t n)
-{
-    security_return(r->net, who, n);
-}
-
-bool gate_is_open(struct router *r, const struct sender *who)
-{
-    return security_allows(r->net, who, 0);
+    static const char *const NAMES[MAP_TASK_KINDS] = {[MAP_TASK_ADD] = "add",
+                                                      [MAP_TASK_DRAIN] = "drain",
+                                                      [MAP_TASK_REMOVE] = "remove",
+                                                      [MAP_TASK_REPLACE] = "replace"};
+    struct placement_change c;
+    out[0] = '\0';
+    if (placement_change_decode(q->change, &c, NULL) != ERR_OK)
+        return;
+    if (c.op == PLACEMENT_CANCEL)
+        (void)snprintf(out, size, "cancel %u", c.task);
+    else if (c.op == PLACEMENT_BEGIN && c.request.kind == MAP_TASK_REPLACE)
+        (void)snprintf(out, size, "replace %u %u", c.request.node, c.request.other);
+    else if (c.op == PLACEMENT_BEGIN)
+        (void)snprintf(out, size, "%s %u", NAMES[c.request.kind], c.request.node);
 }
 
 /* Of an export only the first page: it is one action. */
@@ -30,7 +33,7 @@ static bool is_audited(const struct request *q)
     return request_is_audited(q->type) && (q->type != REQUEST_EXPORT || q->cursor.len == 0);
 }
 
-/* What other requests carry as a name nobody has looked at: it may be any bytes, and megabytes. */
+/* The name in other requests is unchecked: it may be any bytes, and megabytes. */
 static bool names_segment(const struct request *q)
 {
     return q->type == REQUEST_SEGMENT_DEFINE || q->type == REQUEST_SEGMENT_DROP ||
@@ -43,7 +46,7 @@ static char *subject_of(const struct request *q)
 {
     char what[48];
     if (q->type == REQUEST_NODE_TASK) {
-        errands_describe(q, what, sizeof what);
+        describe_node_task(q, what, sizeof what);
         return strdup(what);
     }
     if (q->type == REQUEST_LINK)
@@ -61,17 +64,17 @@ static char *subject_of(const struct request *q)
     return s;
 }
 
-enum error_code gate_check(struct router *r, const struct sender *who, const struct request *q,
-                           char **subject, struct error *err)
+enum error_code gate_check(const struct turn *t, const struct router_client *who,
+                           const struct request *q, char **subject, struct error *err)
 {
     unsigned role = q->force ? ROLE_ADMIN : request_role(q->type);
     char *s = is_audited(q) ? subject_of(q) : NULL;
     *subject = s;
     if ((who->roles & role) == role)
         return ERR_OK;
-    security_note_denied(r->net, who, role);
+    t->o.ports->note_denied(t->o.ctx, who, role);
     if (is_audited(q))
-        audit_note(r, who, q->type, s ? s : "", ERR_DENIED, 0);
+        audit_note(t, who, q->type, s ? s : "", ERR_DENIED, 0);
     free(s);
     *subject = NULL;
     return error_set(err, ERR_DENIED, "%s needs a key with the role %s",

@@ -1,4 +1,4 @@
-#include <route/idcache.h>
+#include "idcache.h"
 
 #include <base/hash.h>
 #include <base/pages.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WAYS = 4, BYTES_MIN = 4096, PUTS_AHEAD = 8 };
+enum { WAYS = 4, BYTES_MIN = 64, PUTS_AHEAD = 8 };
 
 struct entry {
     uint64_t key; /* never 0 in an entry that is used */
@@ -30,7 +30,7 @@ struct idcache *idcache_new(size_t bytes)
     if (!c)
         return NULL;
     c->n_sets = size / (WAYS * sizeof(struct entry));
-    c->entries = pages_alloc(size, size >= PAGES_UNIT);
+    c->entries = size >= PAGES_UNIT ? pages_alloc(size, true) : calloc(1, size);
     if (!c->entries) {
         free(c);
         return NULL;
@@ -42,7 +42,11 @@ void idcache_free(struct idcache *c)
 {
     if (!c)
         return;
-    pages_free(c->entries, c->n_sets * WAYS * sizeof(struct entry));
+    size_t size = c->n_sets * WAYS * sizeof(struct entry);
+    if (size >= PAGES_UNIT)
+        pages_free(c->entries, size);
+    else
+        free(c->entries);
     free(c);
 }
 

@@ -1,4 +1,4 @@
-#include <route/known.h>
+#include "known.h"
 
 static const struct cluster_node *find_in_file(const struct cluster_config *c, node_id id)
 {
@@ -9,12 +9,12 @@ static const struct cluster_node *find_in_file(const struct cluster_config *c, n
     return NULL;
 }
 
-static void add(struct known_nodes *k, node_id id, const char *listen, bool is_in_map)
+static void add(struct known_nodes *k, node_id id, const char *listen)
 {
     if (k->n == CLUSTER_NODES_MAX)
         k->n_left_out++;
     else
-        k->nodes[k->n++] = (struct known_node){id, listen, is_in_map};
+        k->nodes[k->n++] = (struct known_node){id, listen};
 }
 
 void known_nodes_list(const struct cluster_config *c, const struct cluster_map *m,
@@ -23,11 +23,11 @@ void known_nodes_list(const struct cluster_config *c, const struct cluster_map *
     out->n = out->n_left_out = 0;
     for (size_t i = 0; m && i < m->n_nodes; i++) {
         const struct cluster_node *named = find_in_file(c, m->nodes[i].id);
-        add(out, m->nodes[i].id, named ? named->listen : m->nodes[i].listen, true);
+        add(out, m->nodes[i].id, named ? named->listen : m->nodes[i].listen);
     }
     for (size_t i = 0; i < c->n_nodes; i++) {
         if (!m || !cluster_map_node(m, c->nodes[i].id))
-            add(out, c->nodes[i].id, c->nodes[i].listen, false);
+            add(out, c->nodes[i].id, c->nodes[i].listen);
     }
 }
 

@@ -1,93 +1,325 @@
-#include "parts.h"
+#include <route/router.h>
 
-#include <proto/security.h>
+#include "errands.h"
+#include "follows.h"
+#include "gate.h"
+#include "surveys.h"
+#include "sweeps.h"
 
-#include <stdio.h>
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
-    TURN_MESSAGES = 256,
-    CLIENT_MESSAGE_MAX = 16 << 20,
     ARENA_MAX = 256 << 20,
-    TIME_PATIENCE_MS = 1000
+    PATIENCE_MS = 1000, /* for the cluster's time and schema, after the first map */
+    QUIET_SHARDS = 16,  /* in a round of sweeps, at least */
+    QUIET_ROUNDS = 32   /* between two sweeps of a shard, at most */
 };
 
-static const char *listen_of(const struct cluster_config *c, uint16_t id)
+/* Each module uses only those above it. */
+struct router {
+    struct turn turn;
+    struct nodes nodes;
+    struct shards *shards;
+    struct maps maps;
+    struct schemas schemas;
+    struct ignored ignored;
+    struct answers answers;
+    struct tasks tasks;
+    struct gathers gathers;
+    struct follows follows;
+    struct errands errands;
+    struct surveys surveys;
+    struct carrier carrier;
+    struct sagas sagas;
+    struct sweeps sweeps;
+    struct arena arena;      /* of one message */
+    uint64_t refused_logged; /* the count in the last log line */
+};
+
+/* --- messages of clients --- */
+
+static struct task *take_task(struct router *r, const struct request *q)
 {
-    for (size_t i = 0; i < c->n_routers; i++) {
-        if (c->routers[i].id == id)
-            return c->routers[i].listen;
-    }
-    return NULL;
+    msec_t time_ms = q->deadline_ms ? q->deadline_ms : r->turn.o.config->deadline_ms;
+    if (q->type == REQUEST_INGEST || q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE ||
+        request_changes_person(q->type))
+        return tasks_take(&r->tasks, &SAGAS_KIND, &r->sagas, time_ms);
+    if (q->type == REQUEST_WATCH || q->type == REQUEST_UNWATCH)
+        return tasks_take(&r->tasks, &FOLLOWS_KIND, &r->follows, time_ms);
+    if (q->type == REQUEST_STATUS)
+        return tasks_take(&r->tasks, &SURVEYS_KIND, &r->surveys, time_ms);
+    if (q->type == REQUEST_NODES || q->type == REQUEST_NODE_TASK)
+        return tasks_take(&r->tasks, &ERRANDS_KIND, &r->errands, time_ms);
+    return tasks_take(&r->tasks, &GATHERS_KIND, &r->gathers, time_ms);
 }
 
-static enum error_code open_http(struct router *r, struct error *err)
+static enum error_code start_request(struct router *r, struct client_message *c, uint32_t item,
+                                     const struct request *q, struct error *err)
 {
-    struct http_pages pages = {figures_show, figures_is_serving, r};
-    const char *address = "";
-    for (size_t i = 0; i < r->config->n_routers; i++)
-        address = r->config->routers[i].id == r->id ? r->config->routers[i].metrics : address;
-    return address[0] ? http_start(address, &pages, &r->http, err) : ERR_OK;
-}
-
-static enum error_code open_tasks(struct router *r, struct error *err)
-{
-    r->tasks = calloc(TASKS_MAX, sizeof *r->tasks);
-    r->wake_ms = malloc(TASKS_MAX * sizeof *r->wake_ms);
-    r->free_tasks = malloc(TASKS_MAX * sizeof *r->free_tasks);
-    r->versions = calloc(r->config->n_shards, sizeof *r->versions);
-    r->behind = calloc(r->config->n_shards, sizeof *r->behind);
-    if (!r->tasks || !r->wake_ms || !r->free_tasks || !r->versions || !r->behind)
-        return error_set(err, ERR_NOMEM, "router");
-    for (uint32_t i = 0; i < TASKS_MAX; i++) {
-        r->wake_ms[i] = INT64_MAX;
-        r->tasks[i].number = i;
-        r->free_tasks[i] = TASKS_MAX - 1 - i;
+    char *subject = NULL;
+    enum error_code rc = request_check(q, err);
+    if (rc == ERR_OK)
+        rc = gate_check(&r->turn, &c->from, q, &subject, err);
+    if (rc != ERR_OK)
+        return rc;
+    struct task *t = take_task(r, q);
+    if (!t) {
+        free(subject);
+        return error_set(err, ERR_BUSY, "too much in flight at this router");
     }
+    t->client = c;
+    t->item = item;
+    t->type = q->type;
+    t->subject = subject;
+    t->kind->start(t->owner, t, q);
     return ERR_OK;
 }
 
-static enum error_code open_parts(struct router *r, const char *listen, struct error *err)
+static enum error_code start_requests(struct router *r, const struct router_client *from,
+                                      const struct envelope *e, struct error *err)
 {
-    r->cache = idcache_new((size_t)r->config->router_cache_mb << 20);
-    if (!r->cache)
-        return error_set(err, ERR_NOMEM, "router");
-    enum error_code rc = open_tasks(r, err);
-    if (rc == ERR_OK)
-        rc = net_open(&r->net, err);
-    if (rc == ERR_OK) {
-        char name[16];
-        (void)snprintf(name, sizeof name, "router-%u", r->id);
-        rc = net_secure_process(r->net, r->config, name, r->log, err);
+    struct request *requests = NULL;
+    size_t n = 0;
+    enum error_code rc = request_decode(e->body, e->items, &r->arena, &requests, &n, err);
+    if (rc != ERR_OK || n == 0)
+        return rc;
+    assert(n == e->items && n <= BATCH_ITEMS_MAX);
+    struct client_message *c = answers_expect(from, e);
+    if (!c)
+        return error_set(err, ERR_NOMEM, "request");
+    for (uint32_t i = 0; i < n; i++) {
+        rc = start_request(r, c, i, &requests[i], err);
+        if (rc == ERR_OK)
+            continue;
+        struct response resp = {.item = i, .code = rc, .text = bytes_of_str(err->msg)};
+        answers_add(&r->answers, c, requests[i].type, &resp);
     }
-    if (rc == ERR_OK)
-        rc = server_open(r->net, listen, CLIENT_MESSAGE_MAX, &r->server, err);
-    if (rc == ERR_OK)
-        rc = nodes_open(r, err);
-    if (rc == ERR_OK)
-        rc = shards_open(r, err);
-    if (rc == ERR_OK)
-        rc = open_http(r, err);
+    sagas_start_prepared(&r->sagas);
+    return ERR_OK;
+}
+
+static enum error_code take_message(struct router *r, const struct router_client *from,
+                                    const struct envelope *e, struct error *err)
+{
+    const struct router_options *o = &r->turn.o;
+    if (e->type == MESSAGE_CANCEL) {
+        tasks_cancel(&r->tasks, from->connection, e);
+        return ERR_OK;
+    }
+    if (e->type != MESSAGE_CLIENT_REQUEST)
+        return error_set(err, ERR_MALFORMED, "a router does not take this type of message");
+    enum error_code rc =
+        o->ports->take_quota(o->ctx, from, e->items, e->body.len, r->turn.now, err);
+    if (rc != ERR_OK)
+        return rc;
+    rc = start_requests(r, from, e, err);
+    if (rc != ERR_OK)
+        o->ports->return_quota(o->ctx, from, e->items);
     return rc;
 }
 
-enum error_code router_open(const struct cluster_config *config, uint16_t id, struct log *log,
+void router_on_client(struct router *r, const struct router_client *from, struct bytes message)
+{
+    struct envelope e = {0};
+    struct error err;
+    assert(r->maps.has_map);
+    enum error_code rc = envelope_decode(message, &e, &err);
+    if (rc == ERR_OK)
+        rc = take_message(r, from, &e, &err);
+    if (rc != ERR_OK)
+        answers_refuse(&r->answers, from, e.request_id, rc, err.msg);
+    arena_reset(&r->arena);
+}
+
+void router_on_dropped(struct router *r, uint64_t n)
+{
+    metric_bump(&r->turn.figures.refused, n);
+}
+
+/* The first sweep brings the cluster's time and schema, a moment after the map. */
+static msec_t ready_ms(const struct router *r)
+{
+    if (!r->maps.has_map)
+        return AGENDA_NEVER;
+    return r->turn.has_time && schemas_number(&r->schemas) ? 0 : r->maps.since_ms + PATIENCE_MS;
+}
+
+bool router_is_listening(const struct router *r)
+{
+    return ready_ms(r) <= r->turn.now && r->tasks.n_used < r->turn.o.limits.tasks / 2;
+}
+
+/* --- messages of nodes --- */
+
+static void on_replies(void *ctx, shard_id shard, const struct ref *refs,
+                       const struct reply *replies, size_t n)
+{
+    struct router *r = ctx;
+    for (size_t i = 0; i < n; i++) {
+        sagas_prefetch(&r->sagas, refs, n, i);
+        struct task *t = tasks_find(&r->tasks, refs[i]);
+        if (t)
+            t->kind->reply(t->owner, t, shard, refs[i].call, &replies[i]);
+    }
+}
+
+static void on_old_map(void *ctx)
+{
+    struct router *r = ctx;
+    maps_refresh(&r->maps);
+}
+
+void router_on_node(struct router *r, node_id from, struct bytes message)
+{
+    struct linked_node *node = nodes_find(&r->nodes, from);
+    struct envelope e;
+    if (!node || envelope_decode(message, &e, NULL) != ERR_OK) {
+        metric_bump(&r->turn.figures.refused, 1);
+        return;
+    }
+    node->silent_ms = 0;
+    if (e.type == MESSAGE_MAP_REPLY)
+        maps_take(&r->maps, from, e.body);
+    else if (surveys_is_answer(&e))
+        surveys_on_answer(&r->surveys, from, &e);
+    else
+        shards_on_answer(r->shards, from, &e, &r->arena);
+    if (e.epoch > r->maps.map.epoch)
+        maps_refresh(&r->maps);
+    arena_reset(&r->arena);
+}
+
+void router_on_link_up(struct router *r, node_id node)
+{
+    struct linked_node *n = nodes_find(&r->nodes, node);
+    if (n)
+        n->is_up = true;
+    maps_subscribe(&r->maps, node);
+}
+
+void router_on_link_ended(struct router *r, node_id node)
+{
+    struct linked_node *n = nodes_find(&r->nodes, node);
+    if (n)
+        n->is_up = false;
+    shards_on_link_ended(r->shards, node);
+}
+
+/* --- turns --- */
+
+void router_begin_turn(struct router *r, struct router_time now)
+{
+    turn_begin(&r->turn, now);
+}
+
+static void publish_figures(struct router *r)
+{
+    struct router_figures *f = &r->turn.figures;
+    uint64_t refused = metric_read(&f->refused);
+    metric_set(&f->is_serving, r->maps.has_map);
+    metric_set(&f->in_flight, r->tasks.n_used);
+    metric_set(&f->map_epoch, r->maps.map.epoch);
+    metric_set(&f->turned_ms, (uint64_t)r->turn.now);
+    if (refused <= 2 * r->refused_logged)
+        return;
+    log_event(r->turn.o.log, LOG_LEVEL_WARN, "refused_messages", "total=%llu",
+              (unsigned long long)refused);
+    r->refused_logged = refused;
+}
+
+static msec_t wake_ms(const struct router *r)
+{
+    msec_t at = agenda_earlier(tasks_wake_ms(&r->tasks), shards_wake_ms(r->shards));
+    at = agenda_earlier(at, agenda_earlier(maps_wake_ms(&r->maps), sweeps_wake_ms(&r->sweeps)));
+    if (ready_ms(r) > r->turn.now)
+        at = agenda_earlier(at, ready_ms(r));
+    return at > r->turn.now ? at : r->turn.now + 1;
+}
+
+msec_t router_end_turn(struct router *r)
+{
+    maps_tick(&r->maps);
+    tasks_tick(&r->tasks);
+    sweeps_tick(&r->sweeps);
+    shards_flush(r->shards);
+    answers_flush(&r->answers);
+    publish_figures(r);
+    return wake_ms(r);
+}
+
+const struct router_figures *router_figures(const struct router *r)
+{
+    return &r->turn.figures;
+}
+
+/* --- life --- */
+
+struct router_limits router_limits_of(const struct cluster_config *config)
+{
+    uint32_t share = (config->n_shards + QUIET_ROUNDS - 1) / QUIET_ROUNDS;
+    return (struct router_limits){.tasks = 8192,
+                                  .batches = 16384,
+                                  .first_sets = 4096,
+                                  .cache_bytes = (size_t)config->router_cache_mb << 20,
+                                  .sweep_ms = 1000,
+                                  .sweep_quiet = share > QUIET_SHARDS ? share : QUIET_SHARDS,
+                                  .sweep_rows = 64,
+                                  .sweep_age_ms = 1000};
+}
+
+static void wire_kinds(struct router *r)
+{
+    r->gathers = (struct gathers){.turn = &r->turn,
+                                  .tasks = &r->tasks,
+                                  .shards = r->shards,
+                                  .maps = &r->maps,
+                                  .schemas = &r->schemas};
+    r->follows = (struct follows){
+        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .maps = &r->maps};
+    r->errands = (struct errands){
+        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .maps = &r->maps};
+    r->surveys = (struct surveys){.turn = &r->turn,
+                                  .tasks = &r->tasks,
+                                  .nodes = &r->nodes,
+                                  .maps = &r->maps,
+                                  .schemas = &r->schemas,
+                                  .ignored = &r->ignored,
+                                  .opened_ms = r->turn.now};
+    r->sagas = (struct sagas){.turn = &r->turn,
+                              .tasks = &r->tasks,
+                              .shards = r->shards,
+                              .maps = &r->maps,
+                              .schemas = &r->schemas,
+                              .carrier = &r->carrier,
+                              .ignored = &r->ignored};
+}
+
+static bool init_modules(struct router *r)
+{
+    arena_init(&r->arena, ARENA_MAX);
+    r->shards = shards_open(&r->turn, &r->nodes, (struct shards_hooks){on_replies, on_old_map, r});
+    r->maps.turn = &r->turn;
+    r->maps.nodes = &r->nodes;
+    r->maps.shards = r->shards;
+    r->schemas.turn = &r->turn;
+    r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->maps.map.epoch};
+    wire_kinds(r);
+    return r->shards && tasks_init(&r->tasks, &r->turn, &r->answers) &&
+           carrier_init(&r->carrier, &r->gathers) && sagas_init(&r->sagas) &&
+           sweeps_init(&r->sweeps, &r->sagas);
+}
+
+enum error_code router_open(const struct router_options *o, struct router_time now,
                             struct router **out, struct error *err)
 {
-    const char *listen = listen_of(config, id);
-    if (!listen)
-        return error_set(err, ERR_USAGE, "%s names no router %u", config->path, id);
     struct router *r = calloc(1, sizeof *r);
     if (!r)
         return error_set(err, ERR_NOMEM, "router");
-    r->config = config;
-    r->id = id;
-    r->log = log;
-    r->seed = (uint64_t)clock_wall_ms() * 65536 + id;
-    r->serving_since = clock_mono_ms();
-    arena_init(&r->arena, ARENA_MAX);
-    arena_init(&r->scratch, ARENA_MAX);
-    enum error_code rc = open_parts(r, listen, err);
+    r->turn.o = *o;
+    turn_begin(&r->turn, now);
+    enum error_code rc = init_modules(r) ? nodes_init(&r->nodes, &r->turn, err)
+                                         : error_set(err, ERR_NOMEM, "router");
     if (rc != ERR_OK) {
         router_close(r);
         return rc;
@@ -96,120 +328,21 @@ enum error_code router_open(const struct cluster_config *config, uint16_t id, st
     return ERR_OK;
 }
 
-/* Reads nothing while the table of requests is nearly full: the clients' queues fill instead. */
-static void take_requests(struct router *r)
-{
-    struct peer peer;
-    struct frame f = {0};
-    for (int i = 0; i < TURN_MESSAGES && r->n_tasks < TASKS_MAX / 2; i++) {
-        if (!server_recv(r->server, &peer, &f))
-            break;
-        struct envelope e;
-        struct error err;
-        enum error_code rc = envelope_decode(frame_bytes(&f), &e, &err);
-        if (rc == ERR_OK)
-            tasks_take_message(r, &peer, &e);
-        else
-            tasks_refuse(r, &peer, e.request_id, rc, err.msg);
-        frame_close(&f);
-        arena_reset(&r->arena);
-    }
-}
-
-static void take_replies(struct router *r)
-{
-    for (size_t n = 0; n < r->n_nodes; n++) {
-        struct frame f = {0};
-        struct node *from = &r->nodes[n];
-        for (int i = 0; i < TURN_MESSAGES && r->waits[n].ready && link_recv(from->link, &f); i++) {
-            shards_take_frame(r, from, &f);
-            frame_close(&f);
-            arena_reset(&r->arena);
-        }
-    }
-}
-
-static void log_refused(struct router *r, uint64_t *logged)
-{
-    uint64_t n = r->refused_frames + server_dropped(r->server);
-    if (n < 2 * *logged + 1)
-        return;
-    log_event(r->log, LOG_LEVEL_WARN, "refused_messages", "total=%llu", (unsigned long long)n);
-    *logged = n;
-}
-
-/* The first sweep brings the cluster's time and schema along, a moment after the map. */
-static bool may_serve(const struct router *r)
-{
-    bool is_told = r->has_time && router_schema_number(r) != 0;
-    return r->has_map && (is_told || r->now - r->had_map_ms >= TIME_PATIENCE_MS);
-}
-
-/* While nothing is in flight, only sweeps and the map are on time. */
-static long wait_ms(const struct router *r)
-{
-    if (r->n_tasks > 0 || !r->has_map)
-        return TICK_MS;
-    long sweep_ms = SWEEP_MS / r->map.n_shards;
-    return sweep_ms < TICK_MS ? TICK_MS : sweep_ms > IDLE_MS ? IDLE_MS : sweep_ms;
-}
-
-/* For the HTTP port's thread, which must not look at what changes. */
-static void note_turn(struct router *r)
-{
-    struct router_figures *f = &r->figures;
-    metric_set(&f->is_serving, r->has_map);
-    metric_set(&f->in_flight, r->n_tasks);
-    metric_set(&f->map_epoch, r->map.epoch);
-    metric_set(&f->refused, r->refused_frames + server_dropped(r->server));
-    metric_set(&f->turned_ms, (uint64_t)r->now);
-}
-
-void router_run(struct router *r)
-{
-    uint64_t logged = 0;
-    while (!atomic_load_explicit(&r->stop, memory_order_relaxed)) {
-        r->now_us = clock_mono_us();
-        r->now = r->now_us / 1000;
-        r->time_ms = r->has_time ? r->now + r->time_ahead : clock_wall_ms();
-        note_turn(r);
-        if (!r->has_map || r->now - r->map_asked_ms >= MAP_CHECK_MS)
-            maps_refresh(r);
-        take_replies(r);
-        nodes_follow(r);
-        shards_fail_lost(r);
-        if (r->has_map) {
-            if (r->waits[r->n_nodes].ready && may_serve(r))
-                take_requests(r);
-            tasks_tick(r);
-            tasks_sweep(r);
-        }
-        shards_flush(r);
-        tasks_flush(r);
-        log_refused(r, &logged);
-        bool listening = may_serve(r) && r->n_tasks < TASKS_MAX / 2;
-        r->waits[r->n_nodes].ready = false;
-        (void)endpoint_wait(r->waits, listening ? r->n_nodes + 1 : r->n_nodes, wait_ms(r));
-    }
-}
-
-void router_stop(struct router *r)
-{
-    atomic_store_explicit(&r->stop, true, memory_order_relaxed);
-}
-
 void router_close(struct router *r)
 {
     if (!r)
         return;
-    http_stop(r->http);
-    tasks_close(r);
-    shards_close(r);
-    nodes_close(r);
-    server_close(r->server);
-    net_close(r->net);
-    idcache_free(r->cache);
+    tasks_close(&r->tasks);
+    answers_flush(&r->answers);
+    sweeps_close(&r->sweeps);
+    sagas_close(&r->sagas);
+    carrier_close(&r->carrier);
+    follows_close(&r->follows);
+    gathers_close(&r->gathers);
+    schemas_close(&r->schemas);
+    maps_close(&r->maps);
+    shards_close(r->shards);
+    nodes_close(&r->nodes);
     arena_close(&r->arena);
-    arena_close(&r->scratch);
     free(r);
 }

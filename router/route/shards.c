@@ -1,161 +1,402 @@
-#include "parts.h"
+#include "shards.h"
 
-#include <limits.h>
+#include "agenda.h"
+#include "known.h"
+
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
-static void must(const void *p)
+/* A lane of a shard. */
+struct outgoing {
+    struct buf buf;   /* the batch that is being filled */
+    struct ref *refs; /* its askers */
+    size_t n, cap;
+    size_t usual_bytes;       /* of the last batch: the next buffer begins with as much */
+    size_t batches, commands; /* sent and not answered */
+    msec_t sent_ms;           /* of the last batch */
+    /* Bytes of all batches that were sent, and of those up to the newest that was answered: a shard
+     * answers in order, so that batches before it without an answer are lost. */
+    uint64_t sent_bytes, answered_bytes;
+    msec_t heard_ms; /* the last answer, or since when one is waited for */
+    msec_t waits_ms; /* since when the oldest batch waits for one; 0: none does */
+};
+
+/* A batch without an answer. */
+struct sent {
+    uint64_t request_id; /* 0: none */
+    shard_id shard;
+    node_id node; /* that was asked */
+    enum lane lane;
+    uint64_t sent_bytes; /* of the lane, with this batch */
+    struct ref *refs;    /* owned */
+    size_t n;
+    struct sent_list *list; /* its shard's, or that of the lost ones */
+    TAILQ_ENTRY(sent) entry;
+};
+TAILQ_HEAD(sent_list, sent);
+
+struct place {
+    uint8_t at;            /* the presumed leader among the map's holders of the shard */
+    uint8_t any;           /* the holder that got the last stale read */
+    msec_t moved_ms;       /* when `at` changed */
+    msec_t question_until; /* see shards_has_question */
+    struct sent_list sent;
+    struct outgoing lanes[LANES];
+};
+
+struct shards {
+    struct turn *turn;
+    struct nodes *nodes;
+    struct shards_hooks hooks;
+    const struct cluster_map *map;
+    shard_id n;
+    struct place *places;  /* by shard */
+    node_id *leaders;      /* by shard: the node at its place */
+    struct agenda agenda;  /* by shard * LANES + lane */
+    struct sent *sent;     /* a ring, by request id */
+    struct sent_list lost; /* they fail when the turn ends: askers may be within a step before */
+    uint64_t last_request;
+};
+
+static void *must(void *p)
 {
     if (!p)
         abort(); /* out of memory: a router keeps nothing that could be lost */
+    return p;
 }
 
-enum error_code shards_open(struct router *r, struct error *err)
+struct shards *shards_open(struct turn *turn, struct nodes *nodes, struct shards_hooks hooks)
 {
-    r->outgoing = calloc((size_t)r->config->n_shards * LANES, sizeof *r->outgoing);
-    r->sent = calloc(SENT_MAX, sizeof *r->sent);
-    r->places = calloc(r->config->n_shards, sizeof *r->places);
-    r->asked_nodes = calloc(r->config->n_shards, sizeof *r->asked_nodes);
-    if (!r->outgoing || !r->sent || !r->places || !r->asked_nodes)
-        return error_set(err, ERR_NOMEM, "router");
-    r->next_request = 1;
-    return ERR_OK;
-}
-
-void shards_close(struct router *r)
-{
-    for (size_t i = 0; r->outgoing && i < (size_t)r->config->n_shards * LANES; i++) {
-        buf_free(&r->outgoing[i].buf);
-        free(r->outgoing[i].refs);
+    struct shards *s = malloc(sizeof *s);
+    if (!s)
+        return NULL;
+    *s = (struct shards){
+        .turn = turn, .nodes = nodes, .hooks = hooks, .n = (shard_id)turn->o.config->n_shards};
+    s->places = calloc(s->n, sizeof *s->places);
+    s->leaders = calloc(s->n, sizeof *s->leaders);
+    s->sent = calloc(turn->o.limits.batches, sizeof *s->sent);
+    if (!s->places || !s->leaders || !s->sent || !agenda_init(&s->agenda, (size_t)s->n * LANES)) {
+        shards_close(s);
+        return NULL;
     }
-    free(r->outgoing);
-    for (size_t i = 0; r->sent && i < SENT_MAX; i++)
-        free(r->sent[i].refs);
-    free(r->sent);
-    free(r->places);
-    free(r->asked_nodes);
+    TAILQ_INIT(&s->lost);
+    for (shard_id i = 0; i < s->n; i++)
+        TAILQ_INIT(&s->places[i].sent);
+    return s;
 }
 
-/* --- who leads --- */
-
-/* What was sent to another replica holds nothing back at this one. */
-static void set_place(struct router *r, shard_id shard, uint8_t at)
+void shards_close(struct shards *s)
 {
-    for (int lane = 0; lane < LANES; lane++) {
-        struct outgoing *o = &r->outgoing[(size_t)shard * LANES + (size_t)lane];
-        o->answered_bytes = o->sent_bytes;
-        o->under_way = 0;
-        o->waits_ms = 0;
-    }
-    r->places[shard].at = at;
-    r->places[shard].moved_ms = r->now;
-    r->asked_nodes[shard] = r->map.shards[shard].holders[at].node;
-}
-
-/* The leader is looked for elsewhere only where it cannot be any more. */
-void shards_follow_map(struct router *r)
-{
-    for (shard_id s = 0; s < r->map.n_shards; s++) {
-        const struct map_shard *shard = &r->map.shards[s];
-        int at = known_holder(shard, r->asked_nodes[s]);
-        if (at >= 0)
-            r->places[s].at = (uint8_t)at;
-        else
-            set_place(r, s, known_first(shard));
-    }
-}
-
-/* One that there is no connection to is passed over, if there is any to another. */
-static uint8_t next_holder(struct router *r, shard_id shard)
-{
-    const struct map_shard *s = &r->map.shards[shard];
-    uint8_t at = r->places[shard].at;
-    for (unsigned i = 1; i < s->n_holders; i++) {
-        const struct node *n = nodes_find(r, s->holders[(at + i) % s->n_holders].node);
-        if (n && n->is_up)
-            return (uint8_t)((at + i) % s->n_holders);
-    }
-    return (uint8_t)((at + 1) % s->n_holders);
-}
-
-/* `node` does not lead the shard, or does not answer: goes on to `leader`, or where that is not
- * known to the next replica, also one that is to give the shard up: it may still lead. Answers of
- * those that were asked before do not count. */
-static void move_on(struct router *r, shard_id shard, node_id node, node_id leader)
-{
-    struct place *p = &r->places[shard];
-    const struct map_shard *s = &r->map.shards[shard];
-    int known = leader ? known_holder(s, leader) : -1;
-    if (leader && known < 0)
-        maps_refresh(r); /* it came after our map */
-    if (r->asked_nodes[shard] != node || leader == node ||
-        (known < 0 && r->now - p->moved_ms < MOVE_MS))
+    if (!s)
         return;
-    metric_bump(&r->figures.moves, 1);
-    set_place(r, shard, known >= 0 ? (uint8_t)known : next_holder(r, shard));
-}
-
-/* What was not taken or is not answered fails in the next turn: whoever sends is in the middle of
- * something. */
-static void note_lost(struct router *r, uint64_t request_id)
-{
-    if (r->n_lost < LOST_MAX)
-        r->lost[r->n_lost++] = request_id; /* the askers of others ask again by themselves */
-}
-
-/* The node does not answer for the shard: what it was asked is to be asked again where it is led
- * now, and not only when its askers get impatient. */
-static void leave(struct router *r, shard_id shard, node_id node)
-{
-    move_on(r, shard, node, 0);
-    if (r->asked_nodes[shard] == node)
-        return;
-    for (size_t i = 0; i < SENT_MAX; i++) {
-        if (r->sent[i].request_id && r->sent[i].shard == shard && r->sent[i].node == node)
-            note_lost(r, r->sent[i].request_id);
+    for (shard_id i = 0; s->places && i < s->n; i++) {
+        for (enum lane lane = 0; lane < LANES; lane++) {
+            buf_free(&s->places[i].lanes[lane].buf);
+            free(s->places[i].lanes[lane].refs);
+        }
     }
+    for (size_t i = 0; s->sent && i < s->turn->o.limits.batches; i++)
+        free(s->sent[i].refs);
+    agenda_close(&s->agenda);
+    free(s->sent);
+    free(s->places);
+    free(s->leaders);
+    free(s);
 }
+
+/* --- the timer of a lane --- */
 
 static bool is_stale(enum lane lane)
 {
     return lane == LANE_STALE_READ || lane == LANE_STALE_QUERY;
 }
 
-/* In turn, so that all share the load; the one that is asked for everything else where no other
- * has the shard for certain. */
-static node_id next_replica(struct router *r, shard_id shard)
+/* A healthy leader answers these at once; queries and watches may take long. */
+static bool is_prompt(enum lane lane)
 {
-    struct place *p = &r->places[shard];
-    const struct map_shard *s = &r->map.shards[shard];
-    node_id found = 0;
-    for (int i = 0; i < s->n_replicas; i++) {
-        p->any = (uint8_t)((p->any + 1) % s->n_replicas);
-        if (!known_may_say(s, p->any))
-            continue;
-        found = s->holders[p->any].node;
-        if (!nodes_is_away(r, found))
-            break;
-    }
-    return found ? found : r->asked_nodes[shard];
+    return lane == LANE_WRITE || lane == LANE_READ;
 }
 
-/* --- batches out --- */
-
-static void remember(struct router *r, uint64_t request_id, shard_id shard, node_id node,
-                     enum lane lane, const struct outgoing *o)
+/* While a lane is busy, new commands gather into the next batch: more load makes bigger batches.
+ * Queries go side by side, since a long one must not hold up others. */
+static msec_t send_due_ms(const struct outgoing *o, enum lane lane)
 {
-    struct sent *s = &r->sent[request_id & (SENT_MAX - 1)];
-    free(s->refs); /* of a batch so old that its askers have asked again */
-    struct ref *refs = malloc(o->n * sizeof *refs);
-    must(refs);
-    memcpy(refs, o->refs, o->n * sizeof *refs);
-    *s = (struct sent){.request_id = request_id,
+    size_t window = lane == LANE_WRITE ? 2 : 1;
+    if (o->n == 0)
+        return AGENDA_NEVER;
+    bool is_busy = is_prompt(lane) && o->batches >= window && o->commands >= WINDOW_COMMANDS;
+    return is_busy ? o->sent_ms + WINDOW_MS : 0;
+}
+
+/* A dead leader ends its connection; a stopped or cut-off one is only silent. */
+static msec_t leave_due_ms(const struct outgoing *o, enum lane lane)
+{
+    return is_prompt(lane) && o->waits_ms ? o->waits_ms + SILENT_MS : AGENDA_NEVER;
+}
+
+/* After each change of the lane. */
+static void set_timer(struct shards *s, shard_id shard, enum lane lane)
+{
+    const struct outgoing *o = &s->places[shard].lanes[lane];
+    agenda_set(&s->agenda, (size_t)shard * LANES + lane,
+               agenda_earlier(send_due_ms(o, lane), leave_due_ms(o, lane)));
+}
+
+msec_t shards_wake_ms(const struct shards *s)
+{
+    return agenda_next_ms(&s->agenda);
+}
+
+/* --- batches without an answer --- */
+
+static void enlist(struct sent *b, struct sent_list *list)
+{
+    b->list = list;
+    TAILQ_INSERT_TAIL(list, b, entry);
+}
+
+static void unlist(struct sent *b)
+{
+    TAILQ_REMOVE(b->list, b, entry);
+}
+
+static void lose(struct shards *s, struct sent *b)
+{
+    unlist(b);
+    enlist(b, &s->lost);
+}
+
+/* False: the node owed nothing for this shard. */
+static bool lose_all(struct shards *s, shard_id shard, node_id node)
+{
+    bool has_any = false;
+    for (struct sent *b = TAILQ_FIRST(&s->places[shard].sent), *next; b; b = next) {
+        next = TAILQ_NEXT(b, entry);
+        if (b->node == node) {
+            lose(s, b);
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
+static struct sent *sent_of(const struct shards *s, uint64_t request_id)
+{
+    return &s->sent[request_id % s->turn->o.limits.batches];
+}
+
+/* Takes the place of the oldest batch, whose askers ask again by themselves. */
+static struct sent *remember(struct shards *s, shard_id shard, enum lane lane, node_id node)
+{
+    const struct outgoing *o = &s->places[shard].lanes[lane];
+    struct sent *b = sent_of(s, ++s->last_request);
+    if (b->request_id)
+        unlist(b);
+    free(b->refs);
+    *b = (struct sent){.request_id = s->last_request,
                        .shard = shard,
                        .node = node,
                        .lane = lane,
                        .sent_bytes = o->sent_bytes,
-                       .refs = refs,
+                       .refs = must(malloc(o->n * sizeof *o->refs)),
                        .n = o->n};
+    memcpy(b->refs, o->refs, o->n * sizeof *o->refs);
+    enlist(b, &s->places[shard].sent);
+    return b;
+}
+
+/* The batch has its answer. The caller frees the refs of the returned copy. */
+static struct sent settle(struct shards *s, struct sent *b)
+{
+    struct outgoing *o = &s->places[b->shard].lanes[b->lane];
+    if (b->node == s->leaders[b->shard]) { /* else the lane has forgotten it, see set_place */
+        o->batches -= o->batches > 0;
+        o->commands -= b->n < o->commands ? b->n : o->commands;
+        if (o->answered_bytes < b->sent_bytes)
+            o->answered_bytes = b->sent_bytes;
+        o->heard_ms = s->turn->now;
+        o->waits_ms = o->batches > 0 ? s->turn->now : 0;
+        set_timer(s, b->shard, b->lane);
+    }
+    unlist(b);
+    struct sent settled = *b;
+    *b = (struct sent){0};
+    return settled;
+}
+
+static void fail(struct shards *s, struct sent *b, const struct reply *reply)
+{
+    struct sent batch = settle(s, b);
+    for (size_t i = 0; i < batch.n; i++)
+        s->hooks.on_replies(s->hooks.ctx, batch.shard, &batch.refs[i], reply, 1);
+    free(batch.refs);
+}
+
+/* --- the choice of the replica --- */
+
+/* Batches to the former replica hold nothing back at the new one. */
+static void set_place(struct shards *s, shard_id shard, uint8_t at)
+{
+    struct place *p = &s->places[shard];
+    for (enum lane lane = 0; lane < LANES; lane++) {
+        struct outgoing *o = &p->lanes[lane];
+        o->answered_bytes = o->sent_bytes;
+        o->batches = o->commands = 0;
+        o->waits_ms = 0;
+        set_timer(s, shard, lane);
+    }
+    p->at = at;
+    p->moved_ms = s->turn->now;
+    s->leaders[shard] = s->map->shards[shard].holders[at].node;
+}
+
+/* The presumed leader stays unless it no longer holds the shard. */
+void shards_follow_map(struct shards *s, const struct cluster_map *map)
+{
+    s->map = map;
+    for (shard_id i = 0; i < s->n; i++) {
+        int at = known_holder(&map->shards[i], s->leaders[i]);
+        if (at >= 0)
+            s->places[i].at = (uint8_t)at;
+        else
+            set_place(s, i, known_first(&map->shards[i]));
+    }
+}
+
+/* Prefers holders with a connection. */
+static uint8_t next_holder(const struct shards *s, shard_id shard)
+{
+    const struct map_shard *m = &s->map->shards[shard];
+    uint8_t at = s->places[shard].at;
+    for (unsigned i = 1; i < m->n_holders; i++) {
+        const struct linked_node *n =
+            nodes_find(s->nodes, m->holders[(at + i) % m->n_holders].node);
+        if (n && n->is_up)
+            return (uint8_t)((at + i) % m->n_holders);
+    }
+    return (uint8_t)((at + 1) % m->n_holders);
+}
+
+/* `node` does not lead the shard, or does not answer. Goes on to `leader`, or else to the next
+ * holder, also one that is to give the shard up: it may still lead. Ignores nodes that were left.
+ */
+static void move_on(struct shards *s, shard_id shard, node_id node, node_id leader)
+{
+    int known = leader ? known_holder(&s->map->shards[shard], leader) : -1;
+    if (leader && known < 0)
+        s->hooks.on_old_map(s->hooks.ctx);
+    if (s->leaders[shard] != node || leader == node ||
+        (known < 0 && s->turn->now - s->places[shard].moved_ms < MOVE_MS))
+        return;
+    metric_bump(&s->turn->figures.moves, 1);
+    set_place(s, shard, known >= 0 ? (uint8_t)known : next_holder(s, shard));
+}
+
+/* Fails the leader's batches, so that their askers need not wait for their own timers. */
+static void leave(struct shards *s, shard_id shard)
+{
+    node_id node = s->leaders[shard];
+    move_on(s, shard, node, 0);
+    if (s->leaders[shard] != node)
+        (void)lose_all(s, shard, node);
+}
+
+static bool has_other_holder(const struct shards *s, shard_id shard)
+{
+    return s->map->shards[shard].n_holders > 1;
+}
+
+void shards_on_link_ended(struct shards *s, node_id node)
+{
+    for (shard_id i = 0; s->map && i < s->n; i++) {
+        if (has_other_holder(s, i) && lose_all(s, i, node))
+            move_on(s, i, node, 0);
+    }
+}
+
+/* Settled replicas take turns; without any, the leader is asked. */
+static node_id next_replica(struct shards *s, shard_id shard)
+{
+    struct place *p = &s->places[shard];
+    const struct map_shard *m = &s->map->shards[shard];
+    node_id found = 0;
+    for (int i = 0; i < m->n_replicas; i++) {
+        p->any = (uint8_t)((p->any + 1) % m->n_replicas);
+        if (!known_may_say(m, p->any))
+            continue;
+        found = m->holders[p->any].node;
+        if (!nodes_is_away(s->nodes, found))
+            break;
+    }
+    return found ? found : s->leaders[shard];
+}
+
+const node_id *shards_leaders(const struct shards *s)
+{
+    return s->leaders;
+}
+
+bool shards_has_question(const struct shards *s, shard_id shard)
+{
+    return s->turn->now < s->places[shard].question_until;
+}
+
+/* --- batches out --- */
+
+static void count_batch(struct outgoing *o, msec_t now)
+{
+    if (now - o->sent_ms >= WINDOW_MS)
+        o->batches = o->commands = 0;
+    if (o->sent_bytes == o->answered_bytes)
+        o->heard_ms = now;
+    o->sent_bytes += o->buf.len;
+    o->usual_bytes = o->buf.len;
+    o->batches++;
+    o->commands += o->n;
+    o->sent_ms = now;
+}
+
+static void await_answer(struct shards *s, const struct sent *b)
+{
+    struct place *p = &s->places[b->shard];
+    struct linked_node *to = nodes_find(s->nodes, b->node);
+    msec_t now = s->turn->now;
+    if (p->lanes[b->lane].waits_ms == 0)
+        p->lanes[b->lane].waits_ms = now;
+    if (b->lane == LANE_QUERY || b->lane == LANE_WATCH)
+        p->question_until = now + QUESTION_MS;
+    if (to && b->lane != LANE_WATCH && to->silent_ms == 0)
+        to->silent_ms = now;
+}
+
+static void send_batch(struct shards *s, shard_id shard, enum lane lane)
+{
+    static const enum message_type TYPES[LANES] = {MESSAGE_SHARD_WRITE, MESSAGE_SHARD_READ,
+                                                   MESSAGE_SHARD_QUERY, MESSAGE_SHARD_WATCH,
+                                                   MESSAGE_SHARD_READ,  MESSAGE_SHARD_QUERY};
+    struct outgoing *o = &s->places[shard].lanes[lane];
+    node_id node = is_stale(lane) ? next_replica(s, shard) : s->leaders[shard];
+    count_batch(o, s->turn->now);
+    struct sent *b = remember(s, shard, lane, node);
+    struct envelope e = {.type = TYPES[lane],
+                         .shard = shard,
+                         .flags = is_stale(lane) ? ENVELOPE_STALE_OK : 0,
+                         .epoch = s->map->epoch,
+                         .request_id = b->request_id,
+                         .items = (uint32_t)o->n};
+    envelope_finish(&o->buf, 0, &e);
+    o->n = 0;
+    metric_bump(&s->turn->figures.batches[lane], 1);
+    if (nodes_send(s->nodes, node, &o->buf)) {
+        await_answer(s, b);
+    } else {
+        metric_bump(&s->turn->figures.batches_lost, 1);
+        lose(s, b);
+        if (!is_stale(lane))
+            leave(s, shard);
+    }
+    buf_free(&o->buf);
 }
 
 static bool is_full(const struct outgoing *o, enum lane lane)
@@ -164,290 +405,134 @@ static bool is_full(const struct outgoing *o, enum lane lane)
     return o->buf.len >= BATCH_BYTES || o->n >= (reads ? READ_ITEMS : BATCH_ITEMS);
 }
 
-/* While batches to a shard are under way, what comes up meanwhile gathers into the next one: the
- * more there is to do, the bigger the batches, and an idle shard is asked at once. Queries go side
- * by side: a long one must not hold up others. */
-static bool is_held_back(const struct router *r, enum lane lane, struct outgoing *o)
+/* The shard is slower than its askers. Without this bound it would be busy with the outdated copies
+ * that they send. */
+static bool is_clogged(struct outgoing *o, msec_t now)
 {
-    static const unsigned WINDOWS[LANES] = {2, 1, UINT_MAX, UINT_MAX, UINT_MAX, UINT_MAX};
-    if (r->now - o->sent_ms >= WINDOW_MS)
-        o->under_way = 0;
-    return o->under_way >= WINDOWS[lane] && !is_full(o, lane);
-}
-
-static void flush(struct router *r, shard_id shard, enum lane lane)
-{
-    static const enum message_type TYPES[LANES] = {MESSAGE_SHARD_WRITE, MESSAGE_SHARD_READ,
-                                                   MESSAGE_SHARD_QUERY, MESSAGE_SHARD_WATCH,
-                                                   MESSAGE_SHARD_READ,  MESSAGE_SHARD_QUERY};
-    struct outgoing *o = &r->outgoing[(size_t)shard * LANES + lane];
-    if (o->n == 0 || is_held_back(r, lane, o))
-        return;
-    uint64_t id = r->next_request++;
-    struct envelope e = {.type = TYPES[lane],
-                         .shard = shard,
-                         .flags = is_stale(lane) ? ENVELOPE_STALE_OK : 0,
-                         .epoch = r->map.epoch,
-                         .request_id = id,
-                         .items = (uint32_t)o->n};
-    node_id node = is_stale(lane) ? next_replica(r, shard) : r->asked_nodes[shard];
-    envelope_finish(&o->buf, 0, &e);
-    if (o->sent_bytes == o->answered_bytes)
-        o->heard_ms = r->now;
-    o->sent_bytes += o->buf.len;
-    remember(r, id, shard, node, lane, o);
-    o->n = 0;
-    o->under_way++;
-    o->sent_ms = r->now;
-    metric_bump(&r->figures.batches[lane], 1);
-    o->usual_bytes = o->buf.len;
-    struct frame f = {0};
-    struct node *to = nodes_find(r, node);
-    bool has_left = frame_of_buf(&f, &o->buf) == ERR_OK && to && link_send(to->link, &f);
-    if (!has_left) { /* as if the node had said so */
-        metric_bump(&r->figures.batches_lost, 1);
-        note_lost(r, id);
-        if (!is_stale(lane))
-            leave(r, shard, node);
-    } else if (o->waits_ms == 0) {
-        o->waits_ms = r->now;
-    }
-    if (has_left && lane != LANE_WATCH && to->silent_ms == 0)
-        to->silent_ms = r->now;
-    buf_free(&o->buf);
-    frame_close(&f);
-}
-
-/* A shard that is slower than its askers: all would ask again and again, and it would be busy with
- * outdated copies. What is not sent now, its asker sends again when it gets due. */
-static bool is_clogged(const struct router *r, struct outgoing *o)
-{
-    if (r->now - o->heard_ms >= STALL_MS) {
+    if (now - o->heard_ms >= STALL_MS) {
         o->answered_bytes = o->sent_bytes;
-        o->heard_ms = r->now;
+        o->heard_ms = now;
     }
     return o->sent_bytes - o->answered_bytes + o->buf.len >= UNANSWERED_BYTES;
 }
 
-void shards_send(struct router *r, shard_id shard, enum lane lane, const struct command *c,
+void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
                  struct ref ref)
 {
-    struct outgoing *o = &r->outgoing[(size_t)shard * LANES + lane];
-    if (is_clogged(r, o)) {
-        metric_bump(&r->figures.held_back, 1);
+    struct outgoing *o = &s->places[shard].lanes[lane];
+    if (is_clogged(o, s->turn->now)) {
+        metric_bump(&s->turn->figures.held_back, 1);
         return;
     }
-    metric_bump(&r->figures.sends, 1);
+    metric_bump(&s->turn->figures.sends, 1);
     if (o->n == 0) {
         (void)buf_reserve(&o->buf, o->usual_bytes);
         (void)envelope_begin(&o->buf);
     }
     if (o->n == o->cap) {
-        o->cap = o->cap ? o->cap * 2 : 64;
-        o->refs = realloc(o->refs, o->cap * sizeof *o->refs);
-        must(o->refs);
+        o->cap = o->cap ? o->cap * 2 : 16;
+        o->refs = must(realloc(o->refs, o->cap * sizeof *o->refs));
     }
     command_encode(c, &o->buf);
     o->refs[o->n++] = ref;
-    if (is_full(o, lane)) /* a node cuts off who sends more than MESSAGE_SIZE_MAX */
-        flush(r, shard, lane);
+    if (is_full(o, lane)) /* a node cuts off senders of more than MESSAGE_SIZE_MAX */
+        send_batch(s, shard, lane);
+    if (o->n <= 1)
+        set_timer(s, shard, lane);
 }
 
-/* A leader that has died ends its connection; one that is stopped or cut off does not, and is left
- * when it has been silent for long. Questions and watches may take long; sweeps write and read each
- * shard about once a second. */
-static void leave_if_silent(struct router *r, shard_id shard, struct outgoing *o)
+static void serve_lane(struct shards *s, shard_id shard, enum lane lane)
 {
-    if (o->waits_ms == 0 || r->map.shards[shard].n_holders == 1)
-        return;
-    const struct node *asked = nodes_find(r, r->asked_nodes[shard]);
-    if (r->now - o->waits_ms < SILENT_MS && (!asked || asked->is_up))
-        return;
-    o->waits_ms = r->now;
-    leave(r, shard, r->asked_nodes[shard]);
-}
-
-/* What the node has not answered it has lost. */
-static void leave_node(struct router *r, node_id node)
-{
-    for (size_t i = 0; i < SENT_MAX; i++) {
-        const struct sent *s = &r->sent[i];
-        if (!s->request_id || s->node != node || r->map.shards[s->shard].n_holders == 1)
-            continue;
-        if (r->asked_nodes[s->shard] == node)
-            leave(r, s->shard, node);
-        else
-            note_lost(r, s->request_id);
+    struct outgoing *o = &s->places[shard].lanes[lane];
+    if (leave_due_ms(o, lane) <= s->turn->now) {
+        o->waits_ms = 0;
+        if (has_other_holder(s, shard))
+            leave(s, shard);
     }
+    if (o->n > 0 && send_due_ms(o, lane) <= s->turn->now)
+        send_batch(s, shard, lane);
+    set_timer(s, shard, lane);
 }
 
-static void look_at_links(struct router *r)
+void shards_flush(struct shards *s)
 {
-    for (size_t i = 0; i < r->n_nodes; i++) {
-        struct node *n = &r->nodes[i];
-        unsigned endings = link_endings(n->link);
-        n->is_up = link_is_up(n->link);
-        if (endings == n->endings)
-            continue;
-        n->endings = endings;
-        leave_node(r, n->id);
-    }
+    static const struct reply AWAY = {.status = REPLY_ERROR, .error = ERR_UNAVAILABLE};
+    size_t due;
+    while (agenda_find_due(&s->agenda, s->turn->now, &due))
+        serve_lane(s, (shard_id)(due / LANES), (enum lane)(due % LANES));
+    while (!TAILQ_EMPTY(&s->lost))
+        fail(s, TAILQ_FIRST(&s->lost), &AWAY);
 }
 
-void shards_flush(struct router *r)
+static bool is_query_of(const struct sent *b, struct ref task)
 {
-    look_at_links(r);
-    for (shard_id s = 0; s < r->config->n_shards; s++) {
-        leave_if_silent(r, s, &r->outgoing[(size_t)s * LANES + LANE_WRITE]);
-        leave_if_silent(r, s, &r->outgoing[(size_t)s * LANES + LANE_READ]);
-        for (int lane = 0; lane < LANES; lane++)
-            flush(r, s, (enum lane)lane);
-    }
+    bool is_own = b->lane == LANE_QUERY || b->lane == LANE_STALE_QUERY;
+    for (size_t i = 0; i < b->n && is_own; i++)
+        is_own = b->refs[i].task == task.task && b->refs[i].generation == task.generation;
+    return is_own;
 }
 
-static bool is_of_task(const struct ref *ref, const struct task *t)
+void shards_cancel(struct shards *s, struct ref task)
 {
-    return ref->task == t->number && ref->generation == t->generation;
-}
-
-static void cancel_batch(struct router *r, const struct sent *s)
-{
-    const struct node *to = nodes_find(r, s->node);
-    struct envelope e = {.type = MESSAGE_CANCEL, .shard = s->shard, .request_id = s->request_id};
-    if (to)
-        (void)nodes_send(to, &e);
-}
-
-void shards_cancel(struct router *r, const struct task *t)
-{
-    for (size_t i = 0; i < SENT_MAX; i++) {
-        const struct sent *s = &r->sent[i];
-        bool mine = s->request_id != 0 && s->n > 0 &&
-                    (s->lane == LANE_QUERY || s->lane == LANE_STALE_QUERY);
-        for (size_t k = 0; k < s->n && mine; k++)
-            mine = is_of_task(&s->refs[k], t);
-        if (mine)
-            cancel_batch(r, s);
+    for (shard_id i = 0; i < s->n; i++) {
+        for (struct sent *b = TAILQ_FIRST(&s->places[i].sent); b; b = TAILQ_NEXT(b, entry)) {
+            struct envelope e = {.type = MESSAGE_CANCEL, .shard = i, .request_id = b->request_id};
+            if (is_query_of(b, task))
+                (void)nodes_send_empty(s->nodes, b->node, &e);
+        }
     }
 }
 
 /* --- replies in --- */
 
-static struct sent *find_sent(struct router *r, uint64_t request_id)
-{
-    struct sent *s = &r->sent[request_id & (SENT_MAX - 1)];
-    return request_id != 0 && s->request_id == request_id ? s : NULL;
-}
-
-/* The batch has its answer. The caller frees its refs; the place may be used again before that. */
-static struct sent settle(struct router *r, struct sent *s)
-{
-    struct outgoing *o = &r->outgoing[(size_t)s->shard * LANES + s->lane];
-    if (s->node == r->asked_nodes[s->shard]) { /* else the lane has forgotten it, see set_place */
-        if (o->under_way > 0)
-            o->under_way--;
-        if (o->answered_bytes < s->sent_bytes)
-            o->answered_bytes = s->sent_bytes;
-        o->heard_ms = r->now;
-        o->waits_ms = o->under_way > 0 ? r->now : 0;
-    }
-    struct sent settled = *s;
-    *s = (struct sent){0};
-    return settled;
-}
-
-static void reply_all(struct router *r, struct sent *s, const struct reply *reply)
-{
-    struct sent batch = settle(r, s);
-    for (size_t i = 0; i < batch.n; i++)
-        tasks_reply(r, &batch.refs[i], batch.shard, reply);
-    free(batch.refs);
-}
-
-void shards_fail_lost(struct router *r)
-{
-    static const struct reply away = {.status = REPLY_ERROR, .error = ERR_UNAVAILABLE};
-    uint64_t lost[LOST_MAX];
-    size_t n = r->n_lost;
-    memcpy(lost, r->lost, n * sizeof *lost);
-    r->n_lost = 0;
-    for (size_t i = 0; i < n; i++) {
-        struct sent *s = find_sent(r, lost[i]);
-        if (s)
-            reply_all(r, s, &away);
-    }
-}
-
-static void take_error(struct router *r, struct sent *s, const struct envelope *e)
+static void take_error(struct shards *s, struct sent *b, const struct envelope *e)
 {
     struct error err;
     enum error_code code = wire_error_decode(e->body, &err);
-    if (is_stale(s->lane))
-        ; /* the leader is asked next */
-    else if (code == ERR_NOT_LEADER)
-        move_on(r, s->shard, s->node, (node_id)e->items);
-    else if (code == ERR_SHUTDOWN || code == ERR_UNAVAILABLE || code == ERR_WRONG_SHARD ||
-             code == ERR_STALE_EPOCH)
-        move_on(r, s->shard, s->node, 0);
-    if (code == ERR_STALE_EPOCH || code == ERR_WRONG_SHARD) {
-        maps_refresh(r);
-        struct reply reply = {.status = REPLY_WRONG_SHARD};
-        reply_all(r, s, &reply);
-        return;
-    }
     struct reply reply = {.status = REPLY_ERROR, .error = code, .text = bytes_of_str(err.msg)};
-    reply_all(r, s, &reply);
+    bool is_map_old = code == ERR_STALE_EPOCH || code == ERR_WRONG_SHARD;
+    bool is_elsewhere =
+        is_map_old || code == ERR_NOT_LEADER || code == ERR_SHUTDOWN || code == ERR_UNAVAILABLE;
+    if (is_elsewhere && !is_stale(b->lane))
+        move_on(s, b->shard, b->node, code == ERR_NOT_LEADER ? (node_id)e->items : 0);
+    if (is_map_old) {
+        s->hooks.on_old_map(s->hooks.ctx);
+        reply = (struct reply){.status = REPLY_WRONG_SHARD};
+    }
+    fail(s, b, &reply);
 }
 
-static void take_replies(struct router *r, struct sent *s, const struct envelope *e)
+static void take_replies(struct shards *s, struct sent *b, const struct envelope *e,
+                         struct arena *arena)
 {
     struct reply *replies;
     size_t n;
     struct error err;
-    enum error_code rc = reply_decode(e->body, e->items, &r->arena, &replies, &n, &err);
-    if (rc == ERR_OK && n != s->n)
-        rc = error_set(&err, ERR_MALFORMED, "%zu replies to %zu commands", n, s->n);
+    enum error_code rc = reply_decode(e->body, e->items, arena, &replies, &n, &err);
+    if (rc == ERR_OK && n != b->n)
+        rc = error_set(&err, ERR_MALFORMED, "%zu replies to %zu commands", n, b->n);
     if (rc != ERR_OK) {
-        r->refused_frames++;
-        log_event(r->log, LOG_LEVEL_ERROR, "reply_refused", "shard=%u text=\"%s\"", s->shard,
-                  err.msg);
+        metric_bump(&s->turn->figures.refused, 1);
+        log_event(s->turn->o.log, LOG_LEVEL_ERROR, "reply_refused", "shard=%u text=\"%s\"",
+                  b->shard, err.msg);
         return;
     }
-    struct sent batch = settle(r, s);
-    tasks_expect_first(r, batch.refs, n);
-    for (size_t i = 0; i < n; i++) {
+    struct sent batch = settle(s, b);
+    for (size_t i = 0; i < n; i++)
         replies[i].age_ms = e->flags;
-        tasks_expect(r, batch.refs, n, i);
-        tasks_reply(r, &batch.refs[i], batch.shard, &replies[i]);
-    }
+    s->hooks.on_replies(s->hooks.ctx, batch.shard, batch.refs, replies, n);
     free(batch.refs);
 }
 
-void shards_take_frame(struct router *r, struct node *node, const struct frame *f)
+void shards_on_answer(struct shards *s, node_id from, const struct envelope *e, struct arena *arena)
 {
-    struct envelope e;
-    struct error err;
-    node->silent_ms = 0;
-    if (envelope_decode(frame_bytes(f), &e, &err) != ERR_OK) {
-        r->refused_frames++;
+    struct sent *b = sent_of(s, e->request_id);
+    if (e->request_id == 0 || b->request_id != e->request_id || b->node != from)
         return;
-    }
-    if (e.type == MESSAGE_MAP_REPLY) {
-        maps_take(r, node->id, e.body);
-        return;
-    }
-    maps_see_epoch(r, e.epoch);
-    if (surveys_is_answer(&e)) {
-        surveys_take(r, node->id, &e);
-        return;
-    }
-    struct sent *s = find_sent(r, e.request_id);
-    if (!s)
-        return; /* of an older sending: answered since */
-    if (e.type == MESSAGE_SHARD_REPLY && e.shard == s->shard)
-        take_replies(r, s, &e);
-    else if (e.type == MESSAGE_ERROR)
-        take_error(r, s, &e);
+    if (e->type == MESSAGE_SHARD_REPLY && e->shard == b->shard)
+        take_replies(s, b, e, arena);
+    else if (e->type == MESSAGE_ERROR)
+        take_error(s, b, e);
     else
-        r->refused_frames++;
+        metric_bump(&s->turn->figures.refused, 1);
 }

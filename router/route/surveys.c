@@ -1,7 +1,7 @@
-/* Performs surveys: STATUS goes to every node, by itself and not by shards. */
-#include "parts.h"
+#include "surveys.h"
 
 #include <base/hash.h>
+#include <gather/survey.h>
 #include <proto/status.h>
 
 /* Request ids of their own: the task, and which use of it. */
@@ -18,88 +18,99 @@ bool surveys_is_answer(const struct envelope *e)
     return (e->request_id & SURVEY_BIT) != 0;
 }
 
-static struct task *task_of(struct router *r, uint64_t request_id)
+static struct task *task_of(const struct surveys *s, uint64_t request_id)
 {
-    uint64_t number = request_id & ((UINT64_C(1) << GENERATION_AT) - 1);
-    struct task *t = number < TASKS_MAX ? &r->tasks[number] : NULL;
-    return t && t->used && t->survey && id_of(t) == request_id ? t : NULL;
+    struct ref ref = {.task = (uint32_t)(request_id % (1U << GENERATION_AT)),
+                      .generation = (uint32_t)(request_id >> GENERATION_AT)};
+    struct task *t = tasks_find(s->tasks, ref);
+    return t && t->kind == &SURVEYS_KIND ? t : NULL;
 }
 
-static void put_self(struct router *r, struct buf *out)
+static void put_self(const struct surveys *s, struct buf *out)
 {
-    struct buf map = {0};
-    bool has_schema = r->catalogue && r->catalogue->schema;
+    const struct catalogue *c = s->schemas->catalogue;
     struct status_ignored ignored[IGNORED_ROWS];
-    cluster_map_encode(&r->map, &map);
-    struct status_router self = {
-        .router = r->id,
-        .wall_ms = clock_wall_ms(),
-        .up_ms = r->now - r->serving_since,
-        .map_epoch = r->map.epoch,
-        .map_digest = hash64(buf_bytes(&map)),
-        .schema_digest = has_schema ? hash64(schema_version_text(r->catalogue->schema)) : 0,
-        .catalogue = r->catalogue ? r->catalogue->version : 0,
-        .refused = r->refused_frames + server_dropped(r->server),
-        .in_flight = r->n_tasks,
-        .ignored = ignored,
-        .n_ignored = ignored_list(&r->ignored, ignored),
-        .ignored_others = r->ignored.others};
+    struct status_router self = {.router = s->turn->o.id,
+                                 .wall_ms = s->turn->wall_ms,
+                                 .up_ms = s->turn->now - s->opened_ms,
+                                 .map_epoch = s->maps->map.epoch,
+                                 .map_digest = hash64(buf_bytes(&s->maps->encoded)),
+                                 .schema_digest =
+                                     c && c->schema ? hash64(schema_version_text(c->schema)) : 0,
+                                 .catalogue = schemas_version(s->schemas),
+                                 .refused = metric_read(&s->turn->figures.refused),
+                                 .in_flight = s->tasks->n_used,
+                                 .ignored = ignored,
+                                 .n_ignored = ignored_list(s->ignored, ignored),
+                                 .ignored_others = s->ignored->others};
     status_router_encode(&self, out);
-    buf_free(&map);
 }
 
-static void finish(struct router *r, struct task *t)
+static void finish(struct surveys *s, struct task *t)
 {
     struct buf self = {0};
-    struct response resp = {.map_epoch = r->map.epoch};
-    put_self(r, &self);
-    survey_answer(t->survey, &resp);
+    struct response resp = {.map_epoch = s->maps->map.epoch};
+    put_self(s, &self);
+    survey_answer(t->state, &resp);
     resp.router = buf_bytes(&self);
-    tasks_end(r, t, &resp);
+    tasks_end(s->tasks, t, &resp);
     buf_free(&self);
 }
 
-void surveys_tick(struct router *r, struct task *t)
+static void on_tick(void *owner, struct task *t)
 {
-    if (survey_is_done(t->survey, r->now))
-        finish(r, t);
+    struct surveys *s = owner;
+    if (survey_is_done(t->state, s->turn->now))
+        finish(s, t);
     else
-        r->wake_ms[t->number] = survey_wake_ms(t->survey);
+        tasks_wake_at(s->tasks, t, survey_wake_ms(t->state));
 }
 
-void surveys_start(struct router *r, struct task *t, msec_t deadline_ms)
+static void on_start(void *owner, struct task *t, const struct request *q)
 {
+    struct surveys *s = owner;
     node_id nodes[CLUSTER_NODES_MAX] = {0};
-    size_t n = 0;
-    for (size_t i = 0; i < r->n_nodes; i++) {
-        if (r->nodes[i].is_in_map)
-            nodes[n++] = r->nodes[i].id;
-    }
-    t->survey = survey_new(nodes, n, r->now, deadline_ms);
-    if (!t->survey) {
-        struct response resp = {.code = ERR_NOMEM, .text = bytes_of_str(error_text(ERR_NOMEM))};
-        tasks_end(r, t, &resp);
+    size_t n = s->maps->map.n_nodes;
+    (void)q;
+    for (size_t i = 0; i < n; i++)
+        nodes[i] = s->maps->map.nodes[i].id;
+    t->state = survey_new(nodes, n, s->turn->now, t->deadline_ms);
+    if (!t->state) {
+        tasks_fail(s->tasks, t, ERR_NOMEM, NULL);
         return;
     }
     struct envelope e = {.type = MESSAGE_STATUS, .request_id = id_of(t)};
     for (size_t i = 0; i < n; i++) {
-        if (!nodes_send(nodes_find(r, nodes[i]), &e))
-            survey_fail(t->survey, nodes[i], bytes_of_str("no connection"), 0);
+        if (!nodes_send_empty(s->nodes, nodes[i], &e))
+            survey_fail(t->state, nodes[i], bytes_of_str("no connection"), 0);
     }
-    surveys_tick(r, t);
+    on_tick(s, t);
 }
 
-void surveys_take(struct router *r, node_id node, const struct envelope *e)
+void surveys_on_answer(struct surveys *s, node_id node, const struct envelope *e)
 {
-    struct task *t = task_of(r, e->request_id);
+    struct task *t = task_of(s, e->request_id);
     struct error err;
     if (!t)
         return; /* it was not waited for */
     if (e->type == MESSAGE_STATUS_REPLY) {
-        survey_take(t->survey, node, e->body, clock_wall_ms());
+        survey_take(t->state, node, e->body, s->turn->wall_ms);
     } else {
         (void)wire_error_decode(e->body, &err);
-        survey_fail(t->survey, node, bytes_of_str(err.msg), clock_wall_ms());
+        survey_fail(t->state, node, bytes_of_str(err.msg), s->turn->wall_ms);
     }
-    surveys_tick(r, t);
+    on_tick(s, t);
 }
+
+static void on_cancel(void *owner, struct task *t)
+{
+    struct surveys *s = owner;
+    tasks_end_cancelled(s->tasks, t);
+}
+
+static void on_free(void *state)
+{
+    survey_free(state);
+}
+
+const struct task_kind SURVEYS_KIND = {on_start, NULL, on_tick, on_cancel, on_free};

@@ -5,14 +5,18 @@ oneid_test(NAME test_gather_merges SOURCES test_gather_merges.c machine_rig.c
 oneid_test(NAME test_gather_segments SOURCES test_gather_segments.c USES oneid_gather)
 oneid_test(NAME test_survey SOURCES test_survey.c USES oneid_gather)
 oneid_test(NAME test_iso_time SOURCES test_iso_time.c USES oneid_prepare)
-oneid_test(NAME test_ignored SOURCES test_ignored.c USES oneid_route)
-oneid_test(NAME test_firsts SOURCES test_firsts.c USES oneid_route)
-oneid_test(NAME test_idcache SOURCES test_idcache.c USES oneid_route)
 oneid_test(NAME test_follow SOURCES test_follow.c USES oneid_follow)
-oneid_test(NAME test_known SOURCES test_known.c USES oneid_route)
 oneid_test(NAME test_errand SOURCES test_errand.c USES oneid_gather)
-# Its links and its askers are the test's.
-oneid_test(NAME test_shards SOURCES test_shards.c USES oneid_route)
-target_include_directories(test_shards PRIVATE $<TARGET_PROPERTY:oneid_route,SOURCE_DIR>)
-target_link_options(test_shards PRIVATE -Wl,--wrap=link_send -Wl,--wrap=link_endings
-    -Wl,--wrap=link_is_up -Wl,--wrap=tasks_reply)
+foreach(module agenda firsts idcache ignored known router shards)
+    oneid_test(NAME test_${module} SOURCES test_${module}.c USES oneid_route)
+    target_include_directories(test_${module} PRIVATE $<TARGET_PROPERTY:oneid_route,SOURCE_DIR>)
+endforeach()
+
+# base/ and proto/ have clocks and sockets beside their pure parts, so the linker alone would allow them.
+add_test(NAME router_has_no_io COMMAND ${CMAKE_NM} --undefined-only $<TARGET_FILE:oneid_route>
+    $<TARGET_FILE:oneid_saga> $<TARGET_FILE:oneid_gather> $<TARGET_FILE:oneid_follow> $<TARGET_FILE:oneid_prepare>)
+set(io_symbols
+    " U (net|server|endpoint|frame|inbox|outbox|security|http|whole_file|pthread|epoll|zmq)_"
+    " U (clock_(wall|mono|gettime|set_timezone)|link_(open|send|recv|flush)|log_(re)?open)"
+    " U (f?open(64)?|read|write|socket|poll|time|gettimeofday|nanosleep|rand|random|getrandom|getenv)\n")
+set_tests_properties(router_has_no_io PROPERTIES FAIL_REGULAR_EXPRESSION "${io_symbols}")

@@ -1,4 +1,4 @@
-#include <route/firsts.h>
+#include "firsts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -6,12 +6,20 @@
 
 #include <cmocka.h>
 
+enum { FIRSTS_TASKS = 8192, FIRSTS_SETS = 4096 };
+
 static struct firsts f;
 
 static int setup(void **state)
 {
     (void)state;
-    memset(&f, 0, sizeof f);
+    return !firsts_init(&f, FIRSTS_TASKS, FIRSTS_SETS);
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    firsts_close(&f);
     return 0;
 }
 
@@ -50,8 +58,9 @@ static void test_chains_are_short(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_all_wait_for_the_first_and_go_in_their_order, setup),
-        cmocka_unit_test_setup(test_chains_are_short, setup),
+        cmocka_unit_test_setup_teardown(test_all_wait_for_the_first_and_go_in_their_order, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_chains_are_short, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

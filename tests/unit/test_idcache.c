@@ -1,4 +1,4 @@
-#include <route/idcache.h>
+#include "idcache.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include <route/ignored.h>
+#include "ignored.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

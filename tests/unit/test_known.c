@@ -1,5 +1,5 @@
 /* Which nodes a router has links to, and whom it asks for a shard. */
-#include <route/known.h>
+#include "known.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -32,7 +32,6 @@ static void test_before_there_is_a_map_the_file_names_the_nodes(void **state)
     assert_int_equal(k.n, 3);
     assert_int_equal(k.nodes[2].id, 9);
     assert_string_equal(k.nodes[2].listen, "tcp://z:1");
-    assert_false(k.nodes[2].is_in_map);
 }
 
 static void test_nodes_of_the_map_and_of_the_file_are_known(void **state)
@@ -47,11 +46,9 @@ static void test_nodes_of_the_map_and_of_the_file_are_known(void **state)
     assert_int_equal(k.n, 4);
     assert_int_equal(k.nodes[0].id, 1);
     assert_string_equal(k.nodes[0].listen, "tcp://new:1");
-    assert_true(k.nodes[0].is_in_map);
     assert_int_equal(k.nodes[1].id, 4);
     assert_string_equal(k.nodes[1].listen, "tcp://d:1");
     assert_int_equal(k.nodes[2].id, 2);
-    assert_false(k.nodes[2].is_in_map);
     assert_int_equal(k.nodes[3].id, 9);
     assert_int_equal(k.n_left_out, 0);
     free(m);

@@ -1,6 +1,5 @@
-/* Where a router asks for a shard, and what becomes of what it asked when that changes. The clock
- * is the test's; links take what is sent, or have no connection. */
-#include "parts.h"
+/* The choice of the replica, and the fate of batches when it changes. */
+#include "shards.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,18 +8,15 @@
 
 #include <cmocka.h>
 
-enum { NODES = 3, NODE_AWAY = 7, START_MS = 100000, SENT_LIST = 64, TOLD_LIST = 64 };
-
-struct link {
-    node_id node;
-    bool is_down, is_lost;
-    unsigned endings;
-};
+enum { NODES = 3, NODE_AWAY = 7, START_MS = 100000, SENT_LIST = 64, TOLD_LIST = 64, RING = 32 };
 
 static struct {
-    struct router *r;
+    struct turn turn;
+    struct nodes nodes;
+    struct shards *shards;
     struct cluster_config config;
-    struct link links[NODES];
+    struct cluster_map map;
+    bool is_down[NODES];
     struct envelope sent[SENT_LIST]; /* what left for shards */
     node_id sent_to[SENT_LIST];
     size_t n_sent, n_map_requests;
@@ -29,49 +25,35 @@ static struct {
     size_t n_told;
 } rig;
 
-/* --- in place of the network and of the askers (see router.cmake) --- */
+/* --- the network and the askers --- */
 
-bool __wrap_link_send(struct link *l, struct frame *f);
-unsigned __wrap_link_endings(struct link *l);
-bool __wrap_link_is_up(struct link *l);
-void __wrap_tasks_reply(struct router *r, const struct ref *ref, shard_id shard,
-                        const struct reply *reply);
-
-bool __wrap_link_send(struct link *l, struct frame *f)
+static bool send_node(void *ctx, node_id node, struct buf *message)
 {
-    struct envelope e;
-    if (l->is_down)
+    (void)ctx;
+    if (rig.is_down[node - 1])
         return false;
-    assert_int_equal(envelope_decode(frame_bytes(f), &e, NULL), ERR_OK);
-    frame_close(f);
-    if (e.type == MESSAGE_MAP_REQUEST) {
-        rig.n_map_requests++;
-        return true;
-    }
     assert_true(rig.n_sent < SENT_LIST);
-    rig.sent_to[rig.n_sent] = l->node;
-    rig.sent[rig.n_sent++] = e;
+    rig.sent_to[rig.n_sent] = node;
+    assert_int_equal(envelope_decode(buf_bytes(message), &rig.sent[rig.n_sent++], NULL), ERR_OK);
     return true;
 }
 
-unsigned __wrap_link_endings(struct link *l)
+static void on_old_map(void *ctx)
 {
-    return l->endings;
+    (void)ctx;
+    rig.n_map_requests++;
 }
 
-bool __wrap_link_is_up(struct link *l)
+static void on_replies(void *ctx, shard_id shard, const struct ref *refs,
+                       const struct reply *replies, size_t n)
 {
-    return !l->is_lost;
-}
-
-void __wrap_tasks_reply(struct router *r, const struct ref *ref, shard_id shard,
-                        const struct reply *reply)
-{
-    (void)r;
+    (void)ctx;
     (void)shard;
-    assert_true(rig.n_told < TOLD_LIST);
-    rig.told[rig.n_told] = ref->call;
-    rig.told_code[rig.n_told++] = reply->status == REPLY_OK ? ERR_OK : reply->error;
+    for (size_t i = 0; i < n; i++) {
+        assert_true(rig.n_told < TOLD_LIST);
+        rig.told[rig.n_told] = refs[i].call;
+        rig.told_code[rig.n_told++] = replies[i].status == REPLY_OK ? ERR_OK : replies[i].error;
+    }
 }
 
 /* --- the rig --- */
@@ -79,50 +61,38 @@ void __wrap_tasks_reply(struct router *r, const struct ref *ref, shard_id shard,
 /* One shard that nodes 1, 2 and 3 hold; 1 is asked first. */
 static void follow(uint8_t n_holders, const node_id *holders)
 {
-    struct map_shard *s = &rig.r->map.shards[0];
+    struct map_shard *s = &rig.map.shards[0];
     *s = (struct map_shard){.n_replicas = n_holders, .n_holders = n_holders};
     for (uint8_t i = 0; i < n_holders; i++)
         s->holders[i] = (struct map_replica){.node = holders[i], .settled = (uint8_t)(i + 1)};
-    shards_follow_map(rig.r);
+    shards_follow_map(rig.shards, &rig.map);
 }
 
 static int setup(void **state)
 {
+    static const struct router_ports PORTS = {.send_node = send_node};
     static const node_id ALL[] = {1, 2, 3};
     (void)state;
     memset(&rig, 0, sizeof rig);
-    struct router *r = rig.r = calloc(1, sizeof *r);
-    assert_non_null(r);
-    rig.config.n_shards = 1;
-    r->config = &rig.config;
-    r->now = START_MS;
-    r->has_map = true;
-    r->map.n_shards = 1;
-    r->map.epoch = 5;
-    r->nodes = calloc(NODES, sizeof *r->nodes);
-    r->tasks = calloc(TASKS_MAX, sizeof *r->tasks);
-    assert_non_null(r->nodes);
-    assert_non_null(r->tasks);
-    arena_init(&r->arena, 1 << 20);
-    for (node_id i = 0; i < NODES; i++) {
-        rig.links[i].node = (node_id)(i + 1);
-        r->nodes[i] = (struct node){.id = (node_id)(i + 1), .link = &rig.links[i]};
-    }
-    r->n_nodes = NODES;
-    assert_int_equal(shards_open(r, NULL), ERR_OK);
+    rig.config.n_shards = rig.map.n_shards = 1;
+    rig.turn.o =
+        (struct router_options){.config = &rig.config, .ports = &PORTS, .limits.batches = RING};
+    rig.turn.now = START_MS;
+    rig.nodes.turn = &rig.turn;
+    for (node_id id = 1; id <= NODES; id++)
+        rig.nodes.all[rig.nodes.n++] = (struct linked_node){.id = id, .is_up = true};
+    rig.shards =
+        shards_open(&rig.turn, &rig.nodes, (struct shards_hooks){on_replies, on_old_map, NULL});
+    assert_non_null(rig.shards);
     follow(NODES, ALL);
-    r->now += MOVE_MS; /* that was a move, too */
+    rig.turn.now += MOVE_MS; /* that was a move, too */
     return 0;
 }
 
 static int teardown(void **state)
 {
     (void)state;
-    shards_close(rig.r);
-    arena_close(&rig.r->arena);
-    free(rig.r->tasks);
-    free(rig.r->nodes);
-    free(rig.r);
+    shards_close(rig.shards);
     return 0;
 }
 
@@ -132,20 +102,19 @@ static void ask(enum lane lane, uint32_t call, size_t bytes)
     uint8_t *content = calloc(1, bytes);
     assert_non_null(content);
     struct command c = {.type = COMMAND_MAP, .content = bytes_of(content, bytes)};
-    shards_send(rig.r, 0, lane, &c, (struct ref){.call = call});
+    shards_send(rig.shards, 0, lane, &c, (struct ref){.call = call});
     free(content);
 }
 
-/* The end of one turn of the router's loop, and what the next begins with. */
+/* The end of one turn of the router's loop. */
 static void turn(void)
 {
-    shards_flush(rig.r);
-    shards_fail_lost(rig.r);
+    shards_flush(rig.shards);
 }
 
 static void pass(msec_t ms)
 {
-    rig.r->now += ms;
+    rig.turn.now += ms;
     turn();
 }
 
@@ -155,15 +124,26 @@ static void ask_and_turn(enum lane lane, uint32_t call)
     turn();
 }
 
-static void take(node_id from, const struct envelope *e, struct buf *body)
+/* A batch that counts as load. */
+static void write_many(uint32_t call)
 {
-    struct buf out = {0};
-    struct frame f = {0};
-    envelope_encode(e, body->len, &out);
-    buf_put(&out, body->data, body->len);
-    assert_int_equal(frame_of_buf(&f, &out), ERR_OK);
-    shards_take_frame(rig.r, &rig.r->nodes[from - 1], &f);
-    frame_close(&f);
+    for (int i = 0; i < WINDOW_COMMANDS; i++)
+        ask(LANE_WRITE, call, 8);
+    turn();
+}
+
+static node_id asked(void)
+{
+    return shards_leaders(rig.shards)[0];
+}
+
+static void take(node_id from, struct envelope *e, struct buf *body)
+{
+    struct arena arena = {0};
+    e->body = buf_bytes(body);
+    rig.nodes.all[from - 1].silent_ms = 0;
+    shards_on_answer(rig.shards, from, e, &arena);
+    arena_close(&arena);
     buf_free(body);
 }
 
@@ -198,13 +178,13 @@ static void test_what_a_silent_replica_was_asked_fails_when_it_is_left(void **st
 {
     (void)state;
     ask_and_turn(LANE_WRITE, 1);
-    rig.r->now += 10;
+    rig.turn.now += 10;
     ask_and_turn(LANE_READ, 2);
     assert_int_equal(rig.n_sent, 2);
     pass(SILENT_MS - 11);
     assert_int_equal(rig.n_told, 0);
     pass(1);
-    assert_int_equal(rig.r->asked_nodes[0], 2);
+    assert_int_equal(asked(), 2);
     assert_int_equal(rig.n_told, 2); /* also what was asked later, in another lane */
     assert_int_equal(rig.told_code[0], ERR_UNAVAILABLE);
     assert_int_equal(rig.told_code[1], ERR_UNAVAILABLE);
@@ -218,9 +198,9 @@ static void test_what_a_silent_replica_was_asked_fails_when_it_is_left(void **st
 static void test_what_was_sent_to_one_that_is_left_holds_nothing_back(void **state)
 {
     (void)state;
-    ask_and_turn(LANE_WRITE, 1);
-    ask_and_turn(LANE_WRITE, 2);
-    ask_and_turn(LANE_WRITE, 3); /* gathers behind those two */
+    write_many(1);
+    write_many(2);
+    write_many(3); /* gathers behind those two */
     assert_int_equal(rig.n_sent, 2);
     answer_not_leader(0, 2);
     turn();
@@ -245,12 +225,12 @@ static void test_what_was_sent_to_one_that_is_left_clogs_nothing(void **state)
 static void test_late_answers_of_one_that_was_left_open_no_window(void **state)
 {
     (void)state;
-    ask_and_turn(LANE_WRITE, 1);
-    ask_and_turn(LANE_WRITE, 2);
+    write_many(1);
+    write_many(2);
     answer_not_leader(0, 2);
-    ask_and_turn(LANE_WRITE, 3);
-    ask_and_turn(LANE_WRITE, 4);
-    ask_and_turn(LANE_WRITE, 5);
+    write_many(3);
+    write_many(4);
+    write_many(5);
     assert_int_equal(rig.n_sent, 4);
     answer(1); /* counts for its asker, but not as one of node 2 */
     assert_int_equal(rig.told[rig.n_told - 1], 2);
@@ -265,11 +245,11 @@ static void test_a_batch_that_did_not_leave_does_not_clog_its_lane(void **state)
 {
     (void)state;
     follow(1, (node_id[]){1});
-    rig.links[0].is_down = true;
+    rig.is_down[0] = true;
     ask_and_turn(LANE_WRITE, 1);
     assert_int_equal(rig.n_told, 1);
     assert_int_equal(rig.told_code[0], ERR_UNAVAILABLE);
-    rig.links[0].is_down = false;
+    rig.is_down[0] = false;
     ask_and_turn(LANE_WRITE, 2);
     assert_int_equal(rig.n_sent, 1);
 }
@@ -278,16 +258,16 @@ static void test_one_that_cannot_be_reached_is_left_at_once(void **state)
 {
     (void)state;
     ask_and_turn(LANE_WRITE, 1); /* under way when the connection breaks */
-    rig.links[0].is_down = true;
+    rig.is_down[0] = true;
     ask_and_turn(LANE_WRITE, 2);
     assert_int_equal(rig.n_told, 2);
-    assert_int_equal(rig.r->asked_nodes[0], 2);
+    assert_int_equal(asked(), 2);
 }
 
 static void lose(node_id node, bool comes_back)
 {
-    rig.links[node - 1].endings++;
-    rig.links[node - 1].is_lost = !comes_back;
+    rig.nodes.all[node - 1].is_up = comes_back;
+    shards_on_link_ended(rig.shards, node);
 }
 
 /* Nothing more is sent that could show it. */
@@ -304,7 +284,7 @@ static void test_one_whose_connection_ended_is_left_at_once(void **state)
     pass(1);
     assert_int_equal(rig.n_told, 1);
     assert_int_equal(rig.told_code[0], ERR_UNAVAILABLE);
-    assert_int_equal(rig.r->asked_nodes[0], 3); /* 2 is away, too */
+    assert_int_equal(asked(), 3); /* 2 is away, too */
 }
 
 /* It was started again between two looks: what it was asked is lost all the same. */
@@ -315,7 +295,7 @@ static void test_one_that_was_restarted_is_left_as_well(void **state)
     lose(1, true);
     pass(1);
     assert_int_equal(rig.n_told, 1);
-    assert_int_equal(rig.r->asked_nodes[0], 2);
+    assert_int_equal(asked(), 2);
 }
 
 static void test_questions_fail_with_the_connection(void **state)
@@ -329,11 +309,11 @@ static void test_questions_fail_with_the_connection(void **state)
     pass(1);
     assert_int_equal(rig.n_told, 1);
     assert_int_equal(rig.told[0], 3);
-    assert_int_equal(rig.r->asked_nodes[0], 1);
+    assert_int_equal(asked(), 1);
     lose(1, false);
     pass(1);
     assert_int_equal(rig.n_told, 3);
-    assert_int_equal(rig.r->asked_nodes[0], 3);
+    assert_int_equal(asked(), 3);
 }
 
 /* There is no other to ask: the askers ask again by themselves. */
@@ -345,7 +325,7 @@ static void test_the_only_holder_is_not_left(void **state)
     lose(1, false);
     pass(1);
     assert_int_equal(rig.n_told, 0);
-    assert_int_equal(rig.r->asked_nodes[0], 1);
+    assert_int_equal(asked(), 1);
 }
 
 static void test_one_that_owes_nothing_is_not_left(void **state)
@@ -353,7 +333,7 @@ static void test_one_that_owes_nothing_is_not_left(void **state)
     (void)state;
     lose(1, false);
     pass(SILENT_MS);
-    assert_int_equal(rig.r->asked_nodes[0], 1);
+    assert_int_equal(asked(), 1);
 }
 
 /* --- who leads --- */
@@ -365,9 +345,9 @@ static void test_the_leader_that_a_replica_names_is_asked_next(void **state)
     ask_and_turn(LANE_WRITE, 2);
     answer_not_leader(0, 3);
     assert_int_equal(rig.told_code[0], ERR_NOT_LEADER);
-    assert_int_equal(rig.r->asked_nodes[0], 3);
+    assert_int_equal(asked(), 3);
     answer_not_leader(1, 2); /* it was asked before: what it says is older */
-    assert_int_equal(rig.r->asked_nodes[0], 3);
+    assert_int_equal(asked(), 3);
 }
 
 /* The replicas take the lost leader for alive still: asking it is in vain, and the others are tried
@@ -375,16 +355,16 @@ static void test_the_leader_that_a_replica_names_is_asked_next(void **state)
 static void test_a_leader_that_is_named_and_dead_is_left_again(void **state)
 {
     (void)state;
-    rig.links[2].is_down = true;
+    rig.is_down[2] = true;
     ask_and_turn(LANE_WRITE, 1);
     answer_not_leader(0, 3);
     ask_and_turn(LANE_WRITE, 2);
     assert_int_equal(rig.told_code[1], ERR_UNAVAILABLE);
-    assert_int_equal(rig.r->asked_nodes[0], 3);
-    rig.r->now += MOVE_MS;
+    assert_int_equal(asked(), 3);
+    rig.turn.now += MOVE_MS;
     ask_and_turn(LANE_WRITE, 3);
     assert_int_equal(rig.told_code[2], ERR_UNAVAILABLE);
-    assert_int_equal(rig.r->asked_nodes[0], 1);
+    assert_int_equal(asked(), 1);
     ask_and_turn(LANE_WRITE, 4);
     assert_int_equal(rig.sent_to[rig.n_sent - 1], 1);
 }
@@ -394,8 +374,8 @@ static void test_a_leader_that_the_map_has_not_is_a_reason_to_ask_for_the_map(vo
     (void)state;
     ask_and_turn(LANE_WRITE, 1);
     answer_not_leader(0, NODE_AWAY);
-    assert_int_equal(rig.n_map_requests, NODES);
-    assert_int_equal(rig.r->asked_nodes[0], 2);
+    assert_int_equal(rig.n_map_requests, 1);
+    assert_int_equal(asked(), 2);
 }
 
 static void test_an_election_does_not_make_it_go_round_and_round(void **state)
@@ -403,14 +383,14 @@ static void test_an_election_does_not_make_it_go_round_and_round(void **state)
     (void)state;
     ask_and_turn(LANE_WRITE, 1);
     answer_not_leader(0, 0);
-    assert_int_equal(rig.r->asked_nodes[0], 2);
+    assert_int_equal(asked(), 2);
     ask_and_turn(LANE_WRITE, 1);
     answer_not_leader(1, 0);
-    assert_int_equal(rig.r->asked_nodes[0], 2);
-    rig.r->now += MOVE_MS;
+    assert_int_equal(asked(), 2);
+    rig.turn.now += MOVE_MS;
     ask_and_turn(LANE_WRITE, 1);
     answer_not_leader(2, 0);
-    assert_int_equal(rig.r->asked_nodes[0], 3);
+    assert_int_equal(asked(), 3);
 }
 
 static void test_a_newer_map_moves_only_what_it_must(void **state)
@@ -419,13 +399,13 @@ static void test_a_newer_map_moves_only_what_it_must(void **state)
     ask_and_turn(LANE_WRITE, 1);
     answer_not_leader(0, 3);
     follow(3, (node_id[]){2, 3, 1});
-    assert_int_equal(rig.r->asked_nodes[0], 3);
+    assert_int_equal(asked(), 3);
     ask_and_turn(LANE_WRITE, 2);
-    rig.r->now += MOVE_MS;
+    rig.turn.now += MOVE_MS;
     answer_not_leader(1, 0); /* on from its new place */
-    assert_int_equal(rig.r->asked_nodes[0], 1);
+    assert_int_equal(asked(), 1);
     follow(2, (node_id[]){2, 3});
-    assert_int_equal(rig.r->asked_nodes[0], 2);
+    assert_int_equal(asked(), 2);
 }
 
 /* --- what any replica may say --- */
@@ -454,13 +434,56 @@ static void test_a_replica_that_owes_an_answer_is_not_asked_for_what_any_may_say
         if (rig.sent_to[i] != 2)
             answer(i);
     }
-    rig.r->now += AWAY_MS;
+    rig.turn.now += AWAY_MS;
     for (uint32_t i = 0; i < 4; i++) {
         ask_and_turn(LANE_STALE_READ, 4 + i);
         assert_int_not_equal(rig.sent_to[rig.n_sent - 1], 2);
         answer(rig.n_sent - 1);
     }
     assert_int_equal(rig.n_sent, NODES + 4);
+}
+
+/* --- windows, timers, matching --- */
+
+static void test_a_few_commands_are_not_held_back(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i <= WINDOW_COMMANDS; i++)
+        ask_and_turn(LANE_READ, i);
+    assert_int_equal(rig.n_sent, WINDOW_COMMANDS);
+    assert_int_equal(shards_wake_ms(rig.shards), rig.turn.now + WINDOW_MS);
+    pass(WINDOW_MS);
+    assert_int_equal(rig.n_sent, WINDOW_COMMANDS + 1);
+}
+
+static void test_a_timer_runs_only_while_an_answer_is_owed(void **state)
+{
+    (void)state;
+    ask_and_turn(LANE_WRITE, 1);
+    assert_int_equal(shards_wake_ms(rig.shards), rig.turn.now + SILENT_MS);
+    answer(0);
+    assert_int_equal(shards_wake_ms(rig.shards), INT64_MAX);
+}
+
+static void test_a_forgotten_batch_does_not_answer_its_successor(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i <= RING; i++)
+        ask_and_turn(LANE_QUERY, i);
+    answer(0);
+    assert_int_equal(rig.n_told, 0);
+    lose(1, false);
+    turn();
+    assert_int_equal(rig.n_told, RING);
+}
+
+static void test_only_the_asked_node_may_answer(void **state)
+{
+    (void)state;
+    ask_and_turn(LANE_WRITE, 1);
+    rig.sent_to[0] = 2;
+    answer(0);
+    assert_int_equal(rig.n_told, 0);
 }
 
 int main(void)
@@ -485,6 +508,10 @@ int main(void)
         IN_RIG(test_a_newer_map_moves_only_what_it_must),
         IN_RIG(test_a_replica_whose_connection_ended_is_not_asked_for_what_any_may_say),
         IN_RIG(test_a_replica_that_owes_an_answer_is_not_asked_for_what_any_may_say),
+        IN_RIG(test_a_few_commands_are_not_held_back),
+        IN_RIG(test_a_timer_runs_only_while_an_answer_is_owed),
+        IN_RIG(test_a_forgotten_batch_does_not_answer_its_successor),
+        IN_RIG(test_only_the_asked_node_may_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,24 +1,82 @@
-/* A router process: the shell that runs sagas and gathers between clients and shards.
+/* The router as a core: no clock, socket, file or thread. Events come in by these functions, and
+ * effects leave by the ports (ports.h). The same seed and events give the same effects.
  *
- * One thread owns everything: the clients' socket, a link to each node, the map and identity
- * caches, the requests in flight. It takes what has come, steps the cores, and sends what they ask
- * for at the end of the turn: one message a shard, one a client message, however many requests are
- * in it. When as many requests are in flight as it may hold, it stops reading from clients, and
- * their queues fill instead of its own. */
+ * One thread drives it in turns: router_begin_turn, any number of router_on_*, router_end_turn. The
+ * end of a turn sends one message for each shard and lane, and one for each client message that has
+ * new answers.
+ *
+ * The way of a request through the files:
+ *
+ *   router.c    decodes the message and picks the kind of each request
+ *   gate.c      checks its role; audit.c notes it
+ *   tasks.c     holds it while it is in flight; agenda.c has its timer
+ *   sagas.c     events and people (starts.c, idcache.c, firsts.c); other kinds are gathers.c,
+ *               follows.c, errands.c and surveys.c
+ *   shards.c    batches its commands, picks the replica, and matches the replies
+ *   nodes.c     sends them
+ *   answers.c   batches the answers for the client
+ *
+ * In the background maps.c follows the cluster map, sweeps.c visits the shards, and carrier.c keeps
+ * schemas.c and the shards up to date. */
 #ifndef ROUTE_ROUTER_H
 #define ROUTE_ROUTER_H
 
 #include <base/logger.h>
-#include <cluster/config.h>
+#include <route/figures.h>
+#include <route/ports.h>
 
 struct router;
 
-/* Binds the listening port of router `id`. `config` and `log` are kept. */
-enum error_code router_open(const struct cluster_config *config, uint16_t id, struct log *log,
+/* All are at least 1. */
+struct router_limits {
+    uint32_t tasks;        /* requests in flight, 2 to 65535; clients wait from half of it on */
+    uint32_t batches;      /* sent batches that a reply may still come for */
+    uint32_t first_sets;   /* of the table of first meetings; a power of two */
+    size_t cache_bytes;    /* of the identity cache */
+    uint32_t sweep_ms;     /* between two rounds of sweeps */
+    uint32_t sweep_quiet;  /* quiet shards in a round */
+    uint32_t sweep_rows;   /* of one sweep */
+    uint32_t sweep_age_ms; /* sweeps finish merges that are older */
+};
+/* The limits of a real router. */
+struct router_limits router_limits_of(const struct cluster_config *config);
+
+/* The router keeps all pointers. */
+struct router_options {
+    const struct cluster_config *config;
+    uint16_t id;
+    struct log *log; /* may be NULL */
+    const struct router_ports *ports;
+    void *ctx; /* of the ports */
+    uint64_t seed;
+    struct router_limits limits;
+};
+
+struct router_time {
+    usec_t mono_us; /* at least 1000; never goes back */
+    msec_t wall_ms;
+};
+
+/* Opens links to the nodes of the cluster file. ERR_NOMEM, or the error of open_link. */
+enum error_code router_open(const struct router_options *o, struct router_time now,
                             struct router **out, struct error *err);
-/* Serves until router_stop was called (from a signal handler's thread: any thread may). */
-void router_run(struct router *r);
-void router_stop(struct router *r);
+/* Answers open requests with ERR_SHUTDOWN and closes the links. Takes NULL. */
 void router_close(struct router *r);
+
+void router_begin_turn(struct router *r, struct router_time now);
+/* Messages are borrowed, and may be any bytes. Only while router_is_listening. */
+void router_on_client(struct router *r, const struct router_client *from, struct bytes message);
+void router_on_node(struct router *r, node_id from, struct bytes message);
+void router_on_link_up(struct router *r, node_id node);
+void router_on_link_ended(struct router *r, node_id node);
+/* The transport has dropped `n` more messages of clients. */
+void router_on_dropped(struct router *r, uint64_t n);
+/* Runs due timers and sends. Links open and close only here. Returns the monotonic time, later than
+ * this turn's, at which the next turn is due without an event. */
+msec_t router_end_turn(struct router *r);
+
+/* False: the router is not ready or has too much in flight; clients' messages must wait. */
+bool router_is_listening(const struct router *r);
+const struct router_figures *router_figures(const struct router *r);
 
 #endif

@@ -10,7 +10,7 @@
 
 struct idcache;
 
-/* `bytes` is rounded down to a power of two of at least 4 KiB. NULL when memory is out. */
+/* `bytes` is rounded down to a power of two of at least 64. NULL when memory is out. */
 struct idcache *idcache_new(size_t bytes);
 void idcache_free(struct idcache *c);
 /* 0: not known. */

@@ -5,8 +5,7 @@
  * earlier one made. This is an aid, not a lock: the protocol is safe without it, an event waits
  * only once, and chains of waiting events are at most FIRSTS_DEPTH long.
  *
- * Tasks are numbers below FIRSTS_TASKS; identities are their 64-bit hashes. Zero it to start. One
- * thread. */
+ * Tasks are numbers below 65535; identities are their 64-bit hashes. One thread. */
 #ifndef ROUTE_FIRSTS_H
 #define ROUTE_FIRSTS_H
 
@@ -14,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { FIRSTS_TASKS = 8192, FIRSTS_DEPTH = 3, FIRSTS_SETS = 4096, FIRSTS_WAYS = 4 };
+enum { FIRSTS_DEPTH = 3, FIRSTS_WAYS = 4 };
 
 struct firsts {
     uint32_t last_ticket;
@@ -22,14 +21,19 @@ struct firsts {
     struct firsts_entry {
         uint64_t key;
         uint32_t task, ticket;
-    } entries[FIRSTS_SETS][FIRSTS_WAYS];
+    } (*entries)[FIRSTS_WAYS];
+    size_t n_sets;
     struct firsts_task {
         uint32_t ticket; /* 0: it brings nothing, or has left */
         uint16_t depth;  /* events before it in its chain */
         uint16_t head, tail,
             next; /* the tasks that wait for it, and its own successor; task + 1, 0: none */
-    } tasks[FIRSTS_TASKS];
+    } * tasks;
 };
+
+/* `n_sets` is a power of two. False: no memory. */
+bool firsts_init(struct firsts *f, size_t n_tasks, size_t n_sets);
+void firsts_close(struct firsts *f);
 
 /* The task's event names these unknown identities. True: it must wait until firsts_leave names it.
  */

@@ -10,7 +10,6 @@ struct known_node {
     /* Borrowed from the file, where that names the node (so that an address can be changed there),
      * else from the map. */
     const char *listen;
-    bool is_in_map;
 };
 struct known_nodes {
     struct known_node nodes[CLUSTER_NODES_MAX];

@@ -1,13 +1,11 @@
-/* What a router shows to Prometheus, and whether it serves. On the HTTP port's thread: reads
- * nothing but figures that are atomics. */
-#include "parts.h"
+#include "exporter.h"
 
 #include <proto/security.h>
 
 #include <stdio.h>
 #include <string.h>
 
-enum { STILL_MS = 5000 }; /* its loop turns many times a second */
+enum { STILL_MS = 5000 }; /* its loop turns at least once a second */
 
 /* "NOT_FOUND" to "not_found". */
 static void lower(const char *name, char *out, size_t size)
@@ -96,12 +94,12 @@ static void show_security(const struct net *net, struct buf *out)
 #undef X
 }
 
-void figures_show(void *router, struct buf *out)
+static void show_all(void *ctx, struct buf *out)
 {
-    const struct router *r = router;
-    const struct router_figures *f = &r->figures;
+    const struct exporter *e = ctx;
+    const struct router_figures *f = e->figures;
     show_gauge(out, "oneid_router_up_seconds", "Since the router began",
-               (uint64_t)(clock_mono_ms() - r->serving_since) / 1000);
+               (uint64_t)(clock_mono_ms() - e->opened_ms) / 1000);
     show_gauge(out, "oneid_router_is_serving", "1: it has a cluster map that its nodes agree on",
                metric_read(&f->is_serving));
     show_gauge(out, "oneid_router_map_epoch", "Epoch of its cluster map",
@@ -109,7 +107,7 @@ void figures_show(void *router, struct buf *out)
     show_gauge(out, "oneid_router_requests_in_flight", "Requests without an answer, sweeps as well",
                metric_read(&f->in_flight));
     show_gauge(out, "oneid_router_requests_in_flight_limit", "At half of it clients have to wait",
-               TASKS_MAX);
+               e->tasks_max);
     show_counter(out, "oneid_router_refused_messages_total", "Malformed messages", &f->refused);
     show_counter(out, "oneid_router_maps_refused_total",
                  "Cluster maps of nodes that do not fit the cluster file", &f->maps_refused);
@@ -122,9 +120,13 @@ void figures_show(void *router, struct buf *out)
                  "Commands not sent: the shard has too much before it", &f->held_back);
     show_counter(out, "oneid_router_batches_lost_total", "Messages that could not be sent",
                  &f->batches_lost);
+    show_counter(out, "oneid_router_swept_merges_total", "Abandoned merges that sweeps finished",
+                 &f->helped);
+    show_counter(out, "oneid_router_swept_tombstones_total", "Tombstones that sweeps dropped",
+                 &f->dropped);
     show_batches(f, out);
     show_cache(f, out);
-    show_security(r->net, out);
+    show_security(e->net, out);
     show_requests(f, out);
     show_latencies(f, out);
 }
@@ -134,9 +136,9 @@ static void say(struct buf *out, const char *text)
     buf_put(out, text, strlen(text));
 }
 
-bool figures_is_serving(void *router, struct buf *out)
+static bool is_serving(void *ctx, struct buf *out)
 {
-    const struct router_figures *f = &((const struct router *)router)->figures;
+    const struct router_figures *f = ((const struct exporter *)ctx)->figures;
     if (clock_mono_ms() - (msec_t)metric_read(&f->turned_ms) > STILL_MS) {
         say(out, "its loop stands still");
         return false;
@@ -146,4 +148,9 @@ bool figures_is_serving(void *router, struct buf *out)
         return false;
     }
     return true;
+}
+
+struct http_pages exporter_pages(struct exporter *e)
+{
+    return (struct http_pages){show_all, is_serving, e};
 }

@@ -1,0 +1,38 @@
+/* Answers to clients. Those of one turn to one message leave together. */
+#ifndef ROUTE_ANSWERS_H
+#define ROUTE_ANSWERS_H
+
+#include "turn.h"
+
+#include <proto/envelope.h>
+
+/* A message of a client. It lives until the end of the turn that answers its last request. */
+struct client_message {
+    struct router_client from;
+    uint64_t request_id;
+    msec_t client_ms; /* the client's clock; 0: it did not say */
+    uint32_t open;    /* requests without an answer */
+    struct buf out;   /* answers of this turn, behind room for the envelope */
+    uint32_t n_out;
+    bool is_dirty; /* it got answers in this turn */
+    struct client_message *next_dirty;
+};
+
+struct answers {
+    struct turn *turn;
+    const uint64_t *map_epoch; /* for the envelopes */
+    struct client_message *dirty;
+};
+
+/* For a message of at least one request. Its quota is returned with the answers. NULL: no memory.
+ */
+struct client_message *answers_expect(const struct router_client *from, const struct envelope *e);
+/* Exactly once for each request; `resp->item` names it. */
+void answers_add(struct answers *a, struct client_message *c, enum request_type type,
+                 const struct response *resp);
+/* Answers a whole message with an error, and counts it. */
+void answers_refuse(struct answers *a, const struct router_client *to, uint64_t request_id,
+                    enum error_code code, const char *text);
+void answers_flush(struct answers *a);
+
+#endif

@@ -1,0 +1,26 @@
+/* Tasks that ask all shards, or change the catalogue: runs gather/gather.h. */
+#ifndef ROUTE_GATHERS_H
+#define ROUTE_GATHERS_H
+
+#include "maps.h"
+#include "schemas.h"
+#include "tasks.h"
+
+#include <gather/gather.h>
+
+struct gathers {
+    struct turn *turn;
+    struct tasks *tasks;
+    struct shards *shards;
+    struct maps *maps;
+    struct schemas *schemas;
+    struct gather_effects effects; /* of one step */
+};
+
+extern const struct task_kind GATHERS_KIND;
+
+void gathers_close(struct gathers *g);
+/* Starts a task without a request; see `versions` and `fetch_from` of struct gather_start. */
+void gathers_fetch(struct gathers *g, struct task *t, const uint64_t *versions, shard_id from);
+
+#endif

@@ -1,0 +1,50 @@
+/* The effects of the router core: its only way to the world.
+ *
+ * Effects are calls, not a list of values, because the core needs some results within the step: a
+ * person is changed only after the audit line is written. A port never calls the core. Arguments
+ * are borrowed for the call. */
+#ifndef ROUTE_PORTS_H
+#define ROUTE_PORTS_H
+
+#include <base/clock.h>
+#include <cluster/config.h>
+#include <proto/trust.h>
+
+/* The sender of a message, as the shell has authenticated it. */
+struct router_client {
+    uint64_t connection;
+    uint32_t key;   /* the shell's number of its key */
+    unsigned roles; /* proto/trust.h */
+};
+
+struct router_key_name {
+    char name[KEY_NAME_MAX + 1];
+    char fingerprint[FINGERPRINT_SIZE];
+};
+
+struct router_ports {
+    /* Both may take the buffer's memory, and then zero the buffer. A message may get lost. */
+    void (*send_client)(void *ctx, uint64_t connection, struct buf *message);
+    /* False: the message has not left (no connection, or a full queue). */
+    bool (*send_node)(void *ctx, node_id node, struct buf *message);
+
+    /* A link connects again and again until it is closed. At most CLUSTER_NODES_MAX are open. */
+    enum error_code (*open_link)(void *ctx, node_id node, const char *listen, struct error *err);
+    void (*close_link)(void *ctx, node_id node);
+
+    /* The allowed keys and their limits, as in proto/security.h. */
+    enum error_code (*take_quota)(void *ctx, const struct router_client *c, uint32_t requests,
+                                  size_t bytes, msec_t now, struct error *err);
+    void (*return_quota)(void *ctx, const struct router_client *c, uint32_t requests);
+    bool (*is_allowed)(void *ctx, const struct router_client *c);
+    void (*note_denied)(void *ctx, const struct router_client *c, unsigned role);
+    /* Leaves `out` as it is if the client has no key. */
+    void (*name_key)(void *ctx, const struct router_client *c, struct router_key_name *out);
+
+    /* Appends a line to the audit log. Returns 0, or an errno. */
+    int (*audit)(void *ctx, struct bytes line);
+    /* Sets the zone of clock_day_of_ms. False: the system does not know it. */
+    bool (*set_timezone)(void *ctx, const char *zone);
+};
+
+#endif

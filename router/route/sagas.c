@@ -1,0 +1,301 @@
+#include "sagas.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+enum { SCRATCH_MAX = 256 << 20 };
+/* An event that takes longer, perhaps at a shard that is down, holds up no others. */
+enum { FIRST_MEETING_US = 3000000 };
+
+bool sagas_init(struct sagas *s)
+{
+    const struct router_limits *limits = &s->turn->o.limits;
+    s->places = calloc(limits->tasks, sizeof *s->places);
+    s->cache = idcache_new(limits->cache_bytes);
+    s->starts = (struct starts){.turn = s->turn, .schemas = s->schemas, .cache = s->cache};
+    arena_init(&s->starts.scratch, SCRATCH_MAX);
+    return s->places && s->cache && firsts_init(&s->firsts, limits->tasks, limits->first_sets);
+}
+
+void sagas_close(struct sagas *s)
+{
+    for (size_t i = 0; s->places && i < s->turn->o.limits.tasks; i++) {
+        saga_free(s->places[i].saga);
+        buf_free(&s->places[i].ignored);
+    }
+    free(s->places);
+    idcache_free(s->cache);
+    firsts_close(&s->firsts);
+    arena_close(&s->starts.scratch);
+    saga_effects_free(&s->effects);
+}
+
+/* --- prefetching --- */
+
+/* Distances in a list of tasks that are about to be used: for the saga's input, the saga, and the
+ * task. Each stage reads the memory that the one before has fetched. */
+enum { NEAR = 4, FAR = 8, FARTHEST = 16 };
+
+static void prefetch(const struct sagas *s, uint32_t task, size_t distance)
+{
+    const struct saga_place *p = &s->places[task];
+    if (distance == FARTHEST) {
+        __builtin_prefetch(p);
+        __builtin_prefetch(&s->tasks->all[task]);
+        __builtin_prefetch(&s->tasks->all[task].deadline_ms);
+    } else if (p->saga && distance == FAR) {
+        saga_prefetch(p->saga);
+    } else if (p->saga) {
+        saga_prefetch_input(p->saga);
+    }
+}
+
+void sagas_prefetch(const struct sagas *s, const struct ref *refs, size_t n, size_t at)
+{
+    for (size_t distance = FARTHEST; distance >= NEAR; distance /= 2) {
+        for (size_t i = at == 0 ? 0 : at + distance; i <= at + distance && i < n; i++)
+            prefetch(s, refs[i].task, distance);
+    }
+}
+
+static void prefetch_spare(const struct sagas *s)
+{
+    for (size_t distance = NEAR; distance <= FARTHEST && distance <= s->tasks->n_spare;
+         distance *= 2)
+        prefetch(s, s->tasks->spare[s->tasks->n_spare - distance], distance);
+}
+
+/* --- steps --- */
+
+static const char *answer_text(enum error_code code)
+{
+    if (code == ERR_OK)
+        return "";
+    if (code == ERR_ERASED)
+        return "the event is of a person who was erased";
+    if (code == ERR_CONFLICT)
+        return "the person has changed since the preview; look again";
+    if (code == ERR_SHORT)
+        return "the balance did not cover this spend; another attempt needs a new message_id";
+    return code == ERR_TIMEOUT ? "no answer from the shards within the deadline" : error_text(code);
+}
+
+static void note_ignored(struct sagas *s, struct saga_place *p, bool has_counted)
+{
+    struct reader notes = reader_of(buf_bytes(&p->ignored));
+    while (has_counted && reader_left(&notes) > 0) {
+        struct bytes source = reader_bytes(&notes);
+        ignored_note(s->ignored, source, reader_bytes(&notes), turn_cluster_ms(s->turn));
+    }
+    buf_free(&p->ignored);
+}
+
+static void answer_saga(struct sagas *s, struct task *t, const struct saga_answer *a)
+{
+    struct saga_place *p = &s->places[t->number];
+    if (p->n_ignored > 0)
+        note_ignored(s, p, a->code == ERR_OK);
+    struct named_refusal refused[EVENT_IDENTITIES_MAX * 2];
+    size_t n = 0;
+    for (size_t i = 0; i < a->n_refused && n < sizeof refused / sizeof *refused; i++) {
+        const struct schema_namespace *ns =
+            schema_namespace_by_id(schemas_current(s->schemas), a->refused[i].id.ns);
+        refused[n++] =
+            (struct named_refusal){bytes_of_str(ns ? ns->name : ""), a->refused[i].reason};
+    }
+    struct response resp = {.code = a->code,
+                            .text = bytes_of_str(answer_text(a->code)),
+                            .profile = a->profile,
+                            .duplicate = a->duplicate,
+                            .ignored = p->n_ignored,
+                            .refused = refused,
+                            .n_refused = n,
+                            .view = a->content,
+                            .aspect = a->aspect,
+                            .age_ms = a->age_ms};
+    const struct schema_trait *spent =
+        a->counter ? schema_trait_by_id(schemas_current(s->schemas), a->counter) : NULL;
+    if (spent) {
+        resp.counter = bytes_of_str(spent->name);
+        resp.balance = a->balance;
+    }
+    if (t->type == REQUEST_LINK && n > 0) {
+        resp.code = ERR_CONFLICT;
+        resp.text = bytes_of_str(refusal_text(refused[0].reason));
+    }
+    tasks_answer(s->tasks, t, &resp);
+}
+
+static void count_sweep(struct router_figures *f, const struct saga_answer *a)
+{
+    metric_bump(&f->helped, a->helped);
+    metric_bump(&f->dropped, a->dropped);
+}
+
+/* Performs a saga's effects; true when it has ended. */
+static bool perform_saga(struct sagas *s, struct task *t)
+{
+    for (size_t i = 0; i < s->effects.n; i++) {
+        const struct saga_effect *e = &s->effects.items[i];
+        switch (e->kind) {
+        case SAGA_SEND:
+            shards_send(s->shards, s->maps->map.shard_of_slot[e->slot],
+                        e->write   ? LANE_WRITE
+                        : e->stale ? LANE_STALE_READ
+                                   : LANE_READ,
+                        e->command, task_ref(t, e->call));
+            break;
+        case SAGA_ANSWER:
+            if (t->client)
+                answer_saga(s, t, e->answer);
+            else
+                count_sweep(&s->turn->figures, e->answer);
+            break;
+        case SAGA_LEARN:
+            idcache_put(s->cache, e->id, e->profile);
+            break;
+        case SAGA_FORGET:
+            idcache_drop(s->cache, e->id, e->profile);
+            break;
+        case SAGA_REFRESH_MAP:
+            maps_refresh(s->maps);
+            break;
+        case SAGA_END:
+            return true;
+        }
+    }
+    return false;
+}
+
+static void start_waiters(struct sagas *s, const struct task *t);
+
+static void step_saga(struct sagas *s, struct task *t, const struct saga_event *e)
+{
+    struct saga *saga = s->places[t->number].saga;
+    s->effects.n = 0;
+    saga_step(saga, s->turn->now, e, &s->effects);
+    for (size_t i = 0; e->kind == SAGA_TICK && i < s->effects.n; i++)
+        metric_bump(&s->turn->figures.resends, s->effects.items[i].kind == SAGA_SEND);
+    if (perform_saga(s, t))
+        tasks_release(s->tasks, t);
+    else
+        tasks_wake_at(s->tasks, t, saga_wake_ms(saga));
+    if (t->type == REQUEST_INGEST &&
+        (!t->client || s->turn->now_us - t->began_us > FIRST_MEETING_US))
+        start_waiters(s, t);
+}
+
+/* --- starts --- */
+
+static void start_now(struct sagas *s, const struct starting *w)
+{
+    struct saga_event e = {.kind = SAGA_START, .start = &w->start};
+    step_saga(s, w->task, &e);
+}
+
+/* The cache has learned from the event that they waited for. */
+static void start_waiters(struct sagas *s, const struct task *t)
+{
+    uint32_t number;
+    while (firsts_leave(&s->firsts, t->number, &number)) {
+        const struct starting *w = s->places[number].waiting;
+        for (size_t i = 0; i < w->n; i++)
+            w->hints[i] = idcache_get(s->cache, w->start.in.ingest.ids[i]);
+        start_now(s, w);
+    }
+}
+
+/* Starts the saga that was prepared first, or lets it wait for a first meeting. */
+static void start_oldest(struct sagas *s)
+{
+    assert(s->n_started < s->n_starting);
+    struct starting *w = &s->starting[s->n_started++ % STARTS_AHEAD];
+    struct task *t = w->task;
+    uint64_t unknown[EVENT_IDENTITIES_MAX];
+    size_t n = 0;
+    for (size_t i = 0; i < w->n; i++) {
+        unknown[n] = w->hints[i];
+        w->hints[i] = idcache_get_announced(s->cache, w->hints[i]);
+        n += w->hints[i] == 0;
+    }
+    metric_bump(&s->turn->figures.hits, w->n - n);
+    metric_bump(&s->turn->figures.misses, n);
+    if (n == 0 || t->type != REQUEST_INGEST || !firsts_enter(&s->firsts, t->number, unknown, n)) {
+        start_now(s, w);
+        return;
+    }
+    w->place->waiting = arena_alloc(saga_arena(w->place->saga), sizeof *w);
+    if (!w->place->waiting)
+        abort(); /* as sagas do: a router keeps nothing that could be lost */
+    *w->place->waiting = *w;
+}
+
+void sagas_start_prepared(struct sagas *s)
+{
+    while (s->n_started < s->n_starting)
+        start_oldest(s);
+}
+
+/* Gives the task a fresh saga. False: memory is out, and the task has ended. */
+static bool begin(struct sagas *s, struct task *t, struct starting *w)
+{
+    struct saga_place *p = &s->places[t->number];
+    if (!p->saga)
+        p->saga = saga_new();
+    if (!p->saga) {
+        tasks_fail(s->tasks, t, ERR_NOMEM, NULL);
+        return false;
+    }
+    saga_reset(p->saga);
+    p->n_ignored = 0;
+    w->task = t;
+    w->place = p;
+    w->start.deadline_ms = t->deadline_ms;
+    w->start.seed = turn_random(s->turn);
+    return true;
+}
+
+void sagas_start_sweep(struct sagas *s, struct task *t, struct saga_sweep sweep)
+{
+    struct starting w = {.start = {.kind = SAGA_SWEEP, .in.sweep = sweep}};
+    if (begin(s, t, &w))
+        start_now(s, &w);
+}
+
+static void on_start(void *owner, struct task *t, const struct request *q)
+{
+    struct sagas *s = owner;
+    struct error err;
+    if (t->client->open > 1)
+        prefetch_spare(s);
+    if (s->n_starting - s->n_started == STARTS_AHEAD)
+        start_oldest(s);
+    struct starting *w = &s->starting[s->n_starting % STARTS_AHEAD];
+    if (!begin(s, t, w))
+        return;
+    enum error_code rc = starts_prepare(&s->starts, w, q, &err);
+    if (rc == ERR_OK) {
+        s->n_starting++;
+        return;
+    }
+    buf_free(&w->place->ignored);
+    tasks_fail(s->tasks, t, rc, err.msg);
+}
+
+static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
+                     const struct reply *reply)
+{
+    struct sagas *s = owner;
+    if (reply->catalogue) { /* of a sweep, or of an event that has another schema */
+        carrier_note(s->carrier, shard, reply->catalogue);
+        turn_learn_time(s->turn, reply->cursor);
+    }
+    step_saga(s, t, &(struct saga_event){.kind = SAGA_REPLY, .call = call, .reply = reply});
+}
+
+static void on_tick(void *owner, struct task *t)
+{
+    step_saga(owner, t, &(struct saga_event){.kind = SAGA_TICK});
+}
+
+const struct task_kind SAGAS_KIND = {.start = on_start, .reply = on_reply, .tick = on_tick};

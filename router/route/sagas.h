@@ -1,0 +1,42 @@
+/* Tasks about one person (events, reads, changes), and sweeps: runs saga/saga.h with the identity
+ * cache. They cannot be cancelled: sweeps would have to finish them anyway. */
+#ifndef ROUTE_SAGAS_H
+#define ROUTE_SAGAS_H
+
+#include "carrier.h"
+#include "firsts.h"
+#include "ignored.h"
+#include "starts.h"
+
+enum { STARTS_AHEAD = 8 }; /* sagas between the prefetch of a cache look-up and the look-up */
+
+struct sagas {
+    struct turn *turn;
+    struct tasks *tasks;
+    struct shards *shards;
+    struct maps *maps;
+    struct schemas *schemas;
+    struct carrier *carrier;
+    struct ignored *ignored;
+
+    struct saga_place *places; /* by the task's number */
+    struct idcache *cache;
+    struct firsts firsts;
+    struct starts starts;
+    struct starting starting[STARTS_AHEAD];
+    uint64_t n_starting, n_started; /* ever; starting[n % STARTS_AHEAD] */
+    struct saga_effects effects;    /* of one step */
+};
+
+extern const struct task_kind SAGAS_KIND;
+
+/* The caller has set the first group of fields, and zeroed the rest. False: no memory. */
+bool sagas_init(struct sagas *s);
+void sagas_close(struct sagas *s);
+/* The kind's `start` may only prepare a saga. Call this after the last request of a message. */
+void sagas_start_prepared(struct sagas *s);
+void sagas_start_sweep(struct sagas *s, struct task *t, struct saga_sweep sweep);
+/* Prefetches the sagas that follow refs[at]. Call it before each reply of a batch. */
+void sagas_prefetch(const struct sagas *s, const struct ref *refs, size_t n, size_t at);
+
+#endif

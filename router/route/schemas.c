@@ -1,0 +1,50 @@
+#include "schemas.h"
+
+void schemas_close(struct schemas *s)
+{
+    catalogue_drop(s->catalogue);
+}
+
+uint64_t schemas_version(const struct schemas *s)
+{
+    return s->catalogue ? s->catalogue->version : 0;
+}
+
+const struct schema *schemas_current(const struct schemas *s)
+{
+    return s->catalogue && s->catalogue->schema ? schema_version_schema(s->catalogue->schema)
+                                                : &s->turn->o.config->schema;
+}
+
+uint32_t schemas_number(const struct schemas *s)
+{
+    return s->catalogue && s->catalogue->schema ? s->catalogue->schema->number : 0;
+}
+
+static void tell_other_schema(const struct schemas *s, const struct catalogue *next)
+{
+    const struct schema_version *v = next->schema;
+    if (v && v->number != schemas_number(s) &&
+        !bytes_equal(schema_version_text(v), s->turn->o.config->schema_text))
+        log_event(
+            s->turn->o.log, LOG_LEVEL_WARN, "other_schema",
+            "version=%u text=\"%s has another schema than the cluster, which goes by its own: "
+            "see 'oneidctl schema diff'\"",
+            v->number, s->turn->o.config->path);
+}
+
+void schemas_learn(struct schemas *s, struct catalogue *c)
+{
+    if (s->catalogue && s->catalogue->version > c->version)
+        return; /* it comes from a shard that is behind */
+    if (c->schema && c->schema->number != schemas_number(s) &&
+        !s->turn->o.ports->set_timezone(s->turn->o.ctx, c->schema->config->timezone)) {
+        log_event(s->turn->o.log, LOG_LEVEL_ERROR, "unknown_timezone",
+                  "zone=%s action=\"install tzdata\"", c->schema->config->timezone);
+        return;
+    }
+    tell_other_schema(s, c);
+    (void)catalogue_keep(c);
+    catalogue_drop(s->catalogue);
+    s->catalogue = c;
+}

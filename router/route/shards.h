@@ -1,0 +1,66 @@
+/* Batches to and from shards. Decides which replica is asked, which commands are held back, and
+ * when a node is left. It never sends a command twice: askers do, after an error or on their own
+ * timers.
+ *
+ * Only lanes with work or a due timer are looked at, so a quiet shard costs nothing. */
+#ifndef ROUTE_SHARDS_H
+#define ROUTE_SHARDS_H
+
+#include "nodes.h"
+
+enum {
+    BATCH_BYTES = 1 << 20, /* a batch is sent before the turn ends when it gets this big ... */
+    BATCH_ITEMS = BATCH_ITEMS_MAX / 2, /* ... or holds so many commands */
+    READ_ITEMS = 256, /* ... of reads: their answers, whole profiles, are one message too */
+    UNANSWERED_BYTES = 16 << 20, /* in one lane; further commands are dropped */
+    STALL_MS = 3000,             /* without any answer in the lane, these bytes count as lost */
+    WINDOW_COMMANDS = 4,         /* fewer unanswered commands in a lane hold nothing back */
+    WINDOW_MS = 50,              /* nor does a batch that is older */
+    SILENT_MS = 700,             /* without an answer from the leader, another replica is asked */
+    MOVE_MS = 30,                /* between two moves to a replica that nobody named as leader */
+    QUESTION_MS = 10000          /* see shards_has_question */
+};
+
+/* The asker of a command. */
+struct ref {
+    uint32_t task, generation;
+    uint32_t call; /* the task's own number */
+};
+
+/* Hooks may send, cancel and follow a map. shards_send never calls on_replies. */
+struct shards_hooks {
+    void (*on_replies)(void *ctx, shard_id shard, const struct ref *refs,
+                       const struct reply *replies, size_t n);
+    void (*on_old_map)(void *ctx);
+    void *ctx;
+};
+
+struct shards;
+
+/* NULL: no memory. */
+struct shards *shards_open(struct turn *turn, struct nodes *nodes, struct shards_hooks hooks);
+void shards_close(struct shards *s);
+/* Before the first send, and after each change of the map, which is kept. */
+void shards_follow_map(struct shards *s, const struct cluster_map *map);
+
+/* Adds a command to the lane's batch. Aborts when memory is out. */
+void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
+                 struct ref ref);
+/* Stops a task's queries at the nodes, unless they share a message with another task's. */
+void shards_cancel(struct shards *s, struct ref task);
+/* Ends a turn: leaves silent nodes, sends batches, and fails the lost ones. */
+void shards_flush(struct shards *s);
+msec_t shards_wake_ms(const struct shards *s);
+
+/* A node's answer to a batch; it is decoded into `arena`. */
+void shards_on_answer(struct shards *s, node_id from, const struct envelope *e,
+                      struct arena *arena);
+void shards_on_link_ended(struct shards *s, node_id node);
+
+/* By shard: the node that is taken for its leader. Lives as long as `s`. */
+const node_id *shards_leaders(const struct shards *s);
+/* Was the leader sent a query or a watch within QUESTION_MS? These may take long, so only a read or
+ * a write beside them shows that it is silent. */
+bool shards_has_question(const struct shards *s, shard_id shard);
+
+#endif

@@ -1,0 +1,42 @@
+/* Turns a client's request into the start of its saga. */
+#ifndef ROUTE_STARTS_H
+#define ROUTE_STARTS_H
+
+#include "idcache.h"
+#include "schemas.h"
+#include "tasks.h"
+
+#include <saga/saga.h>
+
+/* The saga of a place in the task table. */
+struct saga_place {
+    struct saga *saga;        /* kept over uses; NULL: none yet */
+    uint32_t n_ignored;       /* parts of its event that were left out */
+    struct buf ignored;       /* source and text of each */
+    struct starting *waiting; /* while it waits for a first meeting; in the saga's arena */
+};
+
+/* A saga that is ready but for what the identity cache says of its identities: that look-up waits
+ * for memory, and meanwhile the next events are prepared. */
+struct starting {
+    struct task *task;
+    struct saga_place *place;
+    struct saga_start start;
+    one_id *hints; /* n of them, each the cache's key of its identity until it is looked up */
+    size_t n;
+};
+
+struct starts {
+    struct turn *turn;
+    const struct schemas *schemas;
+    struct idcache *cache;
+    struct arena scratch; /* of one event */
+};
+
+/* Fills the kind and input of `w->start`, and the keys of its hints, in the saga's arena. Audits
+ * the beginning of a change. Errors of prepare/; ERR_BUSY without a schema; ERR_IO of the audit
+ * log. */
+enum error_code starts_prepare(struct starts *s, struct starting *w, const struct request *q,
+                               struct error *err);
+
+#endif

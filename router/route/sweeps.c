@@ -1,0 +1,94 @@
+#include "sweeps.h"
+
+#include <stdlib.h>
+
+enum {
+    SWEEP_DEADLINE_MS = 3000, /* sweeps of a thousand absent shards must not fill the task table */
+    NO_SCHEMA_MS = 200        /* between two rounds while the router has no schema */
+};
+
+bool sweeps_init(struct sweeps *s, struct sagas *sagas)
+{
+    size_t n = sagas->turn->o.config->n_shards;
+    *s = (struct sweeps){.sagas = sagas,
+                         .is_due = calloc(n, sizeof *s->is_due),
+                         .slots = calloc(n, sizeof *s->slots)};
+    return s->is_due && s->slots;
+}
+
+void sweeps_close(struct sweeps *s)
+{
+    free(s->is_due);
+    free(s->slots);
+}
+
+static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
+                     const struct reply *reply)
+{
+    struct sweeps *s = owner;
+    for (size_t i = 0; i < reply->n_sweeps; i++) {
+        s->is_due[shard] = true;
+        if (reply->sweeps[i].kind == SWEEP_MERGING)
+            s->are_all_due = true; /* a router that died has probably left more */
+    }
+    SAGAS_KIND.reply(s->sagas, t, shard, call, reply);
+}
+
+static void on_tick(void *owner, struct task *t)
+{
+    struct sweeps *s = owner;
+    SAGAS_KIND.tick(s->sagas, t);
+}
+
+/* The shard stays due if the task table is full. */
+static void sweep(struct sweeps *s, shard_id shard)
+{
+    static const struct task_kind KIND = {.reply = on_reply, .tick = on_tick};
+    const struct router_limits *limits = &s->sagas->turn->o.limits;
+    struct saga_sweep in = {s->slots[shard], limits->sweep_age_ms, limits->sweep_rows};
+    struct task *t = tasks_take(s->sagas->tasks, &KIND, s, SWEEP_DEADLINE_MS);
+    s->is_due[shard] = !t;
+    if (t)
+        sagas_start_sweep(s->sagas, t, in);
+}
+
+static void find_slots(struct sweeps *s, const struct cluster_map *map)
+{
+    for (size_t slot = 0; slot < SLOT_COUNT; slot++)
+        s->slots[map->shard_of_slot[slot]] = (slot_id)slot;
+    s->epoch = map->epoch;
+}
+
+static void run_round(struct sweeps *s, const struct cluster_map *map)
+{
+    if (s->epoch != map->epoch)
+        find_slots(s, map);
+    for (uint32_t i = 0; i < s->sagas->turn->o.limits.sweep_quiet; i++) {
+        s->is_due[s->next] = true;
+        s->next = (shard_id)((s->next + 1U) % map->n_shards);
+    }
+    for (shard_id i = 0; i < map->n_shards; i++) {
+        if (i == 0 || s->are_all_due || s->is_due[i] || carrier_is_behind(s->sagas->carrier, i) ||
+            shards_has_question(s->sagas->shards, i))
+            sweep(s, i);
+    }
+    s->are_all_due = false;
+}
+
+void sweeps_tick(struct sweeps *s)
+{
+    const struct turn *turn = s->sagas->turn;
+    const struct schemas *schemas = s->sagas->schemas;
+    if (sweeps_wake_ms(s) > turn->now)
+        return;
+    if (s->version != schemas_version(schemas))
+        s->are_all_due = true;
+    s->version = schemas_version(schemas);
+    s->round_ms = turn->now + (schemas_number(schemas) ? turn->o.limits.sweep_ms : NO_SCHEMA_MS);
+    run_round(s, &s->sagas->maps->map);
+}
+
+msec_t sweeps_wake_ms(const struct sweeps *s)
+{
+    return s->sagas->maps->has_map ? s->round_ms : AGENDA_NEVER;
+}

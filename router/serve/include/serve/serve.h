@@ -1,0 +1,21 @@
+/* The shell of a router: sockets, clocks, the audit file and the metrics port around the core
+ * (route/router.h). It passes events in and performs effects, on one thread. */
+#ifndef SERVE_SERVE_H
+#define SERVE_SERVE_H
+
+#include <base/logger.h>
+#include <cluster/config.h>
+
+struct serve;
+
+/* Binds the ports of router `id`. Keeps `config` and `log`. */
+enum error_code serve_open(const struct cluster_config *config, uint16_t id, struct log *log,
+                           struct serve **out, struct error *err);
+/* Runs turns until serve_stop. */
+void serve_run(struct serve *s);
+/* Call it once, from any thread. */
+void serve_stop(struct serve *s);
+/* Takes NULL. */
+void serve_close(struct serve *s);
+
+#endif

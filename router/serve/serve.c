@@ -1,0 +1,323 @@
+#include <serve/serve.h>
+
+#include "audit_file.h"
+#include "exporter.h"
+
+#include <base/hash.h>
+#include <proto/security.h>
+#include <route/router.h>
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    TURN_MESSAGES = 256, /* from each node, and from all clients */
+    LINK_POLL_MS = 20,   /* no descriptor tells that a link went up or down */
+    CLIENT_MESSAGE_MAX = 16 << 20
+};
+
+struct node_link {
+    node_id node;
+    struct link *link;
+    unsigned endings; /* as the core was last told */
+    bool is_up;       /* likewise */
+};
+
+struct serve {
+    const struct cluster_config *config;
+    uint16_t id;
+    struct router *router;
+    struct net *net;
+    struct server *server;
+    uint64_t dropped; /* by the server, as the core was last told */
+    struct node_link links[CLUSTER_NODES_MAX];
+    size_t n_links;
+    struct inbox *stop_inbox;
+    struct outbox *stop_outbox;
+    struct exporter exporter;
+    struct http_server *http; /* NULL: the cluster file has no port for it */
+};
+
+/* --- effects --- */
+
+/* libzmq's own routing ids have five bytes. Clients that choose more than seven are not served. */
+static bool connection_of(const struct peer *peer, uint64_t *out)
+{
+    *out = 0;
+    if (peer->len >= sizeof *out)
+        return false;
+    memcpy(out, peer, 1U + peer->len);
+    return true;
+}
+
+static void send_client(void *ctx, uint64_t connection, struct buf *message)
+{
+    struct serve *s = ctx;
+    struct peer to = {0};
+    struct frame f = {0};
+    memcpy(&to, &connection, sizeof connection);
+    if (frame_of_buf(&f, message) == ERR_OK)
+        (void)server_send(s->server, &to, &f);
+    frame_close(&f);
+}
+
+static struct node_link *link_of(struct serve *s, node_id node)
+{
+    size_t i = 0;
+    while (i < s->n_links && s->links[i].node != node)
+        i++;
+    assert(i < s->n_links);
+    return &s->links[i];
+}
+
+static bool send_node(void *ctx, node_id node, struct buf *message)
+{
+    struct frame f = {0};
+    bool has_left = frame_of_buf(&f, message) == ERR_OK && link_send(link_of(ctx, node)->link, &f);
+    frame_close(&f);
+    return has_left;
+}
+
+static enum error_code open_link(void *ctx, node_id node, const char *listen, struct error *err)
+{
+    struct serve *s = ctx;
+    struct link *link = NULL;
+    assert(s->n_links < CLUSTER_NODES_MAX);
+    enum error_code rc = net_know_node(s->net, listen, node, err);
+    if (rc == ERR_OK)
+        rc = link_open_unqueued(s->net, listen, &link, err);
+    if (rc == ERR_OK)
+        s->links[s->n_links++] = (struct node_link){.node = node, .link = link};
+    return rc;
+}
+
+static void close_link(void *ctx, node_id node)
+{
+    struct serve *s = ctx;
+    struct node_link *l = link_of(s, node);
+    link_close(l->link);
+    *l = s->links[--s->n_links];
+}
+
+static enum error_code take_quota(void *ctx, const struct router_client *c, uint32_t requests,
+                                  size_t bytes, msec_t now, struct error *err)
+{
+    struct serve *s = ctx;
+    return security_take(s->net, &(struct sender){c->roles, c->key}, requests, bytes, now, err);
+}
+
+static void return_quota(void *ctx, const struct router_client *c, uint32_t requests)
+{
+    struct serve *s = ctx;
+    security_return(s->net, &(struct sender){c->roles, c->key}, requests);
+}
+
+static bool is_allowed(void *ctx, const struct router_client *c)
+{
+    struct serve *s = ctx;
+    return security_allows(s->net, &(struct sender){c->roles, c->key}, 0);
+}
+
+static void note_denied(void *ctx, const struct router_client *c, unsigned role)
+{
+    struct serve *s = ctx;
+    security_note_denied(s->net, &(struct sender){c->roles, c->key}, role);
+}
+
+static void name_key(void *ctx, const struct router_client *c, struct router_key_name *out)
+{
+    struct serve *s = ctx;
+    (void)security_describe(s->net, &(struct sender){c->roles, c->key}, out->name,
+                            out->fingerprint);
+}
+
+static int audit(void *ctx, struct bytes line)
+{
+    struct serve *s = ctx;
+    return audit_file_append(s->config->data, s->id, line);
+}
+
+static bool set_timezone(void *ctx, const char *zone)
+{
+    (void)ctx;
+    return clock_set_timezone(zone) == 0;
+}
+
+static const struct router_ports PORTS = {.send_client = send_client,
+                                          .send_node = send_node,
+                                          .open_link = open_link,
+                                          .close_link = close_link,
+                                          .take_quota = take_quota,
+                                          .return_quota = return_quota,
+                                          .is_allowed = is_allowed,
+                                          .note_denied = note_denied,
+                                          .name_key = name_key,
+                                          .audit = audit,
+                                          .set_timezone = set_timezone};
+
+/* --- events --- */
+
+static struct router_time read_clocks(void)
+{
+    return (struct router_time){clock_mono_us(), clock_wall_ms()};
+}
+
+static void take_replies(struct serve *s, const struct node_link *l)
+{
+    struct frame f = {0};
+    for (int i = 0; i < TURN_MESSAGES && link_recv(l->link, &f); i++) {
+        router_on_node(s->router, l->node, frame_bytes(&f));
+        frame_close(&f);
+    }
+}
+
+static void report_link(struct serve *s, struct node_link *l)
+{
+    unsigned endings = link_endings(l->link);
+    bool is_up = link_is_up(l->link);
+    if (endings != l->endings || (l->is_up && !is_up))
+        router_on_link_ended(s->router, l->node);
+    if (is_up && (endings != l->endings || !l->is_up))
+        router_on_link_up(s->router, l->node);
+    l->endings = endings;
+    l->is_up = is_up;
+}
+
+static void take_requests(struct serve *s)
+{
+    struct peer peer;
+    struct frame f = {0};
+    for (int i = 0; i < TURN_MESSAGES && router_is_listening(s->router); i++) {
+        if (!server_recv(s->server, &peer, &f))
+            break;
+        struct sender sender = server_sender(s->server);
+        struct router_client from = {.key = sender.key, .roles = sender.roles};
+        if (connection_of(&peer, &from.connection))
+            router_on_client(s->router, &from, frame_bytes(&f));
+        else
+            router_on_dropped(s->router, 1);
+        frame_close(&f);
+    }
+}
+
+/* `waits`: the links, the stop signal, and the clients. False: stop. */
+static bool wait_for_events(struct serve *s, struct waitable *waits, msec_t until_ms)
+{
+    size_t n = s->n_links;
+    msec_t left_ms = until_ms - clock_mono_ms();
+    if (left_ms > LINK_POLL_MS)
+        left_ms = LINK_POLL_MS;
+    for (size_t i = 0; i < n; i++)
+        waits[i] = (struct waitable){.link = s->links[i].link};
+    waits[n] = (struct waitable){.inbox = s->stop_inbox};
+    waits[n + 1] = (struct waitable){.server = s->server};
+    (void)endpoint_wait(waits, router_is_listening(s->router) ? n + 2 : n + 1,
+                        left_ms > 0 ? left_ms : 0);
+    return !waits[n].ready || !inbox_take(s->stop_inbox);
+}
+
+static msec_t run_turn(struct serve *s, const struct waitable *waits)
+{
+    uint64_t dropped = server_dropped(s->server);
+    router_begin_turn(s->router, read_clocks());
+    router_on_dropped(s->router, dropped - s->dropped);
+    s->dropped = dropped;
+    for (size_t i = 0; i < s->n_links; i++) {
+        if (waits[i].ready)
+            take_replies(s, &s->links[i]);
+        report_link(s, &s->links[i]);
+    }
+    if (waits[s->n_links + 1].ready)
+        take_requests(s);
+    return router_end_turn(s->router);
+}
+
+void serve_run(struct serve *s)
+{
+    struct waitable waits[CLUSTER_NODES_MAX + 2] = {{0}};
+    msec_t due_ms = 0;
+    while (wait_for_events(s, waits, due_ms))
+        due_ms = run_turn(s, waits);
+}
+
+void serve_stop(struct serve *s)
+{
+    (void)outbox_put(s->stop_outbox, s);
+}
+
+/* --- life --- */
+
+static enum error_code open_sockets(struct serve *s, const char *listen, struct log *log,
+                                    struct error *err)
+{
+    char name[16];
+    (void)snprintf(name, sizeof name, "router-%u", s->id);
+    enum error_code rc = net_open(1, &s->net, err);
+    if (rc == ERR_OK)
+        rc = net_secure_process(s->net, s->config, name, log, err);
+    if (rc == ERR_OK)
+        rc = server_open(s->net, listen, CLIENT_MESSAGE_MAX, &s->server, err);
+    if (rc == ERR_OK)
+        rc = inbox_open(s->net, "stop", &s->stop_inbox, err);
+    if (rc == ERR_OK)
+        rc = outbox_open(s->net, "stop", &s->stop_outbox, err);
+    return rc;
+}
+
+static enum error_code open_core(struct serve *s, const char *metrics, struct log *log,
+                                 struct error *err)
+{
+    struct router_time now = read_clocks();
+    struct router_options o = {.config = s->config,
+                               .id = s->id,
+                               .log = log,
+                               .ports = &PORTS,
+                               .ctx = s,
+                               .seed = hash_u64((uint64_t)now.wall_ms << 16 | s->id),
+                               .limits = router_limits_of(s->config)};
+    enum error_code rc = router_open(&o, now, &s->router, err);
+    if (rc != ERR_OK || !metrics[0])
+        return rc;
+    s->exporter =
+        (struct exporter){router_figures(s->router), s->net, o.limits.tasks, now.mono_us / 1000};
+    struct http_pages pages = exporter_pages(&s->exporter);
+    return http_start(metrics, &pages, &s->http, err);
+}
+
+enum error_code serve_open(const struct cluster_config *config, uint16_t id, struct log *log,
+                           struct serve **out, struct error *err)
+{
+    size_t at = 0;
+    while (at < config->n_routers && config->routers[at].id != id)
+        at++;
+    if (at == config->n_routers)
+        return error_set(err, ERR_USAGE, "%s names no router %u", config->path, id);
+    struct serve *s = calloc(1, sizeof *s);
+    if (!s)
+        return error_set(err, ERR_NOMEM, "router");
+    s->config = config;
+    s->id = id;
+    enum error_code rc = open_sockets(s, config->routers[at].listen, log, err);
+    if (rc == ERR_OK)
+        rc = open_core(s, config->routers[at].metrics, log, err);
+    if (rc != ERR_OK) {
+        serve_close(s);
+        return rc;
+    }
+    *out = s;
+    return ERR_OK;
+}
+
+void serve_close(struct serve *s)
+{
+    if (!s)
+        return;
+    http_stop(s->http);
+    router_close(s->router);
+    outbox_close(s->stop_outbox);
+    inbox_close(s->stop_inbox);
+    server_close(s->server);
+    net_close(s->net);
+    free(s);
+}

@@ -1,0 +1,334 @@
+/* The router core with a thousand shards at one node, which answers reads and leaves queries open.
+ * tests/sim runs it with real shards. */
+#include <route/router.h>
+
+#include <cluster/map.h>
+#include <cluster/schema_version.h>
+#include <proto/envelope.h>
+#include <segment/catalogue.h>
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+enum { SHARDS = 1000 };
+
+static const char FILE_TEXT[] = "cluster: test\ndata: ./data\nshards: 1000\nreplicas: 1\n"
+                                "security: none\ntimezone: UTC\n"
+                                "nodes: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}]\n"
+                                "routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}]\n"
+                                "identities: [{name: member, limit: 1}]\n";
+
+static struct {
+    struct router *router;
+    struct cluster_config *config;
+    struct cluster_map map;
+    struct buf catalogue; /* encoded */
+    uint64_t version;
+    struct arena arena;
+    msec_t now, wake_ms;
+    struct buf replies; /* of the node, for the next turn */
+    bool has_merge;     /* the next sweep finds one */
+    size_t sweeps[SHARDS], n_sweeps, n_answers, quota;
+    struct response last;
+} rig;
+
+static void put_reply(shard_id shard, const struct command *c, struct buf *out)
+{
+    struct sweep_row row = {.kind = SWEEP_MERGING, .profile = 1};
+    struct reply r = {.status = REPLY_OK, .catalogue = rig.version};
+    if (c->type == COMMAND_SWEEP) {
+        rig.sweeps[shard]++;
+        rig.n_sweeps++;
+        r.cursor = (uint64_t)rig.now;
+        r.sweeps = &row;
+        r.n_sweeps = rig.has_merge;
+        rig.has_merge = false;
+    } else if (c->type == COMMAND_SEGMENTS) {
+        r.content = buf_bytes(&rig.catalogue);
+    } else {
+        r = (struct reply){.status = REPLY_ABSENT};
+    }
+    reply_encode(&r, out);
+}
+
+static bool send_node(void *ctx, node_id node, struct buf *message)
+{
+    struct envelope e;
+    struct buf out = {0};
+    struct command *c = NULL;
+    size_t n = 0;
+    (void)ctx;
+    (void)node;
+    assert_int_equal(envelope_decode(buf_bytes(message), &e, NULL), ERR_OK);
+    if (e.type != MESSAGE_MAP_REQUEST && e.type != MESSAGE_SHARD_READ)
+        return true;
+    (void)envelope_begin(&out);
+    if (e.type == MESSAGE_MAP_REQUEST)
+        cluster_map_encode(&rig.map, &out);
+    else
+        assert_int_equal(command_decode(e.body, e.items, &rig.arena, &c, &n, NULL), ERR_OK);
+    for (size_t i = 0; i < n; i++)
+        put_reply(e.shard, &c[i], &out);
+    e.type = n ? MESSAGE_SHARD_REPLY : MESSAGE_MAP_REPLY;
+    e.flags = 0;
+    envelope_finish(&out, 0, &e);
+    buf_put_bytes(&rig.replies, buf_bytes(&out));
+    buf_free(&out);
+    return true;
+}
+
+static void send_client(void *ctx, uint64_t connection, struct buf *message)
+{
+    struct envelope e;
+    struct error err;
+    struct response *list;
+    size_t n;
+    (void)ctx;
+    assert_int_equal(connection, 1);
+    assert_int_equal(envelope_decode(buf_bytes(message), &e, NULL), ERR_OK);
+    if (e.type == MESSAGE_ERROR) {
+        rig.last.code = wire_error_decode(e.body, &err);
+        return;
+    }
+    assert_int_equal(response_decode(e.body, e.items, &rig.arena, &list, &n, &err), ERR_OK);
+    rig.last = list[n - 1];
+    rig.n_answers += n;
+}
+
+static enum error_code open_link(void *ctx, node_id node, const char *listen, struct error *err)
+{
+    (void)ctx, (void)node, (void)listen, (void)err;
+    return ERR_OK;
+}
+
+static void close_link(void *ctx, node_id node)
+{
+    (void)ctx, (void)node;
+}
+
+static enum error_code take_quota(void *ctx, const struct router_client *c, uint32_t requests,
+                                  size_t bytes, msec_t now, struct error *err)
+{
+    (void)ctx, (void)c, (void)bytes, (void)now, (void)err;
+    rig.quota += requests;
+    return ERR_OK;
+}
+
+static void return_quota(void *ctx, const struct router_client *c, uint32_t requests)
+{
+    (void)ctx, (void)c;
+    rig.quota -= requests;
+}
+
+static bool is_allowed(void *ctx, const struct router_client *c)
+{
+    (void)ctx, (void)c;
+    return true;
+}
+
+static bool set_timezone(void *ctx, const char *zone)
+{
+    (void)ctx, (void)zone;
+    return true;
+}
+
+static struct router_time now(void)
+{
+    return (struct router_time){rig.now * 1000, rig.now};
+}
+
+/* Goes to the router's next timer, and turns until the node owes no reply. */
+static void run_timer(void)
+{
+    rig.now = rig.wake_ms;
+    do {
+        struct buf replies = rig.replies;
+        rig.replies = (struct buf){0};
+        router_begin_turn(rig.router, now());
+        for (struct reader r = reader_of(buf_bytes(&replies)); reader_left(&r) > 0;)
+            router_on_node(rig.router, 1, reader_bytes(&r));
+        rig.wake_ms = router_end_turn(rig.router);
+        buf_free(&replies);
+    } while (rig.replies.len > 0);
+}
+
+/* Returns the number of sweeps in the next round. */
+static size_t run_round(void)
+{
+    for (rig.n_sweeps = 0; rig.n_sweeps == 0;)
+        run_timer();
+    return rig.n_sweeps;
+}
+
+static void send_message(uint64_t connection, enum message_type type, uint32_t items,
+                         struct buf *body)
+{
+    struct router_client from = {.connection = connection, .roles = ROLE_READER};
+    struct buf out = {0};
+    envelope_encode(&(struct envelope){.type = type, .request_id = 9, .items = items}, body->len,
+                    &out);
+    buf_put(&out, body->data, body->len);
+    router_begin_turn(rig.router, now());
+    router_on_client(rig.router, &from, buf_bytes(&out));
+    rig.wake_ms = router_end_turn(rig.router);
+    buf_free(&out);
+    buf_free(body);
+}
+
+static void send_counts(uint64_t connection, uint32_t n)
+{
+    struct request q = {.type = REQUEST_COUNT, .expr = bytes_of_str("has(member)")};
+    struct buf body = {0};
+    for (uint32_t i = 0; i < n; i++)
+        request_encode(&q, &body);
+    send_message(connection, MESSAGE_CLIENT_REQUEST, n, &body);
+}
+
+static void cancel(uint64_t connection, uint32_t item)
+{
+    struct buf body = {0};
+    buf_put_u32(&body, item);
+    send_message(connection, MESSAGE_CANCEL, 0, &body);
+}
+
+static void make_catalogue(void)
+{
+    struct catalogue *empty = catalogue_new(), *first;
+    struct schema_version *schema;
+    struct error err;
+    assert_int_equal(schema_version_open(1, rig.config->schema_text, &schema, &err), ERR_OK);
+    assert_int_equal(catalogue_take_schema(empty, schema, &first, &err), ERR_OK);
+    catalogue_encode(first, &rig.catalogue);
+    rig.version = first->version;
+    catalogue_drop(first);
+    catalogue_drop(empty);
+    schema_version_drop(schema);
+}
+
+static int setup(void **state)
+{
+    static const struct router_ports PORTS = {.send_client = send_client,
+                                              .send_node = send_node,
+                                              .open_link = open_link,
+                                              .close_link = close_link,
+                                              .take_quota = take_quota,
+                                              .return_quota = return_quota,
+                                              .is_allowed = is_allowed,
+                                              .set_timezone = set_timezone};
+    struct error err;
+    (void)state;
+    memset(&rig, 0, sizeof rig);
+    rig.now = rig.wake_ms = 100000;
+    assert_int_equal(cluster_config_parse("test.yml", bytes_of_str(FILE_TEXT), &rig.config, &err),
+                     ERR_OK);
+    cluster_map_init(&rig.map, rig.config);
+    make_catalogue();
+    struct router_options o = {
+        .config = rig.config, .ports = &PORTS, .limits = router_limits_of(rig.config)};
+    assert_int_equal(router_open(&o, now(), &rig.router, &err), ERR_OK);
+    assert_false(router_is_listening(rig.router));
+    (void)run_round();
+    assert_true(router_is_listening(rig.router));
+    assert_int_equal(run_round(), SHARDS); /* the catalogue is new */
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    router_close(rig.router);
+    cluster_config_close(rig.config);
+    buf_free(&rig.catalogue);
+    buf_free(&rig.replies);
+    arena_close(&rig.arena);
+    return rig.quota != 0;
+}
+
+static void test_an_idle_router_wakes_once_a_second(void **state)
+{
+    (void)state;
+    size_t turns = 0;
+    for (msec_t end = rig.now + 10000; rig.wake_ms <= end; turns++)
+        run_timer();
+    assert_in_range(turns, 10, 12); /* two may check the map */
+}
+
+static void test_quiet_shards_are_swept_in_rotation(void **state)
+{
+    (void)state;
+    memset(rig.sweeps, 0, sizeof rig.sweeps);
+    for (int i = 0; i < 32; i++)
+        assert_in_range(run_round(), 32, 33);
+    assert_int_equal(rig.sweeps[0], 32);
+    for (size_t i = 1; i < SHARDS; i++)
+        assert_in_range(rig.sweeps[i], 1, 2);
+}
+
+static void test_an_abandoned_merge_makes_all_shards_due_once(void **state)
+{
+    (void)state;
+    rig.has_merge = true;
+    assert_true(run_round() < SHARDS);
+    assert_int_equal(run_round(), SHARDS);
+    assert_true(run_round() < SHARDS);
+}
+
+static void test_a_waiting_query_keeps_its_shards_swept(void **state)
+{
+    (void)state;
+    send_counts(1, 1);
+    assert_int_equal(run_round(), SHARDS);
+}
+
+static void test_a_client_cancels_only_its_named_requests(void **state)
+{
+    (void)state;
+    send_counts(1, 3);
+    cancel(2, 1);
+    cancel(1, UINT32_MAX);
+    assert_int_equal(rig.n_answers, 0);
+    cancel(1, 1);
+    assert_int_equal(rig.n_answers, 1);
+    assert_int_equal(rig.last.item, 1);
+    assert_int_equal(rig.last.code, ERR_CANCELLED);
+    assert_int_equal(rig.quota, 2);
+}
+
+static void test_closing_answers_all_open_requests(void **state)
+{
+    (void)state;
+    send_counts(1, 3);
+    router_close(rig.router);
+    rig.router = NULL;
+    assert_int_equal(rig.n_answers, 3);
+    assert_int_equal(rig.last.code, ERR_SHUTDOWN);
+}
+
+static void test_a_malformed_message_returns_its_quota(void **state)
+{
+    (void)state;
+    struct buf body = {0};
+    buf_put_u8(&body, 0xff);
+    send_message(1, MESSAGE_CLIENT_REQUEST, 5, &body);
+    assert_int_equal(rig.last.code, ERR_MALFORMED);
+    assert_int_equal(rig.quota, 0);
+}
+
+int main(void)
+{
+#define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        IN_RIG(test_an_idle_router_wakes_once_a_second),
+        IN_RIG(test_quiet_shards_are_swept_in_rotation),
+        IN_RIG(test_an_abandoned_merge_makes_all_shards_due_once),
+        IN_RIG(test_a_waiting_query_keeps_its_shards_swept),
+        IN_RIG(test_a_client_cancels_only_its_named_requests),
+        IN_RIG(test_closing_answers_all_open_requests),
+        IN_RIG(test_a_malformed_message_returns_its_quota),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
