@@ -16,8 +16,8 @@ static void perform(struct errands *e, struct task *t, enum errand_step step)
     }
     struct response resp = *errand_answer(t->state);
     if (resp.map.len)
-        maps_take(e->maps, 0, resp.map); /* the client may go on by it at once */
-    resp.map_epoch = e->maps->map.epoch;
+        atlas_take(e->atlas, 0, resp.map); /* the client may go on by it at once */
+    resp.map_epoch = e->atlas->map.epoch;
     tasks_end(e->tasks, t, &resp);
 }
 
@@ -50,7 +50,7 @@ static void ask_shard(struct errands *e, struct task *t, const struct request *q
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct errands *e = owner;
-    struct response own = {.map = buf_bytes(&e->maps->encoded), .map_epoch = e->maps->map.epoch};
+    struct response own = {.map = buf_bytes(&e->atlas->encoded), .map_epoch = e->atlas->map.epoch};
     if (is_exposed(e, q))
         tasks_fail(e->tasks, t, ERR_INVALID,
                    "security: none is for this machine only: expected an endpoint "

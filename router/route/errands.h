@@ -2,14 +2,14 @@
 #ifndef ROUTE_ERRANDS_H
 #define ROUTE_ERRANDS_H
 
-#include "maps.h"
+#include "atlas.h"
 #include "tasks.h"
 
 struct errands {
     struct turn *turn;
     struct tasks *tasks;
     struct shards *shards;
-    struct maps *maps;
+    struct atlas *atlas;
 };
 
 extern const struct task_kind ERRANDS_KIND;

@@ -29,9 +29,9 @@ static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct follows *f = owner;
     struct follow_begin begin = {.request = q,
-                                 .cluster_id = f->maps->map.cluster_id,
+                                 .cluster_id = f->atlas->map.cluster_id,
                                  .number = turn_random(f->turn) | 1,
-                                 .n_shards = f->maps->map.n_shards,
+                                 .n_shards = f->atlas->map.n_shards,
                                  .today = clock_day_of_ms(turn_cluster_ms(f->turn)),
                                  .deadline_ms = t->deadline_ms};
     f->effects.n = 0;

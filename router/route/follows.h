@@ -2,7 +2,7 @@
 #ifndef ROUTE_FOLLOWS_H
 #define ROUTE_FOLLOWS_H
 
-#include "maps.h"
+#include "atlas.h"
 #include "tasks.h"
 
 #include <follow/follow.h>
@@ -11,7 +11,7 @@ struct follows {
     struct turn *turn;
     struct tasks *tasks;
     struct shards *shards;
-    struct maps *maps;
+    struct atlas *atlas;
     struct follow_effects effects; /* of one step */
 };
 

@@ -2,7 +2,7 @@
 #ifndef ROUTE_GATHERS_H
 #define ROUTE_GATHERS_H
 
-#include "maps.h"
+#include "atlas.h"
 #include "schemas.h"
 #include "tasks.h"
 
@@ -12,7 +12,7 @@ struct gathers {
     struct turn *turn;
     struct tasks *tasks;
     struct shards *shards;
-    struct maps *maps;
+    struct atlas *atlas;
     struct schemas *schemas;
     struct gather_effects effects; /* of one step */
 };

@@ -21,7 +21,7 @@ struct router {
     struct turn turn;
     struct nodes nodes;
     struct shards *shards;
-    struct maps maps;
+    struct atlas atlas;
     struct schemas schemas;
     struct ignored ignored;
     struct answers answers;
@@ -123,7 +123,7 @@ void router_on_client(struct router *r, const struct router_client *from, struct
 {
     struct envelope e = {0};
     struct error err;
-    assert(r->maps.has_map);
+    assert(r->atlas.has_map);
     enum error_code rc = envelope_decode(message, &e, &err);
     if (rc == ERR_OK)
         rc = take_message(r, from, &e, &err);
@@ -140,9 +140,9 @@ void router_on_dropped(struct router *r, uint64_t n)
 /* The first sweep brings the cluster's time and schema, a moment after the map. */
 static msec_t ready_ms(const struct router *r)
 {
-    if (!r->maps.has_map)
+    if (!r->atlas.has_map)
         return AGENDA_NEVER;
-    return r->turn.has_time && schemas_number(&r->schemas) ? 0 : r->maps.since_ms + PATIENCE_MS;
+    return r->turn.has_time && schemas_number(&r->schemas) ? 0 : r->atlas.since_ms + PATIENCE_MS;
 }
 
 bool router_is_listening(const struct router *r)
@@ -167,7 +167,7 @@ static void on_replies(void *ctx, shard_id shard, const struct ref *refs,
 static void on_old_map(void *ctx)
 {
     struct router *r = ctx;
-    maps_refresh(&r->maps);
+    atlas_refresh(&r->atlas);
 }
 
 void router_on_node(struct router *r, node_id from, struct bytes message)
@@ -180,13 +180,13 @@ void router_on_node(struct router *r, node_id from, struct bytes message)
     }
     node->silent_ms = 0;
     if (e.type == MESSAGE_MAP_REPLY)
-        maps_take(&r->maps, from, e.body);
+        atlas_take(&r->atlas, from, e.body);
     else if (surveys_is_answer(&e))
         surveys_on_answer(&r->surveys, from, &e);
     else
         shards_on_answer(r->shards, from, &e, &r->arena);
-    if (e.epoch > r->maps.map.epoch)
-        maps_refresh(&r->maps);
+    if (e.epoch > r->atlas.map.epoch)
+        atlas_refresh(&r->atlas);
     arena_reset(&r->arena);
 }
 
@@ -195,7 +195,7 @@ void router_on_link_up(struct router *r, node_id node)
     struct linked_node *n = nodes_find(&r->nodes, node);
     if (n)
         n->is_up = true;
-    maps_subscribe(&r->maps, node);
+    atlas_subscribe(&r->atlas, node);
 }
 
 void router_on_link_ended(struct router *r, node_id node)
@@ -217,9 +217,9 @@ static void publish_figures(struct router *r)
 {
     struct router_figures *f = &r->turn.figures;
     uint64_t refused = metric_read(&f->refused);
-    metric_set(&f->is_serving, r->maps.has_map);
+    metric_set(&f->is_serving, r->atlas.has_map);
     metric_set(&f->in_flight, r->tasks.n_used);
-    metric_set(&f->map_epoch, r->maps.map.epoch);
+    metric_set(&f->map_epoch, r->atlas.map.epoch);
     metric_set(&f->turned_ms, (uint64_t)r->turn.now);
     if (refused <= 2 * r->refused_logged)
         return;
@@ -231,7 +231,7 @@ static void publish_figures(struct router *r)
 static msec_t wake_ms(const struct router *r)
 {
     msec_t at = agenda_earlier(tasks_wake_ms(&r->tasks), shards_wake_ms(r->shards));
-    at = agenda_earlier(at, agenda_earlier(maps_wake_ms(&r->maps), sweeps_wake_ms(&r->sweeps)));
+    at = agenda_earlier(at, agenda_earlier(atlas_wake_ms(&r->atlas), sweeps_wake_ms(&r->sweeps)));
     if (ready_ms(r) > r->turn.now)
         at = agenda_earlier(at, ready_ms(r));
     return at > r->turn.now ? at : r->turn.now + 1;
@@ -239,7 +239,7 @@ static msec_t wake_ms(const struct router *r)
 
 msec_t router_end_turn(struct router *r)
 {
-    maps_tick(&r->maps);
+    atlas_tick(&r->atlas);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
     shards_flush(r->shards);
@@ -273,23 +273,23 @@ static void wire_kinds(struct router *r)
     r->gathers = (struct gathers){.turn = &r->turn,
                                   .tasks = &r->tasks,
                                   .shards = r->shards,
-                                  .maps = &r->maps,
+                                  .atlas = &r->atlas,
                                   .schemas = &r->schemas};
     r->follows = (struct follows){
-        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .maps = &r->maps};
+        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .atlas = &r->atlas};
     r->errands = (struct errands){
-        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .maps = &r->maps};
+        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .atlas = &r->atlas};
     r->surveys = (struct surveys){.turn = &r->turn,
                                   .tasks = &r->tasks,
                                   .nodes = &r->nodes,
-                                  .maps = &r->maps,
+                                  .atlas = &r->atlas,
                                   .schemas = &r->schemas,
                                   .ignored = &r->ignored,
                                   .opened_ms = r->turn.now};
     r->sagas = (struct sagas){.turn = &r->turn,
                               .tasks = &r->tasks,
                               .shards = r->shards,
-                              .maps = &r->maps,
+                              .atlas = &r->atlas,
                               .schemas = &r->schemas,
                               .carrier = &r->carrier,
                               .ignored = &r->ignored};
@@ -299,11 +299,11 @@ static bool init_modules(struct router *r)
 {
     arena_init(&r->arena, ARENA_MAX);
     r->shards = shards_open(&r->turn, &r->nodes, (struct shards_hooks){on_replies, on_old_map, r});
-    r->maps.turn = &r->turn;
-    r->maps.nodes = &r->nodes;
-    r->maps.shards = r->shards;
+    r->atlas.turn = &r->turn;
+    r->atlas.nodes = &r->nodes;
+    r->atlas.shards = r->shards;
     r->schemas.turn = &r->turn;
-    r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->maps.map.epoch};
+    r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->atlas.map.epoch};
     wire_kinds(r);
     return r->shards && tasks_init(&r->tasks, &r->turn, &r->answers) &&
            carrier_init(&r->carrier, &r->gathers) && sagas_init(&r->sagas) &&
@@ -340,7 +340,7 @@ void router_close(struct router *r)
     follows_close(&r->follows);
     gathers_close(&r->gathers);
     schemas_close(&r->schemas);
-    maps_close(&r->maps);
+    atlas_close(&r->atlas);
     shards_close(r->shards);
     nodes_close(&r->nodes);
     arena_close(&r->arena);

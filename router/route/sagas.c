@@ -139,7 +139,7 @@ static bool perform_saga(struct sagas *s, struct task *t)
         const struct saga_effect *e = &s->effects.items[i];
         switch (e->kind) {
         case SAGA_SEND:
-            shards_send(s->shards, s->maps->map.shard_of_slot[e->slot],
+            shards_send(s->shards, s->atlas->map.shard_of_slot[e->slot],
                         e->write   ? LANE_WRITE
                         : e->stale ? LANE_STALE_READ
                                    : LANE_READ,
@@ -158,7 +158,7 @@ static bool perform_saga(struct sagas *s, struct task *t)
             idcache_drop(s->cache, e->id, e->profile);
             break;
         case SAGA_REFRESH_MAP:
-            maps_refresh(s->maps);
+            atlas_refresh(s->atlas);
             break;
         case SAGA_END:
             return true;
@@ -193,12 +193,27 @@ static void start_now(struct sagas *s, const struct starting *w)
     step_saga(s, w->task, &e);
 }
 
+/* A waiting event has reached its deadline. Its task stays in line until it is let go. */
+static void time_out(struct sagas *s, struct task *t)
+{
+    if (t->client)
+        answer_saga(s, t, &(struct saga_answer){.code = ERR_TIMEOUT});
+    tasks_wake_at(s->tasks, t, AGENDA_NEVER);
+}
+
 /* The cache has learned from the event that they waited for. */
 static void start_waiters(struct sagas *s, const struct task *t)
 {
     uint32_t number;
     while (firsts_leave(&s->firsts, t->number, &number)) {
         const struct starting *w = s->places[number].waiting;
+        s->places[number].waiting = NULL;
+        if (w->task->deadline_ms <= s->turn->now) {
+            time_out(s, w->task);
+            start_waiters(s, w->task);
+            tasks_release(s->tasks, w->task);
+            continue;
+        }
         for (size_t i = 0; i < w->n; i++)
             w->hints[i] = idcache_get(s->cache, w->start.in.ingest.ids[i]);
         start_now(s, w);
@@ -228,6 +243,7 @@ static void start_oldest(struct sagas *s)
     if (!w->place->waiting)
         abort(); /* as sagas do: a router keeps nothing that could be lost */
     *w->place->waiting = *w;
+    tasks_wake_at(s->tasks, t, t->deadline_ms);
 }
 
 void sagas_start_prepared(struct sagas *s)
@@ -295,7 +311,11 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
 
 static void on_tick(void *owner, struct task *t)
 {
-    step_saga(owner, t, &(struct saga_event){.kind = SAGA_TICK});
+    struct sagas *s = owner;
+    if (s->places[t->number].waiting)
+        time_out(s, t);
+    else
+        step_saga(s, t, &(struct saga_event){.kind = SAGA_TICK});
 }
 
 const struct task_kind SAGAS_KIND = {.start = on_start, .reply = on_reply, .tick = on_tick};

@@ -14,7 +14,7 @@ struct sagas {
     struct turn *turn;
     struct tasks *tasks;
     struct shards *shards;
-    struct maps *maps;
+    struct atlas *atlas;
     struct schemas *schemas;
     struct carrier *carrier;
     struct ignored *ignored;

@@ -33,8 +33,8 @@ static void put_self(const struct surveys *s, struct buf *out)
     struct status_router self = {.router = s->turn->o.id,
                                  .wall_ms = s->turn->wall_ms,
                                  .up_ms = s->turn->now - s->opened_ms,
-                                 .map_epoch = s->maps->map.epoch,
-                                 .map_digest = hash64(buf_bytes(&s->maps->encoded)),
+                                 .map_epoch = s->atlas->map.epoch,
+                                 .map_digest = hash64(buf_bytes(&s->atlas->encoded)),
                                  .schema_digest =
                                      c && c->schema ? hash64(schema_version_text(c->schema)) : 0,
                                  .catalogue = schemas_version(s->schemas),
@@ -49,7 +49,7 @@ static void put_self(const struct surveys *s, struct buf *out)
 static void finish(struct surveys *s, struct task *t)
 {
     struct buf self = {0};
-    struct response resp = {.map_epoch = s->maps->map.epoch};
+    struct response resp = {.map_epoch = s->atlas->map.epoch};
     put_self(s, &self);
     survey_answer(t->state, &resp);
     resp.router = buf_bytes(&self);
@@ -70,10 +70,10 @@ static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct surveys *s = owner;
     node_id nodes[CLUSTER_NODES_MAX] = {0};
-    size_t n = s->maps->map.n_nodes;
+    size_t n = s->atlas->map.n_nodes;
     (void)q;
     for (size_t i = 0; i < n; i++)
-        nodes[i] = s->maps->map.nodes[i].id;
+        nodes[i] = s->atlas->map.nodes[i].id;
     t->state = survey_new(nodes, n, s->turn->now, t->deadline_ms);
     if (!t->state) {
         tasks_fail(s->tasks, t, ERR_NOMEM, NULL);

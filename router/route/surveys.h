@@ -3,7 +3,7 @@
 #define ROUTE_SURVEYS_H
 
 #include "ignored.h"
-#include "maps.h"
+#include "atlas.h"
 #include "schemas.h"
 #include "tasks.h"
 
@@ -11,7 +11,7 @@ struct surveys {
     struct turn *turn;
     struct tasks *tasks;
     struct nodes *nodes;
-    struct maps *maps;
+    struct atlas *atlas;
     const struct schemas *schemas;
     const struct ignored *ignored;
     msec_t opened_ms; /* when the router began */

@@ -85,10 +85,10 @@ void sweeps_tick(struct sweeps *s)
         s->are_all_due = true;
     s->version = schemas_version(schemas);
     s->round_ms = turn->now + (schemas_number(schemas) ? turn->o.limits.sweep_ms : NO_SCHEMA_MS);
-    run_round(s, &s->sagas->maps->map);
+    run_round(s, &s->sagas->atlas->map);
 }
 
 msec_t sweeps_wake_ms(const struct sweeps *s)
 {
-    return s->sagas->maps->has_map ? s->round_ms : AGENDA_NEVER;
+    return s->sagas->atlas->has_map ? s->round_ms : AGENDA_NEVER;
 }

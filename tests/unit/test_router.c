@@ -1,4 +1,4 @@
-/* The router core with a thousand shards at one node, which answers reads and leaves queries open.
+/* The router core with a thousand shards at one node, which answers reads and nothing else.
  * tests/sim runs it with real shards. */
 #include <route/router.h>
 
@@ -167,7 +167,7 @@ static size_t run_round(void)
 static void send_message(uint64_t connection, enum message_type type, uint32_t items,
                          struct buf *body)
 {
-    struct router_client from = {.connection = connection, .roles = ROLE_READER};
+    struct router_client from = {.connection = connection, .roles = ROLE_ALL};
     struct buf out = {0};
     envelope_encode(&(struct envelope){.type = type, .request_id = 9, .items = items}, body->len,
                     &out);
@@ -222,7 +222,7 @@ static int setup(void **state)
     struct error err;
     (void)state;
     memset(&rig, 0, sizeof rig);
-    rig.now = rig.wake_ms = 100000;
+    rig.now = rig.wake_ms = ONE_ID_EPOCH_MS;
     assert_int_equal(cluster_config_parse("test.yml", bytes_of_str(FILE_TEXT), &rig.config, &err),
                      ERR_OK);
     cluster_map_init(&rig.map, rig.config);
@@ -318,6 +318,32 @@ static void test_a_malformed_message_returns_its_quota(void **state)
     assert_int_equal(rig.quota, 0);
 }
 
+static void send_event(const char *message_id, uint32_t deadline_ms)
+{
+    struct named_identity id = {bytes_of_str("member"), bytes_of_str("m17")};
+    struct event_message e = {.message_id = bytes_of_str(message_id), .ids = &id, .n_ids = 1};
+    struct request q = {.type = REQUEST_INGEST, .event = &e, .deadline_ms = deadline_ms};
+    struct buf body = {0};
+    request_encode(&q, &body);
+    send_message(1, MESSAGE_CLIENT_REQUEST, 1, &body);
+}
+
+static void test_an_event_behind_a_first_meeting_keeps_its_deadline(void **state)
+{
+    msec_t began = rig.now;
+    (void)state;
+    send_event("first", 8000);
+    send_event("second", 100);
+    while (rig.n_answers == 0)
+        run_timer();
+    assert_int_equal(rig.last.code, ERR_TIMEOUT);
+    assert_int_equal(rig.now - began, 100);
+    while (rig.n_answers == 1)
+        run_timer();
+    assert_int_equal(rig.now - began, 8000);
+    assert_int_equal(metric_read(&router_figures(rig.router)->in_flight), 0);
+}
+
 int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -329,6 +355,7 @@ int main(void)
         IN_RIG(test_a_client_cancels_only_its_named_requests),
         IN_RIG(test_closing_answers_all_open_requests),
         IN_RIG(test_a_malformed_message_returns_its_quota),
+        IN_RIG(test_an_event_behind_a_first_meeting_keeps_its_deadline),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,11 @@
 /* The cluster map: asks nodes for it, checks it, and lets shards and links follow it. */
-#ifndef ROUTE_MAPS_H
-#define ROUTE_MAPS_H
+#ifndef ROUTE_ATLAS_H
+#define ROUTE_ATLAS_H
 
 #include "shards.h"
 
 /* Set the pointers and zero the rest to start. */
-struct maps {
+struct atlas {
     struct turn *turn;
     struct nodes *nodes;
     struct shards *shards;
@@ -18,14 +18,14 @@ struct maps {
     struct cluster_map map;
 };
 
-void maps_close(struct maps *m);
+void atlas_close(struct atlas *a);
 /* Asks a node for its map and for all later ones. */
-void maps_subscribe(struct maps *m, node_id node);
+void atlas_subscribe(struct atlas *a, node_id node);
 /* The same for all nodes, at a limited rate. */
-void maps_refresh(struct maps *m);
+void atlas_refresh(struct atlas *a);
 /* An encoded map that a node sent; `node` 0: the leader of shard 0. */
-void maps_take(struct maps *m, node_id node, struct bytes body);
-void maps_tick(struct maps *m);
-msec_t maps_wake_ms(const struct maps *m);
+void atlas_take(struct atlas *a, node_id node, struct bytes body);
+void atlas_tick(struct atlas *a);
+msec_t atlas_wake_ms(const struct atlas *a);
 
 #endif
