@@ -131,6 +131,15 @@ struct books {
     bool at_rest;
 };
 
+static void count_tally(struct books *b, const struct ghost *g, uint32_t first, uint64_t tally)
+{
+    for (uint32_t k = first; tally != 0; k++, tally >>= 2) {
+        b->counted[k] += tally & 3;
+        if ((tally & 3) && !people_owns(b->w, g, k))
+            world_fail(b->w, "m%u is counted where its primary identity is not (2)", k);
+    }
+}
+
 static void count_facts(struct books *b, const struct machine_profile *p)
 {
     struct world *w = b->w;
@@ -145,13 +154,11 @@ static void count_facts(struct books *b, const struct machine_profile *p)
             b->behaviours += (uint32_t)f.number;
         if (f.kind != FACT_SUM)
             continue;
-        if (f.name == points) {
+        if (f.name == points)
             b->points += f.number;
-        } else if (f.name >= 100000 && f.name < 100000 + w->plan.n_messages) {
-            uint32_t k = f.name - 100000;
-            b->counted[k] += (uint32_t)f.number;
-            if (!people_owns(w, g, k))
-                world_fail(w, "m%u is counted where its primary identity is not (2)", k);
+        for (uint32_t i = 0; i < TALLIES; i++) {
+            if (f.name == name_id_of(NAME_TRAIT, client_tally(i)))
+                count_tally(b, g, i * TALLY_MESSAGES, (uint64_t)f.number);
         }
     }
 }
@@ -339,6 +346,7 @@ static void check_people(struct world *w)
 
 void check_at_rest(struct world *w)
 {
+    calls_check_at_rest(w);
     check_state(w);
     if (!w->failed)
         check_books(w);

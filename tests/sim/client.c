@@ -2,7 +2,6 @@
 
 #include <base/hash.h>
 #include <proto/facts.h>
-#include <proto/points.h>
 #include <proto/request.h>
 
 #include <assert.h>
@@ -39,8 +38,6 @@ static void sort_ids(const struct world *w, struct message *m)
             m->ids[k - 1] = t;
         }
     }
-    while (m->n_bridging < m->n_ids && w->ids[m->ids[m->n_bridging]].bridges)
-        m->n_bridging++;
 }
 
 static void choose_ids(struct world *w, struct message *m)
@@ -68,14 +65,13 @@ static bool has_same_ids(const struct message *a, const struct message *b)
 }
 
 /* A tenth report what another one did, and know an identity of it, and others. */
-static void make_copy(struct world *w, uint32_t k, struct rng *rng)
+static void make_copy(struct world *w, uint32_t k)
 {
     struct message *m = &w->messages[k];
-    const struct message *of = &w->messages[rng_below(rng, k)];
+    const struct message *of = &w->messages[rng_below(&w->rng, k)];
 
     if (!has_id(m, of->ids[0])) {
-        m->ids[rng_below(rng, m->n_ids)] = of->ids[0];
-        m->n_bridging = 0;
+        m->ids[rng_below(&w->rng, m->n_ids)] = of->ids[0];
         sort_ids(w, m);
     }
     for (uint32_t i = 0; i < k; i++) {
@@ -98,88 +94,142 @@ static void add_fact(struct facts_builder *b, enum fact_kind kind, name_id name,
     facts_builder_add(b, &f);
 }
 
-/* A message leaves a sum and a tag of its own, so that one that counts twice, or not, is seen. */
-static void make_facts(struct world *w, uint32_t k)
+struct bytes client_tally(uint32_t tally)
 {
-    struct message *m = &w->messages[k];
-    struct schema *schema = &w->config->schema;
+    static const char *const NAMES[TALLIES] = {"tally0", "tally1", "tally2", "tally3"};
+
+    assert(tally < TALLIES);
+    return bytes_of_str(NAMES[tally]);
+}
+
+static struct bytes keep(struct world *w, struct buf *b)
+{
+    struct bytes kept = arena_copy(&w->arena, buf_bytes(b));
+
+    buf_free(b);
+    return kept;
+}
+
+/* The facts that the event must leave, worked out without the router's code. */
+static struct bytes expected_facts(struct world *w, const struct event_message *e)
+{
     struct facts_builder b;
     struct buf out = {0};
-    char tag[16], city[24];
-    struct fact latest = {.kind = FACT_LATEST, .ts = m->ts, .type = FACT_TEXT};
+    int64_t moment = e->ts * MOMENTS_A_MS;
+    struct fact city = {.kind = FACT_LATEST,
+                        .name = name_id_of(NAME_TRAIT, e->traits->name),
+                        .ts = moment,
+                        .type = FACT_TEXT,
+                        .text = e->traits->text};
 
-    snprintf(tag, sizeof tag, "t%u", k);
-    snprintf(city, sizeof city, "c%u%s", k, w->plan.changes_people ? "#mark" : "");
-    facts_builder_init(&b, &w->arena);
-    add_fact(&b, FACT_SUM, 100000 + k, NULL, 0, 1);
-    add_fact(&b, FACT_SUM, schema_trait_by_name(schema, bytes_of_str("points"))->id, NULL, 0, k);
-    add_fact(&b, FACT_TAG, 0, tag, m->ts, 1);
-    if (m->cash)
-        add_fact(&b, FACT_SUM, name_id_of(NAME_TRAIT, bytes_of_str("cash")), NULL, 0, m->cash);
-    latest.name = schema_trait_by_name(schema, bytes_of_str("city"))->id;
-    latest.text = bytes_of_str(city);
-    facts_builder_add(&b, &latest);
+    facts_builder_init(&b, &w->scratch);
+    facts_builder_add(&b, &city);
+    add_fact(&b, FACT_TAG, 0, (const char *)e->tags_add->data, moment, 1);
+    for (size_t i = 0; i < e->n_adds; i++)
+        add_fact(&b, FACT_SUM, name_id_of(NAME_TRAIT, e->adds[i].name), NULL, 0,
+                 e->adds[i].integer);
+    if (e->n_spends)
+        add_fact(&b, FACT_SUM, name_id_of(NAME_TRAIT, e->spends->name), NULL, 0,
+                 -e->spends->integer);
     if (!facts_builder_finish(&b, &out))
         abort();
-    m->facts = arena_copy(&w->arena, buf_bytes(&out));
-    buf_free(&out);
+    return keep(w, &out);
 }
 
-static void make_behaviour(struct world *w, struct message *m)
+static struct named_value integer(struct bytes name, int64_t value)
 {
-    const struct schema_event *order =
-        schema_event_by_name(&w->config->schema, bytes_of_str("order"));
-    struct behaviour b = {.event = order->id,
-                          .ts = m->ts,
-                          .day = (int32_t)(m->ts / MSEC_PER_DAY),
-                          .count = 1,
-                          .n_fields = 1};
+    return (struct named_value){.name = name, .type = VALUE_INTEGER, .integer = value};
+}
+
+/* An event leaves a tally and a tag of its own, so that one that counts twice, or not, is seen. */
+static void put_event(struct world *w, uint32_t k, struct named_identity *ids, struct buf *out)
+{
+    struct message *m = &w->messages[k];
+    char tag_text[16], city_text[24];
+
+    snprintf(tag_text, sizeof tag_text, "t%u", k);
+    snprintf(city_text, sizeof city_text, "c%u%s", k, w->plan.changes_people ? "#mark" : "");
+    struct bytes tag = bytes_of_str(tag_text);
+    struct named_value city = {
+        .name = bytes_of_str("city"), .type = VALUE_TEXT, .text = bytes_of_str(city_text)};
+    struct named_value amount = integer(bytes_of_str("amount"), 5);
+    struct named_value counters[] = {
+        integer(client_tally(k / TALLY_MESSAGES), INT64_C(1) << 2 * (k % TALLY_MESSAGES)),
+        integer(bytes_of_str("points"), k), integer(bytes_of_str("cash"), llabs(m->cash))};
+    struct event_message e = {.message_id = bytes_of_str(m->text),
+                              .ts = m->is_ahead ? world_wall(w) + MSEC_PER_DAY / 2 : m->ts,
+                              .source = bytes_of_str("sim"),
+                              .ids = ids,
+                              .n_ids = m->n_ids,
+                              .traits = &city,
+                              .n_traits = 1,
+                              .tags_add = &tag,
+                              .n_tags_add = 1,
+                              .adds = counters,
+                              .n_adds = m->cash > 0 ? 3 : 2,
+                              .spends = &counters[2],
+                              .n_spends = m->cash < 0,
+                              .event = bytes_of_str(m->has_behaviour ? "order" : ""),
+                              .fields = &amount,
+                              .n_fields = m->has_behaviour};
+    m->facts = expected_facts(w, &e);
+    request_encode(&(struct request){.type = REQUEST_INGEST, .event = &e}, out);
+}
+
+static void make_request(struct world *w, uint32_t k)
+{
+    struct message *m = &w->messages[k];
+    struct named_identity ids[MESSAGE_IDS_MAX];
+    struct request link = {.type = REQUEST_LINK,
+                           .fingerprint = k,
+                           .ids = ids,
+                           .n_ids = 2,
+                           .force = m->mandate == MANDATE_FORCE};
     struct buf out = {0};
 
-    b.fields[0] = (struct behaviour_field){
-        .id = order->fields[0].id, .type = FIELD_NUMBER, .number = 5000000};
-    behaviour_encode(&b, &out);
-    m->behaviour = arena_copy(&w->arena, buf_bytes(&out));
-    m->has_behaviour = true;
-    buf_free(&out);
+    for (uint32_t i = 0; i < m->n_ids; i++)
+        ids[i] = world_name_of(w, w->ids[m->ids[i]].id);
+    if (m->mandate)
+        request_encode(&link, &out);
+    else
+        put_event(w, k, ids, &out);
+    m->request = keep(w, &out);
 }
 
-/* Some are operators' links, some earn or spend, some are newer than any erase. */
+void client_put_message(struct world *w, uint32_t message, struct buf *out)
+{
+    const struct message *m = &w->messages[message];
+
+    if (m->request.len == 0)
+        make_request(w, message);
+    buf_put(out, m->request.data, m->request.len);
+}
+
+/* Some are operators' links, some earn or spend, some are newer than erases. */
 static void vary_message(struct world *w, struct message *m)
 {
-    struct buf out = {0};
-
-    if (world_chance(w, 500))
-        m->ts += INT64_C(100) * MSEC_PER_DAY;
     if (m->n_ids == 2 && world_chance(w, 500)) {
-        snprintf(m->text, sizeof m->text, "link%u", (unsigned)(m - w->messages));
+        snprintf(m->text, sizeof m->text, "link-%016x", (unsigned)(m - w->messages));
         m->mandate = w->seed % 2 && world_chance(w, 500) ? MANDATE_FORCE : MANDATE_OPERATOR;
-        m->n_bridging = m->mandate == MANDATE_FORCE ? 2 : m->n_bridging;
-    } else if (world_chance(w, 400)) {
-        m->cash = world_chance(w, 500) ? 100 : -100;
-        booking_put(&out, &(struct booking){name_id_of(NAME_TRAIT, bytes_of_str("cash")),
-                                            m->cash < 0, m->cash});
-        m->bookings = arena_copy(&w->arena, buf_bytes(&out));
-        buf_free(&out);
+        return;
     }
+    m->is_ahead = world_chance(w, 500);
+    if (world_chance(w, 400))
+        m->cash = world_chance(w, 500) ? 100 : -100;
 }
 
 void client_plan(struct world *w)
 {
-    struct rng rng = rng_of_seed(w->seed); /* its own: seeds stay what they are */
-
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
         struct message *m = &w->messages[k];
         snprintf(m->text, sizeof m->text, "m%u", k);
         m->ts = world_wall(w) - (msec_t)rng_below(&w->rng, 100000);
         choose_ids(w, m);
-        if (k > 0 && rng_below(&rng, 10) == 0)
-            make_copy(w, k, &rng);
+        if (k > 0 && rng_below(&w->rng, 10) == 0)
+            make_copy(w, k);
         if (w->plan.changes_people)
             vary_message(w, m);
-        make_facts(w, k);
-        if (rng_below(&w->rng, 3) == 0)
-            make_behaviour(w, m);
+        m->has_behaviour = !m->mandate && rng_below(&w->rng, 3) == 0;
         world_schedule(w, (msec_t)rng_below(&w->rng, (uint64_t)w->plan.issue_ms), EVENT_SEND)->a =
             k;
     }
@@ -208,11 +258,21 @@ void client_send(struct world *w, uint32_t message)
                            EVENT_ARRIVE);
         e->a = message;
         e->b = router;
+        if (world_chance(w, 20))
+            calls_send(w, router, CALL_TRESPASS, message);
     }
     world_schedule(w, 300 + (msec_t)rng_below(&w->rng, 2500), EVENT_SEND)->a = message;
 }
 
-void client_on_answer(struct world *w, uint32_t message, const struct saga_answer *a)
+/* The audit log fails at times. A router that has not heard of a jump of the clocks takes new
+ * events for ones of the future. */
+static bool may_retry(const struct world *w, const struct message *m, enum error_code code)
+{
+    return error_is_retryable(code) || (code == ERR_IO && m->mandate) ||
+           (code == ERR_INVALID && m->is_ahead && w->days_ms > 0);
+}
+
+void client_on_answer(struct world *w, uint32_t message, const struct response *a)
 {
     struct message *m = &w->messages[message];
 
@@ -223,8 +283,9 @@ void client_on_answer(struct world *w, uint32_t message, const struct saga_answe
         client_on_acked(w, message);
         return;
     }
-    if (a->code != ERR_OK) {
-        if (!error_is_retryable(a->code))
+    bool is_refused_link = a->code == ERR_CONFLICT && m->mandate && a->n_refused > 0;
+    if (a->code != ERR_OK && !is_refused_link) {
+        if (!may_retry(w, m, a->code))
             world_fail(w, "m%u is answered %s", message, error_name(a->code));
         return;
     }
@@ -264,12 +325,11 @@ static uint32_t some_told(struct world *w)
     return MESSAGES_MAX;
 }
 
-uint32_t client_ask(struct world *w, uint32_t id)
+void client_ask(struct world *w, uint32_t router, uint32_t id)
 {
     struct read_op *d;
 
-    if (w->n_reads == READS_MAX)
-        return READS_MAX;
+    assert(w->n_reads < READS_MAX);
     d = &w->reads[w->n_reads];
     *d = (struct read_op){.id = id,
                           .want_profile = rng_below(&w->rng, 3) != 0,
@@ -285,7 +345,19 @@ uint32_t client_ask(struct world *w, uint32_t id)
     w->n_reads++;
     if (w->plan.changes_people)
         sights_note(w);
-    return w->n_reads - 1;
+    calls_send(w, router, CALL_READ, w->n_reads - 1);
+}
+
+void client_put_read(struct world *w, uint32_t read, struct buf *out)
+{
+    const struct read_op *d = &w->reads[read];
+    struct request q = {.type = d->want_profile ? REQUEST_PROFILE : REQUEST_RESOLVE};
+
+    if (d->id < IDS_MAX)
+        q.id = world_name_of(w, w->ids[d->id].id);
+    else
+        q.profile = d->profile ? d->profile : 1; /* nobody's */
+    request_encode(&q, out);
 }
 
 static id_set ids_of_view(struct world *w, const struct profile_view *v)
@@ -380,7 +452,7 @@ static void check_not_found(struct world *w, const struct read_op *d, uint32_t r
     }
 }
 
-void client_on_read(struct world *w, uint32_t read, const struct saga_answer *a)
+void client_on_read(struct world *w, uint32_t read, const struct response *a)
 {
     struct read_op *d = &w->reads[read];
     struct profile_view *v = NULL;
@@ -411,7 +483,7 @@ void client_on_read(struct world *w, uint32_t read, const struct saga_answer *a)
             world_fail(w, "read %u resolves to a profile that never held it", read);
         return;
     }
-    if (profile_decode(a->content, &w->scratch, &v, &err) != ERR_OK) {
+    if (profile_decode(a->view, &w->scratch, &v, &err) != ERR_OK) {
         world_fail(w, "read %u: the profile does not decode: %s", read, err.msg);
         return;
     }

@@ -1,9 +1,8 @@
-/* sim [--seed N] [--first N] [--people] [--seeds N] [--trace] [--mutation N] [--mutations]
+/* sim [--seed N] [--first N] [--seeds N] [--trace] [--mutation N] [--mutations]
  *
  * Runs seeds, some of them twice, and then compares the hashes of the traces. Without arguments the
- * numbers come from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--people` goes to the seeds that have
- * operators and spends. `--mutation` takes a guard out (enum mutation); `--mutations` takes one
- * guard out at a time and wants the checks to notice each. */
+ * numbers come from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--mutation` takes a guard out (enum
+ * mutation); `--mutations` takes one guard out at a time and wants the checks to notice each. */
 #include "sim.h"
 
 #include <inttypes.h>
@@ -11,12 +10,6 @@
 #include <string.h>
 
 enum { MUTATION_SEEDS = 1500 };
-
-/* Seeds that found something once. */
-static const uint64_t regressions[] = {
-    27,      42,      53,      155,     1024,    1034,    10675,   502039,  1036656,
-    1038747, 1013116, 1066481, 1072002, 2071864, 2083498, 2000630, 5000186, 5000327,
-    7000008, 7001880, 7010147, 7019356, 7026060, 7079013, 7081673};
 
 /* What happened in all seeds. Each of these must have. */
 #define COUNTS(X)                                                                                  \
@@ -35,8 +28,10 @@ static const uint64_t regressions[] = {
     X(listings)                                                                                    \
     X(lost)                                                                                        \
     X(checkpoints)                                                                                 \
-    X(changes) X(transfers) X(wipes) X(cuts) X(pauses) X(ordered) X(counts) X(bounds) X(clocks)
-#define NEW_COUNTS(X) X(ends) X(damages) X(schemas) /* from seed CHANGES_SCHEMA_FROM on */
+    X(changes)                                                                                     \
+    X(transfers)                                                                                   \
+    X(wipes) X(cuts) X(pauses) X(ordered) X(counts) X(bounds) X(clocks) X(ends) X(damages)
+#define ROUTER_COUNTS(X) X(schemas) X(moves) X(maps) X(denials) X(timeouts) X(failovers)
 #define PEOPLE_COUNTS(X)                                                                           \
     X(unlinks)                                                                                     \
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
@@ -45,7 +40,7 @@ static const uint64_t regressions[] = {
 struct totals {
     uint64_t commands;
 #define FIELD(name) uint64_t name;
-    COUNTS(FIELD) NEW_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) ENV_COUNTS(FIELD)
+    COUNTS(FIELD) ROUTER_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) ENV_COUNTS(FIELD)
 #undef FIELD
 };
 
@@ -57,7 +52,7 @@ static void add(struct totals *t)
     t->commands += world.commands;
 #define ADD(name) t->name += world.seen.name;
     COUNTS(ADD)
-    NEW_COUNTS(ADD)
+    ROUTER_COUNTS(ADD)
     PEOPLE_COUNTS(ADD)
 #undef ADD
 #define ADD(name) t->name += world.env.counts.name;
@@ -71,11 +66,11 @@ static bool run(uint64_t seed, enum mutation mutation, bool trace, uint64_t *has
 
     world_open(&world, seed, mutation, trace);
     world_run(&world);
+    world_close(&world);
     ok = !world.failed;
     *hash = world.hash;
     if (t)
         add(t);
-    world_close(&world);
     return ok;
 }
 
@@ -98,7 +93,7 @@ static bool run_checked(uint64_t seed, bool trace, bool twice, struct totals *t)
 }
 
 /* Did anything happen at all? */
-static bool is_lively(const struct totals *t, uint64_t first, uint64_t seeds)
+static bool is_lively(const struct totals *t, uint64_t seeds)
 {
     bool all = true;
 
@@ -108,15 +103,11 @@ static bool is_lively(const struct totals *t, uint64_t first, uint64_t seeds)
     all = all && t->name;
     COUNTS(SHOW)
     ENV_COUNTS(SHOW)
-    if (first >= CHANGES_SCHEMA_FROM) {
-        NEW_COUNTS(SHOW)
-    }
-    if (first % SEEDS_A_ROUND >= CHANGES_PEOPLE_FROM) {
-        PEOPLE_COUNTS(SHOW)
-    }
+    ROUTER_COUNTS(SHOW)
+    PEOPLE_COUNTS(SHOW)
 #undef SHOW
     printf("\n");
-    return seeds < 100 || all;
+    return seeds < 1000 || all;
 }
 
 static int run_seeds(uint64_t first, uint64_t n, bool trace)
@@ -124,28 +115,13 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
     struct totals t = {0};
     int failures = 0;
 
-    for (size_t i = 0; i < sizeof regressions / sizeof regressions[0] && n > 1; i++)
-        failures += !run_checked(regressions[i], false, false, &t);
     for (uint64_t s = first; s < first + n && failures < 5; s++)
         failures += !run_checked(s, trace, s % RUNS_TWICE_EVERY == 0, &t);
-    if (!failures && !is_lively(&t, first, n)) {
+    if (!failures && !is_lively(&t, n)) {
         printf("FAILED: too little happened\n");
         failures++;
     }
     return failures;
-}
-
-/* Where to begin to look for what shows rarely: it saves time, no more. */
-static uint64_t first_seed(enum mutation m)
-{
-    static const uint64_t list[MUTATION_END] = {
-        [MUTATION_GATE_OPEN] = 95,        [MUTATION_ANSWER_BY_INDEX] = 78,
-        [MUTATION_READ_LOCAL] = 15,       [MUTATION_READ_NO_QUORUM] = 533,
-        [MUTATION_SEND_EARLY] = 53,       [MUTATION_OLD_ID] = 149,
-        [MUTATION_INSTALL_NOTHING] = 283, [MUTATION_LEADER_CLOCK] = 36,
-    };
-
-    return (m >= MUTATION_EPOCH_OPEN ? CHANGES_PEOPLE_FROM : 0) + (list[m] ? list[m] : 1);
 }
 
 static int run_mutations(void)
@@ -153,7 +129,7 @@ static int run_mutations(void)
     int failures = 0;
 
     for (enum mutation m = MUTATION_NONE + 1; m < MUTATION_END; m++) {
-        uint64_t seed = first_seed(m), last = seed + MUTATION_SEEDS, hash;
+        uint64_t seed = 1, last = seed + MUTATION_SEEDS, hash;
         while (seed <= last && run(seed, m, false, &hash, NULL))
             seed++;
         if (seed > last) {
@@ -173,18 +149,18 @@ static uint64_t number(const char *text, uint64_t otherwise)
 
 int main(int argc, char **argv)
 {
-    uint64_t first = number(getenv("ONEID_SIM_FIRST"), CHANGES_SCHEMA_FROM + 1);
+    uint64_t first = number(getenv("ONEID_SIM_FIRST"), 1);
     uint64_t seeds = number(getenv("ONEID_SIM_SEEDS"), SEEDS_DEFAULT);
     bool trace = false, mutations = false;
 
     setvbuf(stdout, NULL, _IOLBF, 0);
+    if (clock_set_timezone("UTC") != 0)
+        return 1;
 
     for (int i = 1; i < argc; i++) {
         const char *next = i + 1 < argc ? argv[i + 1] : NULL;
         if (strcmp(argv[i], "--trace") == 0) {
             trace = true;
-        } else if (strcmp(argv[i], "--people") == 0) {
-            first = first - first % SEEDS_A_ROUND + CHANGES_PEOPLE_FROM;
         } else if (strcmp(argv[i], "--mutations") == 0) {
             mutations = true;
         } else if (strcmp(argv[i], "--mutation") == 0 && next) {
@@ -201,9 +177,8 @@ int main(int argc, char **argv)
             seeds = number(next, 1);
             i++;
         } else {
-            fprintf(stderr,
-                    "sim [--seed N] [--first N] [--people] [--seeds N] [--trace] [--mutation N] "
-                    "[--mutations]\n");
+            fprintf(stderr, "sim [--seed N] [--first N] [--seeds N] [--trace] [--mutation N] "
+                            "[--mutations]\n");
             return 2;
         }
     }

@@ -17,8 +17,14 @@ void packet_free(struct packet *p)
     if (!p)
         return;
     buf_free(&p->body);
-    free(p->tickets);
     free(p);
+}
+
+void packet_open(struct packet *p)
+{
+    if (envelope_decode(buf_bytes(&p->body), &p->e, NULL) != ERR_OK)
+        abort();
+    p->shard = p->e.shard;
 }
 
 static struct packet *packet_copy(const struct packet *p)
@@ -28,16 +34,12 @@ static struct packet *packet_copy(const struct packet *p)
     *c = *p;
     c->body = (struct buf){0};
     buf_put(&c->body, p->body.data, p->body.len);
-    c->tickets = malloc(p->n * sizeof *c->tickets + 1);
-    assert(c->tickets);
-    if (p->n)
-        memcpy(c->tickets, p->tickets, p->n * sizeof *c->tickets);
     return c;
 }
 
 static msec_t delay(struct world *w)
 {
-    if (world_chance(w, w->plan.slow))
+    if (w->has_begun && world_chance(w, w->plan.slow))
         return (msec_t)rng_below(&w->rng, (uint64_t)w->plan.slow_max);
     return 1 + (msec_t)rng_below(&w->rng, (uint64_t)w->plan.delay_max);
 }
@@ -70,10 +72,10 @@ void packet_send(struct world *w, struct packet *p, enum event_kind kind)
         packet_free(p);
         return;
     }
-    if (!ordered && world_chance(w, w->plan.dup))
+    if (!ordered && w->has_begun && world_chance(w, w->plan.dup))
         world_schedule(w, delay(w) + (msec_t)rng_below(&w->rng, (uint64_t)w->plan.slow_max), kind)
             ->packet = packet_copy(p);
-    if (world_chance(w, w->plan.loss))
+    if (w->has_begun && world_chance(w, w->plan.loss))
         packet_free(p);
     else if (ordered)
         send_ordered(w, p);

@@ -88,6 +88,7 @@ void node_crash(struct world *w, uint32_t node, msec_t down_ms)
     for (uint32_t s = 0; s < w->plan.n_shards; s++)
         hosted_crash(&n->hosted[s]);
     tell_all(w, node);
+    routers_tell_links(w);
     e = world_schedule(w, down_ms, EVENT_RESTART);
     e->a = node;
     e->b = n->life;
@@ -100,6 +101,7 @@ void node_restart(struct world *w, uint32_t node)
     if (n->up)
         return;
     n->up = true;
+    routers_tell_links(w);
     clocks_init(&n->clocks);
     world_trace(w, "start n%u", node);
     for (uint32_t s = 0; s < w->plan.n_shards && n->up; s++) {
@@ -139,27 +141,6 @@ void node_damage(struct world *w, uint32_t node)
 }
 
 /* --- packets --- */
-
-static void refuse(struct world *w, struct packet *p)
-{
-    p->refused = true;
-    p->hint = NODES_MAX;
-    buf_reset(&p->body);
-    packet_send(w, p, EVENT_TO_ROUTER);
-}
-
-void node_on_request(struct world *w, struct packet *p)
-{
-    struct node *n = &w->nodes[p->node];
-    struct hosted *h = &n->hosted[p->shard];
-
-    if (!n->up)
-        packet_free(p);
-    else if (h->r.id == 0 || h->is_lost)
-        refuse(w, p);
-    else
-        hosted_request(h, p);
-}
 
 void node_on_peer(struct world *w, struct packet *p)
 {

@@ -86,9 +86,26 @@ void operator_send(struct world *w, uint32_t change, bool is_late_copy)
         choose(w, ch);
     if (!ch->command.type || (ch->is_answered && !is_late_copy))
         return;
-    router_change(w, any_router(w), change);
+    calls_send(w, any_router(w), CALL_CHANGE, change);
     if (!is_late_copy)
         world_schedule(w, world_between(w, 300, 2500), EVENT_CHANGE)->a = change;
+}
+
+void operator_put(struct world *w, uint32_t change, struct buf *out)
+{
+    const struct command *c = &w->changes[change].command;
+    struct named_identity ids[3];
+    struct request q = {.type = REQUEST_UNLINK + (c->type - COMMAND_UNLINK),
+                        .profile = c->profile,
+                        .epoch = c->epoch,
+                        .fingerprint = c->cursor,
+                        .ids = ids,
+                        .n_ids = c->n_ids,
+                        .forever = c->forever};
+
+    for (size_t i = 0; i < c->n_ids; i++)
+        ids[i] = world_name_of(w, c->ids[i]);
+    request_encode(&q, out);
 }
 
 void operator_on_applied(struct world *w, const struct command *c)
@@ -98,6 +115,8 @@ void operator_on_applied(struct world *w, const struct command *c)
     if (ch->is_applied || ch->is_refused)
         world_fail(w, "change %c is made %s (28)", c->source.data[0],
                    ch->is_applied ? "twice" : "after it was refused");
+    if (!ch->is_audited)
+        world_fail(w, "change %c is made without a line in the audit log", c->source.data[0]);
     ch->is_applied = true;
 }
 
@@ -112,11 +131,11 @@ static bool is_made(const struct world *w, const struct command *c)
     return false;
 }
 
-void operator_on_answer(struct world *w, uint32_t change, const struct saga_answer *a)
+void operator_on_answer(struct world *w, uint32_t change, const struct response *a)
 {
     struct change *ch = &w->changes[change];
 
-    if (error_is_retryable(a->code))
+    if (error_is_retryable(a->code) || a->code == ERR_IO) /* the audit log fails at times */
         return;
     if (a->code != ERR_CONFLICT && (a->code != ERR_OK || !is_made(w, &ch->command)))
         world_fail(w, "change %u is answered %s, and was not made (28)", change,

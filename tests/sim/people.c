@@ -65,14 +65,15 @@ static struct life *life_of(struct lives *l, uint64_t digest)
 
 bool people_keeps(const struct world *w, uint32_t message)
 {
-    return w->messages[message].committed && !(w->lives && w->lives->under[message]->erased_with);
+    return w->messages[message].committed && !w->messages[message].mandate &&
+           !(w->lives && w->lives->under[message]->erased_with);
 }
 
 bool people_owns(const struct world *w, const struct ghost *g, uint32_t message)
 {
     const struct message *m = &w->messages[message];
 
-    return m->committed &&
+    return m->committed && !m->mandate &&
            (w->lives ? w->lives->under[message]->holder == g->id : (g->ids & bit(m->ids[0])) != 0);
 }
 
@@ -494,7 +495,7 @@ static void check_changed(struct world *w, struct ghost *g)
 
 void people_note(struct world *w, const struct command *c, const struct reply *r)
 {
-    bool is_event = c->type == COMMAND_APPLY && c->facts.len > 0 &&
+    bool is_event = c->type == COMMAND_APPLY && (c->facts.len > 0 || c->mandate) &&
                     (r->status == REPLY_OK || r->status == REPLY_DUP);
     struct message *m = is_event ? ghost_message_of(w, c) : NULL;
     struct ghost *end = w->ghosts + w->n_ghosts;

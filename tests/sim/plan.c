@@ -14,7 +14,7 @@ static uint32_t pick(struct world *w, const uint32_t *list, size_t n)
 
 static bool is_of_replicas(enum mutation m)
 {
-    return m >= MUTATION_ACK_UNCOMMITTED && m < MUTATION_EPOCH_OPEN;
+    return m >= MUTATION_ACK_UNCOMMITTED && m <= MUTATION_STAY_AT_SILENT;
 }
 
 /* Big groups are dear: they get fewer shards, and fewer messages. */
@@ -23,8 +23,8 @@ static void plan_groups(struct world *w)
     struct plan *p = &w->plan;
 
     p->n_replicas = is_of_replicas(w->mutation) ? 3 : PICK(w, 1, 1, 3, 3, 3, 5);
-    if (w->seed % SEEDS_A_ROUND >= CHANGES_PEOPLE_FROM)
-        p->n_replicas = w->seed % 8 == 0 ? 3 : 1;
+    if (p->changes_people)
+        p->n_replicas = world_chance(w, 125) ? 3 : 1;
     p->n_shards = world_between(w, 2, p->n_replicas == 1 ? SHARDS_MAX : 3);
     p->n_nodes = p->n_replicas + (p->n_replicas == 1 ? 2 : world_between(w, 0, 2));
     p->checkpoint_every = PICK(w, 5, 12, 40, 100000);
@@ -44,11 +44,27 @@ static void plan_env(struct world *w)
     w->env.reads_alone = w->mutation == MUTATION_READ_NO_QUORUM;
     o->trailing = PICK(w, 0, 1, 3, 10);
     o->trailing_bytes = PICK(w, 0, 0, 300, 3000);
-    o->joining_bytes = o->trailing * 300; /* no draw of its own: seeds stay what they are */
+    o->joining_bytes = o->trailing * 300;
     o->max_inflight = PICK(w, 2, 4, 8, 32);
     o->cache_bytes = PICK(w, 1, 400, 1 << 20, 1 << 20);
     o->election_timeout_ms = PICK(w, 200, 400);
     o->heartbeat_ms = o->election_timeout_ms / 4;
+}
+
+/* Small tables fill up and forget. With one set of first meetings, most events race. */
+static void plan_routers(struct world *w)
+{
+    struct router_limits *l = &w->plan.limits;
+
+    l->tasks = PICK(w, 32, 256, 256, 256);
+    l->batches = PICK(w, 64, 512);
+    l->first_sets = PICK(w, 1, 1, 1, 16);
+    l->cache_bytes = PICK(w, 64, 128, 256, 1024);
+    l->sweep_ms = world_between(w, 200, 1000);
+    l->sweep_quiet = world_between(w, 1, 3);
+    l->sweep_rows = world_between(w, 1, 16);
+    l->sweep_age_ms = world_between(w, 0, 300);
+    w->plan.deadline_ms = PICK(w, 1500, 8000, 8000);
 }
 
 static void plan_chaos(struct world *w)
@@ -65,8 +81,8 @@ static void plan_chaos(struct world *w)
     p->clock = PICK(w, 0, 10);
     p->pause = PICK(w, 0, 20);
     p->wipe = PICK(w, 0, 20, 50);
-    p->hears_ends = w->seed >= HEARS_ENDS_FROM && w->seed % 4 != 0;
-    p->damage = w->seed >= HEARS_ENDS_FROM && w->seed % 3 == 0 ? 30 : 0;
+    p->hears_ends = w->seed % 4 != 0;
+    p->damage = w->seed % 3 == 0 ? 30 : 0;
     p->has_admin = rng_below(&w->rng, 2) != 0;
 }
 
@@ -96,8 +112,6 @@ static void plan_people(struct world *w)
 {
     struct plan *p = &w->plan;
 
-    p->changes_people = true;
-    p->changes_schema = w->seed % 10 == 1 && w->mutation == MUTATION_NONE;
     p->keeps_newest = w->seed % 3 == 0;
     p->n_ids = world_between(w, 4, w->seed % 7 == 0 ? IDS_MAX : 16);
     p->n_messages = world_between(w, 10, p->n_ids > 16 ? 70 : 35);
@@ -112,7 +126,10 @@ void plan_make(struct world *w)
     bool is_rough = is_of_replicas(w->mutation);
     bool faults = rng_below(&w->rng, 8) != 0 || is_rough;
 
+    p->changes_people =
+        w->mutation == MUTATION_NONE ? world_chance(w, 500) : w->mutation >= MUTATION_EPOCH_OPEN;
     plan_groups(w);
+    plan_routers(w);
     plan_env(w);
     p->n_routers = world_between(w, 1, ROUTERS_MAX);
     p->n_ids = world_between(w, 4, IDS_MAX);
@@ -123,12 +140,12 @@ void plan_make(struct world *w)
     p->slow_max = world_between(w, 500, 4000);
     p->issue_ms = world_between(w, 200, 3000);
     p->hot = world_between(w, 0, 60);
-    p->cache_size = world_between(w, 1, CACHE_MAX);
     p->coalesce_ms = world_between(w, 0, 2);
     p->jumps = world_between(w, 0, 2);
     p->changes_schema =
-        w->seed >= CHANGES_SCHEMA_FROM && w->seed % 3 != 0 && w->mutation == MUTATION_NONE;
-    if (w->seed % SEEDS_A_ROUND >= CHANGES_PEOPLE_FROM)
+        w->mutation == MUTATION_FIRST_SCHEMA ||
+        (w->mutation == MUTATION_NONE && world_chance(w, p->changes_people ? 100 : 600));
+    if (p->changes_people)
         plan_people(w);
     if (!faults)
         return;
@@ -171,8 +188,6 @@ void plan_faults(struct world *w)
             world_between(w, 0, p->n_routers - 1);
     for (uint32_t i = 0; i < p->jumps; i++)
         world_schedule(w, world_between(w, 1, span), EVENT_JUMP);
-    for (uint32_t r = 0; r < p->n_routers; r++)
-        world_schedule(w, world_between(w, 100, 1500), EVENT_SWEEP)->a = r;
     for (uint32_t s = 0; s < p->n_shards; s++)
         world_schedule(w, world_between(w, 300, 800), EVENT_ADMIN)->a = s;
     world_schedule(w, 50, EVENT_CHAOS);

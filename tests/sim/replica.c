@@ -51,27 +51,17 @@ static void batches_free(struct batch **list)
 
 /* --- answers --- */
 
-/* An answer to p, without content; NULL body: refused. */
+/* Takes the body; NULL: this replica does not lead. */
 static void reply_to(struct hosted *h, const struct packet *p, struct buf *body)
 {
-    struct world *w = h->world;
-    struct packet *r = packet_new();
-    uint64_t leader = h->r.role.leader_id & 0xffff;
+    uint64_t leader = h->r.role.leader_id;
 
-    *r = (struct packet){.shard = p->shard,
-                         .router = p->router,
-                         .node = (uint16_t)h->node,
-                         .life = p->life,
-                         .n = p->n,
-                         .refused = body == NULL,
-                         .hint = h->r.role.leader_id && leader < NODES_MAX ? (uint32_t)leader
-                                                                           : NODES_MAX};
-    r->tickets = malloc(p->n * sizeof *r->tickets + 1);
-    assert(r->tickets);
-    memcpy(r->tickets, p->tickets, p->n * sizeof *r->tickets);
-    if (body)
-        r->body = *body;
-    packet_send(w, r, EVENT_TO_ROUTER);
+    if (!body) {
+        front_refuse(h->world, p, ERR_NOT_LEADER, leader ? (node_id)((leader & 0xffff) + 1) : 0);
+        return;
+    }
+    front_reply(h->world, p, buf_bytes(body));
+    buf_free(body);
 }
 
 static void refuse_batch(struct hosted *h, struct batch *b)
@@ -89,7 +79,7 @@ static void answer_read(struct hosted *h, const struct packet *p)
     size_t n;
     struct error err;
 
-    if (command_decode(buf_bytes(&p->body), p->n, &w->scratch, &c, &n, &err) != ERR_OK) {
+    if (command_decode(p->e.body, p->e.items, &w->scratch, &c, &n, &err) != ERR_OK) {
         world_fail(w, "a batch does not decode: %s", err.msg);
         return;
     }
@@ -202,7 +192,7 @@ static void answer_early(struct hosted *h, const struct batch *b, msec_t now)
         struct buf out = {0};
         size_t n;
         struct error err;
-        if (command_decode(buf_bytes(&b->packets[i]->body), b->packets[i]->n, &w->scratch, &c, &n,
+        if (command_decode(b->packets[i]->e.body, b->packets[i]->e.items, &w->scratch, &c, &n,
                            &err) == ERR_OK)
             apply_commands(&copy, now, c, n, &out);
         reply_to(h, b->packets[i], &out);
@@ -326,16 +316,17 @@ static void start_read(struct hosted *h, struct packet *p)
 
 void hosted_request(struct hosted *h, struct packet *p)
 {
-    bool leads = h->r.role.leader;
+    bool leads = h->r.role.leader, is_write = p->e.type == MESSAGE_SHARD_WRITE;
 
-    if (p->write && leads) {
+    if (is_write && leads) {
         batch_put(&h->filling, p);
         if (!h->commit_due)
             commit_later(h, 0);
-    } else if (!p->write && leads && world_lacks(h->world, MUTATION_READ_LOCAL)) {
+    } else if (p->e.flags == ENVELOPE_STALE_OK ||
+               (leads && world_lacks(h->world, MUTATION_READ_LOCAL))) {
         answer_read(h, p);
         packet_free(p);
-    } else if (!p->write) {
+    } else if (!is_write) {
         start_read(h, p);
     } else {
         reply_to(h, p, NULL);
@@ -544,7 +535,7 @@ static void on_note(struct fake_replica *fake, const struct replica_effect *e)
 static size_t on_dies_after(struct fake_replica *fake, size_t n)
 {
     struct world *w = ((struct hosted *)fake->owner)->world;
-    bool dies = !w->healed && n > 0 && world_chance(w, w->plan.crash_within);
+    bool dies = w->has_begun && !w->healed && n > 0 && world_chance(w, w->plan.crash_within);
 
     return dies ? (size_t)rng_below(&w->rng, n + 1) : n + 1;
 }

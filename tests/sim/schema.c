@@ -1,3 +1,6 @@
+/* Machines have no file: they go by the schema in their log. In some seeds an admin changes it
+ * while all else goes on, and the limit of phones varies from 1 to SCHEMAS_MAX. Routers carry it.
+ */
 #include "sim.h"
 
 #include <cluster/schema_version.h>
@@ -6,25 +9,63 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The schema changes while all else goes on: the machines have no file, and go by their log alone.
- * What a person may hold of a phone is 1 to SCHEMAS_MAX. */
-void schema_open(struct world *w, const char *text)
+static const char FILE_TEXT[] = "cluster: simulation\n"
+                                "data: ./data\n"
+                                "shards: %u\n"
+                                "replicas: %u\n"
+                                "security: none\n"
+                                "nodes:\n%s"
+                                "routers:\n"
+                                "  - {id: 1, listen: \"tcp://127.0.0.1:7001\"}\n"
+                                "timezone: UTC\n"
+                                "identities:\n"
+                                "  - {name: member, limit: 1}\n"
+                                "  - {name: phone, limit: %u%s}\n"
+                                "  - {name: openid, limit: 20}\n"
+                                "  - {name: device, limit: 4, bridges: %s}\n"
+                                "traits:\n"
+                                "  - {name: city, type: enum, merge: latest}\n"
+                                "  - {name: points, type: counter}\n"
+                                "  - {name: cash, type: counter, ledger: true}\n"
+                                "  - {name: tally0, type: counter}\n"
+                                "  - {name: tally1, type: counter}\n"
+                                "  - {name: tally2, type: counter}\n"
+                                "  - {name: tally3, type: counter}\n"
+                                "limits: {dedup_hours: 8760, redirect_days: 1}\n"
+                                "tags: {max_per_profile: 2000}\n"
+                                "events:\n"
+                                "  order: {fields: {amount: number}, metrics: [count, "
+                                "sum(amount)], keep_days: 3660}\n";
+
+static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool devices_bridge)
 {
-    static const char LIMIT[] = "phone, limit: ";
-    char own[2400];
+    char nodes[64 * NODES_MAX] = "", text[sizeof FILE_TEXT + sizeof nodes + 100];
+    struct cluster_config *config;
     struct error err;
 
-    for (uint32_t i = 0; i < SCHEMAS_MAX && w->plan.changes_schema; i++) {
-        snprintf(own, sizeof own, "%slimits: {dedup_hours: 8760, redirect_days: 1}\n", text);
-        strstr(own, LIMIT)[strlen(LIMIT)] = (char)('1' + i);
-        if (cluster_config_parse("simulation.yml", bytes_of_str(own), &w->schemas[i], &err) !=
-            ERR_OK) {
-            fprintf(stderr, "%s\n", err.msg);
-            abort();
-        }
+    for (uint32_t i = 1; i <= p->n_nodes; i++)
+        snprintf(nodes + strlen(nodes), sizeof nodes - strlen(nodes),
+                 "  - {id: %u, listen: \"tcp://127.0.0.1:%u\"}\n", i, 7100 + i);
+    snprintf(text, sizeof text, FILE_TEXT, p->n_shards, p->n_replicas, nodes, phones,
+             p->keeps_newest ? ", over_limit: newest" : "", devices_bridge ? "true" : "false");
+    if (cluster_config_parse("simulation.yml", bytes_of_str(text), &config, &err) != ERR_OK) {
+        fprintf(stderr, "%s\n", err.msg);
+        abort();
     }
-    if (w->plan.changes_schema)
-        world_schedule(w, 1, EVENT_SCHEMA);
+    config->deadline_ms = p->deadline_ms;
+    return config;
+}
+
+void schema_open(struct world *w)
+{
+    uint32_t phones = w->plan.keeps_newest ? 2 : 3;
+
+    w->config = parse(&w->plan, phones, false);
+    for (uint32_t i = 0; i < SCHEMAS_MAX && w->plan.changes_schema; i++)
+        w->schemas[i] = parse(&w->plan, i + 1, false);
+    if (w->mutation == MUTATION_BRIDGE_ALL)
+        w->schemas[0] = parse(&w->plan, phones, true);
+    world_schedule(w, 1, EVENT_SCHEMA);
 }
 
 void schema_close(struct world *w)
@@ -33,44 +74,52 @@ void schema_close(struct world *w)
         if (w->schemas[i])
             cluster_config_close(w->schemas[i]);
     }
+    cluster_config_close(w->config);
 }
 
-static void change(struct world *w, uint32_t router, const struct catalogue *c)
+/* As the leader of shard 0 does in a new cluster. */
+static void propose_first(struct world *w)
 {
-    const struct cluster_config *next = w->schemas[rng_below(&w->rng, SCHEMAS_MAX)];
-    struct command set = {
-        .type = COMMAND_SCHEMA, .content = next->schema_text, .catalogue = c->version};
+    const struct cluster_config *c = w->mutation == MUTATION_BRIDGE_ALL ? w->schemas[0] : w->config;
 
-    router_tell(w, router, 0, &set);
-}
-
-/* To shards that are behind, as a router would that has just asked shard 0. */
-static void carry(struct world *w, uint32_t router, const struct catalogue *c)
-{
-    struct buf b = {0};
-    catalogue_encode(c, &b);
-    struct command sync = {.type = COMMAND_SEGMENT_SYNC, .content = buf_bytes(&b)};
-
-    for (uint32_t s = 1; s < w->plan.n_shards; s++) {
-        if (machine_catalogue(w->shards[s].machine)->version < c->version)
-            router_tell(w, router, s, &sync);
-    }
-    buf_free(&b);
-    w->routers[router].schema = c->schema->number;
+    front_inject(w, 0, &(struct command){.type = COMMAND_SCHEMA, .content = c->schema_text});
+    world_schedule(w, 100, EVENT_SCHEMA);
 }
 
 void schema_visit(struct world *w)
 {
-    const struct catalogue *c = machine_catalogue(w->shards[0].machine);
-    uint32_t router = (uint32_t)rng_below(&w->rng, w->plan.n_routers);
+    uint32_t router = world_between(w, 0, w->plan.n_routers - 1);
 
-    if (!c->schema || (!w->healed && rng_below(&w->rng, 3) == 0))
-        change(w, router, c);
-    else
-        carry(w, router, c);
-    if (c->schema && c->schema->number > w->schema_seen) {
-        w->schema_seen = c->schema->number;
-        w->seen.schemas++;
+    if (!machine_catalogue(w->shards[0].machine)->schema) {
+        propose_first(w);
+    } else if (w->plan.changes_schema && !w->healed) {
+        if (w->has_begun)
+            calls_send(w, router, CALL_SCHEMA, world_between(w, 0, SCHEMAS_MAX - 1));
+        world_schedule(w, world_between(w, 20, 1200), EVENT_SCHEMA);
     }
-    world_schedule(w, 20 + (msec_t)rng_below(&w->rng, 300), EVENT_SCHEMA);
+}
+
+void schema_put(struct world *w, uint32_t schema, struct buf *out)
+{
+    struct request q = {.type = REQUEST_SCHEMA_APPLY, .change = w->schemas[schema]->schema_text};
+
+    request_encode(&q, out);
+}
+
+void schema_on_answer(struct world *w, uint32_t schema, const struct response *a)
+{
+    w->seen.schemas += a->code == ERR_OK;
+    if (!error_is_retryable(a->code) && !bytes_equal(a->schema, w->schemas[schema]->schema_text))
+        world_fail(w, "a new schema is answered %s, and is not in force", error_name(a->code));
+}
+
+bool schema_is_everywhere(const struct world *w)
+{
+    const struct catalogue *newest = machine_catalogue(w->shards[0].machine);
+
+    for (uint32_t s = 1; s < w->plan.n_shards; s++) {
+        if (machine_catalogue(w->shards[s].machine)->version != newest->version)
+            return false;
+    }
+    return newest->schema != NULL;
 }

@@ -30,8 +30,8 @@ void shard_close(struct shard *s)
 
 void shard_put_packet(struct buf *entry, const struct packet *p)
 {
-    buf_put_u32(entry, p->n);
-    buf_put_bytes(entry, buf_bytes(&p->body));
+    buf_put_u32(entry, p->e.items);
+    buf_put_bytes(entry, p->e.body);
 }
 
 struct reader shard_entry(const struct replica_entry *e, msec_t *now)

@@ -1,6 +1,6 @@
-/* The deterministic simulation of whole clusters: the machines, replicas and sagas of the processes
- * on one clock, one network that cuts, delays, loses, repeats and reorders, disks that lose what
- * was not synced, and stores in RAM.
+/* The deterministic simulation of whole clusters: the machines, replicas and routers of the
+ * processes on one clock, one network that cuts, delays, loses, repeats and reorders, disks that
+ * lose what was not synced, and stores in RAM.
  *
  * A shard is a group of 1, 3 or 5 replicas, each at a node of its own; nodes have replicas of
  * several shards. Beside them each shard has a *model*: a machine of its own that applies an entry
@@ -15,9 +15,10 @@
  * world.c   time, events, the run       plan.c     what the seed decides
  * net.c     packets, cuts               chaos.c    crashes, cuts, slow disks, clocks
  * state.c   stores and machines         admin.c    members come and go
- * schema.c  the schema changes
+ * schema.c  the schema changes          front.c    envelopes and maps of nodes
+ * calls.c   requests on the wire        lies.c     mutations on the wire
  * shard.c   the model                   replica.c  a replica's shell: entries, reads, checkpoints
- * node.c    start, crash, wiped disks   router.c   sagas, cache, batches, who leads
+ * node.c    start, crash, wiped disks   routers.c  the shell of the real router core
  * client.c  messages, retries, reads    history.c  linearizability
  * count.c   counts of people             operator.c unlinks, frees, erases
  * people.c  what these must do          sights.c   what reads may show meanwhile
@@ -37,7 +38,8 @@
 #include <machine/machine.h>
 #include <meta/clocks.h>
 #include <proto/command.h>
-#include <saga/saga.h>
+#include <proto/envelope.h>
+#include <route/router.h>
 #include <store/store.h>
 
 #include <stdio.h>
@@ -47,11 +49,11 @@ enum {
     SHARDS_MAX = 5,
     NODES_MAX = 7,
     ROUTERS_MAX = 3,
-    MESSAGES_MAX = 256,
+    MESSAGES_MAX = 128,
+    TALLIES = 4, /* counters in which each message has two bits */
+    TALLY_MESSAGES = 28,
     READS_MAX = 512,
     MESSAGE_IDS_MAX = 5,
-    SLOTS_MAX = 128, /* sagas of one router */
-    CACHE_MAX = 16,
     MEMBERS_MAX = 16,
     SCHEMAS_MAX = 4,
     CHANGES_MAX = 16,
@@ -85,7 +87,16 @@ enum mutation {
     MUTATION_INSTALL_NOTHING, /* a snapshot is taken for installed without its state */
     MUTATION_OWN_CLOCK,       /* replicas apply by their own clocks */
     MUTATION_LEADER_CLOCK,    /* a leader's own clock decides the log's time */
-    /* From here on in seeds from CHANGES_PEOPLE_FROM; mutation_name says what they are. */
+    /* Decisions of the router; mutation_name describes these and the following. */
+    MUTATION_STALE_LANE,
+    MUTATION_STAY_AT_SILENT,
+    MUTATION_OTHER_ASKER,
+    MUTATION_FIRST_ITEM,
+    MUTATION_ANY_ROLE,
+    MUTATION_FIRST_MAP,
+    MUTATION_FIRST_SCHEMA,
+    MUTATION_NO_SWEEPS,
+    /* These need operators and spends. */
     MUTATION_EPOCH_OPEN,
     MUTATION_FORCE_ALL,
     MUTATION_NO_EVIDENCE,
@@ -95,6 +106,7 @@ enum mutation {
     MUTATION_FORGET_NOTHING,
     MUTATION_LEFTOVER_STAYS,
     MUTATION_SPEND_UNTESTED,
+    MUTATION_AUDIT_UNWRITTEN,
     MUTATION_END
 };
 
@@ -150,12 +162,14 @@ struct ghost_entry {
 
 /* Some are copies of others: the same message id under other identities. */
 struct message {
-    char text[16]; /* message id */
+    char text[24]; /* message id */
     uint32_t ids[MESSAGE_IDS_MAX];
-    uint32_t n_ids, n_bridging;
+    uint32_t n_ids;
     msec_t ts;
     bool has_behaviour;
-    struct bytes facts, behaviour, bookings;
+    bool is_ahead;        /* its time is later than any erase before its first sending */
+    struct bytes request; /* encoded, from its first sending on */
+    struct bytes facts;   /* that it must leave; a link leaves none */
     enum mandate mandate;
     int64_t cash; /* below 0: a spend */
     /* What the shards did: the truth. */
@@ -192,25 +206,19 @@ struct read_op {
 struct change {
     struct command command; /* type 0: not chosen yet */
     struct identity ids[3];
-    bool is_applied, is_answered, is_refused;
+    bool is_audited, is_applied, is_answered, is_refused;
 };
 
 /* --- network --- */
-
-struct ticket {
-    uint32_t slot, generation, call;
-};
 
 /* Between a router and a node, or two replicas. */
 struct packet {
     uint16_t shard, router, node; /* node: the one that is asked, or that answers */
     uint32_t life;                /* of the router that asked */
-    bool write;
-    bool refused;      /* an answer: it does not lead the shard ... */
-    uint32_t hint;     /* ... that node does; NODES_MAX: it does not know */
-    uint64_t from, to; /* replicas */
-    uint32_t n;
-    struct ticket *tickets;
+    node_id link;                 /* the router's; a stray read arrives at another node */
+    uint64_t from, to;            /* replicas */
+    struct packet *next;          /* in a router's inbox */
+    struct envelope e;            /* of `body`, after packet_open */
     struct buf body;
 };
 
@@ -222,13 +230,13 @@ enum event_kind {
     EVENT_COMMIT,     /* a: node, b: shard; what waits becomes an entry */
     EVENT_CHECKPOINT, /* a: node, b: shard, d: number; it is written */
     EVENT_FETCH,      /* a: node, b: shard, d: life; a snapshot's state comes, or not */
-    EVENT_TICK,       /* a: router, b: slot, c: generation */
-    EVENT_FLUSH,      /* a: router, b: life */
+    EVENT_TURN,       /* a: router, for which messages wait */
+    EVENT_TIMER,      /* a: router */
+    EVENT_LINKS,      /* a: router; it notices which nodes are up */
     EVENT_SEND,       /* a: message, client sends it (again) if it is not acked */
     EVENT_ARRIVE,     /* a: message, b: router */
     EVENT_ACKED,      /* a: message; what the router said arrives at the client */
     EVENT_READ,       /* a: read */
-    EVENT_SWEEP,      /* a: router */
     EVENT_CRASH_ROUTER,
     EVENT_RESTART, /* a: node, b: life */
     EVENT_LOST,    /* a: node, b: another, whose connections seem to have ended */
@@ -239,7 +247,7 @@ enum event_kind {
     EVENT_COUNT,       /* a: count that begins */
     EVENT_COUNT_SHARD, /* a: count, b: shard that is read, c: its call */
     EVENT_CHANGE,      /* a: change that is sent, b: also if it was answered */
-    EVENT_SCHEMA       /* it changes, or is carried on */
+    EVENT_SCHEMA       /* the first one is proposed, or it changes */
 };
 
 struct event {
@@ -313,40 +321,40 @@ struct node {
 
 /* --- routers --- */
 
-struct cache_entry {
-    uint32_t id;
-    one_id profile;
+/* TRESPASS: a message that is sent with a reader's key. */
+enum call_kind { CALL_MESSAGE, CALL_READ, CALL_CHANGE, CALL_SCHEMA, CALL_TRESPASS };
+
+/* One sending of a request. */
+struct call {
+    enum call_kind kind;
+    uint32_t number; /* among those of its kind */
+    uint32_t router, life;
+    msec_t sent_ms; /* when the router took it */
+    bool is_answered;
 };
 
-struct saga_slot {
-    struct saga *saga;
-    bool busy;
-    uint32_t generation;
-    enum saga_kind kind;
-    uint32_t request; /* message or read */
-    msec_t tick_at;   /* earliest TICK under way */
-};
-
-struct outbox {
-    struct buf body;
-    struct ticket *tickets;
+struct calls {
+    struct call *all;
     size_t n, cap;
 };
 
-struct guess {
-    uint32_t node;       /* that may lead the shard */
-    msec_t silent_since; /* asked and not answered; 0: no */
+struct sim_link {
+    bool is_open, is_up;
+    uint32_t life; /* of the node, when it came up */
 };
 
-struct router {
-    uint32_t life;
-    struct saga_slot slots[SLOTS_MAX];
-    struct cache_entry cache[CACHE_MAX];
-    size_t cache_size;
-    struct outbox out[SHARDS_MAX][2]; /* [write] */
-    struct guess guesses[SHARDS_MAX];
-    uint32_t schema; /* number of the one that events are prepared by */
-    bool flush_due;
+struct sim_router {
+    struct world *world;
+    struct router *core;
+    uint16_t number;
+    uint32_t life; /* from 1 */
+    struct sim_link links[NODES_MAX];
+    struct packet *inbox; /* of nodes, for the next turn */
+    struct calls waiting; /* of clients, until it listens */
+    bool is_woken;        /* an EVENT_TURN is under way */
+    bool is_dying;        /* its last answers do not leave */
+    msec_t timer_at;
+    int64_t quota; /* taken and not returned */
 };
 
 /* --- counts --- */
@@ -368,14 +376,6 @@ struct count {
 
 /* --- world --- */
 
-/* In seeds below, which ran before there was such a thing, nodes do not hear connections end: what
- * the seeds that are kept have found must come about again. */
-enum { HEARS_ENDS_FROM = 3000000 };
-/* Nor does the schema change in seeds below. */
-enum { CHANGES_SCHEMA_FROM = 5000000 };
-/* Operators and spends come in from here on, in each round of seeds. */
-enum { CHANGES_PEOPLE_FROM = 7000000, SEEDS_A_ROUND = 10000000 };
-
 struct plan { /* what the seed decided */
     uint32_t n_shards, n_replicas, n_nodes, n_routers, n_ids, n_messages, n_reads;
     uint32_t loss, dup, slow; /* of 1000 packets */
@@ -391,11 +391,12 @@ struct plan { /* what the seed decided */
     bool keeps_newest; /* of phones */
     uint32_t n_changes;
     uint32_t wipe;                           /* of 1000 */
-    uint32_t damage;                         /* of 1000; 0 in seeds below HEARS_ENDS_FROM */
+    uint32_t damage;                         /* of 1000 */
     uint64_t checkpoint_every, digest_every; /* entries */
     msec_t issue_ms;                         /* messages are issued in this time */
     uint32_t hot;                            /* of 100 messages, so many take a hot identity */
-    size_t cache_size;
+    struct router_limits limits;
+    uint32_t deadline_ms; /* of requests */
     uint32_t coalesce_ms;
 };
 
@@ -407,13 +408,13 @@ struct world {
     struct plan plan;
     struct fake_env env; /* of the replicas */
     msec_t now, days_ms;
-    uint64_t steps; /* events so far */
-    bool healed;
+    uint64_t steps;               /* events so far */
+    bool has_begun, healed;       /* faults happen between the two */
     bool cut[ENDS_MAX][ENDS_MAX]; /* [from][to] */
     msec_t last_arrival[NODES_MAX][NODES_MAX];
     uint64_t ids_given, tokens; /* of replicas; of reads */
     struct cluster_config *config, *schemas[SCHEMAS_MAX];
-    uint32_t schema_seen; /* the newest number */
+    struct buf encoded_map; /* empty: not yet */
     struct cluster_map map;
     struct arena arena, scratch; /* scratch: of one event */
     struct event *heap;
@@ -424,7 +425,8 @@ struct world {
     id_set absorbed[IDS_MAX]; /* with which others a merge's evidence names it */
     struct shard shards[SHARDS_MAX];
     struct node nodes[NODES_MAX];
-    struct router routers[ROUTERS_MAX];
+    struct sim_router routers[ROUTERS_MAX];
+    struct calls calls; /* that routers took; a request id is the place of its first one */
     struct message messages[MESSAGES_MAX];
     struct read_op reads[READS_MAX];
     uint32_t n_reads, acks;
@@ -438,7 +440,6 @@ struct world {
     struct count counts[COUNTS_MAX];
     struct rng count_rng;
     uint64_t people, newcomers; /* with a phone: now, and those who ever came to be so */
-    struct saga_effects fx;
     uint64_t hash;
     bool failed;
     char failure[320];
@@ -446,6 +447,7 @@ struct world {
         uint64_t twins, merges, refused, claims, helped, dropped, dups, crashes, reads, gotos;
         uint64_t elections, referrals, lost, checkpoints, changes, transfers, wipes, cuts, pauses,
             ordered, ends, clocks, counts, bounds, listings, damages, schemas;
+        uint64_t moves, maps, denials, timeouts, failovers;
         uint64_t unlinks, frees, displaced, erases, relinks, rebirths, replays, spends, shorts,
             old_ids;
     } seen; /* what happened: a simulation in which nothing happens proves nothing */
@@ -464,7 +466,8 @@ void world_fail(struct world *w, const char *fmt, ...) __attribute__((format(pri
 void world_trace(struct world *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void *world_alloc(struct world *w, size_t size);
 uint32_t world_id_of(const struct world *w, struct identity id); /* IDS_MAX: not one of ours */
-/* Is this guard out? Mutations end with the faults. */
+struct named_identity world_name_of(const struct world *w, struct identity id);
+/* Is this guard out? Most mutations end with the faults. */
 bool world_lacks(const struct world *w, enum mutation m);
 const char *mutation_name(enum mutation m);
 
@@ -474,9 +477,12 @@ void plan_ids(struct world *w);
 void plan_faults(struct world *w);
 
 /* schema.c */
-void schema_open(struct world *w, const char *text);
+void schema_open(struct world *w);
 void schema_close(struct world *w);
 void schema_visit(struct world *w);
+void schema_put(struct world *w, uint32_t schema, struct buf *out);
+void schema_on_answer(struct world *w, uint32_t schema, const struct response *a);
+bool schema_is_everywhere(const struct world *w);
 
 /* state.c */
 struct store *state_new(uint32_t shard);
@@ -533,8 +539,7 @@ void node_damage(struct world *w, uint32_t node);
 /* In a while `node` takes `lost` for dead. */
 void node_tell_end(struct world *w, uint32_t node, uint32_t lost);
 void node_on_end(struct world *w, uint32_t node, uint32_t lost);
-void node_on_request(struct world *w, struct packet *p); /* takes */
-void node_on_peer(struct world *w, struct packet *p);    /* takes */
+void node_on_peer(struct world *w, struct packet *p); /* takes */
 /* The cluster's time, as this node knows it. */
 msec_t node_time(struct world *w, uint32_t node);
 struct hosted *node_find(struct world *w, uint32_t shard, uint64_t id); /* NULL: nowhere */
@@ -559,32 +564,53 @@ bool admin_is_done(struct world *w);
 /* net.c */
 struct packet *packet_new(void);
 void packet_free(struct packet *p);
+/* Decodes the envelope of a packet between a router and a node. */
+void packet_open(struct packet *p);
 /* Puts it on the wire; takes. */
 void packet_send(struct world *w, struct packet *p, enum event_kind kind);
 /* May it arrive now? */
 bool packet_arrives(const struct world *w, const struct packet *p, enum event_kind kind);
 
-/* router.c */
-/* A command that no saga waits for. */
-void router_tell(struct world *w, uint32_t router, uint32_t shard, const struct command *c);
-void router_open(struct world *w, uint32_t router);
-void router_close(struct router *r);
-void router_on_packet(struct world *w, struct packet *p); /* takes */
-void router_flush(struct world *w, uint32_t router, uint32_t life);
-void router_tick(struct world *w, uint32_t router, uint32_t slot, uint32_t generation);
-void router_ingest(struct world *w, uint32_t router, uint32_t message);
-void router_read(struct world *w, uint32_t router, uint32_t read);
-void router_change(struct world *w, uint32_t router, uint32_t change);
-void router_sweep(struct world *w, uint32_t router);
-void router_crash(struct world *w, uint32_t router);
+/* front.c */
+void front_on_request(struct world *w, struct packet *p); /* takes */
+void front_reply(struct world *w, const struct packet *p, struct bytes replies);
+void front_refuse(struct world *w, const struct packet *p, enum error_code code, node_id leader);
+/* A write to the shard's leader that no router waits for. */
+void front_inject(struct world *w, uint32_t shard, const struct command *c);
+
+/* lies.c; also lets reads stray to other nodes, which must do no harm */
+void lies_to_node(struct world *w, struct packet *p);
+void lies_to_router(struct world *w, struct packet *p);
+
+/* routers.c */
+void routers_start(struct world *w, uint32_t router);
+void routers_stop(struct world *w, uint32_t router);
+void routers_crash(struct world *w, uint32_t router);
+void routers_wake(struct world *w, uint32_t router);
+void routers_on_packet(struct world *w, struct packet *p); /* takes */
+/* A node has crashed or started. */
+void routers_tell_links(struct world *w);
+void routers_turn(struct world *w, uint32_t router, enum event_kind cause);
+bool routers_are_idle(const struct world *w);
+
+/* calls.c */
+void calls_send(struct world *w, uint32_t router, enum call_kind kind, uint32_t number);
+/* Gives the router the first waiting calls as one message. */
+void calls_deliver(struct world *w, struct sim_router *r);
+void calls_on_message(struct world *w, uint64_t connection, struct bytes message);
+void calls_check_at_rest(struct world *w);
 
 /* client.c */
 void client_plan(struct world *w);
 void client_send(struct world *w, uint32_t message);
-void client_on_answer(struct world *w, uint32_t message, const struct saga_answer *a);
+void client_on_answer(struct world *w, uint32_t message, const struct response *a);
 void client_on_acked(struct world *w, uint32_t message);
-uint32_t client_ask(struct world *w, uint32_t id);
-void client_on_read(struct world *w, uint32_t read, const struct saga_answer *a);
+void client_put_message(struct world *w, uint32_t message, struct buf *out);
+/* The name of the counter `tally`, below TALLIES. */
+struct bytes client_tally(uint32_t tally);
+void client_ask(struct world *w, uint32_t router, uint32_t id);
+void client_put_read(struct world *w, uint32_t read, struct buf *out);
+void client_on_read(struct world *w, uint32_t read, const struct response *a);
 
 /* ghost.c */
 struct ghost *ghost_find(struct world *w, one_id p);
@@ -602,8 +628,9 @@ struct message *ghost_message_of(struct world *w, const struct command *c);
 /* operator.c */
 void operator_plan(struct world *w);
 void operator_send(struct world *w, uint32_t change, bool is_late_copy);
+void operator_put(struct world *w, uint32_t change, struct buf *out);
 void operator_on_applied(struct world *w, const struct command *c);
-void operator_on_answer(struct world *w, uint32_t change, const struct saga_answer *a);
+void operator_on_answer(struct world *w, uint32_t change, const struct response *a);
 bool operator_is_done(const struct world *w);
 
 /* people.c: where plan.changes_people, but for the first two */

@@ -56,15 +56,9 @@ static void emit_to_index(void *ctx, const struct index_op *op)
 struct machine *state_machine(struct world *w, uint32_t shard, struct store *store,
                               struct index *index)
 {
-    bool forget = w->mutation == MUTATION_FORGET_IDS;
     struct machine_options o = {.store = store,
-                                .schema = w->plan.changes_schema ? NULL : &w->config->schema,
                                 .map = &w->map,
                                 .shard = (shard_id)shard,
-                                .dedup_hours = forget ? 0 : 24 * 365,
-                                .dedup_min = forget ? 0 : 4096,
-                                .dedup_max = forget ? 1 : 65536,
-                                .redirect_days = 1,
                                 .emit = index ? emit_to_index : NULL,
                                 .emit_ctx = index};
     struct machine *m = NULL;

@@ -8,30 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char schema_text[] = "cluster: simulation\n"
-                                  "data: ./data\n"
-                                  "shards: %u\n"
-                                  "replicas: 1\n"
-                                  "security: none\n"
-                                  "nodes:\n"
-                                  "  - {id: 1, listen: \"tcp://127.0.0.1:7101\"}\n"
-                                  "routers:\n"
-                                  "  - {id: 1, listen: \"tcp://127.0.0.1:7001\"}\n"
-                                  "timezone: UTC\n"
-                                  "identities:\n"
-                                  "  - {name: member, limit: 1}\n"
-                                  "  - {name: phone, limit: %s}\n"
-                                  "  - {name: openid, limit: 20}\n"
-                                  "  - {name: device, limit: 4, bridges: false}\n"
-                                  "traits:\n"
-                                  "  - {name: city, type: enum, merge: latest}\n"
-                                  "  - {name: points, type: counter}\n"
-                                  "  - {name: cash, type: counter, ledger: true}\n"
-                                  "tags: {max_per_profile: 2000}\n"
-                                  "events:\n"
-                                  "  order: {fields: {amount: number}, metrics: [count, "
-                                  "sum(amount)], keep_days: 3660}\n";
-
 const char *mutation_name(enum mutation m)
 {
     static const char *const names[] = {
@@ -65,6 +41,15 @@ const char *mutation_name(enum mutation m)
         [MUTATION_FORGET_NOTHING] = "FORGET without its notice",
         [MUTATION_LEFTOVER_STAYS] = "an erase does not wait for unfinished merges",
         [MUTATION_SPEND_UNTESTED] = "spends without their condition",
+        [MUTATION_STALE_LANE] = "reads go in the stale lane",
+        [MUTATION_STAY_AT_SILENT] = "a router stays with a silent node",
+        [MUTATION_OTHER_ASKER] = "replies go to other askers of the batch",
+        [MUTATION_FIRST_ITEM] = "answers name the wrong request",
+        [MUTATION_ANY_ROLE] = "roles are not checked",
+        [MUTATION_FIRST_MAP] = "routers keep the first map",
+        [MUTATION_FIRST_SCHEMA] = "routers ignore catalogue versions",
+        [MUTATION_NO_SWEEPS] = "sweeps leave merges",
+        [MUTATION_AUDIT_UNWRITTEN] = "a change goes on without its audit line",
     };
     return names[m];
 }
@@ -138,6 +123,14 @@ uint32_t world_id_of(const struct world *w, struct identity id)
     return IDS_MAX;
 }
 
+struct named_identity world_name_of(const struct world *w, struct identity id)
+{
+    const struct schema_namespace *ns = schema_namespace_by_id(&w->config->schema, id.ns);
+
+    assert(ns);
+    return (struct named_identity){bytes_of_str(ns->name), id.value};
+}
+
 /* --- events: a binary heap by (time, number) --- */
 
 static bool is_before(const struct event *a, const struct event *b)
@@ -191,37 +184,24 @@ static struct event event_take(struct world *w)
 
 void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool trace)
 {
-    char text[2048];
-    struct error err;
-
     memset(w, 0, sizeof *w);
     w->seed = seed;
     w->mutation = mutation;
     w->trace = trace;
     w->rng = rng_of_seed(seed * UINT64_C(0x9E3779B97F4A7C15) + 1);
     plan_make(w);
-    snprintf(text, sizeof text, schema_text, w->plan.n_shards,
-             w->plan.keeps_newest ? "2, over_limit: newest" : "3");
-    if (cluster_config_parse("simulation.yml", bytes_of_str(text), &w->config, &err) != ERR_OK) {
-        fprintf(stderr, "%s\n", err.msg);
-        abort();
-    }
+    schema_open(w);
     cluster_map_init(&w->map, w->config);
     plan_ids(w);
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
         shard_open(w, i);
     node_open(w);
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
-        router_open(w, i);
-    client_plan(w);
-    plan_faults(w);
-    count_open(w);
-    schema_open(w, text);
+        routers_start(w, i);
     if (!w->plan.changes_people)
         return;
     people_open(w);
     sights_open(w);
-    operator_plan(w);
 }
 
 void world_close(struct world *w)
@@ -233,22 +213,23 @@ void world_close(struct world *w)
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
         shard_close(&w->shards[i]);
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
-        router_close(&w->routers[i]);
+        routers_stop(w, i);
     ghost_close(w);
-    saga_effects_free(&w->fx);
+    free(w->calls.all);
+    buf_free(&w->encoded_map);
     free(w->heap);
     arena_close(&w->arena);
     arena_close(&w->scratch);
     schema_close(w);
-    cluster_config_close(w->config);
 }
 
 /* --- running --- */
 
-static void sweep_again(struct world *w, uint32_t router)
+static void ask_any(struct world *w)
 {
-    router_sweep(w, router);
-    world_schedule(w, w->healed ? 200 : world_between(w, 200, 1500), EVENT_SWEEP)->a = router;
+    uint32_t router = world_between(w, 0, w->plan.n_routers - 1);
+
+    client_ask(w, router, world_between(w, 0, w->plan.n_ids));
 }
 
 static void jump(struct world *w)
@@ -262,9 +243,9 @@ static void handle_packet(struct world *w, const struct event *e)
     if (!packet_arrives(w, e->packet, e->kind))
         packet_free(e->packet);
     else if (e->kind == EVENT_TO_NODE)
-        node_on_request(w, e->packet);
+        front_on_request(w, e->packet);
     else if (e->kind == EVENT_TO_ROUTER)
-        router_on_packet(w, e->packet);
+        routers_on_packet(w, e->packet);
     else
         node_on_peer(w, e->packet);
 }
@@ -341,31 +322,26 @@ static void handle(struct world *w, const struct event *e)
     case EVENT_FETCH:
         handle_node(w, e);
         break;
-    case EVENT_TICK:
-        router_tick(w, e->a, e->b, e->c);
-        break;
-    case EVENT_FLUSH:
-        router_flush(w, e->a, e->b);
+    case EVENT_TURN:
+    case EVENT_TIMER:
+    case EVENT_LINKS:
+        routers_turn(w, e->a, e->kind);
         break;
     case EVENT_SEND:
         client_send(w, e->a);
         break;
     case EVENT_ARRIVE:
-        router_ingest(w, e->b, e->a);
+        calls_send(w, e->b, CALL_MESSAGE, e->a);
         break;
     case EVENT_ACKED:
         client_on_acked(w, e->a);
         break;
     case EVENT_READ:
-        router_read(w, world_between(w, 0, w->plan.n_routers - 1),
-                    client_ask(w, world_between(w, 0, w->plan.n_ids)));
-        break;
-    case EVENT_SWEEP:
-        sweep_again(w, e->a);
+        ask_any(w);
         break;
     case EVENT_CRASH_ROUTER:
         if (!w->healed)
-            router_crash(w, e->a);
+            routers_crash(w, e->a);
         break;
     case EVENT_RESTART:
         if (w->nodes[e->a].life == e->b)
@@ -436,27 +412,15 @@ static bool is_all_acked(const struct world *w)
     return operator_is_done(w);
 }
 
-/* Sagas of events that were acknowledged through another try may still be on their way. */
-static bool has_ingest(const struct world *w)
-{
-    for (uint32_t r = 0; r < w->plan.n_routers; r++) {
-        for (size_t i = 0; i < SLOTS_MAX; i++) {
-            const struct saga_slot *s = &w->routers[r].slots[i];
-            if (s->busy && s->kind == SAGA_INGEST)
-                return true;
-        }
-    }
-    return false;
-}
-
 static bool is_busy(struct world *w)
 {
     for (size_t i = 0; i < w->n_heap; i++) {
-        if (w->heap[i].packet && w->heap[i].kind != EVENT_TO_REPLICA)
+        if (w->heap[i].kind == EVENT_ARRIVE ||
+            (w->heap[i].packet && w->heap[i].kind != EVENT_TO_REPLICA))
             return true;
     }
-    return !is_all_acked(w) || has_ingest(w) || has_state(w, PROFILE_MERGING) ||
-           has_state(w, PROFILE_ERASING) || !admin_is_done(w);
+    return !is_all_acked(w) || !routers_are_idle(w) || !schema_is_everywhere(w) ||
+           has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING) || !admin_is_done(w);
 }
 
 /* No more faults: everything must come to its end, with nothing but retries and sweeps. */
@@ -466,12 +430,14 @@ static void heal(struct world *w)
     w->plan.loss = w->plan.dup = w->plan.slow = 0;
     w->plan.delay_max = 5;
     chaos_end(w);
-    for (int i = 0; i < 200 && !w->failed && is_busy(w); i++)
-        run_until(w, w->now + 500);
+    for (int i = 0; i < 1000 && !w->failed && is_busy(w); i++)
+        run_until(w, w->now + 100);
     if (!w->failed && !is_all_acked(w))
         world_fail(w, "a message was not acknowledged in %d s without faults", 100);
     if (!w->failed && (has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING)))
         world_fail(w, "a merge or an erasure was left behind");
+    if (!w->failed && !schema_is_everywhere(w))
+        world_fail(w, "a shard was left with an old schema");
     if (!w->failed && !admin_is_done(w))
         world_fail(w, "a group has not come back in %d s without faults", 100);
 }
@@ -479,23 +445,46 @@ static void heal(struct world *w)
 static void bury(struct world *w)
 {
     jump(w);
-    for (int i = 0; i < 100 && !w->failed && has_state(w, PROFILE_REDIRECT); i++)
+    for (int i = 0; i < 400 && !w->failed && has_state(w, PROFILE_REDIRECT); i++)
         run_until(w, w->now + 500);
     if (!w->failed && has_state(w, PROFILE_REDIRECT))
         world_fail(w, "a tombstone was left behind");
 }
 
-static void read_all(struct world *w)
+static bool are_answered(const struct world *w, uint32_t first_read)
 {
-    for (uint32_t r = 0; r < w->plan.n_routers; r++) {
-        for (uint32_t i = 0; i < w->plan.n_ids; i++)
-            router_read(w, r, client_ask(w, i));
-        run_until(w, w->now + 500);
+    for (uint32_t i = first_read; i < w->n_reads; i++) {
+        if (!w->reads[i].answered)
+            return false;
     }
-    for (uint32_t i = 0; i < w->n_reads && !w->failed; i++) {
-        if (i + w->plan.n_ids >= w->n_reads && !w->reads[i].answered)
-            world_fail(w, "a read was not answered at rest");
-    }
+    return true;
+}
+
+/* Reads every identity through the router. False: a read has failed. */
+static bool read_all(struct world *w, uint32_t router)
+{
+    uint32_t first = w->n_reads;
+
+    for (uint32_t i = 0; i < w->plan.n_ids; i++)
+        client_ask(w, router, i);
+    for (int i = 0; i < 200 && !w->failed && !are_answered(w, first); i++)
+        run_until(w, w->now + 50);
+    return are_answered(w, first);
+}
+
+/* A leader's node falls silent for good, and no connection ends: a router must find the others. */
+static void fail_over(struct world *w)
+{
+    const struct hosted *leader = node_leader(w, 0);
+
+    if (!leader || w->plan.deadline_ms < 8000 || !admin_can_lose(w, leader->node))
+        return;
+    world_trace(w, "n%u falls silent", leader->node);
+    for (uint32_t i = 0; i < ENDS_MAX; i++)
+        w->cut[leader->node][i] = w->cut[i][leader->node] = true;
+    w->seen.failovers++;
+    if (!read_all(w, 0))
+        world_fail(w, "a read fails although only one node is silent");
 }
 
 /* All replicas come to the same state, and nothing that was applied is gone. */
@@ -516,18 +505,39 @@ static void settle_groups(struct world *w)
         w->seen.elections += w->shards[s].group.elections;
 }
 
+/* In most seeds clients and faults begin once the new cluster serves. */
+static void begin(struct world *w)
+{
+    msec_t latest = world_chance(w, 900) ? 5000 : 0;
+
+    while (w->now < latest && !(schema_is_everywhere(w) && routers_are_idle(w)))
+        run_until(w, w->now + 50);
+    w->has_begun = true;
+    client_plan(w);
+    plan_faults(w);
+    count_open(w);
+    if (w->plan.changes_people)
+        operator_plan(w);
+}
+
 void world_run(struct world *w)
 {
-    run_until(w, w->plan.issue_ms + 2000);
+    begin(w);
+    run_until(w, w->now + w->plan.issue_ms + 2000);
     heal(w);
     if (!w->failed)
         check_at_rest(w);
     bury(w);
     if (!w->failed)
         check_at_rest(w);
-    read_all(w);
+    for (uint32_t r = 0; r < w->plan.n_routers; r++) {
+        if (!read_all(w, r))
+            world_fail(w, "a read was not answered at rest");
+    }
     if (!w->failed)
         settle_groups(w);
+    if (!w->failed)
+        fail_over(w);
     if (!w->failed && !w->plan.changes_people)
         history_check(w);
 }

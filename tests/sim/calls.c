@@ -1,0 +1,131 @@
+/* The clients' side of the wire: encodes requests, and hands each response to its asker. A router
+ * must answer each request once, on its connection, by its deadline. */
+#include "sim.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* Each change has an operator's key of its own number. A key has one connection. */
+enum { KEY_ADMIN = CHANGES_MAX, KEY_READER };
+/* Only before the healing may a message overfill the smallest task table. */
+enum { REQUESTS_HEALED = 8, REQUESTS_MAX = 32 };
+
+static void append(struct calls *list, struct call c)
+{
+    if (list->n == list->cap) {
+        list->cap = list->cap ? 2 * list->cap : 64;
+        list->all = realloc(list->all, list->cap * sizeof *list->all);
+        assert(list->all);
+    }
+    list->all[list->n++] = c;
+}
+
+void calls_send(struct world *w, uint32_t router, enum call_kind kind, uint32_t number)
+{
+    append(&w->routers[router].waiting, (struct call){.kind = kind, .number = number});
+    routers_wake(w, router);
+}
+
+static uint32_t key_of(const struct call *c)
+{
+    if (c->kind == CALL_CHANGE)
+        return c->number;
+    return c->kind == CALL_READ || c->kind == CALL_TRESPASS ? KEY_READER : KEY_ADMIN;
+}
+
+static void put_request(struct world *w, const struct call *c, struct buf *out)
+{
+    if (c->kind == CALL_READ)
+        client_put_read(w, c->number, out);
+    else if (c->kind == CALL_CHANGE)
+        operator_put(w, c->number, out);
+    else if (c->kind == CALL_SCHEMA)
+        schema_put(w, c->number, out);
+    else
+        client_put_message(w, c->number, out);
+    if (c->kind == CALL_MESSAGE && world_lacks(w, MUTATION_ACK_EARLY))
+        client_on_answer(w, c->number, &(struct response){.code = ERR_OK});
+}
+
+void calls_deliver(struct world *w, struct sim_router *r)
+{
+    struct calls *waiting = &r->waiting;
+    uint32_t key = key_of(waiting->all), most = w->healed ? REQUESTS_HEALED : REQUESTS_MAX;
+    bool is_reader = key == KEY_READER && !world_lacks(w, MUTATION_ANY_ROLE);
+    struct router_client from = {key, key, is_reader ? ROLE_READER : ROLE_ALL};
+    struct envelope e = {.type = MESSAGE_CLIENT_REQUEST, .request_id = w->calls.n};
+    struct buf out = {0};
+
+    envelope_begin(&out);
+    while (e.items < waiting->n && e.items < most && key_of(&waiting->all[e.items]) == key) {
+        struct call c = waiting->all[e.items++];
+        c.router = r->number;
+        c.life = r->life;
+        c.sent_ms = w->now;
+        world_trace(w, "r%u takes call %zu: kind %d number %u", r->number, w->calls.n, (int)c.kind,
+                    c.number);
+        append(&w->calls, c);
+        put_request(w, &c, &out);
+    }
+    waiting->n -= e.items;
+    memmove(waiting->all, waiting->all + e.items, waiting->n * sizeof *waiting->all);
+    envelope_finish(&out, 0, &e);
+    router_on_client(r->core, &from, buf_bytes(&out));
+    buf_free(&out);
+}
+
+static void check_deadline(struct world *w, const struct call *c)
+{
+    if (w->now > c->sent_ms + w->plan.deadline_ms)
+        world_fail(w, "call %td has no answer at its deadline", c - w->calls.all);
+}
+
+static void take_response(struct world *w, struct call *c, const struct response *a)
+{
+    world_trace(w, "r%u answers call %td: %s %" PRIx64 " refused %zu", c->router, c - w->calls.all,
+                error_name(a->code), a->profile, a->n_refused);
+    c->is_answered = true;
+    w->seen.timeouts += a->code == ERR_TIMEOUT;
+    check_deadline(w, c);
+    if (c->kind == CALL_MESSAGE)
+        client_on_answer(w, c->number, a);
+    else if (c->kind == CALL_READ)
+        client_on_read(w, c->number, a);
+    else if (c->kind == CALL_CHANGE)
+        operator_on_answer(w, c->number, a);
+    else if (c->kind == CALL_SCHEMA)
+        schema_on_answer(w, c->number, a);
+    else if (a->code != ERR_DENIED)
+        world_fail(w, "a reader's event is answered %s", error_name(a->code));
+}
+
+void calls_on_message(struct world *w, uint64_t connection, struct bytes message)
+{
+    struct envelope e;
+    struct response *list;
+    size_t n;
+
+    if (envelope_decode(message, &e, NULL) != ERR_OK || e.type != MESSAGE_CLIENT_REPLY ||
+        response_decode(e.body, e.items, &w->scratch, &list, &n, NULL) != ERR_OK) {
+        world_fail(w, "a router refuses a sound message, or its answer does not decode");
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        uint64_t at = e.request_id + (world_lacks(w, MUTATION_FIRST_ITEM) ? 0 : list[i].item);
+        struct call *c = at < w->calls.n ? &w->calls.all[at] : NULL;
+        if (!c || c->is_answered || key_of(c) != connection)
+            world_fail(w, "call %" PRIu64 " is answered twice, or to another client", at);
+        else
+            take_response(w, c, &list[i]);
+    }
+}
+
+void calls_check_at_rest(struct world *w)
+{
+    for (size_t i = 0; i < w->calls.n; i++) {
+        const struct call *c = &w->calls.all[i];
+        if (!c->is_answered && c->life == w->routers[c->router].life)
+            world_fail(w, "call %zu is never answered", i);
+    }
+}

@@ -1,0 +1,164 @@
+/* Mutations on the wire between routers and nodes. The product code has no switches for them. */
+#include "sim.h"
+
+#include <stdlib.h>
+
+/* Bytes before the message ids of content, and before the time and message ids of a notice. */
+enum { CONTENT_HEAD = 2, NOTICE_HEAD = 17 };
+
+static struct command without(struct world *w, const struct command *c, bool time, bool message_ids)
+{
+    struct command out = *c;
+    struct buf b = {0};
+    struct reader r = reader_of(c->content);
+    struct bytes head = reader_take(&r, c->type == COMMAND_FORGET ? NOTICE_HEAD : CONTENT_HEAD);
+
+    buf_put(&b, head.data, head.len);
+    if (c->type == COMMAND_FORGET)
+        buf_put_zigzag(&b, reader_zigzag(&r) * !time);
+    if (message_ids) {
+        reader_take(&r, (size_t)reader_varint(&r) * 12);
+        buf_put_varint(&b, 0);
+    }
+    buf_put(&b, r.p, reader_left(&r));
+    out.content = arena_copy(&w->scratch, buf_bytes(&b));
+    buf_free(&b);
+    return out;
+}
+
+static void mutate_for_people(struct world *w, struct command *c)
+{
+    bool is_change = c->type >= COMMAND_UNLINK && c->type <= COMMAND_ERASE;
+
+    if (world_lacks(w, MUTATION_EPOCH_OPEN) && is_change)
+        c->epoch = ghost_find(w, c->profile)->epoch;
+    if (world_lacks(w, MUTATION_FORCE_ALL) &&
+        (c->type == COMMAND_FREEZE || c->type == COMMAND_LOCATE) && !c->mandate)
+        c->mandate = MANDATE_OPERATOR;
+    if (world_lacks(w, MUTATION_NO_EVIDENCE) && c->type == COMMAND_FREEZE)
+        c->message_id = bytes_of(NULL, 0);
+    if (world_lacks(w, MUTATION_SPEND_UNTESTED))
+        c->bookings = bytes_of(NULL, 0);
+    if (c->type != COMMAND_FORGET || c->content.len == 0)
+        return;
+    *c = without(w, c, world_lacks(w, MUTATION_BARRIER_NO_TIME),
+                 world_lacks(w, MUTATION_BARRIER_NO_MESSAGES));
+    if (world_lacks(w, MUTATION_FORGET_NOTHING))
+        c->content = bytes_of(NULL, 0);
+}
+
+static void mutate_reply(const struct world *w, struct reply *r)
+{
+    if (world_lacks(w, MUTATION_NO_WITNESS) && r->status == REPLY_GOTO)
+        r->n_holders = 0;
+    if (world_lacks(w, MUTATION_LEFTOVER_STAYS) && r->status == REPLY_BUSY && r->profile == 0)
+        r->status = REPLY_OK;
+    if (w->mutation == MUTATION_NO_SWEEPS && r->n_sweeps > 0 && r->sweeps[0].kind == SWEEP_MERGING)
+        r->n_sweeps = 0;
+    if (w->mutation == MUTATION_FIRST_SCHEMA && r->content.len == 0 && r->catalogue > 2)
+        r->catalogue = 2;
+}
+
+static void abort_first(struct world *w, const struct command *absorb)
+{
+    struct command c = {.type = COMMAND_ABORT, .profile = absorb->other, .epoch = absorb->epoch};
+
+    front_inject(w, w->map.shard_of_slot[slot_of_one_id(absorb->other)], &c);
+}
+
+static struct command mutated(struct world *w, const struct command *c)
+{
+    struct command out = *c;
+
+    if (world_lacks(w, MUTATION_ABORT_FIRST) && c->type == COMMAND_ABSORB)
+        abort_first(w, c);
+    if (world_lacks(w, MUTATION_DONE_FOR_ABORT) && c->type == COMMAND_ABORT)
+        out.type = COMMAND_DONE;
+    if (world_lacks(w, MUTATION_REPAIR_WRONG) && c->type == COMMAND_REPAIR)
+        out.version += 3;
+    if (world_lacks(w, MUTATION_EMPTY_CONTENT) && c->type == COMMAND_ABSORB && c->content.len > 0)
+        out = without(w, c, false, true);
+    if (world_lacks(w, MUTATION_GATE_OPEN) && c->type == COMMAND_ABSORB &&
+        ghost_find(w, c->profile))
+        out.gate = ghost_find(w, c->profile)->gate;
+    if (world_lacks(w, MUTATION_SKIP_ANY) && c->type == COMMAND_APPLY && c->n_ids > 2)
+        out.n_ids = 2;
+    if (world_lacks(w, MUTATION_FORGET_IDS) && c->type == COMMAND_APPLY)
+        out.scope = rng_u64(&w->rng);
+    if (w->mutation >= MUTATION_EPOCH_OPEN)
+        mutate_for_people(w, &out);
+    return out;
+}
+
+static void drop_all(struct world *w)
+{
+    for (size_t i = 0; i < w->n_ghosts; i++) {
+        const struct ghost *g = &w->ghosts[i];
+        struct command c = {.type = COMMAND_DROP, .profile = g->id};
+        if (g->exists && g->state == PROFILE_REDIRECT)
+            front_inject(w, g->shard, &c);
+    }
+}
+
+/* `out` has an envelope's room and the new body. */
+static void replace_body(struct packet *p, struct buf out)
+{
+    envelope_finish(&out, 0, &p->e);
+    buf_free(&p->body);
+    p->body = out;
+}
+
+static void mutate_commands(struct world *w, struct packet *p)
+{
+    struct buf out = {0};
+    struct command *list;
+    size_t n;
+
+    if (command_decode(p->e.body, p->e.items, &w->scratch, &list, &n, NULL) != ERR_OK)
+        abort();
+    envelope_begin(&out);
+    for (size_t i = 0; i < n; i++) {
+        struct command c = mutated(w, &list[i]);
+        if (world_lacks(w, MUTATION_DROP_EARLY) && c.type == COMMAND_SWEEP)
+            drop_all(w);
+        command_encode(&c, &out);
+    }
+    if (world_lacks(w, MUTATION_STALE_LANE) && p->e.type == MESSAGE_SHARD_READ)
+        p->e.flags = ENVELOPE_STALE_OK;
+    replace_body(p, out);
+}
+
+void lies_to_node(struct world *w, struct packet *p)
+{
+    packet_open(p);
+    if (p->e.type == MESSAGE_SHARD_READ && world_chance(w, w->plan.stray))
+        p->node = (uint16_t)rng_below(&w->rng, w->plan.n_nodes);
+    if (w->mutation == MUTATION_STAY_AT_SILENT && w->healed &&
+        !packet_arrives(w, p, EVENT_TO_NODE)) {
+        struct packet echo = *p; /* the silent node seems to be merely busy */
+        echo.node = (uint16_t)((p->node + 1U) % w->plan.n_nodes);
+        front_refuse(w, &echo, ERR_BUSY, 0);
+    }
+    if (w->mutation != MUTATION_NONE && p->e.items > 0)
+        mutate_commands(w, p);
+}
+
+void lies_to_router(struct world *w, struct packet *p)
+{
+    struct buf out = {0};
+    struct reply *list;
+    size_t n;
+
+    packet_open(p);
+    if (w->mutation == MUTATION_NONE || p->e.type != MESSAGE_SHARD_REPLY)
+        return;
+    if (reply_decode(p->e.body, p->e.items, &w->scratch, &list, &n, NULL) != ERR_OK)
+        abort();
+    envelope_begin(&out);
+    for (size_t i = 0; i < n; i++) {
+        struct reply *r = &list[world_lacks(w, MUTATION_OTHER_ASKER) ? n - 1 - i : i];
+        mutate_reply(w, r);
+        reply_encode(r, &out);
+    }
+    replace_body(p, out);
+}

@@ -1,0 +1,265 @@
+/* The simulated shell of the real router core: the counterpart of router/serve. */
+#include "sim.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { BOOT_MS = 1000000, AUDIT_FAILURES = 100 /* of 1000 */ };
+
+/* --- effects --- */
+
+static void send_client(void *ctx, uint64_t connection, struct buf *message)
+{
+    struct sim_router *r = ctx;
+
+    if (!r->is_dying)
+        calls_on_message(r->world, connection, buf_bytes(message));
+}
+
+static bool send_node(void *ctx, node_id node, struct buf *message)
+{
+    struct sim_router *r = ctx;
+
+    assert(r->links[node - 1].is_open);
+    if (!r->links[node - 1].is_up)
+        return false;
+    struct packet *p = packet_new();
+    *p = (struct packet){
+        .router = r->number, .node = node - 1, .link = node, .life = r->life, .body = *message};
+    *message = (struct buf){0};
+    lies_to_node(r->world, p);
+    packet_send(r->world, p, EVENT_TO_NODE);
+    return true;
+}
+
+static enum error_code open_link(void *ctx, node_id node, const char *listen, struct error *err)
+{
+    struct sim_router *r = ctx;
+
+    (void)listen, (void)err;
+    r->links[node - 1] = (struct sim_link){.is_open = true};
+    return ERR_OK;
+}
+
+static void close_link(void *ctx, node_id node)
+{
+    struct sim_router *r = ctx;
+
+    r->links[node - 1] = (struct sim_link){0};
+}
+
+static enum error_code take_quota(void *ctx, const struct router_client *c, uint32_t requests,
+                                  size_t bytes, msec_t now, struct error *err)
+{
+    struct sim_router *r = ctx;
+
+    (void)c, (void)bytes, (void)now, (void)err;
+    r->quota += requests;
+    return ERR_OK;
+}
+
+static void return_quota(void *ctx, const struct router_client *c, uint32_t requests)
+{
+    struct sim_router *r = ctx;
+
+    (void)c;
+    r->quota -= requests;
+}
+
+static bool is_allowed(void *ctx, const struct router_client *c)
+{
+    (void)ctx, (void)c;
+    return true;
+}
+
+static void note_denied(void *ctx, const struct router_client *c, unsigned role)
+{
+    struct sim_router *r = ctx;
+
+    (void)c, (void)role;
+    r->world->seen.denials++;
+}
+
+static void name_key(void *ctx, const struct router_client *c, struct router_key_name *out)
+{
+    (void)ctx;
+    out->name[0] = (char)('A' + c->key);
+}
+
+static int audit(void *ctx, struct bytes line)
+{
+    static const char NAME[] = "\"name\":\"";
+    struct world *w = ((struct sim_router *)ctx)->world;
+    char text[400];
+
+    if (!w->healed && world_chance(w, AUDIT_FAILURES))
+        return world_lacks(w, MUTATION_AUDIT_UNWRITTEN) ? 0 : ENOSPC;
+    snprintf(text, sizeof text, "%.*s", (int)line.len, (const char *)line.data);
+    const char *name = strstr(text, NAME);
+    assert(name);
+    int key = name[strlen(NAME)] - 'A';
+    if (key < CHANGES_MAX && strstr(text, "BEGUN"))
+        w->changes[key].is_audited = true;
+    return 0;
+}
+
+static bool set_timezone(void *ctx, const char *zone)
+{
+    (void)ctx;
+    return strcmp(zone, "UTC") == 0;
+}
+
+static const struct router_ports PORTS = {.send_client = send_client,
+                                          .send_node = send_node,
+                                          .open_link = open_link,
+                                          .close_link = close_link,
+                                          .take_quota = take_quota,
+                                          .return_quota = return_quota,
+                                          .is_allowed = is_allowed,
+                                          .note_denied = note_denied,
+                                          .name_key = name_key,
+                                          .audit = audit,
+                                          .set_timezone = set_timezone};
+
+/* --- turns --- */
+
+static struct router_time time_of(const struct world *w)
+{
+    return (struct router_time){(BOOT_MS + w->now) * 1000, world_wall(w)};
+}
+
+void routers_wake(struct world *w, uint32_t router)
+{
+    if (!w->routers[router].is_woken)
+        world_schedule(w, world_between(w, 0, w->plan.coalesce_ms), EVENT_TURN)->a = router;
+    w->routers[router].is_woken = true;
+}
+
+void routers_on_packet(struct world *w, struct packet *p)
+{
+    struct sim_router *r = &w->routers[p->router];
+    struct packet **end = &r->inbox;
+
+    if (p->life != r->life) {
+        packet_free(p);
+        return;
+    }
+    while (*end)
+        end = &(*end)->next;
+    *end = p;
+    routers_wake(w, p->router);
+}
+
+void routers_tell_links(struct world *w)
+{
+    for (uint32_t i = 0; i < w->plan.n_routers && w->plan.hears_ends; i++)
+        world_schedule(w, world_between(w, 1, 60), EVENT_LINKS)->a = i;
+}
+
+/* Without hears_ends a dead node is only silent. */
+static void report_links(struct world *w, struct sim_router *r)
+{
+    for (uint32_t i = 0; i < w->plan.n_nodes; i++) {
+        struct sim_link *l = &r->links[i];
+        if (l->is_up && l->life != w->nodes[i].life) {
+            l->is_up = false;
+            router_on_link_ended(r->core, (node_id)(i + 1));
+        }
+        if (!l->is_up && (w->nodes[i].up || !w->plan.hears_ends)) {
+            l->is_up = true;
+            l->life = w->nodes[i].life;
+            router_on_link_up(r->core, (node_id)(i + 1));
+        }
+    }
+}
+
+static struct packet *take_packet(struct sim_router *r)
+{
+    struct packet *p = r->inbox;
+
+    r->inbox = p ? p->next : NULL;
+    return p;
+}
+
+/* The core gets no turn beyond its events and its timer, so a timer that it forgets shows. */
+void routers_turn(struct world *w, uint32_t router, enum event_kind cause)
+{
+    struct sim_router *r = &w->routers[router];
+
+    if (cause == EVENT_TIMER && w->now != r->timer_at)
+        return;
+    r->is_woken = r->is_woken && cause != EVENT_TURN;
+    router_begin_turn(r->core, time_of(w));
+    for (struct packet *p; (p = take_packet(r)); packet_free(p)) {
+        lies_to_router(w, p);
+        router_on_node(r->core, p->link, buf_bytes(&p->body));
+    }
+    if (cause == EVENT_LINKS)
+        report_links(w, r);
+    while (r->waiting.n > 0 && router_is_listening(r->core))
+        calls_deliver(w, r);
+    msec_t at = router_end_turn(r->core) - BOOT_MS;
+    if (at != r->timer_at)
+        world_schedule(w, at - w->now, EVENT_TIMER)->a = router;
+    r->timer_at = at;
+    if (r->waiting.n > 0 && router_is_listening(r->core))
+        routers_wake(w, router);
+}
+
+bool routers_are_idle(const struct world *w)
+{
+    for (const struct sim_router *r = w->routers; r < w->routers + w->plan.n_routers; r++) {
+        if (r->waiting.n > 0 || metric_read(&router_figures(r->core)->in_flight) > 0 ||
+            !router_is_listening(r->core))
+            return false;
+    }
+    return true;
+}
+
+/* --- life --- */
+
+void routers_start(struct world *w, uint32_t router)
+{
+    struct sim_router *r = &w->routers[router];
+    struct router_options o = {.config = w->config,
+                               .id = (uint16_t)(router + 1),
+                               .ports = &PORTS,
+                               .ctx = r,
+                               .seed = rng_u64(&w->rng),
+                               .limits = w->plan.limits};
+    struct error err;
+
+    *r = (struct sim_router){.world = w, .number = (uint16_t)router, .life = r->life + 1};
+    if (router_open(&o, time_of(w), &r->core, &err) != ERR_OK)
+        abort();
+    world_schedule(w, 1, EVENT_LINKS)->a = router;
+}
+
+void routers_stop(struct world *w, uint32_t router)
+{
+    struct sim_router *r = &w->routers[router];
+    const struct router_figures *f = router_figures(r->core);
+
+    w->seen.helped += metric_read(&f->helped);
+    w->seen.dropped += metric_read(&f->dropped);
+    w->seen.moves += metric_read(&f->moves);
+    if (metric_read(&f->refused) + metric_read(&f->maps_refused) > 0)
+        world_fail(w, "r%u has refused a message as malformed", router);
+    r->is_dying = true;
+    router_close(r->core);
+    if (r->quota != 0)
+        world_fail(w, "r%u keeps the quota of %" PRId64 " requests", router, r->quota);
+    while (r->inbox)
+        packet_free(take_packet(r));
+    free(r->waiting.all);
+}
+
+void routers_crash(struct world *w, uint32_t router)
+{
+    world_trace(w, "crash r%u", router);
+    w->seen.crashes++;
+    routers_stop(w, router);
+    routers_start(w, router);
+}
