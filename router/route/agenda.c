@@ -26,6 +26,12 @@ void agenda_set(struct agenda *a, size_t number, msec_t due_ms)
     }
 }
 
+void agenda_postpone(struct agenda *a, size_t number, msec_t due_ms)
+{
+    if (a->tree[a->leaves + number] < due_ms)
+        agenda_set(a, number, due_ms);
+}
+
 msec_t agenda_next_ms(const struct agenda *a)
 {
     return a->tree[1];

@@ -19,6 +19,8 @@ struct agenda {
 bool agenda_init(struct agenda *a, size_t n);
 void agenda_close(struct agenda *a);
 void agenda_set(struct agenda *a, size_t number, msec_t due_ms);
+/* Sets the timer only if it is earlier. */
+void agenda_postpone(struct agenda *a, size_t number, msec_t due_ms);
 /* The earliest timer, or AGENDA_NEVER. */
 msec_t agenda_next_ms(const struct agenda *a);
 /* Gives the lowest number that is due. Its timer stays: the caller sets it anew. */

@@ -61,7 +61,7 @@ struct task *tasks_find(const struct tasks *ts, struct ref ref)
 
 void tasks_wake_at(struct tasks *ts, const struct task *t, msec_t wake_ms)
 {
-    agenda_set(&ts->agenda, t->number, wake_ms > ts->turn->now ? wake_ms : ts->turn->now + 1);
+    agenda_set(&ts->agenda, t->number, wake_ms);
 }
 
 void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
@@ -130,8 +130,10 @@ void tasks_cancel(struct tasks *ts, uint64_t connection, const struct envelope *
 void tasks_tick(struct tasks *ts)
 {
     size_t due;
-    while (agenda_find_due(&ts->agenda, ts->turn->now, &due))
+    while (agenda_find_due(&ts->agenda, ts->turn->now, &due)) {
         ts->all[due].kind->tick(ts->all[due].owner, &ts->all[due]);
+        agenda_postpone(&ts->agenda, due, ts->turn->now + 1); /* one tick a turn */
+    }
 }
 
 msec_t tasks_wake_ms(const struct tasks *ts)

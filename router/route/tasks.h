@@ -58,7 +58,6 @@ struct task *tasks_take(struct tasks *ts, const struct task_kind *kind, void *ow
                         msec_t time_ms);
 /* NULL: it has ended. */
 struct task *tasks_find(const struct tasks *ts, struct ref ref);
-/* The tick comes in a later millisecond at the earliest. */
 void tasks_wake_at(struct tasks *ts, const struct task *t, msec_t wake_ms);
 /* Audits and answers, if a client waits. The task goes on. Sets `resp->item`. */
 void tasks_answer(struct tasks *ts, struct task *t, struct response *resp);

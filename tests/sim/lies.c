@@ -55,7 +55,8 @@ static void mutate_reply(const struct world *w, struct reply *r)
         r->status = REPLY_OK;
     if (w->mutation == MUTATION_NO_SWEEPS && r->n_sweeps > 0 && r->sweeps[0].kind == SWEEP_MERGING)
         r->n_sweeps = 0;
-    if (w->mutation == MUTATION_FIRST_SCHEMA && r->content.len == 0 && r->catalogue > 2)
+    if (w->mutation == MUTATION_FIRST_SCHEMA && (r->cursor || r->status == REPLY_STALE) &&
+        r->content.len == 0 && r->catalogue > 2)
         r->catalogue = 2;
 }
 

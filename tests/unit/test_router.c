@@ -32,6 +32,7 @@ static struct {
     msec_t now, wake_ms;
     struct buf replies; /* of the node, for the next turn */
     bool has_merge;     /* the next sweep finds one */
+    bool is_busy;       /* the node refuses reads of people */
     size_t sweeps[SHARDS], n_sweeps, n_answers, quota;
     struct response last;
 } rig;
@@ -49,6 +50,8 @@ static void put_reply(shard_id shard, const struct command *c, struct buf *out)
         rig.has_merge = false;
     } else if (c->type == COMMAND_SEGMENTS) {
         r.content = buf_bytes(&rig.catalogue);
+    } else if (rig.is_busy) {
+        r = (struct reply){.status = REPLY_ERROR, .error = ERR_BUSY};
     } else {
         r = (struct reply){.status = REPLY_ABSENT};
     }
@@ -344,6 +347,18 @@ static void test_an_event_behind_a_first_meeting_keeps_its_deadline(void **state
     assert_int_equal(metric_read(&router_figures(rig.router)->in_flight), 0);
 }
 
+static void test_a_reply_does_not_put_off_a_due_tick(void **state)
+{
+    struct request q = {.type = REQUEST_PROFILE, .profile = 1, .deadline_ms = 10};
+    struct buf body = {0};
+    (void)state;
+    rig.is_busy = true;
+    request_encode(&q, &body);
+    send_message(1, MESSAGE_CLIENT_REQUEST, 1, &body);
+    run_timer(); /* the reply arrives in the turn of the deadline */
+    assert_int_equal(rig.last.code, ERR_TIMEOUT);
+}
+
 int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -356,6 +371,7 @@ int main(void)
         IN_RIG(test_closing_answers_all_open_requests),
         IN_RIG(test_a_malformed_message_returns_its_quota),
         IN_RIG(test_an_event_behind_a_first_meeting_keeps_its_deadline),
+        IN_RIG(test_a_reply_does_not_put_off_a_due_tick),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
