@@ -26,7 +26,7 @@ void answers_refuse(struct answers *a, const struct router_client *to, uint64_t 
     (void)envelope_begin(&out);
     wire_error_encode(code, text, &out);
     envelope_finish(&out, 0, &(struct envelope){.type = MESSAGE_ERROR, .request_id = request_id});
-    a->turn->o.ports->send_client(a->turn->o.ctx, to->connection, &out);
+    a->turn->o.ports->send_client(a->turn->o.ctx, to->connection, buf_bytes(&out));
     buf_free(&out);
 }
 
@@ -40,7 +40,7 @@ static void send_answers(struct answers *a, struct client_message *c)
     envelope_finish(&c->out, 0, &e);
     o->ports->return_quota(o->ctx, &c->from, c->n_out);
     if (o->ports->is_allowed(o->ctx, &c->from))
-        o->ports->send_client(o->ctx, c->from.connection, &c->out);
+        o->ports->send_client(o->ctx, c->from.connection, buf_bytes(&c->out));
     else
         answers_refuse(a, &c->from, c->request_id, ERR_DENIED, "the key is not allowed any more");
     buf_free(&c->out);

@@ -97,7 +97,7 @@ struct linked_node *nodes_find(struct nodes *ns, node_id id)
     return NULL;
 }
 
-bool nodes_send(struct nodes *ns, node_id id, struct buf *message)
+bool nodes_send(struct nodes *ns, node_id id, struct bytes message)
 {
     return nodes_find(ns, id) && ns->turn->o.ports->send_node(ns->turn->o.ctx, id, message);
 }
@@ -106,7 +106,7 @@ bool nodes_send_empty(struct nodes *ns, node_id id, const struct envelope *e)
 {
     struct buf b = {0};
     envelope_encode(e, 0, &b);
-    bool has_left = nodes_send(ns, id, &b);
+    bool has_left = nodes_send(ns, id, buf_bytes(&b));
     buf_free(&b);
     return has_left;
 }

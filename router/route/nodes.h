@@ -30,7 +30,7 @@ void nodes_follow(struct nodes *ns, const struct cluster_map *map);
 /* NULL: the node is unknown. */
 struct linked_node *nodes_find(struct nodes *ns, node_id id);
 /* As the port send_node; false for an unknown node, too. */
-bool nodes_send(struct nodes *ns, node_id id, struct buf *message);
+bool nodes_send(struct nodes *ns, node_id id, struct bytes message);
 bool nodes_send_empty(struct nodes *ns, node_id id, const struct envelope *e);
 /* True if the node is unknown, has no connection, or has been silent for AWAY_MS. */
 bool nodes_is_away(struct nodes *ns, node_id id);

@@ -388,7 +388,7 @@ static void send_batch(struct shards *s, shard_id shard, enum lane lane)
     envelope_finish(&o->buf, 0, &e);
     o->n = 0;
     metric_bump(&s->turn->figures.batches[lane], 1);
-    if (nodes_send(s->nodes, node, &o->buf)) {
+    if (nodes_send(s->nodes, node, buf_bytes(&o->buf))) {
         await_answer(s, b);
     } else {
         metric_bump(&s->turn->figures.batches_lost, 1);

@@ -13,7 +13,6 @@
 
 enum {
     TURN_MESSAGES = 256, /* from each node, and from all clients */
-    LINK_POLL_MS = 20,   /* no descriptor tells that a link went up or down */
     CLIENT_MESSAGE_MAX = 16 << 20
 };
 
@@ -41,25 +40,10 @@ struct serve {
 
 /* --- effects --- */
 
-/* libzmq's own routing ids have five bytes. Clients that choose more than seven are not served. */
-static bool connection_of(const struct peer *peer, uint64_t *out)
-{
-    *out = 0;
-    if (peer->len >= sizeof *out)
-        return false;
-    memcpy(out, peer, 1U + peer->len);
-    return true;
-}
-
-static void send_client(void *ctx, uint64_t connection, struct buf *message)
+static void send_client(void *ctx, uint64_t connection, struct bytes message)
 {
     struct serve *s = ctx;
-    struct peer to = {0};
-    struct frame f = {0};
-    memcpy(&to, &connection, sizeof connection);
-    if (frame_of_buf(&f, message) == ERR_OK)
-        (void)server_send(s->server, &to, &f);
-    frame_close(&f);
+    (void)server_send_bytes(s->server, &(struct peer){connection}, message);
 }
 
 static struct node_link *link_of(struct serve *s, node_id node)
@@ -71,12 +55,9 @@ static struct node_link *link_of(struct serve *s, node_id node)
     return &s->links[i];
 }
 
-static bool send_node(void *ctx, node_id node, struct buf *message)
+static bool send_node(void *ctx, node_id node, struct bytes message)
 {
-    struct frame f = {0};
-    bool has_left = frame_of_buf(&f, message) == ERR_OK && link_send(link_of(ctx, node)->link, &f);
-    frame_close(&f);
-    return has_left;
+    return link_send_bytes(link_of(ctx, node)->link, message);
 }
 
 static enum error_code open_link(void *ctx, node_id node, const char *listen, struct error *err)
@@ -192,11 +173,8 @@ static void take_requests(struct serve *s)
         if (!server_recv(s->server, &peer, &f))
             break;
         struct sender sender = server_sender(s->server);
-        struct router_client from = {.key = sender.key, .roles = sender.roles};
-        if (connection_of(&peer, &from.connection))
-            router_on_client(s->router, &from, frame_bytes(&f));
-        else
-            router_on_dropped(s->router, 1);
+        struct router_client from = {peer.id, sender.key, sender.roles};
+        router_on_client(s->router, &from, frame_bytes(&f));
         frame_close(&f);
     }
 }
@@ -206,8 +184,6 @@ static bool wait_for_events(struct serve *s, struct waitable *waits, msec_t unti
 {
     size_t n = s->n_links;
     msec_t left_ms = until_ms - clock_mono_ms();
-    if (left_ms > LINK_POLL_MS)
-        left_ms = LINK_POLL_MS;
     for (size_t i = 0; i < n; i++)
         waits[i] = (struct waitable){.link = s->links[i].link};
     waits[n] = (struct waitable){.inbox = s->stop_inbox};
@@ -253,7 +229,7 @@ static enum error_code open_sockets(struct serve *s, const char *listen, struct 
 {
     char name[16];
     (void)snprintf(name, sizeof name, "router-%u", s->id);
-    enum error_code rc = net_open(1, &s->net, err);
+    enum error_code rc = net_open(&s->net, err);
     if (rc == ERR_OK)
         rc = net_secure_process(s->net, s->config, name, log, err);
     if (rc == ERR_OK)

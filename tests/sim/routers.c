@@ -10,15 +10,15 @@ enum { BOOT_MS = 1000000, AUDIT_FAILURES = 100 /* of 1000 */ };
 
 /* --- effects --- */
 
-static void send_client(void *ctx, uint64_t connection, struct buf *message)
+static void send_client(void *ctx, uint64_t connection, struct bytes message)
 {
     struct sim_router *r = ctx;
 
     if (!r->is_dying)
-        calls_on_message(r->world, connection, buf_bytes(message));
+        calls_on_message(r->world, connection, message);
 }
 
-static bool send_node(void *ctx, node_id node, struct buf *message)
+static bool send_node(void *ctx, node_id node, struct bytes message)
 {
     struct sim_router *r = ctx;
 
@@ -26,9 +26,8 @@ static bool send_node(void *ctx, node_id node, struct buf *message)
     if (!r->links[node - 1].is_up)
         return false;
     struct packet *p = packet_new();
-    *p = (struct packet){
-        .router = r->number, .node = node - 1, .link = node, .life = r->life, .body = *message};
-    *message = (struct buf){0};
+    *p = (struct packet){.router = r->number, .node = node - 1, .link = node, .life = r->life};
+    buf_put(&p->body, message.data, message.len);
     lies_to_node(r->world, p);
     packet_send(r->world, p, EVENT_TO_NODE);
     return true;

@@ -58,7 +58,7 @@ static void put_reply(shard_id shard, const struct command *c, struct buf *out)
     reply_encode(&r, out);
 }
 
-static bool send_node(void *ctx, node_id node, struct buf *message)
+static bool send_node(void *ctx, node_id node, struct bytes message)
 {
     struct envelope e;
     struct buf out = {0};
@@ -66,7 +66,7 @@ static bool send_node(void *ctx, node_id node, struct buf *message)
     size_t n = 0;
     (void)ctx;
     (void)node;
-    assert_int_equal(envelope_decode(buf_bytes(message), &e, NULL), ERR_OK);
+    assert_int_equal(envelope_decode(message, &e, NULL), ERR_OK);
     if (e.type != MESSAGE_MAP_REQUEST && e.type != MESSAGE_SHARD_READ)
         return true;
     (void)envelope_begin(&out);
@@ -84,7 +84,7 @@ static bool send_node(void *ctx, node_id node, struct buf *message)
     return true;
 }
 
-static void send_client(void *ctx, uint64_t connection, struct buf *message)
+static void send_client(void *ctx, uint64_t connection, struct bytes message)
 {
     struct envelope e;
     struct error err;
@@ -92,7 +92,7 @@ static void send_client(void *ctx, uint64_t connection, struct buf *message)
     size_t n;
     (void)ctx;
     assert_int_equal(connection, 1);
-    assert_int_equal(envelope_decode(buf_bytes(message), &e, NULL), ERR_OK);
+    assert_int_equal(envelope_decode(message, &e, NULL), ERR_OK);
     if (e.type == MESSAGE_ERROR) {
         rig.last.code = wire_error_decode(e.body, &err);
         return;

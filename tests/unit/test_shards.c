@@ -27,14 +27,14 @@ static struct {
 
 /* --- the network and the askers --- */
 
-static bool send_node(void *ctx, node_id node, struct buf *message)
+static bool send_node(void *ctx, node_id node, struct bytes message)
 {
     (void)ctx;
     if (rig.is_down[node - 1])
         return false;
     assert_true(rig.n_sent < SENT_LIST);
     rig.sent_to[rig.n_sent] = node;
-    assert_int_equal(envelope_decode(buf_bytes(message), &rig.sent[rig.n_sent++], NULL), ERR_OK);
+    assert_int_equal(envelope_decode(message, &rig.sent[rig.n_sent++], NULL), ERR_OK);
     return true;
 }
 

@@ -23,10 +23,10 @@ struct router_key_name {
 };
 
 struct router_ports {
-    /* Both may take the buffer's memory, and then zero the buffer. A message may get lost. */
-    void (*send_client)(void *ctx, uint64_t connection, struct buf *message);
+    /* A message may get lost. */
+    void (*send_client)(void *ctx, uint64_t connection, struct bytes message);
     /* False: the message has not left (no connection, or a full queue). */
-    bool (*send_node)(void *ctx, node_id node, struct buf *message);
+    bool (*send_node)(void *ctx, node_id node, struct bytes message);
 
     /* A link connects again and again until it is closed. At most CLUSTER_NODES_MAX are open. */
     enum error_code (*open_link)(void *ctx, node_id node, const char *listen, struct error *err);
