@@ -10,6 +10,7 @@ target_include_directories(sim PRIVATE ${machine_dir} ${host_dir})
 target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica
     oneid_host oneid_replica oneid_route oneid_gather oneid_index oneid_machine oneid_store oneid_proto
     oneid_cluster oneid_base)
+target_link_options(sim PRIVATE -Wl,--wrap=schema_version_open)
 set_target_properties(sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/sim)
 add_test(NAME test_sim COMMAND sim)
 # A sanitizer makes a seed ten times as dear.

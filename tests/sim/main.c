@@ -5,6 +5,8 @@
  * mutation); `--mutations` takes one guard out at a time and wants the checks to notice each. */
 #include "sim.h"
 
+#include <base/pages.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -154,6 +156,7 @@ int main(int argc, char **argv)
     bool trace = false, mutations = false;
 
     setvbuf(stdout, NULL, _IOLBF, 0);
+    pages_keep_freed();
     if (clock_set_timezone("UTC") != 0)
         return 1;
 

@@ -107,6 +107,25 @@ static void plan_rough(struct world *w)
     w->env.disk_max = 150;
 }
 
+/* Leaders are deposed while routers still wait for them: quick elections, short cuts, little else.
+ */
+static void plan_coups(struct world *w)
+{
+    struct plan *p = &w->plan;
+
+    p->cut = 150;
+    p->mend = 100;
+    p->crash = p->crash_within = p->blackout = p->bad_disk = p->slow_disk = 0;
+    p->wipe = p->damage = p->slow = p->stray = p->loss = 0;
+    p->delay_max = 5;
+    p->n_routers = 3;
+    p->issue_ms = 3000;
+    p->checkpoint_every = 100000;
+    w->env.disk_max = 4;
+    w->env.options.election_timeout_ms = 100;
+    w->env.options.heartbeat_ms = 25;
+}
+
 /* Few identities, so that operators and events meet. */
 static void plan_people(struct world *w)
 {
@@ -157,6 +176,9 @@ void plan_make(struct world *w)
     plan_chaos(w);
     if (is_rough)
         plan_rough(w);
+    if (w->mutation == MUTATION_ANSWER_BY_INDEX || w->mutation == MUTATION_READ_NO_QUORUM ||
+        (p->n_replicas == 3 && w->seed % 7 == 0))
+        plan_coups(w);
 }
 
 void plan_ids(struct world *w)

@@ -3,6 +3,7 @@
  */
 #include "sim.h"
 
+#include <base/hash.h>
 #include <cluster/schema_version.h>
 #include <segment/catalogue.h>
 
@@ -36,6 +37,29 @@ static const char FILE_TEXT[] = "cluster: simulation\n"
                                 "events:\n"
                                 "  order: {fields: {amount: number}, metrics: [count, "
                                 "sum(amount)], keep_days: 3660}\n";
+
+/* Parsing would take a quarter of the time. Parsed schemas are immutable, so all replicas and seeds
+ * share them (see --wrap in CMakeLists.txt). */
+enum error_code __real_schema_version_open(uint32_t number, struct bytes text,
+                                           struct schema_version **out, struct error *err);
+enum error_code __wrap_schema_version_open(uint32_t number, struct bytes text,
+                                           struct schema_version **out, struct error *err);
+
+enum error_code __wrap_schema_version_open(uint32_t number, struct bytes text,
+                                           struct schema_version **out, struct error *err)
+{
+    enum { KEPT = 1024 };
+    static struct schema_version *kept[KEPT];
+    struct schema_version **v = &kept[hash64_seed(text, number) % KEPT];
+    enum error_code rc = ERR_OK;
+
+    if (!*v || (*v)->number != number || !bytes_equal(schema_version_text(*v), text)) {
+        schema_version_drop(*v);
+        rc = __real_schema_version_open(number, text, v, err);
+    }
+    *out = schema_version_keep(*v);
+    return rc;
+}
 
 static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool devices_bridge)
 {
