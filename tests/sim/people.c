@@ -157,12 +157,12 @@ static void follow_index(struct world *w, const struct command *c)
     }
 }
 
-/* A limit frees without message ids unless data lies under the identity. */
+/* A limit frees without message ids unless data lies under the identity. A link is no data. */
 static void displace(struct world *w, const struct life *life)
 {
     w->seen.displaced++;
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
-        if (w->lives->under[k] == life)
+        if (w->lives->under[k] == life && !w->messages[k].mandate)
             return;
     }
     for (uint32_t k = 0; k < w->plan.n_messages; k++)
