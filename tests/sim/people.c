@@ -278,7 +278,9 @@ static void note_event(struct world *w, struct message *m, const struct reply *r
             world_fail(w, "%s is a duplicate of nothing (2)", m->text);
         return;
     }
-    if (m->committed || (*knows_of(w, m) & (g->ids | linked)))
+    /* A known limit (docs/people.md): a displaced identity without data forgets its links. */
+    bool is_forgotten = m->committed && m->mandate && l->under[m - w->messages]->is_former;
+    if ((m->committed && !is_forgotten) || (*knows_of(w, m) & (g->ids | linked)))
         world_fail(w, "%s counts again (2)", m->text);
     for (size_t i = 0; i < r->n_refused; i++) {
         if (r->refused[i].reason != REFUSAL_ERASED)
