@@ -47,6 +47,7 @@ struct security {
     bool started;
     int stop_fd;           /* readable: the thread ends */
     uint64_t signature[4]; /* of the file that was read last: device, inode, size, time */
+    bool must_retry;       /* the last read failed for a reason other than the content */
 };
 
 void security_close(struct security *s);

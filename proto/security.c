@@ -462,9 +462,12 @@ void security_reload(struct security *s)
     uint64_t now[4];
     struct error err;
     (void)sign(s->allowed, now);
-    if (memcmp(now, s->signature, sizeof now) == 0)
+    bool has_changed = memcmp(now, s->signature, sizeof now) != 0;
+    if (!has_changed && !s->must_retry)
         return;
-    if (security_load(s, &err) == ERR_OK) {
+    enum error_code rc = security_load(s, &err);
+    s->must_retry = rc == ERR_IO || rc == ERR_NOMEM;
+    if (rc == ERR_OK) {
         count(&s->counters.reloads);
         lock(s);
         size_t n = s->trust->n;
@@ -472,6 +475,8 @@ void security_reload(struct security *s)
         log_event(s->log, LOG_LEVEL_INFO, "allowed_keys_read", "keys=%zu", n);
         return;
     }
+    if (!has_changed)
+        return; /* already reported */
     count(&s->counters.failed_reloads);
     log_event(s->log, LOG_LEVEL_ERROR, "allowed_keys_damaged",
               "action=\"the old list stays\" text=\"%s\"", err.msg);

@@ -160,6 +160,10 @@ static size_t make_room(struct connection *c)
 
 static void read_once(struct connection *c)
 {
+    if (source_is_inherited(c->watcher.source)) {
+        zmtp_close(&c->zmtp);
+        return;
+    }
     size_t room = make_room(c);
     ssize_t n = recv(c->watcher.fd, c->in.buf.data + c->in.buf.len, room, 0);
     /* A short read has emptied the socket; the next bytes cause a new event. */
@@ -210,6 +214,11 @@ void connection_flush(struct connection *c)
     struct bytes unsent = queue_bytes(&c->out);
     if (unsent.len == 0 || !c->is_writable)
         return;
+    if (source_is_inherited(c->watcher.source)) {
+        c->is_writable = false;
+        c->is_ending = true;
+        return;
+    }
     ssize_t n = send(c->watcher.fd, unsent.data, unsent.len, MSG_NOSIGNAL);
     c->is_writable = n == (ssize_t)unsent.len;
     if (n >= 0)

@@ -16,6 +16,7 @@ enum {
     RETRY_MS = 50, /* between attempts; doubles with each failure */
     LOOKUP_POLL_MS = 2,
     LOOKUP_EVERY_MS = 1000,
+    RELOAD_EVERY_MS = 500,
     STEPS_PER_CALL = 32
 };
 
@@ -45,7 +46,7 @@ struct link {
     struct frame next;  /* received, but not taken yet */
     msec_t due_ms;      /* the next attempt (DOWN), the next trim (UP), else the attempt's end */
     msec_t tried_ms, retry_ms; /* the start of the last attempt, and the time to the next */
-    msec_t next_lookup_ms;
+    msec_t next_lookup_ms, next_reload_ms;
     char key[KEY_SIZE];  /* the server's key in this attempt */
     size_t key_turn;     /* selects among the server's keys */
     uint64_t keys_epoch; /* at which `key` was last found trusted */
@@ -84,9 +85,23 @@ static bool choose_key(struct link *l)
     return n > 0;
 }
 
+/* A server with a stolen key never hangs up, so a connected client must also read its list. */
+static void reload_if_due(struct link *l)
+{
+    struct security *s = l->security;
+    if (!s || !s->allowed || s->serves)
+        return;
+    msec_t now = clock_mono_ms();
+    if (now < l->next_reload_ms)
+        return;
+    l->next_reload_ms = now + RELOAD_EVERY_MS;
+    security_reload(s);
+}
+
 static void disconnect_if_revoked(struct link *l)
 {
     char keys[SERVER_KEYS_MAX][KEY_SIZE];
+    reload_if_due(l);
     if (!l->security || l->state == DOWN || l->keys_epoch == atomic_load(&l->security->epoch))
         return;
     l->keys_epoch = atomic_load(&l->security->epoch);

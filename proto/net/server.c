@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -32,8 +33,9 @@ enum {
 struct client {
     struct connection connection;
     struct server *server;
-    uint64_t id;  /* 0: a stranger */
-    uint32_t key; /* its number (keyring.h) */
+    uint64_t id;      /* 0: a stranger */
+    uint32_t key;     /* its number (keyring.h) */
+    bool was_revoked; /* at the last sweep */
     struct in_addr address;
     msec_t deadline_ms; /* of the handshake */
     size_t siblings;    /* other strangers with this address */
@@ -180,10 +182,18 @@ static void evict_stranger(struct server *s)
         end_stranger(s, victim, "too many handshakes are under way");
 }
 
+/* The highest eighth of the descriptors stays free for links and files. Otherwise a crowd of
+ * connections could keep the process from reading the list that revokes their key. */
+static bool is_reserved(int fd)
+{
+    struct rlimit limit;
+    return getrlimit(RLIMIT_NOFILE, &limit) == 0 && (rlim_t)fd >= limit.rlim_cur / 8 * 7;
+}
+
 /* Takes the socket. */
 static void add_stranger(struct server *s, int fd, struct in_addr address, msec_t now)
 {
-    struct client *c = malloc(sizeof *c);
+    struct client *c = is_reserved(fd) ? NULL : malloc(sizeof *c);
     if (!c) {
         (void)close(fd);
         return;
@@ -405,6 +415,16 @@ static msec_t due_ms(const void *server)
     return s->n_clients > 0 && s->trim_ms < due ? s->trim_ms : due;
 }
 
+/* Waits for one more sweep, so that an active client first gets ERR_DENIED. The hang-up is an
+ * event, after which server_recv ends the connection as usual. */
+static void hang_up_if_revoked(struct server *s, struct client *c)
+{
+    bool is_revoked = !security_allows(s->net, &(struct sender){.key = c->key}, s->required);
+    if (is_revoked && c->was_revoked)
+        (void)shutdown(c->connection.watcher.fd, SHUT_RDWR);
+    c->was_revoked = is_revoked;
+}
+
 static void drive(void *server, msec_t now)
 {
     struct server *s = server;
@@ -414,8 +434,10 @@ static void drive(void *server, msec_t now)
     server_flush(s);
     if (now < s->trim_ms)
         return;
-    for (size_t i = 0; i < s->n_clients; i++)
+    for (size_t i = 0; i < s->n_clients; i++) {
         connection_trim(&s->clients[i]->connection);
+        hang_up_if_revoked(s, s->clients[i]);
+    }
     s->trim_ms = now + TRIM_MS;
 }
 

@@ -4,6 +4,7 @@
 
 #include <limits.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -12,8 +13,8 @@
 enum { EVENTS_MAX = 256 };
 
 struct wait_set {
-    int fd;    /* epoll */
-    pid_t pid; /* of its creator */
+    int fd;              /* epoll */
+    unsigned fork_depth; /* of its creator */
     struct ring sources, watchers;
 };
 
@@ -21,6 +22,27 @@ static _Noreturn void out_of_memory(void)
 {
     (void)fprintf(stderr, "oneid: out of memory while waiting for sockets\n");
     abort();
+}
+
+/* --- forks --- */
+
+/* Rises in each forked child, while it has one thread. Unlike getpid, it costs no system call. */
+static unsigned fork_depth;
+
+static void note_fork(void)
+{
+    fork_depth++;
+}
+
+static void watch_forks(void)
+{
+    if (pthread_atfork(NULL, NULL, note_fork) != 0)
+        out_of_memory();
+}
+
+bool source_is_inherited(const struct source *s)
+{
+    return s->set->fork_depth != fork_depth;
 }
 
 /* --- sets --- */
@@ -33,10 +55,12 @@ static void set_free(struct wait_set *set)
 
 bool source_init(struct source *s, const struct source_ops *ops)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, watch_forks);
     struct wait_set *set = malloc(sizeof *set);
     if (!set)
         return false;
-    *set = (struct wait_set){.fd = epoll_create1(EPOLL_CLOEXEC), .pid = getpid()};
+    *set = (struct wait_set){.fd = epoll_create1(EPOLL_CLOEXEC), .fork_depth = fork_depth};
     if (set->fd < 0) {
         free(set);
         return false;
@@ -75,7 +99,7 @@ void watcher_stop(struct watcher *w)
     if (!w->source)
         return;
     /* A forked child shares the epoll instance and must leave its parent's entries alone. */
-    if (w->source->set->pid == getpid())
+    if (!source_is_inherited(w->source))
         (void)epoll_ctl(w->source->set->fd, EPOLL_CTL_DEL, w->fd, NULL);
     ring_remove(&w->in_set);
     w->source = NULL;
@@ -102,15 +126,17 @@ static struct source *source_of(const struct waitable *w)
     return w->link ? (struct source *)w->link : (struct source *)w->inbox;
 }
 
-/* NULL: all items are plain descriptors. */
+/* NULL: all items are plain descriptors or inherited. */
 static struct wait_set *common_set(const struct waitable *items, size_t n)
 {
     struct wait_set *set = NULL;
     for (size_t i = 0; i < n; i++) {
         struct source *s = source_of(&items[i]);
-        if (s && !set)
+        if (!s || source_is_inherited(s))
+            continue;
+        if (!set)
             set = s->set;
-        else if (s && s->set != set)
+        else if (s->set != set)
             merge(set, s->set);
     }
     return set;

@@ -34,6 +34,9 @@ struct source {
 bool source_init(struct source *s, const struct source_ops *ops);
 /* Stop its watchers first. Accepts a zeroed source. */
 void source_close(struct source *s);
+/* True in a forked child of its creator. The child must do no I/O on it: it shares the parent's
+ * sockets and session keys, so it would steal input and reuse nonces. */
+bool source_is_inherited(const struct source *s);
 
 struct watcher {
     int fd;

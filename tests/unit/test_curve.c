@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -450,6 +452,85 @@ static void test_curve_a_node_that_came_later_is_known_by_its_name(void **state)
     close_caller(&c);
 }
 
+static void test_curve_a_silent_revoked_key_loses_its_connection(void **state)
+{
+    struct fixture *f = *state;
+    struct caller c = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
+    struct caller other = open_caller(f, WRITER, f->port, f->keys[SERVER].public_key);
+    exchange(f, &other, "hello");
+    exchange(f, &c, "hello");
+    ALLOW(f, WRITER);
+    assert_true(is_up_soon(f, &c, false));
+    exchange(f, &other, "still here");
+    assert_int_equal(link_endings(other.link), 0);
+    close_caller(&c);
+    close_caller(&other);
+}
+
+/* Connects a client that has a list of its own, then removes the server's key from that list. */
+static struct caller connect_and_revoke_server(struct fixture *f)
+{
+    struct fixture own = *f;
+    struct caller c = {NULL, NULL};
+    struct security_options o = {.own = &f->keys[READER], .allowed = own.allowed};
+    (void)snprintf(own.allowed, sizeof own.allowed, "%s/trusted", f->dir);
+    ALLOW(&own, READER);
+    assert_int_equal(net_open(&c.net, NULL), ERR_OK);
+    assert_int_equal(net_secure(c.net, &o, NULL), ERR_OK);
+    assert_int_equal(net_know_node(c.net, f->endpoint, 1, NULL), ERR_OK);
+    assert_int_equal(link_open(c.net, f->endpoint, &c.link, NULL), ERR_OK);
+    exchange(f, &c, "hello");
+    own.keys[SERVER] = f->keys[STRANGER];
+    ALLOW(&own, READER);
+    return c;
+}
+
+static void test_curve_a_client_leaves_a_revoked_server(void **state)
+{
+    struct caller c = connect_and_revoke_server(*state);
+    assert_true(is_up_soon(*state, &c, false));
+    close_caller(&c);
+}
+
+static void test_curve_an_unreadable_list_is_read_again(void **state)
+{
+    struct fixture *f = *state;
+    struct caller c = connect_and_revoke_server(f);
+    const struct security_counters *n = security_counters(c.net);
+    struct frame none = {0};
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, usual.rlim_max}), 0);
+    link_reset(c.link);
+    (void)turn(f, &c, &none);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_int_equal(atomic_load(&n->failed_reloads), 1);
+    link_reset(c.link);
+    (void)turn(f, &c, &none);
+    assert_int_equal(atomic_load(&n->reloads), 1);
+    close_caller(&c);
+}
+
+static void test_curve_a_forked_child_does_not_reuse_a_nonce(void **state)
+{
+    struct fixture *f = *state;
+    struct caller c = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
+    int status = -1;
+    exchange(f, &c, "hello");
+    pid_t child = fork();
+    if (child == 0) {
+        say(&c, "child");
+        link_flush(c.link);
+        (void)endpoint_wait(&(struct waitable){.link = c.link}, 1, 0);
+        _exit(0);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+    exchange(f, &c, "parent");
+    assert_int_equal(link_endings(c.link), 0);
+    close_caller(&c);
+}
+
 /* --- bytes that are changed or said again on the way --- */
 
 static void test_curve_changed_bytes_are_never_heard(void **state)
@@ -566,6 +647,10 @@ int main(void)
         CURVE_TEST(test_curve_a_lost_server_is_noticed),
         CURVE_TEST(test_curve_a_refused_link_is_not_lost),
         CURVE_TEST(test_curve_a_node_that_came_later_is_known_by_its_name),
+        CURVE_TEST(test_curve_a_silent_revoked_key_loses_its_connection),
+        CURVE_TEST(test_curve_a_client_leaves_a_revoked_server),
+        CURVE_TEST(test_curve_an_unreadable_list_is_read_again),
+        CURVE_TEST(test_curve_a_forked_child_does_not_reuse_a_nonce),
         CURVE_TEST(test_curve_changed_bytes_are_never_heard),
         CURVE_TEST(test_curve_bytes_said_again_are_not_heard),
         CURVE_TEST(test_curve_each_key_is_bounded),

@@ -402,6 +402,21 @@ static void test_endpoint_server_pauses_without_descriptors(void **state)
     assert_int_equal(close(fd), 0);
 }
 
+static void test_endpoint_server_leaves_descriptors_for_files(void **state)
+{
+    struct fixture *f = *state;
+    struct rlimit usual;
+    int fd = dial(f->server, 1), last = dup(fd);
+    assert_int_equal(close(last), 0);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    struct rlimit tight = {(rlim_t)last + 1, usual.rlim_max};
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &tight), 0);
+    bool is_greeted = await_bytes(f->server, fd);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_false(is_greeted);
+    assert_int_equal(close(fd), 0);
+}
+
 /* --- links without a server --- */
 
 static void test_endpoint_full_queue_keeps_the_frame(void **state)
@@ -636,6 +651,7 @@ int main(void)
         cmocka_unit_test(test_endpoint_garbage_and_silence_end_a_connection),
         cmocka_unit_test(test_endpoint_busiest_address_loses_its_oldest_handshake),
         cmocka_unit_test(test_endpoint_server_pauses_without_descriptors),
+        cmocka_unit_test(test_endpoint_server_leaves_descriptors_for_files),
         cmocka_unit_test(test_endpoint_full_queue_keeps_the_frame),
         cmocka_unit_test(test_endpoint_links_outlive_their_server),
         cmocka_unit_test(test_endpoint_forked_child_closes_without_harm),

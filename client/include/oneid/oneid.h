@@ -68,7 +68,7 @@ struct oneid_options {
     const char *key_file;
     const char *const *server_keys;
     /* A list of keys, as the cluster's list of allowed keys: then server_keys are names on it, such
-     * as router-1. It is read again as connections are made, so that keys can change meanwhile. */
+     * as router-1. A client in use checks it twice a second, and leaves a revoked router. */
     const char *trust_file;
     bool stale_ok; /* profiles and questions on segments may be answered by any replica, as it is:
                       the load is shared, and `age_ms` says how old an answer may be. Otherwise an

@@ -4,6 +4,8 @@
  * to a buffer, and receiving only reads sockets that endpoint_wait found readable, so nothing
  * connects or arrives unless the owner calls endpoint_wait (a timeout of 0 is enough).
  *
+ * A forked child may only close the servers and links that it inherits; they do no I/O there.
+ *
  * An endpoint is "tcp://HOST:PORT", with an IPv4 address or a host name. */
 #ifndef PROTO_ENDPOINT_H
 #define PROTO_ENDPOINT_H
@@ -37,7 +39,7 @@ enum error_code server_open(struct net *n, const char *endpoint, int64_t max_mes
 /* Waits up to 200 ms for pending bytes to leave. */
 void server_close(struct server *s);
 /* The handshake refuses keys without this role (trust.h). A connected key that loses the role gets
- * ERR_DENIED for each message. */
+ * ERR_DENIED for each message, and loses its connection after 2 to 4 s. */
 void server_require(struct server *s, unsigned role);
 /* Who sent what server_recv gave last. */
 struct sender server_sender(const struct server *s);
