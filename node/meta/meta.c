@@ -9,22 +9,6 @@ enum error_code meta_put_map(struct wal *w, struct bytes map, struct error *err)
     return wal_put_meta(w, MAP_NAME, map, err);
 }
 
-enum error_code meta_store_map(struct wal *w, const struct cluster_map *map, struct error *err)
-{
-    struct buf b = {0};
-    cluster_map_encode(map, &b);
-    enum error_code rc = wal_begin(w, err);
-    if (rc == ERR_OK) {
-        rc = meta_put_map(w, buf_bytes(&b), err);
-        if (rc == ERR_OK)
-            rc = wal_commit(w, err);
-        else
-            wal_abort(w);
-    }
-    buf_free(&b);
-    return rc;
-}
-
 static enum error_code check_map(const struct cluster_map *m, const struct cluster_config *c,
                                  struct error *err)
 {

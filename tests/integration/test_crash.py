@@ -20,11 +20,16 @@ def schema_of_default_cluster():
     return text[text.index("\nidentities:"):]
 
 
+def two_loops(schema):
+    """On a small machine each of several nodes would have only one."""
+    return schema.replace("\nlimits:\n", "\nlimits:\n  loops: 2\n")
+
+
 class CrashTest(unittest.TestCase):
     replicas = 1
 
     def setUp(self):
-        self.cluster = Cluster(routers=2, replicas=self.replicas, schema=schema_of_default_cluster()).start()
+        self.cluster = Cluster(routers=2, replicas=self.replicas, schema=two_loops(schema_of_default_cluster())).start()
         self.addCleanup(self.cluster.stop)
 
     def generate(self, parts):

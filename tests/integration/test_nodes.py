@@ -11,7 +11,7 @@ import subprocess
 import unittest
 
 from harness import BIN, Cluster, free_ports
-from test_crash import schema_of_default_cluster
+from test_crash import schema_of_default_cluster, two_loops
 from test_join import small_logs
 
 PERSONS, EVENTS, PARTS = 2000, 24000, 6
@@ -23,7 +23,7 @@ class NodesTest(unittest.TestCase):
 
     def open(self, nodes=3, replicas=3):
         self.cluster = Cluster(nodes=nodes, shards=self.shards, routers=2, replicas=replicas,
-                               schema=small_logs(schema_of_default_cluster())).start()
+                               schema=two_loops(small_logs(schema_of_default_cluster()))).start()
         self.addCleanup(self.cluster.stop)
         self.ends = {}
         out = os.path.join(self.cluster.folder, "gen")

@@ -14,7 +14,5 @@ enum error_code meta_load_map(struct wal *w, const struct cluster_config *c,
                               struct cluster_map *out, struct error *err);
 /* An encoded map, in the open transaction. */
 enum error_code meta_put_map(struct wal *w, struct bytes map, struct error *err);
-/* The same, in one of its own. */
-enum error_code meta_store_map(struct wal *w, const struct cluster_map *map, struct error *err);
 
 #endif
