@@ -17,6 +17,7 @@ struct peers {
     unsigned n_saving;  /* SAVE_MEMBERS that have not come back */
     struct members members;
     bool has_link[CLUSTER_NODES_MAX]; /* as members.list */
+    bool is_forming;                  /* at the last step; a hello may have ended that since */
     struct clocks clocks;
 };
 

@@ -67,7 +67,7 @@ struct board {
     const struct cluster_config *config;
     const struct cluster_map *slots; /* the map of a first start: cluster id, shards, slots */
     node_id node;
-    folder_id folder;
+    folder_id folder; /* constant once the node has founded or joined */
     struct log *log;
     struct board_shard *shards; /* by id, slots->n_shards of them */
 
