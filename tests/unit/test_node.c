@@ -161,9 +161,29 @@ static void test_forged_and_damaged_bundles_are_refused(void **state)
     assert_int_equal(send_bundle(2, 2, item, 0), 1);
 }
 
+/* The others know the node by folder 7. The new folder's id is from a clock that is behind. */
+static void test_a_joiner_goes_by_the_folder_id_that_it_announced(void **state)
+{
+    (void)state;
+    struct members members;
+    struct rig_node *n = &rig.nodes[3];
+    rig_open(1, 1, 1);
+    node_close(n->core);
+    members_init(&members, &rig.slots, 3, 2);
+    n->core = node_open(&(struct node_options){.config = rig.config,
+                                               .slots = &rig.slots,
+                                               .members = &members,
+                                               .n_loops = 1,
+                                               .limits = node_limits_of(rig.config)});
+    rig_run(3000);
+    assert_int_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 8);
+    assert_int_equal(node_board(n->core)->folder, 8);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_a_joiner_goes_by_the_folder_id_that_it_announced,
         cmocka_unit_test_teardown(test_a_turn_is_one_message_and_one_record_for_all_shards,
                                   rig_close),
         cmocka_unit_test_teardown(test_spare_follower_gets_its_entries_together, rig_close),
