@@ -1,16 +1,19 @@
-# The simulation reads the machine's records as they are stored and changes members as nodes do, so it
-# sees the private headers of node/machine and node/host.
-add_executable(sim main.c world.c plan.c net.c chaos.c state.c shard.c replica.c node.c admin.c
-    front.c lies.c routers.c calls.c
-    client.c count.c history.c ghost.c check.c schema.c operator.c people.c sights.c)
-target_include_directories(sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-get_target_property(machine_dir oneid_machine SOURCE_DIR)
-get_target_property(host_dir oneid_host SOURCE_DIR)
-target_include_directories(sim PRIVATE ${machine_dir} ${host_dir})
+# The simulation looks inside machines and shards, so it sees the private headers below node/.
+add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c nodes.c jobs.c files.c spy.c
+    groups.c upkeep.c node_lies.c unguard.c lies.c routers.c calls.c client.c count.c history.c
+    ghost.c check.c schema.c operator.c people.c sights.c)
+target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/machine ${PROJECT_SOURCE_DIR}/node)
 target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica
-    oneid_host oneid_replica oneid_route oneid_gather oneid_index oneid_machine oneid_store oneid_proto
-    oneid_cluster oneid_base)
-target_link_options(sim PRIVATE -Wl,--wrap=schema_version_open)
+    oneid_core oneid_replica oneid_route oneid_gather oneid_index oneid_machine oneid_store oneid_proto
+    oneid_cluster oneid_base PkgConfig::RAFT)
+# See wrap.h.
+foreach(name replica_start replica_tick replica_submit replica_persisted replica_receive
+        replica_peer_lost replica_checkpointed replica_trim replica_read replica_installed
+        replica_loaded replica_change replica_transfer group_start group_age group_beat reads_next
+        writes_step board_take_scrub_turn machine_apply machine_end_entry store_freeze
+        schema_version_open)
+    target_link_options(sim PRIVATE -Wl,--wrap=${name})
+endforeach()
 set_target_properties(sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/sim)
 add_test(NAME test_sim COMMAND sim)
 # A sanitizer makes a seed ten times as dear.

@@ -2,6 +2,8 @@
  * must answer each request once, on its connection, by its deadline. */
 #include "sim.h"
 
+#include "upkeep.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -42,6 +44,8 @@ static void put_request(struct world *w, const struct call *c, struct buf *out)
         operator_put(w, c->number, out);
     else if (c->kind == CALL_SCHEMA)
         schema_put(w, c->number, out);
+    else if (c->kind == CALL_UPKEEP)
+        upkeep_put(w, c->number, out);
     else
         client_put_message(w, c->number, out);
     if (c->kind == CALL_MESSAGE && world_lacks(w, MUTATION_ACK_EARLY))
@@ -96,6 +100,8 @@ static void take_response(struct world *w, struct call *c, const struct response
         operator_on_answer(w, c->number, a);
     else if (c->kind == CALL_SCHEMA)
         schema_on_answer(w, c->number, a);
+    else if (c->kind == CALL_UPKEEP)
+        upkeep_on_answer(w, c->number, a);
     else if (a->code != ERR_DENIED)
         world_fail(w, "a reader's event is answered %s", error_name(a->code));
 }

@@ -1,6 +1,9 @@
 /* What happens to nodes and to the network between them, at random moments. */
 #include "sim.h"
 
+#include "groups.h"
+#include "nodes.h"
+
 #include <string.h>
 
 enum { FALSE_ENDS = 20 /* of 1000 */ };
@@ -46,7 +49,7 @@ static void isolate(struct world *w, uint32_t node)
 
 static uint32_t leader_or_some(struct world *w)
 {
-    struct hosted *h = node_leader(w, (uint32_t)rng_below(&w->rng, w->plan.n_shards));
+    struct hosted *h = groups_leader(w, (uint32_t)rng_below(&w->rng, w->plan.n_shards));
 
     return h ? h->node : some_node(w);
 }
@@ -79,22 +82,30 @@ static void blackout(struct world *w)
 {
     world_trace(w, "blackout");
     for (uint32_t i = 0; i < w->plan.n_nodes; i++)
-        node_crash(w, i, world_between(w, 10, 600));
+        nodes_crash(&w->nodes[i], world_between(w, 10, 600));
 }
 
 static void slow_disk(struct world *w, uint32_t node)
 {
     unsigned slow = rng_below(&w->rng, 2) ? world_between(w, 10, 400) : 0;
 
-    for (uint32_t s = 0; s < w->plan.n_shards; s++)
-        w->nodes[node].hosted[s].r.slow = slow;
+    w->nodes[node].slow_ms = slow;
     world_trace(w, "n%u slow %u", node, slow);
 }
 
-/* Fewer than half of the clocks are bad ones. */
+static void block_disk(struct world *w, uint32_t node)
+{
+    struct sim_node *n = &w->nodes[node];
+    bool is_full = world_chance(w, 600);
+
+    *(is_full ? &n->full_until : &n->hangs_until) = w->now + world_between(w, 100, 3500);
+    world_trace(w, "n%u disk %s", node, is_full ? "is full" : "hangs");
+}
+
+/* Fewer than half of the clocks are bad ones; none if operators may remove the good ones. */
 static bool has_bad_clock(const struct world *w, uint32_t node)
 {
-    return (node + w->seed) % w->plan.n_nodes < (w->plan.n_nodes - 1) / 2;
+    return !w->plan.has_admin && (node + w->seed) % w->plan.n_nodes < (w->plan.n_nodes - 1) / 2;
 }
 
 /* Its wall clock jumps, forwards or back: a bad one by up to three years. */
@@ -113,8 +124,13 @@ static void turn_clock(struct world *w, uint32_t node)
 
 static void pause(struct world *w, uint32_t node)
 {
-    w->nodes[node].paused_until = w->now + world_between(w, 20, 1500);
-    w->nodes[node].clients_first = rng_below(&w->rng, 2);
+    msec_t until = w->now + world_between(w, 20, 1500);
+    bool is_whole = world_chance(w, 600); /* else some of its loops */
+
+    for (size_t i = 0; i < LOOPS_MAX; i++) {
+        if (is_whole || world_chance(w, 500))
+            w->nodes[node].loops[i].paused_until = until;
+    }
     w->seen.pauses++;
     world_trace(w, "n%u stands still", node);
 }
@@ -128,12 +144,12 @@ static void second(struct world *w)
 
 void chaos_strike_leader(struct world *w)
 {
-    struct hosted *h = node_leader(w, (uint32_t)rng_below(&w->rng, w->plan.n_shards));
+    struct hosted *h = groups_leader(w, (uint32_t)rng_below(&w->rng, w->plan.n_shards));
 
     if (w->healed || !h)
         return;
     if (rng_below(&w->rng, 2))
-        node_crash(w, h->node, world_between(w, 10, 1500));
+        nodes_crash(&w->nodes[h->node], world_between(w, 10, 1500));
     else
         isolate(w, h->node);
 }
@@ -144,30 +160,42 @@ static void strike_node(struct world *w)
     uint32_t node = some_node(w);
 
     if (world_chance(w, p->crash)) {
-        node_crash(w, node, rng_below(&w->rng, 2) ? 10 : world_between(w, 10, 1500));
+        nodes_crash(&w->nodes[node], rng_below(&w->rng, 2) ? 10 : world_between(w, 10, 1500));
         second(w);
     }
     if (world_chance(w, p->bad_disk)) /* the process stops; its disk is mended later */
-        node_crash(w, some_node(w), world_between(w, 1000, 4000));
+        nodes_crash(&w->nodes[node], world_between(w, 1000, 4000));
     if (world_chance(w, p->slow_disk))
         slow_disk(w, some_node(w));
+    if (world_chance(w, p->stuck_disk))
+        block_disk(w, leader_or_some(w));
+    if (world_chance(w, p->stop))
+        nodes_stop(&w->nodes[leader_or_some(w)]);
     if (world_chance(w, p->clock))
         turn_clock(w, some_node(w));
     if (world_chance(w, p->pause))
         pause(w, leader_or_some(w));
-    if (world_chance(w, p->wipe) && admin_can_lose(w, node)) {
-        node_wipe(w, node);
+    if (world_chance(w, p->wipe) && groups_can_lose(w, node)) {
+        nodes_wipe(&w->nodes[node]);
         second(w);
     }
-    if (p->damage && world_chance(w, p->damage) && admin_can_lose(w, node))
-        node_damage(w, node);
+    if (p->damage && world_chance(w, p->damage) && groups_can_lose(w, node))
+        nodes_damage(&w->nodes[node]);
 }
 
 static void tell_false_end(struct world *w)
 {
     uint32_t lost = some_node(w), node = some_node(w);
 
-    node_tell_end(w, node, lost);
+    nodes_end_link(&w->nodes[node], lost);
+}
+
+static void read_stale(struct world *w)
+{
+    struct sim_node *n = &w->nodes[some_node(w)];
+
+    nodes_inject(n, world_between(w, 0, w->plan.n_shards - 1),
+                 &(struct command){.type = COMMAND_GET, .profile = 1});
 }
 
 void chaos_strike(struct world *w)
@@ -177,6 +205,8 @@ void chaos_strike(struct world *w)
     if (w->healed)
         return;
     strike_node(w);
+    if (world_chance(w, w->plan.stray))
+        read_stale(w);
     if (world_chance(w, p->blackout))
         blackout(w);
     if (world_chance(w, p->cut))
@@ -191,13 +221,10 @@ void chaos_strike(struct world *w)
 void chaos_end(struct world *w)
 {
     memset(w->cut, 0, sizeof w->cut);
-    w->env.disk_max = w->env.disk_max < 4 ? w->env.disk_max : 4;
-    w->env.sends_early = w->env.reads_alone = false;
+    w->plan.disk_max = w->plan.disk_max < 4 ? w->plan.disk_max : 4;
     w->plan.stray = 0;
-    for (uint32_t i = 0; i < w->plan.n_nodes; i++) {
-        for (uint32_t s = 0; s < w->plan.n_shards; s++)
-            w->nodes[i].hosted[s].r.slow = 0;
-        w->nodes[i].skew = w->nodes[i].paused_until = 0;
-        node_restart(w, i);
+    for (struct sim_node *n = w->nodes; n < w->nodes + w->plan.n_nodes; n++) {
+        n->skew = n->full_until = n->hangs_until = n->slow_ms = 0;
+        nodes_start(n);
     }
 }

@@ -9,14 +9,11 @@
 
 /* Whatever the clocks of a minority say: by the log's time windows end, message ids are forgotten
  * and tombstones go. */
-void check_time(struct world *w, uint32_t shard, const struct replica_entry *e)
+void check_time(struct world *w, uint32_t shard, msec_t now)
 {
-    msec_t now;
-
-    (void)shard_entry(e, &now);
     if (now > world_wall(w) + CLOCK_SLACK_MS)
         world_fail(w, "s%u: entry %" PRIu64 " is %" PRId64 " ms ahead of its time (18)", shard,
-                   e->index, now - world_wall(w));
+                   w->shards[shard].committed, now - world_wall(w));
 }
 
 /* --- on the shadow, after every command --- */

@@ -1,6 +1,9 @@
 /* Mutations on the wire between routers and nodes. The product code has no switches for them. */
 #include "sim.h"
 
+#include "groups.h"
+#include "nodes.h"
+
 #include <stdlib.h>
 
 /* Bytes before the message ids of content, and before the time and message ids of a notice. */
@@ -60,11 +63,35 @@ static void mutate_reply(const struct world *w, struct reply *r)
         r->catalogue = 2;
 }
 
+static void inject(struct world *w, uint32_t shard, const struct command *c)
+{
+    const struct hosted *leader = groups_leader(w, shard);
+
+    if (leader)
+        nodes_inject(&w->nodes[leader->node], shard, c);
+}
+
+void lies_answer(struct world *w, const struct packet *p, enum message_type type, struct buf *body)
+{
+    struct envelope e = {.type = type,
+                         .shard = p->shard,
+                         .epoch = p->e.epoch,
+                         .request_id = p->e.request_id,
+                         .items = type == MESSAGE_ERROR ? 0 : p->e.items};
+    struct packet *r = packet_new();
+
+    *r = (struct packet){.router = p->router, .node = p->node, .link = p->link, .life = p->life};
+    envelope_encode(&e, body->len, &r->body);
+    buf_put(&r->body, body->data, body->len);
+    buf_free(body);
+    packet_send(w, r, EVENT_TO_ROUTER);
+}
+
 static void abort_first(struct world *w, const struct command *absorb)
 {
     struct command c = {.type = COMMAND_ABORT, .profile = absorb->other, .epoch = absorb->epoch};
 
-    front_inject(w, w->map.shard_of_slot[slot_of_one_id(absorb->other)], &c);
+    inject(w, w->map.shard_of_slot[slot_of_one_id(absorb->other)], &c);
 }
 
 static struct command mutated(struct world *w, const struct command *c)
@@ -97,7 +124,7 @@ static void drop_all(struct world *w)
         const struct ghost *g = &w->ghosts[i];
         struct command c = {.type = COMMAND_DROP, .profile = g->id};
         if (g->exists && g->state == PROFILE_REDIRECT)
-            front_inject(w, g->shard, &c);
+            inject(w, g->shard, &c);
     }
 }
 
@@ -138,7 +165,9 @@ void lies_to_node(struct world *w, struct packet *p)
         !packet_arrives(w, p, EVENT_TO_NODE)) {
         struct packet echo = *p; /* the silent node seems to be merely busy */
         echo.node = (uint16_t)((p->node + 1U) % w->plan.n_nodes);
-        front_refuse(w, &echo, ERR_BUSY, 0);
+        struct buf body = {0};
+        wire_error_encode(ERR_BUSY, "busy", &body);
+        lies_answer(w, &echo, MESSAGE_ERROR, &body);
     }
     if (w->mutation != MUTATION_NONE && p->e.items > 0)
         mutate_commands(w, p);
@@ -151,6 +180,11 @@ void lies_to_router(struct world *w, struct packet *p)
     size_t n;
 
     packet_open(p);
+    if (w->mutation == MUTATION_FIRST_MAP && p->e.type == MESSAGE_MAP_REPLY) {
+        envelope_begin(&out);
+        cluster_map_encode(&w->map, &out);
+        replace_body(p, out);
+    }
     if (w->mutation == MUTATION_NONE || p->e.type != MESSAGE_SHARD_REPLY)
         return;
     if (reply_decode(p->e.body, p->e.items, &w->scratch, &list, &n, NULL) != ERR_OK)

@@ -37,28 +37,28 @@ enum { MUTATION_SEEDS = 1500 };
 #define PEOPLE_COUNTS(X)                                                                           \
     X(unlinks)                                                                                     \
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
-#define ENV_COUNTS(X) X(installs) X(trims) X(truncations) X(loads)
+#define NODE_COUNTS(X)                                                                             \
+    X(installs)                                                                                    \
+    X(trims) X(truncations) X(loads) X(lendings) X(stops) X(scrubs) X(removals) X(tasks)           \
+        X(cancels) X(checks) X(wakings) X(stale_reads) X(handovers)
 
 struct totals {
     uint64_t commands;
 #define FIELD(name) uint64_t name;
-    COUNTS(FIELD) ROUTER_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) ENV_COUNTS(FIELD)
+    COUNTS(FIELD) ROUTER_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) NODE_COUNTS(FIELD)
 #undef FIELD
 };
 
-static struct world world; /* large */
 static enum mutation chosen = MUTATION_NONE;
 
 static void add(struct totals *t)
 {
-    t->commands += world.commands;
-#define ADD(name) t->name += world.seen.name;
+    t->commands += the_world.commands;
+#define ADD(name) t->name += the_world.seen.name;
     COUNTS(ADD)
     ROUTER_COUNTS(ADD)
     PEOPLE_COUNTS(ADD)
-#undef ADD
-#define ADD(name) t->name += world.env.counts.name;
-    ENV_COUNTS(ADD)
+    NODE_COUNTS(ADD)
 #undef ADD
 }
 
@@ -66,11 +66,11 @@ static bool run(uint64_t seed, enum mutation mutation, bool trace, uint64_t *has
 {
     bool ok;
 
-    world_open(&world, seed, mutation, trace);
-    world_run(&world);
-    world_close(&world);
-    ok = !world.failed;
-    *hash = world.hash;
+    world_open(&the_world, seed, mutation, trace);
+    world_run(&the_world);
+    world_close(&the_world);
+    ok = !the_world.failed;
+    *hash = the_world.hash;
     if (t)
         add(t);
     return ok;
@@ -82,7 +82,7 @@ static bool run_checked(uint64_t seed, bool trace, bool twice, struct totals *t)
 
     if (!run(seed, chosen, trace, &hash, t)) {
         printf("FAILED seed %" PRIu64 ": %s\n  again: sim --seed %" PRIu64 " --trace\n", seed,
-               world.failure, seed);
+               the_world.failure, seed);
         return false;
     }
     if (twice && (!run(seed, chosen, false, &again, NULL) || again != hash)) {
@@ -104,7 +104,7 @@ static bool is_lively(const struct totals *t, uint64_t seeds)
     printf(" " #name " %" PRIu64, t->name);                                                        \
     all = all && t->name;
     COUNTS(SHOW)
-    ENV_COUNTS(SHOW)
+    NODE_COUNTS(SHOW)
     ROUTER_COUNTS(SHOW)
     PEOPLE_COUNTS(SHOW)
 #undef SHOW
@@ -138,7 +138,8 @@ static int run_mutations(void)
             printf("FAILED: not noticed: %s\n", mutation_name(m));
             failures++;
         } else {
-            printf("noticed (seed %" PRIu64 "): %s: %s\n", seed, mutation_name(m), world.failure);
+            printf("noticed (seed %" PRIu64 "): %s: %s\n", seed, mutation_name(m),
+                   the_world.failure);
         }
     }
     return failures;

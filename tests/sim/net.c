@@ -48,25 +48,25 @@ bool packet_arrives(const struct world *w, const struct packet *p, enum event_ki
 {
     uint32_t node = p->node, router = NODES_MAX + p->router;
 
-    if (kind == EVENT_TO_REPLICA)
-        return !w->cut[p->from & 0xffff][p->to & 0xffff];
+    if (kind == EVENT_TO_PEER || kind == EVENT_TO_LINK)
+        return !w->cut[p->from][p->node];
     return kind == EVENT_TO_NODE ? !w->cut[router][node] : !w->cut[node][router];
 }
 
 static void send_ordered(struct world *w, struct packet *p)
 {
-    msec_t *last = &w->last_arrival[p->from & 0xffff][p->to & 0xffff];
+    msec_t *last = &w->last_arrival[p->from][p->node];
     msec_t at = w->now + delay(w);
 
     if (at < *last)
         at = *last;
     *last = at;
-    world_schedule(w, at - w->now, EVENT_TO_REPLICA)->packet = p;
+    world_schedule(w, at - w->now, EVENT_TO_PEER)->packet = p;
 }
 
 void packet_send(struct world *w, struct packet *p, enum event_kind kind)
 {
-    bool ordered = kind == EVENT_TO_REPLICA && w->plan.ordered;
+    bool ordered = kind == EVENT_TO_PEER && w->plan.ordered;
 
     if (!packet_arrives(w, p, kind)) {
         packet_free(p);

@@ -27,28 +27,30 @@ static void plan_groups(struct world *w)
         p->n_replicas = world_chance(w, 125) ? 3 : 1;
     p->n_shards = world_between(w, 2, p->n_replicas == 1 ? SHARDS_MAX : 3);
     p->n_nodes = p->n_replicas + (p->n_replicas == 1 ? 2 : world_between(w, 0, 2));
-    p->checkpoint_every = PICK(w, 5, 12, 40, 100000);
-    p->digest_every = PICK(w, 1, 4, 8, 16);
+    p->digest_every = PICK(w, 4, 16, 32);
     p->ordered = rng_below(&w->rng, 2) != 0;
 }
 
-static void plan_env(struct world *w)
+/* Tiny limits make checkpoints, trims, loads, snapshots and lent states frequent. */
+static void plan_nodes(struct world *w)
 {
-    struct replica_options *o = &w->env.options;
+    struct plan *p = &w->plan;
+    struct node_limits *l = &p->node_limits;
 
-    w->env.ctx = w;
-    w->env.hooks = &replica_hooks;
-    w->env.rng = &w->rng;
-    w->env.disk_max = PICK(w, 1, 4, 10, 40, 150);
-    w->env.sends_early = w->mutation == MUTATION_SEND_EARLY;
-    w->env.reads_alone = w->mutation == MUTATION_READ_NO_QUORUM;
-    o->trailing = PICK(w, 0, 1, 3, 10);
-    o->trailing_bytes = PICK(w, 0, 0, 300, 3000);
-    o->joining_bytes = o->trailing * 300;
-    o->max_inflight = PICK(w, 2, 4, 8, 32);
-    o->cache_bytes = PICK(w, 1, 400, 1 << 20, 1 << 20);
-    o->election_timeout_ms = PICK(w, 200, 400);
-    o->heartbeat_ms = o->election_timeout_ms / 4;
+    l->memtable = PICK(w, 9000, 12000, 1 << 20); /* the table alone has 8 KiB */
+    l->log_keep = PICK(w, 1, 300, 3000, 1 << 20);
+    l->log_join = PICK(w, 0, 300, 3000);
+    l->entry_cache = PICK(w, 1, 400, 1 << 20, 1 << 20);
+    l->turn = PICK(w, 100, 400, 1 << 20);
+    p->max_inflight = PICK(w, 2, 4, 8, 0);
+    p->loops_max = PICK(w, 1, 1, LOOPS_MAX);
+    p->wake_max = PICK(w, 0, 2, 6);
+    p->disk_max = PICK(w, 1, 4, 10, 40, 150);
+    p->election_ms = PICK(w, 200, 400, 400, 700);
+    p->checkpoint_seconds = PICK(w, 1, 3, 10);
+    p->scrub_seconds = PICK(w, 1, 6, 43200);
+    p->idle_ms = PICK(w, 2000, 2000, 2000, 5000);
+    p->rests = world_chance(w, 200);
 }
 
 /* Small tables fill up and forget. With one set of first meetings, most events race. */
@@ -77,6 +79,8 @@ static void plan_chaos(struct world *w)
     p->bad_disk = PICK(w, 0, 0, 8);
     p->cut = PICK(w, 0, 30, 80);
     p->mend = 60;
+    p->stop = PICK(w, 0, 0, 20);
+    p->stuck_disk = PICK(w, 0, 0, 15);
     p->slow_disk = PICK(w, 0, 30);
     p->clock = PICK(w, 0, 10);
     p->pause = PICK(w, 0, 20);
@@ -104,7 +108,7 @@ static void plan_rough(struct world *w)
     p->n_routers = 3;
     p->n_ids = world_between(w, 4, 10);
     p->issue_ms = 3000;
-    w->env.disk_max = 150;
+    p->disk_max = 150;
 }
 
 /* Leaders are deposed while routers still wait for them: quick elections, short cuts, little else.
@@ -120,10 +124,9 @@ static void plan_coups(struct world *w)
     p->delay_max = 5;
     p->n_routers = 3;
     p->issue_ms = 3000;
-    p->checkpoint_every = 100000;
-    w->env.disk_max = 4;
-    w->env.options.election_timeout_ms = 100;
-    w->env.options.heartbeat_ms = 25;
+    p->node_limits.log_keep = 1 << 20;
+    p->disk_max = 4;
+    p->election_ms = 200;
 }
 
 /* Few identities, so that operators and events meet. */
@@ -149,13 +152,12 @@ void plan_make(struct world *w)
         w->mutation == MUTATION_NONE ? world_chance(w, 500) : w->mutation >= MUTATION_EPOCH_OPEN;
     plan_groups(w);
     plan_routers(w);
-    plan_env(w);
+    plan_nodes(w);
     p->n_routers = world_between(w, 1, ROUTERS_MAX);
     p->n_ids = world_between(w, 4, IDS_MAX);
     p->n_messages = world_between(w, 15, p->n_replicas == 1 ? 110 : p->n_replicas == 3 ? 60 : 40);
     p->n_reads = world_between(w, 10, 200);
     p->delay_max = world_between(w, 1, 30);
-    p->commit_max = world_between(w, 1, 8);
     p->slow_max = world_between(w, 500, 4000);
     p->issue_ms = world_between(w, 200, 3000);
     p->hot = world_between(w, 0, 60);
@@ -203,14 +205,14 @@ void plan_ids(struct world *w)
 void plan_faults(struct world *w)
 {
     const struct plan *p = &w->plan;
-    uint32_t span = (uint32_t)p->issue_ms + 2000;
+    uint32_t span = (uint32_t)(p->issue_ms + p->idle_ms);
 
     for (uint32_t i = 0; i < p->router_crashes; i++)
         world_schedule(w, world_between(w, 1, span), EVENT_CRASH_ROUTER)->a =
             world_between(w, 0, p->n_routers - 1);
     for (uint32_t i = 0; i < p->jumps; i++)
         world_schedule(w, world_between(w, 1, span), EVENT_JUMP);
-    for (uint32_t s = 0; s < p->n_shards; s++)
-        world_schedule(w, world_between(w, 300, 800), EVENT_ADMIN)->a = s;
+    if (p->has_admin)
+        world_schedule(w, world_between(w, 1, 800), EVENT_UPKEEP);
     world_schedule(w, 50, EVENT_CHAOS);
 }

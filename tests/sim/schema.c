@@ -3,6 +3,8 @@
  */
 #include "sim.h"
 
+#include "wrap.h"
+
 #include <base/hash.h>
 #include <cluster/schema_version.h>
 #include <segment/catalogue.h>
@@ -40,13 +42,8 @@ static const char FILE_TEXT[] = "cluster: simulation\n"
 
 /* Parsing would take a quarter of the time. Parsed schemas are immutable, so all replicas and seeds
  * share them (see --wrap in CMakeLists.txt). */
-enum error_code __real_schema_version_open(uint32_t number, struct bytes text,
-                                           struct schema_version **out, struct error *err);
-enum error_code __wrap_schema_version_open(uint32_t number, struct bytes text,
-                                           struct schema_version **out, struct error *err);
-
-enum error_code __wrap_schema_version_open(uint32_t number, struct bytes text,
-                                           struct schema_version **out, struct error *err)
+WRAP(enum error_code, schema_version_open, uint32_t number, struct bytes text,
+     struct schema_version **out, struct error *err)
 {
     enum { KEPT = 1024 };
     static struct schema_version *kept[KEPT];
@@ -77,6 +74,9 @@ static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool 
         abort();
     }
     config->deadline_ms = p->deadline_ms;
+    config->election_ms = p->election_ms;
+    config->checkpoint_seconds = p->checkpoint_seconds;
+    config->scrub_seconds = p->scrub_seconds;
     return config;
 }
 
@@ -101,23 +101,12 @@ void schema_close(struct world *w)
     cluster_config_close(w->config);
 }
 
-/* As the leader of shard 0 does in a new cluster. */
-static void propose_first(struct world *w)
-{
-    const struct cluster_config *c = w->mutation == MUTATION_BRIDGE_ALL ? w->schemas[0] : w->config;
-
-    front_inject(w, 0, &(struct command){.type = COMMAND_SCHEMA, .content = c->schema_text});
-    world_schedule(w, 100, EVENT_SCHEMA);
-}
-
 void schema_visit(struct world *w)
 {
     uint32_t router = world_between(w, 0, w->plan.n_routers - 1);
 
-    if (!machine_catalogue(w->shards[0].machine)->schema) {
-        propose_first(w);
-    } else if (w->plan.changes_schema && !w->healed) {
-        if (w->has_begun)
+    if (w->plan.changes_schema && !w->healed) {
+        if (w->has_begun && machine_catalogue(w->shards[0].machine)->schema)
             calls_send(w, router, CALL_SCHEMA, world_between(w, 0, SCHEMAS_MAX - 1));
         world_schedule(w, world_between(w, 20, 1200), EVENT_SCHEMA);
     }

@@ -1,5 +1,5 @@
-/* The deterministic simulation of whole clusters: the machines, replicas and routers of the
- * processes on one clock, one network that cuts, delays, loses, repeats and reorders, disks that
+/* The deterministic simulation of whole clusters: the real cores of nodes and routers
+ * on one clock, one network that cuts, delays, loses, repeats and reorders, disks that
  * lose what was not synced, and stores in RAM.
  *
  * A shard is a group of 1, 3 or 5 replicas, each at a node of its own; nodes have replicas of
@@ -12,22 +12,26 @@
  *
  * The seed decides everything; a run stops at the first thing that is wrong.
  *
- * world.c   time, events, the run       plan.c     what the seed decides
- * net.c     packets, cuts               chaos.c    crashes, cuts, slow disks, clocks
- * state.c   stores and machines         admin.c    members come and go
- * schema.c  the schema changes          front.c    envelopes and maps of nodes
- * calls.c   requests on the wire        lies.c     mutations on the wire
- * shard.c   the model                   replica.c  a replica's shell: entries, reads, checkpoints
- * node.c    start, crash, wiped disks   routers.c  the shell of the real router core
- * client.c  messages, retries, reads    history.c  linearizability
- * count.c   counts of people             operator.c unlinks, frees, erases
- * people.c  what these must do          sights.c   what reads may show meanwhile
- * ghost.c   the shadow                  check.c    what must hold of it
+ * world.c   time, events, the run       plan.c       the seed's choices
+ * net.c     packets, cuts               chaos.c      crashes, cuts, bad disks, clocks
+ * routers.c the router's shell          nodes.c      the node's shell: processes, loops
+ * jobs.c    its log and workers         files.c      its replicas' files (image.c)
+ * spy.c     checks inside nodes         groups.c     groups seen from outside
+ * lies.c    mutations on the wire       node_lies.c  mutations inside nodes
+ * calls.c   requests on the wire        client.c     messages, retries, reads
+ * schema.c  schema changes              upkeep.c     node tasks, LEAD, CHECK
+ * count.c   counts of people            operator.c   unlinks, frees, erases
+ * people.c  their required effects      sights.c     the reads that they allow
+ * model.c   the model                   history.c    linearizability
+ * ghost.c   the shadow                  check.c      its invariants
  */
 #ifndef SIM_SIM_H
 #define SIM_SIM_H
 
-#include <fake_replica.h>
+#include "image.h"
+
+#include <fake_disk.h>
+#include <group_check.h>
 
 #include <base/arena.h>
 #include <base/rng.h>
@@ -36,7 +40,8 @@
 #include <gather/gather.h>
 #include <index/index.h>
 #include <machine/machine.h>
-#include <meta/clocks.h>
+#include <core/node.h>
+#include <state/state.h>
 #include <proto/command.h>
 #include <proto/envelope.h>
 #include <route/router.h>
@@ -54,7 +59,7 @@ enum {
     TALLY_MESSAGES = 28,
     READS_MAX = 512,
     MESSAGE_IDS_MAX = 5,
-    MEMBERS_MAX = 16,
+    LOOPS_MAX = 3,
     SCHEMAS_MAX = 4,
     CHANGES_MAX = 16,
     RUNS_TWICE_EVERY = 50,             /* seeds */
@@ -96,6 +101,13 @@ enum mutation {
     MUTATION_FIRST_MAP,
     MUTATION_FIRST_SCHEMA,
     MUTATION_NO_SWEEPS,
+    /* Decisions of the node. */
+    MUTATION_MAP_UNSAVED,
+    MUTATION_MEMBERS_UNSAVED,
+    MUTATION_READ_BEFORE_BACKLOG,
+    MUTATION_NEVER_WAKES,
+    MUTATION_AGE_STANDS,
+    MUTATION_STUCK_LEADER,
     /* These need operators and spends. */
     MUTATION_EPOCH_OPEN,
     MUTATION_FORCE_ALL,
@@ -107,6 +119,7 @@ enum mutation {
     MUTATION_LEFTOVER_STAYS,
     MUTATION_SPEND_UNTESTED,
     MUTATION_AUDIT_UNWRITTEN,
+    MUTATION_NO_SCRUB,
     MUTATION_END
 };
 
@@ -211,43 +224,46 @@ struct change {
 
 /* --- network --- */
 
-/* Between a router and a node, or two replicas. */
+/* Between a router and a node, or two nodes. */
 struct packet {
-    uint16_t shard, router, node; /* node: the one that is asked, or that answers */
-    uint32_t life;                /* of the router that asked */
+    uint16_t shard, router, node; /* node: the receiver, or the one that answers a router */
+    uint32_t life;                /* of the asker */
     node_id link;                 /* the router's; a stray read arrives at another node */
-    uint64_t from, to;            /* replicas */
+    uint16_t from;                /* the sending node */
     struct packet *next;          /* in a router's inbox */
     struct envelope e;            /* of `body`, after packet_open */
     struct buf body;
 };
 
 enum event_kind {
-    EVENT_TO_NODE,    /* packet, of a router */
-    EVENT_TO_ROUTER,  /* packet */
-    EVENT_TO_REPLICA, /* packet, of another replica */
-    EVENT_REPLICA,    /* a: node, b: shard, c: enum fake_event, d: its number */
-    EVENT_COMMIT,     /* a: node, b: shard; what waits becomes an entry */
-    EVENT_CHECKPOINT, /* a: node, b: shard, d: number; it is written */
-    EVENT_FETCH,      /* a: node, b: shard, d: life; a snapshot's state comes, or not */
-    EVENT_TURN,       /* a: router, for which messages wait */
-    EVENT_TIMER,      /* a: router */
-    EVENT_LINKS,      /* a: router; it notices which nodes are up */
-    EVENT_SEND,       /* a: message, client sends it (again) if it is not acked */
-    EVENT_ARRIVE,     /* a: message, b: router */
-    EVENT_ACKED,      /* a: message; what the router said arrives at the client */
-    EVENT_READ,       /* a: read */
+    EVENT_TO_NODE,   /* packet, of a router */
+    EVENT_TO_ROUTER, /* packet */
+    EVENT_TO_PEER,   /* packet, of another node */
+    EVENT_TO_LINK,   /* packet: the answer to such a one */
+    /* Of nodes_schedule; a: node, c: its life. */
+    EVENT_LOOP_WOKEN, /* b: loop, for which mail waits */
+    EVENT_LOOP_DUE,   /* b: loop */
+    EVENT_LOG,        /* b: so many jobs of the log are due */
+    EVENT_WORK,       /* mail: a job that is due */
+    EVENT_LINK_ENDED, /* b: the other node */
+    EVENT_RESTART,
+
+    EVENT_TURN,   /* a: router, for which messages wait */
+    EVENT_TIMER,  /* a: router */
+    EVENT_LINKS,  /* a: router; it notices which nodes are up */
+    EVENT_SEND,   /* a: message, client sends it (again) if it is not acked */
+    EVENT_ARRIVE, /* a: message, b: router */
+    EVENT_ACKED,  /* a: message; what the router said arrives at the client */
+    EVENT_READ,   /* a: read */
     EVENT_CRASH_ROUTER,
-    EVENT_RESTART, /* a: node, b: life */
-    EVENT_LOST,    /* a: node, b: another, whose connections seem to have ended */
     EVENT_CHAOS,
     EVENT_SECOND,      /* misfortunes seldom come singly */
-    EVENT_ADMIN,       /* a: shard */
+    EVENT_UPKEEP,      /* an operator visits */
     EVENT_JUMP,        /* all wall clocks go on by days */
     EVENT_COUNT,       /* a: count that begins */
     EVENT_COUNT_SHARD, /* a: count, b: shard that is read, c: its call */
     EVENT_CHANGE,      /* a: change that is sent, b: also if it was answered */
-    EVENT_SCHEMA       /* the first one is proposed, or it changes */
+    EVENT_SCHEMA       /* it changes */
 };
 
 struct event {
@@ -255,19 +271,21 @@ struct event {
     uint64_t number; /* ties: first come, first served */
     enum event_kind kind;
     uint32_t a, b, c;
-    uint64_t d;
     struct packet *packet;
+    struct mail *mail;
 };
 
 /* --- shards and their replicas --- */
 
 /* What every replica has after an entry. */
 struct mark {
-    uint64_t state, answers;
+    uint64_t state; /* image_digest; 0: not taken */
+    uint64_t written, answers, erasures;
+    msec_t committed_ms;
 };
 
 /* The model of a shard: what its committed log gives. */
-struct shard {
+struct model {
     struct store *store;
     struct machine *machine;
     struct index *index;
@@ -275,54 +293,72 @@ struct shard {
     struct mark *marks; /* by index */
     size_t cap_marks;
     uint64_t committed; /* up to where it has applied */
-    struct buf entry_1;
 };
 
-struct batch { /* of packets: an entry under way, or a read */
-    struct batch *next;
-    uint64_t index, term, token;
-    struct packet **packets;
-    size_t n, cap;
+/* The part of a replica that ends with its process. */
+struct live {
+    struct group *group; /* inside the core; NULL: not started */
+    struct state *state;
+    uint64_t handed, history; /* of group_check_applied */
+    uint64_t answers;         /* hash of the replies to the entry that is being applied */
+    struct image frozen;      /* of the checkpoint that is being written */
+    uint32_t n_users;         /* jobs that use the state */
+    bool is_lent, is_rewriting;
+    uint64_t rewrite_from, whole_at; /* the checkpoints of a rewrite's first and last step */
 };
 
 /* A replica of a shard at a node. */
 struct hosted {
     struct world *world;
-    struct fake_replica r; /* r.id 0: there is none */
-    uint32_t node, shard;
-    bool removed; /* a leader took up its removal */
-    bool is_lost; /* its state was damaged: it has its log alone, and needs another one's */
-    /* While it is down: the members in its log, if that they are is not committed to its knowledge
-     * (n_changing 0: it is). */
-    struct replica_member changing[MEMBERS_MAX];
-    size_t n_changing;
-    struct store *store;
-    struct machine *machine;
-    struct store *saved;  /* as of r.saved; NULL: empty */
-    struct store *frozen; /* being written; NULL: none */
-    struct fake_state frozen_as;
-    uint64_t checkpoint;   /* number of the last */
-    struct store *fetched; /* of the snapshot that is put in place */
-    struct fake_state fetched_as;
-    struct batch filling;
-    bool commit_due;
-    struct batch *flying, *reads;
+    uint16_t node;
+    shard_id shard;
+    uint64_t id; /* 0: the log has none */
+    uint32_t since;
+    struct fake_disk log;
+    uint64_t scrubbed; /* erasures, as recorded in the log */
+    struct image saved, fetched;
+    bool is_damaged, has_fetched;
+    uint64_t rewritten;           /* `saved` has no bytes that were deleted up to this index */
+    struct replica_status status; /* after its last event */
+    struct live live;
 };
 
-struct node {
+struct sim_loop {
+    struct mails inbox;
+    bool is_woken; /* an EVENT_LOOP_WOKEN is under way */
+    msec_t timer_at, paused_until, stepped_ms;
+    uint32_t spins; /* turns without events at stepped_ms */
+};
+
+struct sim_node {
+    struct world *world;
+    uint16_t number;
+    node_id id;
+    msec_t skew; /* of its wall clock */
+
+    /* The disk. */
+    folder_id folder; /* proposed while `members` is empty */
+    struct buf members, map;
+    struct hosted hosted[SHARDS_MAX];
+    uint32_t slow_ms;
+    msec_t full_until, hangs_until;
+
+    /* The process. */
     bool up;
     uint32_t life;
-    msec_t skew; /* of its wall clock */
-    struct clocks clocks;
-    msec_t paused_until; /* its process stands still */
-    bool clients_first;  /* ... and then looks at clients before it does at peers */
-    struct hosted hosted[SHARDS_MAX];
+    struct node *core;
+    uint16_t n_loops;
+    struct sim_loop loops[LOOPS_MAX];
+    bool has_link[NODES_MAX];
+    struct mails log;   /* jobs that wait for it */
+    uint32_t n_working; /* jobs at workers */
+    msec_t drain_until; /* 0: it was not told to stop */
 };
 
 /* --- routers --- */
 
 /* TRESPASS: a message that is sent with a reader's key. */
-enum call_kind { CALL_MESSAGE, CALL_READ, CALL_CHANGE, CALL_SCHEMA, CALL_TRESPASS };
+enum call_kind { CALL_MESSAGE, CALL_READ, CALL_CHANGE, CALL_SCHEMA, CALL_UPKEEP, CALL_TRESPASS };
 
 /* One sending of a request. */
 struct call {
@@ -381,7 +417,13 @@ struct plan { /* what the seed decided */
     uint32_t loss, dup, slow; /* of 1000 packets */
     uint32_t stray;           /* of 1000 reads: they are asked of any node */
     bool ordered;             /* peers are connected: nothing is repeated or overtakes */
-    msec_t delay_max, slow_max, commit_max;
+    msec_t delay_max, slow_max;
+    uint32_t wake_max, disk_max, election_ms; /* ms */
+    uint32_t loops_max, max_inflight, checkpoint_seconds, scrub_seconds;
+    struct node_limits node_limits;
+    uint32_t stop, stuck_disk; /* of 1000 */
+    msec_t idle_ms;            /* faults go on for so long after the last new message */
+    bool rests;                /* the run waits for the slow things too, see rest() */
     uint32_t router_crashes, jumps;
     uint32_t crash, crash_within, blackout, cut, mend, slow_disk, bad_disk, clock,
         pause; /* of 1000 */
@@ -390,11 +432,11 @@ struct plan { /* what the seed decided */
     bool changes_schema, changes_people;
     bool keeps_newest; /* of phones */
     uint32_t n_changes;
-    uint32_t wipe;                           /* of 1000 */
-    uint32_t damage;                         /* of 1000 */
-    uint64_t checkpoint_every, digest_every; /* entries */
-    msec_t issue_ms;                         /* messages are issued in this time */
-    uint32_t hot;                            /* of 100 messages, so many take a hot identity */
+    uint32_t wipe;         /* of 1000 */
+    uint32_t damage;       /* of 1000 */
+    uint64_t digest_every; /* entries */
+    msec_t issue_ms;       /* messages are issued in this time */
+    uint32_t hot;          /* of 100 messages, so many take a hot identity */
     struct router_limits limits;
     uint32_t deadline_ms; /* of requests */
     uint32_t coalesce_ms;
@@ -406,16 +448,15 @@ struct world {
     bool trace;
     struct rng rng;
     struct plan plan;
-    struct fake_env env; /* of the replicas */
+    struct sim_node *running; /* has the present event, or had the last one */
     msec_t now, days_ms;
     uint64_t steps;               /* events so far */
     bool has_begun, healed;       /* faults happen between the two */
     bool cut[ENDS_MAX][ENDS_MAX]; /* [from][to] */
     msec_t last_arrival[NODES_MAX][NODES_MAX];
-    uint64_t ids_given, tokens; /* of replicas; of reads */
     struct cluster_config *config, *schemas[SCHEMAS_MAX];
-    struct buf encoded_map; /* empty: not yet */
-    struct cluster_map map;
+    struct buf reply;            /* of model_hash_reply */
+    struct cluster_map map;      /* the first one */
     struct arena arena, scratch; /* scratch: of one event */
     struct event *heap;
     size_t n_heap, cap_heap;
@@ -423,8 +464,8 @@ struct world {
     struct universe_id ids[IDS_MAX];
     id_set of_namespace[4];   /* in the schema's order */
     id_set absorbed[IDS_MAX]; /* with which others a merge's evidence names it */
-    struct shard shards[SHARDS_MAX];
-    struct node nodes[NODES_MAX];
+    struct model shards[SHARDS_MAX];
+    struct sim_node nodes[NODES_MAX];
     struct sim_router routers[ROUTERS_MAX];
     struct calls calls; /* that routers took; a request id is the place of its first one */
     struct message messages[MESSAGES_MAX];
@@ -447,11 +488,16 @@ struct world {
         uint64_t twins, merges, refused, claims, helped, dropped, dups, crashes, reads, gotos;
         uint64_t elections, referrals, lost, checkpoints, changes, transfers, wipes, cuts, pauses,
             ordered, ends, clocks, counts, bounds, listings, damages, schemas;
+        uint64_t installs, trims, truncations, loads, lendings, stops, scrubs, removals, tasks,
+            cancels, checks, wakings, stale_reads, handovers;
         uint64_t moves, maps, denials, timeouts, failovers;
         uint64_t unlinks, frees, displaced, erases, relinks, rebirths, replays, spends, shorts,
             old_ids;
     } seen; /* what happened: a simulation in which nothing happens proves nothing */
 };
+
+/* The only one. It is global for the wrappers (wrap.h), which have no argument for it. */
+extern struct world the_world;
 
 /* world.c */
 void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool trace);
@@ -484,103 +530,39 @@ void schema_put(struct world *w, uint32_t schema, struct buf *out);
 void schema_on_answer(struct world *w, uint32_t schema, const struct response *a);
 bool schema_is_everywhere(const struct world *w);
 
-/* state.c */
-struct store *state_new(uint32_t shard);
-struct store *state_copy(struct store *from, uint32_t shard); /* from NULL: an empty one */
-uint64_t state_digest(struct store *s);
-/* `index` is told what changes; may be NULL. */
-struct machine *state_machine(struct world *w, uint32_t shard, struct store *store,
+/* model.c */
+void model_open(struct world *w, uint32_t shard);
+void model_close(struct model *s);
+/* `index` is told the changes; may be NULL. */
+struct machine *model_machine(struct world *w, uint32_t shard, struct store *store,
                               struct index *index);
-
-/* shard.c */
-void shard_open(struct world *w, uint32_t shard);
-void shard_close(struct shard *s);
-/* An entry is its time, then the packets' bodies. */
-void shard_put_packet(struct buf *entry, const struct packet *p);
-struct reader shard_entry(const struct replica_entry *e, msec_t *now);
-/* The commands of the next packet; false at the end. */
-bool shard_next(struct world *w, struct reader *r, struct command **list, size_t *n);
-/* A replica applies this entry: the model does, if it is the first. */
-void shard_commit(struct world *w, uint32_t shard, const struct replica_entry *e);
-/* Compares with the model: the answers, and the state now and then; with `answers` 0 only the
- * state.
- */
-void shard_compare(struct world *w, const struct hosted *h, uint64_t index, uint64_t answers);
-void shard_trace_command(struct world *w, uint32_t shard, const struct command *c,
-                         const struct reply *r);
-
-/* replica.c */
-extern const struct fake_hooks replica_hooks;
-/* A new replica with an empty disk; entry_1 for a first voter. */
-void hosted_format(struct world *w, struct hosted *h, struct bytes entry_1);
-void hosted_start(struct hosted *h);
-/* The members that it goes by, if that they are is not committed to its knowledge. */
-size_t hosted_changing(const struct hosted *h, struct replica_member list[MEMBERS_MAX]);
-/* The process ends: what is not on disk is gone. */
-void hosted_crash(struct hosted *h);
-/* The replica and its disk are gone. */
-void hosted_drop(struct hosted *h);
-/* It is down: its state is lost, and its log is not. */
-void hosted_lose(struct hosted *h);
-void hosted_request(struct hosted *h, struct packet *p); /* takes */
-void hosted_commit(struct hosted *h);
-void hosted_checkpoint(struct hosted *h, uint64_t number);
-void hosted_fetch(struct hosted *h, uint64_t life);
-
-/* node.c */
-void node_open(struct world *w);
-void node_close(struct world *w);
-void node_crash(struct world *w, uint32_t node, msec_t down_ms);
-void node_restart(struct world *w, uint32_t node);
-/* Crashes, and comes back as other replicas on empty disks. */
-void node_wipe(struct world *w, uint32_t node);
-/* The states on its disk are no use any more; its logs are. */
-void node_damage(struct world *w, uint32_t node);
-/* In a while `node` takes `lost` for dead. */
-void node_tell_end(struct world *w, uint32_t node, uint32_t lost);
-void node_on_end(struct world *w, uint32_t node, uint32_t lost);
-void node_on_peer(struct world *w, struct packet *p); /* takes */
-/* The cluster's time, as this node knows it. */
-msec_t node_time(struct world *w, uint32_t node);
-struct hosted *node_find(struct world *w, uint32_t shard, uint64_t id); /* NULL: nowhere */
-/* The leader that is up with the highest term; NULL: none. */
-struct hosted *node_leader(struct world *w, uint32_t shard);
-/* Has no replica of the shard heard of a later term than this leader's, and does no change of
- * members wait? Then its configuration is the one that counts. */
-bool node_is_settled(struct world *w, const struct hosted *leader);
+/* A replica knows that this entry is committed: the model applies it, if it is new. */
+void model_commit(struct world *w, uint32_t shard, const struct replica_entry *e);
+uint64_t model_hash_reply(struct world *w, uint64_t before, const struct reply *r);
+/* The replica has just applied entry `index`, with replies of this hash. */
+void model_compare_entry(const struct hosted *h, uint64_t index, uint64_t answers);
+void model_compare_state(const struct hosted *h, uint64_t index);
 
 /* chaos.c */
 void chaos_strike(struct world *w);
 void chaos_strike_leader(struct world *w);
 void chaos_end(struct world *w);
 
-/* admin.c */
-void admin_visit(struct world *w, uint32_t shard);
-/* Would every group survive the loss of what this node has? */
-bool admin_can_lose(struct world *w, uint32_t node);
-/* Does each group have one leader, and voters only, which are all there and have the same state? */
-bool admin_is_done(struct world *w);
-
 /* net.c */
 struct packet *packet_new(void);
 void packet_free(struct packet *p);
-/* Decodes the envelope of a packet between a router and a node. */
+/* Decodes the envelope of a packet. */
 void packet_open(struct packet *p);
 /* Puts it on the wire; takes. */
 void packet_send(struct world *w, struct packet *p, enum event_kind kind);
 /* May it arrive now? */
 bool packet_arrives(const struct world *w, const struct packet *p, enum event_kind kind);
 
-/* front.c */
-void front_on_request(struct world *w, struct packet *p); /* takes */
-void front_reply(struct world *w, const struct packet *p, struct bytes replies);
-void front_refuse(struct world *w, const struct packet *p, enum error_code code, node_id leader);
-/* A write to the shard's leader that no router waits for. */
-void front_inject(struct world *w, uint32_t shard, const struct command *c);
-
 /* lies.c; also lets reads stray to other nodes, which must do no harm */
 void lies_to_node(struct world *w, struct packet *p);
 void lies_to_router(struct world *w, struct packet *p);
+/* Forges a node's answer to an open packet. Takes the body. */
+void lies_answer(struct world *w, const struct packet *p, enum message_type type, struct buf *body);
 
 /* routers.c */
 void routers_start(struct world *w, uint32_t router);
@@ -657,7 +639,7 @@ void sights_note(struct world *w);
 void sights_check(struct world *w, uint32_t read, one_id profile, id_set ids);
 
 /* check.c */
-void check_time(struct world *w, uint32_t shard, const struct replica_entry *e);
+void check_time(struct world *w, uint32_t shard, msec_t now);
 void check_state(struct world *w);                /* after every command: cheap, on the shadow */
 uint64_t check_limits_now(const struct world *w); /* of all namespaces: differs when one does */
 void check_books(struct world *w);                /* at intervals: walks all machines */

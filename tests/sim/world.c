@@ -1,5 +1,9 @@
 #include "sim.h"
 
+#include "groups.h"
+#include "nodes.h"
+#include "upkeep.h"
+
 #include <base/hash.h>
 
 #include <assert.h>
@@ -7,6 +11,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+
+struct world the_world;
 
 const char *mutation_name(enum mutation m)
 {
@@ -48,6 +54,13 @@ const char *mutation_name(enum mutation m)
         [MUTATION_ANY_ROLE] = "roles are not checked",
         [MUTATION_FIRST_MAP] = "routers keep the first map",
         [MUTATION_FIRST_SCHEMA] = "routers ignore catalogue versions",
+        [MUTATION_MAP_UNSAVED] = "a shard is dropped before the map is durable",
+        [MUTATION_MEMBERS_UNSAVED] = "a node greets before its members are durable",
+        [MUTATION_READ_BEFORE_BACKLOG] = "reads do not wait for the backlog",
+        [MUTATION_NEVER_WAKES] = "quiet followers do not miss beats",
+        [MUTATION_AGE_STANDS] = "a quiet follower's state does not age",
+        [MUTATION_STUCK_LEADER] = "a leader with a stuck disk does not hand over",
+        [MUTATION_NO_SCRUB] = "scrubs never get their turn",
         [MUTATION_NO_SWEEPS] = "sweeps leave merges",
         [MUTATION_AUDIT_UNWRITTEN] = "a change goes on without its audit line",
     };
@@ -194,8 +207,8 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
     cluster_map_init(&w->map, w->config);
     plan_ids(w);
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
-        shard_open(w, i);
-    node_open(w);
+        model_open(w, i);
+    nodes_open(w);
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
         routers_start(w, i);
     if (!w->plan.changes_people)
@@ -206,17 +219,19 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
 
 void world_close(struct world *w)
 {
-    for (size_t i = 0; i < w->n_heap; i++)
+    for (size_t i = 0; i < w->n_heap; i++) {
         packet_free(w->heap[i].packet);
-    node_close(w);
+        mail_free(w->heap[i].mail);
+    }
+    nodes_close(w);
     count_close(w);
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
-        shard_close(&w->shards[i]);
+        model_close(&w->shards[i]);
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
         routers_stop(w, i);
     ghost_close(w);
     free(w->calls.all);
-    buf_free(&w->encoded_map);
+    buf_free(&w->reply);
     free(w->heap);
     arena_close(&w->arena);
     arena_close(&w->scratch);
@@ -242,70 +257,10 @@ static void handle_packet(struct world *w, const struct event *e)
 {
     if (!packet_arrives(w, e->packet, e->kind))
         packet_free(e->packet);
-    else if (e->kind == EVENT_TO_NODE)
-        front_on_request(w, e->packet);
     else if (e->kind == EVENT_TO_ROUTER)
         routers_on_packet(w, e->packet);
     else
-        node_on_peer(w, e->packet);
-}
-
-static void handle_node(struct world *w, const struct event *e)
-{
-    struct hosted *h = &w->nodes[e->a].hosted[e->b];
-
-    if (e->kind == EVENT_REPLICA)
-        fake_replica_event(&h->r, (enum fake_event)e->c, e->d);
-    else if (e->kind == EVENT_COMMIT)
-        hosted_commit(h);
-    else if (e->kind == EVENT_CHECKPOINT)
-        hosted_checkpoint(h, e->d);
-    else
-        hosted_fetch(h, e->d);
-}
-
-/* The node whose process handles this event, or NODES_MAX. */
-static uint32_t node_of(const struct event *e)
-{
-    switch ((int)e->kind) {
-    case EVENT_TO_NODE:
-        return e->packet->node;
-    case EVENT_TO_REPLICA:
-        return e->packet->to & 0xffff;
-    case EVENT_REPLICA:
-    case EVENT_COMMIT:
-    case EVENT_LOST:
-        return e->a;
-    default:
-        return NODES_MAX;
-    }
-}
-
-/* After a standstill messages are looked at before timers, and at times clients before peers: they
- * come over other connections. */
-static msec_t order_after_pause(const struct node *n, const struct event *e)
-{
-    if (e->kind == EVENT_REPLICA && e->c == FAKE_TICK)
-        return 3;
-    return e->kind == EVENT_TO_NODE ? 0 : n->clients_first;
-}
-
-/* What comes to a process that stands still waits. */
-static bool is_put_off(struct world *w, const struct event *e)
-{
-    uint32_t node = node_of(e);
-    struct event *later;
-
-    if (node == NODES_MAX || w->nodes[node].paused_until <= w->now)
-        return false;
-    later = world_schedule(
-        w, w->nodes[node].paused_until - w->now + order_after_pause(&w->nodes[node], e), e->kind);
-    later->a = e->a;
-    later->b = e->b;
-    later->c = e->c;
-    later->d = e->d;
-    later->packet = e->packet;
-    return true;
+        nodes_on_packet(w, e->packet, e->kind);
 }
 
 static void handle(struct world *w, const struct event *e)
@@ -313,14 +268,17 @@ static void handle(struct world *w, const struct event *e)
     switch (e->kind) {
     case EVENT_TO_NODE:
     case EVENT_TO_ROUTER:
-    case EVENT_TO_REPLICA:
+    case EVENT_TO_PEER:
+    case EVENT_TO_LINK:
         handle_packet(w, e);
         break;
-    case EVENT_REPLICA:
-    case EVENT_COMMIT:
-    case EVENT_CHECKPOINT:
-    case EVENT_FETCH:
-        handle_node(w, e);
+    case EVENT_LOOP_WOKEN:
+    case EVENT_LOOP_DUE:
+    case EVENT_LOG:
+    case EVENT_WORK:
+    case EVENT_LINK_ENDED:
+    case EVENT_RESTART:
+        nodes_on_event(w, e);
         break;
     case EVENT_TURN:
     case EVENT_TIMER:
@@ -343,21 +301,14 @@ static void handle(struct world *w, const struct event *e)
         if (!w->healed)
             routers_crash(w, e->a);
         break;
-    case EVENT_RESTART:
-        if (w->nodes[e->a].life == e->b)
-            node_restart(w, e->a);
-        break;
-    case EVENT_LOST:
-        node_on_end(w, e->a, e->b);
-        break;
     case EVENT_CHAOS:
         chaos_strike(w);
         break;
     case EVENT_SECOND:
         chaos_strike_leader(w);
         break;
-    case EVENT_ADMIN:
-        admin_visit(w, e->a);
+    case EVENT_UPKEEP:
+        upkeep_visit(w);
         break;
     case EVENT_JUMP:
         jump(w);
@@ -382,15 +333,21 @@ static void run_until(struct world *w, msec_t end)
     while (!w->failed && w->n_heap > 0 && w->heap[0].at <= end) {
         struct event e = event_take(w);
         w->now = e.at;
-        w->env.now = (uint64_t)e.at;
         w->steps++;
         arena_reset(&w->scratch);
-        if (!is_put_off(w, &e))
-            handle(w, &e);
+
+        handle(w, &e);
     }
-    if (w->now < end) {
+    if (w->now < end)
         w->now = end;
-        w->env.now = (uint64_t)end;
+}
+
+/* Runs until the condition holds, and fails with the complaint after a minute. */
+static void await(struct world *w, bool (*holds)(struct world *), const char *complaint)
+{
+    for (msec_t end = w->now + 60000; !w->failed && !holds(w); run_until(w, w->now + 20)) {
+        if (w->now >= end)
+            world_fail(w, "%s", complaint);
     }
 }
 
@@ -415,12 +372,12 @@ static bool is_all_acked(const struct world *w)
 static bool is_busy(struct world *w)
 {
     for (size_t i = 0; i < w->n_heap; i++) {
-        if (w->heap[i].kind == EVENT_ARRIVE ||
-            (w->heap[i].packet && w->heap[i].kind != EVENT_TO_REPLICA))
+        if (w->heap[i].kind == EVENT_ARRIVE || w->heap[i].kind == EVENT_TO_NODE ||
+            w->heap[i].kind == EVENT_TO_ROUTER)
             return true;
     }
     return !is_all_acked(w) || !routers_are_idle(w) || !schema_is_everywhere(w) ||
-           has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING) || !admin_is_done(w);
+           has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING) || !groups_are_whole(w);
 }
 
 /* No more faults: everything must come to its end, with nothing but retries and sweeps. */
@@ -438,7 +395,7 @@ static void heal(struct world *w)
         world_fail(w, "a merge or an erasure was left behind");
     if (!w->failed && !schema_is_everywhere(w))
         world_fail(w, "a shard was left with an old schema");
-    if (!w->failed && !admin_is_done(w))
+    if (!w->failed && !groups_are_whole(w))
         world_fail(w, "a group has not come back in %d s without faults", 100);
 }
 
@@ -475,9 +432,9 @@ static bool read_all(struct world *w, uint32_t router)
 /* A leader's node falls silent for good, and no connection ends: a router must find the others. */
 static void fail_over(struct world *w)
 {
-    const struct hosted *leader = node_leader(w, 0);
+    const struct hosted *leader = groups_leader(w, 0);
 
-    if (!leader || w->plan.deadline_ms < 8000 || !admin_can_lose(w, leader->node))
+    if (!leader || w->plan.deadline_ms < 8000 || !groups_can_lose(w, leader->node))
         return;
     world_trace(w, "n%u falls silent", leader->node);
     for (uint32_t i = 0; i < ENDS_MAX; i++)
@@ -490,19 +447,76 @@ static void fail_over(struct world *w)
 /* All replicas come to the same state, and nothing that was applied is gone. */
 static void settle_groups(struct world *w)
 {
-    for (int i = 0; i < 40 && !w->failed && !admin_is_done(w); i++)
-        run_until(w, w->now + 250);
-    if (!w->failed && !admin_is_done(w))
-        world_fail(w, "the replicas of a group do not come together");
+    await(w, groups_are_whole, "the replicas of a group do not come together");
+    w->seen.maps += groups_map(w)->epoch - 1;
     for (uint32_t n = 0; n < w->plan.n_nodes; n++) {
         for (uint32_t s = 0; s < w->plan.n_shards; s++) {
             const struct hosted *h = &w->nodes[n].hosted[s];
-            if (h->r.replica)
-                shard_compare(w, h, h->r.state.applied, 0);
+            if (h->live.state)
+                model_compare_state(h, h->live.state->applied);
         }
     }
     for (uint32_t s = 0; s < w->plan.n_shards; s++)
         w->seen.elections += w->shards[s].group.elections;
+}
+
+static bool are_all_quiet(struct world *w)
+{
+    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+        if (!groups_is_quiet(w, s))
+            return false;
+    }
+    return true;
+}
+
+static bool are_routers_idle(struct world *w)
+{
+    return routers_are_idle(w);
+}
+
+static void cut_routers(struct world *w, bool is_cut)
+{
+    for (uint32_t r = NODES_MAX; r < ENDS_MAX; r++) {
+        for (uint32_t n = 0; n < NODES_MAX; n++)
+            w->cut[r][n] = is_cut;
+    }
+}
+
+/* The nodes finish all their own work. That may take 20 s, so only some seeds wait for it. */
+static void rest(struct world *w)
+{
+    await(w, groups_are_led_as_wanted, "a shard is not led by the map's choice");
+    await(w, groups_are_clean, "an erasure is not scrubbed, or a job is left");
+    uint64_t checks = w->seen.checks;
+    calls_send(w, 0, CALL_UPKEEP, UPKEEP_CHECK);
+    await(w, are_routers_idle, "a router stays busy");
+    if (w->seen.checks == checks && w->plan.deadline_ms >= 8000)
+        world_fail(w, "a check fails at rest");
+    cut_routers(w, true); /* their sweeps wake shards */
+    await(w, are_all_quiet, "a shard does not fall quiet");
+    cut_routers(w, false);
+}
+
+static bool is_led_from_sound_disk(struct world *w)
+{
+    const struct hosted *h = groups_leader(w, 0);
+
+    return h && w->nodes[h->node].full_until == 0 && w->nodes[h->node].hangs_until == 0;
+}
+
+/* A leader's disk fills up or hangs for good, and a new day makes it write. */
+static void block_leader(struct world *w)
+{
+    const struct hosted *leader = groups_leader(w, 0);
+
+    if (!leader || !groups_can_lose(w, leader->node))
+        return;
+    struct sim_node *n = &w->nodes[leader->node];
+    *(world_chance(w, 500) ? &n->full_until : &n->hangs_until) = INT64_MAX;
+    world_trace(w, "n%u cannot write", n->number);
+    jump(w);
+    await(w, is_led_from_sound_disk, "a leader with a stuck disk does not hand over");
+    w->seen.handovers++;
 }
 
 /* In most seeds clients and faults begin once the new cluster serves. */
@@ -523,7 +537,7 @@ static void begin(struct world *w)
 void world_run(struct world *w)
 {
     begin(w);
-    run_until(w, w->now + w->plan.issue_ms + 2000);
+    run_until(w, w->now + w->plan.issue_ms + w->plan.idle_ms);
     heal(w);
     if (!w->failed)
         check_at_rest(w);
@@ -536,8 +550,13 @@ void world_run(struct world *w)
     }
     if (!w->failed)
         settle_groups(w);
-    if (!w->failed)
+    if (!w->failed && w->plan.rests)
+        rest(w);
+    if (!w->failed && w->plan.rests && world_chance(w, 500))
+        block_leader(w);
+    else if (!w->failed)
         fail_over(w);
     if (!w->failed && !w->plan.changes_people)
         history_check(w);
+    groups_trace(w);
 }

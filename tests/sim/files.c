@@ -1,0 +1,149 @@
+#include "files.h"
+
+#include "unguard.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+const struct cluster_map *files_map(const struct sim_node *n)
+{
+    static struct cluster_map map; /* large */
+
+    if (n->map.len == 0)
+        return NULL;
+    if (cluster_map_decode(buf_bytes(&n->map), &map, NULL) != ERR_OK)
+        abort();
+    return &map;
+}
+
+void files_close(struct hosted *h)
+{
+    state_close(h->live.state);
+    image_clear(&h->live.frozen);
+    h->live = (struct live){0};
+}
+
+void files_forget_log(struct hosted *h)
+{
+    fake_disk_close(&h->log);
+    h->id = h->scrubbed = h->since = 0;
+    h->status = (struct replica_status){0};
+}
+
+void files_remove(struct hosted *h)
+{
+    files_forget_log(h);
+    files_close(h);
+    image_clear(&h->saved);
+    image_clear(&h->fetched);
+    h->has_fetched = h->is_damaged = false;
+    h->rewritten = 0;
+}
+
+static bool is_lost(const struct hosted *h)
+{
+    return h->is_damaged || h->saved.applied + 1 < h->log.first;
+}
+
+static void use_fetched(struct hosted *h)
+{
+    world_trace(h->world, "n%u s%u installs %" PRIu64, h->node, h->shard, h->fetched.applied);
+    if (world_lacks(h->world, MUTATION_INSTALL_NOTHING))
+        buf_reset(&h->fetched.rows);
+    image_move(&h->saved, &h->fetched);
+    h->has_fetched = h->is_damaged = false;
+    h->rewritten = h->saved.applied;
+}
+
+void files_prepare(struct hosted *h, const struct opening *o)
+{
+    if (h->since != o->since)
+        files_remove(h);
+    if (h->id && h->id != o->options.id)
+        world_fail(h->world, "n%u s%u opens its log under another id", h->node, h->shard);
+    if (h->log.term == 0) {
+        fake_disk_close(&h->log);
+        fake_disk_format(&h->log, buf_bytes(&o->first_entry));
+    }
+    h->since = o->since;
+    h->id = o->options.id;
+    if (is_lost(h) && h->has_fetched)
+        use_fetched(h);
+}
+
+static struct state *open_state(struct hosted *h)
+{
+    struct world *w = h->world;
+    struct state_options o = {.slots = &w->map, .shard = h->shard, .watch_events = 16};
+    uint64_t applied = h->saved.applied;
+    struct error err;
+
+    if (state_open(&o, image_open(&h->saved), NULL, &h->live.state, &err) != ERR_OK)
+        abort();
+    h->live.handed = applied;
+    h->live.history = applied ? w->shards[h->shard].group.indexes[applied].history : 0;
+    model_compare_state(h, applied);
+    return h->live.state;
+}
+
+static void open_replica(struct hosted *h, struct opening *o)
+{
+    struct replica_persisted p = {.term = h->log.term,
+                                  .vote = h->log.vote,
+                                  .snapshot = h->log.snapshot,
+                                  .first_index = h->log.first,
+                                  .applied = h->saved.applied};
+    struct replica_entry e;
+    struct error err;
+
+    o->options.max_inflight = h->world->plan.max_inflight;
+    enum error_code rc = replica_open(&o->options, &p, &o->replica, &err);
+    for (uint64_t i = h->log.first; rc == ERR_OK && fake_disk_read(&h->log, i, &e, 1); i++)
+        rc = replica_restore(o->replica, &e, &err);
+    if (rc != ERR_OK)
+        world_fail(h->world, "n%u s%u: %s", h->node, h->shard, err.msg);
+    else if (h->world->mutation == MUTATION_READ_NO_QUORUM)
+        unguard_reads(o->replica);
+}
+
+void files_open(struct hosted *h, struct mail *job)
+{
+    struct opening *o = job->opening;
+
+    if (is_lost(h)) {
+        job->code = ERR_CORRUPT;
+        o->at_least = h->log.first - 1;
+        snprintf(o->damage, sizeof o->damage, "simulated");
+        return;
+    }
+    o->scrubbed = h->scrubbed;
+    job->state = open_state(h);
+    open_replica(h, o);
+}
+
+void files_fetch(struct hosted *h, struct mail *job)
+{
+    const struct world *w = h->world;
+    const struct hosted *from = &w->nodes[job->node - 1].hosted[h->shard];
+
+    if (!from->live.state || w->cut[from->node][h->node] || w->cut[h->node][from->node] ||
+        from->saved.applied < job->number) {
+        job->code = ERR_UNAVAILABLE;
+        return;
+    }
+    image_copy(&h->fetched, &from->saved);
+    h->has_fetched = true;
+    job->number = h->fetched.applied;
+}
+
+void files_install(struct hosted *h, struct mail *job)
+{
+    if (!h->has_fetched || h->fetched.applied != job->number)
+        world_fail(h->world, "n%u s%u installs a state that it has not fetched", h->node, h->shard);
+    h->world->seen.installs++;
+    state_close(h->live.state);
+    h->live.state = NULL;
+    h->live.is_rewriting = false;
+    use_fetched(h);
+    job->state = open_state(h);
+}

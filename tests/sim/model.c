@@ -1,0 +1,176 @@
+#include "sim.h"
+
+#include <base/hash.h>
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+static void emit_to_index(void *ctx, const struct index_op *op)
+{
+    index_apply(ctx, op);
+}
+
+struct machine *model_machine(struct world *w, uint32_t shard, struct store *store,
+                              struct index *index)
+{
+    struct machine_options o = {.store = store,
+                                .map = &w->map,
+                                .shard = (shard_id)shard,
+                                .emit = index ? emit_to_index : NULL,
+                                .emit_ctx = index};
+    struct machine *m;
+    struct error err;
+
+    if (machine_open(&o, &m, &err) != ERR_OK)
+        abort();
+    return m;
+}
+
+static void mark(struct world *w, struct model *s, uint64_t answers)
+{
+    if (s->committed >= s->cap_marks) {
+        s->cap_marks = 2 * s->cap_marks + 64;
+        s->marks = realloc(s->marks, s->cap_marks * sizeof *s->marks);
+        assert(s->marks);
+    }
+    s->marks[s->committed] = (struct mark){
+        .state = s->committed % w->plan.digest_every == 0 ? image_digest(s->store) : 0,
+        .written = machine_digest(s->machine),
+        .answers = answers,
+        .erasures = machine_erasures(s->machine),
+        .committed_ms = w->now};
+}
+
+void model_open(struct world *w, uint32_t shard)
+{
+    struct model *s = &w->shards[shard];
+
+    s->store = image_open(&(struct image){0});
+    s->index = index_new(&w->config->schema);
+    assert(s->index);
+    s->machine = model_machine(w, shard, s->store, s->index);
+    mark(w, s, 0);
+}
+
+void model_close(struct model *s)
+{
+    machine_close(s->machine);
+    index_free(s->index);
+    store_close(s->store);
+    group_check_close(&s->group);
+    free(s->marks);
+}
+
+static void trace_command(struct world *w, uint32_t shard, const struct command *c,
+                          const struct reply *r)
+{
+    uint32_t id = c->n_ids ? world_id_of(w, c->ids[0]) : IDS_MAX;
+
+    world_trace(
+        w,
+        "s%u type %d p %" PRIx64 " o %" PRIx64 " e %u v %u id %s n %zu m %.*s -> %s %" PRIx64
+        " %" PRIx64 " e %u v %u missing %zu refused %zu err %d",
+        shard, (int)c->type, c->profile, c->other, c->epoch, c->version,
+        id < IDS_MAX ? w->ids[id].text : "-", c->n_ids, (int)c->message_id.len,
+        c->message_id.data ? (const char *)c->message_id.data : "", reply_status_name(r->status),
+        r->profile, r->other, r->epoch, r->version, r->n_missing, r->n_refused, (int)r->error);
+}
+
+uint64_t model_hash_reply(struct world *w, uint64_t before, const struct reply *r)
+{
+    buf_reset(&w->reply);
+    reply_encode(r, &w->reply);
+    return hash64(buf_bytes(&w->reply)) + 31 * before;
+}
+
+static void apply_command(struct world *w, uint32_t shard, msec_t now, const struct command *c,
+                          uint64_t *answers)
+{
+    struct reply r = {0};
+
+    machine_apply(w->shards[shard].machine, now, c, &w->scratch, &r);
+    trace_command(w, shard, c, &r);
+    *answers = model_hash_reply(w, *answers, &r);
+    ghost_refresh(w, shard, c, &r);
+    count_note(w);
+    if (!w->failed)
+        check_state(w);
+    w->commands++;
+    if (!w->failed && (w->commands % 200 == 0 || r.status == REPLY_PARTED))
+        check_books(w);
+}
+
+/* Returns the hash of the replies. */
+static uint64_t apply_entry(struct world *w, uint32_t shard, struct bytes entry)
+{
+    struct entry_reader r;
+    struct command *list;
+    struct bytes body;
+    uint64_t answers = 0;
+    uint32_t items;
+    size_t n;
+    bool ok = entry_open(entry, &r);
+
+    check_time(w, shard, r.time_ms);
+    while (ok && entry_next(&r, &items, &body)) {
+        ok = command_decode(body, items, &w->scratch, &list, &n, NULL) == ERR_OK;
+        for (size_t i = 0; ok && i < n && !w->failed; i++)
+            apply_command(w, shard, r.time_ms, &list[i], &answers);
+    }
+    if (!ok || !r.r.ok)
+        world_fail(w, "an entry does not decode");
+    machine_end_entry(w->shards[shard].machine);
+    return answers;
+}
+
+void model_commit(struct world *w, uint32_t shard, const struct replica_entry *e)
+{
+    struct model *s = &w->shards[shard];
+
+    if (e->index != s->committed + 1)
+        return;
+    s->committed = e->index;
+    w->seen.changes += e->type == REPLICA_CHANGE && e->index > 1;
+    mark(w, s, e->type == REPLICA_COMMAND ? apply_entry(w, shard, e->data) : 0);
+    index_set_applied(s->index, e->index);
+    (void)index_publish(s->index);
+}
+
+static void differ(const struct hosted *h, const char *how, uint64_t index)
+{
+    world_fail(h->world, "s%u: the replica at n%u %s at %" PRIu64 " (11)", h->shard, h->node, how,
+               index);
+}
+
+/* The digest of all writes is cheap. Rows are compared where the model's are known. */
+static void compare(const struct hosted *h, uint64_t index, uint64_t rows)
+{
+    const struct state *state = h->live.state;
+
+    if (machine_digest(state->machine) != h->world->shards[h->shard].marks[index].written ||
+        (rows && rows != image_digest(state->store)))
+        differ(h, "has another state", index);
+}
+
+void model_compare_state(const struct hosted *h, uint64_t index)
+{
+    const struct model *s = &h->world->shards[h->shard];
+
+    if (index > s->committed)
+        differ(h, "is ahead of the committed log", index);
+    else
+        compare(h, index, index == s->committed ? image_digest(s->store) : s->marks[index].state);
+}
+
+void model_compare_entry(const struct hosted *h, uint64_t index, uint64_t answers)
+{
+    const struct model *s = &h->world->shards[h->shard];
+
+    if (index > s->committed)
+        differ(h, "is ahead of the committed log", index);
+    else if (answers != s->marks[index].answers)
+        differ(h, "answers otherwise", index);
+    else
+        compare(h, index, s->marks[index].state);
+}

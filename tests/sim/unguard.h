@@ -1,0 +1,10 @@
+/* A file of its own, because the replica's private headers clash with those of the wire. */
+#ifndef SIM_UNGUARD_H
+#define SIM_UNGUARD_H
+
+struct replica;
+
+/* Its reads ask no majority from now on. */
+void unguard_reads(struct replica *r);
+
+#endif

@@ -1,0 +1,12 @@
+/* The linker sends calls of the functions that CMakeLists.txt lists to __wrap_NAME, if they come
+ * from another file. So the product needs no hooks for the simulation. */
+#ifndef SIM_WRAP_H
+#define SIM_WRAP_H
+
+/* Begins the definition of a wrapper, which may call __real_NAME. */
+
+#define WRAP(type, name, ...)                                                                      \
+    __typeof__(name) __real_##name, __wrap_##name;                                                 \
+    type __wrap_##name(__VA_ARGS__)
+
+#endif
