@@ -18,7 +18,7 @@ struct loop {
 void loop_init(struct loop *l, struct board *board, uint16_t number, uint16_t n_loops,
                struct node_limits limits);
 void loop_close(struct loop *l);
-/* After turn_begin. Takes an event. */
+/* After turn_start. Takes an event. */
 void loop_take(struct loop *l, struct mail *m);
 /* Steps the shards and ends the turn. Returns when the next one is due. */
 msec_t loop_step(struct loop *l);

@@ -71,7 +71,7 @@ msec_t node_step(struct node *n, uint16_t loop, struct mails *events, struct nod
                  struct effects *out)
 {
     struct loop *l = &n->loops[loop];
-    turn_begin(&l->turn, now.mono_us, out);
+    turn_start(&l->turn, now.mono_us, out);
     if (loop != 0) {
         for (struct mail *m; (m = mails_pop(events));)
             loop_take(l, m);

@@ -37,7 +37,7 @@ void turn_follow_map(struct turn *t)
     t->epoch = t->map ? t->map->epoch : 0;
 }
 
-void turn_begin(struct turn *t, usec_t now_us, struct effects *out)
+void turn_start(struct turn *t, usec_t now_us, struct effects *out)
 {
     t->now_us = now_us;
     t->now = now_us / 1000;

@@ -46,7 +46,7 @@ struct turn {
 
 void turn_init(struct turn *t, struct board *board, uint16_t loop, struct node_limits limits);
 void turn_close(struct turn *t);
-void turn_begin(struct turn *t, usec_t now_us, struct effects *out);
+void turn_start(struct turn *t, usec_t now_us, struct effects *out);
 /* Takes the board's map if that is newer. */
 void turn_follow_map(struct turn *t);
 /* Sends the bundles. Returns when the deferred items are due. */
