@@ -1,8 +1,9 @@
 # The simulation looks inside machines and shards, so it sees the private headers below node/.
-add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c nodes.c jobs.c files.c spy.c
+add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c hosts.c jobs.c files.c spy.c
     groups.c upkeep.c node_lies.c unguard.c lies.c routers.c calls.c client.c count.c history.c
     ghost.c check.c schema.c operator.c people.c sights.c)
-target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/machine ${PROJECT_SOURCE_DIR}/node)
+target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/machine ${PROJECT_SOURCE_DIR}/node/shard
+    ${PROJECT_SOURCE_DIR}/node/replica)
 target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica
     oneid_core oneid_replica oneid_route oneid_gather oneid_index oneid_machine oneid_store oneid_proto
     oneid_cluster oneid_base PkgConfig::RAFT)
@@ -14,6 +15,15 @@ foreach(name replica_start replica_tick replica_submit replica_persisted replica
         schema_version_open)
     target_link_options(sim PRIVATE -Wl,--wrap=${name})
 endforeach()
+# Link-time optimisation bypasses --wrap, so the wrappers and their callers are built without it.
+if(ONEID_LTO)
+    get_target_property(callers oneid_shard SOURCES)
+    list(TRANSFORM callers PREPEND node/shard/)
+    list(APPEND callers node/state/state.c node/machine/schema.c segment/catalogue.c)
+    list(TRANSFORM callers PREPEND ${PROJECT_SOURCE_DIR}/)
+    target_sources(sim PRIVATE ${callers})
+    set_source_files_properties(${callers} spy.c node_lies.c schema.c PROPERTIES COMPILE_OPTIONS -fno-lto)
+endif()
 set_target_properties(sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/sim)
 add_test(NAME test_sim COMMAND sim)
 # A sanitizer makes a seed ten times as dear.

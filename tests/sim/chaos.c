@@ -2,7 +2,7 @@
 #include "sim.h"
 
 #include "groups.h"
-#include "nodes.h"
+#include "hosts.h"
 
 #include <string.h>
 
@@ -82,7 +82,7 @@ static void blackout(struct world *w)
 {
     world_trace(w, "blackout");
     for (uint32_t i = 0; i < w->plan.n_nodes; i++)
-        nodes_crash(&w->nodes[i], world_between(w, 10, 600));
+        hosts_crash(&w->nodes[i], world_between(w, 10, 600));
 }
 
 static void slow_disk(struct world *w, uint32_t node)
@@ -149,7 +149,7 @@ void chaos_strike_leader(struct world *w)
     if (w->healed || !h)
         return;
     if (rng_below(&w->rng, 2))
-        nodes_crash(&w->nodes[h->node], world_between(w, 10, 1500));
+        hosts_crash(&w->nodes[h->node], world_between(w, 10, 1500));
     else
         isolate(w, h->node);
 }
@@ -160,41 +160,41 @@ static void strike_node(struct world *w)
     uint32_t node = some_node(w);
 
     if (world_chance(w, p->crash)) {
-        nodes_crash(&w->nodes[node], rng_below(&w->rng, 2) ? 10 : world_between(w, 10, 1500));
+        hosts_crash(&w->nodes[node], rng_below(&w->rng, 2) ? 10 : world_between(w, 10, 1500));
         second(w);
     }
     if (world_chance(w, p->bad_disk)) /* the process stops; its disk is mended later */
-        nodes_crash(&w->nodes[node], world_between(w, 1000, 4000));
+        hosts_crash(&w->nodes[node], world_between(w, 1000, 4000));
     if (world_chance(w, p->slow_disk))
         slow_disk(w, some_node(w));
     if (world_chance(w, p->stuck_disk))
         block_disk(w, leader_or_some(w));
     if (world_chance(w, p->stop))
-        nodes_stop(&w->nodes[leader_or_some(w)]);
+        hosts_stop(&w->nodes[leader_or_some(w)]);
     if (world_chance(w, p->clock))
         turn_clock(w, some_node(w));
     if (world_chance(w, p->pause))
         pause(w, leader_or_some(w));
     if (world_chance(w, p->wipe) && groups_can_lose(w, node)) {
-        nodes_wipe(&w->nodes[node]);
+        hosts_wipe(&w->nodes[node]);
         second(w);
     }
     if (p->damage && world_chance(w, p->damage) && groups_can_lose(w, node))
-        nodes_damage(&w->nodes[node]);
+        hosts_damage(&w->nodes[node]);
 }
 
 static void tell_false_end(struct world *w)
 {
     uint32_t lost = some_node(w), node = some_node(w);
 
-    nodes_end_link(&w->nodes[node], lost);
+    hosts_end_link(&w->nodes[node], lost);
 }
 
 static void read_stale(struct world *w)
 {
     struct sim_node *n = &w->nodes[some_node(w)];
 
-    nodes_inject(n, world_between(w, 0, w->plan.n_shards - 1),
+    hosts_inject(n, world_between(w, 0, w->plan.n_shards - 1),
                  &(struct command){.type = COMMAND_GET, .profile = 1});
 }
 
@@ -225,6 +225,6 @@ void chaos_end(struct world *w)
     w->plan.stray = 0;
     for (struct sim_node *n = w->nodes; n < w->nodes + w->plan.n_nodes; n++) {
         n->skew = n->full_until = n->hangs_until = n->slow_ms = 0;
-        nodes_start(n);
+        hosts_start(n);
     }
 }

@@ -1,6 +1,6 @@
 #include "groups.h"
 
-#include <shard/group.h>
+#include <group.h>
 
 #include <inttypes.h>
 

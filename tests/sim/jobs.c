@@ -1,7 +1,7 @@
 #include "jobs.h"
 
 #include "files.h"
-#include "nodes.h"
+#include "hosts.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -116,7 +116,7 @@ static void begin_file_job(struct sim_node *n, struct hosted *h, struct mail *m)
     else
         forget(n, h);
     jobs_to_worker(n, m);
-    (void)nodes_may_crash(n, MID_JOB_WEIGHT);
+    (void)hosts_may_crash(n, MID_JOB_WEIGHT);
 }
 
 static void run_log_job(struct sim_node *n, struct mail *m)
@@ -135,7 +135,7 @@ static void run_log_job(struct sim_node *n, struct mail *m)
         begin_file_job(n, h, m);
         return;
     }
-    nodes_post(n, m);
+    hosts_post(n, m);
 }
 
 static bool must_wait(struct sim_node *n, const struct mail *m)
@@ -155,13 +155,13 @@ static void schedule_log(struct sim_node *n, msec_t in_ms)
     for (const struct mail *m = n->log.first; m; m = m->next)
         count++;
     if (count > 0)
-        nodes_schedule(n, in_ms, EVENT_LOG)->b = count;
+        hosts_schedule(n, in_ms, EVENT_LOG)->b = count;
 }
 
 void jobs_to_log(struct sim_node *n, struct mail *m)
 {
     if (m->kind == MAIL_SAVE_MEMBERS && world_lacks(n->world, MUTATION_MEMBERS_UNSAVED))
-        nodes_post(n, mail_new(MAIL_SAVE_MEMBERS));
+        hosts_post(n, mail_new(MAIL_SAVE_MEMBERS));
     mails_push(&n->log, m);
     if (n->log.first == m)
         schedule_log(n, disk_delay(n));
@@ -279,7 +279,7 @@ void jobs_to_worker(struct sim_node *n, struct mail *m)
     h->live.n_users += m->state != NULL;
     n->n_working++;
     msec_t in_ms = disk_delay(n);
-    nodes_schedule(n, in_ms + world_between(n->world, 0, is_long ? 200 : 3), EVENT_WORK)->mail = m;
+    hosts_schedule(n, in_ms + world_between(n->world, 0, is_long ? 200 : 3), EVENT_WORK)->mail = m;
 }
 
 void jobs_run_work(struct sim_node *n, struct mail *m)
@@ -299,6 +299,6 @@ void jobs_run_work(struct sim_node *n, struct mail *m)
     }
     world_trace(n->world, "n%u s%u job %d number %" PRIu64 ": %s", h->node, h->shard, (int)m->kind,
                 m->number, error_name(m->code));
-    nodes_post(n, m);
-    (void)nodes_may_crash(n, m->kind == MAIL_APPLY ? 1 : MID_JOB_WEIGHT / 6);
+    hosts_post(n, m);
+    (void)hosts_may_crash(n, m->kind == MAIL_APPLY ? 1 : MID_JOB_WEIGHT / 6);
 }

@@ -2,7 +2,7 @@
 #include "sim.h"
 
 #include "groups.h"
-#include "nodes.h"
+#include "hosts.h"
 
 #include <stdlib.h>
 
@@ -68,7 +68,7 @@ static void inject(struct world *w, uint32_t shard, const struct command *c)
     const struct hosted *leader = groups_leader(w, shard);
 
     if (leader)
-        nodes_inject(&w->nodes[leader->node], shard, c);
+        hosts_inject(&w->nodes[leader->node], shard, c);
 }
 
 void lies_answer(struct world *w, const struct packet *p, enum message_type type, struct buf *body)

@@ -1,9 +1,9 @@
 #include "node_lies.h"
 
-#include "nodes.h"
+#include "hosts.h"
 #include "wrap.h"
 
-#include <shard/writes.h>
+#include <writes.h>
 
 #include <stdlib.h>
 
@@ -47,10 +47,10 @@ void node_lies_before_turn(struct sim_node *n)
     struct world *w = n->world;
 
     if (world_lacks(w, MUTATION_LEADER_CLOCK))
-        node_board(n->core)->time_ahead = world_wall(w) + n->skew - nodes_mono_ms(n);
+        node_board(n->core)->time_ahead = world_wall(w) + n->skew - hosts_mono_ms(n);
     for (uint32_t s = 0; w->mutation == MUTATION_STUCK_LEADER && s < SHARDS_MAX; s++) {
         if (n->hosted[s].live.group)
-            n->hosted[s].live.group->progress_ms = nodes_mono_ms(n);
+            n->hosted[s].live.group->progress_ms = hosts_mono_ms(n);
     }
 }
 

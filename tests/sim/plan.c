@@ -37,7 +37,7 @@ static void plan_nodes(struct world *w)
     struct plan *p = &w->plan;
     struct node_limits *l = &p->node_limits;
 
-    l->memtable = PICK(w, 9000, 12000, 1 << 20); /* the table alone has 8 KiB */
+    l->memtable = PICK(w, 2000, 6000, 1 << 20);
     l->log_keep = PICK(w, 1, 300, 3000, 1 << 20);
     l->log_join = PICK(w, 0, 300, 3000);
     l->entry_cache = PICK(w, 1, 400, 1 << 20, 1 << 20);

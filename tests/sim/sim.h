@@ -14,7 +14,7 @@
  *
  * world.c   time, events, the run       plan.c       the seed's choices
  * net.c     packets, cuts               chaos.c      crashes, cuts, bad disks, clocks
- * routers.c the router's shell          nodes.c      the node's shell: processes, loops
+ * routers.c the router's shell          hosts.c      the node's shell: processes, loops
  * jobs.c    its log and workers         files.c      its replicas' files (image.c)
  * spy.c     checks inside nodes         groups.c     groups seen from outside
  * lies.c    mutations on the wire       node_lies.c  mutations inside nodes
@@ -240,7 +240,7 @@ enum event_kind {
     EVENT_TO_ROUTER, /* packet */
     EVENT_TO_PEER,   /* packet, of another node */
     EVENT_TO_LINK,   /* packet: the answer to such a one */
-    /* Of nodes_schedule; a: node, c: its life. */
+    /* Of hosts_schedule; a: node, c: its life. */
     EVENT_LOOP_WOKEN, /* b: loop, for which mail waits */
     EVENT_LOOP_DUE,   /* b: loop */
     EVENT_LOG,        /* b: so many jobs of the log are due */

@@ -1,11 +1,11 @@
 /* Watches the inside of the real nodes (wrap.h): each effect of a replica, each command that it
  * applies, and each read that it serves. */
 #include "node_lies.h"
-#include "nodes.h"
+#include "hosts.h"
 #include "wrap.h"
 
 #include <base/hash.h>
-#include <shard/reads.h>
+#include <reads.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -190,7 +190,7 @@ static void check_fresh(struct hosted *h, const struct mail *read)
     struct world *w = h->world;
     const struct model *s = &w->shards[h->shard];
     uint64_t next = h->live.state->applied + 1;
-    msec_t arrived_ms = w->now - (nodes_mono_ms(w->running) - read->received_ms);
+    msec_t arrived_ms = w->now - (hosts_mono_ms(w->running) - read->received_ms);
 
     if (next <= s->committed && s->marks[next].committed_ms < arrived_ms)
         world_fail(w, "n%u s%u serves a read without entry %" PRIu64, h->node, h->shard, next);

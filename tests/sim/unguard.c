@@ -1,6 +1,6 @@
 #include "unguard.h"
 
-#include <replica/guard.h>
+#include <guard.h>
 
 void unguard_reads(struct replica *r)
 {

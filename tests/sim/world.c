@@ -1,7 +1,7 @@
 #include "sim.h"
 
 #include "groups.h"
-#include "nodes.h"
+#include "hosts.h"
 #include "upkeep.h"
 
 #include <base/hash.h>
@@ -208,7 +208,7 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
     plan_ids(w);
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
         model_open(w, i);
-    nodes_open(w);
+    hosts_open(w);
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
         routers_start(w, i);
     if (!w->plan.changes_people)
@@ -223,7 +223,7 @@ void world_close(struct world *w)
         packet_free(w->heap[i].packet);
         mail_free(w->heap[i].mail);
     }
-    nodes_close(w);
+    hosts_close(w);
     count_close(w);
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
         model_close(&w->shards[i]);
@@ -260,7 +260,7 @@ static void handle_packet(struct world *w, const struct event *e)
     else if (e->kind == EVENT_TO_ROUTER)
         routers_on_packet(w, e->packet);
     else
-        nodes_on_packet(w, e->packet, e->kind);
+        hosts_on_packet(w, e->packet, e->kind);
 }
 
 static void handle(struct world *w, const struct event *e)
@@ -278,7 +278,7 @@ static void handle(struct world *w, const struct event *e)
     case EVENT_WORK:
     case EVENT_LINK_ENDED:
     case EVENT_RESTART:
-        nodes_on_event(w, e);
+        hosts_on_event(w, e);
         break;
     case EVENT_TURN:
     case EVENT_TIMER:

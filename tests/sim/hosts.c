@@ -1,4 +1,4 @@
-#include "nodes.h"
+#include "hosts.h"
 
 #include "files.h"
 #include "jobs.h"
@@ -14,12 +14,12 @@ enum {
     FIRST_FOLDER = 1000
 };
 
-msec_t nodes_mono_ms(const struct sim_node *n)
+msec_t hosts_mono_ms(const struct sim_node *n)
 {
     return n->world->now + (msec_t)BOOT_MS * n->id;
 }
 
-struct event *nodes_schedule(struct sim_node *n, msec_t in_ms, enum event_kind kind)
+struct event *hosts_schedule(struct sim_node *n, msec_t in_ms, enum event_kind kind)
 {
     struct event *e = world_schedule(n->world, in_ms, kind);
 
@@ -33,11 +33,11 @@ struct event *nodes_schedule(struct sim_node *n, msec_t in_ms, enum event_kind k
 static void wake(struct sim_node *n, uint16_t loop, msec_t in_ms)
 {
     if (!n->loops[loop].is_woken)
-        nodes_schedule(n, in_ms, EVENT_LOOP_WOKEN)->b = loop;
+        hosts_schedule(n, in_ms, EVENT_LOOP_WOKEN)->b = loop;
     n->loops[loop].is_woken = true;
 }
 
-void nodes_post(struct sim_node *n, struct mail *m)
+void hosts_post(struct sim_node *n, struct mail *m)
 {
     mails_push(&n->loops[m->loop].inbox, m);
     wake(n, m->loop, world_between(n->world, 0, n->world->plan.wake_max));
@@ -51,7 +51,7 @@ static struct peer peer_of(const struct packet *p, enum event_kind kind)
     return (struct peer){(uint64_t)p->life << 32 | (uint64_t)p->link << 16 | end};
 }
 
-void nodes_on_packet(struct world *w, struct packet *p, enum event_kind kind)
+void hosts_on_packet(struct world *w, struct packet *p, enum event_kind kind)
 {
     struct sim_node *n = &w->nodes[p->node];
     node_id claimed;
@@ -70,10 +70,10 @@ void nodes_on_packet(struct world *w, struct packet *p, enum event_kind kind)
     m->peer = peer_of(p, kind);
     m->bytes = p->body;
     free(p);
-    nodes_post(n, m);
+    hosts_post(n, m);
 }
 
-void nodes_inject(struct sim_node *n, uint32_t shard, const struct command *c)
+void hosts_inject(struct sim_node *n, uint32_t shard, const struct command *c)
 {
     bool is_read = command_is_read(c->type);
     struct envelope e = {.type = is_read ? MESSAGE_SHARD_READ : MESSAGE_SHARD_WRITE,
@@ -132,10 +132,10 @@ static void use_network(struct sim_node *n, struct mail *m)
     mail_free(m);
 }
 
-void nodes_end_link(struct sim_node *n, uint32_t other)
+void hosts_end_link(struct sim_node *n, uint32_t other)
 {
     if (n->up && n->has_link[other])
-        nodes_schedule(n, world_between(n->world, 1, 60), EVENT_LINK_ENDED)->b = other;
+        hosts_schedule(n, world_between(n->world, 1, 60), EVENT_LINK_ENDED)->b = other;
 }
 
 static void on_link_ended(struct sim_node *n, uint32_t other)
@@ -145,7 +145,7 @@ static void on_link_ended(struct sim_node *n, uint32_t other)
     world_trace(n->world, "n%u misses n%u", n->number, other);
     n->world->seen.ends++;
     m->node = n->world->nodes[other].id;
-    nodes_post(n, m);
+    hosts_post(n, m);
 }
 
 /* --- turns --- */
@@ -153,7 +153,7 @@ static void on_link_ended(struct sim_node *n, uint32_t other)
 static void perform_all(struct sim_node *n, struct mails *q,
                         void (*perform)(struct sim_node *, struct mail *))
 {
-    while (q->first && n->up && !n->world->failed && !nodes_may_crash(n, 1))
+    while (q->first && n->up && !n->world->failed && !hosts_may_crash(n, 1))
         perform(n, mails_pop(q));
     mails_free(q);
 }
@@ -169,7 +169,7 @@ static void perform(struct sim_node *n, struct effects *fx)
     perform_all(n, &fx->network, use_network);
     perform_all(n, &fx->log, jobs_to_log);
     perform_all(n, &fx->work, jobs_to_worker);
-    perform_all(n, &fx->loops, nodes_post);
+    perform_all(n, &fx->loops, hosts_post);
 }
 
 static void end_if_drained(struct sim_node *n)
@@ -183,7 +183,7 @@ static void end_if_drained(struct sim_node *n)
             return;
     }
     w->seen.stops++;
-    nodes_crash(n, world_between(w, 10, 500));
+    hosts_crash(n, world_between(w, 10, 500));
 }
 
 /* A loop gets no turn beyond its events and its timer, so a timer that it forgets shows. */
@@ -191,7 +191,7 @@ static void turn(struct sim_node *n, uint16_t loop)
 {
     struct world *w = n->world;
     struct sim_loop *l = &n->loops[loop];
-    struct node_time now = {nodes_mono_ms(n) * 1000, world_wall(w) + n->skew};
+    struct node_time now = {hosts_mono_ms(n) * 1000, world_wall(w) + n->skew};
     struct effects fx = {0};
 
     if (l->paused_until > w->now) {
@@ -203,24 +203,24 @@ static void turn(struct sim_node *n, uint16_t loop)
     if (l->spins > SPINS_MAX)
         world_fail(w, "n%u spins", n->number);
     node_lies_before_turn(n);
-    msec_t in_ms = node_step(n->core, loop, &l->inbox, now, &fx) - nodes_mono_ms(n);
+    msec_t in_ms = node_step(n->core, loop, &l->inbox, now, &fx) - hosts_mono_ms(n);
     in_ms = in_ms > 0 ? in_ms : 0;
     if (in_ms == 0 || l->timer_at != w->now + in_ms)
-        nodes_schedule(n, in_ms, EVENT_LOOP_DUE)->b = loop;
+        hosts_schedule(n, in_ms, EVENT_LOOP_DUE)->b = loop;
     l->timer_at = w->now + in_ms;
     perform(n, &fx);
     if (n->drain_until)
         end_if_drained(n);
 }
 
-void nodes_on_event(struct world *w, const struct event *e)
+void hosts_on_event(struct world *w, const struct event *e)
 {
     struct sim_node *n = w->running = &w->nodes[e->a];
 
     if (e->c != n->life) {
         mail_free(e->mail);
     } else if (e->kind == EVENT_RESTART) {
-        nodes_start(n);
+        hosts_start(n);
     } else if (e->kind == EVENT_LINK_ENDED) {
         on_link_ended(n, e->b);
     } else if (e->kind == EVENT_LOG) {
@@ -237,7 +237,7 @@ void nodes_on_event(struct world *w, const struct event *e)
 
 /* --- processes --- */
 
-void nodes_start(struct sim_node *n)
+void hosts_start(struct sim_node *n)
 {
     struct world *w = n->world;
     struct members members;
@@ -268,7 +268,7 @@ void nodes_start(struct sim_node *n)
     routers_tell_links(w);
 }
 
-void nodes_stop(struct sim_node *n)
+void hosts_stop(struct sim_node *n)
 {
     if (!n->up || n->drain_until)
         return;
@@ -277,7 +277,7 @@ void nodes_stop(struct sim_node *n)
     for (uint16_t i = 0; i < n->n_loops; i++) {
         struct mail *m = mail_new(MAIL_STOP);
         m->loop = i;
-        nodes_post(n, m);
+        hosts_post(n, m);
     }
 }
 
@@ -297,7 +297,7 @@ static void end_process(struct sim_node *n)
     n->life++;
 }
 
-void nodes_crash(struct sim_node *n, msec_t down_ms)
+void hosts_crash(struct sim_node *n, msec_t down_ms)
 {
     struct world *w = n->world;
 
@@ -310,18 +310,18 @@ void nodes_crash(struct sim_node *n, msec_t down_ms)
     for (uint32_t s = 0; s < SHARDS_MAX && world_lacks(w, MUTATION_LOSE_LOG); s++)
         fake_disk_lose_last(&n->hosted[s].log);
     for (uint32_t i = 0; i < w->plan.n_nodes && w->plan.hears_ends; i++)
-        nodes_end_link(&w->nodes[i], n->number);
+        hosts_end_link(&w->nodes[i], n->number);
     routers_tell_links(w);
-    nodes_schedule(n, down_ms, EVENT_RESTART);
+    hosts_schedule(n, down_ms, EVENT_RESTART);
 }
 
-bool nodes_may_crash(struct sim_node *n, uint32_t weight)
+bool hosts_may_crash(struct sim_node *n, uint32_t weight)
 {
     struct world *w = n->world;
 
     if (w->plan.crash_within && w->has_begun && !w->healed &&
         world_chance(w, weight * w->plan.crash_within))
-        nodes_crash(n, world_between(w, 0, 1500));
+        hosts_crash(n, world_between(w, 0, 1500));
     return !n->up;
 }
 
@@ -335,11 +335,11 @@ static void empty_folder(struct sim_node *n)
     buf_free(&n->map);
 }
 
-void nodes_wipe(struct sim_node *n)
+void hosts_wipe(struct sim_node *n)
 {
     struct world *w = n->world;
 
-    nodes_crash(n, world_between(w, 0, 1000));
+    hosts_crash(n, world_between(w, 0, 1000));
     world_trace(w, "wipe n%u", n->number);
     empty_folder(n);
     /* The first new folder may come from a clock that is behind. */
@@ -347,9 +347,9 @@ void nodes_wipe(struct sim_node *n)
     n->folder = is_behind ? 1 : FIRST_FOLDER + 10 * w->seen.wipes;
 }
 
-void nodes_damage(struct sim_node *n)
+void hosts_damage(struct sim_node *n)
 {
-    nodes_crash(n, world_between(n->world, 0, 300));
+    hosts_crash(n, world_between(n->world, 0, 300));
     world_trace(n->world, "damage n%u", n->number);
     n->world->seen.damages++;
     for (struct hosted *h = n->hosted; h < n->hosted + SHARDS_MAX; h++) {
@@ -358,7 +358,7 @@ void nodes_damage(struct sim_node *n)
     }
 }
 
-void nodes_open(struct world *w)
+void hosts_open(struct world *w)
 {
     for (uint16_t i = 0; i < w->plan.n_nodes; i++) {
         struct sim_node *n = &w->nodes[i];
@@ -369,11 +369,11 @@ void nodes_open(struct world *w)
         n->skew = world_between(w, 0, 200);
         for (shard_id s = 0; s < SHARDS_MAX; s++)
             n->hosted[s] = (struct hosted){.world = w, .node = i, .shard = s};
-        nodes_schedule(n, world_between(w, 0, 50), EVENT_RESTART);
+        hosts_schedule(n, world_between(w, 0, 50), EVENT_RESTART);
     }
 }
 
-void nodes_close(struct world *w)
+void hosts_close(struct world *w)
 {
     for (uint32_t i = 0; i < w->plan.n_nodes; i++) {
         end_process(&w->nodes[i]);
