@@ -42,7 +42,6 @@ struct node *node_open(const struct node_options *o)
     b->config = o->config;
     b->slots = o->slots;
     b->node = o->members->self;
-    b->folder = members_self(o->members)->folder;
     b->log = o->log;
     board_init(b);
     if (o->map) {

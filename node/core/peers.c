@@ -6,7 +6,8 @@ enum { GREET_MS = 1000, GREET_AT_START_MS = 100, COMPLAIN_MS = 5000 };
 
 void peers_init(struct peers *p, struct turn *t, const struct members *members)
 {
-    *p = (struct peers){.turn = t, .members = *members};
+    *p = (struct peers){
+        .turn = t, .members = *members, .is_forming = members->state == MEMBERS_FORMING};
     clocks_init(&p->clocks);
     board_put_members(t->board, members);
 }
@@ -209,6 +210,7 @@ static void form(struct peers *p)
 {
     struct turn *t = p->turn;
     if (members_form(&p->members) != MEMBERS_FORMING) {
+        p->is_forming = false;
         board_put_members(t->board, &p->members);
         log_event(t->board->log, LOG_LEVEL_INFO, "formed", "as=%s folder=%llx",
                   p->members.state == MEMBERS_FOUNDER ? "founder" : "joiner",
@@ -229,7 +231,7 @@ void peers_saved(struct peers *p)
 msec_t peers_step(struct peers *p)
 {
     struct turn *t = p->turn;
-    if (p->members.state == MEMBERS_FORMING)
+    if (p->is_forming)
         form(p);
     if (p->members.is_unsaved) {
         members_encode(&p->members, &turn_emit(t, MAIL_SAVE_MEMBERS, 0)->bytes);

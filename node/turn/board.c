@@ -78,6 +78,7 @@ void board_release_map(const struct cluster_map *map)
 void board_put_members(struct board *b, const struct members *m)
 {
     lock(b);
+    b->folder = members_self(m)->folder;
     memcpy(&b->members, m, offsetof(struct members, list) + m->n * sizeof *m->list);
     unlock(b);
 }

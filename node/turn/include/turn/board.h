@@ -67,10 +67,10 @@ struct board {
     const struct cluster_config *config;
     const struct cluster_map *slots; /* the map of a first start: cluster id, shards, slots */
     node_id node;
-    folder_id folder;
     struct log *log;
     struct board_shard *shards; /* by id, slots->n_shards of them */
 
+    _Atomic folder_id folder;     /* may change until the node has founded or joined */
     _Atomic bool disk_full;       /* set by the shell: the log cannot be written */
     _Atomic uint64_t refused;     /* malformed or foreign messages */
     _Atomic uint64_t epoch;       /* of `map` */
@@ -83,7 +83,7 @@ struct board {
     struct pace pace;
 };
 
-/* The caller sets the constant fields but `shards`, and zeroes the rest. */
+/* The caller sets the constant fields but `shards`,  and zeroes the rest. */
 void board_init(struct board *b);
 void board_close(struct board *b);
 
