@@ -164,7 +164,7 @@ void count_begin(struct world *w, uint32_t slot)
                                  .deadline_ms = INT64_MAX};
 
     if (!w->healed)
-        world_schedule(w, 1 + soon(w, 60), EVENT_COUNT)->a = slot;
+        world_schedule(w, 1 + soon(w, w->seed % 4 == 1 ? 60 : 600), EVENT_COUNT)->a = slot;
     if (!c->gather && c->cursor.len == 0)
         note_truth(w, c);
     if (c->gather)

@@ -39,8 +39,9 @@ enum { MUTATION_SEEDS = 1500 };
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
 #define NODE_COUNTS(X)                                                                             \
     X(installs)                                                                                    \
-    X(trims) X(truncations) X(loads) X(lendings) X(stops) X(scrubs) X(removals) X(tasks)           \
-        X(cancels) X(checks) X(wakings) X(stale_reads) X(handovers)
+    X(trims)                                                                                       \
+    X(truncations) X(loads) X(lendings) X(stops) X(scrubs) X(removals) X(tasks) X(cancels)         \
+        X(checks) X(wakings) X(stale_reads) X(handovers)
 
 struct totals {
     uint64_t commands;
@@ -117,7 +118,7 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
     struct totals t = {0};
     int failures = 0;
 
-    for (uint64_t s = first; s < first + n && failures < 5; s++)
+    for (uint64_t s = first; s < first + n && failures < 20; s++)
         failures += !run_checked(s, trace, s % RUNS_TWICE_EVERY == 0, &t);
     if (!failures && !is_lively(&t, n)) {
         printf("FAILED: too little happened\n");

@@ -46,10 +46,10 @@ static void plan_nodes(struct world *w)
     p->loops_max = PICK(w, 1, 1, LOOPS_MAX);
     p->wake_max = PICK(w, 0, 2, 6);
     p->disk_max = PICK(w, 1, 4, 10, 40, 150);
-    p->election_ms = PICK(w, 200, 400, 400, 700);
+    p->election_ms = p->n_replicas == 1 ? PICK(w, 400, 700) : PICK(w, 200, 400, 400, 700);
     p->checkpoint_seconds = PICK(w, 1, 3, 10);
-    p->scrub_seconds = PICK(w, 1, 6, 43200);
-    p->idle_ms = PICK(w, 2000, 2000, 2000, 5000);
+    p->scrub_seconds = PICK(w, 1, 6, 40);
+    p->idle_ms = p->changes_people ? 2000 : PICK(w, 500, 1000, 2000, 4000);
     p->rests = world_chance(w, 200);
 }
 
