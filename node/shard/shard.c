@@ -33,6 +33,7 @@ struct shard {
     struct scrub scrub;
     struct report report;
     struct check check;
+    bool may_have_files;  /* also while it is absent */
     uint32_t since;       /* as in the map that it was opened by */
     msec_t open_again_ms; /* monotonic; after a full disk */
 };
@@ -73,6 +74,7 @@ struct shard *shard_open(struct turn *t, shard_id id)
 {
     struct shard *s = zalloc_or_abort(sizeof *s);
     init(s, t, id);
+    s->may_have_files = t->map && cluster_map_holder(t->map, id, t->board->node);
     return s;
 }
 
@@ -84,7 +86,7 @@ void shard_close(struct shard *s)
 
 static void move(struct shard *s, enum shard_phase to)
 {
-    static const unsigned MOVES[] = {[SHARD_ABSENT] = 1U << SHARD_OPENING,
+    static const unsigned MOVES[] = {[SHARD_ABSENT] = 1U << SHARD_OPENING | 1U << SHARD_DROPPING,
                                      [SHARD_OPENING] = 1U << SHARD_RUNNING | 1U << SHARD_LOST |
                                                        1U << SHARD_ABSENT,
                                      [SHARD_RUNNING] = 1U << SHARD_DROPPING,
@@ -230,7 +232,10 @@ static void follow_map(struct shard *s)
     if (s->phase == SHARD_RUNNING || s->phase == SHARD_LOST) {
         if (!here || here->since != s->since)
             begin_drop(s);
+    } else if (s->phase == SHARD_ABSENT && !here && s->may_have_files) {
+        begin_drop(s);
     } else if (s->phase == SHARD_ABSENT && here) {
+        s->may_have_files = true;
         s->since = here->since;
         if (t->now >= s->open_again_ms)
             begin_open(s);

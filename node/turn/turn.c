@@ -17,6 +17,7 @@ void turn_init(struct turn *t, struct board *board, uint16_t loop, struct node_l
     t->next_tick = (msec_t)(hash_u64(board->node) % (uint64_t)t->tick_ms);
     t->jobs = zalloc_or_abort(board->slots->n_shards * sizeof *t->jobs);
     arena_init(&t->scratch, 0);
+    turn_follow_map(t);
 }
 
 void turn_close(struct turn *t)

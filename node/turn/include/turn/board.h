@@ -14,7 +14,8 @@
 
 /*   ABSENT ─▶ OPENING ─▶ RUNNING ─▶ DROPPING ─▶ REMOVING ─▶ ABSENT
  *              ▲   ▼                   ▲
- *              LOST ───────────────────┘       A full disk leads from OPENING back to ABSENT. */
+ *              LOST ───────────────────┘       A full disk leads from OPENING back to ABSENT.
+ * An absent shard is dropped too, if it may have files that the map no longer wants. */
 enum shard_phase {
     SHARD_ABSENT,
     SHARD_OPENING,
