@@ -67,7 +67,7 @@ void scrub_abandon(struct scrub *k)
         return;
     move(k, SCRUB_IDLE);
     k->next.since_ms = k->round.since_ms;
-    k->again_ms = now + pace_retry_ms(now - k->began_ms);
+    k->again_ms = now + pace_retry_ms(&k->group->turn->board->pace, now - k->began_ms);
 }
 
 static void fail(struct scrub *k)

@@ -37,8 +37,9 @@ void pace_charge(struct pace *p, msec_t work_ms, msec_t now)
     p->rested_ms = rested < most ? rested : most;
 }
 
-msec_t pace_retry_ms(msec_t work_ms)
+msec_t pace_retry_ms(const struct pace *p, msec_t work_ms)
 {
-    msec_t pause = PACE_GATHER_MS + work_ms * PACE_FACTOR;
+    msec_t earned = work_ms * PACE_FACTOR, most = p->deadline_ms / 4;
+    msec_t pause = PACE_GATHER_MS + (earned < most ? earned : most);
     return pause < PACE_CREDIT_MS ? pause : PACE_CREDIT_MS;
 }

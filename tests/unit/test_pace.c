@@ -67,12 +67,20 @@ static void test_followers_are_waited_for_within_bounds(void **state)
     assert_true(pace_is_late(&p, START, START + DEADLINE + 1));
 }
 
+static void test_interrupted_scrub_is_repeated_within_a_short_deadline(void **state)
+{
+    (void)state;
+    struct pace p = {.deadline_ms = 60000};
+    assert_in_range(pace_retry_ms(&p, 5000), PACE_GATHER_MS, p.deadline_ms / 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_small_shards_scrub_soon_and_one_at_a_time),
         cmocka_unit_test(test_frequent_erasures_cost_two_percent),
         cmocka_unit_test(test_deadline_wins_over_the_pause),
+        cmocka_unit_test(test_interrupted_scrub_is_repeated_within_a_short_deadline),
         cmocka_unit_test(test_followers_are_waited_for_within_bounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

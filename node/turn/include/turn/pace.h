@@ -29,8 +29,8 @@ struct pace {
 bool pace_take(struct pace *p, msec_t since, msec_t now);
 void pace_give(struct pace *p);
 void pace_charge(struct pace *p, msec_t work_ms, msec_t now);
-/* The pause after a scrub that stopped early. */
-msec_t pace_retry_ms(msec_t work_ms);
+/* The pause after a scrub that stopped early. A short deadline shortens it. */
+msec_t pace_retry_ms(const struct pace *p, msec_t work_ms);
 
 /* These read only the deadline. */
 bool pace_is_urgent(const struct pace *p, msec_t since, msec_t now);
