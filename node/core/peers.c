@@ -211,7 +211,6 @@ static void form(struct peers *p)
     struct turn *t = p->turn;
     if (members_form(&p->members) != MEMBERS_FORMING) {
         p->is_forming = false;
-        t->board->folder = members_self(&p->members)->folder; /* it may have outgrown an old one */
         board_put_members(t->board, &p->members);
         log_event(t->board->log, LOG_LEVEL_INFO, "formed", "as=%s folder=%llx",
                   p->members.state == MEMBERS_FOUNDER ? "founder" : "joiner",
