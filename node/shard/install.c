@@ -41,10 +41,17 @@ void install_step(struct install *i)
     i->phase = INSTALL_FETCHING;
 }
 
+bool install_is_orphaned(const struct install *i)
+{
+    return i->phase == INSTALL_WAITING && i->has_failed &&
+           !group_is_near(i->group, i->group->role.leader_id);
+}
+
 void install_fetched(struct install *i, const struct mail *fetch)
 {
     bool is_good = fetch->code == ERR_OK && fetch->number >= i->at_least;
     i->phase = is_good ? INSTALL_FETCHED : INSTALL_WAITING;
+    i->has_failed = !is_good;
     i->applied = fetch->number;
     i->again_ms = i->group->turn->now + AGAIN_MS;
 }

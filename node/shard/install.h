@@ -18,12 +18,16 @@ struct install {
     uint64_t at_least; /* log index */
     uint64_t applied;  /* of the fetched state */
     msec_t again_ms;   /* monotonic; WAITING */
+    bool has_failed;   /* the last fetch */
     size_t asked;      /* holders of the shard, in turn */
 };
 
 /* Begins with the next step. */
 void install_begin(struct install *i, uint64_t at_least);
 void install_step(struct install *i);
+/* True: a fetch has failed, and no leader is heard. No other replica may have such a state, and
+ * they may need this one's vote and log to get it. */
+bool install_is_orphaned(const struct install *i);
 void install_fetched(struct install *i, const struct mail *fetch);
 
 #endif

@@ -33,6 +33,7 @@ struct shard {
     struct scrub scrub;
     struct report report;
     struct check check;
+    bool keeps_files;     /* DROPPING: only the replica in memory goes */
     bool may_have_files;  /* also while it is absent */
     uint32_t since;       /* as in the map that it was opened by */
     msec_t open_again_ms; /* monotonic; after a full disk */
@@ -91,7 +92,7 @@ static void move(struct shard *s, enum shard_phase to)
                                                        1U << SHARD_ABSENT,
                                      [SHARD_RUNNING] = 1U << SHARD_DROPPING,
                                      [SHARD_LOST] = 1U << SHARD_OPENING | 1U << SHARD_DROPPING,
-                                     [SHARD_DROPPING] = 1U << SHARD_REMOVING,
+                                     [SHARD_DROPPING] = 1U << SHARD_REMOVING | 1U << SHARD_ABSENT,
                                      [SHARD_REMOVING] = 1U << SHARD_ABSENT};
     assert(MOVES[s->phase] & 1U << to);
     s->phase = to;
@@ -202,6 +203,15 @@ static void begin_drop(struct shard *s)
     move(s, SHARD_DROPPING);
 }
 
+static void become_absent(struct shard *s)
+{
+    bool has_files = s->keeps_files;
+    move(s, SHARD_ABSENT);
+    close_parts(s);
+    init(s, s->turn, s->id);
+    s->may_have_files = has_files;
+}
+
 static void step_dropping(struct shard *s)
 {
     applier_publish(&s->applier); /* queries may wait for that */
@@ -209,6 +219,11 @@ static void step_dropping(struct shard *s)
         return;
     scrub_abandon(&s->scrub);
     applier_set_state(&s->applier, NULL);
+    if (s->keeps_files) {
+        become_absent(s);
+        turn_due(s->turn, s->turn->now);
+        return;
+    }
     (void)turn_job(s->turn, MAIL_REMOVE, s->id);
     move(s, SHARD_REMOVING);
 }
@@ -216,9 +231,7 @@ static void step_dropping(struct shard *s)
 static void on_removed(struct shard *s)
 {
     log_event(s->turn->board->log, LOG_LEVEL_INFO, "shard_given_up", "shard=%u", s->id);
-    move(s, SHARD_ABSENT);
-    close_parts(s);
-    init(s, s->turn, s->id);
+    become_absent(s);
 }
 
 /* Only by a map that is durable: a node that restarts must never go on with a replica that it has
@@ -270,6 +283,16 @@ static void step_install(struct shard *s)
     struct mail *m = turn_job(s->turn, MAIL_INSTALL, s->id);
     m->write.snapshot = g->snapshot;
     m->number = s->install.applied;
+}
+
+/* A replica that waits for a state neither votes nor stores entries. Its files are still untouched,
+ * so it starts again from them. */
+static void give_up_install(struct shard *s)
+{
+    log_event(s->turn->board->log, LOG_LEVEL_WARN, "state_given_up",
+              "shard=%u text=\"its leader is gone; the replica goes on with its own log\"", s->id);
+    s->keeps_files = true;
+    begin_drop(s);
 }
 
 static void on_installed(struct shard *s, struct state *state)
@@ -515,6 +538,8 @@ msec_t shard_step(struct shard *s)
         return TURN_NEVER;
     t->due = TURN_NEVER;
     follow_map(s);
+    if (s->phase == SHARD_RUNNING && !t->stopping_ms && install_is_orphaned(&s->install))
+        give_up_install(s);
     if (s->phase == SHARD_RUNNING)
         step_running(s);
     else if (s->phase == SHARD_LOST)

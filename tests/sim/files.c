@@ -57,6 +57,8 @@ static void use_fetched(struct hosted *h)
 
 void files_prepare(struct hosted *h, const struct opening *o)
 {
+    h->world->seen.reopenings += h->live.state != NULL;
+    files_close(h);
     if (h->since != o->since)
         files_remove(h);
     if (h->id && h->id != o->options.id)

@@ -40,8 +40,9 @@ enum { MUTATION_SEEDS = 1500 };
 #define NODE_COUNTS(X)                                                                             \
     X(installs)                                                                                    \
     X(trims)                                                                                       \
-    X(truncations) X(loads) X(lendings) X(stops) X(scrubs) X(removals) X(tasks) X(cancels)         \
-        X(checks) X(wakings) X(stale_reads) X(handovers)
+    X(truncations)                                                                                 \
+    X(loads) X(lendings) X(stops) X(scrubs) X(removals) X(tasks) X(cancels) X(checks) X(wakings)   \
+        X(stale_reads) X(handovers) X(reopenings)
 
 struct totals {
     uint64_t commands;

@@ -489,7 +489,7 @@ struct world {
         uint64_t elections, referrals, lost, checkpoints, changes, transfers, wipes, cuts, pauses,
             ordered, ends, clocks, counts, bounds, listings, damages, schemas;
         uint64_t installs, trims, truncations, loads, lendings, stops, scrubs, removals, tasks,
-            cancels, checks, wakings, stale_reads, handovers;
+            cancels, checks, wakings, stale_reads, handovers, reopenings;
         uint64_t moves, maps, denials, timeouts, failovers;
         uint64_t unlinks, frees, displaced, erases, relinks, rebirths, replays, spends, shorts,
             old_ids;

@@ -372,8 +372,8 @@ static bool is_all_acked(const struct world *w)
 static bool is_busy(struct world *w)
 {
     for (size_t i = 0; i < w->n_heap; i++) {
-        if (w->heap[i].kind == EVENT_ARRIVE || w->heap[i].kind == EVENT_TO_NODE ||
-            w->heap[i].kind == EVENT_TO_ROUTER)
+        if (w->heap[i].kind == EVENT_ARRIVE || w->heap[i].kind == EVENT_READ ||
+            w->heap[i].kind == EVENT_TO_NODE || w->heap[i].kind == EVENT_TO_ROUTER)
             return true;
     }
     return !is_all_acked(w) || !routers_are_idle(w) || !schema_is_everywhere(w) ||

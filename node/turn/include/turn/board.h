@@ -15,13 +15,14 @@
 /*   ABSENT ─▶ OPENING ─▶ RUNNING ─▶ DROPPING ─▶ REMOVING ─▶ ABSENT
  *              ▲   ▼                   ▲
  *              LOST ───────────────────┘       A full disk leads from OPENING back to ABSENT.
- * An absent shard is dropped too, if it may have files that the map no longer wants. */
+ * An absent shard is dropped too, if it may have files that the map no longer wants. A replica
+ * that gives up a snapshot keeps its files: it goes from DROPPING to ABSENT, and opens again. */
 enum shard_phase {
     SHARD_ABSENT,
     SHARD_OPENING,
     SHARD_RUNNING,
     SHARD_LOST,     /* its state is damaged: it fetches another replica's */
-    SHARD_DROPPING, /* the map does not want it here: it waits for its jobs */
+    SHARD_DROPPING, /* it closes, and waits for its jobs */
     SHARD_REMOVING
 };
 

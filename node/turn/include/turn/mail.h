@@ -75,7 +75,8 @@ enum mail_kind {
 enum { DAMAGE_BYTES = 200 };
 
 /* Opens a replica from the disk. Remains of a replica with another `since` are removed first. A
- * fetched state takes the place of one that is damaged, or older than the log.
+ * fetched state takes the place of one that is damaged, or older than the log. A state of the
+ * shard that is still open is closed before.
  * code OK: `state` and `replica` are open. CORRUPT: the state is lost, see `damage` and `at_least`.
  * DISK_FULL: nothing is open. */
 struct opening {
