@@ -41,8 +41,9 @@ enum { MUTATION_SEEDS = 1500 };
     X(installs)                                                                                    \
     X(trims)                                                                                       \
     X(truncations)                                                                                 \
-    X(loads) X(lendings) X(stops) X(scrubs) X(removals) X(tasks) X(cancels) X(checks) X(wakings)   \
-        X(stale_reads) X(handovers)
+    X(loads)                                                                                       \
+    X(lendings) X(stops) X(scrubs) X(removals) X(tasks) X(cancels) X(checks) X(wakings)            \
+        X(stale_reads) X(handovers) X(reopenings)
 
 struct totals {
     uint64_t commands;
