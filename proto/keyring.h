@@ -57,9 +57,8 @@ void security_note(struct security *s, enum refusal kind, const char *name, cons
 /* The roles of the key with this number, as of now. False: not on the list (any more),
  * and that has been noted. */
 bool security_identify(struct security *s, uint32_t number, struct sender *out);
-/* Is the sender's key of that name, or one that begins so? */
-bool security_has_name(struct security *s, const struct sender *from, const char *name,
-                       bool is_prefix);
+/* N if the sender's key is named node-N, else 0. */
+unsigned security_node_of(struct security *s, const struct sender *from);
 /* Its role does not allow what it asked for. */
 void security_note_role(struct security *s, const struct sender *from, unsigned role);
 /* Decides a handshake, and counts or logs the outcome. True: the key is listed with the role. */

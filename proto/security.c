@@ -102,13 +102,24 @@ void security_note_role(struct security *s, const struct sender *from, unsigned 
     security_note(s, REFUSED_ROLE, who.name, who.fingerprint, why);
 }
 
-bool security_has_name(struct security *s, const struct sender *from, const char *name,
-                       bool is_prefix)
+static unsigned node_of_name(const char *name)
 {
-    struct trusted who;
-    if (!state_of(s, from->key, &who))
-        return false;
-    return is_prefix ? strncmp(who.name, name, strlen(name)) == 0 : strcmp(who.name, name) == 0;
+    static const char PREFIX[] = "node-";
+    const char *digit = name + sizeof PREFIX - 1;
+    unsigned node = 0;
+    if (strncmp(name, PREFIX, sizeof PREFIX - 1) != 0 || *digit == '0')
+        return 0;
+    for (; *digit >= '0' && *digit <= '9' && node <= UINT16_MAX; digit++)
+        node = node * 10 + (unsigned)(*digit - '0');
+    return *digit == '\0' ? node : 0;
+}
+
+unsigned security_node_of(struct security *s, const struct sender *from)
+{
+    lock(s);
+    unsigned node = from->key < s->n_keys ? node_of_name(s->keys[from->key].who.name) : 0;
+    unlock(s);
+    return node;
 }
 
 /* --- keys by number --- */

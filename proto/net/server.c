@@ -386,13 +386,11 @@ struct sender server_sender(const struct server *s)
 
 bool server_heard_node(const struct server *s, unsigned node)
 {
-    char expected[16] = "node-";
     struct security *security = s->net->security;
     if (!security)
         return true;
-    if (node)
-        (void)snprintf(expected, sizeof expected, "node-%u", node);
-    bool heard = security_has_name(security, &s->sender, expected, node == 0);
+    unsigned named = security_node_of(security, &s->sender);
+    bool heard = named != 0 && (node == 0 || node == named);
     if (!heard)
         security_note_role(security, &s->sender, ROLE_NODE);
     return heard;
