@@ -9,7 +9,8 @@ enum {
     HAND_OVER_AGAIN_MS = 20000,
     STUCK_MS = 2000,
     STUCK_AGAIN_MS = 5000,
-    NEARLY_ALL = 16 /* entries that an heir may lack when submitting stops for it */
+    STOPPING_TRIES = 2, /* nodes that all stop would pass the lead round for ever */
+    NEARLY_ALL = 16     /* entries that an heir may lack when submitting stops for it */
 };
 
 /* The group as its leader sees it now. */
@@ -137,7 +138,7 @@ static uint64_t next_leader(struct lead *l, const struct sight *v)
     const struct group *g = l->group;
     const struct turn *t = g->turn;
     if (t->stopping_ms) {
-        bool is_first = !l->has_tried;
+        bool is_first = !l->has_tried && l->n_tries++ < STOPPING_TRIES;
         l->has_tried = true;
         return is_first ? best_heir(g, v) : 0;
     }

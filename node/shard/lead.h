@@ -11,6 +11,7 @@ struct lead {
     uint64_t term;      /* that `heir` and `has_tried` are of */
     uint64_t heir;      /* the replica that it hands over to; 0: none */
     bool is_asked;      /* the replica was told to hand over */
+    unsigned n_tries;   /* in all terms */
     bool has_tried;     /* to hand over before the node stops */
     msec_t hand_until;  /* then the hand-over has failed */
     msec_t hand_again;  /* not before then, unless there is trouble */

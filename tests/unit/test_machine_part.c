@@ -235,6 +235,25 @@ static void test_a_spend_that_was_refused_is_no_other_message(void **state)
     buf_free(&spend);
 }
 
+/* Found by the simulation. */
+static void test_a_late_link_does_not_bring_a_displaced_identity_back(void **state)
+{
+    struct world *w = *state;
+    struct identity pair[] = {world_id(w, "phone", 0, 1), world_id(w, "openid", 0, 2)};
+    w->schema->namespaces[1].keeps_newest = true;
+    one_id p = world_apply(w, 0, 1, &pair[1], 1, 5).profile;
+    struct command link = link_of(w, 2, pair);
+    assert_true(world_run(w, &link).profile == p);
+    for (unsigned i = 3; i <= 5; i++) {
+        w->now++;
+        struct reply r = apply_two(w, i, pair[1], world_id(w, "phone", 0, i));
+        if (i == 5)
+            (void)finish(w, r.other);
+    }
+    one_id next = world_apply(w, 0, 6, &pair[0], 1, 7).profile;
+    assert_true(next != p && machine_has_message(w->machines[0], next, link.message_id));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -248,6 +267,7 @@ int main(void)
         T(test_erase_leaves_nothing_in_tombstones_or_refused_rows_of_others),
         T(test_a_damaged_notice_does_not_harm_the_shard),
         T(test_a_spend_that_was_refused_is_no_other_message),
+        T(test_a_late_link_does_not_bring_a_displaced_identity_back),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
