@@ -24,7 +24,9 @@ enum {
 
 static struct bytes queue_bytes(const struct byte_queue *q)
 {
-    return bytes_of(q->buf.data ? q->buf.data + q->done : NULL, q->buf.len - q->done);
+    if (!q->buf.data)
+        return bytes_of(NULL, 0);
+    return bytes_of(q->buf.data + q->done, q->buf.len - q->done);
 }
 
 /* Moves the rest to the front once it is the smaller part, so the cost stays linear. */
@@ -160,6 +162,10 @@ static size_t make_room(struct connection *c)
 
 static void read_once(struct connection *c)
 {
+    if (source_is_inherited(c->watcher.source)) {
+        zmtp_close(&c->zmtp);
+        return;
+    }
     size_t room = make_room(c);
     ssize_t n = recv(c->watcher.fd, c->in.buf.data + c->in.buf.len, room, 0);
     /* A short read has emptied the socket; the next bytes cause a new event. */
@@ -210,6 +216,11 @@ void connection_flush(struct connection *c)
     struct bytes unsent = queue_bytes(&c->out);
     if (unsent.len == 0 || !c->is_writable)
         return;
+    if (source_is_inherited(c->watcher.source)) {
+        c->is_writable = false;
+        c->is_ending = true;
+        return;
+    }
     ssize_t n = send(c->watcher.fd, unsent.data, unsent.len, MSG_NOSIGNAL);
     c->is_writable = n == (ssize_t)unsent.len;
     if (n >= 0)
