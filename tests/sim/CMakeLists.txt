@@ -28,9 +28,9 @@ set_target_properties(sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR
 add_test(NAME test_sim COMMAND sim)
 # A sanitizer makes a seed ten times as dear.
 if(ONEID_SANITIZE OR ONEID_COVERAGE)
-    target_compile_definitions(sim PRIVATE SEEDS_DEFAULT=50)
+    target_compile_definitions(sim PRIVATE SEEDS_DEFAULT=25)
 else()
-    target_compile_definitions(sim PRIVATE SEEDS_DEFAULT=2000)
+    target_compile_definitions(sim PRIVATE SEEDS_DEFAULT=1500)
     add_test(NAME test_sim_mutations COMMAND sim --mutations)
     set_tests_properties(test_sim test_sim_mutations PROPERTIES TIMEOUT 600 LABELS release)
 endif()

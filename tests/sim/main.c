@@ -13,6 +13,10 @@
 
 enum { MUTATION_SEEDS = 1500 };
 
+/* These found faults, and run first when there are no arguments. tests/planted shows whether the
+ * faults would still be noticed. */
+static const uint64_t KEPT_SEEDS[] = {71, 361, 3344, 3867};
+
 /* What happened in all seeds. Each of these must have. */
 #define COUNTS(X)                                                                                  \
     X(merges)                                                                                      \
@@ -41,7 +45,8 @@ enum { MUTATION_SEEDS = 1500 };
     X(installs)                                                                                    \
     X(trims)                                                                                       \
     X(truncations)                                                                                 \
-    X(loads) X(lendings) X(stops) X(scrubs) X(removals) X(tasks) X(cancels) X(checks) X(wakings)   \
+    X(loads)                                                                                       \
+    X(lendings) X(stops) X(scrubs) X(removals) X(tasks) X(cancels) X(checks) X(wakings)            \
         X(stale_reads) X(handovers) X(reopenings)
 
 struct totals {
@@ -187,6 +192,10 @@ int main(int argc, char **argv)
                             "[--mutations]\n");
             return 2;
         }
+    }
+    for (size_t i = 0; argc == 1 && i < sizeof KEPT_SEEDS / sizeof *KEPT_SEEDS; i++) {
+        if (!run_checked(KEPT_SEEDS[i], false, false, NULL))
+            return 1;
     }
     return (mutations ? run_mutations() : run_seeds(first, seeds, trace)) != 0;
 }

@@ -62,7 +62,7 @@ enum {
     LOOPS_MAX = 3,
     SCHEMAS_MAX = 4,
     CHANGES_MAX = 16,
-    RUNS_TWICE_EVERY = 50,             /* seeds */
+    RUNS_TWICE_EVERY = 25,             /* seeds */
     CLOCK_SLACK_MS = 1000,             /* what a good clock may be off */
     ENDS_MAX = NODES_MAX + ROUTERS_MAX /* of the network: nodes, then routers */
 };
