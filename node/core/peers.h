@@ -15,6 +15,7 @@ struct peers {
     msec_t complain_ms; /* the next line about nodes that a new cluster waits for */
     uint64_t epoch;     /* of the map that the others were told of */
     unsigned n_saving;  /* SAVE_MEMBERS that have not come back */
+    bool is_forming;    /* until the step after the node has founded or joined */
     struct members members;
     bool has_link[CLUSTER_NODES_MAX]; /* as members.list */
     struct clocks clocks;

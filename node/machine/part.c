@@ -278,6 +278,16 @@ static size_t count_edges(const struct record *r, size_t at)
     return n;
 }
 
+/* Its next holder must know the link's message id, or a late copy of the link would count again. */
+static bool has_operator_edge(const struct record *r, size_t at)
+{
+    for (const struct record_edge *e = r->edges; e < r->edges + r->n_edges; e++) {
+        if ((e->a == at || e->b == at) && e->by.mandate != MANDATE_EVENT)
+            return true;
+    }
+    return false;
+}
+
 one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const struct command *by)
 {
     struct profile q = open_beside(m, p, leaves);
@@ -294,7 +304,7 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
             record_add_tag(&q.rec.ids[k], &m->scratch,
                            (struct never_link){q.id, true, true, by->source});
         }
-        if (part_has_data(m, id)) {
+        if (part_has_data(m, id) || has_operator_edge(&p->rec, i)) {
             has_data = true;
         } else if (id->n_tags == 0 && count_edges(&p->rec, i) == 1) {
             needless[i] = true;

@@ -4,7 +4,7 @@
 #include <index/watch.h>
 #include <segment/catalogue.h>
 
-enum { GATHER_BYTES = 8 << 10 };
+enum { GATHER_BYTES = 8 << 10, BEHIND_TURNS = 256 };
 
 static void note_state(struct applier *a)
 {
@@ -88,12 +88,25 @@ static bool is_heavy(const struct applier *a)
     return a->is_slow || a->backlog_bytes > a->group->turn->apply_left;
 }
 
+/* Publishing would take longer than a turn may. */
+static bool is_piled(const struct applier *a)
+{
+    return a->piled_bytes > a->group->turn->limits.turn;
+}
+
+bool applier_is_behind(const struct applier *a)
+{
+    return !a->group->role.leader && a->backlog_bytes > BEHIND_TURNS * a->group->turn->limits.turn;
+}
+
 static void apply_backlog(struct applier *a)
 {
     struct turn *t = a->group->turn;
     struct error err;
     enum error_code rc = ERR_OK;
     t->apply_left -= a->backlog_bytes;
+    if (!a->is_published && !is_piled(a))
+        a->piled_bytes += a->backlog_bytes;
     struct committed *list = take_backlog(a);
     for (struct committed *e = list; e && rc == ERR_OK; e = e->next)
         rc = state_apply(a->state, e, &t->scratch, &err);
@@ -115,11 +128,12 @@ void applier_step(struct applier *a, bool is_awaited)
 void applier_publish(struct applier *a)
 {
     struct turn *t = a->group->turn;
-    if (a->is_published || !applier_state(a))
+    if (a->is_published || !applier_state(a) || is_piled(a))
         return;
     a->is_published = index_publish(a->state->index);
-    if (!a->is_published)
-        turn_due(t, t->now + 1);
+    a->publish_ms = t->now + 1;
+    if (a->is_published)
+        a->piled_bytes = 0;
     uint64_t news = index_watch_pushed(a->state->index);
     if (news != a->news)
         (void)turn_emit(t, MAIL_NEWS, a->group->shard);
@@ -134,25 +148,34 @@ struct mail *applier_lend(struct applier *a, enum mail_kind kind)
     return m;
 }
 
+static void start_job(struct applier *a, struct committed *list)
+{
+    struct mail *m = applier_lend(a, MAIL_APPLY);
+    m->committed = list;
+    m->error = zalloc_or_abort(sizeof *m->error);
+}
+
+/* A follower that stops leaves a heavy backlog to its next start: more entries keep coming. */
 void applier_plan(struct applier *a)
 {
     struct turn *t = a->group->turn;
-    if (a->group->committed)
-        turn_due(t, t->now);
-    if (!a->backlog || !applier_state(a))
+    if (!applier_state(a))
         return;
-    if (!is_heavy(a)) {
+    if (is_heavy(a) && (!t->stopping_ms || a->group->role.leader))
+        start_job(a, take_backlog(a));
+    else if (is_piled(a) && t->now >= a->publish_ms)
+        start_job(a, NULL);
+    else if (!a->is_published)
+        turn_due(t, a->publish_ms);
+    else if (a->backlog)
         turn_due_at_tick(t, t->now);
-        return;
-    }
-    struct mail *m = applier_lend(a, MAIL_APPLY);
-    m->committed = take_backlog(a);
-    m->error = zalloc_or_abort(sizeof *m->error);
 }
 
 void applier_applied(struct applier *a, struct mail *apply)
 {
     a->is_lent = false;
+    a->piled_bytes = a->state->is_published ? 0 : SIZE_MAX;
+    a->publish_ms = a->group->turn->now + 1;
     finish(a, apply->committed, apply->code, apply->error);
 }
 

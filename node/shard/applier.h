@@ -13,7 +13,9 @@ struct applier {
     struct group *group;
     struct state *state; /* NULL while another one is being installed */
     bool is_lent;
-    bool is_published; /* queries see all that was applied */
+    bool is_published;  /* queries see all that was applied */
+    size_t piled_bytes; /* of entries whose changes had to wait for queries; SIZE_MAX: many */
+    msec_t publish_ms;  /* monotonic: the next attempt */
     struct committed *backlog, *newest;
     size_t backlog_bytes;
     bool is_slow;       /* an entry of the backlog is */
@@ -40,11 +42,13 @@ static inline struct state *applier_state(const struct applier *a)
 void applier_step(struct applier *a, bool is_awaited);
 /* Lets queries see the changes, if none runs. */
 void applier_publish(struct applier *a);
-/* At the end of a step: lends the state if the loop must not apply the backlog itself. */
+/* At the end of a step: lends the state if the loop must not apply or publish itself. */
 void applier_plan(struct applier *a);
 void applier_applied(struct applier *a, struct mail *apply);
 /* Starts a job that has the state to itself, until the caller clears `is_lent`. */
 struct mail *applier_lend(struct applier *a, enum mail_kind kind);
+/* True: a follower takes no more messages until it has applied some. */
+bool applier_is_behind(const struct applier *a);
 /* Drops the backlog; its clients must retry. */
 void applier_abandon(struct applier *a);
 

@@ -458,6 +458,8 @@ void group_tick(struct group *g)
 
 void group_plan(struct group *g)
 {
+    if (g->committed)
+        turn_due(g->turn, g->turn->now);
     if (g->is_quiet)
         return;
     if (g->role.leader)

@@ -246,7 +246,7 @@ static void advance(struct scrub *k)
 {
     if (k->phase == SCRUB_IDLE)
         begin_round(k);
-    if (k->phase == SCRUB_INDEX)
+    if (k->phase == SCRUB_INDEX && k->applier->is_published)
         clean_index(k);
     if (k->phase == SCRUB_CHECKPOINT)
         await_checkpoint(k);

@@ -215,6 +215,7 @@ static void become_absent(struct shard *s)
 static void step_dropping(struct shard *s)
 {
     applier_publish(&s->applier); /* queries may wait for that */
+    applier_plan(&s->applier);
     if (s->turn->jobs[s->id] > 0 || !s->applier.is_published)
         return;
     scrub_abandon(&s->scrub);
@@ -459,7 +460,7 @@ void shard_take(struct shard *s, struct mail *m)
 
 bool shard_hear(struct shard *s, node_id from, const struct bundle_item *item)
 {
-    if (!is_running(s))
+    if (!is_running(s) || applier_is_behind(&s->applier))
         return false;
     if (item->type == BUNDLE_BEAT)
         return group_hear_beat(&s->group, from, item->token);
@@ -514,8 +515,8 @@ static bool has_work_left(const struct shard *s)
 {
     const struct group *g = &s->group;
     if (s->writes.flying || s->writes.waiting.first || s->reads.waiting.first ||
-        s->applier.is_lent || !s->applier.is_published || scrub_has_file(&s->scrub) ||
-        s->checkpoint.phase == CHECKPOINT_WRITING || lead_is_handing_over(&s->lead))
+        scrub_has_file(&s->scrub) || s->checkpoint.phase == CHECKPOINT_WRITING ||
+        lead_is_handing_over(&s->lead))
         return true;
     if (g->role.leader && g->written_seq > g->durable_seq)
         return true;
@@ -527,7 +528,9 @@ static void step_stopping(struct shard *s)
     struct turn *t = s->turn;
     if (t->now - t->stopping_ms >= STOP_PATIENCE_MS)
         writes_abandon(&s->writes);
-    s->is_drained = s->phase != SHARD_RUNNING || !has_work_left(s);
+    /* Queries and checkpoints wait for changes that are not published. */
+    s->is_drained = !s->applier.is_lent && s->applier.is_published &&
+                    (s->phase != SHARD_RUNNING || !has_work_left(s));
     turn_due_at_tick(t, t->now);
 }
 

@@ -294,8 +294,7 @@ enum error_code state_apply_all(struct state *s, struct committed *list, struct 
     for (struct committed *e = list; e && rc == ERR_OK; e = e->next)
         rc = state_apply(s, e, &scratch, err);
     arena_close(&scratch);
-    while (rc == ERR_OK && !index_publish(s->index))
-        wait_for_queries();
+    s->is_published = rc == ERR_OK && index_publish(s->index);
     return rc;
 }
 

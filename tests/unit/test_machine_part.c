@@ -241,7 +241,7 @@ static void test_a_late_link_does_not_bring_a_displaced_identity_back(void **sta
     struct world *w = *state;
     struct identity pair[] = {world_id(w, "phone", 0, 1), world_id(w, "openid", 0, 2)};
     w->schema->namespaces[1].keeps_newest = true;
-    one_id p = world_apply(w, 0, 1, &pair[1], 1, 5).profile;
+    one_id p = apply_two(w, 1, world_id(w, "openid", 0, 9), pair[0]).profile;
     struct command link = link_of(w, 2, pair);
     assert_true(world_run(w, &link).profile == p);
     for (unsigned i = 3; i <= 5; i++) {

@@ -119,6 +119,36 @@ static void test_slow_entry_holds_up_only_its_own_shard(void **state)
     assert_int_equal(rig_answer().reply.stats->applied, rig_status(2, 3).applied);
 }
 
+static const struct index *queried;
+
+bool __real_index_publish(struct index *ix);
+bool __wrap_index_publish(struct index *ix);
+
+bool __wrap_index_publish(struct index *ix)
+{
+    return ix != queried && __real_index_publish(ix);
+}
+
+static void test_long_query_holds_up_a_stop_but_no_write(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    queried = rig.nodes[1].states[3]->index;
+    rig_send(1, 3, 0, (struct command){.type = COMMAND_DAY, .today = 1});
+    rig_run(10);
+    rig_write(1, 3);
+    rig_send(1, 3, 0, STATS);
+    rig_run(10);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(rig_answer().code, ERR_OK);
+    mails_push(&rig.nodes[1].events[0], mail_new(MAIL_STOP));
+    rig_run(1000);
+    assert_false(node_is_drained(rig.nodes[1].core, 0));
+    queried = NULL;
+    rig_run(10);
+    assert_true(node_is_drained(rig.nodes[1].core, 0));
+}
+
 static void test_node_that_stops_hands_over_and_writes_checkpoints(void **state)
 {
     (void)state;
@@ -183,7 +213,6 @@ static void test_a_joiner_goes_by_the_folder_id_that_it_announced(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(test_a_joiner_goes_by_the_folder_id_that_it_announced,
         cmocka_unit_test_teardown(test_a_turn_is_one_message_and_one_record_for_all_shards,
                                   rig_close),
         cmocka_unit_test_teardown(test_spare_follower_gets_its_entries_together, rig_close),
@@ -192,9 +221,11 @@ int main(void)
                                   rig_close),
         cmocka_unit_test_teardown(test_quiet_shards_replace_a_silent_leader, rig_close),
         cmocka_unit_test_teardown(test_slow_entry_holds_up_only_its_own_shard, rig_close),
+        cmocka_unit_test_teardown(test_long_query_holds_up_a_stop_but_no_write, rig_close),
         cmocka_unit_test_teardown(test_node_that_stops_hands_over_and_writes_checkpoints,
                                   rig_close),
         cmocka_unit_test_teardown(test_forged_and_damaged_bundles_are_refused, rig_close),
+        cmocka_unit_test_teardown(test_a_joiner_goes_by_the_folder_id_that_it_announced, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

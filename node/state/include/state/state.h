@@ -37,6 +37,7 @@ struct state {
     uint64_t index_loaded; /* the segment index was loaded with all entries up to this one */
     uint64_t erased_at;    /* a log index at which the state has all its machine_erasures */
     struct status_mark marks[STATUS_MARKS];
+    bool is_published;         /* by the last state_apply_all */
     int32_t index_today;       /* the day that the index was told; 0: none */
     uint64_t watch_generation; /* of the watches that the index was told; 0: none */
     pthread_mutex_t catalogue_lock;
@@ -71,7 +72,7 @@ void state_close(struct state *s);
  * ERR_MALFORMED: the entry is damaged. ERR_CORRUPT: the state is. */
 enum error_code state_apply(struct state *s, struct committed *e, struct arena *scratch,
                             struct error *err);
-/* For workers: applies a list, and waits until the segment index shows all of it. */
+/* For workers: applies a list, which may be empty, and tries index_publish once. */
 enum error_code state_apply_all(struct state *s, struct committed *list, struct error *err);
 /* The reply lives in `arena`. Look at state_error before sending it. */
 void state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
