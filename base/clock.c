@@ -28,6 +28,11 @@ usec_t clock_mono_us(void)
     return clock_read_us(CLOCK_MONOTONIC);
 }
 
+usec_t clock_thread_us(void)
+{
+    return clock_read_us(CLOCK_THREAD_CPUTIME_ID);
+}
+
 /* A file of the tz database begins with "TZif" (RFC 8536): folders and tables beside it do not. */
 static int is_zone_file(const char *path)
 {

@@ -56,9 +56,9 @@ void envelope_finish(struct buf *out, size_t offset, const struct envelope *e)
 
 static unsigned flags_of_type(enum message_type type)
 {
-    if (type == MESSAGE_SHARD_REPLY)
-        return ENVELOPE_AGE_MAX;
-    if (type == MESSAGE_SHARD_READ || type == MESSAGE_SHARD_QUERY)
+    if (type == MESSAGE_SHARD_REPLY || type == MESSAGE_SHARD_QUERY)
+        return UINT16_MAX;
+    if (type == MESSAGE_SHARD_READ)
         return ENVELOPE_STALE_OK;
     return type == MESSAGE_MAP_REQUEST ? ENVELOPE_MAP_SUBSCRIBE : 0;
 }

@@ -9,14 +9,11 @@
 
 #include <pthread.h>
 
-enum { SERVER_KEYS_MAX = 8 };
+enum { SERVER_KEYS_MAX = 8, KEYS_MAX = 1 << 16 };
 
 /* Every key that was ever on the list, so that its number stays. */
 struct key_state {
     struct trusted who; /* roles 0: not on the list any more */
-    int64_t tokens;     /* thousandths of requests that it may still make; below 0: owed */
-    msec_t filled_ms;
-    uint32_t in_flight;
 };
 
 enum refusal { REFUSED_UNKNOWN, REFUSED_HANDSHAKE, REFUSED_REVOKED, REFUSED_ROLE, REFUSED_LIMIT };

@@ -260,3 +260,22 @@ enum error_code request_decode_generic(struct bytes body, uint32_t items, struct
 {
     return decode(NULL, body, items, arena, out, n_out, err);
 }
+
+bool request_has_items(struct bytes body, uint32_t items)
+{
+    struct reader r = reader_of(body);
+    struct bytes item;
+    while (items > 0 && wire_batch_next(&r, &item))
+        items--;
+    return items == 0 && reader_left(&r) == 0;
+}
+
+struct bytes request_split(struct bytes *body)
+{
+    struct reader r = reader_of(*body);
+    struct bytes item;
+    (void)wire_batch_next(&r, &item);
+    struct bytes first = bytes_of(body->data, body->len - reader_left(&r));
+    *body = reader_take(&r, reader_left(&r));
+    return first;
+}

@@ -14,13 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum {
-    RELOAD_MS = 500,
-    LOG_EVERY_MS = 1000,
-    KEYS_MAX = 1 << 16,
-    MILLI = 1000,
-    PASSED_MAX_MS = 1000000
-};
+enum { RELOAD_MS = 500, LOG_EVERY_MS = 1000 };
 
 static void lock(struct security *s)
 {
@@ -246,87 +240,37 @@ bool security_describe(struct net *n, const struct sender *from, char name[KEY_N
 
 /* --- limits --- */
 
-/* Refills what the time since the last look allows; a second's worth at most. */
-static void refill(struct key_state *k, msec_t now)
-{
-    int64_t full = (int64_t)k->who.limits.requests_per_second * MILLI;
-    msec_t passed = k->filled_ms ? now - k->filled_ms : MILLI;
-    if (passed > PASSED_MAX_MS)
-        passed = PASSED_MAX_MS;
-    k->tokens += passed * k->who.limits.requests_per_second;
-    if (k->tokens > full)
-        k->tokens = full;
-    k->filled_ms = now;
-}
-
-/* A message of more requests than are left is taken all the same and owed: else a batch that is
- * larger than a second's worth would never be. */
-static bool take_rate(struct key_state *k, uint32_t requests, msec_t now)
-{
-    if (k->who.limits.requests_per_second == 0)
-        return true;
-    refill(k, now);
-    if (k->tokens <= 0)
-        return false;
-    k->tokens -= (int64_t)requests * MILLI;
-    return true;
-}
-
-static enum error_code take(struct security *s, struct key_state *k, uint32_t requests,
-                            size_t bytes, msec_t now, struct error *err)
-{
-    const struct key_limits *l = &k->who.limits;
-    if (l->message_kb && bytes > (size_t)l->message_kb * 1024) {
-        count(&s->counters.over_size);
-        return error_set(err, ERR_TOO_LARGE, "a message of the key %s has at most %u KiB",
-                         k->who.name, l->message_kb);
-    }
-    if (l->in_flight && k->in_flight + requests > l->in_flight && k->in_flight > 0) {
-        count(&s->counters.over_in_flight);
-        return error_set(err, ERR_BUSY, "the key %s has at most %u requests in flight", k->who.name,
-                         l->in_flight);
-    }
-    if (!take_rate(k, requests, now)) {
-        count(&s->counters.over_rate);
-        return error_set(err, ERR_BUSY, "the key %s makes at most %u requests a second",
-                         k->who.name, l->requests_per_second);
-    }
-    k->in_flight += requests;
-    return ERR_OK;
-}
-
-enum error_code security_take(struct net *n, const struct sender *from, uint32_t requests,
-                              size_t bytes, msec_t now, struct error *err)
+struct budget security_budget(struct net *n, uint32_t key)
 {
     struct security *s = n->security;
-    struct trusted who = {.key = ""};
-    struct error own;
-    if (!s || from->key == SENDER_NO_KEY)
-        return ERR_OK;
+    if (!s)
+        return budget_of(ROLE_ALL, (struct key_limits){0});
     lock(s);
-    enum error_code rc = ERR_OK;
-    if (from->key < s->n_keys) {
-        who = s->keys[from->key].who;
-        rc = take(s, &s->keys[from->key], requests, bytes, now, &own);
-    }
+    struct budget b = budget_of(s->keys[key].who.roles, s->keys[key].who.limits);
     unlock(s);
-    if (rc == ERR_OK)
-        return ERR_OK;
-    security_note(s, REFUSED_LIMIT, who.name, who.fingerprint, own.msg);
-    return error_set(err, rc, "%s", own.msg);
+    return b;
 }
 
-void security_return(struct net *n, const struct sender *from, uint32_t requests)
+void security_note_excess(struct net *n, uint32_t key, enum excess excess)
 {
     struct security *s = n->security;
-    if (!s || from->key == SENDER_NO_KEY)
+    struct trusted who;
+    if (!s || !state_of(s, key, &who))
         return;
-    lock(s);
-    if (from->key < s->n_keys) {
-        uint32_t *in_flight = &s->keys[from->key].in_flight;
-        *in_flight -= requests < *in_flight ? requests : *in_flight;
-    }
-    unlock(s);
+    struct security_counters *c = &s->counters;
+    const struct {
+        _Atomic uint64_t *counter;
+        const char *text;
+    } kinds[] = {
+        [EXCESS_RATE] = {&c->over_rate, "its requests wait for requests_per_second"},
+        [EXCESS_SIZE] = {&c->over_size, "a message is larger than message_kb"},
+        [EXCESS_IN_FLIGHT] = {&c->over_in_flight, "it has too many requests in flight"},
+        [EXCESS_CONNECTIONS] = {&c->over_connections, "it has too many connections"},
+        [EXCESS_UNREAD] = {&c->over_unread, "it does not read its answers"},
+        [EXCESS_PROTOCOL] = {&c->violations, "a message is far too large, or breaks ZMTP"},
+        [EXCESS_SHARE] = {&c->over_share, "it asks for more than its share and is slowed"}};
+    count(kinds[excess].counter);
+    security_note(s, REFUSED_LIMIT, who.name, who.fingerprint, kinds[excess].text);
 }
 
 const struct security_counters *security_counters(const struct net *n)

@@ -205,8 +205,7 @@ ProtobufCMessage *wire_unpack(struct decoder *d, struct bytes in,
     return m;
 }
 
-/* The next element of field 1; nothing else may stand in a batch. */
-static bool batch_next(struct reader *r, struct bytes *item)
+bool wire_batch_next(struct reader *r, struct bytes *item)
 {
     if (reader_u8(r) != TAG_ITEM)
         return false;
@@ -250,7 +249,7 @@ enum error_code wire_batch_decode(struct decoder *d, struct bytes body, uint32_t
         struct bytes item;
         if (d->index == items)
             return batch_fail(d, "more items than announced");
-        if (!batch_next(&r, &item))
+        if (!wire_batch_next(&r, &item))
             return batch_fail(d, "not a batch");
         if (!decode_item(d, item, type, take, rows + d->index * size))
             return d->code;

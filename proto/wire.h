@@ -114,4 +114,7 @@ bool wire_take_explain(struct decoder *d, Wire__ExplainRow **from, size_t n,
 bool wire_take_counts(struct decoder *d, Wire__CountRow **from, size_t n, struct count_row **out,
                       size_t *n_out);
 
+/* The next element of field 1; nothing else may stand in a batch. */
+bool wire_batch_next(struct reader *r, struct bytes *item);
+
 #endif

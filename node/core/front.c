@@ -185,8 +185,10 @@ static void take_request(struct front *f, struct mail *m)
         turn_refuse(t, m, ERR_UNAVAILABLE, "the node waits for the others of a new cluster");
     } else if (type == MESSAGE_MAP_REQUEST) {
         answer_map_request(f, m);
-    } else if (type == MESSAGE_STATUS || type == MESSAGE_CANCEL) {
-        turn_forward(t, type == MESSAGE_STATUS ? MAIL_STATUS : MAIL_CANCEL_QUERY, m);
+    } else if (type == MESSAGE_STATUS) {
+        turn_forward(t, MAIL_STATUS, m);
+    } else if (type == MESSAGE_CANCEL) {
+        give_to_shard(f, MAIL_CANCEL, m);
     } else {
         take_shard_request(f, m);
     }
@@ -208,6 +210,16 @@ static void take_reply(struct front *f, struct mail *m)
     mail_free(m);
 }
 
+static void forget_peer(struct front *f, struct peer gone)
+{
+    for (uint16_t i = 0; i < f->loop->n_loops; i++) {
+        struct mail *m = mail_new(MAIL_CANCEL);
+        m->peer = gone;
+        m->flag = true;
+        give_to_loop(f, i, MAIL_CANCEL, m);
+    }
+}
+
 void front_take(struct front *f, struct mail *m)
 {
     if (m->kind == MAIL_REQUEST) {
@@ -217,6 +229,9 @@ void front_take(struct front *f, struct mail *m)
     } else if (m->kind == MAIL_LINK_ENDED) {
         m->received_ms = f->turn->now;
         mails_push(&f->ended, m);
+    } else if (m->kind == MAIL_PEER_GONE) {
+        forget_peer(f, m->peer);
+        mail_free(m);
     } else if (m->kind == MAIL_MAP) {
         take_map(f, buf_bytes(&m->bytes));
         mail_free(m);

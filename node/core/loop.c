@@ -46,8 +46,22 @@ static void take_bundle(struct loop *l, const struct mail *m)
         board->refused++;
 }
 
+/* Takes the mail. It follows its queries through the loop, so it cannot overtake them. */
+static void cancel(struct loop *l, struct mail *m)
+{
+    for (size_t i = 0; i < l->n; i++) {
+        if (m->flag || i == m->shard / l->n_loops)
+            shard_cancel(l->shards[i], m);
+    }
+    turn_forward(&l->turn, MAIL_CANCEL_QUERY, m);
+}
+
 void loop_take(struct loop *l, struct mail *m)
 {
+    if (m->kind == MAIL_CANCEL) {
+        cancel(l, m);
+        return;
+    }
     if (m->kind == MAIL_BUNDLE) {
         take_bundle(l, m);
     } else if (m->kind == MAIL_NODE_LOST) {

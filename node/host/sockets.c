@@ -80,6 +80,11 @@ static void read_server(struct sockets *s, struct mails *events)
         bytes += m->bytes.len;
         mails_push(events, m);
     }
+    while (server_take_closed(s->server, &from)) {
+        struct mail *m = mail_new(MAIL_PEER_GONE);
+        m->peer = from;
+        mails_push(events, m);
+    }
 }
 
 static void read_link(struct node_link *l, struct mails *events)

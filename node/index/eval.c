@@ -18,6 +18,8 @@ enum error_code run_init(struct run *r, const struct core *c, const struct index
     *r = (struct run){.core = c, .kernels = kernels_get()};
     r->deadline_mono_ms = q->deadline_mono_ms;
     r->cancelled = q->cancelled;
+    r->must_yield = q->must_yield;
+    r->yield_ctx = q->yield_ctx;
     size_t n_regs = 1;
     bool totals = false;
     for (size_t i = 0; i < n_roots; i++) {
@@ -48,7 +50,8 @@ void run_close(struct run *r)
 static void look(struct run *r)
 {
     r->work = 0;
-    if (r->cancelled && __atomic_load_n(r->cancelled, __ATOMIC_RELAXED))
+    if ((r->cancelled && __atomic_load_n(r->cancelled, __ATOMIC_RELAXED)) ||
+        (r->must_yield && r->must_yield(r->yield_ctx)))
         r->stopped = ERR_CANCELLED;
     else if (r->deadline_mono_ms != 0 && clock_mono_ms() >= r->deadline_mono_ms)
         r->stopped = ERR_TIMEOUT;

@@ -81,6 +81,14 @@ void gate_read_end(struct gate *g)
     must(pthread_mutex_unlock(&g->lock));
 }
 
+bool gate_has_waiting(struct gate *g)
+{
+    must(pthread_mutex_lock(&g->lock));
+    bool has_waiting = g->waiting > 0;
+    must(pthread_mutex_unlock(&g->lock));
+    return has_waiting;
+}
+
 bool gate_write(struct gate *g)
 {
     must(pthread_mutex_lock(&g->lock));

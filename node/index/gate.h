@@ -31,6 +31,7 @@ void gate_close(struct gate *g);
  * ERR_CANCELLED when `*cancelled` (may be NULL) turns true. */
 enum error_code gate_read(struct gate *g, msec_t deadline_mono_ms, const bool *cancelled);
 void gate_read_end(struct gate *g);
+bool gate_has_waiting(struct gate *g);
 
 bool gate_write(struct gate *g);
 void gate_announce(struct gate *g);

@@ -76,16 +76,30 @@ static struct hold **find(struct holds *h, uint64_t listing)
     return NULL;
 }
 
-/* A free slot, or that of the one that was not used for longest; NULL: all are read. */
+static size_t count_of(const struct holds *h, uint64_t asker)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++)
+        n += h->list[i] && h->list[i]->asker == asker;
+    return n;
+}
+
+/* A free slot, or that of the least recently used listing of the asker with the most; NULL: all
+ * are read. */
 static struct hold **make_room(struct holds *h)
 {
     struct hold **best = NULL;
+    size_t most = 0;
     for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++) {
         struct hold **slot = &h->list[i];
         if (!*slot)
             return slot;
-        if ((*slot)->pins == 0 && (!best || (*slot)->used_ms < (*best)->used_ms))
+        size_t n = count_of(h, (*slot)->asker);
+        if ((*slot)->pins == 0 &&
+            (!best || n > most || (n == most && (*slot)->used_ms < (*best)->used_ms))) {
             best = slot;
+            most = n;
+        }
     }
     if (best)
         drop(best);
@@ -247,6 +261,7 @@ enum error_code index_begin_listing(struct index *ix, const struct index_query *
                     : error_set(err, ERR_NOMEM, "no memory left for the listing");
         if (hold) {
             *members = hold->n;
+            hold->asker = q->asker;
             hold->crossings = ix->core.crossings;
         }
         if (code == ERR_OK && !holds_put(&ix->holds, hold))

@@ -12,7 +12,7 @@
 #include <pthread.h>
 
 struct hold {
-    uint64_t listing;
+    uint64_t listing, asker;
     uint64_t **chunks; /* NULL: nobody of the chunk */
     uint32_t n_chunks;
     uint64_t n;                 /* members */
@@ -30,7 +30,7 @@ void holds_init(struct holds *h);
 /* The writer, inside the gate: ends all listings. */
 void holds_clear(struct holds *h);
 void holds_close(struct holds *h);
-/* Takes `hold`, of a new listing; the one that was not used for longest makes room. False: all are
+/* Takes `hold`, of a new listing; the asker with the most makes room. False: all are
  * being read. */
 bool holds_put(struct holds *h, struct hold *hold);
 /* To be given back. NULL: it is not held (any more). */

@@ -73,6 +73,8 @@ struct run {
     /* Looked at between chunks, and within one after much work. */
     msec_t deadline_mono_ms;
     const bool *cancelled;
+    bool (*must_yield)(void *ctx);
+    void *yield_ctx;
     uint32_t work;            /* done since the last look, in RUN_WORK_MAX */
     enum error_code stopped;  /* why the evaluation was given up; what came of it is undefined */
     struct node_trace *trace; /* by node id; NULL: nobody wants to know */

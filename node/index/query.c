@@ -44,3 +44,8 @@ enum error_code index_list_members(struct index *ix, const struct index_query *q
     session_close(&s);
     return code;
 }
+
+bool index_has_waiting_queries(struct index *ix)
+{
+    return gate_has_waiting(&ix->gate);
+}

@@ -1,7 +1,22 @@
 #include "query_pool.h"
 
+#include <base/alloc.h>
+
 #include <assert.h>
 #include <stdlib.h>
+
+struct query_asker {
+    struct query_asker *next;
+    uint64_t id;
+    struct mails waiting;
+    size_t n_waiting, n_running;
+    usec_t virtual_us; /* the start tag of its next message */
+};
+
+uint64_t query_asker_of(const struct mail *m)
+{
+    return m->peer.id * ENVELOPE_ASKERS + (m->envelope.flags >> ENVELOPE_ASKER_SHIFT);
+}
 
 static void must(int rc)
 {
@@ -12,10 +27,9 @@ static void must(int rc)
 enum error_code query_pool_open(struct query_pool *p, size_t n_threads, size_t n_shards,
                                 struct error *err)
 {
-    p->last = &p->first;
-    p->n_threads = n_threads;
+    p->n_threads = n_threads + 1;
     p->n_shards = n_shards;
-    p->work = calloc(n_threads, sizeof *p->work);
+    p->work = calloc(p->n_threads, sizeof *p->work);
     if (!p->work)
         return error_set(err, ERR_NOMEM, "query threads");
     must(pthread_mutex_init(&p->lock, NULL));
@@ -27,10 +41,11 @@ void query_pool_close(struct query_pool *p)
 {
     if (!p->work)
         return;
-    while (p->first) {
-        struct mail *m = p->first;
-        p->first = m->next;
-        mail_free(m);
+    while (p->askers) {
+        struct query_asker *a = p->askers;
+        p->askers = a->next;
+        mails_free(&a->waiting);
+        free(a);
     }
     free(p->work);
     p->work = NULL;
@@ -38,51 +53,107 @@ void query_pool_close(struct query_pool *p)
     must(pthread_cond_destroy(&p->more));
 }
 
-bool query_pool_put(struct query_pool *p, struct mail *m)
-{
-    must(pthread_mutex_lock(&p->lock));
-    bool ok = !p->stopping && p->n_waiting < QUERY_QUEUE_MAX;
-    if (ok) {
-        m->next = NULL;
-        *p->last = m;
-        p->last = &m->next;
-        p->n_waiting++;
-        must(pthread_cond_signal(&p->more));
-    }
-    must(pthread_mutex_unlock(&p->lock));
-    return ok;
-}
-
 /* --- with the lock held --- */
 
-static bool is_crowded(const struct query_pool *p, uint16_t shard)
+static struct query_asker *find_or_add(struct query_pool *p, uint64_t id)
+{
+    struct query_asker **at = &p->askers;
+    while (*at && (*at)->id != id)
+        at = &(*at)->next;
+    if (!*at) {
+        *at = alloc_or_abort(sizeof **at);
+        **at = (struct query_asker){.id = id, .virtual_us = p->virtual_us};
+    }
+    return *at;
+}
+
+/* An idle asker is remembered only while it is ahead of others that wait. */
+static void forget_idle(struct query_pool *p)
+{
+    for (struct query_asker **at = &p->askers, *a; (a = *at);) {
+        if (a->n_waiting + a->n_running > 0 ||
+            (p->n_waiting > 0 && a->virtual_us > p->virtual_us)) {
+            at = &a->next;
+        } else {
+            *at = a->next;
+            free(a);
+        }
+    }
+}
+
+static size_t free_threads(const struct query_pool *p)
 {
     size_t n = 0;
     for (size_t i = 0; i < p->n_threads; i++)
+        n += !p->work[i].busy;
+    return n;
+}
+
+static bool is_crowded(const struct query_pool *p, uint16_t shard)
+{
+    size_t n = 0, regular = p->n_threads - 1;
+    for (size_t i = 0; i < p->n_threads; i++)
         n += p->work[i].busy && p->work[i].shard == shard;
-    return p->n_threads > 1 && p->n_shards > 1 && n + 1 >= p->n_threads;
+    return regular > 1 && p->n_shards > 1 && n + 1 >= regular;
 }
 
-static void unlink_at(struct query_pool *p, struct mail **at)
+/* The asker's message that may start now; NULL: none. */
+static struct mail *startable(const struct query_pool *p, const struct query_asker *a)
 {
-    struct mail *m = *at;
-    *at = m->next;
-    if (p->last == &m->next)
-        p->last = at;
-    m->next = NULL;
-    p->n_waiting--;
-}
-
-static struct mail *next_message(struct query_pool *p)
-{
-    for (struct mail **at = &p->first; *at; at = &(*at)->next) {
-        struct mail *m = *at;
-        if (!p->stopping && is_crowded(p, m->envelope.shard))
-            continue;
-        unlink_at(p, at);
+    struct mail *m = a->waiting.first;
+    if (!m || p->stopping)
         return m;
+    bool is_penalised = m->envelope.flags & ENVELOPE_PENALISED;
+    if (a->n_running == 0 && !is_penalised)
+        return m;
+    if (free_threads(p) <= 1 || (is_penalised && a->n_running > 0))
+        return NULL;
+    while (m && is_crowded(p, m->envelope.shard))
+        m = m->next;
+    return m;
+}
+
+static struct query_asker *next_asker(const struct query_pool *p)
+{
+    struct query_asker *best = NULL;
+    for (struct query_asker *a = p->askers; a; a = a->next) {
+        if ((!best || a->virtual_us < best->virtual_us) && startable(p, a))
+            best = a;
     }
-    return NULL;
+    return best;
+}
+
+static void take_out(struct mails *q, const struct mail *wanted)
+{
+    struct mails before = {0};
+    for (struct mail *m; (m = mails_pop(q)) != wanted;)
+        mails_push(&before, m);
+    mails_append(&before, q);
+    *q = before;
+}
+
+static void begin_work(struct query_pool *p, struct query_work *w, struct query_asker *a,
+                       const struct mail *m)
+{
+    take_out(&a->waiting, m);
+    a->n_waiting--;
+    a->n_running++;
+    p->n_waiting--;
+    if (p->virtual_us < a->virtual_us)
+        p->virtual_us = a->virtual_us;
+    *w = (struct query_work){.busy = true,
+                             .cancelled = p->stopping,
+                             .peer = m->peer,
+                             .request_id = m->envelope.request_id,
+                             .shard = m->envelope.shard,
+                             .flags = m->envelope.flags,
+                             .asker = a};
+}
+
+static void wake_if_startable(struct query_pool *p)
+{
+    if (next_asker(p))
+        must(pthread_cond_signal(&p->more));
 }
 
 static void cancel_work(struct query_work *w)
@@ -92,50 +163,74 @@ static void cancel_work(struct query_work *w)
 
 /* --- the rest --- */
 
+bool query_pool_put(struct query_pool *p, struct mail *m)
+{
+    must(pthread_mutex_lock(&p->lock));
+    struct query_asker *a = find_or_add(p, query_asker_of(m));
+    bool ok = !p->stopping && a->n_waiting < QUERY_QUEUE_MAX - p->n_waiting;
+    if (ok) {
+        mails_push(&a->waiting, m);
+        a->n_waiting++;
+        p->n_waiting++;
+        wake_if_startable(p);
+    }
+    must(pthread_mutex_unlock(&p->lock));
+    return ok;
+}
+
 struct mail *query_pool_take(struct query_pool *p, size_t thread)
 {
-    struct mail *m;
+    struct query_asker *a;
     must(pthread_mutex_lock(&p->lock));
-    while (!(m = next_message(p)) && !p->stopping)
+    while (!(a = next_asker(p)) && !p->stopping)
         must(pthread_cond_wait(&p->more, &p->lock));
+    struct mail *m = a ? startable(p, a) : NULL;
     if (m) {
-        struct query_work *w = &p->work[thread];
-        w->busy = true;
-        w->peer = m->peer;
-        w->request_id = m->envelope.request_id;
-        w->shard = m->envelope.shard;
-        __atomic_store_n(&w->cancelled, p->stopping, __ATOMIC_RELAXED);
+        begin_work(p, &p->work[thread], a, m);
+        wake_if_startable(p);
     }
     must(pthread_mutex_unlock(&p->lock));
     return m;
 }
 
-void query_pool_done(struct query_pool *p, size_t thread)
+void query_pool_done(struct query_pool *p, size_t thread, usec_t cpu_us)
 {
+    struct query_work *w = &p->work[thread];
     must(pthread_mutex_lock(&p->lock));
-    p->work[thread].busy = false;
-    if (p->first) /* one that waited for this shard may go now, and not to this thread */
-        must(pthread_cond_signal(&p->more));
+    w->busy = false;
+    w->asker->n_running--;
+    w->asker->virtual_us += cpu_us * (w->flags & ENVELOPE_READER ? QUERY_READER_COST : 1);
+    forget_idle(p);
     must(pthread_mutex_unlock(&p->lock));
 }
 
-void query_pool_cancel(struct query_pool *p, const struct peer *peer, uint64_t request_id)
+bool query_pool_is_in_the_way(struct query_pool *p, size_t thread, bool is_gate_shut)
+{
+    const struct query_work *own = &p->work[thread];
+    bool is_in_the_way = false;
+    must(pthread_mutex_lock(&p->lock));
+    for (const struct query_work *w = p->work; is_gate_shut && w < p->work + p->n_threads; w++)
+        is_in_the_way |= w->busy && w->asker != own->asker && w->shard == own->shard &&
+                         !(w->flags & ENVELOPE_PENALISED);
+    for (const struct query_asker *a = p->askers; a; a = a->next)
+        is_in_the_way |= a->n_running == 0 && free_threads(p) == 0 && startable(p, a);
+    must(pthread_mutex_unlock(&p->lock));
+    return is_in_the_way;
+}
+
+void query_pool_cancel(struct query_pool *p, const struct mail *cancel)
 {
     must(pthread_mutex_lock(&p->lock));
-    for (struct mail **at = &p->first; *at;) {
-        struct mail *m = *at;
-        if (m->envelope.request_id != request_id || m->peer.id != peer->id) {
-            at = &m->next;
-            continue;
-        }
-        unlink_at(p, at);
-        mail_free(m);
+    for (struct query_asker *a = p->askers; a; a = a->next) {
+        size_t n = mails_cancel(&a->waiting, cancel);
+        a->n_waiting -= n;
+        p->n_waiting -= n;
     }
-    for (size_t i = 0; i < p->n_threads; i++) {
-        struct query_work *w = &p->work[i];
-        if (w->busy && w->request_id == request_id && w->peer.id == peer->id)
+    for (struct query_work *w = p->work; w < p->work + p->n_threads; w++) {
+        if (w->busy && mail_cancels(cancel, w->peer, w->request_id))
             cancel_work(w);
     }
+    wake_if_startable(p);
     must(pthread_mutex_unlock(&p->lock));
 }
 

@@ -8,11 +8,16 @@
 #include <stdlib.h>
 
 enum { QUERY_ARENA_MAX = 128 << 20, THREADS_DEFAULT_MAX = 4 };
+/* After so much CPU time, a reader's message gives way to another key's. */
+enum { READER_SLICE_US = 250000, PENALISED_SLICE_US = 2000 };
 
 struct query_thread {
     struct query_threads *all;
     size_t no;
     struct thread thread;
+    /* Of its message: */
+    struct index *index;
+    usec_t began_cpu_us, slice_us;
 };
 
 struct query_threads {
@@ -21,8 +26,16 @@ struct query_threads {
     struct query_thread threads[];
 };
 
+static bool must_yield(void *query_thread)
+{
+    struct query_thread *t = query_thread;
+    return clock_thread_us() - t->began_cpu_us > t->slice_us &&
+           query_pool_is_in_the_way(&t->all->pool, t->no, index_has_waiting_queries(t->index));
+}
+
 /* Runs one question; the error is in r->err. */
-static enum error_code run_query(struct query_run *r, struct reply *out)
+static enum error_code run_query(struct query_thread *t, const struct mail *m, struct query_run *r,
+                                 struct reply *out)
 {
     const struct command *c = r->command;
     r->query = (struct index_query){
@@ -33,6 +46,9 @@ static enum error_code run_query(struct query_run *r, struct reply *out)
         .segment = catalogue_expr,
         .segment_ctx = r->catalogue,
         .crossings = &out->crossings,
+        .asker = query_asker_of(m),
+        .must_yield = m->envelope.flags & ENVELOPE_READER ? must_yield : NULL,
+        .yield_ctx = t,
     };
     out->status = REPLY_OK;
     out->in_flight = atomic_load_explicit(&r->state->merging, memory_order_acquire);
@@ -51,11 +67,13 @@ static bool is_other_version(const struct query_run *r, struct reply *out)
     return true;
 }
 
-static void answer_one(struct process *p, struct query_run *r, struct buf *out)
+static void answer_one(struct query_thread *t, const struct mail *m, struct query_run *r,
+                       struct buf *out)
 {
+    struct process *p = t->all->process;
     struct reply reply = {0};
     usec_t began = clock_mono_us();
-    enum error_code rc = is_other_version(r, &reply) ? ERR_OK : run_query(r, &reply);
+    enum error_code rc = is_other_version(r, &reply) ? ERR_OK : run_query(t, m, r, &reply);
     bool stopping = atomic_load_explicit(&p->is_stopping, memory_order_relaxed);
     if (rc == ERR_CANCELLED && stopping) /* the router shall ask another node */
         rc = error_set(&r->err, ERR_SHUTDOWN, "the node is shutting down");
@@ -85,6 +103,8 @@ static enum error_code answer(struct query_thread *t, const struct mail *m, stru
     struct state *state = process_hold_state(p, m->envelope.shard, err);
     if (!state)
         return err->code;
+    t->index = state->index;
+    t->slice_us = m->envelope.flags & ENVELOPE_PENALISED ? PENALISED_SLICE_US : READER_SLICE_US;
     struct buf out = {0};
     (void)envelope_begin(&out);
     struct catalogue *catalogue = state_catalogue(state);
@@ -96,7 +116,7 @@ static enum error_code answer(struct query_thread *t, const struct mail *m, stru
                                 .cancelled = &t->all->pool.work[t->no].cancelled,
                                 .received_ms = m->received_ms,
                                 .arena = arena};
-        answer_one(p, &run, &out);
+        answer_one(t, m, &run, &out);
     }
     catalogue_drop(catalogue);
     state_slot_release(&p->states[m->envelope.shard]);
@@ -113,9 +133,10 @@ static void *serve(void *query_thread)
     arena_init(&arena, QUERY_ARENA_MAX);
     while ((m = query_pool_take(pool, t->no))) {
         struct error err;
+        t->began_cpu_us = clock_thread_us();
         if (answer(t, m, &arena, &err) != ERR_OK)
             process_refuse(t->all->process, m, err.code, err.msg);
-        query_pool_done(pool, t->no);
+        query_pool_done(pool, t->no, clock_thread_us() - t->began_cpu_us);
         mail_free(m);
         arena_reset(&arena);
     }
@@ -128,12 +149,12 @@ enum error_code query_threads_open(struct process *p, struct query_threads **out
     size_t n = p->config->query_threads, cores = thread_cores();
     if (n == 0)
         n = cores < THREADS_DEFAULT_MAX ? cores : THREADS_DEFAULT_MAX;
-    struct query_threads *q = *out = calloc(1, sizeof *q + n * sizeof *q->threads);
+    struct query_threads *q = *out = calloc(1, sizeof *q + (n + 1) * sizeof *q->threads);
     if (!q)
         return error_set(err, ERR_NOMEM, "query threads");
     q->process = p;
     enum error_code rc = query_pool_open(&q->pool, n, p->slots->n_shards, err);
-    for (size_t i = 0; i < n && rc == ERR_OK; i++) {
+    for (size_t i = 0; i < q->pool.n_threads && rc == ERR_OK; i++) {
         q->threads[i] = (struct query_thread){.all = q, .no = i};
         rc = thread_start(&q->threads[i].thread, "query", serve, &q->threads[i], err);
     }
@@ -161,7 +182,7 @@ void query_threads_close(struct query_threads *q)
 void query_threads_put(struct query_threads *q, struct mail *m)
 {
     if (m->kind == MAIL_CANCEL_QUERY)
-        query_pool_cancel(&q->pool, &m->peer, m->envelope.request_id);
+        query_pool_cancel(&q->pool, m);
     else if (query_pool_put(&q->pool, m))
         return;
     else if (atomic_load(&q->process->is_stopping))

@@ -468,6 +468,12 @@ bool shard_hear(struct shard *s, node_id from, const struct bundle_item *item)
     return true;
 }
 
+void shard_cancel(struct shard *s, const struct mail *cancel)
+{
+    (void)mails_cancel(&s->reads.waiting, cancel);
+    (void)mails_cancel(&s->reads.confirmed, cancel);
+}
+
 void shard_node_lost(struct shard *s, node_id node)
 {
     if (is_running(s))

@@ -99,3 +99,25 @@ void mails_free(struct mails *q)
     for (struct mail *m; (m = mails_pop(q));)
         mail_free(m);
 }
+
+bool mail_cancels(const struct mail *cancel, struct peer peer, uint64_t request_id)
+{
+    return peer.id == cancel->peer.id &&
+           (cancel->flag || request_id == cancel->envelope.request_id);
+}
+
+size_t mails_cancel(struct mails *q, const struct mail *cancel)
+{
+    struct mails kept = {0};
+    size_t n = 0;
+    for (struct mail *m; (m = mails_pop(q));) {
+        if (mail_cancels(cancel, m->peer, m->envelope.request_id)) {
+            mail_free(m);
+            n++;
+        } else {
+            mails_push(&kept, m);
+        }
+    }
+    *q = kept;
+    return n;
+}

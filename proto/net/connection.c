@@ -46,17 +46,35 @@ static void queue_consume(struct byte_queue *q, size_t n)
     q->done = 0;
 }
 
-static void queue_trim(struct byte_queue *q)
+static void queue_fit(struct byte_queue *q)
 {
     struct bytes rest = queue_bytes(q);
-    size_t needed = q->peak > rest.len ? q->peak : rest.len;
-    q->peak = 0;
-    if (needed > 0 && q->buf.cap <= 4 * (needed + READ_MIN))
-        return;
     struct buf smaller = {0};
     buf_put(&smaller, rest.data, rest.len);
     buf_free(&q->buf);
     *q = (struct byte_queue){.buf = smaller};
+}
+
+static void queue_trim(struct byte_queue *q)
+{
+    size_t rest = queue_bytes(q).len, needed = q->peak > rest ? q->peak : rest;
+    q->peak = 0;
+    if (needed == 0 || q->buf.cap > 4 * (needed + READ_MIN))
+        queue_fit(q);
+}
+
+void connection_shrink(struct connection *c)
+{
+    if (c->in.buf.cap > 4 * connection_unread(c))
+        queue_fit(&c->in);
+    if (c->out.buf.cap > 4 * connection_unsent(c))
+        queue_fit(&c->out);
+}
+
+void connection_bound_socket(struct connection *c, int bytes)
+{
+    (void)setsockopt(c->watcher.fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
+    (void)setsockopt(c->watcher.fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
 }
 
 void connection_trim(struct connection *c)
@@ -140,6 +158,11 @@ void connection_begin(struct connection *c, const struct zmtp_options *o)
 bool connection_has_input(const struct connection *c)
 {
     return c->may_have_frame || c->is_readable || c->is_ending;
+}
+
+size_t connection_unread(const struct connection *c)
+{
+    return queue_bytes(&c->in).len;
 }
 
 bool connection_is_over(const struct connection *c)

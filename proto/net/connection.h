@@ -44,6 +44,8 @@ void connection_begin(struct connection *c, const struct zmtp_options *o);
 bool connection_has_input(const struct connection *c);
 /* One zmtp_step, after at most one read. Check connection_is_over afterwards. */
 enum zmtp_event connection_step(struct connection *c, struct frame *message);
+/* Bytes that were received and are no message yet. */
+size_t connection_unread(const struct connection *c);
 bool connection_is_over(const struct connection *c);
 
 /* False: the queue is full. */
@@ -54,6 +56,10 @@ void connection_flush(struct connection *c);
 
 /* Frees memory that was not needed since the last call. */
 void connection_trim(struct connection *c);
+/* Frees the buffer space that is unused now. */
+void connection_shrink(struct connection *c);
+/* Keeps the kernel from growing the socket's buffers beyond twice this size. */
+void connection_bound_socket(struct connection *c, int bytes);
 bool connection_has_buffers(const struct connection *c);
 
 #endif

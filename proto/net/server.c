@@ -1,12 +1,15 @@
 /* Servers: a listening socket and its connections.
  *
  * A connection is a stranger until its handshake has succeeded. endpoint_wait drives strangers,
- * within fixed budgets. After that the connection has an id, and only server_recv reads from it. */
+ * within fixed budgets. After that the connection has an id, and only server_recv reads from it.
+ * At a bounded server it also has an account, and is parked while that forbids reading. */
 #include "../keyring.h"
+#include "account.h"
 #include "address.h"
 #include "connection.h"
 #include "net.h"
 
+#include <base/alloc.h>
 #include <proto/envelope.h>
 
 #include <arpa/inet.h>
@@ -23,9 +26,11 @@ enum {
     BACKLOG = 1024,
     LINGER_MS = 200,
     ACCEPT_PAUSE_MS = 50, /* after the process has run out of descriptors or memory */
+    PARKED_MS = 10,       /* between two looks at parked connections */
+    READER_SOCKET_BYTES = 128 << 10,
     /* Budgets of one turn. A handshake takes three steps, so they keep up with the accepts. */
-    TURN_ACCEPTS = 8,
-    TURN_HANDSHAKE_STEPS = 32,
+    TURN_ACCEPTS = 1,
+    TURN_HANDSHAKE_STEPS = 4,
     TURN_BYTES = 8 << 20,
     TURN_IDLE_STEPS = 1024 /* steps of server_recv that yield no message; each ending is one */
 };
@@ -39,14 +44,22 @@ struct client {
     struct in_addr address;
     msec_t deadline_ms; /* of the handshake */
     size_t siblings;    /* other strangers with this address */
-    struct ring in_strangers, in_input, in_output;
+    struct ring in_strangers, in_input, in_output, in_parked;
+    struct account *account; /* NULL: a stranger, or the server is not bounded */
+    struct account own;      /* on a plain net */
+    struct holding held;     /* as booked in the account */
+};
+
+struct ending {
+    uint64_t id;
+    uint32_t key;
 };
 
 struct server {
     struct source source;
     struct net *net;
     struct watcher listener;
-    msec_t accept_ms, trim_ms; /* when each is due */
+    msec_t accept_ms, trim_ms, unpark_ms; /* when each is due */
     size_t max_message;
     unsigned required; /* role */
     char endpoint[sizeof "tcp://:65535" + INET_ADDRSTRLEN];
@@ -57,18 +70,91 @@ struct server {
     size_t n_clients, cap_clients;
     struct ring stranger_input, input, output; /* connections with work, in the order of service */
 
-    uint64_t turn_bytes, turn_idle_steps; /* spent in this turn */
-    struct peer closed[TURN_IDLE_STEPS];  /* a circular buffer */
+    bool is_bounded;
+    struct account **accounts; /* KEYS_MAX, by key; they outlive the key's connections */
+    struct ring parked;        /* connections and handshakes that wait for their account */
+    msec_t now;                /* of this turn */
+
+    uint64_t turn_bytes, turn_idle_steps;  /* spent in this turn */
+    struct ending closed[TURN_IDLE_STEPS]; /* a circular buffer */
     uint64_t n_closed, n_closed_taken;
     struct sender sender; /* of the last message */
     uint64_t dropped;
 };
+
+/* --- accounts --- */
+
+static void note_excess(const struct client *c, enum excess excess)
+{
+    security_note_excess(c->server->net, c->key, excess);
+}
+
+static void book(struct client *c)
+{
+    struct connection *k = &c->connection;
+    if (!account_may_keep_buffers(c->account))
+        connection_shrink(k);
+    size_t unsent = connection_unsent(k);
+    account_book(c->account, &c->held,
+                 (struct holding){connection_unread(k), unsent, k->in.buf.cap + k->out.buf.cap});
+}
+
+static struct account *account_for(struct server *s, struct client *c)
+{
+    if (c->key == SENDER_NO_KEY)
+        return &c->own;
+    if (!s->accounts[c->key]) {
+        s->accounts[c->key] = zalloc_or_abort(sizeof(struct account));
+        s->accounts[c->key]->budget = security_budget(s->net, c->key);
+    }
+    return s->accounts[c->key];
+}
+
+static void renew_budget(struct server *s, struct client *c)
+{
+    c->account->budget = security_budget(s->net, c->key);
+    size_t max = account_max_message(c->account);
+    c->connection.zmtp.max_message = max < s->max_message ? max : s->max_message;
+}
+
+static bool has_room(const struct server *s, const struct client *c, const struct account *a)
+{
+    size_t siblings = 0;
+    for (size_t i = 0; s->n_clients >= SERVER_ADDRESS_CONNECTIONS_MAX && i < s->n_clients; i++)
+        siblings += s->clients[i]->address.s_addr == c->address.s_addr;
+    return siblings < SERVER_ADDRESS_CONNECTIONS_MAX &&
+           (a->connections == 0 || a->connections < a->budget.connections);
+}
+
+static void join_account(struct server *s, struct client *c)
+{
+    c->account = account_for(s, c);
+    c->account->connections++;
+    renew_budget(s, c);
+    if (c->account->budget.is_reader)
+        connection_bound_socket(&c->connection, READER_SOCKET_BYTES);
+}
+
+static void leave_account(struct server *s, struct client *c)
+{
+    account_charge_waste(c->account, c->held.input + c->held.unsent, s->now);
+    account_book(c->account, &c->held, (struct holding){0});
+    (void)account_finish(c->account, c->id, 0);
+    c->account->connections--;
+}
+
+static bool may_read(const struct server *s, struct client *c)
+{
+    return !c->account || account_may_read(c->account, c->id, &c->held, s->now);
+}
 
 /* --- connections --- */
 
 static void schedule(struct client *c)
 {
     struct server *s = c->server;
+    if (c->account)
+        book(c);
     if (connection_has_input(&c->connection))
         ring_append(c->id ? &s->input : &s->stranger_input, &c->in_input);
     if (c->connection.is_writable && connection_unsent(&c->connection) > 0)
@@ -89,6 +175,7 @@ static void free_client(struct client *c)
         (void)atomic_fetch_add_explicit(&security->counters.ended, 1, memory_order_relaxed);
     ring_remove(&c->in_input);
     ring_remove(&c->in_output);
+    ring_remove(&c->in_parked);
     connection_close(&c->connection);
     free(c);
 }
@@ -107,6 +194,12 @@ static size_t index_of(const struct server *s, uint64_t id)
     return low;
 }
 
+static struct client *find_client(const struct server *s, uint64_t id)
+{
+    size_t i = index_of(s, id);
+    return i < s->n_clients && s->clients[i]->id == id ? s->clients[i] : NULL;
+}
+
 static bool add_client(struct server *s, struct client *c)
 {
     if (s->n_clients == s->cap_clients) {
@@ -119,6 +212,8 @@ static bool add_client(struct server *s, struct client *c)
     }
     c->id = atomic_fetch_add(&s->net->last_peer, 1) + 1;
     s->clients[s->n_clients++] = c;
+    if (s->is_bounded)
+        join_account(s, c);
     return true;
 }
 
@@ -127,9 +222,11 @@ static void end_client(struct server *s, struct client *c)
     size_t i = index_of(s, c->id);
     s->n_clients--;
     memmove(&s->clients[i], &s->clients[i + 1], (s->n_clients - i) * sizeof *s->clients);
-    s->closed[s->n_closed++ % TURN_IDLE_STEPS].id = c->id;
+    s->closed[s->n_closed++ % TURN_IDLE_STEPS] = (struct ending){c->id, c->key};
     if (s->n_closed - s->n_closed_taken > TURN_IDLE_STEPS)
         s->n_closed_taken++;
+    if (c->account)
+        leave_account(s, c);
     free_client(c);
 }
 
@@ -137,7 +234,9 @@ bool server_take_closed(struct server *s, struct peer *closed)
 {
     if (s->n_closed_taken == s->n_closed)
         return false;
-    *closed = s->closed[s->n_closed_taken++ % TURN_IDLE_STEPS];
+    struct ending ending = s->closed[s->n_closed_taken++ % TURN_IDLE_STEPS];
+    closed->id = ending.id;
+    s->sender.key = ending.key;
     return true;
 }
 
@@ -198,7 +297,8 @@ static void add_stranger(struct server *s, int fd, struct in_addr address, msec_
         (void)close(fd);
         return;
     }
-    *c = (struct client){.server = s, .address = address, .deadline_ms = now + HANDSHAKE_MS};
+    *c = (struct client){
+        .server = s, .key = SENDER_NO_KEY, .address = address, .deadline_ms = now + HANDSHAKE_MS};
     if (!connection_init(&c->connection, fd, &s->source, on_client_event, c)) {
         free(c);
         return;
@@ -206,6 +306,7 @@ static void add_stranger(struct server *s, int fd, struct in_addr address, msec_
     ring_init(&c->in_strangers, c);
     ring_init(&c->in_input, c);
     ring_init(&c->in_output, c);
+    ring_init(&c->in_parked, c);
     struct zmtp_options o = {.is_server = true,
                              .max_message = s->max_message,
                              .own = s->net->security ? &s->net->security->own : NULL};
@@ -240,34 +341,51 @@ static void accept_some(struct server *s, msec_t now)
     }
 }
 
-static void judge(struct server *s, struct client *c)
+static void check_key(struct server *s, struct client *c)
 {
     char address[INET_ADDRSTRLEN] = "";
     struct zmtp *z = &c->connection.zmtp;
     (void)inet_ntop(AF_INET, &c->address, address, sizeof address);
-    bool is_allowed =
-        security_admit(s->net->security, z->curve.peer, s->required, address, &c->key);
-    zmtp_judge(z, is_allowed, &c->connection.out.buf);
+    if (!security_admit(s->net->security, z->curve.peer, s->required, address, &c->key))
+        zmtp_judge(z, false, &c->connection.out.buf);
+}
+
+/* The stranger is authenticated. A key that connects too often waits here, also for a refusal. */
+static void let_in(struct server *s, struct client *c)
+{
+    struct account *a = s->is_bounded ? account_for(s, c) : NULL;
+    if (a && !c->connection.is_ending && !account_pay_connect(a, s->now)) {
+        ring_append(&s->parked, &c->in_parked);
+        return;
+    }
+    if (a && !has_room(s, c, a)) {
+        note_excess(c, EXCESS_CONNECTIONS);
+        end_stranger(s, c, "its key or its address has too many connections");
+    } else if (!add_client(s, c)) {
+        end_stranger(s, c, "out of memory");
+    } else {
+        if (c->connection.zmtp.state == ZMTP_VERDICT)
+            zmtp_judge(&c->connection.zmtp, true, &c->connection.out.buf);
+        leave_strangers(s, c);
+        ring_remove(&c->in_input);
+        schedule(c);
+    }
 }
 
 static void step_stranger(struct server *s, struct client *c)
 {
+    const struct zmtp *z = &c->connection.zmtp;
     struct frame none = {0};
-    if (connection_step(&c->connection, &none) == ZMTP_CLIENT_KEY)
-        judge(s, c);
+    if (z->state != ZMTP_VERDICT && connection_step(&c->connection, &none) == ZMTP_CLIENT_KEY)
+        check_key(s, c);
     if (connection_is_over(&c->connection)) {
         connection_flush(&c->connection); /* an ERROR may be pending */
         end_stranger(s, c, "no CURVE handshake with an allowed key, for this server's key");
-        return;
+    } else if (z->state == ZMTP_VERDICT || z->state == ZMTP_OPEN) {
+        let_in(s, c);
+    } else {
+        schedule(c);
     }
-    if (c->connection.zmtp.state == ZMTP_OPEN) {
-        if (!add_client(s, c)) {
-            end_stranger(s, c, "out of memory");
-            return;
-        }
-        leave_strangers(s, c);
-    }
-    schedule(c);
 }
 
 static void drive_strangers(struct server *s, msec_t now)
@@ -279,13 +397,58 @@ static void drive_strangers(struct server *s, msec_t now)
         end_stranger(s, ring_pop(&s->strangers), "the handshake took too long");
 }
 
+/* --- parking --- */
+
+static void unpark(struct server *s)
+{
+    for (struct client *c = ring_next(&s->parked), *next; c; c = next) {
+        next = ring_next(&c->in_parked);
+        if (c->id == 0) {
+            let_in(s, c);
+        } else if (may_read(s, c)) {
+            ring_remove(&c->in_parked);
+            schedule(c);
+        }
+    }
+    s->unpark_ms = s->now + PARKED_MS;
+}
+
+static struct account *find_account(const struct server *s, uint32_t key, const struct peer *peer)
+{
+    if (key != SENDER_NO_KEY)
+        return s->accounts[key];
+    struct client *c = find_client(s, peer->id);
+    return c ? c->account : NULL;
+}
+
+void server_bound(struct server *s)
+{
+    s->is_bounded = true;
+    s->accounts = zalloc_or_abort(KEYS_MAX * sizeof(struct account *));
+}
+
+void server_pause(struct server *s, uint32_t key, const struct peer *peer, bool is_paused)
+{
+    struct account *a = find_account(s, key, peer);
+    if (a)
+        a->is_paused = is_paused;
+    if (!is_paused)
+        s->unpark_ms = 0;
+}
+
+bool server_is_congested(const struct server *s, uint32_t key, const struct peer *peer)
+{
+    const struct account *a = find_account(s, key, peer);
+    return a && account_is_congested(a);
+}
+
 /* --- sending --- */
 
 bool server_send_bytes(struct server *s, const struct peer *to, struct bytes message)
 {
-    size_t i = index_of(s, to->id);
-    struct client *c = i < s->n_clients ? s->clients[i] : NULL;
-    if (!c || c->id != to->id || !connection_send(&c->connection, message)) {
+    struct client *c = find_client(s, to->id);
+    if (!c || (c->account && !account_may_send(c->account)) ||
+        !connection_send(&c->connection, message)) {
         s->dropped++;
         return false;
     }
@@ -305,6 +468,8 @@ void server_flush(struct server *s)
     for (struct client *c; (c = ring_pop(&s->output));) {
         connection_flush(&c->connection);
         schedule(c); /* a failed write becomes input */
+        if (c->account && !c->connection.is_writable && account_is_congested(c->account))
+            note_excess(c, EXCESS_UNREAD);
     }
 }
 
@@ -341,20 +506,47 @@ static bool admit(struct server *s, struct client *c, struct bytes message)
     return false;
 }
 
+/* `bytes`: the size of the frame, if the step has finished one. */
+static void charge_step(struct server *s, struct client *c, enum zmtp_event event, bool is_useful,
+                        size_t bytes)
+{
+    if (event == ZMTP_NEEDS_INPUT)
+        return;
+    if (event == ZMTP_VIOLATION) {
+        account_charge_violation(c->account, s->now);
+        note_excess(c, EXCESS_PROTOCOL);
+    } else if (!is_useful) {
+        account_charge_waste(c->account, bytes, s->now);
+    }
+    if (account_finish(c->account, c->id, connection_unread(&c->connection)))
+        s->unpark_ms = 0;
+}
+
 /* True: `f` holds a message for the owner. */
 static bool step_client(struct server *s, struct client *c, struct frame *f)
 {
-    uint64_t before = c->connection.bytes_read;
-    enum zmtp_event event = connection_step(&c->connection, f);
-    s->turn_bytes += c->connection.bytes_read - before;
-    if (connection_is_over(&c->connection)) {
-        s->dropped += event == ZMTP_VIOLATION;
-        end_client(s, c);
-        return false;
-    }
+    struct connection *k = &c->connection;
+    uint64_t before = k->bytes_read;
+    enum zmtp_event event = connection_step(k, f);
+    size_t read = (size_t)(k->bytes_read - before);
     bool has_message = event == ZMTP_MESSAGE && admit(s, c, frame_bytes(f));
-    schedule(c);
+    s->turn_bytes += read;
+    s->dropped += event == ZMTP_VIOLATION;
+    if (c->account)
+        charge_step(s, c, event, has_message, c->held.input + read - connection_unread(k));
+    if (connection_is_over(k))
+        end_client(s, c);
+    else
+        schedule(c);
     return has_message;
+}
+
+static void park(struct server *s, struct client *c)
+{
+    if (c->connection.is_ending)
+        end_client(s, c);
+    else
+        ring_append(&s->parked, &c->in_parked);
 }
 
 bool server_recv(struct server *s, struct peer *from, struct frame *f)
@@ -364,7 +556,9 @@ bool server_recv(struct server *s, struct peer *from, struct frame *f)
         if (!c)
             break;
         struct peer peer = {c->id};
-        if (step_client(s, c, f)) {
+        if (!may_read(s, c)) {
+            park(s, c);
+        } else if (step_client(s, c, f)) {
             *from = peer;
             return true;
         }
@@ -410,6 +604,8 @@ static msec_t due_ms(const void *server)
     msec_t due = ring_next(&s->stranger_input) ? 0 : s->accept_ms;
     if (oldest && oldest->deadline_ms < due)
         due = oldest->deadline_ms;
+    if (ring_next(&s->parked) && s->unpark_ms < due)
+        due = s->unpark_ms;
     return s->n_clients > 0 && s->trim_ms < due ? s->trim_ms : due;
 }
 
@@ -427,14 +623,22 @@ static void drive(void *server, msec_t now)
 {
     struct server *s = server;
     s->turn_bytes = s->turn_idle_steps = 0;
+    s->now = now;
+    if (now >= s->unpark_ms)
+        unpark(s);
     drive_strangers(s, now);
     accept_some(s, now);
     server_flush(s);
     if (now < s->trim_ms)
         return;
     for (size_t i = 0; i < s->n_clients; i++) {
-        connection_trim(&s->clients[i]->connection);
-        hang_up_if_revoked(s, s->clients[i]);
+        struct client *c = s->clients[i];
+        connection_trim(&c->connection);
+        hang_up_if_revoked(s, c);
+        if (c->account) {
+            renew_budget(s, c);
+            book(c);
+        }
     }
     s->trim_ms = now + TRIM_MS;
 }
@@ -479,6 +683,7 @@ static struct server *server_new(struct net *n, size_t max_message)
     ring_init(&s->stranger_input, NULL);
     ring_init(&s->input, NULL);
     ring_init(&s->output, NULL);
+    ring_init(&s->parked, NULL);
     return s;
 }
 
@@ -533,6 +738,9 @@ void server_close(struct server *s)
     for (struct client *c; (c = ring_pop(&s->strangers));)
         free_client(c);
     source_close(&s->source);
+    for (size_t i = 0; s->accounts && i < KEYS_MAX; i++)
+        free(s->accounts[i]);
+    free(s->accounts);
     free(s->clients);
     free(s);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 enum { AUTHORITY = 0, ROUNDS_MAX = 32, RESEND_DOUBLINGS = 4, LATER_MS = 10, HOLD_AGAIN_MS = 4 };
+enum { REFUSED_ROWS = 256 }; /* of one command: a node reads them on its loop */
 
 void gather_effects_free(struct gather_effects *fx)
 {
@@ -88,6 +89,8 @@ static void send_part(struct gather *g, shard_id shard, msec_t now, struct gathe
     struct command *c = command_of(g, shard, &e->lane);
     if (g->type == REQUEST_CHECK)
         c->age_ms = g->asked_ms + (uint32_t)(now - g->began_ms);
+    if (c->type == COMMAND_REFUSED && c->limit > REFUSED_ROWS)
+        c->limit = REFUSED_ROWS;
     c->deadline_ms = g->deadline_ms > now ? (uint32_t)(g->deadline_ms - now) : 1;
     e->command = c;
 }

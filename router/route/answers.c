@@ -38,34 +38,48 @@ static void send_answers(struct answers *a, struct client_message *c)
                          .request_id = c->request_id,
                          .items = c->n_out};
     envelope_finish(&c->out, 0, &e);
-    o->ports->return_quota(o->ctx, &c->from, c->n_out);
-    if (o->ports->is_allowed(o->ctx, &c->from))
+    if (!c->is_gone && o->ports->is_allowed(o->ctx, &c->from))
         o->ports->send_client(o->ctx, c->from.connection, buf_bytes(&c->out));
-    else
+    else if (!c->is_gone)
         answers_refuse(a, &c->from, c->request_id, ERR_DENIED, "the key is not allowed any more");
     buf_free(&c->out);
     c->n_out = 0;
 }
 
-void answers_add(struct answers *a, struct client_message *c, enum request_type type,
-                 const struct response *resp)
+static void mark_dirty(struct answers *a, struct client_message *c)
+{
+    if (c->is_dirty)
+        return;
+    c->is_dirty = true;
+    c->next_dirty = a->dirty;
+    a->dirty = c;
+}
+
+void answers_abandon(struct answers *a, struct client_message *c, uint32_t n)
+{
+    c->is_gone = true;
+    c->open -= n;
+    mark_dirty(a, c);
+}
+
+size_t answers_add(struct answers *a, struct client_message *c, enum request_type type,
+                   const struct response *resp)
 {
     if (type < REQUEST_TYPE_END && (size_t)resp->code < ERROR_CODES)
         metric_bump(&a->turn->figures.requests[type][resp->code], 1);
-    if (!c->is_dirty) {
-        c->is_dirty = true;
-        c->next_dirty = a->dirty;
-        a->dirty = c;
-    }
+    mark_dirty(a, c);
     if (c->n_out == 0) {
         (void)buf_reserve(&c->out, ANSWERS_BYTES);
         (void)envelope_begin(&c->out);
     }
+    size_t before = c->out.len;
     response_encode(resp, &c->out);
+    size_t size = c->out.len - before;
     c->n_out++;
     c->open--;
     if (c->out.len >= REPLY_BYTES)
         send_answers(a, c);
+    return size;
 }
 
 void answers_flush(struct answers *a)

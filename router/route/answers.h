@@ -14,6 +14,7 @@ struct client_message {
     uint32_t open;    /* requests without an answer */
     struct buf out;   /* answers of this turn, behind room for the envelope */
     uint32_t n_out;
+    bool is_gone;  /* its connection has ended */
     bool is_dirty; /* it got answers in this turn */
     struct client_message *next_dirty;
 };
@@ -24,12 +25,13 @@ struct answers {
     struct client_message *dirty;
 };
 
-/* For a message of at least one request. Its quota is returned with the answers. NULL: no memory.
- */
+/* For a message of at least one request. NULL: no memory. */
 struct client_message *answers_expect(const struct router_client *from, const struct envelope *e);
-/* Exactly once for each request; `resp->item` names it. */
-void answers_add(struct answers *a, struct client_message *c, enum request_type type,
-                 const struct response *resp);
+/* Exactly once for each request; `resp->item` names it. Returns the answer's size in bytes. */
+size_t answers_add(struct answers *a, struct client_message *c, enum request_type type,
+                   const struct response *resp);
+/* The connection has ended: `n` requests get no answers_add, and no answer is sent any more. */
+void answers_abandon(struct answers *a, struct client_message *c, uint32_t n);
 /* Answers a whole message with an error, and counts it. */
 void answers_refuse(struct answers *a, const struct router_client *to, uint64_t request_id,
                     enum error_code code, const char *text);

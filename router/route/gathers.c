@@ -9,23 +9,31 @@ static void finish(struct gathers *g, struct task *t, const struct response *ans
 {
     struct response resp = *answer;
     usec_t took_us = g->turn->now_us - t->began_us;
-    if (took_us >= (usec_t)(GATHER_RESEND_MS - 1) * 1000)
-        shards_cancel(g->shards, task_ref(t, 0)); /* copies that were sent again may still run */
+    if (resp.code != ERR_OK || took_us >= (usec_t)(GATHER_RESEND_MS - 1) * 1000)
+        shards_cancel(g->shards, task_ref(t, 0)); /* other parts and resent copies may still run */
     if (resp.n_explain)
         resp.nanos = (uint64_t)took_us * 1000;
     tasks_end(g->tasks, t, &resp);
 }
 
+static void send_command(struct gathers *g, const struct task *t, const struct gather_effect *e)
+{
+    struct ref ref = task_ref(t, e->call);
+    if (e->lane == GATHER_QUERY)
+        shards_send_query(g->shards, e->shard, e->stale ? LANE_STALE_QUERY : LANE_QUERY, e->command,
+                          ref, share_asker(t->share, g->turn->now));
+    else
+        shards_send(g->shards, e->shard, e->lane == GATHER_READ ? LANE_READ : LANE_WRITE,
+                    e->command, ref);
+}
+
 static void perform(struct gathers *g, struct task *t)
 {
-    static const enum lane LANE_OF[] = {
-        [GATHER_READ] = LANE_READ, [GATHER_QUERY] = LANE_QUERY, [GATHER_WRITE] = LANE_WRITE};
     for (size_t i = 0; i < g->effects.n; i++) {
         const struct gather_effect *e = &g->effects.items[i];
         switch (e->kind) {
         case GATHER_SEND:
-            shards_send(g->shards, e->shard, e->stale ? LANE_STALE_QUERY : LANE_OF[e->lane],
-                        e->command, task_ref(t, e->call));
+            send_command(g, t, e);
             break;
         case GATHER_LEARN:
             schemas_learn(g->schemas, e->catalogue);
@@ -66,10 +74,27 @@ static void on_start(void *owner, struct task *t, const struct request *q)
     begin(owner, t, (struct gather_start){.request = q});
 }
 
+/* A node has stopped the query for another key's. That does not prolong a penalty, which could
+ * otherwise never end. */
+static void give_way(struct gathers *g, struct task *t)
+{
+    if (!share_is_penalised(t->share, g->turn->now))
+        share_overrun(t->share, g->turn->now);
+    g->turn->o.ports->note_excess(g->turn->o.ctx, &t->client->from, EXCESS_SHARE);
+    shards_cancel(g->shards, task_ref(t, 0));
+    tasks_fail(g->tasks, t, ERR_BUSY, "the query held up other keys; simplify it, or ask later");
+}
+
 static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
                      const struct reply *reply)
 {
     struct gathers *g = owner;
+    if (t->share)
+        share_note_query_time(t->share, (usec_t)(reply->nanos / 1000), g->turn->now);
+    if (t->share && reply->status == REPLY_ERROR && reply->error == ERR_CANCELLED) {
+        give_way(g, t);
+        return;
+    }
     g->effects.n = 0;
     gather_reply(t->state, shard, call, reply, g->turn->now, &g->effects);
     perform(g, t);
@@ -88,6 +113,8 @@ static void on_tick(void *owner, struct task *t)
 static void on_cancel(void *owner, struct task *t)
 {
     struct gathers *g = owner;
+    if (t->share->budget.is_reader) /* the nodes report no time for a cancelled query */
+        share_waste(t->share, t->demand.cost_us, g->turn->now);
     shards_cancel(g->shards, task_ref(t, 0));
     tasks_end_cancelled(g->tasks, t);
 }

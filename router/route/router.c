@@ -3,6 +3,7 @@
 #include "errands.h"
 #include "follows.h"
 #include "gate.h"
+#include "intake.h"
 #include "surveys.h"
 #include "sweeps.h"
 
@@ -33,15 +34,15 @@ struct router {
     struct carrier carrier;
     struct sagas sagas;
     struct sweeps sweeps;
+    struct intake intake;
     struct arena arena;      /* of one message */
     uint64_t refused_logged; /* the count in the last log line */
 };
 
 /* --- messages of clients --- */
 
-static struct task *take_task(struct router *r, const struct request *q)
+static struct task *take_task(struct router *r, const struct request *q, msec_t time_ms)
 {
-    msec_t time_ms = q->deadline_ms ? q->deadline_ms : r->turn.o.config->deadline_ms;
     if (q->type == REQUEST_INGEST || q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE ||
         request_changes_person(q->type))
         return tasks_take(&r->tasks, &SAGAS_KIND, &r->sagas, time_ms);
@@ -54,82 +55,29 @@ static struct task *take_task(struct router *r, const struct request *q)
     return tasks_take(&r->tasks, &GATHERS_KIND, &r->gathers, time_ms);
 }
 
-static enum error_code start_request(struct router *r, struct client_message *c, uint32_t item,
-                                     const struct request *q, struct error *err)
+static struct task *admit(void *ctx, struct client_message *c, struct request *q, msec_t time_ms,
+                          struct error *err)
 {
+    struct router *r = ctx;
     char *subject = NULL;
-    enum error_code rc = request_check(q, err);
-    if (rc == ERR_OK)
-        rc = gate_check(&r->turn, &c->from, q, &subject, err);
-    if (rc != ERR_OK)
-        return rc;
-    struct task *t = take_task(r, q);
-    if (!t) {
-        free(subject);
-        return error_set(err, ERR_BUSY, "too much in flight at this router");
-    }
-    t->client = c;
-    t->item = item;
-    t->type = q->type;
+    if (request_check(q, err) != ERR_OK ||
+        gate_check(&r->turn, &c->from, q, &subject, err) != ERR_OK)
+        return NULL;
+    struct task *t = take_task(r, q, time_ms);
+    assert(t); /* the intake has seen a free place */
     t->subject = subject;
-    t->kind->start(t->owner, t, q);
-    return ERR_OK;
-}
-
-static enum error_code start_requests(struct router *r, const struct router_client *from,
-                                      const struct envelope *e, struct error *err)
-{
-    struct request *requests = NULL;
-    size_t n = 0;
-    enum error_code rc = request_decode(e->body, e->items, &r->arena, &requests, &n, err);
-    if (rc != ERR_OK || n == 0)
-        return rc;
-    assert(n == e->items && n <= BATCH_ITEMS_MAX);
-    struct client_message *c = answers_expect(from, e);
-    if (!c)
-        return error_set(err, ERR_NOMEM, "request");
-    for (uint32_t i = 0; i < n; i++) {
-        rc = start_request(r, c, i, &requests[i], err);
-        if (rc == ERR_OK)
-            continue;
-        struct response resp = {.item = i, .code = rc, .text = bytes_of_str(err->msg)};
-        answers_add(&r->answers, c, requests[i].type, &resp);
-    }
-    sagas_start_prepared(&r->sagas);
-    return ERR_OK;
-}
-
-static enum error_code take_message(struct router *r, const struct router_client *from,
-                                    const struct envelope *e, struct error *err)
-{
-    const struct router_options *o = &r->turn.o;
-    if (e->type == MESSAGE_CANCEL) {
-        tasks_cancel(&r->tasks, from->connection, e);
-        return ERR_OK;
-    }
-    if (e->type != MESSAGE_CLIENT_REQUEST)
-        return error_set(err, ERR_MALFORMED, "a router does not take this type of message");
-    enum error_code rc =
-        o->ports->take_quota(o->ctx, from, e->items, e->body.len, r->turn.now, err);
-    if (rc != ERR_OK)
-        return rc;
-    rc = start_requests(r, from, e, err);
-    if (rc != ERR_OK)
-        o->ports->return_quota(o->ctx, from, e->items);
-    return rc;
+    return t;
 }
 
 void router_on_client(struct router *r, const struct router_client *from, struct bytes message)
 {
-    struct envelope e = {0};
-    struct error err;
     assert(r->atlas.has_map);
-    enum error_code rc = envelope_decode(message, &e, &err);
-    if (rc == ERR_OK)
-        rc = take_message(r, from, &e, &err);
-    if (rc != ERR_OK)
-        answers_refuse(&r->answers, from, e.request_id, rc, err.msg);
-    arena_reset(&r->arena);
+    intake_take(&r->intake, from, message);
+}
+
+void router_on_gone(struct router *r, const struct router_client *gone)
+{
+    intake_forget(&r->intake, gone);
 }
 
 void router_on_dropped(struct router *r, uint64_t n)
@@ -147,7 +95,7 @@ static msec_t ready_ms(const struct router *r)
 
 bool router_is_listening(const struct router *r)
 {
-    return ready_ms(r) <= r->turn.now && r->tasks.n_used < r->turn.o.limits.tasks / 2;
+    return ready_ms(r) <= r->turn.now;
 }
 
 /* --- messages of nodes --- */
@@ -219,6 +167,7 @@ static void publish_figures(struct router *r)
     uint64_t refused = metric_read(&f->refused);
     metric_set(&f->is_serving, r->atlas.has_map);
     metric_set(&f->in_flight, r->tasks.n_used);
+    metric_set(&f->waiting, r->intake.n_waiting);
     metric_set(&f->map_epoch, r->atlas.map.epoch);
     metric_set(&f->turned_ms, (uint64_t)r->turn.now);
     if (refused <= 2 * r->refused_logged)
@@ -234,7 +183,7 @@ static msec_t wake_ms(const struct router *r)
     at = agenda_earlier(at, agenda_earlier(atlas_wake_ms(&r->atlas), sweeps_wake_ms(&r->sweeps)));
     if (ready_ms(r) > r->turn.now)
         at = agenda_earlier(at, ready_ms(r));
-    return at > r->turn.now ? at : r->turn.now + 1;
+    return agenda_earlier(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
 }
 
 msec_t router_end_turn(struct router *r)
@@ -242,10 +191,13 @@ msec_t router_end_turn(struct router *r)
     atlas_tick(&r->atlas);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
+    intake_serve(&r->intake);
+    uint32_t n_used = r->tasks.n_used;
+    sagas_start_prepared(&r->sagas);
     shards_flush(r->shards);
     answers_flush(&r->answers);
     publish_figures(r);
-    return wake_ms(r);
+    return r->intake.n_waiting > 0 && r->tasks.n_used < n_used ? r->turn.now : wake_ms(r);
 }
 
 const struct router_figures *router_figures(const struct router *r)
@@ -259,6 +211,7 @@ struct router_limits router_limits_of(const struct cluster_config *config)
 {
     uint32_t share = (config->n_shards + QUIET_ROUNDS - 1) / QUIET_ROUNDS;
     return (struct router_limits){.tasks = 8192,
+                                  .queue_ms = 1000,
                                   .batches = 16384,
                                   .first_sets = 4096,
                                   .cache_bytes = (size_t)config->router_cache_mb << 20,
@@ -305,8 +258,10 @@ static bool init_modules(struct router *r)
     r->schemas.turn = &r->turn;
     r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->atlas.map.epoch};
     wire_kinds(r);
-    return r->shards && tasks_init(&r->tasks, &r->turn, &r->answers) &&
-           carrier_init(&r->carrier, &r->gathers) && sagas_init(&r->sagas) &&
+    if (!r->shards || !tasks_init(&r->tasks, &r->turn, &r->answers))
+        return false;
+    intake_init(&r->intake, &r->tasks, (struct intake_hooks){admit, r});
+    return carrier_init(&r->carrier, &r->gathers) && sagas_init(&r->sagas) &&
            sweeps_init(&r->sweeps, &r->sagas);
 }
 
@@ -333,6 +288,7 @@ void router_close(struct router *r)
     if (!r)
         return;
     tasks_close(&r->tasks);
+    intake_close(&r->intake);
     answers_flush(&r->answers);
     sweeps_close(&r->sweeps);
     sagas_close(&r->sagas);

@@ -12,6 +12,7 @@ struct outgoing {
     struct buf buf;   /* the batch that is being filled */
     struct ref *refs; /* its askers */
     size_t n, cap;
+    uint16_t asker;           /* of its queries */
     size_t usual_bytes;       /* of the last batch: the next buffer begins with as much */
     size_t batches, commands; /* sent and not answered */
     msec_t sent_ms;           /* of the last batch */
@@ -381,7 +382,7 @@ static void send_batch(struct shards *s, shard_id shard, enum lane lane)
     struct sent *b = remember(s, shard, lane, node);
     struct envelope e = {.type = TYPES[lane],
                          .shard = shard,
-                         .flags = is_stale(lane) ? ENVELOPE_STALE_OK : 0,
+                         .flags = (uint16_t)(o->asker | (is_stale(lane) ? ENVELOPE_STALE_OK : 0)),
                          .epoch = s->map->epoch,
                          .request_id = b->request_id,
                          .items = (uint32_t)o->n};
@@ -441,6 +442,16 @@ void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct 
         set_timer(s, shard, lane);
 }
 
+void shards_send_query(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
+                       struct ref ref, uint16_t asker)
+{
+    struct outgoing *o = &s->places[shard].lanes[lane];
+    if (o->n > 0 && o->asker != asker)
+        send_batch(s, shard, lane);
+    o->asker = asker;
+    shards_send(s, shard, lane, c, ref);
+}
+
 static void serve_lane(struct shards *s, shard_id shard, enum lane lane)
 {
     struct outgoing *o = &s->places[shard].lanes[lane];
@@ -464,21 +475,28 @@ void shards_flush(struct shards *s)
         fail(s, TAILQ_FIRST(&s->lost), &AWAY);
 }
 
-static bool is_query_of(const struct sent *b, struct ref task)
+/* True: no other task waits for the batch. No task has generation 0. */
+static bool withdraw(struct sent *b, struct ref task)
 {
-    bool is_own = b->lane == LANE_QUERY || b->lane == LANE_STALE_QUERY;
-    for (size_t i = 0; i < b->n && is_own; i++)
-        is_own = b->refs[i].task == task.task && b->refs[i].generation == task.generation;
-    return is_own;
+    bool is_wanted = false;
+    for (struct ref *r = b->refs; r < b->refs + b->n; r++) {
+        if (r->task == task.task && r->generation == task.generation)
+            r->generation = 0;
+        is_wanted = is_wanted || r->generation != 0;
+    }
+    return !is_wanted;
 }
 
 void shards_cancel(struct shards *s, struct ref task)
 {
     for (shard_id i = 0; i < s->n; i++) {
-        for (struct sent *b = TAILQ_FIRST(&s->places[i].sent); b; b = TAILQ_NEXT(b, entry)) {
+        for (struct sent *b = TAILQ_FIRST(&s->places[i].sent), *next; b; b = next) {
+            next = TAILQ_NEXT(b, entry);
+            if ((b->lane != LANE_QUERY && b->lane != LANE_STALE_QUERY) || !withdraw(b, task))
+                continue;
             struct envelope e = {.type = MESSAGE_CANCEL, .shard = i, .request_id = b->request_id};
-            if (is_query_of(b, task))
-                (void)nodes_send_empty(s->nodes, b->node, &e);
+            (void)nodes_send_empty(s->nodes, b->node, &e);
+            free(settle(s, b).refs);
         }
     }
 }

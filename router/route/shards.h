@@ -46,7 +46,11 @@ void shards_follow_map(struct shards *s, const struct cluster_map *map);
 /* Adds a command to the lane's batch. Aborts when memory is out. */
 void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
                  struct ref ref);
-/* Stops a task's queries at the nodes, unless they share a message with another task's. */
+/* The same for a lane of queries. A batch holds those of one `asker`: flags of its envelope. */
+void shards_send_query(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
+                       struct ref ref, uint16_t asker);
+/* The task gets no replies to its sent queries. A batch is stopped at its node as soon as all its
+ * tasks have said so. */
 void shards_cancel(struct shards *s, struct ref task);
 /* Ends a turn: leaves silent nodes, sends batches, and fails the lost ones. */
 void shards_flush(struct shards *s);

@@ -39,7 +39,7 @@ struct task *tasks_take(struct tasks *ts, const struct task_kind *kind, void *ow
     uint32_t number = ts->spare[--ts->n_spare];
     struct task *t = &ts->all[number];
     *t = (struct task){.number = number,
-                       .generation = t->generation + 1,
+                       .generation = t->generation % UINT32_MAX + 1, /* never 0 */
                        .kind = kind,
                        .owner = owner,
                        .type = REQUEST_TYPE_END,
@@ -75,7 +75,8 @@ void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
     }
     latency_add(&ts->turn->figures.latency[t->type], ts->turn->now_us - t->began_us);
     resp->item = t->item;
-    answers_add(ts->answers, t->client, t->type, resp);
+    size_t size = answers_add(ts->answers, t->client, t->type, resp);
+    share_note_answer(t->share, t->demand, size, ts->turn->now);
     t->client = NULL;
 }
 
@@ -86,6 +87,8 @@ void tasks_release(struct tasks *ts, struct task *t)
         t->kind->free(t->state);
     if (t->kind->cancel)
         LIST_REMOVE(t, cancellable);
+    if (t->share)
+        share_end(t->share, t->demand);
     t->kind = NULL;
     agenda_set(&ts->agenda, t->number, AGENDA_NEVER);
     ts->spare[ts->n_spare++] = t->number;
@@ -110,19 +113,25 @@ void tasks_end_cancelled(struct tasks *ts, struct task *t)
     tasks_fail(ts, t, ERR_CANCELLED, "the call was cancelled");
 }
 
-void tasks_cancel(struct tasks *ts, uint64_t connection, const struct envelope *e)
+size_t tasks_cancel(struct tasks *ts, const struct cancellation *c)
 {
-    uint64_t named[BATCH_ITEMS_MAX / 64] = {0};
-    for (struct reader body = reader_of(e->body); reader_left(&body) >= 4;) {
-        uint32_t item = reader_u32(&body);
-        if (item < BATCH_ITEMS_MAX)
-            named[item / 64] |= UINT64_C(1) << item % 64;
-    }
-    for (struct task *t = LIST_FIRST(&ts->cancellable), *next; t; t = next) {
-        const struct client_message *c = t->client;
+    size_t scanned = 0;
+    for (struct task *t = LIST_FIRST(&ts->cancellable), *next; t; t = next, scanned++) {
         next = LIST_NEXT(t, cancellable);
-        if (c && c->from.connection == connection && c->request_id == e->request_id &&
-            (named[t->item / 64] >> t->item % 64 & 1))
+        if (t->client && cancellation_is_of(c, t->client) && cancellation_names(c, t->item))
+            t->kind->cancel(t->owner, t);
+    }
+    return scanned;
+}
+
+void tasks_abandon(struct tasks *ts, uint64_t connection)
+{
+    for (struct task *t = LIST_FIRST(&ts->cancellable), *next; t; t = next) {
+        next = LIST_NEXT(t, cancellable);
+        if (!t->client || t->client->from.connection != connection)
+            continue;
+        answers_abandon(ts->answers, t->client, 0);
+        if (request_role(t->type) == ROLE_READER || t->type == REQUEST_EXPORT)
             t->kind->cancel(t->owner, t);
     }
 }

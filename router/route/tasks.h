@@ -4,7 +4,9 @@
 
 #include "agenda.h"
 #include "answers.h"
+#include "cancellation.h"
 #include "shards.h"
+#include "share.h"
 
 #include <sys/queue.h>
 
@@ -33,6 +35,8 @@ struct task {
     uint32_t item;                 /* position in the client's message */
     enum request_type type;        /* REQUEST_TYPE_END: the router's own */
     char *subject;                 /* for the audit log; NULL: not audited. Owned */
+    struct share *share;           /* NULL: the router's own */
+    struct demand demand;          /* as booked in the share */
     usec_t began_us;
     msec_t deadline_ms;
     LIST_ENTRY(task) cancellable;
@@ -68,8 +72,11 @@ void tasks_end(struct tasks *ts, struct task *t, const struct response *resp);
 void tasks_fail(struct tasks *ts, struct task *t, enum error_code code, const char *text);
 void tasks_end_cancelled(struct tasks *ts, struct task *t);
 
-/* A CANCEL message: one pass over its items, and one over the tasks that can be cancelled. */
-void tasks_cancel(struct tasks *ts, uint64_t connection, const struct envelope *e);
+/* Returns the number of tasks that it has looked at. */
+size_t tasks_cancel(struct tasks *ts, const struct cancellation *c);
+/* Cancels the queries and watches of a connection that has ended. Sagas and other changes go on,
+ * so that no merge stays half done and the audit log gets the true outcome. */
+void tasks_abandon(struct tasks *ts, uint64_t connection);
 void tasks_tick(struct tasks *ts);
 msec_t tasks_wake_ms(const struct tasks *ts);
 

@@ -11,10 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum {
-    TURN_MESSAGES = 256, /* from each node, and from all clients */
-    CLIENT_MESSAGE_MAX = 16 << 20
-};
+enum { TURN_MESSAGES = 256 }; /* from each node, and from all clients */
 
 struct node_link {
     node_id node;
@@ -81,23 +78,34 @@ static void close_link(void *ctx, node_id node)
     *l = s->links[--s->n_links];
 }
 
-static enum error_code take_quota(void *ctx, const struct router_client *c, uint32_t requests,
-                                  size_t bytes, msec_t now, struct error *err)
+static struct budget budget_of_client(void *ctx, const struct router_client *c)
 {
     struct serve *s = ctx;
-    return security_take(s->net, &(struct sender){c->roles, c->key}, requests, bytes, now, err);
+    return security_budget(s->net, c->key);
 }
 
-static void return_quota(void *ctx, const struct router_client *c, uint32_t requests)
+static void note_excess(void *ctx, const struct router_client *c, enum excess excess)
 {
     struct serve *s = ctx;
-    security_return(s->net, &(struct sender){c->roles, c->key}, requests);
+    security_note_excess(s->net, c->key, excess);
+}
+
+static void pause_key(void *ctx, const struct router_client *c, bool is_paused)
+{
+    struct serve *s = ctx;
+    server_pause(s->server, c->key, &(struct peer){c->connection}, is_paused);
+}
+
+static bool is_congested(void *ctx, const struct router_client *c)
+{
+    struct serve *s = ctx;
+    return server_is_congested(s->server, c->key, &(struct peer){c->connection});
 }
 
 static bool is_allowed(void *ctx, const struct router_client *c)
 {
     struct serve *s = ctx;
-    return security_allows(s->net, &(struct sender){c->roles, c->key}, 0);
+    return security_allows(s->net, &(struct sender){c->roles, c->key}, c->roles);
 }
 
 static void note_denied(void *ctx, const struct router_client *c, unsigned role)
@@ -129,8 +137,10 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .send_node = send_node,
                                           .open_link = open_link,
                                           .close_link = close_link,
-                                          .take_quota = take_quota,
-                                          .return_quota = return_quota,
+                                          .budget_of = budget_of_client,
+                                          .note_excess = note_excess,
+                                          .pause_key = pause_key,
+                                          .is_congested = is_congested,
                                           .is_allowed = is_allowed,
                                           .note_denied = note_denied,
                                           .name_key = name_key,
@@ -177,6 +187,9 @@ static void take_requests(struct serve *s)
         router_on_client(s->router, &from, frame_bytes(&f));
         frame_close(&f);
     }
+    while (server_take_closed(s->server, &peer))
+        router_on_gone(s->router, &(struct router_client){.connection = peer.id,
+                                                          .key = server_sender(s->server).key});
 }
 
 /* `waits`: the links, the stop signal, and the clients. False: stop. */
@@ -234,6 +247,8 @@ static enum error_code open_sockets(struct serve *s, const char *listen, struct 
         rc = net_secure_process(s->net, s->config, name, log, err);
     if (rc == ERR_OK)
         rc = server_open(s->net, listen, CLIENT_MESSAGE_MAX, &s->server, err);
+    if (rc == ERR_OK)
+        server_bound(s->server);
     if (rc == ERR_OK)
         rc = inbox_open(s->net, "stop", &s->stop_inbox, err);
     if (rc == ERR_OK)

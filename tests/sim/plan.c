@@ -59,6 +59,7 @@ static void plan_routers(struct world *w)
     struct router_limits *l = &w->plan.limits;
 
     l->tasks = PICK(w, 32, 256, 256, 256);
+    l->queue_ms = 1000;
     l->batches = PICK(w, 64, 512);
     l->first_sets = PICK(w, 1, 1, 1, 16);
     l->cache_bytes = PICK(w, 64, 128, 256, 1024);

@@ -49,22 +49,30 @@ static void close_link(void *ctx, node_id node)
     r->links[node - 1] = (struct sim_link){0};
 }
 
-static enum error_code take_quota(void *ctx, const struct router_client *c, uint32_t requests,
-                                  size_t bytes, msec_t now, struct error *err)
+/* A reader's rest could outlast a deadline, so all keys have a writer's budget. */
+static struct budget budget_of_client(void *ctx, const struct router_client *c)
 {
-    struct sim_router *r = ctx;
-
-    (void)c, (void)bytes, (void)now, (void)err;
-    r->quota += requests;
-    return ERR_OK;
+    (void)ctx, (void)c;
+    return budget_of(ROLE_ALL, (struct key_limits){0});
 }
 
-static void return_quota(void *ctx, const struct router_client *c, uint32_t requests)
+static void note_excess(void *ctx, const struct router_client *c, enum excess excess)
+{
+    (void)ctx, (void)c, (void)excess;
+}
+
+static void pause_key(void *ctx, const struct router_client *c, bool is_paused)
 {
     struct sim_router *r = ctx;
 
     (void)c;
-    r->quota -= requests;
+    r->n_paused += is_paused ? 1 : -1;
+}
+
+static bool is_congested(void *ctx, const struct router_client *c)
+{
+    (void)ctx, (void)c;
+    return false;
 }
 
 static bool is_allowed(void *ctx, const struct router_client *c)
@@ -114,8 +122,10 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .send_node = send_node,
                                           .open_link = open_link,
                                           .close_link = close_link,
-                                          .take_quota = take_quota,
-                                          .return_quota = return_quota,
+                                          .budget_of = budget_of_client,
+                                          .note_excess = note_excess,
+                                          .pause_key = pause_key,
+                                          .is_congested = is_congested,
                                           .is_allowed = is_allowed,
                                           .note_denied = note_denied,
                                           .name_key = name_key,
@@ -182,6 +192,11 @@ static struct packet *take_packet(struct sim_router *r)
     return p;
 }
 
+static bool can_deliver(const struct sim_router *r)
+{
+    return r->waiting.n > 0 && r->n_paused == 0 && router_is_listening(r->core);
+}
+
 /* The core gets no turn beyond its events and its timer, so a timer that it forgets shows. */
 void routers_turn(struct world *w, uint32_t router, enum event_kind cause)
 {
@@ -197,13 +212,14 @@ void routers_turn(struct world *w, uint32_t router, enum event_kind cause)
     }
     if (cause == EVENT_LINKS)
         report_links(w, r);
-    while (r->waiting.n > 0 && router_is_listening(r->core))
+    while (can_deliver(r))
         calls_deliver(w, r);
     msec_t at = router_end_turn(r->core) - BOOT_MS;
+    at = at > w->now ? at : w->now + 1;
     if (at != r->timer_at)
         world_schedule(w, at - w->now, EVENT_TIMER)->a = router;
     r->timer_at = at;
-    if (r->waiting.n > 0 && router_is_listening(r->core))
+    if (can_deliver(r))
         routers_wake(w, router);
 }
 
@@ -211,7 +227,7 @@ bool routers_are_idle(const struct world *w)
 {
     for (const struct sim_router *r = w->routers; r < w->routers + w->plan.n_routers; r++) {
         if (r->waiting.n > 0 || metric_read(&router_figures(r->core)->in_flight) > 0 ||
-            !router_is_listening(r->core))
+            metric_read(&router_figures(r->core)->waiting) > 0 || !router_is_listening(r->core))
             return false;
     }
     return true;
@@ -248,8 +264,6 @@ void routers_stop(struct world *w, uint32_t router)
         world_fail(w, "r%u has refused a message as malformed", router);
     r->is_dying = true;
     router_close(r->core);
-    if (r->quota != 0)
-        world_fail(w, "r%u keeps the quota of %" PRId64 " requests", router, r->quota);
     while (r->inbox)
         packet_free(take_packet(r));
     free(r->waiting.all);

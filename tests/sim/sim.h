@@ -390,7 +390,7 @@ struct sim_router {
     bool is_woken;        /* an EVENT_TURN is under way */
     bool is_dying;        /* its last answers do not leave */
     msec_t timer_at;
-    int64_t quota; /* taken and not returned */
+    int n_paused; /* keys */
 };
 
 /* --- counts --- */

@@ -113,18 +113,28 @@ static void close_link(void *ctx, node_id node)
     (void)ctx, (void)node;
 }
 
-static enum error_code take_quota(void *ctx, const struct router_client *c, uint32_t requests,
-                                  size_t bytes, msec_t now, struct error *err)
+static struct budget budget_of_client(void *ctx, const struct router_client *c)
 {
-    (void)ctx, (void)c, (void)bytes, (void)now, (void)err;
-    rig.quota += requests;
-    return ERR_OK;
+    (void)ctx;
+    return budget_of(c->roles, rig.limits);
 }
 
-static void return_quota(void *ctx, const struct router_client *c, uint32_t requests)
+static void note_excess(void *ctx, const struct router_client *c, enum excess excess)
 {
     (void)ctx, (void)c;
-    rig.quota -= requests;
+    rig.excesses |= 1U << excess;
+}
+
+static void pause_key(void *ctx, const struct router_client *c, bool is_paused)
+{
+    (void)ctx, (void)c;
+    rig.is_paused = is_paused;
+}
+
+static bool is_congested(void *ctx, const struct router_client *c)
+{
+    (void)ctx, (void)c;
+    return rig.is_congested;
 }
 
 static bool is_allowed(void *ctx, const struct router_client *c)
@@ -218,8 +228,10 @@ static int setup(void **state)
                                               .send_node = send_node,
                                               .open_link = open_link,
                                               .close_link = close_link,
-                                              .take_quota = take_quota,
-                                              .return_quota = return_quota,
+                                              .budget_of = budget_of_client,
+                                              .note_excess = note_excess,
+                                              .pause_key = pause_key,
+                                              .is_congested = is_congested,
                                               .is_allowed = is_allowed,
                                               .set_timezone = set_timezone};
     struct error err;

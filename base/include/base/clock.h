@@ -14,6 +14,8 @@ msec_t clock_wall_ms(void);
 /* Monotonic, from an arbitrary start. */
 msec_t clock_mono_ms(void);
 usec_t clock_mono_us(void);
+/* The CPU time of the calling thread. A system call. */
+usec_t clock_thread_us(void);
 
 /* Day numbers (days since 1970-01-01) in one time zone.
  * A day is what the zone's calendar says: it may have 23 or 25 hours.

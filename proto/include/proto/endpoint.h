@@ -22,6 +22,8 @@ void net_close(struct net *n);
 enum { SEND_QUEUE_BYTES = 64 << 20 };
 /* With more handshakes under way, a server ends the oldest one of the busiest address. */
 enum { SERVER_HANDSHAKES_MAX = 256 };
+/* Of a bounded server. */
+enum { SERVER_ADDRESS_CONNECTIONS_MAX = 4096 };
 
 /* Who sent a message, as far as the process may know: roles (trust.h) and the number of the key. On
  * a plain net everybody may do everything. */
@@ -41,7 +43,16 @@ void server_close(struct server *s);
 /* The handshake refuses keys without this role (trust.h). A connected key that loses the role gets
  * ERR_DENIED for each message, and loses its connection after 2 to 4 s. */
 void server_require(struct server *s, unsigned role);
-/* Who sent what server_recv gave last. */
+/* Holds each key to its budget (budget.h); on a plain net, each connection. Call it before the
+ * first endpoint_wait. */
+void server_bound(struct server *s);
+/* These two are about all connections of `key` at a bounded server; on a plain net, about `peer`.
+ * A paused key is not read, and its connections that hang up lose their unread messages. */
+void server_pause(struct server *s, uint32_t key, const struct peer *peer, bool is_paused);
+/* True: too many of its answers are unsent. */
+bool server_is_congested(const struct server *s, uint32_t key, const struct peer *peer);
+/* The sender of the last result of server_recv. After server_take_closed, the key of that
+ * connection. */
 struct sender server_sender(const struct server *s);
 /* Is that the key of node `node` (its name on the list is node-N; 0: of any node)? Always on a
  * plain net. Routers have the same role, but must not speak for a node's replicas. */

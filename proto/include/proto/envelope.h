@@ -24,6 +24,14 @@ enum {
 /* Flags of SHARD_READ and SHARD_QUERY: any replica may answer, as it is; the flags of its answer
  * are how old that may be in ms. */
 enum { ENVELOPE_STALE_OK = 1, ENVELOPE_AGE_MAX = UINT16_MAX };
+/* More flags of SHARD_QUERY: the key that asks (docs/security.md, "Queries at the nodes"). The bits
+ * from ENVELOPE_ASKER_SHIFT on are the router's number for it. */
+enum {
+    ENVELOPE_READER = 2,
+    ENVELOPE_PENALISED = 4,
+    ENVELOPE_ASKER_SHIFT = 3,
+    ENVELOPE_ASKERS = 1 << (16 - ENVELOPE_ASKER_SHIFT)
+};
 /* Flag of MAP_REQUEST: until the asker is gone, another MAP_REPLY of the same request id comes
  * whenever the node has a later map. Asking again renews that. */
 enum { ENVELOPE_MAP_SUBSCRIBE = 2 };

@@ -275,6 +275,10 @@ enum error_code request_check(const struct request *r, struct error *err);
 void request_encode(const struct request *r, struct buf *out); /* appends one item to the body */
 enum error_code request_decode(struct bytes body, uint32_t items, struct arena *arena,
                                struct request **out, size_t *n_out, struct error *err);
+/* Does the body consist of so many items? It does not look into them. */
+bool request_has_items(struct bytes body, uint32_t items);
+/* Removes the first item of such a body, and returns it as a body of one item. */
+struct bytes request_split(struct bytes *body);
 void response_encode(const struct response *r, struct buf *out);
 enum error_code response_decode(struct bytes body, uint32_t items, struct arena *arena,
                                 struct response **out, size_t *n_out, struct error *err);

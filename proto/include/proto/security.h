@@ -13,6 +13,7 @@
 #include <base/clock.h>
 #include <base/logger.h>
 #include <cluster/config.h>
+#include <proto/budget.h>
 #include <proto/endpoint.h>
 #include <proto/trust.h>
 
@@ -68,12 +69,10 @@ void client_keys_close(struct client_keys *k);
 
 /* --- what a sender may do --- */
 
-/* Takes the requests of one message of `bytes` into account: ERR_OK, ERR_TOO_LARGE, or ERR_BUSY
- * when the key has used up its rate or has too much in flight; `err` says which limit. What was
- * taken is returned with security_return, as the requests are answered. */
-enum error_code security_take(struct net *n, const struct sender *from, uint32_t requests,
-                              size_t bytes, msec_t now, struct error *err);
-void security_return(struct net *n, const struct sender *from, uint32_t requests);
+/* Of a sender's key, as of now. */
+struct budget security_budget(struct net *n, uint32_t key);
+/* Counts and logs that the key has met a bound. */
+void security_note_excess(struct net *n, uint32_t key, enum excess excess);
 /* Is the sender's key still on the list? */
 bool security_allows(struct net *n, const struct sender *from, unsigned role);
 /* Counts and logs that the sender asked for what only `role` may. */
@@ -91,9 +90,13 @@ bool security_describe(struct net *n, const struct sender *from, char name[KEY_N
     X(ended, "connections that ended, also because a message could not be decrypted")              \
     X(revoked, "messages of connected keys that are not on the list any more")                     \
     X(denied, "requests and messages that the sender's role does not allow")                       \
-    X(over_rate, "messages refused for requests_per_second")                                       \
+    X(over_rate, "messages delayed for requests_per_second")                                       \
     X(over_size, "messages refused for message_kb")                                                \
-    X(over_in_flight, "messages refused for in_flight")                                            \
+    X(over_in_flight, "messages delayed for in_flight")                                            \
+    X(over_connections, "connections refused because their key or address has too many")           \
+    X(over_unread, "times a key was found with too many unread answers")                           \
+    X(over_share, "times a key was made to rest, or its requests had waited too long")             \
+    X(violations, "connections of clients ended for a broken or oversized frame")                  \
     X(reloads, "times the allowed-keys file was read anew")                                        \
     X(failed_reloads, "times it was damaged, and the old list kept")
 

@@ -159,7 +159,14 @@ struct index_query {
     void *segment_ctx;
     struct crossings *crossings; /* out, as of the point of the answer; may be NULL */
     uint64_t listing;            /* lists: of these members; 0: of those that satisfy it now */
+    uint64_t asker;              /* the owner of a listing that it begins */
+    /* Called where `cancelled` is looked at; true has the same effect. May be NULL. */
+    bool (*must_yield)(void *ctx);
+    void *yield_ctx;
 };
+
+/* True: queries wait for a change, which waits for the running queries. Any thread. */
+bool index_has_waiting_queries(struct index *ix);
 
 struct index_count {
     uint64_t members;    /* that satisfy it */
@@ -221,7 +228,8 @@ enum error_code index_count_explain(struct index *ix, const struct index_query *
 /* Fixes who satisfies the query now, under the number `q->listing` that the caller chose, for lists
  * that are to be of one membership: who is gone meanwhile is still in them, with what was known
  * last, unless erased. Kept as long as it is used once in INDEX_LISTING_IDLE_MS, and while there
- * are not INDEX_LISTINGS_MAX that were used later. `*members`: how many they are. Also ERR_BUSY. */
+ * are fewer than INDEX_LISTINGS_MAX; then the asker with the most loses its oldest.
+ * `*members`: how many they are. Also ERR_BUSY. */
 enum { INDEX_LISTINGS_MAX = 64, INDEX_LISTING_IDLE_MS = 10 * 60 * 1000 };
 #define INDEX_LISTING_GONE "the listing is not kept any more: begin again"
 enum error_code index_begin_listing(struct index *ix, const struct index_query *q,

@@ -14,6 +14,9 @@ struct shard;
 struct shard *shard_open(struct turn *t, shard_id id);
 void shard_close(struct shard *s);
 
+/* Drops the waiting reads and queries that a CANCEL names. Writes go on. */
+void shard_cancel(struct shard *s, const struct mail *cancel);
+
 /* Events. A step must follow in the same turn, unless they return false. */
 
 /* Takes a request, a reply of another replica, or a job that came back. */

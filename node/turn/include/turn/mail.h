@@ -17,12 +17,14 @@ enum mail_kind {
     MAIL_REQUEST,    /* a message at the server: peer, bytes, node (see node_claim) */
     MAIL_LINK_REPLY, /* a message at the link to `node`: bytes */
     MAIL_LINK_ENDED, /* a connection of the link to `node` ended */
+    MAIL_PEER_GONE,  /* the connection `peer` of the server ended */
     MAIL_STOP,       /* to each loop: hand over, finish, write checkpoints */
 
     /* effects.loops: the shell gives them to loop `loop`, in order. */
     MAIL_SHARD_REQUEST, /* peer, bytes, envelope */
     MAIL_SHARD_REPLY,   /* of another replica: node, bytes, envelope */
     MAIL_BUNDLE,        /* node, bytes, envelope.body: items for the loop's shards (bundle.h) */
+    MAIL_CANCEL,        /* peer, and envelope or flag: see mail_cancels */
     MAIL_NODE_LOST,     /* the process of `node` has probably ended */
     MAIL_MAP,           /* bytes: a cluster map that shard 0 has committed */
 
@@ -62,7 +64,7 @@ enum mail_kind {
     MAIL_CANCEL_FETCH, /* the shard's FETCH shall come back soon */
     MAIL_NEWS,         /* the shard's watched segments have new events */
     MAIL_QUERY,        /* received_ms, age_ms */
-    MAIL_CANCEL_QUERY,
+    MAIL_CANCEL_QUERY, /* see mails_cancel */
     MAIL_WATCH,
     MAIL_SERVE_COPY,
     MAIL_STATUS,
@@ -147,6 +149,10 @@ void mails_push(struct mails *q, struct mail *m);
 struct mail *mails_pop(struct mails *q);
 /* Moves all of `from` to the end of `to`. */
 void mails_append(struct mails *to, struct mails *from);
+/* Does `cancel` name this request of that peer? With `flag` it names all of the peer's. */
+bool mail_cancels(const struct mail *cancel, struct peer peer, uint64_t request_id);
+/* Frees the requests that it names, and returns their number. */
+size_t mails_cancel(struct mails *q, const struct mail *cancel);
 void mails_free(struct mails *q);
 
 #endif

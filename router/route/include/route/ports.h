@@ -8,7 +8,10 @@
 
 #include <base/clock.h>
 #include <cluster/config.h>
+#include <proto/budget.h>
 #include <proto/trust.h>
+
+#define ROUTER_NO_KEY UINT32_MAX /* of all clients on a plain net */
 
 /* The sender of a message, as the shell has authenticated it. */
 struct router_client {
@@ -33,9 +36,13 @@ struct router_ports {
     void (*close_link)(void *ctx, node_id node);
 
     /* The allowed keys and their limits, as in proto/security.h. */
-    enum error_code (*take_quota)(void *ctx, const struct router_client *c, uint32_t requests,
-                                  size_t bytes, msec_t now, struct error *err);
-    void (*return_quota)(void *ctx, const struct router_client *c, uint32_t requests);
+    struct budget (*budget_of)(void *ctx, const struct router_client *c);
+    void (*note_excess)(void *ctx, const struct router_client *c, enum excess excess);
+    /* The shell delivers no message of a paused key. */
+    void (*pause_key)(void *ctx, const struct router_client *c, bool is_paused);
+    /* True: the key has too many unsent answers. */
+    bool (*is_congested)(void *ctx, const struct router_client *c);
+    /* Does the key still have all of `c->roles`? */
     bool (*is_allowed)(void *ctx, const struct router_client *c);
     void (*note_denied)(void *ctx, const struct router_client *c, unsigned role);
     /* Leaves `out` as it is if the client has no key. */

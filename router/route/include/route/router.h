@@ -7,7 +7,8 @@
  *
  * The way of a request through the files:
  *
- *   router.c    decodes the message and picks the kind of each request
+ *   intake.c    queues the message by its key, and decodes it as far as share.c allows
+ *   router.c    picks the kind of each request
  *   gate.c      checks its role; audit.c notes it
  *   tasks.c     holds it while it is in flight; agenda.c has its timer
  *   sagas.c     events and people (starts.c, idcache.c, firsts.c); other kinds are gathers.c,
@@ -16,8 +17,8 @@
  *   nodes.c     sends them
  *   answers.c   batches the answers for the client
  *
- * In the background atlas.c follows the cluster map, sweeps.c visits the shards, and carrier.c keeps
- * schemas.c and the shards up to date. */
+ * In the background atlas.c follows the cluster map, sweeps.c visits the shards, and carrier.c
+ * keeps schemas.c and the shards up to date. */
 #ifndef ROUTE_ROUTER_H
 #define ROUTE_ROUTER_H
 
@@ -29,7 +30,8 @@ struct router;
 
 /* All are at least 1. */
 struct router_limits {
-    uint32_t tasks;        /* requests in flight, 2 to 65535; clients wait from half of it on */
+    uint32_t tasks;        /* requests in flight, 2 to 65535; one key gets at most half */
+    uint32_t queue_ms;     /* a request that could not start for so long is answered BUSY */
     uint32_t batches;      /* sent batches that a reply may still come for */
     uint32_t first_sets;   /* of the table of first meetings; a power of two */
     size_t cache_bytes;    /* of the identity cache */
@@ -66,16 +68,18 @@ void router_close(struct router *r);
 void router_begin_turn(struct router *r, struct router_time now);
 /* Messages are borrowed, and may be any bytes. Only while router_is_listening. */
 void router_on_client(struct router *r, const struct router_client *from, struct bytes message);
+/* The connection has ended. */
+void router_on_gone(struct router *r, const struct router_client *gone);
 void router_on_node(struct router *r, node_id from, struct bytes message);
 void router_on_link_up(struct router *r, node_id node);
 void router_on_link_ended(struct router *r, node_id node);
 /* The transport has dropped `n` more messages of clients. */
 void router_on_dropped(struct router *r, uint64_t n);
-/* Runs due timers and sends. Links open and close only here. Returns the monotonic time, later than
- * this turn's, at which the next turn is due without an event. */
+/* Runs due timers and sends. Links open and close only here. Returns the monotonic time at which
+ * the next turn is due without an event. That is this turn's time only if requests can start. */
 msec_t router_end_turn(struct router *r);
 
-/* False: the router is not ready or has too much in flight; clients' messages must wait. */
+/* False: the router is not ready; clients' messages must wait. */
 bool router_is_listening(const struct router *r);
 const struct router_figures *router_figures(const struct router *r);
 
