@@ -15,7 +15,7 @@ enum { MUTATION_SEEDS = 1500 };
 
 /* These found faults, and run first when there are no arguments. tests/planted shows whether the
  * faults would still be noticed. */
-static const uint64_t KEPT_SEEDS[] = {71, 361, 3344, 3867};
+static const uint64_t KEPT_SEEDS[] = {72, 361, 3344, 3867};
 
 /* What happened in all seeds. Each of these must have. */
 #define COUNTS(X)                                                                                  \
@@ -46,8 +46,9 @@ static const uint64_t KEPT_SEEDS[] = {71, 361, 3344, 3867};
     X(trims)                                                                                       \
     X(truncations)                                                                                 \
     X(loads)                                                                                       \
-    X(lendings) X(stops) X(scrubs) X(removals) X(tasks) X(cancels) X(checks) X(wakings)            \
-        X(stale_reads) X(handovers) X(reopenings)
+    X(lendings)                                                                                    \
+    X(stops) X(scrubs) X(removals) X(tasks) X(cancels) X(checks) X(wakings) X(stale_reads)         \
+        X(handovers) X(reopenings)
 
 struct totals {
     uint64_t commands;
