@@ -10,7 +10,7 @@ enum {
     WAKE_TOKEN = 0,
     LAG_MAX = 128, /* entries; a follower that lacks more is catching up */
     HEDGE_MS = 3,
-    HURRY_MS = 30
+    HURRY_MS = 10
 };
 
 /* --- peers --- */

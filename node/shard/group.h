@@ -62,7 +62,7 @@ void group_node_lost(struct group *g, node_id node);
 void group_tick(struct group *g);
 /* At the end of a step: says when the next one is due. */
 void group_plan(struct group *g);
-/* A client has waited for a majority since then: if that is long, all followers are asked. */
+/* A client has waited for followers alone since then: if that is long, all followers are asked. */
 void group_hedge(struct group *g, msec_t since);
 
 /* Once a heartbeat, and for each beat that comes in. True: the shard needs a step. */

@@ -143,9 +143,9 @@ void writes_step(struct writes *w)
         abandon_flying(w);
     while (w->waiting.first && can_submit(w))
         submit_waiting(w);
-    if (w->flying)
-        group_hedge(g, w->flying->submitted_us / 1000);
-    else if (w->waiting.first)
+    if (w->flying && g->durable_seq == g->written_seq) /* only the followers are missing */
+        group_hedge(g, g->progress_ms);
+    else if (!w->flying && w->waiting.first)
         turn_due_at_tick(g->turn, g->turn->now);
 }
 
