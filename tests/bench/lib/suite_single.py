@@ -12,7 +12,7 @@ EVENT_TARGETS = {1000: {"p50_ms": 1.5, "p99_ms": 10, "all_us": 400}, 3000: {"p99
 READ_TARGETS = {"p99_ms": 0.3}
 MANY_SHARDS_TARGET = 1.25  # times the figure of 6 shards
 QUORUMS = {"postgresql": 1, "postgresql-both": 2}
-SETTLE_S = 3
+SETTLE_S = 15  # the first schema reaches all shards, and leaders move to their places
 
 
 class Single:
@@ -86,7 +86,7 @@ class Single:
         try:
             system.start()
             system.wait_for_leaders()
-            time.sleep(min(SETTLE_S, self.seconds))
+            time.sleep(min(SETTLE_S, 3 * self.seconds))
             pids = system.pids()
             run = machine.run(["sleep", str(self.seconds)], pids)
             rows.add(f"idle, CPU: {system.name}", "% of a core", 100 * run.server_s / run.wall_s)
