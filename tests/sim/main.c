@@ -47,8 +47,9 @@ static const uint64_t KEPT_SEEDS[] = {72, 361, 3344, 3867};
     X(truncations)                                                                                 \
     X(loads)                                                                                       \
     X(lendings)                                                                                    \
-    X(stops) X(scrubs) X(removals) X(tasks) X(cancels) X(checks) X(wakings) X(stale_reads)         \
-        X(handovers) X(reopenings)
+    X(stops)                                                                                       \
+    X(scrubs)                                                                                      \
+    X(removals) X(tasks) X(cancels) X(checks) X(wakings) X(stale_reads) X(handovers) X(reopenings)
 
 struct totals {
     uint64_t commands;

@@ -16,8 +16,8 @@
  *   nodes.c     sends them
  *   answers.c   batches the answers for the client
  *
- * In the background atlas.c follows the cluster map, sweeps.c visits the shards, and carrier.c keeps
- * schemas.c and the shards up to date. */
+ * In the background atlas.c follows the cluster map, sweeps.c visits the shards, and carrier.c
+ * keeps schemas.c and the shards up to date. */
 #ifndef ROUTE_ROUTER_H
 #define ROUTE_ROUTER_H
 
