@@ -19,11 +19,11 @@ target_link_libraries(oneid_proto_generated PRIVATE oneid_flags PUBLIC PkgConfig
 
 oneid_layer(proto
     HEADERS include/proto/command.h include/proto/endpoint.h include/proto/envelope.h include/proto/facts.h include/proto/frame.h
-            include/proto/graph.h include/proto/key.h include/proto/points.h include/proto/request.h include/proto/rows.h include/proto/security.h
+            include/proto/grant.h include/proto/graph.h include/proto/key.h include/proto/points.h include/proto/request.h include/proto/rows.h include/proto/security.h
             include/proto/status.h include/proto/trust.h include/proto/watch.h
     SOURCES command_codec.c direct_command.c direct_parts.c direct_profile.c direct_reply.c direct_request.c
             direct_response.c envelope.c facts.c facts_join.c frame.c key.c named_codec.c pb.c points.c
-            graph_codec.c profile_codec.c reply_codec.c request_check.c request_codec.c request_role.c response_codec.c rows.c
+            grant.c graph_codec.c profile_codec.c reply_codec.c request_check.c request_codec.c request_role.c response_codec.c rows.c
             security.c security_files.c status_codec.c trust.c watch.c wire.c
             net/address.c net/connection.c net/link.c net/mailbox.c net/net.c net/server.c net/wait.c
             zmtp/curvezmq.c zmtp/z85.c zmtp/zmtp.c

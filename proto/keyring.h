@@ -13,7 +13,7 @@ enum { SERVER_KEYS_MAX = 8 };
 
 /* Every key that was ever on the list, so that its number stays. */
 struct key_state {
-    struct trusted who; /* roles 0: not on the list any more */
+    struct trusted who; /* roles 0: not on the list any more. Holds its grant */
     int64_t tokens;     /* thousandths of requests that it may still make; below 0: owed */
     msec_t filled_ms;
     uint32_t in_flight;

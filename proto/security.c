@@ -4,6 +4,7 @@
 #include "net/net.h"
 #include "zmtp/z85.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <sodium.h>
@@ -99,7 +100,8 @@ void security_note_role(struct security *s, const struct sender *from, unsigned 
     if (!state_of(s, from->key, &who))
         return;
     (void)snprintf(why, sizeof why, "needs the role %s", role_name(role));
-    security_note(s, REFUSED_ROLE, who.name, who.fingerprint, why);
+    security_note(s, REFUSED_ROLE, who.name, who.fingerprint,
+                  role ? why : "beyond the permissions of the key");
 }
 
 static unsigned node_of_name(const char *name)
@@ -146,7 +148,19 @@ static bool add_key(struct security *s, const struct trusted *who)
         s->cap_keys = cap;
     }
     s->keys[s->n_keys++] = (struct key_state){.who = *who};
+    s->keys[s->n_keys - 1].who.grant = NULL; /* until update_key */
     return true;
+}
+
+/* `now` NULL: the key is revoked. It keeps its grant, for the requests that are under way. */
+static void update_key(struct trusted *who, const struct trusted *now)
+{
+    who->roles = 0;
+    if (!now)
+        return;
+    grant_drop(who->grant);
+    *who = *now;
+    (void)grant_keep(who->grant);
 }
 
 /* Makes the list the one that counts; takes it. False: there is no room for its keys, and the old
@@ -160,14 +174,8 @@ static bool take_list(struct security *s, struct trust_list *list)
         ok = find_key(s, list->keys[i].key) != SENDER_NO_KEY || add_key(s, &list->keys[i]);
     if (!ok)
         s->n_keys = before;
-    for (size_t i = 0; i < s->n_keys && ok; i++) {
-        struct trusted *who = &s->keys[i].who;
-        const struct trusted *now = trust_find(list, who->key);
-        if (now)
-            *who = *now;
-        else
-            who->roles = 0;
-    }
+    for (size_t i = 0; i < s->n_keys && ok; i++)
+        update_key(&s->keys[i].who, trust_find(list, s->keys[i].who.key));
     struct trust_list *old = ok ? s->trust : list;
     if (ok)
         s->trust = list;
@@ -242,6 +250,19 @@ bool security_describe(struct net *n, const struct sender *from, char name[KEY_N
     memcpy(name, who.name, sizeof who.name);
     memcpy(fingerprint, who.fingerprint, sizeof who.fingerprint);
     return true;
+}
+
+struct key_terms security_terms(struct net *n, const struct sender *from)
+{
+    struct security *s = n->security;
+    if (!s)
+        return (struct key_terms){0};
+    lock(s);
+    assert(from->key < s->n_keys);
+    const struct trusted *who = &s->keys[from->key].who;
+    struct key_terms terms = {grant_keep(who->grant), who->limits.requests_per_second};
+    unlock(s);
+    return terms;
 }
 
 /* --- limits --- */
@@ -325,6 +346,19 @@ void security_return(struct net *n, const struct sender *from, uint32_t requests
     if (from->key < s->n_keys) {
         uint32_t *in_flight = &s->keys[from->key].in_flight;
         *in_flight -= requests < *in_flight ? requests : *in_flight;
+    }
+    unlock(s);
+}
+
+void security_charge(struct net *n, const struct sender *from, uint32_t requests, msec_t now)
+{
+    struct security *s = n->security;
+    if (!s)
+        return;
+    lock(s);
+    if (from->key < s->n_keys && s->keys[from->key].who.limits.requests_per_second) {
+        refill(&s->keys[from->key], now);
+        s->keys[from->key].tokens -= (int64_t)requests * MILLI;
     }
     unlock(s);
 }
@@ -572,6 +606,8 @@ void security_close(struct security *s)
     }
     free(s->servers);
     trust_free(s->trust);
+    for (size_t i = 0; i < s->n_keys; i++)
+        grant_drop(s->keys[i].who.grant);
     free(s->keys);
     free(s->allowed);
     sodium_memzero(&s->own, sizeof s->own);

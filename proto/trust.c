@@ -111,15 +111,60 @@ static enum error_code take_limit(struct parser *p, struct bytes word, struct ke
                   {"message_kb=", offsetof(struct key_limits, message_kb)}};
     for (size_t i = 0; i < sizeof LIMITS / sizeof *LIMITS; i++) {
         size_t len = strlen(LIMITS[i].name);
-        uint32_t value;
+        uint32_t value = 0;
         if (word.len < len || memcmp(word.data, LIMITS[i].name, len) != 0)
             continue;
-        if (!number_of(bytes_of(word.data + len, word.len - len), &value) || value == 0)
-            return mistake(p, "a number from 1 to 999999999 behind the '='");
+        struct bytes text = bytes_of(word.data + len, word.len - len);
+        if (!bytes_equal(text, bytes_of_str("unlimited")) &&
+            (!number_of(text, &value) || value == 0))
+            return mistake(p, "a number from 1 to 999999999 or 'unlimited' behind the '='");
         memcpy((uint8_t *)limits + LIMITS[i].at, &value, sizeof value);
         return ERR_OK;
     }
-    return mistake(p, "requests_per_second=N, in_flight=N, message_kb=N, or the line's end");
+    return mistake(p, "requests_per_second=N, in_flight=N, message_kb=N, fields=, mask=, write=, "
+                      "watch=, or the line's end");
+}
+
+/* Takes "a,b" or "[a, b]". */
+static enum error_code take_names(struct parser *p, enum grant_list list, struct trusted *t)
+{
+    struct bytes names;
+    struct error why;
+    if (!find_word(p, &names))
+        return mistake(p, "names with a ',' between them, or [] for none");
+    size_t len = names.len;
+    if (names.data[0] == '[') {
+        const uint8_t *end = memchr(names.data, ']', p->line.len);
+        if (!end)
+            return mistake(p, "a ']' behind the names");
+        len = (size_t)(end - names.data) + 1;
+        names = bytes_of(names.data + 1, len - 2);
+    }
+    enum error_code rc = grant_add(&t->grant, list, names, &why);
+    if (rc == ERR_NOMEM)
+        return error_set(p->err, rc, "%s: out of memory", p->path);
+    if (rc != ERR_OK)
+        return mistake(p, why.msg);
+    skip(p, len < p->line.len && p->line.data[len] == ',' ? len + 1 : len);
+    return ERR_OK;
+}
+
+/* A list of a grant, or a limit. */
+static enum error_code take_option(struct parser *p, struct bytes word, struct trusted *t)
+{
+    for (enum grant_list list = GRANT_FIELDS; list < GRANT_LISTS; list++) {
+        size_t len = strlen(grant_list_name(list));
+        if (word.len <= len || memcmp(word.data, grant_list_name(list), len) != 0 ||
+            (word.data[len] != '=' && word.data[len] != ':'))
+            continue;
+        if (t->roles & ROLE_NODE)
+            return mistake(p, "no permissions with the role node, which reads shards directly");
+        skip(p, len + 1);
+        return take_names(p, list, t);
+    }
+    enum error_code rc = take_limit(p, word, &t->limits);
+    skip(p, word.len);
+    return rc;
 }
 
 static enum error_code take_key(struct parser *p, struct bytes word, struct trusted *t)
@@ -150,13 +195,11 @@ static enum error_code take_words(struct parser *p, struct trusted *t)
         return mistake(p, "a name of a-z, 0-9, '-', '_' and '.'");
     memcpy(t->name, word.data, word.len);
     skip(p, word.len);
-    while (find_word(p, &word)) {
-        rc = take_limit(p, word, &t->limits);
-        if (rc != ERR_OK)
-            return rc;
-        skip(p, word.len);
-    }
-    return ERR_OK;
+    if (t->roles == ROLE_READER)
+        t->limits.requests_per_second = READER_REQUESTS_PER_SECOND;
+    while (rc == ERR_OK && find_word(p, &word))
+        rc = take_option(p, word, t);
+    return rc;
 }
 
 static bool make_room(struct parser *p)
@@ -181,13 +224,14 @@ static enum error_code take_line(struct parser *p)
         return ERR_OK;
     if (p->list->n == TRUST_KEYS_MAX)
         return mistake(p, "fewer keys");
-    enum error_code rc = take_words(p, &t);
-    if (rc != ERR_OK)
-        return rc;
     if (!make_room(p))
         return error_set(p->err, ERR_NOMEM, "%s: out of memory", p->path);
-    p->list->keys[p->list->n++] = t;
-    return ERR_OK;
+    enum error_code rc = take_words(p, &t);
+    if (rc == ERR_OK)
+        p->list->keys[p->list->n++] = t;
+    else
+        grant_drop(t.grant);
+    return rc;
 }
 
 static enum error_code take_lines(struct parser *p, struct bytes text)
@@ -238,6 +282,8 @@ void trust_free(struct trust_list *t)
 {
     if (!t)
         return;
+    for (size_t i = 0; i < t->n; i++)
+        grant_drop(t->keys[i].grant);
     free(t->keys);
     free(t);
 }

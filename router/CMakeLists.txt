@@ -1,4 +1,4 @@
-foreach(part saga prepare gather follow route serve)
+foreach(part saga prepare permit gather follow route serve)
     add_subdirectory(${part})
 endforeach()
 

@@ -280,6 +280,18 @@ enum error_code fold_reply(struct gather *g, shard_id shard, const struct reply 
     }
 }
 
+static void drop_hidden_segments(struct gather *g)
+{
+    struct permit_view view = {.grant = g->grant, .catalogue = g->catalogue};
+    struct response *a = &g->answer;
+    size_t kept = 0;
+    for (size_t i = 0; i < a->n_groups; i++) {
+        if (permit_segment(&view, a->groups[i].value))
+            a->groups[kept++] = a->groups[i];
+    }
+    a->n_groups = kept;
+}
+
 void fold_finish(struct gather *g)
 {
     struct response *a = &g->answer;
@@ -290,6 +302,8 @@ void fold_finish(struct gather *g)
         if (a->n_groups)
             qsort(a->groups, a->n_groups, sizeof *a->groups, by_members);
     }
+    if (g->type == REQUEST_REFRESH)
+        drop_hidden_segments(g);
     if (g->type == REQUEST_CHECK && a->n_carrying > 0)
         a->partial = true; /* for clients that know nothing of asking again */
     if (g->names_segments && g->catalogue)
@@ -305,12 +319,14 @@ enum error_code fold_segments(struct gather *g)
 {
     struct response *a = &g->answer;
     const struct catalogue *c = g->catalogue;
+    struct permit_view view = {.grant = g->grant, .catalogue = c};
     a->segments = arena_alloc(&g->arena, (c->n + 1) * sizeof *a->segments);
     if (!a->segments)
         return error_set(&g->err, ERR_NOMEM, "answer");
     for (size_t i = 0; i < c->n; i++) {
         const struct segment *s = c->entries[i].segment;
-        if (g->name.len == 0 || bytes_equal(segment_name(s), g->name))
+        bool is_asked = g->name.len == 0 || bytes_equal(segment_name(s), g->name);
+        if (is_asked && permit_segment(&view, segment_name(s)))
             a->segments[a->n_segments++] =
                 (struct segment_row){segment_name(s), segment_text(s), c->entries[i].code};
     }

@@ -361,6 +361,7 @@ static struct gather *gather_open(const struct gather_start *s)
     if (!g)
         return NULL;
     g->schema = s->schema;
+    g->grant = grant_keep(s->grant);
     g->node_of_shard = s->node_of_shard;
     g->stale_ok = s->request && s->request->stale_ok;
     g->type = s->request ? s->request->type : REQUEST_TYPE_END;
@@ -403,6 +404,7 @@ void gather_free(struct gather *g)
     if (!g)
         return;
     catalogue_drop(g->catalogue);
+    grant_drop(g->grant);
     buf_free(&g->sync_content);
     arena_close(&g->arena);
     free(g->answer.groups);

@@ -77,13 +77,16 @@ static enum error_code check_one(struct gather *g, struct bytes text, struct are
         return rc;
     bool asked = catalogue_is_asked(e);
     *names |= asked;
-    if (!asked || !g->catalogue) { /* looked at again with the catalogue */
-        g->digest = hash64_seed(text, g->digest);
-        return ERR_OK;
-    }
-    rc = catalogue_check(g->catalogue, e, &g->err);
+    if (asked && !g->catalogue)
+        return ERR_OK; /* looked at again with the catalogue */
+    if (asked)
+        rc = catalogue_check(g->catalogue, e, &g->err);
     if (rc == ERR_OK)
-        g->digest = hash_u64(g->digest ^ catalogue_digest(g->catalogue, e));
+        rc = permit_expr(&(struct permit_view){.grant = g->grant, .catalogue = g->catalogue}, e,
+                         &g->err);
+    if (rc == ERR_OK)
+        g->digest = asked ? hash_u64(g->digest ^ catalogue_digest(g->catalogue, e))
+                          : hash64_seed(text, g->digest);
     return rc;
 }
 
@@ -158,10 +161,24 @@ static enum error_code check_fields(struct gather *g)
     return ERR_OK;
 }
 
+/* Shards use `by` only in breakdowns, and `fields` only in exports. */
+static enum error_code permit_columns(struct gather *g)
+{
+    const struct command *c = &g->command;
+    bool is_breakdown = g->type == REQUEST_BREAKDOWN;
+    enum error_code rc = is_breakdown ? permit_column(g->grant, g->schema, c->by, &g->err) : ERR_OK;
+    if (rc == ERR_OK && is_breakdown && c->by2.len)
+        rc = permit_column(g->grant, g->schema, c->by2, &g->err);
+    for (size_t i = 0; g->type == REQUEST_EXPORT && i < c->n_fields && rc == ERR_OK; i++)
+        rc = permit_column(g->grant, g->schema, c->fields[i], &g->err);
+    return rc;
+}
+
 static void plan_listing(struct gather *g)
 {
     if (g->type != REQUEST_LIST && g->type != REQUEST_EXPORT)
         return;
+    g->listing = permit_listing(g->grant, g->listing);
     g->command.other = g->listing;
     g->hold = (struct command){.type = COMMAND_HOLD,
                                .other = g->listing,
@@ -190,6 +207,8 @@ enum error_code plan_check(struct gather *g)
         rc = check_by(g, g->command.by2);
     if (rc == ERR_OK && g->type == REQUEST_EXPORT)
         rc = check_fields(g);
+    if (rc == ERR_OK)
+        rc = permit_columns(g);
     g->at = 0;
     g->command.cursor = 0;
     g->command.limit = g->wanted;

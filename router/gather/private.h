@@ -3,6 +3,7 @@
 #define GATHER_PRIVATE_H
 
 #include <gather/gather.h>
+#include <permit/permit.h>
 
 enum { LIST_DEFAULT = 100, LIST_MAX = 10000, CURSOR_MAX = 80, GROUPS_MAX = 200000 };
 
@@ -26,6 +27,7 @@ struct gather {
     struct arena arena;
     const struct schema *schema;
     const node_id *node_of_shard;
+    struct grant *grant;
     bool stale_ok;
     enum request_type type; /* REQUEST_TYPE_END: no client asks */
     shard_id fetch_from;

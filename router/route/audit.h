@@ -1,15 +1,29 @@
-/* Lines of the audit log, in JSON: changes of people and actions of admins. They hold no personal
- * data: One-IDs and names of segments, but no expressions. */
+/* Lines of the audit log, in JSON: changes of people, actions of admins, and summaries of reads.
+ * They hold no personal data: One-IDs, names of segments and fields, but no expressions.
+ *
+ * Each function returns false if its line was not written, and has logged that. */
 #ifndef ROUTE_AUDIT_H
 #define ROUTE_AUDIT_H
 
 #include "turn.h"
 
-/* Notes a change of a person before it is made, since the router may not live to see its end.
- * False: the line was not written. */
+/* The reads and denials of one key since its last summary. */
+struct tally {
+    msec_t since_ms;                     /* wall clock of the first; 0: there are none */
+    uint64_t requests[REQUEST_TYPE_END]; /* answered reads */
+    uint64_t people;                     /* in these answers, repeats included */
+    uint64_t not_found;                  /* look-ups that found nobody */
+    uint64_t denied;
+};
+
+/* Notes a change of a person before it is made, since the router may not live to see its end. */
 bool audit_begin(const struct turn *t, const struct router_client *who, enum request_type type,
                  const char *subject);
-void audit_note(const struct turn *t, const struct router_client *who, enum request_type type,
+bool audit_note(const struct turn *t, const struct router_client *who, enum request_type type,
                 const char *subject, enum error_code outcome, one_id result);
+/* Notes a page of an export before it leaves. */
+bool audit_page(const struct turn *t, const struct router_client *who, const struct response *page);
+bool audit_summary(const struct turn *t, const struct router_client *who, const struct tally *tally,
+                   const struct grant *grant, const struct schema *schema);
 
 #endif

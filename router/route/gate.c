@@ -1,13 +1,28 @@
 #include "gate.h"
 
-#include "audit.h"
-
 #include <cluster/placement.h>
+#include <follow/follow.h>
+#include <permit/permit.h>
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+void gate_init(struct gate *g, struct turn *turn, const struct schemas *schemas)
+{
+    *g = (struct gate){
+        .turn = turn, .schemas = schemas, .callers = {.turn = turn, .schemas = schemas}};
+}
+
+void gate_close(struct gate *g)
+{
+    callers_close(&g->callers);
+    redactor_close(&g->redactor);
+}
+
+/* --- requests --- */
 
 static void describe_node_task(const struct request *q, char *out, size_t size)
 {
@@ -25,12 +40,6 @@ static void describe_node_task(const struct request *q, char *out, size_t size)
         (void)snprintf(out, size, "replace %u %u", c.request.node, c.request.other);
     else if (c.op == PLACEMENT_BEGIN)
         (void)snprintf(out, size, "%s %u", NAMES[c.request.kind], c.request.node);
-}
-
-/* Of an export only the first page: it is one action. */
-static bool is_audited(const struct request *q)
-{
-    return request_is_audited(q->type) && (q->type != REQUEST_EXPORT || q->cursor.len == 0);
 }
 
 /* The name in other requests is unchecked: it may be any bytes, and megabytes. */
@@ -64,19 +73,138 @@ static char *subject_of(const struct request *q)
     return s;
 }
 
-enum error_code gate_check(const struct turn *t, const struct router_client *who,
-                           const struct request *q, char **subject, struct error *err)
+/* `role`: the missing one; 0: the grant forbids the request. */
+static void note_denial(struct gate *g, struct caller *c, enum request_type type,
+                        const char *subject, unsigned role)
 {
-    unsigned role = q->force ? ROLE_ADMIN : request_role(q->type);
-    char *s = is_audited(q) ? subject_of(q) : NULL;
-    *subject = s;
-    if ((who->roles & role) == role)
+    g->turn->o.ports->note_denied(g->turn->o.ctx, &c->who, role);
+    if (callers_count_denial(&g->callers, c, type) && subject)
+        (void)audit_note(g->turn, &c->who, type, subject, ERR_DENIED, 0);
+}
+
+static enum error_code check_grant(const struct gate *g, const struct caller *c,
+                                   const struct request *q, struct error *err)
+{
+    if (!c->terms.grant)
         return ERR_OK;
-    t->o.ports->note_denied(t->o.ctx, who, role);
-    if (is_audited(q))
-        audit_note(t, who, q->type, s ? s : "", ERR_DENIED, 0);
-    free(s);
+    if (c->unfit.code != ERR_OK)
+        return error_set(err, ERR_DENIED, "the key is blocked: %s", c->unfit.msg);
+    return permit_request(c->terms.grant, schemas_current(g->schemas), q, err);
+}
+
+/* Each person of a page costs a request. A page of more than a second's worth would keep an honest
+ * client waiting beyond the deadline of its next request. */
+static void limit_page(struct request *q, uint32_t rate)
+{
+    uint32_t limit = q->limit == 0 && q->type == REQUEST_WATCH ? FOLLOW_LIMIT : q->limit;
+    if (rate > 0 && limit > rate)
+        q->limit = rate;
+}
+
+enum error_code gate_check(struct gate *g, const struct router_client *who, struct request *q,
+                           char **subject, struct error *err)
+{
+    struct caller *c = callers_find(&g->callers, who);
+    bool is_audited = request_is_audited(q->type);
+    *subject = c && is_audited ? subject_of(q) : NULL;
+    if (!c || (is_audited && !*subject))
+        return error_set(err, ERR_NOMEM, "request");
+    unsigned missing = (q->force ? ROLE_ADMIN : request_role(q->type)) & ~who->roles;
+    enum error_code rc =
+        missing ? error_set(err, ERR_DENIED, "%s needs a key with the role %s",
+                            q->force ? "force" : request_name(q->type), role_name(missing))
+                : check_grant(g, c, q, err);
+    if (rc == ERR_OK) {
+        limit_page(q, c->terms.requests_per_second);
+        return ERR_OK;
+    }
+    note_denial(g, c, q->type, *subject, missing);
+    free(*subject);
     *subject = NULL;
-    return error_set(err, ERR_DENIED, "%s needs a key with the role %s",
-                     q->force ? "force" : request_name(q->type), role_name(role));
+    return rc;
+}
+
+static struct caller *known_caller(struct gate *g, const struct router_client *who)
+{
+    struct caller *c = callers_find(&g->callers, who);
+    assert(c);
+    return c;
+}
+
+struct grant *gate_grant(struct gate *g, const struct router_client *who)
+{
+    return known_caller(g, who)->terms.grant;
+}
+
+/* --- answers --- */
+
+static void withhold(struct response *resp, enum error_code code, const char *text)
+{
+    *resp = (struct response){.code = code, .text = bytes_of_str(text)};
+}
+
+static bool is_read(enum request_type type)
+{
+    return type == REQUEST_EXPORT || request_role(type) == ROLE_READER;
+}
+
+static void apply_grant(struct gate *g, const struct caller *c, enum request_type type,
+                        usec_t checked_us, struct response *resp)
+{
+    if (is_read(type) && checked_us < c->changed_us) {
+        withhold(resp, ERR_BUSY, "the key's permissions have changed; ask again");
+        return;
+    }
+    if (request_changes_person(type))
+        return; /* the key was unrestricted when it asked, and the change is made */
+    enum error_code rc =
+        redact_answer(&g->redactor, c->terms.grant, schemas_current(g->schemas), resp);
+    if (rc != ERR_OK)
+        withhold(resp, rc, "the router cannot apply the key's permissions to the answer");
+}
+
+static void write_line(struct gate *g, const struct caller *c, enum request_type type,
+                       const char *subject, struct response *resp)
+{
+    if (type != REQUEST_EXPORT || resp->code != ERR_OK)
+        (void)audit_note(g->turn, &c->who, type, subject, resp->code, resp->profile);
+    else if (!audit_page(g->turn, &c->who, resp))
+        withhold(resp, ERR_IO, "the page was not exported: the router cannot write its audit log");
+}
+
+/* Monitors ask for these all day, and they tell nothing about people. */
+static bool is_about_cluster(enum request_type type)
+{
+    return type == REQUEST_STATS || type == REQUEST_STATUS || type == REQUEST_NODES ||
+           type == REQUEST_SCHEMA;
+}
+
+static void count_read(struct gate *g, struct caller *c, enum request_type type,
+                       const struct response *resp)
+{
+    bool is_look_up = type == REQUEST_PROFILE || type == REQUEST_RESOLVE;
+    if (is_look_up && resp->code == ERR_NOT_FOUND)
+        callers_count_read(&g->callers, c, type, 0, true);
+    if (resp->code != ERR_OK || is_about_cluster(type))
+        return;
+    uint32_t people =
+        is_look_up ? 1
+                   : (uint32_t)(resp->n_members + resp->n_lines) + resp->n_rows + resp->n_events;
+    callers_count_read(&g->callers, c, type, people, false);
+    if (people > 1 && c->terms.requests_per_second)
+        g->turn->o.ports->charge_key(g->turn->o.ctx, &c->who, people - 1, g->turn->now);
+}
+
+void gate_answer(struct gate *g, const struct router_client *who, enum request_type type,
+                 const char *subject, usec_t checked_us, struct response *resp)
+{
+    struct caller *c = known_caller(g, who);
+    if (c->terms.grant)
+        apply_grant(g, c, type, checked_us, resp);
+    if (resp->code == ERR_DENIED)
+        note_denial(g, c, type, subject, 0);
+    else if (subject)
+        write_line(g, c, type, subject, resp);
+    if (is_read(type))
+        count_read(g, c, type, resp);
 }

@@ -63,7 +63,9 @@ void gathers_fetch(struct gathers *g, struct task *t, const uint64_t *versions, 
 
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
-    begin(owner, t, (struct gather_start){.request = q});
+    struct gathers *g = owner;
+    struct grant *grant = gate_grant(g->tasks->gate, &t->client->from);
+    begin(g, t, (struct gather_start){.request = q, .grant = grant});
 }
 
 static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,

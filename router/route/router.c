@@ -23,6 +23,7 @@ struct router {
     struct shards *shards;
     struct atlas atlas;
     struct schemas schemas;
+    struct gate gate;
     struct ignored ignored;
     struct answers answers;
     struct tasks tasks;
@@ -55,12 +56,12 @@ static struct task *take_task(struct router *r, const struct request *q)
 }
 
 static enum error_code start_request(struct router *r, struct client_message *c, uint32_t item,
-                                     const struct request *q, struct error *err)
+                                     struct request *q, struct error *err)
 {
     char *subject = NULL;
     enum error_code rc = request_check(q, err);
     if (rc == ERR_OK)
-        rc = gate_check(&r->turn, &c->from, q, &subject, err);
+        rc = gate_check(&r->gate, &c->from, q, &subject, err);
     if (rc != ERR_OK)
         return rc;
     struct task *t = take_task(r, q);
@@ -232,6 +233,7 @@ static msec_t wake_ms(const struct router *r)
 {
     msec_t at = agenda_earlier(tasks_wake_ms(&r->tasks), shards_wake_ms(r->shards));
     at = agenda_earlier(at, agenda_earlier(atlas_wake_ms(&r->atlas), sweeps_wake_ms(&r->sweeps)));
+    at = agenda_earlier(at, callers_wake_ms(&r->gate.callers));
     if (ready_ms(r) > r->turn.now)
         at = agenda_earlier(at, ready_ms(r));
     return at > r->turn.now ? at : r->turn.now + 1;
@@ -239,6 +241,7 @@ static msec_t wake_ms(const struct router *r)
 
 msec_t router_end_turn(struct router *r)
 {
+    callers_tick(&r->gate.callers);
     atlas_tick(&r->atlas);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
@@ -304,8 +307,9 @@ static bool init_modules(struct router *r)
     r->atlas.shards = r->shards;
     r->schemas.turn = &r->turn;
     r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->atlas.map.epoch};
+    gate_init(&r->gate, &r->turn, &r->schemas);
     wire_kinds(r);
-    return r->shards && tasks_init(&r->tasks, &r->turn, &r->answers) &&
+    return r->shards && tasks_init(&r->tasks, &r->turn, &r->gate, &r->answers) &&
            carrier_init(&r->carrier, &r->gathers) && sagas_init(&r->sagas) &&
            sweeps_init(&r->sweeps, &r->sagas);
 }
@@ -339,6 +343,7 @@ void router_close(struct router *r)
     carrier_close(&r->carrier);
     follows_close(&r->follows);
     gathers_close(&r->gathers);
+    gate_close(&r->gate);
     schemas_close(&r->schemas);
     atlas_close(&r->atlas);
     shards_close(r->shards);

@@ -1,14 +1,12 @@
 #include "tasks.h"
 
-#include "audit.h"
-
 #include <assert.h>
 #include <stdlib.h>
 
-bool tasks_init(struct tasks *ts, struct turn *turn, struct answers *answers)
+bool tasks_init(struct tasks *ts, struct turn *turn, struct gate *gate, struct answers *answers)
 {
     uint32_t n = turn->o.limits.tasks;
-    *ts = (struct tasks){.turn = turn, .answers = answers, .n_spare = n};
+    *ts = (struct tasks){.turn = turn, .gate = gate, .answers = answers, .n_spare = n};
     LIST_INIT(&ts->cancellable);
     ts->all = calloc(n, sizeof *ts->all);
     ts->spare = malloc(n * sizeof *ts->spare);
@@ -68,8 +66,8 @@ void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
 {
     if (!t->client)
         return;
+    gate_answer(ts->gate, &t->client->from, t->type, t->subject, t->began_us, resp);
     if (t->subject) {
-        audit_note(ts->turn, &t->client->from, t->type, t->subject, resp->code, resp->profile);
         free(t->subject);
         t->subject = NULL;
     }

@@ -4,6 +4,7 @@
 
 #include "agenda.h"
 #include "answers.h"
+#include "gate.h"
 #include "shards.h"
 
 #include <sys/queue.h>
@@ -40,6 +41,7 @@ struct task {
 
 struct tasks {
     struct turn *turn;
+    struct gate *gate;
     struct answers *answers;
     struct task *all;
     uint32_t *spare; /* numbers of free places; the last one, which is warmest, is taken first */
@@ -49,7 +51,7 @@ struct tasks {
 };
 
 /* False: no memory. */
-bool tasks_init(struct tasks *ts, struct turn *turn, struct answers *answers);
+bool tasks_init(struct tasks *ts, struct turn *turn, struct gate *gate, struct answers *answers);
 /* Answers open requests with ERR_SHUTDOWN: their clients ask the next router. */
 void tasks_close(struct tasks *ts);
 
@@ -59,7 +61,7 @@ struct task *tasks_take(struct tasks *ts, const struct task_kind *kind, void *ow
 /* NULL: it has ended. */
 struct task *tasks_find(const struct tasks *ts, struct ref ref);
 void tasks_wake_at(struct tasks *ts, const struct task *t, msec_t wake_ms);
-/* Audits and answers, if a client waits. The task goes on. Sets `resp->item`. */
+/* Answers through the gate, if a client waits. The task goes on. Changes `resp`. */
 void tasks_answer(struct tasks *ts, struct task *t, struct response *resp);
 /* Frees the place of a task that no client waits for. */
 void tasks_release(struct tasks *ts, struct task *t);

@@ -2,22 +2,165 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 enum { PATH_SIZE = 1200 };
 
-int audit_file_append(const char *folder, uint16_t router, struct bytes line)
-{
+struct audit_file {
+    const char *folder;
     char path[PATH_SIZE];
-    (void)snprintf(path, sizeof path, "%s/router-%u.audit.jsonl", folder, router);
-    (void)mkdir(folder, 0700);
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    struct log *log;
+    int barrier_fd; /* has lines for the next barrier; -1: none */
+    pthread_t thread;
+    pthread_mutex_t mutex; /* guards all below */
+    pthread_cond_t changed;
+    int thread_fd; /* has lines for the thread; -1: none */
+    bool is_closing;
+};
+
+/* --- syncing --- */
+
+/* Takes the descriptor. EINVAL: a pipe or a device, which has nothing to sync. */
+static void sync_and_close(const struct audit_file *f, int fd)
+{
+    if (fsync(fd) == 0 || errno == EINVAL) {
+        (void)close(fd);
+        return;
+    }
+    log_event(f->log, LOG_LEVEL_ERROR, "audit_not_synced",
+              "errno=%d action=\"the router stops; check the disk of %s\"", errno, f->path);
+    _exit(EXIT_FAILURE);
+}
+
+/* The folder too, since the file may be new. */
+static void sync_lines(const struct audit_file *f, int fd)
+{
+    sync_and_close(f, fd);
+    int folder = open(f->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder >= 0) /* else it was moved away, or descriptors are short */
+        sync_and_close(f, folder);
+}
+
+/* -1: the file closes, and all lines are synced. */
+static int wait_for_lines(struct audit_file *f)
+{
+    (void)pthread_mutex_lock(&f->mutex);
+    while (f->thread_fd < 0 && !f->is_closing)
+        (void)pthread_cond_wait(&f->changed, &f->mutex);
+    int fd = f->thread_fd;
+    f->thread_fd = -1;
+    (void)pthread_mutex_unlock(&f->mutex);
+    return fd;
+}
+
+static void *run_syncs(void *file)
+{
+    for (int fd; (fd = wait_for_lines(file)) >= 0;)
+        sync_lines(file, fd);
+    return NULL;
+}
+
+void audit_file_barrier(struct audit_file *f)
+{
+    if (f->barrier_fd < 0)
+        return;
+    sync_lines(f, f->barrier_fd);
+    f->barrier_fd = -1;
+}
+
+/* --- appending --- */
+
+static bool is_same_file(int a, int b)
+{
+    struct stat x, y;
+    return fstat(a, &x) == 0 && fstat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+}
+
+/* Takes `fd`. Of two descriptors of one file the older stays: it reports the earlier errors too. */
+static void keep_for_sync(const struct audit_file *f, int *place, int fd)
+{
+    if (*place >= 0 && is_same_file(*place, fd)) {
+        (void)close(fd);
+        return;
+    }
+    if (*place >= 0)
+        sync_lines(f, *place); /* that file was moved away */
+    *place = fd;
+}
+
+static int write_whole(int fd, struct bytes line)
+{
+    ssize_t written = write(fd, line.data, line.len);
+    if (written == (ssize_t)line.len)
+        return 0;
+    if (written < 0)
+        return errno;
+    return ftruncate(fd, lseek(fd, 0, SEEK_END) - written) == 0 ? ENOSPC : errno;
+}
+
+int audit_file_append(struct audit_file *f, struct bytes line, enum audit_sync sync)
+{
+    (void)mkdir(f->folder, 0700);
+    int fd = open(f->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (fd < 0)
         return errno;
-    ssize_t written = write(fd, line.data, line.len);
-    int sys = written < 0 ? errno : ENOSPC;
-    (void)close(fd);
-    return written == (ssize_t)line.len ? 0 : sys;
+    int sys = write_whole(fd, line);
+    if (sys != 0) {
+        (void)close(fd);
+        return sys;
+    }
+    if (sync == AUDIT_BEFORE_SENDING) {
+        keep_for_sync(f, &f->barrier_fd, fd);
+        return 0;
+    }
+    (void)pthread_mutex_lock(&f->mutex);
+    keep_for_sync(f, &f->thread_fd, fd);
+    (void)pthread_cond_signal(&f->changed);
+    (void)pthread_mutex_unlock(&f->mutex);
+    return 0;
+}
+
+/* --- life --- */
+
+static void free_file(struct audit_file *f)
+{
+    (void)pthread_cond_destroy(&f->changed);
+    (void)pthread_mutex_destroy(&f->mutex);
+    free(f);
+}
+
+enum error_code audit_file_open(const char *folder, uint16_t router, struct log *log,
+                                struct audit_file **out, struct error *err)
+{
+    struct audit_file *f = malloc(sizeof *f);
+    if (!f)
+        return error_set(err, ERR_NOMEM, "audit log");
+    *f = (struct audit_file){.folder = folder, .log = log, .barrier_fd = -1, .thread_fd = -1};
+    (void)snprintf(f->path, sizeof f->path, "%s/router-%u.audit.jsonl", folder, router);
+    (void)pthread_mutex_init(&f->mutex, NULL);
+    (void)pthread_cond_init(&f->changed, NULL);
+    int sys = pthread_create(&f->thread, NULL, run_syncs, f);
+    if (sys != 0) {
+        free_file(f);
+        return error_set_sys(err, ERR_IO, sys, "cannot start the thread of the audit log");
+    }
+    *out = f;
+    return ERR_OK;
+}
+
+void audit_file_close(struct audit_file *f)
+{
+    if (!f)
+        return;
+    audit_file_barrier(f);
+    (void)pthread_mutex_lock(&f->mutex);
+    f->is_closing = true;
+    (void)pthread_cond_signal(&f->changed);
+    (void)pthread_mutex_unlock(&f->mutex);
+    (void)pthread_join(f->thread, NULL);
+    free_file(f);
 }

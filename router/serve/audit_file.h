@@ -1,11 +1,22 @@
-/* The file of a router's audit log. */
+/* The file of a router's audit log. One thread appends; a thread of this module syncs the lines
+ * that nothing waits for. A failed sync ends the process: the lines may be lost for good. */
 #ifndef SERVE_AUDIT_FILE_H
 #define SERVE_AUDIT_FILE_H
 
-#include <base/bytes.h>
+#include <base/logger.h>
+#include <route/ports.h>
 
-/* Opens the file for each line, so that it can be moved away at any time. Returns 0, or an errno.
- */
-int audit_file_append(const char *folder, uint16_t router, struct bytes line);
+struct audit_file;
+
+/* Keeps `folder` and `log`. The first line creates the file. ERR_NOMEM, ERR_IO. */
+enum error_code audit_file_open(const char *folder, uint16_t router, struct log *log,
+                                struct audit_file **out, struct error *err);
+/* Syncs all lines. Takes NULL. */
+void audit_file_close(struct audit_file *f);
+/* Appends the whole line or nothing, and returns 0 or an errno. Opens the file for each line, so
+ * that it can be moved away at any time. */
+int audit_file_append(struct audit_file *f, struct bytes line, enum audit_sync sync);
+/* Returns when all AUDIT_BEFORE_SENDING lines are durable: one sync for all, none without them. */
+void audit_file_barrier(struct audit_file *f);
 
 #endif

@@ -34,6 +34,7 @@ struct serve {
     size_t n_links;
     struct inbox *stop_inbox;
     struct outbox *stop_outbox;
+    struct audit_file *audit;
     struct exporter exporter;
     struct http_server *http; /* NULL: the cluster file has no port for it */
 };
@@ -43,6 +44,7 @@ struct serve {
 static void send_client(void *ctx, uint64_t connection, struct bytes message)
 {
     struct serve *s = ctx;
+    audit_file_barrier(s->audit);
     (void)server_send_bytes(s->server, &(struct peer){connection}, message);
 }
 
@@ -57,7 +59,9 @@ static struct node_link *link_of(struct serve *s, node_id node)
 
 static bool send_node(void *ctx, node_id node, struct bytes message)
 {
-    return link_send_bytes(link_of(ctx, node)->link, message);
+    struct serve *s = ctx;
+    audit_file_barrier(s->audit);
+    return link_send_bytes(link_of(s, node)->link, message);
 }
 
 static enum error_code open_link(void *ctx, node_id node, const char *listen, struct error *err)
@@ -113,10 +117,22 @@ static void name_key(void *ctx, const struct router_client *c, struct router_key
                             out->fingerprint);
 }
 
-static int audit(void *ctx, struct bytes line)
+static struct key_terms key_terms(void *ctx, const struct router_client *c)
 {
     struct serve *s = ctx;
-    return audit_file_append(s->config->data, s->id, line);
+    return security_terms(s->net, &(struct sender){c->roles, c->key});
+}
+
+static void charge_key(void *ctx, const struct router_client *c, uint32_t requests, msec_t now)
+{
+    struct serve *s = ctx;
+    security_charge(s->net, &(struct sender){c->roles, c->key}, requests, now);
+}
+
+static int audit(void *ctx, struct bytes line, enum audit_sync sync)
+{
+    struct serve *s = ctx;
+    return audit_file_append(s->audit, line, sync);
 }
 
 static bool set_timezone(void *ctx, const char *zone)
@@ -134,6 +150,8 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .is_allowed = is_allowed,
                                           .note_denied = note_denied,
                                           .name_key = name_key,
+                                          .key_terms = key_terms,
+                                          .charge_key = charge_key,
                                           .audit = audit,
                                           .set_timezone = set_timezone};
 
@@ -276,6 +294,8 @@ enum error_code serve_open(const struct cluster_config *config, uint16_t id, str
     s->id = id;
     enum error_code rc = open_sockets(s, config->routers[at].listen, log, err);
     if (rc == ERR_OK)
+        rc = audit_file_open(config->data, id, log, &s->audit, err);
+    if (rc == ERR_OK)
         rc = open_core(s, config->routers[at].metrics, log, err);
     if (rc != ERR_OK) {
         serve_close(s);
@@ -291,6 +311,7 @@ void serve_close(struct serve *s)
         return;
     http_stop(s->http);
     router_close(s->router);
+    audit_file_close(s->audit);
     outbox_close(s->stop_outbox);
     inbox_close(s->stop_inbox);
     server_close(s->server);

@@ -111,7 +111,7 @@ class SecurityTest(SecuredTest):
         self.refused(self.as_key("boss", "segment", "drop", "loyal"), "not found")
         path = os.path.join(self.cluster.folder, "data", "router-1.audit.jsonl")
         self.assertEqual(stat.S_IMODE(os.stat(path).st_mode), 0o600)
-        noted = [json.loads(line) for line in read(path).splitlines()]
+        noted = [n for n in map(json.loads, read(path).splitlines()) if n["action"] != "reads" and n.get("rows") != 0]
         self.assertEqual([(n["name"], n["action"], n.get("segment"), n["outcome"]) for n in noted],
                          [("ann", "segment_define", "loyal", "DENIED"), ("ann", "export", None, "DENIED"),
                           ("shop", "segment_define", "loyal", "DENIED"), ("shop", "export", None, "DENIED"),

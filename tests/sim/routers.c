@@ -87,7 +87,13 @@ static void name_key(void *ctx, const struct router_client *c, struct router_key
     out->name[0] = (char)('A' + c->key);
 }
 
-static int audit(void *ctx, struct bytes line)
+static struct key_terms key_terms(void *ctx, const struct router_client *c)
+{
+    (void)ctx, (void)c;
+    return (struct key_terms){0};
+}
+
+static int audit(void *ctx, struct bytes line, enum audit_sync sync)
 {
     static const char NAME[] = "\"name\":\"";
     struct world *w = ((struct sim_router *)ctx)->world;
@@ -99,7 +105,7 @@ static int audit(void *ctx, struct bytes line)
     const char *name = strstr(text, NAME);
     assert(name);
     int key = name[strlen(NAME)] - 'A';
-    if (key < CHANGES_MAX && strstr(text, "BEGUN"))
+    if (key < CHANGES_MAX && strstr(text, "BEGUN") && sync == AUDIT_BEFORE_SENDING)
         w->changes[key].is_audited = true;
     return 0;
 }
@@ -119,6 +125,7 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .is_allowed = is_allowed,
                                           .note_denied = note_denied,
                                           .name_key = name_key,
+                                          .key_terms = key_terms,
                                           .audit = audit,
                                           .set_timezone = set_timezone};
 

@@ -1,4 +1,4 @@
-foreach(subject facts trust envelope command_codec reply_codec codec_damage request_check request_codec status_codec)
+foreach(subject facts grant trust envelope command_codec reply_codec codec_damage request_check request_codec status_codec)
     oneid_test(NAME test_${subject} SOURCES test_${subject}.c USES oneid_proto oneid_cluster oneid_base)
 endforeach()
 oneid_test(NAME test_endpoint SOURCES test_endpoint.c USES oneid_proto oneid_base Threads::Threads THREADS)

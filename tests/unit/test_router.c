@@ -35,6 +35,7 @@ static struct {
     bool is_busy;       /* the node refuses reads of people */
     size_t sweeps[SHARDS], n_sweeps, n_answers, quota;
     struct response last;
+    size_t n_audited;
 } rig;
 
 static void put_reply(shard_id shard, const struct command *c, struct buf *out)
@@ -133,6 +134,24 @@ static bool is_allowed(void *ctx, const struct router_client *c)
     return true;
 }
 
+static struct key_terms key_terms(void *ctx, const struct router_client *c)
+{
+    (void)ctx, (void)c;
+    return (struct key_terms){0};
+}
+
+static void name_key(void *ctx, const struct router_client *c, struct router_key_name *out)
+{
+    (void)ctx, (void)c, (void)out;
+}
+
+static int audit(void *ctx, struct bytes line, enum audit_sync sync)
+{
+    (void)ctx, (void)line, (void)sync;
+    rig.n_audited++;
+    return 0;
+}
+
 static bool set_timezone(void *ctx, const char *zone)
 {
     (void)ctx, (void)zone;
@@ -221,6 +240,9 @@ static int setup(void **state)
                                               .take_quota = take_quota,
                                               .return_quota = return_quota,
                                               .is_allowed = is_allowed,
+                                              .key_terms = key_terms,
+                                              .name_key = name_key,
+                                              .audit = audit,
                                               .set_timezone = set_timezone};
     struct error err;
     (void)state;
@@ -321,6 +343,18 @@ static void test_a_malformed_message_returns_its_quota(void **state)
     assert_int_equal(rig.quota, 0);
 }
 
+static void test_a_read_is_audited_after_a_minute(void **state)
+{
+    struct buf body = {0};
+    msec_t began = rig.now;
+    (void)state;
+    request_encode(&(struct request){.type = REQUEST_PROFILE, .profile = 1}, &body);
+    send_message(1, MESSAGE_CLIENT_REQUEST, 1, &body);
+    while (rig.n_audited == 0 && rig.now - began < 70000)
+        run_timer();
+    assert_in_range(rig.now - began, 60000, 61000);
+}
+
 static void send_event(const char *message_id, uint32_t deadline_ms)
 {
     struct named_identity id = {bytes_of_str("member"), bytes_of_str("m17")};
@@ -364,6 +398,7 @@ int main(void)
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
         IN_RIG(test_an_idle_router_wakes_once_a_second),
+        IN_RIG(test_a_read_is_audited_after_a_minute),
         IN_RIG(test_quiet_shards_are_swept_in_rotation),
         IN_RIG(test_an_abandoned_merge_makes_all_shards_due_once),
         IN_RIG(test_a_waiting_query_keeps_its_shards_swept),

@@ -128,12 +128,13 @@ static void test_trust_list_mistakes_say_where(void **state)
          "a:1:42: expected roles: reader, writer, admin, node, with a ',' between them"},
         {"K reader\n", "a:1:48: expected a name of a-z, 0-9, '-', '_' and '.'"},
         {"K reader Sh\n", "a:1:49: expected a name of a-z, 0-9, '-', '_' and '.'"},
-        {"K reader x y\n", "a:1:51: expected requests_per_second=N, in_flight=N, message_kb=N, or "
+        {"K reader x y\n", "a:1:51: expected requests_per_second=N, in_flight=N, message_kb=N, "
+                           "fields=, mask=, write=, watch=, or "
                            "the line's end"},
         {"K reader x in_flight=0\n",
-         "a:1:51: expected a number from 1 to 999999999 behind the '='"},
+         "a:1:51: expected a number from 1 to 999999999 or 'unlimited' behind the '='"},
         {"K reader x in_flight=1000000000\n",
-         "a:1:51: expected a number from 1 to 999999999 behind the '='"},
+         "a:1:51: expected a number from 1 to 999999999 or 'unlimited' behind the '='"},
         {"K reader x\nK node y\n",
          "a:2:1: expected another key: this one stands further up already"},
     };

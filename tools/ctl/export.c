@@ -71,6 +71,7 @@ static int make_plan(struct export *x)
         return EXIT_USAGE;
     }
     p->csv = o->format && strcmp(o->format, "csv") == 0;
+    p->is_raw = o->raw;
     if (o->fields && !split(&p->names, o->fields, p->fields, EXPORT_FIELDS_MAX, &p->n_fields)) {
         complain("--fields: expected up to %d names with commas between them", EXPORT_FIELDS_MAX);
         return EXIT_USAGE;

@@ -17,6 +17,7 @@ struct export_plan {
     const char *namespaces[EXPORT_NAMESPACES_MAX];
     size_t n_namespaces;
     bool csv;
+    bool is_raw; /* CSV: formulas are not escaped */
     struct arena names;
 };
 

@@ -7,31 +7,58 @@
 
 /* --- CSV --- */
 
-static void put_quoted(FILE *out, const char *data, size_t len)
+/* Spreadsheets may trim spaces, and East Asian ones take the full-width signs. Text that begins
+ * with an apostrophe gets another, so that a reader can always remove the first. */
+static bool needs_apostrophe(struct oneid_str s)
 {
-    (void)fputc('"', out);
-    for (size_t i = 0; i < len; i++) {
-        if (data[i] == '"')
+    static const char *const STARTS[] = {"=",  "+", "-",  "@",  "\t", "\r",
+                                         "\n", "'", "＝", "＋", "－", "＠"};
+    size_t at = 0;
+    while (at < s.len && (s.data[at] == ' ' || s.data[at] == '\0'))
+        at++;
+    for (size_t i = 0; at < s.len && i < sizeof STARTS / sizeof *STARTS; i++) {
+        if (s.data[at] == STARTS[i][0] && strlen(STARTS[i]) <= s.len - at &&
+            memcmp(s.data + at, STARTS[i], strlen(STARTS[i])) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Some spreadsheets also begin a new cell at an unquoted ';' or tab. */
+static bool needs_quotes(struct oneid_str s)
+{
+    for (size_t i = 0; i < s.len; i++) {
+        char c = s.data[i];
+        if (c == '"' || c == ',' || c == '\r' || c == '\n' || c == ';' || c == '\t')
+            return true;
+    }
+    return false;
+}
+
+static void put_cell(FILE *out, const struct export_plan *plan, struct oneid_str s)
+{
+    bool is_quoted = needs_quotes(s);
+    if (is_quoted)
+        (void)fputc('"', out);
+    if (!plan->is_raw && needs_apostrophe(s))
+        (void)fputc('\'', out);
+    if (!is_quoted) {
+        if (s.len)
+            (void)fwrite(s.data, 1, s.len, out);
+        return;
+    }
+    for (size_t i = 0; i < s.len; i++) {
+        if (s.data[i] == '"')
             (void)fputc('"', out);
-        (void)fputc(data[i], out);
+        (void)fputc(s.data[i], out);
     }
     (void)fputc('"', out);
 }
 
-static void put_cell(FILE *out, struct oneid_str s)
-{
-    bool plain = true;
-    for (size_t i = 0; i < s.len && plain; i++)
-        plain = s.data[i] != '"' && s.data[i] != ',' && s.data[i] != '\r' && s.data[i] != '\n';
-    if (plain && s.len)
-        (void)fwrite(s.data, 1, s.len, out);
-    if (!plain)
-        put_quoted(out, s.data, s.len);
-}
-
 /* Elements with `;` between them; one that has such a sign, or a backslash, gets a backslash before
  * it. */
-static void put_list(FILE *out, const struct oneid_str *list, size_t n)
+static void put_list(FILE *out, const struct export_plan *plan, const struct oneid_str *list,
+                     size_t n)
 {
     struct buf text = {0};
     for (size_t i = 0; i < n; i++) {
@@ -43,16 +70,16 @@ static void put_list(FILE *out, const struct oneid_str *list, size_t n)
             buf_put_u8(&text, (uint8_t)list[i].data[k]);
         }
     }
-    put_cell(out, (struct oneid_str){(const char *)text.data, text.len});
+    put_cell(out, plan, (struct oneid_str){(const char *)text.data, text.len});
     buf_free(&text);
 }
 
-static void put_csv_value(FILE *out, const struct oneid_value *v)
+static void put_csv_value(FILE *out, const struct export_plan *plan, const struct oneid_value *v)
 {
     if (v->type == ONEID_TEXT)
-        put_cell(out, v->text);
+        put_cell(out, plan, v->text);
     else if (v->type == ONEID_LIST)
-        put_list(out, v->list, v->n_list);
+        put_list(out, plan, v->list, v->n_list);
     else if (v->type != ONEID_NULL)
         show_value(out, v);
 }
@@ -65,11 +92,11 @@ static void write_csv_row(FILE *out, const struct export_plan *plan, const struc
     (void)fputs(id, out);
     for (size_t i = 0; i < plan->n_fields; i++) {
         (void)fputc(',', out);
-        put_csv_value(out, &row->values[i]);
+        put_csv_value(out, plan, &row->values[i]);
     }
     for (size_t i = 0; i < plan->n_namespaces; i++) {
         (void)fputc(',', out);
-        put_list(out, lists[i].values, lists[i].n);
+        put_list(out, plan, lists[i].values, lists[i].n);
     }
     (void)fputs("\r\n", out);
 }
@@ -81,10 +108,12 @@ void export_write_head(FILE *out, const struct export_plan *plan)
     (void)fputs("one_id", out);
     for (size_t i = 0; i < plan->n_fields; i++) {
         (void)fputc(',', out);
-        put_cell(out, (struct oneid_str){plan->fields[i], strlen(plan->fields[i])});
+        put_cell(out, plan, (struct oneid_str){plan->fields[i], strlen(plan->fields[i])});
     }
-    for (size_t i = 0; i < plan->n_namespaces; i++)
-        (void)fprintf(out, ",%s", plan->namespaces[i]);
+    for (size_t i = 0; i < plan->n_namespaces; i++) {
+        (void)fputc(',', out);
+        put_cell(out, plan, (struct oneid_str){plan->namespaces[i], strlen(plan->namespaces[i])});
+    }
     (void)fputs("\r\n", out);
 }
 

@@ -182,11 +182,14 @@ static void graph_emit(const struct oneid_result *r)
 /* Inside a quoted string of the DOT language. */
 static void dot_text(struct oneid_str s)
 {
+    struct buf quoted = {0};
     for (size_t i = 0; i < s.len; i++) {
         if (s.data[i] == '"' || s.data[i] == '\\')
-            (void)putchar('\\');
-        show_text(stdout, (struct oneid_str){&s.data[i], 1});
+            buf_put_u8(&quoted, '\\');
+        buf_put_u8(&quoted, (uint8_t)s.data[i]);
     }
+    show_text(stdout, (struct oneid_str){(const char *)quoted.data, quoted.len});
+    buf_free(&quoted);
 }
 
 static void graph_dot(const struct oneid_result *r)

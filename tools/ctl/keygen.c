@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATH_SIZE = 2048, LINE_SIZE = 256 };
+enum { PATH_SIZE = 2048, TERMS_SIZE = 16384, LINE_SIZE = TERMS_SIZE + 256 };
 
 /* mkdir -p, 0700. */
 static bool make_folder(const char *path, struct error *err)
@@ -55,15 +55,15 @@ static const char *usual_roles(const char *name)
     return is_process ? "node" : "reader";
 }
 
-/* Makes FOLDER/NAME.key and NAME.pub, and the line. */
-static bool make_one(const char *folder, const char *name, const char *roles, char line[LINE_SIZE],
-                     struct error *err)
+/* Makes FOLDER/NAME.key and NAME.pub, and the line, which ends with `terms`. */
+static bool make_one(const char *folder, const char *name, const char *roles, const char *terms,
+                     char line[LINE_SIZE], struct error *err)
 {
     char path[PATH_SIZE];
     struct key_pair pair;
     if (key_pair_make(name, &pair, err) != ERR_OK || !make_folder(folder, err))
         return false;
-    (void)snprintf(line, LINE_SIZE, "%s %s %s\n", pair.public_key, roles, name);
+    (void)snprintf(line, LINE_SIZE, "%s %s %s%s\n", pair.public_key, roles, name, terms);
     (void)snprintf(path, sizeof path, "%s/%s.key", folder, name);
     bool ok = key_pair_save(&pair, path, err) == ERR_OK;
     key_pair_wipe(&pair);
@@ -89,27 +89,72 @@ static int problem(const struct error *err)
 
 /* --- --name --- */
 
-static int make_named(const struct options *o)
+/* Appends " name=value", if there is a value. False: it does not fit on the line. */
+static bool put_term(char terms[TERMS_SIZE], const char *name, const char *value)
+{
+    if (!value)
+        return true;
+    size_t at = strlen(terms);
+    bool needs_brackets = value[0] == '\0' || (value[0] != '[' && strchr(value, ' '));
+    int n =
+        snprintf(terms + at, TERMS_SIZE - at, needs_brackets ? " %s=[%s]" : " %s=%s", name, value);
+    return (size_t)n < TERMS_SIZE - at && !strchr(value, '\n');
+}
+
+/* Reads the terms as a router will, before a key is made. `c` may be NULL. */
+static bool check_terms(const struct cluster_config *c, const char *roles, const char *terms)
+{
+    char line[LINE_SIZE];
+    struct trust_list *t = NULL;
+    struct error err;
+    (void)snprintf(line, sizeof line, "%0*d %.100s name%s", KEY_LEN, 1, roles, terms);
+    enum error_code rc = trust_parse("the key's line", bytes_of_str(line), &t, &err);
+    if (rc == ERR_OK && c)
+        rc = grant_check(t->keys[0].grant, &c->schema, &err);
+    trust_free(t);
+    if (rc != ERR_OK)
+        complain("no key was made: %s", err.msg);
+    return rc == ERR_OK;
+}
+
+static bool make_terms(const struct options *o, char terms[TERMS_SIZE])
+{
+    bool ok = put_term(terms, "fields", o->fields) && put_term(terms, "mask", o->mask) &&
+              put_term(terms, "write", o->write) && put_term(terms, "watch", o->watch) &&
+              put_term(terms, "requests_per_second", o->rate);
+    if (!ok)
+        complain("keygen: expected permissions on one line of less than %d bytes", TERMS_SIZE);
+    return ok;
+}
+
+/* `c` may be NULL. */
+static int make_named_for(const struct options *o, const struct cluster_config *c)
 {
     const char *roles = o->roles ? o->roles : usual_roles(o->name);
-    char line[LINE_SIZE], *folder = o->out ? strdup(o->out) : NULL;
-    struct cluster_config *c = NULL;
+    const char *usual_folder = c && !c->security.plain ? c->security.keys : ".";
+    const char *folder = o->out ? o->out : usual_folder;
+    char line[LINE_SIZE], terms[TERMS_SIZE] = "";
     struct error err;
     if (!roles_of(bytes_of_str(roles))) {
-        free(folder);
         complain("--roles: expected reader, writer, admin, node, with a ',' between them");
         return EXIT_USAGE;
     }
-    if (!folder && cluster_config_open(o->config, &c, &err) == ERR_OK && !c->security.plain)
-        folder = strdup(c->security.keys);
-    if (!folder)
-        folder = strdup(".");
+    if (!make_terms(o, terms) || !check_terms(c, roles, terms))
+        return EXIT_USAGE;
+    if (!make_one(folder, o->name, roles, terms, line, &err))
+        return problem(&err);
+    show(folder, o->name, line);
+    return EXIT_OK;
+}
+
+static int make_named(const struct options *o)
+{
+    struct cluster_config *c = NULL;
+    struct error err;
+    (void)cluster_config_open(o->config, &c, &err); /* a key can be made without one */
+    int rc = make_named_for(o, c);
     cluster_config_close(c);
-    bool ok = folder && make_one(folder, o->name, roles, line, &err);
-    if (ok)
-        show(folder, o->name, line);
-    free(folder);
-    return ok ? EXIT_OK : problem(&err);
+    return rc;
 }
 
 /* --- --all --- */
@@ -140,7 +185,7 @@ static bool complete(const struct cluster_config *c, const struct trust_list *t,
     if (!there && listed)
         return true;
     bool ok = there ? line_of_file(path, name, roles, line, err)
-                    : make_one(c->security.keys, name, roles, line, err);
+                    : make_one(c->security.keys, name, roles, "", line, err);
     if (!ok)
         return false;
     memcpy(key, line, KEY_LEN);
@@ -188,7 +233,8 @@ static int make_all(const struct options *o)
 
 int run_keygen(const struct options *o)
 {
-    bool wrong = o->all ? o->name || o->roles || o->out : !o->name;
+    bool has_terms = o->fields || o->mask || o->write || o->watch || o->rate;
+    bool wrong = o->all ? has_terms || o->name || o->roles || o->out : !o->name;
     if (!wrong)
         return o->all ? make_all(o) : make_named(o);
     complain("keygen: expected --all, or --name NAME");

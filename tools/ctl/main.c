@@ -18,6 +18,7 @@ static const char EXPORT_HELP[] =
     "last(order)\n"
     "  --ids NS,NS,...    identities of these namespaces as well (slower: they are not indexed)\n"
     "  --format FORMAT    jsonl (default) or csv\n"
+    "  --raw              csv: no ' before text that a spreadsheet would run as a formula\n"
     "  --out FILE         instead of standard output; mode 0600, it holds personal data\n"
     "  --cursor C         go on where an interrupted export ended\n";
 
@@ -71,6 +72,12 @@ static const char KEYGEN_HELP[] =
     "                     know it; the line for the list of allowed keys is printed\n"
     "  --roles ROLE,...   of that line: reader, writer, admin, node (default: node for node-N and\n"
     "                     router-N, else reader)\n"
+    "  --fields A,B,...   the key sees only these: namespaces, traits, events, tag:NAME, tags,\n"
+    "                     level, channels\n"
+    "  --mask A,B,...     the key never sees these\n"
+    "  --write A,B,...    its events may name only these (default: all that it sees)\n"
+    "  --watch A,B,...    the saved segments that a restricted key may watch\n"
+    "  --rate N           requests a second, or unlimited (default: 200 for a reader)\n"
     "  --out FOLDER       where to (default: the keys' folder of the cluster file, else here)\n";
 
 #define CHANGE_HELP                                                                                \
@@ -131,7 +138,8 @@ static const struct command COMMANDS[] = {
      "  --by TRAIT[,TRAIT] one or two traits of the cluster file, level, or enum fields of\n"
      "                     events: order.category, or with a window 'order.category(30d)'\n",
      run_breakdown},
-    {"export", "EXPR", 1, TAKES_ROUTER | TAKES_CURSOR | TAKES_EXPORT | TAKES_OUT | TAKES_STALE,
+    {"export", "EXPR", 1,
+     TAKES_ROUTER | TAKES_CURSOR | TAKES_FIELDS | TAKES_EXPORT | TAKES_OUT | TAKES_STALE,
      "Everybody who satisfies it, with chosen fields, as JSON lines or CSV", EXPORT_HELP,
      run_export},
     {"segment", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_COUNTS,
@@ -155,8 +163,8 @@ static const struct command COMMANDS[] = {
     {"schema", "VERB", 1, TAKES_ROUTER | TAKES_YES | TAKES_CONVERT,
      "Identities, traits, events and limits of the running cluster: show, diff, apply", SCHEMA_HELP,
      run_schema},
-    {"keygen", "", 0, TAKES_KEYGEN | TAKES_OUT, "Makes keys: for people, applications, processes",
-     KEYGEN_HELP, run_keygen},
+    {"keygen", "", 0, TAKES_KEYGEN | TAKES_FIELDS | TAKES_OUT,
+     "Makes keys: for people, applications, processes", KEYGEN_HELP, run_keygen},
     {"config", "", 0, 0, "Processes and data folder of the cluster file, for scripts", NULL,
      run_config},
     {NULL, NULL, 0, 0, NULL, NULL, NULL},

@@ -38,6 +38,11 @@ enum option_id {
     OPTION_SERVER_KEY,
     OPTION_NAME,
     OPTION_ROLES,
+    OPTION_MASK,
+    OPTION_WRITE,
+    OPTION_WATCH,
+    OPTION_RATE,
+    OPTION_RAW,
     OPTION_ALL,
     OPTION_STALE,
     OPTION_WAIT,
@@ -73,9 +78,10 @@ static const struct option OPTIONS[] = {
     {"in-flight", NULL, OPTION_IN_FLIGHT, true, TAKES_IN_FLIGHT},
     {"explain", NULL, OPTION_EXPLAIN, false, TAKES_EXPLAIN},
     {"counts", NULL, OPTION_COUNTS, false, TAKES_COUNTS},
-    {"fields", NULL, OPTION_FIELDS, true, TAKES_EXPORT},
+    {"fields", NULL, OPTION_FIELDS, true, TAKES_FIELDS},
     {"ids", NULL, OPTION_IDS, true, TAKES_EXPORT},
     {"format", NULL, OPTION_FORMAT, true, TAKES_EXPORT},
+    {"raw", NULL, OPTION_RAW, false, TAKES_EXPORT},
     {"out", NULL, OPTION_OUT, true, TAKES_OUT},
     {"from", NULL, OPTION_FROM, true, TAKES_WATCH},
     {"token-file", NULL, OPTION_TOKEN_FILE, true, TAKES_WATCH},
@@ -85,6 +91,10 @@ static const struct option OPTIONS[] = {
     {"server-key", NULL, OPTION_SERVER_KEY, true, TAKES_ROUTER},
     {"name", NULL, OPTION_NAME, true, TAKES_KEYGEN},
     {"roles", NULL, OPTION_ROLES, true, TAKES_KEYGEN},
+    {"mask", NULL, OPTION_MASK, true, TAKES_KEYGEN},
+    {"write", NULL, OPTION_WRITE, true, TAKES_KEYGEN},
+    {"watch", NULL, OPTION_WATCH, true, TAKES_KEYGEN},
+    {"rate", NULL, OPTION_RATE, true, TAKES_KEYGEN},
     {"all", NULL, OPTION_ALL, false, TAKES_KEYGEN},
     {"stale", NULL, OPTION_STALE, false, TAKES_STALE},
     {"wait", NULL, OPTION_WAIT, false, TAKES_WAIT},
@@ -148,6 +158,17 @@ static bool add_router(struct parser *p, const char *endpoint)
         return false;
     }
     p->out->routers[p->out->n_routers++] = endpoint;
+    return true;
+}
+
+/* A second --mask must not silently replace the first. */
+static bool set_once(struct parser *p, const struct option *o, const char *value, const char **out)
+{
+    if (*out) {
+        (void)error_set(p->err, ERR_USAGE, "--%s is given twice; give it once", o->name);
+        return false;
+    }
+    *out = value;
     return true;
 }
 
@@ -226,6 +247,17 @@ static bool apply(struct parser *p, const struct option *o, const char *value)
         return true;
     case OPTION_ROLES:
         out->roles = value;
+        return true;
+    case OPTION_MASK:
+        return set_once(p, o, value, &out->mask);
+    case OPTION_WRITE:
+        return set_once(p, o, value, &out->write);
+    case OPTION_WATCH:
+        return set_once(p, o, value, &out->watch);
+    case OPTION_RATE:
+        return set_once(p, o, value, &out->rate);
+    case OPTION_RAW:
+        out->raw = true;
         return true;
     case OPTION_ALL:
         out->all = true;

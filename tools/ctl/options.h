@@ -23,10 +23,10 @@ enum {
     TAKES_MORE = 1 << 6,   /* more words than n_args */
     TAKES_EXPLAIN = 1 << 7,
     TAKES_COUNTS = 1 << 8,
-    TAKES_EXPORT = 1 << 9,  /* --fields, --ids, --format */
+    TAKES_EXPORT = 1 << 9,  /* --ids, --format, --raw */
     TAKES_WATCH = 1 << 10,  /* --from, --token-file, --once, --stop */
     TAKES_OUT = 1 << 11,    /* --out: of export and keygen */
-    TAKES_KEYGEN = 1 << 12, /* --name, --roles, --all */
+    TAKES_KEYGEN = 1 << 12, /* --name, --roles, --all, --mask, --write, --watch, --rate */
     TAKES_STALE = 1 << 13,
     TAKES_WAIT = 1 << 14,
     TAKES_QUICK = 1 << 15,
@@ -37,7 +37,8 @@ enum {
     TAKES_FORCE = 1 << 20,
     TAKES_FOREVER = 1 << 21,
     TAKES_TO = 1 << 22,
-    TAKES_DOT = 1 << 23
+    TAKES_DOT = 1 << 23,
+    TAKES_FIELDS = 1 << 24
 };
 
 struct options;
@@ -67,7 +68,9 @@ struct options {
     const char *from, *token_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */
     const char *name, *roles;     /* keygen */
+    const char *mask, *write, *watch, *rate;
     bool all;
+    bool raw; /* of export: CSV cells are not escaped */
     bool explain, counts, once, stop;
     bool stale;
     bool quick; /* of check: not the books */

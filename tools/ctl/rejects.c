@@ -1,4 +1,5 @@
 #include "rejects.h"
+#include "show.h"
 
 #include <json/emit.h>
 
@@ -21,7 +22,9 @@ static void tell(const struct rejects *r, uint64_t line, const struct complaint 
     (void)fprintf(stderr, "line %" PRIu64, line);
     if (c->column)
         (void)fprintf(stderr, ":%zu", c->column);
-    (void)fprintf(stderr, ": %s\n", c->reason);
+    (void)fputs(": ", stderr);
+    show_text(stderr, (struct oneid_str){c->reason, strlen(c->reason)}); /* it quotes names */
+    (void)fputc('\n', stderr);
 }
 
 void rejects_add(struct rejects *r, uint64_t line, const struct complaint *c, struct bytes text)

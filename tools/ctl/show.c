@@ -4,11 +4,20 @@
 #include <stdlib.h>
 #include <time.h>
 
+/* U+0080 to U+009F, among them a one-character ESC [. */
+static bool is_c1_control(struct oneid_str s, size_t at)
+{
+    return at + 1 < s.len && (unsigned char)s.data[at] == 0xC2 &&
+           ((unsigned char)s.data[at + 1] & 0xE0) == 0x80;
+}
+
 void show_text(FILE *out, struct oneid_str s)
 {
     for (size_t i = 0; i < s.len; i++) {
         unsigned char c = (unsigned char)s.data[i];
-        if (c < 0x20 || c == 0x7F)
+        if (is_c1_control(s, i))
+            (void)fprintf(out, "\\u%04x", (unsigned char)s.data[++i]);
+        else if (c < 0x20 || c == 0x7F)
             (void)fprintf(out, "\\x%02x", c);
         else
             (void)fputc(c, out);

@@ -76,8 +76,12 @@ enum error_code security_take(struct net *n, const struct sender *from, uint32_t
 void security_return(struct net *n, const struct sender *from, uint32_t requests);
 /* Is the sender's key still on the list? */
 bool security_allows(struct net *n, const struct sender *from, unsigned role);
-/* Counts and logs that the sender asked for what only `role` may. */
+/* Counts and logs that the sender asked for what only `role` may; 0: its grant forbids it. */
 void security_note_denied(struct net *n, const struct sender *from, unsigned role);
+/* The sender's terms as of now. The caller drops the grant. */
+struct key_terms security_terms(struct net *n, const struct sender *from);
+/* Takes so many more requests from the key's rate; the key may come to owe them. */
+void security_charge(struct net *n, const struct sender *from, uint32_t requests, msec_t now);
 /* Who the sender is, for logs: false: a plain net, nobody in particular. */
 bool security_describe(struct net *n, const struct sender *from, char name[KEY_NAME_MAX + 1],
                        char fingerprint[FINGERPRINT_SIZE]);

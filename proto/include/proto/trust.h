@@ -2,6 +2,7 @@
  *
  *   # a comment
  *   <public key> <role>[,<role>] <name> [requests_per_second=N] [in_flight=N] [message_kb=N]
+ *                [fields=A,B] [mask=A,B] [write=A,B] [watch=A,B]      (grant.h)
  *
  * It says which keys may do what, and by which keys the servers `node-1`, `router-1`, ... are
  * known. Several keys may have one name: while a key is being changed, the old and the new one are
@@ -9,6 +10,7 @@
 #ifndef PROTO_TRUST_H
 #define PROTO_TRUST_H
 
+#include <proto/grant.h>
 #include <proto/key.h>
 
 enum {
@@ -19,6 +21,8 @@ enum {
     ROLE_ALL = ROLE_READER | ROLE_WRITER | ROLE_ADMIN | ROLE_NODE
 };
 enum { TRUST_FILE_MAX = 1 << 20, TRUST_KEYS_MAX = 4096 };
+/* The default rate of a key whose only role is reader. */
+enum { READER_REQUESTS_PER_SECOND = 200 };
 
 /* What one key may ask for. */
 struct key_limits {
@@ -33,6 +37,13 @@ struct trusted {
     char fingerprint[FINGERPRINT_SIZE];
     unsigned roles; /* with those that they include */
     struct key_limits limits;
+    struct grant *grant; /* NULL: unrestricted. The list holds it */
+};
+
+/* The terms on which a router serves a key. */
+struct key_terms {
+    struct grant *grant;          /* NULL: unrestricted */
+    uint32_t requests_per_second; /* 0: any number */
 };
 
 struct trust_list {

@@ -34,6 +34,7 @@
 #include <base/arena.h>
 #include <base/clock.h>
 #include <proto/command.h>
+#include <proto/grant.h>
 #include <proto/request.h>
 #include <segment/catalogue.h>
 
@@ -74,6 +75,7 @@ struct gather_start {
      * no client asks, the catalogue is fetched, and carried to the shards whose `versions` are
      * behind. */
     const struct request *request;
+    struct grant *grant;          /* of the client, NULL: unrestricted; kept once more */
     const struct schema *schema;  /* kept: for a catalogue that has none of its own */
     const node_id *node_of_shard; /* kept; for STATS */
     struct catalogue *catalogue;  /* the last one heard of, NULL: none; kept once more */

@@ -22,6 +22,12 @@ struct router_key_name {
     char fingerprint[FINGERPRINT_SIZE];
 };
 
+/* The time by which a line of the audit log is durable. */
+enum audit_sync {
+    AUDIT_SOON,          /* nothing waits for it */
+    AUDIT_BEFORE_SENDING /* before any later message leaves */
+};
+
 struct router_ports {
     /* A message may get lost. */
     void (*send_client)(void *ctx, uint64_t connection, struct bytes message);
@@ -40,9 +46,13 @@ struct router_ports {
     void (*note_denied)(void *ctx, const struct router_client *c, unsigned role);
     /* Leaves `out` as it is if the client has no key. */
     void (*name_key)(void *ctx, const struct router_client *c, struct router_key_name *out);
+    /* The core takes the grant. */
+    struct key_terms (*key_terms)(void *ctx, const struct router_client *c);
+    /* Only for a key that has a rate. */
+    void (*charge_key)(void *ctx, const struct router_client *c, uint32_t requests, msec_t now);
 
     /* Appends a line to the audit log. Returns 0, or an errno. */
-    int (*audit)(void *ctx, struct bytes line);
+    int (*audit)(void *ctx, struct bytes line, enum audit_sync sync);
     /* Sets the zone of clock_day_of_ms. False: the system does not know it. */
     bool (*set_timezone)(void *ctx, const char *zone);
 };

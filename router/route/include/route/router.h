@@ -8,7 +8,7 @@
  * The way of a request through the files:
  *
  *   router.c    decodes the message and picks the kind of each request
- *   gate.c      checks its role; audit.c notes it
+ *   gate.c      checks its role and grant, and later its answer; callers.c and audit.c note them
  *   tasks.c     holds it while it is in flight; agenda.c has its timer
  *   sagas.c     events and people (starts.c, idcache.c, firsts.c); other kinds are gathers.c,
  *               follows.c, errands.c and surveys.c
@@ -16,8 +16,8 @@
  *   nodes.c     sends them
  *   answers.c   batches the answers for the client
  *
- * In the background atlas.c follows the cluster map, sweeps.c visits the shards, and carrier.c keeps
- * schemas.c and the shards up to date. */
+ * In the background atlas.c follows the cluster map, sweeps.c visits the shards, and carrier.c
+ * keeps schemas.c and the shards up to date. */
 #ifndef ROUTE_ROUTER_H
 #define ROUTE_ROUTER_H
 

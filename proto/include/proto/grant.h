@@ -1,0 +1,49 @@
+/* The permissions of a key beneath its role, as its line in the allowed-keys file states them:
+ *
+ *   fields=city,level,tag:vip  mask=phone  write=member,event:order  watch=vips
+ *
+ * A NULL grant is that of an unrestricted key; every function here takes it. A grant is immutable
+ * once it is shared, and counted: any thread may read, keep and drop it. router/permit applies
+ * grants to requests and answers (docs/security.md#permissions). */
+#ifndef PROTO_GRANT_H
+#define PROTO_GRANT_H
+
+#include <base/error.h>
+#include <cluster/schema.h>
+
+enum { GRANT_NAMES_MAX = 256 }; /* in one list */
+
+enum grant_list { GRANT_FIELDS, GRANT_MASK, GRANT_WRITE, GRANT_WATCH, GRANT_LISTS };
+
+/* The kinds of a person's data. The level and the channels have the empty name; for tags it means
+ * all of them. */
+enum datum { DATUM_ID, DATUM_TRAIT, DATUM_EVENT, DATUM_TAG, DATUM_LEVEL, DATUM_CHANNELS, DATA };
+
+struct grant;
+
+/* "fields", "mask", "write", "watch". */
+const char *grant_list_name(enum grant_list list);
+/* Adds a list of comma-separated names to `*g`, and creates `*g` if it is NULL. The caller drops
+ * it, also after an error. ERR_CONFIG: `err` has the expected input. ERR_NOMEM. */
+enum error_code grant_add(struct grant **g, enum grant_list list, struct bytes names,
+                          struct error *err);
+struct grant *grant_keep(struct grant *g);
+void grant_drop(struct grant *g);
+/* A hash of the lists; 0 only for NULL. */
+uint64_t grant_digest(const struct grant *g);
+
+/* ERR_DENIED: a name is not in the schema, or is ambiguous in a list that allows. */
+enum error_code grant_check(const struct grant *g, const struct schema *schema, struct error *err);
+
+/* False: the key sees all data. */
+bool grant_hides(const struct grant *g);
+bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name);
+bool grant_may_write(const struct grant *g, enum datum kind, struct bytes name);
+bool grant_may_watch(const struct grant *g, struct bytes segment);
+
+/* Calls `cb` for everything that the key sees, such as ("id:", "phone") or ("level", ""). */
+typedef void (*grant_name_cb)(void *ctx, const char *prefix, struct bytes name);
+void grant_list_visible(const struct grant *g, const struct schema *schema, grant_name_cb cb,
+                        void *ctx);
+
+#endif

@@ -1,0 +1,35 @@
+/* Decides the requests of a restricted key (proto/grant.h). Anything that this module does not know
+ * is denied. A NULL grant permits everything. Errors are ERR_DENIED; their texts depend only on the
+ * request, the grant and the catalogue, never on a person's data. */
+#ifndef PERMIT_PERMIT_H
+#define PERMIT_PERMIT_H
+
+#include <proto/grant.h>
+#include <proto/request.h>
+#include <segment/catalogue.h>
+
+/* Checks the type of a request that has passed request_check, and the parts of its event. The
+ * gather checks expressions and columns, because only it knows the catalogue that shards will use.
+ */
+enum error_code permit_request(const struct grant *g, const struct schema *schema,
+                               const struct request *q, struct error *err);
+
+/* A column of a breakdown or an export. */
+enum error_code permit_column(const struct grant *g, const struct schema *schema, struct bytes text,
+                              struct error *err);
+
+/* A catalogue as one key sees it. Set the two pointers, which it borrows, and zero the rest. */
+struct permit_view {
+    const struct grant *grant;
+    const struct catalogue *catalogue;        /* NULL: no saved segment is visible */
+    uint8_t verdicts[CATALOGUE_SEGMENTS_MAX]; /* by entry, so that each is walked once */
+};
+/* Every term must be visible, also in the saved segments that the expression leads to. */
+enum error_code permit_expr(struct permit_view *v, const struct expr *e, struct error *err);
+bool permit_segment(struct permit_view *v, struct bytes name);
+
+/* The number of a listing at the shards. A client can forge the number in its cursor, so each grant
+ * gets a range of its own: a key cannot page through a listing that another made by hidden data. */
+uint64_t permit_listing(const struct grant *g, uint64_t listing);
+
+#endif

@@ -1,0 +1,232 @@
+#include <permit/permit.h>
+
+enum { PARSE_ARENA_MAX = 16 << 20, LISTING_BITS = 40 };
+enum verdict { UNDECIDED, VISIBLE, HIDDEN };
+
+static bool sees(const struct grant *g, enum datum kind, const char *name)
+{
+    return grant_may_see(g, kind, bytes_of_str(name));
+}
+
+/* --- events --- */
+
+static bool writes_ids(const struct grant *g, const struct event_message *e)
+{
+    for (size_t i = 0; i < e->n_ids; i++) {
+        if (!grant_may_write(g, DATUM_ID, e->ids[i].ns))
+            return false;
+    }
+    return true;
+}
+
+static bool writes_traits(const struct grant *g, const struct named_value *values, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!grant_may_write(g, DATUM_TRAIT, values[i].name))
+            return false;
+    }
+    return true;
+}
+
+static bool writes_tags(const struct grant *g, const struct bytes *tags, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!grant_may_write(g, DATUM_TAG, tags[i]))
+            return false;
+    }
+    return true;
+}
+
+/* NULL: none. */
+static const char *forbidden_part(const struct grant *g, const struct event_message *e)
+{
+    if (!writes_ids(g, e))
+        return "ids";
+    if (!writes_traits(g, e->traits, e->n_traits))
+        return "traits";
+    if (!writes_traits(g, e->adds, e->n_adds))
+        return "add";
+    if (!writes_traits(g, e->spends, e->n_spends))
+        return "spend";
+    if (!writes_tags(g, e->tags_add, e->n_tags_add) ||
+        !writes_tags(g, e->tags_remove, e->n_tags_remove))
+        return "tags";
+    return e->event.len == 0 || grant_may_write(g, DATUM_EVENT, e->event) ? NULL : "event";
+}
+
+/* The outcome of a spend tells the balance. */
+static bool probes_balance(const struct grant *g, const struct schema *schema,
+                           const struct event_message *e)
+{
+    for (size_t i = 0; i < e->n_spends; i++) {
+        if (!grant_may_see(g, DATUM_TRAIT, e->spends[i].name))
+            return true;
+    }
+    for (size_t i = 0; i < e->n_adds; i++) {
+        const struct schema_trait *t = schema_trait_by_name(schema, e->adds[i].name);
+        bool is_credit = e->adds[i].type == VALUE_INTEGER && e->adds[i].integer >= 0;
+        if (t && t->has_min && !is_credit && !sees(g, DATUM_TRAIT, t->name))
+            return true;
+    }
+    return false;
+}
+
+static enum error_code check_event(const struct grant *g, const struct schema *schema,
+                                   const struct event_message *e, struct error *err)
+{
+    const char *part = forbidden_part(g, e);
+    if (part)
+        return error_set(
+            err, ERR_DENIED,
+            "%s: the key may not write one of these names; add it to the key's write=", part);
+    if (probes_balance(g, schema, e))
+        return error_set(err, ERR_DENIED, "spend: it needs a key that may see the counter");
+    return ERR_OK;
+}
+
+/* --- requests --- */
+
+enum error_code permit_request(const struct grant *g, const struct schema *schema,
+                               const struct request *q, struct error *err)
+{
+    if (!g)
+        return ERR_OK;
+    switch ((int)q->type) {
+    case REQUEST_INGEST:
+        return check_event(g, schema, q->event, err);
+    case REQUEST_PROFILE:
+        if (q->aspect == ASPECT_PROFILE || q->aspect == ASPECT_STATEMENT)
+            return ERR_OK;
+        return error_set(err, ERR_DENIED, "links, previews and receipts need an unrestricted key");
+    case REQUEST_WATCH: /* by name: the journal also has the events of earlier definitions */
+        if (grant_may_watch(g, q->name))
+            return ERR_OK;
+        return error_set(err, ERR_DENIED,
+                         "the key may not watch this segment; add it to the key's watch=");
+    case REQUEST_RESOLVE:
+    case REQUEST_COUNT:
+    case REQUEST_LIST:
+    case REQUEST_BREAKDOWN:
+    case REQUEST_OVERLAP:
+    case REQUEST_EXPORT:
+    case REQUEST_SEGMENTS:
+    case REQUEST_REFRESH:
+        return ERR_OK;
+    default:
+        return error_set(err, ERR_DENIED, "%s needs an unrestricted key", request_name(q->type));
+    }
+}
+
+/* --- expressions --- */
+
+/* Of the node alone, without its children. */
+static bool sees_term(struct permit_view *v, const struct expr *e)
+{
+    const struct grant *g = v->grant;
+    switch (e->kind) {
+    case EXPR_AND:
+    case EXPR_OR:
+    case EXPR_NOT:
+    case EXPR_CONST:
+        return true;
+    case EXPR_TAG:
+        return grant_may_see(g, DATUM_TAG, e->name);
+    case EXPR_CHANNEL:
+        return sees(g, DATUM_CHANNELS, "");
+    case EXPR_HAS:
+        return sees(g, DATUM_ID, e->ns->name);
+    case EXPR_SEGMENT:
+        return permit_segment(v, e->name);
+    case EXPR_EXISTS:
+    case EXPR_EXPIRING:
+    case EXPR_VALUES:
+    case EXPR_RANGE:
+        return e->trait ? sees(g, DATUM_TRAIT, e->trait->name) : sees(g, DATUM_LEVEL, "");
+    case EXPR_COUNT:
+    case EXPR_SUM:
+    case EXPR_FIRST:
+    case EXPR_LAST:
+        return sees(g, DATUM_EVENT, e->event->name);
+    }
+    return false;
+}
+
+/* NULL: all terms are visible. */
+static const struct expr *find_hidden(struct permit_view *v, const struct expr *e)
+{
+    const struct expr *hidden = sees_term(v, e) ? NULL : e;
+    for (size_t i = 0; !hidden && i < e->n_children; i++)
+        hidden = find_hidden(v, e->children[i]);
+    return hidden;
+}
+
+bool permit_segment(struct permit_view *v, struct bytes name)
+{
+    if (!grant_hides(v->grant))
+        return true;
+    const struct catalogue_entry *e = v->catalogue ? catalogue_find(v->catalogue, name) : NULL;
+    if (!e || e->code != ERR_OK)
+        return false;
+    uint8_t *verdict = &v->verdicts[e - v->catalogue->entries];
+    if (*verdict == UNDECIDED)
+        *verdict = find_hidden(v, segment_expr(e->segment)) ? HIDDEN : VISIBLE;
+    return *verdict == VISIBLE;
+}
+
+enum error_code permit_expr(struct permit_view *v, const struct expr *e, struct error *err)
+{
+    const struct expr *hidden = grant_hides(v->grant) ? find_hidden(v, e) : NULL;
+    if (!hidden)
+        return ERR_OK;
+    return error_set(err, ERR_DENIED, "column %u: the term uses data that the key may not see",
+                     hidden->column);
+}
+
+/* --- columns --- */
+
+static bool sees_computed(const struct grant *g, const struct schema *schema, struct bytes text)
+{
+    struct arena scratch;
+    struct error err;
+    struct expr_field field;
+    struct expr *measure;
+    bool is_visible = false;
+    arena_init(&scratch, PARSE_ARENA_MAX);
+    if (expr_parse_measure(text, schema, &scratch, &measure, &err) == ERR_OK)
+        is_visible = !find_hidden(&(struct permit_view){.grant = g}, measure);
+    else if (expr_parse_field(text, schema, &scratch, &field, &err) == ERR_OK)
+        is_visible = sees(g, DATUM_EVENT, field.event->name);
+    arena_close(&scratch);
+    return is_visible;
+}
+
+/* A trait may be named "tags" or "channels": then both meanings must be visible. */
+static bool sees_column(const struct grant *g, const struct schema *schema, struct bytes text)
+{
+    const struct schema_trait *trait = schema_trait_by_name(schema, text);
+    if (trait && !sees(g, DATUM_TRAIT, trait->name))
+        return false;
+    if (bytes_equal(text, bytes_of_str("level")))
+        return sees(g, DATUM_LEVEL, "");
+    if (bytes_equal(text, bytes_of_str("tags")))
+        return sees(g, DATUM_TAG, "");
+    if (bytes_equal(text, bytes_of_str("channels")))
+        return sees(g, DATUM_CHANNELS, "");
+    return trait || sees_computed(g, schema, text);
+}
+
+enum error_code permit_column(const struct grant *g, const struct schema *schema, struct bytes text,
+                              struct error *err)
+{
+    if (!grant_hides(g) || sees_column(g, schema, text))
+        return ERR_OK;
+    return error_set(err, ERR_DENIED, "the key may not see one of the requested fields");
+}
+
+uint64_t permit_listing(const struct grant *g, uint64_t listing)
+{
+    if (!g || listing == 0)
+        return listing;
+    return grant_digest(g) >> LISTING_BITS << LISTING_BITS |
+           listing % (UINT64_C(1) << LISTING_BITS);
+}

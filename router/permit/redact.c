@@ -1,0 +1,140 @@
+#include <permit/redact.h>
+
+#include <proto/points.h>
+
+enum { ARENA_KEPT = 1 << 20 };
+
+static const struct bytes NO_NAME = {0};
+
+void redactor_close(struct redactor *r)
+{
+    arena_close(&r->arena);
+    buf_free(&r->view);
+}
+
+/* Only declared namespaces: a "former" identity may stem from a hidden one. */
+static bool sees_id(const struct grant *g, const struct schema *schema, struct bytes ns)
+{
+    return schema_namespace_by_name(schema, ns) && grant_may_see(g, DATUM_ID, ns);
+}
+
+static size_t keep_traits(const struct grant *g, struct named_value *values, size_t n)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (grant_may_see(g, DATUM_TRAIT, values[i].name))
+            values[kept++] = values[i];
+    }
+    return kept;
+}
+
+/* Starts from an empty profile, so that a part that is added later stays hidden. Reuses the arrays
+ * of `all`. */
+static struct profile_view visible_part(const struct grant *g, const struct schema *schema,
+                                        const struct profile_view *all)
+{
+    struct profile_view v = {.id = all->id,
+                             .ids = all->ids,
+                             .current = all->current,
+                             .traits = all->traits,
+                             .counters = all->counters,
+                             .tags = all->tags,
+                             .events = all->events,
+                             .channels = all->channels};
+    for (size_t i = 0; i < all->n_ids; i++) {
+        if (sees_id(g, schema, all->ids[i].ns))
+            v.ids[v.n_ids++] = all->ids[i];
+    }
+    for (size_t i = 0; i < all->n_current; i++) {
+        if (sees_id(g, schema, all->current[i].ns))
+            v.current[v.n_current++] = all->current[i];
+    }
+    for (size_t i = 0; i < all->n_tags; i++) {
+        if (grant_may_see(g, DATUM_TAG, all->tags[i]))
+            v.tags[v.n_tags++] = all->tags[i];
+    }
+    for (size_t i = 0; i < all->n_events; i++) {
+        if (grant_may_see(g, DATUM_EVENT, all->events[i].name))
+            v.events[v.n_events++] = all->events[i];
+    }
+    v.n_traits = keep_traits(g, v.traits, all->n_traits);
+    v.n_counters = keep_traits(g, v.counters, all->n_counters);
+    if (grant_may_see(g, DATUM_CHANNELS, NO_NAME))
+        v.n_channels = all->n_channels;
+    if (grant_may_see(g, DATUM_LEVEL, NO_NAME))
+        v.level = all->level;
+    return v;
+}
+
+static enum error_code put_profile(struct redactor *r, const struct grant *g,
+                                   const struct schema *schema, struct bytes packed)
+{
+    struct profile_view *all;
+    enum error_code rc = profile_decode(packed, &r->arena, &all, NULL);
+    if (rc != ERR_OK)
+        return rc;
+    struct profile_view visible = visible_part(g, schema, all);
+    profile_encode(&visible, &r->view);
+    return ERR_OK;
+}
+
+/* Applications build message ids from order numbers and phones. */
+static void strip_entries(const struct grant *g, struct statement_account *a)
+{
+    bool sees_sources = grant_may_see(g, DATUM_CHANNELS, NO_NAME);
+    for (size_t i = 0; i < a->n_entries; i++) {
+        a->entries[i].message_id = NO_NAME;
+        if (!sees_sources)
+            a->entries[i].source = NO_NAME;
+    }
+}
+
+static enum error_code put_statement(struct redactor *r, const struct grant *g, struct bytes packed)
+{
+    for (struct reader in = reader_of(packed); reader_left(&in) > 0;) {
+        struct statement_account a;
+        enum error_code rc = statement_take(&in, &r->arena, &a);
+        if (rc != ERR_OK)
+            return rc;
+        if (!grant_may_see(g, DATUM_TRAIT, a.counter))
+            continue;
+        strip_entries(g, &a);
+        statement_put(&r->view, &a);
+    }
+    return ERR_OK;
+}
+
+/* A repeated message id gets the balance of another key's refused spend, and the reason for a
+ * refused link tells of the person's other identities. */
+static void strip_outcome(const struct grant *g, const struct schema *schema, struct response *resp)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < resp->n_refused; i++) {
+        if (sees_id(g, schema, resp->refused[i].ns))
+            resp->refused[kept++] = resp->refused[i];
+    }
+    resp->n_refused = kept;
+    if (!grant_may_see(g, DATUM_TRAIT, resp->counter)) {
+        resp->counter = NO_NAME;
+        resp->balance = 0;
+    }
+}
+
+enum error_code redact_answer(struct redactor *r, const struct grant *g,
+                              const struct schema *schema, struct response *resp)
+{
+    if (!grant_hides(g))
+        return ERR_OK;
+    strip_outcome(g, schema, resp);
+    if (resp->view.len == 0)
+        return ERR_OK;
+    enum error_code rc = ERR_DENIED;
+    arena_shrink(&r->arena, ARENA_KEPT);
+    buf_reset(&r->view);
+    if (resp->aspect == ASPECT_PROFILE)
+        rc = put_profile(r, g, schema, resp->view);
+    else if (resp->aspect == ASPECT_STATEMENT)
+        rc = put_statement(r, g, resp->view);
+    resp->view = buf_bytes(&r->view);
+    return rc;
+}

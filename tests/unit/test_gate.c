@@ -1,0 +1,209 @@
+/* The gate with its callers, audit lines and redaction. */
+#include "gate.h"
+#include "grant_rig.h"
+
+static const struct router_client WHO = {.key = 3, .roles = ROLE_ALL};
+
+static struct {
+    struct turn turn;
+    struct schemas schemas;
+    struct gate gate;
+    struct key_terms terms;
+    char line[2000]; /* the last one */
+    enum audit_sync sync;
+    size_t n_lines, charged;
+    int sys; /* of the audit log */
+} rig;
+
+static struct key_terms key_terms(void *ctx, const struct router_client *c)
+{
+    (void)ctx, (void)c;
+    (void)grant_keep(rig.terms.grant);
+    return rig.terms;
+}
+
+static void charge_key(void *ctx, const struct router_client *c, uint32_t requests, msec_t now)
+{
+    (void)ctx, (void)c, (void)now;
+    rig.charged += requests;
+}
+
+static void note_denied(void *ctx, const struct router_client *c, unsigned role)
+{
+    (void)ctx, (void)c, (void)role;
+}
+
+static void name_key(void *ctx, const struct router_client *c, struct router_key_name *out)
+{
+    (void)ctx, (void)c, (void)out;
+}
+
+static int audit(void *ctx, struct bytes line, enum audit_sync sync)
+{
+    (void)ctx;
+    (void)snprintf(rig.line, sizeof rig.line, "%.*s", (int)line.len, (const char *)line.data);
+    rig.sync = sync;
+    rig.n_lines++;
+    return rig.sys;
+}
+
+static void pass(msec_t ms)
+{
+    turn_begin(&rig.turn, (struct router_time){(rig.turn.now + ms) * 1000, rig.turn.now + ms});
+    callers_tick(&rig.gate.callers);
+}
+
+static int setup(void **state)
+{
+    static const struct router_ports PORTS = {.key_terms = key_terms,
+                                              .charge_key = charge_key,
+                                              .note_denied = note_denied,
+                                              .name_key = name_key,
+                                              .audit = audit};
+    (void)state;
+    memset(&rig, 0, sizeof rig);
+    rig.turn.o = (struct router_options){.config = config, .ports = &PORTS};
+    rig.schemas.turn = &rig.turn;
+    gate_init(&rig.gate, &rig.turn, &rig.schemas);
+    pass(1);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    gate_close(&rig.gate);
+    return 0;
+}
+
+static enum error_code check(struct request *q)
+{
+    char *subject;
+    enum error_code rc = gate_check(&rig.gate, &WHO, q, &subject, &err);
+    assert_null(subject);
+    return rc;
+}
+
+static struct response answer(enum request_type type, struct response resp)
+{
+    gate_answer(&rig.gate, &WHO, type, request_is_audited(type) ? "" : NULL, rig.turn.now_us,
+                &resp);
+    return resp;
+}
+
+static void test_only_restricted_keys_have_profiles_opened(void **state)
+{
+    struct response damaged = {.view = B("\xff\xff")};
+    (void)state;
+    assert_ptr_equal(answer(REQUEST_PROFILE, damaged).view.data, damaged.view.data);
+    rig.terms.grant = grant_of("mask=phone");
+    pass(1);
+    assert_int_equal(answer(REQUEST_PROFILE, damaged).code, ERR_MALFORMED);
+    assert_int_equal(answer(REQUEST_PROFILE, damaged).view.len, 0);
+}
+
+static void test_the_answer_to_an_event_loses_hidden_data(void **state)
+{
+    struct named_refusal refused[] = {{.ns = B("phone")}, {.ns = B("member")}};
+    (void)state;
+    rig.terms.grant = grant_of("mask=phone,points");
+    struct response r =
+        answer(REQUEST_INGEST,
+               (struct response){
+                   .counter = B("points"), .balance = 7, .refused = refused, .n_refused = 2});
+    assert_int_equal(r.balance, 0);
+    assert_int_equal(r.n_refused, 1);
+    assert_true(bytes_equal(r.refused[0].ns, B("member")));
+}
+
+static void test_a_read_under_way_does_not_outlive_its_grant(void **state)
+{
+    struct response r = {.n_events = 1};
+    usec_t checked_us = rig.turn.now_us;
+    (void)state;
+    assert_int_equal(check(&(struct request){.type = REQUEST_WATCH, .name = B("ill")}), ERR_OK);
+    rig.terms.grant = grant_of("mask=tags");
+    pass(1);
+    gate_answer(&rig.gate, &WHO, REQUEST_WATCH, NULL, checked_us, &r);
+    assert_int_equal(r.code, ERR_BUSY);
+    assert_int_equal(r.n_events, 0);
+}
+
+static void test_a_page_costs_its_people(void **state)
+{
+    struct request q = {.type = REQUEST_LIST, .limit = 10000};
+    (void)state;
+    rig.terms.requests_per_second = 200;
+    assert_int_equal(check(&q), ERR_OK);
+    assert_int_equal(q.limit, 200);
+    (void)answer(REQUEST_LIST, (struct response){.n_members = 50});
+    assert_int_equal(rig.charged, 49);
+}
+
+static void test_a_harvest_is_noted_at_each_doubling(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 8005; i++)
+        (void)answer(REQUEST_RESOLVE, (struct response){.code = i % 2 ? ERR_OK : ERR_NOT_FOUND});
+    assert_int_equal(rig.n_lines, 4);
+    assert_non_null(strstr(rig.line, "\"people\":2000,\"not_found\":2000"));
+    assert_int_equal(rig.sync, AUDIT_SOON);
+    pass(CALLERS_PERIOD_MS);
+    assert_non_null(strstr(rig.line, "\"people\":2,\"not_found\":3"));
+    pass(CALLERS_PERIOD_MS);
+    assert_int_equal(rig.n_lines, 5);
+}
+
+static void test_denials_are_aggregated(void **state)
+{
+    (void)state;
+    rig.terms.grant = grant_of("mask=phone");
+    for (int i = 0; i < 5000; i++)
+        assert_int_equal(check(&(struct request){.type = REQUEST_ERASE}), ERR_DENIED);
+    assert_int_equal(rig.n_lines, 1);
+    assert_int_equal(rig.sync, AUDIT_SOON);
+    pass(CALLERS_PERIOD_MS);
+    assert_non_null(strstr(rig.line, "\"denied\":5000"));
+}
+
+static void test_a_failed_summary_is_written_later(void **state)
+{
+    (void)state;
+    (void)answer(REQUEST_LIST, (struct response){.n_members = 50});
+    rig.sys = 28;
+    pass(CALLERS_PERIOD_MS);
+    rig.sys = 0;
+    pass(CALLERS_PERIOD_MS);
+    assert_int_equal(rig.n_lines, 2);
+    assert_non_null(strstr(rig.line, "\"people\":50"));
+}
+
+static void test_a_page_leaves_only_after_its_line(void **state)
+{
+    struct response page = {.rows = B("rows"), .n_rows = 4};
+    (void)state;
+    assert_int_equal(answer(REQUEST_EXPORT, page).rows.len, 4);
+    assert_int_equal(rig.sync, AUDIT_BEFORE_SENDING);
+    rig.sys = 28;
+    page = answer(REQUEST_EXPORT, page);
+    assert_int_equal(page.code, ERR_IO);
+    assert_int_equal(page.rows.len, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_only_restricted_keys_have_profiles_opened, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_the_answer_to_an_event_loses_hidden_data, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_read_under_way_does_not_outlive_its_grant, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_page_costs_its_people, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_harvest_is_noted_at_each_doubling, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_denials_are_aggregated, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_failed_summary_is_written_later, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_page_leaves_only_after_its_line, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);
+}

@@ -1,0 +1,139 @@
+#include "grant_rig.h"
+
+#include <gather/gather.h>
+#include <permit/permit.h>
+
+static enum error_code ask(const char *terms, struct request q)
+{
+    return permit_request(grant_of(terms), &config->schema, &q, &err);
+}
+
+static void test_unknown_types_and_aspects_are_denied(void **state)
+{
+    (void)state;
+    assert_int_equal(ask("mask=phone", (struct request){.type = REQUEST_TYPE_END}), ERR_DENIED);
+    for (enum aspect a = ASPECT_PROFILE; a <= ASPECT_END; a++)
+        assert_int_equal(ask("mask=phone", (struct request){.type = REQUEST_PROFILE, .aspect = a}),
+                         a == ASPECT_PROFILE || a == ASPECT_STATEMENT ? ERR_OK : ERR_DENIED);
+}
+
+static enum error_code judge(const char *list, const char *name, const char *text)
+{
+    char terms[100];
+    struct arena arena = {0};
+    struct expr *e;
+    (void)snprintf(terms, sizeof terms, "%s=%s", list, name);
+    assert_int_equal(expr_parse(B(text), &config->schema, &arena, &e, &err), ERR_OK);
+    enum error_code rc = permit_expr(&(struct permit_view){.grant = grant_of(terms)}, e, &err);
+    arena_close(&arena);
+    return rc;
+}
+
+static void test_each_term_needs_its_field(void **state)
+{
+    static const char *const TERMS[][2] = {{"phone", "not has(phone)"},
+                                           {"tags", "tag(a) or tag(b)"},
+                                           {"channels", "channel(pos)"},
+                                           {"city", "exists(city)"},
+                                           {"city", "city != x"},
+                                           {"score", "score in (1, 5)"},
+                                           {"level", "level >= gold"},
+                                           {"view", "count(view, 3d) > 1"},
+                                           {"refund", "sum(refund.amount) > 1"},
+                                           {"view", "first(view) < 3d ago"},
+                                           {"view", "last(view) < 3d ago"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof TERMS / sizeof *TERMS; i++) {
+        assert_int_equal(judge("fields", TERMS[i][0], TERMS[i][1]), ERR_OK);
+        assert_int_equal(judge("mask", TERMS[i][0], TERMS[i][1]), ERR_DENIED);
+    }
+}
+
+static void test_each_column_needs_its_field(void **state)
+{
+    static const char *const COLUMNS[] = {"city",     "level",           "tags",
+                                          "channels", "count(view, 3d)", "view.category(3d)"};
+    const struct schema *s = &config->schema;
+    (void)state;
+    for (size_t i = 0; i < sizeof COLUMNS / sizeof *COLUMNS; i++) {
+        assert_int_equal(permit_column(grant_of("mask=phone"), s, B(COLUMNS[i]), &err), ERR_OK);
+        assert_int_equal(permit_column(grant_of("fields=tag:a"), s, B(COLUMNS[i]), &err),
+                         ERR_DENIED);
+    }
+}
+
+static void test_a_hidden_balance_cannot_be_probed(void **state)
+{
+    static const char BLIND[] = "mask=points write=points";
+    struct named_value v = {.name = B("points"), .type = VALUE_INTEGER, .integer = 5};
+    struct event_message add = {.adds = &v, .n_adds = 1}, spend = {.spends = &v, .n_spends = 1};
+    struct request q = {.type = REQUEST_INGEST, .event = &spend};
+    (void)state;
+    assert_int_equal(ask("write=points", q), ERR_OK);
+    assert_int_equal(ask(BLIND, q), ERR_DENIED);
+    q.event = &add;
+    assert_int_equal(ask(BLIND, q), ERR_OK);
+    v.integer = -5;
+    assert_int_equal(ask(BLIND, q), ERR_DENIED);
+    v = (struct named_value){.name = v.name, .type = VALUE_TEXT, .text = B("-5")};
+    assert_int_equal(ask(BLIND, q), ERR_DENIED);
+}
+
+/* Runs a page of one member; returns the listing that the shard was asked for. */
+static uint64_t run_page(const char *terms, struct buf *cursor)
+{
+    one_id member = 1;
+    struct count_row held = {.members = 9};
+    struct reply reply = {.status = REPLY_OK,
+                          .counts = &held,
+                          .n_counts = 1,
+                          .members = &member,
+                          .n_members = 1,
+                          .cursor = 1};
+    struct request q = {
+        .type = REQUEST_LIST, .expr = B("true"), .limit = 1, .cursor = buf_bytes(cursor)};
+    struct gather_start start = {.request = &q,
+                                 .grant = grant_of(terms),
+                                 .schema = &config->schema,
+                                 .n_shards = 1,
+                                 .listing = 77,
+                                 .deadline_ms = 9000};
+    struct gather_effects fx = {0};
+    struct gather *g = gather_new(&start, 1, &fx);
+    uint64_t listing = 0;
+    while (fx.items[0].kind == GATHER_SEND) {
+        listing = fx.items[0].command->other;
+        fx.n = 0;
+        gather_reply(g, 0, fx.items[0].call, &reply, 1, &fx);
+        assert_int_equal(fx.n, 1);
+    }
+    assert_int_equal(fx.items[0].answer->code, ERR_OK);
+    buf_reset(cursor);
+    buf_put(cursor, fx.items[0].answer->cursor.data, fx.items[0].answer->cursor.len);
+    gather_free(g);
+    gather_effects_free(&fx);
+    return listing;
+}
+
+static void test_a_cursor_does_not_reach_the_listing_of_another_grant(void **state)
+{
+    struct buf cursor = {0};
+    (void)state;
+    uint64_t foreign = run_page("", &cursor), own = run_page("mask=phone", &cursor);
+    assert_int_not_equal(own, foreign);
+    assert_int_equal(run_page("mask=phone", &cursor), own);
+    assert_int_not_equal(run_page("mask=city", &cursor), own);
+    buf_free(&cursor);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_unknown_types_and_aspects_are_denied),
+        cmocka_unit_test(test_each_term_needs_its_field),
+        cmocka_unit_test(test_each_column_needs_its_field),
+        cmocka_unit_test(test_a_hidden_balance_cannot_be_probed),
+        cmocka_unit_test(test_a_cursor_does_not_reach_the_listing_of_another_grant),
+    };
+    return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);
+}
