@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-void gate_init(struct gate *g, struct turn *turn, const struct schemas *schemas)
+void gate_start(struct gate *g, struct turn *turn, const struct schemas *schemas)
 {
     *g = (struct gate){
         .turn = turn, .schemas = schemas, .callers = {.turn = turn, .schemas = schemas}};
 }
 
-void gate_close(struct gate *g)
+void gate_stop(struct gate *g)
 {
     callers_close(&g->callers);
     redactor_close(&g->redactor);

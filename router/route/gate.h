@@ -14,8 +14,9 @@ struct gate {
     struct redactor redactor;
 };
 
-void gate_init(struct gate *g, struct turn *turn, const struct schemas *schemas);
-void gate_close(struct gate *g);
+void gate_start(struct gate *g, struct turn *turn, const struct schemas *schemas);
+/* Writes the last summaries, and frees all. */
+void gate_stop(struct gate *g);
 
 /* ERR_DENIED, which is counted and audited, or ERR_NOMEM. Else the caller owns `*subject`: the
  * audit log's name for the object of the request, or NULL if the request has no line of its own.

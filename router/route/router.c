@@ -307,7 +307,7 @@ static bool init_modules(struct router *r)
     r->atlas.shards = r->shards;
     r->schemas.turn = &r->turn;
     r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->atlas.map.epoch};
-    gate_init(&r->gate, &r->turn, &r->schemas);
+    gate_start(&r->gate, &r->turn, &r->schemas);
     wire_kinds(r);
     return r->shards && tasks_init(&r->tasks, &r->turn, &r->gate, &r->answers) &&
            carrier_init(&r->carrier, &r->gathers) && sagas_init(&r->sagas) &&
@@ -343,7 +343,7 @@ void router_close(struct router *r)
     carrier_close(&r->carrier);
     follows_close(&r->follows);
     gathers_close(&r->gathers);
-    gate_close(&r->gate);
+    gate_stop(&r->gate);
     schemas_close(&r->schemas);
     atlas_close(&r->atlas);
     shards_close(r->shards);

@@ -92,7 +92,7 @@ class PermissionsTest(KeyedTest):
         self.refused(self.as_key("tablet", "segment", "define", "all", "true"), "unrestricted key")
 
     def test_a_till_writes_only_its_fields(self):
-        self.cluster.events([ANN])
+        self.cluster.events([ANN, {"ids": {"openid": "thief"}}])
         self.key("till", "writer", "--fields", "points", "--write", "phone,points,tag:seen,event:order")
 
         def send(**parts):

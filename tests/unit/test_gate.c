@@ -64,7 +64,7 @@ static int setup(void **state)
     memset(&rig, 0, sizeof rig);
     rig.turn.o = (struct router_options){.config = config, .ports = &PORTS};
     rig.schemas.turn = &rig.turn;
-    gate_init(&rig.gate, &rig.turn, &rig.schemas);
+    gate_start(&rig.gate, &rig.turn, &rig.schemas);
     pass(1);
     return 0;
 }
@@ -72,7 +72,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    gate_close(&rig.gate);
+    gate_stop(&rig.gate);
     return 0;
 }
 
