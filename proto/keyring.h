@@ -13,7 +13,7 @@ enum { SERVER_KEYS_MAX = 8, KEYS_MAX = 1 << 16 };
 
 /* Every key that was ever on the list, so that its number stays. */
 struct key_state {
-    struct trusted who; /* roles 0: not on the list any more */
+    struct trusted who; /* roles 0: not on the list any more. Holds its grant */
 };
 
 enum refusal { REFUSED_UNKNOWN, REFUSED_HANDSHAKE, REFUSED_REVOKED, REFUSED_ROLE, REFUSED_LIMIT };

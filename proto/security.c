@@ -4,6 +4,7 @@
 #include "net/net.h"
 #include "zmtp/z85.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <sodium.h>
@@ -93,7 +94,8 @@ void security_note_role(struct security *s, const struct sender *from, unsigned 
     if (!state_of(s, from->key, &who))
         return;
     (void)snprintf(why, sizeof why, "needs the role %s", role_name(role));
-    security_note(s, REFUSED_ROLE, who.name, who.fingerprint, why);
+    security_note(s, REFUSED_ROLE, who.name, who.fingerprint,
+                  role ? why : "beyond the permissions of the key");
 }
 
 static unsigned node_of_name(const char *name)
@@ -140,7 +142,19 @@ static bool add_key(struct security *s, const struct trusted *who)
         s->cap_keys = cap;
     }
     s->keys[s->n_keys++] = (struct key_state){.who = *who};
+    s->keys[s->n_keys - 1].who.grant = NULL; /* until update_key */
     return true;
+}
+
+/* `now` NULL: the key is revoked. It keeps its grant, for the requests that are under way. */
+static void update_key(struct trusted *who, const struct trusted *now)
+{
+    who->roles = 0;
+    if (!now)
+        return;
+    grant_drop(who->grant);
+    *who = *now;
+    (void)grant_keep(who->grant);
 }
 
 /* Makes the list the one that counts; takes it. False: there is no room for its keys, and the old
@@ -154,14 +168,8 @@ static bool take_list(struct security *s, struct trust_list *list)
         ok = find_key(s, list->keys[i].key) != SENDER_NO_KEY || add_key(s, &list->keys[i]);
     if (!ok)
         s->n_keys = before;
-    for (size_t i = 0; i < s->n_keys && ok; i++) {
-        struct trusted *who = &s->keys[i].who;
-        const struct trusted *now = trust_find(list, who->key);
-        if (now)
-            *who = *now;
-        else
-            who->roles = 0;
-    }
+    for (size_t i = 0; i < s->n_keys && ok; i++)
+        update_key(&s->keys[i].who, trust_find(list, s->keys[i].who.key));
     struct trust_list *old = ok ? s->trust : list;
     if (ok)
         s->trust = list;
@@ -238,6 +246,19 @@ bool security_describe(struct net *n, const struct sender *from, char name[KEY_N
     return true;
 }
 
+struct key_terms security_terms(struct net *n, const struct sender *from)
+{
+    struct security *s = n->security;
+    if (!s)
+        return (struct key_terms){0};
+    lock(s);
+    assert(from->key < s->n_keys);
+    const struct trusted *who = &s->keys[from->key].who;
+    struct key_terms terms = {grant_keep(who->grant), who->limits.requests_per_second};
+    unlock(s);
+    return terms;
+}
+
 /* --- limits --- */
 
 struct budget security_budget(struct net *n, uint32_t key)
@@ -271,6 +292,19 @@ void security_note_excess(struct net *n, uint32_t key, enum excess excess)
         [EXCESS_SHARE] = {&c->over_share, "it asks for more than its share and is slowed"}};
     count(kinds[excess].counter);
     security_note(s, REFUSED_LIMIT, who.name, who.fingerprint, kinds[excess].text);
+}
+
+void security_charge(struct net *n, const struct sender *from, uint32_t requests, msec_t now)
+{
+    struct security *s = n->security;
+    if (!s)
+        return;
+    lock(s);
+    if (from->key < s->n_keys && s->keys[from->key].who.limits.requests_per_second) {
+        refill(&s->keys[from->key], now);
+        s->keys[from->key].tokens -= (int64_t)requests * MILLI;
+    }
+    unlock(s);
 }
 
 const struct security_counters *security_counters(const struct net *n)
@@ -516,6 +550,8 @@ void security_close(struct security *s)
     }
     free(s->servers);
     trust_free(s->trust);
+    for (size_t i = 0; i < s->n_keys; i++)
+        grant_drop(s->keys[i].who.grant);
     free(s->keys);
     free(s->allowed);
     sodium_memzero(&s->own, sizeof s->own);

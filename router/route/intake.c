@@ -294,7 +294,6 @@ static enum error_code start(struct intake *in, struct flow *f, const struct wai
     t->client = w->message;
     t->item = w->next;
     t->type = q->type;
-    t->began_us = w->arrived_us;
     t->share = &f->share;
     t->demand = demand;
     share_start(&f->share, demand, now);

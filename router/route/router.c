@@ -24,6 +24,7 @@ struct router {
     struct shards *shards;
     struct atlas atlas;
     struct schemas schemas;
+    struct gate gate;
     struct ignored ignored;
     struct answers answers;
     struct tasks tasks;
@@ -61,7 +62,7 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
     struct router *r = ctx;
     char *subject = NULL;
     if (request_check(q, err) != ERR_OK ||
-        gate_check(&r->turn, &c->from, q, &subject, err) != ERR_OK)
+        gate_check(&r->gate, &c->from, q, &subject, err) != ERR_OK)
         return NULL;
     struct task *t = take_task(r, q, time_ms);
     assert(t); /* the intake has seen a free place */
@@ -181,6 +182,7 @@ static msec_t wake_ms(const struct router *r)
 {
     msec_t at = agenda_earlier(tasks_wake_ms(&r->tasks), shards_wake_ms(r->shards));
     at = agenda_earlier(at, agenda_earlier(atlas_wake_ms(&r->atlas), sweeps_wake_ms(&r->sweeps)));
+    at = agenda_earlier(at, callers_wake_ms(&r->gate.callers));
     if (ready_ms(r) > r->turn.now)
         at = agenda_earlier(at, ready_ms(r));
     return agenda_earlier(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
@@ -188,6 +190,7 @@ static msec_t wake_ms(const struct router *r)
 
 msec_t router_end_turn(struct router *r)
 {
+    callers_tick(&r->gate.callers);
     atlas_tick(&r->atlas);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
@@ -257,8 +260,9 @@ static bool init_modules(struct router *r)
     r->atlas.shards = r->shards;
     r->schemas.turn = &r->turn;
     r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->atlas.map.epoch};
+    gate_start(&r->gate, &r->turn, &r->schemas);
     wire_kinds(r);
-    if (!r->shards || !tasks_init(&r->tasks, &r->turn, &r->answers))
+    if (!r->shards || !tasks_init(&r->tasks, &r->turn, &r->gate, &r->answers))
         return false;
     intake_init(&r->intake, &r->tasks, (struct intake_hooks){admit, r});
     return carrier_init(&r->carrier, &r->gathers) && sagas_init(&r->sagas) &&
@@ -295,6 +299,7 @@ void router_close(struct router *r)
     carrier_close(&r->carrier);
     follows_close(&r->follows);
     gathers_close(&r->gathers);
+    gate_stop(&r->gate);
     schemas_close(&r->schemas);
     atlas_close(&r->atlas);
     shards_close(r->shards);

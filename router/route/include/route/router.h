@@ -9,7 +9,7 @@
  *
  *   intake.c    queues the message by its key, and decodes it as far as share.c allows
  *   router.c    picks the kind of each request
- *   gate.c      checks its role; audit.c notes it
+ *   gate.c      checks its role and grant, and later its answer; callers.c and audit.c note them
  *   tasks.c     holds it while it is in flight; agenda.c has its timer
  *   sagas.c     events and people (starts.c, idcache.c, firsts.c); other kinds are gathers.c,
  *               follows.c, errands.c and surveys.c
