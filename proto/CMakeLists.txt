@@ -26,7 +26,7 @@ oneid_layer(proto
             direct_response.c envelope.c facts.c facts_join.c frame.c key.c named_codec.c pb.c points.c
             grant.c graph_codec.c profile_codec.c reply_codec.c request_check.c request_codec.c request_role.c response_codec.c rows.c
             security.c security_files.c status_codec.c trust.c watch.c wire.c
-            budget.c net/account.c net/address.c net/connection.c net/link.c net/mailbox.c net/net.c net/server.c net/wait.c
+            budget.c net/account.c net/address.c net/connection.c net/link.c net/mailbox.c net/net.c net/server.c net/tarpit.c net/wait.c
             zmtp/curvezmq.c zmtp/z85.c zmtp/zmtp.c
     USES oneid_base oneid_cluster
     OWNS PkgConfig::SODIUM oneid_proto_generated Threads::Threads)

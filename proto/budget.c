@@ -2,7 +2,7 @@
 
 static const struct budget READER = {.is_reader = true,
                                      .connections = 256,
-                                     .connect_ms = 10,
+                                     .connect_ms = 40,
                                      .message_bytes = 256 << 10,
                                      .input_bytes = 128 << 10,
                                      .queue_bytes = 64 << 10,

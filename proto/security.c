@@ -294,19 +294,6 @@ void security_note_excess(struct net *n, uint32_t key, enum excess excess)
     security_note(s, REFUSED_LIMIT, who.name, who.fingerprint, kinds[excess].text);
 }
 
-void security_charge(struct net *n, const struct sender *from, uint32_t requests, msec_t now)
-{
-    struct security *s = n->security;
-    if (!s)
-        return;
-    lock(s);
-    if (from->key < s->n_keys && s->keys[from->key].who.limits.requests_per_second) {
-        refill(&s->keys[from->key], now);
-        s->keys[from->key].tokens -= (int64_t)requests * MILLI;
-    }
-    unlock(s);
-}
-
 const struct security_counters *security_counters(const struct net *n)
 {
     return n->security ? &n->security->counters : NULL;

@@ -10,7 +10,7 @@
 #include <proto/budget.h>
 
 enum {
-    ACCOUNT_CREDIT_MS = 3000,
+    ACCOUNT_CREDIT_MS = 10000,
     ACCOUNT_VIOLATION_MS = 250,
     ACCOUNT_SIZE_SLACK = 256 << 10 /* a message that is too large by less still gets an answer */
 };

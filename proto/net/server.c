@@ -8,6 +8,7 @@
 #include "address.h"
 #include "connection.h"
 #include "net.h"
+#include "tarpit.h"
 
 #include <base/alloc.h>
 #include <proto/envelope.h>
@@ -42,8 +43,8 @@ struct client {
     uint32_t key;     /* its number (keyring.h) */
     bool was_revoked; /* at the last sweep */
     struct in_addr address;
-    msec_t deadline_ms; /* of the handshake */
-    size_t siblings;    /* other strangers with this address */
+    msec_t begin_ms, deadline_ms; /* of the handshake */
+    size_t siblings;              /* other strangers with this address */
     struct ring in_strangers, in_input, in_output, in_parked;
     struct account *account; /* NULL: a stranger, or the server is not bounded */
     struct account own;      /* on a plain net */
@@ -66,6 +67,7 @@ struct server {
 
     struct ring strangers; /* oldest first */
     size_t n_strangers;
+    struct tarpit tarpit;
     struct client **clients; /* all others, by rising id */
     size_t n_clients, cap_clients;
     struct ring stranger_input, input, output; /* connections with work, in the order of service */
@@ -265,6 +267,7 @@ static void end_stranger(struct server *s, struct client *c, const char *why)
 {
     if (s->net->security)
         security_note(s->net->security, REFUSED_HANDSHAKE, "", "", why);
+    tarpit_note_failure(&s->tarpit, c->address.s_addr, s->now);
     leave_strangers(s, c);
     free_client(c);
 }
@@ -303,6 +306,7 @@ static void add_stranger(struct server *s, int fd, struct in_addr address, msec_
         free(c);
         return;
     }
+    c->begin_ms = now + tarpit_delay_ms(&s->tarpit, address.s_addr, now);
     ring_init(&c->in_strangers, c);
     ring_init(&c->in_input, c);
     ring_init(&c->in_output, c);
@@ -376,6 +380,10 @@ static void step_stranger(struct server *s, struct client *c)
 {
     const struct zmtp *z = &c->connection.zmtp;
     struct frame none = {0};
+    if (s->now < c->begin_ms) {
+        ring_append(&s->parked, &c->in_parked);
+        return;
+    }
     if (z->state != ZMTP_VERDICT && connection_step(&c->connection, &none) == ZMTP_CLIENT_KEY)
         check_key(s, c);
     if (connection_is_over(&c->connection)) {
@@ -403,9 +411,9 @@ static void unpark(struct server *s)
 {
     for (struct client *c = ring_next(&s->parked), *next; c; c = next) {
         next = ring_next(&c->in_parked);
-        if (c->id == 0) {
+        if (c->connection.zmtp.state == ZMTP_VERDICT) {
             let_in(s, c);
-        } else if (may_read(s, c)) {
+        } else if (s->now >= c->begin_ms && may_read(s, c)) {
             ring_remove(&c->in_parked);
             schedule(c);
         }

@@ -179,24 +179,23 @@ static bool is_about_cluster(enum request_type type)
            type == REQUEST_SCHEMA;
 }
 
-static void count_read(struct gate *g, struct caller *c, enum request_type type,
-                       const struct response *resp)
+static uint32_t count_read(struct gate *g, struct caller *c, enum request_type type,
+                           const struct response *resp)
 {
     bool is_look_up = type == REQUEST_PROFILE || type == REQUEST_RESOLVE;
     if (is_look_up && resp->code == ERR_NOT_FOUND)
         callers_count_read(&g->callers, c, type, 0, true);
     if (resp->code != ERR_OK || is_about_cluster(type))
-        return;
+        return 0;
     uint32_t people =
         is_look_up ? 1
                    : (uint32_t)(resp->n_members + resp->n_lines) + resp->n_rows + resp->n_events;
     callers_count_read(&g->callers, c, type, people, false);
-    if (people > 1 && c->terms.requests_per_second)
-        g->turn->o.ports->charge_key(g->turn->o.ctx, &c->who, people - 1, g->turn->now);
+    return people;
 }
 
-void gate_answer(struct gate *g, const struct router_client *who, enum request_type type,
-                 const char *subject, usec_t checked_us, struct response *resp)
+uint32_t gate_answer(struct gate *g, const struct router_client *who, enum request_type type,
+                     const char *subject, usec_t checked_us, struct response *resp)
 {
     struct caller *c = known_caller(g, who);
     if (c->terms.grant)
@@ -205,6 +204,5 @@ void gate_answer(struct gate *g, const struct router_client *who, enum request_t
         note_denial(g, c, type, subject, 0);
     else if (subject)
         write_line(g, c, type, subject, resp);
-    if (is_read(type))
-        count_read(g, c, type, resp);
+    return is_read(type) ? count_read(g, c, type, resp) : 0;
 }

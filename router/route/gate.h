@@ -26,8 +26,9 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
 /* The grant of a client that has passed gate_check; borrowed for this turn. */
 struct grant *gate_grant(struct gate *g, const struct router_client *who);
 /* Redacts, audits and counts the answer to a request that passed gate_check at `checked_us`.
- * Replaces an answer that must not leave by an error. `resp` is valid until the next call. */
-void gate_answer(struct gate *g, const struct router_client *who, enum request_type type,
-                 const char *subject, usec_t checked_us, struct response *resp);
+ * Replaces an answer that must not leave by an error. `resp` is valid until the next call.
+ * Returns the number of people that it shows. */
+uint32_t gate_answer(struct gate *g, const struct router_client *who, enum request_type type,
+                     const char *subject, usec_t checked_us, struct response *resp);
 
 #endif

@@ -288,6 +288,7 @@ static enum error_code start(struct intake *in, struct flow *f, const struct wai
     time_ms -= now - w->arrived_us / 1000;
     if (time_ms <= 0)
         return error_set(err, ERR_TIMEOUT, "the deadline passed behind the key's other requests");
+    share_take_tokens(&f->share, 1);
     struct task *t = in->hooks.admit(in->hooks.ctx, w->message, q, time_ms, err);
     if (!t)
         return err->code;
@@ -363,23 +364,20 @@ static bool is_aside_full(const struct flow *f)
     return f->n_aside >= ASIDE_PER_QUERY * f->share.budget.queries;
 }
 
-/* A query that has stepped aside has paid its token. */
 static bool may_run(const struct intake *in, const struct flow *f, const struct waiting *w)
 {
-    if (!share_has_place(&f->share, in->tasks->n_spare))
+    if (!share_has_token(&f->share) || !share_has_place(&f->share, in->tasks->n_spare))
         return false;
-    if (w->demand.kind == DEMAND_QUERY)
-        return share_fits(&f->share, w->demand);
-    return share_has_token(&f->share) && !is_aside_full(f);
+    return w->demand.kind == DEMAND_QUERY ? share_fits(&f->share, w->demand) : !is_aside_full(f);
 }
 
 /* Counts a message once. Waiting for the task table is ordinary backpressure. */
 static void note_wait(struct intake *in, struct flow *f, struct waiting *w)
 {
     bool is_over_rate = !share_has_token(&f->share);
-    if (is_over_rate || is_aside_full(f))
+    if (is_aside_full(f))
         share_overrun(&f->share, in->turn->now);
-    else if (f->share.in_flight < f->share.budget.in_flight)
+    else if (!is_over_rate && f->share.in_flight < f->share.budget.in_flight)
         return;
     if (!w->is_noted)
         note(in, f, is_over_rate ? EXCESS_RATE : EXCESS_IN_FLIGHT);
@@ -418,8 +416,6 @@ static bool serve_waiting(struct intake *in, struct flow *f, struct waiting *w)
             share_waste(&f->share, 1, in->turn->now);
             continue;
         }
-        if (w->demand.kind != DEMAND_QUERY)
-            share_take_token(&f->share);
         run_request(in, f, w, item);
     }
     return w->next == w->end;

@@ -214,7 +214,7 @@ struct router_limits router_limits_of(const struct cluster_config *config)
 {
     uint32_t share = (config->n_shards + QUIET_ROUNDS - 1) / QUIET_ROUNDS;
     return (struct router_limits){.tasks = 8192,
-                                  .queue_ms = 1000,
+                                  .queue_ms = 1500, /* clients resend after 2 s */
                                   .batches = 16384,
                                   .first_sets = 4096,
                                   .cache_bytes = (size_t)config->router_cache_mb << 20,

@@ -66,7 +66,8 @@ void share_begin_turn(struct share *s, bool is_contended, msec_t now)
 {
     int64_t rate = s->budget.requests_per_second;
     usec_t quantum = (usec_t)SHARE_QUANTUM_US * (is_contended ? s->budget.weight : LONE_WEIGHT);
-    s->tokens = clamp(s->tokens + clamp(now - s->filled_ms, 0, MILLI) * rate, 0, rate * MILLI);
+    s->tokens =
+        clamp(s->tokens + clamp(now - s->filled_ms, 0, INT32_MAX) * rate, INT64_MIN, rate * MILLI);
     s->filled_ms = now;
     s->deficit_us = clamp(s->deficit_us + quantum, -OWED_TURNS * quantum, quantum);
     s->is_contended = is_contended;
@@ -77,9 +78,10 @@ bool share_has_token(const struct share *s)
     return s->budget.requests_per_second == 0 || s->tokens >= MILLI;
 }
 
-void share_take_token(struct share *s)
+void share_take_tokens(struct share *s, uint32_t n)
 {
-    s->tokens -= MILLI;
+    if (s->budget.requests_per_second)
+        s->tokens -= (int64_t)n * MILLI;
 }
 
 bool share_has_place(const struct share *s, uint32_t free_places)

@@ -50,7 +50,8 @@ struct share {
 /* Refills the rate and the quantum. */
 void share_begin_turn(struct share *s, bool is_contended, msec_t now);
 bool share_has_token(const struct share *s);
-void share_take_token(struct share *s);
+/* The key may come to owe them. */
+void share_take_tokens(struct share *s, uint32_t n);
 /* A key never holds more places of the task table than are still free. */
 bool share_has_place(const struct share *s, uint32_t free_places);
 /* The first query of a key fits, whatever its size. */

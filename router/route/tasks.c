@@ -66,7 +66,10 @@ void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
 {
     if (!t->client)
         return;
-    gate_answer(ts->gate, &t->client->from, t->type, t->subject, t->began_us, resp);
+    uint32_t people =
+        gate_answer(ts->gate, &t->client->from, t->type, t->subject, t->began_us, resp);
+    if (people > 1)
+        share_take_tokens(t->share, people - 1);
     if (t->subject) {
         free(t->subject);
         t->subject = NULL;

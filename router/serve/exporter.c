@@ -106,8 +106,10 @@ static void show_all(void *ctx, struct buf *out)
                metric_read(&f->map_epoch));
     show_gauge(out, "oneid_router_requests_in_flight", "Requests without an answer, sweeps as well",
                metric_read(&f->in_flight));
-    show_gauge(out, "oneid_router_requests_in_flight_limit", "At half of it clients have to wait",
+    show_gauge(out, "oneid_router_requests_in_flight_limit", "One key gets at most half of it",
                e->tasks_max);
+    show_gauge(out, "oneid_router_requests_waiting", "Requests in the queues of their keys",
+               metric_read(&f->waiting));
     show_counter(out, "oneid_router_refused_messages_total", "Malformed messages", &f->refused);
     show_counter(out, "oneid_router_maps_refused_total",
                  "Cluster maps of nodes that do not fit the cluster file", &f->maps_refused);

@@ -131,12 +131,6 @@ static struct key_terms key_terms(void *ctx, const struct router_client *c)
     return security_terms(s->net, &(struct sender){c->roles, c->key});
 }
 
-static void charge_key(void *ctx, const struct router_client *c, uint32_t requests, msec_t now)
-{
-    struct serve *s = ctx;
-    security_charge(s->net, &(struct sender){c->roles, c->key}, requests, now);
-}
-
 static int audit(void *ctx, struct bytes line, enum audit_sync sync)
 {
     struct serve *s = ctx;
@@ -161,7 +155,6 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .note_denied = note_denied,
                                           .name_key = name_key,
                                           .key_terms = key_terms,
-                                          .charge_key = charge_key,
                                           .audit = audit,
                                           .set_timezone = set_timezone};
 

@@ -12,6 +12,7 @@
 enum { KEY_ADMIN = CHANGES_MAX, KEY_READER };
 /* Only before the healing may a message overfill the smallest task table. */
 enum { REQUESTS_HEALED = 8, REQUESTS_MAX = 32 };
+enum { HANG_UP_EVERY = 97 }; /* calls */
 
 static void append(struct calls *list, struct call c)
 {
@@ -52,6 +53,15 @@ static void put_request(struct world *w, const struct call *c, struct buf *out)
         client_on_answer(w, c->number, &(struct response){.code = ERR_OK});
 }
 
+/* The connection of the events ends. Their sagas must still leave the shards sound. */
+static void hang_up(struct world *w, struct sim_router *r)
+{
+    world_trace(w, "r%u loses its client", r->number);
+    for (struct call *c = w->calls.all; c < w->calls.all + w->calls.n; c++)
+        c->is_abandoned |= c->router == r->number && key_of(c) == KEY_ADMIN;
+    router_on_gone(r->core, &(struct router_client){KEY_ADMIN, KEY_ADMIN, 0});
+}
+
 void calls_deliver(struct world *w, struct sim_router *r)
 {
     struct calls *waiting = &r->waiting;
@@ -77,6 +87,8 @@ void calls_deliver(struct world *w, struct sim_router *r)
     envelope_finish(&out, 0, &e);
     router_on_client(r->core, &from, buf_bytes(&out));
     buf_free(&out);
+    if (!w->healed && w->calls.n % HANG_UP_EVERY == 0)
+        hang_up(w, r);
 }
 
 static void check_deadline(struct world *w, const struct call *c)
@@ -131,7 +143,7 @@ void calls_check_at_rest(struct world *w)
 {
     for (size_t i = 0; i < w->calls.n; i++) {
         const struct call *c = &w->calls.all[i];
-        if (!c->is_answered && c->life == w->routers[c->router].life)
+        if (!c->is_answered && !c->is_abandoned && c->life == w->routers[c->router].life)
             world_fail(w, "call %zu is never answered", i);
     }
 }

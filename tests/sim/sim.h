@@ -367,6 +367,7 @@ struct call {
     uint32_t router, life;
     msec_t sent_ms; /* when the router took it */
     bool is_answered;
+    bool is_abandoned; /* its connection ended: it needs no answer */
 };
 
 struct calls {

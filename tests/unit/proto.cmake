@@ -12,3 +12,7 @@ oneid_test(NAME test_curve SOURCES test_curve.c wire_proxy.c USES oneid_proto on
 # Looks behind the codecs: the direct way, protobuf-c's, and the descriptions of the messages.
 oneid_test(NAME test_direct_codec SOURCES test_direct_codec.c wire_random.c USES oneid_proto oneid_proto_generated oneid_cluster oneid_base)
 target_include_directories(test_direct_codec PRIVATE $<TARGET_PROPERTY:oneid_proto,SOURCE_DIR>)
+foreach(module account tarpit)
+    oneid_test(NAME test_${module} SOURCES test_${module}.c USES oneid_proto oneid_base)
+    target_include_directories(test_${module} PRIVATE $<TARGET_PROPERTY:oneid_proto,SOURCE_DIR>)
+endforeach()

@@ -594,39 +594,45 @@ static void test_curve_bytes_said_again_are_not_heard(void **state)
 
 /* --- limits --- */
 
-static void test_curve_each_key_is_bounded(void **state)
+static void test_curve_a_key_has_a_bounded_number_of_connections(void **state)
 {
     struct fixture *f = *state;
-    char text[600];
-    struct error err;
-    (void)snprintf(text, sizeof text,
-                   "%s reader ann requests_per_second=10 in_flight=25 message_kb=2\n",
-                   f->keys[READER].public_key);
-    close_server(f);
-    write_allowed(f, text);
-    open_server(f, SERVER, "tcp://127.0.0.1:*");
-    struct caller c = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
-    exchange(f, &c, "hello");
-    struct sender who = server_sender(f->server);
-    struct net *n = f->net;
-    const struct security_counters *counters = security_counters(n);
-    msec_t now = 1000000;
-    assert_int_equal(security_take(n, &who, 1, 2049, now, &err), ERR_TOO_LARGE);
-    assert_int_equal(security_take(n, &who, 8, 2048, now, &err), ERR_OK);
-    assert_int_equal(security_take(n, &who, 8, 100, now, &err), ERR_OK); /* six are owed */
-    assert_int_equal(security_take(n, &who, 1, 100, now, &err), ERR_BUSY);
-    assert_non_null(strstr(err.msg, "10 requests a second"));
-    assert_int_equal(security_take(n, &who, 1, 100, now + 600, &err), ERR_BUSY);
-    assert_int_equal(security_take(n, &who, 1, 100, now + 700, &err), ERR_OK);
-    assert_int_equal(security_take(n, &who, 9, 100, now + 5000, &err), ERR_BUSY);
-    assert_non_null(strstr(err.msg, "25 requests in flight"));
-    security_return(n, &who, 17);
-    assert_int_equal(security_take(n, &who, 26, 100, now + 5000, &err), ERR_OK); /* alone */
-    security_return(n, &who, 1000);
-    assert_int_equal(atomic_load(&counters->over_size), 1);
-    assert_int_equal(atomic_load(&counters->over_rate), 2);
-    assert_int_equal(atomic_load(&counters->over_in_flight), 1);
-    close_caller(&c);
+    uint32_t n = budget_of(ROLE_READER, (struct key_limits){0}).connections;
+    struct caller *all = calloc(n + 1, sizeof *all);
+    assert_non_null(all);
+    server_bound(f->server);
+    for (uint32_t i = 0; i <= n; i++) {
+        struct frame none = {0};
+        all[i] = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
+        while (i < n && !link_is_up(all[i].link))
+            assert_false(turn(f, &all[i], &none));
+    }
+    expect_silence(f, &all[n], &security_counters(f->net)->over_connections);
+    struct caller other = open_caller(f, WRITER, f->port, f->keys[SERVER].public_key);
+    exchange(f, &other, "another key");
+    close_caller(&other);
+    close_caller(&all[0]);
+    exchange(f, &all[n], "let me in");
+    for (uint32_t i = 1; i <= n; i++)
+        close_caller(&all[i]);
+    free(all);
+}
+
+static void test_curve_a_paused_key_is_not_read(void **state)
+{
+    struct fixture *f = *state;
+    struct caller ann = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
+    struct caller shop = open_caller(f, WRITER, f->port, f->keys[SERVER].public_key);
+    server_bound(f->server);
+    exchange(f, &ann, "hello");
+    uint32_t key = server_sender(f->server).key;
+    server_pause(f->server, key, &(struct peer){0}, true);
+    say(&ann, "later");
+    exchange(f, &shop, "only this is heard");
+    server_pause(f->server, key, &(struct peer){0}, false);
+    exchange(f, &ann, "later");
+    close_caller(&ann);
+    close_caller(&shop);
 }
 
 int main(void)
@@ -653,8 +659,9 @@ int main(void)
         CURVE_TEST(test_curve_a_forked_child_does_not_reuse_a_nonce),
         CURVE_TEST(test_curve_changed_bytes_are_never_heard),
         CURVE_TEST(test_curve_bytes_said_again_are_not_heard),
-        CURVE_TEST(test_curve_each_key_is_bounded),
 #undef CURVE_TEST
+        CURVE_TEST(test_curve_a_key_has_a_bounded_number_of_connections),
+        CURVE_TEST(test_curve_a_paused_key_is_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

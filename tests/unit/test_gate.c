@@ -22,12 +22,6 @@ static struct key_terms key_terms(void *ctx, const struct router_client *c)
     return rig.terms;
 }
 
-static void charge_key(void *ctx, const struct router_client *c, uint32_t requests, msec_t now)
-{
-    (void)ctx, (void)c, (void)now;
-    rig.charged += requests;
-}
-
 static void note_denied(void *ctx, const struct router_client *c, unsigned role)
 {
     (void)ctx, (void)c, (void)role;
@@ -55,11 +49,8 @@ static void pass(msec_t ms)
 
 static int setup(void **state)
 {
-    static const struct router_ports PORTS = {.key_terms = key_terms,
-                                              .charge_key = charge_key,
-                                              .note_denied = note_denied,
-                                              .name_key = name_key,
-                                              .audit = audit};
+    static const struct router_ports PORTS = {
+        .key_terms = key_terms, .note_denied = note_denied, .name_key = name_key, .audit = audit};
     (void)state;
     memset(&rig, 0, sizeof rig);
     rig.turn.o = (struct router_options){.config = config, .ports = &PORTS};
@@ -86,8 +77,8 @@ static enum error_code check(struct request *q)
 
 static struct response answer(enum request_type type, struct response resp)
 {
-    gate_answer(&rig.gate, &WHO, type, request_is_audited(type) ? "" : NULL, rig.turn.now_us,
-                &resp);
+    rig.charged += gate_answer(&rig.gate, &WHO, type, request_is_audited(type) ? "" : NULL,
+                               rig.turn.now_us, &resp);
     return resp;
 }
 
@@ -137,7 +128,7 @@ static void test_a_page_costs_its_people(void **state)
     assert_int_equal(check(&q), ERR_OK);
     assert_int_equal(q.limit, 200);
     (void)answer(REQUEST_LIST, (struct response){.n_members = 50});
-    assert_int_equal(rig.charged, 49);
+    assert_int_equal(rig.charged, 50);
 }
 
 static void test_a_harvest_is_noted_at_each_doubling(void **state)

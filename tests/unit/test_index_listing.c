@@ -129,6 +129,36 @@ static void test_rebuild_ends_listings_and_holds_queries_back(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
 
+static void test_listing_survives_the_flood_of_another_asker(void **state)
+{
+    struct rig *r = *state;
+    struct index_query q = rig_query(rig_parse(r, "tag(t)"));
+    uint64_t n;
+    fill(r, 1, 3);
+    q.listing = q.asker = 1000;
+    assert_int_equal(index_begin_listing(r->ix, &q, &n, &r->err), ERR_OK);
+    for (uint64_t i = 1; i <= 2 * INDEX_LISTINGS_MAX; i++)
+        (void)begin(r, "tag(t)", i);
+    assert_int_equal(index_keep_listing(r->ix, 1000, &r->err), ERR_OK);
+}
+
+static bool always(void *ctx)
+{
+    (void)ctx;
+    return true;
+}
+
+static void test_listing_that_must_yield_is_cancelled(void **state)
+{
+    struct rig *r = *state;
+    struct index_query q = rig_query(rig_parse(r, "tag(t)"));
+    uint64_t n;
+    fill(r, 1, 3);
+    q.listing = 7;
+    q.must_yield = always;
+    assert_int_equal(index_begin_listing(r->ix, &q, &n, &r->err), ERR_CANCELLED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +167,8 @@ int main(void)
         TEST(test_listing_that_was_used_least_makes_room),
         TEST(test_listing_that_is_given_up_frees_its_place),
         TEST(test_rebuild_ends_listings_and_holds_queries_back),
+        TEST(test_listing_survives_the_flood_of_another_asker),
+        TEST(test_listing_that_must_yield_is_cancelled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

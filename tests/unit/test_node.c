@@ -210,6 +210,21 @@ static void test_a_joiner_goes_by_the_folder_id_that_it_announced(void **state)
     assert_int_equal(node_board(n->core)->folder, 8);
 }
 
+static void test_a_gone_router_loses_its_reads_but_not_its_writes(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 1);
+    rig_send(1, 0, 0, (struct command){.type = COMMAND_STATS});
+    rig_write(1, 0);
+    mails_push(&rig.nodes[1].events[0], mail_new(MAIL_PEER_GONE));
+    rig_run(100);
+    struct rig_answer first = rig_answer();
+    assert_int_equal(first.code, ERR_OK);
+    assert_null(first.reply.stats);
+    assert_int_equal(rig_answer().code, ERR_NOT_FOUND);
+    assert_int_equal(rig.nodes[1].counts.made[MAIL_CANCEL_QUERY], 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +241,7 @@ int main(void)
                                   rig_close),
         cmocka_unit_test_teardown(test_forged_and_damaged_bundles_are_refused, rig_close),
         cmocka_unit_test_teardown(test_a_joiner_goes_by_the_folder_id_that_it_announced, rig_close),
+        cmocka_unit_test_teardown(test_a_gone_router_loses_its_reads_but_not_its_writes, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

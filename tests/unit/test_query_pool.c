@@ -9,10 +9,12 @@
 #include <cmocka.h>
 
 static struct query_pool pool;
+static uint16_t flags; /* of the next messages */
 
 static int setup(void **state)
 {
     (void)state;
+    flags = 0;
     pool = (struct query_pool){0};
     return query_pool_open(&pool, 2, 3, NULL) == ERR_OK ? 0 : -1;
 }
@@ -30,8 +32,13 @@ static void put(uint16_t shard, const struct peer *peer, uint64_t request_id)
 {
     struct mail *m = mail_new(MAIL_QUERY);
     m->peer = *peer;
-    m->envelope = (struct envelope){.shard = shard, .request_id = request_id};
+    m->envelope = (struct envelope){.shard = shard, .flags = flags, .request_id = request_id};
     assert_true(query_pool_put(&pool, m));
+}
+
+static void cancel(const struct peer *peer, uint64_t request_id)
+{
+    query_pool_cancel(&pool, &(struct mail){.peer = *peer, .envelope.request_id = request_id});
 }
 
 static void take(size_t thread, uint64_t request_id)
@@ -50,7 +57,7 @@ static void test_pool_first_come_first_served(void **state)
     put(2, &ANN, 3);
     take(0, 1);
     take(1, 2);
-    query_pool_done(&pool, 0);
+    query_pool_done(&pool, 0, 0);
     take(0, 3);
 }
 
@@ -64,8 +71,8 @@ static void test_pool_one_shard_never_has_all_threads(void **state)
     put(1, &ANN, 4);
     take(0, 1);
     take(1, 4);
-    query_pool_done(&pool, 1);
-    query_pool_done(&pool, 0);
+    query_pool_done(&pool, 1, 0);
+    query_pool_done(&pool, 0, 0);
     take(1, 2);
 }
 
@@ -86,14 +93,14 @@ static void test_pool_cancel_drops_what_waits_and_stops_what_runs(void **state)
     put(1, &ANN, 2);
     put(1, &BEA, 2);
     take(0, 1);
-    query_pool_cancel(&pool, &BEA, 1); /* not his */
+    cancel(&BEA, 1); /* not his */
     assert_false(pool.work[0].cancelled);
-    query_pool_cancel(&pool, &ANN, 1);
+    cancel(&ANN, 1);
     assert_true(pool.work[0].cancelled);
-    query_pool_cancel(&pool, &ANN, 2);
+    cancel(&ANN, 2);
     assert_int_equal(pool.n_waiting, 1);
-    query_pool_done(&pool, 0);
-    query_pool_cancel(&pool, &ANN, 7);
+    query_pool_done(&pool, 0, 0);
+    cancel(&ANN, 7);
     take(0, 2);
     assert_false(pool.work[0].cancelled); /* that was the question before */
     put(2, &ANN, 9);                      /* the queue's end is still in order */
@@ -119,11 +126,62 @@ static void test_pool_hands_out_the_rest_once_it_is_stopped(void **state)
 static void test_pool_bounds_what_waits(void **state)
 {
     (void)state;
-    for (uint64_t i = 0; i < QUERY_QUEUE_MAX; i++)
+    for (uint64_t i = 0; i < QUERY_QUEUE_MAX / 2; i++)
         put(0, &ANN, i + 1);
     struct mail *more = mail_new(MAIL_QUERY);
+    more->peer = ANN;
     assert_false(query_pool_put(&pool, more));
+    put(0, &BEA, 1);
     mail_free(more);
+}
+
+static void test_pool_shares_time_by_weight(void **state)
+{
+    (void)state;
+    flags = 1 << ENVELOPE_ASKER_SHIFT | ENVELOPE_READER;
+    put(0, &ANN, 1);
+    put(0, &ANN, 2);
+    flags = 0;
+    for (int i = 0; i < 9; i++)
+        put(0, &ANN, 7);
+    take(0, 1);
+    query_pool_done(&pool, 0, 1000);
+    for (int i = 0; i < 2 * QUERY_READER_COST; i++) {
+        take(0, 7);
+        query_pool_done(&pool, 0, 500);
+    }
+    take(0, 2);
+}
+
+static void test_pool_keeps_a_thread_for_a_newcomer_without_penalty(void **state)
+{
+    (void)state;
+    for (uint16_t i = 0; i < 3; i++)
+        put(i, &ANN, i);
+    take(0, 0);
+    take(1, 1);
+    flags = 1 << ENVELOPE_ASKER_SHIFT | ENVELOPE_PENALISED;
+    put(2, &ANN, 8);
+    flags = 0;
+    put(0, &BEA, 9);
+    take(2, 9);
+    assert_false(query_pool_is_in_the_way(&pool, 0, false));
+    assert_true(query_pool_is_in_the_way(&pool, 0, true));
+    assert_false(query_pool_is_in_the_way(&pool, 1, true));
+    put(2, &(struct peer){3}, 10);
+    assert_true(query_pool_is_in_the_way(&pool, 1, false));
+}
+
+static void test_pool_drops_all_of_a_router_that_is_gone(void **state)
+{
+    (void)state;
+    put(0, &ANN, 1);
+    put(1, &ANN, 2);
+    put(1, &BEA, 3);
+    take(0, 1);
+    query_pool_cancel(&pool, &(struct mail){.peer = ANN, .flag = true});
+    assert_true(pool.work[0].cancelled);
+    assert_int_equal(pool.n_waiting, 1);
 }
 
 int main(void)
@@ -136,6 +194,9 @@ int main(void)
         TEST(test_pool_cancel_drops_what_waits_and_stops_what_runs),
         TEST(test_pool_hands_out_the_rest_once_it_is_stopped),
         TEST(test_pool_bounds_what_waits),
+        TEST(test_pool_shares_time_by_weight),
+        TEST(test_pool_keeps_a_thread_for_a_newcomer_without_penalty),
+        TEST(test_pool_drops_all_of_a_router_that_is_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

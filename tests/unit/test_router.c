@@ -33,7 +33,12 @@ static struct {
     struct buf replies; /* of the node, for the next turn */
     bool has_merge;     /* the next sweep finds one */
     bool is_busy;       /* the node refuses reads of people */
-    size_t sweeps[SHARDS], n_sweeps, n_answers, quota;
+    size_t sweeps[SHARDS], n_sweeps, n_answers;
+    size_t n_queries, n_cancels; /* messages to the node */
+    uint16_t query_flags;
+    struct key_limits limits;
+    unsigned roles, excesses; /* bits */
+    bool is_paused, is_congested, is_demoted;
     struct response last;
     size_t n_audited;
 } rig;
@@ -68,6 +73,11 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
     (void)ctx;
     (void)node;
     assert_int_equal(envelope_decode(message, &e, NULL), ERR_OK);
+    rig.n_cancels += e.type == MESSAGE_CANCEL;
+    if (e.type == MESSAGE_SHARD_QUERY) {
+        rig.n_queries++;
+        rig.query_flags = e.flags;
+    }
     if (e.type != MESSAGE_MAP_REQUEST && e.type != MESSAGE_SHARD_READ)
         return true;
     (void)envelope_begin(&out);
@@ -92,7 +102,8 @@ static void send_client(void *ctx, uint64_t connection, struct bytes message)
     struct response *list;
     size_t n;
     (void)ctx;
-    assert_int_equal(connection, 1);
+    if (connection != 1)
+        return;
     assert_int_equal(envelope_decode(message, &e, NULL), ERR_OK);
     if (e.type == MESSAGE_ERROR) {
         rig.last.code = wire_error_decode(e.body, &err);
@@ -141,7 +152,7 @@ static bool is_congested(void *ctx, const struct router_client *c)
 static bool is_allowed(void *ctx, const struct router_client *c)
 {
     (void)ctx, (void)c;
-    return true;
+    return !rig.is_demoted;
 }
 
 static struct key_terms key_terms(void *ctx, const struct router_client *c)
@@ -199,7 +210,7 @@ static size_t run_round(void)
 static void send_message(uint64_t connection, enum message_type type, uint32_t items,
                          struct buf *body)
 {
-    struct router_client from = {.connection = connection, .roles = ROLE_ALL};
+    struct router_client from = {connection, (uint32_t)connection, rig.roles};
     struct buf out = {0};
     envelope_encode(&(struct envelope){.type = type, .request_id = 9, .items = items}, body->len,
                     &out);
@@ -218,6 +229,18 @@ static void send_counts(uint64_t connection, uint32_t n)
     for (uint32_t i = 0; i < n; i++)
         request_encode(&q, &body);
     send_message(connection, MESSAGE_CLIENT_REQUEST, n, &body);
+    while (rig.wake_ms == rig.now)
+        run_timer();
+}
+
+static uint64_t in_flight(void)
+{
+    return metric_read(&router_figures(rig.router)->in_flight);
+}
+
+static uint64_t waiting(void)
+{
+    return metric_read(&router_figures(rig.router)->waiting);
 }
 
 static void cancel(uint64_t connection, uint32_t item)
@@ -259,6 +282,7 @@ static int setup(void **state)
     struct error err;
     (void)state;
     memset(&rig, 0, sizeof rig);
+    rig.roles = ROLE_ALL;
     rig.now = rig.wake_ms = ONE_ID_EPOCH_MS;
     assert_int_equal(cluster_config_parse("test.yml", bytes_of_str(FILE_TEXT), &rig.config, &err),
                      ERR_OK);
@@ -282,7 +306,7 @@ static int teardown(void **state)
     buf_free(&rig.catalogue);
     buf_free(&rig.replies);
     arena_close(&rig.arena);
-    return rig.quota != 0;
+    return 0;
 }
 
 static void test_an_idle_router_wakes_once_a_second(void **state)
@@ -332,7 +356,7 @@ static void test_a_client_cancels_only_its_named_requests(void **state)
     assert_int_equal(rig.n_answers, 1);
     assert_int_equal(rig.last.item, 1);
     assert_int_equal(rig.last.code, ERR_CANCELLED);
-    assert_int_equal(rig.quota, 2);
+    assert_int_equal(in_flight(), 2);
 }
 
 static void test_closing_answers_all_open_requests(void **state)
@@ -345,14 +369,14 @@ static void test_closing_answers_all_open_requests(void **state)
     assert_int_equal(rig.last.code, ERR_SHUTDOWN);
 }
 
-static void test_a_malformed_message_returns_its_quota(void **state)
+static void test_a_malformed_message_is_not_queued(void **state)
 {
     (void)state;
     struct buf body = {0};
     buf_put_u8(&body, 0xff);
     send_message(1, MESSAGE_CLIENT_REQUEST, 5, &body);
     assert_int_equal(rig.last.code, ERR_MALFORMED);
-    assert_int_equal(rig.quota, 0);
+    assert_int_equal(waiting(), 0);
 }
 
 static void test_a_read_is_audited_after_a_minute(void **state)
@@ -405,6 +429,146 @@ static void test_a_reply_does_not_put_off_a_due_tick(void **state)
     assert_int_equal(rig.last.code, ERR_TIMEOUT);
 }
 
+/* --- shares; each connection has a key of its own --- */
+
+static void send_gets(uint64_t connection, uint32_t n)
+{
+    struct buf body = {0};
+    for (uint32_t i = 0; i < n; i++)
+        request_encode(&(struct request){.type = REQUEST_PROFILE, .profile = 1}, &body);
+    send_message(connection, MESSAGE_CLIENT_REQUEST, n, &body);
+}
+
+static void leave(uint32_t connection)
+{
+    router_begin_turn(rig.router, now());
+    router_on_gone(rig.router, &(struct router_client){connection, connection, 0});
+    rig.wake_ms = router_end_turn(rig.router);
+}
+
+static void test_in_flight_holds_within_one_message(void **state)
+{
+    (void)state;
+    rig.limits.in_flight = 10;
+    send_gets(1, 60000);
+    assert_int_equal(in_flight(), 10);
+    assert_int_equal(rig.excesses, 1U << EXCESS_IN_FLIGHT);
+}
+
+static void test_the_rate_holds_within_one_message(void **state)
+{
+    msec_t began = rig.now;
+    (void)state;
+    rig.limits.requests_per_second = 100;
+    send_gets(1, 150);
+    assert_int_equal(in_flight(), 100);
+    while (rig.n_answers < 150)
+        run_timer();
+    assert_int_equal(rig.last.code, ERR_NOT_FOUND);
+    assert_in_range(rig.now - began, 500, 510);
+}
+
+static void test_a_lone_key_gets_half_the_table_and_others_their_quantum(void **state)
+{
+    (void)state;
+    send_gets(1, 9000);
+    assert_int_equal(in_flight(), 4096);
+    rig.roles = ROLE_READER;
+    send_gets(2, 200);
+    assert_int_equal(in_flight(), 4096 + 64);
+    assert_int_equal(rig.wake_ms, rig.now);
+}
+
+static void test_gets_pass_waiting_queries_and_these_expire(void **state)
+{
+    (void)state;
+    rig.roles = ROLE_READER;
+    send_counts(1, 2);
+    send_gets(1, 1);
+    run_timer();
+    assert_int_equal(rig.last.code, ERR_NOT_FOUND);
+    while (rig.n_answers == 1)
+        run_timer();
+    assert_int_equal(rig.last.code, ERR_BUSY);
+}
+
+static void test_a_key_that_does_not_read_is_neither_served_nor_read(void **state)
+{
+    (void)state;
+    rig.roles = ROLE_READER;
+    rig.is_congested = true;
+    send_gets(1, 6000);
+    assert_int_equal(in_flight(), 0);
+    assert_true(rig.is_paused);
+    rig.is_congested = false;
+    run_timer();
+    assert_int_equal(rig.n_answers, 6000);
+    assert_false(rig.is_paused);
+}
+
+static void test_a_client_that_leaves_loses_its_queries_but_not_its_events(void **state)
+{
+    (void)state;
+    rig.limits.in_flight = 3;
+    send_event("stays", 8000);
+    send_counts(1, 5);
+    size_t sent = rig.n_queries;
+    send_counts(2, 1);
+    leave(1);
+    assert_int_equal(rig.n_cancels, sent);
+    assert_int_equal(in_flight(), 2);
+    assert_int_equal(waiting() + rig.n_answers, 0);
+}
+
+static void test_a_waiting_request_can_be_cancelled(void **state)
+{
+    (void)state;
+    rig.limits.in_flight = 1;
+    send_counts(1, 2);
+    cancel(1, 1);
+    assert_int_equal(rig.last.code, ERR_CANCELLED);
+    assert_int_equal(waiting(), 0);
+}
+
+static void test_a_huge_cancel_is_refused_and_its_key_rests(void **state)
+{
+    struct buf body = {0};
+    (void)state;
+    for (uint32_t i = 0; i < 1 << 19; i++)
+        buf_put_u32(&body, i);
+    send_message(1, MESSAGE_CANCEL, 0, &body);
+    assert_int_equal(rig.last.code, ERR_TOO_LARGE);
+    assert_true(rig.is_paused);
+    run_timer();
+    assert_false(rig.is_paused);
+}
+
+static void test_waiting_requests_of_a_demoted_key_do_not_start(void **state)
+{
+    (void)state;
+    rig.is_congested = true;
+    send_counts(1, 1);
+    rig.is_congested = false;
+    rig.is_demoted = true;
+    run_timer();
+    assert_int_equal(rig.last.code, ERR_DENIED);
+    assert_int_equal(rig.n_queries, 0);
+}
+
+static void test_a_flooding_reader_is_penalised_only_beside_others(void **state)
+{
+    (void)state;
+    rig.roles = ROLE_READER;
+    send_counts(1, 100);
+    cancel(1, 0);
+    for (rig.n_queries = 0; rig.n_queries == 0;)
+        run_timer();
+    assert_int_equal(rig.query_flags, 1 << ENVELOPE_ASKER_SHIFT | ENVELOPE_READER);
+    for (rig.n_queries = 0; rig.n_queries == 0; run_timer())
+        send_gets(2, 1);
+    assert_true(rig.query_flags & ENVELOPE_PENALISED);
+}
+
 int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -416,9 +580,19 @@ int main(void)
         IN_RIG(test_a_waiting_query_keeps_its_shards_swept),
         IN_RIG(test_a_client_cancels_only_its_named_requests),
         IN_RIG(test_closing_answers_all_open_requests),
-        IN_RIG(test_a_malformed_message_returns_its_quota),
+        IN_RIG(test_a_malformed_message_is_not_queued),
         IN_RIG(test_an_event_behind_a_first_meeting_keeps_its_deadline),
         IN_RIG(test_a_reply_does_not_put_off_a_due_tick),
+        IN_RIG(test_in_flight_holds_within_one_message),
+        IN_RIG(test_the_rate_holds_within_one_message),
+        IN_RIG(test_a_lone_key_gets_half_the_table_and_others_their_quantum),
+        IN_RIG(test_gets_pass_waiting_queries_and_these_expire),
+        IN_RIG(test_a_key_that_does_not_read_is_neither_served_nor_read),
+        IN_RIG(test_a_client_that_leaves_loses_its_queries_but_not_its_events),
+        IN_RIG(test_a_waiting_request_can_be_cancelled),
+        IN_RIG(test_a_huge_cancel_is_refused_and_its_key_rests),
+        IN_RIG(test_waiting_requests_of_a_demoted_key_do_not_start),
+        IN_RIG(test_a_flooding_reader_is_penalised_only_beside_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

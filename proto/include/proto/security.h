@@ -79,8 +79,6 @@ bool security_allows(struct net *n, const struct sender *from, unsigned role);
 void security_note_denied(struct net *n, const struct sender *from, unsigned role);
 /* The sender's terms as of now. The caller drops the grant. */
 struct key_terms security_terms(struct net *n, const struct sender *from);
-/* Takes so many more requests from the key's rate; the key may come to owe them. */
-void security_charge(struct net *n, const struct sender *from, uint32_t requests, msec_t now);
 /* Who the sender is, for logs: false: a plain net, nobody in particular. */
 bool security_describe(struct net *n, const struct sender *from, char name[KEY_NAME_MAX + 1],
                        char fingerprint[FINGERPRINT_SIZE]);

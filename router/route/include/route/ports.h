@@ -55,8 +55,6 @@ struct router_ports {
     void (*name_key)(void *ctx, const struct router_client *c, struct router_key_name *out);
     /* The core takes the grant. */
     struct key_terms (*key_terms)(void *ctx, const struct router_client *c);
-    /* Only for a key that has a rate. */
-    void (*charge_key)(void *ctx, const struct router_client *c, uint32_t requests, msec_t now);
 
     /* Appends a line to the audit log. Returns 0, or an errno. */
     int (*audit)(void *ctx, struct bytes line, enum audit_sync sync);
