@@ -2,7 +2,7 @@
 # sanitizer unless a list below says otherwise (docs/testing.md). The lists are patterns of FILE.CLASS.METHOD.
 
 # Too large for a sanitizer, or with a preloaded clock.
-set(never_sanitized "^test_(stall|retail|generated|days|figures)\\.")
+set(never_sanitized "^test_(stall|retail|generated|days|figures)\\.|StarvationTest")
 # Many processes or much data: they count for two when tests run side by side, and run optimised ...
 set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone|deadline_wins_over|briefly_away_needs_no_copy")
 # ... but for these, so that the sanitizer sees replicas come and go.

@@ -216,6 +216,15 @@ class Cluster:
             if self.tmp:
                 self.tmp.cleanup()
 
+    def peak_memory_kb(self, key):
+        """The greatest resident size since reset_peak_memory, as the kernel tracks it."""
+        with open(f"/proc/{self.processes[key].pid}/status", encoding="ascii") as f:
+            return int(re.search(r"VmHWM:\s+(\d+)", f.read())[1])
+
+    def reset_peak_memory(self, key):
+        with open(f"/proc/{self.processes[key].pid}/clear_refs", "w", encoding="ascii") as f:
+            f.write("5")
+
     def log(self, key):
         with open(self.logs[key], encoding="utf-8", errors="replace") as f:
             return f.read()
