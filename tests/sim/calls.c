@@ -114,7 +114,7 @@ static void take_response(struct world *w, struct call *c, const struct response
         schema_on_answer(w, c->number, a);
     else if (c->kind == CALL_UPKEEP)
         upkeep_on_answer(w, c->number, a);
-    else if (a->code != ERR_DENIED)
+    else if (a->code != ERR_DENIED && a->code != ERR_BUSY) /* BUSY: it expired undecoded */
         world_fail(w, "a reader's event is answered %s", error_name(a->code));
 }
 

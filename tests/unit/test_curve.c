@@ -659,7 +659,6 @@ int main(void)
         CURVE_TEST(test_curve_a_forked_child_does_not_reuse_a_nonce),
         CURVE_TEST(test_curve_changed_bytes_are_never_heard),
         CURVE_TEST(test_curve_bytes_said_again_are_not_heard),
-#undef CURVE_TEST
         CURVE_TEST(test_curve_a_key_has_a_bounded_number_of_connections),
         CURVE_TEST(test_curve_a_paused_key_is_not_read),
     };
