@@ -59,7 +59,6 @@ static void plan_routers(struct world *w)
     struct router_limits *l = &w->plan.limits;
 
     l->tasks = PICK(w, 32, 256, 256, 256);
-    l->queue_ms = 1000;
     l->batches = PICK(w, 64, 512);
     l->first_sets = PICK(w, 1, 1, 1, 16);
     l->cache_bytes = PICK(w, 64, 128, 256, 1024);
@@ -68,6 +67,7 @@ static void plan_routers(struct world *w)
     l->sweep_rows = world_between(w, 1, 16);
     l->sweep_age_ms = world_between(w, 0, 300);
     w->plan.deadline_ms = PICK(w, 1500, 8000, 8000);
+    l->queue_ms = w->plan.deadline_ms - 500;
 }
 
 static void plan_chaos(struct world *w)
