@@ -20,6 +20,7 @@ set(CMAKE_VERIFY_INTERFACE_HEADER_SETS ON)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(warnings)
+include(hardening)
 include(dependencies)
 include(layer)
 include(CTest)

@@ -1,7 +1,10 @@
 #include <cluster/listen.h>
 
+#include <arpa/inet.h>
 #include <stdint.h>
 #include <string.h>
+
+static const char SCHEME[] = "tcp://";
 
 bool listen_is_port(const char *s)
 {
@@ -19,7 +22,6 @@ bool listen_is_port(const char *s)
 
 static bool is_endpoint(const char *s)
 {
-    static const char SCHEME[] = "tcp://";
     if (strncmp(s, SCHEME, sizeof SCHEME - 1) != 0)
         return false;
     const char *host = s + sizeof SCHEME - 1;
@@ -38,5 +40,16 @@ const char *listen_mistake(const char *s)
 
 bool listen_is_loopback(const char *s)
 {
-    return strncmp(s, "tcp://127.", 10) == 0 || strncmp(s, "tcp://localhost:", 16) == 0;
+    char host[INET_ADDRSTRLEN] = "";
+    struct in_addr ip;
+    if (!is_endpoint(s))
+        return false;
+    s += sizeof SCHEME - 1;
+    size_t len = strcspn(s, ":");
+    if (len >= sizeof host)
+        return false;
+    memcpy(host, s, len);
+    if (inet_pton(AF_INET, host, &ip) == 1)
+        return ntohl(ip.s_addr) >> 24 == 127;
+    return strcmp(host, "localhost") == 0;
 }

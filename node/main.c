@@ -3,6 +3,7 @@
 #include <index/index.h>
 
 #include <base/clock.h>
+#include <base/core_dump.h>
 #include <base/descriptors.h>
 #include <base/pages.h>
 #include <base/restart.h>
@@ -114,6 +115,7 @@ static int run(const struct options *o, const struct cluster_config *config, con
 
 int main(int argc, char **argv)
 {
+    core_dump_disable();
     struct options o = {0};
     o.restarts = restart_prepare(argv);
     if (!parse_options(argc, argv, &o)) {

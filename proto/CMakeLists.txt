@@ -22,7 +22,7 @@ oneid_layer(proto
             include/proto/graph.h include/proto/key.h include/proto/points.h include/proto/request.h include/proto/rows.h include/proto/security.h
             include/proto/status.h include/proto/trust.h include/proto/watch.h
     SOURCES command_codec.c direct_command.c direct_parts.c direct_profile.c direct_reply.c direct_request.c
-            direct_response.c envelope.c facts.c facts_join.c frame.c key.c named_codec.c pb.c points.c
+            direct_response.c envelope.c facts.c facts_join.c frame.c key.c key_access.c named_codec.c pb.c points.c
             graph_codec.c profile_codec.c reply_codec.c request_check.c request_codec.c request_role.c response_codec.c rows.c
             security.c security_files.c status_codec.c trust.c watch.c wire.c
             net/address.c net/connection.c net/link.c net/mailbox.c net/net.c net/server.c net/wait.c

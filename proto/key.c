@@ -1,5 +1,6 @@
 #include <proto/key.h>
 
+#include "key_access.h"
 #include "zmtp/z85.h"
 
 #include <errno.h>
@@ -128,31 +129,39 @@ static enum error_code read_descriptor(int fd, const char *path, size_t max, str
     return error_set(err, ERR_CONFIG, "%s: has more than %zu bytes", path, max);
 }
 
-enum error_code key_read_file(const char *path, size_t max, struct buf *out, struct error *err)
+static enum error_code check_access(int fd, const char *path, bool is_secret, struct error *err)
+{
+    struct stat st;
+    if (fstat(fd, &st) != 0)
+        return error_set_sys(err, ERR_IO, errno, "%s", path);
+    if (is_secret && (st.st_mode & (S_IRWXG | S_IRWXO)))
+        return error_set(err, ERR_CONFIG, "%s: others may read this secret key: chmod 600 it",
+                         path);
+    return key_access_check(path, &st, err);
+}
+
+static enum error_code read_file(const char *path, bool is_secret, size_t max, struct buf *out,
+                                 struct error *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return error_set_sys(err, ERR_IO, errno, "%s: cannot be opened", path);
-    enum error_code rc = read_descriptor(fd, path, max, out, err);
+    enum error_code rc = check_access(fd, path, is_secret, err);
+    if (rc == ERR_OK)
+        rc = read_descriptor(fd, path, max, out, err);
     (void)close(fd);
     return rc;
 }
 
+enum error_code key_read_file(const char *path, size_t max, struct buf *out, struct error *err)
+{
+    return read_file(path, false, max, out, err);
+}
+
 enum error_code key_pair_load(const char *path, struct key_pair *out, struct error *err)
 {
-    struct stat st;
     struct buf text = {0};
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return error_set_sys(err, ERR_IO, errno, "%s: cannot be opened", path);
-    enum error_code rc = ERR_OK;
-    if (fstat(fd, &st) != 0)
-        rc = error_set_sys(err, ERR_IO, errno, "%s", path);
-    else if (st.st_mode & (S_IRWXG | S_IRWXO))
-        rc = error_set(err, ERR_CONFIG, "%s: others may read this secret key: chmod 600 it", path);
-    if (rc == ERR_OK)
-        rc = read_descriptor(fd, path, KEY_FILE_MAX, &text, err);
-    (void)close(fd);
+    enum error_code rc = read_file(path, true, KEY_FILE_MAX, &text, err);
     if (rc == ERR_OK)
         rc = key_pair_parse(path, buf_bytes(&text), out, err);
     if (text.data)

@@ -1,5 +1,6 @@
 /* Who may do what in a process: the keys by number, their limits, refusals. Servers ask about
  * keys and messages, routers about requests. */
+#include "key_access.h"
 #include "keyring.h"
 #include "net/net.h"
 #include "zmtp/z85.h"
@@ -449,7 +450,8 @@ static bool sign(const char *path, uint64_t out[4])
         return false;
     out[0] = (uint64_t)st.st_dev;
     out[1] = (uint64_t)st.st_ino;
-    out[2] = (uint64_t)st.st_size;
+    /* A chmod of the file or its folder is a change if it changes the verdict. */
+    out[2] = key_access_check(path, &st, NULL) == ERR_OK ? (uint64_t)st.st_size : UINT64_MAX;
     out[3] = (uint64_t)st.st_mtim.tv_sec * 1000000000U + (uint64_t)st.st_mtim.tv_nsec;
     return true;
 }

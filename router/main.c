@@ -2,6 +2,7 @@
 #include <serve/serve.h>
 
 #include <base/clock.h>
+#include <base/core_dump.h>
 #include <base/descriptors.h>
 #include <base/pages.h>
 
@@ -101,6 +102,7 @@ static int run(const struct options *o, const struct cluster_config *config, str
 
 int main(int argc, char **argv)
 {
+    core_dump_disable();
     struct options o = {0};
     if (!parse_options(argc, argv, &o)) {
         (void)fputs(USAGE, stderr);

@@ -2,4 +2,4 @@
 # and nodes and routers alike have it.
 oneid_layer(metrics HEADERS include/metrics/http.h include/metrics/metrics.h SOURCES http.c metrics.c
     USES oneid_base
-    OWNS PkgConfig::MICROHTTPD)
+    OWNS PkgConfig::MICROHTTPD Threads::Threads)

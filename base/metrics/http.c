@@ -1,20 +1,41 @@
 #include <metrics/http.h>
 
+#include <base/clock.h>
+
 #include <microhttpd.h>
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
-#include <stdio.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
-enum { CONNECTIONS_MAX = 16, TIMEOUT_S = 10, CONNECTION_BYTES = 16 * 1024 };
+enum { CONNECTION_BYTES = 16 * 1024 };
+
+struct visitor {
+    int fd; /* libmicrohttpd owns it */
+    in_addr_t address;
+    msec_t deadline_ms;
+};
 
 struct http_server {
     struct MHD_Daemon *daemon;
     struct http_pages pages;
+    uint16_t port;
+    int epoll_fd; /* the daemon's */
+    int stop_fd;  /* an eventfd, or -1 */
+    pthread_t thread;
+    bool has_thread;
+    struct visitor visitors[HTTP_CONNECTIONS_MAX]; /* open connections, oldest first */
+    size_t n_visitors;
 };
+
+/* --- pages --- */
 
 static enum MHD_Result answer(struct MHD_Connection *c, unsigned status, const char *type,
                               const struct buf *page)
@@ -24,6 +45,7 @@ static enum MHD_Result answer(struct MHD_Connection *c, unsigned status, const c
     if (!r)
         return MHD_NO;
     (void)MHD_add_response_header(r, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+    (void)MHD_add_response_header(r, MHD_HTTP_HEADER_CONNECTION, "close");
     enum MHD_Result rc = MHD_queue_response(c, status, r);
     MHD_destroy_response(r);
     return rc;
@@ -79,6 +101,94 @@ static enum MHD_Result on_request(void *ctx, struct MHD_Connection *c, const cha
     return answer_text(c, MHD_HTTP_NOT_FOUND, "there are /metrics and /healthz\n");
 }
 
+/* --- connections --- */
+
+static void forget(struct http_server *s, size_t i)
+{
+    s->n_visitors--;
+    memmove(s->visitors + i, s->visitors + i + 1, (s->n_visitors - i) * sizeof *s->visitors);
+}
+
+/* libmicrohttpd sees the hang-up in its next turn and closes the socket. The reset frees unsent
+ * bytes in the kernel. */
+static void evict(struct http_server *s, size_t i)
+{
+    const struct linger reset = {.l_onoff = 1};
+    (void)setsockopt(s->visitors[i].fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    (void)shutdown(s->visitors[i].fd, SHUT_RDWR);
+    forget(s, i);
+}
+
+static size_t oldest_of_busiest_address(const struct http_server *s)
+{
+    size_t oldest = 0, most = 0;
+    for (size_t i = 0; i < s->n_visitors; i++) {
+        size_t n = 0;
+        for (size_t j = i; j < s->n_visitors; j++)
+            n += s->visitors[j].address == s->visitors[i].address;
+        if (n > most) {
+            most = n;
+            oldest = i;
+        }
+    }
+    return oldest;
+}
+
+static void admit(struct http_server *s, struct MHD_Connection *c, int fd)
+{
+    struct sockaddr_in from;
+    memcpy(&from, MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
+           sizeof from);
+    if (s->n_visitors == HTTP_CONNECTIONS_MAX)
+        evict(s, oldest_of_busiest_address(s));
+    s->visitors[s->n_visitors++] =
+        (struct visitor){fd, from.sin_addr.s_addr, clock_mono_ms() + HTTP_DEADLINE_MS};
+}
+
+/* libmicrohttpd reports the end before it closes the socket, so no visitor has a stale fd. */
+static void on_connection(void *ctx, struct MHD_Connection *c, void **state,
+                          enum MHD_ConnectionNotificationCode event)
+{
+    struct http_server *s = ctx;
+    int fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    (void)state;
+    if (event == MHD_CONNECTION_NOTIFY_STARTED) {
+        admit(s, c, fd);
+        return;
+    }
+    for (size_t i = 0; i < s->n_visitors; i++) {
+        if (s->visitors[i].fd == fd)
+            forget(s, i);
+    }
+}
+
+/* Returns the ms until the next deadline, or -1. */
+static int evict_overdue(struct http_server *s)
+{
+    msec_t now = clock_mono_ms();
+    while (s->n_visitors > 0 && s->visitors[0].deadline_ms <= now)
+        evict(s, 0);
+    return s->n_visitors > 0 ? (int)(s->visitors[0].deadline_ms - now) : -1;
+}
+
+/* The loop is ours because libmicrohttpd only has an idle timeout, which every byte restarts. */
+static void *run_loop(void *server)
+{
+    struct http_server *s = server;
+    struct pollfd fds[] = {{.fd = s->stop_fd, .events = POLLIN},
+                           {.fd = s->epoll_fd, .events = POLLIN}};
+    while (!fds[0].revents) {
+        MHD_UNSIGNED_LONG_LONG due_ms;
+        (void)MHD_run(s->daemon);
+        int wait_ms = evict_overdue(s);
+        bool has_work = MHD_get_timeout(s->daemon, &due_ms) == MHD_YES && due_ms == 0;
+        (void)poll(fds, 2, has_work ? 0 : wait_ms);
+    }
+    return NULL;
+}
+
+/* --- starting and stopping --- */
+
 static bool parse_address(const char *text, struct sockaddr_in *out)
 {
     char host[INET_ADDRSTRLEN];
@@ -96,6 +206,35 @@ static bool parse_address(const char *text, struct sockaddr_in *out)
            inet_pton(AF_INET, host, &out->sin_addr) == 1;
 }
 
+/* Sets errno on failure. The daemon's own limit leaves room for evicted connections. */
+static bool start_daemon(struct http_server *s, struct sockaddr_in *at)
+{
+    errno = 0;
+    s->daemon = MHD_start_daemon(MHD_USE_EPOLL, 0, NULL, NULL, on_request, s, MHD_OPTION_SOCK_ADDR,
+                                 at, MHD_OPTION_CONNECTION_LIMIT, 4U * HTTP_CONNECTIONS_MAX,
+                                 MHD_OPTION_NOTIFY_CONNECTION, on_connection, s,
+                                 MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
+                                 MHD_OPTION_END);
+    if (!s->daemon)
+        return false;
+    s->port = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
+    s->epoll_fd = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    /* The kernel hands a connection over with its first bytes. A flood then cannot evict a probe
+     * between its connect and its request. */
+    int listener = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd,
+        seconds = 1;
+    (void)setsockopt(listener, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof seconds);
+    return true;
+}
+
+/* Sets errno on failure. */
+static bool start_thread(struct http_server *s)
+{
+    errno = pthread_create(&s->thread, NULL, run_loop, s);
+    s->has_thread = errno == 0;
+    return s->has_thread;
+}
+
 enum error_code http_start(const char *address, const struct http_pages *pages,
                            struct http_server **out, struct error *err)
 {
@@ -107,19 +246,13 @@ enum error_code http_start(const char *address, const struct http_pages *pages,
     if (!s)
         return error_set(err, ERR_NOMEM, "metrics");
     s->pages = *pages;
-    errno = 0;
-    /* Not by select(), which knows the first 1024 descriptors only. */
-    s->daemon = MHD_start_daemon(
-        MHD_USE_POLL | MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, on_request, s,
-        MHD_OPTION_SOCK_ADDR, &at, MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
-        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)TIMEOUT_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-        (size_t)CONNECTION_BYTES, MHD_OPTION_END);
-    if (s->daemon) {
+    s->stop_fd = eventfd(0, EFD_CLOEXEC);
+    if (s->stop_fd >= 0 && start_daemon(s, &at) && start_thread(s)) {
         *out = s;
         return ERR_OK;
     }
     int sys = errno;
-    free(s);
+    http_stop(s);
     return error_set_sys(err, ERR_IO, sys, "metrics: %s cannot be listened on", address);
 }
 
@@ -127,12 +260,18 @@ void http_stop(struct http_server *s)
 {
     if (!s)
         return;
-    MHD_stop_daemon(s->daemon);
+    if (s->has_thread) {
+        (void)eventfd_write(s->stop_fd, 1);
+        (void)pthread_join(s->thread, NULL);
+    }
+    if (s->daemon)
+        MHD_stop_daemon(s->daemon);
+    if (s->stop_fd >= 0)
+        (void)close(s->stop_fd);
     free(s);
 }
 
 uint16_t http_port(const struct http_server *s)
 {
-    const union MHD_DaemonInfo *info = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_BIND_PORT);
-    return info ? info->port : 0;
+    return s->port;
 }

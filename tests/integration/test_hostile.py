@@ -97,6 +97,7 @@ class EdgeTest(HostileTest):
         def end_both_watches():
             self.cluster.events([{"ids": {"openid": "o1"}, "tags": ["vip"]}])
             self.assertEqual([r.code for r in witness.collect(later_watch)], [0])
+            self.cluster.wait(lambda: self.in_flight() == 0, "the first watch has ended too")
 
         self.mallory.past_routing_id(ROUTER, [accepted - 1], end_both_watches)
         self.assertEqual(self.mallory.stolen, 0)

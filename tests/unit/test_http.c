@@ -50,30 +50,46 @@ static int teardown(void **state)
     return 0;
 }
 
-static int reach(const struct http_server *s)
+static int reach_from(const struct http_server *s, in_addr_t address)
 {
+    struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(address)};
     struct sockaddr_in at = {.sin_family = AF_INET,
                              .sin_port = htons(http_port(s)),
                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     assert_true(fd >= 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&from, sizeof from), 0);
     assert_int_equal(connect(fd, (struct sockaddr *)&at, sizeof at), 0);
     return fd;
 }
 
-/* All that comes back until the server closes. */
-static const char *ask(const struct http_server *s, const char *request)
+static int reach(const struct http_server *s)
+{
+    return reach_from(s, INADDR_LOOPBACK);
+}
+
+static int say(int fd, const char *text)
+{
+    assert_int_equal(send(fd, text, strlen(text), MSG_NOSIGNAL), strlen(text));
+    return fd;
+}
+
+/* Reads until the server closes, then closes `fd`. */
+static const char *answer_of(int fd)
 {
     static char answer[8192];
     size_t n = 0;
     ssize_t got;
-    int fd = reach(s);
-    assert_int_equal(send(fd, request, strlen(request), MSG_NOSIGNAL), strlen(request));
     while (n < sizeof answer - 1 && (got = recv(fd, answer + n, sizeof answer - 1 - n, 0)) > 0)
         n += (size_t)got;
     answer[n] = '\0';
     (void)close(fd);
     return answer;
+}
+
+static const char *ask(const struct http_server *s, const char *request)
+{
+    return answer_of(say(reach(s), request));
 }
 
 #define END " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
@@ -128,13 +144,30 @@ static void test_strangers_do_no_harm(void **state)
         fds[i] = reach(*state);
     for (size_t i = 0; i < 40; i++)
         (void)close(fds[i]);
-    /* Until it has seen them go, the server closes new connections without an answer. */
-    const char *answer = "";
-    for (int tries = 0; tries < 3000 && *answer == '\0'; tries++) {
-        (void)poll(NULL, 0, 10);
-        answer = ask(*state, "GET /metrics" END);
-    }
-    assert_non_null(strstr(answer, "HTTP/1.1 200"));
+    assert_non_null(strstr(ask(*state, "GET /metrics" END), "HTTP/1.1 200"));
+}
+
+static void test_a_crowd_evicts_only_its_own_oldest_connections(void **state)
+{
+    enum { CROWD = 10 * HTTP_CONNECTIONS_MAX };
+    int fds[CROWD], other = say(reach_from(*state, INADDR_LOOPBACK + 1), "GET /healthz");
+    for (size_t i = 0; i < CROWD; i++)
+        fds[i] = say(reach(*state), "GET /healthz");
+    assert_non_null(strstr(ask(*state, "GET /healthz" END), "HTTP/1.1 200"));
+    assert_string_equal(answer_of(fds[0]), "");
+    assert_non_null(strstr(answer_of(say(fds[CROWD - 1], END)), "HTTP/1.1 200"));
+    assert_non_null(strstr(answer_of(say(other, END)), "HTTP/1.1 200"));
+    for (size_t i = 1; i < CROWD - 1; i++)
+        (void)close(fds[i]);
+}
+
+/* Without a deadline the request would outgrow its buffer and get an error page. */
+static void test_a_trickle_does_not_extend_the_deadline(void **state)
+{
+    struct pollfd p = {.fd = say(reach(*state), "GET /"), .events = POLLIN};
+    while (poll(&p, 1, 10) == 0)
+        (void)send(p.fd, "aaaa", 4, MSG_NOSIGNAL);
+    assert_string_equal(answer_of(p.fd), "");
 }
 
 static void test_addresses_that_cannot_be(void **state)
@@ -162,6 +195,8 @@ int main(void)
         T(test_metrics_and_health_are_served),
         T(test_nothing_else_is_served),
         T(test_strangers_do_no_harm),
+        T(test_a_crowd_evicts_only_its_own_oldest_connections),
+        T(test_a_trickle_does_not_extend_the_deadline),
         T(test_addresses_that_cannot_be),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,8 +53,9 @@ static int run(const char *what, int sig)
     (void)snprintf(number, sizeof number, "%d", sig);
     pid_t pid = fork();
     if (pid == 0) {
-        if (strcmp(what, "guarded") != 0) /* a sanitizer has much to say about the others */
-            (void)freopen("/dev/null", "w", stderr);
+        /* A sanitizer has much to say about the others. */
+        if (strcmp(what, "guarded") != 0 && !freopen("/dev/null", "w", stderr))
+            _exit(1);
         (void)execl("/proc/self/exe", "test_restart", what, number, (char *)NULL);
         _exit(1);
     }

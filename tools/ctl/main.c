@@ -1,6 +1,7 @@
 /* oneidctl: asks and feeds a cluster from the command line. */
 #include "commands.h"
 
+#include <base/core_dump.h>
 #include <oneid/oneid.h>
 
 #include <signal.h>
@@ -179,6 +180,7 @@ static int run(const struct options *o)
 
 int main(int argc, char **argv)
 {
+    core_dump_disable();
     struct options o;
     struct error err;
     (void)signal(SIGPIPE, SIG_IGN);

@@ -8,7 +8,7 @@
 const char *listen_mistake(const char *s);
 /* 1 to 65535 without leading zeros, up to the end of the text. */
 bool listen_is_port(const char *s);
-/* Does the endpoint stay on this machine? */
+/* True for an endpoint whose host is `localhost` or a dotted address in 127.0.0.0/8. */
 bool listen_is_loopback(const char *s);
 
 #endif

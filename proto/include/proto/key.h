@@ -40,7 +40,8 @@ enum error_code key_pair_parse(const char *path, struct bytes text, struct key_p
 /* Wipes the secret. */
 void key_pair_wipe(struct key_pair *pair);
 
-/* A small file as a whole, at most `max` bytes. */
+/* Reads a whole file of public keys. ERR_CONFIG: it has more than `max` bytes, or other users may
+ * change or replace it. */
 enum error_code key_read_file(const char *path, size_t max, struct buf *out, struct error *err);
 
 #endif

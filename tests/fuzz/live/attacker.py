@@ -33,7 +33,7 @@ def libzmq_first_numbers(n):
     return [(libc.rand() | libc.rand() << 31) & 0xffffffff for _ in range(n)]
 
 
-FIRST_NUMBERS = libzmq_first_numbers(4)
+FIRST_NUMBERS = libzmq_first_numbers(8)
 
 
 def add_reader(cluster, name, limits=""):
@@ -108,7 +108,7 @@ class Attacker:
                 with self.connect(name) as d:
                     d.ping()
 
-    def past_routing_id(self, name, positions=range(3), meanwhile=lambda: None):
+    def past_routing_id(self, name, positions=(0,), meanwhile=lambda: None):
         """Claims the numbers of earlier connections and listens for their answers."""
         with self.claim(name, positions) as thieves:
             for d in thieves:

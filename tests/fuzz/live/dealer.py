@@ -169,5 +169,5 @@ class Dealer:
         return self.collect(self.submit(requests), len(requests))
 
     def ping(self):
-        """Waits until the server has read all earlier messages. An empty request costs it nothing."""
-        return bool(self.ask(request()))
+        """Waits until the server has read all earlier messages. A router refuses this request without asking a node."""
+        return bool(self.ask(request(type=PROFILE)))

@@ -40,6 +40,11 @@ def peer(name, h):
     return found + [f"{name}: nothing was sent {how}" for how in unsaid]
 
 
+def attacker(a):
+    found = [f"attacker: {attack} never ran" for attack, n in a["runs"].items() if n == 0]
+    return found + ([f"attacker: received {a['stolen']} answers of others"] if a["stolen"] else [])
+
+
 def once(sent, acked, counted):
     """Events that were sent again and again: each acknowledged one is in, none twice."""
     found = [f"once: person {i} has {c} points, {a} acknowledged, {s} sent"
@@ -63,6 +68,7 @@ def judge(r):
         found += process(key, p)
     for name, h in r["peers"].items():
         found += peer(name, h)
+    found += attacker(r["attacker"])
     if r["intruders"]:
         found.append(f"{r['intruders']} profiles were written by a key that may only read")
     found += [f"leaked: {where}" for where in r["leaks"]]

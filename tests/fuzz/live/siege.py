@@ -7,6 +7,7 @@ import time
 import urllib.error
 import urllib.request
 
+from attacker import AttackerProcess, add_reader
 from harness import BIN, Cluster
 from man_in_the_middle import Middle
 from strangers import Strangers
@@ -21,6 +22,7 @@ IDENTITIES = re.compile(r"zqmut|zqonce|zqledger|\bp\d+-[0-3]\b")
 SAMPLE = re.compile(r"^(\w+)(?:\{[^}]*\})? (\S+)$", re.M)
 # So small that what a shard keeps of changes and of its log does not grow for minutes.
 LIMITS = "limits: {checkpoint_seconds: 5, memtable_mb: 4, log_keep_mb: 1}"
+ATTACK_PAUSE_S = 2  # leaves CPU time for the other peers
 SAMPLES_A_SECOND, STATE_EVERY = 1, 5
 
 
@@ -35,6 +37,7 @@ class LiveCluster(Cluster):
             if role != "unlisted":
                 with open(os.path.join(self.keys, "allowed"), "a", encoding="utf-8") as f:
                     f.write(line.splitlines()[-1] + "\n")
+        add_reader(self, "attacker")
 
     def command(self, key, args):
         # What a sanitizer keeps of freed memory would look like growth.
@@ -77,7 +80,7 @@ class Siege:
         self.args = args
         self.cluster = LiveCluster(folder, args.files)
         self.peers, self.rss, self.state, self.fds_start = {}, {}, {}, {}
-        self.middle = self.before_node = self.strangers = self.ledger = None
+        self.middle = self.before_node = self.strangers = self.attacker = self.ledger = None
 
     # --- the course of it ---
 
@@ -93,6 +96,7 @@ class Siege:
         self.ledger = self._start_ledger()
         for i, (name, (trade, key)) in enumerate(PEERS.items()):
             self.peers[name] = self._start_peer(trade, key, self.args.seed + i)
+        self.attacker = AttackerProcess(c, "attacker", "127.0.0.2", ATTACK_PAUSE_S, launcher=("nice",))
         self.strangers = Strangers(c.node_ports + c.router_ports, list(c.metrics_ports.values()), self.args.seed,
                                    lambda: self.middle.recordings() + self.before_node.recordings(), self.args.crowd)
 
@@ -108,6 +112,7 @@ class Siege:
 
     def end(self):
         died = self._died()
+        attacker = self.attacker.end()
         peers = {name: self._end_peer(p) for name, p in self.peers.items()}
         self.strangers.close()
         ledger = self._ask("lap")
@@ -122,11 +127,11 @@ class Siege:
         return {"died": died, "unwell": unwell, "ledger": at_end, "once": self._count_once(peers["writer"]),
                 "intruders": 0 if died else self.cluster.count("tag(intruder)"),
                 "processes": {key: self._look_at(key) for key in self.pids if key not in died},
-                "peers": peers, "strangers": dict(sorted(self.strangers.counts.items())), "harmed": self.middle.harmed,
+                "peers": peers, "attacker": attacker, "strangers": dict(sorted(self.strangers.counts.items())), "harmed": self.middle.harmed,
                 "connections_in_the_middle": self.middle.connections, "leaks": self._leaks()}
 
     def close(self):
-        for p in list(self.peers.values()) + ([self.ledger] if self.ledger else []) + list(self.cluster.processes.values()):
+        for p in filter(None, [*self.peers.values(), self.ledger, self.attacker and self.attacker.process, *self.cluster.processes.values()]):
             if p.poll() is None:
                 p.kill()
             p.wait()
@@ -249,7 +254,7 @@ class Siege:
         lines = [f"{'peer':10} {'sent':>8} {'kept back':>9} {'answers':>8} {'denied':>8} {'errors':>8}"]
         lines += [f"{n:10} {sum(h['sent'].values()):8} {h['kept_back']:9} {h['answers']:8} {h['denied']:8} {h['errors']:8}"
                   for n, h in r["peers"].items()]
-        lines += [f"strangers: {sum(r['strangers'].values())}; harmed on the way: {r['harmed']}",
+        lines += [f"strangers: {sum(r['strangers'].values())}; harmed on the way: {r['harmed']}", f"attacker: {r['attacker']}",
                   f"{'process':10} {'rss MB: middle':>14} {'end':>6} {'most':>6} {'after':>6} {'refused':>8} {'denied':>8} {'handshake':>9} {'unknown':>8}  data MB: middle, end"]
         lines += [f"{k:10} {p['rss_middle_kb'] / 1024:14.1f} {p['rss_end_kb'] / 1024:6.1f} {p['rss_most_kb'] / 1024:6.1f} {p['rss_after_kb'] / 1024:6.1f}"
                   f" {p['refused']:8} {p['denied']:8} {p['bad_handshake']:9} {p['unknown_key']:8}  {p['state_middle_kb'] / 1024:.1f} {p['state_end_kb'] / 1024:.1f}" for k, p in r["processes"].items()]

@@ -7,7 +7,7 @@ from judge import judge
 PROCESS = {"rss_middle_kb": 50000, "rss_end_kb": 60000, "fds_start": 60, "fds_end": 62, "term": 9, "health": 200,
            "bad_handshake": 1, "unknown_key": 1, "denied": 1, "refused": 1}
 PEER = {"unreadable": 0, "granted": 0, "answers": 5, "denied": 2, "sent": {"valid": 3, "flipped": 2, "forged": 1, "oversized": 0}}
-WELL = {"died": [], "unwell": "", "intruders": 0, "leaks": [], "harmed": {"flip": 1},
+WELL = {"died": [], "unwell": "", "intruders": 0, "leaks": [], "harmed": {"flip": 1}, "attacker": {"runs": {"many_parts": 1}, "stolen": 0},
         "ledger": {"lost": 0, "double": 0, "unread": 0, "stale": 0, "acked": 10},
         "once": {"sent": [3, 2], "acked": [2, 2], "counted": [3, 2]}, "processes": {"node-1": PROCESS},
         "peers": {"node-2": PEER, "unlisted": dict(PEER, answers=0, denied=0)}}
@@ -25,6 +25,7 @@ WRONG = [
     (("peers", "node-2", "granted"), 1, "granted"), (("peers", "node-2", "answers"), 0, "0 answers"),
     (("peers", "node-2", "denied"), 0, "nothing was denied"), (("peers", "node-2", "sent", "forged"), 0, "forged"),
     (("peers", "node-2", "sent", "flipped"), 0, "flipped"), (("peers", "unlisted", "answers"), 1, "1 answers"),
+    (("attacker", "stolen"), 2, "answers of others"), (("attacker", "runs", "many_parts"), 0, "many_parts"),
 ]
 
 

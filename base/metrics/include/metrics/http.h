@@ -8,6 +8,11 @@
 
 #include <stdint.h>
 
+enum {
+    HTTP_CONNECTIONS_MAX = 32, /* one more evicts the oldest of the address that has the most */
+    HTTP_DEADLINE_MS = 5000    /* for a connection's one request and its answer */
+};
+
 struct http_server;
 
 /* Both run on the server's thread and append to `out`. */

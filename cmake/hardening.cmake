@@ -1,0 +1,9 @@
+# Exploit mitigations for all programs and liboneid. tests/unit/test_hardened.sh checks the result.
+include(CheckPIESupported)
+check_pie_supported(LANGUAGES C) # without this call CMake does not pass -pie to the linker
+target_compile_options(oneid_flags INTERFACE -fstack-protector-strong -fstack-clash-protection)
+target_link_options(oneid_flags INTERFACE LINKER:-z,relro,-z,now,-z,noexecstack)
+
+# _FORTIFY_SOURCE needs optimisation, and its functions bypass the sanitizers' checks.
+set(oneid_is_fortified "$<AND:$<CONFIG:Release,RelWithDebInfo,MinSizeRel>,$<NOT:$<BOOL:${ONEID_SANITIZE}>>>")
+target_compile_options(oneid_flags INTERFACE "$<${oneid_is_fortified}:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2>")
