@@ -23,7 +23,7 @@ from strangers import frame, greeting
 MIB = 1 << 20
 EVERYBODY = b"not tag(nobody)"
 HOUR_MS = 3600000
-WHOLE_LIST = dealer.request(type=dealer.LIST, expr=EVERYBODY, limit=1000000, deadline_ms=HOUR_MS)
+LARGEST_PAGE = dealer.request(type=dealer.LIST, expr=EVERYBODY, limit=10000, deadline_ms=HOUR_MS)
 
 
 def libzmq_first_numbers(n):
@@ -145,7 +145,7 @@ class Attacker:
     def never_read(self, name, seconds=10):
         """Asks for lists as fast as the router takes them, reads nothing, and leaves."""
         end = time.monotonic() + seconds
-        lists = dealer.message(dealer.CLIENT_REQUEST, 1, 10, WHOLE_LIST * 10)
+        lists = dealer.message(dealer.CLIENT_REQUEST, 1, 10, LARGEST_PAGE * 10)
         with self.connect_deaf(name) as d:
             while d.is_open() and time.monotonic() < end:
                 d.socket.send(lists)
