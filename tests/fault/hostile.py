@@ -12,7 +12,11 @@ from world import BIN
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../fuzz/live"))
 from attacker import EVERYBODY, AttackerProcess, add_reader  # noqa: E402
+from test_crash import schema_of_default_cluster  # noqa: E402
 
+# oneid-load needs the default schema, and the ledger needs its second counter.
+SCHEMA = schema_of_default_cluster().replace("\ntraits:\n", "\ntraits:\n  - {name: qty, type: counter}\n")
+CLUSTER = {"metrics": True, "schema": SCHEMA}
 READERS = ("hostile-1", "hostile-2", "hostile-3")
 IDLE = ("chrt", "--idle", "0")
 MIX, RATE, WARMUP_S = "update=4,get=5,count=1", 1000, 2
@@ -59,7 +63,9 @@ def comparisons(r):
 
 def hostile(w):
     """Returns the figures; `exceeded` counts those beyond their bounds."""
-    load(w, "ingest", "--deadline", 60000)
+    filled = load(w, "ingest", "--deadline", 60000)
+    if filled["errors"]:
+        raise RuntimeError(f"loading the persons failed: {filled['codes']}")
     r = {"calm": measure(w)}
     attackers = {name: AttackerProcess(w.cluster, name, f"127.0.0.{i + 2}", launcher=IDLE) for i, name in enumerate(READERS)}
     try:

@@ -59,10 +59,10 @@ class Wire:
 
 
 class FaultCluster(Cluster):
-    def __init__(self, wire, folder, small_disk, clock_library, metrics):
+    def __init__(self, wire, folder, small_disk, clock_library, **options):
         self.wire = wire
         super().__init__(nodes=SPARE, shards=SHARDS, routers=ROUTERS, replicas=NODES, folder=folder, name="fault", secure=True,
-                         metrics=metrics, host_of=(lambda key: wire.ips[key]) if wire else lambda key: "127.0.0.1")
+                         host_of=(lambda key: wire.ips[key]) if wire else lambda key: "127.0.0.1", **options)
         self.members, self.spare = list(range(1, NODES + 1)), SPARE
         with open(self.file, encoding="utf-8") as f:
             self.lines = f.read().splitlines()

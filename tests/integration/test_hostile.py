@@ -12,7 +12,7 @@ import urllib.request
 from harness import WAIT_S, Cluster
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../fuzz/live"))
-from attacker import EVERYBODY, HOUR_MS, LARGEST_PAGE, Attacker, add_reader, targets_of  # noqa: E402
+from attacker import EVERYBODY, HOUR_MS, Attacker, add_reader, second_page, targets_of  # noqa: E402
 from dealer import COUNT, WATCH, request  # noqa: E402
 
 ROUTER, NODE = "router-1", "node-1"
@@ -138,7 +138,7 @@ class EdgeTest(HostileTest):
 
 
 class StarvationTest(HostileTest):
-    MEMBERS, LISTS = 10000, 2000  # 160 MB of answers
+    MEMBERS, LISTS = 12000, 2000  # 160 MB of answers
 
     def setUp(self):
         super().setUp()
@@ -148,9 +148,10 @@ class StarvationTest(HostileTest):
         return self.figure('oneid_router_requests_total{type="list",outcome="ok"}')
 
     def ask_for_lists(self, d):
+        page = second_page(d)
         for _ in range(self.LISTS // 50):
-            d.submit([LARGEST_PAGE] * 50)
-        self.cluster.wait(lambda: self.in_flight() > OWN_TASKS or self.lists_done(), "the router works on the lists")
+            d.submit([page] * 50)
+        self.cluster.wait(lambda: self.in_flight() > OWN_TASKS or self.lists_done() > 1, "the router works on the lists")
 
     def count(self, times):
         with self.admin.connect(ROUTER) as d:

@@ -23,7 +23,16 @@ from strangers import frame, greeting
 MIB = 1 << 20
 EVERYBODY = b"not tag(nobody)"
 HOUR_MS = 3600000
-LARGEST_PAGE = dealer.request(type=dealer.LIST, expr=EVERYBODY, limit=10000, deadline_ms=HOUR_MS)
+
+
+def list_request(limit=10000, cursor=b""):
+    return dealer.request(type=dealer.LIST, expr=EVERYBODY, limit=limit, cursor=cursor, deadline_ms=HOUR_MS)
+
+
+def second_page(d):
+    """Returns a request for a large page that can be repeated. First pages would evict each other's listings and fail."""
+    first = d.ask(list_request(limit=1))
+    return list_request(cursor=first[0].cursor if first else b"")
 
 
 def libzmq_first_numbers(n):
@@ -145,8 +154,8 @@ class Attacker:
     def never_read(self, name, seconds=10):
         """Asks for lists as fast as the router takes them, reads nothing, and leaves."""
         end = time.monotonic() + seconds
-        lists = dealer.message(dealer.CLIENT_REQUEST, 1, 10, LARGEST_PAGE * 10)
         with self.connect_deaf(name) as d:
+            lists = dealer.message(dealer.CLIENT_REQUEST, 1, 10, second_page(d) * 9 + list_request())
             while d.is_open() and time.monotonic() < end:
                 d.socket.send(lists)
 
@@ -163,7 +172,7 @@ class Attacker:
         """Lists everybody and gets each profile."""
         cursor = b""
         with self.connect(name) as d:
-            while pages := d.ask(dealer.request(type=dealer.LIST, expr=EVERYBODY, limit=100, cursor=cursor)):
+            while pages := d.ask(list_request(100, cursor)):
                 if pages[0].code:
                     cursor = b""
                     continue
