@@ -304,17 +304,26 @@ static bool is_greeting(const struct hostile *h, struct bytes greeting)
            hello_cluster(greeting, &said, &digest) == h->cluster_id;
 }
 
-/* An admin may have a replica replaced, which restarts its node. */
+/* An admin may have a replica replaced, which restarts its node. A router may run the readable
+ * requests of a malformed batch, so each one is decoded alone. */
 static bool asks_for_resync(struct hostile *h, const struct envelope *e)
 {
-    struct request *q;
-    size_t n = 0;
-    struct error err;
-    if (request_decode(e->body, e->items, &h->arena, &q, &n, &err) != ERR_OK)
-        return false;
-    while (n > 0 && q[n - 1].type != REQUEST_RESYNC)
-        n--;
-    return n > 0;
+    for (struct bytes rest = e->body; rest.len > 0;) {
+        struct reader r = reader_of(rest);
+        struct request *q;
+        size_t n = 0;
+        struct error err;
+        (void)reader_varint(&r); /* the tag */
+        uint64_t len = reader_varint(&r);
+        if (!r.ok || len > reader_left(&r))
+            return false;
+        size_t size = rest.len - reader_left(&r) + len;
+        if (request_decode(bytes_of(rest.data, size), 1, &h->arena, &q, &n, &err) == ERR_OK &&
+            q->type == REQUEST_RESYNC)
+            return true;
+        rest = bytes_of(rest.data + size, rest.len - size);
+    }
+    return false;
 }
 
 bool hostile_may_send(struct hostile *h, const struct target *to, struct bytes message)
