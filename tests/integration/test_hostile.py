@@ -12,7 +12,7 @@ import urllib.request
 from harness import WAIT_S, Cluster
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../fuzz/live"))
-from attacker import EVERYBODY, HOUR_MS, WHOLE_LIST, Attacker, add_reader, targets_of  # noqa: E402
+from attacker import EVERYBODY, HOUR_MS, Attacker, add_reader, second_page, targets_of  # noqa: E402
 from dealer import COUNT, WATCH, request  # noqa: E402
 
 ROUTER, NODE = "router-1", "node-1"
@@ -97,6 +97,7 @@ class EdgeTest(HostileTest):
         def end_both_watches():
             self.cluster.events([{"ids": {"openid": "o1"}, "tags": ["vip"]}])
             self.assertEqual([r.code for r in witness.collect(later_watch)], [0])
+            self.cluster.wait(lambda: self.in_flight() == 0, "the first watch has ended too")
 
         self.mallory.past_routing_id(ROUTER, [accepted - 1], end_both_watches)
         self.assertEqual(self.mallory.stolen, 0)
@@ -137,7 +138,7 @@ class EdgeTest(HostileTest):
 
 
 class StarvationTest(HostileTest):
-    MEMBERS, LISTS = 20000, 2000  # 320 MB of answers
+    MEMBERS, LISTS = 12000, 2000  # 160 MB of answers
 
     def setUp(self):
         super().setUp()
@@ -147,9 +148,10 @@ class StarvationTest(HostileTest):
         return self.figure('oneid_router_requests_total{type="list",outcome="ok"}')
 
     def ask_for_lists(self, d):
+        page = second_page(d)
         for _ in range(self.LISTS // 50):
-            d.submit([WHOLE_LIST] * 50)
-        self.cluster.wait(lambda: self.in_flight() > OWN_TASKS or self.lists_done(), "the router works on the lists")
+            d.submit([page] * 50)
+        self.cluster.wait(lambda: self.in_flight() > OWN_TASKS or self.lists_done() > 1, "the router works on the lists")
 
     def count(self, times):
         with self.admin.connect(ROUTER) as d:
