@@ -309,12 +309,28 @@ static uint32_t room_for(struct applying *a, name_id id)
     return room;
 }
 
+/* No tag keeps a displaced identity from its earlier owner, and no limit does while it stands
+ * alone. So a repeated message of that owner would take it back, with the new holder's data. */
+static bool is_of_earlier_owner(struct applying *a)
+{
+    struct barrier barrier;
+    if (a->fresh || a->p.rec.n_ids > 1)
+        return false;
+    const struct schema_namespace *ns = schema_namespace_by_id(a->m->o.schema, a->c->ids[0].ns);
+    return ns && ns->keeps_newest && memory_has(a->m, &a->p.memory, a->message) &&
+           barrier_get(a->m, a->c->ids[0], &barrier) && barrier_has_message(a->m, &barrier, a->c);
+}
+
 /* Identities come in one after another, in the event's order, so that which of them a limit refuses
  * does not depend on where they are. So one that is here waits while an earlier one is missing, and
  * what follows waits with it; several that are elsewhere may be asked for at once, as far as there
  * is room for all. An APPLY comes after them in any case. */
 static bool may_come(struct applying *a, size_t j)
 {
+    if (is_of_earlier_owner(a)) {
+        refuse_link(a, j, REFUSAL_FREED);
+        return false;
+    }
     name_id ns = a->c->ids[j].ns;
     uint32_t room = room_for(a, ns), coming = 0;
     if (room == 0) {
@@ -404,6 +420,20 @@ static void on_left_out(void *ctx, struct bytes what, enum refusal reason)
     note_refusal(a, a->c->ids[0], (struct identity){0, what}, reason);
 }
 
+/* An operator's link leaves no facts and may leave no edge, so part_free needs this mark. */
+static void mark_link(struct applying *a)
+{
+    const struct record *r = &a->p.rec;
+    for (size_t j = 0; j < a->c->n_ids; j++) {
+        ptrdiff_t at = record_find(r, a->c->ids[j]);
+        struct fragment f;
+        if (at < 0 || !fragment_get(a->m, r->ids[at].handle, &f))
+            continue;
+        f.has_link = true;
+        fragment_put(a->m, r->ids[at].handle, &f);
+    }
+}
+
 static void count_event(struct applying *a)
 {
     struct machine *m = a->m;
@@ -427,6 +457,8 @@ static void count_event(struct applying *a)
     f->memory = alone ? p->memory : (struct memory){0};
     fragment_put(m, handle, f);
     bounds_forget_tags(m, p, a->facts);
+    if (a->c->mandate != MANDATE_EVENT)
+        mark_link(a);
     m->counters.events += a->c->mandate == MANDATE_EVENT;
     m->dirty = true;
 }

@@ -108,14 +108,18 @@ uint64_t barrier_count_messages(struct machine *m, const struct barrier *b)
     return get_messages(m, b, &memory) ? memory_count(&memory) : 0;
 }
 
+bool barrier_has_message(struct machine *m, const struct barrier *b, const struct command *c)
+{
+    struct memory memory;
+    return get_messages(m, b, &memory) &&
+           memory_has(m, &memory, hash64_seed(c->message_id, c->scope));
+}
+
 /* An event without a time of its own is as new as its replay, so message ids count, too. */
 enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const struct command *c)
 {
-    struct memory memory;
     bool is_old = b->erased && c->ts <= b->until && c->mandate != MANDATE_FORCE;
-    bool is_known =
-        get_messages(m, b, &memory) && memory_has(m, &memory, hash64_seed(c->message_id, c->scope));
-    if (!is_old && !is_known)
+    if (!is_old && !barrier_has_message(m, b, c))
         return REFUSAL_NONE;
     if (b->erased)
         erase_mark_files(m);

@@ -3,7 +3,7 @@
  *   u8 version, u8 flags (1: born merging),
  *   varint k, k message ids (u64 hash, u32 seconds)
  *   varint n, n identities: identity, varint version, never-link tags, bytes facts, bytes ledger,
- *       varint b, b times (u16 bucket, bytes row)
+ *       varint 2 * b + has_link, b times (u16 bucket, bytes row)
  *   varint e, e edges
  *   the evidence for the merge
  *
@@ -14,7 +14,7 @@
 
 #include <stdlib.h>
 
-enum { CONTENT_VERSION = 3, CONTENT_BORN_MERGING = 1 };
+enum { CONTENT_VERSION = 4, CONTENT_BORN_MERGING = 1 };
 
 static void put_id(struct machine *m, const struct record_id *id, struct buf *out)
 {
@@ -25,7 +25,7 @@ static void put_id(struct machine *m, const struct record_id *id, struct buf *ou
     fragment_get(m, id->handle, &f);
     buf_put_bytes(out, f.facts);
     buf_put_bytes(out, ledger_export(m, id->handle, &f));
-    buf_put_varint(out, f.n_buckets);
+    buf_put_varint(out, (uint64_t)f.n_buckets << 1 | f.has_link);
     for (size_t i = 0; i < f.n_buckets; i++) {
         struct bytes row = {0};
         if (!behaviour_row_get(m, id->handle, f.buckets[i], &row))
@@ -75,9 +75,10 @@ static bool facts_are_of(struct bytes facts, struct identity id)
 
 static bool take_rows(struct machine *m, struct reader *r, struct content_id *out)
 {
-    uint64_t n = reader_varint(r);
+    uint64_t rows_and_link = reader_varint(r), n = rows_and_link >> 1;
     if (!r->ok || n > reader_left(r) / 3)
         return false;
+    out->has_link = rows_and_link & 1;
     out->n_rows = (size_t)n;
     out->rows = arena_must(&m->scratch, out->n_rows * sizeof *out->rows);
     for (size_t i = 0; i < out->n_rows; i++) {

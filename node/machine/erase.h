@@ -36,6 +36,8 @@ bool former_parse(struct identity former, one_id *number, struct barrier_key *ke
 bool barrier_get(struct machine *m, struct identity id, struct barrier *out);
 bool barrier_get_by_key(struct machine *m, struct barrier_key key, struct barrier *out);
 uint64_t barrier_count_messages(struct machine *m, const struct barrier *b);
+/* Did an earlier owner have the message of this APPLY or CLAIM? */
+bool barrier_has_message(struct machine *m, const struct barrier *b, const struct command *c);
 void barrier_put(struct machine *m, struct barrier_key key, const struct barrier *b);
 /* `entries` as memory_import takes them. */
 void barrier_put_messages(struct machine *m, one_id number, struct bytes entries);

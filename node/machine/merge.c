@@ -213,7 +213,8 @@ static struct record install(struct machine *m, const struct content *content)
                                .handle = machine_new_handle(m),
                                .tags = from->tags,
                                .n_tags = from->n_tags};
-        struct fragment f = {.facts = from->facts, .n_buckets = from->n_rows};
+        struct fragment f = {
+            .facts = from->facts, .n_buckets = from->n_rows, .has_link = from->has_link};
         f.buckets = arena_must(&m->scratch, from->n_rows * sizeof *f.buckets);
         for (size_t k = 0; k < from->n_rows; k++) {
             f.buckets[k] = from->rows[k].bucket;

@@ -279,13 +279,10 @@ static size_t count_edges(const struct record *r, size_t at)
 }
 
 /* Its next holder must know the link's message id, or a late copy of the link would count again. */
-static bool has_operator_edge(const struct record *r, size_t at)
+static bool has_link(struct machine *m, const struct record_id *id)
 {
-    for (const struct record_edge *e = r->edges; e < r->edges + r->n_edges; e++) {
-        if ((e->a == at || e->b == at) && e->by.mandate != MANDATE_EVENT)
-            return true;
-    }
-    return false;
+    struct fragment f;
+    return fragment_get(m, id->handle, &f) && f.has_link;
 }
 
 one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const struct command *by)
@@ -304,7 +301,7 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
             record_add_tag(&q.rec.ids[k], &m->scratch,
                            (struct never_link){q.id, true, true, by->source});
         }
-        if (part_has_data(m, id) || has_operator_edge(&p->rec, i)) {
+        if (part_has_data(m, id) || has_link(m, id)) {
             has_data = true;
         } else if (id->n_tags == 0 && count_edges(&p->rec, i) == 1) {
             needless[i] = true;

@@ -96,7 +96,9 @@ bool fragment_get(struct machine *m, uint64_t handle, struct fragment *out)
     }
     struct reader r = reader_of(value);
     bool has_memory = memory_take(&r, &out->memory);
-    out->ledger_blocks = (uint32_t)reader_varint(&r);
+    uint64_t blocks_and_link = reader_varint(&r);
+    out->ledger_blocks = (uint32_t)(blocks_and_link >> 1);
+    out->has_link = blocks_and_link & 1;
     uint64_t n = reader_varint(&r);
     if (!has_memory || !r.ok || n > reader_left(&r) / 2) {
         machine_damaged(m, "fragment");
@@ -115,7 +117,7 @@ void fragment_put(struct machine *m, uint64_t handle, const struct fragment *f)
 {
     buf_reset(&m->row);
     memory_put(&m->row, &f->memory);
-    buf_put_varint(&m->row, f->ledger_blocks);
+    buf_put_varint(&m->row, (uint64_t)f->ledger_blocks << 1 | f->has_link);
     buf_put_varint(&m->row, f->n_buckets);
     for (size_t i = 0; i < f->n_buckets; i++)
         buf_put_u16(&m->row, (uint16_t)f->buckets[i]);

@@ -102,6 +102,7 @@ struct fragment {
     int16_t *buckets; /* of behaviour rows, in the order they were made; in the scratch arena */
     size_t n_buckets;
     uint32_t ledger_blocks; /* ever begun (ledger.c) */
+    bool has_link;          /* a recorded link of an operator has named the identity */
 };
 /* False when it is missing or damaged, which is an error of the state. Facts are not looked at:
  * what the store gives back is what was written to it. */
@@ -252,6 +253,7 @@ struct content_id {
     struct content_row *rows;
     size_t n_rows;
     struct bytes ledger;
+    bool has_link; /* as in struct fragment */
 };
 struct content {
     bool born_merging;

@@ -307,7 +307,7 @@ static void check_components(struct world *w)
     for (uint32_t k = 0; k < w->plan.n_messages; k++)
         join(parent, w->messages[k].joined, w->messages[k].ids[0]);
     for (uint32_t i = 0; i < w->plan.n_ids && w->plan.changes_schema; i++)
-        join(parent, w->absorbed[i], i);
+        join(parent, w->evidence[i], i);
     for (uint32_t i = 0; i < w->plan.n_ids; i++) {
         for (uint32_t j = 0; j < i && !w->failed; j++) {
             const struct ghost *a = live_holder(w, i), *b = live_holder(w, j);

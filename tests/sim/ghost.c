@@ -379,7 +379,18 @@ static void note_event(struct world *w, const struct command *c, const struct re
 static void note_merge(struct world *w, const struct command *c, const struct reply *r)
 {
     if (r->status == REPLY_ABSORBED)
-        w->absorbed[world_id_of(w, c->ids[0])] |= UINT64_C(1) << world_id_of(w, c->ids[1]);
+        w->evidence[world_id_of(w, c->ids[0])] |= UINT64_C(1) << world_id_of(w, c->ids[1]);
+}
+
+/* A copy of a settled message links inside the shard before it answers MISSING. No client waits for
+ * it, so it may never come to DUP. */
+static void note_late_copy(struct world *w, const struct command *c, const struct reply *r)
+{
+    const struct message *m = ghost_message_of(w, c);
+    const struct ghost *g = ghost_find(w, r->profile);
+
+    if (m && m->linked && g)
+        w->evidence[m->ids[0]] |= ids_of(m) & g->ids;
 }
 
 /* Another message with this id that counts for the person, or MESSAGES_MAX. */
@@ -443,6 +454,8 @@ void ghost_refresh(struct world *w, uint32_t shard, const struct command *c, con
         if (c->type == COMMAND_ABORT)
             g->ids = 0;
     }
+    if (is_plain_event && !w->failed && r->status == REPLY_MISSING)
+        note_late_copy(w, c, r);
     if (is_plain_event && !w->failed)
         check_event(w, c, r);
     if (w->plan.changes_people && !w->failed)

@@ -38,6 +38,7 @@ struct lives {
     id_set late;   /* a message that counts for somebody else has named it since */
     msec_t barred_until[IDS_MAX];
     id_set knows[MESSAGES_MAX]; /* by the first message with an id: it must not count for these */
+    id_set inherited[MESSAGES_MAX]; /* `knows`, as it was when each identity's life began */
     struct pair links[PAIRS_MAX], apart[PAIRS_MAX];
     size_t n_links, n_apart;
 };
@@ -127,6 +128,12 @@ static void add_pair(struct pair *list, size_t *n, struct pair pair)
 
 /* --- lives begin and end --- */
 
+static void copy_knowledge(const struct world *w, uint32_t id, const id_set *from, id_set *to)
+{
+    for (uint32_t k = 0; k < w->plan.n_messages; k++)
+        to[k] = (to[k] & ~bit(id)) | (from[k] & bit(id));
+}
+
 static void begin_life(struct world *w, uint32_t id, const struct command *c)
 {
     struct lives *l = w->lives;
@@ -139,6 +146,7 @@ static void begin_life(struct world *w, uint32_t id, const struct command *c)
         l->barred_until[id] = 0;
     w->seen.rebirths += (l->erased & bit(id)) != 0;
     l->erased &= ~bit(id);
+    copy_knowledge(w, id, l->knows, l->inherited);
     l->now[id] = &l->all[l->n++];
     *l->now[id] = (struct life){.id = id, .digest = w->ids[id].digest};
 }
@@ -157,16 +165,21 @@ static void follow_index(struct world *w, const struct command *c)
     }
 }
 
-/* A limit frees without message ids unless data lies under the identity. A link is no data. */
+/* The identity's barrier keeps the message ids of earlier lives, and gets none of this one. */
+static void forget_life(struct world *w, const struct life *life)
+{
+    copy_knowledge(w, life->id, w->lives->inherited, w->lives->knows);
+}
+
+/* A limit frees without message ids unless an event or a link has counted under the identity. */
 static void displace(struct world *w, const struct life *life)
 {
     w->seen.displaced++;
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
-        if (w->lives->under[k] == life && !w->messages[k].mandate)
+        if (w->lives->under[k] == life)
             return;
     }
-    for (uint32_t k = 0; k < w->plan.n_messages; k++)
-        w->lives->knows[k] &= ~bit(life->id);
+    forget_life(w, life);
 }
 
 static void free_life(struct world *w, struct life *life, const struct ghost *g,
@@ -213,7 +226,9 @@ static void end_lives(struct world *w, const struct ghost *g, const struct comma
             l->now[life->id] = NULL;
         if (c->type == COMMAND_ERASE)
             erase_life(w, life, g, c);
-        else if (r->status != REPLY_REFUSED)
+        else if (r->status == REPLY_REFUSED)
+            forget_life(w, life);
+        else
             free_life(w, life, g, c);
     }
 }
@@ -278,9 +293,7 @@ static void note_event(struct world *w, struct message *m, const struct reply *r
             world_fail(w, "%s is a duplicate of nothing (2)", m->text);
         return;
     }
-    /* A known limit (docs/people.md): a displaced identity without data forgets its links. */
-    bool is_forgotten = m->committed && m->mandate && l->under[m - w->messages]->is_former;
-    if ((m->committed && !is_forgotten) || (*knows_of(w, m) & (g->ids | linked)))
+    if (m->committed || (*knows_of(w, m) & (g->ids | linked)))
         world_fail(w, "%s counts again (2)", m->text);
     for (size_t i = 0; i < r->n_refused; i++) {
         if (r->refused[i].reason != REFUSAL_ERASED)

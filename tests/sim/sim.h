@@ -463,7 +463,7 @@ struct world {
     uint64_t n_events;
     struct universe_id ids[IDS_MAX];
     id_set of_namespace[4];   /* in the schema's order */
-    id_set absorbed[IDS_MAX]; /* with which others a merge's evidence names it */
+    id_set evidence[IDS_MAX]; /* others that an ABSORB or an unfinished copy has linked with it */
     struct model shards[SHARDS_MAX];
     struct sim_node nodes[NODES_MAX];
     struct sim_router routers[ROUTERS_MAX];

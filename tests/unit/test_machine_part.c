@@ -236,22 +236,79 @@ static void test_a_spend_that_was_refused_is_no_other_message(void **state)
 }
 
 /* Found by the simulation. */
+/* Three newer phones of `owner` displace `phone`; then somebody else earns 7 points with it. */
+static one_id pass_phone_on(struct world *w, one_id p, struct identity owner, struct identity phone)
+{
+    struct reply r = {0};
+    w->schema->namespaces[1].keeps_newest = true;
+    for (unsigned i = 20; i < 23; i++) {
+        struct identity ids[] = {owner, world_id(w, "phone", shard_of_profile(w, p), i)};
+        w->now++;
+        r = world_apply(w, p, i, ids, 2, 0);
+    }
+    (void)finish(w, r.other);
+    return world_apply(w, 0, 23, &phone, 1, 7).profile;
+}
+
+static void assert_copy_does_nothing(struct world *w, const struct command *copy, one_id next)
+{
+    struct reply r = world_run(w, copy);
+    assert_int_equal(r.status, REPLY_DUP);
+    assert_int_equal(r.profile, next);
+    assert_int_equal(r.n_refused, 1);
+    assert_int_equal(r.refused[0].reason, REFUSAL_FREED);
+    assert_int_equal(points_of(w, copy->ids[0]), 7);
+    world_check(w);
+}
+
 static void test_a_late_link_does_not_bring_a_displaced_identity_back(void **state)
 {
     struct world *w = *state;
     struct identity pair[] = {world_id(w, "phone", 0, 1), world_id(w, "openid", 0, 2)};
-    w->schema->namespaces[1].keeps_newest = true;
     one_id p = apply_two(w, 1, world_id(w, "openid", 0, 9), pair[0]).profile;
     struct command link = link_of(w, 2, pair);
     assert_true(world_run(w, &link).profile == p);
-    for (unsigned i = 3; i <= 5; i++) {
-        w->now++;
-        struct reply r = apply_two(w, i, pair[1], world_id(w, "phone", 0, i));
-        if (i == 5)
-            (void)finish(w, r.other);
-    }
-    one_id next = world_apply(w, 0, 6, &pair[0], 1, 7).profile;
-    assert_true(next != p && machine_has_message(w->machines[0], next, link.message_id));
+    assert_copy_does_nothing(w, &link, pass_phone_on(w, p, pair[1], pair[0]));
+}
+
+static void test_a_late_event_does_not_bring_a_displaced_identity_back(void **state)
+{
+    struct world *w = *state;
+    struct identity pair[] = {world_id(w, "phone", 0, 1), world_id(w, "openid", 0, 2)};
+    struct command event = world_event(w, 0, 1, pair, 2, 500);
+    one_id p = world_run(w, &event).profile;
+    assert_copy_does_nothing(w, &event, pass_phone_on(w, p, pair[1], pair[0]));
+    assert_int_equal(points_of(w, pair[1]), 500);
+}
+
+static void test_a_displaced_identity_remembers_a_refused_link(void **state)
+{
+    struct world *w = *state;
+    struct identity owner = world_id(w, "member", 0, 9);
+    struct identity pair[] = {world_id(w, "phone", 0, 1), world_id(w, "member", 0, 2)};
+    one_id p = apply_two(w, 1, owner, pair[0]).profile;
+    struct command link = link_of(w, 2, pair);
+    assert_int_equal(world_run(w, &link).n_refused, 1);
+    assert_copy_does_nothing(w, &link, pass_phone_on(w, p, owner, pair[0]));
+}
+
+static void test_a_link_without_an_edge_is_remembered_after_a_merge_between_shards(void **state)
+{
+    struct world *w = *state;
+    struct identity owner = world_id(w, "member", 1, 9);
+    struct identity pair[] = {world_id(w, "phone", 0, 1), world_id(w, "openid", 0, 2)};
+    struct identity from[] = {pair[1], owner}, to[] = {owner, pair[1]};
+    one_id p = world_apply(w, 0, 1, &owner, 1, 500).profile;
+    w->now += 10;
+    one_id loser = apply_two(w, 2, pair[1], pair[0]).profile;
+    struct command link = link_of(w, 3, pair);
+    struct command freeze = world_pair(COMMAND_FREEZE, loser, p, 0, from);
+    struct command absorb = world_pair(COMMAND_ABSORB, p, loser, 1, to);
+    assert_int_equal(world_run(w, &link).status, REPLY_OK);
+    absorb.content = world_run(w, &freeze).content;
+    assert_int_equal(world_run(w, &absorb).status, REPLY_ABSORBED);
+    world_simple(w, COMMAND_DONE, loser, 1);
+    assert_copy_does_nothing(w, &link, pass_phone_on(w, p, owner, pair[0]));
 }
 
 int main(void)
@@ -268,6 +325,9 @@ int main(void)
         T(test_a_damaged_notice_does_not_harm_the_shard),
         T(test_a_spend_that_was_refused_is_no_other_message),
         T(test_a_late_link_does_not_bring_a_displaced_identity_back),
+        T(test_a_late_event_does_not_bring_a_displaced_identity_back),
+        T(test_a_displaced_identity_remembers_a_refused_link),
+        T(test_a_link_without_an_edge_is_remembered_after_a_merge_between_shards),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
