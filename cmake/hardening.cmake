@@ -5,5 +5,6 @@ target_compile_options(oneid_flags INTERFACE -fstack-protector-strong -fstack-cl
 target_link_options(oneid_flags INTERFACE LINKER:-z,relro,-z,now,-z,noexecstack)
 
 # _FORTIFY_SOURCE needs optimisation, and its functions bypass the sanitizers' checks.
-set(oneid_is_fortified "$<AND:$<CONFIG:Release,RelWithDebInfo,MinSizeRel>,$<NOT:$<BOOL:${ONEID_SANITIZE}>>>")
-target_compile_options(oneid_flags INTERFACE "$<${oneid_is_fortified}:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2>")
+if(NOT ONEID_SANITIZE)
+    target_compile_options(oneid_flags INTERFACE "$<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2>")
+endif()
