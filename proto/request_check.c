@@ -48,16 +48,22 @@ static bool check_ids(struct checker *c, const struct event_message *e)
     return true;
 }
 
+/* An empty part counts too, or an event could have millions. */
+static void count_part(struct checker *c, size_t bytes)
+{
+    c->bytes += bytes ? bytes : 1;
+}
+
 static void count_list(struct checker *c, const struct bytes *list, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        c->bytes += list[i].len;
+        count_part(c, list[i].len);
 }
 
 static void count_values(struct checker *c, const struct named_value *values, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        c->bytes += values[i].name.len + values[i].text.len;
+        count_part(c, values[i].name.len + values[i].text.len);
         count_list(c, values[i].list, values[i].n_list);
     }
 }

@@ -106,12 +106,13 @@ static enum error_code take_limit(struct parser *p, struct bytes word, struct ke
     static const struct {
         const char *name;
         size_t at;
-    } LIMITS[] = {{"requests_per_second=", offsetof(struct key_limits, requests_per_second)},
-                  {"in_flight=", offsetof(struct key_limits, in_flight)},
-                  {"message_kb=", offsetof(struct key_limits, message_kb)}};
+        uint32_t unlimited;
+    } LIMITS[] = {{"requests_per_second=", offsetof(struct key_limits, requests_per_second), 0},
+                  {"in_flight=", offsetof(struct key_limits, in_flight), UINT32_MAX},
+                  {"message_kb=", offsetof(struct key_limits, message_kb), UINT32_MAX}};
     for (size_t i = 0; i < sizeof LIMITS / sizeof *LIMITS; i++) {
         size_t len = strlen(LIMITS[i].name);
-        uint32_t value = 0;
+        uint32_t value = LIMITS[i].unlimited;
         if (word.len < len || memcmp(word.data, LIMITS[i].name, len) != 0)
             continue;
         struct bytes text = bytes_of(word.data + len, word.len - len);

@@ -37,7 +37,8 @@ struct follow {
     msec_t silent_ms, wait_until_ms, deadline_ms;
     bool stops; /* UNWATCH: nothing is read */
     bool waiting, done;
-    bool news; /* events, or a place that a follower begins at */
+    bool is_costly; /* see follow_is_costly */
+    bool news;      /* events, or a place that a follower begins at */
     struct buf rows, text;
     struct response answer;
     struct error err;
@@ -130,6 +131,8 @@ static void send_part(struct follow *f, shard_id shard, msec_t now, struct follo
         now + wait_ms +
         ((msec_t)FOLLOW_RESEND_MS << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
     p->sends++;
+    enum watch_from from = f->token.places[shard].from;
+    f->is_costly |= p->state == PART_STARTING || from == WATCH_ALL || from == WATCH_LISTING;
     struct follow_effect *e = add_effect(fx);
     e->kind = p->state == PART_STARTING ? FOLLOW_START : FOLLOW_READ;
     e->shard = shard;
@@ -145,6 +148,11 @@ static void ask(struct follow *f, shard_id shard, enum part_state state, msec_t 
     p->call++;
     p->sends = 0;
     send_part(f, shard, now, fx);
+}
+
+bool follow_is_costly(const struct follow *f)
+{
+    return f->is_costly;
 }
 
 /* --- beginning --- */

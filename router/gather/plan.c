@@ -161,15 +161,13 @@ static enum error_code check_fields(struct gather *g)
     return ERR_OK;
 }
 
-/* Shards use `by` only in breakdowns, and `fields` only in exports. */
 static enum error_code permit_columns(struct gather *g)
 {
     const struct command *c = &g->command;
-    bool is_breakdown = g->type == REQUEST_BREAKDOWN;
-    enum error_code rc = is_breakdown ? permit_column(g->grant, g->schema, c->by, &g->err) : ERR_OK;
-    if (rc == ERR_OK && is_breakdown && c->by2.len)
+    enum error_code rc = c->by.len ? permit_column(g->grant, g->schema, c->by, &g->err) : ERR_OK;
+    if (rc == ERR_OK && c->by2.len)
         rc = permit_column(g->grant, g->schema, c->by2, &g->err);
-    for (size_t i = 0; g->type == REQUEST_EXPORT && i < c->n_fields && rc == ERR_OK; i++)
+    for (size_t i = 0; i < c->n_fields && rc == ERR_OK; i++)
         rc = permit_column(g->grant, g->schema, c->fields[i], &g->err);
     return rc;
 }
@@ -267,6 +265,54 @@ static struct bytes *copy_list(struct arena *a, const struct bytes *from, size_t
     return to;
 }
 
+/* Copies only the fields of the request's type, because request_check has not looked at the others.
+ * One invalid command makes a node refuse its whole batch, with the commands of other keys. */
+static void copy_arguments(struct arena *a, const struct request *r, struct command *c)
+{
+    switch ((int)r->type) {
+    case REQUEST_COUNT:
+        c->expr = arena_copy(a, r->expr);
+        c->explain = r->explain;
+        break;
+    case REQUEST_LIST:
+        c->expr = arena_copy(a, r->expr);
+        break;
+    case REQUEST_BREAKDOWN:
+        c->expr = arena_copy(a, r->expr);
+        c->by = arena_copy(a, r->by);
+        c->by2 = arena_copy(a, r->by2);
+        break;
+    case REQUEST_EXPORT:
+        c->expr = arena_copy(a, r->expr);
+        c->fields = copy_list(a, r->fields, r->n_fields);
+        c->n_fields = r->n_fields;
+        break;
+    case REQUEST_OVERLAP:
+        c->exprs = copy_list(a, r->exprs, r->n_exprs);
+        c->n_exprs = r->n_exprs;
+        break;
+    case REQUEST_SEGMENT_DEFINE:
+        c->expr = arena_copy(a, r->expr);
+        c->name = arena_copy(a, r->name);
+        break;
+    case REQUEST_SEGMENT_DROP:
+    case REQUEST_SEGMENTS:
+        c->name = arena_copy(a, r->name);
+        break;
+    case REQUEST_SCHEMA_APPLY:
+        c->content = arena_copy(a, r->change);
+        c->version = r->replaces;
+        c->convert = r->convert;
+        break;
+    case REQUEST_LEAD:
+    case REQUEST_RESYNC:
+        c->other = r->node;
+        break;
+    default:
+        break;
+    }
+}
+
 enum error_code plan_command(struct gather *g, const struct gather_start *s)
 {
     const struct request *r = s->request;
@@ -281,23 +327,12 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     if (gather_is_of_replica(g))
         g->at = (shard_id)r->shard;
     g->asked_ms = r->asked_ms;
-    c->other = r->node;
     c->limit = g->wanted;
     c->today = s->today;
-    c->explain = r->explain;
-    c->version = r->replaces;
-    c->convert = r->convert;
-    c->expr = arena_copy(&g->arena, r->expr);
-    c->by = arena_copy(&g->arena, r->by);
-    c->by2 = arena_copy(&g->arena, r->by2);
-    c->name = g->name = arena_copy(&g->arena, r->name);
-    c->content = arena_copy(&g->arena, r->change);
-    c->exprs = copy_list(&g->arena, r->exprs, r->n_exprs);
-    c->n_exprs = r->n_exprs;
-    c->fields = copy_list(&g->arena, r->fields, r->n_fields);
-    c->n_fields = r->n_fields;
     g->token = arena_copy(&g->arena, r->cursor);
-    if ((r->n_exprs && !c->exprs) || (r->n_fields && !c->fields))
+    copy_arguments(&g->arena, r, c);
+    g->name = c->name;
+    if ((c->n_exprs && !c->exprs) || (c->n_fields && !c->fields))
         return error_set(&g->err, ERR_NOMEM, "question");
     return ERR_OK;
 }

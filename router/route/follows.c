@@ -1,5 +1,8 @@
 #include "follows.h"
 
+/* Further requests of the key's rate, for a watch that costs the nodes more than a read. */
+enum { SURCHARGE = 9 };
+
 void follows_close(struct follows *f)
 {
     follow_effects_free(&f->effects);
@@ -18,6 +21,8 @@ static void perform(struct follows *f, struct task *t)
             shards_send(f->shards, e->shard, LANE_WATCH, e->command, ref);
             break;
         case FOLLOW_ANSWER:
+            if (follow_is_costly(t->state))
+                share_take_tokens(t->share, SURCHARGE);
             tasks_end(f->tasks, t, e->answer);
             return;
         }
@@ -62,6 +67,7 @@ static void on_tick(void *owner, struct task *t)
 static void on_cancel(void *owner, struct task *t)
 {
     struct follows *f = owner;
+    share_take_tokens(t->share, SURCHARGE); /* its waits at the nodes go on */
     tasks_end_cancelled(f->tasks, t);
 }
 

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { ANONYMOUS_MEMBERS = 5 }; /* a smaller group of a breakdown counts as a person */
+
 void gate_start(struct gate *g, struct turn *turn, const struct schemas *schemas)
 {
     *g = (struct gate){
@@ -143,7 +145,7 @@ static void withhold(struct response *resp, enum error_code code, const char *te
     *resp = (struct response){.code = code, .text = bytes_of_str(text)};
 }
 
-static bool is_read(enum request_type type)
+bool gate_is_read(enum request_type type)
 {
     return type == REQUEST_EXPORT || request_role(type) == ROLE_READER;
 }
@@ -151,7 +153,7 @@ static bool is_read(enum request_type type)
 static void apply_grant(struct gate *g, const struct caller *c, enum request_type type,
                         usec_t checked_us, struct response *resp)
 {
-    if (is_read(type) && checked_us < c->changed_us) {
+    if (gate_is_read(type) && checked_us < c->changed_us) {
         withhold(resp, ERR_BUSY, "the key's permissions have changed; ask again");
         return;
     }
@@ -179,6 +181,15 @@ static bool is_about_cluster(enum request_type type)
            type == REQUEST_SCHEMA;
 }
 
+/* A breakdown by name and address is a list of people. */
+static uint32_t people_in(enum request_type type, const struct response *resp)
+{
+    uint32_t n = (uint32_t)(resp->n_members + resp->n_lines) + resp->n_rows + resp->n_events;
+    for (size_t i = 0; type == REQUEST_BREAKDOWN && i < resp->n_groups; i++)
+        n += resp->groups[i].members < ANONYMOUS_MEMBERS;
+    return n;
+}
+
 static uint32_t count_read(struct gate *g, struct caller *c, enum request_type type,
                            const struct response *resp)
 {
@@ -187,9 +198,7 @@ static uint32_t count_read(struct gate *g, struct caller *c, enum request_type t
         callers_count_read(&g->callers, c, type, 0, true);
     if (resp->code != ERR_OK || is_about_cluster(type))
         return 0;
-    uint32_t people =
-        is_look_up ? 1
-                   : (uint32_t)(resp->n_members + resp->n_lines) + resp->n_rows + resp->n_events;
+    uint32_t people = is_look_up ? 1 : people_in(type, resp);
     callers_count_read(&g->callers, c, type, people, false);
     return people;
 }
@@ -204,5 +213,5 @@ uint32_t gate_answer(struct gate *g, const struct router_client *who, enum reque
         note_denial(g, c, type, subject, 0);
     else if (subject)
         write_line(g, c, type, subject, resp);
-    return is_read(type) ? count_read(g, c, type, resp) : 0;
+    return gate_is_read(type) ? count_read(g, c, type, resp) : 0;
 }

@@ -25,6 +25,8 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
                            char **subject, struct error *err);
 /* The grant of a client that has passed gate_check; borrowed for this turn. */
 struct grant *gate_grant(struct gate *g, const struct router_client *who);
+/* False: the request changes people or the cluster. */
+bool gate_is_read(enum request_type type);
 /* Redacts, audits and counts the answer to a request that passed gate_check at `checked_us`.
  * Replaces an answer that must not leave by an error. `resp` is valid until the next call.
  * Returns the number of people that it shows. */

@@ -16,12 +16,19 @@ static void finish(struct gathers *g, struct task *t, const struct response *ans
     tasks_end(g->tasks, t, &resp);
 }
 
+/* A restricted key, such as a till's, has no more claim to the query threads than a reader. */
+static uint16_t asker_of(const struct gathers *g, const struct task *t)
+{
+    bool is_restricted = gate_grant(g->tasks->gate, &t->client->from) != NULL;
+    return (uint16_t)(share_asker(t->share, g->turn->now) | (is_restricted ? ENVELOPE_READER : 0));
+}
+
 static void send_command(struct gathers *g, const struct task *t, const struct gather_effect *e)
 {
     struct ref ref = task_ref(t, e->call);
     if (e->lane == GATHER_QUERY)
         shards_send_query(g->shards, e->shard, e->stale ? LANE_STALE_QUERY : LANE_QUERY, e->command,
-                          ref, share_asker(t->share, g->turn->now));
+                          ref, asker_of(g, t));
     else
         shards_send(g->shards, e->shard, e->lane == GATHER_READ ? LANE_READ : LANE_WRITE,
                     e->command, ref);

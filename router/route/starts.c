@@ -4,10 +4,14 @@
 
 #include <prepare/people.h>
 
+enum { NOTES_BYTES = 16 << 10 }; /* of one event; a note may be fifty times as large as its part */
+
 /* Kept until the event is taken: it may be refused, or prepared again. */
 static void on_ignored(void *ctx, struct bytes source, const char *what)
 {
     struct saga_place *p = ctx;
+    if (p->ignored.len >= NOTES_BYTES)
+        return;
     buf_put_bytes(&p->ignored, source);
     buf_put_bytes(&p->ignored, bytes_of_str(what));
 }

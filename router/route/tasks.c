@@ -119,7 +119,8 @@ size_t tasks_cancel(struct tasks *ts, const struct cancellation *c)
     size_t scanned = 0;
     for (struct task *t = LIST_FIRST(&ts->cancellable), *next; t; t = next, scanned++) {
         next = LIST_NEXT(t, cancellable);
-        if (t->client && cancellation_is_of(c, t->client) && cancellation_names(c, t->item))
+        if (t->client && cancellation_is_of(c, t->client) && cancellation_names(c, t->item) &&
+            gate_is_read(t->type))
             t->kind->cancel(t->owner, t);
     }
     return scanned;
@@ -132,7 +133,7 @@ void tasks_abandon(struct tasks *ts, uint64_t connection)
         if (!t->client || t->client->from.connection != connection)
             continue;
         answers_abandon(ts->answers, t->client, 0);
-        if (request_role(t->type) == ROLE_READER || t->type == REQUEST_EXPORT)
+        if (gate_is_read(t->type))
             t->kind->cancel(t->owner, t);
     }
 }

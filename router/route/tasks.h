@@ -74,10 +74,11 @@ void tasks_end(struct tasks *ts, struct task *t, const struct response *resp);
 void tasks_fail(struct tasks *ts, struct task *t, enum error_code code, const char *text);
 void tasks_end_cancelled(struct tasks *ts, struct task *t);
 
-/* Returns the number of tasks that it has looked at. */
+/* Cancels the named queries and watches. Sagas and other changes go on, so that no merge stays half
+ * done and the audit log gets the true outcome. Returns the number of tasks that it has looked at.
+ */
 size_t tasks_cancel(struct tasks *ts, const struct cancellation *c);
-/* Cancels the queries and watches of a connection that has ended. Sagas and other changes go on,
- * so that no merge stays half done and the audit log gets the true outcome. */
+/* Likewise for all requests of a connection that has ended. */
 void tasks_abandon(struct tasks *ts, uint64_t connection);
 void tasks_tick(struct tasks *ts);
 msec_t tasks_wake_ms(const struct tasks *ts);

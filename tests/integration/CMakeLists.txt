@@ -24,6 +24,9 @@ target_link_libraries(oneid-test-crowd PRIVATE oneid_warnings oneid_client oneid
 add_executable(oneid-test-other-rules other_rules.c ${PROJECT_SOURCE_DIR}/node/main.c)
 target_include_directories(oneid-test-other-rules PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(oneid-test-other-rules PRIVATE oneid_warnings oneid_host)
+add_executable(oneid-test-failing-sync failing_sync.c ${PROJECT_SOURCE_DIR}/router/main.c)
+target_link_libraries(oneid-test-failing-sync PRIVATE oneid_warnings oneid_serve Threads::Threads)
+target_link_options(oneid-test-failing-sync PRIVATE LINKER:--wrap=fsync)
 
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files})

@@ -13,7 +13,7 @@ from harness import WAIT_S, Cluster
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../fuzz/live"))
 from attacker import EVERYBODY, HOUR_MS, Attacker, add_reader, second_page, targets_of  # noqa: E402
-from dealer import COUNT, WATCH, request  # noqa: E402
+from dealer import COUNT, INGEST, STATS, TOO_LARGE, WATCH, field, request  # noqa: E402
 
 ROUTER, NODE = "router-1", "node-1"
 OWN_TASKS = 8  # a router's sweeps count as requests in flight
@@ -127,6 +127,22 @@ class EdgeTest(HostileTest):
                 self.cluster.wait(lambda d=d: self.in_flight() >= 10 or d.poll() or not d.is_open(), "the router has the message")
                 self.assertTrue(other.ping())
                 self.assertLessEqual(self.in_flight(), 10 + OWN_TASKS)
+
+    def test_a_stray_field_does_not_fail_the_other_reads_of_its_batch(self):
+        with self.mallory.connect(ROUTER) as d, self.admin.connect(ROUTER) as other:
+            stray, usual = request(type=STATS, name=b"x" * 65), request(type=STATS)
+            self.assertEqual([r.code for r in d.ask(stray) + other.ask(stray, usual)], [0, 0, 0])
+
+    def test_the_empty_parts_of_an_event_are_bounded(self):
+        def event(parts):
+            return request(type=INGEST, event=field(1, b"m1") + field(4, field(1, b"member") + field(2, b"ann")) + parts)
+
+        trait, tag = field(5, b""), field(6, b"")
+        with self.admin.connect(ROUTER) as d:
+            codes = [d.ask(event(parts))[0].code for parts in (trait * 40000, tag * 40000, tag * 30000)]
+        self.assertEqual(codes, [TOO_LARGE, TOO_LARGE, 0])
+        row, = self.cluster.json("ignored")["ignored"]
+        self.assertLess(row["count"], 1000)
 
     def test_slow_connections_do_not_block_health_checks(self):
         for name in (ROUTER, NODE):

@@ -3,10 +3,12 @@ import csv
 import io
 import json
 import os
+import subprocess
 import unittest
+from unittest import mock
 
 import test_security
-from harness import PATIENT, SCHEMA
+from harness import BIN, PATIENT, SCHEMA, WAIT_S
 from test_security import read
 
 PHONE = "13912345678"
@@ -151,6 +153,36 @@ class HarvestTest(KeyedTest):
         summaries = self.audit("thief", "reads")
         self.assertEqual(len(self.audit("thief", "segment_drop")), len(summaries))  # one for each period
         self.assertGreaterEqual(sum(n["denied"] for n in summaries), 10)
+
+
+class SyncTest(KeyedTest):
+    def run_with_failing_sync(self, *args):
+        """Returns the output of a command whose router stops at its first sync."""
+        c = self.cluster
+        c.events([ANN])
+        c.terminate("router-1")
+        with mock.patch.object(c, "command", lambda _, usual: [f"{BIN}/oneid-test-failing-sync", *usual[1:]]):
+            c.start_router(1)
+        c.wait_serving()
+        with subprocess.Popen([f"{BIN}/oneidctl", *args, "-c", c.file, *PATIENT], stdout=subprocess.PIPE, text=True) as client:
+            try:
+                self.assertEqual(c.processes["router-1"].wait(WAIT_S), 1)
+                self.assertIsNone(client.poll())
+            finally:
+                client.kill()
+            output = client.stdout.read()
+        self.assertIn("audit_not_synced", c.log("router-1"))
+        c.start_router(1)
+        return output
+
+    def test_no_page_leaves_before_its_line_is_durable(self):
+        self.assertEqual(self.run_with_failing_sync("export", "true", "--fields", "city"), "")
+        self.assertEqual(len(self.audit("admin", "export")), 1)
+
+    def test_nobody_is_erased_before_the_line_is_durable(self):
+        self.run_with_failing_sync("erase", "member:ann", "--yes")
+        self.assertEqual({n["outcome"] for n in self.audit("admin", "erase")}, {"BEGUN"})
+        self.assertIn(PHONE, str(self.ask("admin", "get", "member:ann")))
 
 
 class OutputTest(KeyedTest):

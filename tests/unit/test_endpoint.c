@@ -386,6 +386,41 @@ static void test_endpoint_busiest_address_loses_its_oldest_handshake(void **stat
         assert_int_equal(close(fds[i].fd), 0);
 }
 
+/* Sends a plain handshake and a message. */
+static int dial_and_speak(const struct server *s, uint32_t host)
+{
+    static const char GREETING[64] = "\xff\0\0\0\0\0\0\0\0\x7f\3\1NULL";
+    static const char REST[] = "\4\34\5READY\13Socket-Type\0\0\0\6DEALER\0\1x";
+    int fd = dial(s, host);
+    assert_int_equal(send(fd, GREETING, sizeof GREETING, MSG_MORE), sizeof GREETING);
+    assert_int_equal(send(fd, REST, sizeof REST - 1, 0), sizeof REST - 1);
+    return fd;
+}
+
+static void test_endpoint_an_address_has_a_bounded_number_of_connections(void **state)
+{
+    enum { N = SERVER_ADDRESS_CONNECTIONS_MAX, DESCRIPTORS = 3 * N };
+    struct fixture *f = *state;
+    struct rlimit usual;
+    int fds[N + 2];
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){DESCRIPTORS, usual.rlim_max}) != 0)
+        skip();
+    server_bound(f->server);
+    for (int i = 0; i <= N; i++) {
+        struct frame heard = {0};
+        fds[i] = dial_and_speak(f->server, i < N ? 3 : 2);
+        assert_true(server_await(f->server, &(struct peer){0}, &heard));
+        frame_close(&heard);
+    }
+    fds[N + 1] = dial_and_speak(f->server, 3);
+    while (await_bytes(f->server, fds[N + 1]))
+        ;
+    for (int i = 0; i < N + 2; i++)
+        assert_int_equal(close(fds[i]), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+}
+
 static void test_endpoint_server_pauses_without_descriptors(void **state)
 {
     struct fixture *f = *state;
@@ -650,6 +685,7 @@ int main(void)
         cmocka_unit_test(test_endpoint_answer_to_a_gone_peer_reaches_nobody),
         cmocka_unit_test(test_endpoint_garbage_and_silence_end_a_connection),
         cmocka_unit_test(test_endpoint_busiest_address_loses_its_oldest_handshake),
+        cmocka_unit_test(test_endpoint_an_address_has_a_bounded_number_of_connections),
         cmocka_unit_test(test_endpoint_server_pauses_without_descriptors),
         cmocka_unit_test(test_endpoint_server_leaves_descriptors_for_files),
         cmocka_unit_test(test_endpoint_full_queue_keeps_the_frame),

@@ -436,9 +436,26 @@ static void test_follow_goes_over_empty_pages_of_a_listing(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void test_starts_and_scans_are_costly(void **state)
+{
+    struct rig *r = *state;
+    begin(r, "now", 0);
+    assert_true(follow_is_costly(r->follow));
+    for (shard_id i = 0; i < SHARDS; i++) {
+        ok(r, i, 1);
+        events(r, i, 4, 0, 1);
+    }
+    assert_non_null(answer(r));
+    begin(r, r->token, 0);
+    assert_false(follow_is_costly(r->follow));
+    reply(r, 0, &(struct reply){.status = REPLY_OK, .version = WATCH_LISTING}, 1);
+    assert_true(follow_is_costly(r->follow));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_starts_and_scans_are_costly, setup, teardown),
         TEST(test_follow_from_now_starts_the_watch_and_gives_a_token),
         TEST(test_follow_goes_on_where_its_token_stands),
         TEST(test_follow_waits_where_nobody_has_anything),

@@ -131,6 +131,18 @@ static void test_a_page_costs_its_people(void **state)
     assert_int_equal(rig.charged, 50);
 }
 
+static void test_small_groups_of_a_breakdown_count_as_people(void **state)
+{
+    struct count_row groups[] = {{.members = 9000}, {.members = 5}, {.members = 4}, {.members = 1}};
+    (void)state;
+    (void)answer(REQUEST_BREAKDOWN, (struct response){.groups = groups, .n_groups = 4});
+    (void)answer(REQUEST_REFRESH, (struct response){.groups = groups, .n_groups = 4});
+    assert_int_equal(rig.charged, 2);
+    pass(CALLERS_PERIOD_MS);
+    assert_non_null(strstr(rig.line, "\"people\":2,"));
+    assert_non_null(strstr(rig.line, "trait:city"));
+}
+
 static void test_a_harvest_is_noted_at_each_doubling(void **state)
 {
     (void)state;
@@ -195,6 +207,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_denials_are_aggregated, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_failed_summary_is_written_later, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_page_leaves_only_after_its_line, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_small_groups_of_a_breakdown_count_as_people, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);
 }

@@ -1,5 +1,7 @@
 #include "grant_rig.h"
 
+#include <proto/budget.h>
+
 static void test_both_spellings_allow_the_same(void **state)
 {
     static const char *const LINES[] = {
@@ -77,6 +79,10 @@ static void test_only_readers_have_a_default_rate(void **state)
     assert_int_equal(rate_of("reader", ""), 200);
     assert_int_equal(rate_of("reader", "requests_per_second=7"), 7);
     assert_int_equal(rate_of("reader", "requests_per_second=unlimited"), 0);
+    assert_int_equal(parse_line("reader", "in_flight=unlimited message_kb=unlimited"), ERR_OK);
+    assert_int_equal(budget_of(ROLE_READER, keys->keys[0].limits).in_flight, UINT32_MAX);
+    assert_int_equal(budget_of(ROLE_READER, keys->keys[0].limits).message_bytes,
+                     CLIENT_MESSAGE_MAX);
     assert_int_equal(rate_of("writer", ""), 0);
 }
 

@@ -41,6 +41,8 @@ static struct {
     bool is_paused, is_congested, is_demoted;
     struct response last;
     size_t n_audited;
+    uint32_t check_age_ms; /* of the last CHECK */
+    struct grant *grant;
 } rig;
 
 static void put_reply(shard_id shard, const struct command *c, struct buf *out)
@@ -56,6 +58,8 @@ static void put_reply(shard_id shard, const struct command *c, struct buf *out)
         rig.has_merge = false;
     } else if (c->type == COMMAND_SEGMENTS) {
         r.content = buf_bytes(&rig.catalogue);
+    } else if (c->type == COMMAND_CHECK) {
+        rig.check_age_ms = c->age_ms;
     } else if (rig.is_busy) {
         r = (struct reply){.status = REPLY_ERROR, .error = ERR_BUSY};
     } else {
@@ -78,13 +82,13 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
         rig.n_queries++;
         rig.query_flags = e.flags;
     }
+    if (e.items > 0)
+        assert_int_equal(command_decode(e.body, e.items, &rig.arena, &c, &n, NULL), ERR_OK);
     if (e.type != MESSAGE_MAP_REQUEST && e.type != MESSAGE_SHARD_READ)
         return true;
     (void)envelope_begin(&out);
     if (e.type == MESSAGE_MAP_REQUEST)
         cluster_map_encode(&rig.map, &out);
-    else
-        assert_int_equal(command_decode(e.body, e.items, &rig.arena, &c, &n, NULL), ERR_OK);
     for (size_t i = 0; i < n; i++)
         put_reply(e.shard, &c[i], &out);
     e.type = n ? MESSAGE_SHARD_REPLY : MESSAGE_MAP_REPLY;
@@ -158,7 +162,7 @@ static bool is_allowed(void *ctx, const struct router_client *c)
 static struct key_terms key_terms(void *ctx, const struct router_client *c)
 {
     (void)ctx, (void)c;
-    return (struct key_terms){0};
+    return (struct key_terms){.grant = grant_keep(rig.grant)};
 }
 
 static void name_key(void *ctx, const struct router_client *c, struct router_key_name *out)
@@ -303,6 +307,7 @@ static int teardown(void **state)
     (void)state;
     router_close(rig.router);
     cluster_config_close(rig.config);
+    grant_drop(rig.grant);
     buf_free(&rig.catalogue);
     buf_free(&rig.replies);
     arena_close(&rig.arena);
@@ -569,6 +574,120 @@ static void test_a_flooding_reader_is_penalised_only_beside_others(void **state)
     assert_true(rig.query_flags & ENVELOPE_PENALISED);
 }
 
+/* --- hostile requests --- */
+
+static void send_request(struct request q)
+{
+    struct buf body = {0};
+    request_encode(&q, &body);
+    send_message(1, MESSAGE_CLIENT_REQUEST, 1, &body);
+}
+
+static enum error_code ask(struct request q)
+{
+    rig.n_answers = 0;
+    send_request(q);
+    while (rig.n_answers == 0)
+        run_timer();
+    return rig.last.code;
+}
+
+/* A node refuses a batch as a whole, with the commands of other keys. send_node decodes each. */
+static void test_fields_of_other_types_do_not_reach_a_node(void **state)
+{
+    static const uint8_t JUNK[COMMAND_TEXT_MAX + 1];
+    static const enum request_type TYPES[] = {REQUEST_STATS,   REQUEST_REFUSED, REQUEST_CHECK,
+                                              REQUEST_REFRESH, REQUEST_LEAD,    REQUEST_RESYNC};
+    struct bytes junk = bytes_of(JUNK, sizeof JUNK), list[COMMAND_FIELDS_MAX + 1] = {{0}};
+    struct request strays[] = {{.name = {JUNK, NAME_MAX_LEN + 1}},
+                               {.exprs = list, .n_exprs = 1},
+                               {.fields = list, .n_fields = COMMAND_FIELDS_MAX + 1},
+                               {.expr = junk},
+                               {.by = junk},
+                               {.explain = true}};
+    (void)state;
+    for (size_t i = 0; i < sizeof TYPES / sizeof *TYPES; i++) {
+        enum error_code usual =
+            ask((struct request){.type = TYPES[i], .node = 1, .deadline_ms = 500});
+        for (struct request *q = strays; q < strays + sizeof strays / sizeof *strays; q++) {
+            q->type = TYPES[i];
+            q->node = 1;
+            q->deadline_ms = 500;
+            assert_int_equal(ask(*q), usual);
+        }
+    }
+}
+
+static void test_broken_framing_stops_a_batch_and_a_broken_item_only_itself(void **state)
+{
+    struct request get = {.type = REQUEST_PROFILE, .profile = 1};
+    struct buf body = {0};
+    (void)state;
+    request_encode(&get, &body);
+    buf_put(&body, "\x0a\x02\xff", 3);
+    send_message(1, MESSAGE_CLIENT_REQUEST, 2, &body);
+    assert_int_equal(rig.last.code, ERR_MALFORMED);
+    assert_int_equal(in_flight() + waiting() + rig.n_answers, 0);
+    request_encode(&get, &body);
+    buf_put(&body, "\x0a\x01\xff", 3);
+    send_message(1, MESSAGE_CLIENT_REQUEST, 2, &body);
+    assert_int_equal(rig.last.code, ERR_MALFORMED);
+    assert_int_equal(rig.last.item, 1);
+    run_timer();
+    assert_int_equal(rig.last.code, ERR_NOT_FOUND);
+}
+
+static void test_a_readers_check_accepts_recent_findings(void **state)
+{
+    (void)state;
+    assert_int_equal(ask((struct request){.type = REQUEST_CHECK}), ERR_OK);
+    assert_int_equal(rig.check_age_ms, 0);
+    rig.roles = ROLE_READER;
+    assert_int_equal(ask((struct request){.type = REQUEST_CHECK}), ERR_OK);
+    assert_int_equal(rig.check_age_ms, 300000);
+    assert_int_equal(ask((struct request){.type = REQUEST_CHECK, .asked_ms = 0U - 300000}), ERR_OK);
+    assert_true(rig.check_age_ms > 300000);
+}
+
+static void test_a_cancel_does_not_falsify_the_audit_log(void **state)
+{
+    (void)state;
+    send_request((struct request){.type = REQUEST_UNWATCH, .name = bytes_of_str("vips")});
+    cancel(1, 0);
+    assert_int_equal(rig.n_audited, 0);
+    assert_int_equal(in_flight(), 1);
+}
+
+static void test_queries_of_a_restricted_writer_give_way(void **state)
+{
+    (void)state;
+    send_counts(1, 1);
+    assert_false(rig.query_flags & ENVELOPE_READER);
+    assert_int_equal(grant_add(&rig.grant, GRANT_WRITE, bytes_of_str("member"), NULL), ERR_OK);
+    send_counts(2, 1);
+    assert_true(rig.query_flags & ENVELOPE_READER);
+}
+
+static void test_a_cancelled_watch_costs_ten_requests(void **state)
+{
+    (void)state;
+    rig.limits.requests_per_second = 30;
+    send_request((struct request){.type = REQUEST_WATCH, .name = bytes_of_str("vips")});
+    cancel(1, 0);
+    send_gets(1, 30);
+    assert_int_equal(waiting(), 10);
+}
+
+static void test_the_start_of_a_watch_costs_ten_requests(void **state)
+{
+    struct request q = {.type = REQUEST_WATCH, .name = bytes_of_str("vips"), .deadline_ms = 1};
+    (void)state;
+    rig.limits.requests_per_second = 30;
+    assert_int_equal(ask(q), ERR_TIMEOUT);
+    send_gets(1, 30);
+    assert_int_equal(waiting(), 10);
+}
+
 int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -593,6 +712,13 @@ int main(void)
         IN_RIG(test_a_huge_cancel_is_refused_and_its_key_rests),
         IN_RIG(test_waiting_requests_of_a_demoted_key_do_not_start),
         IN_RIG(test_a_flooding_reader_is_penalised_only_beside_others),
+        IN_RIG(test_fields_of_other_types_do_not_reach_a_node),
+        IN_RIG(test_broken_framing_stops_a_batch_and_a_broken_item_only_itself),
+        IN_RIG(test_a_readers_check_accepts_recent_findings),
+        IN_RIG(test_a_cancel_does_not_falsify_the_audit_log),
+        IN_RIG(test_queries_of_a_restricted_writer_give_way),
+        IN_RIG(test_a_cancelled_watch_costs_ten_requests),
+        IN_RIG(test_the_start_of_a_watch_costs_ten_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,8 +27,8 @@ enum { READER_REQUESTS_PER_SECOND = 200 };
 /* What one key may ask for. */
 struct key_limits {
     uint32_t requests_per_second; /* 0: any number; a burst of one second's is allowed */
-    uint32_t in_flight;           /* requests without an answer; 0: any number */
-    uint32_t message_kb;          /* size of one message; 0: any that the server takes */
+    uint32_t in_flight;           /* requests without an answer; 0: the role's default */
+    uint32_t message_kb;          /* size of one message; 0: the role's default */
 };
 
 struct trusted {

@@ -304,24 +304,18 @@ static bool is_greeting(const struct hostile *h, struct bytes greeting)
            hello_cluster(greeting, &said, &digest) == h->cluster_id;
 }
 
-/* An admin may have a replica replaced, which restarts its node. A router may run the readable
- * requests of a malformed batch, so each one is decoded alone. */
+/* An admin may have a replica replaced, which restarts its node. A router decodes and runs each
+ * request by itself. */
 static bool asks_for_resync(struct hostile *h, const struct envelope *e)
 {
+    if (!request_has_items(e->body, e->items))
+        return false;
     for (struct bytes rest = e->body; rest.len > 0;) {
-        struct reader r = reader_of(rest);
         struct request *q;
-        size_t n = 0;
-        struct error err;
-        (void)reader_varint(&r); /* the tag */
-        uint64_t len = reader_varint(&r);
-        if (!r.ok || len > reader_left(&r))
-            return false;
-        size_t size = rest.len - reader_left(&r) + len;
-        if (request_decode(bytes_of(rest.data, size), 1, &h->arena, &q, &n, &err) == ERR_OK &&
+        size_t n;
+        if (request_decode(request_split(&rest), 1, &h->arena, &q, &n, NULL) == ERR_OK &&
             q->type == REQUEST_RESYNC)
             return true;
-        rest = bytes_of(rest.data + size, rest.len - size);
     }
     return false;
 }

@@ -64,5 +64,7 @@ void follow_reply(struct follow *f, shard_id shard, uint32_t call, const struct 
 void follow_tick(struct follow *f, msec_t now, struct follow_effects *fx);
 /* When a tick is due at the latest. */
 msec_t follow_wake_ms(const struct follow *f);
+/* Has it asked a shard to write to its log, or to scan the segment's members? */
+bool follow_is_costly(const struct follow *f);
 
 #endif
