@@ -156,6 +156,8 @@ class HarvestTest(KeyedTest):
 
 
 class SyncTest(KeyedTest):
+    options = {**KeyedTest.options, "shards": 1}  # the first page ends an export
+
     def run_with_failing_sync(self, *args):
         """Returns the output of a command whose router stops at its first sync."""
         c = self.cluster
