@@ -303,6 +303,7 @@ struct live {
     uint64_t answers;         /* hash of the replies to the entry that is being applied */
     struct image frozen;      /* of the checkpoint that is being written */
     uint32_t n_users;         /* jobs that use the state */
+    msec_t alone_ms;          /* monotonic: its last event as the sole voter */
     bool is_lent, is_rewriting;
     uint64_t rewrite_from, whole_at; /* the checkpoints of a rewrite's first and last step */
 };

@@ -62,6 +62,8 @@ static enum error_code see(struct replica *r, struct replica_effects *fx, enum e
     if (!h)
         abort();
     replica_get_status(r, &h->status);
+    if (h->status.is_leader && h->status.n_voters == 1)
+        h->live.alone_ms = hosts_mono_ms(h->world->running);
     for (size_t i = 0; i < fx->n && !h->world->failed; i++)
         see_effect(h, &fx->list[i]);
     node_lies_on_effects(h->world, fx);
@@ -208,10 +210,11 @@ WRAP(struct mail *, reads_next, struct reads *r, uint64_t applied)
     return read;
 }
 
-/* A follower cannot know more than it last heard, also while its clock stands still. */
+/* A follower cannot know more than it last heard, also while its clock stands still. A sole voter
+ * needs to hear nobody. */
 WRAP(bool, group_age, const struct group *g, msec_t *out)
 {
-    msec_t heard_ms = 0;
+    msec_t heard_ms = the_world.running->hosted[g->shard].live.alone_ms;
 
     if (!__real_group_age(g, out))
         return false;
