@@ -74,6 +74,12 @@ static enum error_code submit_change(struct replica *r, uint64_t id, enum replic
     return rv == 0 ? submit_one(r, RAFT_CHANGE, buf) : ERR_NOMEM;
 }
 
+enum error_code member_barrier(struct replica *r)
+{
+    struct raft_buffer buf = {.base = raft_calloc(1, 8), .len = 8};
+    return buf.base ? submit_one(r, RAFT_BARRIER, buf) : ERR_NOMEM;
+}
+
 /* A leader that changes members before it committed an entry of its own term can lose committed
  * entries (Ongaro, raft-dev, 10 July 2015: "bug in single-server membership changes"). The engine
  * adds a barrier only when it found uncommitted entries. */
@@ -81,11 +87,8 @@ static bool has_committed_in_term(struct replica *r)
 {
     if (replica_term_at(r, r->commit) == r->raft.current_term)
         return true;
-    if (replica_term_at(r, raft_last_index(&r->raft)) != r->raft.current_term) {
-        struct raft_buffer buf = {.base = raft_calloc(1, 8), .len = 8};
-        if (buf.base)
-            (void)submit_one(r, RAFT_BARRIER, buf);
-    }
+    if (replica_term_at(r, raft_last_index(&r->raft)) != r->raft.current_term)
+        (void)member_barrier(r);
     return false;
 }
 

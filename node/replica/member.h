@@ -8,6 +8,8 @@ struct replica;
 
 /* Starts a change; see replica_change. */
 enum error_code member_change(struct replica *r, uint64_t id, enum replica_member_role role);
+/* See replica_barrier; the replica leads. */
+enum error_code member_barrier(struct replica *r);
 /* Ends a promotion whose server has caught up, or gave up. True when it stepped the engine. */
 bool member_advance(struct replica *r);
 bool member_is_there(const struct replica *r, uint64_t id);

@@ -706,6 +706,17 @@ enum error_code replica_change(struct replica *r, msec_t now, uint64_t id,
     return finish(r, code, out);
 }
 
+enum error_code replica_barrier(struct replica *r, msec_t now, struct replica_effects *out)
+{
+    assert(r->started);
+    enum error_code code = begin(r, now, out);
+    if (code)
+        return code;
+    code = replica_is_leader(r) ? member_barrier(r) : ERR_NOT_LEADER;
+    replica_settle(r);
+    return finish(r, code, out);
+}
+
 enum error_code replica_transfer(struct replica *r, msec_t now, uint64_t to,
                                  struct replica_effects *out)
 {

@@ -43,6 +43,14 @@ static bool is_stuck(const struct group *g)
            (g->written_seq > g->durable_seq && g->turn->now - g->progress_ms >= STUCK_MS);
 }
 
+static bool append_barrier(struct group *g)
+{
+    struct replica_effects effects;
+    enum error_code rc = replica_barrier(g->replica, group_wake(g), &effects);
+    group_perform(g, &effects);
+    return rc == ERR_OK;
+}
+
 /* --- handing over --- */
 
 bool lead_is_handing_over(const struct lead *l)
@@ -207,6 +215,19 @@ static void decide(struct lead *l, const struct sight *v)
     g->is_at_rest = p->holders[0].node == g->turn->board->node;
 }
 
+/* A follower keeps a former leader's uncommitted entries until a new entry replaces them, and it
+ * ignores hand-overs until then. The engine appends one only if its own log has such entries. */
+static void begin_term(struct lead *l)
+{
+    struct replica_status st;
+    l->term = l->group->role.term;
+    l->heir = 0;
+    l->has_tried = false; /* a node that stops may be handed the lead again */
+    replica_get_status(l->group->replica, &st);
+    if (st.n_servers > 1 && st.commit == st.last)
+        (void)append_barrier(l->group);
+}
+
 void lead_step(struct lead *l)
 {
     struct group *g = l->group;
@@ -214,11 +235,8 @@ void lead_step(struct lead *l)
     struct sight v;
     if (!g->role.leader)
         return;
-    if (l->term != g->role.term) {
-        l->term = g->role.term;
-        l->heir = 0;
-        l->has_tried = false; /* a node that stops may be handed the lead again */
-    }
+    if (l->term != g->role.term)
+        begin_term(l);
     if (l->heir || t->stopping_ms || t->now >= l->look_again) {
         l->look_again = t->now + LOOK_MS;
         look(g, &v);

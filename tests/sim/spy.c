@@ -135,6 +135,11 @@ EVENT(replica_change, uint64_t id, enum replica_member_role role, struct replica
     return see(r, fx, __real_replica_change(r, now, id, role, fx));
 }
 
+EVENT(replica_barrier, struct replica_effects *fx)
+{
+    return see(r, fx, __real_replica_barrier(r, now, fx));
+}
+
 EVENT(replica_transfer, uint64_t to, struct replica_effects *fx)
 {
     the_world.seen.transfers++;

@@ -225,6 +225,22 @@ static void test_a_gone_router_loses_its_reads_but_not_its_writes(void **state)
     assert_int_equal(rig.nodes[1].counts.made[MAIL_CANCEL_QUERY], 1);
 }
 
+/* Simulation seed 1086106 at 30d894e. */
+static void test_former_leader_with_a_lost_entry_leads_an_idle_shard_again(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 1);
+    rig_write(1, 3);
+    rig_run(1000);
+    rig.nodes[1].is_cut_off = true;
+    rig_write(1, 3);
+    rig_run(3000);
+    assert_false(rig_status(1, 3).is_leader);
+    rig.nodes[1].is_cut_off = false;
+    rig_run(10000);
+    assert_true(rig_status(1, 3).is_leader);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +258,8 @@ int main(void)
         cmocka_unit_test_teardown(test_forged_and_damaged_bundles_are_refused, rig_close),
         cmocka_unit_test_teardown(test_a_joiner_goes_by_the_folder_id_that_it_announced, rig_close),
         cmocka_unit_test_teardown(test_a_gone_router_loses_its_reads_but_not_its_writes, rig_close),
+        cmocka_unit_test_teardown(test_former_leader_with_a_lost_entry_leads_an_idle_shard_again,
+                                  rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -237,6 +237,8 @@ enum error_code replica_loaded(struct replica *r, msec_t now, const struct repli
  * would change, a new member as voter, or the leader itself, which must hand over first. */
 enum error_code replica_change(struct replica *r, msec_t now, uint64_t id,
                                enum replica_member_role role, struct replica_effects *out);
+/* Appends an entry without a command. ERR_NOT_LEADER, ERR_BUSY, ERR_NOMEM. */
+enum error_code replica_barrier(struct replica *r, msec_t now, struct replica_effects *out);
 /* Hands leadership to a voter (0 = any). Meanwhile submits are refused; after an election time-out
  * without success all is as before. The best moment is when nothing is in flight. ERR_NOT_LEADER,
  * ERR_NOT_FOUND, ERR_BUSY. */
