@@ -175,9 +175,26 @@ static void change_member(struct group *g, const struct roster_change *c)
     group_perform(g, &effects);
 }
 
-/* True: the members are as the map wants them, and that is committed. */
-static bool mend_members(struct group *g, const struct sight *v)
+/* A recent message does not show that its sender still lives. So each removal waits for an entry
+ * that is newer than the reason for the removal. */
+static void call_roll(struct lead *l, const struct sight *v)
 {
+    if (l->roll_call.index || !append_barrier(l->group))
+        return;
+    l->roll_call.index = v->st.last + 1;
+    l->roll_call.changed = group_place(l->group)->changed;
+}
+
+static bool has_answered(const struct lead *l, const struct replica_member *m)
+{
+    return m->id == l->group->id ||
+           (l->roll_call.index && m->match >= l->roll_call.index && group_is_near(l->group, m->id));
+}
+
+/* True: the members are as the map wants them, and that is committed. */
+static bool mend_members(struct lead *l, const struct sight *v)
+{
+    struct group *g = l->group;
     const struct map_shard *p = group_place(g);
     struct roster_place places[CLUSTER_REPLICAS_MAX];
     uint64_t want[CLUSTER_REPLICAS_MAX];
@@ -186,18 +203,25 @@ static bool mend_members(struct group *g, const struct sight *v)
     struct roster_change change;
     if (v->st.is_changing)
         return false;
+    if (l->roll_call.changed != p->changed)
+        l->roll_call.index = 0;
     for (size_t i = 0; i < v->n; i++)
-        is_there[i] = group_is_near(g, v->members[i].id);
+        is_there[i] = has_answered(l, &v->members[i]);
     for (size_t i = 0; i < p->n_replicas; i++) {
         const struct map_replica *h = &p->holders[i];
         places[i] =
             (struct roster_place){h->node, h->since, board_folder_of(g->turn->board, h->node)};
     }
     roster_want(&r, places, p->n_replicas, want);
-    if (!roster_next(&r, &change))
-        return r.is_complete && v->n == r.n_want && !roster_has_others(&r);
-    change_member(g, &change);
-    return false;
+    bool has_change = roster_next(&r, &change);
+    if (!has_change && roster_has_others(&r)) {
+        call_roll(l, v);
+        return false;
+    }
+    l->roll_call.index = 0;
+    if (has_change)
+        change_member(g, &change);
+    return !has_change && r.is_complete && v->n == r.n_want;
 }
 
 static void decide(struct lead *l, const struct sight *v)
@@ -208,7 +232,7 @@ static void decide(struct lead *l, const struct sight *v)
     g->is_at_rest = false;
     if (heir)
         begin_hand_over(l, heir);
-    if (heir || g->turn->stopping_ms || !mend_members(g, v))
+    if (heir || g->turn->stopping_ms || !mend_members(l, v))
         return;
     if (p->is_moving) /* for the leader of shard 0, which ends the move */
         group_board(g)->settled = p->changed;
@@ -222,6 +246,7 @@ static void begin_term(struct lead *l)
     struct replica_status st;
     l->term = l->group->role.term;
     l->heir = 0;
+    l->roll_call.index = 0;
     l->has_tried = false; /* a node that stops may be handed the lead again */
     replica_get_status(l->group->replica, &st);
     if (st.n_servers > 1 && st.commit == st.last)

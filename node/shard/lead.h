@@ -17,6 +17,10 @@ struct lead {
     msec_t hand_again;  /* not before then, unless there is trouble */
     msec_t stuck_again; /* the same for a log that is stuck */
     msec_t look_again;  /* at members and leadership */
+    struct {
+        uint64_t index;   /* members that store this entry count as alive; 0: none was appended */
+        uint64_t changed; /* of the shard in the map at that time */
+    } roll_call;
 };
 
 void lead_step(struct lead *l);

@@ -60,7 +60,20 @@ static bool change(struct roster_change *out, uint64_t id, enum replica_member_r
     return true;
 }
 
-/* Would the voters that stay have a majority that is there? */
+/* Would a majority of the voters be there right after this member has left? */
+static bool can_decide_without(const struct roster *r, size_t member)
+{
+    size_t voters = 0, there = 0;
+    for (size_t i = 0; i < r->n_have; i++) {
+        if (i == member || r->have[i].role != REPLICA_VOTER)
+            continue;
+        voters++;
+        there += r->is_there[i];
+    }
+    return there > voters / 2;
+}
+
+/* Would a majority be there after all unwanted members have left? */
 static bool can_lose(const struct roster *r)
 {
     size_t n = 0;
@@ -73,7 +86,7 @@ bool roster_next(const struct roster *r, struct roster_change *out)
 {
     for (size_t i = 0; i < r->n_have; i++) {
         if (r->have[i].id != r->self && is_lost(r->want, r->n_want, r->have[i].id))
-            return change(out, r->have[i].id, REPLICA_GONE);
+            return can_decide_without(r, i) && change(out, r->have[i].id, REPLICA_GONE);
     }
     for (size_t i = 0; i < r->n_want; i++) {
         const struct replica_member *m = find(r->have, r->n_have, r->want[i]);
@@ -83,7 +96,8 @@ bool roster_next(const struct roster *r, struct roster_change *out)
             return change(out, r->want[i], REPLICA_VOTER);
     }
     for (size_t i = 0; i < r->n_have && can_lose(r); i++) {
-        if (r->have[i].id != r->self && !is_wanted(r->want, r->n_want, r->have[i].id))
+        if (r->have[i].id != r->self && !is_wanted(r->want, r->n_want, r->have[i].id) &&
+            can_decide_without(r, i))
             return change(out, r->have[i].id, REPLICA_GONE);
     }
     return false;

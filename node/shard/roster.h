@@ -20,7 +20,7 @@ struct roster_place {
 
 struct roster {
     const struct replica_member *have; /* the members as they are */
-    const bool *is_there;              /* of each: was it heard of lately? */
+    const bool *is_there;              /* of each: has it shown that it lives? */
     size_t n_have;
     const uint64_t *want; /* the replicas that should vote (meta/members.h: the id says node and
                              folder) */
@@ -36,6 +36,7 @@ void roster_want(struct roster *r, const struct roster_place *places, size_t n, 
  * becomes a voter, and last goes who should not be there. One change at a time, in this order: a
  * lost folder only makes majorities harder, and whoever shall leave stays until the others are
  * complete, and until a majority of them is there: a live voter is worth more than a lost one.
+ * No member leaves unless a majority of the remaining voters is there.
  * While not all that are wanted are known, those that are come in, and nobody leaves but lost
  * folders. False: all is as it should be, or it cannot be made so now, or only `self` is too much,
  * which cannot remove itself. */

@@ -2,6 +2,8 @@
  * 3, 6 ... are led by node 1. */
 #include "node_rig.h"
 
+#include <cluster/placement.h>
+
 static const struct command STATS = {.type = COMMAND_STATS};
 
 /* Deferred messages leave at ticks; beats do too. */
@@ -241,6 +243,28 @@ static void test_former_leader_with_a_lost_entry_leads_an_idle_shard_again(void 
     assert_true(rig_status(1, 3).is_leader);
 }
 
+/* Simulation seed 1001871 at 30d894e. */
+static void test_a_group_does_not_shrink_onto_a_node_that_has_just_died(void **state)
+{
+    (void)state;
+    struct placement_change change = {.op = PLACEMENT_BEGIN,
+                                      .request = {.kind = MAP_TASK_REMOVE, .node = 3}};
+    struct buf content = {0};
+    rig_open(1, 3, 1);
+    rig.nodes[2].is_cut_off = true;
+    placement_change_encode(&change, &content);
+    rig_send(1, 0, 0, (struct command){.type = COMMAND_MAP, .content = buf_bytes(&content)});
+    buf_free(&content);
+    rig_run(3000);
+    assert_int_equal(rig_answer().code, ERR_OK);
+    rig_write(1, 0);
+    rig_run(100);
+    assert_int_equal(rig_answer().code, ERR_OK);
+    rig.nodes[2].is_cut_off = false;
+    rig_run(5000);
+    assert_int_equal(rig.nodes[3].counts.made[MAIL_REMOVE], 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -259,6 +283,8 @@ int main(void)
         cmocka_unit_test_teardown(test_a_joiner_goes_by_the_folder_id_that_it_announced, rig_close),
         cmocka_unit_test_teardown(test_a_gone_router_loses_its_reads_but_not_its_writes, rig_close),
         cmocka_unit_test_teardown(test_former_leader_with_a_lost_entry_leads_an_idle_shard_again,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_a_group_does_not_shrink_onto_a_node_that_has_just_died,
                                   rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

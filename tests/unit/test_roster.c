@@ -172,6 +172,22 @@ static void test_a_member_that_was_not_heard_of_is_wanted(void **state)
     assert_false(r.is_complete); /* a map without a place is no reason to remove anybody */
 }
 
+/* Simulation seed 1006071 at 30d894e. */
+static void test_each_removal_leaves_a_live_majority(void **state)
+{
+    (void)state;
+    struct replica_member have[] = {voter(id(OLD, 1)), voter(id(OLD, 2)), voter(id(OLD, 3))};
+    uint64_t want[] = {id(OLD, 1), id(NEW, 2), id(OLD, 3)};
+    bool is_there[] = {true, true, false};
+    struct roster_change c;
+    struct roster r = roster_of(have, 3, want, 1, id(OLD, 1));
+    r.is_there = is_there;
+    assert_true(roster_next(&r, &c));
+    assert_int_equal(c.id, id(OLD, 3));
+    r.n_want = 3; /* the leader is wrong about the folder of node 2 */
+    assert_false(roster_next(&r, &c));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +198,7 @@ int main(void)
         cmocka_unit_test(test_nobody_leaves_while_a_wanted_one_is_not_known),
         cmocka_unit_test(test_one_that_is_not_known_hides_no_others),
         cmocka_unit_test(test_a_member_that_was_not_heard_of_is_wanted),
+        cmocka_unit_test(test_each_removal_leaves_a_live_majority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
