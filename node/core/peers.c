@@ -99,10 +99,11 @@ static struct buf greeting_message(const struct peers *p)
     return message;
 }
 
+/* The request id is the time, so a reply shows when it was asked for. */
 static void send_to(struct peers *p, node_id node, enum message_type type, struct buf message)
 {
-    turn_forward(p->turn, MAIL_SEND,
-                 mail_to_node(node, &(struct envelope){.type = type}, &message));
+    struct envelope e = {.type = type, .request_id = (uint64_t)p->turn->now};
+    turn_forward(p->turn, MAIL_SEND, mail_to_node(node, &e, &message));
 }
 
 static void greet(struct peers *p)
@@ -152,10 +153,27 @@ static void learn(struct peers *p, node_id from, const struct greeting *g)
     }
 }
 
+/* Folder numbers come from clocks. A reply to a later greeting overrules their order. */
+static enum error_code take_hello(struct peers *p, const struct mail *m, struct bytes hello,
+                                  struct error *err)
+{
+    const struct member *sender = members_find(&p->members, m->node);
+    node_id from;
+    if (!sender)
+        return members_hear(&p->members, hello, false, &from, err);
+    msec_t *folder_ms = &p->folder_ms[sender - p->members.list];
+    folder_id known = sender->folder;
+    bool is_current =
+        m->envelope.type == MESSAGE_HELLO_REPLY && m->envelope.request_id > (uint64_t)*folder_ms;
+    enum error_code rc = members_hear(&p->members, hello, is_current, &from, err);
+    if (sender->folder != known)
+        *folder_ms = p->turn->now;
+    return rc;
+}
+
 static enum error_code take_greeting(struct peers *p, const struct mail *m, struct error *err)
 {
     struct greeting g;
-    node_id from;
     enum error_code rc = greeting_decode(m->envelope.body, &g, err);
     if (rc != ERR_OK)
         return rc;
@@ -163,9 +181,9 @@ static enum error_code take_greeting(struct peers *p, const struct mail *m, stru
         return error_set(err, ERR_DENIED, "a node may only send its own hello");
     rc = check_rules(p, &g, err);
     if (rc == ERR_OK)
-        rc = members_hear(&p->members, g.hello, &from, err);
-    if (rc == ERR_OK && members_find(&p->members, from))
-        learn(p, from, &g);
+        rc = take_hello(p, m, g.hello, err);
+    if (rc == ERR_OK && members_find(&p->members, m->node))
+        learn(p, m->node, &g);
     return rc;
 }
 

@@ -187,13 +187,15 @@ static bool says_the_same(const struct members *m, const struct hello *h)
 }
 
 /* This node had a folder with a larger number, of a clock that was ahead, or this one's is behind.
- * A folder that is forming has promised nothing yet, and may take another number. */
+ * A folder that is forming has promised nothing yet, and may take another number. That number
+ * depends on its random bits, or two folders that outgrow the same one would be the same replica.
+ */
 static void outgrow(struct members *m, const struct hello *h)
 {
     struct member *own = &m->list[0];
     for (size_t i = 0; i < h->n; i++) {
         if (h->list[i].node == m->self && h->list[i].folder > own->folder) {
-            own->folder = h->list[i].folder + 1;
+            own->folder = h->list[i].folder + 1 + own->folder % (1U << FOLDER_RANDOM_BITS);
             set_founder(m, own, own->folder);
         }
     }
@@ -222,7 +224,7 @@ static void hear_forming(struct members *m, struct member *from, const struct he
     from->agrees = says_the_same(m, h);
 }
 
-enum error_code members_hear(struct members *m, struct bytes hello, node_id *from,
+enum error_code members_hear(struct members *m, struct bytes hello, bool is_current, node_id *from,
                              struct error *err)
 {
     struct hello h = {.n = 0};
@@ -231,7 +233,9 @@ enum error_code members_hear(struct members *m, struct bytes hello, node_id *fro
         return rc;
     *from = h.node;
     struct member *member = members_find(m, h.node);
-    if (!member || h.node == m->self || h.folder < member->folder)
+    if (!member || h.node == m->self)
+        return ERR_OK;
+    if (h.folder < member->folder && (!is_current || m->state == MEMBERS_FORMING))
         return ERR_OK; /* a late one of a folder that is gone says nothing */
     member->folder = h.folder;
     if (m->state == MEMBERS_FORMING) {
@@ -286,7 +290,8 @@ enum error_code members_decode(struct members *m, struct bytes b, struct error *
         struct member *of = members_find(m, h.list[i].node);
         if (of) {
             of->founder = h.list[i].founder;
-            of->folder = h.list[i].folder;
+            /* Later folders are not stored, so a leader must not act on these. */
+            of->folder = m->state == MEMBERS_FORMING ? h.list[i].folder : 0;
         }
     }
     m->list[0].folder = h.folder;

@@ -117,7 +117,7 @@ static void deliver(struct world *w, size_t at, bool keep)
     struct error err;
     node_id from;
     int to = m->to;
-    assert_int_equal(members_hear(&w->nodes[to], buf_bytes(&m->bytes), &from, &err), ERR_OK);
+    assert_int_equal(members_hear(&w->nodes[to], buf_bytes(&m->bytes), false, &from, &err), ERR_OK);
     if (!keep) {
         buf_free(&m->bytes);
         w->mail[at] = w->mail[--w->n_mail];
@@ -227,7 +227,7 @@ static void exchange(struct members *a, struct members *b)
     struct error err;
     node_id from;
     members_put_hello(a, &hello);
-    assert_int_equal(members_hear(b, buf_bytes(&hello), &from, &err), ERR_OK);
+    assert_int_equal(members_hear(b, buf_bytes(&hello), false, &from, &err), ERR_OK);
     buf_free(&hello);
 }
 
@@ -321,11 +321,24 @@ static void test_a_hello_of_another_cluster_or_damaged_is_refused(void **state)
     struct buf b = {0};
     members_put_hello(&w.nodes[1], &b);
     for (size_t len = 0; len < b.len; len++)
-        assert_int_equal(members_hear(&w.nodes[0], bytes_of(b.data, len), &from, &err),
+        assert_int_equal(members_hear(&w.nodes[0], bytes_of(b.data, len), false, &from, &err),
                          ERR_MALFORMED);
     w.nodes[0].cluster_id = 8;
-    assert_int_equal(members_hear(&w.nodes[0], buf_bytes(&b), &from, &err), ERR_MISMATCH);
+    assert_int_equal(members_hear(&w.nodes[0], buf_bytes(&b), false, &from, &err), ERR_MISMATCH);
     buf_free(&b);
+    done(&w);
+}
+
+static void test_a_restart_does_not_bring_a_lost_folder_back(void **state)
+{
+    (void)state;
+    struct world w;
+    init(&w, 1);
+    settle(&w);
+    wipe(&w, 1);
+    settle(&w);
+    start(&w, 0);
+    assert_int_equal(members_find(&w.nodes[0], 2)->folder, 0);
     done(&w);
 }
 
@@ -340,6 +353,7 @@ int main(void)
         cmocka_unit_test(test_a_node_joins_where_no_founder_is_left_and_one_is_away),
         cmocka_unit_test(test_who_gets_a_shard_back_is_another_replica),
         cmocka_unit_test(test_a_hello_of_another_cluster_or_damaged_is_refused),
+        cmocka_unit_test(test_a_restart_does_not_bring_a_lost_folder_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

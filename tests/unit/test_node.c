@@ -193,23 +193,29 @@ static void test_forged_and_damaged_bundles_are_refused(void **state)
     assert_int_equal(send_bundle(2, 2, item, 0), 1);
 }
 
-/* The others know the node by folder 7. The new folder's id is from a clock that is behind. */
-static void test_a_joiner_goes_by_the_folder_id_that_it_announced(void **state)
+/* The others know node 3 by folder 7. Its new folder, 2, is from a clock that is behind. */
+static void replace_folder(enum members_state state)
 {
-    (void)state;
     struct members members;
     struct rig_node *n = &rig.nodes[3];
-    rig_open(1, 1, 1);
     node_close(n->core);
     members_init(&members, &rig.slots, 3, 2);
+    members.state = state;
     n->core = node_open(&(struct node_options){.config = rig.config,
                                                .slots = &rig.slots,
                                                .members = &members,
                                                .n_loops = 1,
                                                .limits = node_limits_of(rig.config)});
     rig_run(3000);
-    assert_int_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 8);
-    assert_int_equal(node_board(n->core)->folder, 8);
+}
+
+static void test_a_joiner_goes_by_the_folder_id_that_it_announced(void **state)
+{
+    (void)state;
+    rig_open(1, 1, 1);
+    replace_folder(MEMBERS_FORMING);
+    assert_int_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 7 + 1 + 2);
+    assert_int_equal(node_board(rig.nodes[3].core)->folder, 7 + 1 + 2);
 }
 
 static void test_a_gone_router_loses_its_reads_but_not_its_writes(void **state)
@@ -265,6 +271,16 @@ static void test_a_group_does_not_shrink_onto_a_node_that_has_just_died(void **s
     assert_int_equal(rig.nodes[3].counts.made[MAIL_REMOVE], 1);
 }
 
+/* It has joined through a node that never knew its old folder. Simulation seed 1006931 at 30d894e.
+ */
+static void test_a_joiner_with_a_smaller_folder_id_is_accepted(void **state)
+{
+    (void)state;
+    rig_open(1, 1, 1);
+    replace_folder(MEMBERS_JOINER);
+    assert_int_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +302,7 @@ int main(void)
                                   rig_close),
         cmocka_unit_test_teardown(test_a_group_does_not_shrink_onto_a_node_that_has_just_died,
                                   rig_close),
+        cmocka_unit_test_teardown(test_a_joiner_with_a_smaller_folder_id_is_accepted, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,8 @@
 
 #include <cluster/map.h>
 
-/* 48 bits, never 0: seconds since 2020, then 16 random bits. A newer folder has a larger one. */
+/* 48 bits, never 0: seconds since 2020, then 16 random bits. A newer folder has a larger one,
+ * unless a clock was wrong. */
 typedef uint64_t folder_id;
 enum { FOLDER_RANDOM_BITS = 16, REPLICA_NODE_BITS = 16 };
 
@@ -75,8 +76,10 @@ void members_put_hello(const struct members *m, struct buf *out);
  * members_hear makes sure that it came from that node. */
 node_id members_hello_node(struct bytes hello);
 /* What another one said. ERR_MISMATCH: of another cluster; ERR_MALFORMED. `*from` is set on
- * success; a node that is not in the list changes nothing. */
-enum error_code members_hear(struct members *m, struct bytes hello, node_id *from,
+ * success; a node that is not in the list changes nothing. A hello with a smaller folder than the
+ * known one is taken for a late one, unless this node has formed and `is_current` says that the
+ * hello was written after the known folder was first heard. */
+enum error_code members_hear(struct members *m, struct bytes hello, bool is_current, node_id *from,
                              struct error *err);
 /* Moves on from FORMING when what was heard allows it, and returns the state. A group of one needs
  * to hear nothing. */
