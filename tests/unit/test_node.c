@@ -245,7 +245,7 @@ static void test_former_leader_with_a_lost_entry_leads_an_idle_shard_again(void 
     rig_run(3000);
     assert_false(rig_status(1, 3).is_leader);
     rig.nodes[1].is_cut_off = false;
-    rig_run(10000);
+    rig_run(25000); /* a node hands a shard over at most once in 20 s */
     assert_true(rig_status(1, 3).is_leader);
 }
 
