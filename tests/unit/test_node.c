@@ -3,6 +3,7 @@
 #include "node_rig.h"
 
 #include <cluster/placement.h>
+#include <message.h> /* node/replica */
 
 static const struct command STATS = {.type = COMMAND_STATS};
 
@@ -281,6 +282,39 @@ static void test_a_joiner_with_a_smaller_folder_id_is_accepted(void **state)
     assert_int_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 2);
 }
 
+/* From node 2, which leads shard 1, to node 1. */
+static void send_snapshot(void)
+{
+    uint64_t ids[] = {replica_id_of(7, 1, 0), replica_id_of(7, 2, 0), replica_id_of(7, 3, 0)};
+    struct buf conf = {0}, wire = {0};
+    assert_int_equal(replica_bootstrap(ids, 3, &conf), ERR_OK);
+    struct message m = {
+        .type = MESSAGE_SNAPSHOT, .term = rig_status(2, 1).term, .conf = buf_bytes(&conf)};
+    m.rm.install_snapshot = (struct raft_install_snapshot){
+        .term = m.term, .last_index = 100, .last_term = m.term, .conf_index = 1};
+    message_encode(&m, &wire);
+    struct bundle_item item = {
+        .shard = 1, .type = BUNDLE_RAFT, .from = ids[1], .to = ids[0], .message = buf_bytes(&wire)};
+    assert_int_equal(send_bundle(2, 2, item, 0), 0);
+    buf_free(&conf);
+    buf_free(&wire);
+}
+
+static void test_a_replica_gives_up_an_install_when_its_leader_is_gone(void **state)
+{
+    (void)state;
+    struct rig_node *n = &rig.nodes[1];
+    rig_open(2, 3, 1);
+    n->results[MAIL_FETCH] = ERR_UNAVAILABLE;
+    n->holds[MAIL_OPEN] = true;
+    rig.nodes[2].is_cut_off = true;
+    send_snapshot();
+    assert_int_equal(n->counts.made[MAIL_FETCH], 1);
+    rig_run(3000);
+    assert_int_equal(n->counts.made[MAIL_OPEN], 1);
+    assert_int_equal(n->counts.made[MAIL_REMOVE], 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +337,8 @@ int main(void)
         cmocka_unit_test_teardown(test_a_group_does_not_shrink_onto_a_node_that_has_just_died,
                                   rig_close),
         cmocka_unit_test_teardown(test_a_joiner_with_a_smaller_folder_id_is_accepted, rig_close),
+        cmocka_unit_test_teardown(test_a_replica_gives_up_an_install_when_its_leader_is_gone,
+                                  rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
