@@ -13,3 +13,4 @@ target_link_options(test_node_scrub PRIVATE -Wl,--wrap=machine_erasures -Wl,--wr
 target_link_options(test_node PRIVATE -Wl,--wrap=index_publish)
 target_include_directories(test_node PRIVATE ${PROJECT_SOURCE_DIR}/node/replica)
 target_link_libraries(test_node PRIVATE PkgConfig::RAFT)
+target_sources(test_node PRIVATE snapshot_message.c)

@@ -1,9 +1,9 @@
 /* The node's core: how many messages and log records its work takes. Times are the rig's. Shards 0,
  * 3, 6 ... are led by node 1. */
 #include "node_rig.h"
+#include "snapshot_message.h"
 
 #include <cluster/placement.h>
-#include <message.h> /* node/replica */
 
 static const struct command STATS = {.type = COMMAND_STATS};
 
@@ -288,11 +288,9 @@ static void send_snapshot(void)
     uint64_t ids[] = {replica_id_of(7, 1, 0), replica_id_of(7, 2, 0), replica_id_of(7, 3, 0)};
     struct buf conf = {0}, wire = {0};
     assert_int_equal(replica_bootstrap(ids, 3, &conf), ERR_OK);
-    struct message m = {
-        .type = MESSAGE_SNAPSHOT, .term = rig_status(2, 1).term, .conf = buf_bytes(&conf)};
-    m.rm.install_snapshot = (struct raft_install_snapshot){
-        .term = m.term, .last_index = 100, .last_term = m.term, .conf_index = 1};
-    message_encode(&m, &wire);
+    struct replica_snapshot s = {
+        .index = 100, .term = rig_status(2, 1).term, .conf_index = 1, .conf = buf_bytes(&conf)};
+    snapshot_message_put(&s, &wire);
     struct bundle_item item = {
         .shard = 1, .type = BUNDLE_RAFT, .from = ids[1], .to = ids[0], .message = buf_bytes(&wire)};
     assert_int_equal(send_bundle(2, 2, item, 0), 0);
