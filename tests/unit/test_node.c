@@ -1,6 +1,9 @@
 /* The node's core: how many messages and log records its work takes. Times are the rig's. Shards 0,
  * 3, 6 ... are led by node 1. */
 #include "node_rig.h"
+#include "snapshot_message.h"
+
+#include <cluster/placement.h>
 
 static const struct command STATS = {.type = COMMAND_STATS};
 
@@ -191,23 +194,29 @@ static void test_forged_and_damaged_bundles_are_refused(void **state)
     assert_int_equal(send_bundle(2, 2, item, 0), 1);
 }
 
-/* The others know the node by folder 7. The new folder's id is from a clock that is behind. */
-static void test_a_joiner_goes_by_the_folder_id_that_it_announced(void **state)
+/* The others know node 3 by folder 7. Its new folder, 2, is from a clock that is behind. */
+static void replace_folder(enum members_state state)
 {
-    (void)state;
     struct members members;
     struct rig_node *n = &rig.nodes[3];
-    rig_open(1, 1, 1);
     node_close(n->core);
     members_init(&members, &rig.slots, 3, 2);
+    members.state = state;
     n->core = node_open(&(struct node_options){.config = rig.config,
                                                .slots = &rig.slots,
                                                .members = &members,
                                                .n_loops = 1,
                                                .limits = node_limits_of(rig.config)});
     rig_run(3000);
-    assert_int_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 8);
-    assert_int_equal(node_board(n->core)->folder, 8);
+}
+
+static void test_a_joiner_goes_by_the_folder_id_that_it_announced(void **state)
+{
+    (void)state;
+    rig_open(1, 1, 1);
+    replace_folder(MEMBERS_FORMING);
+    assert_int_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 7 + 1 + 2);
+    assert_int_equal(node_board(rig.nodes[3].core)->folder, 7 + 1 + 2);
 }
 
 static void test_a_gone_router_loses_its_reads_but_not_its_writes(void **state)
@@ -223,6 +232,85 @@ static void test_a_gone_router_loses_its_reads_but_not_its_writes(void **state)
     assert_null(first.reply.stats);
     assert_int_equal(rig_answer().code, ERR_NOT_FOUND);
     assert_int_equal(rig.nodes[1].counts.made[MAIL_CANCEL_QUERY], 1);
+}
+
+/* Simulation seed 1086106 at 30d894e. */
+static void test_former_leader_with_a_lost_entry_leads_an_idle_shard_again(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 1);
+    rig_write(1, 3);
+    rig_run(1000);
+    rig.nodes[1].is_cut_off = true;
+    rig_write(1, 3);
+    rig_run(3000);
+    assert_false(rig_status(1, 3).is_leader);
+    rig.nodes[1].is_cut_off = false;
+    rig_run(25000); /* a node hands a shard over at most once in 20 s */
+    assert_true(rig_status(1, 3).is_leader);
+}
+
+/* Simulation seed 1001871 at 30d894e. */
+static void test_a_group_does_not_shrink_onto_a_node_that_has_just_died(void **state)
+{
+    (void)state;
+    struct placement_change change = {.op = PLACEMENT_BEGIN,
+                                      .request = {.kind = MAP_TASK_REMOVE, .node = 3}};
+    struct buf content = {0};
+    rig_open(1, 3, 1);
+    rig.nodes[2].is_cut_off = true;
+    placement_change_encode(&change, &content);
+    rig_send(1, 0, 0, (struct command){.type = COMMAND_MAP, .content = buf_bytes(&content)});
+    buf_free(&content);
+    rig_run(3000);
+    assert_int_equal(rig_answer().code, ERR_OK);
+    rig_write(1, 0);
+    rig_run(100);
+    assert_int_equal(rig_answer().code, ERR_OK);
+    rig.nodes[2].is_cut_off = false;
+    rig_run(5000);
+    assert_int_equal(rig.nodes[3].counts.made[MAIL_REMOVE], 1);
+}
+
+/* It has joined through a node that never knew its old folder. Simulation seed 1006931 at 30d894e.
+ */
+static void test_a_joiner_with_a_smaller_folder_id_is_accepted(void **state)
+{
+    (void)state;
+    rig_open(1, 1, 1);
+    replace_folder(MEMBERS_JOINER);
+    assert_int_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 2);
+}
+
+/* From node 2, which leads shard 1, to node 1. */
+static void send_snapshot(void)
+{
+    uint64_t ids[] = {replica_id_of(7, 1, 0), replica_id_of(7, 2, 0), replica_id_of(7, 3, 0)};
+    struct buf conf = {0}, wire = {0};
+    assert_int_equal(replica_bootstrap(ids, 3, &conf), ERR_OK);
+    struct replica_snapshot s = {
+        .index = 100, .term = rig_status(2, 1).term, .conf_index = 1, .conf = buf_bytes(&conf)};
+    snapshot_message_put(&s, &wire);
+    struct bundle_item item = {
+        .shard = 1, .type = BUNDLE_RAFT, .from = ids[1], .to = ids[0], .message = buf_bytes(&wire)};
+    assert_int_equal(send_bundle(2, 2, item, 0), 0);
+    buf_free(&conf);
+    buf_free(&wire);
+}
+
+static void test_a_replica_gives_up_an_install_when_its_leader_is_gone(void **state)
+{
+    (void)state;
+    struct rig_node *n = &rig.nodes[1];
+    rig_open(2, 3, 1);
+    n->results[MAIL_FETCH] = ERR_UNAVAILABLE;
+    n->holds[MAIL_OPEN] = true;
+    rig.nodes[2].is_cut_off = true;
+    send_snapshot();
+    assert_int_equal(n->counts.made[MAIL_FETCH], 1);
+    rig_run(3000);
+    assert_int_equal(n->counts.made[MAIL_OPEN], 1);
+    assert_int_equal(n->counts.made[MAIL_REMOVE], 0);
 }
 
 int main(void)
@@ -242,6 +330,13 @@ int main(void)
         cmocka_unit_test_teardown(test_forged_and_damaged_bundles_are_refused, rig_close),
         cmocka_unit_test_teardown(test_a_joiner_goes_by_the_folder_id_that_it_announced, rig_close),
         cmocka_unit_test_teardown(test_a_gone_router_loses_its_reads_but_not_its_writes, rig_close),
+        cmocka_unit_test_teardown(test_former_leader_with_a_lost_entry_leads_an_idle_shard_again,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_a_group_does_not_shrink_onto_a_node_that_has_just_died,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_a_joiner_with_a_smaller_folder_id_is_accepted, rig_close),
+        cmocka_unit_test_teardown(test_a_replica_gives_up_an_install_when_its_leader_is_gone,
+                                  rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
