@@ -140,6 +140,8 @@ static enum error_code take_names(struct parser *p, enum grant_list list, struct
             return mistake(p, "a ']' behind the names");
         len = (size_t)(end - names.data) + 1;
         names = bytes_of(names.data + 1, len - 2);
+    } else if (names.data[len - 1] == ',') {
+        return mistake(p, "a name right after each ',', or a list in brackets: [a, b]");
     }
     enum error_code rc = grant_add(&t->grant, list, names, &why);
     if (rc == ERR_NOMEM)
@@ -221,7 +223,7 @@ static enum error_code take_line(struct parser *p)
 {
     struct bytes word;
     struct trusted t = {.key = ""};
-    if (!find_word(p, &word) || bytes_equal(word, bytes_of_str("#")))
+    if (!find_word(p, &word) || word.data[0] == '#') /* Z85 never begins with a '#' */
         return ERR_OK;
     if (p->list->n == TRUST_KEYS_MAX)
         return mistake(p, "fewer keys");
@@ -237,6 +239,9 @@ static enum error_code take_line(struct parser *p)
 
 static enum error_code take_lines(struct parser *p, struct bytes text)
 {
+    static const uint8_t BOM[] = {0xEF, 0xBB, 0xBF};
+    if (text.len >= sizeof BOM && memcmp(text.data, BOM, sizeof BOM) == 0)
+        text = bytes_of(text.data + sizeof BOM, text.len - sizeof BOM);
     while (text.len > 0) {
         const uint8_t *end = memchr(text.data, '\n', text.len);
         size_t len = end ? (size_t)(end - text.data) : text.len;

@@ -127,16 +127,30 @@ class QuestionsTest(SharedClusterTest):
         self.assertEqual(len(got), len(set(got)))
         self.assertEqual(set(got), self.who("points >= 50"))
 
-    def test_a_listing_that_its_shards_have_lost_says_so(self):
-        page = self.cluster.json("list", "points >= 50", "--limit", "5")
+    def crash_all_nodes(self):
         for node in (1, 2, 3):
             self.cluster.kill(f"node-{node}")
         for node in (1, 2, 3):
             self.cluster.start_node(node)
         self.cluster.wait_serving()
+
+    def test_a_listing_that_its_shards_have_lost_says_so(self):
+        page = self.cluster.json("list", "points >= 50", "--limit", "5")
+        self.crash_all_nodes()
         out = self.cluster.ctl("list", "points >= 50", "--cursor", page["cursor"], check=False)
         self.assertEqual(out.returncode, 1)
         self.assertIn("begin again", out.stderr)
+
+    def test_an_export_whose_listing_is_lost_offers_no_cursor(self):
+        """Long column names make the first page overfill the pipe, which holds the export there."""
+        fields = ",".join(f"count(order,{' ' * 900}{days}d)" for days in range(1, 9))
+        with subprocess.Popen([f"{BIN}/oneidctl", "export", "true", "--fields", fields, "--ids", "phone",
+                               "-c", self.cluster.file], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as p:
+            self.assertEqual(p.stdout.read(1), b"{")
+            self.crash_all_nodes()
+            _, err = p.communicate(timeout=60)
+        self.assertIn(b"begin again", err)
+        self.assertNotIn(b"--cursor", err)
 
     def test_cursors_belong_to_their_question(self):
         self.cluster.ctl("segment", "define", "s", "points >= 50")

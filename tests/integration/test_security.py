@@ -202,6 +202,18 @@ class SecurityTest(SecuredTest):
         os.chmod(f"{self.keys}/admin.key", 0o644)
         self.refused(self.cluster.ctl("stats", check=False), "others may read this secret key")
 
+    def test_keygen_extends_a_list_without_a_final_line_break(self):
+        lines = read(self.allowed).splitlines()
+        self.write_allowed("\n".join(lines[:-1]))
+        self.cluster.ctl("keygen", "--all")
+        self.assertEqual(read(self.allowed).splitlines(), lines)
+
+    def test_routers_are_not_blamed_for_the_tools_own_key(self):
+        for command in ("status", "check", "fix", "ignored"):
+            out = self.as_key("misspelt", command)
+            self.refused(out, "misspelt.key")
+            self.assertEqual(out.stdout, "", command)
+
 
 class RotationTest(SecuredTest):
     options = {"nodes": 2, "shards": 2, "routers": 2}

@@ -114,6 +114,22 @@ static void test_trust_list_says_roles_names_and_limits(void **state)
     trust_free(t);
 }
 
+static void test_trust_list_skips_a_byte_order_mark_and_comments(void **state)
+{
+    (void)state;
+    struct key_pair kept, revoked;
+    char text[200];
+    assert_int_equal(key_pair_make("x", &kept, NULL), ERR_OK);
+    assert_int_equal(key_pair_make("y", &revoked, NULL), ERR_OK);
+    (void)snprintf(text, sizeof text, "\xEF\xBB\xBF%s admin x\r\n###\r\n\t#stolen\r\n#%s reader y",
+                   kept.public_key, revoked.public_key);
+    struct trust_list *t = parse(text);
+    assert_int_equal(t->n, 1);
+    assert_non_null(trust_find(t, kept.public_key));
+    trust_free(t);
+    assert_false(key_is_valid(bytes_of_str("#000000000000000000000000000000000000000")));
+}
+
 static void test_trust_list_mistakes_say_where(void **state)
 {
     (void)state;
@@ -131,6 +147,8 @@ static void test_trust_list_mistakes_say_where(void **state)
         {"K reader x y\n", "a:1:51: expected requests_per_second=N, in_flight=N, message_kb=N, "
                            "fields=, mask=, write=, watch=, or "
                            "the line's end"},
+        {"K reader x fields=a, b\n",
+         "a:1:58: expected a name right after each ',', or a list in brackets: [a, b]"},
         {"K reader x in_flight=0\n",
          "a:1:51: expected a number from 1 to 999999999 or 'unlimited' behind the '='"},
         {"K reader x in_flight=1000000000\n",
@@ -183,6 +201,7 @@ int main(void)
         cmocka_unit_test(test_key_file_mistakes_are_named),
         cmocka_unit_test(test_key_fingerprints_differ_and_stay),
         cmocka_unit_test(test_trust_list_says_roles_names_and_limits),
+        cmocka_unit_test(test_trust_list_skips_a_byte_order_mark_and_comments),
         cmocka_unit_test(test_trust_list_mistakes_say_where),
         cmocka_unit_test(test_trust_list_survives_any_damage),
     };

@@ -249,7 +249,7 @@ static int conclude(struct export *x)
         complain("interrupted after %" PRIu64 " members", x->written);
     if (x->o->out)
         complain("%s was not written", x->o->out);
-    else if (x->cursor)
+    else if (x->cursor && !x->is_lost)
         complain("go on with --cursor %s", x->cursor);
     return EXIT_PROBLEM;
 }

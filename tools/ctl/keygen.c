@@ -36,12 +36,23 @@ static bool make_folder(const char *path, struct error *err)
     return true;
 }
 
+/* Some editors leave the last line without its line break. False: see errno. */
+static bool end_last_line(int fd)
+{
+    char last = '\n';
+    off_t size = lseek(fd, 0, SEEK_END);
+    if (size < 0 || (size > 0 && pread(fd, &last, 1, size - 1) < 0))
+        return false;
+    return last == '\n' || write(fd, "\n", 1) == 1;
+}
+
 /* Appended in one piece and synced, so that a reader sees whole lines. */
 static bool append(const char *path, const char *line, int flags, struct error *err)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0600);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | flags, 0600);
     size_t len = strlen(line);
-    bool ok = fd >= 0 && write(fd, line, len) == (ssize_t)len && fsync(fd) == 0;
+    bool ok =
+        fd >= 0 && end_last_line(fd) && write(fd, line, len) == (ssize_t)len && fsync(fd) == 0;
     if (!ok)
         (void)error_set_sys(err, ERR_IO, errno, "%s", path);
     if (fd >= 0)

@@ -8,7 +8,8 @@
 
 enum { PROBE_MS = 3000 }; /* for each router, where there are several */
 
-static void probe(struct survey *v, const struct options *o, struct router_state *r, bool stats)
+/* False: the router was not asked, because of a local problem that has been reported. */
+static bool probe(struct survey *v, const struct options *o, struct router_state *r, bool stats)
 {
     struct options mine = *o;
     struct session s = {0};
@@ -18,7 +19,8 @@ static void probe(struct survey *v, const struct options *o, struct router_state
     mine.n_routers = 1;
     if (session_open(&s, &mine) != EXIT_OK) {
         (void)snprintf(r->text, sizeof r->text, "cannot be asked");
-        return;
+        session_close(&s);
+        return false;
     }
     r->asked_ms = clock_wall_ms();
     struct oneid_result *result = oneid_status(s.client);
@@ -34,6 +36,7 @@ static void probe(struct survey *v, const struct options *o, struct router_state
         oneid_result_free(result);
     }
     session_close(&s);
+    return true;
 }
 
 int survey_open(struct survey *v, const struct options *o, bool stats)
@@ -48,9 +51,13 @@ int survey_open(struct survey *v, const struct options *o, bool stats)
         for (size_t i = 0; i < v->config->n_routers; i++)
             v->routers[v->n_routers++].endpoint = v->config->routers[i].listen;
     }
+    bool has_asked = false;
     for (size_t i = 0; i < v->n_routers; i++)
-        probe(v, o, &v->routers[i], stats);
-    return EXIT_OK;
+        has_asked = probe(v, o, &v->routers[i], stats) || has_asked;
+    if (has_asked)
+        return EXIT_OK;
+    survey_close(v);
+    return EXIT_PROBLEM;
 }
 
 void survey_close(struct survey *v)

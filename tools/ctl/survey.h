@@ -24,7 +24,7 @@ struct survey {
 };
 
 /* Asks one router after the other; with `stats` also how each shard answers through it.
- * EXIT_PROBLEM: the cluster file cannot be read, which has been told. */
+ * EXIT_PROBLEM: the cluster file or the keys cannot be used, which has been reported. */
 int survey_open(struct survey *v, const struct options *o, bool stats);
 void survey_close(struct survey *v);
 
