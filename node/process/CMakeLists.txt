@@ -6,3 +6,4 @@ oneid_layer(process
     USES oneid_base oneid_cluster oneid_metrics oneid_proto oneid_segment oneid_state oneid_turn
          Threads::Threads)
 set_source_files_properties(thread.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # CPU_COUNT
+target_compile_definitions(oneid_process INTERFACE _POSIX_C_SOURCE=200809L) # pthread_rwlock_t in a header

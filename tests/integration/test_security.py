@@ -205,8 +205,15 @@ class SecurityTest(SecuredTest):
     def test_keygen_extends_a_list_without_a_final_line_break(self):
         lines = read(self.allowed).splitlines()
         self.write_allowed("\n".join(lines[:-1]))
+        os.remove(f"{self.keys}/admin.key")
         self.cluster.ctl("keygen", "--all")
-        self.assertEqual(read(self.allowed).splitlines(), lines)
+        self.assertEqual(read(self.allowed).splitlines(), lines[:-1] + read(f"{self.keys}/admin.pub").splitlines())
+
+    def test_keygen_does_not_bring_a_revoked_key_back(self):
+        without_admin = "".join(read(self.allowed).splitlines(keepends=True)[:-1])
+        self.write_allowed(without_admin)
+        self.assertIn("admin.key is not on the list", self.cluster.ctl("keygen", "--all").stderr)
+        self.assertEqual(read(self.allowed), without_admin)
 
     def test_routers_are_not_blamed_for_the_tools_own_key(self):
         for command in ("status", "check", "fix", "ignored"):

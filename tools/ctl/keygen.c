@@ -202,6 +202,12 @@ static bool complete(const struct cluster_config *c, const struct trust_list *t,
     memcpy(key, line, KEY_LEN);
     if (t && trust_find(t, key))
         return true;
+    if (t && there) {
+        complain("%s is not on the list and stays off it, because it may have been revoked. Add "
+                 "its line to the list, or delete the file to get a new key",
+                 path);
+        return true;
+    }
     (void)printf("%s %s\n", there ? "listed " : "made   ", name);
     return append(c->security.allowed, line, O_APPEND, err);
 }
