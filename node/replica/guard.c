@@ -11,12 +11,31 @@ static void step_message(struct replica *r, uint64_t from, const struct message 
 
 /* D7: disrupt_leader and a skipped pre-vote stick to a candidate whose election failed; its next
  * ones would depose good leaders for ever. */
-void guard_before_timeout(struct replica *r)
+static void calm_candidate(struct replica *r)
 {
     if (r->raft.state != RAFT_CANDIDATE || !guard_is_on(r, GUARD_CANDIDATE))
         return;
     r->raft.candidate_state.disrupt_leader = false;
     r->raft.candidate_state.in_pre_vote = true;
+}
+
+/* D9: the leader takes a follower for lost if it has not answered since the last time-out, even if
+ * that time-out sent it nothing. The next entry then waits for a heartbeat. So the leader looks
+ * further back. It still steps down an election time-out after its majority's last answer. */
+static void widen_contact_window(struct replica *r)
+{
+    msec_t since = r->now - r->options.election_timeout_ms / 2;
+    if (!replica_is_leader(r) || !guard_is_on(r, GUARD_CONTACT) ||
+        replica_term_at(r, r->commit) != r->raft.current_term)
+        return;
+    if (since > 0 && (raft_time)since < r->raft.election_timer_start)
+        r->raft.election_timer_start = (raft_time)since;
+}
+
+void guard_before_timeout(struct replica *r)
+{
+    calm_candidate(r);
+    widen_contact_window(r);
 }
 
 /* D6: a refused pre-vote echoes the candidate's term, so that a candidate which is behind never

@@ -115,6 +115,63 @@ static void test_sole_voter_without_guard_leads_its_old_term_again(void **state)
     assert_int_equal(g->replica->raft.current_term, 5);
 }
 
+/* D9 */
+static void acknowledge_all(struct rig *g)
+{
+    struct message ack =
+        rig_append_result(g->replica->raft.current_term, 0, entries_last(&g->replica->entries));
+    rig_receive(g, 2, &ack);
+    rig_receive(g, 3, &ack);
+}
+
+/* Steady entries make heartbeats needless, so the first time-out is a quorum check. */
+static void lead_until_quorum_check(struct rig *g, unsigned guards_off)
+{
+    rig_open(g, rig_three, 3, 1, guards_off);
+    rig_elect(g);
+    acknowledge_all(g);
+    const struct replica_options *o = &g->replica->options;
+    for (msec_t end = g->now + o->election_timeout_ms; g->now < end;
+         g->now += o->heartbeat_ms / 2) {
+        rig_submit(g);
+        rig_persist(g);
+        acknowledge_all(g);
+    }
+    assert_int_equal(replica_tick(g->replica, g->now, &g->effects), ERR_OK);
+    assert_int_equal(rig_count(g, REPLICA_SEND), 0);
+}
+
+static size_t sends_of_entry_after_pause(struct rig *g, unsigned guards_off)
+{
+    lead_until_quorum_check(g, guards_off);
+    rig_tick(g);
+    acknowledge_all(g);
+    rig_submit(g);
+    return rig_count(g, REPLICA_SEND);
+}
+
+static void test_entry_after_a_pause_leaves_at_once(void **state)
+{
+    assert_int_equal(sends_of_entry_after_pause(*state, 0), 2);
+}
+
+static void test_entry_after_a_pause_without_guard_waits(void **state)
+{
+    assert_int_equal(sends_of_entry_after_pause(*state, GUARD_CONTACT), 0);
+}
+
+static void test_leader_without_answers_steps_down_in_time(void **state)
+{
+    struct rig *g = *state;
+    lead_until_quorum_check(g, 0);
+    const struct replica_options *o = &g->replica->options;
+    msec_t silent_since = g->now;
+    for (int i = 0; i < 100 && replica_is_leader(g->replica); i++)
+        rig_tick(g);
+    assert_in_range(g->now - silent_since, o->election_timeout_ms - o->heartbeat_ms,
+                    o->election_timeout_ms + o->heartbeat_ms);
+}
+
 /* Nothing may leave before the term that it speaks for is on disk. */
 static void test_messages_wait_for_the_vote(void **state)
 {
@@ -450,6 +507,9 @@ int main(void)
         T(test_age_counts_from_what_is_applied),
         T(test_sole_voter_takes_a_new_term),
         T(test_sole_voter_without_guard_leads_its_old_term_again),
+        T(test_entry_after_a_pause_leaves_at_once),
+        T(test_entry_after_a_pause_without_guard_waits),
+        T(test_leader_without_answers_steps_down_in_time),
         T(test_messages_wait_for_the_vote),
         T(test_late_rejection_is_dropped),
         T(test_late_rejection_without_guard_goes_below_match),
