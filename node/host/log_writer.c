@@ -17,6 +17,7 @@ enum {
     LOOP_COMMIT_US = 1500,  /* ... while commits take at most so long on average */
     AVERAGE_OF = 8,         /* commits */
     DISK_FULL_RETRY_MS = 1000,
+    TIDY_PATIENCE_MS = 100,
     SEAL_IDLE_MS = 200 /* also the thread's longest sleep: other threads' commits do not wake it */
 };
 
@@ -188,13 +189,26 @@ static long upkeep_step(struct log_writer *w)
     return sooner(wait_ms, SEAL_IDLE_MS);
 }
 
-/* False: the disk is full, and tidying frees no more. */
+static void report_full(struct process *p, const struct error *err)
+{
+    if (!atomic_exchange(&p->board->disk_full, true))
+        log_event(p->log, LOG_LEVEL_ERROR, "disk_full",
+                  "what=log action=\"free space; writes are refused until then\" text=\"%s\"",
+                  err->msg);
+}
+
+/* False: the disk is full, and tidying frees no more. Tidying may take seconds, during which other
+ * nodes should lead. */
 static bool commit_or_tidy(struct log_writer *w, struct group *g, struct error *err)
 {
     struct wal *wal = shared_log_hold(w->log);
     bool is_durable = commit(w, g, err);
-    while (!is_durable && !wal_is_tidy(wal) && tidy(w))
+    msec_t began = clock_mono_ms();
+    while (!is_durable && !wal_is_tidy(wal) && tidy(w)) {
+        if (clock_mono_ms() - began >= TIDY_PATIENCE_MS)
+            report_full(w->process, err);
         is_durable = commit(w, g, err);
+    }
     if (!is_durable)
         (void)seal_step(w, clock_mono_ms());
     shared_log_release(w->log);
@@ -206,10 +220,7 @@ static void make_durable(struct log_writer *w, struct group *g)
     struct process *p = w->process;
     struct error err;
     while (!commit_or_tidy(w, g, &err)) {
-        if (!atomic_exchange(&p->board->disk_full, true))
-            log_event(p->log, LOG_LEVEL_ERROR, "disk_full",
-                      "what=log action=\"free space; writes are refused until then\" text=\"%s\"",
-                      err.msg);
+        report_full(p, &err);
         if (atomic_load(&p->is_stopping))
             process_fatal(p, "stopped_on_full_disk", 0, &err);
         (void)poll(NULL, 0, DISK_FULL_RETRY_MS);
