@@ -4,6 +4,7 @@
 
 enum {
     RETRY_MS = 1000,
+    SHORT_LOG_ENTRIES = 4096,
     TRAILING_ENTRIES = 1 << 20 /* kept for followers that are away, within log_keep_mb */
 };
 
@@ -38,6 +39,16 @@ void checkpoint_written(struct checkpoint *c, const struct mail *job)
     c->is_last = g->turn->stopping_ms && (job->code != ERR_OK || !group_is_alone(g));
 }
 
+/* At least one, because a joining replica is asked for the term of its last entry. A long log loses
+ * its start, so that an empty replica gets the state and does not replay the whole history. */
+static uint64_t entries_to_keep(const struct group *g, uint64_t index)
+{
+    if (group_is_alone(g))
+        return 1;
+    bool cuts_start = index > SHORT_LOG_ENTRIES && index <= TRAILING_ENTRIES;
+    return cuts_start ? index - 1 : TRAILING_ENTRIES;
+}
+
 static void finish(struct checkpoint *c)
 {
     struct group *g = c->applier->group;
@@ -46,8 +57,7 @@ static void finish(struct checkpoint *c)
     store_release_frozen(store);
     c->phase = CHECKPOINT_IDLE;
     c->done = c->begun;
-    /* One entry in any case: a replica that joins is asked for the term of its last one. */
-    replica_set_trailing(g->replica, group_is_alone(g) ? 1 : TRAILING_ENTRIES);
+    replica_set_trailing(g->replica, entries_to_keep(g, store_durable_index(store)));
     (void)replica_checkpointed(g->replica, group_wake(g), store_durable_index(store), &effects);
     group_perform(g, &effects);
 }

@@ -29,6 +29,25 @@ def small_logs(schema):
     return schema
 
 
+class LongHistoryTest(unittest.TestCase):
+    def test_empty_replica_gets_the_state_although_the_log_is_within_its_limit(self):
+        c = Cluster(nodes=NODES, shards=1, routers=1, replicas=3, schema=schema_of_default_cluster()).start()
+        self.addCleanup(c.stop)
+        subprocess.run([f"{BIN}/oneid-load", "ingest", "-c", c.file, "--persons", "100", "--events", "4200", "--in-flight", "1"],
+                       check=True, capture_output=True)
+
+        def is_well():
+            return c.ctl("check", check=False).returncode == 0
+
+        c.wait(is_well, "a check has made checkpoints")
+        c.kill("node-3")
+        shutil.rmtree(os.path.join(c.folder, "data", "node-3"))
+        c.start_node(3)
+        c.wait(is_well, "node 3 votes again")
+        with open(os.path.join(c.folder, "node-3.log"), encoding="utf-8") as log:
+            self.assertIn("state_in_place", log.read())
+
+
 class JoinTest(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(nodes=NODES, shards=SHARDS, routers=1, replicas=3,
