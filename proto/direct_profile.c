@@ -15,7 +15,8 @@ static size_t room_of(const struct profile_view *v)
         room += pb_room(2, 2) + v->channels[i].source.len;
     for (size_t i = 0; i < v->n_events; i++)
         room += pb_room(3, 2) + v->events[i].name.len +
-                direct_room_of_values(v->events[i].sums, v->events[i].n_sums);
+                direct_room_of_values(v->events[i].sums, v->events[i].n_sums) +
+                direct_room_of_values(v->events[i].last_fields, v->events[i].n_last_fields);
     return room;
 }
 
@@ -37,6 +38,7 @@ static uint8_t *put_event(uint8_t *p, unsigned number, const struct profile_even
     p = pb_put_sint(p, 2, e->count);
     p = pb_put_sint(p, 3, e->last);
     p = direct_put_values(p, 4, e->sums, e->n_sums);
+    p = direct_put_values(p, 5, e->last_fields, e->n_last_fields);
     p = pb_put_sint(p, 60, e->first);
     return pb_close(content, expected, p);
 }
@@ -101,6 +103,10 @@ static bool take_event_field(struct pb_reader *r, unsigned tag, struct arena *a,
     case PB_TAG(4, PB_BYTES):
         e->sums = pb_read_run(r, tag, a, sizeof *e->sums, direct_take_value, &e->n_sums);
         return e->sums != NULL;
+    case PB_TAG(5, PB_BYTES):
+        e->last_fields =
+            pb_read_run(r, tag, a, sizeof *e->last_fields, direct_take_value, &e->n_last_fields);
+        return e->last_fields != NULL;
     case PB_TAG(60, PB_VARINT):
         return pb_read_sint(r, &e->first);
     default:

@@ -1,6 +1,7 @@
 /* The value that follows an item's key, by kind (z = zigzag varint, always in its shortest form):
  *
  *   LATEST, FIRST, SOURCE   z ts, value
+ *   FIELDS                  z ts, value (a text: u8 order, then fields as in a behaviour)
  *   MIN, MAX                value
  *   SUM, HAS, TOTAL, LOT    z number, of up to 128 bits
  *   UNION                   z ts
@@ -86,6 +87,7 @@ static bool key_is_valid(const struct fact *f)
     case FACT_SUM:
     case FACT_HAS:
     case FACT_EVENT:
+    case FACT_FIELDS:
         return f->name && f->sub.len == 0;
     case FACT_UNION:
         return f->name && f->sub.len > 0;
@@ -107,7 +109,7 @@ static bool key_is_valid(const struct fact *f)
 /* Is there a choice of type? The others have a number (and UNION none) whatever a caller wrote. */
 static bool kind_has_value(enum fact_kind k)
 {
-    return k <= FACT_MAX || k == FACT_SOURCE;
+    return k <= FACT_MAX || k == FACT_SOURCE || k == FACT_FIELDS;
 }
 
 /* Does the value suit the kind? A removal only has a meaning where a later value can undo it. */
@@ -119,7 +121,7 @@ static bool value_is_valid(const struct fact *f)
         return f->type <= FACT_TEXT;
     if (f->kind == FACT_FIRST || f->kind == FACT_MIN || f->kind == FACT_MAX)
         return f->type == FACT_NUMBER || f->type == FACT_TEXT;
-    return true;
+    return f->kind != FACT_FIELDS || f->type == FACT_TEXT;
 }
 
 static void take_value(struct reader *r, struct fact *out)
@@ -150,6 +152,7 @@ static void take_by_kind(struct reader *r, struct fact *out)
     case FACT_LATEST:
     case FACT_FIRST:
     case FACT_SOURCE:
+    case FACT_FIELDS:
         out->ts = take_zigzag(r);
         take_value(r, out);
         return;
@@ -471,15 +474,10 @@ struct fact facts_trait(struct bytes view, const struct schema_trait *t)
 
 /* --- behaviour --- */
 
-/* u32 event, z ts, z day, z count, u8 fields, each u32 id, u8 type, z number or varint len + text.
- */
-void behaviour_encode(const struct behaviour *b, struct buf *out)
+/* u8 fields, each u32 id, u8 type, z number or varint len + text. */
+static void put_fields(const struct behaviour *b, struct buf *out)
 {
     assert(b->n_fields <= EVENT_FIELDS_MAX);
-    buf_put_u32(out, b->event);
-    buf_put_zigzag(out, b->ts);
-    buf_put_zigzag(out, b->day);
-    buf_put_zigzag(out, b->count);
     buf_put_u8(out, (uint8_t)b->n_fields);
     for (size_t i = 0; i < b->n_fields; i++) {
         const struct behaviour_field *f = &b->fields[i];
@@ -490,6 +488,18 @@ void behaviour_encode(const struct behaviour *b, struct buf *out)
         else
             buf_put_bytes(out, f->text);
     }
+}
+
+/* u32 event, z ts, z day, z count, the fields, and u8 order unless it is 0. */
+void behaviour_encode(const struct behaviour *b, struct buf *out)
+{
+    buf_put_u32(out, b->event);
+    buf_put_zigzag(out, b->ts);
+    buf_put_zigzag(out, b->day);
+    buf_put_zigzag(out, b->count);
+    put_fields(b, out);
+    if (b->order)
+        buf_put_u8(out, b->order);
 }
 
 static int32_t take_i32(struct reader *r)
@@ -516,6 +526,19 @@ static bool take_field(struct reader *r, struct behaviour_field *f)
     return r->ok && f->id;
 }
 
+static bool take_fields(struct reader *r, struct behaviour_field *out, size_t *n_out)
+{
+    size_t n = take_u8(r);
+    if (!r->ok || n > EVENT_FIELDS_MAX)
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        if (!take_field(r, &out[i]) || (i > 0 && out[i].id <= out[i - 1].id))
+            return false;
+    }
+    *n_out = n;
+    return true;
+}
+
 bool behaviour_decode(struct bytes in, struct behaviour *out)
 {
     struct reader r = reader_of(in);
@@ -523,15 +546,36 @@ bool behaviour_decode(struct bytes in, struct behaviour *out)
     out->ts = take_zigzag(&r);
     out->day = take_i32(&r);
     out->count = take_i32(&r);
-    size_t n = take_u8(&r);
-    if (!r.ok || !out->event || n > EVENT_FIELDS_MAX)
+    if (!out->event || !take_fields(&r, out->fields, &out->n_fields))
         return false;
-    name_id previous = 0;
-    for (; out->n_fields < n; out->n_fields++) {
-        struct behaviour_field *f = &out->fields[out->n_fields];
-        if (!take_field(&r, f) || f->id <= previous)
-            return false;
-        previous = f->id;
-    }
-    return r.p == r.end;
+    if (r.p == r.end)
+        return true;
+    out->order = take_u8(&r);
+    return out->order > 0 && out->order < MOMENTS_A_MS && r.p == r.end;
+}
+
+bool behaviour_fields_fact(const struct behaviour *b, struct buf *text, struct fact *out)
+{
+    if (b->n_fields == 0 && b->order == 0)
+        return false;
+    buf_reset(text);
+    buf_put_u8(text, b->order);
+    put_fields(b, text);
+    *out = (struct fact){.kind = FACT_FIELDS,
+                         .name = b->event,
+                         .ts = b->ts,
+                         .type = FACT_TEXT,
+                         .text = buf_bytes(text)};
+    return true;
+}
+
+size_t facts_last_fields(const struct fact *span, const struct fact *fields,
+                         struct behaviour_field out[EVENT_FIELDS_MAX])
+{
+    if (!fields || fields->ts != span->number)
+        return 0;
+    struct reader r = reader_of(fields->text);
+    size_t n = 0;
+    (void)take_u8(&r); /* the order */
+    return take_fields(&r, out, &n) && r.p == r.end ? n : 0;
 }

@@ -116,6 +116,7 @@ ITEM_INLINE const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, const
     case FACT_LATEST:
     case FACT_FIRST:
     case FACT_SOURCE:
+    case FACT_FIELDS:
         p = item_skip_varint(p, end);
         return item_skip_typed(p, end);
     case FACT_MIN:
@@ -228,6 +229,7 @@ ITEM_INLINE struct fact item_decode(const struct item *i)
     case FACT_LATEST:
     case FACT_FIRST:
     case FACT_SOURCE:
+    case FACT_FIELDS:
         item_read_typed(item_take_zigzag(p, end, &f.ts), end, &f);
         break;
     case FACT_MIN:

@@ -33,6 +33,7 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_LATEST:
     case FACT_SOURCE:
     case FACT_TAG:
+    case FACT_FIELDS:
         return moment_compare(a, b) >= 0 ? *a : *b;
     case FACT_FIRST:
         return moment_compare(a, b) <= 0 ? *a : *b;
@@ -99,6 +100,7 @@ static uint8_t *write_by_kind(uint8_t *p, const struct fact *f)
     case FACT_LATEST:
     case FACT_FIRST:
     case FACT_SOURCE:
+    case FACT_FIELDS:
         return write_value(write_zigzag(p, f->ts), f);
     case FACT_MIN:
     case FACT_MAX:

@@ -46,6 +46,8 @@ static Wire__ProfileEvent **events_of(struct scratch *s, const struct profile_ev
         to[i]->last = from[i].last;
         to[i]->n_sums = from[i].n_sums;
         to[i]->sums = named_values_of(s, from[i].sums, from[i].n_sums);
+        to[i]->n_last_fields = from[i].n_last_fields;
+        to[i]->last_fields = named_values_of(s, from[i].last_fields, from[i].n_last_fields);
     }
     return to;
 }
@@ -125,9 +127,13 @@ static bool take_events(struct decoder *d, const Wire__Profile *m, struct profil
     for (size_t i = 0; v->events && i < m->n_events; i++) {
         const Wire__ProfileEvent *from = m->events[i];
         struct profile_event *to = &v->events[i];
-        *to = (struct profile_event){
-            bytes_of_binary(from->name), from->count, from->first, from->last, NULL, 0};
-        if (!take_named_values(d, from->sums, from->n_sums, &to->sums, &to->n_sums))
+        *to = (struct profile_event){.name = bytes_of_binary(from->name),
+                                     .count = from->count,
+                                     .first = from->first,
+                                     .last = from->last};
+        if (!take_named_values(d, from->sums, from->n_sums, &to->sums, &to->n_sums) ||
+            !take_named_values(d, from->last_fields, from->n_last_fields, &to->last_fields,
+                               &to->n_last_fields))
             return false;
     }
     return v->events != NULL;

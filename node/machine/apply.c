@@ -87,6 +87,9 @@ static bool make_facts(struct applying *a)
     }
     if (a->has_behaviour)
         add_totals(&b, &a->behaviour, subs);
+    struct fact fields;
+    if (a->has_behaviour && behaviour_fields_fact(&a->behaviour, &a->m->join, &fields))
+        facts_builder_add(&b, &fields);
     buf_reset(&a->m->row);
     if (!facts_builder_finish(&b, &a->m->row))
         return false;

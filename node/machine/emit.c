@@ -216,6 +216,7 @@ static void differs(void *ctx, const struct fact *before, const struct fact *aft
         differs_lot(d, before, after);
         return;
     case FACT_TOTAL:
+    case FACT_FIELDS:
     case FACT_KIND_END:
     default:
         return;

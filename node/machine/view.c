@@ -188,6 +188,30 @@ static void shape_sums(struct shaping *s, const struct schema_event *e, struct p
     }
 }
 
+static struct named_value value_of_field(const char *name, const struct behaviour_field *f)
+{
+    if (f->type == FIELD_NUMBER)
+        return (struct named_value){
+            .name = bytes_of_str(name), .type = VALUE_REAL, .real = real_of(f->number)};
+    return (struct named_value){.name = bytes_of_str(name), .type = VALUE_TEXT, .text = f->text};
+}
+
+/* A stored field is hidden unless the schema declares it now, with the same type. */
+static void shape_last_fields(struct shaping *s, const struct schema_event *e,
+                              const struct fact *span, struct profile_event *out)
+{
+    struct behaviour_field stored[EVENT_FIELDS_MAX];
+    size_t n = facts_last_fields(span, find_fact(s, FACT_FIELDS, e->id, bytes_of(NULL, 0)), stored);
+    out->last_fields = n ? take(s, n, sizeof *out->last_fields) : NULL;
+    for (size_t i = 0; i < e->n_fields && out->last_fields; i++) {
+        const struct schema_field *field = &e->fields[i];
+        for (size_t k = 0; k < n; k++) {
+            if (stored[k].id == field->id && stored[k].type == field->type)
+                out->last_fields[out->n_last_fields++] = value_of_field(field->name, &stored[k]);
+        }
+    }
+}
+
 static void shape_events(struct shaping *s)
 {
     const struct schema *schema = s->m->o.schema;
@@ -203,6 +227,8 @@ static void shape_events(struct shaping *s)
             .name = bytes_of_str(e->name), .first = span->ts, .last = span->number};
         out->count = count ? count->number : 0;
         shape_sums(s, e, out);
+        if (e->n_fields > 0)
+            shape_last_fields(s, e, span, out);
     }
 }
 

@@ -516,6 +516,8 @@ static enum error_code prepare_behaviour(struct preparing *r, struct bytes *out)
         return error_set(r->err, ERR_UNKNOWN_NAME, "event: unknown event '%s'",
                          show(e->event).text);
     struct behaviour b = {.event = ev->id, .ts = r->ts, .day = clock_day_of_ms(r->ts), .count = 1};
+    if (ev->n_fields > 0 && e->order > 0)
+        b.order = (uint8_t)(e->order - 1);
     for (size_t i = 0; i < e->n_fields; i++) {
         enum error_code rc = leave_out(r, add_field(r, ev, &e->fields[i], &b));
         if (rc != ERR_OK)

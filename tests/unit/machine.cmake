@@ -4,4 +4,5 @@ foreach(subject apply bounds check damage map memory merge overflow part random 
 endforeach()
 set_property(TEST test_machine_map APPEND PROPERTY LABELS threads)
 add_dependencies(threaded_tests test_machine_map)
+oneid_test(NAME test_last_fields SOURCES test_last_fields.c machine_rig.c USES oneid_machine oneid_prepare)
 oneid_test(NAME test_points SOURCES test_points.c machine_rig.c USES oneid_machine oneid_prepare)

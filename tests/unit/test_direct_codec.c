@@ -387,7 +387,8 @@ static struct profile_view sample_profile(void)
 {
     static struct profile_identity ids[] = {{B("phone"), B("13800138000")}, {B("openid"), B("o")}};
     static struct profile_channel channels[] = {{B("tmall"), 1, 1700000000123}};
-    static struct profile_event events[] = {{B("order"), 3, 7, 9, three_values, 2}};
+    static struct profile_event events[] = {
+        {B("order"), 3, 7, 9, three_values, 2, three_values, 3}};
     return (struct profile_view){.id = 5,
                                  .ids = ids,
                                  .n_ids = 2,

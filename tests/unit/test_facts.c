@@ -238,6 +238,10 @@ static struct fact random_fact(struct rng *r)
         f.type = (enum fact_value)(removable ? rng_below(r, 3) : 1 + rng_below(r, 2));
         f.text = bytes_of_str(words[rng_below(r, 5)]);
     }
+    if (f.kind == FACT_FIELDS) {
+        f.type = FACT_TEXT;
+        f.text = bytes_of_str(words[rng_below(r, 5)]);
+    }
     if (rng_below(r, 50) == 0)
         f.number = f.kind == FACT_TAG ? 1 : rng_below(r, 2) ? INT64_MAX : INT64_MIN;
     return f;
@@ -470,6 +474,7 @@ static void test_facts_builder_refuses_what_check_refuses(void **state)
 {
     (void)state;
     static const struct fact bad[] = {
+        {.kind = FACT_FIELDS, .name = 1, .type = FACT_NUMBER},
         {.kind = FACT_KIND_END, .name = 1},
         {.kind = FACT_SUM, .number = 1},
         {.kind = FACT_FIRST, .name = 1, .type = FACT_NULL},
@@ -629,6 +634,8 @@ static void test_behaviour_refuses(void **state)
     } bad[] = {
         {"no event", B("\0\0\0\0\2\2\2\0")},
         {"a day of 33 bits", B("\1\0\0\0\2\x80\x80\x80\x80\x20\2\0")},
+        {"an order of 128", B("\1\0\0\0\2\2\2\0\x80")},
+        {"a byte after the order", B("\1\0\0\0\2\2\2\0\1\1")},
         {"nine fields", B("\1\0\0\0\2\2\2\x09")},
         {"a field without id", B("\1\0\0\0\2\2\2\1\0\0\0\0\0\2")},
         {"a field of no type", B("\1\0\0\0\2\2\2\1\1\0\0\0\2\2")},
@@ -641,6 +648,20 @@ static void test_behaviour_refuses(void **state)
     }
     static const struct bytes good = B("\1\0\0\0\2\2\2\1\1\0\0\0\0\2");
     assert_true(behaviour_decode(good, &got));
+}
+
+static void test_malformed_last_fields_are_none(void **state)
+{
+    (void)state;
+    struct behaviour b = sample_behaviour();
+    struct behaviour_field got[EVENT_FIELDS_MAX];
+    struct buf text = {0};
+    struct fact span = SPAN(b.ts, b.ts), f = {0};
+    assert_true(behaviour_fields_fact(&b, &text, &f));
+    assert_int_equal(facts_last_fields(&span, &f, got), EVENT_FIELDS_MAX);
+    for (f.text.len = 0; f.text.len < text.len; f.text.len++)
+        assert_int_equal(facts_last_fields(&span, &f, got), 0);
+    buf_free(&text);
 }
 
 int main(void)
@@ -667,6 +688,7 @@ int main(void)
         cmocka_unit_test(test_behaviour_round_trip),
         cmocka_unit_test(test_behaviour_truncated_or_longer),
         cmocka_unit_test(test_behaviour_refuses),
+        cmocka_unit_test(test_malformed_last_fields_are_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 
 #include <gather/gather.h>
 #include <permit/permit.h>
+#include <permit/redact.h>
 
 static enum error_code ask(const char *terms, struct request q)
 {
@@ -126,6 +127,34 @@ static void test_a_cursor_does_not_reach_the_listing_of_another_grant(void **sta
     buf_free(&cursor);
 }
 
+/* Is the category of the last order anywhere in the answer that the key gets? */
+static bool sees_last_fields(const char *terms)
+{
+    struct named_value field = {.name = B("category"), .type = VALUE_TEXT, .text = B("medicine")};
+    struct profile_event events[] = {
+        {.name = B("order"), .last_fields = &field, .n_last_fields = 1}, {.name = B("view")}};
+    struct buf packed = {0};
+    struct redactor r = {0};
+    bool found = false;
+    profile_encode(&(struct profile_view){.id = 1, .events = events, .n_events = 2}, &packed);
+    struct response resp = {.aspect = ASPECT_PROFILE, .view = buf_bytes(&packed)};
+    assert_int_equal(redact_answer(&r, grant_of(terms), &config->schema, &resp), ERR_OK);
+    for (size_t i = 0; i + field.text.len <= resp.view.len && !found; i++)
+        found = bytes_equal(bytes_of(resp.view.data + i, field.text.len), field.text);
+    redactor_close(&r);
+    buf_free(&packed);
+    return found;
+}
+
+static void test_last_fields_are_hidden_with_their_event(void **state)
+{
+    (void)state;
+    assert_true(sees_last_fields("fields=event:order"));
+    assert_true(sees_last_fields("mask=view"));
+    assert_false(sees_last_fields("fields=view"));
+    assert_false(sees_last_fields("mask=event:order"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +162,7 @@ int main(void)
         cmocka_unit_test(test_each_term_needs_its_field),
         cmocka_unit_test(test_each_column_needs_its_field),
         cmocka_unit_test(test_a_hidden_balance_cannot_be_probed),
+        cmocka_unit_test(test_last_fields_are_hidden_with_their_event),
         cmocka_unit_test(test_a_cursor_does_not_reach_the_listing_of_another_grant),
     };
     return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);

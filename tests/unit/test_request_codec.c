@@ -346,8 +346,11 @@ static const struct profile_view sample_profile = {
     .events =
         (struct profile_event[]){
             {B("order"), 3, 7, 9,
-             (struct named_value[]){{.name = B("amount"), .type = VALUE_REAL, .real = 1e-6}}, 1},
-            {B("view"), -1, -2, -1, NULL, 0}},
+             (struct named_value[]){{.name = B("amount"), .type = VALUE_REAL, .real = 1e-6}}, 1,
+             (struct named_value[]){{.name = B("amount"), .type = VALUE_REAL, .real = -2.5},
+                                    {.name = B("category"), .type = VALUE_TEXT, .text = B("tea")}},
+             2},
+            {B("view"), -1, -2, -1, NULL, 0, NULL, 0}},
     .n_events = 2,
     .level = B("gold"),
 };
@@ -380,6 +383,7 @@ static void test_profile_round_trip(void **state)
         assert_bytes(x->name, y->name);
         assert_true(x->count == y->count && x->first == y->first && x->last == y->last);
         assert_values(x->sums, x->n_sums, y->sums, y->n_sums);
+        assert_values(x->last_fields, x->n_last_fields, y->last_fields, y->n_last_fields);
     }
     assert_bytes(a->level, b->level);
     buf_free(&out);

@@ -31,8 +31,9 @@ enum fact_kind {
     FACT_CHANNEL, /* name 0, sub: source. A span: the earliest and the latest time win */
     FACT_HAS,     /* name: namespace. number: how many identities of it; adds up */
     FACT_EVENT,   /* name: event. A span, as FACT_CHANNEL */
-    FACT_TOTAL, /* name: event, sub: empty (count) or a field's name_id as u32 LE (sum). Adds up */
-    FACT_LOT,   /* name: counter, sub: a day. The part of its SUM that expires then. Adds up */
+    FACT_TOTAL,  /* name: event, sub: empty (count) or a field's name_id as u32 LE (sum). Adds up */
+    FACT_LOT,    /* name: counter, sub: a day. The part of its SUM that expires then. Adds up */
+    FACT_FIELDS, /* name: event. text: see behaviour_fields_fact. Joins as FACT_LATEST */
     FACT_KIND_END
 };
 
@@ -154,10 +155,21 @@ struct behaviour {
     msec_t ts;
     int32_t day;   /* in the cluster's time zone, computed by the router */
     int32_t count; /* 1; a correction may say -1 */
+    uint8_t order; /* within its ms, below MOMENTS_A_MS; 0 if the event declares no fields */
     struct behaviour_field fields[EVENT_FIELDS_MAX]; /* sorted by id */
     size_t n_fields;
 };
 void behaviour_encode(const struct behaviour *b, struct buf *out);
 bool behaviour_decode(struct bytes in, struct behaviour *out); /* borrows */
+
+/* Makes the event's FACT_FIELDS, which borrows `text` (overwritten). The text holds the order and
+ * then all fields, so a join keeps one whole event: the greatest by time, order, number of fields
+ * and their bytes. Returns false for an event without fields and order. It needs no fact: it loses
+ * every tie, and its FACT_EVENT outdates the fields of earlier events. */
+bool behaviour_fields_fact(const struct behaviour *b, struct buf *text, struct fact *out);
+/* Reads the fields of the newest event from a view's FACT_EVENT and FACT_FIELDS (or NULL) of one
+ * name. They borrow. Returns their number; 0 if the fact is outdated or its text is malformed. */
+size_t facts_last_fields(const struct fact *span, const struct fact *fields,
+                         struct behaviour_field out[EVENT_FIELDS_MAX]);
 
 #endif

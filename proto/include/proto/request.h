@@ -145,6 +145,9 @@ struct profile_event {
     msec_t first, last;
     struct named_value *sums; /* VALUE_REAL */
     size_t n_sums;
+    /* Of the event at `last`, in the schema's order: VALUE_REAL or VALUE_TEXT. */
+    struct named_value *last_fields;
+    size_t n_last_fields;
 };
 struct profile_view {
     one_id id;

@@ -53,7 +53,7 @@ struct catalogue;
  * another reply: replicas that go by different rules come apart. Nodes of other rules do not join,
  * and a node does not start on data of other rules (files/node_folder.h). What cluster.yml says is
  * no part of it: that is in the log. */
-enum { MACHINE_RULES = 4 };
+enum { MACHINE_RULES = 5 };
 
 /* What changed for the segment index; called during machine_apply and machine_rebuild. */
 typedef void (*machine_emit_cb)(void *ctx, const struct index_op *op);
