@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(oneid VERSION 0.1.0 LANGUAGES C)
+project(oneid VERSION 0.2.0 LANGUAGES C)
 
 option(ONEID_WERROR "treat warnings as errors" OFF)
 option(ONEID_COVERAGE "instrument for coverage" OFF)

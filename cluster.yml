@@ -70,7 +70,7 @@ identities:
 #            union (set, its only one), source_priority; a counter is always a sum
 #   sources  source_priority only: best first; others come after all of them
 # A counter may have (docs/points.md):
-#   min      0: a negative "add" is a "spend", which is refused where the balance is too small
+#   min      0: a negative number in "counters" is a "spend", refused where the balance is too small
 #   expires  points last so many `months`, and then until the end that `at` names: day (default),
 #            month_end or year_end
 #   ledger   true: each change is kept for `oneidctl points`; such an event writes one more row

@@ -4,10 +4,17 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 oneid_layer(client
-    HEADERS include/oneid/oneid.h include/oneid/people.h
-    SOURCES blocking.c client.c flight.c graph.c nodes.c people.c points.c result.c status.c submit.c turn.c watch.c
+    HEADERS include/oneid/admin.h include/oneid/oneid.h include/oneid/people.h include/oneid/segments.h
+    SOURCES bell.c builder.c call.c catalogue.c change.c client.c code.c courier.c crew.c event.c
+        figures.c flight.c graph.c input.c nodes.c options.c points.c profile.c query.c receipt.c
+        result.c status.c value.c watch.c why.c
     USES oneid_base oneid_cluster oneid_proto)
+set_source_files_properties(crew.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
 
+set(soversion ${PROJECT_VERSION_MAJOR})
+if(soversion EQUAL 0) # until 1.0, a minor version may break the interface
+    set(soversion 0.${PROJECT_VERSION_MINOR})
+endif()
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/oneid.map)
 add_library(oneid SHARED $<TARGET_OBJECTS:oneid_client>)
 target_link_libraries(oneid PRIVATE oneid_flags oneid_proto oneid_cluster oneid_base)
@@ -16,17 +23,19 @@ target_include_directories(oneid INTERFACE
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_link_options(oneid PRIVATE LINKER:--version-script=${exports} LINKER:--exclude-libs,ALL LINKER:--as-needed)
 set_target_properties(oneid PROPERTIES
-    VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}
+    VERSION ${PROJECT_VERSION} SOVERSION ${soversion}
     LINKER_LANGUAGE C LINK_DEPENDS ${exports})
 
 install(TARGETS oneid EXPORT oneid LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR})
-install(FILES include/oneid/oneid.h include/oneid/people.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/oneid)
+install(DIRECTORY include/oneid DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} FILES_MATCHING PATTERN *.h)
 install(EXPORT oneid NAMESPACE oneid:: FILE oneidTargets.cmake
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)
 configure_package_config_file(oneidConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/oneidConfig.cmake
     INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/oneidConfigVersion.cmake
     COMPATIBILITY SameMinorVersion)
+# oneid.pc names folders relative to itself, so it holds under any prefix.
+file(RELATIVE_PATH pc_to_includes ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})
 configure_file(oneid.pc.in ${CMAKE_CURRENT_BINARY_DIR}/oneid.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/oneidConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/oneidConfigVersion.cmake
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)

@@ -1,278 +1,350 @@
-#include "parts.h"
+#include "client.h"
 
-#include <cluster/slot.h>
-#include <proto/security.h>
+#include "crew.h"
+#include "options.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-enum {
-    DEADLINE_MS = 10000,
-    RETRY_MS = 2000,
-    IN_FLIGHT = 4096,
-    IN_FLIGHT_MAX = 1 << 20,
-    ROUTERS_MAX = 256,
-    MESSAGE_MEMORY_MAX = 512 << 20
+struct oneid_client {
+    struct crew crew; /* first: a call's table is also its client */
+    uint32_t deadline_ms;
+    oneid_log_cb log;
+    void *log_ctx;
+    size_t n_unclaimed; /* calls; this and the next field need the lock */
+    bool is_closing;
 };
 
-#define TEXT_OF(x) #x
-#define VERSION_TEXT(major, minor, patch) TEXT_OF(major) "." TEXT_OF(minor) "." TEXT_OF(patch)
+static _Thread_local struct error last_error;
+static _Thread_local bool is_logging; /* then this thread holds a client's lock */
 
-const char *oneid_version(void)
-{
-    return VERSION_TEXT(ONEID_VERSION_MAJOR, ONEID_VERSION_MINOR, ONEID_VERSION_PATCH);
-}
+/* Stands for every call that was refused for lack of memory. Never written. */
+static struct oneid_call no_memory;
 
-const char *oneid_code_text(enum oneid_code code)
+static enum oneid_code fail(enum oneid_code code, const char *text)
 {
-    switch (code) {
-    case ONEID_OK:
-        return "ok";
-    case ONEID_ERR_NOMEM:
-        return "out of memory";
-    case ONEID_ERR_USAGE:
-        return "wrong usage";
-    case ONEID_ERR_INVALID:
-        return "invalid input";
-    case ONEID_ERR_SYNTAX:
-        return "syntax error";
-    case ONEID_ERR_NOT_FOUND:
-        return "not found";
-    case ONEID_ERR_TIMEOUT:
-        return "no answer within the deadline";
-    case ONEID_ERR_UNAVAILABLE:
-        return "not reachable";
-    case ONEID_ERR_BUSY:
-        return "too much in flight";
-    case ONEID_ERR_CANCELLED:
-        return "cancelled";
-    case ONEID_ERR_INTERNAL:
-        return "internal error";
-    case ONEID_ERR_TOO_OLD:
-        return "not kept any more";
-    case ONEID_ERR_ERASED:
-        return "erased";
-    case ONEID_ERR_DENIED:
-        return "not allowed";
-    case ONEID_ERR_CONFLICT:
-        return "not possible as things are";
-    case ONEID_ERR_SHORT:
-        return "balance too small";
-    }
-    return "unknown error";
-}
-
-enum oneid_code code_of_error(enum error_code code)
-{
-    switch (code) {
-    case ERR_OK:
-        return ONEID_OK;
-    case ERR_MALFORMED:
-    case ERR_TOO_LARGE:
-    case ERR_INVALID:
-    case ERR_UNKNOWN_NAME:
-    case ERR_NO_IDENTITY:
-    case ERR_USAGE:
-        return ONEID_ERR_INVALID;
-    case ERR_SYNTAX:
-        return ONEID_ERR_SYNTAX;
-    case ERR_NOT_FOUND:
-        return ONEID_ERR_NOT_FOUND;
-    case ERR_ERASED:
-        return ONEID_ERR_ERASED;
-    case ERR_BUSY:
-        return ONEID_ERR_BUSY;
-    case ERR_TIMEOUT:
-        return ONEID_ERR_TIMEOUT;
-    case ERR_NOMEM: /* of a server: it may have some later */
-    case ERR_DISK_FULL:
-    case ERR_UNAVAILABLE:
-    case ERR_NOT_LEADER:
-    case ERR_WRONG_SHARD:
-    case ERR_STALE_EPOCH:
-    case ERR_SHUTDOWN:
-        return ONEID_ERR_UNAVAILABLE;
-    case ERR_CANCELLED:
-        return ONEID_ERR_CANCELLED;
-    case ERR_TOO_OLD:
-        return ONEID_ERR_TOO_OLD;
-    case ERR_DENIED:
-        return ONEID_ERR_DENIED;
-    case ERR_CONFLICT:
-        return ONEID_ERR_CONFLICT;
-    case ERR_SHORT:
-        return ONEID_ERR_SHORT;
-    case ERR_IO:
-    case ERR_CORRUPT:
-    case ERR_MISMATCH:
-    case ERR_CONFIG:
-    case ERR_INTERNAL:
-        break;
-    }
-    return ONEID_ERR_INTERNAL;
-}
-
-enum oneid_code client_refuse(struct oneid_client *c, enum oneid_code code, const char *text)
-{
-    (void)snprintf(c->text, sizeof c->text, "%s", text);
+    (void)snprintf(last_error.msg, sizeof last_error.msg, "%s", text);
     return code;
 }
 
-const char *oneid_error_text(const struct oneid_client *c)
+const char *oneid_error_text(void)
 {
-    return c ? c->text : "no client";
+    return last_error.msg;
 }
 
-void oneid_format(uint64_t id, char out[17])
+static bool is_inherited(const struct oneid_client *c)
 {
-    one_id_format(id, out);
+    return courier_is_inherited(c->crew.calls.courier);
 }
 
-bool oneid_parse(const char *text, uint64_t *id)
-{
-    return text && one_id_parse(bytes_of_str(text), id);
-}
-
-/* --- opening and closing --- */
-
-static enum error_code open_routers(struct oneid_client *c, const struct oneid_options *o,
-                                    struct error *err)
-{
-    c->routers = calloc(o->n_routers, sizeof *c->routers);
-    c->waits = calloc(o->n_routers, sizeof *c->waits);
-    if (!c->routers || !c->waits)
-        return error_set(err, ERR_NOMEM, "client");
-    for (size_t i = 0; i < o->n_routers; i++) {
-        struct router_link *r = &c->routers[c->n_routers];
-        r->endpoint = strdup(o->routers[i]);
-        if (!r->endpoint)
-            return error_set(err, ERR_NOMEM, "client");
-        c->n_routers++;
-        enum error_code rc = link_open(c->net, r->endpoint, &r->link, err);
-        if (rc != ERR_OK)
-            return rc;
-        c->waits[i].link = r->link;
-        c->fd = endpoint_fd(c->waits, i + 1);
-    }
-    return ERR_OK;
-}
-
-/* Every link goes to a router whose key is given. */
-static enum error_code secure(struct oneid_client *c, const struct oneid_options *o,
-                              struct error *err)
-{
-    struct key_pair own;
-    if (!o->key_file)
-        return ERR_OK;
-    struct known_server *servers = calloc(o->n_routers, sizeof *servers);
-    if (!servers)
-        return error_set(err, ERR_NOMEM, "client");
-    for (size_t i = 0; i < o->n_routers; i++) {
-        servers[i].endpoint = o->routers[i];
-        if (o->trust_file)
-            servers[i].name = o->server_keys[i];
-        else
-            servers[i].keys = o->server_keys[i];
-    }
-    struct security_options s = {
-        .own = &own, .allowed = o->trust_file, .servers = servers, .n_servers = o->n_routers};
-    enum error_code rc = key_pair_load(o->key_file, &own, err);
-    if (rc == ERR_OK)
-        rc = net_secure(c->net, &s, err);
-    key_pair_wipe(&own);
-    free(servers);
-    return rc == ERR_OK || rc == ERR_NOMEM ? rc : ERR_USAGE;
-}
-
-static enum error_code check_options(const struct oneid_options *o, struct error *err)
-{
-    if (!o || !o->routers || o->n_routers == 0)
-        return error_set(err, ERR_USAGE, "no router given");
-    if (o->n_routers > ROUTERS_MAX)
-        return error_set(err, ERR_USAGE, "%zu routers, at most %d are taken", o->n_routers,
-                         ROUTERS_MAX);
-    for (size_t i = 0; i < o->n_routers; i++) {
-        if (!o->routers[i])
-            return error_set(err, ERR_USAGE, "router %zu is NULL", i);
-    }
-    if (!o->key_file != !o->server_keys)
-        return error_set(err, ERR_USAGE, "key_file and server_keys belong together");
-    for (size_t i = 0; o->server_keys && i < o->n_routers; i++) {
-        if (!o->server_keys[i])
-            return error_set(err, ERR_USAGE, "the key of router %zu is NULL", i);
-    }
-    if (o->max_in_flight > IN_FLIGHT_MAX)
-        return error_set(err, ERR_USAGE, "max_in_flight: at most %d", IN_FLIGHT_MAX);
-    return ERR_OK;
-}
-
-static enum error_code open_client(struct oneid_client *c, const struct oneid_options *o,
-                                   struct error *err)
-{
-    c->stale_ok = o->stale_ok;
-    c->deadline_ms = o->deadline_ms ? o->deadline_ms : DEADLINE_MS;
-    c->retry_ms = o->retry_ms ? o->retry_ms : RETRY_MS;
-    c->wake_ms = INT64_MAX;
-    c->rng = rng_of_seed((uint64_t)clock_mono_us() ^ (uint64_t)getpid() << 32);
-    arena_init(&c->message, MESSAGE_MEMORY_MAX);
-    if (!flight_open(&c->flight, o->max_in_flight ? o->max_in_flight : IN_FLIGHT))
-        return error_set(err, ERR_NOMEM, "client");
-    enum error_code rc = net_open(&c->net, err);
-    if (rc == ERR_OK)
-        rc = secure(c, o, err);
-    return rc == ERR_OK ? open_routers(c, o, err) : rc;
-}
-
-enum oneid_code oneid_open(const struct oneid_options *options, struct oneid_client **out,
-                           char *text, size_t text_size)
-{
-    struct error err = {0};
-    struct oneid_client *c = NULL;
-    enum error_code rc = out ? check_options(options, &err) : ERR_USAGE;
-    if (rc == ERR_OK) {
-        c = calloc(1, sizeof *c);
-        rc = c ? open_client(c, options, &err) : error_set(&err, ERR_NOMEM, "client");
-    }
-    if (rc != ERR_OK) {
-        oneid_close(c);
-        c = NULL;
-    }
-    if (out)
-        *out = c;
-    if (text && text_size)
-        (void)snprintf(text, text_size, "%s", err.msg);
-    if (rc == ERR_USAGE || rc == ERR_INVALID)
-        return ONEID_ERR_USAGE;
-    return rc == ERR_NOMEM ? ONEID_ERR_NOMEM : rc == ERR_OK ? ONEID_OK : ONEID_ERR_INTERNAL;
-}
-
-void oneid_close(struct oneid_client *c)
+/* Takes the lock and returns NULL, or returns the text of the misuse. */
+static const char *enter(struct oneid_client *c)
 {
     if (!c)
-        return;
-    c->closing = true;
-    turn_cancel_all(c);
-    for (size_t i = 0; i < c->n_routers; i++) {
-        link_close(c->routers[i].link);
-        free(c->routers[i].endpoint);
+        return "the client is NULL";
+    if (is_logging)
+        return "a log callback must not use a client";
+    if (is_inherited(c))
+        return "the client was opened before a fork; open another one in this process";
+    crew_lock(&c->crew);
+    return NULL;
+}
+
+static bool is_in_callback(const struct oneid_client *c)
+{
+    return c->crew.is_polling && pthread_equal(c->crew.polling_thread, pthread_self());
+}
+
+/* --- starting calls --- */
+
+static struct oneid_call *refusal(enum oneid_code code, const char *text)
+{
+    struct oneid_call *call = malloc(sizeof *call);
+    if (!call)
+        return &no_memory;
+    *call = (struct oneid_call){.result = result_of_error(code, text)};
+    return call;
+}
+
+struct oneid_call *client_refuse(struct input *in)
+{
+    char text[sizeof last_error.msg];
+    builder_close(&in->memory);
+    if (!in->mistake)
+        return &no_memory;
+    (void)snprintf(text, sizeof text, "%s: %s", in->argument, in->mistake);
+    return refusal(ONEID_ERR_USAGE, text);
+}
+
+uint32_t client_deadline_ms(const struct oneid_client *c, uint32_t deadline_ms)
+{
+    return deadline_ms || !c ? deadline_ms : c->deadline_ms;
+}
+
+static struct oneid_call *admit(struct oneid_client *c, const struct step *first,
+                                uint32_t deadline_ms)
+{
+    struct calls *calls = &c->crew.calls;
+    if (c->is_closing)
+        return refusal(ONEID_ERR_CANCELLED, "the client is being closed");
+    if (calls->n == calls->max)
+        return refusal(ONEID_ERR_BUSY,
+                       "too many calls are in flight; take results first, or raise max_in_flight");
+    struct oneid_call *call = calls_start(calls, first, client_deadline_ms(c, deadline_ms));
+    if (!call)
+        return &no_memory;
+    call->is_unclaimed = true;
+    c->n_unclaimed++;
+    return call;
+}
+
+struct oneid_call *client_start_with(struct oneid_client *c, struct input *in,
+                                     const struct step *first, void *state, uint32_t deadline_ms)
+{
+    struct error err;
+    if (in->mistake || in->memory.failed)
+        return client_refuse(in);
+    const char *misuse = request_check(&first->request, &err) == ERR_OK ? enter(c) : err.msg;
+    if (misuse) {
+        builder_close(&in->memory);
+        return refusal(ONEID_ERR_USAGE, misuse);
     }
-    net_close(c->net);
-    flight_close(&c->flight);
-    arena_close(&c->building);
-    arena_close(&c->message);
-    arena_close(&c->answering);
-    free(c->routers);
-    free(c->waits);
-    free(c);
+    struct oneid_call *call = admit(c, first, deadline_ms);
+    if (call->table && state) {
+        call->state = state;
+        call->memory = in->memory;
+    } else {
+        builder_close(&in->memory);
+    }
+    crew_unlock(&c->crew);
+    return call;
+}
+
+struct oneid_call *client_start(struct oneid_client *c, struct input *in, const struct step *first,
+                                uint32_t deadline_ms)
+{
+    return client_start_with(c, in ? in : &(struct input){0}, first, NULL, deadline_ms);
+}
+
+/* --- taking results --- */
+
+static struct oneid_result *result_of_refusal(struct oneid_call *call)
+{
+    if (!call)
+        return result_of_error(ONEID_ERR_USAGE, "the call is NULL");
+    if (call == &no_memory)
+        return result_out_of_memory();
+    struct oneid_result *r = call->result;
+    free(call);
+    return r;
+}
+
+/* Returns the call's crew, locked; or NULL and the error. A second claim is noticed until another
+ * call reuses the place. */
+static struct crew *claim(struct oneid_call *call, struct oneid_result **error)
+{
+    if (!call || !call->table) {
+        *error = result_of_refusal(call);
+        return NULL;
+    }
+    struct oneid_client *c = (struct oneid_client *)call->table;
+    const char *misuse = enter(c);
+    if (!misuse && !call->is_unclaimed) {
+        crew_unlock(&c->crew);
+        misuse = "the call was already passed to oneid_wait or oneid_then";
+    }
+    if (misuse) {
+        *error = result_of_error(ONEID_ERR_USAGE, misuse);
+        return NULL;
+    }
+    call->is_unclaimed = false;
+    c->n_unclaimed--;
+    return &c->crew;
+}
+
+struct oneid_result *oneid_wait(struct oneid_call *call)
+{
+    struct oneid_result *error = NULL;
+    struct crew *crew = claim(call, &error);
+    return crew ? crew_wait(crew, call) : error;
+}
+
+enum oneid_code oneid_then(struct oneid_call *call, oneid_cb cb, void *ctx)
+{
+    struct oneid_result *error = NULL;
+    struct crew *crew = claim(call, &error);
+    if (!crew) {
+        enum oneid_code code = fail(oneid_result_code(error), oneid_result_text(error));
+        oneid_result_free(error);
+        return code;
+    }
+    crew_then(crew, call, cb, ctx);
+    crew_unlock(crew);
+    return ONEID_OK;
+}
+
+int oneid_poll(struct oneid_client *c, int timeout_ms)
+{
+    return oneid_poll_us(c, (int64_t)timeout_ms * 1000);
+}
+
+int oneid_poll_us(struct oneid_client *c, int64_t timeout_us)
+{
+    const char *misuse = enter(c);
+    if (!misuse && c->crew.is_polling) {
+        misuse = is_in_callback(c) ? "a callback must not call oneid_poll"
+                                   : "another thread is in oneid_poll; only one may poll at a time";
+        crew_unlock(&c->crew);
+    }
+    return misuse ? -(int)fail(ONEID_ERR_USAGE, misuse) : crew_poll(&c->crew, timeout_us);
 }
 
 int oneid_fd(struct oneid_client *c)
 {
-    return c->fd;
+    const char *misuse = enter(c);
+    if (misuse)
+        return -(int)fail(ONEID_ERR_USAGE, misuse);
+    int fd = crew_loop_fd(&c->crew);
+    if (fd < 0)
+        (void)error_set_sys(&last_error, ERR_IO, errno, "cannot create the client's descriptor");
+    crew_unlock(&c->crew);
+    return fd < 0 ? -ONEID_ERR_INTERNAL : fd;
 }
 
-size_t oneid_in_flight(const struct oneid_client *c)
+int oneid_next_timeout_ms(struct oneid_client *c)
 {
-    return c->flight.n;
+    if (enter(c) != NULL)
+        return 0; /* the loop must not sleep: its poll reports the misuse */
+    int timeout_ms = crew_loop_timeout_ms(&c->crew);
+    crew_unlock(&c->crew);
+    return timeout_ms;
+}
+
+size_t oneid_in_flight(struct oneid_client *c)
+{
+    if (enter(c) != NULL)
+        return 0;
+    size_t n = c->crew.calls.n;
+    crew_unlock(&c->crew);
+    return n;
+}
+
+/* --- cancelling and waking --- */
+
+uint64_t oneid_call_number(const struct oneid_call *call)
+{
+    return call ? call->number : 0;
+}
+
+bool oneid_cancel(struct oneid_client *c, uint64_t call_number)
+{
+    if (enter(c) != NULL)
+        return false;
+    bool was_open = calls_cancel(&c->crew.calls, call_number, call_number);
+    crew_unlock(&c->crew);
+    return was_open;
+}
+
+void oneid_interrupt(struct oneid_client *c)
+{
+    if (c && !is_inherited(c))
+        crew_interrupt(&c->crew);
+}
+
+void oneid_wake(struct oneid_client *c)
+{
+    if (c && !is_inherited(c))
+        crew_wake(&c->crew);
+}
+
+/* --- opening and closing --- */
+
+static void on_log(void *client, enum oneid_log_level level, const char *line)
+{
+    const struct oneid_client *c = client;
+    is_logging = true;
+    c->log(c->log_ctx, level, line);
+    is_logging = false;
+}
+
+static void destroy(struct oneid_client *c)
+{
+    crew_close(&c->crew);
+    free(c);
+}
+
+static enum error_code create(struct oneid_options o, struct oneid_client **out, struct error *err)
+{
+    struct oneid_client *c = calloc(1, sizeof *c);
+    if (!c)
+        return error_set(err, ERR_NOMEM, "out of memory");
+    c->deadline_ms = o.deadline_ms;
+    c->log = o.log;
+    c->log_ctx = o.log_ctx;
+    o.log = o.log ? on_log : NULL;
+    o.log_ctx = c;
+    enum error_code rc = crew_init(&c->crew, &o, err);
+    if (rc == ERR_OK)
+        *out = c;
+    else
+        destroy(c);
+    return rc;
+}
+
+enum oneid_code oneid_open(const struct oneid_options *options, struct oneid_client **out)
+{
+    struct oneid_options o;
+    struct error err = {0};
+    if (!out)
+        return fail(ONEID_ERR_USAGE, "out: the pointer is NULL");
+    *out = NULL;
+    enum error_code rc = options_read(options, &o, &err);
+    if (rc == ERR_OK)
+        rc = create(o, out, &err);
+    if (rc == ERR_OK)
+        return ONEID_OK;
+    if (rc == ERR_USAGE || rc == ERR_INVALID)
+        return fail(ONEID_ERR_USAGE, err.msg);
+    return fail(rc == ERR_NOMEM ? ONEID_ERR_NOMEM : ONEID_ERR_INTERNAL, err.msg);
+}
+
+static const char *obstacle_to_close(const struct oneid_client *c)
+{
+    if (is_in_callback(c))
+        return "a callback must not call oneid_close";
+    if (crew_is_busy(&c->crew))
+        return "another thread waits or polls; call oneid_interrupt and join it first";
+    return c->n_unclaimed ? "a call has not been passed to oneid_wait or oneid_then" : NULL;
+}
+
+/* The parent's other threads do not exist here. If one held the lock, its half-made changes make
+ * freeing unsafe, and the memory stays. */
+static enum oneid_code close_inherited(struct oneid_client *c)
+{
+    if (is_in_callback(c))
+        return fail(ONEID_ERR_USAGE, "a callback must not call oneid_close");
+    if (crew_is_intact(&c->crew))
+        destroy(c);
+    return ONEID_OK;
+}
+
+enum oneid_code oneid_close(struct oneid_client *c)
+{
+    if (!c)
+        return ONEID_OK;
+    if (is_inherited(c))
+        return close_inherited(c);
+    const char *misuse = enter(c);
+    if (misuse)
+        return fail(ONEID_ERR_USAGE, misuse);
+    misuse = obstacle_to_close(c);
+    if (misuse) {
+        crew_unlock(&c->crew);
+        return fail(ONEID_ERR_USAGE, misuse);
+    }
+    c->is_closing = true;
+    crew_drain(&c->crew);
+    destroy(c);
+    return ONEID_OK;
 }

@@ -7,79 +7,86 @@
 
 enum { ITEM_KEEP_BYTES = 4096, BUCKETS_MIN = 64, CACHE_LINE = 64 };
 
-void call_list_push(struct call_list *l, struct call *c)
+void send_queue_push(struct send_queue *l, struct exchange *x)
 {
-    c->next = NULL;
-    c->prev = l->last;
+    x->next = NULL;
+    x->prev = l->last;
     if (l->last)
-        l->last->next = c;
+        l->last->next = x;
     else
-        l->first = c;
-    l->last = c;
-    l->bytes += c->item.len;
+        l->first = x;
+    l->last = x;
+    l->bytes += x->item.len;
 }
 
-void call_list_remove(struct call_list *l, struct call *c)
+void send_queue_remove(struct send_queue *l, struct exchange *x)
 {
-    if (c->prev)
-        c->prev->next = c->next;
+    if (x->prev)
+        x->prev->next = x->next;
     else
-        l->first = c->next;
-    if (c->next)
-        c->next->prev = c->prev;
+        l->first = x->next;
+    if (x->next)
+        x->next->prev = x->prev;
     else
-        l->last = c->prev;
-    c->next = c->prev = NULL;
-    assert(l->bytes >= c->item.len);
-    l->bytes -= c->item.len;
+        l->last = x->prev;
+    x->next = x->prev = NULL;
+    assert(l->bytes >= x->item.len);
+    l->bytes -= x->item.len;
 }
 
-bool flight_open(struct flight *f, size_t max)
+bool flight_init(struct flight *f, size_t expected)
 {
-    *f = (struct flight){.max = max, .n_buckets = BUCKETS_MIN};
-    while (f->n_buckets < max)
+    *f = (struct flight){.n_buckets = BUCKETS_MIN};
+    while (f->n_buckets < expected)
         f->n_buckets *= 2;
-    f->calls = calloc(max, sizeof *f->calls);
     f->buckets = calloc(f->n_buckets, sizeof(struct sent *));
-    if (f->calls && f->buckets)
-        return true;
-    flight_close(f);
-    return false;
+    return f->buckets != NULL;
 }
 
 void flight_close(struct flight *f)
 {
     assert(f->n == 0);
-    for (size_t i = 0; i < f->touched; i++)
-        buf_free(&f->calls[i].item);
-    free(f->calls);
+    for (struct exchange *x = f->pool, *next; x; x = next) {
+        next = x->next_in_pool;
+        buf_free(&x->item);
+        free(x);
+    }
     free(f->buckets);
     *f = (struct flight){0};
 }
 
-/* Of thousands of calls each is away from the processor's cache when its turn comes. */
-static void prefetch_call(const struct call *c)
+static struct exchange *grow_pool(struct flight *f)
 {
-    for (size_t at = 0; at < sizeof *c; at += CACHE_LINE)
-        __builtin_prefetch((const char *)c + at, 1);
+    struct exchange *x = calloc(1, sizeof *x);
+    if (!x)
+        return NULL;
+    if (f->pool_last)
+        f->pool_last->next_in_pool = x;
+    else
+        f->pool = x;
+    f->pool_last = x;
+    return x;
 }
 
-struct call *flight_take(struct flight *f)
+/* With thousands in flight, an exchange has left the cache when its turn comes. */
+static void prefetch(const struct exchange *x)
 {
-    struct call *c = f->free_calls;
-    if (!c && f->touched == f->max)
+    for (size_t at = 0; at < sizeof *x; at += CACHE_LINE)
+        __builtin_prefetch((const char *)x + at, 1);
+}
+
+struct exchange *flight_take(struct flight *f)
+{
+    struct exchange *x = f->free_list ? f->free_list : grow_pool(f);
+    if (!x)
         return NULL;
-    if (!c)
-        c = &f->calls[f->touched++];
-    else
-        f->free_calls = c->next;
-    if (f->free_calls)
-        prefetch_call(f->free_calls);
-    struct buf item = c->item;
-    *c = (struct call){.item = item};
-    buf_reset(&c->item);
+    f->free_list = x->next;
+    if (f->free_list)
+        prefetch(f->free_list);
+    *x = (struct exchange){.item = x->item, .next_in_pool = x->next_in_pool};
+    buf_reset(&x->item);
     f->n++;
-    return c;
+    return x;
 }
 
 /* --- messages --- */
@@ -103,56 +110,51 @@ static void forget_sent(struct flight *f, struct sent *s)
     while (*at != s)
         at = &(*at)->next;
     *at = s->next;
-    free(s->calls);
     free(s);
 }
 
 /* The answer to this copy will not be recognised any more. */
 static void drop_attempt(struct flight *f, struct attempt a)
 {
-    assert(a.sent->calls[a.item] && a.sent->open > 0);
-    a.sent->calls[a.item] = NULL;
+    assert(a.sent->exchanges[a.item] && a.sent->open > 0);
+    a.sent->exchanges[a.item] = NULL;
     if (--a.sent->open == 0)
         forget_sent(f, a.sent);
 }
 
-static void add_attempt(struct flight *f, struct call *c, struct attempt a)
+static void add_attempt(struct flight *f, struct exchange *x, struct attempt a)
 {
-    if (c->n_attempts == ATTEMPTS_KEPT) {
-        drop_attempt(f, c->attempts[0]);
-        memmove(c->attempts, c->attempts + 1, (ATTEMPTS_KEPT - 1) * sizeof a);
-        c->n_attempts--;
+    if (x->n_attempts == ATTEMPTS_KEPT) {
+        drop_attempt(f, x->attempts[0]);
+        memmove(x->attempts, x->attempts + 1, (ATTEMPTS_KEPT - 1) * sizeof a);
+        x->n_attempts--;
     }
-    c->attempts[c->n_attempts++] = a;
+    x->attempts[x->n_attempts++] = a;
 }
 
-static void remove_attempt(struct call *c, const struct sent *s)
+static void remove_attempt(struct exchange *x, const struct sent *s)
 {
-    for (size_t i = 0; i < c->n_attempts; i++) {
-        if (c->attempts[i].sent != s)
+    for (size_t i = 0; i < x->n_attempts; i++) {
+        if (x->attempts[i].sent != s)
             continue;
-        c->n_attempts--;
-        memmove(c->attempts + i, c->attempts + i + 1, (c->n_attempts - i) * sizeof c->attempts[0]);
+        x->n_attempts--;
+        memmove(x->attempts + i, x->attempts + i + 1, (x->n_attempts - i) * sizeof x->attempts[0]);
         return;
     }
 }
 
-uint64_t flight_send(struct flight *f, struct call *const *calls, size_t n)
+uint64_t flight_send(struct flight *f, struct exchange *const *exchanges, size_t n)
 {
     assert(n > 0 && n <= UINT32_MAX);
-    struct sent *s = malloc(sizeof *s);
-    struct call **copy = malloc(n * sizeof(struct call *));
-    if (!s || !copy) {
-        free(s);
-        free(copy);
+    struct sent *s = malloc(sizeof *s + n * sizeof(struct exchange *));
+    if (!s)
         return 0;
-    }
     struct sent **bucket = bucket_of(f, ++f->last_request_id);
-    *s = (struct sent){f->last_request_id, copy, (uint32_t)n, (uint32_t)n, *bucket};
+    *s = (struct sent){f->last_request_id, (uint32_t)n, (uint32_t)n, *bucket};
     *bucket = s;
     for (size_t i = 0; i < n; i++) {
-        s->calls[i] = calls[i];
-        add_attempt(f, calls[i], (struct attempt){s, (uint32_t)i});
+        s->exchanges[i] = exchanges[i];
+        add_attempt(f, exchanges[i], (struct attempt){s, (uint32_t)i});
     }
     return s->request_id;
 }
@@ -163,30 +165,30 @@ void flight_unsend(struct flight *f, uint64_t request_id)
     if (!s)
         return;
     for (uint32_t i = 0; i < s->n; i++) {
-        if (s->calls[i])
-            remove_attempt(s->calls[i], s);
+        if (s->exchanges[i])
+            remove_attempt(s->exchanges[i], s);
     }
     forget_sent(f, s);
 }
 
-struct call *flight_find(const struct flight *f, uint64_t request_id, uint32_t item)
+struct exchange *flight_find(const struct flight *f, uint64_t request_id, uint32_t item)
 {
     const struct sent *s = find_sent(f, request_id);
-    return s && item < s->n ? s->calls[item] : NULL;
+    return s && item < s->n ? s->exchanges[item] : NULL;
 }
 
 void flight_expect(const struct flight *f, uint64_t request_id, uint32_t item)
 {
-    const struct call *c = flight_find(f, request_id, item);
-    if (c)
-        prefetch_call(c);
+    const struct exchange *x = flight_find(f, request_id, item);
+    if (x)
+        prefetch(x);
 }
 
-void flight_expect_callback(const struct flight *f, uint64_t request_id, uint32_t item)
+void flight_expect_owner(const struct flight *f, uint64_t request_id, uint32_t item)
 {
-    const struct call *c = flight_find(f, request_id, item);
-    if (c)
-        __builtin_prefetch(c->ctx, 1);
+    const struct exchange *x = flight_find(f, request_id, item);
+    if (x)
+        __builtin_prefetch(x->owner, 1);
 }
 
 uint32_t flight_items(const struct flight *f, uint64_t request_id)
@@ -195,18 +197,18 @@ uint32_t flight_items(const struct flight *f, uint64_t request_id)
     return s ? s->n : 0;
 }
 
-void flight_end(struct flight *f, struct call *c)
+void flight_end(struct flight *f, struct exchange *x)
 {
-    assert(c->state != CALL_FREE && !c->next && !c->prev);
-    for (size_t i = 0; i < c->n_attempts; i++)
-        drop_attempt(f, c->attempts[i]);
-    c->n_attempts = 0;
-    free(c->why);
-    c->why = NULL;
-    if (c->item.cap > ITEM_KEEP_BYTES)
-        buf_free(&c->item);
-    c->state = CALL_FREE;
-    c->next = f->free_calls;
-    f->free_calls = c;
+    assert(x->state != EXCHANGE_FREE && !x->next && !x->prev);
+    for (size_t i = 0; i < x->n_attempts; i++)
+        drop_attempt(f, x->attempts[i]);
+    x->n_attempts = 0;
+    free(x->why);
+    x->why = NULL;
+    if (x->item.cap > ITEM_KEEP_BYTES)
+        buf_free(&x->item);
+    x->state = EXCHANGE_FREE;
+    x->next = f->free_list;
+    f->free_list = x;
     f->n--;
 }

@@ -1,31 +1,11 @@
-/* The cluster map as applications see it, and changes of it. */
-#include "parts.h"
+/* The cluster map and its tasks (admin.h). */
+#include "client.h"
 
 #include <cluster/placement.h>
 
 #include <stdlib.h>
 
 /* --- the map --- */
-
-static const char *text_of(struct arena *a, const char *text)
-{
-    struct bytes copy = arena_copy(a, bytes_of(text, strlen(text) + 1));
-    return (const char *)copy.data;
-}
-
-static struct oneid_map_node *nodes_of(struct arena *a, const struct cluster_map *m)
-{
-    struct oneid_map_node *to = arena_zalloc(a, (m->n_nodes + 1U) * sizeof *to);
-    for (size_t i = 0; to && i < m->n_nodes; i++) {
-        const struct map_node *from = &m->nodes[i];
-        to[i] = (struct oneid_map_node){.node = from->id,
-                                        .state = (enum oneid_node_state)from->state,
-                                        .endpoint = text_of(a, from->listen)};
-        if (!to[i].endpoint)
-            return NULL;
-    }
-    return to;
-}
 
 static struct oneid_map_node *node_of(struct oneid_map_node *nodes, size_t n, uint16_t id)
 {
@@ -51,9 +31,23 @@ static void count_replicas(const struct cluster_map *m, struct oneid_map_node *n
     }
 }
 
-static struct oneid_task *tasks_of(struct arena *a, const struct cluster_map *m)
+static const struct oneid_map_node *const *nodes_of(struct builder *b, const struct cluster_map *m)
 {
-    struct oneid_task *to = arena_zalloc(a, (m->n_tasks + 1U) * sizeof *to);
+    struct oneid_map_node *to = builder_array(b, m->n_nodes, sizeof *to);
+    for (size_t i = 0; to && i < m->n_nodes; i++) {
+        const struct map_node *from = &m->nodes[i];
+        to[i] = (struct oneid_map_node){.node = from->id,
+                                        .state = (enum oneid_node_state)from->state,
+                                        .endpoint = builder_text(b, bytes_of_str(from->listen))};
+    }
+    if (to)
+        count_replicas(m, to);
+    return POINTERS_TO(b, to, m->n_nodes);
+}
+
+static const struct oneid_task *const *tasks_of(struct builder *b, const struct cluster_map *m)
+{
+    struct oneid_task *to = builder_array(b, m->n_tasks, sizeof *to);
     for (size_t i = 0; to && i < m->n_tasks; i++) {
         const struct map_task *from = &m->tasks[i];
         to[i] = (struct oneid_task){.id = from->id,
@@ -66,123 +60,125 @@ static struct oneid_task *tasks_of(struct arena *a, const struct cluster_map *m)
                                     .began_ms = from->began_ms,
                                     .ended_ms = from->ended_ms};
     }
-    return to;
+    return POINTERS_TO(b, to, m->n_tasks);
 }
 
-static struct oneid_holder *holders_of(struct arena *a, const struct map_shard *s)
+static const struct oneid_holder *const *holders_of(struct builder *b, const struct map_shard *s)
 {
-    struct oneid_holder *to = arena_zalloc(a, (s->n_holders + 1U) * sizeof *to);
+    struct oneid_holder *to = builder_array(b, s->n_holders, sizeof *to);
     for (size_t i = 0; to && i < s->n_holders; i++)
         to[i] = (struct oneid_holder){s->holders[i].node, i < s->n_replicas,
                                       s->holders[i].settled != 0};
-    return to;
+    return POINTERS_TO(b, to, s->n_holders);
 }
 
-static struct oneid_placement *shards_of(struct arena *a, const struct cluster_map *m)
+static const struct oneid_placement *const *shards_of(struct builder *b,
+                                                      const struct cluster_map *m)
 {
-    struct oneid_placement *to = arena_zalloc(a, (m->n_shards + 1U) * sizeof *to);
+    struct oneid_placement *to = builder_array(b, m->n_shards, sizeof *to);
     for (size_t i = 0; to && i < m->n_shards; i++) {
         const struct map_shard *from = &m->shards[i];
         to[i] = (struct oneid_placement){.shard = (uint16_t)i,
                                          .moving = from->is_moving,
                                          .task = from->task,
-                                         .holders = holders_of(a, from),
+                                         .holders = holders_of(b, from),
                                          .n_holders = from->n_holders};
-        if (!to[i].holders)
-            return NULL;
     }
-    return to;
+    return POINTERS_TO(b, to, m->n_shards);
 }
 
-static const struct oneid_map *map_of(struct arena *a, const struct cluster_map *m)
+static const struct oneid_map *map_of(struct builder *b, const struct cluster_map *m)
 {
-    struct oneid_map *to = arena_zalloc(a, sizeof *to);
-    struct oneid_map_node *nodes = nodes_of(a, m);
-    struct oneid_task *tasks = tasks_of(a, m);
-    struct oneid_placement *shards = shards_of(a, m);
-    if (!to || !nodes || !tasks || !shards)
-        return NULL;
-    count_replicas(m, nodes);
-    *to = (struct oneid_map){.epoch = m->epoch,
-                             .n_replicas = m->n_replicas,
-                             .nodes = nodes,
-                             .n_nodes = m->n_nodes,
-                             .tasks = tasks,
-                             .n_tasks = m->n_tasks,
-                             .shards = shards,
-                             .n_shards = m->n_shards};
-    return to;
+    struct oneid_map to = {.epoch = m->epoch,
+                           .n_replicas = m->n_replicas,
+                           .nodes = nodes_of(b, m),
+                           .n_nodes = m->n_nodes,
+                           .tasks = tasks_of(b, m),
+                           .n_tasks = m->n_tasks,
+                           .shards = shards_of(b, m),
+                           .n_shards = m->n_shards};
+    return builder_copy(b, &to, 1, sizeof to);
 }
 
-bool map_build(const struct response *r, struct arena *arena, struct oneid_result *out)
+static enum error_code read_map(struct oneid_result *out, const struct response *r,
+                                struct arena *scratch)
 {
-    if (r->map.len == 0)
-        return true;
+    (void)scratch;
     struct cluster_map *m = malloc(sizeof *m);
     if (!m)
-        return false;
-    bool ok = true;
-    if (cluster_map_decode(r->map, m, NULL) == ERR_OK) {
-        out->map = map_of(arena, m);
-        ok = out->map != NULL;
-    } else {
-        out->code = ONEID_ERR_INTERNAL;
-        out->text = "the cluster map cannot be read: it is of another version";
-    }
+        return ERR_NOMEM;
+    enum error_code rc = cluster_map_decode(r->map, m, NULL);
+    if (rc == ERR_OK)
+        out->nodes.map = map_of(&out->memory, m);
+    out->nodes.task = r->task;
     free(m);
-    return ok;
+    return rc;
 }
 
-/* --- changes --- */
+static const struct result_type MAP = {PART_MAP, read_map};
 
-static struct oneid_result *change(struct oneid_client *c, const struct placement_change *p)
+struct oneid_call *oneid_nodes(struct oneid_client *c, bool known, uint32_t deadline_ms)
 {
-    struct buf b = {0};
-    placement_change_encode(p, &b);
-    struct request r = {.type = REQUEST_NODE_TASK, .change = buf_bytes(&b)};
-    struct oneid_result *result = blocking_run(c, &r);
-    buf_free(&b);
-    return result;
+    struct step s = {.request = {.type = REQUEST_NODES, .stale_ok = known}, .type = &MAP};
+    return client_start(c, NULL, &s, deadline_ms);
 }
 
-static struct oneid_result *begin(struct oneid_client *c, enum map_task_kind kind, uint16_t node,
-                                  uint16_t other, const char *endpoint)
+const struct oneid_map *oneid_result_map(const struct oneid_result *r)
 {
-    struct placement_change p = {
-        .op = PLACEMENT_BEGIN,
-        .request = {kind, node, other, bytes_of_str(endpoint ? endpoint : "")}};
-    return change(c, &p);
+    return result_has(r, PART_MAP) ? r->nodes.map : NULL;
 }
 
-struct oneid_result *oneid_nodes(struct oneid_client *c, bool known)
+/* --- tasks --- */
+
+static struct oneid_call *change(struct oneid_client *c, const struct placement_change *p,
+                                 uint32_t deadline_ms)
 {
-    struct request r = {.type = REQUEST_NODES, .stale_ok = known};
-    return blocking_run(c, &r);
+    struct buf encoded = {0};
+    placement_change_encode(p, &encoded);
+    struct step s = {.request = {.type = REQUEST_NODE_TASK, .change = buf_bytes(&encoded)},
+                     .type = &MAP};
+    struct oneid_call *call = client_start(c, NULL, &s, deadline_ms);
+    buf_free(&encoded);
+    return call;
 }
 
-struct oneid_result *oneid_node_add(struct oneid_client *c, uint16_t node, const char *endpoint)
+static struct oneid_call *begin(struct oneid_client *c, enum map_task_kind kind, uint16_t node,
+                                uint16_t other, const char *endpoint, uint32_t deadline_ms)
 {
-    return begin(c, MAP_TASK_ADD, node, 0, endpoint);
+    struct placement_change p = {.op = PLACEMENT_BEGIN,
+                                 .request = {kind, node, other, bytes_of_str(endpoint)}};
+    return change(c, &p, deadline_ms);
 }
 
-struct oneid_result *oneid_node_drain(struct oneid_client *c, uint16_t node)
+struct oneid_call *oneid_node_add(struct oneid_client *c, uint16_t node, const char *endpoint,
+                                  uint32_t deadline_ms)
 {
-    return begin(c, MAP_TASK_DRAIN, node, 0, NULL);
+    return begin(c, MAP_TASK_ADD, node, 0, endpoint, deadline_ms);
 }
 
-struct oneid_result *oneid_node_remove(struct oneid_client *c, uint16_t node)
+struct oneid_call *oneid_node_drain(struct oneid_client *c, uint16_t node, uint32_t deadline_ms)
 {
-    return begin(c, MAP_TASK_REMOVE, node, 0, NULL);
+    return begin(c, MAP_TASK_DRAIN, node, 0, NULL, deadline_ms);
 }
 
-struct oneid_result *oneid_node_replace(struct oneid_client *c, uint16_t node, uint16_t other,
-                                        const char *endpoint)
+struct oneid_call *oneid_node_remove(struct oneid_client *c, uint16_t node, uint32_t deadline_ms)
 {
-    return begin(c, MAP_TASK_REPLACE, node, other, endpoint);
+    return begin(c, MAP_TASK_REMOVE, node, 0, NULL, deadline_ms);
 }
 
-struct oneid_result *oneid_node_cancel(struct oneid_client *c, uint32_t task)
+struct oneid_call *oneid_node_replace(struct oneid_client *c, uint16_t node, uint16_t other,
+                                      const char *endpoint, uint32_t deadline_ms)
+{
+    return begin(c, MAP_TASK_REPLACE, node, other, endpoint, deadline_ms);
+}
+
+struct oneid_call *oneid_node_cancel(struct oneid_client *c, uint32_t task, uint32_t deadline_ms)
 {
     struct placement_change p = {.op = PLACEMENT_CANCEL, .task = task};
-    return change(c, &p);
+    return change(c, &p, deadline_ms);
+}
+
+uint32_t oneid_result_task(const struct oneid_result *r)
+{
+    return result_has(r, PART_MAP) ? r->nodes.task : 0;
 }

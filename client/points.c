@@ -1,6 +1,5 @@
-/* Statements of points. */
-#include "builder.h"
-#include "parts.h"
+/* Statements of points (oneid.h). */
+#include "client.h"
 
 #include <proto/points.h>
 
@@ -29,21 +28,22 @@ static struct oneid_account account_of(struct builder *b, const struct statement
         lots[i] = (struct oneid_lot){date_of(a->lots[i].last_day), a->lots[i].amount};
     for (size_t i = 0; entries && i < a->n_entries; i++)
         entries[i] = entry_of(b, &a->entries[i]);
-    return (struct oneid_account){.counter = builder_str(b, a->counter).data,
+    return (struct oneid_account){.counter = builder_text(b, a->counter),
                                   .balance = a->balance,
                                   .carried = a->carried,
-                                  .lots = lots,
+                                  .lots = POINTERS_TO(b, lots, a->n_lots),
                                   .n_lots = a->n_lots,
-                                  .entries = entries,
+                                  .entries = POINTERS_TO(b, entries, a->n_entries),
                                   .n_entries = a->n_entries};
 }
 
 /* Appends struct oneid_account to `list`. */
-static enum error_code take_accounts(struct builder *b, struct bytes packed, struct buf *list)
+static enum error_code take_accounts(struct builder *b, struct bytes packed, struct arena *scratch,
+                                     struct buf *list)
 {
     for (struct reader r = reader_of(packed); reader_left(&r) > 0;) {
         struct statement_account from;
-        enum error_code rc = statement_take(&r, b->arena, &from);
+        enum error_code rc = statement_take(&r, scratch, &from);
         if (rc != ERR_OK)
             return rc;
         struct oneid_account to = account_of(b, &from);
@@ -52,22 +52,33 @@ static enum error_code take_accounts(struct builder *b, struct bytes packed, str
     return ERR_OK;
 }
 
-enum error_code builder_statement(struct builder *b, const struct response *r,
-                                  struct oneid_result *out)
+static enum error_code read_statement(struct oneid_result *out, const struct response *r,
+                                      struct arena *scratch)
 {
+    struct builder *b = &out->memory;
     struct buf list = {0};
-    enum error_code rc = take_accounts(b, r->view, &list);
-    void *accounts = builder_array(b, list.len, 1);
-    if (rc == ERR_OK && accounts && list.data) {
-        out->accounts = memcpy(accounts, list.data, list.len);
-        out->n_accounts = list.len / sizeof *out->accounts;
-    }
+    if (r->view.len > 0 && r->aspect != ASPECT_STATEMENT)
+        return ERR_MALFORMED;
+    enum error_code rc = take_accounts(b, r->view, scratch, &list);
+    size_t n = list.len / sizeof(struct oneid_account);
+    struct oneid_account *accounts = builder_copy(b, list.data, n, sizeof *accounts);
+    out->statement = (struct oneid_statement){POINTERS_TO(b, accounts, n), n};
     buf_free(&list);
     return rc;
 }
 
-struct oneid_result *oneid_points(struct oneid_client *c, const struct oneid_identity *id,
-                                  uint64_t profile)
+static const struct result_type STATEMENT = {PART_STATEMENT, read_statement};
+
+struct oneid_call *oneid_points(struct oneid_client *c, const struct oneid_identity *id,
+                                uint64_t person, uint32_t deadline_ms)
 {
-    return people_ask(c, ASPECT_STATEMENT, id, id != NULL, profile);
+    struct input in = {0};
+    struct step s = {.request = input_person(&in, ASPECT_STATEMENT, id, person),
+                     .type = &STATEMENT};
+    return client_start(c, &in, &s, deadline_ms);
+}
+
+const struct oneid_statement *oneid_result_statement(const struct oneid_result *r)
+{
+    return result_has(r, PART_STATEMENT) ? &r->statement : NULL;
 }

@@ -1,49 +1,226 @@
-#include "parts.h"
+/* Watching a saved segment (segments.h). With namespaces, the call goes on to read the profile of
+ * each member. If one read fails, the batch fails without a cursor, so the application loses
+ * nothing. */
+#include "client.h"
+#include "profile.h"
 
-enum { WAIT_DEFAULT_MS = 5000, ROOM_MS = 2000 };
+#include <proto/watch.h>
 
-/* A router needs room behind the wait for its answer, or the call would be late. */
-static enum oneid_code submit_watch(struct oneid_client *c, const char *segment, const char *from,
-                                    const struct oneid_watch_options *o, oneid_cb cb, void *ctx,
-                                    struct waiter *waiter)
+#include <stdlib.h>
+
+enum {
+    WAIT_DEFAULT_MS = 5000,
+    ANSWER_MS = 2000,    /* a default deadline leaves the router at least this beyond the wait */
+    READS_DEFAULT = 200, /* a reader's key may make so many requests a second */
+    READ_MS = 10,        /* planned for each read: half of that rate */
+    READS_OPEN_MAX = 64
+};
+
+ASSERT_ENDS_WITH(struct oneid_watch_options, n_namespaces);
+
+/* The state of a call with namespaces. The call keeps the batch. */
+struct lookup {
+    const struct bytes *namespaces;
+    size_t n_namespaces;
+    struct oneid_transition **by_member; /* sorted; a read's tag is its member's first index */
+    size_t n, next;                      /* transitions; the first one without a read */
+    size_t open;                         /* reads */
+};
+
+static enum error_code read_transitions(struct oneid_result *out, const struct response *r,
+                                        struct arena *scratch)
 {
-    uint32_t wait_ms = o && o->wait_ms ? o->wait_ms : WAIT_DEFAULT_MS;
-    uint32_t deadline_ms = o && o->deadline_ms ? o->deadline_ms : c->deadline_ms;
-    if (o && o->no_wait)
-        wait_ms = 0;
-    if (deadline_ms < wait_ms + ROOM_MS)
-        deadline_ms = wait_ms + ROOM_MS;
-    struct request r = {.type = REQUEST_WATCH,
-                        .name = bytes_of_str(segment),
-                        .cursor = bytes_of_str(from),
-                        .limit = o ? o->limit : 0,
-                        .wait_ms = wait_ms};
-    return client_submit(c, &r, deadline_ms, cb, ctx, waiter);
+    (void)scratch;
+    struct builder *b = &out->memory;
+    struct reader rows = reader_of(r->events);
+    if (r->n_events > r->events.len || r->cursor.len == 0)
+        return ERR_MALFORMED;
+    struct oneid_transition *to = builder_array(b, r->n_events, sizeof *to);
+    for (size_t i = 0; to && i < r->n_events; i++) {
+        struct watch_row row;
+        if (!watch_row_next(&rows, &row))
+            return ERR_MALFORMED;
+        to[i] = (struct oneid_transition){.one_id = row.member,
+                                          .enter = row.enter,
+                                          .at_ms = row.time_ms,
+                                          .shard = row.shard,
+                                          .log_index = row.log_index};
+    }
+    out->watch.elements = to;
+    out->watch.transitions =
+        (struct oneid_transitions){POINTERS_TO(b, to, r->n_events), r->n_events};
+    return rows.ok && reader_left(&rows) == 0 ? ERR_OK : ERR_MALFORMED;
 }
 
-enum oneid_code oneid_submit_watch(struct oneid_client *c, const char *segment, const char *from,
-                                   const struct oneid_watch_options *options, oneid_cb cb,
-                                   void *ctx)
+static const struct result_type TRANSITIONS = {PART_TRANSITIONS, read_transitions};
+
+const struct oneid_transitions *oneid_result_transitions(const struct oneid_result *r)
 {
-    return submit_watch(c, segment, from, options, cb, ctx, NULL);
+    return result_has(r, PART_TRANSITIONS) ? &r->watch.transitions : NULL;
 }
 
-struct oneid_result *oneid_watch(struct oneid_client *c, const char *segment, const char *from,
-                                 const struct oneid_watch_options *options)
+/* --- identities --- */
+
+static struct bytes value_of(const struct oneid_identity *id)
 {
-    struct waiter w = {0};
-    enum oneid_code code = blocking_check(c);
-    if (code == ONEID_OK)
-        code = submit_watch(c, segment, from, options, NULL, NULL, &w);
-    return blocking_wait(c, code, &w);
+    return bytes_of(id->value.data, id->value.len);
 }
 
-struct oneid_result *oneid_unwatch(struct oneid_client *c, const char *segment)
+static bool is_requested(const struct lookup *l, const struct oneid_identity *id)
 {
-    struct waiter w = {0};
-    struct request r = {.type = REQUEST_UNWATCH, .name = bytes_of_str(segment)};
-    enum oneid_code code = blocking_check(c);
-    if (code == ONEID_OK)
-        code = client_submit(c, &r, 0, NULL, NULL, &w);
-    return blocking_wait(c, code, &w);
+    for (size_t i = 0; i < l->n_namespaces; i++) {
+        if (bytes_equal(l->namespaces[i], bytes_of_str(id->ns)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_current(const struct oneid_profile *p, const struct oneid_identity *id)
+{
+    const struct oneid_identity *current = oneid_find_identity(p->current, p->n_current, id->ns);
+    return current && bytes_equal(value_of(current), value_of(id));
+}
+
+/* Returns the index after the transitions of the member at `first`. */
+static size_t end_of_member(const struct lookup *l, size_t first)
+{
+    size_t end = first + 1;
+    while (end < l->n && l->by_member[end]->one_id == l->by_member[first]->one_id)
+        end++;
+    return end;
+}
+
+static void add_identities(struct builder *b, const struct lookup *l, size_t first,
+                           const struct oneid_profile *p)
+{
+    struct oneid_identity *ids = builder_array(b, p->n_current + p->n_ids, sizeof *ids);
+    size_t n = 0;
+    for (size_t i = 0; ids && i < p->n_current; i++) {
+        if (is_requested(l, &p->current[i]))
+            ids[n++] = p->current[i];
+    }
+    for (size_t i = 0; ids && i < p->n_ids; i++) {
+        if (is_requested(l, &p->ids[i]) && !is_current(p, &p->ids[i]))
+            ids[n++] = p->ids[i];
+    }
+    for (size_t i = 0; i < n; i++)
+        ids[i] = builder_identity(b, bytes_of_str(ids[i].ns), value_of(&ids[i]));
+    for (size_t i = first, end = end_of_member(l, first); i < end; i++) {
+        l->by_member[i]->ids = ids;
+        l->by_member[i]->n_ids = n;
+    }
+}
+
+static struct oneid_result *on_profile(struct oneid_call *call, struct oneid_result *r);
+
+/* A stale replica might not know a new member yet, so the reads go to the leaders. */
+static struct oneid_result *read_more(struct oneid_call *call)
+{
+    struct lookup *l = call->state;
+    while (l->next < l->n && l->open < READS_OPEN_MAX) {
+        struct step s = {
+            .request = {.type = REQUEST_PROFILE, .profile = l->by_member[l->next]->one_id},
+            .type = &PROFILE_RESULT,
+            .then = on_profile,
+            .tag = l->next,
+            .needs_leader = true};
+        struct oneid_result *error = call_continue(call, s);
+        if (error)
+            return error;
+        l->open++;
+        l->next = end_of_member(l, l->next);
+    }
+    return l->open > 0 ? NULL : result_finish(call_take_kept(call));
+}
+
+static struct oneid_result *on_profile(struct oneid_call *call, struct oneid_result *r)
+{
+    struct lookup *l = call->state;
+    if (r->code == ONEID_OK)
+        add_identities(&call->kept->memory, l, call->tag, r->profile);
+    else if (r->code != ONEID_ERR_NOT_FOUND && r->code != ONEID_ERR_ERASED)
+        return r;
+    oneid_result_free(r);
+    l->open--;
+    return read_more(call);
+}
+
+static int compare_members(const void *a, const void *b)
+{
+    struct oneid_transition *const *x = a, *const *y = b;
+    return ((*x)->one_id > (*y)->one_id) - ((*x)->one_id < (*y)->one_id);
+}
+
+static struct oneid_result *on_batch(struct oneid_call *call, struct oneid_result *r)
+{
+    struct lookup *l = call->state;
+    if (r->code != ONEID_OK || r->watch.transitions.n_transitions == 0)
+        return r;
+    call->kept = r;
+    l->n = r->watch.transitions.n_transitions;
+    l->by_member = builder_array(&call->memory, l->n, sizeof *l->by_member);
+    if (!l->by_member)
+        return result_out_of_memory();
+    for (size_t i = 0; i < l->n; i++)
+        l->by_member[i] = &r->watch.elements[i];
+    qsort(l->by_member, l->n, sizeof *l->by_member, compare_members);
+    return read_more(call);
+}
+
+/* --- starting --- */
+
+static uint32_t at_most(uint64_t value, uint32_t most)
+{
+    return value < most ? (uint32_t)value : most;
+}
+
+/* Reserves time for the reads, at most half of a given deadline. The default limit fits into it. */
+static void plan_reads(struct step *s, uint32_t deadline_ms)
+{
+    uint64_t reads = s->request.limit ? s->request.limit : READS_DEFAULT;
+    s->reserve_ms = at_most(reads * READ_MS, (deadline_ms ? deadline_ms : UINT32_MAX) / 2);
+    if (s->request.limit == 0)
+        s->request.limit = s->reserve_ms > READ_MS ? s->reserve_ms / READ_MS : 1;
+    s->then = on_batch;
+}
+
+static uint32_t default_deadline_ms(const struct oneid_client *c, const struct step *s)
+{
+    uint64_t ms = client_deadline_ms(c, 0);
+    return at_most((ms > ANSWER_MS ? ms : ANSWER_MS) + s->request.wait_ms + s->reserve_ms,
+                   UINT32_MAX);
+}
+
+/* The router shortens the wait to fit the request's deadline. */
+struct oneid_call *oneid_watch(struct oneid_client *c, const char *segment, const char *cursor,
+                               const struct oneid_watch_options *options, uint32_t deadline_ms)
+{
+    struct input in = {.copies = true};
+    struct oneid_watch_options o = {0};
+    struct lookup *state = NULL;
+    if (options)
+        input_sized(&in, "options", options, SIZE_THROUGH(struct oneid_watch_options, n_namespaces),
+                    &o, sizeof o);
+    struct step s = {.request = {.type = REQUEST_WATCH,
+                                 .name = bytes_of_str(segment),
+                                 .cursor = bytes_of_str(cursor),
+                                 .limit = o.limit},
+                     .type = &TRANSITIONS};
+    if (!o.no_wait)
+        s.request.wait_ms = o.wait_ms ? o.wait_ms : WAIT_DEFAULT_MS;
+    if (o.n_namespaces > 0) {
+        struct lookup l = {.namespaces =
+                               input_texts(&in, "namespaces", o.namespaces, o.n_namespaces),
+                           .n_namespaces = o.n_namespaces};
+        state = builder_copy(&in.memory, &l, 1, sizeof l);
+        plan_reads(&s, deadline_ms);
+    }
+    return client_start_with(c, &in, &s, state,
+                             deadline_ms ? deadline_ms : default_deadline_ms(c, &s));
+}
+
+struct oneid_call *oneid_unwatch(struct oneid_client *c, const char *segment, uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_UNWATCH, .name = bytes_of_str(segment)}};
+    return client_start(c, NULL, &s, deadline_ms);
 }

@@ -1,7 +1,12 @@
-# A program of somebody else's, built against an installed liboneid.
+# Builds the examples against an installed liboneid, as an application would.
 cmake_minimum_required(VERSION 3.25)
 project(oneid_example LANGUAGES C)
-set(CMAKE_C_STANDARD 11)
-find_package(oneid REQUIRED)
-add_executable(example example.c)
-target_link_libraries(example PRIVATE oneid::oneid)
+find_package(oneid 0.2 REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
+
+foreach(program follow ingest lookup)
+    add_executable(${program} ${program}.c)
+    target_link_libraries(${program} PRIVATE oneid::oneid)
+endforeach()
+target_link_libraries(lookup PRIVATE PkgConfig::MICROHTTPD)

@@ -80,7 +80,7 @@ static void debit(struct bytes view, const struct booking *b, int32_t day,
     }
 }
 
-/* A negative `add` reports the past, so it takes from the lots of its own day. */
+/* A negative addition reports the past, so it takes from the lots of its own day. */
 static struct bytes book(struct machine *m, struct bytes view, const struct schema_trait *t,
                          const struct booking *b, int32_t day)
 {

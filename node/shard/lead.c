@@ -105,7 +105,7 @@ void lead_transfer(struct lead *l, node_id to, struct reply *out)
     if (!heir)
         *out = refusal(ERR_NOT_FOUND, "the node has no voter of the shard");
     else if (can_begin && v.st.is_changing) /* the replica would refuse */
-        *out = refusal(ERR_BUSY, "the shard's members change");
+        *out = refusal(ERR_BUSY, "the shard's replicas change");
     else if (can_begin)
         begin_hand_over(l, heir->id);
 }
@@ -169,7 +169,7 @@ static void change_member(struct group *g, const struct roster_change *c)
 {
     struct replica_effects effects;
     if (replica_change(g->replica, group_wake(g), c->id, c->role, &effects) == ERR_OK)
-        log_event(g->turn->board->log, LOG_LEVEL_INFO, "member_change",
+        log_event(g->turn->board->log, LOG_LEVEL_INFO, "replica_change",
                   "shard=%u node=%u folder=%llx role=%d", g->shard, node_of_replica(c->id),
                   (unsigned long long)folder_of_replica(c->id), c->role);
     group_perform(g, &effects);

@@ -128,8 +128,10 @@ void connection_close(struct connection *c)
 {
     if (!c->watcher.source)
         return;
+    bool is_inherited = source_is_inherited(c->watcher.source);
     watcher_stop(&c->watcher);
-    (void)close(c->watcher.fd);
+    if (!is_inherited)
+        (void)close(c->watcher.fd);
     zmtp_close(&c->zmtp);
     buf_free(&c->in.buf);
     buf_free(&c->out.buf);

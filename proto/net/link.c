@@ -376,3 +376,8 @@ bool link_is_up(const struct link *l)
 {
     return l->state == UP;
 }
+
+bool link_is_inherited(const struct link *l)
+{
+    return source_is_inherited(&l->source);
+}

@@ -49,7 +49,8 @@ bool source_is_inherited(const struct source *s)
 
 static void set_free(struct wait_set *set)
 {
-    (void)close(set->fd);
+    if (set->fork_depth == fork_depth)
+        (void)close(set->fd);
     free(set);
 }
 

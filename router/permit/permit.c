@@ -45,7 +45,7 @@ static const char *forbidden_part(const struct grant *g, const struct event_mess
     if (!writes_traits(g, e->traits, e->n_traits))
         return "traits";
     if (!writes_traits(g, e->adds, e->n_adds))
-        return "add";
+        return "counters";
     if (!writes_traits(g, e->spends, e->n_spends))
         return "spend";
     if (!writes_tags(g, e->tags_add, e->n_tags_add) ||

@@ -331,7 +331,7 @@ static enum error_code set_value(struct preparing *r, const struct schema_trait 
                    ? ERR_OK
                    : wrong_type(r, "traits", t->name, "a number within ±9e12");
     case TRAIT_COUNTER:
-        return wrong_type(r, "traits", t->name, "to be changed by \"add\": it is a counter");
+        return wrong_type(r, "traits", t->name, "to be changed by \"counters\": it is a counter");
     case TRAIT_SET:
         break;
     }
@@ -411,8 +411,8 @@ static enum error_code add_whole(struct preparing *r, const struct schema_trait 
 {
     int64_t amount;
     enum error_code rc = whole_of(r, v, &amount)
-                             ? book(r, "add", t, amount, t->has_min && amount < 0)
-                             : wrong_type(r, "add", t->name, "a whole number");
+                             ? book(r, "counters", t, amount, t->has_min && amount < 0)
+                             : wrong_type(r, "counters", t->name, "a whole number");
     r->has_bad_spend = rc != ERR_OK && t->has_min && has_minus(v);
     return rc;
 }
@@ -421,14 +421,15 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
 {
     const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
     if (!t)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "add: unknown trait '%s'", show(v->name).text);
+        return error_set(r->err, ERR_UNKNOWN_NAME, "counters: unknown trait '%s'",
+                         show(v->name).text);
     if (t->merge != MERGE_SUM)
-        return error_set(r->err, ERR_INVALID, "add: '%s' is not a counter", t->name);
+        return error_set(r->err, ERR_INVALID, "counters: '%s' is not a counter", t->name);
     if (t->type == TRAIT_COUNTER)
         return add_whole(r, t, v);
     struct fact f = {.kind = FACT_SUM, .name = t->id};
     if (!number_of(r, v, &f.number))
-        return wrong_type(r, "add", t->name, "a number within ±9e12");
+        return wrong_type(r, "counters", t->name, "a number within ±9e12");
     facts_builder_add(&r->builder, &f);
     return ERR_OK;
 }

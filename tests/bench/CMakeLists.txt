@@ -16,6 +16,7 @@ function(oneid_bench_client system)
 endfunction()
 
 oneid_bench_client(oneid oneid_client m)
+oneid_bench_client(threads oneid_client Threads::Threads)
 oneid_bench_client(floor)
 pkg_check_modules(LIBPQ QUIET IMPORTED_TARGET libpq)
 if(LIBPQ_FOUND)

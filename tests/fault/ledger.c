@@ -20,7 +20,6 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -100,29 +99,23 @@ static uint32_t weight_of(uint64_t number)
     return (uint32_t)((number + 1) * UINT64_C(0x9E3779B97F4A7C15) >> 44) + 1;
 }
 
-static struct oneid_str str(const char *s)
-{
-    return (struct oneid_str){s, strlen(s)};
-}
-
 /* Of these routers, in this order. */
 static struct oneid_client *open_client(const size_t *order, size_t n)
 {
     const char *routers[ROUTERS_MAX], *names[ROUTERS_MAX];
-    char text[240];
     struct oneid_client *c;
     for (size_t i = 0; i < n; i++) {
         routers[i] = book.routers[order[i]];
         names[i] = book.server_names[order[i]];
     }
-    struct oneid_options o = {.routers = routers, .n_routers = n};
+    struct oneid_options o = {.size = sizeof o, .routers = routers, .n_routers = n};
     if (book.key_file) {
         o.key_file = book.key_file;
         o.server_keys = names;
         o.trust_file = book.trust_file;
     }
-    if (oneid_open(&o, &c, text, sizeof text) != ONEID_OK) {
-        (void)fprintf(stderr, "ledger: %s\n", text);
+    if (oneid_open(&o, &c) != ONEID_OK) {
+        (void)fprintf(stderr, "ledger: %s\n", oneid_error_text());
         exit(1);
     }
     return c;
@@ -150,7 +143,7 @@ static void name_of(uint32_t person, unsigned i, struct name *out)
 {
     static const char *const SPACES[IDS] = {"openid", "unionid", "tmall", "openid"};
     (void)snprintf(out->text, sizeof out->text, "p%" PRIu32 "-%u", person, i);
-    out->id = (struct oneid_identity){SPACES[i], str(out->text)};
+    out->id = (struct oneid_identity){SPACES[i], oneid_str_of(out->text)};
 }
 
 static void on_answer(void *ctx, const struct oneid_result *r);
@@ -160,7 +153,7 @@ static enum oneid_code submit_event(struct oneid_client *c, struct call *k)
     char message_id[64];
     struct name names[2];
     struct oneid_identity ids[2];
-    struct oneid_value adds[] = {
+    struct oneid_value counters[] = {
         {.name = "points", .type = ONEID_INTEGER, .integer = 1},
         {.name = "qty", .type = ONEID_INTEGER, .integer = weight_of(k->number)}};
     (void)snprintf(message_id, sizeof message_id, "%s-%" PRIu64, book.run, k->number);
@@ -168,14 +161,15 @@ static enum oneid_code submit_event(struct oneid_client *c, struct call *k)
     name_of(k->person, k->other, &names[1]);
     ids[0] = names[0].id;
     ids[1] = names[1].id;
-    struct oneid_event e = {.message_id = str(message_id), .ids = ids, .n_ids = 1};
+    struct oneid_event e = {
+        .size = sizeof e, .message_id = oneid_str_of(message_id), .ids = ids, .n_ids = 1};
     if (k->kind == LINK) {
         e.n_ids = 2;
     } else {
-        e.adds = adds;
-        e.n_adds = 2;
+        e.counters = counters;
+        e.n_counters = 2;
     }
-    return oneid_submit_ingest(c, &e, DEADLINE_MS, on_answer, k);
+    return oneid_then(oneid_ingest(c, &e, DEADLINE_MS), on_answer, k);
 }
 
 static void put_again(struct call *k)
@@ -192,14 +186,14 @@ static void submit(struct call *k)
     if (k->kind == READ) {
         struct name name;
         name_of(k->person, k->id, &name);
-        rc = oneid_submit_profile(c, &name.id, 0, DEADLINE_MS, on_answer, k);
+        rc = oneid_then(oneid_get(c, &name.id, 0, DEADLINE_MS), on_answer, k);
     } else {
         rc = submit_event(c, k);
     }
     if (rc == ONEID_ERR_BUSY) { /* nothing was sent */
         put_again(k);
     } else if (rc != ONEID_OK) {
-        (void)fprintf(stderr, "ledger: %s\n", oneid_error_text(c));
+        (void)fprintf(stderr, "ledger: %s\n", oneid_error_text());
         exit(1);
     }
 }
@@ -260,12 +254,10 @@ static void begin_any(void)
 
 static int64_t counter_of(const struct oneid_result *r, const char *name)
 {
-    for (size_t i = 0; r->profile && i < r->profile->n_counters; i++) {
-        const struct oneid_value *v = &r->profile->counters[i];
-        if (strcmp(v->name, name) == 0)
-            return v->type == ONEID_REAL ? (int64_t)v->real : v->integer;
-    }
-    return 0;
+    const struct oneid_value *v = oneid_profile_value(oneid_result_profile(r), name);
+    if (!v)
+        return 0;
+    return v->type == ONEID_REAL ? (int64_t)v->real : v->integer;
 }
 
 static void know_linked(struct person *p, unsigned a, unsigned b)
@@ -295,9 +287,10 @@ static void end_call(struct call *k)
 
 static void note_error(const struct oneid_result *r)
 {
+    unsigned code = (unsigned)oneid_result_code(r);
     book.lap.errors++;
-    book.lap.codes[(unsigned)r->code < CODES ? r->code : CODES - 1]++;
-    (void)snprintf(book.lap.text, sizeof book.lap.text, "%s", r->text ? r->text : "");
+    book.lap.codes[code < CODES ? code : CODES - 1]++;
+    (void)snprintf(book.lap.text, sizeof book.lap.text, "%s", oneid_result_text(r));
     for (char *s = book.lap.text; *s; s++) {
         if (*s == '"' || *s == '\\' || (unsigned char)*s < ' ')
             *s = '\'';
@@ -307,7 +300,7 @@ static void note_error(const struct oneid_result *r)
 static void end_read(struct call *k, const struct oneid_result *r)
 {
     struct person *p = &book.persons[k->person];
-    int64_t points = r->code == ONEID_OK ? counter_of(r, "points") : 0;
+    int64_t points = counter_of(r, "points");
     book.lap.reads++;
     if (points < (int64_t)k->at_least || points > (int64_t)p->increments) {
         book.lap.stale++;
@@ -323,20 +316,23 @@ static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct call *k = ctx;
     struct person *p = &book.persons[k->person];
-    if (k->kind == READ && (r->code == ONEID_OK || r->code == ONEID_ERR_NOT_FOUND)) {
+    enum oneid_code code = oneid_result_code(r);
+    if (k->kind == READ && (code == ONEID_OK || code == ONEID_ERR_NOT_FOUND)) {
         end_read(k, r);
         return;
     }
-    if (r->code != ONEID_OK) {
+    if (code != ONEID_OK) {
         note_error(r);
         put_again(k);
         return;
     }
+    const struct oneid_outcome *outcome = oneid_result_outcome(r);
+    assert(outcome);
     book.lap.acked++;
-    book.lap.duplicates += r->duplicate;
+    book.lap.duplicates += outcome->duplicate;
     if (k->kind == INCREMENT)
         p->acked[k->id]++;
-    else if (r->n_refused == 0)
+    else if (outcome->n_refused == 0)
         know_linked(p, k->id, k->other);
     end_call(k);
 }
@@ -459,10 +455,10 @@ static void on_final(void *ctx, const struct oneid_result *r)
     struct reading *g = ctx;
     const struct person *p = &book.persons[g->person];
     (*g->under_way)--;
-    if (r->code != ONEID_OK) {
+    if (oneid_result_code(r) != ONEID_OK) {
         book.final_unread++;
         (void)fprintf(stderr, "ledger: person %" PRIu32 " cannot be read: %s\n", g->person,
-                      r->text);
+                      oneid_result_text(r));
         free(g);
         return;
     }
@@ -487,8 +483,8 @@ static void read_one(struct oneid_client *c, size_t router, uint32_t person, siz
         abort();
     *g = (struct reading){.person = person, .router = router, .under_way = under_way};
     name_of(person, below(IDS), &name);
-    if (oneid_submit_profile(c, &name.id, 0, 3 * DEADLINE_MS, on_final, g) != ONEID_OK) {
-        (void)fprintf(stderr, "ledger: %s\n", oneid_error_text(c));
+    if (oneid_then(oneid_get(c, &name.id, 0, 3 * DEADLINE_MS), on_final, g) != ONEID_OK) {
+        (void)fprintf(stderr, "ledger: %s\n", oneid_error_text());
         exit(1);
     }
     (*under_way)++;

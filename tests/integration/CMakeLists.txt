@@ -1,8 +1,8 @@
 # Real processes. Each case of each test_*.py is a test of its own, and tools/test runs it once: under the address
 # sanitizer unless a list below says otherwise (docs/testing.md). The lists are patterns of FILE.CLASS.METHOD.
 
-# Too large for a sanitizer, or with a preloaded clock.
-set(never_sanitized "^test_(stall|retail|generated|days|figures)\\.|StarvationTest")
+# Too large for a sanitizer, with a preloaded clock, under valgrind, or with no use for one.
+set(never_sanitized "^test_(stall|retail|generated|days|figures|abi)\\.|StarvationTest|ValgrindTest|the_wheel")
 # Many processes or much data: they count for two when tests run side by side, and run optimised ...
 set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone|deadline_wins_over|briefly_away_needs_no_copy")
 # ... but for these, so that the sanitizer sees replicas come and go.
@@ -27,6 +27,33 @@ target_link_libraries(oneid-test-other-rules PRIVATE oneid_warnings oneid_host)
 add_executable(oneid-test-failing-sync failing_sync.c ${PROJECT_SOURCE_DIR}/router/main.c)
 target_link_libraries(oneid-test-failing-sync PRIVATE oneid_warnings oneid_serve Threads::Threads)
 target_link_options(oneid-test-failing-sync PRIVATE LINKER:--wrap=fsync)
+
+add_custom_target(examples)
+foreach(program follow ingest lookup)
+    add_executable(oneid-example-${program} ${PROJECT_SOURCE_DIR}/client/example/${program}.c)
+    target_link_libraries(oneid-example-${program} PRIVATE oneid_warnings oneid)
+    add_dependencies(examples oneid-example-${program})
+endforeach()
+target_link_libraries(oneid-example-lookup PRIVATE PkgConfig::MICROHTTPD)
+
+# A future liboneid for test_library.py: the same sources, with one more field in each growable struct.
+set(grown ${CMAKE_CURRENT_BINARY_DIR}/grown)
+get_target_property(client_sources oneid_client SOURCES)
+get_target_property(client_headers oneid_client HEADER_SET)
+get_target_property(soversion oneid SOVERSION)
+list(FILTER client_sources INCLUDE REGEX "\\.c$")
+list(TRANSFORM client_sources PREPEND ${PROJECT_SOURCE_DIR}/client/)
+list(TRANSFORM client_headers REPLACE "^.*/" ${grown}/oneid/ OUTPUT_VARIABLE grown_headers)
+add_custom_command(OUTPUT ${grown_headers} DEPENDS abi.py ${client_headers}
+    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/abi.py grow ${grown})
+add_library(oneid-test-grown SHARED ${client_sources} ${grown_headers})
+set_source_files_properties(${PROJECT_SOURCE_DIR}/client/crew.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
+target_include_directories(oneid-test-grown PRIVATE ${grown})
+target_compile_options(oneid-test-grown PRIVATE "-D_Static_assert(...)=") # they name today's last fields
+target_link_libraries(oneid-test-grown PRIVATE oneid_flags oneid_proto oneid_cluster oneid_base)
+target_link_options(oneid-test-grown PRIVATE LINKER:--version-script=${PROJECT_SOURCE_DIR}/client/oneid.map)
+set_target_properties(oneid-test-grown PROPERTIES OUTPUT_NAME oneid SOVERSION ${soversion}
+    LIBRARY_OUTPUT_DIRECTORY ${grown} EXPORT_COMPILE_COMMANDS OFF)
 
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files})

@@ -31,18 +31,22 @@ static void must(bool ok, const char *what)
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct sender *s = ctx;
+    const struct oneid_outcome *outcome = oneid_result_outcome(r);
     s->is_waiting = false;
-    s->code = r->code;
-    s->balance = r->balance;
+    s->code = oneid_result_code(r);
+    s->balance = outcome ? outcome->balance : 0;
 }
 
 static void connect_to(struct sender *s, const char *router)
 {
-    struct oneid_options o = {
-        .routers = &router, .n_routers = 1, .deadline_ms = DEADLINE_MS, .max_in_flight = 4};
+    struct oneid_options o = {.size = sizeof o,
+                              .routers = &router,
+                              .n_routers = 1,
+                              .deadline_ms = DEADLINE_MS,
+                              .max_in_flight = 4};
     struct oneid_identity nobody = {"openid", {"x", 1}};
-    must(oneid_open(&o, &s->client, NULL, 0) == ONEID_OK, "open a client");
-    must(oneid_submit_resolve(s->client, &nobody, 0, on_answer, s) == ONEID_OK, "ask");
+    must(oneid_open(&o, &s->client) == ONEID_OK, "open a client");
+    must(oneid_then(oneid_resolve(s->client, &nobody, 0), on_answer, s) == ONEID_OK, "ask");
     s->is_waiting = true;
 }
 
@@ -50,7 +54,7 @@ static void send_line(struct sender *s, struct event_line *reader)
 {
     struct complaint c;
     const struct oneid_event *e = event_line_read(reader, bytes_of_str(s->line), &c);
-    must(oneid_submit_ingest(s->client, e, 0, on_answer, s) == ONEID_OK, "submit");
+    must(oneid_then(oneid_ingest(s->client, e, 0), on_answer, s) == ONEID_OK, "submit");
     s->is_waiting = true;
     (void)oneid_poll(s->client, 0);
 }

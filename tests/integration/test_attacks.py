@@ -159,7 +159,7 @@ class PeerTest(AttackTest):
         self.cluster.wait(lambda: self.cluster.ctl("check", check=False).returncode == 0, "it is well")
         before = self.figure("node-1", "oneid_security_denied_total")
         p = self.hostile("node-2", "impostor", 1)
-        changed = lambda: any("member_change" in self.cluster.log(k) for k in self.cluster.processes)  # noqa: E731
+        changed = lambda: any("replica_change" in self.cluster.log(k) for k in self.cluster.processes)  # noqa: E731
         self.cluster.wait(lambda: changed() or self.figure("node-1", "oneid_security_denied_total") >= before + 100, "it is refused or believed")
         self.assertGreater(self.end(p)["sent"]["impostor"], 0)
         self.assertFalse(changed(), "believed")

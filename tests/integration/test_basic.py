@@ -16,13 +16,24 @@ class BasicTest(ClusterTest):
     def link_three(self):
         self.cluster.events([
             {"message_id": "a", "source": "shop", "ids": {"phone": "+86 138 0013 8000"}, "traits": {"city": "上海"},
-             "add": {"points": 100}, "tags": ["vip"]},
+             "counters": {"points": 100}, "tags": ["vip"]},
             {"message_id": "b", "source": "wechat", "ids": {"openid": "o1"}, "add": {"points": 20},
              "event": {"name": "order", "amount": 99.5, "category": "奶粉"}},
         ])
         self.assertEqual(self.cluster.stats()["profiles"], 2)
         self.cluster.events([{"message_id": "c", "source": "tmall", "ids": {"phone": "13800138000", "openid": ["o1", "o2"]},
                               "add": {"points": 3}, "traits": {"birth": "1990-05-01"}}])
+
+    def test_ping_needs_one_router_and_every_shard(self):
+        c = self.cluster
+        self.assertIn("ok: all shards", c.ctl("ping", "--deadline", "30000").stdout)
+        c.terminate("router-1")
+        self.assertTrue(c.json("ping", "--deadline", "30000")["ok"])
+        self.assertEqual(c.ctl("ping", router=1, check=False).returncode, 1)
+        c.terminate(*[key for key in c.processes if key.startswith("node-")])
+        out = c.ctl("ping", "--json", check=False)
+        self.assertEqual((out.returncode, json.loads(out.stdout)["ok"]), (1, False))
+        self.assertTrue(out.stderr)
 
     def test_identities_of_one_person_become_one_profile(self):
         self.link_three()
@@ -34,7 +45,7 @@ class BasicTest(ClusterTest):
         self.assertEqual(by_phone["traits"], {"city": "上海", "birth": "1990-05-01"})
         self.assertEqual(by_phone["tags"], ["vip"])
         self.assertEqual(sorted(by_phone["channels"]), ["shop", "tmall", "wechat"])
-        self.assertEqual(by_phone["events"]["order"]["count"], 1)
+        self.assertEqual(by_phone["metrics"]["order"]["count"], 1)
         stats = self.cluster.stats()
         self.assertEqual((stats["profiles"], stats["identities"], stats["events"], stats["merges"], stats["refused"]),
                          (1, 3, 3, 1, 0))

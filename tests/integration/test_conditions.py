@@ -87,7 +87,7 @@ class ConditionTest(unittest.TestCase):
 
     def test_get_shows_the_first_event(self):
         out = self.cluster.ctl("get", "-", "--json", data="".join(f"tmall:p{i}\n" for i in range(PEOPLE))).stdout
-        got = [json.loads(line)["events"].get("order", {}) for line in out.splitlines()]
+        got = [json.loads(line)["metrics"].get("order", {}) for line in out.splitlines()]
         for end, pick in (("first", min), ("last", max)):
             self.assertEqual([g.get(end) for g in got], [pick((o.ts for o in orders), default=None) for orders in self.orders])
 

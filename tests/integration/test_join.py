@@ -106,7 +106,7 @@ class JoinTest(unittest.TestCase):
         """Some leader has made this node a voter of each shard."""
         def done():
             logs = "".join(self.cluster.log(f"node-{n + 1}") for n in range(NODES) if n + 1 != node)
-            return len(set(re.findall(rf"member_change shard=(\d+) node={node} folder=\w+ role=1", logs))) == SHARDS
+            return len(set(re.findall(rf"replica_change shard=(\d+) node={node} folder=\w+ role=1", logs))) == SHARDS
         self.cluster.wait(done, f"node {node} votes again")
 
     def check_books(self):

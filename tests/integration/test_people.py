@@ -56,8 +56,8 @@ class Cases(People, SharedClusterTest):
         a, b = self.get("tmall:c01-a"), self.get("order:c01-o9")
         self.assertEqual(a["identities"], {"phone": ["+8613900010001"], "tmall": ["c01-a"]})
         self.assertEqual(b["identities"], {"phone": ["+8613900010002"], "tmall": ["c01-b"], "order": ["c01-o9"]})
-        self.assertEqual((a["counters"]["points"], a["traits"], a["events"]), (500, {"city": "上海"}, {}))
-        self.assertEqual((b["counters"]["points"], b["traits"], b["events"]["order"]["count"]), (80, {"city": "杭州"}, 1))
+        self.assertEqual((a["counters"]["points"], a["traits"], a["metrics"]), (500, {"city": "上海"}, {}))
+        self.assertEqual((b["counters"]["points"], b["traits"], b["metrics"]["order"]["count"]), (80, {"city": "杭州"}, 1))
 
     def test_02_erase(self):
         self.load("02-erase")
@@ -81,7 +81,7 @@ class Cases(People, SharedClusterTest):
             self.load("03b-fourth-number")
             p = self.get("member:c03b-M")
             self.assertEqual(p["identities"]["phone"], ["+8613900030016", "+8613900030017", "+8613900030018"])
-            self.assertEqual((p["current"], p["events"]["order"]["count"]), ({"phone": "+8613900030016"}, 1))
+            self.assertEqual((p["current"], p["metrics"]["order"]["count"]), ({"phone": "+8613900030016"}, 1))
             self.is_nobody("phone:13900030019")
         rows = map(json.loads, self.cluster.ctl("export", "has(member)", "--ids", "phone").stdout.splitlines())
         row = next(r for r in rows if r["one_id"] == p["one_id"])

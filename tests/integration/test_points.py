@@ -118,7 +118,7 @@ class CrowdTest(unittest.TestCase):
         self.assertEqual(collections.Counter(line.split(":")[0] for line in out), {"ok": len(links) + 1, "balance too small": 499})
         got = account(c, key)
         self.assertEqual([e["message_id"] for e in got["entries"] if e["amount"] < 0], [f"rush{out.index('ok: 0', len(links))}"])
-        self.assertEqual((got["balance"], c.json("get", key)["events"]["order"]["count"]), (0, 1))
+        self.assertEqual((got["balance"], c.json("get", key)["metrics"]["order"]["count"]), (0, 1))
 
     def test_one_of_five_hundred_clients_spends_the_points(self):
         c = self.cluster

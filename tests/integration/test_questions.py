@@ -55,7 +55,7 @@ class QuestionsTest(SharedClusterTest):
         "points >= 50": lambda p: p["counters"].get("points", 0) >= 50,
         "channel(tmall)": lambda p: "tmall" in p["channels"],
         "has(tmall)": lambda p: "tmall" in p["identities"],
-        "count(order) >= 1": lambda p: p["events"].get("order", {}).get("count", 0) >= 1,
+        "count(order) >= 1": lambda p: p["metrics"].get("order", {}).get("count", 0) >= 1,
         "level >= silver": lambda p: p.get("level") in ("silver", "gold", "black"),
         "birth < 1975-01-01": lambda p: p["traits"].get("birth", "9") < "1975-01-01",
     }

@@ -77,6 +77,20 @@ class WatchTest(ClusterTest):
         self.once(name)
         self.assertEqual(self.told.members, listed(self.cluster, f"segment({name})"))
 
+    def test_transitions_have_the_identities_of_chosen_namespaces(self):
+        c = self.cluster
+        c.ctl("segment", "define", "vips", "tag(vip)")
+        c.events([tagged(i, "vip") for i in range(500)] + [event(ids={"phone": "13800000000", "openid": "o1"})])
+        out = self.once("vips", "--from", "start", "--ids", "phone,openid").stdout
+        ids = {e["one_id"]: e["ids"] for e in map(json.loads, out.splitlines()) if "token" not in e}
+        first = c.json("get", "openid:o1")["one_id"]
+        self.assertEqual(ids.pop(first), {"phone": ["+8613800000000"], "openid": ["o1"]})
+        self.assertCountEqual(ids.values(), [{"phone": [f"+86138{i:08d}"], "openid": []} for i in range(1, 500)])
+        c.events([tagged(0, "vip", on=False)])
+        out = c.ctl("watch", "vips", "--once", "--token-file", self.token, "--ids", "openid").stdout
+        self.assertEqual(out.split()[1:], ["exit", first, "openid:o1"])
+        self.assertIn("no namespace fax", c.ctl("watch", "vips", "--once", "--ids", "fax", check=False).stderr)
+
     def test_comes_and_goes_are_told_from_any_router_and_after_restarts(self):
         c = self.cluster
         c.ctl("segment", "define", "vips", "tag(vip) and not tag(blocked)")

@@ -1,7 +1,7 @@
 #include "fake_router.h"
 
 #include <base/clock.h>
-#include <oneid/oneid.h>
+#include <oneid/segments.h>
 #include <proto/facts.h>
 
 #include <proto/envelope.h>
@@ -36,7 +36,15 @@ struct world {
     struct fake_router fakes[ROUTERS];
     struct oneid_client *client;
     struct seen seen[SEEN_MAX];
+    char last_warning[100];
 };
+
+static void on_log(void *world, enum oneid_log_level level, const char *line)
+{
+    struct world *w = world;
+    if (level == ONEID_LOG_WARNING)
+        (void)snprintf(w->last_warning, sizeof w->last_warning, "%s", line);
+}
 
 static int setup(void **state)
 {
@@ -61,19 +69,15 @@ static void open_client(struct world *w, size_t n_routers, uint32_t deadline_ms,
                         uint32_t max_in_flight)
 {
     const char *routers[ROUTERS] = {fake_endpoint(&w->fakes[0]), fake_endpoint(&w->fakes[1])};
-    struct oneid_options o = {.routers = routers,
+    struct oneid_options o = {.size = sizeof o,
+                              .routers = routers,
                               .n_routers = n_routers,
                               .deadline_ms = deadline_ms,
                               .retry_ms = retry_ms,
-                              .max_in_flight = max_in_flight};
-    char text[200];
-    assert_int_equal(oneid_open(&o, &w->client, text, sizeof text), ONEID_OK);
-    assert_string_equal(text, "");
-}
-
-static struct oneid_str str(const char *s)
-{
-    return (struct oneid_str){s, strlen(s)};
+                              .max_in_flight = max_in_flight,
+                              .log = on_log,
+                              .log_ctx = w};
+    assert_int_equal(oneid_open(&o, &w->client), ONEID_OK);
 }
 
 static enum oneid_code submit(struct oneid_client *c, const char *message_id, struct seen *seen);
@@ -82,26 +86,27 @@ static void on_result(void *ctx, const struct oneid_result *r)
 {
     struct seen *s = ctx;
     s->calls++;
-    s->code = r->code;
-    s->one_id = r->one_id;
-    s->duplicate = r->duplicate;
-    (void)snprintf(s->text, sizeof s->text, "%s", r->text);
-    if (r->n_refused)
-        (void)snprintf(s->refused_ns, sizeof s->refused_ns, "%s", r->refused[0].ns);
+    s->code = oneid_result_code(r);
+    s->one_id = oneid_result_one_id(r);
+    const struct oneid_outcome *outcome = oneid_result_outcome(r);
+    s->duplicate = outcome && outcome->duplicate;
+    (void)snprintf(s->text, sizeof s->text, "%s", oneid_result_text(r));
+    if (outcome && outcome->n_refused)
+        (void)snprintf(s->refused_ns, sizeof s->refused_ns, "%s", outcome->refused[0]->ns);
     if (!s->client)
         return;
-    assert_int_equal(oneid_poll(s->client, -1), 0);
-    struct oneid_result *blocked = oneid_stats(s->client);
-    assert_int_equal(blocked->code, ONEID_ERR_USAGE);
-    oneid_result_free(blocked);
+    assert_int_equal(oneid_poll(s->client, -1), -ONEID_ERR_USAGE);
+    assert_int_equal(oneid_close(s->client), ONEID_ERR_USAGE);
+    assert_non_null(strstr(oneid_error_text(), "callback"));
     (void)submit(s->client, "again", s->next);
 }
 
 static enum oneid_code submit(struct oneid_client *c, const char *message_id, struct seen *seen)
 {
-    struct oneid_identity id = {"phone", str("13800138000")};
-    struct oneid_event e = {.message_id = str(message_id), .ids = &id, .n_ids = 1};
-    return oneid_submit_ingest(c, &e, 0, on_result, seen);
+    struct oneid_identity id = {"phone", oneid_str_of("13800138000")};
+    struct oneid_event e = {
+        .size = sizeof e, .message_id = oneid_str_of(message_id), .ids = &id, .n_ids = 1};
+    return oneid_then(oneid_ingest(c, &e, 0), on_result, seen);
 }
 
 /* Runs the client and the routers' handshakes until this router has a message. The client gets a
@@ -142,9 +147,10 @@ static void test_cancel_ends_the_call_and_tells_the_router(void **state)
     struct seen *seen = w->seen;
     struct fake_message m, cancel;
     open_client(w, 1, PATIENT_MS, PATIENT_MS, 0);
-    assert_int_equal(oneid_submit_count(w->client, "true", 0, on_result, &seen[0]), ONEID_OK);
-    assert_int_equal(oneid_submit_count(w->client, "false", 0, on_result, &seen[1]), ONEID_OK);
-    uint64_t call = oneid_last_call(w->client);
+    assert_int_equal(oneid_then(oneid_count(w->client, "true", 0), on_result, &seen[0]), ONEID_OK);
+    struct oneid_call *second = oneid_count(w->client, "false", 0);
+    uint64_t call = oneid_call_number(second);
+    assert_int_equal(oneid_then(second, on_result, &seen[1]), ONEID_OK);
     expect_message(w, 0, &m, 2);
     assert_true(oneid_cancel(w->client, call));
     assert_false(oneid_cancel(w->client, call));
@@ -173,28 +179,28 @@ static void test_monstrous_expressions_go_to_no_router(void **state)
     for (int i = 0; i < 1 << 20; i++)
         buf_put_u8(&text, '(');
     buf_put_u8(&text, '\0');
-    assert_int_equal(oneid_submit_count(w->client, (const char *)text.data, 0, on_result, w->seen),
-                     ONEID_ERR_USAGE);
-    assert_string_equal(oneid_error_text(w->client),
-                        "column 1: expected at most 65536 bytes, found more");
+    assert_int_equal(
+        oneid_then(oneid_count(w->client, (const char *)text.data, 0), on_result, w->seen),
+        ONEID_ERR_USAGE);
+    assert_string_equal(oneid_error_text(), "column 1: expected at most 65536 bytes, found more");
     assert_int_equal(oneid_in_flight(w->client), 0);
     buf_free(&text);
 }
 
-static void test_interrupt_ends_all_calls(void **state)
+static void test_interrupt_ends_all_earlier_calls(void **state)
 {
     struct world *w = *state;
     struct seen *seen = w->seen;
     open_client(w, 1, PATIENT_MS, PATIENT_MS, 0);
     assert_int_equal(submit(w->client, "m1", &seen[0]), ONEID_OK);
-    assert_int_equal(oneid_submit_count(w->client, "true", 0, on_result, &seen[1]), ONEID_OK);
+    assert_int_equal(oneid_then(oneid_count(w->client, "true", 0), on_result, &seen[1]), ONEID_OK);
     oneid_interrupt(w->client);
-    struct oneid_result *blocked = oneid_count(w->client, "true");
-    assert_int_equal(blocked->code, ONEID_ERR_CANCELLED);
-    oneid_result_free(blocked);
+    assert_int_equal(submit(w->client, "later", &seen[2]), ONEID_OK);
+    expect_callbacks(w, 2);
     assert_int_equal(seen[0].code, ONEID_ERR_CANCELLED);
     assert_int_equal(seen[1].code, ONEID_ERR_CANCELLED);
-    assert_int_equal(oneid_in_flight(w->client), 0);
+    assert_int_equal(seen[2].calls, 0);
+    assert_int_equal(oneid_in_flight(w->client), 1);
 }
 
 static void test_submit_is_answered_once_from_poll(void **state)
@@ -408,6 +414,8 @@ static void test_silent_router_is_left_for_the_next(void **state)
     fake_answer(&w->fakes[1], &second, &r, 1);
     expect_callbacks(w, 1);
     assert_int_equal(seen[0].one_id, 8);
+    assert_non_null(strstr(w->last_warning, "failover router="));
+    assert_non_null(strstr(w->last_warning, fake_endpoint(&w->fakes[1])));
     (void)submit(w->client, "m2", &seen[1]);
     expect_message(w, 1, &third, 1);
     fake_answer(&w->fakes[1], &third, &r, 1);
@@ -550,6 +558,32 @@ static void test_dead_router_is_passed_over(void **state)
     fake_open(&w->fakes[1]); /* for the teardown */
 }
 
+static void test_router_that_never_connects_is_passed_over(void **state)
+{
+    struct world *w = *state;
+    struct fake_message m;
+    open_client(w, 2, PATIENT_MS, PATIENT_MS, 0);
+    fake_close(&w->fakes[0]);
+    (void)submit(w->client, "m1", w->seen);
+    expect_message(w, 1, &m, 1);
+    fake_forget(&m);
+}
+
+static void test_short_calls_leave_a_silent_router(void **state)
+{
+    struct world *w = *state;
+    struct fake_message m;
+    open_client(w, 2, PATIENT_MS, PATIENT_MS, 0);
+    (void)oneid_then(oneid_ping(w->client, PATIENT_MS), NULL, NULL);
+    expect_message(w, 0, &m, 1);
+    fake_forget(&m);
+    for (int calls = 0; !fake_take(&w->fakes[1], &m, 1); calls++) {
+        assert_true(calls < 100);
+        oneid_result_free(oneid_wait(oneid_ping(w->client, SOON_MS)));
+    }
+    fake_forget(&m);
+}
+
 static void test_event_loop_is_woken_by_an_ended_connection(void **state)
 {
     struct world *w = *state;
@@ -614,7 +648,7 @@ static void test_close_cancels_what_is_in_flight(void **state)
     fake_forget(&m);
 }
 
-static void test_callback_may_submit_but_neither_poll_nor_block(void **state)
+static void test_callback_may_submit_but_neither_poll_nor_close(void **state)
 {
     struct world *w = *state;
     struct seen *first = &w->seen[0], *second = &w->seen[1];
@@ -647,51 +681,6 @@ static void test_more_than_may_be_in_flight_is_busy(void **state)
     oneid_close(w->client);
     w->client = NULL;
     assert_int_equal(seen->calls, 2);
-}
-
-static void test_wrong_arguments_are_refused_with_a_text(void **state)
-{
-    struct world *w = *state;
-    struct seen *seen = w->seen;
-    struct oneid_identity id = {"phone", str("1")};
-    struct oneid_event e = {.message_id = str("m")};
-    open_client(w, 1, PATIENT_MS, PATIENT_MS, 0);
-    assert_int_equal(oneid_submit_ingest(w->client, &e, 0, on_result, seen), ONEID_ERR_USAGE);
-    assert_string_equal(oneid_error_text(w->client), "ids: at least one identity is expected");
-    e.n_ids = 1;
-    assert_int_equal(oneid_submit_ingest(w->client, &e, 0, on_result, seen), ONEID_ERR_USAGE);
-    e.ids = &id;
-    assert_int_equal(oneid_submit_ingest(w->client, &e, 0, NULL, NULL), ONEID_ERR_USAGE);
-    struct oneid_value trait = {.name = "city", .type = (enum oneid_type)99};
-    e.traits = &trait;
-    e.n_traits = 1;
-    assert_int_equal(oneid_submit_ingest(w->client, &e, 0, on_result, seen), ONEID_ERR_USAGE);
-    assert_int_equal(oneid_submit_ingest(w->client, NULL, 0, on_result, seen), ONEID_ERR_USAGE);
-    assert_int_equal(oneid_submit_profile(w->client, NULL, 0, 0, on_result, seen), ONEID_ERR_USAGE);
-    assert_int_equal(oneid_submit_count(w->client, NULL, 0, on_result, seen), ONEID_ERR_USAGE);
-    id.ns = NULL;
-    assert_int_equal(oneid_submit_resolve(w->client, &id, 0, on_result, seen), ONEID_ERR_USAGE);
-    struct oneid_result *r = oneid_count(w->client, "");
-    assert_int_equal(r->code, ONEID_ERR_USAGE);
-    assert_string_equal(r->text, "missing expression");
-    oneid_result_free(r);
-    assert_int_equal(oneid_in_flight(w->client), 0);
-    assert_int_equal(seen->calls, 0);
-}
-
-static void test_open_refuses_wrong_options(void **state)
-{
-    (void)state;
-    const char *bad[] = {"nonsense"};
-    struct oneid_client *c;
-    char text[200];
-    struct oneid_options none = {0}, wrong = {.routers = bad, .n_routers = 1};
-    assert_int_equal(oneid_open(&none, &c, text, sizeof text), ONEID_ERR_USAGE);
-    assert_string_equal(text, "no router given");
-    assert_int_equal(oneid_open(&wrong, &c, text, sizeof text), ONEID_ERR_USAGE);
-    assert_non_null(strstr(text, "nonsense"));
-    assert_null(c);
-    assert_int_equal(oneid_open(NULL, &c, NULL, 0), ONEID_ERR_USAGE);
 }
 
 static void test_descriptor_tells_when_an_answer_is_there(void **state)
@@ -753,7 +742,7 @@ int main(void)
         T(test_submit_is_answered_once_from_poll),
         T(test_cancel_ends_the_call_and_tells_the_router),
         T(test_monstrous_expressions_go_to_no_router),
-        T(test_interrupt_ends_all_calls),
+        T(test_interrupt_ends_all_earlier_calls),
         T(test_requests_of_a_turn_share_a_message),
         T(test_answer_that_comes_twice_counts_once),
         T(test_junk_from_a_router_is_ignored),
@@ -772,12 +761,12 @@ int main(void)
         T(test_no_word_until_the_deadline_is_unavailable),
         T(test_router_that_spoke_but_not_to_this_is_a_timeout),
         T(test_close_cancels_what_is_in_flight),
-        T(test_callback_may_submit_but_neither_poll_nor_block),
+        T(test_callback_may_submit_but_neither_poll_nor_close),
         T(test_more_than_may_be_in_flight_is_busy),
-        T(test_wrong_arguments_are_refused_with_a_text),
-        T(test_open_refuses_wrong_options),
         T(test_descriptor_tells_when_an_answer_is_there),
         T(test_large_load_goes_out_in_several_messages),
+        T(test_router_that_never_connects_is_passed_over),
+        T(test_short_calls_leave_a_silent_router),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

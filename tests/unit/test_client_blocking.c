@@ -2,7 +2,9 @@
 #include "fake_router.h"
 
 #include <cluster/placement.h>
-#include <oneid/oneid.h>
+#include <oneid/admin.h>
+#include <oneid/people.h>
+#include <oneid/segments.h>
 #include <proto/rows.h>
 #include <proto/status.h>
 #include <proto/watch.h>
@@ -38,7 +40,8 @@ static void encode_profile(struct buf *out)
         VALUES[0], {.name = bytes_of_str("set"), .type = VALUE_LIST, .list = list, .n_list = 2}};
     struct profile_channel channels[] = {{bytes_of_str("tmall"), 10, 20}};
     struct profile_event events[] = {
-        {.name = bytes_of_str("order"), .count = 3, .last = 30, .sums = &VALUES[2], .n_sums = 1}};
+        {.name = bytes_of_str("order"), .count = 3, .last = 30, .sums = &VALUES[2], .n_sums = 1},
+        {.name = bytes_of_str("visit"), .count = 1, .last = 31}};
     struct profile_view v = {.id = 42,
                              .ids = ids,
                              .n_ids = 1,
@@ -51,7 +54,7 @@ static void encode_profile(struct buf *out)
                              .channels = channels,
                              .n_channels = 1,
                              .events = events,
-                             .n_events = 1,
+                             .n_events = 2,
                              .level = bytes_of_str("gold")};
     profile_encode(&v, out);
 }
@@ -101,27 +104,13 @@ static struct response export_page(const struct request *q)
                              .cursor = bytes_of_str("next")};
 }
 
-/* Three times shard 4 still looks, then it does not answer `check_silences` times. */
-static _Atomic uint32_t check_silences;
+/* Shard 4 is still checking at the first request. */
 static struct response check_answer(const struct request *q)
 {
-    static uint32_t left, silences;
-    if (q->asked_ms == 0) {
-        left = 3;
-        silences = check_silences;
-    }
-    if (left == 0 && silences > 0) {
-        silences--;
-        return (struct response){.partial = true, .findings = FINDINGS, .n_findings = 1};
-    }
-    if (left == 0)
+    if (q->asked_ms > 0)
         return (struct response){.findings = FINDINGS, .n_findings = 1};
-    left--;
-    return (struct response){.partial = true,
-                             .carrying = &CARRYING[1],
-                             .n_carrying = 1,
-                             .count = 10 - left,
-                             .population = 10};
+    return (struct response){
+        .carrying = &CARRYING[1], .n_carrying = 1, .count = 8, .population = 10};
 }
 
 /* Two events; cut short when the token says so, one promised too many on another. */
@@ -305,12 +294,13 @@ static int setup(void **state)
     struct world *w = calloc(1, sizeof *w);
     fake_open(&w->fake);
     const char *routers[] = {fake_endpoint(&w->fake)};
-    struct oneid_options o = {.routers = routers,
+    struct oneid_options o = {.size = sizeof o,
+                              .routers = routers,
                               .n_routers = 1,
                               .deadline_ms = PATIENT_MS,
                               .retry_ms = PATIENT_MS,
                               .max_in_flight = 16};
-    assert_int_equal(oneid_open(&o, &w->client, NULL, 0), ONEID_OK);
+    assert_int_equal(oneid_open(&o, &w->client), ONEID_OK);
     assert_int_equal(pthread_create(&w->thread, NULL, serve, w), 0);
     *state = w;
     return 0;
@@ -327,11 +317,6 @@ static int teardown(void **state)
     return 0;
 }
 
-static struct oneid_str str(const char *s)
-{
-    return (struct oneid_str){s, strlen(s)};
-}
-
 static void assert_str(struct oneid_str s, const char *expected)
 {
     assert_int_equal(s.len, strlen(expected));
@@ -341,49 +326,51 @@ static void assert_str(struct oneid_str s, const char *expected)
 static void test_ingest_and_resolve_give_the_person(void **state)
 {
     struct world *w = *state;
-    struct oneid_identity id = {"phone", str("138")}, nobody = {"phone", str("nobody")};
-    struct oneid_event e = {.message_id = str("m"), .ids = &id, .n_ids = 1};
-    struct oneid_result *r = oneid_ingest(w->client, &e);
-    assert_int_equal(r->code, ONEID_OK);
-    assert_int_equal(r->one_id, 42);
-    assert_int_equal(r->n_refused, 1);
-    assert_string_equal(r->refused[0].ns, "device");
-    assert_string_equal(r->refused[0].reason, "non_bridging");
+    struct oneid_identity id = {"phone", oneid_str_of("138")},
+                          nobody = {"phone", oneid_str_of("nobody")};
+    struct oneid_event e = {
+        .size = sizeof e, .message_id = oneid_str_of("m"), .ids = &id, .n_ids = 1};
+    struct oneid_result *r = oneid_wait(oneid_ingest(w->client, &e, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_OK);
+    assert_int_equal(oneid_result_one_id(r), 42);
+    assert_int_equal(oneid_result_outcome(r)->n_refused, 1);
+    assert_string_equal(oneid_result_outcome(r)->refused[0]->ns, "device");
+    assert_string_equal(oneid_result_outcome(r)->refused[0]->reason, "non_bridging");
     oneid_result_free(r);
-    r = oneid_resolve(w->client, &id);
-    assert_int_equal(r->one_id, 42);
-    assert_string_equal(r->text, "");
+    r = oneid_wait(oneid_resolve(w->client, &id, 0));
+    assert_int_equal(oneid_result_one_id(r), 42);
+    assert_string_equal(oneid_result_text(r), "");
     oneid_result_free(r);
-    r = oneid_resolve(w->client, &nobody);
-    assert_int_equal(r->code, ONEID_ERR_NOT_FOUND);
+    r = oneid_wait(oneid_resolve(w->client, &nobody, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_NOT_FOUND);
     oneid_result_free(r);
 }
 
 static void test_watch_gives_events_and_a_token(void **state)
 {
     struct world *w = *state;
-    struct oneid_result *r = oneid_watch(w->client, "vips", "start", NULL);
-    assert_int_equal(r->code, ONEID_OK);
-    assert_int_equal(r->n_events, 2);
-    assert_int_equal(r->events[0].one_id, 42);
-    assert_true(r->events[0].enter);
-    assert_int_equal(r->events[0].at_ms, 1700000000123);
-    assert_int_equal(r->events[0].shard, 3);
-    assert_int_equal(r->events[0].log_index, 900);
-    assert_false(r->events[1].enter);
-    assert_int_equal(r->events[1].at_ms, 0);
-    assert_string_equal(r->cursor, "next");
-    assert_true(r->partial);
+    struct oneid_result *r = oneid_wait(oneid_watch(w->client, "vips", "start", NULL, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_OK);
+    assert_int_equal(oneid_result_transitions(r)->n_transitions, 2);
+    assert_int_equal(oneid_result_transitions(r)->transitions[0]->one_id, 42);
+    assert_true(oneid_result_transitions(r)->transitions[0]->enter);
+    assert_int_equal(oneid_result_transitions(r)->transitions[0]->at_ms, 1700000000123);
+    assert_int_equal(oneid_result_transitions(r)->transitions[0]->shard, 3);
+    assert_int_equal(oneid_result_transitions(r)->transitions[0]->log_index, 900);
+    assert_false(oneid_result_transitions(r)->transitions[1]->enter);
+    assert_int_equal(oneid_result_transitions(r)->transitions[1]->at_ms, 0);
+    assert_string_equal(oneid_result_cursor(r), "next");
+    assert_true(oneid_result_is_partial(r));
     oneid_result_free(r);
-    struct oneid_watch_options now = {.no_wait = true};
-    r = oneid_watch(w->client, "vips", NULL, &now);
-    assert_string_equal(r->cursor, "other");
+    struct oneid_watch_options now = {.size = sizeof now, .no_wait = true};
+    r = oneid_wait(oneid_watch(w->client, "vips", NULL, &now, 0));
+    assert_string_equal(oneid_result_cursor(r), "other");
     oneid_result_free(r);
-    r = oneid_unwatch(w->client, "vips");
-    assert_int_equal(r->code, ONEID_ERR_NOT_FOUND);
+    r = oneid_wait(oneid_unwatch(w->client, "vips", 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_NOT_FOUND);
     oneid_result_free(r);
-    r = oneid_watch(w->client, "", NULL, NULL);
-    assert_int_equal(r->code, ONEID_ERR_USAGE);
+    r = oneid_wait(oneid_watch(w->client, "", NULL, NULL, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_USAGE);
     oneid_result_free(r);
 }
 
@@ -392,9 +379,10 @@ static void test_watch_of_damaged_events_is_an_error(void **state)
     struct world *w = *state;
     static const char *const tokens[] = {"cut", "many"};
     for (int i = 0; i < 2; i++) {
-        struct oneid_result *r = oneid_watch(w->client, "vips", tokens[i], NULL);
-        assert_int_equal(r->code, ONEID_ERR_INTERNAL);
-        assert_int_equal(r->n_events, 0);
+        struct oneid_result *r = oneid_wait(oneid_watch(w->client, "vips", tokens[i], NULL, 0));
+        assert_int_equal(oneid_result_code(r), ONEID_ERR_INTERNAL);
+        assert_null(oneid_result_transitions(r));
+        assert_string_equal(oneid_result_cursor(r), "");
         oneid_result_free(r);
     }
 }
@@ -402,11 +390,11 @@ static void test_watch_of_damaged_events_is_an_error(void **state)
 static void test_profile_outlives_the_client(void **state)
 {
     struct world *w = *state;
-    struct oneid_result *r = oneid_profile_of_one_id(w->client, 42);
+    struct oneid_result *r = oneid_wait(oneid_get(w->client, NULL, 42, 0));
     oneid_close(w->client);
     w->client = NULL;
-    assert_int_equal(r->code, ONEID_OK);
-    const struct oneid_profile *p = r->profile;
+    assert_int_equal(oneid_result_code(r), ONEID_OK);
+    const struct oneid_profile *p = oneid_result_profile(r);
     assert_int_equal(p->one_id, 42);
     assert_string_equal(p->ids[0].ns, "phone");
     assert_str(p->ids[0].value, "138");
@@ -416,67 +404,74 @@ static void test_profile_outlives_the_client(void **state)
     assert_str(p->traits[1].list[1], "b");
     assert_int_equal(p->counters[0].integer, -7);
     assert_str(p->tags[0], "a");
-    assert_str(p->channels[0].source, "tmall");
-    assert_int_equal(p->channels[0].last_ms, 20);
-    assert_string_equal(p->events[0].event, "order");
-    assert_int_equal(p->events[0].count, 3);
-    assert_true(p->events[0].sums[0].real == 99.5);
+    assert_str(p->channels[0]->source, "tmall");
+    assert_int_equal(p->channels[0]->last_ms, 20);
+    assert_string_equal(p->metrics[0]->event, "order");
+    assert_int_equal(p->metrics[0]->count, 3);
+    assert_true(p->metrics[0]->sums[0].real == 99.5);
     assert_string_equal(p->level, "gold");
+    assert_ptr_equal(oneid_profile_value(p, "set"), &p->traits[1]);
+    assert_ptr_equal(oneid_profile_value(p, "points"), &p->counters[0]);
+    assert_null(oneid_profile_value(p, "nothing"));
+    assert_ptr_equal(oneid_find_identity(p->ids, p->n_ids, "phone"), p->ids);
+    assert_ptr_equal(oneid_profile_metric(p, "order"), p->metrics[0]);
+    assert_ptr_equal(oneid_profile_metric(p, NULL), p->metrics[1]);
+    assert_null(oneid_result_totals(r));
     oneid_result_free(r);
 }
 
 static void test_segment_questions_are_answered(void **state)
 {
     struct world *w = *state;
-    struct oneid_result *r = oneid_count(w->client, "true");
-    assert_int_equal(r->count, 1);
-    assert_int_equal(r->population, 2);
-    assert_int_equal(r->in_flight_merges, 3);
-    assert_true(r->partial);
+    struct oneid_result *r = oneid_wait(oneid_count(w->client, "true", 0));
+    assert_int_equal(oneid_result_totals(r)->count, 1);
+    assert_int_equal(oneid_result_totals(r)->population, 2);
+    assert_int_equal(oneid_result_totals(r)->in_flight_merges, 3);
+    assert_true(oneid_result_is_partial(r));
     oneid_result_free(r);
-    r = oneid_list(w->client, "true", NULL, 2);
-    assert_int_equal(r->n_members, 2);
-    assert_int_equal(r->members[1], 8);
-    assert_string_equal(r->cursor, "s1.5");
+    r = oneid_wait(oneid_list(w->client, "true", NULL, 2, 0));
+    assert_int_equal(oneid_result_members(r)->n_one_ids, 2);
+    assert_int_equal(oneid_result_members(r)->one_ids[1], 8);
+    assert_string_equal(oneid_result_cursor(r), "s1.5");
     oneid_result_free(r);
-    r = oneid_breakdown(w->client, "true", "city");
-    assert_int_equal(r->n_groups, 2);
-    assert_str(r->groups[0].value, "x");
-    assert_true(r->groups[1].none);
-    assert_string_equal(r->cursor, "");
+    r = oneid_wait(oneid_breakdown(w->client, "true", "city", NULL, 0));
+    assert_int_equal(oneid_result_groups(r)->n_groups, 2);
+    assert_str(oneid_result_groups(r)->groups[0]->value, "x");
+    assert_true(oneid_result_groups(r)->groups[1]->none);
+    assert_string_equal(oneid_result_cursor(r), "");
     oneid_result_free(r);
 }
 
 static void test_saved_segments_are_answered(void **state)
 {
     struct world *w = *state;
-    struct oneid_result *r = oneid_segment_define(w->client, "a", "tag(a)");
-    assert_int_equal(r->code, ONEID_OK);
-    assert_int_equal(r->catalogue, 7);
-    assert_int_equal(r->n_carrying, 2);
-    assert_int_equal(r->carrying[1], 4);
+    struct oneid_result *r = oneid_wait(oneid_segment_define(w->client, "a", "tag(a)", 0));
+    assert_int_equal(oneid_result_code(r), ONEID_OK);
+    assert_int_equal(oneid_result_catalogue(r)->version, 7);
+    assert_int_equal(oneid_result_catalogue(r)->n_pending, 2);
+    assert_int_equal(oneid_result_catalogue(r)->pending[1], 4);
     oneid_result_free(r);
-    r = oneid_segment_define(w->client, "", "tag(a)");
-    assert_int_equal(r->code, ONEID_ERR_USAGE);
+    r = oneid_wait(oneid_segment_define(w->client, "", "tag(a)", 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_USAGE);
     oneid_result_free(r);
-    r = oneid_segment_drop(w->client, NULL);
-    assert_int_equal(r->code, ONEID_ERR_USAGE);
+    r = oneid_wait(oneid_segment_drop(w->client, NULL, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_USAGE);
     oneid_result_free(r);
-    r = oneid_segments(w->client, NULL);
-    assert_int_equal(r->n_segments, 2);
-    assert_str(r->segments[0].expr, "tag(a)");
-    assert_true(r->segments[0].usable);
-    assert_false(r->segments[1].usable);
+    r = oneid_wait(oneid_segments(w->client, NULL, 0));
+    assert_int_equal(oneid_result_catalogue(r)->n_segments, 2);
+    assert_str(oneid_result_catalogue(r)->segments[0]->expr, "tag(a)");
+    assert_true(oneid_result_catalogue(r)->segments[0]->usable);
+    assert_false(oneid_result_catalogue(r)->segments[1]->usable);
     oneid_result_free(r);
-    r = oneid_refresh(w->client);
-    assert_int_equal(r->n_groups, 2);
+    r = oneid_wait(oneid_refresh(w->client, 0));
+    assert_int_equal(oneid_result_groups(r)->n_groups, 2);
     oneid_result_free(r);
     const char *many[] = {"true", "true", "true", "true", "true", "true", "true", "true", "true"};
-    r = oneid_overlap(w->client, many, 1);
-    assert_int_equal(r->n_combos, 2);
+    r = oneid_wait(oneid_overlap(w->client, many, 1, 0));
+    assert_int_equal(oneid_result_combos(r)->n_combos, 2);
     oneid_result_free(r);
-    r = oneid_overlap(w->client, many, 9);
-    assert_int_equal(r->code, ONEID_ERR_USAGE);
+    r = oneid_wait(oneid_overlap(w->client, many, 9, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_USAGE);
     oneid_result_free(r);
 }
 
@@ -484,12 +479,12 @@ static void test_rows_of_an_export_are_read(void **state)
 {
     struct world *w = *state;
     const char *fields[] = {"city", "points", "height", "birth", "tags"};
-    struct oneid_result *r = oneid_export(w->client, "true", fields, 5, NULL, 10);
-    assert_int_equal(r->code, ONEID_OK);
-    assert_int_equal(r->n_rows, 1);
-    assert_int_equal(r->n_fields, 5);
-    const struct oneid_value *v = r->rows[0].values;
-    assert_int_equal(r->rows[0].one_id, 42);
+    struct oneid_result *r = oneid_wait(oneid_export(w->client, "true", fields, 5, NULL, 10, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_OK);
+    assert_int_equal(oneid_result_rows(r)->n_rows, 1);
+    assert_int_equal(oneid_result_rows(r)->n_fields, 5);
+    const struct oneid_value *v = oneid_result_rows(r)->rows[0]->values;
+    assert_int_equal(oneid_result_rows(r)->rows[0]->one_id, 42);
     assert_string_equal(v[0].name, "city");
     assert_str(v[0].text, "Aix");
     assert_int_equal(v[1].integer, -5);
@@ -497,199 +492,120 @@ static void test_rows_of_an_export_are_read(void **state)
     assert_int_equal(v[3].type, ONEID_NULL);
     assert_int_equal(v[4].n_list, 2);
     assert_str(v[4].list[1], "y");
-    assert_string_equal(r->cursor, "next");
+    assert_string_equal(oneid_result_cursor(r), "next");
     oneid_result_free(r);
-    r = oneid_export(w->client, "true", fields, 5, "cut", 10);
-    assert_int_equal(r->code, ONEID_ERR_INTERNAL);
-    assert_int_equal(r->n_rows, 0);
+    r = oneid_wait(oneid_export(w->client, "true", fields, 5, "cut", 10, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_INTERNAL);
+    assert_null(oneid_result_rows(r));
     oneid_result_free(r);
 }
 
 static void test_questions_of_operators_are_answered(void **state)
 {
     struct world *w = *state;
-    struct oneid_result *r = oneid_stats(w->client);
-    assert_int_equal(r->n_shards, 2);
-    assert_int_equal(r->shards[0].profiles, 9);
-    assert_true(r->shards[0].reachable);
-    assert_false(r->shards[1].reachable);
-    assert_int_equal(r->map_epoch, 11);
+    struct oneid_result *r = oneid_wait(oneid_stats(w->client, 0));
+    assert_int_equal(oneid_result_figures(r)->n_shards, 2);
+    assert_int_equal(oneid_result_figures(r)->shards[0]->profiles, 9);
+    assert_true(oneid_result_figures(r)->shards[0]->reachable);
+    assert_false(oneid_result_figures(r)->shards[1]->reachable);
+    assert_int_equal(oneid_result_figures(r)->map_epoch, 11);
     oneid_result_free(r);
-    r = oneid_refused(w->client, "", 10);
-    assert_int_equal(r->n_lines, 1);
-    assert_string_equal(r->lines[0].reason, "limit");
-    assert_str(r->lines[0].id.value, "1");
-    assert_null(r->lines[0].with.ns);
+    r = oneid_wait(oneid_refused(w->client, "", 10, 0));
+    assert_int_equal(oneid_result_refused_links(r)->n_links, 1);
+    assert_string_equal(oneid_result_refused_links(r)->links[0]->reason, "limit");
+    assert_str(oneid_result_refused_links(r)->links[0]->id.value, "1");
+    assert_null(oneid_result_refused_links(r)->links[0]->with.ns);
     oneid_result_free(r);
-    r = oneid_check(w->client);
-    assert_int_equal(r->n_findings, 1);
-    assert_string_equal(r->findings[0], "shard 1: odd");
+    r = oneid_wait(oneid_check(w->client, 0, 0));
+    const struct oneid_findings *so_far = oneid_result_findings(r);
+    assert_true(so_far->n_pending == 1 && so_far->pending[0] == 4);
+    assert_true(so_far->checked_rows == 8 && so_far->rows == 10);
     oneid_result_free(r);
-}
-
-static void note_progress(void *ctx, const struct oneid_result *so_far)
-{
-    uint64_t *rows = ctx;
-    assert_int_equal(so_far->n_carrying, 1);
-    assert_int_equal(so_far->carrying[0], 4);
-    assert_int_equal(so_far->population, 10);
-    assert_true(so_far->count > *rows);
-    *rows = so_far->count;
-}
-
-static void interrupt_it(void *ctx, const struct oneid_result *so_far)
-{
-    assert_int_equal(so_far->code, ONEID_OK);
-    oneid_interrupt(ctx);
-}
-
-static void test_check_is_asked_for_until_all_shards_have_looked(void **state)
-{
-    struct world *w = *state;
-    uint64_t rows = 0;
-    struct oneid_result *r = oneid_check_watched(w->client, note_progress, &rows);
-    assert_int_equal(r->code, ONEID_OK);
-    assert_int_equal(rows, 10);
-    assert_int_equal(r->n_carrying, 0);
-    assert_false(r->partial);
-    assert_int_equal(r->n_findings, 1);
-    oneid_result_free(r);
-    check_silences = 1;
-    r = oneid_check(w->client); /* what is only passing by is waited for */
-    assert_false(r->partial);
-    oneid_result_free(r);
-    check_silences = 2;
-    r = oneid_check(w->client);
-    assert_true(r->partial);
-    oneid_result_free(r);
-    check_silences = 0;
-    r = oneid_check_watched(w->client, interrupt_it, w->client);
-    assert_int_equal(r->code, ONEID_ERR_CANCELLED);
-    oneid_result_free(r);
-}
-
-/* Sleeps of the client's thread while nothing is under way. */
-static _Thread_local struct oneid_client *watched;
-static _Thread_local unsigned naps;
-
-int __real_endpoint_wait(struct waitable *items, size_t n, long timeout_ms);
-int __wrap_endpoint_wait(struct waitable *items, size_t n, long timeout_ms);
-
-int __wrap_endpoint_wait(struct waitable *items, size_t n, long timeout_ms)
-{
-    naps += watched && oneid_next_timeout_ms(watched) < 0 && timeout_ms > 0;
-    return __real_endpoint_wait(items, n, timeout_ms);
-}
-
-static void test_check_sleeps_between_its_questions(void **state)
-{
-    struct world *w = *state;
-    naps = 0;
-    watched = w->client;
-    struct oneid_result *r = oneid_check(w->client);
-    watched = NULL;
-    assert_int_equal(r->code, ONEID_OK);
-    assert_true(naps >= 3); /* one or more in each pause */
+    r = oneid_wait(oneid_check(w->client, 1, 0));
+    assert_int_equal(oneid_result_findings(r)->n_findings, 1);
+    assert_string_equal(oneid_result_findings(r)->findings[0], "shard 1: odd");
     oneid_result_free(r);
 }
 
 static void test_status_tells_of_nodes_and_their_replicas(void **state)
 {
     struct world *w = *state;
-    struct oneid_result *r = oneid_status(w->client);
-    assert_int_equal(r->code, ONEID_OK);
-    assert_int_equal(r->n_nodes, 3);
-    assert_true(r->nodes[0].answers && r->nodes[0].heard_ms == 77 && r->nodes[0].wall_ms == 70);
-    assert_int_equal(r->nodes[0].n_replicas, 1);
-    assert_int_equal(r->nodes[0].replicas[0].shard, 7);
-    assert_true(r->nodes[0].replicas[0].is_leader);
-    assert_int_equal(r->nodes[0].replicas[0].members[0].role, ONEID_STANDBY);
-    assert_true(r->nodes[0].replicas[0].members[0].match == 12);
-    assert_false(r->nodes[1].answers);
-    assert_string_equal(r->nodes[1].text, "gone");
-    assert_false(r->nodes[2].answers);
-    assert_int_equal(r->router->router, 5);
-    assert_true(r->router->in_flight == 6);
+    struct oneid_result *r = oneid_wait(oneid_status(w->client, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_OK);
+    assert_int_equal(oneid_result_reports(r)->n_nodes, 3);
+    assert_true(oneid_result_reports(r)->nodes[0]->answers &&
+                oneid_result_reports(r)->nodes[0]->heard_ms == 77 &&
+                oneid_result_reports(r)->nodes[0]->wall_ms == 70);
+    assert_int_equal(oneid_result_reports(r)->nodes[0]->n_replicas, 1);
+    assert_int_equal(oneid_result_reports(r)->nodes[0]->replicas[0]->shard, 7);
+    assert_true(oneid_result_reports(r)->nodes[0]->replicas[0]->is_leader);
+    assert_int_equal(oneid_result_reports(r)->nodes[0]->replicas[0]->peers[0]->role, ONEID_STANDBY);
+    assert_true(oneid_result_reports(r)->nodes[0]->replicas[0]->peers[0]->match == 12);
+    assert_false(oneid_result_reports(r)->nodes[1]->answers);
+    assert_string_equal(oneid_result_reports(r)->nodes[1]->text, "gone");
+    assert_false(oneid_result_reports(r)->nodes[2]->answers);
+    assert_int_equal(oneid_result_reports(r)->router->router, 5);
+    assert_true(oneid_result_reports(r)->router->in_flight == 6);
     oneid_result_free(r);
-    r = oneid_lead(w->client, 7, 3);
-    assert_int_equal(r->code, ONEID_OK);
+    r = oneid_wait(oneid_lead(w->client, 7, 3, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_OK);
     oneid_result_free(r);
-    r = oneid_lead(w->client, 7, 0);
-    assert_int_equal(r->code, ONEID_ERR_USAGE);
+    r = oneid_wait(oneid_lead(w->client, 7, 0, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_USAGE);
     oneid_result_free(r);
 }
 
 static void test_nodes_and_their_tasks_are_shown(void **state)
 {
     struct world *w = *state;
-    struct oneid_result *r = oneid_nodes(w->client, true);
-    assert_int_equal(r->code, ONEID_OK);
-    const struct oneid_map *m = r->map;
+    struct oneid_result *r = oneid_wait(oneid_nodes(w->client, true, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_OK);
+    const struct oneid_map *m = oneid_result_map(r);
     assert_true(m->epoch == 9 && m->n_replicas == 1);
     assert_int_equal(m->n_nodes, 3);
-    assert_string_equal(m->nodes[0].endpoint, "tcp://a:1");
-    assert_true(m->nodes[0].replicas == 1 && m->nodes[0].leads == 1 && m->nodes[0].leaving == 0);
-    assert_int_equal(m->nodes[1].state, ONEID_NODE_LEAVING);
-    assert_true(m->nodes[1].replicas == 0 && m->nodes[1].leads == 0 && m->nodes[1].leaving == 1);
-    assert_true(m->nodes[2].node == 4 && m->nodes[2].replicas == 1 && m->nodes[2].leads == 1);
+    assert_string_equal(m->nodes[0]->endpoint, "tcp://a:1");
+    assert_true(m->nodes[0]->replicas == 1 && m->nodes[0]->leads == 1 && m->nodes[0]->leaving == 0);
+    assert_int_equal(m->nodes[1]->state, ONEID_NODE_LEAVING);
+    assert_true(m->nodes[1]->replicas == 0 && m->nodes[1]->leads == 0 && m->nodes[1]->leaving == 1);
+    assert_true(m->nodes[2]->node == 4 && m->nodes[2]->replicas == 1 && m->nodes[2]->leads == 1);
     assert_int_equal(m->n_tasks, 1);
-    const struct oneid_task *t = &m->tasks[0];
+    const struct oneid_task *t = m->tasks[0];
     assert_true(t->id == 3 && t->kind == ONEID_TASK_REPLACE && t->state == ONEID_TASK_RUNNING);
     assert_true(t->node == 2 && t->other == 4 && t->n_shards == 1 && t->left == 1);
     assert_true(t->began_ms == 1700000000123 && t->ended_ms == 0);
     assert_int_equal(m->n_shards, 2);
-    assert_true(!m->shards[0].moving && m->shards[1].moving && m->shards[1].task == 3);
-    assert_int_equal(m->shards[1].n_holders, 2);
-    const struct oneid_holder *h = m->shards[1].holders;
-    assert_true(h[0].node == 4 && h[0].wanted && !h[0].settled);
-    assert_true(h[1].node == 2 && !h[1].wanted && h[1].settled);
+    assert_true(!m->shards[0]->moving && m->shards[1]->moving && m->shards[1]->task == 3);
+    assert_int_equal(m->shards[1]->n_holders, 2);
+    const struct oneid_holder *const *h = m->shards[1]->holders;
+    assert_true(h[0]->node == 4 && h[0]->wanted && !h[0]->settled);
+    assert_true(h[1]->node == 2 && !h[1]->wanted && h[1]->settled);
     oneid_result_free(r);
-    r = oneid_nodes(w->client, false);
-    assert_int_equal(r->code, ONEID_ERR_NOT_FOUND);
-    assert_null(r->map);
+    r = oneid_wait(oneid_nodes(w->client, false, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_NOT_FOUND);
+    assert_null(oneid_result_map(r));
     oneid_result_free(r);
 }
 
 static void expect_task(struct oneid_result *r, enum oneid_code code, uint32_t task)
 {
-    assert_int_equal(r->code, code);
-    assert_int_equal(r->task, task);
+    assert_int_equal(oneid_result_code(r), code);
+    assert_int_equal(oneid_result_task(r), task);
     oneid_result_free(r);
 }
 
 static void test_node_tasks_are_begun_and_cancelled(void **state)
 {
     struct world *w = *state;
-    expect_task(oneid_node_add(w->client, 4, "tcp://d:1"), ONEID_OK, 109);
-    expect_task(oneid_node_drain(w->client, 4), ONEID_OK, 200);
-    expect_task(oneid_node_remove(w->client, 4), ONEID_OK, 300);
-    expect_task(oneid_node_replace(w->client, 4, 7, NULL), ONEID_OK, 407);
-    expect_task(oneid_node_replace(w->client, 4, 7, "tcp"), ONEID_OK, 410);
-    expect_task(oneid_node_cancel(w->client, 3), ONEID_OK, 3);
-    struct oneid_result *r = oneid_node_drain(w->client, 5);
-    assert_string_equal(r->text, "no room");
+    expect_task(oneid_wait(oneid_node_add(w->client, 4, "tcp://d:1", 0)), ONEID_OK, 109);
+    expect_task(oneid_wait(oneid_node_drain(w->client, 4, 0)), ONEID_OK, 200);
+    expect_task(oneid_wait(oneid_node_remove(w->client, 4, 0)), ONEID_OK, 300);
+    expect_task(oneid_wait(oneid_node_replace(w->client, 4, 7, NULL, 0)), ONEID_OK, 407);
+    expect_task(oneid_wait(oneid_node_replace(w->client, 4, 7, "tcp", 0)), ONEID_OK, 410);
+    expect_task(oneid_wait(oneid_node_cancel(w->client, 3, 0)), ONEID_OK, 3);
+    struct oneid_result *r = oneid_wait(oneid_node_drain(w->client, 5, 0));
+    assert_string_equal(oneid_result_text(r), "no room");
     expect_task(r, ONEID_ERR_CONFLICT, 0);
-    expect_task(oneid_node_cancel(w->client, 8), ONEID_ERR_INTERNAL, 3);
-}
-
-static void test_batch_larger_than_in_flight_gives_a_code_for_each(void **state)
-{
-    struct world *w = *state;
-    enum { N = 100 };
-    struct oneid_identity id = {"phone", str("138")};
-    struct oneid_event events[N];
-    enum oneid_code codes[N];
-    for (int i = 0; i < N; i++)
-        events[i] = (struct oneid_event){.message_id = str("m"), .ids = &id, .n_ids = 1};
-    events[3].message_id = str("bad");
-    events[50].n_ids = 0;
-    assert_int_equal(oneid_ingest_batch(w->client, events, N, codes), N - 2);
-    for (int i = 0; i < N; i++)
-        assert_int_equal(codes[i], i == 3    ? ONEID_ERR_INVALID
-                                   : i == 50 ? ONEID_ERR_USAGE
-                                             : ONEID_OK);
-    assert_int_equal(oneid_ingest_batch(w->client, events, 0, NULL), 0);
-    assert_int_equal(oneid_ingest_batch(w->client, events, 2, NULL), 2);
+    expect_task(oneid_wait(oneid_node_cancel(w->client, 8, 0)), ONEID_ERR_INTERNAL, 0);
 }
 
 static void test_one_ids_read_back_as_they_are_printed(void **state)
@@ -718,12 +634,9 @@ int main(void)
         T(test_saved_segments_are_answered),
         T(test_rows_of_an_export_are_read),
         T(test_questions_of_operators_are_answered),
-        T(test_check_is_asked_for_until_all_shards_have_looked),
-        T(test_check_sleeps_between_its_questions),
         T(test_status_tells_of_nodes_and_their_replicas),
         T(test_nodes_and_their_tasks_are_shown),
         T(test_node_tasks_are_begun_and_cancelled),
-        T(test_batch_larger_than_in_flight_gives_a_code_for_each),
         cmocka_unit_test(test_one_ids_read_back_as_they_are_printed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

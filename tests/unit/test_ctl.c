@@ -2,6 +2,8 @@
 #include "lines.h"
 #include "node.h"
 #include "options.h"
+#include "person.h"
+#include "interrupt.h"
 #include "progress.h"
 #include "rejects.h"
 #include "show.h"
@@ -9,6 +11,7 @@
 
 #include <fcntl.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -179,7 +182,8 @@ static void test_node_tasks_are_described(void **state)
     assert_string_equal(text, "cancelled, 12 shards");
 }
 
-static const struct oneid_holder MOVING[] = {{5, true, false}, {1, true, true}, {3, false, true}};
+static const struct oneid_holder HOLDERS[] = {{5, true, false}, {1, true, true}, {3, false, true}};
+static const struct oneid_holder *const MOVING[] = {&HOLDERS[0], &HOLDERS[1], &HOLDERS[2]};
 static const struct oneid_placement PLACES[] = {
     {.shard = 0, .task = 7, .holders = MOVING, .n_holders = 2},
     {.shard = 1, .moving = true, .task = 7, .holders = MOVING, .n_holders = 3},
@@ -188,12 +192,15 @@ static const struct oneid_task TASKS[] = {
     {7, ONEID_TASK_DRAIN, ONEID_TASK_RUNNING, 3, 0, 2, 1, 5, 0}};
 static const struct oneid_map_node MAP_NODES[] = {{3, ONEID_NODE_DRAINED, "tcp://c:1", 0, 0, 1},
                                                   {5, ONEID_NODE_IN, "tcp://e:1", 2, 1, 0}};
-static const struct oneid_map MAP = {9, 3, MAP_NODES, 2, TASKS, 1, PLACES, 3};
+static const struct oneid_map_node *const NODE_LIST[] = {&MAP_NODES[0], &MAP_NODES[1]};
+static const struct oneid_task *const TASK_LIST[] = {&TASKS[0]};
+static const struct oneid_placement *const PLACE_LIST[] = {&PLACES[0], &PLACES[1], &PLACES[2]};
+static const struct oneid_map MAP = {9, 3, NODE_LIST, 2, TASK_LIST, 1, PLACE_LIST, 3};
 
 static void emit_map(struct emit *e)
 {
-    static const struct oneid_node heard[] = {{.node = 3, .answers = true}};
-    struct oneid_result status = {.nodes = heard, .n_nodes = 1};
+    const struct oneid_node *heard = &(struct oneid_node){.node = 3, .answers = true};
+    struct oneid_reports status = {.nodes = &heard, .n_nodes = 1};
     emit_object(e, NULL);
     node_emit_moves(e, &MAP, task_find(&MAP, 7));
     node_emit_nodes(e, &MAP, &status);
@@ -432,6 +439,50 @@ static void test_identities_and_one_ids_are_texts(void **state)
     assert_string_equal(emitted(emit_identities), "[null,\"phone:1:2\",\"0000000000000abc\"]\n");
 }
 
+static const struct oneid_value AMOUNT = {.name = "amount", .type = ONEID_REAL, .real = 9.5};
+static const struct oneid_metric VISIT = {.event = "visit"};
+static const struct oneid_metric ORDER = {
+    .event = "order", .last_fields = &AMOUNT, .n_last_fields = 1};
+static const struct oneid_metric *const METRICS[] = {&VISIT, &ORDER};
+static const struct oneid_profile BUYER = {.metrics = METRICS, .n_metrics = 2};
+
+static void emit_buyer(struct emit *e)
+{
+    emit_object(e, NULL);
+    person_emit(e, &BUYER);
+    emit_end(e);
+}
+
+static void test_metrics_show_last_fields(void **state)
+{
+    (void)state;
+    assert_non_null(strstr(emitted(emit_buyer), "\"last_fields\":{}},\"order\""));
+    assert_non_null(strstr(emitted(emit_buyer), "\"last_fields\":{\"amount\":9.5}"));
+    char text[512] = "";
+    FILE *out = fmemopen(text, sizeof text, "w");
+    assert_non_null(out);
+    person_show(out, &BUYER);
+    assert_int_equal(fclose(out), 0);
+    assert_non_null(strstr(text, "00Z\n"));
+    assert_non_null(strstr(text, "00Z (amount = 9.5)\n"));
+}
+
+/* --- signals --- */
+
+static void test_a_signal_between_calls_cancels_the_next(void **state)
+{
+    (void)state;
+    struct options o = {.config = "", .routers = {"tcp://127.0.0.1:1"}, .n_routers = 1};
+    struct session s;
+    assert_int_equal(session_open_interruptible(&s, &o), EXIT_OK);
+    assert_int_equal(raise(SIGINT), 0);
+    assert_true(interrupted());
+    struct oneid_result *r = session_wait(oneid_stats(s.client, 0));
+    assert_int_equal(oneid_result_code(r), ONEID_ERR_CANCELLED);
+    oneid_result_free(r);
+    session_close(&s);
+}
+
 /* --- progress --- */
 
 static void test_progress_shows_part_rate_and_time_left(void **state)
@@ -463,6 +514,8 @@ int main(void)
         cmocka_unit_test(test_json_comes_out_well_formed),
         cmocka_unit_test(test_identities_and_one_ids_are_texts),
         cmocka_unit_test(test_progress_shows_part_rate_and_time_left),
+        cmocka_unit_test(test_metrics_show_last_fields),
+        cmocka_unit_test(test_a_signal_between_calls_cancels_the_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -46,7 +46,7 @@ static void test_line_with_everything_becomes_an_event(void **state)
         w, "{\"message_id\":\"m1\",\"ts\":1700000000123,\"source\":\"tmall\","
            "\"ids\":{\"phone\":\"13800138000\",\"openid\":[\"o1\",\"o2\"]},"
            "\"traits\":{\"city\":\"上海\",\"birth\":null,\"year\":1990,\"h\":1.5,\"s\":[\"a\"]},"
-           "\"tags\":{\"add\":[\"vip\"],\"remove\":[\"new\",\"x\"]},\"add\":{\"points\":120},"
+           "\"tags\":{\"add\":[\"vip\"],\"remove\":[\"new\",\"x\"]},\"counters\":{\"points\":120},"
            "\"event\":{\"name\":\"order\",\"amount\":99.5,\"category\":\"奶粉\",\"n\":null}} \r");
     assert_non_null(e);
     assert_str(e->message_id, "m1");
@@ -70,9 +70,9 @@ static void test_line_with_everything_becomes_an_event(void **state)
     assert_int_equal(e->n_tags_add, 1);
     assert_int_equal(e->n_tags_remove, 2);
     assert_str(e->tags_remove[1], "x");
-    assert_int_equal(e->n_adds, 1);
-    assert_string_equal(e->adds[0].name, "points");
-    assert_int_equal(e->adds[0].integer, 120);
+    assert_int_equal(e->n_counters, 1);
+    assert_string_equal(e->counters[0].name, "points");
+    assert_int_equal(e->counters[0].integer, 120);
     assert_string_equal(e->name, "order");
     assert_int_equal(e->n_fields, 3);
     assert_int_equal(e->n_ignored, 0);
@@ -123,6 +123,17 @@ struct bad_line {
 };
 
 #define HEAD "{\"message_id\":\"m\",\"ids\":{\"a\":\"secret\"},"
+
+static void test_add_is_another_name_of_counters(void **state)
+{
+    struct world *w = *state;
+    const struct oneid_event *e = read_text(w, HEAD "\"add\":{\"p\":7},\"counters\":null}");
+    assert_non_null(e);
+    assert_int_equal(e->n_counters, 1);
+    assert_int_equal(e->counters[0].integer, 7);
+    assert_null(read_text(w, HEAD "\"add\":{\"p\":7},\"counters\":{\"q\":1}}"));
+    assert_non_null(strstr(w->complaint.reason, "give only counters"));
+}
 
 static void test_bad_lines_say_what_is_wrong_without_values(void **state)
 {
@@ -292,6 +303,7 @@ int main(void)
         T(test_line_with_everything_becomes_an_event),
         T(test_numbers_as_identities_are_their_decimal_text),
         T(test_numbers_with_a_point_as_identities),
+        T(test_add_is_another_name_of_counters),
         T(test_plain_list_of_tags_adds_them),
         T(test_bad_lines_say_what_is_wrong_without_values),
         T(test_what_no_event_has_is_left_out_and_named),

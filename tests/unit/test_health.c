@@ -13,32 +13,52 @@
 
 #include <cmocka.h>
 
-enum { NODES = 3, SHARDS = 3, AT = 1000000, LAST = 5000 };
+enum { NODES = 3, SHARDS = 3, MARKS = 2, AT = 1000000, LAST = 5000 };
 
 /* What two routers hear of three nodes with three shards: shard s is led by node s + 1. */
 struct world {
-    struct oneid_member members[SHARDS][NODES];
+    struct oneid_peer peers[SHARDS][NODES];
     struct oneid_replica replicas[NODES][SHARDS];
     struct oneid_node nodes[2][NODES];
     struct oneid_router self[2];
     struct oneid_shard shards[2][SHARDS];
-    struct oneid_result status[2], stats[2];
+    struct oneid_mark marks[NODES][SHARDS][MARKS];
+    struct oneid_reports status[2];
+    struct oneid_figures stats[2];
     struct oneid_map_node map_nodes[NODES + 1];
     struct oneid_holder holders[SHARDS][NODES + 1];
     struct oneid_placement placements[SHARDS];
     struct oneid_task task;
     struct oneid_map map;
-    struct oneid_result map_answer;
     struct cluster_node named[NODES + 1];
     struct cluster_config config;
     struct survey survey;
+    struct { /* pointers to the elements above, as results have them */
+        const struct oneid_peer *peers[SHARDS][NODES];
+        const struct oneid_replica *replicas[NODES][SHARDS];
+        const struct oneid_mark *marks[NODES][SHARDS][MARKS];
+        const struct oneid_node *nodes[2][NODES];
+        const struct oneid_shard *shards[2][SHARDS];
+        const struct oneid_map_node *map_nodes[NODES + 1];
+        const struct oneid_holder *holders[SHARDS][NODES + 1];
+        const struct oneid_placement *placements[SHARDS];
+        const struct oneid_task *task;
+    } lists;
 };
+
+#define FILL_LIST(w, array)                                                                        \
+    for (size_t at = 0; at < sizeof((w)->array) / sizeof((w)->array[0]); at++)                     \
+    (w)->lists.array[at] = &(w)->array[at]
 
 static void fill_replica(struct world *w, uint16_t node, uint16_t shard)
 {
     bool leads = node == shard;
-    w->members[shard][node] =
-        (struct oneid_member){(uint16_t)(node + 1), 100U + node, ONEID_VOTER, LAST};
+    FILL_LIST(w, peers[shard]);
+    FILL_LIST(w, holders[shard]);
+    FILL_LIST(w, replicas[node]);
+    FILL_LIST(w, marks[node][shard]);
+    w->peers[shard][node] =
+        (struct oneid_peer){(uint16_t)(node + 1), 100U + node, ONEID_VOTER, LAST};
     w->replicas[node][shard] = (struct oneid_replica){.shard = shard,
                                                       .folder = 100U + node,
                                                       .is_leader = leads,
@@ -48,15 +68,19 @@ static void fill_replica(struct world *w, uint16_t node, uint16_t shard)
                                                       .term = 5,
                                                       .last = LAST,
                                                       .led_ms = leads ? 100000 : 0,
-                                                      .members = w->members[shard],
-                                                      .n_members = NODES,
+                                                      .peers = w->lists.peers[shard],
+                                                      .n_peers = NODES,
                                                       .memtable_limit = 64 << 20,
                                                       .catalogue = 3,
+                                                      .marks = w->lists.marks[node][shard],
+                                                      .n_marks = MARKS,
                                                       .damage = ""};
 }
 
 static void fill_router(struct world *w, int r)
 {
+    FILL_LIST(w, nodes[r]);
+    FILL_LIST(w, shards[r]);
     for (uint16_t i = 0; i < NODES; i++)
         w->nodes[r][i] = (struct oneid_node){.node = (uint16_t)(i + 1),
                                              .answers = true,
@@ -70,15 +94,15 @@ static void fill_router(struct world *w, int r)
                                              .disk_free = 50,
                                              .disk_total = 100,
                                              .checkpoint_seconds = 60,
-                                             .replicas = w->replicas[i],
+                                             .replicas = w->lists.replicas[i],
                                              .n_replicas = SHARDS};
     w->self[r] =
         (struct oneid_router){.wall_ms = AT, .map_epoch = 1, .map_digest = 11, .schema_digest = 22};
     w->status[r] =
-        (struct oneid_result){.nodes = w->nodes[r], .n_nodes = NODES, .router = &w->self[r]};
+        (struct oneid_reports){.nodes = w->lists.nodes[r], .n_nodes = NODES, .router = &w->self[r]};
     for (uint16_t s = 0; s < SHARDS; s++)
         w->shards[r][s] = (struct oneid_shard){.shard = s, .reachable = true};
-    w->stats[r] = (struct oneid_result){.shards = w->shards[r], .n_shards = SHARDS};
+    w->stats[r] = (struct oneid_figures){.shards = w->lists.shards[r], .n_shards = SHARDS};
     w->survey.routers[r] = (struct router_state){.endpoint = r ? "tcp://b:1" : "tcp://a:1",
                                                  .answers = true,
                                                  .asked_ms = AT,
@@ -90,6 +114,9 @@ static void fill_router(struct world *w, int r)
 static void fill_map(struct world *w)
 {
     static const char *const ENDPOINTS[] = {"tcp://a:1", "tcp://b:1", "tcp://c:1", "tcp://d:1"};
+    FILL_LIST(w, map_nodes);
+    FILL_LIST(w, placements);
+    w->lists.task = &w->task;
     for (uint16_t i = 0; i <= NODES; i++) {
         w->map_nodes[i] =
             (struct oneid_map_node){.node = (uint16_t)(i + 1), .endpoint = ENDPOINTS[i]};
@@ -98,20 +125,19 @@ static void fill_map(struct world *w)
     for (uint16_t s = 0; s < SHARDS; s++) {
         for (uint16_t i = 0; i < NODES; i++)
             w->holders[s][i] = (struct oneid_holder){(uint16_t)(i + 1), true, true};
-        w->placements[s] =
-            (struct oneid_placement){.shard = s, .holders = w->holders[s], .n_holders = NODES};
+        w->placements[s] = (struct oneid_placement){
+            .shard = s, .holders = w->lists.holders[s], .n_holders = NODES};
     }
     w->map = (struct oneid_map){.epoch = 1,
                                 .n_replicas = NODES,
-                                .nodes = w->map_nodes,
+                                .nodes = w->lists.map_nodes,
                                 .n_nodes = NODES,
-                                .tasks = &w->task,
-                                .shards = w->placements,
+                                .tasks = &w->lists.task,
+                                .shards = w->lists.placements,
                                 .n_shards = SHARDS};
-    w->map_answer = (struct oneid_result){.map = &w->map};
     w->config = (struct cluster_config){.path = "cluster.yml", .nodes = w->named, .n_nodes = NODES};
     for (int r = 0; r < 2; r++)
-        w->survey.routers[r].map = &w->map_answer;
+        w->survey.routers[r].map = &w->map;
 }
 
 static int setup(void **state)
@@ -167,10 +193,13 @@ static void test_routers_that_are_away(void **state)
 {
     struct world *w = *state;
     w->survey.routers[1].answers = false;
-    w->survey.routers[1].status = w->survey.routers[1].stats = w->survey.routers[1].map = NULL;
+    w->survey.routers[1].status = NULL;
+    w->survey.routers[1].stats = NULL;
+    w->survey.routers[1].map = NULL;
     assert_int_equal(found(w, NULL, 1, FINDING_ROUTER_AWAY).router, 2);
     w->survey.routers[0].answers = false; /* nobody says anything of the rest */
-    w->survey.routers[0].status = w->survey.routers[0].stats = NULL;
+    w->survey.routers[0].status = NULL;
+    w->survey.routers[0].stats = NULL;
     (void)found(w, NULL, 2, FINDING_ROUTER_AWAY);
 }
 
@@ -220,17 +249,17 @@ static void test_the_leader_of_the_newest_term_counts(void **state)
     assert_int_equal(node, 2);
 }
 
-static void test_voters_members_and_folders(void **state)
+static void test_voters_peers_and_folders(void **state)
 {
     struct world *w = *state;
-    w->members[1][2].role = ONEID_SPARE;
+    w->peers[1][2].role = ONEID_SPARE;
     assert_int_equal(found(w, NULL, 1, FINDING_FEW_VOTERS).shard, 2);
-    w->members[1][2].role = ONEID_VOTER;
-    w->members[1][2].folder = 7;
-    assert_int_equal(found(w, NULL, 1, FINDING_MEMBER_LOST).node, 3);
-    w->members[1][2].folder = 101; /* a second one of node 2 */
-    w->members[1][2].node = 2;
-    assert_int_equal(found(w, NULL, 1, FINDING_MEMBER_LOST).node, 2);
+    w->peers[1][2].role = ONEID_VOTER;
+    w->peers[1][2].folder = 7;
+    assert_int_equal(found(w, NULL, 1, FINDING_REPLICA_LOST).node, 3);
+    w->peers[1][2].folder = 101; /* a second one of node 2 */
+    w->peers[1][2].node = 2;
+    assert_int_equal(found(w, NULL, 1, FINDING_REPLICA_LOST).node, 2);
 }
 
 /* It was just started. */
@@ -239,21 +268,21 @@ static void test_a_node_that_answers_without_its_shards(void **state)
     struct world *w = *state;
     for (int router = 0; router < 2; router++)
         w->nodes[router][1].n_replicas = SHARDS - 1;
-    struct finding f = found(w, NULL, 1, FINDING_MEMBER_LOST);
+    struct finding f = found(w, NULL, 1, FINDING_REPLICA_LOST);
     assert_true(f.shard == SHARDS && f.node == 2);
 }
 
 static void test_replicas_that_lag(void **state)
 {
     struct world *w = *state;
-    w->members[0][1].match = LAST - HEALTH_LAG_ENTRIES;
+    w->peers[0][1].match = LAST - HEALTH_LAG_ENTRIES;
     (void)found(w, NULL, 0, FINDING_ROUTER_AWAY);
-    w->members[0][1].match--;
+    w->peers[0][1].match--;
     struct finding f = found(w, NULL, 1, FINDING_REPLICA_LAGS);
     assert_true(f.shard == 1 && f.node == 2);
     f = found(w, &w->survey /* nothing has moved since */, 1, FINDING_REPLICA_LAGS);
     assert_non_null(strstr(f.what, "stands still"));
-    w->members[0][1].role = ONEID_STANDBY;
+    w->peers[0][1].role = ONEID_STANDBY;
     struct findings all = {0};
     health_check(&w->survey, NULL, &all);
     assert_int_equal(all.n, 2);
@@ -362,7 +391,7 @@ static void test_a_cluster_file_that_was_not_applied(void **state)
 
 static void mark(struct world *w, int node, int place, uint64_t index, uint64_t digest)
 {
-    w->replicas[node][1].marks[place] = (struct oneid_mark){index, digest};
+    w->marks[node][1][place] = (struct oneid_mark){index, digest};
 }
 
 static void test_a_replica_that_has_another_state(void **state)
@@ -384,8 +413,7 @@ static void test_maps_that_stay_behind(void **state)
     struct world *w = *state;
     struct survey before = w->survey;
     struct oneid_map older = w->map;
-    struct oneid_result older_answer = {.map = &older};
-    before.routers[0].map = before.routers[1].map = &older_answer;
+    before.routers[0].map = before.routers[1].map = &older;
     w->self[1].map_epoch = 2;
     w->self[1].map_digest = 12; /* the newest: all the others are behind ... */
     (void)found(w, NULL, 4, FINDING_MAP_BEHIND);
@@ -439,10 +467,10 @@ static void test_tasks_that_wait_for_a_node(void **state)
     (void)found(w, NULL, 0, FINDING_TASK_WAITS);
 }
 
-static void test_members_that_a_task_moves_are_no_finding(void **state)
+static void test_peers_that_a_task_moves_are_no_finding(void **state)
 {
     struct world *w = *state;
-    w->members[1][0].role = ONEID_STANDBY;
+    w->peers[1][0].role = ONEID_STANDBY;
     struct findings all = {0};
     health_check(&w->survey, NULL, &all);
     assert_int_equal(all.n, 2); /* few_voters, standby */
@@ -507,7 +535,7 @@ static void test_a_node_may_not_leave_when_another_one_is_away(void **state)
     assert_string_equal(g.what, "shards 0, 1, 2 would have no majority without node 3: node 2 does "
                                 "not answer");
     assert_non_null(strstr(g.help, "oneidctl node replace 2 NEW ENDPOINT"));
-    w->members[2][1].role = ONEID_SPARE; /* no voter of shard 2 */
+    w->peers[2][1].role = ONEID_SPARE; /* no voter of shard 2 */
     assert_false(guard_removal(&w->survey, 3, &g));
     assert_int_equal(g.n_shards, 2);
     assert_true(guard_removal(&w->survey, 2, &g)); /* who is away is who leaves */
@@ -518,7 +546,7 @@ static void test_the_only_replica_has_to_be_there(void **state)
     struct world *w = *state;
     struct guard g;
     for (int n = 0; n < NODES; n++)
-        w->replicas[n][0].n_members = 1; /* shard 0 is on node 1 alone */
+        w->replicas[n][0].n_peers = 1; /* shard 0 is on node 1 alone */
     w->placements[0].n_holders = 1;
     assert_true(guard_removal(&w->survey, 1, &g));
     lose_node(w, 0, 0);
@@ -595,7 +623,7 @@ int main(void)
         T(test_nodes_that_are_away_or_cut_off),
         T(test_shards_without_a_leader_and_why),
         T(test_the_leader_of_the_newest_term_counts),
-        T(test_voters_members_and_folders),
+        T(test_voters_peers_and_folders),
         T(test_a_node_that_answers_without_its_shards),
         T(test_replicas_that_lag),
         T(test_leaders_that_are_elsewhere),
@@ -607,7 +635,7 @@ int main(void)
         T(test_a_replica_that_has_another_state),
         T(test_maps_that_stay_behind),
         T(test_tasks_that_wait_for_a_node),
-        T(test_members_that_a_task_moves_are_no_finding),
+        T(test_peers_that_a_task_moves_are_no_finding),
         T(test_shards_with_fewer_replicas_than_the_cluster_wants),
         T(test_the_cluster_file_and_the_map_name_the_same_nodes),
         T(test_a_node_may_leave_while_a_majority_of_the_others_answers),

@@ -5,6 +5,7 @@
 #include <load/options.h>
 #include <load/population.h>
 #include <load/view.h>
+#include <oneid/segments.h>
 
 #include <segment/expr.h>
 
@@ -281,9 +282,9 @@ static void test_event_names_what_the_schema_has(void **state)
         assert_true(form.event.n_traits <= LOAD_TRAITS_MAX);
         for (size_t i = 0; i < form.event.n_traits; i++)
             assert_true(has_trait(form.traits[i].name));
-        for (size_t i = 0; i < form.event.n_adds; i++) {
-            assert_true(has_trait(form.adds[i].name));
-            points += strcmp(form.adds[i].name, "points") == 0 ? form.adds[i].integer : 0;
+        for (size_t i = 0; i < form.event.n_counters; i++) {
+            assert_true(has_trait(form.counters[i].name));
+            points += strcmp(form.counters[i].name, "points") == 0 ? form.counters[i].integer : 0;
         }
         expected += e.points;
         assert_int_equal(form.event.name != NULL, e.kind != GEN_NO_EVENT);
@@ -352,19 +353,21 @@ static void test_view_of_an_answer_equals_the_models(void **state)
     (void)state;
     static struct gen_view ours, theirs;
     struct buf a = {0}, b = {0};
-    const struct oneid_identity ids[] = {{"phone", load_str("13912345678")},
-                                         {"device", load_str("d-1")},
-                                         {"member", load_str("M1")}};
-    const struct oneid_str interests[] = {load_str("阅读"), load_str("亲子")};
+    const struct oneid_identity ids[] = {{"phone", oneid_str_of("13912345678")},
+                                         {"device", oneid_str_of("d-1")},
+                                         {"member", oneid_str_of("M1")}};
+    const struct oneid_str interests[] = {oneid_str_of("阅读"), oneid_str_of("亲子")};
     const struct oneid_value traits[] = {
         {.name = "birth_year", .type = ONEID_REAL, .real = 1980},
         {.name = "interests", .type = ONEID_LIST, .list = interests, .n_list = 2},
-        {.name = "city", .type = ONEID_TEXT, .text = load_str("上海")}};
+        {.name = "city", .type = ONEID_TEXT, .text = oneid_str_of("上海")}};
     const struct oneid_value counters[] = {
         {.name = "points", .type = ONEID_INTEGER, .integer = 12}};
     const struct oneid_value sums[] = {{.name = "amount", .type = ONEID_REAL, .real = 19.99}};
-    const struct oneid_metric events[] = {{"order", 2, 4, 5, sums, 1}, {"view", 3, 4, 5, NULL, 0}};
-    const struct oneid_str tags[] = {load_str("vip"), load_str("new")};
+    const struct oneid_metric orders = {.event = "order", .count = 2, .sums = sums, .n_sums = 1};
+    const struct oneid_metric views = {.event = "view", .count = 3};
+    const struct oneid_metric *const metrics[] = {&orders, &views};
+    const struct oneid_str tags[] = {oneid_str_of("vip"), oneid_str_of("new")};
     const struct oneid_profile p = {.ids = ids,
                                     .n_ids = 3,
                                     .traits = traits,
@@ -373,8 +376,8 @@ static void test_view_of_an_answer_equals_the_models(void **state)
                                     .n_counters = 1,
                                     .tags = tags,
                                     .n_tags = 2,
-                                    .events = events,
-                                    .n_events = 2};
+                                    .metrics = metrics,
+                                    .n_metrics = 2};
     assert_true(load_view_of(&p, &theirs));
     ours.ids[0] = (struct gen_view_identity){bytes_of_str("member"), bytes_of_str("M1")};
     ours.ids[1] = (struct gen_view_identity){bytes_of_str("phone"), bytes_of_str("13912345678")};
@@ -411,18 +414,17 @@ static enum op source_next(void *ctx, uint64_t *tag)
     return s->made % 2 ? OP_COUNT : OP_GET;
 }
 
-static enum oneid_code source_send(void *ctx, struct oneid_client *c, uint32_t deadline_ms,
-                                   oneid_cb cb, void *cb_ctx)
+static struct oneid_call *source_send(void *ctx, struct oneid_client *c, uint32_t deadline_ms)
 {
     struct source *s = ctx;
     s->sent++;
-    return oneid_submit_count(c, "true", deadline_ms, cb, cb_ctx);
+    return oneid_count(c, "true", deadline_ms);
 }
 
-static void source_answered(void *ctx, enum op op, uint64_t tag, const struct oneid_result *r)
+static void source_answered(void *ctx, enum op op, uint64_t tag, enum oneid_code code)
 {
     struct source *s = ctx;
-    assert_true(r->code != ONEID_OK);
+    assert_true(code != ONEID_OK);
     assert_int_equal(op, tag % 2 ? OP_COUNT : OP_GET);
     assert_false(s->seen >> tag & 1);
     s->seen |= UINT64_C(1) << tag;
@@ -435,10 +437,10 @@ static void check_drive(double rate)
     struct measure m;
     struct tally total;
     const char *router = "tcp://127.0.0.1:1";
-    struct oneid_options options = {.routers = &router, .n_routers = 1};
+    struct oneid_options options = {.size = sizeof options, .routers = &router, .n_routers = 1};
     struct oneid_client *client;
     struct source s = {0};
-    assert_int_equal(oneid_open(&options, &client, NULL, 0), ONEID_OK);
+    assert_int_equal(oneid_open(&options, &client), ONEID_OK);
     assert_true(measure_open(&m, 7, 10000));
     const struct drive_options o = {
         .in_flight = 8, .rate = rate, .requests = REQUESTS, .deadline_ms = 1};

@@ -346,7 +346,7 @@ static void test_prepare_refuses_with_what_was_expected(void **state)
          "o",
          "m",
          "",
-         "by \"add\"",
+         "by \"counters\"",
          0,
          ERR_INVALID},
         {{.name = str("interests"), .type = VALUE_NULL},

@@ -100,8 +100,7 @@ struct open_event {
 
 static void end_event(struct drive_source *s, struct open_event *o)
 {
-    const struct oneid_result ok = {.code = ONEID_OK, .text = ""};
-    s->answered(s->ctx, OP_INGEST, o->tag, &ok);
+    s->answered(s->ctx, OP_INGEST, o->tag, ONEID_OK);
     for (unsigned i = 0; i < o->event.n_ids; i++)
         known[place_of_identity(gen_ns_names[o->event.ids[i].ns], o->event.ids[i].value,
                                 o->event.ids[i].len)] = true;

@@ -4,6 +4,8 @@
 #include "shared_keys.h"
 #include "show.h"
 
+#include <oneid/people.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -11,7 +13,7 @@ enum { REFUSED_DEFAULT = 100, REFUSED_PAGE = 10000 };
 
 /* --- a page of pairs --- */
 
-static void emit_line(struct emit *e, const struct oneid_refused_line *l)
+static void emit_line(struct emit *e, const struct oneid_refused_link *l)
 {
     emit_object(e, NULL);
     emit_unsigned(e, "number", l->number);
@@ -27,17 +29,17 @@ static void emit_line(struct emit *e, const struct oneid_refused_line *l)
     emit_end(e);
 }
 
-static void emit_lines(const struct oneid_result *r)
+static void emit_lines(const struct oneid_result *r, const struct oneid_refused_links *page)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_array(&e, "refused");
-    for (size_t i = 0; i < r->n_lines; i++)
-        emit_line(&e, &r->lines[i]);
+    for (size_t i = 0; i < page->n_links; i++)
+        emit_line(&e, page->links[i]);
     emit_end(&e);
-    emit_string(&e, "cursor", r->cursor);
-    if (r->partial)
+    emit_string(&e, "cursor", oneid_result_cursor(r));
+    if (oneid_result_is_partial(r))
         emit_bool(&e, "partial", true);
     emit_end(&e);
 }
@@ -50,7 +52,7 @@ static void show_named(const char *before, const struct oneid_identity *id)
     show_identity(stdout, id);
 }
 
-static void show_line(const struct oneid_refused_line *l)
+static void show_line(const struct oneid_refused_link *l)
 {
     char person[17];
     oneid_format(l->one_id, person);
@@ -69,17 +71,18 @@ static void show_line(const struct oneid_refused_line *l)
     (void)printf("\n");
 }
 
-static void print_refused(const struct options *o, const struct oneid_result *r)
+static void print_refused(const struct options *o, const struct oneid_result *r,
+                          const struct oneid_refused_links *page)
 {
     if (o->json) {
-        emit_lines(r);
+        emit_lines(r, page);
         return;
     }
-    for (size_t i = 0; i < r->n_lines; i++)
-        show_line(&r->lines[i]);
-    if (r->cursor[0]) {
+    for (size_t i = 0; i < page->n_links; i++)
+        show_line(page->links[i]);
+    if (oneid_result_cursor(r)[0]) {
         (void)fflush(stdout);
-        (void)fprintf(stderr, "more with --cursor %s\n", r->cursor);
+        (void)fprintf(stderr, "more with --cursor %s\n", oneid_result_cursor(r));
     }
 }
 
@@ -91,15 +94,15 @@ static int add_up(const struct session *s, struct shared_keys *keys)
     char cursor[128] = "";
     int rc = EXIT_OK;
     do {
-        struct oneid_result *r = oneid_refused(s->client, cursor, REFUSED_PAGE);
+        struct oneid_result *r = session_wait(oneid_refused(s->client, cursor, REFUSED_PAGE, 0));
         rc = result_check(r);
-        bool go_on = r && r->code == ONEID_OK;
-        for (size_t i = 0; go_on && i < r->n_lines; i++) {
-            const struct oneid_refused_line *l = &r->lines[i];
+        const struct oneid_refused_links *page = oneid_result_refused_links(r);
+        for (size_t i = 0; page && i < page->n_links; i++) {
+            const struct oneid_refused_link *l = page->links[i];
             struct bytes ns = l->id.ns ? bytes_of_str(l->id.ns) : bytes_of(NULL, 0);
             shared_keys_add(keys, ns, bytes_of_str_of(l->id.value), l->reason, l->one_id, l->times);
         }
-        (void)snprintf(cursor, sizeof cursor, "%s", go_on ? r->cursor : "");
+        (void)snprintf(cursor, sizeof cursor, "%s", oneid_result_cursor(r));
         oneid_result_free(r);
     } while (rc == EXIT_OK && cursor[0]);
     return rc;
@@ -165,9 +168,10 @@ static int run_keys(const struct session *s, const struct options *o)
 static int run_page(const struct session *s, const struct options *o)
 {
     struct oneid_result *r =
-        oneid_refused(s->client, o->cursor, o->limit ? o->limit : REFUSED_DEFAULT);
-    if (r && r->code == ONEID_OK)
-        print_refused(o, r);
+        session_wait(oneid_refused(s->client, o->cursor, o->limit ? o->limit : REFUSED_DEFAULT, 0));
+    const struct oneid_refused_links *page = oneid_result_refused_links(r);
+    if (page)
+        print_refused(o, r, page);
     int rc = result_check(r);
     oneid_result_free(r);
     return rc;

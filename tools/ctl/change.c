@@ -11,26 +11,30 @@ static FILE *stream_for_people(const struct options *o)
     return o->json ? stderr : stdout;
 }
 
-/* Either may be NULL. */
-static void emit_outcome(const struct oneid_result *seen, const struct oneid_result *done)
+/* Each may be NULL. */
+static void emit_outcome(const struct oneid_preview *p, const struct oneid_graph *g,
+                         const struct oneid_result *done)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_bool(&e, "done", done != NULL);
     if (done)
-        emit_one_id(&e, "one_id", done->one_id);
-    if (seen && seen->preview)
-        preview_emit(&e, seen);
+        emit_one_id(&e, "one_id", oneid_result_one_id(done));
+    if (p && g)
+        preview_emit(&e, p, g);
     emit_end(&e);
 }
 
 static int check_change(const struct options *o, const struct oneid_result *r)
 {
     int rc = result_check(r);
-    if (r && r->n_refused > 0 && !o->force)
-        complain("reason: %s; 'oneidctl link A B --force' passes over it", r->refused[0].reason);
-    if (r && (r->code == ONEID_ERR_TIMEOUT || r->code == ONEID_ERR_UNAVAILABLE))
+    const struct oneid_outcome *outcome = oneid_result_outcome(r);
+    enum oneid_code code = oneid_result_code(r);
+    if (outcome && outcome->n_refused > 0 && !o->force)
+        complain("reason: %s; 'oneidctl link A B --force' passes over it",
+                 outcome->refused[0]->reason);
+    if (code == ONEID_ERR_TIMEOUT || code == ONEID_ERR_UNAVAILABLE)
         complain("the change may have been made: look before you repeat it");
     return rc;
 }
@@ -38,16 +42,19 @@ static int check_change(const struct options *o, const struct oneid_result *r)
 /* --- unlink, free, erase --- */
 
 static void tell_done(const struct options *o, const struct oneid_change *change,
-                      const struct oneid_result *seen, const struct oneid_result *done)
+                      const struct oneid_preview *p, const struct oneid_graph *g,
+                      const struct oneid_result *done)
 {
-    if (done->receipt)
-        receipt_print(o, done);
+    const struct oneid_receipt *receipt = oneid_result_receipt(done);
+    uint64_t person = oneid_result_one_id(done);
+    if (receipt)
+        receipt_print(o, person, receipt);
     else if (o->json)
-        emit_outcome(seen, done);
+        emit_outcome(p, g, done);
     else if (change->kind == ONEID_UNLINK)
-        (void)printf("\nUnlinked. The person who left is %016" PRIx64 ".\n", done->one_id);
+        (void)printf("\nUnlinked. The person who left is %016" PRIx64 ".\n", person);
     else if (change->to)
-        (void)printf("\nFreed. The new owner is %016" PRIx64 ".\n", done->one_id);
+        (void)printf("\nFreed. The new owner is %016" PRIx64 ".\n", person);
     else
         (void)printf("\nFreed. The next event that names it gets it.\n");
 }
@@ -61,14 +68,14 @@ static bool is_shown(const struct options *o, const struct oneid_change *change)
 }
 
 static int offer(struct session *s, const struct options *o, const struct oneid_change *change,
-                 const struct oneid_result *seen)
+                 const struct oneid_preview *p, const struct oneid_graph *g)
 {
     static const char *const QUESTIONS[] = {[ONEID_UNLINK] = "Make them two people?",
                                             [ONEID_FREE] = "Hand the identity over?",
                                             [ONEID_ERASE] =
                                                 "Erase this person? It cannot be undone."};
-    if (is_shown(o, change) && seen->preview->one_id)
-        preview_show(stream_for_people(o), seen);
+    if (is_shown(o, change) && g && p->one_id)
+        preview_show(stream_for_people(o), p, g);
     else if (is_shown(o, change))
         (void)fprintf(stream_for_people(o),
                       "No old owner has the identity; it only gets linked.\n");
@@ -77,15 +84,16 @@ static int offer(struct session *s, const struct options *o, const struct oneid_
     if (is_shown(o, change) && change->forever)
         (void)fprintf(stream_for_people(o), "\nThese identities will be refused for ever.\n");
     if (o->preview && o->json)
-        emit_outcome(seen, NULL);
+        emit_outcome(p, g, NULL);
     if (o->preview)
         return EXIT_OK;
     if (!is_agreed(o, QUESTIONS[change->kind]))
         return EXIT_PROBLEM;
-    struct oneid_result *done = oneid_make_change(s->client, change, o->yes ? NULL : seen->preview);
+    struct oneid_result *done =
+        session_wait(oneid_make_change(s->client, change, o->yes ? NULL : p, 0));
     int rc = check_change(o, done);
     if (rc == EXIT_OK)
-        tell_done(o, change, seen, done);
+        tell_done(o, change, p, g, done);
     oneid_result_free(done);
     return rc;
 }
@@ -94,12 +102,13 @@ static int offer(struct session *s, const struct options *o, const struct oneid_
 static int repeat_receipt(struct session *s, const struct options *o,
                           const struct oneid_change *change, const struct oneid_result *not_found)
 {
-    struct oneid_result *r = oneid_erased(s->client, change->ids, change->one_id);
-    int rc = result_check(r && r->code == ONEID_ERR_NOT_FOUND ? not_found : r);
-    if (r && rc == EXIT_OK) {
+    struct oneid_result *r = session_wait(oneid_erased(s->client, change->ids, change->one_id, 0));
+    const struct oneid_receipt *receipt = oneid_result_receipt(r);
+    int rc = result_check(oneid_result_code(r) == ONEID_ERR_NOT_FOUND ? not_found : r);
+    if (receipt && rc == EXIT_OK) {
         complain("the person was erased before");
-        receipt_print(o, r);
-        if (change->forever && !r->receipt->forever) {
+        receipt_print(o, oneid_result_one_id(r), receipt);
+        if (change->forever && !receipt->forever) {
             complain("--forever cannot be added now: the identities are gone");
             rc = EXIT_PROBLEM;
         }
@@ -113,10 +122,11 @@ static int run_change(const struct options *o, const struct oneid_change *change
     struct session s;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *seen = oneid_preview_change(s.client, change);
-        if (seen && seen->code == ONEID_OK)
-            rc = offer(&s, o, change, seen);
-        else if (seen && seen->code == ONEID_ERR_NOT_FOUND && change->kind == ONEID_ERASE)
+        struct oneid_result *seen = session_wait(oneid_preview_change(s.client, change, 0));
+        const struct oneid_preview *p = oneid_result_preview(seen);
+        if (p)
+            rc = offer(&s, o, change, p, oneid_result_graph(seen));
+        else if (oneid_result_code(seen) == ONEID_ERR_NOT_FOUND && change->kind == ONEID_ERASE)
             rc = repeat_receipt(&s, o, change, seen);
         else
             rc = result_check(seen);
@@ -133,10 +143,11 @@ int run_unlink(const struct options *o)
     for (size_t i = 0; i < o->n_args; i++) {
         if (!person_parse_identity(o->args[i], &keys[i]))
             return EXIT_USAGE;
-        ids[i] = keys[i].identity;
+        ids[i] = *keys[i].id;
     }
-    return run_change(o,
-                      &(struct oneid_change){.kind = ONEID_UNLINK, .ids = ids, .n_ids = o->n_args});
+    struct oneid_change change = {
+        .size = sizeof change, .kind = ONEID_UNLINK, .ids = ids, .n_ids = o->n_args};
+    return run_change(o, &change);
 }
 
 int run_free(const struct options *o)
@@ -144,8 +155,9 @@ int run_free(const struct options *o)
     struct person_key key, to = {0};
     if (!person_parse_identity(o->args[0], &key) || (o->to && !person_parse_identity(o->to, &to)))
         return EXIT_USAGE;
-    return run_change(
-        o, &(struct oneid_change){.kind = ONEID_FREE, .ids = key.id, .n_ids = 1, .to = to.id});
+    struct oneid_change change = {
+        .size = sizeof change, .kind = ONEID_FREE, .ids = key.id, .n_ids = 1, .to = to.id};
+    return run_change(o, &change);
 }
 
 int run_erase(const struct options *o)
@@ -153,7 +165,8 @@ int run_erase(const struct options *o)
     struct person_key key;
     if (!person_parse_key(o->args[0], &key))
         return EXIT_USAGE;
-    struct oneid_change change = {.kind = ONEID_ERASE,
+    struct oneid_change change = {.size = sizeof change,
+                                  .kind = ONEID_ERASE,
                                   .ids = key.id,
                                   .n_ids = key.id != NULL,
                                   .one_id = key.one_id,
@@ -167,15 +180,16 @@ int run_erase(const struct options *o)
 static int show_party(struct session *s, const struct options *o, const struct oneid_identity *id,
                       const char *name, bool may_be_new)
 {
-    struct oneid_result *r = oneid_profile_of_identity(s->client, id);
+    struct oneid_result *r = session_wait(oneid_get(s->client, id, 0, 0));
+    const struct oneid_profile *p = oneid_result_profile(r);
     int rc = may_be_new ? EXIT_OK : EXIT_PROBLEM;
-    if (r && r->code == ONEID_ERR_NOT_FOUND)
+    if (oneid_result_code(r) == ONEID_ERR_NOT_FOUND)
         complain("link: nobody has the %s identity", name);
     else
         rc = result_check(r);
-    if (r && r->profile && !(o->yes && o->json)) {
+    if (p && !(o->yes && o->json)) {
         (void)fprintf(stream_for_people(o), "\nThe %s person:\n", name);
-        person_show(stream_for_people(o), r->profile);
+        person_show(stream_for_people(o), p);
     }
     oneid_result_free(r);
     return rc;
@@ -188,17 +202,17 @@ static int link_pair(struct session *s, const struct options *o, const struct on
         show_party(s, o, b, "second", o->force) != EXIT_OK)
         return EXIT_PROBLEM;
     if (o->preview && o->json)
-        emit_outcome(NULL, NULL);
+        emit_outcome(NULL, NULL, NULL);
     if (o->preview)
         return EXIT_OK;
     if (!is_agreed(o, "Make them one person?"))
         return EXIT_PROBLEM;
-    struct oneid_result *r = oneid_link(s->client, a, b, o->force);
+    struct oneid_result *r = session_wait(oneid_link(s->client, a, b, o->force, 0));
     int rc = check_change(o, r);
     if (rc == EXIT_OK && o->json)
-        emit_outcome(NULL, r);
+        emit_outcome(NULL, NULL, r);
     else if (rc == EXIT_OK)
-        (void)printf("Linked. The person is %016" PRIx64 ".\n", r->one_id);
+        (void)printf("Linked. The person is %016" PRIx64 ".\n", oneid_result_one_id(r));
     oneid_result_free(r);
     return rc;
 }

@@ -4,6 +4,8 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/clock.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
@@ -56,23 +58,32 @@ void finding_emit(struct emit *e, const struct finding *f)
     emit_end(e);
 }
 
+/* `books` may be NULL. */
+static const struct oneid_findings *findings_of(const struct oneid_result *books)
+{
+    return books ? oneid_result_findings(books) : NULL;
+}
+
 bool books_balance(const struct oneid_result *books)
 {
-    return books && books->code == ONEID_OK && books->n_findings == 0 && !books->partial;
+    const struct oneid_findings *f = findings_of(books);
+    return f && f->n_findings == 0 && !oneid_result_is_partial(books);
 }
 
 void books_emit(struct emit *e, const struct oneid_result *books)
 {
     emit_array(e, "findings");
-    for (size_t i = 0; books && i < books->n_findings; i++)
-        emit_string(e, NULL, books->findings[i]);
+    const struct oneid_findings *f = findings_of(books);
+    for (size_t i = 0; f && i < f->n_findings; i++)
+        emit_string(e, NULL, f->findings[i]);
     emit_end(e);
 }
 
 void books_show(const struct oneid_result *books)
 {
-    for (size_t i = 0; books && i < books->n_findings; i++)
-        (void)printf("books: %s\n", books->findings[i]);
+    const struct oneid_findings *f = findings_of(books);
+    for (size_t i = 0; f && i < f->n_findings; i++)
+        (void)printf("books: %s\n", f->findings[i]);
 }
 
 /* `quick`: the books were not asked for. */
@@ -87,7 +98,7 @@ static void emit_all(const struct findings *f, const struct oneid_result *books,
         finding_emit(&e, &f->list[i]);
     emit_end(&e);
     books_emit(&e, books);
-    emit_bool(&e, "partial", !quick && (!books || books->code != ONEID_OK || books->partial));
+    emit_bool(&e, "partial", !quick && (!findings_of(books) || oneid_result_is_partial(books)));
     emit_end(&e);
 }
 
@@ -123,28 +134,38 @@ static int check_quickly(const struct options *o)
 
 /* --- the books --- */
 
-struct looking {
-    bool shown, drawn;
-};
-
-static void on_progress(void *ctx, const struct oneid_result *so_far)
+static void show_progress(const struct oneid_findings *f)
 {
-    struct looking *l = ctx;
-    if (!l->shown)
-        return;
-    double part = so_far->population ? (double)so_far->count / (double)so_far->population : 0;
+    double part = f->rows ? (double)f->checked_rows / (double)f->rows : 0;
     (void)fprintf(stderr, "\r%5.1f%%  %" PRIu64 " of %" PRIu64 " rows, %zu shards left\033[K",
-                  part * 100, so_far->count, so_far->population, so_far->n_carrying);
-    l->drawn = true;
+                  part * 100, f->checked_rows, f->rows, f->n_pending);
 }
 
+/* A shard did not answer in time, perhaps during an election. */
+static bool is_unanswered(const struct oneid_result *r)
+{
+    enum oneid_code code = oneid_result_code(r);
+    return code == ONEID_ERR_TIMEOUT || code == ONEID_ERR_UNAVAILABLE || oneid_result_is_partial(r);
+}
+
+/* One unanswered question after a progress report does not throw away minutes of work. */
 struct oneid_result *books_look(struct oneid_client *c)
 {
-    struct looking l = {.shown = isatty(STDERR_FILENO) == 1};
-    struct oneid_result *books = oneid_check_watched(c, on_progress, &l);
-    if (l.drawn)
-        (void)fprintf(stderr, "\r\033[K");
-    return books;
+    bool shows = isatty(STDERR_FILENO) == 1, may_fail = false;
+    msec_t began = clock_mono_ms();
+    for (uint32_t elapsed_ms = 0;; elapsed_ms = (uint32_t)(clock_mono_ms() - began) + 1) {
+        struct oneid_result *r = session_wait(oneid_check(c, elapsed_ms, 0));
+        const struct oneid_findings *f = oneid_result_findings(r);
+        bool is_pending = f && f->n_pending > 0;
+        if (!is_pending && !(may_fail && is_unanswered(r))) {
+            (void)fputs(shows && elapsed_ms ? "\r\033[K" : "", stderr);
+            return r;
+        }
+        may_fail = is_pending;
+        if (is_pending && shows)
+            show_progress(f);
+        oneid_result_free(r);
+    }
 }
 
 int run_check(const struct options *o)
@@ -163,7 +184,7 @@ int run_check(const struct options *o)
         else
             show_all(&f, books);
         rc = result_check(books);
-        if (f.n > 0 || (books && books->n_findings > 0))
+        if (f.n > 0 || !books_balance(books))
             rc = EXIT_PROBLEM;
         oneid_result_free(books);
     }

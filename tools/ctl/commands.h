@@ -4,6 +4,7 @@
 
 #include "options.h"
 
+int run_ping(const struct options *o);
 int run_status(const struct options *o);
 int run_stats(const struct options *o);
 int run_import(const struct options *o);

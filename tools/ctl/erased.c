@@ -13,7 +13,7 @@ static const char *state_of(const struct oneid_receipt_node *n)
 static bool is_all_clean(const struct oneid_receipt *r)
 {
     for (size_t i = 0; i < r->n_nodes; i++) {
-        if (!r->nodes[i].is_clean)
+        if (!r->nodes[i]->is_clean)
             return false;
     }
     return r->n_nodes > 0;
@@ -34,8 +34,8 @@ static void receipt_emit(uint64_t person, const struct oneid_receipt *r)
     emit_array(&e, "nodes");
     for (size_t i = 0; i < r->n_nodes; i++) {
         emit_object(&e, NULL);
-        emit_unsigned(&e, "node", r->nodes[i].node);
-        emit_string(&e, "files", state_of(&r->nodes[i]));
+        emit_unsigned(&e, "node", r->nodes[i]->node);
+        emit_string(&e, "files", state_of(r->nodes[i]));
         emit_end(&e);
     }
     emit_end(&e);
@@ -50,16 +50,16 @@ static void receipt_show(uint64_t person, const struct oneid_receipt *r)
     (void)printf("%s\n%-10s identities: %" PRIu64 ", messages: %" PRIu64 "\n",
                  r->forever ? ", for ever" : "", "removed", r->identities, r->messages);
     for (size_t i = 0; i < r->n_nodes; i++)
-        (void)printf("%-10s node %u: %s\n", i ? "" : "files", r->nodes[i].node,
-                     state_of(&r->nodes[i]));
+        (void)printf("%-10s node %u: %s\n", i ? "" : "files", r->nodes[i]->node,
+                     state_of(r->nodes[i]));
     if (r->n_nodes == 0)
         (void)printf("%-10s are written anew; see 'oneidctl erased %016" PRIx64 "'\n", "files",
                      person);
 }
 
-void receipt_print(const struct options *o, const struct oneid_result *r)
+void receipt_print(const struct options *o, uint64_t person, const struct oneid_receipt *r)
 {
-    (o->json ? receipt_emit : receipt_show)(r->one_id, r->receipt);
+    (o->json ? receipt_emit : receipt_show)(person, r);
 }
 
 int run_erased(const struct options *o)
@@ -70,10 +70,11 @@ int run_erased(const struct options *o)
         return EXIT_USAGE;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = oneid_erased(s.client, key.id, key.one_id);
+        struct oneid_result *r = session_wait(oneid_erased(s.client, key.id, key.one_id, 0));
         rc = result_check(r);
-        if (rc == EXIT_OK)
-            receipt_print(o, r);
+        const struct oneid_receipt *receipt = oneid_result_receipt(r);
+        if (rc == EXIT_OK && receipt)
+            receipt_print(o, oneid_result_one_id(r), receipt);
         oneid_result_free(r);
     }
     session_close(&s);

@@ -13,23 +13,23 @@ static double ms_of(uint64_t ns)
     return (double)ns / 1e6;
 }
 
-static const struct oneid_explain *slowest(const struct oneid_result *r)
+static const struct oneid_shard_plan *slowest(const struct oneid_plan *plan)
 {
-    const struct oneid_explain *s = NULL;
-    for (size_t i = 0; i < r->n_explain; i++) {
-        if (!s || r->explain[i].ns > s->ns)
-            s = &r->explain[i];
+    const struct oneid_shard_plan *s = NULL;
+    for (size_t i = 0; i < plan->n_shards; i++) {
+        if (!s || plan->shards[i]->ns > s->ns)
+            s = plan->shards[i];
     }
     return s;
 }
 
 /* --- JSON --- */
 
-static void emit_terms(struct emit *e, const struct oneid_explain *s)
+static void emit_terms(struct emit *e, const struct oneid_shard_plan *s)
 {
     emit_array(e, "terms");
     for (size_t i = 0; i < s->n_terms; i++) {
-        const struct oneid_term *t = &s->terms[i];
+        const struct oneid_term *t = s->terms[i];
         emit_object(e, NULL);
         emit_text(e, "term", bytes_of_str_of(t->term));
         emit_unsigned(e, "depth", t->depth);
@@ -46,19 +46,19 @@ static void emit_terms(struct emit *e, const struct oneid_explain *s)
     emit_end(e);
 }
 
-static void emit_explain(const struct oneid_result *r)
+static void emit_explain(const struct oneid_result *r, const struct oneid_plan *plan)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_unsigned(&e, "count", r->count);
-    emit_unsigned(&e, "population", r->population);
-    emit_unsigned(&e, "in_flight_merges", r->in_flight_merges);
-    emit_bool(&e, "partial", r->partial);
-    emit_unsigned(&e, "router_ns", r->router_ns);
+    emit_unsigned(&e, "count", result_totals(r).count);
+    emit_unsigned(&e, "population", result_totals(r).population);
+    emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);
+    emit_bool(&e, "partial", oneid_result_is_partial(r));
+    emit_unsigned(&e, "router_ns", plan->router_ns);
     emit_array(&e, "shards");
-    for (size_t i = 0; i < r->n_explain; i++) {
-        const struct oneid_explain *s = &r->explain[i];
+    for (size_t i = 0; i < plan->n_shards; i++) {
+        const struct oneid_shard_plan *s = plan->shards[i];
         emit_object(&e, NULL);
         emit_unsigned(&e, "shard", s->shard);
         emit_unsigned(&e, "count", s->count);
@@ -85,13 +85,13 @@ static void show_term(const struct oneid_term *t)
     (void)printf("%*s", (int)(room - len), "");
 }
 
-static void show_shard(const struct oneid_explain *s)
+static void show_shard(const struct oneid_shard_plan *s)
 {
     (void)printf("\nshard %u: %" PRIu64 " members, %.3f ms\n", s->shard, s->count, ms_of(s->ns));
     (void)printf("  %-*s  %-16s %12s %7s %7s %7s %7s %9s\n", TERM_WIDTH, "term", "strategy",
                  "estimate", "chunks", "skipped", "emptied", "probed", "ms");
     for (size_t i = 0; i < s->n_terms; i++) {
-        const struct oneid_term *t = &s->terms[i];
+        const struct oneid_term *t = s->terms[i];
         (void)printf("  ");
         show_term(t);
         (void)printf("  %-16.*s %12" PRIu64 " %7" PRIu64 " %7" PRIu64 " %7" PRIu64 " %7" PRIu64
@@ -101,19 +101,21 @@ static void show_shard(const struct oneid_explain *s)
     }
 }
 
-void explain_print(const struct options *o, const struct oneid_result *r)
+void explain_print(const struct options *o, const struct oneid_result *r,
+                   const struct oneid_plan *plan)
 {
     if (o->json) {
-        emit_explain(r);
+        emit_explain(r, plan);
         return;
     }
-    const struct oneid_explain *s = slowest(r);
+    const struct oneid_shard_plan *s = slowest(plan);
     (void)printf("%" PRIu64 " of %" PRIu64 " members, at most %" PRIu64 " more or fewer\n",
-                 r->count, r->population, r->in_flight_merges);
-    (void)printf("router %.3f ms", ms_of(r->router_ns));
+                 result_totals(r).count, result_totals(r).population,
+                 result_totals(r).in_flight_merges);
+    (void)printf("router %.3f ms", ms_of(plan->router_ns));
     if (s)
         (void)printf(", slowest shard %u with %.3f ms", s->shard, ms_of(s->ns));
     (void)printf("\n");
-    for (size_t i = 0; i < r->n_explain; i++)
-        show_shard(&r->explain[i]);
+    for (size_t i = 0; i < plan->n_shards; i++)
+        show_shard(plan->shards[i]);
 }

@@ -4,8 +4,9 @@
 
 #include "options.h"
 
-#include <oneid/oneid.h>
+#include <oneid/segments.h>
 
-void explain_print(const struct options *o, const struct oneid_result *r);
+void explain_print(const struct options *o, const struct oneid_result *r,
+                   const struct oneid_plan *plan);
 
 #endif

@@ -28,7 +28,7 @@ struct export
     FILE *out;              /* its, or standard output */
     struct buf last;        /* the cursor behind what was written, with its NUL */
     const char *cursor;     /* in `last`; NULL: nothing was written yet */
-    bool at_end, partial, waiting, failed, shows;
+    bool at_end, failed, shows;
     bool is_lost; /* the cluster does not keep the listing any more */
     unsigned begun;
     uint64_t uncertain; /* people who may be missing or twice */
@@ -45,19 +45,6 @@ static void fail(struct export *x, const char *text)
 
 /* --- the plan --- */
 
-/* The words of "a,b,c". */
-static bool split(struct arena *arena, const char *text, const char **out, size_t max, size_t *n)
-{
-    for (const char *p = text; p;) {
-        const char *word = names_next(&p, arena);
-        if (!word || *n == max)
-            return false;
-        if (strcmp(word, "one_id") != 0)
-            out[(*n)++] = word;
-    }
-    return true;
-}
-
 static int make_plan(struct export *x)
 {
     struct export_plan *p = &x->plan;
@@ -72,35 +59,11 @@ static int make_plan(struct export *x)
     }
     p->csv = o->format && strcmp(o->format, "csv") == 0;
     p->is_raw = o->raw;
-    if (o->fields && !split(&p->names, o->fields, p->fields, EXPORT_FIELDS_MAX, &p->n_fields)) {
+    if (!names_split(&p->names, o->fields, p->fields, EXPORT_FIELDS_MAX, &p->n_fields)) {
         complain("--fields: expected up to %d names with commas between them", EXPORT_FIELDS_MAX);
         return EXIT_USAGE;
     }
-    if (o->ids &&
-        !split(&p->names, o->ids, p->namespaces, EXPORT_NAMESPACES_MAX, &p->n_namespaces)) {
-        complain("--ids: expected up to %d namespaces with commas between them",
-                 EXPORT_NAMESPACES_MAX);
-        return EXIT_USAGE;
-    }
-    return EXIT_OK;
-}
-
-static bool is_namespace(const struct schema *s, const char *name)
-{
-    return schema_namespace_by_name(s, bytes_of_str(name)) != NULL;
-}
-
-/* Without a cluster file a namespace that is not there shows as one that nobody has. */
-static int check_namespaces(const struct export *x)
-{
-    const struct cluster_config *config = x->session.config;
-    for (size_t i = 0; config && i < x->plan.n_namespaces; i++) {
-        if (!is_namespace(&config->schema, x->plan.namespaces[i])) {
-            complain("--ids: the cluster file has no namespace %.64s", x->plan.namespaces[i]);
-            return EXIT_PROBLEM;
-        }
-    }
-    return EXIT_OK;
+    return namespaces_parse(&p->ids, o->ids, &p->names);
 }
 
 /* --- the file --- */
@@ -141,89 +104,69 @@ static void show_progress(struct export *x, bool last)
                   (double)x->written / (seconds > 0 ? seconds : 0.001), last ? "\n" : "");
 }
 
-static void on_page(void *ctx, const struct oneid_result *r);
-
-static void ask_page(struct export *x, const char *cursor)
+static struct oneid_call *start_page(const struct export *x, const char *cursor)
 {
-    enum oneid_code rc = oneid_submit_export(x->session.client, x->o->args[0], x->plan.fields,
-                                             x->plan.n_fields, cursor, EXPORT_PAGE, 0, on_page, x);
-    x->waiting = rc == ONEID_OK;
-    if (rc != ONEID_OK) {
-        complain_code(rc, oneid_error_text(x->session.client));
-        x->failed = true;
-    }
+    return oneid_export(x->session.client, x->o->args[0], x->plan.fields, x->plan.n_fields, cursor,
+                        EXPORT_PAGE, 0);
 }
 
-static void write_page(struct export *x, const struct oneid_result *r)
+static void write_page(struct export *x, const struct oneid_rows *page, const char *cursor)
 {
-    bool ids = x->plan.n_namespaces > 0;
+    bool ids = x->plan.ids.n > 0;
     if (x->written == 0 && !x->o->cursor && !x->cursor)
         export_write_head(x->out, &x->plan);
-    export_write_page(x->out, &x->plan, r, ids ? &x->ids : NULL);
+    export_write_page(x->out, &x->plan, page, ids ? &x->ids : NULL);
     if (!settle(x))
         return;
-    x->written += r->n_rows;
-    x->at_end = r->cursor[0] == '\0';
+    x->written += page->n_rows;
+    x->at_end = cursor[0] == '\0';
     buf_reset(&x->last);
-    buf_put(&x->last, r->cursor, strlen(r->cursor) + 1);
+    buf_put(&x->last, cursor, strlen(cursor) + 1);
     x->cursor = (const char *)x->last.data;
     show_progress(x, x->at_end);
 }
 
-/* False: the page cannot be taken. */
-static bool check_page(struct export *x, const struct oneid_result *r)
+/* NULL: the page cannot be taken. */
+static const struct oneid_rows *check_page(struct export *x, const struct oneid_result *r)
 {
-    if (r->code != ONEID_OK) {
-        x->is_lost = r->code == ONEID_ERR_TOO_OLD;
-        if (r->code != ONEID_ERR_CANCELLED)
-            complain_code(r->code, r->text);
+    const struct oneid_rows *page = oneid_result_rows(r);
+    enum oneid_code code = oneid_result_code(r);
+    if (!page) {
+        x->is_lost = code == ONEID_ERR_TOO_OLD;
+        if (code != ONEID_ERR_CANCELLED)
+            complain_code(code, oneid_result_text(r));
         x->failed = true;
-        return false;
+        return NULL;
     }
-    x->uncertain += r->in_flight_merges;
-    x->partial |= r->partial && r->n_rows == 0;
-    if (!x->partial)
-        return true;
+    x->uncertain += result_totals(r).in_flight_merges;
+    if (!oneid_result_is_partial(r) || page->n_rows > 0)
+        return page;
     complain("not every shard answered within the deadline");
     x->failed = true;
-    return false;
+    return NULL;
 }
 
-static void on_page(void *ctx, const struct oneid_result *r)
-{
-    struct export *x = ctx;
-    x->waiting = false;
-    if (!check_page(x, r))
-        return;
-    if (r->cursor[0] && !interrupted())
-        ask_page(x, r->cursor);
-    write_page(x, r);
-}
-
+/* With identities a page waits for its profiles, and the next page is not requested early. */
 static void run_pages(struct export *x)
 {
-    ask_page(x, x->o->cursor);
-    while (x->waiting && !x->failed && !interrupted())
-        (void)oneid_poll(x->session.client, PROGRESS_MS);
-}
-
-/* With identities a page waits for its profiles, and the profiles for their page. */
-static void run_pages_with_ids(struct export *x)
-{
+    struct oneid_client *client = x->session.client;
+    struct oneid_call *next = NULL;
     while (!x->at_end && !x->failed && !interrupted()) {
         struct oneid_result *r =
-            oneid_export(x->session.client, x->o->args[0], x->plan.fields, x->plan.n_fields,
-                         x->cursor ? x->cursor : x->o->cursor, EXPORT_PAGE);
-        if (!r) {
-            fail(x, "out of memory");
-        } else if (check_page(x, r)) {
-            if (export_ids_load(&x->ids, x->session.client, &x->plan, r))
-                write_page(x, r);
-            else
-                fail(x, x->ids.text);
-        }
+            session_wait(next ? next : start_page(x, x->cursor ? x->cursor : x->o->cursor));
+        const struct oneid_rows *page = check_page(x, r);
+        const char *cursor = oneid_result_cursor(r);
+        next = page && cursor[0] && x->plan.ids.n == 0 ? start_page(x, cursor) : NULL;
+        if (next)
+            (void)oneid_poll(client, 0); /* sends the request */
+        if (page && x->plan.ids.n > 0 && !export_ids_load(&x->ids, client, &x->plan, page))
+            fail(x, x->ids.text);
+        else if (page)
+            write_page(x, page, cursor);
         oneid_result_free(r);
     }
+    if (next)
+        (void)oneid_then(next, NULL, NULL); /* closing the session cancels it */
 }
 
 /* --- the command --- */
@@ -272,10 +215,13 @@ static bool begin_again(struct export *x)
 /* Of the whole cluster until now; -1: not known. A stale export does not wait for leaders. */
 static int64_t count_merges(const struct export *x)
 {
-    struct oneid_result *r = x->o->stale ? NULL : oneid_stats(x->session.client);
-    int64_t n = r && r->code == ONEID_OK && !r->partial ? 0 : -1;
-    for (size_t i = 0; n >= 0 && i < r->n_shards; i++)
-        n += (int64_t)r->shards[i].merges;
+    if (x->o->stale)
+        return -1;
+    struct oneid_result *r = session_wait(oneid_stats(x->session.client, 0));
+    const struct oneid_figures *f = oneid_result_figures(r);
+    int64_t n = f && !oneid_result_is_partial(r) ? 0 : -1;
+    for (size_t i = 0; n >= 0 && i < f->n_shards; i++)
+        n += (int64_t)f->shards[i]->merges;
     oneid_result_free(r);
     return n;
 }
@@ -293,7 +239,7 @@ static int run(struct export *x)
 {
     int rc = session_open_interruptible(&x->session, x->o);
     if (rc == EXIT_OK)
-        rc = check_namespaces(x);
+        rc = namespaces_check(&x->plan.ids, x->session.config);
     if (rc == EXIT_OK)
         rc = open_file(x);
     if (rc != EXIT_OK)
@@ -302,10 +248,7 @@ static int run(struct export *x)
     x->shows = isatty(STDERR_FILENO) && x->o->out;
     int64_t merges = count_merges(x);
     do {
-        if (x->plan.n_namespaces)
-            run_pages_with_ids(x);
-        else
-            run_pages(x);
+        run_pages(x);
     } while (begin_again(x));
     tell_merges_since(x, merges);
     return conclude(x);

@@ -1,6 +1,7 @@
 /* The identities of a page's members: they are not in the segment index, so each profile is asked
  * for by its One-ID. */
 #include "export.h"
+#include "interrupt.h"
 #include "person.h"
 
 #include <string.h>
@@ -37,7 +38,7 @@ static void take_namespace(struct asking *a, const struct oneid_profile *p, size
         return;
     }
     for (size_t i = 0; i < p->n_ids; i++) {
-        if (strcmp(p->ids[i].ns, a->plan->namespaces[k]) != 0)
+        if (strcmp(p->ids[i].ns, a->plan->ids.names[k]) != 0)
             continue;
         struct oneid_str value = copy(a->ids, p->ids[i].value);
         list->values[list->n++] = value;
@@ -54,20 +55,21 @@ static void on_profile(void *ctx, const struct oneid_result *r)
 {
     struct asking *a = ctx;
     a->ids->open--;
-    if (r->code == ONEID_ERR_NOT_FOUND)
+    if (oneid_result_code(r) == ONEID_ERR_NOT_FOUND)
         return;
-    if (r->code != ONEID_OK || !r->profile) {
-        fail(a->ids, r->code, r->text);
+    const struct oneid_profile *p = oneid_result_profile(r);
+    if (!p) {
+        fail(a->ids, oneid_result_code(r), oneid_result_text(r));
         return;
     }
-    for (size_t k = 0; k < a->plan->n_namespaces; k++)
-        take_namespace(a, r->profile, k);
+    for (size_t k = 0; k < a->plan->ids.n; k++)
+        take_namespace(a, p, k);
 }
 
 bool export_ids_load(struct export_ids *ids, struct oneid_client *client,
-                     const struct export_plan *plan, const struct oneid_result *page)
+                     const struct export_plan *plan, const struct oneid_rows *page)
 {
-    size_t n = page->n_rows, width = plan->n_namespaces;
+    size_t n = page->n_rows, width = plan->ids.n;
     arena_reset(&ids->arena);
     ids->code = ONEID_OK;
     ids->lists = arena_zalloc(&ids->arena, (n * width + 1) * sizeof *ids->lists);
@@ -77,13 +79,14 @@ bool export_ids_load(struct export_ids *ids, struct oneid_client *client,
     for (size_t i = 0; i < n && ids->code == ONEID_OK; i++) {
         enum oneid_code rc;
         all[i] = (struct asking){ids, plan, &ids->lists[i * width]};
-        while ((rc = oneid_submit_profile(client, NULL, page->rows[i].one_id, 0, on_profile,
-                                          &all[i])) == ONEID_ERR_BUSY)
+        while ((rc = oneid_then(interrupt_cover(oneid_get(client, NULL, page->rows[i]->one_id, 0)),
+                                on_profile, &all[i])) == ONEID_ERR_BUSY &&
+               ids->open > 0)
             (void)oneid_poll(client, -1);
         if (rc == ONEID_OK)
             ids->open++;
         else
-            fail(ids, rc, oneid_error_text(client));
+            fail(ids, rc, oneid_error_text());
     }
     while (ids->open > 0)
         (void)oneid_poll(client, -1);

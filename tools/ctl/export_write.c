@@ -94,7 +94,7 @@ static void write_csv_row(FILE *out, const struct export_plan *plan, const struc
         (void)fputc(',', out);
         put_csv_value(out, plan, &row->values[i]);
     }
-    for (size_t i = 0; i < plan->n_namespaces; i++) {
+    for (size_t i = 0; i < plan->ids.n; i++) {
         (void)fputc(',', out);
         put_list(out, plan, lists[i].values, lists[i].n);
     }
@@ -108,11 +108,11 @@ void export_write_head(FILE *out, const struct export_plan *plan)
     (void)fputs("one_id", out);
     for (size_t i = 0; i < plan->n_fields; i++) {
         (void)fputc(',', out);
-        put_cell(out, plan, (struct oneid_str){plan->fields[i], strlen(plan->fields[i])});
+        put_cell(out, plan, oneid_str_of(plan->fields[i]));
     }
-    for (size_t i = 0; i < plan->n_namespaces; i++) {
+    for (size_t i = 0; i < plan->ids.n; i++) {
         (void)fputc(',', out);
-        put_cell(out, plan, (struct oneid_str){plan->namespaces[i], strlen(plan->namespaces[i])});
+        put_cell(out, plan, oneid_str_of(plan->ids.names[i]));
     }
     (void)fputs("\r\n", out);
 }
@@ -123,12 +123,12 @@ static void emit_current(struct emit *e, const struct export_plan *plan,
                          const struct export_id_list *lists)
 {
     size_t n = 0;
-    for (size_t i = 0; i < plan->n_namespaces; i++) {
+    for (size_t i = 0; i < plan->ids.n; i++) {
         if (!lists[i].has_current)
             continue;
         if (n++ == 0)
             emit_object(e, "current");
-        emit_text(e, plan->namespaces[i], bytes_of_str_of(lists[i].values[0]));
+        emit_text(e, plan->ids.names[i], bytes_of_str_of(lists[i].values[0]));
     }
     if (n > 0)
         emit_end(e);
@@ -143,30 +143,30 @@ static void write_json_row(FILE *out, const struct export_plan *plan, const stru
     emit_one_id(&e, "one_id", row->one_id);
     for (size_t i = 0; i < plan->n_fields; i++)
         emit_value(&e, plan->fields[i], &row->values[i]);
-    if (plan->n_namespaces)
+    if (plan->ids.n)
         emit_object(&e, "ids");
-    for (size_t i = 0; i < plan->n_namespaces; i++) {
-        emit_array(&e, plan->namespaces[i]);
+    for (size_t i = 0; i < plan->ids.n; i++) {
+        emit_array(&e, plan->ids.names[i]);
         for (size_t k = 0; k < lists[i].n; k++)
             emit_text(&e, NULL, bytes_of_str_of(lists[i].values[k]));
         emit_end(&e);
     }
-    if (plan->n_namespaces)
+    if (plan->ids.n)
         emit_end(&e);
     emit_current(&e, plan, lists);
     emit_end(&e);
 }
 
-void export_write_page(FILE *out, const struct export_plan *plan, const struct oneid_result *page,
+void export_write_page(FILE *out, const struct export_plan *plan, const struct oneid_rows *page,
                        const struct export_ids *ids)
 {
     flockfile(out); /* once, not for each piece */
     for (size_t i = 0; i < page->n_rows; i++) {
-        const struct export_id_list *lists = ids ? &ids->lists[i * plan->n_namespaces] : NULL;
+        const struct export_id_list *lists = ids ? &ids->lists[i * plan->ids.n] : NULL;
         if (plan->csv)
-            write_csv_row(out, plan, &page->rows[i], lists);
+            write_csv_row(out, plan, page->rows[i], lists);
         else
-            write_json_row(out, plan, &page->rows[i], lists);
+            write_json_row(out, plan, page->rows[i], lists);
     }
     funlockfile(out);
 }

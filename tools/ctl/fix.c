@@ -27,7 +27,8 @@ int run_leader(const struct options *o)
     }
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = oneid_lead(s.client, (uint16_t)shard, (uint16_t)node);
+        struct oneid_result *r =
+            session_wait(oneid_lead(s.client, (uint16_t)shard, (uint16_t)node, 0));
         rc = result_check(r);
         if (rc == EXIT_OK && !o->json)
             (void)printf("shard %ld is being handed to node %ld\n", shard, node);
@@ -45,14 +46,14 @@ static bool act(struct session *s, const struct finding *f)
     uint16_t shard = (uint16_t)(f->shard - 1);
     struct oneid_result *r;
     if (f->fix == FIX_LEADER)
-        r = oneid_lead(s->client, shard, f->node);
+        r = session_wait(oneid_lead(s->client, shard, f->node, 0));
     else if (f->fix == FIX_RESYNC)
-        r = oneid_resync(s->client, shard, f->node);
+        r = session_wait(oneid_resync(s->client, shard, f->node, 0));
     else
-        r = oneid_refresh(s->client); /* carries the saved segments along */
-    bool done = r && r->code == ONEID_OK;
+        r = session_wait(oneid_refresh(s->client, 0)); /* carries the saved segments along */
+    bool done = oneid_result_code(r) == ONEID_OK;
     if (!done)
-        complain("%s: %s", finding_name(f->kind), r ? r->text : "out of memory");
+        complain("%s: %s", finding_name(f->kind), oneid_result_text(r));
     oneid_result_free(r);
     return done;
 }

@@ -85,12 +85,12 @@ static void on_profile(void *ctx, const struct oneid_result *r)
     struct lookup *l = ctx;
     struct getting *g = l->getting;
     g->n_waiting--;
-    g->age_ms = r->age_ms > g->age_ms ? r->age_ms : g->age_ms;
-    if (r->code != ONEID_OK)
-        refuse(l, r->code, r->text);
-    else if (!r->profile)
-        refuse(l, ONEID_ERR_INTERNAL, "the answer has no profile");
-    else if (!keep_answer(l, r->profile))
+    if (oneid_result_age_ms(r) > g->age_ms)
+        g->age_ms = oneid_result_age_ms(r);
+    const struct oneid_profile *p = oneid_result_profile(r);
+    if (!p)
+        refuse(l, oneid_result_code(r), oneid_result_text(r));
+    else if (!keep_answer(l, p))
         refuse(l, ONEID_ERR_NOMEM, "");
 }
 
@@ -140,11 +140,11 @@ static struct lookup *add_lookup(struct getting *g, struct bytes key)
 static void submit(struct lookup *l, const struct oneid_identity *id, uint64_t person)
 {
     struct oneid_client *client = l->getting->session.client;
-    enum oneid_code rc = oneid_submit_profile(client, id, person, 0, on_profile, l);
+    enum oneid_code rc = oneid_then(oneid_get(client, id, person, 0), on_profile, l);
     if (rc == ONEID_OK)
         l->getting->n_waiting++;
     else
-        refuse(l, rc, oneid_error_text(client));
+        refuse(l, rc, oneid_error_text());
 }
 
 static void ask(struct lookup *l)
@@ -158,7 +158,7 @@ static void ask(struct lookup *l)
         refuse(l, ONEID_ERR_INVALID, "the key is not UTF-8 text");
     } else if (colon && colon > key) {
         *colon = '\0';
-        submit(l, &(struct oneid_identity){key, {colon + 1, strlen(colon + 1)}}, 0);
+        submit(l, &(struct oneid_identity){key, oneid_str_of(colon + 1)}, 0);
     } else if (oneid_parse(key, &person)) {
         submit(l, NULL, person);
     } else {

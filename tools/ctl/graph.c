@@ -21,9 +21,9 @@ void operator_show(FILE *out, struct oneid_str name)
 void edge_show(FILE *out, const struct oneid_graph *g, const struct oneid_edge *e, size_t from)
 {
     (void)fputs("  ", out);
-    show_identity(out, &g->nodes[from].id);
+    show_identity(out, &g->nodes[from]->id);
     (void)fputs(" - ", out);
-    show_identity(out, &g->nodes[other_end(e, from)].id);
+    show_identity(out, &g->nodes[other_end(e, from)]->id);
     if (e->by_operator) {
         (void)fputs(e->message_id.len ? "  linked by hand" : "  left together in an unlink", out);
         operator_show(out, e->source);
@@ -42,8 +42,8 @@ void edge_emit(struct emit *out, const struct oneid_graph *g, const struct oneid
                size_t from)
 {
     emit_object(out, NULL);
-    emit_identity(out, "from", &g->nodes[from].id);
-    emit_identity(out, "to", &g->nodes[other_end(e, from)].id);
+    emit_identity(out, "from", &g->nodes[from]->id);
+    emit_identity(out, "to", &g->nodes[other_end(e, from)]->id);
     emit_text(out, "message_id", bytes_of_str_of(e->message_id));
     emit_text(out, e->by_operator ? "operator" : "source", bytes_of_str_of(e->source));
     emit_integer(out, "ts", e->ts_ms);
@@ -57,7 +57,7 @@ static void separation_show(const struct oneid_graph *g, const struct oneid_sepa
     (void)printf(", ");
     show_time(stdout, s->at_ms);
     (void)printf(": ");
-    show_identity(stdout, &g->nodes[s->node].id);
+    show_identity(stdout, &g->nodes[s->node]->id);
     (void)printf(" %s\n", s->has_left ? "left" : "stayed");
 }
 
@@ -69,49 +69,45 @@ static void separation_emit(struct emit *e, const struct oneid_graph *g,
     emit_one_id(e, "number", s->number);
     emit_text(e, "operator", bytes_of_str_of(s->by));
     emit_integer(e, "ts", s->at_ms);
-    emit_identity(e, s->has_left ? "left" : "stayed", &g->nodes[s->node].id);
+    emit_identity(e, s->has_left ? "left" : "stayed", &g->nodes[s->node]->id);
     emit_end(e);
 }
 
 /* --- why --- */
 
-static void why_show(const struct oneid_result *r)
+static void why_show(uint64_t person, const struct oneid_graph *g, const struct oneid_why *why)
 {
-    const struct oneid_graph *g = r->graph;
-    const struct oneid_why *why = r->why;
-    if (why->other == r->one_id)
-        (void)printf("One person, %016" PRIx64 ":\n", r->one_id);
+    if (why->other == person)
+        (void)printf("One person, %016" PRIx64 ":\n", person);
     else
-        (void)printf("Two people, %016" PRIx64 " and %016" PRIx64 "%s\n", r->one_id, why->other,
+        (void)printf("Two people, %016" PRIx64 " and %016" PRIx64 "%s\n", person, why->other,
                      why->n_apart ? ", kept apart by:"
                                   : ". No link joins them; 'oneidctl refused' lists refused ones.");
     for (size_t i = 0, at = g->asked; i < why->n_path; i++) {
-        edge_show(stdout, g, &g->edges[why->path[i]], at);
-        at = other_end(&g->edges[why->path[i]], at);
+        edge_show(stdout, g, g->edges[why->path[i]], at);
+        at = other_end(g->edges[why->path[i]], at);
     }
     for (size_t i = 0; i < why->n_apart; i++)
-        separation_show(g, &g->separations[why->apart[i]]);
+        separation_show(g, g->separations[why->apart[i]]);
 }
 
-static void why_emit(const struct oneid_result *r)
+static void why_emit(uint64_t person, const struct oneid_graph *g, const struct oneid_why *why)
 {
-    const struct oneid_graph *g = r->graph;
-    const struct oneid_why *why = r->why;
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_bool(&e, "same_person", why->other == r->one_id);
-    emit_one_id(&e, "one_id", r->one_id);
+    emit_bool(&e, "same_person", why->other == person);
+    emit_one_id(&e, "one_id", person);
     emit_one_id(&e, "other", why->other);
     emit_array(&e, "path");
     for (size_t i = 0, at = g->asked; i < why->n_path; i++) {
-        edge_emit(&e, g, &g->edges[why->path[i]], at);
-        at = other_end(&g->edges[why->path[i]], at);
+        edge_emit(&e, g, g->edges[why->path[i]], at);
+        at = other_end(g->edges[why->path[i]], at);
     }
     emit_end(&e);
     emit_array(&e, "apart");
     for (size_t i = 0; i < why->n_apart; i++)
-        separation_emit(&e, g, &g->separations[why->apart[i]]);
+        separation_emit(&e, g, g->separations[why->apart[i]]);
     emit_end(&e);
     emit_end(&e);
 }
@@ -124,10 +120,12 @@ int run_why(const struct options *o)
         return EXIT_USAGE;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = oneid_ask_why(s.client, a.id, b.id);
+        struct oneid_result *r = session_wait(oneid_ask_why(s.client, a.id, b.id, 0));
         rc = result_check(r);
-        if (rc == EXIT_OK)
-            (o->json ? why_emit : why_show)(r);
+        const struct oneid_graph *g = oneid_result_graph(r);
+        const struct oneid_why *why = oneid_result_why(r);
+        if (g && why)
+            (o->json ? why_emit : why_show)(oneid_result_one_id(r), g, why);
         oneid_result_free(r);
     }
     session_close(&s);
@@ -136,45 +134,43 @@ int run_why(const struct options *o)
 
 /* --- graph --- */
 
-static void graph_show(const struct oneid_result *r)
+static void graph_show(uint64_t person, const struct oneid_graph *g)
 {
-    const struct oneid_graph *g = r->graph;
-    (void)printf("One-ID %016" PRIx64 "\nidentities\n", r->one_id);
+    (void)printf("One-ID %016" PRIx64 "\nidentities\n", person);
     for (size_t i = 0; i < g->n_nodes; i++) {
         (void)printf("  ");
-        show_identity(stdout, &g->nodes[i].id);
-        (void)printf("%s\n", g->nodes[i].has_data ? "  (has data)" : "");
+        show_identity(stdout, &g->nodes[i]->id);
+        (void)printf("%s\n", g->nodes[i]->has_data ? "  (has data)" : "");
     }
     (void)printf("%s", g->n_edges ? "links\n" : "");
     for (size_t i = 0; i < g->n_edges; i++)
-        edge_show(stdout, g, &g->edges[i], g->edges[i].a);
+        edge_show(stdout, g, g->edges[i], g->edges[i]->a);
     (void)printf("%s", g->n_separations ? "kept apart from others by\n" : "");
     for (size_t i = 0; i < g->n_separations; i++)
-        separation_show(g, &g->separations[i]);
+        separation_show(g, g->separations[i]);
 }
 
-static void graph_emit(const struct oneid_result *r)
+static void graph_emit(uint64_t person, const struct oneid_graph *g)
 {
-    const struct oneid_graph *g = r->graph;
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_one_id(&e, "one_id", r->one_id);
+    emit_one_id(&e, "one_id", person);
     emit_array(&e, "identities");
     for (size_t i = 0; i < g->n_nodes; i++) {
         emit_object(&e, NULL);
-        emit_identity(&e, "id", &g->nodes[i].id);
-        emit_bool(&e, "has_data", g->nodes[i].has_data);
+        emit_identity(&e, "id", &g->nodes[i]->id);
+        emit_bool(&e, "has_data", g->nodes[i]->has_data);
         emit_end(&e);
     }
     emit_end(&e);
     emit_array(&e, "edges");
     for (size_t i = 0; i < g->n_edges; i++)
-        edge_emit(&e, g, &g->edges[i], g->edges[i].a);
+        edge_emit(&e, g, g->edges[i], g->edges[i]->a);
     emit_end(&e);
     emit_array(&e, "apart");
     for (size_t i = 0; i < g->n_separations; i++)
-        separation_emit(&e, g, &g->separations[i]);
+        separation_emit(&e, g, g->separations[i]);
     emit_end(&e);
     emit_end(&e);
 }
@@ -192,17 +188,16 @@ static void dot_text(struct oneid_str s)
     buf_free(&quoted);
 }
 
-static void graph_dot(const struct oneid_result *r)
+static void graph_dot(uint64_t person, const struct oneid_graph *g)
 {
-    const struct oneid_graph *g = r->graph;
-    (void)printf("graph \"%016" PRIx64 "\" {\n", r->one_id);
+    (void)printf("graph \"%016" PRIx64 "\" {\n", person);
     for (size_t i = 0; i < g->n_nodes; i++) {
-        (void)printf("  n%zu [label=\"%s:", i, g->nodes[i].id.ns);
-        dot_text(g->nodes[i].id.value);
-        (void)printf("\"%s];\n", g->nodes[i].has_data ? ", shape=box" : "");
+        (void)printf("  n%zu [label=\"%s:", i, g->nodes[i]->id.ns);
+        dot_text(g->nodes[i]->id.value);
+        (void)printf("\"%s];\n", g->nodes[i]->has_data ? ", shape=box" : "");
     }
     for (size_t i = 0; i < g->n_edges; i++) {
-        const struct oneid_edge *e = &g->edges[i];
+        const struct oneid_edge *e = g->edges[i];
         (void)printf("  n%zu -- n%zu [label=\"", e->a, e->b);
         dot_text(e->message_id);
         (void)printf("\\n");
@@ -226,10 +221,11 @@ int run_graph(const struct options *o)
         return EXIT_USAGE;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = oneid_graph_of(s.client, key.id, key.one_id);
+        struct oneid_result *r = session_wait(oneid_graph_of(s.client, key.id, key.one_id, 0));
         rc = result_check(r);
-        if (rc == EXIT_OK)
-            (o->json ? graph_emit : o->dot ? graph_dot : graph_show)(r);
+        const struct oneid_graph *g = oneid_result_graph(r);
+        if (g)
+            (o->json ? graph_emit : o->dot ? graph_dot : graph_show)(oneid_result_one_id(r), g);
         oneid_result_free(r);
     }
     session_close(&s);

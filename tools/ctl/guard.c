@@ -6,7 +6,7 @@
 
 enum { SILENT_MAX = 16 };
 
-/* What one shard says of its members, if anybody does. */
+/* What one shard says of its replicas, if anybody does. */
 struct group {
     const struct oneid_replica *by; /* NULL: nobody answers for it */
     bool is_led;
@@ -42,12 +42,12 @@ static void add_silent(struct silent *s, uint16_t node)
 /* The leader, else the replica that knows the newest term. */
 static struct group group_of(const struct survey *v, uint16_t shard)
 {
-    const struct oneid_result *any = survey_any(v);
+    const struct oneid_reports *any = survey_any(v);
     uint16_t node = 0;
     struct group g = {.by = survey_leader(v, shard, &node)};
     g.is_led = g.by != NULL;
     for (size_t i = 0; any && !g.is_led && i < any->n_nodes; i++) {
-        const struct oneid_replica *r = survey_replica(survey_node(v, any->nodes[i].node), shard);
+        const struct oneid_replica *r = survey_replica(survey_node(v, any->nodes[i]->node), shard);
         if (r && (!g.by || r->term > g.by->term))
             g.by = r;
     }
@@ -65,8 +65,8 @@ static bool would_go_on(const struct survey *v, uint16_t node, uint16_t shard,
 {
     struct group g = group_of(v, shard);
     size_t n_remain = 0, n_answer = 0;
-    for (size_t i = 0; g.by && i < g.by->n_members; i++) {
-        const struct oneid_member *m = &g.by->members[i];
+    for (size_t i = 0; g.by && i < g.by->n_peers; i++) {
+        const struct oneid_peer *m = g.by->peers[i];
         if (m->role != ONEID_VOTER || m->node == node)
             continue;
         n_remain++;
@@ -86,7 +86,7 @@ static bool would_go_on(const struct survey *v, uint16_t node, uint16_t shard,
 static bool holds(const struct oneid_placement *p, uint16_t node)
 {
     for (size_t i = 0; i < p->n_holders; i++) {
-        if (p->holders[i].node == node)
+        if (p->holders[i]->node == node)
             return true;
     }
     return false;
@@ -130,8 +130,8 @@ bool guard_removal(const struct survey *v, uint16_t node, struct guard *out)
     struct silent silent = {.n = 0};
     *out = (struct guard){.n_shards = 0};
     for (size_t i = 0; m && i < m->n_shards; i++) {
-        uint16_t shard = m->shards[i].shard;
-        if (!holds(&m->shards[i], node) || would_go_on(v, node, shard, &silent))
+        uint16_t shard = m->shards[i]->shard;
+        if (!holds(m->shards[i], node) || would_go_on(v, node, shard, &silent))
             continue;
         size_t at = out->n_shards++;
         if (at < n_named(out))

@@ -114,8 +114,8 @@ static void say_away(const struct look *l, struct finding *f, const struct oneid
 {
     const char *endpoint = "";
     for (size_t i = 0; l->map && i < l->map->n_nodes; i++) {
-        if (l->map->nodes[i].node == named->node)
-            endpoint = l->map->nodes[i].endpoint;
+        if (l->map->nodes[i]->node == named->node)
+            endpoint = l->map->nodes[i]->endpoint;
     }
     f->node = named->node;
     finding_says(f, "node %u does not answer: %.80s%s%.80s", named->node, named->text,
@@ -129,7 +129,7 @@ static void say_away(const struct look *l, struct finding *f, const struct oneid
 static void check_nodes(struct look *l)
 {
     for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *named = &l->any->nodes[i];
+        const struct oneid_node *named = l->any->nodes[i];
         const struct oneid_node *n = survey_node(l->v, named->node);
         struct finding *f;
         if (!n) {
@@ -150,7 +150,7 @@ static void check_links(struct look *l)
     for (size_t i = 0; i < l->v->n_routers; i++) {
         const struct router_state *r = &l->v->routers[i];
         for (size_t k = 0; r->status && k < r->status->n_nodes; k++) {
-            const struct oneid_node *n = &r->status->nodes[k];
+            const struct oneid_node *n = r->status->nodes[k];
             if (n->answers || !survey_node(l->v, n->node))
                 continue;
             struct finding *f = finding_add(l, FINDING_NODE_CUT_OFF);
@@ -170,8 +170,8 @@ static void check_links(struct look *l)
 static size_t count_voters(const struct oneid_replica *r)
 {
     size_t n = 0;
-    for (size_t i = 0; i < r->n_members; i++)
-        n += r->members[i].role == ONEID_VOTER;
+    for (size_t i = 0; i < r->n_peers; i++)
+        n += r->peers[i]->role == ONEID_VOTER;
     return n;
 }
 
@@ -179,8 +179,8 @@ static void check_served(struct look *l, uint16_t shard)
 {
     for (size_t i = 0; i < l->v->n_routers; i++) {
         const struct router_state *r = &l->v->routers[i];
-        for (size_t k = 0; r->stats && r->stats->code == ONEID_OK && k < r->stats->n_shards; k++) {
-            if (r->stats->shards[k].shard != shard || r->stats->shards[k].reachable)
+        for (size_t k = 0; r->stats && k < r->stats->n_shards; k++) {
+            if (r->stats->shards[k]->shard != shard || r->stats->shards[k]->reachable)
                 continue;
             struct finding *f = finding_add(l, FINDING_NOT_SERVED);
             f->shard = mark_of_shard(shard);
@@ -197,7 +197,7 @@ static void no_leader(struct look *l, uint16_t shard)
     size_t n_here = 0, n_wanted = 0;
     for (size_t i = 0; i < l->any->n_nodes; i++) {
         const struct oneid_replica *r =
-            survey_replica(survey_node(l->v, l->any->nodes[i].node), shard);
+            survey_replica(survey_node(l->v, l->any->nodes[i]->node), shard);
         n_here += r != NULL;
         n_wanted = r ? r->wanted_voters : n_wanted;
     }
@@ -215,10 +215,10 @@ static void no_leader(struct look *l, uint16_t shard)
                "`role` in their logs");
 }
 
-/* A task changes its replicas: members come and go. What holds that up is found by itself. */
+/* A task changes its replicas: they come and go. What holds that up is found by itself. */
 static bool is_moving(const struct look *l, uint16_t shard)
 {
-    return l->map && shard < l->map->n_shards && l->map->shards[shard].moving;
+    return l->map && shard < l->map->n_shards && l->map->shards[shard]->moving;
 }
 
 static void check_voters(struct look *l, const struct oneid_replica *leader)
@@ -235,15 +235,15 @@ static void check_voters(struct look *l, const struct oneid_replica *leader)
 }
 
 static void check_lag(struct look *l, const struct oneid_replica *leader,
-                      const struct oneid_member *m)
+                      const struct oneid_peer *m)
 {
     uint16_t node = 0;
     uint64_t lag = leader->last > m->match ? leader->last - m->match : 0;
     const struct oneid_replica *then =
         l->before ? survey_leader(l->before, leader->shard, &node) : NULL;
     bool moves = true;
-    for (size_t i = 0; then && i < then->n_members; i++)
-        moves &= then->members[i].node != m->node || then->members[i].match != m->match;
+    for (size_t i = 0; then && i < then->n_peers; i++)
+        moves &= then->peers[i]->node != m->node || then->peers[i]->match != m->match;
     bool is_standby = m->role == ONEID_STANDBY;
     if (is_standby && is_moving(l, leader->shard))
         return;
@@ -264,23 +264,23 @@ static void check_lag(struct look *l, const struct oneid_replica *leader,
                      m->node);
 }
 
-/* Members that are not the node's replica any more: its folder was made anew. */
+/* Finds replicas that their node has lost, because its folder was made anew. */
 static void check_folders(struct look *l, const struct oneid_replica *leader)
 {
-    for (size_t i = 0; i < leader->n_members; i++) {
-        const struct oneid_member *m = &leader->members[i];
+    for (size_t i = 0; i < leader->n_peers; i++) {
+        const struct oneid_peer *m = leader->peers[i];
         const struct oneid_node *n = survey_node(l->v, m->node);
         bool is_double = false;
         for (size_t k = 0; k < i; k++)
-            is_double |= leader->members[k].node == m->node;
+            is_double |= leader->peers[k]->node == m->node;
         const struct oneid_replica *r = survey_replica(n, leader->shard);
         bool is_here = !n || (!r && is_moving(l, leader->shard)) || (r && r->folder == m->folder);
         if (!is_double && is_here)
             continue; /* that it is away is said already */
-        struct finding *f = finding_add(l, FINDING_MEMBER_LOST);
+        struct finding *f = finding_add(l, FINDING_REPLICA_LOST);
         f->shard = mark_of_shard(leader->shard);
         f->node = m->node;
-        finding_says(f, "shard %u has a member of a folder that node %u does not have%s",
+        finding_says(f, "shard %u has a replica in a folder that node %u does not have%s",
                      leader->shard, m->node, r ? " any more" : "");
         finding_mend(
             f, "the leader replaces it by the node's present folder by itself; if it stays, start "
@@ -340,8 +340,8 @@ static void check_shard(struct look *l, uint16_t shard)
     check_served(l, shard);
     check_voters(l, leader);
     check_folders(l, leader);
-    for (size_t i = 0; i < leader->n_members; i++)
-        check_lag(l, leader, &leader->members[i]);
+    for (size_t i = 0; i < leader->n_peers; i++)
+        check_lag(l, leader, leader->peers[i]);
     check_place(l, leader, node);
     check_merges(l, leader);
     check_catalogue(l, leader);
@@ -352,10 +352,10 @@ static void check_shards(struct look *l)
 {
     uint32_t n = l->v->config ? l->v->config->n_shards : 0;
     for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *node = survey_node(l->v, l->any->nodes[i].node);
+        const struct oneid_node *node = survey_node(l->v, l->any->nodes[i]->node);
         for (size_t k = 0; node && k < node->n_replicas; k++) {
-            if (node->replicas[k].shard >= n)
-                n = (uint32_t)node->replicas[k].shard + 1;
+            if (node->replicas[k]->shard >= n)
+                n = (uint32_t)node->replicas[k]->shard + 1;
         }
     }
     for (uint32_t shard = 0; shard < n; shard++)
@@ -435,12 +435,12 @@ static void check_disk(struct look *l, const struct oneid_node *n)
 static void check_insides(struct look *l)
 {
     for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *n = survey_node(l->v, l->any->nodes[i].node);
+        const struct oneid_node *n = survey_node(l->v, l->any->nodes[i]->node);
         if (!n)
             continue;
         check_disk(l, n);
         for (size_t k = 0; k < n->n_replicas; k++)
-            check_replica(l, n, &n->replicas[k]);
+            check_replica(l, n, n->replicas[k]);
     }
 }
 
@@ -481,7 +481,7 @@ static size_t list_processes(const struct look *l, struct process *list)
         (void)snprintf(list[n].name, sizeof list[n].name, "router %.120s", r->endpoint);
         n++;
         for (size_t k = 0; k < r->status->n_nodes; k++) {
-            const struct oneid_node *node = &r->status->nodes[k];
+            const struct oneid_node *node = r->status->nodes[k];
             if (node->answers && node == survey_node(l->v, node->node))
                 put_process(&list[n++], node, r);
         }

@@ -19,7 +19,7 @@
     X(NO_LEADER, "no_leader")                                                                      \
     X(NOT_SERVED, "not_served")                                                                    \
     X(FEW_VOTERS, "few_voters")                                                                    \
-    X(MEMBER_LOST, "member_lost")                                                                  \
+    X(REPLICA_LOST, "replica_lost")                                                                \
     X(STANDBY, "standby")                                                                          \
     X(REPLICA_LAGS, "replica_lags")                                                                \
     X(LEADER_ELSEWHERE, "leader_elsewhere")                                                        \

@@ -34,9 +34,9 @@ static size_t shards_for(const struct oneid_map *m, const struct oneid_task *t, 
 {
     size_t n = 0;
     for (size_t s = 0; s < m->n_shards; s++) {
-        const struct oneid_placement *p = &m->shards[s];
+        const struct oneid_placement *p = m->shards[s];
         for (size_t i = 0; i < p->n_holders && p->moving && p->task == t->id; i++)
-            n += p->holders[i].node == node && p->holders[i].wanted;
+            n += p->holders[i]->node == node && p->holders[i]->wanted;
     }
     return n;
 }
@@ -44,7 +44,7 @@ static size_t shards_for(const struct oneid_map *m, const struct oneid_task *t, 
 static void check_task(struct look *l, const struct oneid_task *t)
 {
     for (size_t i = 0; i < l->map->n_nodes; i++) {
-        uint16_t node = l->map->nodes[i].node;
+        uint16_t node = l->map->nodes[i]->node;
         size_t n = survey_node(l->v, node) ? 0 : shards_for(l->map, t, node);
         if (n > 0)
             task_waits(l, t, node, n);
@@ -57,7 +57,7 @@ static size_t count_wanted(const struct oneid_placement *p)
 {
     size_t n = 0;
     for (size_t i = 0; i < p->n_holders; i++)
-        n += p->holders[i].wanted;
+        n += p->holders[i]->wanted;
     return n;
 }
 
@@ -65,7 +65,7 @@ static void check_replicas(struct look *l)
 {
     size_t n = 0, first = 0;
     for (size_t s = l->map->n_shards; s-- > 0;) {
-        if (count_wanted(&l->map->shards[s]) >= l->map->n_replicas)
+        if (count_wanted(l->map->shards[s]) >= l->map->n_replicas)
             continue;
         n++;
         first = s;
@@ -85,7 +85,7 @@ static void check_replicas(struct look *l)
 static bool is_in_map(const struct oneid_map *m, uint16_t node)
 {
     for (size_t i = 0; i < m->n_nodes; i++) {
-        if (m->nodes[i].node == node)
+        if (m->nodes[i]->node == node)
             return true;
     }
     return false;
@@ -104,7 +104,7 @@ static void check_file(struct look *l)
 {
     const struct cluster_config *c = l->v->config;
     for (size_t i = 0; c && i < l->map->n_nodes; i++) {
-        const struct oneid_map_node *n = &l->map->nodes[i];
+        const struct oneid_map_node *n = l->map->nodes[i];
         if (is_named(c, n->node) || n->state == ONEID_NODE_LEAVING)
             continue;
         struct finding *f = finding_add(l, FINDING_NODE_NOT_NAMED);
@@ -131,8 +131,8 @@ void health_check_map(struct look *l)
     if (!l->map)
         return;
     for (size_t i = 0; i < l->map->n_tasks; i++) {
-        if (goes_on(&l->map->tasks[i]))
-            check_task(l, &l->map->tasks[i]);
+        if (goes_on(l->map->tasks[i]))
+            check_task(l, l->map->tasks[i]);
     }
     check_replicas(l);
     check_file(l);

@@ -7,8 +7,8 @@
 /* What is being looked at. */
 struct look {
     const struct survey *v, *before;
-    const struct oneid_result *any; /* names the nodes */
-    const struct oneid_map *map;    /* NULL: no router shows one */
+    const struct oneid_reports *any; /* names the nodes */
+    const struct oneid_map *map;     /* NULL: no router shows one */
     struct findings *out;
 };
 

@@ -3,17 +3,15 @@
 
 #include <inttypes.h>
 
-enum { MARKS = sizeof((struct oneid_replica *)0)->marks / sizeof(struct oneid_mark) };
-
 /* At the newest entry that both have a mark of. 0: there is none, or they were the same. */
 static uint64_t differ_at(const struct oneid_replica *a, const struct oneid_replica *b,
                           bool *are_same)
 {
     uint64_t newest = 0;
     *are_same = false;
-    for (size_t i = 0; i < MARKS; i++) {
-        for (size_t k = 0; k < MARKS; k++) {
-            const struct oneid_mark *x = &a->marks[i], *y = &b->marks[k];
+    for (size_t i = 0; i < a->n_marks; i++) {
+        for (size_t k = 0; k < b->n_marks; k++) {
+            const struct oneid_mark *x = a->marks[i], *y = b->marks[k];
             if (x->index != y->index || x->index <= newest)
                 continue;
             newest = x->index;
@@ -31,7 +29,7 @@ static void check_replica(struct look *l, uint16_t node, const struct oneid_repl
     const struct oneid_replica *first = NULL; /* that it is unlike */
     bool others_agree = true;
     for (size_t i = 0; i < l->any->n_nodes; i++) {
-        uint16_t other = l->any->nodes[i].node;
+        uint16_t other = l->any->nodes[i]->node;
         const struct oneid_replica *o = survey_replica(survey_node(l->v, other), r->shard);
         bool are_same;
         if (other == node || !o)
@@ -65,8 +63,8 @@ static void check_replica(struct look *l, uint16_t node, const struct oneid_repl
 void health_check_replicas(struct look *l)
 {
     for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *n = survey_node(l->v, l->any->nodes[i].node);
+        const struct oneid_node *n = survey_node(l->v, l->any->nodes[i]->node);
         for (size_t k = 0; n && k < n->n_replicas; k++)
-            check_replica(l, n->node, &n->replicas[k]);
+            check_replica(l, n->node, n->replicas[k]);
     }
 }

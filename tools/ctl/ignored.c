@@ -52,7 +52,7 @@ static bool gather(const struct survey *v, struct list *l)
     for (size_t i = 0; l->rows && i < v->n_routers; i++) {
         const struct oneid_router *r = v->routers[i].answers ? v->routers[i].status->router : NULL;
         for (size_t k = 0; r && k < r->n_ignored; k++)
-            add(l, &r->ignored[k]);
+            add(l, r->ignored[k]);
         l->others += r ? r->ignored_others : 0;
     }
     if (l->rows)

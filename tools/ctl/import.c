@@ -75,24 +75,26 @@ static bool is_refusal(enum oneid_code code)
 
 static void settle(struct import *m, const struct pending *p, const struct oneid_result *r)
 {
-    if (r->code == ONEID_OK) {
-        m->accepted += !r->duplicate;
-        m->duplicates += r->duplicate;
-        m->ignored += r->duplicate ? 0 : r->ignored;
-        m->refused_links += r->duplicate ? 0 : r->n_refused; /* said again, refused once */
-    } else if (r->code == ONEID_ERR_SHORT) {
-        struct complaint c = {.counter = r->counter, .balance = r->balance};
-        (void)snprintf(c.reason, sizeof c.reason, "%s = %" PRId64 ": %s", r->counter, r->balance,
-                       r->text);
+    const struct oneid_outcome *out = oneid_result_outcome(r);
+    enum oneid_code code = oneid_result_code(r);
+    if (out && code == ONEID_OK) {
+        m->accepted += !out->duplicate;
+        m->duplicates += out->duplicate;
+        m->ignored += out->duplicate ? 0 : out->ignored;
+        m->refused_links += out->duplicate ? 0 : out->n_refused; /* said again, refused once */
+    } else if (out && code == ONEID_ERR_SHORT) {
+        struct complaint c = {.counter = out->counter, .balance = out->balance};
+        (void)snprintf(c.reason, sizeof c.reason, "%s = %" PRId64 ": %s", out->counter,
+                       out->balance, oneid_result_text(r));
         refuse(m, p->line, &c, buf_bytes(&p->text));
         m->short_spends++;
-    } else if (is_refusal(r->code) || r->code == ONEID_ERR_ERASED) {
-        bool keeps_text = r->code != ONEID_ERR_ERASED;
+    } else if (is_refusal(code) || code == ONEID_ERR_ERASED) {
+        bool keeps_text = code != ONEID_ERR_ERASED;
         struct complaint c = {0};
-        (void)snprintf(c.reason, sizeof c.reason, "%s", r->text);
+        (void)snprintf(c.reason, sizeof c.reason, "%s", oneid_result_text(r));
         refuse(m, p->line, &c, keeps_text ? buf_bytes(&p->text) : bytes_of(NULL, 0));
     } else {
-        fail(m, p->line, r->code, r->text);
+        fail(m, p->line, code, oneid_result_text(r));
     }
 }
 
@@ -137,7 +139,7 @@ static void submit(struct import *m, const struct oneid_event *e, struct bytes t
     buf_reset(&p->text);
     if (m->options->rejects)
         buf_put(&p->text, text.data, text.len);
-    enum oneid_code rc = oneid_submit_ingest(m->session.client, e, 0, on_answer, p);
+    enum oneid_code rc = oneid_then(oneid_ingest(m->session.client, e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         m->free_pending = p->next;
         m->n_pending++;
@@ -146,7 +148,7 @@ static void submit(struct import *m, const struct oneid_event *e, struct bytes t
         m->sent++;
         return;
     }
-    const char *why = oneid_error_text(m->session.client);
+    const char *why = oneid_error_text();
     if (!is_refusal(rc)) {
         fail(m, p->line, rc, why);
         return;
@@ -190,8 +192,7 @@ static void wait_for_input(struct import *m)
 {
     struct oneid_client *client = m->session.client;
     while (m->may_wait && m->n_pending > 0 && !m->failed) {
-        while (oneid_poll(client, 0) > 0)
-            ;
+        (void)oneid_poll(client, 0);
         struct pollfd fds[2] = {{.fd = m->fd, .events = POLLIN},
                                 {.fd = oneid_fd(client), .events = POLLIN}};
         (void)poll(fds, 2, oneid_next_timeout_ms(client));

@@ -29,3 +29,10 @@ bool interrupted(void)
 {
     return was_interrupted != 0;
 }
+
+struct oneid_call *interrupt_cover(struct oneid_call *call)
+{
+    if (was_interrupted && watched)
+        (void)oneid_cancel(watched, oneid_call_number(call));
+    return call;
+}

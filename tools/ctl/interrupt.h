@@ -9,5 +9,7 @@
 /* From now on SIGINT and SIGTERM cancel the calls of this client; NULL: of none. */
 void interrupt_watch(struct oneid_client *client);
 bool interrupted(void);
+/* Returns `call`, cancelled if the signal came before it started. */
+struct oneid_call *interrupt_cover(struct oneid_call *call);
 
 #endif

@@ -63,6 +63,7 @@ static const char WATCH_HELP[] =
     "                     or a token that an earlier watch gave\n"
     "  --token-file FILE  the token is written there after each batch that was printed; a watch\n"
     "                     without --from goes on from it\n"
+    "  --ids NS,NS,...    also prints each member's identities of these namespaces\n"
     "  --once             ends when nothing more is there\n"
     "  --stop             the cluster watches the segment no more\n";
 
@@ -101,6 +102,8 @@ static const char LINK_HELP[] =
     "                     a B that nobody has\n" CHANGE_HELP;
 
 static const struct command COMMANDS[] = {
+    {"ping", "", 0, TAKES_ROUTER, "Does every shard answer? Waits a second, or for --deadline",
+     NULL, run_ping},
     {"status", "", 0, TAKES_ROUTER, "Routers, nodes and shards: who answers", NULL, run_status},
     {"stats", "", 0, TAKES_ROUTER, "Counts of the cluster and of each shard", NULL, run_stats},
     {"import", "FILE", 1, TAKES_ROUTER | TAKES_REJECTS | TAKES_IN_FLIGHT,
@@ -140,12 +143,13 @@ static const struct command COMMANDS[] = {
      "                     events: order.category, or with a window 'order.category(30d)'\n",
      run_breakdown},
     {"export", "EXPR", 1,
-     TAKES_ROUTER | TAKES_CURSOR | TAKES_FIELDS | TAKES_EXPORT | TAKES_OUT | TAKES_STALE,
+     TAKES_ROUTER | TAKES_CURSOR | TAKES_FIELDS | TAKES_EXPORT | TAKES_IDS | TAKES_OUT |
+         TAKES_STALE,
      "Everybody who satisfies it, with chosen fields, as JSON lines or CSV", EXPORT_HELP,
      run_export},
     {"segment", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_COUNTS,
      "Saved segments: define, show, list, drop, refresh, overlap", SEGMENT_HELP, run_segment},
-    {"watch", "NAME", 1, TAKES_ROUTER | TAKES_WATCH,
+    {"watch", "NAME", 1, TAKES_ROUTER | TAKES_WATCH | TAKES_IDS,
      "Who comes into a saved segment and who leaves it, as it happens", WATCH_HELP, run_watch},
     {"refused", "", 0, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_KEYS,
      "Identities and tags that were not taken, and why", REFUSED_HELP, run_refused},

@@ -39,3 +39,15 @@ const char *names_next(const char **list, struct arena *arena)
     *list = *end ? end + 1 : NULL;
     return copy ? memcpy(copy, name.data, name.len) : NULL;
 }
+
+bool names_split(struct arena *arena, const char *list, const char **out, size_t max, size_t *n)
+{
+    while (list) {
+        const char *name = names_next(&list, arena);
+        if (!name || *n == max)
+            return false;
+        if (strcmp(name, "one_id") != 0)
+            out[(*n)++] = name;
+    }
+    return true;
+}

@@ -11,4 +11,8 @@ struct bytes names_trim(struct bytes text);
  * memory is out. */
 const char *names_next(const char **list, struct arena *arena);
 
+/* Takes all names but "one_id", which every output has anyway. `list` may be NULL. False: a name is
+ * empty, there are more than `max`, or memory is out. */
+bool names_split(struct arena *arena, const char *list, const char **out, size_t max, size_t *n);
+
 #endif

@@ -47,9 +47,10 @@ static const char *endpoint_in_file(const struct session *s, uint16_t node)
 static bool is_in_map(struct session *s, uint16_t node)
 {
     bool there = false;
-    struct oneid_result *r = oneid_nodes(s->client, true);
-    for (size_t i = 0; r && r->map && i < r->map->n_nodes; i++)
-        there |= r->map->nodes[i].node == node;
+    struct oneid_result *r = session_wait(oneid_nodes(s->client, true, 0));
+    const struct oneid_map *m = oneid_result_map(r);
+    for (size_t i = 0; m && i < m->n_nodes; i++)
+        there |= m->nodes[i]->node == node;
     oneid_result_free(r);
     return there;
 }
@@ -101,9 +102,10 @@ static bool may_go(const struct wish *w, enum caution caution)
 static bool answers(struct session *s, uint16_t node)
 {
     bool there = false;
-    struct oneid_result *r = oneid_status(s->client);
-    for (size_t i = 0; r && i < r->n_nodes; i++)
-        there |= r->nodes[i].node == node && r->nodes[i].answers;
+    struct oneid_result *r = session_wait(oneid_status(s->client, 0));
+    const struct oneid_reports *all = oneid_result_reports(r);
+    for (size_t i = 0; all && i < all->n_nodes; i++)
+        there |= all->nodes[i]->node == node && all->nodes[i]->answers;
     oneid_result_free(r);
     return there;
 }
@@ -123,7 +125,7 @@ static void warn_if_away(struct session *s, uint16_t node)
 
 /* --- tasks --- */
 
-static void print_task(const struct options *o, const struct oneid_result *r,
+static void print_task(const struct options *o, const struct oneid_map *m,
                        const struct oneid_task *t)
 {
     struct emit e;
@@ -134,17 +136,18 @@ static void print_task(const struct options *o, const struct oneid_result *r,
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     node_emit_task(&e, t);
-    emit_unsigned(&e, "map_epoch", r->map->epoch);
+    emit_unsigned(&e, "map_epoch", m->epoch);
     emit_end(&e);
 }
 
-/* As it is now, after a wait. */
+/* As it is now, after a wait, even an interrupted one. */
 static void print_again(struct session *s, const struct options *o, uint32_t task)
 {
-    struct oneid_result *r = oneid_nodes(s->client, true);
-    const struct oneid_task *t = r && r->map ? task_find(r->map, task) : NULL;
+    struct oneid_result *r = oneid_wait(oneid_nodes(s->client, true, 0));
+    const struct oneid_map *m = oneid_result_map(r);
+    const struct oneid_task *t = m ? task_find(m, task) : NULL;
     if (t)
-        print_task(o, r, t);
+        print_task(o, m, t);
     oneid_result_free(r);
 }
 
@@ -152,7 +155,8 @@ static void print_again(struct session *s, const struct options *o, uint32_t tas
 static int follow(struct session *s, const struct options *o, const struct oneid_result *r,
                   uint16_t newcomer, bool cancelled)
 {
-    const struct oneid_task *t = r && r->map ? task_find(r->map, r->task) : NULL;
+    const struct oneid_map *m = oneid_result_map(r);
+    const struct oneid_task *t = m ? task_find(m, oneid_result_task(r)) : NULL;
     int rc = result_check(r);
     if (rc != EXIT_OK)
         return rc;
@@ -162,14 +166,23 @@ static int follow(struct session *s, const struct options *o, const struct oneid
     }
     bool prints_later = o->json && o->wait; /* one value on standard output */
     if (!prints_later)
-        print_task(o, r, t);
+        print_task(o, m, t);
     (void)fflush(stdout);
     if (newcomer)
         warn_if_away(s, newcomer);
     if (o->wait)
-        rc = node_wait(s, r->map, r->task, cancelled);
+        rc = node_wait(s, m, oneid_result_task(r), cancelled);
     if (prints_later)
-        print_again(s, o, r->task);
+        print_again(s, o, oneid_result_task(r));
+    return rc;
+}
+
+static int submit(struct session *s, const struct options *o, struct oneid_call *call,
+                  uint16_t newcomer, bool cancelled)
+{
+    struct oneid_result *r = session_wait(call);
+    int rc = follow(s, o, r, newcomer, cancelled);
+    oneid_result_free(r);
     return rc;
 }
 
@@ -177,62 +190,50 @@ static int run_add(struct session *s, struct wish *w)
 {
     if (!find_endpoint(s, w, w->node))
         return endpoint_is_missing(w, w->node);
-    struct oneid_result *r = oneid_node_add(s->client, w->node, w->endpoint);
-    int rc = follow(s, w->o, r, w->node, false);
-    oneid_result_free(r);
-    return rc;
+    return submit(s, w->o, oneid_node_add(s->client, w->node, w->endpoint, 0), w->node, false);
 }
 
 static int run_drain(struct session *s, struct wish *w)
 {
-    struct oneid_result *r = oneid_node_drain(s->client, w->node);
-    int rc = follow(s, w->o, r, 0, false);
-    oneid_result_free(r);
-    return rc;
+    return submit(s, w->o, oneid_node_drain(s->client, w->node, 0), 0, false);
 }
 
 static int run_remove(struct session *s, struct wish *w)
 {
-    struct oneid_result *r = oneid_node_remove(s->client, w->node);
-    int rc = follow(s, w->o, r, 0, false);
-    oneid_result_free(r);
-    return rc;
+    return submit(s, w->o, oneid_node_remove(s->client, w->node, 0), 0, false);
 }
 
 static int run_replace(struct session *s, struct wish *w)
 {
     if (!find_endpoint(s, w, w->other))
         return endpoint_is_missing(w, w->other);
-    struct oneid_result *r = oneid_node_replace(s->client, w->node, w->other, w->endpoint);
-    int rc = follow(s, w->o, r, w->other, false);
-    oneid_result_free(r);
-    return rc;
+    return submit(s, w->o, oneid_node_replace(s->client, w->node, w->other, w->endpoint, 0),
+                  w->other, false);
 }
 
 static int run_cancel(struct session *s, const struct options *o, uint32_t task)
 {
-    struct oneid_result *r = oneid_node_cancel(s->client, task);
-    int rc = follow(s, o, r, 0, true);
-    oneid_result_free(r);
-    return rc;
+    return submit(s, o, oneid_node_cancel(s->client, task, 0), 0, true);
 }
 
 /* --- what there is --- */
 
 static int run_nodes(struct session *s, const struct options *o)
 {
-    struct oneid_result *r = oneid_nodes(s->client, true), *status = oneid_status(s->client);
+    struct oneid_result *r = session_wait(oneid_nodes(s->client, true, 0));
+    struct oneid_result *status = session_wait(oneid_status(s->client, 0));
+    const struct oneid_map *m = oneid_result_map(r);
     int rc = result_check(r);
-    if (rc == EXIT_OK && r->map && o->json) {
+    if (m && o->json) {
         struct emit e;
         emit_init(&e, stdout);
         emit_object(&e, NULL);
-        emit_unsigned(&e, "map_epoch", r->map->epoch);
-        emit_unsigned(&e, "replicas", r->map->n_replicas);
-        node_emit_nodes(&e, r->map, status);
+        emit_unsigned(&e, "map_epoch", m->epoch);
+        emit_unsigned(&e, "replicas", m->n_replicas);
+        node_emit_nodes(&e, m, oneid_result_reports(status));
         emit_end(&e);
-    } else if (rc == EXIT_OK && r->map) {
-        node_show_nodes(r->map, status);
+    } else if (m) {
+        node_show_nodes(m, oneid_result_reports(status));
     }
     oneid_result_free(r);
     oneid_result_free(status);
@@ -243,7 +244,7 @@ static void print_tasks(const struct options *o, const struct oneid_map *m)
 {
     struct emit e;
     for (size_t i = 0; i < m->n_tasks && !o->json; i++)
-        node_show_task(&m->tasks[i]);
+        node_show_task(m->tasks[i]);
     if (!o->json)
         return;
     emit_init(&e, stdout);
@@ -251,7 +252,7 @@ static void print_tasks(const struct options *o, const struct oneid_map *m)
     emit_array(&e, "tasks");
     for (size_t i = 0; i < m->n_tasks; i++) {
         emit_object(&e, NULL);
-        node_emit_task(&e, &m->tasks[i]);
+        node_emit_task(&e, m->tasks[i]);
         emit_end(&e);
     }
     emit_end(&e);
@@ -260,10 +261,11 @@ static void print_tasks(const struct options *o, const struct oneid_map *m)
 
 static int run_tasks(struct session *s, const struct options *o)
 {
-    struct oneid_result *r = oneid_nodes(s->client, false);
+    struct oneid_result *r = session_wait(oneid_nodes(s->client, false, 0));
+    const struct oneid_map *m = oneid_result_map(r);
     int rc = result_check(r);
-    if (rc == EXIT_OK && r->map)
-        print_tasks(o, r->map);
+    if (m)
+        print_tasks(o, m);
     oneid_result_free(r);
     return rc;
 }
@@ -284,16 +286,17 @@ static void print_moves(const struct options *o, const struct oneid_map *m,
 
 static int run_task(struct session *s, const struct options *o, uint32_t task)
 {
-    struct oneid_result *r = oneid_nodes(s->client, false);
+    struct oneid_result *r = session_wait(oneid_nodes(s->client, false, 0));
+    const struct oneid_map *m = oneid_result_map(r);
     int rc = result_check(r);
-    const struct oneid_task *t = rc == EXIT_OK && r->map ? task_find(r->map, task) : NULL;
+    const struct oneid_task *t = m ? task_find(m, task) : NULL;
     if (rc == EXIT_OK && !t) {
         complain("there is no task %u: oneidctl node tasks", task);
         rc = EXIT_PROBLEM;
     } else if (rc == EXIT_OK) {
-        print_moves(o, r->map, t);
+        print_moves(o, m, t);
         (void)fflush(stdout);
-        rc = o->wait ? node_wait(s, r->map, task, false) : EXIT_OK;
+        rc = o->wait ? node_wait(s, m, task, false) : EXIT_OK;
     }
     oneid_result_free(r);
     return rc;

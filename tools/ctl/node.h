@@ -22,8 +22,8 @@ void node_emit_task(struct emit *e, const struct oneid_task *t);
 void node_show_moves(const struct oneid_map *m, const struct oneid_task *t);
 void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct oneid_task *t);
 /* `status` says who answers; it may be NULL. */
-void node_show_nodes(const struct oneid_map *m, const struct oneid_result *status);
-void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct oneid_result *status);
+void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *status);
+void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct oneid_reports *status);
 
 /* --- node_wait.c --- */
 /* Until the task has ended: EXIT_OK when it ended as wanted: done, or with `cancelled`, cancelled.

@@ -23,8 +23,8 @@ const char *node_state_name(enum oneid_node_state state)
 const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id)
 {
     for (size_t i = 0; i < m->n_tasks; i++) {
-        if (m->tasks[i].id == id)
-            return &m->tasks[i];
+        if (m->tasks[i]->id == id)
+            return m->tasks[i];
     }
     return NULL;
 }
@@ -88,7 +88,7 @@ static bool is_moving_for(const struct oneid_placement *p, const struct oneid_ta
 static void show_holders(const struct oneid_placement *p)
 {
     for (size_t i = 0; i < p->n_holders; i++) {
-        const struct oneid_holder *h = &p->holders[i];
+        const struct oneid_holder *h = p->holders[i];
         (void)printf("%s node %u%s", i ? "," : ":", h->node,
                      !h->wanted    ? " (to go)"
                      : !h->settled ? " (to come)"
@@ -100,10 +100,10 @@ void node_show_moves(const struct oneid_map *m, const struct oneid_task *t)
 {
     node_show_task(t);
     for (size_t i = 0; i < m->n_shards; i++) {
-        if (!is_moving_for(&m->shards[i], t))
+        if (!is_moving_for(m->shards[i], t))
             continue;
-        (void)printf("shard %u", m->shards[i].shard);
-        show_holders(&m->shards[i]);
+        (void)printf("shard %u", m->shards[i]->shard);
+        show_holders(m->shards[i]);
         (void)printf("\n");
     }
 }
@@ -113,9 +113,9 @@ static void emit_holders(struct emit *e, const struct oneid_placement *p)
     emit_array(e, "holders");
     for (size_t i = 0; i < p->n_holders; i++) {
         emit_object(e, NULL);
-        emit_unsigned(e, "node", p->holders[i].node);
-        emit_bool(e, "wanted", p->holders[i].wanted);
-        emit_bool(e, "settled", p->holders[i].settled);
+        emit_unsigned(e, "node", p->holders[i]->node);
+        emit_bool(e, "wanted", p->holders[i]->wanted);
+        emit_bool(e, "settled", p->holders[i]->settled);
         emit_end(e);
     }
     emit_end(e);
@@ -126,11 +126,11 @@ void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct one
     node_emit_task(e, t);
     emit_array(e, "moving");
     for (size_t i = 0; i < m->n_shards; i++) {
-        if (!is_moving_for(&m->shards[i], t))
+        if (!is_moving_for(m->shards[i], t))
             continue;
         emit_object(e, NULL);
-        emit_unsigned(e, "shard", m->shards[i].shard);
-        emit_holders(e, &m->shards[i]);
+        emit_unsigned(e, "shard", m->shards[i]->shard);
+        emit_holders(e, m->shards[i]);
         emit_end(e);
     }
     emit_end(e);
@@ -138,19 +138,19 @@ void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct one
 
 /* --- nodes --- */
 
-static const struct oneid_node *heard_of(const struct oneid_result *status, uint16_t node)
+static const struct oneid_node *heard_of(const struct oneid_reports *status, uint16_t node)
 {
     for (size_t i = 0; status && i < status->n_nodes; i++) {
-        if (status->nodes[i].node == node)
-            return &status->nodes[i];
+        if (status->nodes[i]->node == node)
+            return status->nodes[i];
     }
     return NULL;
 }
 
-void node_show_nodes(const struct oneid_map *m, const struct oneid_result *status)
+void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *status)
 {
     for (size_t i = 0; i < m->n_nodes; i++) {
-        const struct oneid_map_node *n = &m->nodes[i];
+        const struct oneid_map_node *n = m->nodes[i];
         const struct oneid_node *heard = heard_of(status, n->node);
         (void)printf("node %-4u %-28s %-8s %u replicas, leads %u", n->node, n->endpoint,
                      node_state_name(n->state), n->replicas, n->leads);
@@ -162,11 +162,11 @@ void node_show_nodes(const struct oneid_map *m, const struct oneid_result *statu
     }
 }
 
-void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct oneid_result *status)
+void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct oneid_reports *status)
 {
     emit_array(e, "nodes");
     for (size_t i = 0; i < m->n_nodes; i++) {
-        const struct oneid_map_node *n = &m->nodes[i];
+        const struct oneid_map_node *n = m->nodes[i];
         const struct oneid_node *heard = heard_of(status, n->node);
         emit_object(e, NULL);
         emit_unsigned(e, "node", n->node);

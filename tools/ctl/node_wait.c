@@ -64,11 +64,10 @@ static bool look(struct told *t, const struct oneid_map *m, bool cancelled, int 
 /* False: asking again will not help. Routers that are away for a while are told of once. */
 static bool may_pass(struct told *t, const struct oneid_result *r)
 {
-    enum oneid_code code = r ? r->code : ONEID_ERR_NOMEM;
     if (!t->silent)
-        complain("it is not known how far task %u is: %s", t->task, r ? r->text : "no memory");
+        complain("it is not known how far task %u is: %s", t->task, oneid_result_text(r));
     t->silent = true;
-    return code == ONEID_ERR_TIMEOUT || code == ONEID_ERR_UNAVAILABLE || code == ONEID_ERR_BUSY;
+    return oneid_is_retryable(oneid_result_code(r));
 }
 
 int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool cancelled)
@@ -78,10 +77,11 @@ int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool 
     bool over = look(&t, m, cancelled, &rc);
     while (!over && !interrupted()) {
         rest();
-        struct oneid_result *r = oneid_nodes(s->client, true);
-        if (r && r->map) {
+        struct oneid_result *r = session_wait(oneid_nodes(s->client, true, 0));
+        const struct oneid_map *now = oneid_result_map(r);
+        if (now) {
             t.silent = false;
-            over = look(&t, r->map, cancelled, &rc);
+            over = look(&t, now, cancelled, &rc);
         } else if (!interrupted() && !may_pass(&t, r)) {
             over = true;
         }

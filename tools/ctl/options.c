@@ -79,7 +79,7 @@ static const struct option OPTIONS[] = {
     {"explain", NULL, OPTION_EXPLAIN, false, TAKES_EXPLAIN},
     {"counts", NULL, OPTION_COUNTS, false, TAKES_COUNTS},
     {"fields", NULL, OPTION_FIELDS, true, TAKES_FIELDS},
-    {"ids", NULL, OPTION_IDS, true, TAKES_EXPORT},
+    {"ids", NULL, OPTION_IDS, true, TAKES_IDS},
     {"format", NULL, OPTION_FORMAT, true, TAKES_EXPORT},
     {"raw", NULL, OPTION_RAW, false, TAKES_EXPORT},
     {"out", NULL, OPTION_OUT, true, TAKES_OUT},
@@ -183,6 +183,7 @@ static bool apply(struct parser *p, const struct option *o, const char *value)
     case OPTION_ROUTER:
         return add_router(p, value);
     case OPTION_DEADLINE:
+        out->has_deadline = true;
         return parse_number(p, o->name, value, DEADLINE_MAX_MS, &out->deadline_ms);
     case OPTION_JSON:
         out->json = true;

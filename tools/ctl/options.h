@@ -23,7 +23,7 @@ enum {
     TAKES_MORE = 1 << 6,   /* more words than n_args */
     TAKES_EXPLAIN = 1 << 7,
     TAKES_COUNTS = 1 << 8,
-    TAKES_EXPORT = 1 << 9,  /* --ids, --format, --raw */
+    TAKES_EXPORT = 1 << 9,  /* --format, --raw */
     TAKES_WATCH = 1 << 10,  /* --from, --token-file, --once, --stop */
     TAKES_OUT = 1 << 11,    /* --out: of export and keygen */
     TAKES_KEYGEN = 1 << 12, /* --name, --roles, --all, --mask, --write, --watch, --rate */
@@ -38,7 +38,8 @@ enum {
     TAKES_FOREVER = 1 << 21,
     TAKES_TO = 1 << 22,
     TAKES_DOT = 1 << 23,
-    TAKES_FIELDS = 1 << 24
+    TAKES_FIELDS = 1 << 24,
+    TAKES_IDS = 1 << 25
 };
 
 struct options;
@@ -60,6 +61,7 @@ struct options {
     const char *routers[ROUTERS_MAX];
     size_t n_routers; /* 0: those of the cluster file */
     uint32_t deadline_ms;
+    bool has_deadline; /* --deadline was given */
     bool json, help, version;
     const char *args[ARGS_MAX];
     size_t n_args;

@@ -78,9 +78,9 @@ static void emit_channels(struct emit *e, const struct oneid_profile *p)
 {
     emit_object(e, "channels");
     for (size_t i = 0; i < p->n_channels; i++) {
-        emit_object(e, p->channels[i].source.data);
-        emit_integer(e, "first", p->channels[i].first_ms);
-        emit_integer(e, "last", p->channels[i].last_ms);
+        emit_object(e, p->channels[i]->source.data);
+        emit_integer(e, "first", p->channels[i]->first_ms);
+        emit_integer(e, "last", p->channels[i]->last_ms);
         emit_end(e);
     }
     emit_end(e);
@@ -88,13 +88,15 @@ static void emit_channels(struct emit *e, const struct oneid_profile *p)
 
 static void emit_metrics(struct emit *e, const struct oneid_profile *p)
 {
-    emit_object(e, "events");
-    for (size_t i = 0; i < p->n_events; i++) {
-        emit_object(e, p->events[i].event);
-        emit_integer(e, "count", p->events[i].count);
-        emit_integer(e, "first", p->events[i].first_ms);
-        emit_integer(e, "last", p->events[i].last_ms);
-        emit_values(e, "sums", p->events[i].sums, p->events[i].n_sums);
+    emit_object(e, "metrics");
+    for (size_t i = 0; i < p->n_metrics; i++) {
+        const struct oneid_metric *m = p->metrics[i];
+        emit_object(e, m->event);
+        emit_integer(e, "count", m->count);
+        emit_integer(e, "first", m->first_ms);
+        emit_integer(e, "last", m->last_ms);
+        emit_values(e, "sums", m->sums, m->n_sums);
+        emit_values(e, "last_fields", m->last_fields, m->n_last_fields);
         emit_end(e);
     }
     emit_end(e);
@@ -144,23 +146,28 @@ static void show_channels(FILE *out, const struct oneid_profile *p)
 {
     for (size_t i = 0; i < p->n_channels; i++) {
         (void)fprintf(out, "%-10s ", i ? "" : "channels");
-        show_text(out, p->channels[i].source);
+        show_text(out, p->channels[i]->source);
         (void)fprintf(out, ", first ");
-        show_time(out, p->channels[i].first_ms);
+        show_time(out, p->channels[i]->first_ms);
         (void)fprintf(out, ", last ");
-        show_time(out, p->channels[i].last_ms);
+        show_time(out, p->channels[i]->last_ms);
         (void)fprintf(out, "\n");
     }
 }
 
 static void show_metrics(FILE *out, const struct oneid_profile *p)
 {
-    for (size_t i = 0; i < p->n_events; i++) {
-        const struct oneid_metric *m = &p->events[i];
-        (void)fprintf(out, "%-10s %s: %" PRId64 ", first ", i ? "" : "events", m->event, m->count);
+    for (size_t i = 0; i < p->n_metrics; i++) {
+        const struct oneid_metric *m = p->metrics[i];
+        (void)fprintf(out, "%-10s %s: %" PRId64 ", first ", i ? "" : "metrics", m->event, m->count);
         show_time(out, m->first_ms);
         (void)fprintf(out, ", last ");
         show_time(out, m->last_ms);
+        for (size_t k = 0; k < m->n_last_fields; k++) {
+            (void)fprintf(out, "%s%s = ", k ? ", " : " (", m->last_fields[k].name);
+            show_value(out, &m->last_fields[k]);
+        }
+        (void)fputs(m->n_last_fields ? ")" : "", out);
         for (size_t s = 0; s < m->n_sums; s++) {
             (void)fprintf(out, ", sum(%s) = ", m->sums[s].name);
             show_value(out, &m->sums[s]);
@@ -220,7 +227,7 @@ bool person_parse_identity(const char *text, struct person_key *out)
         return false;
     }
     (void)snprintf(out->ns, sizeof out->ns, "%.*s", (int)(colon - text), text);
-    out->identity = (struct oneid_identity){out->ns, {colon + 1, strlen(colon + 1)}};
+    out->identity = (struct oneid_identity){out->ns, oneid_str_of(colon + 1)};
     out->id = &out->identity;
     return true;
 }
@@ -246,11 +253,11 @@ int run_get(const struct options *o)
         return EXIT_USAGE;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = key.id ? oneid_profile_of_identity(s.client, key.id)
-                                        : oneid_profile_of_one_id(s.client, key.one_id);
+        struct oneid_result *r = session_wait(oneid_get(s.client, key.id, key.one_id, 0));
+        const struct oneid_profile *p = oneid_result_profile(r);
         rc = result_check(r);
-        if (rc == EXIT_OK && r->profile)
-            print_profile(o, r->profile);
+        if (p)
+            print_profile(o, p);
         oneid_result_free(r);
     }
     session_close(&s);

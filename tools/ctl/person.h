@@ -21,7 +21,7 @@ struct person_key {
 bool person_parse_identity(const char *text, struct person_key *out);
 /* The same, or a One-ID. */
 bool person_parse_key(const char *text, struct person_key *out);
-/* Writes the profile's members into a JSON object that is open. */
+/* Writes the profile's fields into a JSON object that is open. */
 void person_emit(struct emit *e, const struct oneid_profile *p);
 void person_show(FILE *out, const struct oneid_profile *p);
 bool person_is_current(const struct oneid_profile *p, const struct oneid_identity *id);
@@ -34,11 +34,11 @@ void edge_emit(struct emit *out, const struct oneid_graph *g, const struct oneid
 /* " by NAME"; nothing in a cluster without keys. */
 void operator_show(FILE *out, struct oneid_str name);
 
-/* --- preview.c: of a result that has one --- */
-void preview_show(FILE *out, const struct oneid_result *r);
-void preview_emit(struct emit *e, const struct oneid_result *r);
+/* --- preview.c --- */
+void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_graph *g);
+void preview_emit(struct emit *e, const struct oneid_preview *p, const struct oneid_graph *g);
 
-/* --- erased.c: of a result that has a receipt --- */
-void receipt_print(const struct options *o, const struct oneid_result *r);
+/* --- erased.c --- */
+void receipt_print(const struct options *o, uint64_t person, const struct oneid_receipt *r);
 
 #endif

@@ -46,27 +46,27 @@ static void emit_account(struct emit *e, const struct oneid_account *a)
     emit_array(e, "lots");
     for (size_t i = 0; i < a->n_lots; i++) {
         emit_object(e, NULL);
-        emit_string(e, "last_day", text_of(a->lots[i].last_day).text);
-        emit_integer(e, "amount", a->lots[i].amount);
+        emit_string(e, "last_day", text_of(a->lots[i]->last_day).text);
+        emit_integer(e, "amount", a->lots[i]->amount);
         emit_end(e);
     }
     emit_end(e);
     emit_array(e, "entries");
     for (size_t i = 0; i < a->n_entries; i++)
-        emit_entry(e, &a->entries[i]);
+        emit_entry(e, a->entries[i]);
     emit_end(e);
     emit_end(e);
 }
 
-static void emit_statement(const struct oneid_result *r)
+static void emit_statement(uint64_t person, const struct oneid_statement *s)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_one_id(&e, "one_id", r->one_id);
+    emit_one_id(&e, "one_id", person);
     emit_object(&e, "counters");
-    for (size_t i = 0; i < r->n_accounts; i++)
-        emit_account(&e, &r->accounts[i]);
+    for (size_t i = 0; i < s->n_accounts; i++)
+        emit_account(&e, s->accounts[i]);
     emit_end(&e);
     emit_end(&e);
 }
@@ -96,8 +96,8 @@ static void show_account(const struct oneid_account *a)
     wide_t balance = a->carried;
     (void)printf("%s = %" PRId64 "\n", a->counter, a->balance);
     for (size_t i = 0; i < a->n_lots; i++)
-        (void)printf("  %" PRId64 " valid until %s\n", a->lots[i].amount,
-                     text_of(a->lots[i].last_day).text);
+        (void)printf("  %" PRId64 " valid until %s\n", a->lots[i]->amount,
+                     text_of(a->lots[i]->last_day).text);
     if (a->n_entries == 0)
         return;
     (void)printf("  %-20s %9s %9s  %-*s message\n", "time", "amount", "balance", SOURCE_WIDTH,
@@ -105,18 +105,18 @@ static void show_account(const struct oneid_account *a)
     if (a->carried != 0)
         (void)printf("  %-30s %9" PRId64 "\n", "carried", a->carried);
     for (size_t i = 0; i < a->n_entries; i++) {
-        balance += a->entries[i].amount;
-        show_entry(&a->entries[i], wide_bounded(balance));
+        balance += a->entries[i]->amount;
+        show_entry(a->entries[i], wide_bounded(balance));
     }
 }
 
-static void show_statement(const struct oneid_result *r)
+static void show_statement(uint64_t person, const struct oneid_statement *s)
 {
     char id[17];
-    oneid_format(r->one_id, id);
+    oneid_format(person, id);
     (void)printf("One-ID %s\n", id);
-    for (size_t i = 0; i < r->n_accounts; i++)
-        show_account(&r->accounts[i]);
+    for (size_t i = 0; i < s->n_accounts; i++)
+        show_account(s->accounts[i]);
 }
 
 /* --- the command --- */
@@ -129,12 +129,11 @@ int run_points(const struct options *o)
         return EXIT_USAGE;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = oneid_points(s.client, key.id, key.one_id);
+        struct oneid_result *r = session_wait(oneid_points(s.client, key.id, key.one_id, 0));
         rc = result_check(r);
-        if (rc == EXIT_OK && o->json)
-            emit_statement(r);
-        else if (rc == EXIT_OK)
-            show_statement(r);
+        const struct oneid_statement *statement = oneid_result_statement(r);
+        if (statement)
+            (o->json ? emit_statement : show_statement)(oneid_result_one_id(r), statement);
         oneid_result_free(r);
     }
     session_close(&s);

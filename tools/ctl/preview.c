@@ -20,7 +20,7 @@ static bool is_unlink(const struct oneid_preview *p)
 
 static bool is_cut(const struct oneid_graph *g, const struct oneid_edge *e)
 {
-    return g->nodes[e->a].leaves != g->nodes[e->b].leaves;
+    return g->nodes[e->a]->leaves != g->nodes[e->b]->leaves;
 }
 
 /* For each node: the other side's messages have named it. The caller frees it. */
@@ -30,7 +30,7 @@ static bool *find_shared(const struct oneid_graph *g)
     if (!shared)
         abort();
     for (size_t i = 0; i < g->n_edges; i++) {
-        const struct oneid_edge *e = &g->edges[i];
+        const struct oneid_edge *e = g->edges[i];
         shared[e->b] |= is_cut(g, e) && !e->by_operator;
     }
     return shared;
@@ -39,7 +39,7 @@ static bool *find_shared(const struct oneid_graph *g)
 static bool side_has_data(const struct oneid_graph *g, bool leaves)
 {
     for (size_t i = 0; i < g->n_nodes; i++) {
-        if (g->nodes[i].leaves == leaves && g->nodes[i].has_data)
+        if (g->nodes[i]->leaves == leaves && g->nodes[i]->has_data)
             return true;
     }
     return false;
@@ -47,7 +47,7 @@ static bool side_has_data(const struct oneid_graph *g, bool leaves)
 
 static bool founder_leaves(const struct oneid_graph *g)
 {
-    return g->nodes[0].is_founder && g->nodes[0].leaves;
+    return g->nodes[0]->is_founder && g->nodes[0]->leaves;
 }
 
 /* --- for people --- */
@@ -61,11 +61,11 @@ static void show_side(FILE *out, const char *title, const struct oneid_preview *
     (void)fprintf(out, "%s\n", title);
     person_show(out, side);
     for (size_t i = 0; i < p->n_segments; i++) {
-        enum move move = move_of(&p->segments[i], of_leaver);
+        enum move move = move_of(p->segments[i], of_leaver);
         if (move == MOVE_NONE)
             continue;
         (void)fprintf(out, "%-10s ", n++ ? "" : "segments");
-        show_text(out, p->segments[i].name);
+        show_text(out, p->segments[i]->name);
         (void)fprintf(out, ": %s\n", MOVE_NAMES[move]);
     }
 }
@@ -80,28 +80,27 @@ static void show_debts(FILE *out, const struct oneid_profile *p, const char *sid
     }
 }
 
-static void show_doubts(FILE *out, const struct oneid_result *r)
+static void show_doubts(FILE *out, const struct oneid_preview *p, const struct oneid_graph *g)
 {
-    const struct oneid_graph *g = r->graph;
     bool *shared = find_shared(g);
     (void)fprintf(out, "\nCANNOT BE ATTRIBUTED\n  These links end. Messages that named both sides "
                        "count for their strongest identity:\n");
     for (size_t i = 0; i < g->n_edges; i++) {
-        if (is_cut(g, &g->edges[i]))
-            edge_show(out, g, &g->edges[i], g->edges[i].a);
+        if (is_cut(g, g->edges[i]))
+            edge_show(out, g, g->edges[i], g->edges[i]->a);
     }
     for (size_t i = 0; i < g->n_nodes; i++) {
         if (!shared[i])
             continue;
         (void)fprintf(out, "  ");
-        show_identity(out, &g->nodes[i].id);
+        show_identity(out, &g->nodes[i]->id);
         (void)fprintf(out, " %s%s, though the other side has used it\n",
-                      g->nodes[i].leaves ? "leaves" : "stays",
-                      g->nodes[i].has_data ? " with all events under it" : "");
+                      g->nodes[i]->leaves ? "leaves" : "stays",
+                      g->nodes[i]->has_data ? " with all events under it" : "");
     }
     free(shared);
-    show_debts(out, r->preview->stays, "stays");
-    show_debts(out, r->preview->leaves, "leaves");
+    show_debts(out, p->stays, "stays");
+    show_debts(out, p->leaves, "leaves");
     if (founder_leaves(g))
         (void)fprintf(
             out,
@@ -117,9 +116,9 @@ static void show_freed(FILE *out, const struct oneid_graph *g)
 {
     size_t n_users = 0;
     for (size_t i = 0; i < g->n_edges; i++)
-        n_users += g->edges[i].b == g->asked && !g->edges[i].by_operator;
+        n_users += g->edges[i]->b == g->asked && !g->edges[i]->by_operator;
     (void)fprintf(out, "\nFREED\n");
-    show_identity(out, &g->nodes[g->asked].id);
+    show_identity(out, &g->nodes[g->asked]->id);
     (void)fprintf(out, "\n");
     if (n_users < 2)
         return;
@@ -127,20 +126,19 @@ static void show_freed(FILE *out, const struct oneid_graph *g)
         out, "\nNote: these have used it, and stay one person. If one is the new owner's, use\n"
              "'oneidctl unlink OLD IDENTITY NEW' instead.\n");
     for (size_t i = 0; i < g->n_edges; i++) {
-        if (g->edges[i].b == g->asked)
-            edge_show(out, g, &g->edges[i], g->edges[i].a);
+        if (g->edges[i]->b == g->asked)
+            edge_show(out, g, g->edges[i], g->edges[i]->a);
     }
 }
 
-void preview_show(FILE *out, const struct oneid_result *r)
+void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_graph *g)
 {
-    const struct oneid_preview *p = r->preview;
     show_side(out, is_unlink(p) ? "STAYS" : "THE OLD OWNER KEEPS", p, false);
     show_side(out, is_unlink(p) ? "\nLEAVES" : "TO BE ERASED", p, true);
     if (is_unlink(p))
-        show_doubts(out, r);
+        show_doubts(out, p, g);
     else if (p->stays)
-        show_freed(out, r->graph);
+        show_freed(out, g);
 }
 
 /* --- JSON --- */
@@ -154,32 +152,31 @@ static void emit_side(struct emit *e, const struct oneid_preview *p, bool of_lea
     person_emit(e, side);
     emit_object(e, "segments");
     for (size_t i = 0; i < p->n_segments; i++) {
-        enum move move = move_of(&p->segments[i], of_leaver);
+        enum move move = move_of(p->segments[i], of_leaver);
         if (move != MOVE_NONE)
-            emit_string(e, p->segments[i].name.data, MOVE_NAMES[move]);
+            emit_string(e, p->segments[i]->name.data, MOVE_NAMES[move]);
     }
     emit_end(e);
     emit_end(e);
 }
 
-void preview_emit(struct emit *e, const struct oneid_result *r)
+void preview_emit(struct emit *e, const struct oneid_preview *p, const struct oneid_graph *g)
 {
-    const struct oneid_graph *g = r->graph;
-    emit_side(e, r->preview, false);
-    emit_side(e, r->preview, true);
-    if (!is_unlink(r->preview))
+    emit_side(e, p, false);
+    emit_side(e, p, true);
+    if (!is_unlink(p))
         return;
     emit_array(e, "cut");
     for (size_t i = 0; i < g->n_edges; i++) {
-        if (is_cut(g, &g->edges[i]))
-            edge_emit(e, g, &g->edges[i], g->edges[i].a);
+        if (is_cut(g, g->edges[i]))
+            edge_emit(e, g, g->edges[i], g->edges[i]->a);
     }
     emit_end(e);
     bool *shared = find_shared(g);
     emit_array(e, "shared");
     for (size_t i = 0; i < g->n_nodes; i++) {
         if (shared[i])
-            emit_identity(e, NULL, &g->nodes[i].id);
+            emit_identity(e, NULL, &g->nodes[i]->id);
     }
     emit_end(e);
     free(shared);

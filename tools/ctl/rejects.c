@@ -23,7 +23,7 @@ static void tell(const struct rejects *r, uint64_t line, const struct complaint 
     if (c->column)
         (void)fprintf(stderr, ":%zu", c->column);
     (void)fputs(": ", stderr);
-    show_text(stderr, (struct oneid_str){c->reason, strlen(c->reason)}); /* it quotes names */
+    show_text(stderr, oneid_str_of(c->reason)); /* it quotes names */
     (void)fputc('\n', stderr);
 }
 

@@ -10,68 +10,59 @@
 
 enum { OVERLAP_MAX = 8, NAME_WIDTH = 24 };
 
-static bool has_answer(const struct oneid_result *r)
-{
-    return r && r->code == ONEID_OK;
-}
-
-static struct bytes bytes_of_text(const char *s)
-{
-    return bytes_of(s, strlen(s));
-}
-
 /* --- define, drop --- */
 
 /* The change is made; says who does not have it yet. */
-static void print_change(const struct options *o, const char *done, const struct oneid_result *r)
+static void print_change(const struct options *o, const char *done, const struct oneid_catalogue *c)
 {
     if (o->json) {
         struct emit e;
         emit_init(&e, stdout);
         emit_object(&e, NULL);
         emit_bool(&e, "ok", true);
-        emit_unsigned(&e, "catalogue", r->catalogue);
+        emit_unsigned(&e, "catalogue", c->version);
         emit_array(&e, "carrying");
-        for (size_t i = 0; i < r->n_carrying; i++)
-            emit_unsigned(&e, NULL, r->carrying[i]);
+        for (size_t i = 0; i < c->n_pending; i++)
+            emit_unsigned(&e, NULL, c->pending[i]);
         emit_end(&e);
         emit_end(&e);
         return;
     }
-    (void)printf("%s (version %" PRIu64 ")", done, r->catalogue);
-    for (size_t i = 0; i < r->n_carrying; i++)
-        (void)printf("%s%u", i ? ", " : "; still being carried to shards ", r->carrying[i]);
+    (void)printf("%s (version %" PRIu64 ")", done, c->version);
+    for (size_t i = 0; i < c->n_pending; i++)
+        (void)printf("%s%u", i ? ", " : "; still being carried to shards ", c->pending[i]);
     (void)printf("\n");
+}
+
+static int change(const struct options *o, const char *done, struct oneid_call *call)
+{
+    struct oneid_result *r = session_wait(call);
+    const struct oneid_catalogue *c = oneid_result_catalogue(r);
+    if (c)
+        print_change(o, done, c);
+    int rc = result_check(r);
+    oneid_result_free(r);
+    return rc;
 }
 
 static int define(struct session *s, const struct options *o)
 {
-    struct oneid_result *r = oneid_segment_define(s->client, o->args[1], o->args[2]);
-    if (has_answer(r))
-        print_change(o, "defined", r);
-    int rc = result_check(r);
-    oneid_result_free(r);
-    return rc;
+    return change(o, "defined", oneid_segment_define(s->client, o->args[1], o->args[2], 0));
 }
 
 static int drop(struct session *s, const struct options *o)
 {
-    struct oneid_result *r = oneid_segment_drop(s->client, o->args[1]);
-    if (has_answer(r))
-        print_change(o, "dropped", r);
-    int rc = result_check(r);
-    oneid_result_free(r);
-    return rc;
+    return change(o, "dropped", oneid_segment_drop(s->client, o->args[1], 0));
 }
 
 /* --- show, list, refresh --- */
 
 /* The count of the segment in a refresh that followed the list. */
-static const struct oneid_group *count_of(const struct oneid_result *counts, struct oneid_str name)
+static const struct oneid_group *count_of(const struct oneid_groups *counts, struct oneid_str name)
 {
     for (size_t i = 0; counts && i < counts->n_groups; i++) {
-        if (bytes_equal(bytes_of_str_of(counts->groups[i].value), bytes_of_str_of(name)))
-            return &counts->groups[i];
+        if (bytes_equal(bytes_of_str_of(counts->groups[i]->value), bytes_of_str_of(name)))
+            return counts->groups[i];
     }
     return NULL;
 }
@@ -84,27 +75,27 @@ static void emit_count(struct emit *e, const struct oneid_group *g)
         emit_null(e, "count");
 }
 
-static void emit_segments(const struct oneid_result *r, const struct oneid_result *counts)
+static void emit_segments(const struct oneid_catalogue *c, const struct oneid_result *counts)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_unsigned(&e, "catalogue", r->catalogue);
+    emit_unsigned(&e, "catalogue", c->version);
     emit_array(&e, "segments");
-    for (size_t i = 0; i < r->n_segments; i++) {
+    for (size_t i = 0; i < c->n_segments; i++) {
         emit_object(&e, NULL);
-        emit_text(&e, "name", bytes_of_str_of(r->segments[i].name));
-        emit_text(&e, "expr", bytes_of_str_of(r->segments[i].expr));
-        if (!r->segments[i].usable)
+        emit_text(&e, "name", bytes_of_str_of(c->segments[i]->name));
+        emit_text(&e, "expr", bytes_of_str_of(c->segments[i]->expr));
+        if (!c->segments[i]->usable)
             emit_bool(&e, "usable", false);
         if (counts)
-            emit_count(&e, count_of(counts, r->segments[i].name));
+            emit_count(&e, count_of(oneid_result_groups(counts), c->segments[i]->name));
         emit_end(&e);
     }
     emit_end(&e);
     if (counts) {
-        emit_bool(&e, "partial", counts->partial);
-        emit_unsigned(&e, "in_flight_merges", counts->in_flight_merges);
+        emit_bool(&e, "partial", oneid_result_is_partial(counts));
+        emit_unsigned(&e, "in_flight_merges", result_totals(counts).in_flight_merges);
     }
     emit_end(&e);
 }
@@ -124,12 +115,12 @@ static void show_padded(struct oneid_str s)
     (void)printf("%*s  ", s.len < NAME_WIDTH ? (int)(NAME_WIDTH - s.len) : 0, "");
 }
 
-static void show_segments(const struct oneid_result *r, const struct oneid_result *counts)
+static void show_segments(const struct oneid_catalogue *c, const struct oneid_result *counts)
 {
-    for (size_t i = 0; i < r->n_segments; i++) {
-        const struct oneid_segment *s = &r->segments[i];
+    for (size_t i = 0; i < c->n_segments; i++) {
+        const struct oneid_segment *s = c->segments[i];
         if (counts)
-            show_count(count_of(counts, s->name));
+            show_count(count_of(oneid_result_groups(counts), s->name));
         show_padded(s->name);
         show_text(stdout, s->expr);
         (void)printf("%s\n", s->usable ? "" : "  (does not fit the cluster file any more)");
@@ -138,17 +129,15 @@ static void show_segments(const struct oneid_result *r, const struct oneid_resul
 
 static int list(struct session *s, const struct options *o)
 {
-    struct oneid_result *r = oneid_segments(s->client, NULL), *counts = NULL;
+    struct oneid_result *r = session_wait(oneid_segments(s->client, NULL, 0)), *counts = NULL;
+    const struct oneid_catalogue *c = oneid_result_catalogue(r);
     int rc = result_check(r);
-    if (has_answer(r) && o->counts) {
-        counts = oneid_refresh(s->client);
+    if (c && o->counts) {
+        counts = session_wait(oneid_refresh(s->client, 0));
         rc = result_check(counts);
     }
-    if (has_answer(r) && (!o->counts || has_answer(counts))) {
-        if (o->json)
-            emit_segments(r, counts);
-        else
-            show_segments(r, counts);
+    if (c && (!counts || oneid_result_groups(counts))) {
+        (o->json ? emit_segments : show_segments)(c, counts);
     }
     oneid_result_free(counts);
     oneid_result_free(r);
@@ -157,11 +146,12 @@ static int list(struct session *s, const struct options *o)
 
 static int show(struct session *s, const struct options *o)
 {
-    struct oneid_result *r = oneid_segments(s->client, o->args[1]);
-    if (has_answer(r) && o->json) {
-        emit_segments(r, NULL);
-    } else if (has_answer(r) && r->n_segments) {
-        show_text(stdout, r->segments[0].expr);
+    struct oneid_result *r = session_wait(oneid_segments(s->client, o->args[1], 0));
+    const struct oneid_catalogue *c = oneid_result_catalogue(r);
+    if (c && o->json) {
+        emit_segments(c, NULL);
+    } else if (c && c->n_segments) {
+        show_text(stdout, c->segments[0]->expr);
         (void)printf("\n");
     }
     int rc = result_check(r);
@@ -169,34 +159,35 @@ static int show(struct session *s, const struct options *o)
     return rc;
 }
 
-static void emit_refreshed(const struct oneid_result *r)
+static void emit_refreshed(const struct oneid_result *r, const struct oneid_groups *counts)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_unsigned(&e, "catalogue", r->catalogue);
+    emit_unsigned(&e, "catalogue", result_totals(r).catalogue);
     emit_array(&e, "segments");
-    for (size_t i = 0; i < r->n_groups; i++) {
+    for (size_t i = 0; i < counts->n_groups; i++) {
         emit_object(&e, NULL);
-        emit_text(&e, "name", bytes_of_str_of(r->groups[i].value));
-        emit_count(&e, &r->groups[i]);
+        emit_text(&e, "name", bytes_of_str_of(counts->groups[i]->value));
+        emit_count(&e, counts->groups[i]);
         emit_end(&e);
     }
     emit_end(&e);
-    emit_unsigned(&e, "population", r->population);
-    emit_bool(&e, "partial", r->partial);
-    emit_unsigned(&e, "in_flight_merges", r->in_flight_merges);
+    emit_unsigned(&e, "population", result_totals(r).population);
+    emit_bool(&e, "partial", oneid_result_is_partial(r));
+    emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);
     emit_end(&e);
 }
 
 static int refresh(struct session *s, const struct options *o)
 {
-    struct oneid_result *r = oneid_refresh(s->client);
-    if (has_answer(r) && o->json)
-        emit_refreshed(r);
-    for (size_t i = 0; has_answer(r) && !o->json && i < r->n_groups; i++) {
-        show_count(&r->groups[i]);
-        show_text(stdout, r->groups[i].value);
+    struct oneid_result *r = session_wait(oneid_refresh(s->client, 0));
+    const struct oneid_groups *counts = oneid_result_groups(r);
+    if (counts && o->json)
+        emit_refreshed(r, counts);
+    for (size_t i = 0; counts && !o->json && i < counts->n_groups; i++) {
+        show_count(counts->groups[i]);
+        show_text(stdout, counts->groups[i]->value);
         (void)printf("\n");
     }
     int rc = result_check(r);
@@ -214,10 +205,10 @@ struct overlap {
     size_t n;
 };
 
-static bool is_saved(const struct oneid_result *r, const char *name)
+static bool is_saved(const struct oneid_catalogue *c, const char *name)
 {
-    for (size_t i = 0; i < r->n_segments; i++) {
-        if (bytes_equal(bytes_of_str_of(r->segments[i].name), bytes_of_text(name)))
+    for (size_t i = 0; i < c->n_segments; i++) {
+        if (bytes_equal(bytes_of_str_of(c->segments[i]->name), bytes_of_str(name)))
             return true;
     }
     return false;
@@ -234,7 +225,7 @@ static void put_named(struct buf *out, const char *name)
     buf_put(out, "\")", 3);
 }
 
-static void resolve(struct overlap *v, const struct options *o, const struct oneid_result *saved)
+static void resolve(struct overlap *v, const struct options *o, const struct oneid_catalogue *saved)
 {
     v->n = o->n_args - 1;
     for (size_t i = 0; i < v->n; i++) {
@@ -247,15 +238,16 @@ static void resolve(struct overlap *v, const struct options *o, const struct one
 }
 
 /* Members in all of the mask's segments, whatever else they are in. */
-static uint64_t at_least(const struct oneid_result *r, size_t mask)
+static uint64_t at_least(const struct oneid_combos *c, size_t mask)
 {
     uint64_t n = 0;
-    for (size_t m = 0; m < r->n_combos; m++)
-        n += (m & mask) == mask ? r->combos[m] : 0;
+    for (size_t m = 0; m < c->n_combos; m++)
+        n += (m & mask) == mask ? c->members[m] : 0;
     return n;
 }
 
-static void emit_overlap(const struct overlap *v, const struct oneid_result *r)
+static void emit_overlap(const struct overlap *v, const struct oneid_result *r,
+                         const struct oneid_combos *c)
 {
     struct emit e;
     emit_init(&e, stdout);
@@ -265,7 +257,7 @@ static void emit_overlap(const struct overlap *v, const struct oneid_result *r)
         emit_string(&e, NULL, v->given[i]);
     emit_end(&e);
     emit_array(&e, "regions");
-    for (size_t mask = 1; mask < r->n_combos; mask++) {
+    for (size_t mask = 1; mask < c->n_combos; mask++) {
         emit_object(&e, NULL);
         emit_array(&e, "in");
         for (size_t i = 0; i < v->n; i++) {
@@ -273,48 +265,51 @@ static void emit_overlap(const struct overlap *v, const struct oneid_result *r)
                 emit_string(&e, NULL, v->given[i]);
         }
         emit_end(&e);
-        emit_unsigned(&e, "exactly", r->combos[mask]);
-        emit_unsigned(&e, "at_least", at_least(r, mask));
+        emit_unsigned(&e, "exactly", c->members[mask]);
+        emit_unsigned(&e, "at_least", at_least(c, mask));
         emit_end(&e);
     }
     emit_end(&e);
-    emit_unsigned(&e, "none", r->combos[0]);
-    emit_unsigned(&e, "population", r->population);
-    emit_bool(&e, "partial", r->partial);
-    emit_unsigned(&e, "in_flight_merges", r->in_flight_merges);
+    emit_unsigned(&e, "none", c->members[0]);
+    emit_unsigned(&e, "population", result_totals(r).population);
+    emit_bool(&e, "partial", oneid_result_is_partial(r));
+    emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);
     emit_end(&e);
 }
 
-static void show_overlap(const struct overlap *v, const struct oneid_result *r)
+static void show_overlap(const struct overlap *v, const struct oneid_combos *c)
 {
     for (size_t i = 0; i < v->n; i++) {
-        (void)printf("%c  %12" PRIu64 "  ", (char)('A' + (char)i), at_least(r, (size_t)1 << i));
-        show_text(stdout, (struct oneid_str){v->given[i], strlen(v->given[i])});
+        (void)printf("%c  %12" PRIu64 "  ", (char)('A' + (char)i), at_least(c, (size_t)1 << i));
+        show_text(stdout, oneid_str_of(v->given[i]));
         (void)printf("\n");
     }
     (void)printf("\n%-*s %12s %12s\n", (int)(2 * v->n), "in", "exactly", "at least");
-    for (size_t mask = 1; mask < r->n_combos; mask++) {
+    for (size_t mask = 1; mask < c->n_combos; mask++) {
         for (size_t i = 0; i < v->n; i++)
             (void)printf("%c ", mask >> i & 1 ? (char)('A' + (char)i) : '.');
-        (void)printf(" %12" PRIu64 " %12" PRIu64 "\n", r->combos[mask], at_least(r, mask));
+        (void)printf(" %12" PRIu64 " %12" PRIu64 "\n", c->members[mask], at_least(c, mask));
     }
-    (void)printf("%-*s %12" PRIu64 "\n", (int)(2 * v->n), "-", r->combos[0]);
+    (void)printf("%-*s %12" PRIu64 "\n", (int)(2 * v->n), "-", c->members[0]);
 }
 
 static int overlap(struct session *s, const struct options *o)
 {
     struct overlap v = {.n = 0};
-    struct oneid_result *saved = oneid_segments(s->client, NULL), *r = NULL;
+    struct oneid_result *saved = session_wait(oneid_segments(s->client, NULL, 0)), *r = NULL;
     int rc = result_check(saved);
-    if (has_answer(saved)) {
-        resolve(&v, o, saved);
-        r = oneid_overlap(s->client, v.exprs, v.n);
+    const struct oneid_catalogue *catalogue = oneid_result_catalogue(saved);
+    const struct oneid_combos *c = NULL;
+    if (catalogue) {
+        resolve(&v, o, catalogue);
+        r = session_wait(oneid_overlap(s->client, v.exprs, v.n, 0));
+        c = oneid_result_combos(r);
         rc = result_check(r);
     }
-    if (has_answer(r) && o->json)
-        emit_overlap(&v, r);
-    else if (has_answer(r))
-        show_overlap(&v, r);
+    if (c && o->json)
+        emit_overlap(&v, r, c);
+    else if (c)
+        show_overlap(&v, c);
     for (size_t i = 0; i < v.n; i++)
         buf_free(&v.texts[i]);
     oneid_result_free(saved);

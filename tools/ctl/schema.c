@@ -33,13 +33,13 @@ static void refuse(struct comparison *c, const char *why, const char *text)
 /* What goes may go only while nobody has any of it. */
 static void look_for_holders(struct comparison *c, const struct schema_change *change)
 {
-    struct oneid_result *r = oneid_count(c->session->client, change->held_by);
+    struct oneid_result *r = session_wait(oneid_count(c->session->client, change->held_by, 0));
     int rc = result_check(r);
     if (rc != EXIT_OK) {
         c->rc = rc;
-    } else if (r->count > 0 || r->in_flight_merges > 0) {
+    } else if (result_totals(r).count > 0 || result_totals(r).in_flight_merges > 0) {
         (void)printf("refused: %s But somebody has it: %" PRIu64 " (%s). Leave it declared.\n",
-                     change->text, r->count, change->held_by);
+                     change->text, result_totals(r).count, change->held_by);
         c->n_refused++;
     } else {
         (void)printf("%s Nobody has it.\n", change->text);
@@ -121,30 +121,32 @@ static int compare(struct comparison *c)
 static int fetch(struct session *s, struct schema_version **out)
 {
     struct error err;
-    struct oneid_result *r = oneid_schema(s->client);
+    struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
+    const struct oneid_schema *schema = oneid_result_schema(r);
     int rc = result_check(r);
-    if (rc == EXIT_OK &&
-        schema_version_open(r->schema_version, bytes_of_str(r->schema), out, &err) != ERR_OK) {
+    if (schema &&
+        schema_version_open(schema->version, bytes_of_str(schema->text), out, &err) != ERR_OK) {
         complain("the cluster's schema cannot be read, it is of another release: %s", err.msg);
         rc = EXIT_PROBLEM;
     }
     oneid_result_free(r);
-    return rc;
+    return *out ? rc : EXIT_PROBLEM;
 }
 
 static int run_show(struct session *s, const struct options *o)
 {
-    struct oneid_result *r = oneid_schema(s->client);
+    struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
+    const struct oneid_schema *schema = oneid_result_schema(r);
     int rc = result_check(r);
-    if (rc == EXIT_OK && o->json) {
+    if (schema && o->json) {
         struct emit e;
         emit_init(&e, stdout);
         emit_object(&e, NULL);
-        emit_unsigned(&e, "version", r->schema_version);
-        emit_string(&e, "schema", r->schema);
+        emit_unsigned(&e, "version", schema->version);
+        emit_string(&e, "schema", schema->text);
         emit_end(&e);
-    } else if (rc == EXIT_OK) {
-        (void)printf("# version %u\n%s", r->schema_version, r->schema);
+    } else if (schema) {
+        (void)printf("# version %u\n%s", schema->version, schema->text);
     }
     oneid_result_free(r);
     return rc;
@@ -172,7 +174,7 @@ static void tell_routers(const struct session *s, const struct options *o)
         struct session to;
         one.routers[0] = s->config->routers[i].listen;
         if (session_open(&to, &one) == EXIT_OK)
-            oneid_result_free(oneid_schema(to.client));
+            oneid_result_free(session_wait(oneid_schema_get(to.client, 0)));
         session_close(&to);
     }
 }
@@ -180,12 +182,17 @@ static void tell_routers(const struct session *s, const struct options *o)
 static int apply(struct session *s, const struct options *o, uint32_t compared)
 {
     char *text = strndup((const char *)s->config->schema_text.data, s->config->schema_text.len);
+    if (!text) {
+        complain("out of memory");
+        return EXIT_PROBLEM;
+    }
     struct oneid_result *r =
-        text ? oneid_schema_apply(s->client, text, compared, o->convert) : NULL;
+        session_wait(oneid_schema_apply(s->client, text, compared, o->convert, 0));
+    const struct oneid_schema *schema = oneid_result_schema(r);
     int rc = result_check(r);
-    if (rc == EXIT_OK) {
+    if (schema && rc == EXIT_OK) {
         tell_routers(s, o);
-        (void)printf("version %u is in force\n", r->schema_version);
+        (void)printf("version %u is in force\n", schema->version);
     }
     oneid_result_free(r);
     free(text);

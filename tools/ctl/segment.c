@@ -22,32 +22,28 @@ static int open_for(struct session *s, const struct options *o)
     return EXIT_PROBLEM;
 }
 
-static bool has_answer(const struct oneid_result *r)
-{
-    return r && r->code == ONEID_OK;
-}
-
 /* --- count --- */
 
 static void print_count(const struct options *o, const struct oneid_result *r)
 {
+    struct oneid_totals t = result_totals(r);
     if (!o->json) {
-        (void)printf("%" PRIu64 " of %" PRIu64 " members", r->count, r->population);
-        if (r->in_flight_merges)
+        (void)printf("%" PRIu64 " of %" PRIu64 " members", t.count, t.population);
+        if (t.in_flight_merges)
             (void)printf(", at most %" PRIu64 " more or fewer: people merged meanwhile",
-                         r->in_flight_merges);
+                         t.in_flight_merges);
         (void)printf("\n");
         return;
     }
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_unsigned(&e, "count", r->count);
-    emit_unsigned(&e, "in_flight_merges", r->in_flight_merges);
-    emit_bool(&e, "partial", r->partial);
-    emit_unsigned(&e, "population", r->population);
+    emit_unsigned(&e, "count", t.count);
+    emit_unsigned(&e, "in_flight_merges", t.in_flight_merges);
+    emit_bool(&e, "partial", oneid_result_is_partial(r));
+    emit_unsigned(&e, "population", t.population);
     if (o->stale)
-        emit_unsigned(&e, "age_ms", r->age_ms);
+        emit_unsigned(&e, "age_ms", oneid_result_age_ms(r));
     emit_end(&e);
 }
 
@@ -57,10 +53,11 @@ int run_count(const struct options *o)
     int rc = open_for(&s, o);
     if (rc == EXIT_OK) {
         struct oneid_result *r =
-            o->explain ? oneid_explain(s.client, o->args[0]) : oneid_count(s.client, o->args[0]);
-        if (has_answer(r) && o->explain)
-            explain_print(o, r);
-        else if (has_answer(r))
+            session_wait((o->explain ? oneid_explain : oneid_count)(s.client, o->args[0], 0));
+        const struct oneid_plan *plan = oneid_result_plan(r);
+        if (o->explain && plan)
+            explain_print(o, r, plan);
+        else if (oneid_result_code(r) == ONEID_OK)
             print_count(o, r);
         rc = result_check(r);
         oneid_result_free(r);
@@ -79,24 +76,24 @@ static void emit_group_value(struct emit *e, const char *key, struct oneid_str v
         emit_text(e, key, bytes_of_str_of(value));
 }
 
-static void emit_groups(const struct oneid_result *r, bool two)
+static void emit_groups(const struct oneid_result *r, const struct oneid_groups *all, bool two)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_array(&e, "groups");
-    for (size_t i = 0; i < r->n_groups; i++) {
-        const struct oneid_group *g = &r->groups[i];
+    for (size_t i = 0; i < all->n_groups; i++) {
+        const struct oneid_group *g = all->groups[i];
         emit_object(&e, NULL);
         emit_group_value(&e, "value", g->value, g->none);
         if (two)
             emit_group_value(&e, "value2", g->value2, g->none2);
-        emit_unsigned(&e, "count", r->groups[i].members);
+        emit_unsigned(&e, "count", all->groups[i]->members);
         emit_end(&e);
     }
     emit_end(&e);
-    emit_bool(&e, "partial", r->partial);
-    emit_unsigned(&e, "in_flight_merges", r->in_flight_merges);
+    emit_bool(&e, "partial", oneid_result_is_partial(r));
+    emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);
     emit_end(&e);
 }
 
@@ -108,18 +105,19 @@ static void show_group_value(struct oneid_str value, bool none)
         show_text(stdout, value);
 }
 
-static void print_groups(const struct options *o, const struct oneid_result *r, bool two)
+static void print_groups(const struct options *o, const struct oneid_result *r,
+                         const struct oneid_groups *all, bool two)
 {
     if (o->json) {
-        emit_groups(r, two);
+        emit_groups(r, all, two);
         return;
     }
-    for (size_t i = 0; i < r->n_groups; i++) {
-        (void)printf("%12" PRIu64 "  ", r->groups[i].members);
-        show_group_value(r->groups[i].value, r->groups[i].none);
+    for (size_t i = 0; i < all->n_groups; i++) {
+        (void)printf("%12" PRIu64 "  ", all->groups[i]->members);
+        show_group_value(all->groups[i]->value, all->groups[i]->none);
         if (two) {
             (void)printf("  |  ");
-            show_group_value(r->groups[i].value2, r->groups[i].none2);
+            show_group_value(all->groups[i]->value2, all->groups[i]->none2);
         }
         (void)printf("\n");
     }
@@ -131,9 +129,11 @@ static int break_down(const struct options *o, const char *first, const char *se
     struct session s;
     int rc = open_for(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = oneid_breakdown_two(s.client, o->args[0], first, second);
-        if (has_answer(r))
-            print_groups(o, r, second != NULL);
+        struct oneid_result *r =
+            session_wait(oneid_breakdown(s.client, o->args[0], first, second, 0));
+        const struct oneid_groups *all = oneid_result_groups(r);
+        if (all)
+            print_groups(o, r, all, second != NULL);
         rc = result_check(r);
         oneid_result_free(r);
     }
@@ -179,11 +179,11 @@ static void begin_listing(struct listing *l)
     l->begun = true;
 }
 
-static void print_members(struct listing *l, const struct oneid_result *r)
+static void print_members(struct listing *l, const struct oneid_members *page)
 {
-    for (size_t i = 0; i < r->n_members; i++) {
+    for (size_t i = 0; i < page->n_one_ids; i++) {
         char text[17];
-        oneid_format(r->members[i], text);
+        oneid_format(page->one_ids[i], text);
         if (l->o->json)
             emit_string(&l->emit, NULL, text);
         else
@@ -194,16 +194,17 @@ static void print_members(struct listing *l, const struct oneid_result *r)
 static int take_page(struct listing *l, const struct oneid_result *r)
 {
     int rc = result_check(r);
-    if (!has_answer(r))
+    const struct oneid_members *page = oneid_result_members(r);
+    if (!page)
         return rc;
     begin_listing(l);
-    print_members(l, r);
-    l->left -= r->n_members < l->left ? (uint32_t)r->n_members : l->left;
-    l->partial = r->partial;
-    l->uncertain += r->in_flight_merges;
-    l->at_end = r->cursor[0] == '\0';
+    print_members(l, page);
+    l->left -= page->n_one_ids < l->left ? (uint32_t)page->n_one_ids : l->left;
+    l->partial = oneid_result_is_partial(r);
+    l->uncertain += result_totals(r).in_flight_merges;
+    l->at_end = oneid_result_cursor(r)[0] == '\0';
     free(l->cursor);
-    l->cursor = strdup(r->cursor);
+    l->cursor = strdup(oneid_result_cursor(r));
     if (l->cursor)
         return rc;
     complain("out of memory");
@@ -214,8 +215,8 @@ static int list_pages(struct listing *l, struct oneid_client *client)
 {
     int rc;
     do {
-        struct oneid_result *r =
-            oneid_list(client, l->o->args[0], l->cursor, l->left < PAGE_MAX ? l->left : PAGE_MAX);
+        struct oneid_result *r = session_wait(oneid_list(
+            client, l->o->args[0], l->cursor, l->left < PAGE_MAX ? l->left : PAGE_MAX, 0));
         rc = take_page(l, r);
         oneid_result_free(r);
     } while (rc == EXIT_OK && !l->at_end && l->left > 0);

@@ -43,20 +43,27 @@ bool is_agreed(const struct options *o, const char *question)
 
 int result_check(const struct oneid_result *r)
 {
-    if (!r) {
-        complain("out of memory");
+    if (oneid_result_code(r) != ONEID_OK) {
+        complain_code(oneid_result_code(r), oneid_result_text(r));
         return EXIT_PROBLEM;
     }
-    if (r->code != ONEID_OK) {
-        complain_code(r->code, r->text);
-        return EXIT_PROBLEM;
-    }
-    if (r->age_ms)
-        complain("note: a replica's answer, at most %u ms old", r->age_ms);
-    if (!r->partial)
+    if (oneid_result_age_ms(r))
+        complain("note: a replica's answer, at most %u ms old", oneid_result_age_ms(r));
+    if (!oneid_result_is_partial(r))
         return EXIT_OK;
     complain("partial: not every shard answered within the deadline");
     return EXIT_PROBLEM;
+}
+
+struct oneid_totals result_totals(const struct oneid_result *r)
+{
+    const struct oneid_totals *t = oneid_result_totals(r);
+    return t ? *t : (struct oneid_totals){0};
+}
+
+struct oneid_result *session_wait(struct oneid_call *call)
+{
+    return oneid_wait(interrupt_cover(call));
 }
 
 struct cluster_config *session_config(const struct options *o)
@@ -105,13 +112,13 @@ static enum error_code keys_of_routers(struct session *s, const struct options *
 int session_open_at(struct session *s, const struct options *o, const char *const *routers,
                     size_t n_routers, uint32_t in_flight)
 {
-    char text[240];
     struct error err;
     if (keys_of_routers(s, o, routers, n_routers, &err) != ERR_OK) {
         complain("%s", err.msg);
         return EXIT_PROBLEM;
     }
-    struct oneid_options options = {.routers = routers,
+    struct oneid_options options = {.size = sizeof options,
+                                    .routers = routers,
                                     .n_routers = n_routers,
                                     .deadline_ms = o->deadline_ms,
                                     .max_in_flight = in_flight,
@@ -120,10 +127,9 @@ int session_open_at(struct session *s, const struct options *o, const char *cons
                                     .server_keys = (const char *const *)s->keys.server_keys,
                                     .trust_file = s->keys.trust_file,
                                     .stale_ok = o->stale};
-    enum oneid_code rc = oneid_open(&options, &s->client, text, sizeof text);
-    if (rc == ONEID_OK)
+    if (oneid_open(&options, &s->client) == ONEID_OK)
         return EXIT_OK;
-    complain("%s", text);
+    complain("%s", oneid_error_text());
     return EXIT_PROBLEM;
 }
 
@@ -155,7 +161,7 @@ int session_open_interruptible(struct session *s, const struct options *o)
 void session_close(struct session *s)
 {
     interrupt_watch(NULL);
-    oneid_close(s->client);
+    (void)oneid_close(s->client);
     client_keys_close(&s->keys);
     cluster_config_close(s->config);
     *s = (struct session){0};

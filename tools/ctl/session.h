@@ -5,7 +5,8 @@
 #include "options.h"
 
 #include <cluster/config.h>
-#include <oneid/oneid.h>
+#include <oneid/admin.h>
+#include <oneid/segments.h>
 #include <proto/security.h>
 
 struct session {
@@ -22,6 +23,8 @@ int session_open_at(struct session *s, const struct options *o, const char *cons
 /* Ctrl-C gives up what is under way at the cluster, until the session is closed. */
 int session_open_interruptible(struct session *s, const struct options *o);
 void session_close(struct session *s);
+/* As oneid_wait, but a Ctrl-C that came before the call cancels it too. */
+struct oneid_result *session_wait(struct oneid_call *call);
 
 /* The cluster file; NULL: the problem has been told. */
 struct cluster_config *session_config(const struct options *o);
@@ -34,5 +37,7 @@ void complain(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void complain_code(enum oneid_code code, const char *text);
 /* Tells what is wrong with the result, and that it does not cover all shards. EXIT_OK: nothing. */
 int result_check(const struct oneid_result *r);
+/* All 0 if the result has none. */
+struct oneid_totals result_totals(const struct oneid_result *r);
 
 #endif

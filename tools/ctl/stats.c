@@ -6,11 +6,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static struct oneid_shard sum_of(const struct oneid_result *r)
+static struct oneid_shard sum_of(const struct oneid_figures *f)
 {
     struct oneid_shard t = {0};
-    for (size_t i = 0; i < r->n_shards; i++) {
-        const struct oneid_shard *s = &r->shards[i];
+    for (size_t i = 0; i < f->n_shards; i++) {
+        const struct oneid_shard *s = f->shards[i];
         t.profiles += s->profiles;
         t.identities += s->identities;
         t.events += s->events;
@@ -53,26 +53,26 @@ static void emit_counts(struct emit *e, const struct oneid_shard *s)
     emit_real(e, "index_bytes_a_member", (double)(uint64_t)(bytes_a_member(s) * 10) / 10);
 }
 
-static void emit_stats(const struct oneid_result *r)
+static void emit_stats(const struct oneid_figures *f, bool partial)
 {
-    struct oneid_shard sum = sum_of(r);
+    struct oneid_shard sum = sum_of(f);
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_counts(&e, &sum);
-    emit_unsigned(&e, "in_flight_merges", r->in_flight_merges);
-    emit_unsigned(&e, "map_epoch", r->map_epoch);
-    emit_bool(&e, "partial", r->partial);
+    emit_unsigned(&e, "in_flight_merges", f->in_flight_merges);
+    emit_unsigned(&e, "map_epoch", f->map_epoch);
+    emit_bool(&e, "partial", partial);
     emit_array(&e, "shards");
-    for (size_t i = 0; i < r->n_shards; i++) {
+    for (size_t i = 0; i < f->n_shards; i++) {
         emit_object(&e, NULL);
-        emit_unsigned(&e, "shard", r->shards[i].shard);
-        emit_unsigned(&e, "node", r->shards[i].node);
-        emit_bool(&e, "reachable", r->shards[i].reachable);
-        emit_counts(&e, &r->shards[i]);
-        emit_unsigned(&e, "applied", r->shards[i].applied);
-        emit_unsigned(&e, "catalogue", r->shards[i].catalogue);
-        emit_string(&e, "kernels", r->shards[i].kernels);
+        emit_unsigned(&e, "shard", f->shards[i]->shard);
+        emit_unsigned(&e, "node", f->shards[i]->node);
+        emit_bool(&e, "reachable", f->shards[i]->reachable);
+        emit_counts(&e, f->shards[i]);
+        emit_unsigned(&e, "applied", f->shards[i]->applied);
+        emit_unsigned(&e, "catalogue", f->shards[i]->catalogue);
+        emit_string(&e, "kernels", f->shards[i]->kernels);
         emit_end(&e);
     }
     emit_end(&e);
@@ -88,35 +88,35 @@ static void show_counts(const char *name, const struct oneid_shard *s)
 }
 
 /* The segment index: its memory, and the instruction sets that nodes count with. */
-static void show_index(const struct oneid_result *r, const struct oneid_shard *sum)
+static void show_index(const struct oneid_figures *f, const struct oneid_shard *sum)
 {
     (void)printf("\nsegment index: %" PRIu64 " members, %.1f MiB, %.1f bytes a member\n",
                  sum->index_members, (double)sum->index_bytes / (1 << 20), bytes_a_member(sum));
-    for (size_t i = 0; i < r->n_shards; i++) {
-        const struct oneid_shard *s = &r->shards[i];
+    for (size_t i = 0; i < f->n_shards; i++) {
+        const struct oneid_shard *s = f->shards[i];
         bool first = s->reachable;
         for (size_t k = 0; k < i && first; k++)
-            first = r->shards[k].node != s->node;
+            first = f->shards[k]->node != s->node;
         if (first)
             (void)printf("node %u counts with %s\n", s->node, s->kernels);
     }
 }
 
-static void show_stats(const struct oneid_result *r)
+static void show_stats(const struct oneid_figures *f)
 {
-    struct oneid_shard sum = sum_of(r);
+    struct oneid_shard sum = sum_of(f);
     (void)printf("%-8s %12s %12s %12s %10s %9s %10s %8s %9s\n", "shard", "profiles", "identities",
                  "events", "merges", "refused", "duplicates", "merging", "disk MiB");
-    for (size_t i = 0; i < r->n_shards; i++) {
+    for (size_t i = 0; i < f->n_shards; i++) {
         char name[16];
-        (void)snprintf(name, sizeof name, "%u", r->shards[i].shard);
-        if (r->shards[i].reachable)
-            show_counts(name, &r->shards[i]);
+        (void)snprintf(name, sizeof name, "%u", f->shards[i]->shard);
+        if (f->shards[i]->reachable)
+            show_counts(name, f->shards[i]);
         else
-            (void)printf("%-8s node %u does not answer\n", name, r->shards[i].node);
+            (void)printf("%-8s node %u does not answer\n", name, f->shards[i]->node);
     }
     show_counts("all", &sum);
-    show_index(r, &sum);
+    show_index(f, &sum);
     if (sum.dedup_cut)
         (void)printf("message ids let go inside their window: %" PRIu64 "\n", sum.dedup_cut);
     if (sum.counted_apart)
@@ -129,13 +129,12 @@ int run_stats(const struct options *o)
     struct session s;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = oneid_stats(s.client);
-        if (r && r->code == ONEID_OK) {
-            if (o->json)
-                emit_stats(r);
-            else
-                show_stats(r);
-        }
+        struct oneid_result *r = session_wait(oneid_stats(s.client, 0));
+        const struct oneid_figures *f = oneid_result_figures(r);
+        if (f && o->json)
+            emit_stats(f, oneid_result_is_partial(r));
+        else if (f)
+            show_stats(f);
         rc = result_check(r);
         oneid_result_free(r);
     }

@@ -12,34 +12,33 @@ enum { MINUTE_MS = 60000 };
 
 /* Of all routers, the stats that reached most shards: what one router does not reach, another may.
  */
-static const struct oneid_result *best_stats(const struct survey *v)
+static const struct oneid_figures *best_stats(const struct survey *v)
 {
-    const struct oneid_result *best = NULL;
+    const struct oneid_figures *first = NULL;
     for (size_t i = 0; i < v->n_routers; i++) {
-        const struct oneid_result *r = v->routers[i].stats;
-        if (r && r->code == ONEID_OK && (!best || (best->partial && !r->partial)))
-            best = r;
+        if (v->routers[i].serves)
+            return v->routers[i].stats;
+        first = first ? first : v->routers[i].stats;
     }
-    return best;
+    return first;
 }
 
 static bool all_serve(const struct survey *v)
 {
     for (size_t i = 0; i < v->n_routers; i++) {
-        const struct oneid_result *r = v->routers[i].stats;
-        if (!r || r->code != ONEID_OK || r->partial)
+        if (!v->routers[i].serves)
             return false;
     }
     return true;
 }
 
-/* Entries of the leader's log that the member does not have. */
-static uint64_t lag_of(const struct oneid_replica *leader, const struct oneid_member *m)
+/* Entries of the leader's log that the replica does not have. */
+static uint64_t lag_of(const struct oneid_replica *leader, const struct oneid_peer *m)
 {
     return leader->last > m->match ? leader->last - m->match : 0;
 }
 
-static const char *member_role_name(enum oneid_role role)
+static const char *peer_role_name(enum oneid_role role)
 {
     static const char *const NAMES[] = {"standby", "voter", "spare"};
     return NAMES[role];
@@ -50,8 +49,8 @@ static const struct oneid_map_node *place_of(const struct survey *v, uint16_t no
 {
     const struct oneid_map *m = survey_map(v);
     for (size_t i = 0; m && i < m->n_nodes; i++) {
-        if (m->nodes[i].node == node)
-            return &m->nodes[i];
+        if (m->nodes[i]->node == node)
+            return m->nodes[i];
     }
     return NULL;
 }
@@ -77,14 +76,14 @@ static void emit_routers(struct emit *e, const struct survey *v)
 
 static void emit_nodes(struct emit *e, const struct survey *v)
 {
-    const struct oneid_result *any = survey_any(v);
+    const struct oneid_reports *any = survey_any(v);
     emit_array(e, "nodes");
     for (size_t i = 0; any && i < any->n_nodes; i++) {
-        const struct oneid_node *n = survey_node(v, any->nodes[i].node);
+        const struct oneid_node *n = survey_node(v, any->nodes[i]->node);
         emit_object(e, NULL);
-        emit_unsigned(e, "node", any->nodes[i].node);
+        emit_unsigned(e, "node", any->nodes[i]->node);
         emit_bool(e, "up", n != NULL);
-        const struct oneid_map_node *place = place_of(v, any->nodes[i].node);
+        const struct oneid_map_node *place = place_of(v, any->nodes[i]->node);
         if (place) {
             emit_string(e, "endpoint", place->endpoint);
             emit_string(e, "state", node_state_name(place->state));
@@ -98,7 +97,7 @@ static void emit_nodes(struct emit *e, const struct survey *v)
             emit_bool(e, "stopping", n->is_stopping);
             emit_bool(e, "remains", n->has_remains);
         } else {
-            emit_string(e, "text", any->nodes[i].text);
+            emit_string(e, "text", any->nodes[i]->text);
         }
         emit_end(e);
     }
@@ -109,13 +108,13 @@ static void emit_replicas(struct emit *e, const struct survey *v,
                           const struct oneid_replica *leader)
 {
     emit_array(e, "replicas");
-    for (size_t i = 0; leader && i < leader->n_members; i++) {
-        const struct oneid_member *m = &leader->members[i];
+    for (size_t i = 0; leader && i < leader->n_peers; i++) {
+        const struct oneid_peer *m = leader->peers[i];
         const struct oneid_node *n = survey_node(v, m->node);
         const struct oneid_replica *r = survey_replica(n, leader->shard);
         emit_object(e, NULL);
         emit_unsigned(e, "node", m->node);
-        emit_string(e, "role", member_role_name(m->role));
+        emit_string(e, "role", peer_role_name(m->role));
         emit_bool(e, "up", n != NULL);
         emit_unsigned(e, "match", m->match);
         emit_unsigned(e, "lag", lag_of(leader, m));
@@ -157,10 +156,10 @@ static void emit_tasks(struct emit *e, const struct survey *v)
     const struct oneid_map *m = survey_map(v);
     emit_array(e, "tasks");
     for (size_t i = 0; m && i < m->n_tasks; i++) {
-        if (!goes_on(&m->tasks[i]))
+        if (!goes_on(m->tasks[i]))
             continue;
         emit_object(e, NULL);
-        node_emit_task(e, &m->tasks[i]);
+        node_emit_task(e, m->tasks[i]);
         emit_end(e);
     }
     emit_end(e);
@@ -169,7 +168,7 @@ static void emit_tasks(struct emit *e, const struct survey *v)
 static void emit_status(const struct survey *v)
 {
     struct emit e;
-    const struct oneid_result *stats = best_stats(v);
+    const struct oneid_figures *stats = best_stats(v);
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_bool(&e, "ok", all_serve(v));
@@ -177,7 +176,7 @@ static void emit_status(const struct survey *v)
     emit_nodes(&e, v);
     emit_array(&e, "shards");
     for (size_t i = 0; stats && i < stats->n_shards; i++)
-        emit_shard(&e, v, &stats->shards[i]);
+        emit_shard(&e, v, stats->shards[i]);
     emit_end(&e);
     emit_tasks(&e, v);
     emit_unsigned(&e, "map_epoch", stats ? stats->map_epoch : 0);
@@ -208,12 +207,12 @@ static void show_node(const struct survey *v, const struct oneid_node *named)
 
 static void show_replicas(const struct survey *v, const struct oneid_replica *leader)
 {
-    for (size_t i = 0; i < leader->n_members; i++) {
-        const struct oneid_member *m = &leader->members[i];
+    for (size_t i = 0; i < leader->n_peers; i++) {
+        const struct oneid_peer *m = leader->peers[i];
         uint64_t lag = lag_of(leader, m);
         (void)printf("%s node %u", i ? "," : ";", m->node);
         if (m->role != ONEID_VOTER)
-            (void)printf(" (%s)", member_role_name(m->role));
+            (void)printf(" (%s)", peer_role_name(m->role));
         const struct oneid_node *n = survey_node(v, m->node);
         const struct oneid_replica *r = survey_replica(n, leader->shard);
         if (!n)
@@ -247,24 +246,25 @@ static void show_tasks(const struct survey *v)
 {
     const struct oneid_map *m = survey_map(v);
     for (size_t i = 0; m && i < m->n_tasks; i++) {
-        if (goes_on(&m->tasks[i]))
-            node_show_task(&m->tasks[i]);
+        if (goes_on(m->tasks[i]))
+            node_show_task(m->tasks[i]);
     }
 }
 
 static void show_status(const struct survey *v)
 {
-    const struct oneid_result *any = survey_any(v), *stats = best_stats(v);
+    const struct oneid_reports *any = survey_any(v);
+    const struct oneid_figures *stats = best_stats(v);
     for (size_t i = 0; i < v->n_routers; i++)
         (void)printf("router  %s  %s\n", v->routers[i].endpoint,
                      v->routers[i].answers ? "answers" : "does not answer");
     for (size_t i = 0; any && i < any->n_nodes; i++)
-        show_node(v, &any->nodes[i]);
+        show_node(v, any->nodes[i]);
     show_tasks(v);
     if (!stats)
         return;
     for (size_t i = 0; i < stats->n_shards; i++)
-        show_shard(v, &stats->shards[i]);
+        show_shard(v, stats->shards[i]);
     (void)printf("map     epoch %" PRIu64 ", %" PRIu64 " merges in flight\n", stats->map_epoch,
                  stats->in_flight_merges);
 }
@@ -277,7 +277,7 @@ static int judge(const struct survey *v)
         const struct router_state *r = &v->routers[i];
         if (!r->answers)
             complain("router %s: %s", r->endpoint, r->text);
-        else if (!r->stats || r->stats->code != ONEID_OK || r->stats->partial)
+        else if (!r->serves)
             complain("router %s: not every shard answers", r->endpoint);
     }
     return EXIT_PROBLEM;

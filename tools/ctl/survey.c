@@ -23,17 +23,20 @@ static bool probe(struct survey *v, const struct options *o, struct router_state
         return false;
     }
     r->asked_ms = clock_wall_ms();
-    struct oneid_result *result = oneid_status(s.client);
+    r->results[0] = session_wait(oneid_status(s.client, 0));
     r->heard_ms = clock_wall_ms();
-    r->answers = result && result->code == ONEID_OK;
+    r->status = oneid_result_reports(r->results[0]);
+    r->answers = r->status != NULL;
+    (void)snprintf(r->text, sizeof r->text, "%s", oneid_result_text(r->results[0]));
     if (r->answers) {
         v->n_answers++;
-        r->status = result;
-        r->map = oneid_nodes(s.client, true);
-        r->stats = stats ? oneid_stats(s.client) : NULL;
-    } else {
-        (void)snprintf(r->text, sizeof r->text, "%s", result ? result->text : "out of memory");
-        oneid_result_free(result);
+        r->results[1] = session_wait(oneid_nodes(s.client, true, 0));
+        r->map = oneid_result_map(r->results[1]);
+    }
+    if (r->answers && stats) {
+        r->results[2] = session_wait(oneid_stats(s.client, 0));
+        r->stats = oneid_result_figures(r->results[2]);
+        r->serves = r->stats && !oneid_result_is_partial(r->results[2]);
     }
     session_close(&s);
     return true;
@@ -63,9 +66,9 @@ int survey_open(struct survey *v, const struct options *o, bool stats)
 void survey_close(struct survey *v)
 {
     for (size_t i = 0; i < v->n_routers; i++) {
-        oneid_result_free(v->routers[i].status);
-        oneid_result_free(v->routers[i].stats);
-        oneid_result_free(v->routers[i].map);
+        oneid_result_free(v->routers[i].results[0]);
+        oneid_result_free(v->routers[i].results[1]);
+        oneid_result_free(v->routers[i].results[2]);
     }
     cluster_config_close(v->config);
     *v = (struct survey){0};
@@ -75,9 +78,9 @@ const struct oneid_node *survey_node(const struct survey *v, uint16_t node)
 {
     const struct oneid_node *best = NULL;
     for (size_t i = 0; i < v->n_routers; i++) {
-        const struct oneid_result *r = v->routers[i].status;
+        const struct oneid_reports *r = v->routers[i].status;
         for (size_t k = 0; r && k < r->n_nodes; k++) {
-            const struct oneid_node *n = &r->nodes[k];
+            const struct oneid_node *n = r->nodes[k];
             if (n->node == node && n->answers && (!best || n->wall_ms > best->wall_ms))
                 best = n;
         }
@@ -88,13 +91,13 @@ const struct oneid_node *survey_node(const struct survey *v, uint16_t node)
 const struct oneid_replica *survey_replica(const struct oneid_node *n, uint16_t shard)
 {
     for (size_t i = 0; n && i < n->n_replicas; i++) {
-        if (n->replicas[i].shard == shard)
-            return &n->replicas[i];
+        if (n->replicas[i]->shard == shard)
+            return n->replicas[i];
     }
     return NULL;
 }
 
-const struct oneid_result *survey_any(const struct survey *v)
+const struct oneid_reports *survey_any(const struct survey *v)
 {
     for (size_t i = 0; i < v->n_routers; i++) {
         if (v->routers[i].status)
@@ -107,7 +110,7 @@ const struct oneid_map *survey_map(const struct survey *v)
 {
     const struct oneid_map *newest = NULL;
     for (size_t i = 0; i < v->n_routers; i++) {
-        const struct oneid_map *m = v->routers[i].map ? v->routers[i].map->map : NULL;
+        const struct oneid_map *m = v->routers[i].map;
         if (m && (!newest || m->epoch > newest->epoch))
             newest = m;
     }
@@ -116,10 +119,10 @@ const struct oneid_map *survey_map(const struct survey *v)
 
 const struct oneid_replica *survey_leader(const struct survey *v, uint16_t shard, uint16_t *node)
 {
-    const struct oneid_result *any = survey_any(v);
+    const struct oneid_reports *any = survey_any(v);
     const struct oneid_replica *best = NULL;
     for (size_t i = 0; any && i < any->n_nodes; i++) {
-        uint16_t id = any->nodes[i].node;
+        uint16_t id = any->nodes[i]->node;
         const struct oneid_replica *r = survey_replica(survey_node(v, id), shard);
         if (r && r->is_leader && (!best || r->term > best->term)) {
             best = r;

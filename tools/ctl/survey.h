@@ -5,16 +5,18 @@
 #include "options.h"
 
 #include <cluster/config.h>
-#include <oneid/oneid.h>
+#include <oneid/admin.h>
 
 struct router_state {
     const char *endpoint;
     bool answers;
-    char text[200];              /* when it does not */
-    int64_t asked_ms, heard_ms;  /* this machine's wall clock */
-    struct oneid_result *status; /* NULL: it does not answer */
-    struct oneid_result *stats;  /* of the shards; NULL: not asked for, or no answer */
-    struct oneid_result *map;    /* the cluster map that it has; NULL: it does not answer */
+    bool serves;                        /* `stats` has all shards */
+    char text[200];                     /* when it does not answer */
+    int64_t asked_ms, heard_ms;         /* this machine's wall clock */
+    const struct oneid_reports *status; /* NULL: it does not answer */
+    const struct oneid_figures *stats;  /* NULL: not asked for, or no answer */
+    const struct oneid_map *map;        /* NULL: no answer */
+    struct oneid_result *results[3];    /* own the three above */
 };
 
 struct survey {
@@ -35,7 +37,7 @@ const struct oneid_replica *survey_leader(const struct survey *v, uint16_t shard
 /* The newest cluster map that a router has; NULL: nobody showed one. */
 const struct oneid_map *survey_map(const struct survey *v);
 /* Of the cluster's nodes, as a router names them; NULL: none answers. */
-const struct oneid_result *survey_any(const struct survey *v);
+const struct oneid_reports *survey_any(const struct survey *v);
 const struct oneid_replica *survey_replica(const struct oneid_node *n, uint16_t shard);
 
 #endif

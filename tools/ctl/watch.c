@@ -1,6 +1,7 @@
 /* watch: who comes into a saved segment and who leaves it, as it happens. */
 #include "commands.h"
 #include "interrupt.h"
+#include "namespaces.h"
 #include "session.h"
 #include "show.h"
 
@@ -15,11 +16,16 @@
 #include <time.h>
 
 enum { WAIT_MS = 5000, RETRY_MS = 500, LIMIT = 5000, TOKEN_FILE_MAX = 4 << 20 };
+enum {
+    LIMIT_WITH_IDS = 200
+}; /* each costs a look-up; a reader's key has 200 a second by default */
 
 struct watch {
     const struct options *o;
     struct session session;
+    const struct namespaces *ids;
     char *token;  /* to go on from; owned */
+    bool at_end;  /* --once has got an empty batch */
     bool moved;   /* the token is one that the cluster gave */
     bool away;    /* the cluster does not answer, and that was said */
     bool partial; /* not every shard does, and that was said */
@@ -83,7 +89,7 @@ static bool write_token_file(const char *path, const char *token)
     return whole_file_keep(&f, NULL) == ERR_OK;
 }
 
-/* --- events --- */
+/* --- transitions --- */
 
 static void print_time(int64_t ms)
 {
@@ -99,13 +105,32 @@ static void print_time(int64_t ms)
     (void)printf("%s.%03dZ", text, (int)(ms % 1000));
 }
 
-static void print_event(const struct options *o, const struct oneid_watch_event *v)
+static void emit_ids(struct emit *e, const struct namespaces *ids, const struct oneid_transition *v)
+{
+    emit_object(e, "ids");
+    for (size_t i = 0; i < ids->n; i++) {
+        emit_array(e, ids->names[i]);
+        for (size_t k = 0; k < v->n_ids; k++) {
+            if (strcmp(v->ids[k].ns, ids->names[i]) == 0)
+                emit_text(e, NULL, bytes_of_str_of(v->ids[k].value));
+        }
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void print_transition(const struct watch *w, const struct oneid_transition *v)
 {
     char id[17];
     oneid_format(v->one_id, id);
-    if (!o->json) {
+    if (!w->o->json) {
         print_time(v->at_ms);
-        (void)printf("  %s  %s\n", v->enter ? "enter" : "exit ", id);
+        (void)printf("  %s  %s", v->enter ? "enter" : "exit ", id);
+        for (size_t i = 0; i < v->n_ids; i++) {
+            (void)printf("  ");
+            show_identity(stdout, &v->ids[i]);
+        }
+        (void)printf("\n");
         return;
     }
     struct emit e;
@@ -119,6 +144,8 @@ static void print_event(const struct options *o, const struct oneid_watch_event 
         emit_integer(&e, "at", v->at_ms);
     emit_unsigned(&e, "shard", v->shard);
     emit_unsigned(&e, "log_index", v->log_index);
+    if (w->ids->n > 0)
+        emit_ids(&e, w->ids, v);
     emit_end(&e);
 }
 
@@ -132,16 +159,16 @@ static void print_token(const char *token)
 }
 
 /* First everything is out, then the token moves: nothing may be lost in between. */
-static int take_batch(struct watch *w, const struct oneid_result *r)
+static int take_batch(struct watch *w, const struct oneid_transitions *batch, const char *cursor)
 {
     const struct options *o = w->o;
-    for (size_t i = 0; i < r->n_events; i++)
-        print_event(o, &r->events[i]);
-    if (o->json && (r->n_events > 0 || !w->moved))
-        print_token(r->cursor);
+    for (size_t i = 0; i < batch->n_transitions; i++)
+        print_transition(w, batch->transitions[i]);
+    if (o->json && (batch->n_transitions > 0 || !w->moved))
+        print_token(cursor);
     if (fflush(stdout) != 0 || ferror(stdout))
         return EXIT_PROBLEM; /* main says so */
-    if (!set_token(w, r->cursor))
+    if (!set_token(w, cursor))
         return EXIT_PROBLEM;
     w->moved = true;
     if (o->token_file && !write_token_file(o->token_file, w->token)) {
@@ -156,13 +183,8 @@ static int take_batch(struct watch *w, const struct oneid_result *r)
 static void note_partial(struct watch *w, bool partial)
 {
     if (partial && !w->partial)
-        complain("not every shard answers: their events come later");
+        complain("not every shard answers: their transitions come later");
     w->partial = partial;
-}
-
-static bool may_pass(enum oneid_code code)
-{
-    return code == ONEID_ERR_TIMEOUT || code == ONEID_ERR_UNAVAILABLE || code == ONEID_ERR_BUSY;
 }
 
 static void rest(void)
@@ -174,17 +196,19 @@ static void rest(void)
 /* EXIT_OK: go on. */
 static int take_result(struct watch *w, const struct oneid_result *r)
 {
-    if (r && r->code == ONEID_OK) {
+    const struct oneid_transitions *batch = oneid_result_transitions(r);
+    if (batch) {
+        w->at_end = w->o->once && batch->n_transitions == 0;
         w->away = false;
-        note_partial(w, r->partial);
-        return take_batch(w, r);
+        note_partial(w, oneid_result_is_partial(r));
+        return take_batch(w, batch, oneid_result_cursor(r));
     }
     if (interrupted())
         return EXIT_OK;
-    if (!r || w->o->once || !may_pass(r->code))
+    if (w->o->once || !oneid_is_retryable(oneid_result_code(r)))
         return result_check(r);
     if (!w->away)
-        complain("the cluster does not answer, going on: %s", r->text);
+        complain("the cluster does not answer, going on: %s", oneid_result_text(r));
     w->away = true;
     rest();
     return EXIT_OK;
@@ -192,14 +216,17 @@ static int take_result(struct watch *w, const struct oneid_result *r)
 
 static int follow(struct watch *w)
 {
-    const struct oneid_watch_options options = {
-        .limit = LIMIT, .wait_ms = WAIT_MS, .no_wait = w->o->once};
-    bool at_end = false;
+    const struct oneid_watch_options options = {.size = sizeof options,
+                                                .limit = w->ids->n ? LIMIT_WITH_IDS : LIMIT,
+                                                .wait_ms = WAIT_MS,
+                                                .no_wait = w->o->once,
+                                                .namespaces = w->ids->names,
+                                                .n_namespaces = w->ids->n};
     int rc = EXIT_OK;
-    while (rc == EXIT_OK && !at_end && !interrupted()) {
-        struct oneid_result *r = oneid_watch(w->session.client, w->o->args[0], w->token, &options);
+    while (rc == EXIT_OK && !w->at_end && !interrupted()) {
+        struct oneid_result *r =
+            session_wait(oneid_watch(w->session.client, w->o->args[0], w->token, &options, 0));
         rc = take_result(w, r);
-        at_end = w->o->once && r && r->n_events == 0;
         oneid_result_free(r);
     }
     if (rc == EXIT_OK && w->o->once && w->partial)
@@ -213,7 +240,7 @@ static int follow(struct watch *w)
 
 static int stop(struct watch *w)
 {
-    struct oneid_result *r = oneid_unwatch(w->session.client, w->o->args[0]);
+    struct oneid_result *r = session_wait(oneid_unwatch(w->session.client, w->o->args[0], 0));
     int rc = result_check(r);
     oneid_result_free(r);
     return rc;
@@ -221,16 +248,20 @@ static int stop(struct watch *w)
 
 int run_watch(const struct options *o)
 {
-    struct watch w = {.o = o};
-    int rc = choose_token(&w);
+    struct namespaces ids;
+    struct watch w = {.o = o, .ids = &ids};
+    struct arena names = {0};
+    int rc = namespaces_parse(&ids, o->ids, &names);
     if (rc == EXIT_OK)
-        rc = session_open(&w.session, o);
-    if (rc == EXIT_OK) {
-        interrupt_watch(w.session.client);
+        rc = choose_token(&w);
+    if (rc == EXIT_OK)
+        rc = session_open_interruptible(&w.session, o);
+    if (rc == EXIT_OK)
+        rc = namespaces_check(&ids, w.session.config);
+    if (rc == EXIT_OK)
         rc = o->stop ? stop(&w) : follow(&w);
-        interrupt_watch(NULL);
-    }
     session_close(&w.session);
+    arena_close(&names);
     free(w.token);
     return rc;
 }

@@ -276,6 +276,17 @@ static bool read_values(struct event_line *l, const char *what, json_t *object,
     return true;
 }
 
+/* "add" is an older name of "counters". */
+static bool read_counters(struct event_line *l, const char *key, json_t *v)
+{
+    struct oneid_event *e = &l->event;
+    if (json_is_null(v))
+        return true;
+    if (e->counters)
+        return refuse(l, "counters and add mean the same: give only counters");
+    return read_values(l, key, v, NULL, &e->counters, &e->n_counters);
+}
+
 /* No part of a spend is left out: the event would count without its price. */
 static bool read_spends(struct event_line *l, json_t *v)
 {
@@ -359,8 +370,8 @@ static bool read_key(struct event_line *l, const char *key, json_t *v)
         return read_values(l, key, v, NULL, &e->traits, &e->n_traits);
     if (strcmp(key, "tags") == 0)
         return read_tags(l, v);
-    if (strcmp(key, "add") == 0)
-        return read_values(l, key, v, NULL, &e->adds, &e->n_adds);
+    if (strcmp(key, "counters") == 0 || strcmp(key, "add") == 0)
+        return read_counters(l, key, v);
     if (strcmp(key, "event") == 0)
         return read_behaviour(l, v);
     if (strcmp(key, "spend") == 0)
@@ -535,7 +546,7 @@ const struct oneid_event *event_line_read(struct event_line *l, struct bytes lin
                                           struct complaint *complaint)
 {
     arena_reset(&l->arena);
-    l->event = (struct oneid_event){0};
+    l->event = (struct oneid_event){.size = sizeof l->event};
     l->line = line;
     l->complaint = complaint;
     *complaint = (struct complaint){0};

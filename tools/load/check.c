@@ -3,6 +3,8 @@
 #include <load/event.h>
 #include <load/expected.h>
 #include <load/view.h>
+#include <oneid/admin.h>
+#include <oneid/segments.h>
 
 #include <jansson.h>
 #include <stdio.h>
@@ -36,28 +38,36 @@ static void add_row(struct check *c, const char *what, uint64_t expected, uint64
                (unsigned long long)got, what, *note ? "  -- " : "", note);
 }
 
+static bool has_merges_in_flight(const struct oneid_result *r)
+{
+    const struct oneid_totals *totals = oneid_result_totals(r);
+    const struct oneid_figures *figures = oneid_result_figures(r);
+    return (totals && totals->in_flight_merges) || (figures && figures->in_flight_merges);
+}
+
 static const char *note_of(struct check *c, const struct oneid_result *r)
 {
-    if (!r)
-        return "out of memory";
-    c->lost |= r->code == ONEID_ERR_UNAVAILABLE || r->code == ONEID_ERR_TIMEOUT;
-    if (r->code)
-        return r->text[0] ? r->text : oneid_code_text(r->code);
-    if (r->partial)
+    enum oneid_code code = oneid_result_code(r);
+    const char *text = oneid_result_text(r);
+    c->lost |= code == ONEID_ERR_UNAVAILABLE || code == ONEID_ERR_TIMEOUT;
+    if (code)
+        return text[0] ? text : oneid_code_text(code);
+    if (oneid_result_is_partial(r))
         return "partial: a shard did not answer";
-    return r->in_flight_merges ? "merges are in flight" : "";
+    return has_merges_in_flight(r) ? "merges are in flight" : "";
 }
 
 static void check_stats(struct check *c, const struct expected *e)
 {
-    struct oneid_result *r = oneid_stats(c->client);
+    struct oneid_result *r = oneid_wait(oneid_stats(c->client, 0));
+    const struct oneid_figures *figures = oneid_result_figures(r);
     uint64_t profiles = 0, identities = 0, events = 0;
     const char *note = note_of(c, r);
-    for (size_t i = 0; r && i < r->n_shards; i++) {
-        profiles += r->shards[i].profiles;
-        identities += r->shards[i].identities;
-        events += r->shards[i].events;
-        if (!r->shards[i].reachable)
+    for (size_t i = 0; figures && i < figures->n_shards; i++) {
+        profiles += figures->shards[i]->profiles;
+        identities += figures->shards[i]->identities;
+        events += figures->shards[i]->events;
+        if (!figures->shards[i]->reachable)
             note = "a shard is not reachable";
     }
     add_row(c, "profiles", e->profiles, profiles, note);
@@ -69,8 +79,10 @@ static void check_stats(struct check *c, const struct expected *e)
 static void check_segments(struct check *c, const struct expected *e)
 {
     for (size_t i = 0; i < e->n_segments && !c->lost; i++) {
-        struct oneid_result *r = oneid_count(c->client, e->segments[i].text);
-        add_row(c, e->segments[i].text, e->segments[i].count, r ? r->count : 0, note_of(c, r));
+        struct oneid_result *r = oneid_wait(oneid_count(c->client, e->segments[i].text, 0));
+        const struct oneid_totals *totals = oneid_result_totals(r);
+        add_row(c, e->segments[i].text, e->segments[i].count, totals ? totals->count : 0,
+                note_of(c, r));
         oneid_result_free(r);
     }
 }
@@ -89,11 +101,12 @@ static void check_sample(void *ctx, const char *ns, const char *value, const cha
     struct gen_view v;
     if (c->lost)
         return;
-    struct oneid_identity id = {ns, load_str(value)};
-    struct oneid_result *r = oneid_profile_of_identity(c->client, &id);
+    struct oneid_identity id = {ns, oneid_str_of(value)};
+    struct oneid_result *r = oneid_wait(oneid_get(c->client, &id, 0, 0));
+    const struct oneid_profile *p = oneid_result_profile(r);
     s->n++;
     note_of(c, r);
-    if (r && !r->code && r->profile && load_view_of(r->profile, &v)) {
+    if (p && load_view_of(p, &v)) {
         buf_reset(&c->scratch);
         gen_view_put(&v, &c->scratch);
         s->same += bytes_equal(buf_bytes(&c->scratch), bytes_of_str(profile));
@@ -129,7 +142,8 @@ static void on_profile(void *ctx, const struct oneid_result *r)
 {
     struct all *a = ctx;
     struct gen_view v;
-    if (r->code || !r->profile || !load_view_of(r->profile, &v)) {
+    const struct oneid_profile *p = oneid_result_profile(r);
+    if (!p || !load_view_of(p, &v)) {
         a->failed++;
         return;
     }
@@ -146,7 +160,7 @@ static void ask_for_members(struct all *a, const uint64_t *members, size_t n)
     struct oneid_client *client = a->check->client;
     for (size_t i = 0; i < n; i++) {
         enum oneid_code code;
-        while ((code = oneid_submit_profile(client, NULL, members[i], 0, on_profile, a)) ==
+        while ((code = oneid_then(oneid_get(client, NULL, members[i], 0), on_profile, a)) ==
                ONEID_ERR_BUSY)
             oneid_poll(client, -1);
         a->failed += code != ONEID_OK;
@@ -161,13 +175,14 @@ static void read_all(struct all *a, char *note, size_t note_size)
     char *cursor = NULL;
     bool more = true;
     while (more) {
-        struct oneid_result *r = oneid_list(a->check->client, "true", cursor, PAGE);
+        struct oneid_result *r = oneid_wait(oneid_list(a->check->client, "true", cursor, PAGE, 0));
+        const struct oneid_members *members = oneid_result_members(r);
         snprintf(note, note_size, "%s", note_of(a->check, r));
         free(cursor);
-        cursor = r && !r->code && r->cursor[0] ? strdup(r->cursor) : NULL;
+        cursor = oneid_result_cursor(r)[0] ? strdup(oneid_result_cursor(r)) : NULL;
         more = cursor != NULL;
-        if (r && !r->code)
-            ask_for_members(a, r->members, r->n_members);
+        if (members)
+            ask_for_members(a, members->one_ids, members->n_one_ids);
         oneid_result_free(r);
     }
     if (a->failed && !note[0])
@@ -247,8 +262,7 @@ int load_check(const struct load_options *o, const struct cluster_config *config
         status = load_fail(&err);
     else if ((c.client = load_connect(o, config, IN_FLIGHT)))
         status = run(&c, &e);
-    if (c.client)
-        oneid_close(c.client);
+    oneid_close(c.client);
     json_decref(c.rows);
     buf_free(&c.scratch);
     expected_close(&e);

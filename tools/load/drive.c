@@ -3,8 +3,9 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
-#include <sys/select.h>
 #include <time.h>
+
+enum { WAIT_US = 50000 }; /* a signal does not end a poll, so polls are short */
 
 static volatile sig_atomic_t interrupts;
 
@@ -55,11 +56,12 @@ static unsigned place_of_code(enum oneid_code code)
 
 static void count_answer(struct tally *t, const struct oneid_result *r, usec_t latency)
 {
+    const struct oneid_outcome *outcome = oneid_result_outcome(r);
     t->answered++;
-    t->codes[place_of_code(r->code)]++;
-    t->duplicates += r->duplicate;
-    t->partial += r->partial;
-    t->refused += r->n_refused > 0;
+    t->codes[place_of_code(oneid_result_code(r))]++;
+    t->duplicates += outcome && outcome->duplicate;
+    t->partial += oneid_result_is_partial(r);
+    t->refused += outcome && outcome->n_refused > 0;
     histogram_record(&t->latency_us, latency > 0 ? (uint64_t)latency : 0);
 }
 
@@ -70,12 +72,13 @@ static void on_answer(void *ctx, const struct oneid_result *r)
     usec_t now = clock_mono_us();
     if (d->closed)
         return;
+    enum oneid_code code = oneid_result_code(r);
     d->last_answer = now;
     if (now >= d->measure_from)
         count_answer(&d->measure->kinds[s->op], r, now - s->start);
-    recorder_answer(&d->recorder, s->op, now - s->start, r->code != ONEID_OK);
+    recorder_answer(&d->recorder, s->op, now - s->start, code != ONEID_OK);
     if (d->source->answered)
-        d->source->answered(d->source->ctx, s->op, s->tag, r);
+        d->source->answered(d->source->ctx, s->op, s->tag, code);
     s->next_free = d->free;
     d->free = s;
     d->in_flight--;
@@ -120,7 +123,7 @@ static bool send_one(struct drive *d, usec_t now, usec_t due)
     s->op = d->ready;
     s->tag = d->ready_tag;
     enum oneid_code code =
-        d->source->send(d->source->ctx, d->client, d->o->deadline_ms, on_answer, s);
+        oneid_then(d->source->send(d->source->ctx, d->client, d->o->deadline_ms), on_answer, s);
     if (code == ONEID_ERR_BUSY)
         return false;
     if (code) {
@@ -174,21 +177,12 @@ static struct timespec timespec_of(usec_t us)
                              .tv_nsec = (long)(us % 1000000) * 1000};
 }
 
-/* Requests are due at microseconds and oneid_poll waits in milliseconds. */
-static void wait_until(struct drive *d, usec_t due)
+static void poll_until(struct drive *d, usec_t due)
 {
-    int fd = oneid_fd(d->client);
     usec_t gap = due - clock_mono_us();
-    int timer_ms = oneid_next_timeout_ms(d->client);
-    if (timer_ms >= 0 && gap > (usec_t)timer_ms * 1000)
-        gap = (usec_t)timer_ms * 1000;
-    if (gap <= 0 || fd < 0 || fd >= FD_SETSIZE)
-        return;
-    fd_set readable;
-    FD_ZERO(&readable);
-    FD_SET(fd, &readable);
-    struct timespec t = timespec_of(gap);
-    pselect(fd + 1, &readable, NULL, NULL, &t, NULL);
+    if (gap > WAIT_US)
+        gap = WAIT_US;
+    oneid_poll_us(d->client, gap > 0 ? gap : 0);
 }
 
 static void sleep_until(usec_t due)
@@ -201,14 +195,13 @@ static void sleep_until(usec_t due)
 
 static void turn(struct drive *d)
 {
-    enum { WAIT_MS = 50 };
     bool is_blocked = !d->free || d->ready != OP_KINDS;
     if (d->o->rate <= 0 || d->ended || is_blocked)
-        oneid_poll(d->client, WAIT_MS);
+        oneid_poll_us(d->client, WAIT_US);
     else if (d->in_flight == 0)
         sleep_until(due_at(d, 0));
-    else if (oneid_poll(d->client, 0) == 0)
-        wait_until(d, due_at(d, 0));
+    else
+        poll_until(d, due_at(d, 0));
 }
 
 /* What the warm-up has counted goes; the series keeps it. */
@@ -228,8 +221,7 @@ static void begin_measuring(struct drive *d, usec_t now)
 static void wait_for_start(struct drive *d)
 {
     while (clock_mono_us() < d->o->start_us && !interrupts)
-        if (oneid_poll(d->client, 0) == 0)
-            wait_until(d, d->o->start_us);
+        poll_until(d, d->o->start_us);
 }
 
 static void loop(struct drive *d)

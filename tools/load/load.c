@@ -16,7 +16,8 @@ enum error_code load_open_client(const struct load_options *o, const struct clus
                                  uint32_t in_flight, struct oneid_client **out, struct error *err)
 {
     const char *routers[LOAD_LIST_MAX];
-    struct oneid_options options = {.routers = routers,
+    struct oneid_options options = {.size = sizeof options,
+                                    .routers = routers,
                                     .n_routers = o->n_routers,
                                     .deadline_ms = o->deadline_ms,
                                     .max_in_flight = in_flight};
@@ -24,7 +25,6 @@ enum error_code load_open_client(const struct load_options *o, const struct clus
         routers[i] = o->routers[i];
     for (size_t i = 0; !o->n_routers && i < c->n_routers && i < LOAD_LIST_MAX; i++)
         routers[options.n_routers++] = c->routers[i].listen;
-    char text[200] = "";
     struct client_keys keys;
     enum error_code rc = client_keys_open(c, o->key, routers, options.n_routers, &keys, err);
     if (rc != ERR_OK)
@@ -32,11 +32,11 @@ enum error_code load_open_client(const struct load_options *o, const struct clus
     options.key_file = keys.key_file;
     options.server_keys = (const char *const *)keys.server_keys;
     options.trust_file = keys.trust_file;
-    enum oneid_code code = oneid_open(&options, out, text, sizeof text);
+    enum oneid_code code = oneid_open(&options, out);
     client_keys_close(&keys);
     if (!code)
         return ERR_OK;
-    return error_set(err, ERR_UNAVAILABLE, "%s", text[0] ? text : oneid_code_text(code));
+    return error_set(err, ERR_UNAVAILABLE, "%s", oneid_error_text());
 }
 
 struct oneid_client *load_connect(const struct load_options *o, const struct cluster_config *c,

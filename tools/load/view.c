@@ -81,7 +81,7 @@ bool load_view_of(const struct oneid_profile *p, struct gen_view *out)
             return false;
     for (size_t i = 0; i < p->n_counters; i++)
         take_counter(&p->counters[i], out);
-    for (size_t i = 0; i < p->n_events; i++)
-        take_metric(&p->events[i], out);
+    for (size_t i = 0; i < p->n_metrics; i++)
+        take_metric(p->metrics[i], out);
     return true;
 }

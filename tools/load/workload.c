@@ -2,7 +2,9 @@
 
 #include <gen/model.h>
 #include <load/population.h>
+#include <oneid/segments.h>
 
+#include <stdlib.h>
 #include <unistd.h>
 
 /* --- whom --- */
@@ -98,32 +100,31 @@ static enum op workload_next(void *ctx, uint64_t *tag)
 }
 
 /* Whom an answered event names can be asked for. */
-static void workload_answered(void *ctx, enum op op, uint64_t tag, const struct oneid_result *r)
+static void workload_answered(void *ctx, enum op op, uint64_t tag, enum oneid_code code)
 {
     struct workload *w = ctx;
-    (void)r;
+    (void)code;
     if (op == OP_INGEST)
         watermark_end(&w->answered, tag);
 }
 
-static enum oneid_code workload_send(void *ctx, struct oneid_client *c, uint32_t deadline_ms,
-                                     oneid_cb cb, void *cb_ctx)
+static struct oneid_call *workload_send(void *ctx, struct oneid_client *c, uint32_t deadline_ms)
 {
     struct workload *w = ctx;
     switch (w->op) {
     case OP_INGEST:
     case OP_UPDATE:
-        return oneid_submit_ingest(c, &w->form.event, deadline_ms, cb, cb_ctx);
+        return oneid_ingest(c, &w->form.event, deadline_ms);
     case OP_GET:
-        return oneid_submit_profile(c, &w->id, 0, deadline_ms, cb, cb_ctx);
+        return oneid_get(c, &w->id, 0, deadline_ms);
     case OP_RESOLVE:
-        return oneid_submit_resolve(c, &w->id, deadline_ms, cb, cb_ctx);
+        return oneid_resolve(c, &w->id, deadline_ms);
     case OP_COUNT:
-        return oneid_submit_count(c, w->expr, deadline_ms, cb, cb_ctx);
+        return oneid_count(c, w->expr, deadline_ms);
     case OP_KINDS:
         break;
     }
-    return ONEID_ERR_USAGE;
+    abort(); /* the drive sends only ready requests */
 }
 
 struct drive_source workload_source(struct workload *w)

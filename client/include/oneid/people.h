@@ -1,7 +1,7 @@
 /* liboneid: why identities are one person, and changing that (docs/people.md).
  *
- * All calls block, as those at the end of oneid.h do; the result is the caller's, and NULL only
- * when memory is out. Some make several requests, each with the client's deadline. */
+ * oneid.h has the rules for calls and results. Some of these calls make several requests, all
+ * within one deadline. Comments name the parts of a result by their accessors. */
 #ifndef ONEID_PEOPLE_H
 #define ONEID_PEOPLE_H
 
@@ -39,11 +39,11 @@ struct oneid_separation {
 };
 
 struct oneid_graph {
-    const struct oneid_graph_node *nodes; /* at least one; the edges connect all of them */
+    const struct oneid_graph_node *const *nodes; /* at least one; the edges connect all of them */
     size_t n_nodes;
-    const struct oneid_edge *edges;
+    const struct oneid_edge *const *edges;
     size_t n_edges;
-    const struct oneid_separation *separations;
+    const struct oneid_separation *const *separations;
     size_t n_separations;
     size_t asked; /* the node that the question named */
 };
@@ -59,11 +59,37 @@ struct oneid_why {
 };
 
 /* `graph` and `one_id`. By One-ID when `id` is NULL. ONEID_ERR_NOT_FOUND. */
-ONEID_API struct oneid_result *oneid_graph_of(struct oneid_client *c,
-                                              const struct oneid_identity *id, uint64_t one_id);
+ONEID_CALL struct oneid_call *oneid_graph_of(struct oneid_client *c,
+                                             const struct oneid_identity *id, uint64_t one_id,
+                                             uint32_t deadline_ms);
 /* `why` and `graph`. ONEID_ERR_NOT_FOUND: the text says which of the two is nobody's. */
-ONEID_API struct oneid_result *oneid_ask_why(struct oneid_client *c, const struct oneid_identity *a,
-                                             const struct oneid_identity *b);
+ONEID_CALL struct oneid_call *oneid_ask_why(struct oneid_client *c, const struct oneid_identity *a,
+                                            const struct oneid_identity *b, uint32_t deadline_ms);
+ONEID_API const struct oneid_graph *oneid_result_graph(const struct oneid_result *r);
+ONEID_API const struct oneid_why *oneid_result_why(const struct oneid_result *r);
+
+/* A pair that was refused, one line however often. Time, One-ID and message are those of the last
+ * time. */
+struct oneid_refused_link {
+    uint64_t number, one_id;
+    uint16_t shard;
+    int64_t at_ms;
+    struct oneid_identity id, with; /* `with.ns` NULL: none */
+    const char *reason;
+    struct oneid_str message_id, source;
+    uint64_t times;
+};
+
+struct oneid_refused_links {
+    const struct oneid_refused_link *const *links;
+    size_t n_links;
+};
+
+/* Gets at most `limit` refused links. `cursor`: of the page before; NULL or "": from the start. */
+ONEID_CALL struct oneid_call *oneid_refused(struct oneid_client *c, const char *cursor,
+                                            uint32_t limit, uint32_t deadline_ms);
+ONEID_API const struct oneid_refused_links *
+oneid_result_refused_links(const struct oneid_result *r);
 
 /* --- changing --- */
 
@@ -79,12 +105,13 @@ enum oneid_change_kind {
 };
 
 struct oneid_change {
+    size_t size; /* sizeof(struct oneid_change) */
     enum oneid_change_kind kind;
+    bool forever; /* ERASE: new events of these identities are refused, too */
     const struct oneid_identity *ids;
     size_t n_ids;
     uint64_t one_id;
     const struct oneid_identity *to; /* FREE: this identity's person gets it; NULL: nobody yet */
-    bool forever;                    /* ERASE: new events of these identities are refused, too */
 };
 
 /* A saved segment that the person is in now, or that a side would be in. */
@@ -97,7 +124,7 @@ struct oneid_preview {
     /* As they would be. UNLINK: both; `leaves` has no One-ID yet (0). FREE: `stays` only. ERASE:
      * `leaves` only. */
     const struct oneid_profile *stays, *leaves;
-    const struct oneid_segment_change *segments;
+    const struct oneid_segment_change *const *segments;
     size_t n_segments;
     uint64_t one_id, fingerprint; /* with `epoch`: the state that was shown */
     uint32_t epoch;
@@ -117,15 +144,16 @@ struct oneid_receipt {
     const uint64_t *marks; /* by shard, to compare with oneid_replica.scrubbed; none while shards
                               still delete their rows */
     size_t n_marks;
-    const struct oneid_receipt_node *nodes; /* oneid_erased only */
+    const struct oneid_receipt_node *const *nodes; /* oneid_erased only */
     size_t n_nodes;
 };
 
 /* Changes nothing; needs the role reader. `preview`, `graph`, `one_id`. The preview is all zero
  * where only the second step of a FREE with `to` is left. ONEID_ERR_NOT_FOUND; ONEID_ERR_CONFLICT:
  * the text says why the change cannot be made. */
-ONEID_API struct oneid_result *oneid_preview_change(struct oneid_client *c,
-                                                    const struct oneid_change *change);
+ONEID_CALL struct oneid_call *oneid_preview_change(struct oneid_client *c,
+                                                   const struct oneid_change *change,
+                                                   uint32_t deadline_ms);
 /* `shown`: a preview of this change that somebody has agreed to. ONEID_ERR_CONFLICT if other
  * identities would leave by now; nothing is changed then. NULL: whatever the person is now.
  *
@@ -134,20 +162,25 @@ ONEID_API struct oneid_result *oneid_preview_change(struct oneid_client *c,
  *
  * After a timeout the change may have been made. A repetition with the same `shown` is safe. One
  * without it would free or erase a person who has got the identity meanwhile. */
-ONEID_API struct oneid_result *oneid_make_change(struct oneid_client *c,
-                                                 const struct oneid_change *change,
-                                                 const struct oneid_preview *shown);
+ONEID_CALL struct oneid_call *oneid_make_change(struct oneid_client *c,
+                                                const struct oneid_change *change,
+                                                const struct oneid_preview *shown,
+                                                uint32_t deadline_ms);
 
 /* Role writer. Says that `b` is of the person of `a`, who must exist, and ends unlinks between the
  * two. `force` (role admin) also passes over limits, `bridges: false`, frees and erasures.
- * `one_id`; ONEID_ERR_CONFLICT with the reason in `refused`. */
-ONEID_API struct oneid_result *oneid_link(struct oneid_client *c, const struct oneid_identity *a,
-                                          const struct oneid_identity *b, bool force);
+ * `one_id`; ONEID_ERR_CONFLICT with the reason in `outcome`. */
+ONEID_CALL struct oneid_call *oneid_link(struct oneid_client *c, const struct oneid_identity *a,
+                                         const struct oneid_identity *b, bool force,
+                                         uint32_t deadline_ms);
 
 /* The `receipt` of an erase, with each node's progress. By One-ID when `id` is NULL; by an identity
  * as long as nobody has that again. ONEID_ERR_NOT_FOUND: no such person was erased. */
-ONEID_API struct oneid_result *oneid_erased(struct oneid_client *c, const struct oneid_identity *id,
-                                            uint64_t one_id);
+ONEID_CALL struct oneid_call *oneid_erased(struct oneid_client *c, const struct oneid_identity *id,
+                                           uint64_t one_id, uint32_t deadline_ms);
+
+ONEID_API const struct oneid_preview *oneid_result_preview(const struct oneid_result *r);
+ONEID_API const struct oneid_receipt *oneid_result_receipt(const struct oneid_result *r);
 
 #ifdef __cplusplus
 }

@@ -99,7 +99,7 @@ struct schema_trait {
     size_t n_sources;
     /* Counters only (docs/points.md). */
     struct schema_expiry expires;
-    bool has_min;    /* a negative `add` is a spend */
+    bool has_min;    /* a negative number in `counters` is a spend */
     bool has_ledger; /* each change is kept for statements */
 };
 

@@ -5,6 +5,7 @@
  * connects or arrives unless the owner calls endpoint_wait (a timeout of 0 is enough).
  *
  * A forked child may only close the servers and links that it inherits; they do no I/O there.
+ * Closing a link there frees only memory: the child may have reused the descriptors' numbers.
  *
  * An endpoint is "tcp://HOST:PORT", with an IPv4 address or a host name. */
 #ifndef PROTO_ENDPOINT_H
@@ -101,6 +102,9 @@ enum link_trouble link_trouble(const struct link *l);
 unsigned link_endings(const struct link *l);
 /* Is there a connection now, as far as is known? */
 bool link_is_up(const struct link *l);
+/* True in a forked child of its creator. Once the link is in its final wait set, this is safe on
+ * any thread and in a signal handler. */
+bool link_is_inherited(const struct link *l);
 /* False: nothing more in this turn. */
 bool link_recv(struct link *l, struct frame *f);
 /* Queues the message, which it borrows. False: the queue is full, or see link_open_unqueued. A

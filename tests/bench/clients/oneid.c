@@ -10,6 +10,7 @@
 #include "common.h"
 
 #include <oneid/people.h>
+#include <oneid/segments.h>
 
 #include <math.h>
 #include <stdbool.h>
@@ -21,26 +22,31 @@ enum { DUMP_IN_FLIGHT = 2048, PAGE = 10000, MAX_PARTS = 512, DEADLINE_MS = 12000
 
 static struct oneid_client *connect_to(const char *router, uint32_t in_flight)
 {
-    struct oneid_options o = {.routers = &router,
+    struct oneid_options o = {.size = sizeof o,
+                              .routers = &router,
                               .n_routers = 1,
                               .deadline_ms = DEADLINE_MS,
                               .max_in_flight = in_flight,
                               .retry_ms = DEADLINE_MS};
     struct oneid_client *c;
-    char text[240];
-    if (oneid_open(&o, &c, text, sizeof text) != ONEID_OK)
-        die("%s: %s", router, text);
+    if (oneid_open(&o, &c) != ONEID_OK)
+        die("%s: %s", router, oneid_error_text());
     return c;
 }
 
 static void expect_ok(const struct oneid_result *r, const char *what)
 {
-    if (!r)
-        die("%s: out of memory", what);
-    if (r->code != ONEID_OK)
-        die("%s: %s: %s", what, oneid_code_text(r->code), r->text);
-    if (r->partial)
+    if (oneid_result_code(r) != ONEID_OK)
+        die("%s: %s: %s", what, oneid_code_text(oneid_result_code(r)), oneid_result_text(r));
+    if (oneid_result_is_partial(r))
         die("%s: a shard did not answer", what);
+}
+
+static const void *expect_part(const void *part)
+{
+    if (!part)
+        die("a successful result lacks its answer");
+    return part;
 }
 
 /* --- dump --- */
@@ -74,19 +80,9 @@ static void put_ids(const struct oneid_profile *p)
     }
 }
 
-static const struct oneid_value *value_of(const struct oneid_value *values, size_t n,
-                                          const char *name)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(values[i].name, name) == 0)
-            return &values[i];
-    }
-    return NULL;
-}
-
 static void put_text(const struct oneid_profile *p, const char *trait)
 {
-    const struct oneid_value *v = value_of(p->traits, p->n_traits, trait);
+    const struct oneid_value *v = oneid_profile_value(p, trait);
     if (v && v->type != ONEID_TEXT)
         die("%s is not a text", trait);
     printf("|%.*s", v ? (int)v->text.len : 0, v ? v->text.data : "");
@@ -94,7 +90,7 @@ static void put_text(const struct oneid_profile *p, const char *trait)
 
 static void put_number(const struct oneid_profile *p, const char *trait)
 {
-    const struct oneid_value *v = value_of(p->traits, p->n_traits, trait);
+    const struct oneid_value *v = oneid_profile_value(p, trait);
     if (!v)
         printf("|");
     else if (v->type == ONEID_INTEGER)
@@ -124,23 +120,17 @@ static void put_tags(const struct oneid_profile *p)
 
 static void put_orders(const struct oneid_profile *p)
 {
-    for (size_t i = 0; i < p->n_events; i++) {
-        const struct oneid_metric *m = &p->events[i];
-        if (strcmp(m->event, "order") != 0)
-            continue;
-        const struct oneid_value *sum = value_of(m->sums, m->n_sums, "amount");
-        printf("|%lld|%lld\n", (long long)m->count, sum ? llround(sum->real * 100) : 0);
-        return;
-    }
-    puts("|0|0");
+    const struct oneid_metric *m = oneid_profile_metric(p, "order");
+    const struct oneid_value *sum = m ? oneid_find_value(m->sums, m->n_sums, "amount") : NULL;
+    printf("|%lld|%lld\n", m ? (long long)m->count : 0, sum ? llround(sum->real * 100) : 0);
 }
 
 static void on_profile(void *ctx, const struct oneid_result *r)
 {
     (void)ctx;
     expect_ok(r, "get");
-    const struct oneid_profile *p = r->profile;
-    const struct oneid_value *points = value_of(p->counters, p->n_counters, "points");
+    const struct oneid_profile *p = expect_part(oneid_result_profile(r));
+    const struct oneid_value *points = oneid_profile_value(p, "points");
     put_ids(p);
     printf("|%lld", points ? (long long)points->integer : 0);
     put_text(p, "city");
@@ -154,11 +144,11 @@ static void get_members(struct oneid_client *c, const uint64_t *members, size_t 
 {
     for (size_t i = 0; i < n; i++) {
         enum oneid_code code;
-        while ((code = oneid_submit_profile(c, NULL, members[i], 0, on_profile, NULL)) ==
+        while ((code = oneid_then(oneid_get(c, NULL, members[i], 0), on_profile, NULL)) ==
                ONEID_ERR_BUSY)
             oneid_poll(c, -1);
         if (code != ONEID_OK)
-            die("get: %s", oneid_error_text(c));
+            die("get: %s", oneid_error_text());
     }
     while (oneid_in_flight(c))
         oneid_poll(c, -1);
@@ -166,13 +156,15 @@ static void get_members(struct oneid_client *c, const uint64_t *members, size_t 
 
 static void dump(struct oneid_client *c)
 {
-    struct oneid_result *page = oneid_list(c, "true", NULL, PAGE);
+    struct oneid_result *page = oneid_wait(oneid_list(c, "true", NULL, PAGE, 0));
     expect_ok(page, "list");
     for (;;) {
-        get_members(c, page->members, page->n_members);
-        if (!page->cursor[0])
+        const struct oneid_members *members = expect_part(oneid_result_members(page));
+        get_members(c, members->one_ids, members->n_one_ids);
+        if (!oneid_result_cursor(page)[0])
             break;
-        struct oneid_result *next = oneid_list(c, "true", page->cursor, PAGE);
+        struct oneid_result *next =
+            oneid_wait(oneid_list(c, "true", oneid_result_cursor(page), PAGE, 0));
         expect_ok(next, "list");
         oneid_result_free(page);
         page = next;
@@ -203,11 +195,11 @@ static void on_get(void *ctx, const struct oneid_result *r)
     struct slot *s = ctx;
     struct get *g = s->get;
     double now = now_s();
-    if (r->code != ONEID_OK && r->code != ONEID_ERR_NOT_FOUND)
-        die("get: %s: %s", oneid_code_text(r->code), r->text);
+    if (oneid_result_code(r) != ONEID_ERR_NOT_FOUND)
+        expect_ok(r, "get");
     if (now >= g->count_from && now < g->until) {
         latencies_add(&g->latencies, now - s->sent);
-        g->missed += !r->profile;
+        g->missed += !oneid_result_profile(r);
     }
     s->next_free = g->free;
     g->free = s;
@@ -218,9 +210,9 @@ static void send_gets(struct get *g)
     while (g->free) {
         struct slot *s = g->free;
         s->sent = now_s();
-        enum oneid_code code = oneid_submit_profile(g->client, &g->ids[g->next], 0, 0, on_get, s);
+        enum oneid_code code = oneid_then(oneid_get(g->client, &g->ids[g->next], 0, 0), on_get, s);
         if (code != ONEID_OK)
-            die("get: %s", oneid_error_text(g->client));
+            die("get: %s", oneid_error_text());
         g->free = s->next_free;
         g->next = (g->next + 1) % g->n_ids;
     }
@@ -270,11 +262,18 @@ static void get_loop(struct oneid_client *c, const char *path, size_t in_flight,
 
 /* --- ask --- */
 
+static void print_count(const struct oneid_result *r)
+{
+    const struct oneid_totals *totals = expect_part(oneid_result_totals(r));
+    answer_count((int64_t)totals->count);
+}
+
 static void print_groups(const struct oneid_result *r)
 {
+    const struct oneid_groups *all = expect_part(oneid_result_groups(r));
     answer_groups();
-    for (size_t i = 0; i < r->n_groups; i++) {
-        const struct oneid_group *g = &r->groups[i];
+    for (size_t i = 0; i < all->n_groups; i++) {
+        const struct oneid_group *g = all->groups[i];
         if (g->none)
             answer_group("none", strlen("none"), (int64_t)g->members);
         else
@@ -290,7 +289,8 @@ static void ask(struct oneid_client *c, const char *name, const char *expr, cons
     double *seconds = need(calloc(repeats, sizeof *seconds));
     for (size_t i = 0; i <= repeats; i++) { /* the first is not measured */
         double begin = now_s();
-        struct oneid_result *r = by ? oneid_breakdown(c, expr, by) : oneid_count(c, expr);
+        struct oneid_result *r =
+            oneid_wait(by ? oneid_breakdown(c, expr, by, NULL, 0) : oneid_count(c, expr, 0));
         double took = now_s() - begin;
         expect_ok(r, name);
         if (i > 0)
@@ -300,7 +300,7 @@ static void ask(struct oneid_client *c, const char *name, const char *expr, cons
             if (by)
                 print_groups(r);
             else
-                answer_count((int64_t)r->count);
+                print_count(r);
         }
         oneid_result_free(r);
     }
@@ -327,24 +327,30 @@ static void ask_all(struct oneid_client *c, size_t repeats)
 
 /* --- changes of people, one at a time --- */
 
-static struct oneid_result *change_one(struct oneid_client *c, const char *verb, long person)
+static struct oneid_call *change_one(struct oneid_client *c, const char *verb, long person)
 {
     char key[24];
     struct oneid_str value = {key, (size_t)snprintf(key, sizeof key, "P%ld", person)};
     const struct oneid_identity ids[2] = {{"tmall", value}, {"douyin", value}};
     const struct oneid_value one = {.name = "points", .type = ONEID_INTEGER, .integer = 1};
-    struct oneid_event e = {
-        .message_id = {verb, strlen(verb)}, .ids = ids, .n_ids = 1, .adds = &one, .spends = &one};
-    struct oneid_change change = {.kind = ONEID_UNLINK, .ids = ids, .n_ids = 2};
-    e.n_adds = strcmp(verb, "add") == 0;
+    struct oneid_event e = {.size = sizeof e,
+                            .message_id = oneid_str_of(verb),
+                            .ids = ids,
+                            .n_ids = 1,
+                            .counters = &one,
+                            .spends = &one};
+    struct oneid_change change = {
+        .size = sizeof change, .kind = ONEID_UNLINK, .ids = ids, .n_ids = 2};
+    e.n_counters = strcmp(verb, "add") == 0;
     e.n_spends = strcmp(verb, "spend") == 0;
-    if (e.n_adds || e.n_spends)
-        return oneid_ingest(c, &e);
+    if (e.n_counters || e.n_spends)
+        return oneid_ingest(c, &e, 0);
     if (strcmp(verb, "erase") == 0)
-        change = (struct oneid_change){.kind = ONEID_ERASE, .ids = ids, .n_ids = 1};
+        change = (struct oneid_change){
+            .size = sizeof change, .kind = ONEID_ERASE, .ids = ids, .n_ids = 1};
     else if (strcmp(verb, "unlink") != 0)
         die("expected add, spend, unlink or erase, found '%s'", verb);
-    return oneid_make_change(c, &change, NULL);
+    return oneid_make_change(c, &change, NULL, 0);
 }
 
 static void change_all(struct oneid_client *c, const char *verb, long n)
@@ -353,7 +359,7 @@ static void change_all(struct oneid_client *c, const char *verb, long n)
     double begin = now_s();
     for (long i = 0; i < n; i++) {
         double asked = now_s();
-        struct oneid_result *r = change_one(c, verb, i);
+        struct oneid_result *r = oneid_wait(change_one(c, verb, i));
         latencies_add(&l, now_s() - asked);
         expect_ok(r, verb);
         oneid_result_free(r);

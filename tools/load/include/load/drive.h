@@ -18,11 +18,10 @@ struct drive_source {
     /* Makes the next request ready and says of which kind it is; OP_KINDS: there are no more. `tag`
      * (0 before) comes back with its answer. */
     enum op (*next)(void *ctx, uint64_t *tag);
-    /* Sends what was made ready last; may be called again for the same one after ONEID_ERR_BUSY. */
-    enum oneid_code (*send)(void *ctx, struct oneid_client *c, uint32_t deadline_ms, oneid_cb cb,
-                            void *cb_ctx);
-    /* Looks at an answer; NULL: nothing to look at. */
-    void (*answered)(void *ctx, enum op op, uint64_t tag, const struct oneid_result *r);
+    /* Starts the call of the ready request; again for the same one after ONEID_ERR_BUSY. */
+    struct oneid_call *(*send)(void *ctx, struct oneid_client *c, uint32_t deadline_ms);
+    /* Runs for each answer; may be NULL. */
+    void (*answered)(void *ctx, enum op op, uint64_t tag, enum oneid_code code);
 };
 
 struct drive_options {

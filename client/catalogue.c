@@ -1,0 +1,90 @@
+/* Saved segments (segments.h) and the schema (admin.h), which share one catalogue. */
+#include "client.h"
+
+static const struct oneid_segment *const *segments_of(struct builder *b, const struct response *r)
+{
+    struct oneid_segment *to = builder_array(b, r->n_segments, sizeof *to);
+    for (size_t i = 0; to && i < r->n_segments; i++)
+        to[i] = (struct oneid_segment){builder_str(b, r->segments[i].name),
+                                       builder_str(b, r->segments[i].expr),
+                                       r->segments[i].code == ERR_OK};
+    return POINTERS_TO(b, to, r->n_segments);
+}
+
+static enum error_code read_catalogue(struct oneid_result *out, const struct response *r,
+                                      struct arena *scratch)
+{
+    (void)scratch;
+    struct builder *b = &out->memory;
+    out->saved.catalogue = (struct oneid_catalogue){.version = r->catalogue,
+                                                    .segments = segments_of(b, r),
+                                                    .n_segments = r->n_segments,
+                                                    .pending = builder_pending(b, r),
+                                                    .n_pending = r->n_carrying};
+    return ERR_OK;
+}
+
+static const struct result_type CATALOGUE = {PART_CATALOGUE, read_catalogue};
+
+struct oneid_call *oneid_segment_define(struct oneid_client *c, const char *name, const char *expr,
+                                        uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_SEGMENT_DEFINE,
+                                 .name = bytes_of_str(name),
+                                 .expr = bytes_of_str(expr)},
+                     .type = &CATALOGUE};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
+struct oneid_call *oneid_segment_drop(struct oneid_client *c, const char *name,
+                                      uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_SEGMENT_DROP, .name = bytes_of_str(name)},
+                     .type = &CATALOGUE};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
+struct oneid_call *oneid_segments(struct oneid_client *c, const char *name, uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_SEGMENTS, .name = bytes_of_str(name)},
+                     .type = &CATALOGUE};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
+const struct oneid_catalogue *oneid_result_catalogue(const struct oneid_result *r)
+{
+    return result_has(r, PART_CATALOGUE) ? &r->saved.catalogue : NULL;
+}
+
+static enum error_code read_schema(struct oneid_result *out, const struct response *r,
+                                   struct arena *scratch)
+{
+    out->saved.schema =
+        (struct oneid_schema){builder_text(&out->memory, r->schema), r->schema_number};
+    return read_catalogue(out, r, scratch);
+}
+
+static const struct result_type SCHEMA = {PART_SCHEMA, read_schema};
+static const struct result_type APPLIED = {PART_SCHEMA | PART_CATALOGUE, read_schema};
+
+struct oneid_call *oneid_schema_get(struct oneid_client *c, uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_SCHEMA}, .type = &SCHEMA};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
+struct oneid_call *oneid_schema_apply(struct oneid_client *c, const char *text, uint32_t replaces,
+                                      bool convert, uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_SCHEMA_APPLY,
+                                 .replaces = replaces,
+                                 .convert = convert,
+                                 .change = bytes_of_str(text)},
+                     .type = &APPLIED};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
+const struct oneid_schema *oneid_result_schema(const struct oneid_result *r)
+{
+    return result_has(r, PART_SCHEMA) ? &r->saved.schema : NULL;
+}

@@ -1,0 +1,144 @@
+#include "event.h"
+
+#include "client.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+
+enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
+
+ASSERT_ENDS_WITH(struct oneid_event, n_ignored);
+
+static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
+{
+    struct oneid_refusal *to = builder_array(b, r->n_refused, sizeof *to);
+    for (size_t i = 0; to && i < r->n_refused; i++)
+        to[i] = (struct oneid_refusal){builder_text(b, r->refused[i].ns),
+                                       builder_reason(b, r->refused[i].reason)};
+    return POINTERS_TO(b, to, r->n_refused);
+}
+
+static enum error_code read_outcome(struct oneid_result *out, const struct response *r,
+                                    struct arena *scratch)
+{
+    (void)scratch;
+    struct builder *b = &out->memory;
+    out->ingest.outcome = (struct oneid_outcome){.duplicate = r->duplicate,
+                                                 .ignored = r->ignored,
+                                                 .refused = refused_of(b, r),
+                                                 .n_refused = r->n_refused,
+                                                 .counter = builder_text(b, r->counter),
+                                                 .balance = r->balance};
+    return ERR_OK;
+}
+
+const struct result_type OUTCOME_RESULT = {PART_OUTCOME, read_outcome};
+static const struct result_type INGEST = {PART_OUTCOME | PART_EVENT, read_outcome};
+
+const struct oneid_outcome *oneid_result_outcome(const struct oneid_result *r)
+{
+    return result_has(r, PART_OUTCOME) ? &r->ingest.outcome : NULL;
+}
+
+static struct event_message message_of(struct input *in, const struct oneid_event *e)
+{
+    return (struct event_message){
+        .message_id = input_str(in, "message_id", e->message_id),
+        .ts = e->ts_ms,
+        .order = e->order,
+        .time = input_str(in, "time", e->time),
+        .source = input_str(in, "source", e->source),
+        .ids = input_identities(in, e->ids, e->n_ids),
+        .n_ids = e->n_ids,
+        .traits = input_values(in, "traits", e->traits, e->n_traits),
+        .n_traits = e->n_traits,
+        .tags_add = input_strs(in, "tags_add", e->tags_add, e->n_tags_add),
+        .n_tags_add = e->n_tags_add,
+        .tags_remove = input_strs(in, "tags_remove", e->tags_remove, e->n_tags_remove),
+        .n_tags_remove = e->n_tags_remove,
+        .adds = input_values(in, "counters", e->counters, e->n_counters),
+        .n_adds = e->n_counters,
+        .spends = input_values(in, "spends", e->spends, e->n_spends),
+        .n_spends = e->n_spends,
+        .event = bytes_of_str(e->name),
+        .fields = input_values(in, "fields", e->fields, e->n_fields),
+        .n_fields = e->n_fields,
+        .ignored = input_strs(in, "ignored", e->ignored, e->n_ignored),
+        .n_ignored = e->n_ignored,
+    };
+}
+
+struct oneid_call *oneid_ingest(struct oneid_client *c, const struct oneid_event *e,
+                                uint32_t deadline_ms)
+{
+    _Alignas(ARENA_ALIGN) char room[EVENT_ROOM];
+    struct input in = {.memory = {.room = room, .left = sizeof room}};
+    struct oneid_event event;
+    input_sized(&in, "event", e, SIZE_THROUGH(struct oneid_event, n_ignored), &event, sizeof event);
+    struct event_message message = message_of(&in, &event);
+    struct step s = {.request = {.type = REQUEST_INGEST, .event = &message}, .type = &INGEST};
+    return client_start(c, &in, &s, deadline_ms);
+}
+
+/* --- the event of a result --- */
+
+static struct oneid_event event_of(struct builder *b, const struct event_message *m)
+{
+    return (struct oneid_event){
+        .size = sizeof(struct oneid_event),
+        .message_id = builder_str(b, m->message_id),
+        .ts_ms = m->ts,
+        .order = m->order,
+        .time = builder_str(b, m->time),
+        .source = builder_str(b, m->source),
+        .name = m->event.len ? builder_text(b, m->event) : NULL,
+        .ids = builder_identities(b, m->ids, m->n_ids),
+        .n_ids = m->n_ids,
+        .traits = builder_values(b, m->traits, m->n_traits),
+        .n_traits = m->n_traits,
+        .tags_add = builder_strs(b, m->tags_add, m->n_tags_add),
+        .n_tags_add = m->n_tags_add,
+        .tags_remove = builder_strs(b, m->tags_remove, m->n_tags_remove),
+        .n_tags_remove = m->n_tags_remove,
+        .counters = builder_values(b, m->adds, m->n_adds),
+        .n_counters = m->n_adds,
+        .spends = builder_values(b, m->spends, m->n_spends),
+        .n_spends = m->n_spends,
+        .fields = builder_values(b, m->fields, m->n_fields),
+        .n_fields = m->n_fields,
+        .ignored = builder_strs(b, m->ignored, m->n_ignored),
+        .n_ignored = m->n_ignored,
+    };
+}
+
+/* NULL: no memory. */
+static struct decoded_event *decode(struct bytes encoded)
+{
+    struct decoded_event *d = calloc(1, sizeof *d);
+    struct arena scratch = {0};
+    struct request *request;
+    size_t n;
+    bool ok = d && request_decode(encoded, 1, &scratch, &request, &n, NULL) == ERR_OK;
+    if (ok)
+        d->event = event_of(&d->memory, request->event);
+    arena_close(&scratch);
+    if (ok && !d->memory.failed)
+        return d;
+    decoded_event_free(d);
+    return NULL;
+}
+
+/* Threads may decode at the same time. The first one publishes its copy. */
+const struct oneid_event *oneid_result_event(const struct oneid_result *r)
+{
+    if (!result_has(r, PART_EVENT))
+        return NULL;
+    struct decoded_event *_Atomic *shared = &result_unconst(r)->ingest.decoded;
+    if (!atomic_load(shared)) {
+        struct decoded_event *none = NULL, *own = decode(r->ingest.request);
+        if (!atomic_compare_exchange_strong(shared, &none, own))
+            decoded_event_free(own);
+    }
+    const struct decoded_event *d = atomic_load(shared);
+    return d ? &d->event : NULL;
+}

@@ -1,0 +1,257 @@
+/* liboneid: inspecting and administering a cluster (docs/operations.md). oneid.h has the rules for
+ * calls and results. Changes need the role admin; the rest needs an unrestricted reader. */
+#ifndef ONEID_ADMIN_H
+#define ONEID_ADMIN_H
+
+#include <oneid/oneid.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* --- the schema --- */
+
+struct oneid_schema {
+    const char *text; /* the schema's sections of a cluster file */
+    uint32_t version;
+};
+
+ONEID_CALL struct oneid_call *oneid_schema_get(struct oneid_client *c, uint32_t deadline_ms);
+/* Replaces the schema of the running cluster. ONEID_ERR_CONFLICT, and nothing changes: stored data
+ * would mean something else, or the version in force is not `replaces` (0: any). `convert` allows
+ * another merge policy, and enum to string or back. */
+ONEID_CALL struct oneid_call *oneid_schema_apply(struct oneid_client *c, const char *text,
+                                                 uint32_t replaces, bool convert,
+                                                 uint32_t deadline_ms);
+/* Of both: the schema in force. */
+ONEID_API const struct oneid_schema *oneid_result_schema(const struct oneid_result *r);
+
+/* --- figures and checks --- */
+
+struct oneid_shard {
+    uint16_t shard, node;
+    bool reachable;
+    uint64_t profiles, identities, events, merges, refused, duplicates, merging, tombstones,
+        dedup_cut,     /* message ids let go inside their window */
+        counted_apart; /* messages that count for two people who turned out to be one */
+    uint64_t applied, disk_bytes, memtable_bytes, index_bytes, index_members;
+    uint64_t catalogue;  /* version of the saved segments */
+    const char *kernels; /* instruction set of its queries */
+};
+
+struct oneid_figures {
+    const struct oneid_shard *const *shards;
+    size_t n_shards;
+    uint64_t map_epoch, in_flight_merges;
+};
+
+ONEID_CALL struct oneid_call *oneid_stats(struct oneid_client *c, uint32_t deadline_ms);
+/* Also of oneid_check. */
+ONEID_API const struct oneid_figures *oneid_result_figures(const struct oneid_result *r);
+
+struct oneid_findings {
+    const char *const *findings; /* none: all is well */
+    size_t n_findings;
+    uint64_t checked_rows, rows;
+    const uint16_t *pending; /* shards that are still checking */
+    size_t n_pending;
+};
+
+/* Each shard's leader checks all its rows, which may take minutes. So a result with `pending`
+ * shards only reports progress: call again, with `elapsed_ms` since the first call, which passes 0.
+ * A repeated call pauses for up to a second before it asks. Callers share a running check. */
+ONEID_CALL struct oneid_call *oneid_check(struct oneid_client *c, uint32_t elapsed_ms,
+                                          uint32_t deadline_ms);
+ONEID_API const struct oneid_findings *oneid_result_findings(const struct oneid_result *r);
+
+/* --- status --- */
+
+enum oneid_role { ONEID_STANDBY, ONEID_VOTER, ONEID_SPARE };
+
+/* A replica of a shard, as another one knows it. `folder` says which replica of its node is meant:
+ * a data folder that was made anew, and one that got the shard back, is another one. */
+struct oneid_peer {
+    uint16_t node;
+    uint64_t folder;
+    enum oneid_role role;
+    uint64_t match; /* at the leader: its log is stored there up to this index */
+};
+
+/* A digest of the state at one log index. All replicas have the same digest there. */
+struct oneid_mark {
+    uint64_t index; /* 0: none */
+    uint64_t digest;
+};
+
+/* A replica's own report. */
+struct oneid_replica {
+    uint16_t shard;
+    uint64_t folder; /* its own, as in oneid_peer */
+    int64_t said_ms; /* the age of this report */
+    bool is_leader, is_changing;
+    bool is_fetching;   /* it gets another replica's state in place of its own */
+    const char *damage; /* why its own cannot be used, so that it serves nothing; "": it can */
+    uint16_t leader;    /* node; 0: not known */
+    uint16_t wanted;    /* where the cluster map wants it to be led */
+    uint32_t wanted_voters;
+    uint64_t term, commit, applied, first, last, snapshot; /* of its log */
+    int64_t led_ms;                                        /* 0: does not lead */
+    const struct oneid_peer *const *peers;
+    size_t n_peers;
+    uint64_t memtable_bytes, memtable_limit, disk_bytes, index_bytes, index_members, catalogue;
+    int64_t dirty_ms;        /* age of the oldest change that is in no checkpoint */
+    bool checkpoint_fails;   /* its disk is full */
+    uint64_t merging, stuck; /* merges in flight; of these older than a minute */
+    const struct oneid_mark *const *marks;
+    size_t n_marks;
+    uint64_t erasures; /* rises with each erase; the same on all replicas at one log index */
+    uint64_t scrubbed; /* the greatest `erasures` of which its files and the node's log are clean */
+    bool
+        is_scrub_late; /* its last scrub failed, or it has waited for longer than `scrub_seconds` */
+};
+
+/* A node's report to the router. */
+struct oneid_node {
+    uint16_t node;
+    bool answers;     /* false: only `text` says something */
+    const char *text; /* why it does not */
+    int64_t heard_ms; /* the router's clock when the answer came */
+    int64_t wall_ms;  /* the node's clock when it answered */
+    int64_t up_ms;
+    uint64_t folder, map_epoch, map_digest, schema_digest;
+    bool disk_full, is_stopping;
+    bool has_remains; /* its files may hold data that `replicas` does not account for */
+    uint64_t disk_free, disk_total, log_bytes, refused;
+    uint32_t checkpoint_seconds;
+    const struct oneid_replica *const *replicas;
+    size_t n_replicas;
+};
+
+/* Parts of events that were left out; names, never values. */
+struct oneid_ignored {
+    struct oneid_str source, what; /* `what`: which part, and why */
+    uint64_t count;
+    int64_t last_ms;
+};
+
+struct oneid_router {
+    uint16_t router;
+    int64_t wall_ms, up_ms;
+    uint64_t map_epoch, map_digest, schema_digest, catalogue, refused, in_flight;
+    const struct oneid_ignored *const *ignored; /* since it was started */
+    size_t n_ignored;
+    uint64_t ignored_others; /* beyond the 256 latest kinds */
+};
+
+struct oneid_reports {
+    const struct oneid_node *const *nodes; /* all in the router's cluster map */
+    size_t n_nodes;
+    const struct oneid_router *router; /* the one that answered */
+};
+
+/* Asks each node for its report, and waits a second for silent ones. */
+ONEID_CALL struct oneid_call *oneid_status(struct oneid_client *c, uint32_t deadline_ms);
+ONEID_API const struct oneid_reports *oneid_result_reports(const struct oneid_result *r);
+
+/* Asks a shard's leader to hand over to `node`. ONEID_OK: it has begun to, or that node leads.
+ * Leadership later returns to the map's choice. */
+ONEID_CALL struct oneid_call *oneid_lead(struct oneid_client *c, uint16_t shard, uint16_t node,
+                                         uint32_t deadline_ms);
+/* Tells a replica to drop its state and fetch another replica's; its node restarts.
+ * ONEID_ERR_CONFLICT: the other voters that answer are no majority. */
+ONEID_CALL struct oneid_call *oneid_resync(struct oneid_client *c, uint16_t shard, uint16_t node,
+                                           uint32_t deadline_ms);
+
+/* --- the cluster map and its tasks --- */
+
+enum oneid_node_state {
+    ONEID_NODE_IN,
+    ONEID_NODE_DRAINED, /* gets no replicas; those that it has are on their way elsewhere */
+    ONEID_NODE_LEAVING  /* the same, and then it is struck off */
+};
+
+struct oneid_map_node {
+    uint16_t node;
+    enum oneid_node_state state;
+    const char *endpoint;
+    uint32_t replicas; /* that it is to hold; */
+    uint32_t leads;    /* of these, that it is to lead */
+    uint32_t leaving;  /* that it still has to give up */
+};
+
+struct oneid_holder {
+    uint16_t node;
+    bool wanted;  /* false: it is to give the shard up */
+    bool settled; /* it had the shard when that was last as it should be */
+};
+
+struct oneid_placement {
+    uint16_t shard;
+    bool moving;   /* not yet as it should be */
+    uint32_t task; /* that changed it last; 0: none did */
+    const struct oneid_holder *const *holders;
+    size_t n_holders;
+};
+
+enum oneid_task_kind {
+    ONEID_TASK_ADD = 1, /* `node` comes in and gets its share of replicas */
+    ONEID_TASK_DRAIN,   /* the replicas of `node` go to others; it stays, empty */
+    ONEID_TASK_REMOVE,  /* likewise, and it is struck off */
+    ONEID_TASK_REPLACE  /* `other` takes the place of `node`, which is struck off */
+};
+
+enum oneid_task_state {
+    ONEID_TASK_RUNNING = 1,
+    ONEID_TASK_DONE,
+    ONEID_TASK_CANCELLING, /* what it moved is on its way back */
+    ONEID_TASK_CANCELLED
+};
+
+struct oneid_task {
+    uint32_t id;
+    enum oneid_task_kind kind;
+    enum oneid_task_state state;
+    uint16_t node, other;       /* other: of REPLACE, else 0 */
+    uint32_t n_shards, left;    /* that it changes; that are not yet as it wants them */
+    int64_t began_ms, ended_ms; /* 0: it has not ended */
+};
+
+struct oneid_map {
+    uint64_t epoch;
+    uint32_t n_replicas;                       /* that each shard should have */
+    const struct oneid_map_node *const *nodes; /* by rising number */
+    size_t n_nodes;
+    const struct oneid_task *const *tasks; /* the newest 32, by rising id */
+    size_t n_tasks;
+    const struct oneid_placement *const *shards;
+    size_t n_shards;
+};
+
+/* Gets the map. `known`: the router's copy, which is there also while shard 0 is away. */
+ONEID_CALL struct oneid_call *oneid_nodes(struct oneid_client *c, bool known, uint32_t deadline_ms);
+/* Also of the node tasks below. */
+ONEID_API const struct oneid_map *oneid_result_map(const struct oneid_result *r);
+
+/* These begin a task and do not wait for its end. A repeated call names the same task.
+ * ONEID_ERR_NOT_FOUND: there is no such node. ONEID_ERR_CONFLICT: the cluster cannot do it now.
+ * `endpoint` is that of the new node; NULL: the map has that node, drained. */
+ONEID_CALL struct oneid_call *oneid_node_add(struct oneid_client *c, uint16_t node,
+                                             const char *endpoint, uint32_t deadline_ms);
+ONEID_CALL struct oneid_call *oneid_node_drain(struct oneid_client *c, uint16_t node,
+                                               uint32_t deadline_ms);
+ONEID_CALL struct oneid_call *oneid_node_remove(struct oneid_client *c, uint16_t node,
+                                                uint32_t deadline_ms);
+ONEID_CALL struct oneid_call *oneid_node_replace(struct oneid_client *c, uint16_t node,
+                                                 uint16_t other, const char *endpoint,
+                                                 uint32_t deadline_ms);
+/* Takes back the unfinished moves of a task. ONEID_ERR_CONFLICT: it has ended. */
+ONEID_CALL struct oneid_call *oneid_node_cancel(struct oneid_client *c, uint32_t task,
+                                                uint32_t deadline_ms);
+/* The task's id. */
+ONEID_API uint32_t oneid_result_task(const struct oneid_result *r);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,219 @@
+"""A client of a oneid cluster: events, profiles and counts. See docs/client.md."""
+import contextlib
+import os
+from collections.abc import Iterable
+
+from ._ffi import ARRAYS, CODES, ffi, lib
+
+__all__ = ["Client", "Error"]
+
+
+class Error(Exception):
+    """`code` is a name such as "TIMEOUT". To retry an event in its old order, pass `stamp` to ingest."""
+
+    def __init__(self, number, text, stamp=None):
+        super().__init__(number, text)
+        self.code = CODES.get(number, str(number))
+        self.is_retryable = lib.oneid_is_retryable(number)
+        self.stamp = stamp
+
+    def __str__(self):
+        return f"{self.code}: {self.args[1]}"
+
+
+class _Arguments:
+    """Converts values to C, and owns their memory."""
+
+    def __init__(self):
+        self._kept = []
+
+    def array(self, kind, items):
+        self._kept.append(ffi.new(ARRAYS[kind], items))
+        return self._kept[-1]
+
+    def sized(self, kind, **fields):
+        return self.array(kind, [{"size": ffi.sizeof(ARRAYS[kind].item), **fields}])
+
+    def counted(self, field, kind, items):
+        return {field: self.array(kind, items), f"n_{field}": len(items)}
+
+    def name(self, text):
+        if text is None:
+            return ffi.NULL
+        if "\0" in text:
+            raise ValueError("a name or an expression must not contain NUL")
+        return self.text(text)["data"]
+
+    def text(self, text):
+        if not isinstance(text, str):
+            raise TypeError(f"expected a str, not {type(text).__name__}")
+        data = text.encode()
+        return {"data": self.array("char", data), "len": len(data)}
+
+    def identity(self, namespace, value):
+        return {"ns": self.name(namespace), "value": self.text(value)}
+
+    def texts(self, field, texts):
+        return self.counted(field, "str", [self.text(t) for t in _many(texts)])
+
+    def values(self, field, values):
+        return self.counted(field, "value", [{"name": self.name(k), **self.value(v)} for k, v in dict(values).items()])
+
+    def value(self, value):
+        if value is None:
+            return {"type": lib.ONEID_NULL}
+        if isinstance(value, int) and not isinstance(value, bool):
+            return {"type": lib.ONEID_INTEGER, "integer": value}
+        if isinstance(value, float):
+            return {"type": lib.ONEID_REAL, "real": value}
+        if isinstance(value, str):
+            return {"type": lib.ONEID_TEXT, "text": self.text(value)}
+        if isinstance(value, (list, tuple, set, frozenset)):
+            return {"type": lib.ONEID_LIST, **self.texts("list", value)}
+        raise TypeError(f"a value cannot be of type {type(value).__name__}")
+
+
+def _many(texts):
+    if texts is None:
+        return []
+    return list(texts) if isinstance(texts, Iterable) and not isinstance(texts, (str, bytes)) else [texts]
+
+
+def _name(pointer):
+    return ffi.string(pointer).decode(errors="replace") if pointer else None
+
+
+def _text(text):
+    return ffi.unpack(text.data, text.len).decode(errors="replace") if text.len else ""
+
+
+def _items(struct, field):
+    return [getattr(struct, field)[i] for i in range(getattr(struct, f"n_{field}"))]
+
+
+def _value(v):
+    if v.type == lib.ONEID_TEXT:
+        return _text(v.text)
+    if v.type == lib.ONEID_LIST:
+        return [_text(t) for t in _items(v, "list")]
+    return {lib.ONEID_INTEGER: v.integer, lib.ONEID_REAL: v.real}.get(v.type)
+
+
+def _values(struct, field):
+    return {_name(v.name): _value(v) for v in _items(struct, field)}
+
+
+def _profile(p):
+    ids = {}
+    for i in _items(p, "ids"):
+        ids.setdefault(_name(i.ns), []).append(_text(i.value))
+    return {
+        "one_id": p.one_id,
+        "ids": ids,
+        "current": {_name(i.ns): _text(i.value) for i in _items(p, "current")},
+        "traits": _values(p, "traits"),
+        "counters": _values(p, "counters"),
+        "tags": [_text(t) for t in _items(p, "tags")],
+        "channels": {_text(c.source): {"first_ms": c.first_ms, "last_ms": c.last_ms} for c in _items(p, "channels")},
+        "metrics": {_name(m.event): {"count": m.count, "first_ms": m.first_ms, "last_ms": m.last_ms,
+                                     "sums": _values(m, "sums"), "last_fields": _values(m, "last_fields")}
+                    for m in _items(p, "metrics")},
+        "level": _name(p.level),
+    }
+
+
+class Client:
+    """Threads may share a client, and a forked child may go on using it: it gets its own connections.
+
+    Calls block without holding the GIL, and raise Error. The options are those of struct oneid_options.
+    """
+
+    def __init__(self, routers, *, key_file=None, server_keys=(), trust_file=None, deadline_ms=0, stale_ok=False):
+        routers, server_keys = _many(routers), _many(server_keys)
+        if server_keys and len(server_keys) != len(routers):
+            raise ValueError("server_keys needs one entry for each router")
+        a = self._arguments = _Arguments()
+        self._options = a.sized(
+            "options", **a.counted("routers", "char *", [a.name(r) for r in routers]),
+            server_keys=a.array("char *", [a.name(k) for k in server_keys]) if server_keys else ffi.NULL,
+            key_file=a.name(key_file and os.path.abspath(key_file)),
+            trust_file=a.name(trust_file and os.path.abspath(trust_file)), deadline_ms=deadline_ms, stale_ok=stale_ok)
+        self._handles = {}  # by process id; None: closed
+        self._handle()
+
+    def _handle(self):
+        """The last reference closes a handle. That needs no lock, which a fork could leave locked."""
+        handles, pid = self._handles, os.getpid()
+        if handles is None:
+            raise Error(lib.ONEID_ERR_USAGE, "the client is closed")
+        if pid not in handles:
+            out = ffi.new(ARRAYS["client *"], 1)
+            if code := lib.oneid_open(self._options, out):
+                raise Error(code, _name(lib.oneid_error_text()))
+            handles.setdefault(pid, ffi.gc(out[0], lib.oneid_close))
+        return handles[pid]
+
+    @contextlib.contextmanager
+    def _call(self, operation, *args):
+        handle = self._handle()
+        try:
+            result = lib.oneid_wait(operation(handle, *args))
+        finally:
+            del handle  # or a traceback would keep it open
+        try:
+            if code := lib.oneid_result_code(result):
+                event = lib.oneid_result_event(result)
+                raise Error(code, _name(lib.oneid_result_text(result)), (event.ts_ms, event.order) if event else None)
+            yield result
+        finally:
+            lib.oneid_result_free(result)
+
+    def close(self):
+        """Refuses new calls. The connections close when the running calls have ended."""
+        self._handles = None
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+
+    def ping(self, *, deadline_ms=0):
+        """Raises Error unless every shard answers."""
+        with self._call(lib.oneid_ping, deadline_ms):
+            pass
+
+    def ingest(self, message_id, ids, *, source="", traits=(), tags_add=(), tags_remove=(), counters=(), spends=(),
+               name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0):
+        """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed."""
+        a = _Arguments()
+        ts_ms, order = stamp or (ts_ms, 0)
+        event = a.sized(
+            "event", message_id=a.text(message_id), source=a.text(source), name=a.name(name), ts_ms=ts_ms, order=order,
+            **a.counted("ids", "identity", [a.identity(ns, v) for ns, values in ids.items() for v in _many(values)]),
+            **a.texts("tags_add", tags_add), **a.texts("tags_remove", tags_remove), **a.values("traits", traits),
+            **a.values("counters", counters), **a.values("spends", spends), **a.values("fields", fields))
+        with self._call(lib.oneid_ingest, event, deadline_ms) as r:
+            outcome = lib.oneid_result_outcome(r)
+            return {"one_id": lib.oneid_result_one_id(r), "duplicate": outcome.duplicate, "ignored": outcome.ignored,
+                    "refused": [(_name(x.ns), _name(x.reason)) for x in _items(outcome, "refused")]}
+
+    def get(self, namespace=None, value=None, *, one_id=0, deadline_ms=0):
+        """Returns the profile of an identity or a One-ID as a dict, or None if there is no such person."""
+        a = _Arguments()
+        identity = ffi.NULL if one_id else a.array("identity", [a.identity(namespace, value)])
+        try:
+            with self._call(lib.oneid_get, identity, one_id, deadline_ms) as r:
+                return _profile(lib.oneid_result_profile(r))
+        except Error as error:
+            if error.code != "NOT_FOUND":
+                raise
+            return None
+
+    def count(self, expression, *, deadline_ms=0):
+        """Counts the members of a segment. A partial answer raises UNAVAILABLE."""
+        a = _Arguments()
+        with self._call(lib.oneid_count, a.name(expression), deadline_ms) as r:
+            if lib.oneid_result_is_partial(r):
+                raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
+            return lib.oneid_result_totals(r).count

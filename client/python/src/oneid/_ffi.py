@@ -1,0 +1,143 @@
+"""The part of liboneid that this package uses. A test compares it with the headers."""
+import types
+
+import cffi
+
+DECLARATIONS = """
+enum oneid_code { ONEID_OK = 0, ONEID_ERR_NOMEM, ONEID_ERR_USAGE, ONEID_ERR_INVALID, ONEID_ERR_SYNTAX,
+    ONEID_ERR_NOT_FOUND, ONEID_ERR_TIMEOUT, ONEID_ERR_UNAVAILABLE, ONEID_ERR_BUSY, ONEID_ERR_CANCELLED,
+    ONEID_ERR_INTERNAL, ONEID_ERR_TOO_OLD, ONEID_ERR_DENIED, ONEID_ERR_CONFLICT, ONEID_ERR_ERASED,
+    ONEID_ERR_SHORT };
+enum oneid_type { ONEID_NULL = 1, ONEID_INTEGER, ONEID_REAL, ONEID_TEXT, ONEID_LIST };
+enum oneid_log_level { ONEID_LOG_INFO = 1, ONEID_LOG_WARNING };
+typedef void (*oneid_log_cb)(void *ctx, enum oneid_log_level level, const char *line);
+struct oneid_str {
+    const char *data;
+    size_t len;
+};
+struct oneid_identity {
+    const char *ns;
+    struct oneid_str value;
+};
+struct oneid_value {
+    const char *name;
+    enum oneid_type type;
+    int64_t integer;
+    double real;
+    struct oneid_str text;
+    const struct oneid_str *list;
+    size_t n_list;
+};
+struct oneid_options {
+    size_t size;
+    const char *const *routers;
+    size_t n_routers;
+    uint32_t deadline_ms;
+    uint32_t max_in_flight;
+    uint32_t retry_ms;
+    bool stale_ok;
+    const char *key_file;
+    const char *const *server_keys;
+    const char *trust_file;
+    oneid_log_cb log;
+    void *log_ctx;
+};
+struct oneid_event {
+    size_t size;
+    struct oneid_str message_id;
+    int64_t ts_ms;
+    uint32_t order;
+    struct oneid_str time;
+    struct oneid_str source;
+    const struct oneid_identity *ids;
+    size_t n_ids;
+    const struct oneid_value *traits;
+    size_t n_traits;
+    const struct oneid_str *tags_add, *tags_remove;
+    size_t n_tags_add, n_tags_remove;
+    const struct oneid_value *counters;
+    size_t n_counters;
+    const struct oneid_value *spends;
+    size_t n_spends;
+    const char *name;
+    const struct oneid_value *fields;
+    size_t n_fields;
+    const struct oneid_str *ignored;
+    size_t n_ignored;
+};
+struct oneid_refusal {
+    const char *ns, *reason;
+};
+struct oneid_outcome {
+    bool duplicate;
+    uint32_t ignored;
+    const struct oneid_refusal *const *refused;
+    size_t n_refused;
+    const char *counter;
+    int64_t balance;
+};
+struct oneid_channel {
+    struct oneid_str source;
+    int64_t first_ms, last_ms;
+};
+struct oneid_metric {
+    const char *event;
+    int64_t count, first_ms, last_ms;
+    const struct oneid_value *sums;
+    size_t n_sums;
+    const struct oneid_value *last_fields;
+    size_t n_last_fields;
+};
+struct oneid_profile {
+    uint64_t one_id;
+    const struct oneid_identity *ids;
+    size_t n_ids;
+    const struct oneid_identity *current;
+    size_t n_current;
+    const struct oneid_value *traits, *counters;
+    size_t n_traits, n_counters;
+    const struct oneid_str *tags;
+    size_t n_tags;
+    const struct oneid_channel *const *channels;
+    size_t n_channels;
+    const struct oneid_metric *const *metrics;
+    size_t n_metrics;
+    const char *level;
+};
+struct oneid_totals {
+    uint64_t count;
+    uint64_t population;
+    uint64_t in_flight_merges;
+    uint64_t catalogue;
+};
+bool oneid_is_retryable(enum oneid_code code);
+const char *oneid_error_text(void);
+enum oneid_code oneid_open(const struct oneid_options *options, struct oneid_client **out);
+enum oneid_code oneid_close(struct oneid_client *c);
+struct oneid_result *oneid_wait(struct oneid_call *call);
+struct oneid_call *oneid_ping(struct oneid_client *c, uint32_t deadline_ms);
+struct oneid_call *oneid_ingest(struct oneid_client *c, const struct oneid_event *e, uint32_t deadline_ms);
+struct oneid_call *oneid_get(struct oneid_client *c, const struct oneid_identity *id, uint64_t one_id,
+    uint32_t deadline_ms);
+struct oneid_call *oneid_count(struct oneid_client *c, const char *expr, uint32_t deadline_ms);
+enum oneid_code oneid_result_code(const struct oneid_result *r);
+const char *oneid_result_text(const struct oneid_result *r);
+uint64_t oneid_result_one_id(const struct oneid_result *r);
+bool oneid_result_is_partial(const struct oneid_result *r);
+const struct oneid_outcome *oneid_result_outcome(const struct oneid_result *r);
+const struct oneid_event *oneid_result_event(const struct oneid_result *r);
+const struct oneid_profile *oneid_result_profile(const struct oneid_result *r);
+const struct oneid_totals *oneid_result_totals(const struct oneid_result *r);
+void oneid_result_free(struct oneid_result *r);
+"""
+
+ffi = cffi.FFI()
+ffi.cdef(DECLARATIONS)
+_library = ffi.dlopen("liboneid.so.0.2")
+
+# cffi resolves names on first use, under a lock that a forked child could inherit locked. So resolve them all now.
+lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library)})
+ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
+          for name in ("str", "identity", "value", "options", "event", "client *")}
+ARRAYS.update({name: ffi.typeof(f"{name}[]") for name in ("char", "char *")})
+CODES = {number: name.removeprefix("ONEID_ERR_") for number, name in ffi.typeof("enum oneid_code").elements.items()}

@@ -1,0 +1,160 @@
+"""tests/integration/test_library.py runs this with a fresh cluster at $ONEID_ROUTER."""
+import os
+import pathlib
+import pickle
+import re
+import socket
+import subprocess
+import time
+import traceback
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import oneid
+from oneid._ffi import DECLARATIONS, ffi
+
+
+def mismatches(declarations):
+    """Compiles the declarations after the headers, and returns the compiler's errors."""
+    text = re.sub(r"(struct|enum) (\w+) \{", r"\1 py_\2 {", declarations).replace("ONEID_", "PY_ONEID_")
+    facts = [f"(int){name} == (int)PY_{name}" for name in re.findall(r"ONEID_\w+", declarations)]
+    for name in re.findall(r"struct (\w+) \{", declarations):
+        facts.append(f"sizeof(struct {name}) == sizeof(struct py_{name})")
+        for field, _ in ffi.typeof(f"struct {name}").fields:
+            facts.append(f"offsetof(struct {name}, {field}) == offsetof(struct py_{name}, {field})")
+            facts.append(f"__builtin_types_compatible_p(typeof(((struct {name} *)0)->{field}),"
+                         f" typeof(((struct py_{name} *)0)->{field}))")
+    source = "#include <oneid/segments.h>\n" + text + "".join(f'_Static_assert({f}, "{f}");\n' for f in facts)
+    include = pathlib.Path(__file__).resolve().parents[2] / "include"
+    return subprocess.run(["gcc", "-fsyntax-only", f"-I{include}", "-xc", "-"], input=source, text=True,
+                          capture_output=True, env={"PATH": os.environ["PATH"]}).stderr
+
+
+class DeclarationsTest(unittest.TestCase):
+    def test_they_match_the_headers(self):
+        self.assertEqual(mismatches(DECLARATIONS), "")
+
+    def test_a_difference_is_noticed(self):
+        for old, new in (("*traits, *counters", "*counters, *traits"), ("double real", "int64_t real"),
+                         ("ONEID_NULL = 1", "ONEID_NULL"), ("uint32_t deadline_ms)", "uint64_t deadline_ms)")):
+            self.assertRegex(mismatches(DECLARATIONS.replace(old, new)), "assertion failed|conflicting types")
+
+
+class ClientTest(unittest.TestCase):
+    def setUp(self):
+        self.client = self.enterContext(oneid.Client(os.environ["ONEID_ROUTER"], deadline_ms=60_000))
+
+    def fails(self, code, call, *args, **options):
+        with self.assertRaises(oneid.Error) as caught:
+            call(*args, **options)
+        self.assertEqual(caught.exception.code, code)
+        return caught.exception
+
+    def silent_router(self):
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        return listener, oneid.Client(f"tcp://127.0.0.1:{listener.getsockname()[1]}")
+
+    def earn(self, member, times=20):
+        for i in range(1, times + 1):
+            self.client.ingest(f"m{i}", {"member": member}, counters={"points": 1})
+            self.assertEqual(self.client.get("member", member)["counters"], {"points": i})
+
+    def test_an_event_comes_back_as_a_profile(self):
+        ts = int(time.time() - 60) * 1000
+        traits = {"city": "上海", "likes": ["milk", "tea"]}
+        sent = self.client.ingest("a", {"member": "ann", "openid": ["o1", "null"]}, source="shop", ts_ms=ts,
+                                  traits={**traits, "nonsense": 1}, tags_add="vip", counters={"growth": 2**33},
+                                  name="order", fields={"amount": 9.5})
+        one_id = sent.pop("one_id")
+        self.assertEqual(sent, {"duplicate": False, "ignored": 1, "refused": [("openid", "blocked")]})
+        self.assertTrue(self.client.ingest("a", {"member": "ann"})["duplicate"])
+        self.assertEqual(self.client.count("tag(vip)"), 1)
+        times = {"first_ms": ts, "last_ms": ts}
+        self.maxDiff = None
+        self.assertEqual(self.client.get(one_id=one_id), {
+            "one_id": one_id, "ids": {"member": ["ann"], "openid": ["o1"]}, "current": {}, "traits": traits,
+            "counters": {"growth": 2**33}, "tags": ["vip"], "level": "black", "channels": {"shop": times},
+            "metrics": {"order": {"count": 1, **times, "sums": {"amount": 9.5}, "last_fields": {"amount": 9.5}}}})
+
+    def test_removing_and_spending(self):
+        ids = {"member": "bob"}
+        self.client.ingest("a", ids, traits={"city": "Wuhan"}, tags_add=["x", "y"], counters={"points": 5})
+        self.client.ingest("b", ids, traits={"city": None}, tags_remove=["x"], spends={"points": 3})
+        self.fails("SHORT", self.client.ingest, "c", ids, spends={"points": 3})
+        bob = self.client.get("member", "bob")
+        self.assertEqual((bob["traits"], bob["tags"], bob["counters"]), ({}, ["y"], {"points": 2}))
+
+    def test_errors(self):
+        self.assertIsNone(self.client.get("member", "stranger"))
+        error = self.fails("SYNTAX", self.client.count, "tag(")
+        self.assertFalse(error.is_retryable)
+        self.assertEqual(str(pickle.loads(pickle.dumps(error))), str(error))
+        self.fails("USAGE", oneid.Client, [])
+        self.fails("USAGE", self.client.ingest, "a", {})
+        self.assertRaises(ValueError, oneid.Client, ["tcp://a:1", "tcp://b:1"], server_keys=["one"])
+        self.assertRaises(ValueError, self.client.count, "tag(a)\0 and tag(b)")
+        self.assertRaises(TypeError, self.client.get, "member", 7)
+        self.assertRaises(TypeError, self.client.ingest, "a", {"member": "x"}, traits={"city": {}})
+        self.assertRaises(OverflowError, self.client.ingest, "a", {"member": "x"}, counters={"points": 2**63})
+
+    def test_dirty_values(self):
+        ids = {"member": "dirty", "phone": None}
+        self.assertRaisesRegex(TypeError, "bool", self.client.ingest, "a", ids, traits={"city": True})
+        self.assertRaisesRegex(TypeError, "not bytes", self.client.ingest, "a", {"member": b"x"})
+        self.assertRaises(ValueError, self.client.ingest, "a", ids, traits={"city": "\ud83d"})
+        sent = self.client.ingest("a", ids, traits={"city": "x" * 1025}, counters={"points": 1, "qty": float("nan")})
+        self.assertEqual((sent["duplicate"], sent["ignored"]), (False, 2))
+        self.assertEqual(self.client.get("member", "dirty")["counters"], {"points": 1})
+
+    def test_a_retry_with_its_stamp_loses_to_a_later_event(self):
+        ids = {"member": "cy"}
+        with self.assertRaises(oneid.Error) as caught:
+            self.silent_router()[1].ingest("a", ids, traits={"city": "Old"}, deadline_ms=20)
+        self.assertTrue(caught.exception.is_retryable)
+        self.client.ingest("b", ids, traits={"city": "New"})
+        self.client.ingest("a", ids, traits={"city": "Old"}, stamp=caught.exception.stamp)
+        self.assertEqual(self.client.get("member", "cy")["traits"], {"city": "New"})
+
+    def test_close_lets_a_running_call_end_and_frees_the_descriptors(self):
+        before = os.listdir("/proc/self/fd")
+        listener, client = self.silent_router()
+        with listener, ThreadPoolExecutor() as pool:
+            call = pool.submit(client.ping)
+            with listener.accept()[0]:
+                client.close()
+                self.fails("USAGE", client.ping)
+                self.assertTrue(call.exception().is_retryable)
+        self.assertLessEqual(set(os.listdir("/proc/self/fd")), set(before))
+
+    def test_threads_share_a_client(self):
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(self.earn, [f"thread-{i}" for i in range(8)]))
+
+    def earn_in_a_child(self, member):
+        pid = os.fork()
+        if pid == 0:
+            try:
+                self.earn(member, 3)
+                self.client.close()
+                os._exit(0)
+            except BaseException:
+                traceback.print_exc()
+                os._exit(1)
+        self.assertEqual(os.waitpid(pid, 0)[1], 0)
+
+    def test_parent_and_child_go_on_after_a_fork(self):
+        self.client.ping(deadline_ms=60_000)
+        self.earn_in_a_child("child")
+        self.earn("parent")
+
+    @unittest.skipIf("libasan" in os.environ.get("LD_PRELOAD", ""), "a fork can leave ASan's allocator locked")
+    def test_forks_while_threads_make_calls(self):
+        with ThreadPoolExecutor(4) as pool:
+            calls = pool.map(self.earn, [f"busy-{i}" for i in range(4)])
+            for i in range(8):
+                self.earn_in_a_child(f"child-{i}")
+            list(calls)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,140 @@
+/* Results. The library fills one while it is the only owner; after that it is immutable.
+ *
+ * No function here returns NULL: without memory they return a static ONEID_ERR_NOMEM. */
+#ifndef CLIENT_RESULT_H
+#define CLIENT_RESULT_H
+
+#include "builder.h"
+
+#include <oneid/admin.h>
+#include <oneid/people.h>
+#include <oneid/segments.h>
+
+/* One bit for each accessor. */
+enum result_part {
+    PART_OUTCOME = 1 << 0,
+    PART_EVENT = 1 << 1,
+    PART_PROFILE = 1 << 2,
+    PART_STATEMENT = 1 << 3,
+    PART_TOTALS = 1 << 4,
+    PART_PLAN = 1 << 5,
+    PART_GROUPS = 1 << 6,
+    PART_COMBOS = 1 << 7,
+    PART_MEMBERS = 1 << 8,
+    PART_ROWS = 1 << 9,
+    PART_CATALOGUE = 1 << 10,
+    PART_SCHEMA = 1 << 11,
+    PART_TRANSITIONS = 1 << 12,
+    PART_GRAPH = 1 << 13,
+    PART_WHY = 1 << 14,
+    PART_PREVIEW = 1 << 15,
+    PART_RECEIPT = 1 << 16,
+    PART_REFUSED_LINKS = 1 << 17,
+    PART_FIGURES = 1 << 18,
+    PART_FINDINGS = 1 << 19,
+    PART_REPORTS = 1 << 20,
+    PART_MAP = 1 << 21
+};
+
+/* An ingest's event, decoded on demand. */
+struct decoded_event {
+    struct oneid_event event;
+    struct builder memory;
+};
+/* Accepts NULL. */
+void decoded_event_free(struct decoded_event *d);
+
+struct oneid_result {
+    _Atomic size_t references;
+    enum oneid_code code;
+    unsigned parts; /* the valid members of the union */
+    const char *text, *cursor;
+    uint64_t one_id;
+    uint32_t age_ms;
+    bool is_partial;
+    struct builder memory; /* of all that the result points to */
+    union {
+        struct {
+            struct oneid_outcome outcome;
+            struct bytes request;                  /* encoded */
+            struct decoded_event *_Atomic decoded; /* set once, by the first reader */
+        } ingest;
+        const struct oneid_profile *profile;
+        struct oneid_statement statement;
+        struct {
+            struct oneid_totals totals;
+            union {
+                struct oneid_plan plan;
+                struct oneid_groups groups;
+                struct oneid_combos combos;
+                struct oneid_members members;
+                struct oneid_rows rows;
+            };
+        } query;
+        struct {
+            struct oneid_catalogue catalogue;
+            struct oneid_schema schema;
+        } saved;
+        struct {
+            struct oneid_transitions transitions;
+            struct oneid_transition *elements; /* behind its pointers */
+        } watch;
+        struct {
+            const struct oneid_graph *graph;
+            union {
+                struct oneid_why why;
+                struct oneid_preview preview;
+            };
+        } person;
+        struct oneid_receipt *receipt;
+        struct oneid_refused_links refused_links;
+        struct {
+            struct oneid_figures figures;
+            const struct oneid_findings *findings;
+        } stats;
+        struct oneid_reports reports;
+        struct {
+            const struct oneid_map *map;
+            uint32_t task;
+        } nodes;
+    };
+    _Alignas(ARENA_ALIGN) char room[]; /* lent to `memory` */
+};
+
+/* The result of one kind of request. */
+struct result_type {
+    unsigned parts;
+    /* Fills these parts from a successful answer; with PART_OUTCOME also from a refusal. The result
+     * must not point into `r` or `scratch`. ERR_NOMEM; any other error: the answer is malformed. */
+    enum error_code (*read)(struct oneid_result *out, const struct response *r,
+                            struct arena *scratch);
+};
+
+/* `type` NULL: the result has no parts. `request` is the encoded request. Resets `scratch`. */
+struct oneid_result *result_of_answer(const struct result_type *type, const struct response *r,
+                                      struct bytes request, struct arena *scratch);
+/* Copies the text. */
+struct oneid_result *result_of_error(enum oneid_code code, const char *text);
+struct oneid_result *result_out_of_memory(void);
+
+/* These take `r`, and return it or its replacement. Texts are static. */
+
+/* Replaces it with an error. */
+struct oneid_result *result_fail(struct oneid_result *r, enum oneid_code code, const char *text);
+/* Replaces its text if it has this code, which is not ONEID_ERR_NOMEM. */
+struct oneid_result *result_explain(struct oneid_result *r, enum oneid_code code, const char *text);
+/* Replaces it with ONEID_ERR_NOMEM if its builder has failed. */
+struct oneid_result *result_finish(struct oneid_result *r);
+
+static inline bool result_has(const struct oneid_result *r, enum result_part part)
+{
+    return r && (r->parts & part);
+}
+
+/* For the two atomic fields, which change behind the application's const pointers. */
+static inline struct oneid_result *result_unconst(const struct oneid_result *r)
+{
+    return (struct oneid_result *)(uintptr_t)r;
+}
+
+#endif

@@ -1,0 +1,27 @@
+"""Runs programs that load the built liboneid.so, with the sanitizers of this build."""
+import os
+import pathlib
+import re
+import subprocess
+import unittest
+
+from abi import ROOT
+from harness import BIN
+
+BUILD = pathlib.Path(BIN).parent
+PYTHON = "/usr/bin/python3"  # Debian's, which has python3-cffi; the first one on PATH may not
+
+
+def setting(name):
+    return re.search(rf"^{name}:\w+=(.*)", (BUILD / "CMakeCache.txt").read_text("utf-8"), re.M)[1]
+
+
+def python_environment():
+    env = dict(os.environ, PYTHONPATH=f"{ROOT}/client/python/src", LD_LIBRARY_PATH=f"{BUILD}/client",
+               PYTHONMALLOC="malloc", PYTHONDONTWRITEBYTECODE="1")
+    if "thread" in setting("ONEID_SANITIZE"):
+        raise unittest.SkipTest("Python is not built for the thread sanitizer")
+    if "address" in setting("ONEID_SANITIZE"):
+        runtime = subprocess.check_output([setting("CMAKE_C_COMPILER"), "-print-file-name=libasan.so"], text=True)
+        env.update(LD_PRELOAD=runtime.strip(), ASAN_OPTIONS="detect_leaks=0")  # Python does not free all at its exit
+    return env
