@@ -1,7 +1,8 @@
 """The kind `hostile`: three readers attack at full speed, while another key sends events, gets and counts.
 
-The same load runs twice, first in calm and then under attack, and the two periods are compared. Real attackers bring their
-own processors. These share ours, so they run with SCHED_IDLE, on the CPU time that the cluster and the load leave over.
+Real attackers bring their own processors. These share ours, so they run with SCHED_IDLE. Even so, any busy process lengthens
+the tail of the latencies. So the same load runs in three periods: calm, beside busy loops that send nothing (the control), and
+under attack. The bounds compare the attack with the control; the ratio to the calm period is reported too.
 """
 import json
 import os
@@ -20,7 +21,7 @@ CLUSTER = {"metrics": True, "schema": SCHEMA}
 READERS = ("hostile-1", "hostile-2", "hostile-3")
 IDLE = ("chrt", "--idle", "0")
 MIX, RATE, WARMUP_S = "update=4,get=5,count=1", 1000, 2
-BOUNDS = {"memory_kb": 2, "p99_us": 3}  # times the calm period's
+BOUNDS = {"memory_kb": 2, "p99_us": 3}  # times the control's
 
 
 def add_keys(cluster):
@@ -48,14 +49,26 @@ def measure(w):
             "errors": result["errors"] + result["partial"]}
 
 
+def measure_control(w):
+    loops = [subprocess.Popen([*IDLE, "sh", "-c", "while :; do :; done"]) for _ in READERS]
+    try:
+        return measure(w)
+    finally:
+        for loop in loops:
+            loop.kill()
+            loop.wait()
+
+
 def comparisons(r):
     """Yields a line of text for each figure, and whether it is within its bound."""
     for figure, bound in BOUNDS.items():
         for name, calm in r["calm"][figure].items():
             attacked = r["attacked"][figure].get(name, float("inf"))
-            yield (f"{figure:10} {name:9} calm {calm:8}  attacked {attacked:8}  {attacked / calm:5.1f} times, bound {bound}",
-                   attacked < bound * calm)
-    errors = r["calm"]["errors"] + r["attacked"]["errors"]
+            control = r["control"][figure][name]
+            yield (f"{figure:10} {name:9} calm {calm:8}  control {control:8}  attacked {attacked:8}  "
+                   f"{attacked / calm:4.1f} times calm, {attacked / control:4.1f} times the control, bound {bound}",
+                   attacked < bound * control)
+    errors = sum(r[period]["errors"] for period in ("calm", "control", "attacked"))
     yield f"{errors} ordinary requests failed or were partial", errors == 0
     for name, a in r["attackers"].items():
         yield f"{name} (SCHED_IDLE): {json.dumps(a)}", a["stolen"] == 0 and all(a["runs"].values())
@@ -66,7 +79,7 @@ def hostile(w):
     filled = load(w, "ingest", "--deadline", 60000)
     if filled["errors"]:
         raise RuntimeError(f"loading the persons failed: {filled['codes']}")
-    r = {"calm": measure(w)}
+    r = {"calm": measure(w), "control": measure_control(w)}
     attackers = {name: AttackerProcess(w.cluster, name, f"127.0.0.{i + 2}", launcher=IDLE) for i, name in enumerate(READERS)}
     try:
         r["attacked"] = measure(w)
