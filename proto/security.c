@@ -1,4 +1,4 @@
-/* Who may do what in a process: the keys by number, their limits, refusals. Servers ask about
+/* The permissions in a process: the keys by number, their limits, refusals. Servers ask about
  * keys and messages, routers about requests. */
 #include "key_access.h"
 #include "keyring.h"

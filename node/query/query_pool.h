@@ -18,7 +18,7 @@ enum {
 
 struct query_asker;
 
-/* What a query thread is at. */
+/* A query thread's current work. */
 struct query_work {
     bool busy, cancelled; /* `cancelled` is read by the query without the lock: relaxed atomic */
     struct peer peer;

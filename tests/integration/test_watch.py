@@ -59,7 +59,13 @@ def watch_once(cluster, consumer, name, token_file, *args):
 
 
 def listed(cluster, expr):
-    return set(cluster.json("list", expr, "--limit", "100000")["members"])
+    """Begins again when a shard's leader changes meanwhile, as leaders do after a start."""
+    for _ in range(5):
+        out = cluster.ctl("list", expr, "--limit", "100000", "--json", check=False)
+        if "begin again" not in out.stderr:
+            break
+    assert out.returncode == 0, out.stderr
+    return set(json.loads(out.stdout)["members"])
 
 
 class WatchTest(ClusterTest):

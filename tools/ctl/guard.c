@@ -6,7 +6,7 @@
 
 enum { SILENT_MAX = 16 };
 
-/* What one shard says of its replicas, if anybody does. */
+/* A shard's replicas, as one of them reports them. */
 struct group {
     const struct oneid_replica *by; /* NULL: nobody answers for it */
     bool is_led;
