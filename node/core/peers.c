@@ -1,5 +1,6 @@
 #include "peers.h"
 
+#include <base/hash.h>
 #include <meta/greeting.h>
 
 enum { GREET_MS = 1000, GREET_AT_START_MS = 100, COMPLAIN_MS = 5000 };
@@ -37,6 +38,7 @@ static const char *endpoint_of(const struct turn *t, node_id node)
     return of ? of->listen : NULL;
 }
 
+/* After missed maps, a known node may have a new endpoint. */
 static void keep_links(struct peers *p)
 {
     struct turn *t = p->turn;
@@ -48,9 +50,10 @@ static void keep_links(struct peers *p)
     }
     for (size_t i = 1; i < p->members.n; i++) {
         const char *endpoint = endpoint_of(t, p->members.list[i].node);
-        if (p->has_link[i] == (endpoint != NULL))
+        uint64_t link = endpoint ? hash64(bytes_of_str(endpoint)) | 1 : 0;
+        if (p->links[i] == link)
             continue;
-        p->has_link[i] = endpoint != NULL;
+        p->links[i] = link;
         struct mail *m = turn_emit(t, endpoint ? MAIL_OPEN_LINK : MAIL_CLOSE_LINK, 0);
         m->node = p->members.list[i].node;
         if (endpoint)
@@ -112,7 +115,7 @@ static void greet(struct peers *p)
     keep_links(p);
     agree_on_time(p);
     for (size_t i = 1; i < p->members.n && may_speak(p); i++) {
-        if (p->has_link[i])
+        if (p->links[i])
             send_to(p, p->members.list[i].node, MESSAGE_HELLO, greeting_message(p));
     }
     p->epoch = t->epoch;

@@ -17,7 +17,7 @@ struct peers {
     unsigned n_saving;  /* SAVE_MEMBERS that have not come back */
     bool is_forming;    /* until the step after the node has founded or joined */
     struct members members;
-    bool has_link[CLUSTER_NODES_MAX];    /* as members.list */
+    uint64_t links[CLUSTER_NODES_MAX];   /* as members.list: a hash of the endpoint; 0: no link */
     msec_t folder_ms[CLUSTER_NODES_MAX]; /* likewise: when its folder was first heard */
     struct clocks clocks;
 };

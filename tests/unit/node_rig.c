@@ -61,7 +61,7 @@ static void transmit(node_id from, struct mail *m)
     node_id to = m->kind == MAIL_SEND ? m->node : (node_id)m->peer.id;
     if (to == 0) {
         mails_push(&rig.answers, m);
-    } else if (rig.nodes[from].is_cut_off || rig.nodes[to].is_cut_off) {
+    } else if (to > RIG_NODES || rig.nodes[from].is_cut_off || rig.nodes[to].is_cut_off) {
         mail_free(m);
     } else {
         count_bundle(&rig.nodes[to].counts, buf_bytes(&m->bytes));

@@ -313,6 +313,35 @@ static void test_a_replica_gives_up_an_install_when_its_leader_is_gone(void **st
     assert_int_equal(n->counts.made[MAIL_REMOVE], 0);
 }
 
+/* Gives node 2 a map of that epoch with a node 4. Returns the number of links that it opens. */
+static unsigned hear_of_node_4(uint64_t epoch, const char *listen)
+{
+    static struct cluster_map map;
+    struct placement_request add = {
+        .kind = MAP_TASK_ADD, .node = 4, .listen = bytes_of_str(listen)};
+    struct mail *m = mail_new(MAIL_MAP);
+    uint32_t task;
+    map = rig.slots;
+    assert_int_equal(placement_begin(&map, &add, rig.now, &task, NULL), ERR_OK);
+    map.epoch = epoch;
+    cluster_map_encode(&map, &m->bytes);
+    mails_push(&rig.nodes[2].events[0], m);
+    rig_reset_counts();
+    rig_run(2000);
+    assert_int_equal(node_board(rig.nodes[2].core)->epoch, epoch);
+    return rig.nodes[2].counts.made[MAIL_OPEN_LINK];
+}
+
+/* Node 2 misses the maps in which node 4 was removed. */
+static void test_a_link_follows_a_node_that_came_back_at_another_endpoint(void **state)
+{
+    (void)state;
+    rig_open(1, 1, 1);
+    assert_int_equal(hear_of_node_4(2, "tcp://127.0.0.1:7104"), 1);
+    assert_int_equal(hear_of_node_4(3, "tcp://127.0.0.1:7104"), 0);
+    assert_int_equal(hear_of_node_4(9, "tcp://127.0.0.1:7204"), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,6 +365,8 @@ int main(void)
                                   rig_close),
         cmocka_unit_test_teardown(test_a_joiner_with_a_smaller_folder_id_is_accepted, rig_close),
         cmocka_unit_test_teardown(test_a_replica_gives_up_an_install_when_its_leader_is_gone,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_a_link_follows_a_node_that_came_back_at_another_endpoint,
                                   rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

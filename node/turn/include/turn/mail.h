@@ -31,7 +31,7 @@ enum mail_kind {
     /* effects.network: performed in order. Messages may get lost. */
     MAIL_ANSWER,     /* bytes, through the server to `peer` */
     MAIL_SEND,       /* bytes, through the link to `node` */
-    MAIL_OPEN_LINK,  /* to `node`; bytes: its endpoint, with a NUL */
+    MAIL_OPEN_LINK,  /* to `node`, in place of an earlier one; bytes: its endpoint, with a NUL */
     MAIL_CLOSE_LINK, /* to `node` */
 
     /* effects.log: jobs. Each begins when the WRITEs and SAVEs before it are durable, or shares
