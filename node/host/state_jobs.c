@@ -53,7 +53,6 @@ void state_jobs_checkpoint(struct process *p, struct mail *m)
         latency_add(&p->figures.checkpoint, clock_mono_us() - began);
     else
         metric_add(&p->figures.checkpoints_failed, 1);
-    process_post(p, m);
 }
 
 void state_jobs_rewrite(struct process *p, struct mail *m)

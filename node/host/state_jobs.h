@@ -6,6 +6,7 @@
 #include <process/process.h>
 
 void state_jobs_apply(struct process *p, struct mail *m);
+/* The caller posts this one. */
 void state_jobs_checkpoint(struct process *p, struct mail *m);
 void state_jobs_rewrite(struct process *p, struct mail *m);
 void state_jobs_find_copies(struct process *p, struct mail *m);

@@ -34,13 +34,21 @@ static void free_later(struct workers *w, int fd)
     pool_put(w->freeing, m);
 }
 
+/* Once the loop has the job back, it may close the store. */
+static void write_checkpoint(struct workers *w, struct mail *m)
+{
+    state_jobs_checkpoint(w->process, m);
+    checkpoint_queue_remove(&w->checkpoints, m->state->store);
+    process_post(w->process, m);
+}
+
 static void run(void *workers, struct mail *m)
 {
     struct workers *w = workers;
     if (m->kind == MAIL_APPLY)
         state_jobs_apply(w->process, m);
     else if (m->kind == MAIL_CHECKPOINT)
-        state_jobs_checkpoint(w->process, m);
+        write_checkpoint(w, m);
     else if (m->kind == MAIL_REWRITE)
         state_jobs_rewrite(w->process, m);
     else if (m->kind == MAIL_FINISH_REWRITE)
@@ -69,6 +77,8 @@ static struct pool *pool_of(const struct workers *w, enum mail_kind kind)
 
 void workers_put(struct workers *w, struct mail *m)
 {
+    if (m->kind == MAIL_CHECKPOINT)
+        checkpoint_queue_add(&w->checkpoints, m->state->store);
     if (m->kind == MAIL_QUERY || m->kind == MAIL_CANCEL_QUERY)
         query_threads_put(w->queries, m);
     else if (m->kind == MAIL_WATCH || m->kind == MAIL_NEWS)
@@ -77,6 +87,11 @@ void workers_put(struct workers *w, struct mail *m)
         transfer_thread_put(w->transfer, m);
     else
         pool_put(pool_of(w, m->kind), m);
+}
+
+void workers_hurry(struct workers *w)
+{
+    checkpoint_queue_hurry(&w->checkpoints);
 }
 
 enum error_code workers_open(struct workers *w, struct process *p, struct shared_log *log,
@@ -92,7 +107,7 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
                  {&w->check, {"check", 1, CHECK_NICE, run, w}},
                  {&w->freeing, {"free", 1, 0, free_file, NULL}},
                  {&w->status, {"status", 1, 0, run, w}}};
-    *w = (struct workers){.process = p, .log = log};
+    *w = (struct workers){.process = p, .log = log, .checkpoints.lock = PTHREAD_MUTEX_INITIALIZER};
     enum error_code rc = query_threads_open(p, &w->queries, err);
     if (rc == ERR_OK)
         rc = watch_thread_open(p, &w->watch, err);
@@ -114,4 +129,5 @@ void workers_close(struct workers *w)
     pool_close(w->files);
     pool_close(w->apply);
     pool_close(w->freeing);
+    checkpoint_queue_close(&w->checkpoints);
 }

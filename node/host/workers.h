@@ -3,6 +3,8 @@
 #ifndef HOST_WORKERS_H
 #define HOST_WORKERS_H
 
+#include "checkpoint_queue.h"
+
 #include <copies/transfer_thread.h>
 #include <files/shared_log.h>
 #include <process/pool.h>
@@ -17,6 +19,7 @@ struct workers {
     struct pool *checkpoint; /* and the steps of a scrub */
     struct pool *freeing;    /* closes deleted files, which takes long */
     struct pool *check, *status;
+    struct checkpoint_queue checkpoints;
     struct query_threads *queries;
     struct watch_thread *watch;
     struct transfer_thread *transfer;
@@ -29,5 +32,7 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
 void workers_close(struct workers *w);
 /* Any loop. Takes the mail. */
 void workers_put(struct workers *w, struct mail *m);
+/* After each turn of one loop: keeps an urgent checkpoint from waiting for slow ones. */
+void workers_hurry(struct workers *w);
 
 #endif
