@@ -4,7 +4,11 @@
 #include <index/watch.h>
 #include <segment/catalogue.h>
 
-enum { GATHER_BYTES = 8 << 10, BEHIND_TURNS = 256 };
+enum {
+    GATHER_BYTES = 8 << 10,
+    BEHIND_TURNS = 256,
+    BEHIND_MEMTABLES = 8 /* twice the size at which a leader refuses writes */
+};
 
 static void note_state(struct applier *a)
 {
@@ -96,7 +100,9 @@ static bool is_piled(const struct applier *a)
 
 bool applier_is_behind(const struct applier *a)
 {
-    return !a->group->role.leader && a->backlog_bytes > BEHIND_TURNS * a->group->turn->limits.turn;
+    const struct node_limits *limits = &a->group->turn->limits;
+    return !a->group->role.leader && (a->backlog_bytes > BEHIND_TURNS * limits->turn ||
+                                      a->memtable_bytes > BEHIND_MEMTABLES * limits->memtable);
 }
 
 static void apply_backlog(struct applier *a)

@@ -47,7 +47,7 @@ void applier_plan(struct applier *a);
 void applier_applied(struct applier *a, struct mail *apply);
 /* Starts a job that has the state to itself, until the caller clears `is_lent`. */
 struct mail *applier_lend(struct applier *a, enum mail_kind kind);
-/* True: a follower takes no more messages until it has applied some. */
+/* True: a follower takes no more messages until its backlog or its memtable has shrunk. */
 bool applier_is_behind(const struct applier *a);
 /* Drops the backlog; its clients must retry. */
 void applier_abandon(struct applier *a);

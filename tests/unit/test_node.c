@@ -152,6 +152,34 @@ static void test_long_query_holds_up_a_stop_but_no_write(void **state)
     assert_true(node_is_drained(rig.nodes[1].core, 0));
 }
 
+static const struct store *overflowing;
+
+uint64_t __real_store_active_bytes(const struct store *s);
+uint64_t __wrap_store_active_bytes(const struct store *s);
+
+uint64_t __wrap_store_active_bytes(const struct store *s)
+{
+    return s == overflowing ? UINT64_MAX : __real_store_active_bytes(s);
+}
+
+static void test_follower_with_a_late_checkpoint_stops_growing(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 1);
+    rig.nodes[3].holds[MAIL_CHECKPOINT] = true;
+    overflowing = rig.nodes[3].states[3]->store;
+    for (int i = 0; i < 10; i++) {
+        rig_write(1, 3);
+        rig_run(300);
+        assert_int_equal(rig_answer().code, ERR_OK);
+    }
+    assert_true(rig_status(3, 3).applied + 5 < rig_status(1, 3).applied);
+    overflowing = NULL;
+    rig_release(3);
+    rig_run(3000);
+    assert_int_equal(rig_status(3, 3).applied, rig_status(1, 3).applied);
+}
+
 static void test_node_that_stops_hands_over_and_writes_checkpoints(void **state)
 {
     (void)state;
@@ -354,6 +382,7 @@ int main(void)
         cmocka_unit_test_teardown(test_quiet_shards_replace_a_silent_leader, rig_close),
         cmocka_unit_test_teardown(test_slow_entry_holds_up_only_its_own_shard, rig_close),
         cmocka_unit_test_teardown(test_long_query_holds_up_a_stop_but_no_write, rig_close),
+        cmocka_unit_test_teardown(test_follower_with_a_late_checkpoint_stops_growing, rig_close),
         cmocka_unit_test_teardown(test_node_that_stops_hands_over_and_writes_checkpoints,
                                   rig_close),
         cmocka_unit_test_teardown(test_forged_and_damaged_bundles_are_refused, rig_close),
