@@ -12,7 +12,12 @@ enum { PARSE_ARENA_MAX = 16 << 20, TOKEN_VERSION = 2 };
 
 /* --- the token of a page: "2-<shard>-<position>-<listing>-<check>" in hex --- */
 
-/* Ties a token to its question and to its own numbers. */
+static bool has_listings(const struct gather *g)
+{
+    return g->type == REQUEST_LIST || g->type == REQUEST_EXPORT;
+}
+
+/* Ties a token to its question and to its own numbers. It has no secret: clients can forge it. */
 static uint32_t token_check(const struct gather *g, uint64_t shard, uint64_t position)
 {
     uint64_t h = hash_u64(g->digest ^ hash_u64((uint64_t)g->type << 32 | shard));
@@ -56,7 +61,7 @@ static enum error_code take_token(struct gather *g)
              take_hex(&p, false, &g->listing) && take_hex(&p, true, &check) && shard < g->n_shards;
         g->is_new = false;
     }
-    if (!ok)
+    if (!ok || (g->listing && !has_listings(g)))
         return error_set(&g->err, ERR_INVALID, "cursor: not one that an earlier page gave");
     if (check != token_check(g, shard, position))
         return error_set(&g->err, ERR_INVALID,
@@ -174,7 +179,7 @@ static enum error_code permit_columns(struct gather *g)
 
 static void plan_listing(struct gather *g)
 {
-    if (g->type != REQUEST_LIST && g->type != REQUEST_EXPORT)
+    if (!has_listings(g))
         return;
     g->listing = permit_listing(g->grant, g->listing);
     g->command.other = g->listing;

@@ -2,6 +2,7 @@
  * tests/sim runs it with real shards. */
 #include <route/router.h>
 
+#include <base/hash.h>
 #include <cluster/map.h>
 #include <cluster/schema_version.h>
 #include <proto/envelope.h>
@@ -10,6 +11,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
@@ -618,6 +620,24 @@ static void test_fields_of_other_types_do_not_reach_a_node(void **state)
     }
 }
 
+/* The check of a cursor has no secret, so a client can compute it as gather/plan.c does. */
+static enum error_code ask_refused_with_listing(unsigned listing)
+{
+    char cursor[32];
+    uint64_t start = hash_u64(hash_u64(hash_u64((uint64_t)REQUEST_REFUSED << 32)));
+    (void)snprintf(cursor, sizeof cursor, "2-0-0-%x-%08x", listing,
+                   (uint32_t)hash_u64(start ^ listing));
+    return ask((struct request){.type = REQUEST_REFUSED, .cursor = bytes_of_str(cursor)});
+}
+
+static void test_a_forged_cursor_gives_refused_links_no_listing(void **state)
+{
+    (void)state;
+    rig.is_busy = true;
+    assert_int_equal(ask_refused_with_listing(0), ERR_TIMEOUT); /* the forgery is accepted */
+    assert_int_equal(ask_refused_with_listing(1), ERR_INVALID);
+}
+
 static void test_broken_framing_stops_a_batch_and_a_broken_item_only_itself(void **state)
 {
     struct request get = {.type = REQUEST_PROFILE, .profile = 1};
@@ -713,6 +733,7 @@ int main(void)
         IN_RIG(test_waiting_requests_of_a_demoted_key_do_not_start),
         IN_RIG(test_a_flooding_reader_is_penalised_only_beside_others),
         IN_RIG(test_fields_of_other_types_do_not_reach_a_node),
+        IN_RIG(test_a_forged_cursor_gives_refused_links_no_listing),
         IN_RIG(test_broken_framing_stops_a_batch_and_a_broken_item_only_itself),
         IN_RIG(test_a_readers_check_accepts_recent_findings),
         IN_RIG(test_a_cancel_does_not_falsify_the_audit_log),
