@@ -173,7 +173,6 @@ void read_locate(struct machine *m, msec_t now_ms, const struct command *c, stru
 static bool pack_aspect(struct machine *m, struct profile *p, const struct command *c,
                         struct arena *arena, struct bytes *out)
 {
-    profile_load_view(m, p);
     switch ((enum aspect)c->aspect) {
     case ASPECT_PROFILE:
         return view_pack(m, p, arena, out);
@@ -191,13 +190,33 @@ static bool pack_aspect(struct machine *m, struct profile *p, const struct comma
     return true;
 }
 
+/* An estimate that reads no row of the profile's table. */
+static size_t packed_bytes(const struct profile *p)
+{
+    enum { IDENTITY_BYTES = 64 };
+    size_t n_ids = p->rec.n_ids;
+    for (size_t i = 0; i < p->rec.n_counts; i++)
+        n_ids += p->rec.counts[i].n;
+    return p->view.len + n_ids * IDENTITY_BYTES;
+}
+
+static void pack_content(struct machine *m, struct profile *p, const struct command *c,
+                         struct arena *arena, struct reply *out)
+{
+    profile_load_view(m, p);
+    if (c->limit && packed_bytes(p) > c->limit)
+        reply_fail(out, ERR_BUSY, "the answer has no room for a large profile");
+    else if (!pack_aspect(m, p, c, arena, &out->content))
+        reply_fail(out, ERR_NOMEM, "no memory for the profile");
+}
+
 static void pack(struct machine *m, struct profile *p, const struct command *c, struct arena *arena,
                  struct reply *out)
 {
     bool has_content = out->status == REPLY_HERE || out->status == REPLY_MERGING;
     bool is_erased = out->status == REPLY_ERASING || out->status == REPLY_ERASED;
-    if (has_content && !pack_aspect(m, p, c, arena, &out->content))
-        reply_fail(out, ERR_NOMEM, "no memory for the profile");
+    if (has_content)
+        pack_content(m, p, c, arena, out);
     if (is_erased && c->aspect == ASPECT_RECEIPT)
         erase_pack_receipt(m, p->id, arena, out);
 }

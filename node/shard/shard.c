@@ -16,6 +16,9 @@ enum {
     OPEN_AGAIN_MS = 1000,
     STOP_PATIENCE_MS = 5000 /* for entries that no majority takes while the node stops */
 };
+/* A long answer takes only small profiles, so that reads of large ones cannot occupy the loop for
+ * seconds. The router asks for the others again. */
+enum { LONG_ANSWER_BYTES = 4 << 20, SMALL_PROFILE_BYTES = 16 << 10 };
 
 struct shard {
     struct turn *turn;
@@ -335,8 +338,11 @@ static void answer_read(struct shard *s, struct mail *request)
     }
     for (size_t i = 0; i < b->n_commands; i++) {
         struct reply reply = {0};
+        struct command *c = &b->first->commands[i];
+        if (c->type == COMMAND_GET && b->first->answer.len > LONG_ANSWER_BYTES)
+            c->limit = SMALL_PROFILE_BYTES;
         arena_reset(&t->scratch);
-        read_command(s, &b->first->commands[i], &t->scratch, &reply);
+        read_command(s, c, &t->scratch, &reply);
         batch_put_reply(b->first, &reply);
     }
     if (state_error(s->applier.state, &err) != ERR_OK)

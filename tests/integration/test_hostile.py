@@ -13,15 +13,17 @@ from harness import WAIT_S, Cluster
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../fuzz/live"))
 from attacker import EVERYBODY, HOUR_MS, Attacker, add_reader, second_page, targets_of  # noqa: E402
-from dealer import COUNT, INGEST, STATS, TOO_LARGE, WATCH, field, request  # noqa: E402
+from dealer import COUNT, INGEST, LIST, STATS, TOO_LARGE, WATCH, field, profile_request, request  # noqa: E402
 
 ROUTER, NODE = "router-1", "node-1"
 OWN_TASKS = 8  # a router's sweeps count as requests in flight
 
 
 class HostileTest(unittest.TestCase):
+    SHARDS = 2
+
     def setUp(self):
-        self.cluster = Cluster(nodes=1, shards=2, secure=True, metrics=True)
+        self.cluster = Cluster(nodes=1, shards=self.SHARDS, secure=True, metrics=True)
         self.addCleanup(self.cluster.stop)
         add_reader(self.cluster, "mallory", "requests_per_second=1000000")  # a rate must not hide a missing bound
         add_reader(self.cluster, "limited", "requests_per_second=1000000 in_flight=10")
@@ -151,6 +153,19 @@ class EdgeTest(HostileTest):
             self.assertTrue(connected.wait(WAIT_S))
             self.assertEqual(self.page(name, "/healthz"), "ok\n")
             self.assertGreater(self.figure("oneid_security_accepted_total", name), 0)
+
+
+class LargeProfileTest(HostileTest):
+    SHARDS, GETS = 1, 200  # 36 MB of answers, to one message of reads
+
+    def test_a_small_profile_overtakes_the_large_ones_of_its_message(self):
+        self.cluster.events([{"ids": {"member": "ann"}, "tags": ["small"]}, {"ids": {"member": "bob"}, "tags": ["large"]}])
+        self.cluster.events([{"ids": {"member": "bob", "order": f"{i}-" + "0123456789" * 20}} for i in range(900)])
+        with self.admin.connect(ROUTER) as d:
+            small, large = (d.ask(request(type=LIST, expr=expr, deadline_ms=HOUR_MS))[0].members for expr in (b"tag(small)", b"tag(large)"))
+            answers = d.ask(*[profile_request(large, HOUR_MS)] * self.GETS, profile_request(small, HOUR_MS))
+        self.assertEqual([r.code for r in answers], [0] * (self.GETS + 1))
+        self.assertLess([r.item for r in answers].index(self.GETS), self.GETS // 4)
 
 
 class StarvationTest(HostileTest):

@@ -188,6 +188,7 @@ struct skip {
  * GET     as LOCATE, but the answer carries the packed profile (client.proto Profile) in `content`;
  *         with profile 0 it starts at the index entry and goes on as far as this shard can.
  *         MERGING carries the snapshot as well. aspect: what is packed; more ids: as in UNLINK.
+ *         limit: ERR_BUSY for a profile that is estimated at more bytes; 0: any size.
  * SWEEP   limit, age_ms. → OK: sweep rows: merges left behind for longer than age_ms, tombstones
  *         that may go; cursor: the cluster's time in ms, 0: the shard's node does not know it yet
  * STATS   → OK, stats

@@ -12,7 +12,7 @@ INGEST, PROFILE, COUNT, LIST, STATS, WATCH = 1, 3, 4, 5, 7, 17
 TOO_LARGE = 9
 ENVELOPE = struct.Struct("<2sBBHHQQII")
 REQUEST_FIELDS = {"type": 1, "deadline_ms": 2, "event": 3, "expr": 7, "cursor": 9, "limit": 10, "name": 11, "wait_ms": 16}
-Response = collections.namedtuple("Response", "request_id code count members cursor")
+Response = collections.namedtuple("Response", "request_id code count members cursor item")
 
 
 def varint(n):
@@ -29,9 +29,9 @@ def request(**values):
     return field(1, b"".join(field(REQUEST_FIELDS[name], value) for name, value in values.items()))
 
 
-def profile_request(one_id):
+def profile_request(one_id, deadline_ms=0):
     """`one_id` has 8 bytes, as in the members of a list."""
-    return field(1, field(1, PROFILE) + varint(6 << 3 | 1) + one_id)
+    return field(1, field(1, PROFILE) + field(2, deadline_ms) + varint(6 << 3 | 1) + one_id)
 
 
 def message(kind, request_id, items, body):
@@ -62,9 +62,9 @@ def responses(data):
     _, _, kind, _, _, _, request_id, _, _ = ENVELOPE.unpack_from(data)
     body = data[ENVELOPE.size:]
     if kind != CLIENT_REPLY:
-        return [Response(request_id, int.from_bytes(body[:2], "little"), 0, b"", b"")]
+        return [Response(request_id, int.from_bytes(body[:2], "little"), 0, b"", b"", 0)]
     items = (dict(fields(item)) for _, item in fields(body))
-    return [Response(request_id, f.get(1, 0), f.get(7, 0), f.get(12, b""), f.get(13, b"")) for f in items]
+    return [Response(request_id, f.get(1, 0), f.get(7, 0), f.get(12, b""), f.get(13, b""), f.get(18, 0)) for f in items]
 
 
 # --- the socket: zmq.h ---
