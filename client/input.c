@@ -1,6 +1,7 @@
 #include "input.h"
 
 #include <proto/budget.h>
+#include <proto/facts.h>
 
 enum {
     ELEMENTS_MAX = 65536, /* of one array; request_check has the real bounds */
@@ -140,10 +141,14 @@ struct named_identity *input_identities(struct input *in, const struct oneid_ide
 
 struct named_identity input_identity(struct input *in, const struct oneid_identity *id)
 {
-    if (id && id->ns && id->ns[0])
-        return identity_of(in, "identity", id);
-    input_refuse(in, "identity", id ? "the namespace is missing" : "the pointer is NULL");
-    return (struct named_identity){0};
+    if (!id || !id->ns || !id->ns[0]) {
+        input_refuse(in, "identity", id ? "the namespace is missing" : "the pointer is NULL");
+        return (struct named_identity){0};
+    }
+    struct named_identity to = identity_of(in, "identity", id);
+    if (to.ns.len + to.value.len > EVENT_MAX_SIZE) /* it may be for a later request of the call */
+        input_refuse(in, "identity", "more than 32 KiB");
+    return to;
 }
 
 struct request input_person(struct input *in, enum aspect aspect, const struct oneid_identity *id,

@@ -25,6 +25,9 @@ static enum error_code check_options(const struct oneid_options *o, struct error
     }
     if (!o->key_file != !o->server_keys)
         return error_set(err, ERR_USAGE, "key_file and server_keys belong together");
+    if (o->trust_file && !o->key_file)
+        return error_set(err, ERR_USAGE,
+                         "trust_file needs key_file, or nothing would be encrypted");
     for (size_t i = 0; o->server_keys && i < o->n_routers; i++) {
         if (!o->server_keys[i])
             return error_set(err, ERR_USAGE, "the key of router %zu is NULL", i);

@@ -4,7 +4,9 @@
 
 enum {
     WATCH_TOKEN_MAX = 2 << 20, /* of as many shards as there can be */
-    CHANGE_MAX = 1024
+    CHANGE_MAX = 1024,
+    CURSOR_TEXT_MAX = 1024,
+    IGNORED_TEXT_MAX = 1024
 };
 
 /* In the words of the language's own errors. */
@@ -92,6 +94,10 @@ static bool check_event(struct checker *c, const struct event_message *e)
         return fail(c, ERR_INVALID, "event: fields without a name");
     if (e->n_ignored > EVENT_IGNORED_MAX)
         return fail(c, ERR_TOO_LARGE, "too many ignored parts");
+    for (size_t i = 0; i < e->n_ignored; i++) {
+        if (e->ignored[i].len > IGNORED_TEXT_MAX)
+            return fail(c, ERR_TOO_LARGE, "ignored: a text has more than 1024 bytes");
+    }
     count_values(c, e->traits, e->n_traits);
     count_values(c, e->adds, e->n_adds);
     count_values(c, e->spends, e->n_spends);
@@ -196,6 +202,19 @@ static bool check_person(struct checker *c, const struct request *r, size_t leas
     return check_id_count(c, r->n_ids, least_ids, most_ids);
 }
 
+/* A frame far beyond a key's limit ends the connection, which other requests share. So every part
+ * of a request needs a bound that the sender can check. */
+static bool check_identities_and_cursor(struct checker *c, const struct request *r)
+{
+    size_t bytes = r->id.ns.len + r->id.value.len;
+    for (size_t i = 0; r->ids && i < r->n_ids; i++)
+        bytes += r->ids[i].ns.len + r->ids[i].value.len;
+    if (bytes > EVENT_MAX_SIZE)
+        return fail(c, ERR_TOO_LARGE, "identities: more than 32 KiB");
+    return r->type == REQUEST_WATCH || r->cursor.len <= CURSOR_TEXT_MAX ||
+           fail(c, ERR_TOO_LARGE, "cursor: more than 1024 bytes");
+}
+
 enum error_code request_check(const struct request *r, struct error *err)
 {
     struct checker c = {.err = err};
@@ -272,5 +291,7 @@ enum error_code request_check(const struct request *r, struct error *err)
         (void)fail(&c, ERR_INVALID, "unknown type");
         break;
     }
+    if (c.code == ERR_OK)
+        (void)check_identities_and_cursor(&c, r);
     return c.code;
 }

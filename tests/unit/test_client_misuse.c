@@ -68,6 +68,27 @@ static void test_incomplete_events_are_refused(void **state)
     assert_misuse(oneid_ingest(g->client, &e, 0), "at least one identity");
 }
 
+/* A router ends the connection at a frame beyond the key's limit, and all calls share it. */
+static void test_huge_arguments_go_to_no_router(void **state)
+{
+    struct rig *g = *state;
+    static char text[600 << 10];
+    memset(text, 'a', sizeof text - 1);
+    struct oneid_identity value = {"phone", oneid_str_of(text)}, ns = {text, {"1", 1}};
+    struct oneid_event e = sound_event();
+    e.ignored = &value.value;
+    e.n_ignored = 1;
+    assert_misuse(oneid_get(g->client, &value, 0, 1), "32 KiB");
+    assert_misuse(oneid_resolve(g->client, &ns, 1), "32 KiB");
+    assert_misuse(oneid_link(g->client, &PHONE, &value, false, 1), "32 KiB");
+    assert_misuse(oneid_ask_why(g->client, &value, &PHONE, 1), "32 KiB");
+    value.value.len = 20 << 10;
+    assert_misuse(oneid_link(g->client, &value, &value, false, 1), "identities");
+    assert_misuse(oneid_list(g->client, "true", text, 1, 1), "cursor");
+    assert_misuse(oneid_refused(g->client, text, 1, 1), "cursor");
+    assert_misuse(oneid_ingest(g->client, &e, 1), "ignored");
+}
+
 static void test_size_may_be_larger_if_the_tail_is_zero(void **state)
 {
     struct rig *g = *state;
@@ -106,6 +127,10 @@ static void test_open_refuses_wrong_options(void **state)
     o.n_routers = 1;
     assert_int_equal(oneid_open(&o, &c), ONEID_ERR_USAGE);
     assert_non_null(strstr(oneid_error_text(), "nonsense"));
+    o.routers = (const char *[]){"tcp://127.0.0.1:1"};
+    o.trust_file = "keys/allowed";
+    assert_int_equal(oneid_open(&o, &c), ONEID_ERR_USAGE);
+    assert_non_null(strstr(oneid_error_text(), "trust_file needs key_file"));
 }
 
 static void test_call_must_be_passed_on_exactly_once(void **state)
@@ -228,6 +253,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_null_arguments_are_refused),
         T(test_incomplete_events_are_refused),
+        T(test_huge_arguments_go_to_no_router),
         T(test_size_may_be_larger_if_the_tail_is_zero),
         T(test_open_refuses_wrong_options),
         T(test_call_must_be_passed_on_exactly_once),
