@@ -9,6 +9,8 @@
 #include "graph.h"
 #include "receipt.h"
 
+#include <base/hash.h>
+
 enum { ATTEMPTS_MAX = 8 };
 
 ASSERT_ENDS_WITH(struct oneid_change, to);
@@ -103,9 +105,20 @@ static struct step change_step(const struct change *ch, const struct oneid_previ
 
 /* --- previews --- */
 
+/* Covers the kind and the person. Never 0. */
+static uint64_t digest_of(const struct change *ch)
+{
+    uint64_t digest = hash_u64(ch->kind->request) ^ (ch->n_ids ? 0 : ch->person);
+    for (size_t i = 0; i < ch->n_ids; i++)
+        digest = hash64_seed(ch->ids[i].value, hash64_seed(ch->ids[i].ns, digest));
+    return hash_u64(digest) | 1;
+}
+
 static struct oneid_result *on_preview(struct oneid_call *call, struct oneid_result *r)
 {
     const struct change *ch = call->state;
+    if (r->code == ONEID_OK && r->person.preview.one_id != 0)
+        r->person.preview.change_digest = digest_of(ch);
     if (r->code != ONEID_OK || ch->goal == PREVIEW_ONLY)
         return r;
     if (ch->has_new_owner && r->person.preview.one_id == 0) /* only the link is left */
@@ -221,7 +234,12 @@ static struct oneid_call *start(struct oneid_client *c, const struct oneid_chang
 {
     struct input in = {.copies = true};
     struct change *ch = copy_change(&in, change, goal);
-    if (!ch)
+    if (ch && !in.memory.failed && shown && shown->change_digest &&
+        shown->change_digest != digest_of(ch))
+        input_refuse(
+            &in, "shown",
+            "the preview is of another change; pass the same kind and person to both calls");
+    if (!ch || in.mistake)
         return client_refuse(&in);
     struct step s = shown && shown->one_id ? change_step(ch, shown) : first_preview_step(ch);
     return client_start_with(c, &in, &s, ch, deadline_ms);

@@ -56,6 +56,7 @@ enum oneid_code code_of_error(enum error_code code)
     case ERR_UNKNOWN_NAME:
     case ERR_NO_IDENTITY:
     case ERR_USAGE:
+    case ERR_CONFIG: /* of a schema's text */
         return ONEID_ERR_INVALID;
     case ERR_SYNTAX:
         return ONEID_ERR_SYNTAX;
@@ -88,7 +89,6 @@ enum oneid_code code_of_error(enum error_code code)
     case ERR_IO:
     case ERR_CORRUPT:
     case ERR_MISMATCH:
-    case ERR_CONFIG:
     case ERR_INTERNAL:
         break;
     }

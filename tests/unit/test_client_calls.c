@@ -113,6 +113,29 @@ static void test_shown_change_is_not_repeated_after_a_conflict(void **state)
     rig_finish(g, ONEID_ERR_CONFLICT);
 }
 
+static void test_preview_of_another_change_is_refused(void **state)
+{
+    struct rig *g = *state;
+    struct oneid_change change = free_phone(NULL), erase = change, other = change;
+    erase.kind = ONEID_ERASE;
+    other.ids = &EMAIL;
+    rig_start(g, oneid_preview_change(g->client, &change, 0));
+    serve_graph(g, ASPECT_FREE, 7, NULL);
+    const struct oneid_preview *shown = oneid_result_preview(rig_finish(g, ONEID_OK));
+    assert_true(ends_with(oneid_make_change(g->client, &erase, shown, 1), ONEID_ERR_USAGE,
+                          "another change"));
+    assert_true(ends_with(oneid_make_change(g->client, &other, shown, 1), ONEID_ERR_USAGE,
+                          "another change"));
+}
+
+static void test_bad_schema_is_the_callers_mistake(void **state)
+{
+    struct rig *g = *state;
+    rig_start(g, oneid_schema_apply(g->client, "[", 0, false, 0));
+    rig_serve(g, REQUEST_SCHEMA_APPLY, (struct response){.code = ERR_CONFIG});
+    rig_finish(g, ONEID_ERR_INVALID);
+}
+
 static void test_refusals_keep_their_parts(void **state)
 {
     struct rig *g = *state;
@@ -350,6 +373,8 @@ int main(void)
         T(test_cancel_reaches_the_second_request),
         T(test_unseen_change_follows_a_merge_and_links_the_new_owner),
         T(test_shown_change_is_not_repeated_after_a_conflict),
+        T(test_preview_of_another_change_is_refused),
+        T(test_bad_schema_is_the_callers_mistake),
         T(test_refusals_keep_their_parts),
         T(test_receipt_gets_the_progress_of_the_nodes),
         T(test_watch_reads_each_member_once),

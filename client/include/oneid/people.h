@@ -128,6 +128,8 @@ struct oneid_preview {
     size_t n_segments;
     uint64_t one_id, fingerprint; /* with `epoch`: the state that was shown */
     uint32_t epoch;
+    uint64_t
+        change_digest; /* of the kind and the ids or One-ID; 0: oneid_make_change cannot check */
 };
 
 struct oneid_receipt_node {
@@ -156,6 +158,7 @@ ONEID_CALL struct oneid_call *oneid_preview_change(struct oneid_client *c,
                                                    uint32_t deadline_ms);
 /* `shown`: a preview of this change that somebody has agreed to. ONEID_ERR_CONFLICT if other
  * identities would leave by now; nothing is changed then. NULL: whatever the person is now.
+ * ONEID_ERR_USAGE: it is the preview of another kind, other ids or another One-ID.
  *
  * `one_id`: after UNLINK of the person who left; after FREE of the old owner, or of the new one
  * with `to`; after ERASE of the erased person, with `receipt`.
