@@ -101,6 +101,8 @@ class ClientTest(unittest.TestCase):
         ids = {"member": "dirty", "phone": None}
         self.assertRaisesRegex(TypeError, "bool", self.client.ingest, "a", ids, traits={"city": True})
         self.assertRaisesRegex(TypeError, "not bytes", self.client.ingest, "a", {"member": b"x"})
+        self.assertRaisesRegex(TypeError, "not dict", self.client.ingest, "a", {"openid": {"id": "o1"}})
+        self.assertRaisesRegex(TypeError, "not dict", self.client.ingest, "a", ids, tags_add={"vip": False})
         self.assertRaises(ValueError, self.client.ingest, "a", ids, traits={"city": "\ud83d"})
         sent = self.client.ingest("a", ids, traits={"city": "x" * 1025}, counters={"points": 1, "qty": float("nan")})
         self.assertEqual((sent["duplicate"], sent["ignored"]), (False, 2))

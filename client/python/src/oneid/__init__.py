@@ -1,7 +1,7 @@
 """A client of a oneid cluster: events, profiles and counts. See docs/client.md."""
 import contextlib
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from ._ffi import ARRAYS, CODES, ffi, lib
 
@@ -76,7 +76,7 @@ class _Arguments:
 def _many(texts):
     if texts is None:
         return []
-    return list(texts) if isinstance(texts, Iterable) and not isinstance(texts, (str, bytes)) else [texts]
+    return list(texts) if isinstance(texts, Iterable) and not isinstance(texts, (str, bytes, Mapping)) else [texts]
 
 
 def _name(pointer):
