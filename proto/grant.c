@@ -48,9 +48,9 @@ static struct bytes name_of(const struct rule *r)
 
 static struct bytes trim(struct bytes b)
 {
-    while (b.len > 0 && b.data[0] == ' ')
+    while (b.len > 0 && (b.data[0] == ' ' || b.data[0] == '\t'))
         b = bytes_of(b.data + 1, b.len - 1);
-    while (b.len > 0 && b.data[b.len - 1] == ' ')
+    while (b.len > 0 && (b.data[b.len - 1] == ' ' || b.data[b.len - 1] == '\t'))
         b.len--;
     return b;
 }

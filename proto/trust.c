@@ -56,6 +56,7 @@ struct parser {
     struct error *err;
     struct bytes line; /* what is left of it */
     unsigned number, column;
+    unsigned limits_given; /* on this line; a bit for each */
     struct trust_list *list;
     size_t cap;
 };
@@ -115,6 +116,9 @@ static enum error_code take_limit(struct parser *p, struct bytes word, struct ke
         uint32_t value = LIMITS[i].unlimited;
         if (word.len < len || memcmp(word.data, LIMITS[i].name, len) != 0)
             continue;
+        if (p->limits_given & 1U << i)
+            return mistake(p, "each limit only once");
+        p->limits_given |= 1U << i;
         struct bytes text = bytes_of(word.data + len, word.len - len);
         if (!bytes_equal(text, bytes_of_str("unlimited")) &&
             (!number_of(text, &value) || value == 0))
@@ -247,6 +251,7 @@ static enum error_code take_lines(struct parser *p, struct bytes text)
         size_t len = end ? (size_t)(end - text.data) : text.len;
         p->number++;
         p->column = 1;
+        p->limits_given = 0;
         p->line = bytes_of(text.data, len);
         enum error_code rc = take_line(p);
         if (rc != ERR_OK)

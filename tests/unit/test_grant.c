@@ -29,6 +29,12 @@ static void test_an_empty_list_allows_nothing(void **state)
     assert_false(grant_may_write(grant_of("write=[]"), DATUM_TRAIT, B("city")));
 }
 
+static void test_tabs_may_stand_between_names(void **state)
+{
+    (void)state;
+    assert_false(grant_may_see(grant_of("mask=[\tcity\t,\tbirth]"), DATUM_TRAIT, B("birth")));
+}
+
 static void test_mistakes_refuse_the_line(void **state)
 {
     static const char *const LINES[] = {"maks=phone",
@@ -91,6 +97,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_both_spellings_allow_the_same),
         cmocka_unit_test(test_an_empty_list_allows_nothing),
+        cmocka_unit_test(test_tabs_may_stand_between_names),
         cmocka_unit_test(test_mistakes_refuse_the_line),
         cmocka_unit_test(test_names_must_fit_the_schema),
         cmocka_unit_test(test_only_readers_have_a_default_rate),

@@ -153,6 +153,7 @@ static void test_trust_list_mistakes_say_where(void **state)
          "a:1:51: expected a number from 1 to 999999999 or 'unlimited' behind the '='"},
         {"K reader x in_flight=1000000000\n",
          "a:1:51: expected a number from 1 to 999999999 or 'unlimited' behind the '='"},
+        {"K reader x in_flight=5 in_flight=unlimited\n", "a:1:63: expected each limit only once"},
         {"K reader x\nK node y\n",
          "a:2:1: expected another key: this one stands further up already"},
     };
