@@ -198,6 +198,9 @@ class OutputTest(KeyedTest):
                                   [[mark + t, "a-b;=c", mark + "=t", "-5", f"{mark}+861391234567{i}"] for i, t in enumerate(texts)])
             self.assertIn('"a-b;=c"', text)
 
+    def test_an_empty_cursor_begins_with_the_head_line(self):
+        self.assertEqual(self.cluster.ctl("export", "false", "--fields", "city", "--format", "csv", "--cursor", "").stdout, "one_id,city\n")
+
     def test_text_output_has_no_terminal_controls(self):
         evil = "a\x1b[2J\x9b2Jz"
         self.cluster.events([{"message_id": evil, "source": evil, "ids": {"member": "ann", "openid": "o"}, "traits": {"city": evil, evil: 1},

@@ -113,7 +113,7 @@ static struct oneid_call *start_page(const struct export *x, const char *cursor)
 static void write_page(struct export *x, const struct oneid_rows *page, const char *cursor)
 {
     bool ids = x->plan.ids.n > 0;
-    if (x->written == 0 && !x->o->cursor && !x->cursor)
+    if (x->written == 0 && !(x->o->cursor && x->o->cursor[0]) && !x->cursor)
         export_write_head(x->out, &x->plan);
     export_write_page(x->out, &x->plan, page, ids ? &x->ids : NULL);
     if (!settle(x))
