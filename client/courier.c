@@ -14,6 +14,7 @@ enum {
     /* A batch goes out before the turn ends when it gets this big: its requests are still in the
      * processor's cache then. */
     BATCH_BYTES = 64 * 1024,
+    BATCH_BYTES_LEAST = 512, /* fits into the smallest message_kb of a key */
     BATCH_ITEMS = 1024,
     TURN_ANSWERS = 8192,
     TURN_BYTES = 8 << 20,
@@ -51,6 +52,7 @@ struct courier {
     size_t active; /* gets new requests until it is silent */
     int fd;        /* of the links' wait set */
     uint32_t retry_ms;
+    size_t batch_bytes; /* BATCH_BYTES, or less after a router has refused a batch for its size */
     struct flight flight;
     struct arena message; /* for decoding one message */
     struct rng rng;
@@ -216,12 +218,13 @@ static void make_anew(struct courier *c, struct router_link *r, msec_t now)
     ask_again(c, r, now);
 }
 
-static size_t gather_batch(const struct router_link *r, struct exchange **exchanges, size_t *bytes)
+static size_t gather_batch(const struct router_link *r, size_t most_bytes,
+                           struct exchange **exchanges, size_t *bytes)
 {
     size_t n = 0;
     *bytes = 0;
     for (struct exchange *x = r->queue.first; x && n < BATCH_ITEMS; x = x->next) {
-        if (n > 0 && *bytes + x->item.len > BATCH_BYTES)
+        if (n > 0 && *bytes + x->item.len > most_bytes)
             break;
         *bytes += x->item.len;
         exchanges[n++] = x;
@@ -252,7 +255,7 @@ static bool flush_batch(struct courier *c, struct router_link *r, msec_t now)
 {
     struct exchange *exchanges[BATCH_ITEMS];
     size_t bytes;
-    size_t n = gather_batch(r, exchanges, &bytes);
+    size_t n = gather_batch(r, c->batch_bytes, exchanges, &bytes);
     if (n == 0)
         return false;
     if (r->waiting_ms && now - r->waiting_ms >= STALE_MS)
@@ -437,11 +440,37 @@ static void take_reply(struct courier *c, const struct envelope *e, msec_t now)
     }
 }
 
+/* The batch was the library's choice, so its requests must not fail for its size. They go again in
+ * smaller batches. False: it was a single request, or already small. */
+static bool split_batch(struct courier *c, uint64_t request_id, msec_t now)
+{
+    uint32_t n = flight_items(&c->flight, request_id);
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct exchange *x = flight_find(&c->flight, request_id, i);
+        bytes += x ? x->item.len : BATCH_BYTES_LEAST; /* the size of an ended one is unknown */
+    }
+    if (n < 2 || bytes <= BATCH_BYTES_LEAST)
+        return false;
+    if (bytes / 2 < c->batch_bytes)
+        c->batch_bytes = bytes / 2 > BATCH_BYTES_LEAST ? bytes / 2 : BATCH_BYTES_LEAST;
+    for (uint32_t i = 0; i < n; i++) {
+        struct exchange *x = flight_find(&c->flight, request_id, i);
+        if (x && x->state == EXCHANGE_SENT) {
+            renew_deadline(c, x, now);
+            enqueue_at(c, x, x->router);
+        }
+    }
+    return true;
+}
+
 static void take_error(struct courier *c, const struct envelope *e, msec_t now)
 {
     struct error err;
     struct response r = {.code = wire_error_decode(e->body, &err)};
     r.text = bytes_of_str(err.msg);
+    if (r.code == ERR_TOO_LARGE && split_batch(c, e->request_id, now))
+        return;
     uint32_t n = flight_items(&c->flight, e->request_id);
     for (uint32_t i = 0; i < n; i++) {
         struct exchange *x = flight_find(&c->flight, e->request_id, i);
@@ -629,6 +658,7 @@ enum error_code courier_open(const struct oneid_options *o, courier_cb on_answer
     if (!c)
         return error_set(err, ERR_NOMEM, "out of memory");
     *c = (struct courier){.retry_ms = o->retry_ms,
+                          .batch_bytes = BATCH_BYTES,
                           .wake_ms = NEVER_MS,
                           .on_answer = on_answer,
                           .log = o->log,

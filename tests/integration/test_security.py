@@ -7,7 +7,7 @@ import subprocess
 import time
 import unittest
 
-from harness import BIN, Cluster
+from harness import BIN, PATIENT, Cluster
 
 
 def read(path):
@@ -173,6 +173,12 @@ class SecurityTest(SecuredTest):
         out = self.as_key("small", "import", "-", data=big)
         self.assertNotEqual(out.returncode, 0)
         self.assertIn("a message of the key small has at most 1 KiB", out.stdout + out.stderr)
+
+    def test_small_events_pass_a_small_message_limit(self):
+        self.allow_more(self.make_key("small", "writer", limits=" message_kb=1"))
+        lines = "".join(json.dumps({"message_id": f"m{i}", "ids": {"openid": f"o{i}"}}) + "\n" for i in range(300))
+        self.as_key("small", "import", "-", *PATIENT, data=lines, check=True)
+        self.assertEqual(self.cluster.count("true"), 300)
 
     # --- files ---
 
