@@ -14,6 +14,7 @@ struct linked_node {
     char *listen;     /* where the link goes; owned */
     bool is_up;       /* the link has a connection */
     msec_t silent_ms; /* since when it owes an answer; 0: it owes none */
+    msec_t left_ms;   /* when a shard last left it for its silence */
 };
 
 struct nodes {

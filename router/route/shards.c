@@ -265,7 +265,16 @@ void shards_follow_map(struct shards *s, const struct cluster_map *map)
     }
 }
 
-/* Prefers holders with a connection. */
+/* Followers name a silent leader until their election ends. Each return to it would cost another
+ * SILENT_MS. */
+static bool is_avoided(const struct shards *s, node_id node)
+{
+    const struct linked_node *n = nodes_find(s->nodes, node);
+    return n && n->silent_ms && n->silent_ms + SILENT_MS <= n->left_ms &&
+           s->turn->now < n->left_ms + AVOID_MS;
+}
+
+/* Prefers holders that have a connection and answer. */
 static uint8_t next_holder(const struct shards *s, shard_id shard)
 {
     const struct map_shard *m = &s->map->shards[shard];
@@ -273,7 +282,7 @@ static uint8_t next_holder(const struct shards *s, shard_id shard)
     for (unsigned i = 1; i < m->n_holders; i++) {
         const struct linked_node *n =
             nodes_find(s->nodes, m->holders[(at + i) % m->n_holders].node);
-        if (n && n->is_up)
+        if (n && n->is_up && !is_avoided(s, n->id))
             return (uint8_t)((at + i) % m->n_holders);
     }
     return (uint8_t)((at + 1) % m->n_holders);
@@ -287,6 +296,8 @@ static void move_on(struct shards *s, shard_id shard, node_id node, node_id lead
     int known = leader ? known_holder(&s->map->shards[shard], leader) : -1;
     if (leader && known < 0)
         s->hooks.on_old_map(s->hooks.ctx);
+    if (is_avoided(s, leader))
+        known = -1;
     if (s->leaders[shard] != node || leader == node ||
         (known < 0 && s->turn->now - s->places[shard].moved_ms < MOVE_MS))
         return;
@@ -456,6 +467,9 @@ static void serve_lane(struct shards *s, shard_id shard, enum lane lane)
 {
     struct outgoing *o = &s->places[shard].lanes[lane];
     if (leave_due_ms(o, lane) <= s->turn->now) {
+        struct linked_node *silent = nodes_find(s->nodes, s->leaders[shard]);
+        if (silent)
+            silent->left_ms = s->turn->now;
         o->waits_ms = 0;
         if (has_other_holder(s, shard))
             leave(s, shard);

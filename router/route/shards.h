@@ -17,6 +17,7 @@ enum {
     WINDOW_COMMANDS = 4,         /* fewer unanswered commands in a lane hold nothing back */
     WINDOW_MS = 50,              /* nor does a batch that is older */
     SILENT_MS = 700,             /* without an answer from the leader, another replica is asked */
+    AVOID_MS = 2000,             /* no shard returns to that node for so long, unless it speaks */
     MOVE_MS = 30,                /* between two moves to a replica that nobody named as leader */
     QUESTION_MS = 10000          /* see shards_has_question */
 };

@@ -369,6 +369,35 @@ static void test_a_leader_that_is_named_and_dead_is_left_again(void **state)
     assert_int_equal(rig.sent_to[rig.n_sent - 1], 1);
 }
 
+/* Returns the node that is asked next. */
+static node_id hear_that_1_leads(void)
+{
+    rig.turn.now += MOVE_MS;
+    ask_and_turn(LANE_WRITE, 1);
+    answer_not_leader(rig.n_sent - 1, 1);
+    return asked();
+}
+
+static void test_a_silent_leader_is_avoided_while_the_others_elect(void **state)
+{
+    (void)state;
+    ask_and_turn(LANE_WRITE, 1);
+    pass(SILENT_MS);
+    assert_int_equal(hear_that_1_leads(), 3);
+    assert_int_equal(hear_that_1_leads(), 2);
+    pass(AVOID_MS);
+    assert_int_equal(hear_that_1_leads(), 1);
+}
+
+static void test_a_slow_leader_is_asked_again_once_it_has_answered(void **state)
+{
+    (void)state;
+    ask_and_turn(LANE_WRITE, 1);
+    pass(SILENT_MS);
+    answer(0);
+    assert_int_equal(hear_that_1_leads(), 1);
+}
+
 static void test_a_leader_that_the_map_has_not_is_a_reason_to_ask_for_the_map(void **state)
 {
     (void)state;
@@ -504,6 +533,8 @@ int main(void)
         IN_RIG(test_the_leader_that_a_replica_names_is_asked_next),
         IN_RIG(test_a_leader_that_is_named_and_dead_is_left_again),
         IN_RIG(test_a_leader_that_the_map_has_not_is_a_reason_to_ask_for_the_map),
+        IN_RIG(test_a_silent_leader_is_avoided_while_the_others_elect),
+        IN_RIG(test_a_slow_leader_is_asked_again_once_it_has_answered),
         IN_RIG(test_an_election_does_not_make_it_go_round_and_round),
         IN_RIG(test_a_newer_map_moves_only_what_it_must),
         IN_RIG(test_a_replica_whose_connection_ended_is_not_asked_for_what_any_may_say),
