@@ -224,6 +224,13 @@ static void hear_forming(struct members *m, struct member *from, const struct he
     from->agrees = says_the_same(m, h);
 }
 
+/* A founder may have joined because it heard a joiner first. */
+static bool is_named_founder(const struct members *m, const struct hello *h)
+{
+    return h->state == MEMBERS_FOUNDER && h->digest == m->digest &&
+           founder_in(h, m->self) == members_self(m)->folder;
+}
+
 enum error_code members_hear(struct members *m, struct bytes hello, bool is_current, node_id *from,
                              struct error *err)
 {
@@ -241,6 +248,9 @@ enum error_code members_hear(struct members *m, struct bytes hello, bool is_curr
     if (m->state == MEMBERS_FORMING) {
         outgrow(m, &h);
         hear_forming(m, member, &h);
+    } else if (m->state == MEMBERS_JOINER && is_named_founder(m, &h)) {
+        adopt(m, member, &h);
+        set_state(m, MEMBERS_FOUNDER);
     }
     return ERR_OK;
 }

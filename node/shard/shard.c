@@ -38,6 +38,7 @@ struct shard {
     struct check check;
     bool keeps_files;     /* DROPPING: only the replica in memory goes */
     bool may_have_files;  /* also while it is absent */
+    bool is_unfounded;    /* the sole replica of a new cluster was opened without a first entry */
     uint32_t since;       /* as in the map that it was opened by */
     msec_t open_again_ms; /* monotonic; after a full disk */
 };
@@ -143,6 +144,7 @@ static void begin_open(struct shard *s)
         .joining_bytes = t->limits.log_join,
         .cache_bytes = t->limits.entry_cache};
     put_first_entry(s, &o->first_entry);
+    s->is_unfounded = o->is_alone && t->epoch == 1 && o->first_entry.len == 0;
     turn_job(t, MAIL_OPEN, s->id)->opening = o;
     move(s, SHARD_OPENING);
 }
@@ -289,14 +291,20 @@ static void step_install(struct shard *s)
     m->number = s->install.applied;
 }
 
+/* Opens the replica again from its files. */
+static void reopen(struct shard *s)
+{
+    s->keeps_files = true;
+    begin_drop(s);
+}
+
 /* A replica that waits for a state neither votes nor stores entries. Its files are still untouched,
  * so it starts again from them. */
 static void give_up_install(struct shard *s)
 {
     log_event(s->turn->board->log, LOG_LEVEL_WARN, "state_given_up",
               "shard=%u text=\"its leader is gone; the replica goes on with its own log\"", s->id);
-    s->keeps_files = true;
-    begin_drop(s);
+    reopen(s);
 }
 
 static void on_installed(struct shard *s, struct state *state)
@@ -555,6 +563,9 @@ msec_t shard_step(struct shard *s)
     follow_map(s);
     if (s->phase == SHARD_RUNNING && !t->stopping_ms && install_is_orphaned(&s->install))
         give_up_install(s);
+    if (s->phase == SHARD_RUNNING && !t->stopping_ms && s->is_unfounded &&
+        board_founder_of(t->board, t->board->node))
+        reopen(s);
     if (s->phase == SHARD_RUNNING)
         step_running(s);
     else if (s->phase == SHARD_LOST)

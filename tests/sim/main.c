@@ -15,8 +15,8 @@ enum { MUTATION_SEEDS = 1500 };
 
 /* These found faults, and run first when there are no arguments. tests/planted shows whether the
  * faults would still be noticed. */
-static const uint64_t KEPT_SEEDS[] = {72,      361,     1177,    3344,   3867,
-                                      1001871, 1006071, 1006931, 1086106};
+static const uint64_t KEPT_SEEDS[] = {72,      361,     1177,    3344,    3867,
+                                      1001871, 1006071, 1006931, 1086106, 1088579};
 
 /* What happened in all seeds. Each of these must have. */
 #define COUNTS(X)                                                                                  \

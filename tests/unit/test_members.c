@@ -297,6 +297,30 @@ static void test_a_node_joins_where_no_founder_is_left_and_one_is_away(void **st
     assert_int_equal(members_form(&late), MEMBERS_JOINER);
 }
 
+/* Node 3 has lost its folder during the first start. Simulation seed 1088579 at d81a17d. */
+static void test_a_founder_that_heard_a_joiner_first_still_founds(void **state)
+{
+    (void)state;
+    static struct members founder, late, joiner;
+    static struct cluster_map map = {.epoch = 1, .cluster_id = 7, .n_shards = 1, .n_nodes = 3};
+    for (size_t i = 0; i < 3; i++)
+        map.nodes[i].id = (node_id)(i + 1);
+    members_init(&founder, &map, 1, 10);
+    members_find(&founder, 2)->founder = 20;
+    members_find(&founder, 3)->founder = 30;
+    founder.state = MEMBERS_FOUNDER;
+    members_init(&late, &map, 2, 20);
+    members_init(&joiner, &map, 3, 31);
+    exchange(&founder, &joiner);
+    exchange(&joiner, &late);
+    assert_int_equal(members_form(&late), MEMBERS_JOINER);
+    exchange(&founder, &late);
+    exchange(&founder, &joiner);
+    assert_int_equal(members_form(&late), MEMBERS_FOUNDER);
+    assert_int_equal(members_find(&late, 3)->founder, 30);
+    assert_int_equal(members_form(&joiner), MEMBERS_JOINER);
+}
+
 static void test_who_gets_a_shard_back_is_another_replica(void **state)
 {
     (void)state;
@@ -351,6 +375,7 @@ int main(void)
         cmocka_unit_test(test_nodes_that_would_found_from_other_maps_wait),
         cmocka_unit_test(test_a_node_that_comes_later_joins),
         cmocka_unit_test(test_a_node_joins_where_no_founder_is_left_and_one_is_away),
+        cmocka_unit_test(test_a_founder_that_heard_a_joiner_first_still_founds),
         cmocka_unit_test(test_who_gets_a_shard_back_is_another_replica),
         cmocka_unit_test(test_a_hello_of_another_cluster_or_damaged_is_refused),
         cmocka_unit_test(test_a_restart_does_not_bring_a_lost_folder_back),

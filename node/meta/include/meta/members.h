@@ -10,7 +10,8 @@
  * its nodes are there and have the same first map; or when one that has founded already says that
  * this very folder is among the founders. Where another folder of this node is among them, this one
  * is new: it joins, empty, and founds nothing. So it does when another one has joined: there is a
- * cluster, whose founders' folders may all be gone by and by.
+ * cluster, whose founders' folders may all be gone by and by. A joiner that a founder later names
+ * among the founders becomes one.
  *
  * A core: no clock, socket or disk. One owner, one thread.
  */
