@@ -204,6 +204,22 @@ static void step_vote(struct replica *r, uint64_t from, struct message *m)
     self->role = role; /* a vote changes no configuration */
 }
 
+/* Of two followers, the one with the longer log may time out first, and be refused because the
+ * other still has a leader. The other's request shows that it has none any more. It cannot win, so
+ * this replica asks again at once, and not after another election timeout. */
+static void ask_again_if_ahead(struct replica *r, const struct raft_request_vote *theirs)
+{
+    struct raft *e = &r->raft;
+    if (e->state != RAFT_CANDIDATE || !e->candidate_state.in_pre_vote || !theirs->pre_vote)
+        return;
+    uint64_t term = replica_term_at(r, e->last_stored);
+    raft_time wait = e->candidate_state.randomized_election_timeout;
+    bool is_ahead = term != theirs->last_log_term ? term > theirs->last_log_term
+                                                  : e->last_stored > theirs->last_log_index;
+    if (is_ahead && (raft_time)r->now >= wait)
+        e->election_timer_start = (raft_time)r->now - wait;
+}
+
 void guard_receive(struct replica *r, uint64_t from, struct message *m)
 {
     if (m->type == MESSAGE_STALE) {
@@ -223,6 +239,7 @@ void guard_receive(struct replica *r, uint64_t from, struct message *m)
         step_append(r, from, m);
     } else if (m->type == MESSAGE_VOTE) {
         step_vote(r, from, m);
+        ask_again_if_ahead(r, &m->rm.request_vote);
     } else {
         step_message(r, from, m, 0, 0);
     }

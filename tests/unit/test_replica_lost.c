@@ -133,15 +133,43 @@ static void test_standby_votes_after_the_loss(void **state)
     assert_true(grants(g, 3));
 }
 
+/* Replica 1 has timed out first. Returns the time until it asks again. */
+static msec_t hear_pre_vote(struct rig *g, uint64_t last_index)
+{
+    struct message ask = rig_vote(3, 2, true);
+    ask.rm.request_vote.last_log_index = last_index;
+    ask.rm.request_vote.last_log_term = last_index > 0;
+    rig_receive(g, 2, &ask);
+    return replica_next_timeout(g->replica) - g->now;
+}
+
+static void test_candidate_asks_again_when_a_shorter_log_has_timed_out_too(void **state)
+{
+    struct rig *g = *state;
+    struct message ask;
+    follow(g, 3);
+    rig_tick(g);
+    assert_true(hear_pre_vote(g, 1) > HEARTBEAT);
+    assert_true(hear_pre_vote(g, 0) <= 1);
+    rig_tick(g);
+    assert_true(rig_find_sent(g, MESSAGE_VOTE, &ask));
+    assert_true(ask.rm.request_vote.pre_vote);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
     const struct CMUnitTest tests[] = {
-        T(test_voters_ask_one_after_the_other), T(test_second_voter_waits_for_the_first),
-        T(test_votes_for_others_at_once),       T(test_leader_that_lives_is_followed_again),
-        T(test_loss_of_others_changes_nothing), T(test_loss_when_the_time_is_nearly_over),
-        T(test_loss_at_the_beginning_of_time),  T(test_leader_takes_no_notice),
+        T(test_voters_ask_one_after_the_other),
+        T(test_second_voter_waits_for_the_first),
+        T(test_votes_for_others_at_once),
+        T(test_leader_that_lives_is_followed_again),
+        T(test_loss_of_others_changes_nothing),
+        T(test_loss_when_the_time_is_nearly_over),
+        T(test_loss_at_the_beginning_of_time),
+        T(test_leader_takes_no_notice),
         T(test_standby_votes_after_the_loss),
+        T(test_candidate_asks_again_when_a_shorter_log_has_timed_out_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
