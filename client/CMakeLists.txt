@@ -5,11 +5,11 @@ include(CMakePackageConfigHelpers)
 
 oneid_layer(client
     HEADERS include/oneid/admin.h include/oneid/oneid.h include/oneid/people.h include/oneid/segments.h
-    SOURCES bell.c builder.c call.c catalogue.c change.c client.c code.c courier.c crew.c event.c
+    SOURCES wakeup.c builder.c call.c catalogue.c change.c client.c code.c transport.c driver.c event.c
         figures.c flight.c graph.c input.c nodes.c options.c points.c profile.c query.c receipt.c
         result.c status.c value.c watch.c why.c
     USES oneid_base oneid_cluster oneid_proto)
-set_source_files_properties(crew.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
+set_source_files_properties(driver.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
 
 set(soversion ${PROJECT_VERSION_MAJOR})
 if(soversion EQUAL 0) # until 1.0, a minor version may break the interface

@@ -151,8 +151,8 @@ const char *builder_reason(struct builder *b, enum refusal reason)
 
 uint16_t *builder_pending(struct builder *b, const struct response *r)
 {
-    uint16_t *to = builder_array(b, r->n_carrying, sizeof *to);
-    for (size_t i = 0; to && i < r->n_carrying; i++)
-        to[i] = (uint16_t)r->carrying[i];
+    uint16_t *to = builder_array(b, r->n_pending, sizeof *to);
+    for (size_t i = 0; to && i < r->n_pending; i++)
+        to[i] = (uint16_t)r->pending[i];
     return to;
 }

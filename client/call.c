@@ -39,7 +39,7 @@ static bool take_step(struct oneid_call *call, const struct step *s, msec_t now)
         r.fingerprint = rng_u64(&t->rng);
     r.stale_ok |= t->stale_ok && !s->needs_leader && request_may_be_stale(r.type);
     struct exchange *x =
-        courier_start(t->courier, &r, s->delay_ms, call->deadline_ms - s->reserve_ms, now);
+        transport_start(t->transport, &r, s->delay_ms, call->deadline_ms - s->reserve_ms, now);
     if (!x)
         return false;
     x->owner = call;
@@ -72,7 +72,7 @@ struct oneid_result *call_take_kept(struct oneid_call *call)
 static void drop_step(struct oneid_call *call, struct exchange *x)
 {
     LIST_REMOVE(x, of_owner);
-    courier_end(call->table->courier, x);
+    transport_end(call->table->transport, x);
 }
 
 /* --- ending --- */
@@ -135,12 +135,12 @@ bool calls_cancel(struct calls *t, uint64_t first, uint64_t last)
         if (call->number < first || call->number > last || !is_open(call))
             continue;
         for (struct exchange *x = LIST_FIRST(&call->exchanges); x; x = LIST_NEXT(x, of_owner))
-            courier_recall(t->courier, x);
+            transport_recall(t->transport, x);
         end_cancelled(call, "the call was cancelled");
         has_found = true;
     }
     if (has_found)
-        courier_flush(t->courier, clock_mono_ms());
+        transport_flush(t->transport, clock_mono_ms());
     return has_found;
 }
 
@@ -193,7 +193,7 @@ enum error_code calls_init(struct calls *t, const struct oneid_options *o, call_
     t->places = malloc(t->max * sizeof *t->places);
     if (!t->places)
         return error_set(err, ERR_NOMEM, "out of memory");
-    return courier_open(o, on_answer, &t->courier, err);
+    return transport_open(o, on_answer, &t->transport, err);
 }
 
 void calls_close(struct calls *t)
@@ -202,7 +202,7 @@ void calls_close(struct calls *t)
         drop_work(&t->places[i]);
         oneid_result_free(t->places[i].result);
     }
-    courier_close(t->courier);
+    transport_close(t->transport);
     arena_close(&t->scratch);
     free(t->places);
 }

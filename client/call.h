@@ -6,7 +6,7 @@
 #ifndef CLIENT_CALL_H
 #define CLIENT_CALL_H
 
-#include "courier.h"
+#include "transport.h"
 #include "result.h"
 
 #include <base/rng.h>
@@ -57,7 +57,7 @@ STAILQ_HEAD(call_queue, oneid_call);
 typedef void (*call_end_cb)(struct oneid_call *call);
 
 struct calls {
-    struct courier *courier;
+    struct transport *transport;
     struct oneid_call *places;
     size_t n, touched, max; /* places in use, ever used, and allocated */
     struct call_queue free_places;
@@ -70,7 +70,7 @@ struct calls {
     call_end_cb on_end;
 };
 
-/* Initialises a zeroed table. Options and errors are those of courier_open. */
+/* Initialises a zeroed table. Options and errors are those of transport_open. */
 enum error_code calls_init(struct calls *t, const struct oneid_options *o, call_end_cb on_end,
                            struct error *err);
 /* Frees all calls, without I/O and without on_end. Accepts a table whose init has failed. */

@@ -20,7 +20,7 @@ static enum error_code read_catalogue(struct oneid_result *out, const struct res
                                                     .segments = segments_of(b, r),
                                                     .n_segments = r->n_segments,
                                                     .pending = builder_pending(b, r),
-                                                    .n_pending = r->n_carrying};
+                                                    .n_pending = r->n_pending};
     return ERR_OK;
 }
 

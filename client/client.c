@@ -1,6 +1,6 @@
 #include "client.h"
 
-#include "crew.h"
+#include "driver.h"
 #include "options.h"
 
 #include <errno.h>
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 struct oneid_client {
-    struct crew crew; /* first: a call's table is also its client */
+    struct driver driver; /* first: a call's table is also its client */
     uint32_t deadline_ms;
     oneid_log_cb log;
     void *log_ctx;
@@ -35,7 +35,7 @@ const char *oneid_error_text(void)
 
 static bool is_inherited(const struct oneid_client *c)
 {
-    return courier_is_inherited(c->crew.calls.courier);
+    return transport_is_inherited(c->driver.calls.transport);
 }
 
 /* Takes the lock and returns NULL, or returns the text of the misuse. */
@@ -47,13 +47,13 @@ static const char *enter(struct oneid_client *c)
         return "a log callback must not use a client";
     if (is_inherited(c))
         return "the client was opened before a fork; open another one in this process";
-    crew_lock(&c->crew);
+    driver_lock(&c->driver);
     return NULL;
 }
 
 static bool is_in_callback(const struct oneid_client *c)
 {
-    return c->crew.is_polling && pthread_equal(c->crew.polling_thread, pthread_self());
+    return c->driver.is_polling && pthread_equal(c->driver.polling_thread, pthread_self());
 }
 
 /* --- starting calls --- */
@@ -85,7 +85,7 @@ uint32_t client_deadline_ms(const struct oneid_client *c, uint32_t deadline_ms)
 static struct oneid_call *admit(struct oneid_client *c, const struct step *first,
                                 uint32_t deadline_ms)
 {
-    struct calls *calls = &c->crew.calls;
+    struct calls *calls = &c->driver.calls;
     if (c->is_closing)
         return refusal(ONEID_ERR_CANCELLED, "the client is being closed");
     if (calls->n == calls->max)
@@ -117,7 +117,7 @@ struct oneid_call *client_start_with(struct oneid_client *c, struct input *in,
     } else {
         builder_close(&in->memory);
     }
-    crew_unlock(&c->crew);
+    driver_unlock(&c->driver);
     return call;
 }
 
@@ -140,9 +140,9 @@ static struct oneid_result *result_of_refusal(struct oneid_call *call)
     return r;
 }
 
-/* Returns the call's crew, locked; or NULL and the error. A second claim is noticed until another
+/* Returns the call's driver, locked; or NULL and the error. A second claim is noticed until another
  * call reuses the place. */
-static struct crew *claim(struct oneid_call *call, struct oneid_result **error)
+static struct driver *claim(struct oneid_call *call, struct oneid_result **error)
 {
     if (!call || !call->table) {
         *error = result_of_refusal(call);
@@ -151,7 +151,7 @@ static struct crew *claim(struct oneid_call *call, struct oneid_result **error)
     struct oneid_client *c = (struct oneid_client *)call->table;
     const char *misuse = enter(c);
     if (!misuse && !call->is_unclaimed) {
-        crew_unlock(&c->crew);
+        driver_unlock(&c->driver);
         misuse = "the call was already passed to oneid_wait or oneid_then";
     }
     if (misuse) {
@@ -160,27 +160,27 @@ static struct crew *claim(struct oneid_call *call, struct oneid_result **error)
     }
     call->is_unclaimed = false;
     c->n_unclaimed--;
-    return &c->crew;
+    return &c->driver;
 }
 
 struct oneid_result *oneid_wait(struct oneid_call *call)
 {
     struct oneid_result *error = NULL;
-    struct crew *crew = claim(call, &error);
-    return crew ? crew_wait(crew, call) : error;
+    struct driver *driver = claim(call, &error);
+    return driver ? driver_wait(driver, call) : error;
 }
 
 enum oneid_code oneid_then(struct oneid_call *call, oneid_cb cb, void *ctx)
 {
     struct oneid_result *error = NULL;
-    struct crew *crew = claim(call, &error);
-    if (!crew) {
+    struct driver *driver = claim(call, &error);
+    if (!driver) {
         enum oneid_code code = fail(oneid_result_code(error), oneid_result_text(error));
         oneid_result_free(error);
         return code;
     }
-    crew_then(crew, call, cb, ctx);
-    crew_unlock(crew);
+    driver_then(driver, call, cb, ctx);
+    driver_unlock(driver);
     return ONEID_OK;
 }
 
@@ -192,12 +192,12 @@ int oneid_poll(struct oneid_client *c, int timeout_ms)
 int oneid_poll_us(struct oneid_client *c, int64_t timeout_us)
 {
     const char *misuse = enter(c);
-    if (!misuse && c->crew.is_polling) {
+    if (!misuse && c->driver.is_polling) {
         misuse = is_in_callback(c) ? "a callback must not call oneid_poll"
                                    : "another thread is in oneid_poll; only one may poll at a time";
-        crew_unlock(&c->crew);
+        driver_unlock(&c->driver);
     }
-    return misuse ? -(int)fail(ONEID_ERR_USAGE, misuse) : crew_poll(&c->crew, timeout_us);
+    return misuse ? -(int)fail(ONEID_ERR_USAGE, misuse) : driver_poll(&c->driver, timeout_us);
 }
 
 int oneid_fd(struct oneid_client *c)
@@ -205,10 +205,10 @@ int oneid_fd(struct oneid_client *c)
     const char *misuse = enter(c);
     if (misuse)
         return -(int)fail(ONEID_ERR_USAGE, misuse);
-    int fd = crew_loop_fd(&c->crew);
+    int fd = driver_loop_fd(&c->driver);
     if (fd < 0)
         (void)error_set_sys(&last_error, ERR_IO, errno, "cannot create the client's descriptor");
-    crew_unlock(&c->crew);
+    driver_unlock(&c->driver);
     return fd < 0 ? -ONEID_ERR_INTERNAL : fd;
 }
 
@@ -216,8 +216,8 @@ int oneid_next_timeout_ms(struct oneid_client *c)
 {
     if (enter(c) != NULL)
         return 0; /* the loop must not sleep: its poll reports the misuse */
-    int timeout_ms = crew_loop_timeout_ms(&c->crew);
-    crew_unlock(&c->crew);
+    int timeout_ms = driver_loop_timeout_ms(&c->driver);
+    driver_unlock(&c->driver);
     return timeout_ms;
 }
 
@@ -225,8 +225,8 @@ size_t oneid_in_flight(struct oneid_client *c)
 {
     if (enter(c) != NULL)
         return 0;
-    size_t n = c->crew.calls.n;
-    crew_unlock(&c->crew);
+    size_t n = c->driver.calls.n;
+    driver_unlock(&c->driver);
     return n;
 }
 
@@ -241,21 +241,21 @@ bool oneid_cancel(struct oneid_client *c, uint64_t call_number)
 {
     if (enter(c) != NULL)
         return false;
-    bool was_open = calls_cancel(&c->crew.calls, call_number, call_number);
-    crew_unlock(&c->crew);
+    bool was_open = calls_cancel(&c->driver.calls, call_number, call_number);
+    driver_unlock(&c->driver);
     return was_open;
 }
 
 void oneid_interrupt(struct oneid_client *c)
 {
     if (c && !is_inherited(c))
-        crew_interrupt(&c->crew);
+        driver_interrupt(&c->driver);
 }
 
 void oneid_wake(struct oneid_client *c)
 {
     if (c && !is_inherited(c))
-        crew_wake(&c->crew);
+        driver_wake(&c->driver);
 }
 
 /* --- opening and closing --- */
@@ -270,7 +270,7 @@ static void on_log(void *client, enum oneid_log_level level, const char *line)
 
 static void destroy(struct oneid_client *c)
 {
-    crew_close(&c->crew);
+    driver_close(&c->driver);
     free(c);
 }
 
@@ -284,7 +284,7 @@ static enum error_code create(struct oneid_options o, struct oneid_client **out,
     c->log_ctx = o.log_ctx;
     o.log = o.log ? on_log : NULL;
     o.log_ctx = c;
-    enum error_code rc = crew_init(&c->crew, &o, err);
+    enum error_code rc = driver_init(&c->driver, &o, err);
     if (rc == ERR_OK)
         *out = c;
     else
@@ -313,7 +313,7 @@ static const char *obstacle_to_close(const struct oneid_client *c)
 {
     if (is_in_callback(c))
         return "a callback must not call oneid_close";
-    if (crew_is_busy(&c->crew))
+    if (driver_is_busy(&c->driver))
         return "another thread waits or polls; call oneid_interrupt and join it first";
     return c->n_unclaimed ? "a call has not been passed to oneid_wait or oneid_then" : NULL;
 }
@@ -324,7 +324,7 @@ static enum oneid_code close_inherited(struct oneid_client *c)
 {
     if (is_in_callback(c))
         return fail(ONEID_ERR_USAGE, "a callback must not call oneid_close");
-    if (crew_is_intact(&c->crew))
+    if (driver_is_intact(&c->driver))
         destroy(c);
     return ONEID_OK;
 }
@@ -340,11 +340,11 @@ enum oneid_code oneid_close(struct oneid_client *c)
         return fail(ONEID_ERR_USAGE, misuse);
     misuse = obstacle_to_close(c);
     if (misuse) {
-        crew_unlock(&c->crew);
+        driver_unlock(&c->driver);
         return fail(ONEID_ERR_USAGE, misuse);
     }
     c->is_closing = true;
-    crew_drain(&c->crew);
+    driver_drain(&c->driver);
     destroy(c);
     return ONEID_OK;
 }

@@ -1,8 +1,8 @@
 /* The entry points of a client. They refuse misuse, and pass all else on.
  *
- * The layers below are crew (threads), call (steps), courier (routers) and flight (messages). The
- * operations of the public headers lie above: each describes its first step and calls a function
- * here. These run on any thread, accept a NULL client, and never return NULL. */
+ * The layers below are driver (threads), call (steps), transport (routers) and flight (messages).
+ * The operations of the public headers lie above: each describes its first step and calls a
+ * function here. These run on any thread, accept a NULL client, and never return NULL. */
 #ifndef CLIENT_CLIENT_H
 #define CLIENT_CLIENT_H
 

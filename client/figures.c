@@ -68,7 +68,7 @@ static enum error_code read_findings(struct oneid_result *out, const struct resp
                                       .checked_rows = r->count,
                                       .rows = r->population,
                                       .pending = builder_pending(b, r),
-                                      .n_pending = r->n_carrying};
+                                      .n_pending = r->n_pending};
     out->stats.findings = builder_copy(b, &findings, 1, sizeof findings);
     return read_figures(out, r, scratch);
 }

@@ -49,7 +49,7 @@ static const struct oneid_task *const *tasks_of(struct builder *b, const struct 
 {
     struct oneid_task *to = builder_array(b, m->n_tasks, sizeof *to);
     for (size_t i = 0; to && i < m->n_tasks; i++) {
-        const struct map_task *from = &m->tasks[i];
+        const struct node_task *from = &m->tasks[i];
         to[i] = (struct oneid_task){.id = from->id,
                                     .kind = (enum oneid_task_kind)from->kind,
                                     .state = (enum oneid_task_state)from->state,
@@ -130,11 +130,11 @@ const struct oneid_map *oneid_result_map(const struct oneid_result *r)
 
 /* --- tasks --- */
 
-static struct oneid_call *change(struct oneid_client *c, const struct placement_change *p,
+static struct oneid_call *change(struct oneid_client *c, const struct map_change *p,
                                  uint32_t deadline_ms)
 {
     struct buf encoded = {0};
-    placement_change_encode(p, &encoded);
+    map_change_encode(p, &encoded);
     struct step s = {.request = {.type = REQUEST_NODE_TASK, .change = buf_bytes(&encoded)},
                      .type = &MAP};
     struct oneid_call *call = client_start(c, NULL, &s, deadline_ms);
@@ -142,39 +142,39 @@ static struct oneid_call *change(struct oneid_client *c, const struct placement_
     return call;
 }
 
-static struct oneid_call *begin(struct oneid_client *c, enum map_task_kind kind, uint16_t node,
+static struct oneid_call *begin(struct oneid_client *c, enum node_task_kind kind, uint16_t node,
                                 uint16_t other, const char *endpoint, uint32_t deadline_ms)
 {
-    struct placement_change p = {.op = PLACEMENT_BEGIN,
-                                 .request = {kind, node, other, bytes_of_str(endpoint)}};
+    struct map_change p = {.op = MAP_CHANGE_BEGIN,
+                           .request = {kind, node, other, bytes_of_str(endpoint)}};
     return change(c, &p, deadline_ms);
 }
 
 struct oneid_call *oneid_node_add(struct oneid_client *c, uint16_t node, const char *endpoint,
                                   uint32_t deadline_ms)
 {
-    return begin(c, MAP_TASK_ADD, node, 0, endpoint, deadline_ms);
+    return begin(c, NODE_TASK_ADD, node, 0, endpoint, deadline_ms);
 }
 
 struct oneid_call *oneid_node_drain(struct oneid_client *c, uint16_t node, uint32_t deadline_ms)
 {
-    return begin(c, MAP_TASK_DRAIN, node, 0, NULL, deadline_ms);
+    return begin(c, NODE_TASK_DRAIN, node, 0, NULL, deadline_ms);
 }
 
 struct oneid_call *oneid_node_remove(struct oneid_client *c, uint16_t node, uint32_t deadline_ms)
 {
-    return begin(c, MAP_TASK_REMOVE, node, 0, NULL, deadline_ms);
+    return begin(c, NODE_TASK_REMOVE, node, 0, NULL, deadline_ms);
 }
 
 struct oneid_call *oneid_node_replace(struct oneid_client *c, uint16_t node, uint16_t other,
                                       const char *endpoint, uint32_t deadline_ms)
 {
-    return begin(c, MAP_TASK_REPLACE, node, other, endpoint, deadline_ms);
+    return begin(c, NODE_TASK_REPLACE, node, other, endpoint, deadline_ms);
 }
 
 struct oneid_call *oneid_node_cancel(struct oneid_client *c, uint32_t task, uint32_t deadline_ms)
 {
-    struct placement_change p = {.op = PLACEMENT_CANCEL, .task = task};
+    struct map_change p = {.op = MAP_CHANGE_CANCEL, .task = task};
     return change(c, &p, deadline_ms);
 }
 

@@ -60,7 +60,7 @@ const struct map_node *cluster_map_node(const struct cluster_map *m, node_id id)
     return low < m->n_nodes && m->nodes[low].id == id ? &m->nodes[low] : NULL;
 }
 
-const struct map_task *cluster_map_task(const struct cluster_map *m, uint32_t id)
+const struct node_task *cluster_map_task(const struct cluster_map *m, uint32_t id)
 {
     for (size_t i = 0; i < m->n_tasks; i++) {
         if (m->tasks[i].id == id)
@@ -155,7 +155,7 @@ static void put_tasks(const struct cluster_map *m, struct buf *out)
     buf_put_varint(out, m->last_task);
     buf_put_varint(out, m->n_tasks);
     for (size_t i = 0; i < m->n_tasks; i++) {
-        const struct map_task *t = &m->tasks[i];
+        const struct node_task *t = &m->tasks[i];
         buf_put_varint(out, t->id);
         buf_put_u8(out, (uint8_t)t->kind);
         buf_put_u8(out, (uint8_t)t->state);
@@ -276,30 +276,30 @@ static enum error_code read_nodes(struct reader *r, struct cluster_map *out, str
                                       : error_set(err, ERR_CORRUPT, "cluster map: bad nodes");
 }
 
-static bool read_task(struct reader *r, struct map_task *t)
+static bool read_task(struct reader *r, struct node_task *t)
 {
     uint64_t id = reader_varint(r);
     uint8_t kind = reader_u8(r), state = reader_u8(r);
     uint64_t node = reader_varint(r), other = reader_varint(r), shards = reader_varint(r);
     uint64_t began = reader_varint(r), ended = reader_varint(r);
-    *t = (struct map_task){.id = (uint32_t)id,
-                           .kind = (enum map_task_kind)kind,
-                           .state = (enum map_task_state)state,
-                           .node = (node_id)node,
-                           .other = (node_id)other,
-                           .n_shards = (uint16_t)shards,
-                           .began_ms = (msec_t)began,
-                           .ended_ms = (msec_t)ended};
-    return r->ok && id >= 1 && id <= UINT32_MAX && kind >= MAP_TASK_ADD && kind < MAP_TASK_KINDS &&
-           state >= MAP_TASK_RUNNING && state <= MAP_TASK_CANCELLED && node <= UINT16_MAX &&
-           other <= UINT16_MAX && shards <= CLUSTER_SHARDS_MAX && began <= INT64_MAX &&
-           ended <= INT64_MAX;
+    *t = (struct node_task){.id = (uint32_t)id,
+                            .kind = (enum node_task_kind)kind,
+                            .state = (enum node_task_state)state,
+                            .node = (node_id)node,
+                            .other = (node_id)other,
+                            .n_shards = (uint16_t)shards,
+                            .began_ms = (msec_t)began,
+                            .ended_ms = (msec_t)ended};
+    return r->ok && id >= 1 && id <= UINT32_MAX && kind >= NODE_TASK_ADD &&
+           kind < NODE_TASK_KINDS && state >= NODE_TASK_RUNNING && state <= NODE_TASK_CANCELLED &&
+           node <= UINT16_MAX && other <= UINT16_MAX && shards <= CLUSTER_SHARDS_MAX &&
+           began <= INT64_MAX && ended <= INT64_MAX;
 }
 
 static enum error_code read_tasks(struct reader *r, struct cluster_map *out, struct error *err)
 {
     uint64_t last = reader_varint(r), n = reader_varint(r);
-    bool ok = r->ok && last <= UINT32_MAX && n <= MAP_TASKS_MAX;
+    bool ok = r->ok && last <= UINT32_MAX && n <= NODE_TASKS_MAX;
     out->last_task = (uint32_t)last;
     for (size_t i = 0; ok && i < n; i++) {
         ok = read_task(r, &out->tasks[i]) && out->tasks[i].id <= last &&

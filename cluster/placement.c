@@ -32,19 +32,19 @@ static enum error_code check_listen(const struct cluster_map *m, node_id id, str
     return ERR_OK;
 }
 
-static enum error_code check_form(const struct cluster_map *m, const struct placement_request *q,
+static enum error_code check_form(const struct cluster_map *m, const struct node_task_spec *q,
                                   struct error *err)
 {
-    if (q->kind < MAP_TASK_ADD || q->kind >= MAP_TASK_KINDS)
+    if (q->kind < NODE_TASK_ADD || q->kind >= NODE_TASK_KINDS)
         return error_set(err, ERR_INVALID, "no such kind of task");
-    if (q->node == 0 || (q->other == 0) != (q->kind != MAP_TASK_REPLACE) || q->other == q->node)
+    if (q->node == 0 || (q->other == 0) != (q->kind != NODE_TASK_REPLACE) || q->other == q->node)
         return error_set(err, ERR_INVALID,
-                         q->kind == MAP_TASK_REPLACE
+                         q->kind == NODE_TASK_REPLACE
                              ? "expected the id of a node, and of another one to replace it"
                              : "expected the id of one node");
-    if (q->kind == MAP_TASK_ADD)
+    if (q->kind == NODE_TASK_ADD)
         return check_listen(m, q->node, q->listen, err);
-    if (q->kind == MAP_TASK_REPLACE)
+    if (q->kind == NODE_TASK_REPLACE)
         return check_listen(m, q->other, q->listen, err);
     if (q->listen.len > 0)
         return error_set(err, ERR_INVALID, "an endpoint is only for a node that comes in");
@@ -63,20 +63,20 @@ static bool is_gone(const struct cluster_map *m, node_id id)
 }
 
 /* Are the nodes still as the task made them? */
-static bool stands(const struct cluster_map *m, const struct map_task *t)
+static bool stands(const struct cluster_map *m, const struct node_task *t)
 {
-    if (t->state != MAP_TASK_RUNNING && t->state != MAP_TASK_DONE)
+    if (t->state != NODE_TASK_RUNNING && t->state != NODE_TASK_DONE)
         return false;
     switch (t->kind) {
-    case MAP_TASK_ADD:
+    case NODE_TASK_ADD:
         return is_in_state(m, t->node, MAP_NODE_IN);
-    case MAP_TASK_DRAIN:
+    case NODE_TASK_DRAIN:
         return is_in_state(m, t->node, MAP_NODE_DRAINED);
-    case MAP_TASK_REMOVE:
+    case NODE_TASK_REMOVE:
         return is_gone(m, t->node);
-    case MAP_TASK_REPLACE:
+    case NODE_TASK_REPLACE:
         return is_gone(m, t->node) && is_in_state(m, t->other, MAP_NODE_IN);
-    case MAP_TASK_KINDS:
+    case NODE_TASK_KINDS:
         break;
     }
     return false;
@@ -84,10 +84,10 @@ static bool stands(const struct cluster_map *m, const struct map_task *t)
 
 /* The task of the same request, unless its effect is gone or one of its nodes was the subject of a
  * later one. 0: none. */
-static uint32_t task_of(const struct cluster_map *m, const struct placement_request *q)
+static uint32_t task_of(const struct cluster_map *m, const struct node_task_spec *q)
 {
     for (size_t i = m->n_tasks; i-- > 0;) {
-        const struct map_task *t = &m->tasks[i];
+        const struct node_task *t = &m->tasks[i];
         if (t->kind == q->kind && t->node == q->node && t->other == q->other)
             return stands(m, t) ? t->id : 0;
         if (t->node == q->node || t->node == q->other)
@@ -103,17 +103,17 @@ static enum error_code leaves_already(node_id id, struct error *err)
 }
 
 /* May the task begin on nodes in this state? */
-static enum error_code check_states(const struct cluster_map *m, const struct placement_request *q,
+static enum error_code check_states(const struct cluster_map *m, const struct node_task_spec *q,
                                     struct error *err)
 {
     const struct map_node *node = cluster_map_node(m, q->node);
-    if (!node && q->kind != MAP_TASK_ADD)
+    if (!node && q->kind != NODE_TASK_ADD)
         return error_set(err, ERR_NOT_FOUND, "the cluster has no node %u", q->node);
     if (is_in_state(m, q->node, MAP_NODE_LEAVING))
         return leaves_already(q->node, err);
     if (is_in_state(m, q->other, MAP_NODE_LEAVING))
         return leaves_already(q->other, err);
-    if (q->kind == MAP_TASK_REPLACE && node->state == MAP_NODE_DRAINED)
+    if (q->kind == NODE_TASK_REPLACE && node->state == MAP_NODE_DRAINED)
         return error_set(err, ERR_CONFLICT,
                          "node %u is drained, there is nothing to take over: remove it", q->node);
     if (m->epoch >= UINT32_MAX || m->last_task == UINT32_MAX)
@@ -123,28 +123,28 @@ static enum error_code check_states(const struct cluster_map *m, const struct pl
 
 /* --- tasks --- */
 
-static bool is_running(const struct map_task *t)
+static bool is_running(const struct node_task *t)
 {
-    return t->state == MAP_TASK_RUNNING || t->state == MAP_TASK_CANCELLING;
+    return t->state == NODE_TASK_RUNNING || t->state == NODE_TASK_CANCELLING;
 }
 
 /* Forgets the oldest that has ended where there is no room for one more. */
 static enum error_code make_room(struct cluster_map *m, struct error *err)
 {
     size_t at = 0;
-    if (m->n_tasks < MAP_TASKS_MAX)
+    if (m->n_tasks < NODE_TASKS_MAX)
         return ERR_OK;
     while (at < m->n_tasks && is_running(&m->tasks[at]))
         at++;
     if (at == m->n_tasks)
         return error_set(err, ERR_CONFLICT, "%d tasks are running: wait for one, or cancel one",
-                         MAP_TASKS_MAX);
+                         NODE_TASKS_MAX);
     m->n_tasks--;
     memmove(&m->tasks[at], &m->tasks[at + 1], (m->n_tasks - at) * sizeof m->tasks[0]);
     return ERR_OK;
 }
 
-static enum error_code note_task(struct plan *p, const struct placement_request *q, msec_t now_ms,
+static enum error_code note_task(struct plan *p, const struct node_task_spec *q, msec_t now_ms,
                                  struct error *err)
 {
     bool is_done = p->n_changed == 0;
@@ -154,30 +154,30 @@ static enum error_code note_task(struct plan *p, const struct placement_request 
         return rc;
     p->m->last_task = p->task;
     p->m->tasks[p->m->n_tasks++] =
-        (struct map_task){.id = p->task,
-                          .kind = q->kind,
-                          .state = is_done ? MAP_TASK_DONE : MAP_TASK_RUNNING,
-                          .node = q->node,
-                          .other = q->other,
-                          .n_shards = p->n_changed,
-                          .began_ms = now_ms,
-                          .ended_ms = is_done ? now_ms : 0};
+        (struct node_task){.id = p->task,
+                           .kind = q->kind,
+                           .state = is_done ? NODE_TASK_DONE : NODE_TASK_RUNNING,
+                           .node = q->node,
+                           .other = q->other,
+                           .n_shards = p->n_changed,
+                           .began_ms = now_ms,
+                           .ended_ms = is_done ? now_ms : 0};
     return ERR_OK;
 }
 
-static enum error_code make_changes(struct plan *p, const struct placement_request *q,
+static enum error_code make_changes(struct plan *p, const struct node_task_spec *q,
                                     struct error *err)
 {
     switch (q->kind) {
-    case MAP_TASK_ADD:
+    case NODE_TASK_ADD:
         return plan_add(p, q, err);
-    case MAP_TASK_DRAIN:
+    case NODE_TASK_DRAIN:
         return plan_drain(p, q, err);
-    case MAP_TASK_REMOVE:
+    case NODE_TASK_REMOVE:
         return plan_remove(p, q, err);
-    case MAP_TASK_REPLACE:
+    case NODE_TASK_REPLACE:
         return plan_replace(p, q, err);
-    case MAP_TASK_KINDS:
+    case NODE_TASK_KINDS:
         break;
     }
     return error_set(err, ERR_INVALID, "no such kind of task");
@@ -189,7 +189,7 @@ static msec_t time_of(msec_t now_ms)
     return now_ms < 1 ? 1 : now_ms;
 }
 
-enum error_code placement_begin(struct cluster_map *m, const struct placement_request *q,
+enum error_code node_task_begin(struct cluster_map *m, const struct node_task_spec *q,
                                 msec_t now_ms, uint32_t *task, struct error *err)
 {
     struct cluster_map next;
@@ -293,12 +293,12 @@ static void set_state(struct plan *p, node_id id, enum map_node_state state)
         p->m->nodes[at].state = state;
 }
 
-static enum error_code undo(struct cluster_map *m, const struct map_task *t, struct error *err)
+static enum error_code undo(struct cluster_map *m, const struct node_task *t, struct error *err)
 {
     struct plan p;
     plan_open(&p, m, t->id);
-    node_id comer = t->kind == MAP_TASK_ADD ? t->node : t->other;
-    if (t->kind != MAP_TASK_ADD)
+    node_id comer = t->kind == NODE_TASK_ADD ? t->node : t->other;
+    if (t->kind != NODE_TASK_ADD)
         set_state(&p, t->node, MAP_NODE_IN);
     enum error_code rc = restore_shards(&p, comer, err);
     if (rc != ERR_OK)
@@ -309,16 +309,16 @@ static enum error_code undo(struct cluster_map *m, const struct map_task *t, str
     return ERR_OK;
 }
 
-enum error_code placement_cancel(struct cluster_map *m, uint32_t task, msec_t now_ms,
+enum error_code node_task_cancel(struct cluster_map *m, uint32_t task, msec_t now_ms,
                                  struct error *err)
 {
     struct cluster_map next;
-    const struct map_task *t = cluster_map_task(m, task);
+    const struct node_task *t = cluster_map_task(m, task);
     if (!t)
         return error_set(err, ERR_NOT_FOUND, "there is no task %u, or it ended long ago", task);
-    if (t->state == MAP_TASK_CANCELLING || t->state == MAP_TASK_CANCELLED)
+    if (t->state == NODE_TASK_CANCELLING || t->state == NODE_TASK_CANCELLED)
         return ERR_OK;
-    if (t->state == MAP_TASK_DONE)
+    if (t->state == NODE_TASK_DONE)
         return error_set(err, ERR_CONFLICT, "task %u is done, there is nothing left to cancel",
                          task);
     if (m->epoch == UINT64_MAX)
@@ -327,7 +327,7 @@ enum error_code placement_cancel(struct cluster_map *m, uint32_t task, msec_t no
     enum error_code rc = undo(&next, t, err);
     if (rc != ERR_OK)
         return rc;
-    next.tasks[t - m->tasks].state = MAP_TASK_CANCELLING;
+    next.tasks[t - m->tasks].state = NODE_TASK_CANCELLING;
     plan_end_tasks(&next, time_of(now_ms));
     *m = next;
     return ERR_OK;
@@ -355,21 +355,21 @@ bool placement_settle(struct cluster_map *m, shard_id shard, uint64_t changed, m
 
 /* --- changes as they travel --- */
 
-enum error_code placement_apply(struct cluster_map *m, const struct placement_change *c,
-                                msec_t now_ms, uint32_t *task, struct error *err)
+enum error_code map_change_apply(struct cluster_map *m, const struct map_change *c, msec_t now_ms,
+                                 uint32_t *task, struct error *err)
 {
     *task = 0;
     switch (c->op) {
-    case PLACEMENT_BEGIN:
-        return placement_begin(m, &c->request, now_ms, task, err);
-    case PLACEMENT_CANCEL:
+    case MAP_CHANGE_BEGIN:
+        return node_task_begin(m, &c->request, now_ms, task, err);
+    case MAP_CHANGE_CANCEL:
         *task = c->task;
-        return placement_cancel(m, c->task, now_ms, err);
-    case PLACEMENT_SETTLE:
+        return node_task_cancel(m, c->task, now_ms, err);
+    case MAP_CHANGE_SETTLE:
         (void)placement_settle(m, c->shard, c->changed, now_ms);
         return ERR_OK;
-    case PLACEMENT_SEED:
-    case PLACEMENT_READ:
+    case MAP_CHANGE_SEED:
+    case MAP_CHANGE_READ:
         return ERR_OK;
     }
     return error_set(err, ERR_INVALID, "no such change of the cluster map");

@@ -125,7 +125,7 @@ static enum error_code lead(struct plan *p, int to, size_t share, struct error *
     return ERR_OK;
 }
 
-enum error_code plan_add(struct plan *p, const struct placement_request *q, struct error *err)
+enum error_code plan_add(struct plan *p, const struct node_task_spec *q, struct error *err)
 {
     enum error_code rc = plan_node_in(p, q->node, q->listen, err);
     if (rc != ERR_OK)
@@ -194,13 +194,13 @@ static enum error_code leave(struct plan *p, node_id node, bool may_shrink, stru
     return ERR_OK;
 }
 
-enum error_code plan_drain(struct plan *p, const struct placement_request *q, struct error *err)
+enum error_code plan_drain(struct plan *p, const struct node_task_spec *q, struct error *err)
 {
     p->m->nodes[plan_node(p, q->node)].state = MAP_NODE_DRAINED;
     return leave(p, q->node, false, err);
 }
 
-enum error_code plan_remove(struct plan *p, const struct placement_request *q, struct error *err)
+enum error_code plan_remove(struct plan *p, const struct node_task_spec *q, struct error *err)
 {
     p->m->nodes[plan_node(p, q->node)].state = MAP_NODE_LEAVING;
     return leave(p, q->node, true, err);
@@ -208,7 +208,7 @@ enum error_code plan_remove(struct plan *p, const struct placement_request *q, s
 
 /* --- one for another --- */
 
-static enum error_code replace_in(struct plan *p, shard_id shard, const struct placement_request *q,
+static enum error_code replace_in(struct plan *p, shard_id shard, const struct node_task_spec *q,
                                   struct error *err)
 {
     node_id nodes[CLUSTER_REPLICAS_MAX];
@@ -224,7 +224,7 @@ static enum error_code replace_in(struct plan *p, shard_id shard, const struct p
     return plan_want(p, shard, nodes, n, err);
 }
 
-enum error_code plan_replace(struct plan *p, const struct placement_request *q, struct error *err)
+enum error_code plan_replace(struct plan *p, const struct node_task_spec *q, struct error *err)
 {
     enum error_code rc = plan_node_in(p, q->other, q->listen, err);
     if (rc != ERR_OK)

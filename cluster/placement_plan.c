@@ -169,11 +169,11 @@ enum error_code plan_want(struct plan *p, shard_id shard, const node_id *nodes, 
 void plan_end_tasks(struct cluster_map *m, msec_t now_ms)
 {
     for (size_t i = 0; i < m->n_tasks; i++) {
-        struct map_task *t = &m->tasks[i];
-        bool goes_on = t->state == MAP_TASK_RUNNING || t->state == MAP_TASK_CANCELLING;
+        struct node_task *t = &m->tasks[i];
+        bool goes_on = t->state == NODE_TASK_RUNNING || t->state == NODE_TASK_CANCELLING;
         if (!goes_on || cluster_map_task_left(m, t->id) > 0)
             continue;
-        t->state = t->state == MAP_TASK_RUNNING ? MAP_TASK_DONE : MAP_TASK_CANCELLED;
+        t->state = t->state == NODE_TASK_RUNNING ? NODE_TASK_DONE : NODE_TASK_CANCELLED;
         t->ended_ms = now_ms;
     }
 }

@@ -33,9 +33,9 @@ void plan_strike_off(struct cluster_map *m);
 void plan_end_tasks(struct cluster_map *m, msec_t now_ms);
 
 /* What each kind of task does (placement_moves.c). The request has been checked. */
-enum error_code plan_add(struct plan *p, const struct placement_request *q, struct error *err);
-enum error_code plan_drain(struct plan *p, const struct placement_request *q, struct error *err);
-enum error_code plan_remove(struct plan *p, const struct placement_request *q, struct error *err);
-enum error_code plan_replace(struct plan *p, const struct placement_request *q, struct error *err);
+enum error_code plan_add(struct plan *p, const struct node_task_spec *q, struct error *err);
+enum error_code plan_drain(struct plan *p, const struct node_task_spec *q, struct error *err);
+enum error_code plan_remove(struct plan *p, const struct node_task_spec *q, struct error *err);
+enum error_code plan_replace(struct plan *p, const struct node_task_spec *q, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-foreach(part disk store log index machine replica meta transfer state turn shard core
+foreach(part disk store log segment_index profiles raft membership transfer state turn shard core
         process files query copies host)
     add_subdirectory(${part})
 endforeach()

@@ -28,7 +28,7 @@ static uint8_t *put_event_fields(uint8_t *p, const struct event_message *e)
     p = direct_put_values(p, 5, e->traits, e->n_traits);
     p = direct_put_list(p, 6, e->tags_add, e->n_tags_add);
     p = direct_put_list(p, 7, e->tags_remove, e->n_tags_remove);
-    p = direct_put_values(p, 8, e->adds, e->n_adds);
+    p = direct_put_values(p, 8, e->counters, e->n_counters);
     p = pb_put_bytes(p, 9, e->event);
     p = direct_put_values(p, 10, e->fields, e->n_fields);
     p = pb_put_uint(p, 11, e->order);
@@ -43,7 +43,7 @@ static size_t room_of_event(const struct event_message *e)
            direct_room_of_values(e->traits, e->n_traits) +
            direct_room_of_list(e->tags_add, e->n_tags_add) +
            direct_room_of_list(e->tags_remove, e->n_tags_remove) +
-           direct_room_of_values(e->adds, e->n_adds) +
+           direct_room_of_values(e->counters, e->n_counters) +
            direct_room_of_values(e->fields, e->n_fields);
 }
 
@@ -99,8 +99,9 @@ static bool take_event_list(struct pb_reader *r, unsigned tag, struct arena *a,
             pb_read_run(r, tag, a, sizeof *e->tags_remove, direct_take_bytes, &e->n_tags_remove);
         return e->tags_remove != NULL;
     case PB_TAG(8, PB_BYTES):
-        e->adds = pb_read_run(r, tag, a, sizeof *e->adds, direct_take_value, &e->n_adds);
-        return e->adds != NULL;
+        e->counters =
+            pb_read_run(r, tag, a, sizeof *e->counters, direct_take_value, &e->n_counters);
+        return e->counters != NULL;
     case PB_TAG(10, PB_BYTES):
         e->fields = pb_read_run(r, tag, a, sizeof *e->fields, direct_take_value, &e->n_fields);
         return e->fields != NULL;

@@ -10,7 +10,7 @@ static bool has_others(const struct response *r)
            r->n_members || r->cursor.len || r->n_lines || r->n_shards || r->map_epoch ||
            r->n_findings || r->n_segments || r->catalogue || r->n_combos || r->rows.len ||
            r->n_rows || r->n_fields || r->events.len || r->n_events || r->n_explain || r->nanos ||
-           r->n_carrying || r->n_nodes || r->router.len || r->map.len || r->task || r->age_ms ||
+           r->n_pending || r->n_nodes || r->router.len || r->map.len || r->task || r->age_ms ||
            r->schema.len || r->schema_number || r->counter.len || r->balance;
 }
 DIRECT_KNOWS_ALL_UP_TO(struct response, schema_number);

@@ -99,7 +99,7 @@ static bool check_event(struct checker *c, const struct event_message *e)
             return fail(c, ERR_TOO_LARGE, "ignored: a text has more than 1024 bytes");
     }
     count_values(c, e->traits, e->n_traits);
-    count_values(c, e->adds, e->n_adds);
+    count_values(c, e->counters, e->n_counters);
     count_values(c, e->spends, e->n_spends);
     count_values(c, e->fields, e->n_fields);
     count_list(c, e->tags_add, e->n_tags_add);
@@ -157,13 +157,13 @@ static bool check_query(struct checker *c, const struct request *r)
 /* Clients begin and cancel tasks; what else can be done to the map, the cluster does itself. */
 static bool check_change(struct checker *c, struct bytes change)
 {
-    struct placement_change p;
+    struct map_change p;
     if (change.len > CHANGE_MAX)
         return fail(c, ERR_TOO_LARGE, "the change of the map is too large");
-    if (placement_change_decode(change, &p, NULL) != ERR_OK ||
-        (p.op != PLACEMENT_BEGIN && p.op != PLACEMENT_CANCEL))
+    if (map_change_decode(change, &p, NULL) != ERR_OK ||
+        (p.op != MAP_CHANGE_BEGIN && p.op != MAP_CHANGE_CANCEL))
         return fail(c, ERR_INVALID, "expected a task of a node, or the end of one");
-    if (p.op == PLACEMENT_BEGIN && !bytes_is_utf8(p.request.listen))
+    if (p.op == MAP_CHANGE_BEGIN && !bytes_is_utf8(p.request.listen))
         return fail(c, ERR_INVALID, "not UTF-8");
     return true;
 }

@@ -93,8 +93,8 @@ static Wire__Event *event_of(struct scratch *s, const struct event_message *e)
     m->tags_add = wire_list_of(s, e->tags_add, e->n_tags_add);
     m->n_tags_remove = e->n_tags_remove;
     m->tags_remove = wire_list_of(s, e->tags_remove, e->n_tags_remove);
-    m->n_adds = e->n_adds;
-    m->adds = named_values_of(s, e->adds, e->n_adds);
+    m->n_counters = e->n_counters;
+    m->counters = named_values_of(s, e->counters, e->n_counters);
     m->n_spends = e->n_spends;
     m->spends = named_values_of(s, e->spends, e->n_spends);
     m->event = binary_of(e->event);
@@ -190,7 +190,7 @@ static bool take_event(struct decoder *d, const Wire__Event *m, struct request *
            wire_take_list(d, m->tags_add, m->n_tags_add, &e->tags_add, &e->n_tags_add) &&
            wire_take_list(d, m->tags_remove, m->n_tags_remove, &e->tags_remove,
                           &e->n_tags_remove) &&
-           take_named_values(d, m->adds, m->n_adds, &e->adds, &e->n_adds) &&
+           take_named_values(d, m->counters, m->n_counters, &e->counters, &e->n_counters) &&
            take_named_values(d, m->spends, m->n_spends, &e->spends, &e->n_spends) &&
            take_named_values(d, m->fields, m->n_fields, &e->fields, &e->n_fields) &&
            wire_take_list(d, m->ignored, m->n_ignored, &e->ignored, &e->n_ignored);

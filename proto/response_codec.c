@@ -155,8 +155,8 @@ void response_encode_generic(const struct response *r, struct buf *out)
     m.explain = explain_of(&s, r->explain, r->n_explain);
     m.nanos = r->nanos;
     m.age_ms = r->age_ms;
-    m.n_carrying = r->n_carrying;
-    m.carrying = r->carrying;
+    m.n_pending = r->n_pending;
+    m.pending = r->pending;
     m.n_nodes = r->n_nodes;
     m.nodes = nodes_of(&s, r->nodes, r->n_nodes);
     m.router = binary_of(r->router);
@@ -299,15 +299,15 @@ static bool take_explain(struct decoder *d, const Wire__Response *m, struct resp
     return r->explain != NULL;
 }
 
-static bool take_carrying(struct decoder *d, const Wire__Response *m, struct response *r)
+static bool take_pending(struct decoder *d, const Wire__Response *m, struct response *r)
 {
-    r->n_carrying = m->n_carrying;
-    if (m->n_carrying == 0)
+    r->n_pending = m->n_pending;
+    if (m->n_pending == 0)
         return true;
-    r->carrying = decoder_array(d, m->n_carrying, sizeof *r->carrying);
-    if (r->carrying)
-        memcpy(r->carrying, m->carrying, m->n_carrying * sizeof *r->carrying);
-    return r->carrying != NULL;
+    r->pending = decoder_array(d, m->n_pending, sizeof *r->pending);
+    if (r->pending)
+        memcpy(r->pending, m->pending, m->n_pending * sizeof *r->pending);
+    return r->pending != NULL;
 }
 
 static bool take_nodes(struct decoder *d, const Wire__Response *m, struct response *r)
@@ -367,7 +367,7 @@ static bool take_response(struct decoder *d, const ProtobufCMessage *base, void 
            take_lines(d, m, r) && take_shards(d, m, r) &&
            wire_take_list(d, m->findings, m->n_findings, &r->findings, &r->n_findings) &&
            wire_take_list(d, m->fields, m->n_fields, &r->fields, &r->n_fields) &&
-           take_segments(d, m, r) && take_explain(d, m, r) && take_carrying(d, m, r) &&
+           take_segments(d, m, r) && take_explain(d, m, r) && take_pending(d, m, r) &&
            take_nodes(d, m, r) &&
            wire_take_ids(d, m->combos, m->n_combos, &r->combos, &r->n_combos);
 }

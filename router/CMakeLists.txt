@@ -1,4 +1,4 @@
-foreach(part saga prepare permit gather follow route serve)
+foreach(part merge prepare permit count admin watch route serve)
     add_subdirectory(${part})
 endforeach()
 

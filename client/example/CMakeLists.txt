@@ -5,7 +5,7 @@ find_package(oneid 0.2 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 
-foreach(program follow ingest lookup)
+foreach(program ingest lookup watch)
     add_executable(${program} ${program}.c)
     target_link_libraries(${program} PRIVATE oneid::oneid)
 endforeach()

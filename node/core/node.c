@@ -3,7 +3,7 @@
 #include "front.h"
 
 #include <base/alloc.h>
-#include <meta/greeting.h>
+#include <membership/greeting.h>
 
 #include <stdlib.h>
 

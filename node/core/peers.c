@@ -1,7 +1,7 @@
 #include "peers.h"
 
 #include <base/hash.h>
-#include <meta/greeting.h>
+#include <membership/greeting.h>
 
 enum { GREET_MS = 1000, GREET_AT_START_MS = 100, COMPLAIN_MS = 5000 };
 

@@ -1,10 +1,11 @@
 /* The other nodes: links and greetings. By greetings a node founds or joins the cluster
- * (meta/members.h), agrees on the time (meta/clocks.h), and hears of newer maps and settled shards.
+ * (membership/members.h), agrees on the time (membership/clocks.h), and hears of newer maps and
+ * settled shards.
  */
 #ifndef CORE_PEERS_H
 #define CORE_PEERS_H
 
-#include <meta/clocks.h>
+#include <membership/clocks.h>
 #include <turn/turn.h>
 
 /* Times are monotonic, but for `wall_ms`. */

@@ -1,6 +1,6 @@
 /* Copies of an environment: judged, and put in place of another one. */
 #include "check.h"
-#include "parts.h"
+#include "disk_internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

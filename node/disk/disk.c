@@ -2,7 +2,7 @@
 
 #include "check.h"
 #include "commit.h"
-#include "parts.h"
+#include "disk_internal.h"
 
 #include <base/hash.h>
 

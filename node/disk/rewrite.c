@@ -1,6 +1,6 @@
 #include <disk/rewrite.h>
 
-#include "parts.h"
+#include "disk_internal.h"
 
 #include <base/restart.h>
 

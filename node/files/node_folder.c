@@ -1,6 +1,6 @@
 #include <files/node_folder.h>
 
-#include <meta/meta.h>
+#include <membership/meta.h>
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 #include <files/install.h>
 #include <files/node_folder.h>
 #include <files/remains.h>
-#include <meta/meta.h>
+#include <membership/meta.h>
 #include <process/thread.h>
 
 #include <poll.h>

@@ -1,7 +1,7 @@
 #include <query/watch_thread.h>
 
 #include <base/clock.h>
-#include <index/watch.h>
+#include <segment_index/watch.h>
 #include <process/thread.h>
 #include <proto/watch.h>
 

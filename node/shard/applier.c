@@ -1,7 +1,7 @@
 #include "applier.h"
 
 #include <base/alloc.h>
-#include <index/watch.h>
+#include <segment_index/watch.h>
 #include <segment/catalogue.h>
 
 enum {

@@ -10,10 +10,10 @@ struct proposals {
     struct command list[PROPOSALS_MAX];
 };
 
-static void add_change(struct proposals *p, const struct placement_change *change)
+static void add_change(struct proposals *p, const struct map_change *change)
 {
     struct buf content = {0};
-    placement_change_encode(change, &content);
+    map_change_encode(change, &content);
     p->list[p->n++] = (struct command){
         .type = COMMAND_MAP, .content = arena_copy(&p->turn->scratch, buf_bytes(&content))};
     buf_free(&content);
@@ -23,7 +23,7 @@ static void add_first_map(struct proposals *p)
 {
     struct buf map = {0};
     cluster_map_encode(p->turn->map, &map);
-    add_change(p, &(struct placement_change){.op = PLACEMENT_SEED, .map = buf_bytes(&map)});
+    add_change(p, &(struct map_change){.op = MAP_CHANGE_SEED, .map = buf_bytes(&map)});
     buf_free(&map);
 }
 
@@ -32,8 +32,8 @@ static void add_settled(struct proposals *p, const struct cluster_map *map)
     for (shard_id i = 0; i < map->n_shards && p->n < PROPOSALS_MAX; i++) {
         uint64_t changed = map->shards[i].changed;
         if (map->shards[i].is_moving && p->turn->board->shards[i].settled == changed)
-            add_change(p, &(struct placement_change){
-                              .op = PLACEMENT_SETTLE, .shard = i, .changed = changed});
+            add_change(
+                p, &(struct map_change){.op = MAP_CHANGE_SETTLE, .shard = i, .changed = changed});
     }
 }
 

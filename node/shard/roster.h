@@ -3,8 +3,8 @@
 #ifndef SHARD_ROSTER_H
 #define SHARD_ROSTER_H
 
-#include <meta/members.h>
-#include <replica/replica.h>
+#include <membership/members.h>
+#include <raft/replica.h>
 
 struct roster_change {
     uint64_t id;
@@ -22,8 +22,8 @@ struct roster {
     const struct replica_member *have; /* the members as they are */
     const bool *is_there;              /* of each: has it shown that it lives? */
     size_t n_have;
-    const uint64_t *want; /* the replicas that should vote (meta/members.h: the id says node and
-                             folder) */
+    const uint64_t *want; /* the replicas that should vote (membership/members.h: the id says node
+                             and folder) */
     size_t n_want;
     bool is_complete; /* all that are wanted are known; else `want` has those that are */
     uint64_t self;    /* leads */

@@ -1,5 +1,5 @@
 find_package(Threads REQUIRED)
 oneid_layer(state HEADERS include/state/batch.h include/state/state.h
     SOURCES batch.c state.c
-    USES oneid_base oneid_cluster oneid_proto oneid_segment oneid_store oneid_machine oneid_index
+    USES oneid_base oneid_cluster oneid_proto oneid_segment oneid_store oneid_profiles oneid_segment_index
     OWNS Threads::Threads)

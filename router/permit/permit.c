@@ -44,7 +44,7 @@ static const char *forbidden_part(const struct grant *g, const struct event_mess
         return "ids";
     if (!writes_traits(g, e->traits, e->n_traits))
         return "traits";
-    if (!writes_traits(g, e->adds, e->n_adds))
+    if (!writes_traits(g, e->counters, e->n_counters))
         return "counters";
     if (!writes_traits(g, e->spends, e->n_spends))
         return "spend";
@@ -62,9 +62,9 @@ static bool probes_balance(const struct grant *g, const struct schema *schema,
         if (!grant_may_see(g, DATUM_TRAIT, e->spends[i].name))
             return true;
     }
-    for (size_t i = 0; i < e->n_adds; i++) {
-        const struct schema_trait *t = schema_trait_by_name(schema, e->adds[i].name);
-        bool is_credit = e->adds[i].type == VALUE_INTEGER && e->adds[i].integer >= 0;
+    for (size_t i = 0; i < e->n_counters; i++) {
+        const struct schema_trait *t = schema_trait_by_name(schema, e->counters[i].name);
+        bool is_credit = e->counters[i].type == VALUE_INTEGER && e->counters[i].integer >= 0;
         if (t && t->has_min && !is_credit && !sees(g, DATUM_TRAIT, t->name))
             return true;
     }

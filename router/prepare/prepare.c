@@ -462,8 +462,8 @@ static enum error_code prepare_facts(struct preparing *r, struct bytes *out)
         rc = leave_out(r, add_trait(r, &e->traits[i]));
     for (size_t i = 0; i < e->n_spends && rc == ERR_OK; i++)
         rc = add_spend(r, &e->spends[i]);
-    for (size_t i = 0; i < e->n_adds && rc == ERR_OK; i++)
-        rc = leave_out(r, add_counter(r, &e->adds[i]));
+    for (size_t i = 0; i < e->n_counters && rc == ERR_OK; i++)
+        rc = leave_out(r, add_counter(r, &e->counters[i]));
     for (size_t i = 0; i < e->n_tags_remove && rc == ERR_OK; i++)
         rc = leave_out(r, add_tag(r, e->tags_remove[i], false));
     for (size_t i = 0; i < e->n_tags_add && rc == ERR_OK; i++)

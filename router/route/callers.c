@@ -1,6 +1,6 @@
 #include "callers.h"
 
-#include "agenda.h"
+#include "timers.h"
 
 #include <stdlib.h>
 
@@ -62,7 +62,7 @@ static void end_period(struct callers *cs)
 
 msec_t callers_wake_ms(const struct callers *cs)
 {
-    return cs->due_ms ? cs->due_ms : AGENDA_NEVER;
+    return cs->due_ms ? cs->due_ms : TIMERS_NEVER;
 }
 
 void callers_tick(struct callers *cs)

@@ -1,7 +1,7 @@
 #include "gate.h"
 
 #include <cluster/placement.h>
-#include <follow/follow.h>
+#include <watch/watch_batch.h>
 #include <permit/permit.h>
 
 #include <assert.h>
@@ -28,19 +28,19 @@ void gate_stop(struct gate *g)
 
 static void describe_node_task(const struct request *q, char *out, size_t size)
 {
-    static const char *const NAMES[MAP_TASK_KINDS] = {[MAP_TASK_ADD] = "add",
-                                                      [MAP_TASK_DRAIN] = "drain",
-                                                      [MAP_TASK_REMOVE] = "remove",
-                                                      [MAP_TASK_REPLACE] = "replace"};
-    struct placement_change c;
+    static const char *const NAMES[NODE_TASK_KINDS] = {[NODE_TASK_ADD] = "add",
+                                                       [NODE_TASK_DRAIN] = "drain",
+                                                       [NODE_TASK_REMOVE] = "remove",
+                                                       [NODE_TASK_REPLACE] = "replace"};
+    struct map_change c;
     out[0] = '\0';
-    if (placement_change_decode(q->change, &c, NULL) != ERR_OK)
+    if (map_change_decode(q->change, &c, NULL) != ERR_OK)
         return;
-    if (c.op == PLACEMENT_CANCEL)
+    if (c.op == MAP_CHANGE_CANCEL)
         (void)snprintf(out, size, "cancel %u", c.task);
-    else if (c.op == PLACEMENT_BEGIN && c.request.kind == MAP_TASK_REPLACE)
+    else if (c.op == MAP_CHANGE_BEGIN && c.request.kind == NODE_TASK_REPLACE)
         (void)snprintf(out, size, "replace %u %u", c.request.node, c.request.other);
-    else if (c.op == PLACEMENT_BEGIN)
+    else if (c.op == MAP_CHANGE_BEGIN)
         (void)snprintf(out, size, "%s %u", NAMES[c.request.kind], c.request.node);
 }
 
@@ -98,7 +98,7 @@ static enum error_code check_grant(const struct gate *g, const struct caller *c,
  * client waiting beyond the deadline of its next request. */
 static void limit_page(struct request *q, uint32_t rate)
 {
-    uint32_t limit = q->limit == 0 && q->type == REQUEST_WATCH ? FOLLOW_LIMIT : q->limit;
+    uint32_t limit = q->limit == 0 && q->type == REQUEST_WATCH ? WATCH_BATCH_LIMIT : q->limit;
     if (rate > 0 && limit > rate)
         q->limit = rate;
 }

@@ -58,8 +58,8 @@ static void begin(struct gathers *g, struct task *t, struct gather_start start)
     start.schema = schemas_current(g->schemas);
     start.node_of_shard = shards_leaders(g->shards);
     start.catalogue = g->schemas->catalogue;
-    start.map_epoch = g->atlas->map.epoch;
-    start.n_shards = g->atlas->map.n_shards;
+    start.map_epoch = g->map_cache->map.epoch;
+    start.n_shards = g->map_cache->map.n_shards;
     start.today = clock_day_of_ms(turn_cluster_ms(g->turn));
     start.listing = turn_random(g->turn) | 1;
     start.deadline_ms = t->deadline_ms;

@@ -1,18 +1,18 @@
-/* Tasks that ask all shards, or change the catalogue: runs gather/gather.h. */
+/* Tasks that ask all shards, or change the catalogue: runs count/gather.h. */
 #ifndef ROUTE_GATHERS_H
 #define ROUTE_GATHERS_H
 
-#include "atlas.h"
+#include "map_cache.h"
 #include "schemas.h"
 #include "tasks.h"
 
-#include <gather/gather.h>
+#include <count/gather.h>
 
 struct gathers {
     struct turn *turn;
     struct tasks *tasks;
     struct shards *shards;
-    struct atlas *atlas;
+    struct map_cache *map_cache;
     struct schemas *schemas;
     struct gather_effects effects; /* of one step */
 };

@@ -166,7 +166,7 @@ static bool is_cancelled(const struct waiting *w)
 
 static msec_t expiry_ms(const struct intake *in, const struct waiting *w)
 {
-    return w ? w->arrived_us / 1000 + in->turn->o.limits.queue_ms : AGENDA_NEVER;
+    return w ? w->arrived_us / 1000 + in->turn->o.limits.queue_ms : TIMERS_NEVER;
 }
 
 /* --- messages --- */
@@ -437,7 +437,7 @@ static msec_t serve_flow(struct intake *in, struct flow *f)
     if (is_resting(in, f))
         return share_rest_ms(&f->share) + POLL_MS;
     if (f->bytes == 0)
-        return AGENDA_NEVER;
+        return TIMERS_NEVER;
     if (t->o.ports->is_congested(t->o.ctx, &f->client)) {
         share_overrun(&f->share, t->now);
         return t->now + POLL_MS;
@@ -448,12 +448,12 @@ static msec_t serve_flow(struct intake *in, struct flow *f)
     if (is_resting(in, f))
         return share_rest_ms(&f->share) + POLL_MS;
     if (f->bytes == 0)
-        return AGENDA_NEVER;
+        return TIMERS_NEVER;
     if (!has_credit(in, f))
         return t->now;
     if (!share_has_token(&f->share))
         return t->now + POLL_MS;
-    return agenda_earlier(expiry_ms(in, TAILQ_FIRST(&f->aside)),
+    return timers_earlier(expiry_ms(in, TAILQ_FIRST(&f->aside)),
                           expiry_ms(in, TAILQ_FIRST(&f->messages)));
 }
 
@@ -471,10 +471,10 @@ static void retire_if_idle(struct intake *in, struct flow *f)
 
 void intake_serve(struct intake *in)
 {
-    in->wake_ms = AGENDA_NEVER;
+    in->wake_ms = TIMERS_NEVER;
     for (struct flow *f = TAILQ_FIRST(&in->active), *next; f; f = next) {
         next = TAILQ_NEXT(f, in_active);
-        in->wake_ms = agenda_earlier(in->wake_ms, serve_flow(in, f));
+        in->wake_ms = timers_earlier(in->wake_ms, serve_flow(in, f));
         pause_if_due(in, f);
         retire_if_idle(in, f);
     }
@@ -488,7 +488,7 @@ void intake_init(struct intake *in, struct tasks *tasks, struct intake_hooks hoo
     in->tasks = tasks;
     in->answers = tasks->answers;
     in->hooks = hooks;
-    in->wake_ms = AGENDA_NEVER;
+    in->wake_ms = TIMERS_NEVER;
     TAILQ_INIT(&in->active);
     arena_init(&in->arena, ARENA_MAX);
     arena_init(&in->reader_arena, READER_ARENA_MAX);

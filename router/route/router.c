@@ -1,10 +1,10 @@
 #include <route/router.h>
 
-#include "errands.h"
-#include "follows.h"
+#include "map_requests.h"
+#include "watch_batches.h"
 #include "gate.h"
 #include "intake.h"
-#include "surveys.h"
+#include "status_polls.h"
 #include "sweeps.h"
 
 #include <assert.h>
@@ -22,17 +22,17 @@ struct router {
     struct turn turn;
     struct nodes nodes;
     struct shards *shards;
-    struct atlas atlas;
+    struct map_cache map_cache;
     struct schemas schemas;
     struct gate gate;
     struct ignored ignored;
     struct answers answers;
     struct tasks tasks;
     struct gathers gathers;
-    struct follows follows;
-    struct errands errands;
-    struct surveys surveys;
-    struct carrier carrier;
+    struct watch_batches watch_batches;
+    struct map_requests map_requests;
+    struct status_polls status_polls;
+    struct catalogue_sync catalogue_sync;
     struct sagas sagas;
     struct sweeps sweeps;
     struct intake intake;
@@ -48,11 +48,11 @@ static struct task *take_task(struct router *r, const struct request *q, msec_t 
         request_changes_person(q->type))
         return tasks_take(&r->tasks, &SAGAS_KIND, &r->sagas, time_ms);
     if (q->type == REQUEST_WATCH || q->type == REQUEST_UNWATCH)
-        return tasks_take(&r->tasks, &FOLLOWS_KIND, &r->follows, time_ms);
+        return tasks_take(&r->tasks, &WATCH_BATCHES_KIND, &r->watch_batches, time_ms);
     if (q->type == REQUEST_STATUS)
-        return tasks_take(&r->tasks, &SURVEYS_KIND, &r->surveys, time_ms);
+        return tasks_take(&r->tasks, &STATUS_POLLS_KIND, &r->status_polls, time_ms);
     if (q->type == REQUEST_NODES || q->type == REQUEST_NODE_TASK)
-        return tasks_take(&r->tasks, &ERRANDS_KIND, &r->errands, time_ms);
+        return tasks_take(&r->tasks, &MAP_REQUESTS_KIND, &r->map_requests, time_ms);
     return tasks_take(&r->tasks, &GATHERS_KIND, &r->gathers, time_ms);
 }
 
@@ -72,7 +72,7 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
 
 void router_on_client(struct router *r, const struct router_client *from, struct bytes message)
 {
-    assert(r->atlas.has_map);
+    assert(r->map_cache.has_map);
     intake_take(&r->intake, from, message);
 }
 
@@ -89,9 +89,10 @@ void router_on_dropped(struct router *r, uint64_t n)
 /* The first sweep brings the cluster's time and schema, a moment after the map. */
 static msec_t ready_ms(const struct router *r)
 {
-    if (!r->atlas.has_map)
-        return AGENDA_NEVER;
-    return r->turn.has_time && schemas_number(&r->schemas) ? 0 : r->atlas.since_ms + PATIENCE_MS;
+    if (!r->map_cache.has_map)
+        return TIMERS_NEVER;
+    return r->turn.has_time && schemas_number(&r->schemas) ? 0
+                                                           : r->map_cache.since_ms + PATIENCE_MS;
 }
 
 bool router_is_listening(const struct router *r)
@@ -116,7 +117,7 @@ static void on_replies(void *ctx, shard_id shard, const struct ref *refs,
 static void on_old_map(void *ctx)
 {
     struct router *r = ctx;
-    atlas_refresh(&r->atlas);
+    map_cache_refresh(&r->map_cache);
 }
 
 void router_on_node(struct router *r, node_id from, struct bytes message)
@@ -129,13 +130,13 @@ void router_on_node(struct router *r, node_id from, struct bytes message)
     }
     node->silent_ms = 0;
     if (e.type == MESSAGE_MAP_REPLY)
-        atlas_take(&r->atlas, from, e.body);
-    else if (surveys_is_answer(&e))
-        surveys_on_answer(&r->surveys, from, &e);
+        map_cache_take(&r->map_cache, from, e.body);
+    else if (status_polls_is_answer(&e))
+        status_polls_on_answer(&r->status_polls, from, &e);
     else
         shards_on_answer(r->shards, from, &e, &r->arena);
-    if (e.epoch > r->atlas.map.epoch)
-        atlas_refresh(&r->atlas);
+    if (e.epoch > r->map_cache.map.epoch)
+        map_cache_refresh(&r->map_cache);
     arena_reset(&r->arena);
 }
 
@@ -144,7 +145,7 @@ void router_on_link_up(struct router *r, node_id node)
     struct linked_node *n = nodes_find(&r->nodes, node);
     if (n)
         n->is_up = true;
-    atlas_subscribe(&r->atlas, node);
+    map_cache_subscribe(&r->map_cache, node);
 }
 
 void router_on_link_ended(struct router *r, node_id node)
@@ -166,10 +167,10 @@ static void publish_figures(struct router *r)
 {
     struct router_figures *f = &r->turn.figures;
     uint64_t refused = metric_read(&f->refused);
-    metric_set(&f->is_serving, r->atlas.has_map);
+    metric_set(&f->is_serving, r->map_cache.has_map);
     metric_set(&f->in_flight, r->tasks.n_used);
     metric_set(&f->waiting, r->intake.n_waiting);
-    metric_set(&f->map_epoch, r->atlas.map.epoch);
+    metric_set(&f->map_epoch, r->map_cache.map.epoch);
     metric_set(&f->turned_ms, (uint64_t)r->turn.now);
     if (refused <= 2 * r->refused_logged)
         return;
@@ -180,18 +181,19 @@ static void publish_figures(struct router *r)
 
 static msec_t wake_ms(const struct router *r)
 {
-    msec_t at = agenda_earlier(tasks_wake_ms(&r->tasks), shards_wake_ms(r->shards));
-    at = agenda_earlier(at, agenda_earlier(atlas_wake_ms(&r->atlas), sweeps_wake_ms(&r->sweeps)));
-    at = agenda_earlier(at, callers_wake_ms(&r->gate.callers));
+    msec_t at = timers_earlier(tasks_wake_ms(&r->tasks), shards_wake_ms(r->shards));
+    at = timers_earlier(
+        at, timers_earlier(map_cache_wake_ms(&r->map_cache), sweeps_wake_ms(&r->sweeps)));
+    at = timers_earlier(at, callers_wake_ms(&r->gate.callers));
     if (ready_ms(r) > r->turn.now)
-        at = agenda_earlier(at, ready_ms(r));
-    return agenda_earlier(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
+        at = timers_earlier(at, ready_ms(r));
+    return timers_earlier(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
 }
 
 msec_t router_end_turn(struct router *r)
 {
     callers_tick(&r->gate.callers);
-    atlas_tick(&r->atlas);
+    map_cache_tick(&r->map_cache);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
     intake_serve(&r->intake);
@@ -229,25 +231,25 @@ static void wire_kinds(struct router *r)
     r->gathers = (struct gathers){.turn = &r->turn,
                                   .tasks = &r->tasks,
                                   .shards = r->shards,
-                                  .atlas = &r->atlas,
+                                  .map_cache = &r->map_cache,
                                   .schemas = &r->schemas};
-    r->follows = (struct follows){
-        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .atlas = &r->atlas};
-    r->errands = (struct errands){
-        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .atlas = &r->atlas};
-    r->surveys = (struct surveys){.turn = &r->turn,
-                                  .tasks = &r->tasks,
-                                  .nodes = &r->nodes,
-                                  .atlas = &r->atlas,
-                                  .schemas = &r->schemas,
-                                  .ignored = &r->ignored,
-                                  .opened_ms = r->turn.now};
+    r->watch_batches = (struct watch_batches){
+        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .map_cache = &r->map_cache};
+    r->map_requests = (struct map_requests){
+        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .map_cache = &r->map_cache};
+    r->status_polls = (struct status_polls){.turn = &r->turn,
+                                            .tasks = &r->tasks,
+                                            .nodes = &r->nodes,
+                                            .map_cache = &r->map_cache,
+                                            .schemas = &r->schemas,
+                                            .ignored = &r->ignored,
+                                            .opened_ms = r->turn.now};
     r->sagas = (struct sagas){.turn = &r->turn,
                               .tasks = &r->tasks,
                               .shards = r->shards,
-                              .atlas = &r->atlas,
+                              .map_cache = &r->map_cache,
                               .schemas = &r->schemas,
-                              .carrier = &r->carrier,
+                              .catalogue_sync = &r->catalogue_sync,
                               .ignored = &r->ignored};
 }
 
@@ -255,17 +257,17 @@ static bool init_modules(struct router *r)
 {
     arena_init(&r->arena, ARENA_MAX);
     r->shards = shards_open(&r->turn, &r->nodes, (struct shards_hooks){on_replies, on_old_map, r});
-    r->atlas.turn = &r->turn;
-    r->atlas.nodes = &r->nodes;
-    r->atlas.shards = r->shards;
+    r->map_cache.turn = &r->turn;
+    r->map_cache.nodes = &r->nodes;
+    r->map_cache.shards = r->shards;
     r->schemas.turn = &r->turn;
-    r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->atlas.map.epoch};
+    r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->map_cache.map.epoch};
     gate_start(&r->gate, &r->turn, &r->schemas);
     wire_kinds(r);
     if (!r->shards || !tasks_init(&r->tasks, &r->turn, &r->gate, &r->answers))
         return false;
     intake_init(&r->intake, &r->tasks, (struct intake_hooks){admit, r});
-    return carrier_init(&r->carrier, &r->gathers) && sagas_init(&r->sagas) &&
+    return catalogue_sync_init(&r->catalogue_sync, &r->gathers) && sagas_init(&r->sagas) &&
            sweeps_init(&r->sweeps, &r->sagas);
 }
 
@@ -296,12 +298,12 @@ void router_close(struct router *r)
     answers_flush(&r->answers);
     sweeps_close(&r->sweeps);
     sagas_close(&r->sagas);
-    carrier_close(&r->carrier);
-    follows_close(&r->follows);
+    catalogue_sync_close(&r->catalogue_sync);
+    watch_batches_close(&r->watch_batches);
     gathers_close(&r->gathers);
     gate_stop(&r->gate);
     schemas_close(&r->schemas);
-    atlas_close(&r->atlas);
+    map_cache_close(&r->map_cache);
     shards_close(r->shards);
     nodes_close(&r->nodes);
     arena_close(&r->arena);

@@ -139,7 +139,7 @@ static bool perform_saga(struct sagas *s, struct task *t)
         const struct saga_effect *e = &s->effects.items[i];
         switch (e->kind) {
         case SAGA_SEND:
-            shards_send(s->shards, s->atlas->map.shard_of_slot[e->slot],
+            shards_send(s->shards, s->map_cache->map.shard_of_slot[e->slot],
                         e->write   ? LANE_WRITE
                         : e->stale ? LANE_STALE_READ
                                    : LANE_READ,
@@ -158,7 +158,7 @@ static bool perform_saga(struct sagas *s, struct task *t)
             idcache_drop(s->cache, e->id, e->profile);
             break;
         case SAGA_REFRESH_MAP:
-            atlas_refresh(s->atlas);
+            map_cache_refresh(s->map_cache);
             break;
         case SAGA_END:
             return true;
@@ -198,7 +198,7 @@ static void time_out(struct sagas *s, struct task *t)
 {
     if (t->client)
         answer_saga(s, t, &(struct saga_answer){.code = ERR_TIMEOUT});
-    tasks_wake_at(s->tasks, t, AGENDA_NEVER);
+    tasks_wake_at(s->tasks, t, TIMERS_NEVER);
 }
 
 /* The cache has learned from the event that they waited for. */
@@ -303,7 +303,7 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
 {
     struct sagas *s = owner;
     if (reply->catalogue) { /* of a sweep, or of an event that has another schema */
-        carrier_note(s->carrier, shard, reply->catalogue);
+        catalogue_sync_note(s->catalogue_sync, shard, reply->catalogue);
         turn_learn_time(s->turn, reply->cursor);
     }
     step_saga(s, t, &(struct saga_event){.kind = SAGA_REPLY, .call = call, .reply = reply});

@@ -1,9 +1,9 @@
-/* Tasks about one person (events, reads, changes), and sweeps: runs saga/saga.h with the identity
+/* Tasks about one person (events, reads, changes), and sweeps: runs merge/saga.h with the identity
  * cache. They cannot be cancelled: sweeps would have to finish them anyway. */
 #ifndef ROUTE_SAGAS_H
 #define ROUTE_SAGAS_H
 
-#include "carrier.h"
+#include "catalogue_sync.h"
 #include "firsts.h"
 #include "ignored.h"
 #include "starts.h"
@@ -14,9 +14,9 @@ struct sagas {
     struct turn *turn;
     struct tasks *tasks;
     struct shards *shards;
-    struct atlas *atlas;
+    struct map_cache *map_cache;
     struct schemas *schemas;
-    struct carrier *carrier;
+    struct catalogue_sync *catalogue_sync;
     struct ignored *ignored;
 
     struct saga_place *places; /* by the task's number */

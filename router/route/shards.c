@@ -1,6 +1,6 @@
 #include "shards.h"
 
-#include "agenda.h"
+#include "timers.h"
 #include "known.h"
 
 #include <stdlib.h>
@@ -54,7 +54,7 @@ struct shards {
     shard_id n;
     struct place *places;  /* by shard */
     node_id *leaders;      /* by shard: the node at its place */
-    struct agenda agenda;  /* by shard * LANES + lane */
+    struct timers timers;  /* by shard * LANES + lane */
     struct sent *sent;     /* a ring, by request id */
     struct sent_list lost; /* they fail when the turn ends: askers may be within a step before */
     uint64_t last_request;
@@ -77,7 +77,7 @@ struct shards *shards_open(struct turn *turn, struct nodes *nodes, struct shards
     s->places = calloc(s->n, sizeof *s->places);
     s->leaders = calloc(s->n, sizeof *s->leaders);
     s->sent = calloc(turn->o.limits.batches, sizeof *s->sent);
-    if (!s->places || !s->leaders || !s->sent || !agenda_init(&s->agenda, (size_t)s->n * LANES)) {
+    if (!s->places || !s->leaders || !s->sent || !timers_init(&s->timers, (size_t)s->n * LANES)) {
         shards_close(s);
         return NULL;
     }
@@ -99,7 +99,7 @@ void shards_close(struct shards *s)
     }
     for (size_t i = 0; s->sent && i < s->turn->o.limits.batches; i++)
         free(s->sent[i].refs);
-    agenda_close(&s->agenda);
+    timers_close(&s->timers);
     free(s->sent);
     free(s->places);
     free(s->leaders);
@@ -125,7 +125,7 @@ static msec_t send_due_ms(const struct outgoing *o, enum lane lane)
 {
     size_t window = lane == LANE_WRITE ? 2 : 1;
     if (o->n == 0)
-        return AGENDA_NEVER;
+        return TIMERS_NEVER;
     bool is_busy = is_prompt(lane) && o->batches >= window && o->commands >= WINDOW_COMMANDS;
     return is_busy ? o->sent_ms + WINDOW_MS : 0;
 }
@@ -133,20 +133,20 @@ static msec_t send_due_ms(const struct outgoing *o, enum lane lane)
 /* A dead leader ends its connection; a stopped or cut-off one is only silent. */
 static msec_t leave_due_ms(const struct outgoing *o, enum lane lane)
 {
-    return is_prompt(lane) && o->waits_ms ? o->waits_ms + SILENT_MS : AGENDA_NEVER;
+    return is_prompt(lane) && o->waits_ms ? o->waits_ms + SILENT_MS : TIMERS_NEVER;
 }
 
 /* After each change of the lane. */
 static void set_timer(struct shards *s, shard_id shard, enum lane lane)
 {
     const struct outgoing *o = &s->places[shard].lanes[lane];
-    agenda_set(&s->agenda, (size_t)shard * LANES + lane,
-               agenda_earlier(send_due_ms(o, lane), leave_due_ms(o, lane)));
+    timers_set(&s->timers, (size_t)shard * LANES + lane,
+               timers_earlier(send_due_ms(o, lane), leave_due_ms(o, lane)));
 }
 
 msec_t shards_wake_ms(const struct shards *s)
 {
-    return agenda_next_ms(&s->agenda);
+    return timers_next_ms(&s->timers);
 }
 
 /* --- batches without an answer --- */
@@ -483,7 +483,7 @@ void shards_flush(struct shards *s)
 {
     static const struct reply AWAY = {.status = REPLY_ERROR, .error = ERR_UNAVAILABLE};
     size_t due;
-    while (agenda_find_due(&s->agenda, s->turn->now, &due))
+    while (timers_find_due(&s->timers, s->turn->now, &due))
         serve_lane(s, (shard_id)(due / LANES), (enum lane)(due % LANES));
     while (!TAILQ_EMPTY(&s->lost))
         fail(s, TAILQ_FIRST(&s->lost), &AWAY);

@@ -6,7 +6,7 @@
 #include "schemas.h"
 #include "tasks.h"
 
-#include <saga/saga.h>
+#include <merge/saga.h>
 
 /* The saga of a place in the task table. */
 struct saga_place {

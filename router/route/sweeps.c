@@ -68,7 +68,8 @@ static void run_round(struct sweeps *s, const struct cluster_map *map)
         s->next = (shard_id)((s->next + 1U) % map->n_shards);
     }
     for (shard_id i = 0; i < map->n_shards; i++) {
-        if (i == 0 || s->are_all_due || s->is_due[i] || carrier_is_behind(s->sagas->carrier, i) ||
+        if (i == 0 || s->are_all_due || s->is_due[i] ||
+            catalogue_sync_is_behind(s->sagas->catalogue_sync, i) ||
             shards_has_question(s->sagas->shards, i))
             sweep(s, i);
     }
@@ -85,10 +86,10 @@ void sweeps_tick(struct sweeps *s)
         s->are_all_due = true;
     s->version = schemas_version(schemas);
     s->round_ms = turn->now + (schemas_number(schemas) ? turn->o.limits.sweep_ms : NO_SCHEMA_MS);
-    run_round(s, &s->sagas->atlas->map);
+    run_round(s, &s->sagas->map_cache->map);
 }
 
 msec_t sweeps_wake_ms(const struct sweeps *s)
 {
-    return s->sagas->atlas->has_map ? s->round_ms : AGENDA_NEVER;
+    return s->sagas->map_cache->has_map ? s->round_ms : TIMERS_NEVER;
 }

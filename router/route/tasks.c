@@ -10,7 +10,7 @@ bool tasks_init(struct tasks *ts, struct turn *turn, struct gate *gate, struct a
     LIST_INIT(&ts->cancellable);
     ts->all = calloc(n, sizeof *ts->all);
     ts->spare = malloc(n * sizeof *ts->spare);
-    if (!ts->all || !ts->spare || !agenda_init(&ts->agenda, n))
+    if (!ts->all || !ts->spare || !timers_init(&ts->timers, n))
         return false;
     for (uint32_t i = 0; i < n; i++)
         ts->spare[i] = n - 1 - i;
@@ -25,7 +25,7 @@ void tasks_close(struct tasks *ts)
         if (t->kind)
             tasks_fail(ts, t, ERR_SHUTDOWN, NULL);
     }
-    agenda_close(&ts->agenda);
+    timers_close(&ts->timers);
     free(ts->all);
     free(ts->spare);
 }
@@ -59,7 +59,7 @@ struct task *tasks_find(const struct tasks *ts, struct ref ref)
 
 void tasks_wake_at(struct tasks *ts, const struct task *t, msec_t wake_ms)
 {
-    agenda_set(&ts->agenda, t->number, wake_ms);
+    timers_set(&ts->timers, t->number, wake_ms);
 }
 
 void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
@@ -91,7 +91,7 @@ void tasks_release(struct tasks *ts, struct task *t)
     if (t->share)
         share_end(t->share, t->demand);
     t->kind = NULL;
-    agenda_set(&ts->agenda, t->number, AGENDA_NEVER);
+    timers_set(&ts->timers, t->number, TIMERS_NEVER);
     ts->spare[ts->n_spare++] = t->number;
     ts->n_used--;
 }
@@ -141,13 +141,13 @@ void tasks_abandon(struct tasks *ts, uint64_t connection)
 void tasks_tick(struct tasks *ts)
 {
     size_t due;
-    while (agenda_find_due(&ts->agenda, ts->turn->now, &due)) {
+    while (timers_find_due(&ts->timers, ts->turn->now, &due)) {
         ts->all[due].kind->tick(ts->all[due].owner, &ts->all[due]);
-        agenda_postpone(&ts->agenda, due, ts->turn->now + 1); /* one tick a turn */
+        timers_postpone(&ts->timers, due, ts->turn->now + 1); /* one tick a turn */
     }
 }
 
 msec_t tasks_wake_ms(const struct tasks *ts)
 {
-    return agenda_next_ms(&ts->agenda);
+    return timers_next_ms(&ts->timers);
 }

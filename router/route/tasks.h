@@ -2,7 +2,7 @@
 #ifndef ROUTE_TASKS_H
 #define ROUTE_TASKS_H
 
-#include "agenda.h"
+#include "timers.h"
 #include "answers.h"
 #include "cancellation.h"
 #include "gate.h"
@@ -50,7 +50,7 @@ struct tasks {
     struct task *all;
     uint32_t *spare; /* numbers of free places; the last one, which is warmest, is taken first */
     uint32_t n_spare, n_used;
-    struct agenda agenda; /* by number */
+    struct timers timers; /* by number */
     LIST_HEAD(, task) cancellable;
 };
 

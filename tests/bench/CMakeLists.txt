@@ -1,6 +1,6 @@
 # Measurements, not tests: they are built so that they stay right, and run by tests/bench/run.
 add_executable(index_bench index_bench.c)
-target_link_libraries(index_bench PRIVATE oneid_warnings oneid_test_support oneid_index oneid_segment oneid_cluster Threads::Threads)
+target_link_libraries(index_bench PRIVATE oneid_warnings oneid_test_support oneid_segment_index oneid_segment oneid_cluster Threads::Threads)
 
 # The measuring clients. Those of the peers are built where the peer's library is (tools/packages bench).
 add_library(oneid_bench_common STATIC clients/common.c clients/pace.c)

@@ -7,7 +7,7 @@
  * count little; saving, loading and the changes beside readers are by the clock on the wall. */
 #include <base/rng.h>
 #include <cluster/config.h>
-#include <index/index.h>
+#include <segment_index/index.h>
 #include <retail_yaml.h>
 
 #include <pthread.h>

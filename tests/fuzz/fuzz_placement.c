@@ -29,15 +29,15 @@ static void must_come_back(const struct cluster_map *m)
 static void try_on(struct cluster_map *m)
 {
     uint32_t task;
-    for (int kind = MAP_TASK_ADD; kind < MAP_TASK_KINDS && m->n_nodes > 0; kind++) {
-        const struct placement_request q = {.kind = (enum map_task_kind)kind,
-                                            .node = m->nodes[0].id,
-                                            .other = kind == MAP_TASK_REPLACE ? 9 : 0};
-        (void)placement_begin(m, &q, 1, &task, NULL);
+    for (int kind = NODE_TASK_ADD; kind < NODE_TASK_KINDS && m->n_nodes > 0; kind++) {
+        const struct node_task_spec q = {.kind = (enum node_task_kind)kind,
+                                         .node = m->nodes[0].id,
+                                         .other = kind == NODE_TASK_REPLACE ? 9 : 0};
+        (void)node_task_begin(m, &q, 1, &task, NULL);
         must_come_back(m);
     }
     if (m->n_tasks > 0) {
-        (void)placement_cancel(m, m->tasks[0].id, 1, NULL);
+        (void)node_task_cancel(m, m->tasks[0].id, 1, NULL);
         must_come_back(m);
     }
     for (shard_id i = 0; i < m->n_shards && i < 4; i++) {
@@ -72,16 +72,16 @@ static void first_map(struct cluster_map *m)
 
 static void try_change(struct bytes in, struct cluster_map *m)
 {
-    struct placement_change c, again;
+    struct map_change c, again;
     struct buf out = {0};
     uint32_t task;
-    if (placement_change_decode(in, &c, NULL) != ERR_OK)
+    if (map_change_decode(in, &c, NULL) != ERR_OK)
         return;
-    placement_change_encode(&c, &out);
-    must(placement_change_decode(buf_bytes(&out), &again, NULL) == ERR_OK);
+    map_change_encode(&c, &out);
+    must(map_change_decode(buf_bytes(&out), &again, NULL) == ERR_OK);
     must(again.op == c.op && bytes_equal(again.map, c.map));
     uint64_t epoch = m->epoch;
-    enum error_code rc = placement_apply(m, &again, 1, &task, NULL);
+    enum error_code rc = map_change_apply(m, &again, 1, &task, NULL);
     must(m->epoch == epoch || (rc == ERR_OK && m->epoch == epoch + 1));
     must_come_back(m);
     buf_free(&out);

@@ -2,8 +2,8 @@
 if(ZMQ_FOUND AND NOT ONEID_FUZZ)
     add_executable(oneid-fuzz-hostile live/hostile.c live/messages.c live/spoil.c live/forge.c
                    ${PROJECT_SOURCE_DIR}/tests/unit/wire_random.c ${PROJECT_SOURCE_DIR}/tests/unit/libzmq_tsan.c)
-    target_include_directories(oneid-fuzz-hostile PRIVATE ${PROJECT_SOURCE_DIR}/tests/unit ${PROJECT_SOURCE_DIR}/node/replica)
-    target_link_libraries(oneid-fuzz-hostile PRIVATE oneid_warnings oneid_meta oneid_turn oneid_replica oneid_transfer oneid_proto
+    target_include_directories(oneid-fuzz-hostile PRIVATE ${PROJECT_SOURCE_DIR}/tests/unit ${PROJECT_SOURCE_DIR}/node/raft)
+    target_link_libraries(oneid-fuzz-hostile PRIVATE oneid_warnings oneid_membership oneid_turn oneid_raft oneid_transfer oneid_proto
                           oneid_proto_generated oneid_cluster oneid_base PkgConfig::RAFT PkgConfig::ZMQ)
 endif()
 

@@ -29,7 +29,7 @@ target_link_libraries(oneid-test-failing-sync PRIVATE oneid_warnings oneid_serve
 target_link_options(oneid-test-failing-sync PRIVATE LINKER:--wrap=fsync)
 
 add_custom_target(examples)
-foreach(program follow ingest lookup)
+foreach(program ingest lookup watch)
     add_executable(oneid-example-${program} ${PROJECT_SOURCE_DIR}/client/example/${program}.c)
     target_link_libraries(oneid-example-${program} PRIVATE oneid_warnings oneid)
     add_dependencies(examples oneid-example-${program})
@@ -47,7 +47,7 @@ list(TRANSFORM client_headers REPLACE "^.*/" ${grown}/oneid/ OUTPUT_VARIABLE gro
 add_custom_command(OUTPUT ${grown_headers} DEPENDS abi.py ${client_headers}
     COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/abi.py grow ${grown})
 add_library(oneid-test-grown SHARED ${client_sources} ${grown_headers})
-set_source_files_properties(${PROJECT_SOURCE_DIR}/client/crew.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
+set_source_files_properties(${PROJECT_SOURCE_DIR}/client/driver.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
 target_include_directories(oneid-test-grown PRIVATE ${grown})
 target_compile_options(oneid-test-grown PRIVATE "-D_Static_assert(...)=") # they name today's last fields
 target_link_libraries(oneid-test-grown PRIVATE oneid_flags oneid_proto oneid_cluster oneid_base)

@@ -132,13 +132,13 @@ class ExamplesTest(ClusterTest):
         cursor = pathlib.Path(self.cluster.folder) / "cursor"
         for torn in (b"", bytes(40)):
             cursor.write_bytes(torn)
-            self.start("follow", "local", cursor)
+            self.start("watch", "local", cursor)
             self.finish(1)
         self.assertEqual(self.err.read_text().count("holds no cursor"), 2)
 
-    def test_follow_loses_nothing_when_it_is_killed(self):
+    def test_watch_loses_nothing_when_it_is_killed(self):
         people = phones(300)
-        args = ("follow", "local", f"{self.cluster.folder}/cursor")
+        args = ("watch", "local", f"{self.cluster.folder}/cursor")
 
         def move(movers, city):
             self.cluster.events([{"message_id": city + p, "ids": {"phone": p}, "traits": {"city": city}} for p in movers])

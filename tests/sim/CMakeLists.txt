@@ -2,10 +2,10 @@
 add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c hosts.c jobs.c files.c spy.c
     groups.c upkeep.c node_lies.c unguard.c lies.c routers.c calls.c client.c count.c history.c
     ghost.c check.c schema.c operator.c people.c sights.c)
-target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/machine ${PROJECT_SOURCE_DIR}/node/shard
-    ${PROJECT_SOURCE_DIR}/node/replica)
+target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/profiles ${PROJECT_SOURCE_DIR}/node/shard
+    ${PROJECT_SOURCE_DIR}/node/raft)
 target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica
-    oneid_core oneid_replica oneid_route oneid_gather oneid_index oneid_machine oneid_store oneid_proto
+    oneid_core oneid_raft oneid_route oneid_count oneid_segment_index oneid_profiles oneid_store oneid_proto
     oneid_cluster oneid_base PkgConfig::RAFT)
 # See wrap.h.
 foreach(name replica_start replica_tick replica_submit replica_persisted replica_receive
@@ -19,7 +19,7 @@ endforeach()
 if(ONEID_LTO)
     get_target_property(callers oneid_shard SOURCES)
     list(TRANSFORM callers PREPEND node/shard/)
-    list(APPEND callers node/state/state.c node/machine/schema.c segment/catalogue.c)
+    list(APPEND callers node/state/state.c node/profiles/schema.c segment/catalogue.c)
     list(TRANSFORM callers PREPEND ${PROJECT_SOURCE_DIR}/)
     target_sources(sim PRIVATE ${callers})
     set_source_files_properties(${callers} spy.c node_lies.c schema.c PROPERTIES COMPILE_OPTIONS -fno-lto)

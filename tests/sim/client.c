@@ -125,9 +125,9 @@ static struct bytes expected_facts(struct world *w, const struct event_message *
     facts_builder_init(&b, &w->scratch);
     facts_builder_add(&b, &city);
     add_fact(&b, FACT_TAG, 0, (const char *)e->tags_add->data, moment, 1);
-    for (size_t i = 0; i < e->n_adds; i++)
-        add_fact(&b, FACT_SUM, name_id_of(NAME_TRAIT, e->adds[i].name), NULL, 0,
-                 e->adds[i].integer);
+    for (size_t i = 0; i < e->n_counters; i++)
+        add_fact(&b, FACT_SUM, name_id_of(NAME_TRAIT, e->counters[i].name), NULL, 0,
+                 e->counters[i].integer);
     if (e->n_spends)
         add_fact(&b, FACT_SUM, name_id_of(NAME_TRAIT, e->spends->name), NULL, 0,
                  -e->spends->integer);
@@ -165,8 +165,8 @@ static void put_event(struct world *w, uint32_t k, struct named_identity *ids, s
                               .n_traits = 1,
                               .tags_add = &tag,
                               .n_tags_add = 1,
-                              .adds = counters,
-                              .n_adds = m->cash > 0 ? 3 : 2,
+                              .counters = counters,
+                              .n_counters = m->cash > 0 ? 3 : 2,
                               .spends = &counters[2],
                               .n_spends = m->cash < 0,
                               .event = bytes_of_str(m->has_behaviour ? "order" : ""),

@@ -3,7 +3,7 @@
 #include "sim.h"
 
 #include <base/hash.h>
-#include <state.h>
+#include <machine_internal.h>
 
 #include <assert.h>
 #include <inttypes.h>

@@ -78,8 +78,8 @@ bool groups_are_whole(struct world *w)
     const struct cluster_map *map = groups_map(w);
     bool all = true;
 
-    for (const struct map_task *t = map->tasks; t < map->tasks + map->n_tasks; t++)
-        all = all && (t->state == MAP_TASK_DONE || t->state == MAP_TASK_CANCELLED);
+    for (const struct node_task *t = map->tasks; t < map->tasks + map->n_tasks; t++)
+        all = all && (t->state == NODE_TASK_DONE || t->state == NODE_TASK_CANCELLED);
     for (shard_id s = 0; s < w->plan.n_shards; s++) {
         all = all && is_settled(w, s);
         for (uint32_t i = 0; i < w->plan.n_nodes; i++)

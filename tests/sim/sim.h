@@ -37,9 +37,9 @@
 #include <base/rng.h>
 #include <cluster/config.h>
 #include <cluster/map.h>
-#include <gather/gather.h>
-#include <index/index.h>
-#include <machine/machine.h>
+#include <count/gather.h>
+#include <segment_index/index.h>
+#include <profiles/machine.h>
 #include <core/node.h>
 #include <state/state.h>
 #include <proto/command.h>

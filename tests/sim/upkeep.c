@@ -19,14 +19,14 @@ static node_id any_node(struct world *w)
 }
 
 /* Many of these make no sense, and are refused. */
-static struct placement_request any_task(struct world *w)
+static struct node_task_spec any_task(struct world *w)
 {
-    struct placement_request q = {.kind = world_between(w, MAP_TASK_ADD, MAP_TASK_REPLACE)};
+    struct node_task_spec q = {.kind = world_between(w, NODE_TASK_ADD, NODE_TASK_REPLACE)};
 
     q.node = any_node(w);
-    while (q.kind == MAP_TASK_REPLACE && (q.other == 0 || q.other == q.node))
+    while (q.kind == NODE_TASK_REPLACE && (q.other == 0 || q.other == q.node))
         q.other = any_node(w);
-    if (q.kind == MAP_TASK_ADD || q.other)
+    if (q.kind == NODE_TASK_ADD || q.other)
         q.listen = bytes_of_str(w->config->nodes[(q.other ? q.other : q.node) - 1].listen);
     world_trace(w, "task %d for node ids %u, %u", (int)q.kind, q.node, q.other);
     return q;
@@ -34,7 +34,7 @@ static struct placement_request any_task(struct world *w)
 
 void upkeep_put(struct world *w, enum upkeep kind, struct buf *out)
 {
-    struct placement_change c = {.op = PLACEMENT_CANCEL, .task = groups_map(w)->last_task};
+    struct map_change c = {.op = MAP_CHANGE_CANCEL, .task = groups_map(w)->last_task};
     struct request q = {.type = REQUEST_CHECK};
     struct buf change = {0};
 
@@ -43,8 +43,8 @@ void upkeep_put(struct world *w, enum upkeep kind, struct buf *out)
         q.shard = world_between(w, 0, w->plan.n_shards - 1);
     } else if (kind != UPKEEP_CHECK) {
         if (kind == UPKEEP_TASK || c.task == 0)
-            c = (struct placement_change){.op = PLACEMENT_BEGIN, .request = any_task(w)};
-        placement_change_encode(&c, &change);
+            c = (struct map_change){.op = MAP_CHANGE_BEGIN, .request = any_task(w)};
+        map_change_encode(&c, &change);
         q = (struct request){.type = REQUEST_NODE_TASK, .change = buf_bytes(&change)};
     }
     request_encode(&q, out);

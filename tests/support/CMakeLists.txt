@@ -6,6 +6,6 @@ target_link_libraries(oneid_test_support PRIVATE oneid_warnings PUBLIC oneid_bas
 # looks inside the core: truncations, and what a new leader has.
 add_library(oneid_fake_replica STATIC fake_disk.c fake_replica.c group_check.c)
 target_include_directories(oneid_fake_replica PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}
-    PRIVATE ${PROJECT_SOURCE_DIR}/node/replica)
+    PRIVATE ${PROJECT_SOURCE_DIR}/node/raft)
 target_link_libraries(oneid_fake_replica PRIVATE oneid_warnings oneid_test_relaxed PkgConfig::RAFT
-    PUBLIC oneid_replica oneid_base)
+    PUBLIC oneid_raft oneid_base)

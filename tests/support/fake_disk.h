@@ -3,7 +3,7 @@
 #ifndef FAKE_DISK_H
 #define FAKE_DISK_H
 
-#include <replica/replica.h>
+#include <raft/replica.h>
 
 struct fake_entry {
     uint64_t term;

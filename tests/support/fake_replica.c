@@ -1,6 +1,6 @@
 #include "fake_replica.h"
 
-#include <core.h> /* node/replica: truncations are counted by looking inside */
+#include <replica_internal.h> /* node/raft: truncations are counted by looking inside */
 #include <guard.h>
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* A simulated replica: the core of node/replica behind a shell that keeps to the contract of
+/* A simulated replica: the core of node/raft behind a shell that keeps to the contract of
  * docs/raft.md, with a fake disk. The world around it has the clock, the network and the state
  * machine, and is reached by hooks. One log transaction for each WRITE; SENDs are held until their
  * write is durable; a crash loses what was not written, but for a prefix of what was under way.

@@ -1,6 +1,6 @@
 #include "group_check.h"
 
-#include <core.h> /* node/replica: the checks look inside */
+#include <replica_internal.h> /* node/raft: the checks look inside */
 
 #include <base/hash.h>
 

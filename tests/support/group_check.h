@@ -3,7 +3,7 @@
 #ifndef GROUP_CHECK_H
 #define GROUP_CHECK_H
 
-#include <replica/replica.h>
+#include <raft/replica.h>
 
 /* One version of a log index that reached a disk. */
 struct group_version {

@@ -4,7 +4,7 @@
 #define TESTS_INDEX_RIG_H
 
 #include <cluster/config.h>
-#include <index/index.h>
+#include <segment_index/index.h>
 
 enum { RIG_TODAY = 20000 };
 

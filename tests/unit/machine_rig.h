@@ -1,12 +1,12 @@
-/* Machines of a few shards on stores in RAM, for the tests of node/machine: commands go through the
- * wire codec to the shard that owns their slot, and are kept, so that they can be run again. */
+/* Machines of a few shards on stores in RAM, for the tests of node/profiles: commands go through
+ * the wire codec to the shard that owns their slot, and are kept, so that they can be run again. */
 #ifndef TESTS_MACHINE_RIG_H
 #define TESTS_MACHINE_RIG_H
 
 #include <cluster/config.h>
 #include <cluster/map.h>
-#include <index/index.h>
-#include <machine/machine.h>
+#include <segment_index/index.h>
+#include <profiles/machine.h>
 #include <proto/facts.h>
 #include <proto/request.h>
 

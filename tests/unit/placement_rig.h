@@ -32,10 +32,10 @@ static inline void first_map(uint32_t n_shards, size_t n_nodes, uint32_t n_repli
     cluster_map_init(&m, &c);
 }
 
-static inline struct placement_request request(enum map_task_kind kind, node_id node, node_id other,
-                                               const char *listen)
+static inline struct node_task_spec request(enum node_task_kind kind, node_id node, node_id other,
+                                            const char *listen)
 {
-    return (struct placement_request){
+    return (struct node_task_spec){
         .kind = kind, .node = node, .other = other, .listen = bytes_of_str(listen)};
 }
 
@@ -45,14 +45,14 @@ static inline void expect_unchanged(void)
 }
 
 /* Refused: with that in the text, and nothing has changed. */
-static inline void refuse(enum map_task_kind kind, node_id node, node_id other, const char *listen,
+static inline void refuse(enum node_task_kind kind, node_id node, node_id other, const char *listen,
                           enum error_code code, const char *text)
 {
-    struct placement_request q = request(kind, node, other, listen);
+    struct node_task_spec q = request(kind, node, other, listen);
     struct error err = {0};
     uint32_t task = 77;
     before = m;
-    assert_int_equal(placement_begin(&m, &q, NOW, &task, &err), code);
+    assert_int_equal(node_task_begin(&m, &q, NOW, &task, &err), code);
     assert_int_equal(err.code, code);
     if (!strstr(err.msg, text))
         fail_msg("\"%s\" is not in: %s", text, err.msg);
@@ -60,20 +60,20 @@ static inline void refuse(enum map_task_kind kind, node_id node, node_id other, 
 }
 
 /* Begins, or is the same as one that began; the id. */
-static inline uint32_t begin(enum map_task_kind kind, node_id node, node_id other,
+static inline uint32_t begin(enum node_task_kind kind, node_id node, node_id other,
                              const char *listen)
 {
-    struct placement_request q = request(kind, node, other, listen);
+    struct node_task_spec q = request(kind, node, other, listen);
     struct error err = {0};
     uint32_t task = 0;
     before = m;
-    if (placement_begin(&m, &q, NOW, &task, &err) != ERR_OK)
+    if (node_task_begin(&m, &q, NOW, &task, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     return task;
 }
 
 /* Begins a new one. */
-static inline uint32_t fresh(enum map_task_kind kind, node_id node, node_id other,
+static inline uint32_t fresh(enum node_task_kind kind, node_id node, node_id other,
                              const char *listen)
 {
     uint32_t task = begin(kind, node, other, listen);
@@ -91,7 +91,7 @@ static inline void cancel(uint32_t task)
 {
     struct error err = {0};
     before = m;
-    if (placement_cancel(&m, task, NOW, &err) != ERR_OK)
+    if (node_task_cancel(&m, task, NOW, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     assert_int_equal(m.epoch, before.epoch + 1);
 }
@@ -113,7 +113,7 @@ static inline void settle_all(void)
     }
 }
 
-static inline enum map_task_state state_of(uint32_t task)
+static inline enum node_task_state state_of(uint32_t task)
 {
     assert_non_null(cluster_map_task(&m, task));
     return cluster_map_task(&m, task)->state;

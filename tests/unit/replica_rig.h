@@ -2,9 +2,9 @@
 #ifndef REPLICA_RIG_H
 #define REPLICA_RIG_H
 
-#include <guard.h> /* node/replica: the switches are not part of the contract */
+#include <guard.h> /* node/raft: the switches are not part of the contract */
 
-#include <replica/replica.h>
+#include <raft/replica.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 #include "replica_sim_world.h"
 
-#include <core.h> /* node/replica: the checks look inside */
+#include <replica_internal.h> /* node/raft: the checks look inside */
 
 #include <inttypes.h>
 

@@ -1,6 +1,6 @@
 #include "replica_sim_world.h"
 
-#include <core.h> /* node/replica: is a trim under way? */
+#include <replica_internal.h> /* node/raft: is a trim under way? */
 
 #include <stdlib.h>
 

@@ -40,8 +40,9 @@ static const struct event_message sample_event = {
     .n_tags_add = 2,
     .tags_remove = (struct bytes[]){B("old")},
     .n_tags_remove = 1,
-    .adds = (struct named_value[]){{.name = B("points"), .type = VALUE_INTEGER, .integer = 120}},
-    .n_adds = 1,
+    .counters =
+        (struct named_value[]){{.name = B("points"), .type = VALUE_INTEGER, .integer = 120}},
+    .n_counters = 1,
     .event = B("order"),
     .fields = (struct named_value[]){{.name = B("amount"), .type = VALUE_REAL, .real = 99.5},
                                      {.name = B("category"), .type = VALUE_TEXT, .text = B("q")}},

@@ -2,7 +2,7 @@
 #ifndef SAGA_RIG_H
 #define SAGA_RIG_H
 
-#include <saga/saga.h>
+#include <merge/saga.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 #include "snapshot_message.h"
 
-#include <message.h> /* node/replica */
+#include <message.h> /* node/raft */
 
 void snapshot_message_put(const struct replica_snapshot *s, struct buf *out)
 {

@@ -109,8 +109,7 @@ static struct response check_answer(const struct request *q)
 {
     if (q->asked_ms > 0)
         return (struct response){.findings = FINDINGS, .n_findings = 1};
-    return (struct response){
-        .carrying = &CARRYING[1], .n_carrying = 1, .count = 8, .population = 10};
+    return (struct response){.pending = &CARRYING[1], .n_pending = 1, .count = 8, .population = 10};
 }
 
 /* Two events; cut short when the token says so, one promised too many on another. */
@@ -173,14 +172,14 @@ static void fill_map(struct cluster_map *m)
     m->shards[1].task = m->last_task = 3;
     m->shards[1].changed = 9;
     m->tasks[m->n_tasks++] =
-        (struct map_task){3, MAP_TASK_REPLACE, MAP_TASK_RUNNING, 2, 4, 1, 1700000000123, 0};
+        (struct node_task){3, NODE_TASK_REPLACE, NODE_TASK_RUNNING, 2, 4, 1, 1700000000123, 0};
 }
 
 /* Says that node 5 is not possible, and that task 8 has a map that cannot be read. */
 static struct response map_answer(const struct request *q)
 {
     static uint8_t room[1000];
-    struct placement_change c = {.op = PLACEMENT_READ};
+    struct map_change c = {.op = MAP_CHANGE_READ};
     struct cluster_map *m = malloc(sizeof *m);
     struct buf b = {0};
     fill_map(m);
@@ -193,12 +192,12 @@ static struct response map_answer(const struct request *q)
     if (q->type == REQUEST_NODES && !q->stale_ok) /* an error that is not retried */
         return (struct response){.code = ERR_NOT_FOUND};
     if (q->type == REQUEST_NODE_TASK)
-        assert_int_equal(placement_change_decode(q->change, &c, NULL), ERR_OK);
-    if (c.op == PLACEMENT_CANCEL)
+        assert_int_equal(map_change_decode(q->change, &c, NULL), ERR_OK);
+    if (c.op == MAP_CHANGE_CANCEL)
         r.map.len -= c.task == 8;
-    else if (c.op == PLACEMENT_BEGIN && c.request.node == 5)
+    else if (c.op == MAP_CHANGE_BEGIN && c.request.node == 5)
         return (struct response){.code = ERR_CONFLICT, .text = bytes_of_str("no room")};
-    else if (c.op == PLACEMENT_BEGIN)
+    else if (c.op == MAP_CHANGE_BEGIN)
         r.task = (uint32_t)(100U * c.request.kind + c.request.other + c.request.listen.len);
     return r;
 }
@@ -234,7 +233,7 @@ static struct response answer_to(const struct request *q, struct bytes profile)
         return check_answer(q);
     case REQUEST_SEGMENT_DEFINE:
     case REQUEST_SEGMENT_DROP:
-        return (struct response){.catalogue = 7, .carrying = CARRYING, .n_carrying = 2};
+        return (struct response){.catalogue = 7, .pending = CARRYING, .n_pending = 2};
     case REQUEST_SEGMENTS:
         return (struct response){.segments = SEGMENTS, .n_segments = 2, .catalogue = 7};
     case REQUEST_REFRESH:

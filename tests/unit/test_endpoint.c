@@ -268,7 +268,7 @@ static void test_endpoint_malformed_names(void **state)
     struct error err;
     assert_int_equal(link_open(f->net, "tcp//nowhere", &l, &err), ERR_INVALID);
     assert_null(l);
-    assert_int_equal(link_open(f->net, "carrier-pigeon://x", &l, &err), ERR_INVALID);
+    assert_int_equal(link_open(f->net, "catalogue_sync-pigeon://x", &l, &err), ERR_INVALID);
     assert_int_equal(server_open(f->net, "tcp://", SMALL, &s, &err), ERR_IO);
     assert_null(s);
 }

@@ -1,4 +1,4 @@
-#include <gather/gather.h>
+#include <count/gather.h>
 
 #include <cluster/config.h>
 
@@ -170,8 +170,8 @@ static void test_gather_check_says_which_shards_still_look(void **state)
     assert_int_equal(fx.n, 1);
     const struct response *a = fx.items[0].answer;
     assert_int_equal(a->code, ERR_OK);
-    assert_int_equal(a->n_carrying, 1);
-    assert_int_equal(a->carrying[0], 2);
+    assert_int_equal(a->n_pending, 1);
+    assert_int_equal(a->pending[0], 2);
     assert_true(a->partial); /* old clients do not ask again */
     assert_int_equal(a->count, 60);
     assert_int_equal(a->population, 150);
@@ -184,7 +184,7 @@ static void test_gather_check_says_which_shards_still_look(void **state)
     for (shard_id i = 0; i < SHARDS; i++)
         gather_reply(g, i, 1, &done, 1, &fx);
     assert_false(fx.items[0].answer->partial);
-    assert_int_equal(fx.items[0].answer->n_carrying, 0);
+    assert_int_equal(fx.items[0].answer->n_pending, 0);
     assert_int_equal(fx.items[0].answer->n_findings, SHARDS);
     gather_free(g);
     gather_effects_free(&fx);

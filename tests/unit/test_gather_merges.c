@@ -4,7 +4,7 @@
 #include "machine_rig.h"
 
 #include <base/rng.h>
-#include <gather/gather.h>
+#include <count/gather.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* Definitions and questions of several routers against fake shards, over a network that loses,
  * doubles and reorders: a question is answered by one meaning of a name, and by none that is older
  * than what was acknowledged before it was asked. */
-#include <gather/gather.h>
+#include <count/gather.h>
 
 #include <base/rng.h>
 #include <cluster/config.h>
@@ -234,7 +234,7 @@ static void on_answer(struct world *w, struct asker *a, const struct response *r
     assert_false(r->partial);
     if (a->want) {
         w->acked = a->want > w->acked ? a->want : w->acked;
-        w->carried += r->n_carrying > 0;
+        w->carried += r->n_pending > 0;
     } else {
         assert_int_equal(r->count % SHARDS, 0);
         unsigned said = (unsigned)(r->count / SHARDS);
@@ -405,8 +405,8 @@ static void test_definition_is_acknowledged_while_a_shard_is_away(void **state)
     gather_tick(g, 2 + GATHER_CARRY_MS, &fx);
     const struct response *r = fx.items[fx.n - 1].answer;
     assert_int_equal(r->code, ERR_OK);
-    assert_int_equal(r->n_carrying, 1);
-    assert_int_equal(r->carrying[0], 2);
+    assert_int_equal(r->n_pending, 1);
+    assert_int_equal(r->pending[0], 2);
     gather_free(g);
     gather_effects_free(&fx);
     catalogue_drop(next);
@@ -415,7 +415,7 @@ static void test_definition_is_acknowledged_while_a_shard_is_away(void **state)
     buf_free(&none);
 }
 
-static void test_carrier_gives_only_who_is_behind(void **state)
+static void test_catalogue_sync_gives_only_who_is_behind(void **state)
 {
     (void)state;
     struct gather_effects fx = {0};
@@ -458,7 +458,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_questions_mean_one_version_over_a_bad_network),
         cmocka_unit_test(test_definition_is_acknowledged_while_a_shard_is_away),
-        cmocka_unit_test(test_carrier_gives_only_who_is_behind),
+        cmocka_unit_test(test_catalogue_sync_gives_only_who_is_behind),
         cmocka_unit_test(test_unknown_names_are_looked_up_before_they_are_refused),
     };
     return cmocka_run_group_tests(tests, setup, teardown);

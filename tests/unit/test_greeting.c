@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include <meta/greeting.h>
+#include <membership/greeting.h>
 
 #include <string.h>
 

@@ -32,7 +32,7 @@ struct world {
     struct oneid_map map;
     struct cluster_node named[NODES + 1];
     struct cluster_config config;
-    struct survey survey;
+    struct cluster_status cluster_status;
     struct { /* pointers to the elements above, as results have them */
         const struct oneid_peer *peers[SHARDS][NODES];
         const struct oneid_replica *replicas[NODES][SHARDS];
@@ -103,12 +103,12 @@ static void fill_router(struct world *w, int r)
     for (uint16_t s = 0; s < SHARDS; s++)
         w->shards[r][s] = (struct oneid_shard){.shard = s, .reachable = true};
     w->stats[r] = (struct oneid_figures){.shards = w->lists.shards[r], .n_shards = SHARDS};
-    w->survey.routers[r] = (struct router_state){.endpoint = r ? "tcp://b:1" : "tcp://a:1",
-                                                 .answers = true,
-                                                 .asked_ms = AT,
-                                                 .heard_ms = AT,
-                                                 .status = &w->status[r],
-                                                 .stats = &w->stats[r]};
+    w->cluster_status.routers[r] = (struct router_state){.endpoint = r ? "tcp://b:1" : "tcp://a:1",
+                                                         .answers = true,
+                                                         .asked_ms = AT,
+                                                         .heard_ms = AT,
+                                                         .status = &w->status[r],
+                                                         .stats = &w->stats[r]};
 }
 
 static void fill_map(struct world *w)
@@ -137,7 +137,7 @@ static void fill_map(struct world *w)
                                 .n_shards = SHARDS};
     w->config = (struct cluster_config){.path = "cluster.yml", .nodes = w->named, .n_nodes = NODES};
     for (int r = 0; r < 2; r++)
-        w->survey.routers[r].map = &w->map;
+        w->cluster_status.routers[r].map = &w->map;
 }
 
 static int setup(void **state)
@@ -149,7 +149,7 @@ static int setup(void **state)
     fill_router(w, 0);
     fill_router(w, 1);
     fill_map(w);
-    w->survey.n_routers = w->survey.n_answers = 2;
+    w->cluster_status.n_routers = w->cluster_status.n_answers = 2;
     *state = w;
     return 0;
 }
@@ -161,11 +161,11 @@ static int teardown(void **state)
 }
 
 /* The findings are exactly these; returns the first. */
-static struct finding found(const struct world *w, const struct survey *before, size_t n,
+static struct finding found(const struct world *w, const struct cluster_status *before, size_t n,
                             enum finding_kind kind)
 {
     struct findings f = {0};
-    health_check(&w->survey, before, &f);
+    health_check(&w->cluster_status, before, &f);
     for (size_t i = 0; i < f.n; i++) {
         if (i >= n || f.list[i].kind != kind)
             print_message("%s: %s\n", finding_name(f.list[i].kind), f.list[i].what);
@@ -192,14 +192,14 @@ static void test_a_healthy_cluster_has_no_findings(void **state)
 static void test_routers_that_are_away(void **state)
 {
     struct world *w = *state;
-    w->survey.routers[1].answers = false;
-    w->survey.routers[1].status = NULL;
-    w->survey.routers[1].stats = NULL;
-    w->survey.routers[1].map = NULL;
+    w->cluster_status.routers[1].answers = false;
+    w->cluster_status.routers[1].status = NULL;
+    w->cluster_status.routers[1].stats = NULL;
+    w->cluster_status.routers[1].map = NULL;
     assert_int_equal(found(w, NULL, 1, FINDING_ROUTER_AWAY).router, 2);
-    w->survey.routers[0].answers = false; /* nobody says anything of the rest */
-    w->survey.routers[0].status = NULL;
-    w->survey.routers[0].stats = NULL;
+    w->cluster_status.routers[0].answers = false; /* nobody says anything of the rest */
+    w->cluster_status.routers[0].status = NULL;
+    w->cluster_status.routers[0].stats = NULL;
     (void)found(w, NULL, 2, FINDING_ROUTER_AWAY);
 }
 
@@ -231,7 +231,7 @@ static void test_shards_without_a_leader_and_why(void **state)
         lose_node(w, r, 2);
     }
     struct findings all = {0};
-    health_check(&w->survey, NULL,
+    health_check(&w->cluster_status, NULL,
                  &all); /* two nodes; shards 1 and 2; shard 0 still claims to lead */
     assert_int_equal(all.n, 4);
     assert_int_equal(all.list[2].kind, FINDING_NO_LEADER);
@@ -245,7 +245,7 @@ static void test_the_leader_of_the_newest_term_counts(void **state)
     uint16_t node = 0;
     w->replicas[1][0].is_leader = true; /* after node 1, which does not know yet */
     w->replicas[1][0].term = 6;
-    assert_non_null(survey_leader(&w->survey, 0, &node));
+    assert_non_null(cluster_status_leader(&w->cluster_status, 0, &node));
     assert_int_equal(node, 2);
 }
 
@@ -280,11 +280,11 @@ static void test_replicas_that_lag(void **state)
     w->peers[0][1].match--;
     struct finding f = found(w, NULL, 1, FINDING_REPLICA_LAGS);
     assert_true(f.shard == 1 && f.node == 2);
-    f = found(w, &w->survey /* nothing has moved since */, 1, FINDING_REPLICA_LAGS);
+    f = found(w, &w->cluster_status /* nothing has moved since */, 1, FINDING_REPLICA_LAGS);
     assert_non_null(strstr(f.what, "stands still"));
     w->peers[0][1].role = ONEID_STANDBY;
     struct findings all = {0};
-    health_check(&w->survey, NULL, &all);
+    health_check(&w->cluster_status, NULL, &all);
     assert_int_equal(all.n, 2);
     assert_int_equal(all.list[0].kind, FINDING_FEW_VOTERS);
     assert_int_equal(all.list[1].kind, FINDING_STANDBY);
@@ -358,7 +358,7 @@ static void test_clocks_are_held_against_the_median(void **state)
     struct world *w = *state;
     /* This machine's clock is 10 s off, and that of router b by 5 s: what it heard shows that. */
     for (int r = 0; r < 2; r++)
-        w->survey.routers[r].heard_ms += 10000;
+        w->cluster_status.routers[r].heard_ms += 10000;
     w->self[1].wall_ms += 5000;
     struct finding f = found(w, NULL, 1, FINDING_CLOCK_OFF);
     assert_true(f.router == 2 && f.node == 0);
@@ -381,7 +381,7 @@ static void test_maps_are_the_same_everywhere(void **state)
 static void test_a_cluster_file_that_was_not_applied(void **state)
 {
     struct world *w = *state;
-    w->survey.config = &w->config;
+    w->cluster_status.config = &w->config;
     struct finding f = found(w, NULL, 1, FINDING_SCHEMA_DIFFERS);
     assert_true(f.node == 0 && f.router == 0);
     assert_non_null(strstr(f.mend, "oneidctl schema apply"));
@@ -411,7 +411,7 @@ static void test_a_replica_that_has_another_state(void **state)
 static void test_maps_that_stay_behind(void **state)
 {
     struct world *w = *state;
-    struct survey before = w->survey;
+    struct cluster_status before = w->cluster_status;
     struct oneid_map older = w->map;
     before.routers[0].map = before.routers[1].map = &older;
     w->self[1].map_epoch = 2;
@@ -472,7 +472,7 @@ static void test_peers_that_a_task_moves_are_no_finding(void **state)
     struct world *w = *state;
     w->peers[1][0].role = ONEID_STANDBY;
     struct findings all = {0};
-    health_check(&w->survey, NULL, &all);
+    health_check(&w->cluster_status, NULL, &all);
     assert_int_equal(all.n, 2); /* few_voters, standby */
     findings_close(&all);
     w->placements[1].moving = true;
@@ -492,7 +492,7 @@ static void test_shards_with_fewer_replicas_than_the_cluster_wants(void **state)
 static void test_the_cluster_file_and_the_map_name_the_same_nodes(void **state)
 {
     struct world *w = *state;
-    w->survey.config = &w->config;
+    w->cluster_status.config = &w->config;
     for (int r = 0; r < 2; r++) {
         w->self[r].schema_digest = hash64(w->config.schema_text);
         for (int i = 0; i < NODES; i++)
@@ -517,11 +517,11 @@ static void test_a_node_may_leave_while_a_majority_of_the_others_answers(void **
 {
     struct world *w = *state;
     struct guard g;
-    assert_true(guard_removal(&w->survey, 3, &g));
+    assert_true(guard_removal(&w->cluster_status, 3, &g));
     lose_node(w, 0, 2); /* that node itself is away: the others are two of two */
     lose_node(w, 1, 2);
-    assert_true(guard_removal(&w->survey, 3, &g));
-    assert_true(guard_removal(&w->survey, 9, &g)); /* it holds nothing */
+    assert_true(guard_removal(&w->cluster_status, 3, &g));
+    assert_true(guard_removal(&w->cluster_status, 9, &g)); /* it holds nothing */
 }
 
 static void test_a_node_may_not_leave_when_another_one_is_away(void **state)
@@ -530,15 +530,15 @@ static void test_a_node_may_not_leave_when_another_one_is_away(void **state)
     struct guard g;
     lose_node(w, 0, 1);
     lose_node(w, 1, 1);
-    assert_false(guard_removal(&w->survey, 3, &g)); /* one of two answers */
+    assert_false(guard_removal(&w->cluster_status, 3, &g)); /* one of two answers */
     assert_int_equal(g.n_shards, 3);
     assert_string_equal(g.what, "shards 0, 1, 2 would have no majority without node 3: node 2 does "
                                 "not answer");
     assert_non_null(strstr(g.help, "oneidctl node replace 2 NEW ENDPOINT"));
     w->peers[2][1].role = ONEID_SPARE; /* no voter of shard 2 */
-    assert_false(guard_removal(&w->survey, 3, &g));
+    assert_false(guard_removal(&w->cluster_status, 3, &g));
     assert_int_equal(g.n_shards, 2);
-    assert_true(guard_removal(&w->survey, 2, &g)); /* who is away is who leaves */
+    assert_true(guard_removal(&w->cluster_status, 2, &g)); /* who is away is who leaves */
 }
 
 static void test_the_only_replica_has_to_be_there(void **state)
@@ -548,12 +548,12 @@ static void test_the_only_replica_has_to_be_there(void **state)
     for (int n = 0; n < NODES; n++)
         w->replicas[n][0].n_peers = 1; /* shard 0 is on node 1 alone */
     w->placements[0].n_holders = 1;
-    assert_true(guard_removal(&w->survey, 1, &g));
+    assert_true(guard_removal(&w->cluster_status, 1, &g));
     lose_node(w, 0, 0);
     lose_node(w, 1, 0);
     for (int n = 1; n < NODES; n++)
         w->nodes[0][n].n_replicas = w->nodes[1][n].n_replicas = 0;
-    assert_false(guard_removal(&w->survey, 1, &g));
+    assert_false(guard_removal(&w->cluster_status, 1, &g));
     assert_non_null(strstr(g.what, "node 1 does not answer"));
     assert_non_null(strstr(g.help, "start node 1"));
 }
@@ -572,10 +572,10 @@ static void test_what_passes_by_is_no_finding(void **state)
     struct findings first = {0}, again = {0};
     w->replicas[2][2].is_leader = false;
     w->nodes[0][0].disk_full = true;
-    health_check(&w->survey, NULL, &first);
+    health_check(&w->cluster_status, NULL, &first);
     assert_int_equal(first.n, 2);
     w->replicas[2][2].is_leader = true; /* the election is over */
-    health_check(&w->survey, NULL, &again);
+    health_check(&w->cluster_status, NULL, &again);
     assert_true(findings_confirm(&first, &again));
     assert_int_equal(first.n, 1);
     assert_int_equal(first.list[0].kind, FINDING_DISK_FULL);
@@ -588,7 +588,7 @@ static void test_all_that_was_found_has_passed(void **state)
     struct world *w = *state;
     struct findings first = {0}, again = {0};
     w->replicas[2][2].is_leader = false;
-    health_check(&w->survey, NULL, &first);
+    health_check(&w->cluster_status, NULL, &first);
     assert_int_equal(first.n, 1);
     assert_true(findings_confirm(&first, &again));
     assert_int_equal(first.n, 0);
@@ -603,10 +603,10 @@ static void test_one_finding_that_follows_another_is_no_peace(void **state)
     struct world *w = *state;
     struct findings first = {0}, again = {0};
     w->replicas[2][2].is_leader = false;
-    health_check(&w->survey, NULL, &first);
+    health_check(&w->cluster_status, NULL, &first);
     w->replicas[2][2].is_leader = true;
     w->nodes[0][0].disk_full = true;
-    health_check(&w->survey, NULL, &again);
+    health_check(&w->cluster_status, NULL, &again);
     assert_false(findings_confirm(&first, &again));
     assert_int_equal(first.n, 1);
     assert_int_equal(first.list[0].kind, FINDING_DISK_FULL);

@@ -1,7 +1,7 @@
 /* Expressions that are too much: bounded, and given up when the asker says so. */
 #include "index_rig.h"
 #include "program.h"
-#include "private.h"
+#include "index_internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

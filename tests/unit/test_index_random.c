@@ -1,7 +1,7 @@
 /* The index against the model, over random changes and random expressions. */
 #include "index_model.h"
 #include "match.h"
-#include "private.h"
+#include "index_internal.h"
 #include "tempdir.h"
 
 #include <setjmp.h>

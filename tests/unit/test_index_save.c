@@ -1,7 +1,7 @@
 #include "index_rig.h"
 #include "tempdir.h"
 
-#include <index/watch.h>
+#include <segment_index/watch.h>
 
 #include <fcntl.h>
 #include <setjmp.h>

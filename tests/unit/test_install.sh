@@ -41,7 +41,7 @@ fi
 cmake -S "$source/client/example" -B "$prefix/build" -G Ninja -DCMAKE_PREFIX_PATH="$prefix/usr" \
     -DCMAKE_C_COMPILER="$cc" -DCMAKE_C_FLAGS="$flags" >/dev/null
 cmake --build "$prefix/build" >/dev/null
-for program in follow ingest lookup; do
+for program in ingest lookup watch; do
     [[ $("$prefix/build/$program" 2>&1) == *"usage: $program"* ]]
 done
 
@@ -62,6 +62,6 @@ eval "\"$cc\" $flags ${line#cc }"
 [ "$(LD_LIBRARY_PATH=${library%/*} ./a.out)" = "$version $version" ]
 
 # The examples stay short.
-for limit in lookup.c:100 ingest.c:110 follow.c:70 orders.py:35; do
+for limit in lookup.c:100 ingest.c:110 watch.c:70 orders.py:35; do
     [ "$(wc -l <"$source/client/example/${limit%:*}")" -le "${limit#*:}" ] || { echo "too long: $limit" >&2; exit 1; }
 done

@@ -15,17 +15,17 @@
 
 #include <cmocka.h>
 
-static struct reply change_at(struct world *w, unsigned shard, const struct placement_change *c)
+static struct reply change_at(struct world *w, unsigned shard, const struct map_change *c)
 {
     struct buf content = {0};
-    placement_change_encode(c, &content);
+    map_change_encode(c, &content);
     struct command command = {.type = COMMAND_MAP, .content = buf_bytes(&content)};
     struct reply r = world_run_at(w, shard, &command);
     buf_free(&content);
     return r;
 }
 
-static struct reply change(struct world *w, const struct placement_change *c)
+static struct reply change(struct world *w, const struct map_change *c)
 {
     return change_at(w, 0, c);
 }
@@ -42,20 +42,20 @@ static struct bytes encoded(struct world *w, const struct cluster_map *map)
 
 static struct reply seed(struct world *w, const struct cluster_map *map)
 {
-    return change(w, &(struct placement_change){.op = PLACEMENT_SEED, .map = encoded(w, map)});
+    return change(w, &(struct map_change){.op = MAP_CHANGE_SEED, .map = encoded(w, map)});
 }
 
-static struct reply begin(struct world *w, enum map_task_kind kind, node_id node,
+static struct reply begin(struct world *w, enum node_task_kind kind, node_id node,
                           const char *listen)
 {
-    return change(w, &(struct placement_change){
-                         .op = PLACEMENT_BEGIN,
+    return change(w, &(struct map_change){
+                         .op = MAP_CHANGE_BEGIN,
                          .request = {.kind = kind, .node = node, .listen = bytes_of_str(listen)}});
 }
 
 static struct reply read_map(struct world *w)
 {
-    return change(w, &(struct placement_change){.op = PLACEMENT_READ});
+    return change(w, &(struct map_change){.op = MAP_CHANGE_READ});
 }
 
 static void expect_error(struct reply r, enum error_code code, const char *text)
@@ -92,7 +92,7 @@ static void test_map_is_seeded_once(void **state)
     struct world *w = *state;
     assert_null(machine_map(w->machines[0]));
     expect_error(read_map(w), ERR_BUSY, "no map yet");
-    expect_error(begin(w, MAP_TASK_DRAIN, 1, ""), ERR_BUSY, "no map yet");
+    expect_error(begin(w, NODE_TASK_DRAIN, 1, ""), ERR_BUSY, "no map yet");
     const struct cluster_map *map = expect_map(w, seed(w, w->map), 0);
     assert_true(bytes_equal(encoded(w, map), encoded(w, w->map)));
     assert_true(bytes_equal(row_of(w->stores[0]), encoded(w, w->map)));
@@ -119,9 +119,9 @@ static void test_map_of_another_cluster_is_not_taken(void **state)
     other = *w->map;
     other.shard_of_slot[0] = 1;
     expect_error(seed(w, &other), ERR_MISMATCH, "of another cluster");
-    expect_error(change(w, &(struct placement_change){.op = PLACEMENT_SEED,
-                                                      .map = bytes_of_str("not a map")}),
-                 ERR_CORRUPT, "not a cluster map");
+    expect_error(
+        change(w, &(struct map_change){.op = MAP_CHANGE_SEED, .map = bytes_of_str("not a map")}),
+        ERR_CORRUPT, "not a cluster map");
     assert_null(machine_map(w->machines[0]));
     assert_null(row_of(w->stores[0]).data);
     expect_map(w, seed(w, w->map), 0);
@@ -133,15 +133,15 @@ static void test_map_changes_by_tasks(void **state)
     struct world *w = *state;
     seed(w, w->map);
     const struct cluster_map *map =
-        expect_map(w, begin(w, MAP_TASK_ADD, 77, "tcp://127.0.0.1:7777"), 1);
+        expect_map(w, begin(w, NODE_TASK_ADD, 77, "tcp://127.0.0.1:7777"), 1);
     assert_int_equal(map->epoch, 2);
     assert_int_equal(cluster_map_task(map, 1)->began_ms, w->now);
-    expect_map(w, begin(w, MAP_TASK_ADD, 77, "tcp://127.0.0.1:7777"), 1); /* again */
+    expect_map(w, begin(w, NODE_TASK_ADD, 77, "tcp://127.0.0.1:7777"), 1); /* again */
     assert_int_equal(map->epoch, 2);
     w->now += 5;
-    map = expect_map(w, begin(w, MAP_TASK_REMOVE, 77, ""), 2);
+    map = expect_map(w, begin(w, NODE_TASK_REMOVE, 77, ""), 2);
     assert_int_equal(map->epoch, 3);
-    expect_map(w, change(w, &(struct placement_change){.op = PLACEMENT_READ}), 0);
+    expect_map(w, change(w, &(struct map_change){.op = MAP_CHANGE_READ}), 0);
     world_check(w);
     world_replay(w);
 }
@@ -150,20 +150,20 @@ static void test_map_is_settled_and_cancelled(void **state)
 {
     struct world *w = *state;
     seed(w, w->map);
-    const struct cluster_map *map = expect_map(w, begin(w, MAP_TASK_ADD, 77, "tcp://a:1"), 1);
+    const struct cluster_map *map = expect_map(w, begin(w, NODE_TASK_ADD, 77, "tcp://a:1"), 1);
     assert_true(map->shards[0].is_moving);
-    struct placement_change c = {.op = PLACEMENT_SETTLE, .shard = 0, .changed = 1};
+    struct map_change c = {.op = MAP_CHANGE_SETTLE, .shard = 0, .changed = 1};
     expect_map(w, change(w, &c), 0); /* late: nothing changes */
     assert_int_equal(map->epoch, 2);
-    expect_map(w, change(w, &(struct placement_change){.op = PLACEMENT_CANCEL, .task = 1}), 1);
+    expect_map(w, change(w, &(struct map_change){.op = MAP_CHANGE_CANCEL, .task = 1}), 1);
     assert_int_equal(map->epoch, 3);
-    assert_int_equal(cluster_map_task(map, 1)->state, MAP_TASK_CANCELLING);
+    assert_int_equal(cluster_map_task(map, 1)->state, NODE_TASK_CANCELLING);
     w->now += 7;
     for (c.shard = 0; c.shard < WORLD_SHARDS; c.shard++) {
         c.changed = map->shards[c.shard].changed;
         expect_map(w, change(w, &c), 0);
     }
-    assert_int_equal(cluster_map_task(map, 1)->state, MAP_TASK_CANCELLED);
+    assert_int_equal(cluster_map_task(map, 1)->state, NODE_TASK_CANCELLED);
     assert_int_equal(cluster_map_task(map, 1)->ended_ms, w->now);
     world_check(w);
     world_replay(w);
@@ -175,7 +175,7 @@ static void test_map_has_the_time_of_the_machine(void **state)
     msec_t latest = w->now;
     seed(w, w->map);
     w->now -= 1000; /* a leader whose clock is behind */
-    const struct cluster_map *map = expect_map(w, begin(w, MAP_TASK_ADD, 77, "tcp://a:1"), 1);
+    const struct cluster_map *map = expect_map(w, begin(w, NODE_TASK_ADD, 77, "tcp://a:1"), 1);
     assert_int_equal(cluster_map_task(map, 1)->began_ms, latest);
     world_replay(w);
 }
@@ -185,10 +185,10 @@ static void test_map_refusals_change_nothing_and_say_why(void **state)
     struct world *w = *state;
     seed(w, w->map);
     uint64_t digest = store_digest(w->stores[0]);
-    expect_error(begin(w, MAP_TASK_DRAIN, 999, ""), ERR_NOT_FOUND, "no node 999");
-    expect_error(begin(w, MAP_TASK_ADD, 999, "nowhere"), ERR_INVALID, "tcp://host:port");
-    expect_error(change(w, &(struct placement_change){.op = PLACEMENT_CANCEL, .task = 4}),
-                 ERR_NOT_FOUND, "no task 4");
+    expect_error(begin(w, NODE_TASK_DRAIN, 999, ""), ERR_NOT_FOUND, "no node 999");
+    expect_error(begin(w, NODE_TASK_ADD, 999, "nowhere"), ERR_INVALID, "tcp://host:port");
+    expect_error(change(w, &(struct map_change){.op = MAP_CHANGE_CANCEL, .task = 4}), ERR_NOT_FOUND,
+                 "no task 4");
     struct command c = {.type = COMMAND_MAP, .content = bytes_of_str("\1")};
     expect_error(world_run_at(w, 0, &c), ERR_MALFORMED, "not a change");
     assert_int_equal(machine_map(w->machines[0])->epoch, 1);
@@ -199,9 +199,9 @@ static void test_map_is_at_shard_0_only(void **state)
 {
     struct world *w = *state;
     for (unsigned shard = 1; shard < WORLD_SHARDS; shard++) {
-        struct placement_change c = {.op = PLACEMENT_SEED, .map = encoded(w, w->map)};
+        struct map_change c = {.op = MAP_CHANGE_SEED, .map = encoded(w, w->map)};
         assert_int_equal(change_at(w, shard, &c).status, REPLY_WRONG_SHARD);
-        c.op = PLACEMENT_READ;
+        c.op = MAP_CHANGE_READ;
         assert_int_equal(change_at(w, shard, &c).status, REPLY_WRONG_SHARD);
         assert_null(machine_map(w->machines[shard]));
         assert_null(row_of(w->stores[shard]).data);
@@ -212,13 +212,13 @@ static void test_map_is_there_after_a_restart(void **state)
 {
     struct world *w = *state;
     seed(w, w->map);
-    begin(w, MAP_TASK_ADD, 77, "tcp://127.0.0.1:7777");
+    begin(w, NODE_TASK_ADD, 77, "tcp://127.0.0.1:7777");
     struct bytes before = encoded(w, machine_map(w->machines[0]));
     world_reopen(w);
     assert_non_null(machine_map(w->machines[0]));
     assert_true(bytes_equal(encoded(w, machine_map(w->machines[0])), before));
-    expect_map(w, begin(w, MAP_TASK_ADD, 77, "tcp://127.0.0.1:7777"), 1);
-    expect_map(w, begin(w, MAP_TASK_DRAIN, 77, ""), 2);
+    expect_map(w, begin(w, NODE_TASK_ADD, 77, "tcp://127.0.0.1:7777"), 1);
+    expect_map(w, begin(w, NODE_TASK_DRAIN, 77, ""), 2);
     world_check(w);
     world_replay(w);
 }
@@ -285,7 +285,7 @@ static void test_map_travels_with_a_copy_of_the_state(void **state)
 {
     struct world *w = *state;
     seed(w, w->map);
-    begin(w, MAP_TASK_ADD, 77, "tcp://127.0.0.1:7777");
+    begin(w, NODE_TASK_ADD, 77, "tcp://127.0.0.1:7777");
     char *dir = tempdir_make();
     struct store *s = copy_state(w, dir);
     struct machine *m = open_on(w, s, ERR_OK, "");
@@ -346,7 +346,7 @@ static void test_check_finds_a_row_that_is_not_the_map(void **state)
     expect_finding(w, 0, "the cluster map is not known");
     store_del(w->stores[0], key);
     seed(w, w->map);
-    begin(w, MAP_TASK_ADD, 77, "tcp://127.0.0.1:7777");
+    begin(w, NODE_TASK_ADD, 77, "tcp://127.0.0.1:7777");
     store_put(w->stores[0], key, row);
     expect_finding(w, 0, "the row of the cluster map is another one");
     store_del(w->stores[0], key);

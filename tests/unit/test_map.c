@@ -115,16 +115,16 @@ static void test_map_round_trips_nodes_and_tasks(void **state)
     m.nodes[1].state = MAP_NODE_LEAVING;
     memset(m.nodes[2].listen, 'x', MAP_ENDPOINT_MAX - 1);
     m.last_task = UINT32_MAX;
-    for (uint32_t i = 0; i < MAP_TASKS_MAX; i++)
+    for (uint32_t i = 0; i < NODE_TASKS_MAX; i++)
         m.tasks[m.n_tasks++] =
-            (struct map_task){.id = UINT32_MAX - MAP_TASKS_MAX + 1 + i,
-                              .kind = (enum map_task_kind)(MAP_TASK_ADD + i % 4),
-                              .state = (enum map_task_state)(MAP_TASK_RUNNING + i / 4 % 4),
-                              .node = UINT16_MAX,
-                              .other = (node_id)i,
-                              .n_shards = CLUSTER_SHARDS_MAX,
-                              .began_ms = INT64_MAX,
-                              .ended_ms = i};
+            (struct node_task){.id = UINT32_MAX - NODE_TASKS_MAX + 1 + i,
+                               .kind = (enum node_task_kind)(NODE_TASK_ADD + i % 4),
+                               .state = (enum node_task_state)(NODE_TASK_RUNNING + i / 4 % 4),
+                               .node = UINT16_MAX,
+                               .other = (node_id)i,
+                               .n_shards = CLUSTER_SHARDS_MAX,
+                               .began_ms = INT64_MAX,
+                               .ended_ms = i};
     expect_round_trip(&m);
 }
 
@@ -133,8 +133,8 @@ static void test_map_finds_nodes_tasks_and_holders(void **state)
     (void)state;
     struct cluster_map m = first_map(1, 3);
     m.last_task = 9;
-    m.tasks[m.n_tasks++] = (struct map_task){.id = 4};
-    m.tasks[m.n_tasks++] = (struct map_task){.id = 9};
+    m.tasks[m.n_tasks++] = (struct node_task){.id = 4};
+    m.tasks[m.n_tasks++] = (struct node_task){.id = 9};
     m.shards[0] = (struct map_shard){
         .n_replicas = 1, .n_holders = 2, .is_moving = true, .task = 9, .changed = 1};
     m.shards[0].holders[0].node = 12;
@@ -236,8 +236,8 @@ static struct body sound_body(void)
                          .last_task = 5,
                          .n_tasks = 2,
                          .tasks = {4, 5},
-                         .kind = MAP_TASK_REPLACE,
-                         .task_state = MAP_TASK_CANCELLED,
+                         .kind = NODE_TASK_REPLACE,
+                         .task_state = NODE_TASK_CANCELLED,
                          .task_node = 2,
                          .task_shards = 1,
                          .began = 1};
@@ -374,14 +374,14 @@ static void test_map_refuses_contradictions_under_a_sound_check_sum(void **state
     BAD(listen_len, MAP_ENDPOINT_MAX);
     BAD(last_task, 4);
     BAD(last_task, UINT64_C(1) << 32);
-    BAD(n_tasks, MAP_TASKS_MAX + 1);
+    BAD(n_tasks, NODE_TASKS_MAX + 1);
     BAD(tasks[0], 0);
     BAD(tasks[0], 5);
     BAD(tasks[1], 6);
     BAD(kind, 0);
-    BAD(kind, MAP_TASK_KINDS);
+    BAD(kind, NODE_TASK_KINDS);
     BAD(task_state, 0);
-    BAD(task_state, MAP_TASK_CANCELLED + 1);
+    BAD(task_state, NODE_TASK_CANCELLED + 1);
     BAD(task_node, 65536);
     BAD(task_shards, CLUSTER_SHARDS_MAX + 1);
     BAD(began, (uint64_t)INT64_MAX + 1);

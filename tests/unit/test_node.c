@@ -282,12 +282,12 @@ static void test_former_leader_with_a_lost_entry_leads_an_idle_shard_again(void 
 static void test_a_group_does_not_shrink_onto_a_node_that_has_just_died(void **state)
 {
     (void)state;
-    struct placement_change change = {.op = PLACEMENT_BEGIN,
-                                      .request = {.kind = MAP_TASK_REMOVE, .node = 3}};
+    struct map_change change = {.op = MAP_CHANGE_BEGIN,
+                                .request = {.kind = NODE_TASK_REMOVE, .node = 3}};
     struct buf content = {0};
     rig_open(1, 3, 1);
     rig.nodes[2].is_cut_off = true;
-    placement_change_encode(&change, &content);
+    map_change_encode(&change, &content);
     rig_send(1, 0, 0, (struct command){.type = COMMAND_MAP, .content = buf_bytes(&content)});
     buf_free(&content);
     rig_run(3000);
@@ -345,12 +345,11 @@ static void test_a_replica_gives_up_an_install_when_its_leader_is_gone(void **st
 static unsigned hear_of_node_4(uint64_t epoch, const char *listen)
 {
     static struct cluster_map map;
-    struct placement_request add = {
-        .kind = MAP_TASK_ADD, .node = 4, .listen = bytes_of_str(listen)};
+    struct node_task_spec add = {.kind = NODE_TASK_ADD, .node = 4, .listen = bytes_of_str(listen)};
     struct mail *m = mail_new(MAIL_MAP);
     uint32_t task;
     map = rig.slots;
-    assert_int_equal(placement_begin(&map, &add, rig.now, &task, NULL), ERR_OK);
+    assert_int_equal(node_task_begin(&map, &add, rig.now, &task, NULL), ERR_OK);
     map.epoch = epoch;
     cluster_map_encode(&map, &m->bytes);
     mails_push(&rig.nodes[2].events[0], m);

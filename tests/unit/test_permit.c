@@ -1,6 +1,6 @@
 #include "grant_rig.h"
 
-#include <gather/gather.h>
+#include <count/gather.h>
 #include <permit/permit.h>
 #include <permit/redact.h>
 
@@ -67,7 +67,8 @@ static void test_a_hidden_balance_cannot_be_probed(void **state)
 {
     static const char BLIND[] = "mask=points write=points";
     struct named_value v = {.name = B("points"), .type = VALUE_INTEGER, .integer = 5};
-    struct event_message add = {.adds = &v, .n_adds = 1}, spend = {.spends = &v, .n_spends = 1};
+    struct event_message add = {.counters = &v, .n_counters = 1},
+                         spend = {.spends = &v, .n_spends = 1};
     struct request q = {.type = REQUEST_INGEST, .event = &spend};
     (void)state;
     assert_int_equal(ask("write=points", q), ERR_OK);

@@ -12,7 +12,7 @@
 #include <base/rng.h>
 #include <cluster/placement.h>
 
-enum { STEPS = 80, NODES = 12, KINDS = MAP_TASK_KINDS };
+enum { STEPS = 80, NODES = 12, KINDS = NODE_TASK_KINDS };
 #define SEEDS effort(300)
 
 struct trial {
@@ -54,9 +54,9 @@ static void check_holders(const struct cluster_map *m, const struct map_shard *s
     MUST(n_settled_places > 0);
 }
 
-static bool is_running(const struct map_task *task)
+static bool is_running(const struct node_task *task)
 {
-    return task->state == MAP_TASK_RUNNING || task->state == MAP_TASK_CANCELLING;
+    return task->state == NODE_TASK_RUNNING || task->state == NODE_TASK_CANCELLING;
 }
 
 static void check_shards(const struct cluster_map *m)
@@ -66,7 +66,7 @@ static void check_shards(const struct cluster_map *m)
         check_holders(m, s);
         MUST(s->changed <= m->epoch && s->task <= m->last_task);
         MUST(s->is_moving || s->n_holders == s->n_replicas);
-        const struct map_task *task = cluster_map_task(m, s->task);
+        const struct node_task *task = cluster_map_task(m, s->task);
         MUST(!s->is_moving || (task && is_running(task)));
     }
 }
@@ -74,7 +74,7 @@ static void check_shards(const struct cluster_map *m)
 static void check_tasks(const struct cluster_map *m)
 {
     for (size_t i = 0; i < m->n_tasks; i++) {
-        const struct map_task *task = &m->tasks[i];
+        const struct node_task *task = &m->tasks[i];
         MUST(i == 0 || task->id > m->tasks[i - 1].id);
         MUST(is_running(task) == (cluster_map_task_left(m, task->id) > 0));
         MUST(is_running(task) == (task->ended_ms == 0));
@@ -133,17 +133,17 @@ static void check(void)
 /* --- changes --- */
 
 /* The same on both maps, there as it travels. Errors change nothing, and are the same. */
-static enum error_code change(const struct placement_change *c, uint32_t *task)
+static enum error_code change(const struct map_change *c, uint32_t *task)
 {
     struct buf b = {0};
-    struct placement_change back;
+    struct map_change back;
     struct error err = {0}, err2 = {0};
     uint32_t task2;
     t.before = t.m;
-    placement_change_encode(c, &b);
-    MUST(placement_change_decode(buf_bytes(&b), &back, NULL) == ERR_OK);
-    enum error_code rc = placement_apply(&t.m, c, t.now, task, &err);
-    MUST(placement_apply(&t.other, &back, t.now, &task2, &err2) == rc);
+    map_change_encode(c, &b);
+    MUST(map_change_decode(buf_bytes(&b), &back, NULL) == ERR_OK);
+    enum error_code rc = map_change_apply(&t.m, c, t.now, task, &err);
+    MUST(map_change_apply(&t.other, &back, t.now, &task2, &err2) == rc);
     MUST(*task == task2 && strcmp(err.msg, err2.msg) == 0);
     MUST(memcmp(&t.m, &t.other, sizeof t.m) == 0);
     buf_free(&b);
@@ -186,7 +186,7 @@ static unsigned count_ended(void)
 {
     unsigned n = 0;
     for (size_t i = 0; i < t.before.n_tasks; i++) {
-        const struct map_task *now = cluster_map_task(&t.m, t.before.tasks[i].id);
+        const struct node_task *now = cluster_map_task(&t.m, t.before.tasks[i].id);
         n += is_running(&t.before.tasks[i]) && (!now || !is_running(now));
     }
     return n;
@@ -197,16 +197,16 @@ static void begin(void)
     static char listen[32];
     node_id node = (node_id)(1 + rng_below(&t.rng, NODES));
     node_id other = (node_id)(1 + rng_below(&t.rng, NODES));
-    enum map_task_kind kind = (enum map_task_kind)(1 + rng_below(&t.rng, KINDS - 1));
-    struct placement_change c = {.op = PLACEMENT_BEGIN, .request = {.kind = kind, .node = node}};
-    node_id comer = kind == MAP_TASK_REPLACE ? other : node;
+    enum node_task_kind kind = (enum node_task_kind)(1 + rng_below(&t.rng, KINDS - 1));
+    struct map_change c = {.op = MAP_CHANGE_BEGIN, .request = {.kind = kind, .node = node}};
+    node_id comer = kind == NODE_TASK_REPLACE ? other : node;
     uint32_t task;
-    if (kind == MAP_TASK_REPLACE)
+    if (kind == NODE_TASK_REPLACE)
         c.request.other = other;
     /* Now and then that of the next node. */
     (void)snprintf(listen, sizeof listen, "tcp://10.0.0.1:%u",
                    rng_below(&t.rng, 8) ? comer : comer % NODES + 1U);
-    if (kind == MAP_TASK_ADD || kind == MAP_TASK_REPLACE)
+    if (kind == NODE_TASK_ADD || kind == NODE_TASK_REPLACE)
         c.request.listen = bytes_of_str(listen);
     if (change(&c, &task) != ERR_OK) {
         n_refused[kind]++;
@@ -215,7 +215,7 @@ static void begin(void)
     n_done[kind] += task > t.before.last_task;
     n_same += task <= t.before.last_task;
     n_overridden += count_ended();
-    if (task > t.before.last_task && kind == MAP_TASK_ADD)
+    if (task > t.before.last_task && kind == NODE_TASK_ADD)
         check_level(node);
     struct cluster_map once = t.m;
     uint32_t same;
@@ -240,20 +240,20 @@ static void check_cancelled(uint32_t task)
 
 static void cancel(void)
 {
-    struct placement_change c = {.op = PLACEMENT_CANCEL};
+    struct map_change c = {.op = MAP_CHANGE_CANCEL};
     uint32_t task;
     c.task = (uint32_t)(t.m.last_task - rng_below(&t.rng, 6));
     if (change(&c, &task) != ERR_OK || t.m.epoch == t.before.epoch)
         return;
     n_cancelled++;
-    MUST(cluster_map_task(&t.m, task)->state == MAP_TASK_CANCELLING);
+    MUST(cluster_map_task(&t.m, task)->state == NODE_TASK_CANCELLING);
     check_cancelled(task);
 }
 
 static void settle(shard_id shard)
 {
-    struct placement_change c = {
-        .op = PLACEMENT_SETTLE, .shard = shard, .changed = t.m.shards[shard].changed};
+    struct map_change c = {
+        .op = MAP_CHANGE_SETTLE, .shard = shard, .changed = t.m.shards[shard].changed};
     uint32_t task;
     bool was_moving = t.m.shards[shard].is_moving;
     MUST(change(&c, &task) == ERR_OK);
@@ -263,8 +263,8 @@ static void settle(shard_id shard)
 
 static void settle_late(shard_id shard)
 {
-    struct placement_change c = {
-        .op = PLACEMENT_SETTLE, .shard = shard, .changed = t.m.shards[shard].changed - 1};
+    struct map_change c = {
+        .op = MAP_CHANGE_SETTLE, .shard = shard, .changed = t.m.shards[shard].changed - 1};
     uint32_t task;
     MUST(change(&c, &task) == ERR_OK && t.m.epoch == t.before.epoch);
 }
@@ -345,7 +345,7 @@ static void test_placement_holds_under_random_changes(void **state)
         finish();
     }
     /* All that is to be tried was. */
-    for (int kind = MAP_TASK_ADD; kind < KINDS; kind++) {
+    for (int kind = NODE_TASK_ADD; kind < KINDS; kind++) {
         assert_true(n_done[kind] > SEEDS);
         assert_true(n_refused[kind] > SEEDS / 4);
     }

@@ -108,8 +108,8 @@ static struct saga_answer send_deal(struct world *w, const struct deal *d)
                               .ts = ++w->now - (msec_t)d->age_days * MSEC_PER_DAY,
                               .source = bytes_of_str("till"),
                               .ids = ids,
-                              .adds = &add,
-                              .n_adds = 1,
+                              .counters = &add,
+                              .n_counters = 1,
                               .spends = spends,
                               .n_spends = 2};
     for (; e.n_ids < 3 && d->who[e.n_ids]; e.n_ids++)

@@ -241,8 +241,8 @@ static void test_prepare_makes_canonical_facts(void **state)
                               .n_ids = 1,
                               .traits = traits,
                               .n_traits = 3,
-                              .adds = &add,
-                              .n_adds = 1,
+                              .counters = &add,
+                              .n_counters = 1,
                               .tags_add = on,
                               .n_tags_add = 1,
                               .tags_remove = off,
@@ -409,8 +409,8 @@ static void test_prepare_refuses_with_what_was_expected(void **state)
                                   .n_ids = 1,
                                   .traits = &b->trait,
                                   .n_traits = b->trait.name.len > 0,
-                                  .adds = &b->add,
-                                  .n_adds = b->add.name.len > 0,
+                                  .counters = &b->add,
+                                  .n_counters = b->add.name.len > 0,
                                   .event = str(b->event),
                                   .fields = &b->field,
                                   .n_fields = b->field.name.len > 0};
@@ -419,7 +419,7 @@ static void test_prepare_refuses_with_what_was_expected(void **state)
         assert_int_equal(prepare_as(&e, true, &in, &err), b->code);
         if (!strstr(err.msg, b->says))
             fail_msg("row %zu: '%s' does not say '%s'", i, err.msg, b->says);
-        if (e.n_traits + e.n_adds + e.n_fields == 0)
+        if (e.n_traits + e.n_counters + e.n_fields == 0)
             continue; /* refused in any case */
         assert_int_equal(prepare(&e, &in, &err), ERR_OK);
         assert_int_equal(n_ignored, 1);
@@ -481,8 +481,8 @@ static void test_an_order_counts_without_the_fields_that_do_not_fit(void **state
                               .n_ids = 3,
                               .traits = traits,
                               .n_traits = 2,
-                              .adds = &add,
-                              .n_adds = 1,
+                              .counters = &add,
+                              .n_counters = 1,
                               .tags_add = tags,
                               .n_tags_add = 2,
                               .event = str("order"),

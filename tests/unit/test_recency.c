@@ -1,5 +1,5 @@
 #include "index_rig.h"
-#include "private.h"
+#include "index_internal.h"
 #include "recency_file.h"
 
 #include <base/rng.h>

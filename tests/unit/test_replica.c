@@ -1,5 +1,5 @@
 /* One replica that is the only voter, driven by hand: what the shard thread does with it. */
-#include <replica/replica.h>
+#include <raft/replica.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

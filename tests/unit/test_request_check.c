@@ -21,10 +21,10 @@ static void test_every_request_has_a_name_and_a_role(void **state)
 
 /* --- request_check --- */
 
-static void expect_change(const struct placement_change *change, enum error_code code)
+static void expect_change(const struct map_change *change, enum error_code code)
 {
     struct buf b = {0};
-    placement_change_encode(change, &b);
+    map_change_encode(change, &b);
     struct request r = {.type = REQUEST_NODE_TASK, .change = buf_bytes(&b)};
     assert_int_equal(request_check(&r, NULL), code);
     r.change.len--;
@@ -36,20 +36,20 @@ static void test_check_of_a_change_of_the_map(void **state)
 {
     (void)state;
     static uint8_t big[2000] = {'x'};
-    struct placement_change c = {.op = PLACEMENT_BEGIN,
-                                 .request = {MAP_TASK_ADD, 4, 0, B("tcp://10.0.0.4:7001")}};
+    struct map_change c = {.op = MAP_CHANGE_BEGIN,
+                           .request = {NODE_TASK_ADD, 4, 0, B("tcp://10.0.0.4:7001")}};
     expect_change(&c, ERR_OK);
-    c.request = (struct placement_request){MAP_TASK_REPLACE, 4, 5, B("tcp://10.0.0.4:7001")};
+    c.request = (struct node_task_spec){NODE_TASK_REPLACE, 4, 5, B("tcp://10.0.0.4:7001")};
     expect_change(&c, ERR_OK);
     c.request.listen = bytes_of("\xFF", 1);
     expect_change(&c, ERR_INVALID);
     c.request.listen = bytes_of(big, sizeof big);
     expect_change(&c, ERR_TOO_LARGE);
-    expect_change(&(struct placement_change){.op = PLACEMENT_CANCEL, .task = 9}, ERR_OK);
+    expect_change(&(struct map_change){.op = MAP_CHANGE_CANCEL, .task = 9}, ERR_OK);
     /* These operations are internal to the cluster. */
-    expect_change(&(struct placement_change){.op = PLACEMENT_SEED, .map = B("map")}, ERR_INVALID);
-    expect_change(&(struct placement_change){.op = PLACEMENT_SETTLE, .shard = 1}, ERR_INVALID);
-    expect_change(&(struct placement_change){.op = PLACEMENT_READ}, ERR_INVALID);
+    expect_change(&(struct map_change){.op = MAP_CHANGE_SEED, .map = B("map")}, ERR_INVALID);
+    expect_change(&(struct map_change){.op = MAP_CHANGE_SETTLE, .shard = 1}, ERR_INVALID);
+    expect_change(&(struct map_change){.op = MAP_CHANGE_READ}, ERR_INVALID);
     struct request none = {.type = REQUEST_NODE_TASK};
     assert_int_equal(request_check(&none, NULL), ERR_INVALID);
 }
@@ -131,8 +131,8 @@ static void test_check_lets_values_pass(void **state)
         {.name = B("x"), .type = VALUE_REAL, .real = (double)NAN},
         {.name = B("x"), .type = VALUE_LIST, .list = texts, .n_list = 3}};
     struct event_message e = sample_event;
-    e.traits = e.adds = e.fields = values;
-    e.n_traits = e.n_adds = e.n_fields = 5;
+    e.traits = e.counters = e.fields = values;
+    e.n_traits = e.n_counters = e.n_fields = 5;
     e.tags_add = e.tags_remove = texts;
     e.n_tags_add = e.n_tags_remove = 3;
     struct request r = {.type = REQUEST_INGEST, .event = &e};

@@ -87,8 +87,8 @@ static struct response full_response(void)
         .explain = explain,
         .n_explain = 2,
         .nanos = 7,
-        .carrying = carrying,
-        .n_carrying = 2,
+        .pending = carrying,
+        .n_pending = 2,
         .events = B("\1events"),
         .n_events = 9,
         .nodes = nodes,
@@ -143,7 +143,7 @@ static void assert_event(const struct event_message *a, const struct event_messa
     assert_values(a->traits, a->n_traits, b->traits, b->n_traits);
     assert_list(a->tags_add, a->n_tags_add, b->tags_add, b->n_tags_add);
     assert_list(a->tags_remove, a->n_tags_remove, b->tags_remove, b->n_tags_remove);
-    assert_values(a->adds, a->n_adds, b->adds, b->n_adds);
+    assert_values(a->counters, a->n_counters, b->counters, b->n_counters);
     assert_bytes(a->event, b->event);
     assert_values(a->fields, a->n_fields, b->fields, b->n_fields);
     assert_int_equal(a->order, b->order);
@@ -227,9 +227,9 @@ static void assert_segments(const struct response *a, const struct response *b)
         assert_bytes(a->segments[i].expr, b->segments[i].expr);
         assert_int_equal(a->segments[i].code, b->segments[i].code);
     }
-    assert_int_equal(a->n_carrying, b->n_carrying);
-    for (size_t i = 0; i < a->n_carrying; i++)
-        assert_int_equal(a->carrying[i], b->carrying[i]);
+    assert_int_equal(a->n_pending, b->n_pending);
+    for (size_t i = 0; i < a->n_pending; i++)
+        assert_int_equal(a->pending[i], b->pending[i]);
 }
 
 static void assert_explain(const struct response *a, const struct response *b)

@@ -1,6 +1,6 @@
 #include "roster.h"
 
-#include <meta/members.h>
+#include <membership/members.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,10 +3,10 @@
 #define TESTS_WATCH_RIG_H
 
 #include "index_model.h"
-#include "private.h"
+#include "index_internal.h"
 #include "tempdir.h"
 
-#include <index/watch.h>
+#include <segment_index/watch.h>
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -21,25 +21,26 @@ static void wait_ms(long ms)
 
 int health_look(const struct options *o, struct findings *out)
 {
-    static struct survey surveys[2];
-    int rc = survey_open(&surveys[0], o, true);
+    static struct cluster_status status_polls[2];
+    int rc = cluster_status_open(&status_polls[0], o, true);
     bool is_clear = false;
     if (rc == EXIT_OK)
-        health_check(&surveys[0], NULL, out);
+        health_check(&status_polls[0], NULL, out);
     for (int look = 1; look < LOOKS_MAX && rc == EXIT_OK && out->n > 0 && !is_clear; look++) {
-        struct survey *before = &surveys[(look - 1) % 2], *now = &surveys[look % 2];
+        struct cluster_status *before = &status_polls[(look - 1) % 2],
+                              *now = &status_polls[look % 2];
         struct findings again = {0};
         wait_ms(AGAIN_MS);
-        survey_close(now); /* the one before the last */
-        rc = survey_open(now, o, true);
+        cluster_status_close(now); /* the one before the last */
+        rc = cluster_status_open(now, o, true);
         if (rc == EXIT_OK) {
             health_check(now, before, &again);
             is_clear = findings_confirm(out, &again);
         }
         findings_close(&again);
     }
-    survey_close(&surveys[0]);
-    survey_close(&surveys[1]);
+    cluster_status_close(&status_polls[0]);
+    cluster_status_close(&status_polls[1]);
     return rc;
 }
 

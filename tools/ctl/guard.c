@@ -40,27 +40,28 @@ static void add_silent(struct silent *s, uint16_t node)
 }
 
 /* The leader, else the replica that knows the newest term. */
-static struct group group_of(const struct survey *v, uint16_t shard)
+static struct group group_of(const struct cluster_status *v, uint16_t shard)
 {
-    const struct oneid_reports *any = survey_any(v);
+    const struct oneid_reports *any = cluster_status_any(v);
     uint16_t node = 0;
-    struct group g = {.by = survey_leader(v, shard, &node)};
+    struct group g = {.by = cluster_status_leader(v, shard, &node)};
     g.is_led = g.by != NULL;
     for (size_t i = 0; any && !g.is_led && i < any->n_nodes; i++) {
-        const struct oneid_replica *r = survey_replica(survey_node(v, any->nodes[i]->node), shard);
+        const struct oneid_replica *r =
+            cluster_status_replica(cluster_status_node(v, any->nodes[i]->node), shard);
         if (r && (!g.by || r->term > g.by->term))
             g.by = r;
     }
     return g;
 }
 
-static bool answers_for(const struct survey *v, uint16_t node, uint16_t shard)
+static bool answers_for(const struct cluster_status *v, uint16_t node, uint16_t shard)
 {
-    return survey_replica(survey_node(v, node), shard) != NULL;
+    return cluster_status_replica(cluster_status_node(v, node), shard) != NULL;
 }
 
 /* Would the shard go on? */
-static bool would_go_on(const struct survey *v, uint16_t node, uint16_t shard,
+static bool would_go_on(const struct cluster_status *v, uint16_t node, uint16_t shard,
                         struct silent *silent)
 {
     struct group g = group_of(v, shard);
@@ -98,7 +99,7 @@ static size_t n_named(const struct guard *g)
     return g->n_shards < most ? g->n_shards : most;
 }
 
-static void tell(const struct survey *v, uint16_t node, const struct silent *silent,
+static void tell(const struct cluster_status *v, uint16_t node, const struct silent *silent,
                  struct guard *g)
 {
     put(g->what, sizeof g->what, "shard%s", g->n_shards == 1 ? "" : "s");
@@ -108,7 +109,7 @@ static void tell(const struct survey *v, uint16_t node, const struct silent *sil
         put(g->what, sizeof g->what, " and %zu more", g->n_shards - n_named(g));
     put(g->what, sizeof g->what, " would have no majority without node %u", node);
     for (size_t i = 0; i < silent->n; i++) {
-        const struct oneid_node *n = survey_node(v, silent->nodes[i]);
+        const struct oneid_node *n = cluster_status_node(v, silent->nodes[i]);
         put(g->what, sizeof g->what, "%s node %u %s", i ? "," : ":", silent->nodes[i],
             n ? "does not have it yet" : "does not answer");
     }
@@ -124,9 +125,9 @@ static void tell(const struct survey *v, uint16_t node, const struct silent *sil
         put(g->help, sizeof g->help, "see oneidctl check");
 }
 
-bool guard_removal(const struct survey *v, uint16_t node, struct guard *out)
+bool guard_removal(const struct cluster_status *v, uint16_t node, struct guard *out)
 {
-    const struct oneid_map *m = survey_map(v);
+    const struct oneid_map *m = cluster_status_map(v);
     struct silent silent = {.n = 0};
     *out = (struct guard){.n_shards = 0};
     for (size_t i = 0; m && i < m->n_shards; i++) {

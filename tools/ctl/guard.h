@@ -2,7 +2,7 @@
 #ifndef CTL_GUARD_H
 #define CTL_GUARD_H
 
-#include "survey.h"
+#include "cluster_status.h"
 
 /* Shards that the node holds and that could not go on without it. */
 struct guard {
@@ -14,6 +14,6 @@ struct guard {
 
 /* A shard goes on as long as a majority of the voters that remain answers. Where nobody remains,
  * the node has to be there until its data is elsewhere. True: none is in danger. */
-bool guard_removal(const struct survey *v, uint16_t node, struct guard *out);
+bool guard_removal(const struct cluster_status *v, uint16_t node, struct guard *out);
 
 #endif

@@ -1,4 +1,4 @@
-#include "health_parts.h"
+#include "health_internal.h"
 
 #include <base/clock.h>
 #include <base/hash.h>
@@ -130,7 +130,7 @@ static void check_nodes(struct look *l)
 {
     for (size_t i = 0; i < l->any->n_nodes; i++) {
         const struct oneid_node *named = l->any->nodes[i];
-        const struct oneid_node *n = survey_node(l->v, named->node);
+        const struct oneid_node *n = cluster_status_node(l->v, named->node);
         struct finding *f;
         if (!n) {
             f = finding_add(l, FINDING_NODE_AWAY);
@@ -151,7 +151,7 @@ static void check_links(struct look *l)
         const struct router_state *r = &l->v->routers[i];
         for (size_t k = 0; r->status && k < r->status->n_nodes; k++) {
             const struct oneid_node *n = r->status->nodes[k];
-            if (n->answers || !survey_node(l->v, n->node))
+            if (n->answers || !cluster_status_node(l->v, n->node))
                 continue;
             struct finding *f = finding_add(l, FINDING_NODE_CUT_OFF);
             f->node = n->node;
@@ -197,7 +197,7 @@ static void no_leader(struct look *l, uint16_t shard)
     size_t n_here = 0, n_wanted = 0;
     for (size_t i = 0; i < l->any->n_nodes; i++) {
         const struct oneid_replica *r =
-            survey_replica(survey_node(l->v, l->any->nodes[i]->node), shard);
+            cluster_status_replica(cluster_status_node(l->v, l->any->nodes[i]->node), shard);
         n_here += r != NULL;
         n_wanted = r ? r->wanted_voters : n_wanted;
     }
@@ -240,21 +240,22 @@ static void check_lag(struct look *l, const struct oneid_replica *leader,
     uint16_t node = 0;
     uint64_t lag = leader->last > m->match ? leader->last - m->match : 0;
     const struct oneid_replica *then =
-        l->before ? survey_leader(l->before, leader->shard, &node) : NULL;
+        l->before ? cluster_status_leader(l->before, leader->shard, &node) : NULL;
     bool moves = true;
     for (size_t i = 0; then && i < then->n_peers; i++)
         moves &= then->peers[i]->node != m->node || then->peers[i]->match != m->match;
     bool is_standby = m->role == ONEID_STANDBY;
     if (is_standby && is_moving(l, leader->shard))
         return;
-    if (!survey_node(l->v, m->node) || (!is_standby && lag <= HEALTH_LAG_ENTRIES))
+    if (!cluster_status_node(l->v, m->node) || (!is_standby && lag <= HEALTH_LAG_ENTRIES))
         return; /* that it is away is said already */
     struct finding *f = finding_add(l, is_standby ? FINDING_STANDBY : FINDING_REPLICA_LAGS);
     f->shard = mark_of_shard(leader->shard);
     f->node = m->node;
     finding_says(f, "shard %u on node %u is %s%" PRIu64 " entries behind%s", leader->shard, m->node,
                  is_standby ? "no voter yet, " : "", lag, moves ? "" : " and stands still");
-    const struct oneid_replica *r = survey_replica(survey_node(l->v, m->node), leader->shard);
+    const struct oneid_replica *r =
+        cluster_status_replica(cluster_status_node(l->v, m->node), leader->shard);
     if (r && r->is_fetching)
         finding_mend(f, "it gets another replica's state: look again; see state_needed in its log");
     else if (moves)
@@ -269,11 +270,11 @@ static void check_folders(struct look *l, const struct oneid_replica *leader)
 {
     for (size_t i = 0; i < leader->n_peers; i++) {
         const struct oneid_peer *m = leader->peers[i];
-        const struct oneid_node *n = survey_node(l->v, m->node);
+        const struct oneid_node *n = cluster_status_node(l->v, m->node);
         bool is_double = false;
         for (size_t k = 0; k < i; k++)
             is_double |= leader->peers[k]->node == m->node;
-        const struct oneid_replica *r = survey_replica(n, leader->shard);
+        const struct oneid_replica *r = cluster_status_replica(n, leader->shard);
         bool is_here = !n || (!r && is_moving(l, leader->shard)) || (r && r->folder == m->folder);
         if (!is_double && is_here)
             continue; /* that it is away is said already */
@@ -290,7 +291,7 @@ static void check_folders(struct look *l, const struct oneid_replica *leader)
 
 static void check_place(struct look *l, const struct oneid_replica *leader, uint16_t node)
 {
-    const struct oneid_node *wanted = survey_node(l->v, leader->wanted);
+    const struct oneid_node *wanted = cluster_status_node(l->v, leader->wanted);
     if (node == leader->wanted || leader->led_ms < HEALTH_ELSEWHERE_MS || !wanted)
         return;
     struct finding *f = finding_add(l, FINDING_LEADER_ELSEWHERE);
@@ -318,7 +319,7 @@ static void check_merges(struct look *l, const struct oneid_replica *leader)
 static void check_catalogue(struct look *l, const struct oneid_replica *leader)
 {
     uint16_t node = 0;
-    const struct oneid_replica *authority = survey_leader(l->v, 0, &node);
+    const struct oneid_replica *authority = cluster_status_leader(l->v, 0, &node);
     if (!authority || leader->catalogue >= authority->catalogue)
         return;
     struct finding *f = finding_add(l, FINDING_CATALOGUE_BEHIND);
@@ -332,7 +333,7 @@ static void check_catalogue(struct look *l, const struct oneid_replica *leader)
 static void check_shard(struct look *l, uint16_t shard)
 {
     uint16_t node = 0;
-    const struct oneid_replica *leader = survey_leader(l->v, shard, &node);
+    const struct oneid_replica *leader = cluster_status_leader(l->v, shard, &node);
     if (!leader) {
         no_leader(l, shard);
         return;
@@ -352,7 +353,7 @@ static void check_shards(struct look *l)
 {
     uint32_t n = l->v->config ? l->v->config->n_shards : 0;
     for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *node = survey_node(l->v, l->any->nodes[i]->node);
+        const struct oneid_node *node = cluster_status_node(l->v, l->any->nodes[i]->node);
         for (size_t k = 0; node && k < node->n_replicas; k++) {
             if (node->replicas[k]->shard >= n)
                 n = (uint32_t)node->replicas[k]->shard + 1;
@@ -435,7 +436,7 @@ static void check_disk(struct look *l, const struct oneid_node *n)
 static void check_insides(struct look *l)
 {
     for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *n = survey_node(l->v, l->any->nodes[i]->node);
+        const struct oneid_node *n = cluster_status_node(l->v, l->any->nodes[i]->node);
         if (!n)
             continue;
         check_disk(l, n);
@@ -482,7 +483,7 @@ static size_t list_processes(const struct look *l, struct process *list)
         n++;
         for (size_t k = 0; k < r->status->n_nodes; k++) {
             const struct oneid_node *node = r->status->nodes[k];
-            if (node->answers && node == survey_node(l->v, node->node))
+            if (node->answers && node == cluster_status_node(l->v, node->node))
                 put_process(&list[n++], node, r);
         }
     }
@@ -550,7 +551,7 @@ static uint64_t newest_epoch(const struct process *list, size_t n)
 /* Of the look before this one: every process should have that by now. 0: there was none. */
 static uint64_t epoch_before(const struct look *l)
 {
-    const struct oneid_map *m = l->before ? survey_map(l->before) : NULL;
+    const struct oneid_map *m = l->before ? cluster_status_map(l->before) : NULL;
     return m ? m->epoch : 0;
 }
 
@@ -596,10 +597,14 @@ static void check_agreement(struct look *l)
     free(list);
 }
 
-void health_check(const struct survey *v, const struct survey *before, struct findings *out)
+void health_check(const struct cluster_status *v, const struct cluster_status *before,
+                  struct findings *out)
 {
-    struct look l = {
-        .v = v, .before = before, .any = survey_any(v), .map = survey_map(v), .out = out};
+    struct look l = {.v = v,
+                     .before = before,
+                     .any = cluster_status_any(v),
+                     .map = cluster_status_map(v),
+                     .out = out};
     check_routers(&l);
     if (!l.any)
         return; /* nobody says anything of the rest */

@@ -3,7 +3,7 @@
 #ifndef CTL_HEALTH_H
 #define CTL_HEALTH_H
 
-#include "survey.h"
+#include "cluster_status.h"
 
 #include <json/emit.h>
 
@@ -74,7 +74,8 @@ struct findings {
 void findings_close(struct findings *f);
 
 /* Appends. `before`: the same question somewhat earlier, for what stands still; may be NULL. */
-void health_check(const struct survey *v, const struct survey *before, struct findings *out);
+void health_check(const struct cluster_status *v, const struct cluster_status *before,
+                  struct findings *out);
 /* `f`: of the look before; becomes what there is to tell: what `again` has, too, since what passes
  * by itself is no finding. False: one thing has followed another (a node that is started again is
  * away, then behind, then no voter yet), `f` becomes `again`, and it takes another look. */

@@ -1,5 +1,5 @@
 /* What the cluster map says that should not stay so. */
-#include "health_parts.h"
+#include "health_internal.h"
 
 #include "node.h"
 
@@ -45,7 +45,7 @@ static void check_task(struct look *l, const struct oneid_task *t)
 {
     for (size_t i = 0; i < l->map->n_nodes; i++) {
         uint16_t node = l->map->nodes[i]->node;
-        size_t n = survey_node(l->v, node) ? 0 : shards_for(l->map, t, node);
+        size_t n = cluster_status_node(l->v, node) ? 0 : shards_for(l->map, t, node);
         if (n > 0)
             task_waits(l, t, node, n);
     }

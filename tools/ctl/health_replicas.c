@@ -1,5 +1,5 @@
 /* Do the replicas of a shard have the same state? */
-#include "health_parts.h"
+#include "health_internal.h"
 
 #include <inttypes.h>
 
@@ -30,7 +30,8 @@ static void check_replica(struct look *l, uint16_t node, const struct oneid_repl
     bool others_agree = true;
     for (size_t i = 0; i < l->any->n_nodes; i++) {
         uint16_t other = l->any->nodes[i]->node;
-        const struct oneid_replica *o = survey_replica(survey_node(l->v, other), r->shard);
+        const struct oneid_replica *o =
+            cluster_status_replica(cluster_status_node(l->v, other), r->shard);
         bool are_same;
         if (other == node || !o)
             continue;
@@ -63,7 +64,7 @@ static void check_replica(struct look *l, uint16_t node, const struct oneid_repl
 void health_check_replicas(struct look *l)
 {
     for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *n = survey_node(l->v, l->any->nodes[i]->node);
+        const struct oneid_node *n = cluster_status_node(l->v, l->any->nodes[i]->node);
         for (size_t k = 0; n && k < n->n_replicas; k++)
             check_replica(l, n->node, n->replicas[k]);
     }

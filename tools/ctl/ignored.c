@@ -2,7 +2,7 @@
 #include "commands.h"
 #include "session.h"
 #include "show.h"
-#include "survey.h"
+#include "cluster_status.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -41,7 +41,7 @@ static int most_first(const void *a, const void *b)
     return (x < y) - (x > y);
 }
 
-static bool gather(const struct survey *v, struct list *l)
+static bool gather(const struct cluster_status *v, struct list *l)
 {
     size_t n = 0;
     for (size_t i = 0; i < v->n_routers; i++)
@@ -100,9 +100,9 @@ static void print_list(const struct list *l)
 
 int run_ignored(const struct options *o)
 {
-    struct survey v;
+    struct cluster_status v;
     struct list l;
-    int rc = survey_open(&v, o, false);
+    int rc = cluster_status_open(&v, o, false);
     if (rc != EXIT_OK)
         return rc;
     bool is_partial = v.n_answers < v.n_routers;
@@ -118,6 +118,6 @@ int run_ignored(const struct options *o)
         print_list(&l);
     rc = l.rows && !is_partial ? EXIT_OK : EXIT_PROBLEM;
     free(l.rows);
-    survey_close(&v);
+    cluster_status_close(&v);
     return rc;
 }

@@ -81,12 +81,12 @@ static int endpoint_is_missing(const struct wish *w, uint16_t node)
 /* True: the node may go. Where it keeps its data until that is elsewhere, a warning is enough. */
 static bool may_go(const struct wish *w, enum caution caution)
 {
-    static struct survey v; /* large */
+    static struct cluster_status v; /* large */
     struct guard g;
     if (caution == CAUTION_NONE)
         return true;
-    bool ok = survey_open(&v, w->o, false) == EXIT_OK, warns = caution == CAUTION_WARN;
-    if (ok && !survey_map(&v)) {
+    bool ok = cluster_status_open(&v, w->o, false) == EXIT_OK, warns = caution == CAUTION_WARN;
+    if (ok && !cluster_status_map(&v)) {
         complain("no router answers with a cluster map: nothing was done");
         ok = false;
     } else if (ok && !guard_removal(&v, w->node, &g)) {
@@ -95,7 +95,7 @@ static bool may_go(const struct wish *w, enum caution caution)
                  warns ? "the task waits until they can go on: " : "nothing was done: ", g.help);
         ok = warns;
     }
-    survey_close(&v);
+    cluster_status_close(&v);
     return ok;
 }
 

@@ -3,7 +3,7 @@
 #include "node.h"
 #include "session.h"
 #include "show.h"
-#include "survey.h"
+#include "cluster_status.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@ enum { MINUTE_MS = 60000 };
 
 /* Of all routers, the stats that reached most shards: what one router does not reach, another may.
  */
-static const struct oneid_figures *best_stats(const struct survey *v)
+static const struct oneid_figures *best_stats(const struct cluster_status *v)
 {
     const struct oneid_figures *first = NULL;
     for (size_t i = 0; i < v->n_routers; i++) {
@@ -23,7 +23,7 @@ static const struct oneid_figures *best_stats(const struct survey *v)
     return first;
 }
 
-static bool all_serve(const struct survey *v)
+static bool all_serve(const struct cluster_status *v)
 {
     for (size_t i = 0; i < v->n_routers; i++) {
         if (!v->routers[i].serves)
@@ -45,9 +45,9 @@ static const char *peer_role_name(enum oneid_role role)
 }
 
 /* NULL: no map is known, or it does not have the node. */
-static const struct oneid_map_node *place_of(const struct survey *v, uint16_t node)
+static const struct oneid_map_node *place_of(const struct cluster_status *v, uint16_t node)
 {
-    const struct oneid_map *m = survey_map(v);
+    const struct oneid_map *m = cluster_status_map(v);
     for (size_t i = 0; m && i < m->n_nodes; i++) {
         if (m->nodes[i]->node == node)
             return m->nodes[i];
@@ -62,7 +62,7 @@ static bool goes_on(const struct oneid_task *t)
 
 /* --- JSON --- */
 
-static void emit_routers(struct emit *e, const struct survey *v)
+static void emit_routers(struct emit *e, const struct cluster_status *v)
 {
     emit_array(e, "routers");
     for (size_t i = 0; i < v->n_routers; i++) {
@@ -74,12 +74,12 @@ static void emit_routers(struct emit *e, const struct survey *v)
     emit_end(e);
 }
 
-static void emit_nodes(struct emit *e, const struct survey *v)
+static void emit_nodes(struct emit *e, const struct cluster_status *v)
 {
-    const struct oneid_reports *any = survey_any(v);
+    const struct oneid_reports *any = cluster_status_any(v);
     emit_array(e, "nodes");
     for (size_t i = 0; any && i < any->n_nodes; i++) {
-        const struct oneid_node *n = survey_node(v, any->nodes[i]->node);
+        const struct oneid_node *n = cluster_status_node(v, any->nodes[i]->node);
         emit_object(e, NULL);
         emit_unsigned(e, "node", any->nodes[i]->node);
         emit_bool(e, "up", n != NULL);
@@ -104,14 +104,14 @@ static void emit_nodes(struct emit *e, const struct survey *v)
     emit_end(e);
 }
 
-static void emit_replicas(struct emit *e, const struct survey *v,
+static void emit_replicas(struct emit *e, const struct cluster_status *v,
                           const struct oneid_replica *leader)
 {
     emit_array(e, "replicas");
     for (size_t i = 0; leader && i < leader->n_peers; i++) {
         const struct oneid_peer *m = leader->peers[i];
-        const struct oneid_node *n = survey_node(v, m->node);
-        const struct oneid_replica *r = survey_replica(n, leader->shard);
+        const struct oneid_node *n = cluster_status_node(v, m->node);
+        const struct oneid_replica *r = cluster_status_replica(n, leader->shard);
         emit_object(e, NULL);
         emit_unsigned(e, "node", m->node);
         emit_string(e, "role", peer_role_name(m->role));
@@ -131,10 +131,10 @@ static void emit_replicas(struct emit *e, const struct survey *v,
     emit_end(e);
 }
 
-static void emit_shard(struct emit *e, const struct survey *v, const struct oneid_shard *s)
+static void emit_shard(struct emit *e, const struct cluster_status *v, const struct oneid_shard *s)
 {
     uint16_t node = 0;
-    const struct oneid_replica *leader = survey_leader(v, s->shard, &node);
+    const struct oneid_replica *leader = cluster_status_leader(v, s->shard, &node);
     emit_object(e, NULL);
     emit_unsigned(e, "shard", s->shard);
     emit_unsigned(e, "node", leader ? node : s->node);
@@ -151,9 +151,9 @@ static void emit_shard(struct emit *e, const struct survey *v, const struct onei
 }
 
 /* Those that go on. */
-static void emit_tasks(struct emit *e, const struct survey *v)
+static void emit_tasks(struct emit *e, const struct cluster_status *v)
 {
-    const struct oneid_map *m = survey_map(v);
+    const struct oneid_map *m = cluster_status_map(v);
     emit_array(e, "tasks");
     for (size_t i = 0; m && i < m->n_tasks; i++) {
         if (!goes_on(m->tasks[i]))
@@ -165,7 +165,7 @@ static void emit_tasks(struct emit *e, const struct survey *v)
     emit_end(e);
 }
 
-static void emit_status(const struct survey *v)
+static void emit_status(const struct cluster_status *v)
 {
     struct emit e;
     const struct oneid_figures *stats = best_stats(v);
@@ -186,9 +186,9 @@ static void emit_status(const struct survey *v)
 
 /* --- text --- */
 
-static void show_node(const struct survey *v, const struct oneid_node *named)
+static void show_node(const struct cluster_status *v, const struct oneid_node *named)
 {
-    const struct oneid_node *n = survey_node(v, named->node);
+    const struct oneid_node *n = cluster_status_node(v, named->node);
     const struct oneid_map_node *place = place_of(v, named->node);
     if (!n) {
         (void)printf("node    %-4u does not answer: %s%s%s\n", named->node, named->text,
@@ -205,7 +205,7 @@ static void show_node(const struct survey *v, const struct oneid_node *named)
                  n->is_stopping ? ", shutting down" : "");
 }
 
-static void show_replicas(const struct survey *v, const struct oneid_replica *leader)
+static void show_replicas(const struct cluster_status *v, const struct oneid_replica *leader)
 {
     for (size_t i = 0; i < leader->n_peers; i++) {
         const struct oneid_peer *m = leader->peers[i];
@@ -213,8 +213,8 @@ static void show_replicas(const struct survey *v, const struct oneid_replica *le
         (void)printf("%s node %u", i ? "," : ";", m->node);
         if (m->role != ONEID_VOTER)
             (void)printf(" (%s)", peer_role_name(m->role));
-        const struct oneid_node *n = survey_node(v, m->node);
-        const struct oneid_replica *r = survey_replica(n, leader->shard);
+        const struct oneid_node *n = cluster_status_node(v, m->node);
+        const struct oneid_replica *r = cluster_status_replica(n, leader->shard);
         if (!n)
             (void)printf(" away");
         if (r && r->damage[0])
@@ -226,10 +226,10 @@ static void show_replicas(const struct survey *v, const struct oneid_replica *le
     }
 }
 
-static void show_shard(const struct survey *v, const struct oneid_shard *s)
+static void show_shard(const struct cluster_status *v, const struct oneid_shard *s)
 {
     uint16_t node = 0;
-    const struct oneid_replica *leader = survey_leader(v, s->shard, &node);
+    const struct oneid_replica *leader = cluster_status_leader(v, s->shard, &node);
     (void)printf("shard   %-4u %s", s->shard, s->reachable ? "serving" : "does not answer");
     if (s->reachable)
         (void)printf(", %" PRIu64 " profiles, %" PRIu64 " applied", s->profiles, s->applied);
@@ -242,18 +242,18 @@ static void show_shard(const struct survey *v, const struct oneid_shard *s)
     (void)printf("\n");
 }
 
-static void show_tasks(const struct survey *v)
+static void show_tasks(const struct cluster_status *v)
 {
-    const struct oneid_map *m = survey_map(v);
+    const struct oneid_map *m = cluster_status_map(v);
     for (size_t i = 0; m && i < m->n_tasks; i++) {
         if (goes_on(m->tasks[i]))
             node_show_task(m->tasks[i]);
     }
 }
 
-static void show_status(const struct survey *v)
+static void show_status(const struct cluster_status *v)
 {
-    const struct oneid_reports *any = survey_any(v);
+    const struct oneid_reports *any = cluster_status_any(v);
     const struct oneid_figures *stats = best_stats(v);
     for (size_t i = 0; i < v->n_routers; i++)
         (void)printf("router  %s  %s\n", v->routers[i].endpoint,
@@ -269,7 +269,7 @@ static void show_status(const struct survey *v)
                  stats->in_flight_merges);
 }
 
-static int judge(const struct survey *v)
+static int judge(const struct cluster_status *v)
 {
     if (all_serve(v))
         return EXIT_OK;
@@ -285,8 +285,8 @@ static int judge(const struct survey *v)
 
 int run_status(const struct options *o)
 {
-    static struct survey v;
-    int rc = survey_open(&v, o, true);
+    static struct cluster_status v;
+    int rc = cluster_status_open(&v, o, true);
     if (rc == EXIT_OK) {
         if (o->json)
             emit_status(&v);
@@ -294,6 +294,6 @@ int run_status(const struct options *o)
             show_status(&v);
         rc = judge(&v);
     }
-    survey_close(&v);
+    cluster_status_close(&v);
     return rc;
 }

@@ -1,4 +1,4 @@
-#include "private.h"
+#include "gen_internal.h"
 
 #include <stdio.h>
 #include <string.h>

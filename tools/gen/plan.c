@@ -1,6 +1,6 @@
 #include <gen/gen.h>
 
-#include "private.h"
+#include "gen_internal.h"
 
 #include <string.h>
 

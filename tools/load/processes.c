@@ -21,7 +21,7 @@ struct child {
     int from, to; /* -1: closed */
 };
 
-struct crew {
+struct driver {
     struct child *children;
     uint32_t n;
 };
@@ -30,16 +30,16 @@ struct crew {
 
 enum { PASSED_ON = 2 };
 static const int passed_on[PASSED_ON] = {SIGINT, SIGTERM};
-static const struct crew *volatile signalled;
+static const struct driver *volatile signalled;
 
 static void on_signal(int number)
 {
-    const struct crew *crew = signalled;
+    const struct driver *driver = signalled;
     int before = errno;
     (void)number;
-    for (uint32_t i = 0; crew && i < crew->n; i++)
-        if (crew->children[i].pid > 0)
-            kill(crew->children[i].pid, SIGTERM);
+    for (uint32_t i = 0; driver && i < driver->n; i++)
+        if (driver->children[i].pid > 0)
+            kill(driver->children[i].pid, SIGTERM);
     errno = before;
 }
 
@@ -148,15 +148,15 @@ static void close_end(int *fd)
     *fd = -1;
 }
 
-static void close_children(struct crew *crew, uint32_t n)
+static void close_children(struct driver *driver, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++) {
-        close_end(&crew->children[i].from);
-        close_end(&crew->children[i].to);
+        close_end(&driver->children[i].from);
+        close_end(&driver->children[i].to);
     }
 }
 
-static enum error_code fork_child(struct crew *crew, uint32_t index, const struct worker *w,
+static enum error_code fork_child(struct driver *driver, uint32_t index, const struct worker *w,
                                   struct error *err)
 {
     int up[2] = {-1, -1}, down[2] = {-1, -1};
@@ -166,44 +166,44 @@ static enum error_code fork_child(struct crew *crew, uint32_t index, const struc
     if (pid == 0) {
         close(up[0]);
         close(down[1]);
-        close_children(crew, index);
+        close_children(driver, index);
         be_child(index, w, &(struct pipes){down[0], up[1]}, parent);
     }
     int sys = errno;
     close_end(&up[1]);
     close_end(&down[0]);
-    crew->children[index] = (struct child){pid, up[0], down[1]};
+    driver->children[index] = (struct child){pid, up[0], down[1]};
     return pid > 0 ? ERR_OK : error_set_sys(err, ERR_IO, sys, "process %u", index + 1);
 }
 
-static enum error_code fork_all(struct crew *crew, uint32_t n, const struct worker *w,
+static enum error_code fork_all(struct driver *driver, uint32_t n, const struct worker *w,
                                 struct error *err)
 {
     enum error_code rc = ERR_OK;
     fflush(NULL);
     for (uint32_t i = 0; i < n && !rc; i++) {
-        rc = fork_child(crew, i, w, err);
-        crew->n = i + 1;
+        rc = fork_child(driver, i, w, err);
+        driver->n = i + 1;
     }
     return rc;
 }
 
 /* A child that could not get ready says why where its 'r' would be. */
-static enum error_code start_all(struct crew *crew, struct error *err)
+static enum error_code start_all(struct driver *driver, struct error *err)
 {
     char ready;
-    for (uint32_t i = 0; i < crew->n; i++) {
+    for (uint32_t i = 0; i < driver->n; i++) {
         char text[sizeof err->msg] = "";
-        if (read_all(crew->children[i].from, &ready, 1) && ready == 'r')
+        if (read_all(driver->children[i].from, &ready, 1) && ready == 'r')
             continue;
-        ssize_t n = read(crew->children[i].from, text, sizeof text - 1);
+        ssize_t n = read(driver->children[i].from, text, sizeof text - 1);
         text[n > 0 ? n : 0] = 0;
         return error_set(err, ERR_INVALID, "process %u: %s", i + 1,
                          text[0] ? text : "ended before the start");
     }
     usec_t start = clock_mono_us() + HEAD_START_US;
-    for (uint32_t i = 0; i < crew->n; i++)
-        (void)write_all(crew->children[i].to, &start, sizeof start);
+    for (uint32_t i = 0; i < driver->n; i++)
+        (void)write_all(driver->children[i].to, &start, sizeof start);
     return ERR_OK;
 }
 
@@ -240,12 +240,12 @@ static enum error_code collect(struct child *c, uint32_t index, struct result *o
     return rc;
 }
 
-static enum error_code collect_all(struct crew *crew, struct result *out, struct error *err)
+static enum error_code collect_all(struct driver *driver, struct result *out, struct error *err)
 {
-    enum error_code rc = collect(&crew->children[0], 0, out, err);
-    for (uint32_t i = 1; i < crew->n && !rc; i++) {
+    enum error_code rc = collect(&driver->children[0], 0, out, err);
+    for (uint32_t i = 1; i < driver->n && !rc; i++) {
         struct result r = {.in_flight = 0};
-        rc = collect(&crew->children[i], i, &r, err);
+        rc = collect(&driver->children[i], i, &r, err);
         if (!rc)
             rc = result_add(out, &r, err);
         result_close(&r);
@@ -254,18 +254,18 @@ static enum error_code collect_all(struct crew *crew, struct result *out, struct
 }
 
 /* A process whose pipes are closed has nothing more to do; one that goes on is told to end. */
-static void end_all(struct crew *crew, bool failed)
+static void end_all(struct driver *driver, bool failed)
 {
-    close_children(crew, crew->n);
-    for (uint32_t i = 0; i < crew->n; i++) {
-        pid_t pid = crew->children[i].pid;
+    close_children(driver, driver->n);
+    for (uint32_t i = 0; i < driver->n; i++) {
+        pid_t pid = driver->children[i].pid;
         if (pid <= 0)
             continue;
         if (failed)
             kill(pid, SIGKILL);
         while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
             ;
-        crew->children[i].pid = 0;
+        driver->children[i].pid = 0;
     }
 }
 
@@ -273,19 +273,19 @@ enum error_code processes_run(uint32_t n, const struct worker *w, struct result 
                               struct error *err)
 {
     struct sigaction before[PASSED_ON + 1];
-    struct crew crew = {calloc(n, sizeof *crew.children), 0};
+    struct driver driver = {calloc(n, sizeof *driver.children), 0};
     *out = (struct result){.in_flight = 0};
-    if (!crew.children)
+    if (!driver.children)
         return error_set(err, ERR_NOMEM, "%u processes", n);
-    enum error_code rc = fork_all(&crew, n, w, err);
-    signalled = &crew;
+    enum error_code rc = fork_all(&driver, n, w, err);
+    signalled = &driver;
     take_signals(before);
     if (!rc)
-        rc = start_all(&crew, err);
+        rc = start_all(&driver, err);
     if (!rc)
-        rc = collect_all(&crew, out, err);
+        rc = collect_all(&driver, out, err);
     give_signals_back(before);
-    end_all(&crew, rc != ERR_OK);
-    free(crew.children);
+    end_all(&driver, rc != ERR_OK);
+    free(driver.children);
     return rc;
 }

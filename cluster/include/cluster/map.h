@@ -15,7 +15,7 @@
 
 enum {
     MAP_HOLDERS_MAX = 16,  /* of one shard, those that come and go counted */
-    MAP_TASKS_MAX = 32,    /* the newest ones are remembered */
+    NODE_TASKS_MAX = 32,   /* the newest ones are remembered */
     MAP_ENDPOINT_MAX = 128 /* with the NUL */
 };
 
@@ -31,9 +31,9 @@ struct map_node {
     char listen[MAP_ENDPOINT_MAX]; /* as in the cluster file */
 };
 
-/* A node that holds a shard, or is to. `since` makes the replica's id (meta/members.h): whoever
- * gives a shard up and gets it back is another replica, which does not know what the first one
- * promised. */
+/* A node that holds a shard, or is to. `since` makes the replica's id (membership/members.h):
+ * whoever gives a shard up and gets it back is another replica, which does not know what the first
+ * one promised. */
 struct map_replica {
     uint32_t since; /* the epoch that gave it the shard; 0: it founded it */
     node_id node;
@@ -50,24 +50,25 @@ struct map_shard {
     struct map_replica holders[MAP_HOLDERS_MAX];
 };
 
-enum map_task_kind {
-    MAP_TASK_ADD = 1,    /* `node` comes in and gets its share of replicas */
-    MAP_TASK_DRAIN = 2,  /* the replicas of `node` go to others; it stays, empty */
-    MAP_TASK_REMOVE = 3, /* likewise, and it is struck off; where nobody else is free, its shards go
-                            on with fewer */
-    MAP_TASK_REPLACE = 4, /* `other` takes the place of `node` in each shard, which is struck off */
-    MAP_TASK_KINDS
+enum node_task_kind {
+    NODE_TASK_ADD = 1,    /* `node` comes in and gets its share of replicas */
+    NODE_TASK_DRAIN = 2,  /* the replicas of `node` go to others; it stays, empty */
+    NODE_TASK_REMOVE = 3, /* likewise, and it is struck off; where nobody else is free, its shards
+                            go on with fewer */
+    NODE_TASK_REPLACE =
+        4, /* `other` takes the place of `node` in each shard, which is struck off */
+    NODE_TASK_KINDS
 };
-enum map_task_state {
-    MAP_TASK_RUNNING = 1,
-    MAP_TASK_DONE = 2,
-    MAP_TASK_CANCELLING = 3, /* what it moved is on its way back */
-    MAP_TASK_CANCELLED = 4
+enum node_task_state {
+    NODE_TASK_RUNNING = 1,
+    NODE_TASK_DONE = 2,
+    NODE_TASK_CANCELLING = 3, /* what it moved is on its way back */
+    NODE_TASK_CANCELLED = 4
 };
-struct map_task {
+struct node_task {
     uint32_t id; /* from 1 */
-    enum map_task_kind kind;
-    enum map_task_state state;
+    enum node_task_kind kind;
+    enum node_task_state state;
     node_id node, other;       /* other: REPLACE, else 0 */
     uint16_t n_shards;         /* that it changed; see cluster_map_task_left */
     msec_t began_ms, ended_ms; /* wall clock; ended 0: not yet */
@@ -83,7 +84,7 @@ struct cluster_map {
     shard_id shard_of_slot[SLOT_COUNT]; /* never changes */
     struct map_shard shards[CLUSTER_SHARDS_MAX];
     struct map_node nodes[CLUSTER_NODES_MAX]; /* by rising id */
-    struct map_task tasks[MAP_TASKS_MAX];     /* by rising id */
+    struct node_task tasks[NODE_TASKS_MAX];   /* by rising id */
 };
 
 /* The map of a first start: contiguous, even slot ranges; shards dealt to nodes in turn, further
@@ -91,7 +92,7 @@ struct cluster_map {
 void cluster_map_init(struct cluster_map *m, const struct cluster_config *c);
 /* NULL: there is none. */
 const struct map_node *cluster_map_node(const struct cluster_map *m, node_id id);
-const struct map_task *cluster_map_task(const struct cluster_map *m, uint32_t id);
+const struct node_task *cluster_map_task(const struct cluster_map *m, uint32_t id);
 /* The place of a node among those that the shard wants; -1: it is none of them. */
 int cluster_map_place(const struct cluster_map *m, shard_id shard, node_id node);
 /* What holds the shard on that node, wanted or still to be given up; NULL: nothing. */

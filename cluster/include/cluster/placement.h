@@ -30,8 +30,8 @@
 
 /* What is asked for. `listen` where a node comes in (ADD; REPLACE: of `other`; may be empty where
  * the map has that node already); else empty. */
-struct placement_request {
-    enum map_task_kind kind;
+struct node_task_spec {
+    enum node_task_kind kind;
     node_id node, other;
     struct bytes listen;
 };
@@ -42,9 +42,9 @@ struct placement_request {
  * another endpoint, or another node with that endpoint; too few nodes to take the replicas (DRAIN,
  * and REMOVE of a shard's last one); `other` is on a shard already that it should take; a node that
  * is LEAVING; REPLACE of one that is DRAINED; shards that move so much already that they have no
- * room, or MAP_TASKS_MAX tasks that run (wait or cancel). The message says which, and what helps.
+ * room, or NODE_TASKS_MAX tasks that run (wait or cancel). The message says which, and what helps.
  */
-enum error_code placement_begin(struct cluster_map *m, const struct placement_request *q,
+enum error_code node_task_begin(struct cluster_map *m, const struct node_task_spec *q,
                                 msec_t now_ms, uint32_t *task, struct error *err);
 /* Wants back what was before the task, where that is not settled yet; what is settled stays (drain
  * or add again to undo it). A node that was to go is IN again; one that came in (ADD, `other` of a
@@ -53,7 +53,7 @@ enum error_code placement_begin(struct cluster_map *m, const struct placement_re
  * holder of the shard takes its place, or nobody where the shard has enough others.
  * The task is CANCELLING until its shards are settled. Cancelling twice is the same as once.
  * ERR_NOT_FOUND: no such task; ERR_CONFLICT: it is done. */
-enum error_code placement_cancel(struct cluster_map *m, uint32_t task, msec_t now_ms,
+enum error_code node_task_cancel(struct cluster_map *m, uint32_t task, msec_t now_ms,
                                  struct error *err);
 /* The group of the shard is as the map of epoch `changed` wants it. False: that is not what is
  * wanted (any more), and nothing changed. Ends the task when it was its last shard, and strikes off
@@ -61,29 +61,28 @@ enum error_code placement_cancel(struct cluster_map *m, uint32_t task, msec_t no
 bool placement_settle(struct cluster_map *m, shard_id shard, uint64_t changed, msec_t now_ms);
 
 /* A change as it travels in a command (COMMAND_MAP) and is asked for by clients: the same form. */
-enum placement_op {
-    PLACEMENT_SEED = 1,   /* the map of the first start: shard 0 takes it if it has none */
-    PLACEMENT_BEGIN = 2,  /* a task */
-    PLACEMENT_CANCEL = 3, /* `task` */
-    PLACEMENT_SETTLE = 4, /* `shard`, as of `changed` */
-    PLACEMENT_READ = 5    /* changes nothing: the answer is the map */
+enum map_change_op {
+    MAP_CHANGE_SEED = 1,   /* the map of the first start: shard 0 takes it if it has none */
+    MAP_CHANGE_BEGIN = 2,  /* a task */
+    MAP_CHANGE_CANCEL = 3, /* `task` */
+    MAP_CHANGE_SETTLE = 4, /* `shard`, as of `changed` */
+    MAP_CHANGE_READ = 5    /* changes nothing: the answer is the map */
 };
-struct placement_change {
-    enum placement_op op;
-    struct bytes map;                 /* SEED: an encoded one */
-    struct placement_request request; /* BEGIN */
-    uint32_t task;                    /* CANCEL */
-    shard_id shard;                   /* SETTLE */
+struct map_change {
+    enum map_change_op op;
+    struct bytes map;              /* SEED: an encoded one */
+    struct node_task_spec request; /* BEGIN */
+    uint32_t task;                 /* CANCEL */
+    shard_id shard;                /* SETTLE */
     uint64_t changed;
 };
 /* Does what the change says; `task` is the one of a BEGIN or CANCEL, else 0. Errors as above; the
  * epoch says whether the map changed. SEED and READ change nothing here: `m` is there. */
-enum error_code placement_apply(struct cluster_map *m, const struct placement_change *c,
-                                msec_t now_ms, uint32_t *task, struct error *err);
+enum error_code map_change_apply(struct cluster_map *m, const struct map_change *c, msec_t now_ms,
+                                 uint32_t *task, struct error *err);
 /* Appended to `out`; back, borrowing from `b`: ERR_MALFORMED. */
-void placement_change_encode(const struct placement_change *c, struct buf *out);
-enum error_code placement_change_decode(struct bytes b, struct placement_change *out,
-                                        struct error *err);
+void map_change_encode(const struct map_change *c, struct buf *out);
+enum error_code map_change_decode(struct bytes b, struct map_change *out, struct error *err);
 
 /* Replicas that the node is wanted for, and how many of them should lead. */
 size_t placement_load(const struct cluster_map *m, node_id node, size_t *n_first);

@@ -51,7 +51,7 @@ enum message_type {
                        router the body is the u32 items of it that are not. No answer */
     MESSAGE_SHARD_WATCH, /* router → node: reads of watched segments, answered when there is news */
     MESSAGE_PEER,        /* node → node: the Raft messages and beats of a turn. No answer */
-    MESSAGE_HELLO,       /* node → node: which folder it has (meta/members.h) */
+    MESSAGE_HELLO,       /* node → node: which folder it has (membership/members.h) */
     MESSAGE_HELLO_REPLY,  /* the answer: the same of the other one */
     MESSAGE_FETCH,        /* node → node: asks about a copy of a shard's state (node/transfer) */
     MESSAGE_FETCH_REPLY,  /* its answer */

@@ -19,7 +19,7 @@ enum request_type {
     REQUEST_BREAKDOWN,
     REQUEST_STATS,
     REQUEST_REFUSED,
-    REQUEST_STATUS, /* what each node says of itself and its replicas (survey) */
+    REQUEST_STATUS, /* what each node says of itself and its replicas (status_poll) */
     REQUEST_CHECK,
     REQUEST_SEGMENT_DEFINE,
     REQUEST_SEGMENT_DROP,
@@ -80,8 +80,8 @@ struct event_message {
     size_t n_traits;
     struct bytes *tags_add, *tags_remove;
     size_t n_tags_add, n_tags_remove;
-    struct named_value *adds; /* counters, VALUE_INTEGER */
-    size_t n_adds;
+    struct named_value *counters; /* counters, VALUE_INTEGER */
+    size_t n_counters;
     struct named_value *spends; /* counters; the event counts only if the balances cover them */
     size_t n_spends;
     struct bytes event; /* empty: no behaviour */
@@ -249,10 +249,10 @@ struct response {
     uint32_t n_events;
     struct explain_shard *explain;
     size_t n_explain;
-    uint64_t nanos;     /* COUNT with explain: from the first question to the last answer */
-    uint32_t *carrying; /* SEGMENT_*: shards that do not have the change yet; CHECK: that still
+    uint64_t nanos;    /* COUNT with explain: from the first question to the last answer */
+    uint32_t *pending; /* SEGMENT_*: shards that do not have the change yet; CHECK: that still
                            look: it is to be asked for again */
-    size_t n_carrying;
+    size_t n_pending;
     struct node_answer *nodes; /* STATUS */
     size_t n_nodes;
     struct bytes router;    /* STATUS: packed; status_router_decode */

@@ -17,8 +17,8 @@ enum status_role { STATUS_STANDBY = 0, STATUS_VOTER = 1, STATUS_SPARE = 2 };
 /* A replica of the group, as another one knows it. */
 struct status_member {
     node_id node;
-    uint64_t folder; /* what its id says beside the node (meta/members.h): a folder that was made
-                        anew, and one that got the shard back, has another */
+    uint64_t folder; /* what its id says beside the node (membership/members.h): a folder that was
+                        made anew, and one that got the shard back, has another */
     enum status_role role;
     uint64_t match; /* at the leader: stored there up to this index; else 0 */
 };

@@ -7,7 +7,7 @@
 #include <base/clock.h>
 #include <cluster/slot.h>
 
-/* Where a read goes on: index/watch.h says what they mean. */
+/* Where a read goes on: segment_index/watch.h says what they mean. */
 enum watch_from { WATCH_NOW, WATCH_ALL, WATCH_LISTING, WATCH_AFTER };
 
 struct watch_row {

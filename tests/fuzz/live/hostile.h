@@ -12,7 +12,7 @@
 #include <base/arena.h>
 #include <base/rng.h>
 #include <cluster/slot.h>
-#include <meta/greeting.h>
+#include <membership/greeting.h>
 #include <proto/envelope.h>
 #include <proto/key.h>
 
@@ -105,7 +105,7 @@ void message_make_wild(struct hostile *h, const struct target *to, struct buf *o
 
 /* --- spoil.c --- */
 void spoil(struct hostile *h, const struct target *to, enum spoil how, struct buf *message);
-/* The cluster's number in a greeting (meta/greeting.h); 0: it is none. */
+/* The cluster's number in a greeting (membership/greeting.h); 0: it is none. */
 uint64_t hello_cluster(struct bytes greeting, struct greeting *out, uint64_t *digest);
 bool hostile_may_send(struct hostile *h, const struct target *to, struct bytes message);
 /* Appends the body of a PEER from node `sender` with a Raft message of replica `from`. */

@@ -50,9 +50,9 @@ static struct event_message *event_of(struct hostile *h, struct bytes person, st
     e->n_ids = 1;
     e->ids = arena_zalloc(&h->arena, 2 * sizeof *e->ids);
     e->ids[0] = (struct named_identity){bytes_of_str("openid"), person};
-    e->n_adds = 1;
-    e->adds = arena_zalloc(&h->arena, sizeof *e->adds);
-    *e->adds =
+    e->n_counters = 1;
+    e->counters = arena_zalloc(&h->arena, sizeof *e->counters);
+    *e->counters =
         (struct named_value){.name = bytes_of_str("points"), .type = VALUE_INTEGER, .integer = 1};
     return e;
 }

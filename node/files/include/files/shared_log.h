@@ -3,7 +3,7 @@
 #ifndef FILES_SHARED_LOG_H
 #define FILES_SHARED_LOG_H
 
-#include <replica/replica.h>
+#include <raft/replica.h>
 #include <wal/wal.h>
 
 #include <pthread.h>

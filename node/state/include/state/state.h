@@ -7,8 +7,8 @@
 #define STATE_STATE_H
 
 #include <base/logger.h>
-#include <index/index.h>
-#include <machine/machine.h>
+#include <segment_index/index.h>
+#include <profiles/machine.h>
 #include <proto/status.h>
 #include <state/batch.h>
 #include <store/store.h>

@@ -4,7 +4,7 @@
 #define TURN_BOARD_H
 
 #include <base/logger.h>
-#include <meta/members.h>
+#include <membership/members.h>
 #include <metrics/metrics.h>
 #include <turn/mail.h>
 #include <turn/pace.h>

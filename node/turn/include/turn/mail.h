@@ -9,7 +9,7 @@
 #include <cluster/map.h>
 #include <proto/endpoint.h>
 #include <proto/envelope.h>
-#include <replica/replica.h>
+#include <raft/replica.h>
 #include <state/state.h>
 
 enum mail_kind {

@@ -13,7 +13,7 @@
 #include <base/clock.h>
 #include <base/error.h>
 #include <proto/request.h>
-#include <saga/saga.h>
+#include <merge/saga.h>
 
 /* What an event may say of the future: more is a broken clock, and would win over all that comes.
  */

@@ -10,15 +10,15 @@
  *   intake.c    queues the message by its key, and decodes it as far as share.c allows
  *   router.c    picks the kind of each request
  *   gate.c      checks its role and grant, and later its answer; callers.c and audit.c note them
- *   tasks.c     holds it while it is in flight; agenda.c has its timer
+ *   tasks.c     holds it while it is in flight; timers.c has its timer
  *   sagas.c     events and people (starts.c, idcache.c, firsts.c); other kinds are gathers.c,
- *               follows.c, errands.c and surveys.c
+ *               watch_batches.c, map_requests.c and status_polls.c
  *   shards.c    batches its commands, picks the replica, and matches the replies
  *   nodes.c     sends them
  *   answers.c   batches the answers for the client
  *
- * In the background atlas.c follows the cluster map, sweeps.c visits the shards, and carrier.c
- * keeps schemas.c and the shards up to date. */
+ * In the background map_cache.c follows the cluster map, sweeps.c visits the shards, and
+ * catalogue_sync.c keeps schemas.c and the shards up to date. */
 #ifndef ROUTE_ROUTER_H
 #define ROUTE_ROUTER_H
 

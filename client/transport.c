@@ -1,0 +1,694 @@
+#include "transport.h"
+
+#include <base/rng.h>
+#include <proto/endpoint.h>
+#include <proto/envelope.h>
+#include <proto/security.h>
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    /* A batch goes out before the turn ends when it gets this big: its requests are still in the
+     * processor's cache then. */
+    BATCH_BYTES = 64 * 1024,
+    BATCH_BYTES_LEAST = 512, /* fits into the smallest message_kb of a key */
+    BATCH_ITEMS = 1024,
+    TURN_ANSWERS = 8192,
+    TURN_BYTES = 8 << 20,
+    FRAME_COST = 512,    /* bytes that each frame counts beyond its own */
+    HEAD_START_MS = 100, /* for the active router to connect, while another one is ready */
+    MARGIN_MS = 50,      /* at most: for the way of a router's last answer */
+    FULL_QUEUE_MS = 10,  /* until a queue that was full is tried again */
+    REST_MS = 20,        /* after the first retryable answer; then longer */
+    REST_DOUBLINGS = 5,
+    PATIENCE_DOUBLINGS_MS = 60000,
+    FAR = 8,  /* answers between the prefetch of an exchange and its use */
+    NEAR = 4, /* the same for its owner */
+    MESSAGE_MEMORY_MAX = 512 << 20,
+    LOG_LINE_MAX = 384,
+    STALE_MS = 10000 /* a connection silent for so long is made anew */
+};
+
+struct router_link {
+    char *endpoint;
+    struct link *link;
+    struct send_queue queue;   /* leaves with the next flush */
+    msec_t heard_ms;           /* its last message; 0: none yet */
+    msec_t waiting_ms;         /* our first message since then; 0: none */
+    msec_t up_ms;              /* the start of its connection */
+    unsigned endings;          /* of its connections */
+    bool is_up;                /* as of the last turn */
+    enum link_trouble trouble; /* as last logged */
+};
+
+struct transport {
+    struct net *net;
+    struct router_link *routers;
+    struct waitable *waits; /* the routers' links */
+    size_t n_routers;
+    size_t active; /* gets new requests until it is silent */
+    int fd;        /* of the links' wait set */
+    uint32_t retry_ms;
+    size_t batch_bytes; /* BATCH_BYTES, or less after a router has refused a batch for its size */
+    struct flight flight;
+    struct arena message; /* for decoding one message */
+    struct rng rng;
+    msec_t wake_ms;  /* no exchange is due before this */
+    msec_t links_ms; /* the links' next timer, as of the last flush */
+    size_t answers;  /* of one router in this turn */
+    transport_cb on_answer;
+    oneid_log_cb log;
+    void *log_ctx;
+};
+
+static void report(const struct transport *c, enum oneid_log_level level, const char *event,
+                   const struct router_link *r)
+{
+    char line[LOG_LINE_MAX];
+    if (!c->log)
+        return;
+    (void)snprintf(line, sizeof line, "%s router=%s", event, r->endpoint);
+    c->log(c->log_ctx, level, line);
+}
+
+static void wake_at(struct transport *c, msec_t at)
+{
+    if (at < c->wake_ms)
+        c->wake_ms = at;
+}
+
+static msec_t wake_of(const struct exchange *x)
+{
+    return x->retry_ms < x->deadline_ms ? x->retry_ms : x->deadline_ms;
+}
+
+/* The router gets a little less than the remaining time, so that its answer arrives in time. */
+static uint32_t time_left(const struct exchange *x, msec_t now)
+{
+    msec_t left = x->deadline_ms - now;
+    msec_t margin = left / 10 < MARGIN_MS ? left / 10 : MARGIN_MS;
+    return left - margin > 1 ? (uint32_t)(left - margin) : 1;
+}
+
+/* --- choosing a router --- */
+
+/* Prefers a connected router. */
+static size_t next_router(const struct transport *c, size_t router)
+{
+    const size_t first = (router + 1) % c->n_routers;
+    size_t next = first;
+    do {
+        if (c->routers[next].is_up)
+            return next;
+        next = (next + 1) % c->n_routers;
+    } while (next != first);
+    return first;
+}
+
+/* New requests go elsewhere from now on. */
+static void leave_router(struct transport *c, size_t router)
+{
+    if (c->active != router)
+        return;
+    c->active = next_router(c, router);
+    if (c->active != router)
+        report(c, ONEID_LOG_WARNING, "failover", &c->routers[c->active]);
+}
+
+static bool has_met_silence(const struct transport *c, const struct exchange *x)
+{
+    const struct router_link *r = &c->routers[x->router];
+    return x->state == EXCHANGE_SENT && (r->heard_ms < x->sent_ms || !r->is_up);
+}
+
+/* --- ending --- */
+
+void transport_end(struct transport *c, struct exchange *x)
+{
+    if (x->state == EXCHANGE_QUEUED)
+        send_queue_remove(&c->routers[x->router].queue, x);
+    flight_end(&c->flight, x);
+}
+
+static void end_with_error(struct transport *c, struct exchange *x, enum error_code code,
+                           const char *text)
+{
+    struct response r = {.code = code, .text = bytes_of_str(text)};
+    c->on_answer(x, &r);
+}
+
+static bool was_heard_since(const struct transport *c, msec_t start_ms)
+{
+    for (size_t i = 0; i < c->n_routers; i++) {
+        if (c->routers[i].heard_ms && c->routers[i].heard_ms >= start_ms)
+            return true;
+    }
+    return false;
+}
+
+/* Reports the last retryable answer, or else the silence. */
+static void end_late(struct transport *c, struct exchange *x)
+{
+    char text[sizeof((struct error *)0)->msg];
+    if (has_met_silence(c, x)) /* the deadline may be shorter than retry_ms */
+        leave_router(c, x->router);
+    if (x->why) {
+        struct error why = *x->why;
+        end_with_error(c, x, why.code, why.msg);
+        return;
+    }
+    bool heard = was_heard_since(c, x->start_ms);
+    const struct link *link = c->routers[x->router].link;
+    enum link_trouble trouble = heard ? LINK_NO_TROUBLE : link_trouble(link);
+    if (trouble != LINK_NO_TROUBLE) {
+        (void)snprintf(text, sizeof text, "%s %s", c->routers[x->router].endpoint,
+                       trouble == LINK_KEY_REFUSED
+                           ? "does not allow this client's key"
+                           : "is not the router that the key is known of, or speaks plain text, or "
+                             "does not take ours");
+        end_with_error(c, x, ERR_DENIED, text);
+        return;
+    }
+    (void)snprintf(text, sizeof text, "no answer from %s%s within %lld ms",
+                   c->routers[x->router].endpoint, c->n_routers > 1 ? " or another router" : "",
+                   (long long)(x->deadline_ms - x->start_ms));
+    end_with_error(c, x, heard ? ERR_TIMEOUT : ERR_UNAVAILABLE, text);
+}
+
+/* Best effort: a router that does not get it works until the deadline. */
+static void send_cancel(struct transport *c, const struct exchange *x, const struct attempt *a)
+{
+    struct router_link *r = &c->routers[x->router];
+    struct buf out = {0};
+    size_t head = envelope_begin(&out);
+    buf_put_u32(&out, a->item);
+    struct envelope e = {.type = MESSAGE_CANCEL, .request_id = a->sent->request_id, .items = 1};
+    envelope_finish(&out, head, &e);
+    (void)link_send_bytes(r->link, buf_bytes(&out));
+    buf_free(&out);
+}
+
+void transport_recall(struct transport *c, const struct exchange *x)
+{
+    for (size_t i = 0; i < x->n_attempts; i++)
+        send_cancel(c, x, &x->attempts[i]);
+}
+
+/* --- sending --- */
+
+/* Makes the requests that were sent to this router due again. */
+static void ask_again(struct transport *c, const struct router_link *r, msec_t now)
+{
+    for (struct exchange *x = c->flight.pool; x; x = x->next_in_pool) {
+        if (x->state == EXCHANGE_SENT && &c->routers[x->router] == r && x->retry_ms > now)
+            x->retry_ms = now;
+    }
+    wake_at(c, now);
+}
+
+/* Drops the connection with its unsent messages. Open requests are sent again. */
+static void make_anew(struct transport *c, struct router_link *r, msec_t now)
+{
+    link_reset(r->link);
+    r->is_up = false;
+    r->waiting_ms = 0;
+    ask_again(c, r, now);
+}
+
+static size_t gather_batch(const struct router_link *r, size_t most_bytes,
+                           struct exchange **exchanges, size_t *bytes)
+{
+    size_t n = 0;
+    *bytes = 0;
+    for (struct exchange *x = r->queue.first; x && n < BATCH_ITEMS; x = x->next) {
+        if (n > 0 && *bytes + x->item.len > most_bytes)
+            break;
+        *bytes += x->item.len;
+        exchanges[n++] = x;
+    }
+    return n;
+}
+
+static bool send_batch(struct router_link *r, struct exchange *const *exchanges, size_t n,
+                       size_t bytes, uint64_t request_id)
+{
+    struct buf out = {0};
+    (void)buf_reserve(&out, ENVELOPE_SIZE + bytes);
+    size_t head = envelope_begin(&out);
+    for (size_t i = 0; i < n; i++)
+        buf_put(&out, exchanges[i]->item.data, exchanges[i]->item.len);
+    struct envelope e = {.type = MESSAGE_CLIENT_REQUEST,
+                         .epoch = (uint64_t)clock_wall_ms(),
+                         .request_id = request_id,
+                         .items = (uint32_t)n};
+    envelope_finish(&out, head, &e);
+    bool ok = link_send_bytes(r->link, buf_bytes(&out));
+    buf_free(&out);
+    return ok;
+}
+
+/* False: nothing is left to send, or nothing can be sent now. */
+static bool flush_batch(struct transport *c, struct router_link *r, msec_t now)
+{
+    struct exchange *exchanges[BATCH_ITEMS];
+    size_t bytes;
+    size_t n = gather_batch(r, c->batch_bytes, exchanges, &bytes);
+    if (n == 0)
+        return false;
+    if (r->waiting_ms && now - r->waiting_ms >= STALE_MS)
+        make_anew(c, r, now);
+    uint64_t request_id = flight_send(&c->flight, exchanges, n);
+    if (request_id == 0 || !send_batch(r, exchanges, n, bytes, request_id)) {
+        flight_unsend(&c->flight, request_id);
+        wake_at(c, now + FULL_QUEUE_MS);
+        return false;
+    }
+    if (!r->waiting_ms)
+        r->waiting_ms = now;
+    for (size_t i = 0; i < n; i++) {
+        send_queue_remove(&r->queue, exchanges[i]);
+        exchanges[i]->state = EXCHANGE_SENT;
+        exchanges[i]->sent_ms = now;
+        exchanges[i]->retry_ms = now + exchanges[i]->patience_ms;
+        wake_at(c, wake_of(exchanges[i]));
+    }
+    return true;
+}
+
+/* Ended requests must not reach a router that comes back, perhaps hours later. */
+static void drop_obsolete(struct transport *c, msec_t now)
+{
+    for (size_t i = 0; i < c->n_routers && c->flight.n == 0; i++) {
+        if (!c->routers[i].is_up && c->routers[i].waiting_ms)
+            make_anew(c, &c->routers[i], now);
+    }
+}
+
+/* Moves the requests of an active router that does not connect to one that has. */
+static void pass_over_unconnected(struct transport *c, msec_t now)
+{
+    struct router_link *r = &c->routers[c->active];
+    if (r->is_up || !r->waiting_ms)
+        return;
+    const struct router_link *other = &c->routers[next_router(c, c->active)];
+    if (!other->is_up)
+        return;
+    msec_t due = (r->waiting_ms > other->up_ms ? r->waiting_ms : other->up_ms) + HEAD_START_MS;
+    if (now < due) {
+        wake_at(c, due);
+        return;
+    }
+    leave_router(c, c->active);
+    make_anew(c, r, now);
+}
+
+void transport_flush(struct transport *c, msec_t now)
+{
+    drop_obsolete(c, now);
+    for (size_t i = 0; i < c->n_routers; i++) {
+        while (flush_batch(c, &c->routers[i], now))
+            ;
+        link_flush(c->routers[i].link);
+    }
+    pass_over_unconnected(c, now);
+    long left_ms = endpoint_next_timeout_ms(c->waits, c->n_routers);
+    c->links_ms = left_ms < 0 ? NEVER_MS : now + left_ms;
+}
+
+static void enqueue_at(struct transport *c, struct exchange *x, size_t router)
+{
+    x->state = EXCHANGE_QUEUED;
+    x->router = router;
+    x->retry_ms = x->deadline_ms;
+    send_queue_push(&c->routers[router].queue, x);
+    wake_at(c, x->deadline_ms);
+}
+
+struct exchange *transport_start(struct transport *c, struct request *r, uint32_t delay_ms,
+                                 msec_t deadline_ms, msec_t now)
+{
+    struct exchange *x = flight_take(&c->flight);
+    if (!x)
+        return NULL;
+    x->start_ms = now;
+    x->deadline_ms = deadline_ms;
+    x->patience_ms = (msec_t)c->retry_ms + r->wait_ms;
+    r->deadline_ms = time_left(x, now + delay_ms);
+    request_encode(r, &x->item);
+    if (delay_ms > 0) {
+        x->state = EXCHANGE_DELAYED;
+        x->retry_ms = now + delay_ms;
+        wake_at(c, wake_of(x));
+        return x;
+    }
+    enqueue_at(c, x, c->active);
+    if (c->routers[c->active].queue.bytes >= BATCH_BYTES)
+        transport_flush(c, now);
+    return x;
+}
+
+/* --- sending again --- */
+
+/* The router is told the time that is left by now. */
+static void renew_deadline(struct transport *c, struct exchange *x, msec_t now)
+{
+    struct request *r = NULL;
+    size_t n = 0;
+    arena_reset(&c->message);
+    if (request_decode(buf_bytes(&x->item), 1, &c->message, &r, &n, NULL) != ERR_OK)
+        return; /* out of memory: the old number does, the deadline here counts */
+    assert(n == 1);
+    struct buf item = {0};
+    r->deadline_ms = time_left(x, now);
+    request_encode(r, &item);
+    buf_free(&x->item);
+    x->item = item;
+}
+
+static void send_again(struct transport *c, struct exchange *x, msec_t now)
+{
+    if (has_met_silence(c, x))
+        leave_router(c, x->router);
+    else if (x->state == EXCHANGE_SENT && x->patience_ms < PATIENCE_DOUBLINGS_MS)
+        x->patience_ms *= 2; /* the router lives: the work takes its time */
+    size_t to = c->active != x->router ? c->active : next_router(c, x->router);
+    renew_deadline(c, x, now);
+    enqueue_at(c, x, to);
+}
+
+/* --- answers --- */
+
+static void note_why(struct exchange *x, const struct response *r)
+{
+    if (!x->why)
+        x->why = malloc(sizeof *x->why);
+    if (!x->why)
+        return;
+    *x->why = (struct error){.code = r->code};
+    size_t n = r->text.len < sizeof x->why->msg - 1 ? r->text.len : sizeof x->why->msg - 1;
+    if (n)
+        memcpy(x->why->msg, r->text.data, n);
+}
+
+static void rest(struct transport *c, struct exchange *x, const struct response *r, msec_t now)
+{
+    unsigned doublings = x->rests < REST_DOUBLINGS ? x->rests : REST_DOUBLINGS;
+    uint64_t base = (uint64_t)REST_MS << doublings;
+    msec_t until = now + (msec_t)(base / 2 + rng_below(&c->rng, base));
+    if (until >= x->deadline_ms) {
+        c->on_answer(x, r);
+        return;
+    }
+    note_why(x, r);
+    if (r->code == ERR_SHUTDOWN)
+        leave_router(c, x->router);
+    x->rests++;
+    x->state = EXCHANGE_RESTING;
+    x->retry_ms = until;
+    wake_at(c, until);
+}
+
+static void take_answer(struct transport *c, struct exchange *x, const struct response *r,
+                        msec_t now)
+{
+    c->answers++;
+    if (!error_is_retryable(r->code))
+        c->on_answer(x, r);
+    else if (x->state == EXCHANGE_SENT)
+        rest(c, x, r, now);
+    /* else another copy of it is due already */
+}
+
+static void take_reply(struct transport *c, const struct envelope *e, msec_t now)
+{
+    struct response *responses;
+    size_t n;
+    if (response_decode(e->body, e->items, &c->message, &responses, &n, NULL) != ERR_OK)
+        return; /* as if it had been lost */
+    for (size_t i = 0; i < n && i < FAR; i++)
+        flight_expect(&c->flight, e->request_id, responses[i].item);
+    for (size_t i = 0; i < n; i++) {
+        if (n - i > FAR)
+            flight_expect(&c->flight, e->request_id, responses[i + FAR].item);
+        if (n - i > NEAR)
+            flight_expect_owner(&c->flight, e->request_id, responses[i + NEAR].item);
+        struct exchange *x = flight_find(&c->flight, e->request_id, responses[i].item);
+        if (x)
+            take_answer(c, x, &responses[i], now);
+    }
+}
+
+/* The batch was the library's choice, so its requests must not fail for its size. They go again in
+ * smaller batches. False: it was a single request, or already small. */
+static bool split_batch(struct transport *c, uint64_t request_id, msec_t now)
+{
+    uint32_t n = flight_items(&c->flight, request_id);
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct exchange *x = flight_find(&c->flight, request_id, i);
+        bytes += x ? x->item.len : BATCH_BYTES_LEAST; /* the size of an ended one is unknown */
+    }
+    if (n < 2 || bytes <= BATCH_BYTES_LEAST)
+        return false;
+    if (bytes / 2 < c->batch_bytes)
+        c->batch_bytes = bytes / 2 > BATCH_BYTES_LEAST ? bytes / 2 : BATCH_BYTES_LEAST;
+    for (uint32_t i = 0; i < n; i++) {
+        struct exchange *x = flight_find(&c->flight, request_id, i);
+        if (x && x->state == EXCHANGE_SENT) {
+            renew_deadline(c, x, now);
+            enqueue_at(c, x, x->router);
+        }
+    }
+    return true;
+}
+
+static void take_error(struct transport *c, const struct envelope *e, msec_t now)
+{
+    struct error err;
+    struct response r = {.code = wire_error_decode(e->body, &err)};
+    r.text = bytes_of_str(err.msg);
+    if (r.code == ERR_TOO_LARGE && split_batch(c, e->request_id, now))
+        return;
+    uint32_t n = flight_items(&c->flight, e->request_id);
+    for (uint32_t i = 0; i < n; i++) {
+        struct exchange *x = flight_find(&c->flight, e->request_id, i);
+        if (x)
+            take_answer(c, x, &r, now);
+    }
+}
+
+static void take_frame(struct transport *c, const struct frame *f, msec_t now)
+{
+    struct envelope e;
+    if (envelope_decode(frame_bytes(f), &e, NULL) != ERR_OK)
+        return;
+    arena_reset(&c->message);
+    if (e.type == MESSAGE_CLIENT_REPLY)
+        take_reply(c, &e, now);
+    else if (e.type == MESSAGE_ERROR)
+        take_error(c, &e, now);
+}
+
+/* Takes a bounded amount, also of junk, so that timers, other routers and other threads get their
+ * turn. */
+static void receive(struct transport *c, struct router_link *r, msec_t now)
+{
+    struct frame f = {.full = false};
+    size_t bytes = 0;
+    c->answers = 0;
+    while (c->answers < TURN_ANSWERS && bytes < TURN_BYTES && link_recv(r->link, &f)) {
+        bytes += FRAME_COST + frame_bytes(&f).len;
+        r->heard_ms = now;
+        r->waiting_ms = 0;
+        take_frame(c, &f, now);
+    }
+    frame_close(&f);
+}
+
+/* --- the turn --- */
+
+static void report_link(const struct transport *c, struct router_link *r, bool has_ended)
+{
+    enum link_trouble trouble = link_trouble(r->link);
+    if (has_ended)
+        report(c, ONEID_LOG_WARNING, "disconnected", r);
+    if (link_is_up(r->link) && (has_ended || !r->is_up))
+        report(c, ONEID_LOG_INFO, "connected", r);
+    if (trouble != r->trouble && trouble != LINK_NO_TROUBLE)
+        report(c, ONEID_LOG_WARNING,
+               trouble == LINK_KEY_REFUSED ? "key_refused" : "handshake_failed", r);
+    r->trouble = trouble;
+}
+
+/* Requests that were sent on a connection that has ended are sent again at once. An idle client
+ * learns of the end only after it has sent its next request. */
+static void look_at_links(struct transport *c, msec_t now)
+{
+    for (size_t i = 0; i < c->n_routers; i++) {
+        struct router_link *r = &c->routers[i];
+        unsigned endings = link_endings(r->link);
+        report_link(c, r, endings != r->endings);
+        if (!r->is_up)
+            r->up_ms = now;
+        r->is_up = link_is_up(r->link);
+        if (endings == r->endings)
+            continue;
+        r->endings = endings;
+        leave_router(c, i);
+        ask_again(c, r, now);
+    }
+}
+
+static void look_after(struct transport *c, struct exchange *x, msec_t now)
+{
+    if (now >= x->deadline_ms)
+        end_late(c, x);
+    else if (now >= x->retry_ms && x->state == EXCHANGE_DELAYED)
+        enqueue_at(c, x, c->active);
+    else if (now >= x->retry_ms && x->state != EXCHANGE_QUEUED)
+        send_again(c, x, now);
+}
+
+static void expire(struct transport *c, msec_t now)
+{
+    if (now < c->wake_ms)
+        return;
+    c->wake_ms = NEVER_MS;
+    for (struct exchange *x = c->flight.pool; x; x = x->next_in_pool) {
+        if (x->state != EXCHANGE_FREE)
+            look_after(c, x, now);
+        if (x->state != EXCHANGE_FREE)
+            wake_at(c, wake_of(x));
+    }
+}
+
+void transport_turn(struct transport *c, msec_t now)
+{
+    (void)endpoint_wait(c->waits, c->n_routers, 0);
+    for (size_t i = 0; i < c->n_routers; i++)
+        receive(c, &c->routers[i], now);
+    look_at_links(c, now);
+    expire(c, now);
+    transport_flush(c, now);
+}
+
+int transport_fd(const struct transport *c)
+{
+    return c->fd;
+}
+
+msec_t transport_due_ms(const struct transport *c)
+{
+    return c->wake_ms < c->links_ms ? c->wake_ms : c->links_ms;
+}
+
+bool transport_is_idle(const struct transport *c)
+{
+    return c->flight.n == 0;
+}
+
+/* --- opening and closing --- */
+
+static enum error_code open_routers(struct transport *c, const struct oneid_options *o,
+                                    struct error *err)
+{
+    c->routers = calloc(o->n_routers, sizeof *c->routers);
+    c->waits = calloc(o->n_routers, sizeof *c->waits);
+    if (!c->routers || !c->waits)
+        return error_set(err, ERR_NOMEM, "out of memory");
+    for (size_t i = 0; i < o->n_routers; i++) {
+        struct router_link *r = &c->routers[c->n_routers];
+        r->endpoint = strdup(o->routers[i]);
+        if (!r->endpoint)
+            return error_set(err, ERR_NOMEM, "out of memory");
+        c->n_routers++;
+        enum error_code rc = link_open(c->net, r->endpoint, &r->link, err);
+        if (rc != ERR_OK)
+            return rc;
+        c->waits[i].link = r->link;
+        c->fd = endpoint_fd(c->waits, i + 1);
+    }
+    return ERR_OK;
+}
+
+/* Every link goes to a router whose key is given. */
+static enum error_code secure(struct transport *c, const struct oneid_options *o, struct error *err)
+{
+    struct key_pair own;
+    if (!o->key_file)
+        return ERR_OK;
+    struct known_server *servers = calloc(o->n_routers, sizeof *servers);
+    if (!servers)
+        return error_set(err, ERR_NOMEM, "out of memory");
+    for (size_t i = 0; i < o->n_routers; i++) {
+        servers[i].endpoint = o->routers[i];
+        if (o->trust_file)
+            servers[i].name = o->server_keys[i];
+        else
+            servers[i].keys = o->server_keys[i];
+    }
+    struct security_options s = {
+        .own = &own, .allowed = o->trust_file, .servers = servers, .n_servers = o->n_routers};
+    enum error_code rc = key_pair_load(o->key_file, &own, err);
+    if (rc == ERR_OK)
+        rc = net_secure(c->net, &s, err);
+    key_pair_wipe(&own);
+    free(servers);
+    return rc == ERR_OK || rc == ERR_NOMEM ? rc : ERR_USAGE;
+}
+
+static enum error_code init(struct transport *c, const struct oneid_options *o, struct error *err)
+{
+    c->rng = rng_of_seed((uint64_t)clock_mono_us() ^ (uint64_t)getpid() << 32);
+    arena_init(&c->message, MESSAGE_MEMORY_MAX);
+    if (!flight_init(&c->flight, o->max_in_flight))
+        return error_set(err, ERR_NOMEM, "out of memory");
+    enum error_code rc = net_open(&c->net, err);
+    if (rc == ERR_OK)
+        rc = secure(c, o, err);
+    return rc == ERR_OK ? open_routers(c, o, err) : rc;
+}
+
+enum error_code transport_open(const struct oneid_options *o, transport_cb on_answer,
+                               struct transport **out, struct error *err)
+{
+    struct transport *c = malloc(sizeof *c);
+    if (!c)
+        return error_set(err, ERR_NOMEM, "out of memory");
+    *c = (struct transport){.retry_ms = o->retry_ms,
+                            .batch_bytes = BATCH_BYTES,
+                            .wake_ms = NEVER_MS,
+                            .on_answer = on_answer,
+                            .log = o->log,
+                            .log_ctx = o->log_ctx};
+    enum error_code rc = init(c, o, err);
+    if (rc == ERR_OK)
+        *out = c;
+    else
+        transport_close(c);
+    return rc;
+}
+
+void transport_close(struct transport *c)
+{
+    if (!c)
+        return;
+    for (size_t i = 0; i < c->n_routers; i++) {
+        link_close(c->routers[i].link);
+        free(c->routers[i].endpoint);
+    }
+    net_close(c->net);
+    flight_close(&c->flight);
+    arena_close(&c->message);
+    free(c->routers);
+    free(c->waits);
+    free(c);
+}
+
+bool transport_is_inherited(const struct transport *c)
+{
+    return link_is_inherited(c->routers[0].link);
+}

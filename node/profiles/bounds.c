@@ -1,0 +1,194 @@
+/* Bounds on the lists of a profile whose entries producers choose freely: tags, elements of sets,
+ * sources. Each event rewrites the view, so a list that grew for ever would stall the shard. */
+#include "machine_internal.h"
+
+#include <stdlib.h>
+
+enum {
+    LIST_ENTRIES_MAX = 1000,
+    LIST_BYTES_MAX = 64 << 10,
+    REMOVED_TAGS_KEPT = 1000, /* at least; twice as many at most */
+    TAGS_TOLD_MAX = 8,        /* of one event: more would push real refusals out of their list */
+    VIEW_MAX = 1 << 20,
+    VIEW_SMALL = 64, /* an identity, and next to no facts */
+    FACT_SIZE_MIN = 1 + 4 + 1 + 1 + 1
+};
+
+/* --- taking new entries --- */
+
+/* The facts of one kind and name. */
+struct list {
+    enum fact_kind kind;
+    name_id name;
+    size_t entries, bytes;
+};
+
+static bool is_entry(const struct fact *f)
+{
+    return f->kind == FACT_UNION || f->kind == FACT_SOURCE || f->kind == FACT_CHANNEL ||
+           (f->kind == FACT_TAG && f->number);
+}
+
+static void list_add(struct list *l, const struct fact *f)
+{
+    l->entries++;
+    l->bytes += f->sub.len + f->text.len;
+}
+
+/* The entries of the list of `like` that the profile has, and still has after the event. */
+static struct list list_of(struct bytes view, struct bytes event, const struct fact *like)
+{
+    struct list l = {.kind = like->kind, .name = like->name};
+    struct facts_iter it = facts_iter_of(view);
+    struct fact f, next;
+    while (facts_next(&it, &f) && f.kind <= l.kind) {
+        if (f.kind != l.kind || f.name != l.name || !is_entry(&f))
+            continue;
+        bool is_removed = f.kind == FACT_TAG && facts_seek(&event, FACT_TAG, 0, f.sub, &next) &&
+                          !next.number && next.ts > f.ts;
+        if (!is_removed)
+            list_add(&l, &f);
+    }
+    return l;
+}
+
+static bool is_new_entry(struct bytes *view, const struct fact *f)
+{
+    struct fact old;
+    return is_entry(f) && (!facts_seek(view, f->kind, f->name, f->sub, &old) ||
+                           (!is_entry(&old) && f->ts >= old.ts));
+}
+
+static bool has_room(const struct schema *schema, const struct list *l, const struct fact *f)
+{
+    if (l->kind == FACT_TAG)
+        return l->entries < schema->tags_max;
+    if (l->entries < LIST_ENTRIES_MAX && l->bytes < LIST_BYTES_MAX)
+        return true;
+    const struct schema_trait *t = schema_trait_by_id(schema, f->name);
+    return t && f->kind == FACT_SOURCE && facts_source_rank(t, f->sub) < t->n_sources;
+}
+
+static struct bytes name_of_list(const struct schema *schema, const struct list *l)
+{
+    const struct schema_trait *t = schema_trait_by_id(schema, l->name);
+    return bytes_of_str(t ? t->name : "source");
+}
+
+struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes event,
+                          bounds_left_out_cb left_out, void *ctx)
+{
+    const struct schema *schema = m->o.schema;
+    size_t most = (view.len + event.len) / FACT_SIZE_MIN;
+    if (most <= schema->tags_max && most <= LIST_ENTRIES_MAX) /* nearly everybody */
+        return event;
+    struct facts_builder kept;
+    struct facts_iter it = facts_iter_of(event);
+    struct fact f;
+    struct list l = {0};
+    struct bytes rest = view;
+    size_t n_left_out = 0; /* of this list */
+    facts_builder_init(&kept, &m->scratch);
+    while (facts_next(&it, &f)) {
+        if (!is_new_entry(&rest, &f)) {
+            facts_builder_add(&kept, &f);
+            continue;
+        }
+        if (l.kind != f.kind || l.name != f.name) {
+            l = list_of(view, event, &f);
+            n_left_out = 0;
+        }
+        if (has_room(schema, &l, &f)) {
+            list_add(&l, &f);
+            facts_builder_add(&kept, &f);
+        } else if (f.kind == FACT_TAG && n_left_out++ < TAGS_TOLD_MAX) {
+            size_t len = f.sub.len < IDENTITY_VALUE_MAX ? f.sub.len : IDENTITY_VALUE_MAX;
+            left_out(ctx, bytes_of(f.sub.data, len), REFUSAL_TAG_LIMIT);
+        } else if (n_left_out++ == 0) {
+            left_out(ctx, name_of_list(schema, &l), REFUSAL_VALUE_LIMIT);
+        }
+    }
+    return facts_built(m, &kept);
+}
+
+bool bounds_allow_merge(size_t view_a, size_t view_b)
+{
+    return view_a + view_b <= VIEW_MAX || view_a <= VIEW_SMALL || view_b <= VIEW_SMALL;
+}
+
+/* --- forgetting removed tags --- */
+
+/* Counts them, and lists them in `out` unless that is NULL. */
+static size_t removed_tags(struct bytes facts, struct fact *out)
+{
+    struct facts_iter it = facts_iter_of(facts);
+    struct fact f;
+    size_t n = 0;
+    while (facts_next(&it, &f)) {
+        if (f.kind != FACT_TAG || f.number)
+            continue;
+        if (out)
+            out[n] = f;
+        n++;
+    }
+    return n;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct fact *x = a, *y = b;
+    return bytes_compare(x->sub, y->sub);
+}
+
+static int by_time(const void *a, const void *b)
+{
+    const struct fact *x = a, *y = b;
+    return x->ts == y->ts ? by_name(a, b) : x->ts < y->ts ? -1 : 1;
+}
+
+/* `tags` are sorted by name. */
+static struct bytes without_tags(struct machine *m, struct bytes facts, const struct fact *tags,
+                                 size_t n)
+{
+    struct facts_iter it = facts_iter_of(facts);
+    struct fact f;
+    buf_reset(&m->join);
+    for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
+        if (f.kind != FACT_TAG || !bsearch(&f, tags, n, sizeof *tags, by_name))
+            buf_put(&m->join, at, (size_t)(it.r.p - at));
+    }
+    return arena_must_copy(&m->scratch, buf_bytes(&m->join));
+}
+
+static void forget_in_fragments(struct machine *m, one_id id, const struct fact *tags, size_t n)
+{
+    struct profile p;
+    if (!profile_load(m, id, &p))
+        return;
+    overflow_fetch_ids(m, &p.rec);
+    for (size_t i = 0; i < p.rec.n_ids; i++) {
+        struct fragment f;
+        if (!fragment_get(m, p.rec.ids[i].handle, &f) || !facts_has_kind(f.facts, FACT_TAG))
+            continue;
+        f.facts = without_tags(m, f.facts, tags, n);
+        fragment_put(m, p.rec.ids[i].handle, &f);
+    }
+}
+
+void bounds_forget_tags(struct machine *m, struct profile *p, struct bytes event)
+{
+    const size_t most = 2 * (size_t)REMOVED_TAGS_KEPT;
+    if (p->view.len / FACT_SIZE_MIN <= most || removed_tags(event, NULL) == 0)
+        return;
+    size_t n = removed_tags(p->view, NULL);
+    if (n <= most)
+        return;
+    struct fact *tags = arena_must(&m->scratch, n * sizeof *tags);
+    qsort(tags, removed_tags(p->view, tags), sizeof *tags, by_time);
+    n -= REMOVED_TAGS_KEPT;
+    qsort(tags, n, sizeof *tags, by_name);
+    profile_set_view(p, without_tags(m, p->view, tags, n));
+    emit_view(m, p);
+    profile_save(m, p);
+    forget_in_fragments(m, p->id, tags, n);
+}

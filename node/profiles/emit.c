@@ -1,0 +1,334 @@
+/* What the segment index is told, by what differs between two views and translated through the
+ * schema: a name that the schema does not know (any more) is not indexed. */
+#include "points.h"
+#include "machine_internal.h"
+
+static void emit(struct machine *m, const struct index_op *op)
+{
+    m->o.emit(m->o.emit_ctx, op);
+}
+
+void emit_add(struct machine *m, one_id member)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_ADD, .member = member, .on = true});
+}
+
+void emit_remove(struct machine *m, one_id member)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_REMOVE, .member = member});
+}
+
+void emit_erase(struct machine *m, one_id member)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_ERASE, .member = member});
+}
+
+void emit_away(struct machine *m, one_id member)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_AWAY, .member = member});
+}
+
+void emit_back(struct machine *m, one_id member)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_BACK, .member = member});
+}
+
+void emit_crossings(struct machine *m)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_CROSSED, .crossings = m->counters.crossings});
+}
+
+void emit_lapse(struct machine *m)
+{
+    if (m->o.emit)
+        emit(m, &(struct index_op){.kind = INDEX_LAPSE, .number = m->today});
+}
+
+/* --- views --- */
+
+/* A trait whose value is chosen among several facts: it is compared when the new view is whole. */
+struct waiting {
+    const struct schema_trait *trait;
+    struct waiting *next;
+};
+
+struct differing {
+    struct machine *m;
+    const struct profile *p;
+    struct waiting *waiting;
+};
+
+static bool is_number(const struct schema_trait *t)
+{
+    return t->type == TRAIT_DATE || t->type == TRAIT_NUMBER || t->type == TRAIT_COUNTER;
+}
+
+/* Does the trait have this value, as the index understands it? */
+static bool has_value(const struct schema_trait *t, const struct fact *f)
+{
+    return f && f->type == (is_number(t) ? FACT_NUMBER : FACT_TEXT);
+}
+
+static void emit_trait(const struct differing *d, const struct schema_trait *t,
+                       const struct fact *before, const struct fact *after)
+{
+    bool was = has_value(t, before), is = has_value(t, after);
+    struct index_op op = {.member = d->p->id, .name = t->id};
+    if (is_number(t)) {
+        if (!was && !is)
+            return;
+        op.kind = INDEX_NUMBER;
+        op.on = is;
+        op.number = is ? after->number : before->number;
+        if (!(was && is && before->number == after->number))
+            emit(d->m, &op);
+        return;
+    }
+    op.kind = INDEX_VALUE;
+    if (was && is && bytes_equal(before->text, after->text))
+        return;
+    if (was) {
+        op.text = before->text;
+        emit(d->m, &op);
+    }
+    if (is) {
+        op.text = after->text;
+        op.on = true;
+        emit(d->m, &op);
+    }
+}
+
+static void let_wait(struct differing *d, const struct schema_trait *t)
+{
+    for (const struct waiting *w = d->waiting; w; w = w->next) {
+        if (w->trait == t)
+            return;
+    }
+    struct waiting *w = arena_must(&d->m->scratch, sizeof *w);
+    *w = (struct waiting){t, d->waiting};
+    d->waiting = w;
+}
+
+static void emit_waiting(const struct differing *d)
+{
+    for (const struct waiting *w = d->waiting; w; w = w->next) {
+        struct fact was = lots_trait(d->m, d->p->shown, w->trait);
+        struct fact is = lots_trait(d->m, d->p->view, w->trait);
+        emit_trait(d, w->trait, &was, &is);
+    }
+}
+
+static void differs_trait(struct differing *d, const struct fact *before, const struct fact *after)
+{
+    const struct fact *f = after ? after : before;
+    const struct schema_trait *t = schema_trait_by_id(d->m->o.schema, f->name);
+    if (!t)
+        return;
+    bool is_current = facts_kind_of_merge(t->merge) == f->kind;
+    if (is_current && f->kind == FACT_UNION) {
+        struct index_op op = {.kind = INDEX_VALUE,
+                              .member = d->p->id,
+                              .name = t->id,
+                              .text = f->sub,
+                              .on = after != NULL};
+        if (!before || !after)
+            emit(d->m, &op);
+    } else if (!is_current || f->kind == FACT_SOURCE || t->expires.months ||
+               (f->kind != FACT_SUM && facts_trait_is_mixed(d->p->view, t))) {
+        let_wait(d, t);
+    } else {
+        emit_trait(d, t, before, after);
+    }
+}
+
+static void differs_span(const struct differing *d, const struct fact *before,
+                         const struct fact *after)
+{
+    const struct fact *f = after ? after : before;
+    struct index_op op = {.member = d->p->id, .name = f->name, .text = f->sub, .on = after != NULL};
+    bool has_both = before && after;
+    if (!has_both || before->last_day != after->last_day) {
+        op.kind = f->kind == FACT_EVENT ? INDEX_LAST : INDEX_CHANNEL;
+        op.number = f->last_day;
+        emit(d->m, &op);
+    }
+    if (f->kind == FACT_EVENT && (!has_both || before->first_day != after->first_day)) {
+        op.kind = INDEX_FIRST;
+        op.number = f->first_day;
+        emit(d->m, &op);
+    }
+}
+
+/* The index has the lots that are still valid; the others are out of the balance already. */
+static void differs_lot(struct differing *d, const struct fact *before, const struct fact *after)
+{
+    const struct fact *f = after ? after : before;
+    const struct schema_trait *t = schema_trait_by_id(d->m->o.schema, f->name);
+    if (!t || !t->expires.months)
+        return;
+    struct index_event last = {.day = lot_last_day(f)};
+    struct index_op op = {.kind = INDEX_LOT, .member = d->p->id, .name = t->id, .event = &last};
+    op.number = wide_bounded((after ? after->sum : 0) - (before ? before->sum : 0));
+    if (last.day >= d->m->today)
+        emit(d->m, &op);
+    let_wait(d, t);
+}
+
+static void differs(void *ctx, const struct fact *before, const struct fact *after)
+{
+    struct differing *d = ctx;
+    const struct fact *f = after ? after : before;
+    struct index_op op = {.member = d->p->id, .name = f->name, .text = f->sub};
+    bool was = false;
+    switch (f->kind) {
+    case FACT_TAG:
+        op.kind = INDEX_TAG;
+        was = before && before->number;
+        op.on = after && after->number;
+        break;
+    case FACT_HAS:
+        if (f->name == NAMESPACE_FORMER)
+            return;
+        op.kind = INDEX_HAS;
+        was = before && before->number > 0;
+        op.on = after && after->number > 0;
+        break;
+    case FACT_CHANNEL:
+    case FACT_EVENT:
+        differs_span(d, before, after);
+        return;
+    case FACT_LATEST:
+    case FACT_FIRST:
+    case FACT_MIN:
+    case FACT_MAX:
+    case FACT_SUM:
+    case FACT_UNION:
+    case FACT_SOURCE:
+        differs_trait(d, before, after);
+        return;
+    case FACT_LOT:
+        differs_lot(d, before, after);
+        return;
+    case FACT_TOTAL:
+    case FACT_FIELDS:
+    case FACT_KIND_END:
+    default:
+        return;
+    }
+    if (was != op.on)
+        emit(d->m, &op);
+}
+
+void emit_view(struct machine *m, struct profile *p)
+{
+    struct differing d = {.m = m, .p = p};
+    if (m->o.emit && p->shown.data != p->view.data)
+        facts_diff(p->shown, p->view, differs, &d);
+    emit_waiting(&d);
+    p->shown = p->view;
+}
+
+void emit_join(struct machine *m, struct profile *p, struct bytes facts)
+{
+    struct differing d = {.m = m, .p = p};
+    emit_view(m, p);
+    buf_reset(&m->join);
+    facts_join_diff(p->view, facts, &m->join, m->o.emit ? differs : NULL, &d);
+    profile_set_view(p, arena_must_copy(&m->scratch, buf_bytes(&m->join)));
+    emit_waiting(&d);
+    p->shown = p->view;
+}
+
+/* --- behaviour --- */
+
+static void emit_event(struct machine *m, one_id member, name_id event, int32_t day, int64_t count,
+                       const struct behaviour_field *fields, size_t n)
+{
+    const struct schema_event *e = schema_event_by_id(m->o.schema, event);
+    if (!e)
+        return;
+    struct index_event metrics = {.day = day,
+                                  .count = (int32_t)(count > INT32_MAX   ? INT32_MAX
+                                                     : count < INT32_MIN ? INT32_MIN
+                                                                         : count)};
+    for (size_t i = 0; i < e->n_fields; i++) {
+        for (size_t k = 0; k < n; k++) {
+            if (fields[k].id != e->fields[i].id || fields[k].type != e->fields[i].type)
+                continue;
+            metrics.fields[i].present = true;
+            metrics.fields[i].text = fields[k].text;
+            metrics.fields[i].sum = fields[k].number;
+        }
+    }
+    struct index_op op = {
+        .kind = INDEX_EVENT, .member = member, .name = event, .on = true, .event = &metrics};
+    emit(m, &op);
+}
+
+void emit_behaviour(struct machine *m, one_id member, const struct behaviour *b)
+{
+    if (m->o.emit)
+        emit_event(m, member, b->event, b->day, b->count, b->fields, b->n_fields);
+}
+
+/* The index counts 64 bits at a time. */
+static void emit_cell(struct machine *m, one_id member, struct behaviour_cell *cell)
+{
+    bool more = true;
+    for (int64_t count = cell->count; more; count = 0) {
+        emit_event(m, member, cell->event, cell->day, count, cell->fields, cell->n_fields);
+        more = false;
+        for (size_t i = 0; i < cell->n_fields; i++) {
+            cell->sums[i] -= cell->fields[i].number;
+            cell->fields[i].number = wide_bounded(cell->sums[i]);
+            more = more || cell->sums[i] != 0;
+        }
+    }
+}
+
+static void emit_row(struct machine *m, one_id member, struct bytes row)
+{
+    struct behaviour_iter it;
+    struct behaviour_cell cell;
+    if (!behaviour_iter_init(&it, row)) {
+        machine_damaged(m, "behaviour");
+        return;
+    }
+    while (behaviour_next(&it, &cell))
+        emit_cell(m, member, &cell);
+    if (!it.r.ok)
+        machine_damaged(m, "behaviour");
+}
+
+void emit_fragment(struct machine *m, one_id member, uint64_t handle)
+{
+    struct fragment f;
+    if (!m->o.emit || !fragment_get(m, handle, &f))
+        return;
+    for (size_t i = 0; i < f.n_buckets; i++) {
+        struct bytes row;
+        if (behaviour_row_get(m, handle, f.buckets[i], &row))
+            emit_row(m, member, row);
+        else
+            machine_damaged(m, "behaviour");
+    }
+}
+
+void emit_profile(struct machine *m, struct profile *p)
+{
+    if (!m->o.emit)
+        return;
+    emit_add(m, p->id);
+    p->shown = bytes_of(NULL, 0);
+    emit_view(m, p);
+    struct record all = p->rec;
+    overflow_fetch_ids(m, &all);
+    for (size_t i = 0; i < all.n_ids; i++)
+        emit_fragment(m, p->id, all.ids[i].handle);
+}

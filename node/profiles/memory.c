@@ -1,0 +1,258 @@
+/* A hash is 64 bits: among the million ids that a person may have, a new one is taken for an old
+ * one once in 2^44 times. Values in the table are u32 receipt times. */
+#include "memory.h"
+#include "machine_internal.h"
+
+/* Instead of the number of recent ids: they are in a table. */
+enum { IN_TABLE = 0xFF };
+
+static uint32_t time_of(const struct table_entry *e)
+{
+    struct reader r = reader_of(e->value);
+    return reader_u32(&r);
+}
+
+uint64_t memory_count(const struct memory *mem)
+{
+    return mem->n_recent + mem->table.n;
+}
+
+bool memory_has(struct machine *m, const struct memory *mem, uint64_t hash)
+{
+    for (size_t i = 0; i < mem->n_recent; i++) {
+        if (mem->recent[i].hash == hash)
+            return true;
+    }
+    if (mem->table.n == 0)
+        return false;
+    struct table_iter it = table_row_of(m, &mem->table, hash);
+    struct table_entry e = {0};
+    while (table_next(&it, &e)) {
+        if (e.hash == hash)
+            return true;
+    }
+    return false;
+}
+
+/* --- letting go --- */
+
+/* An id may go when it is older than the window and the person has more than dedup_min; at
+ * dedup_max the oldest of those at hand goes in any case, and is counted if that cuts the window
+ * short. */
+struct trimming {
+    struct machine *m;
+    uint32_t now_s;
+    uint64_t spare;  /* so many may go for their age */
+    bool over;       /* one must go: */
+    uint32_t oldest; /* that of this time */
+};
+
+static bool lets_go(struct trimming *t, uint32_t at_s)
+{
+    bool old = t->now_s >= at_s && t->now_s - at_s > (uint64_t)t->m->o.dedup_hours * 3600;
+    if (old && t->spare > 0) {
+        t->spare--;
+        t->over = false;
+        return true;
+    }
+    if (!t->over || at_s != t->oldest)
+        return false;
+    t->over = false;
+    t->m->counters.dedup_cut += !old;
+    return true;
+}
+
+static bool drops(void *ctx, const struct table_entry *e)
+{
+    return lets_go(ctx, time_of(e));
+}
+
+static uint32_t oldest_beside(struct machine *m, const struct memory *mem, uint64_t hash)
+{
+    uint32_t oldest = UINT32_MAX;
+    for (size_t i = 0; i < mem->n_recent; i++)
+        oldest = mem->recent[i].at_s < oldest ? mem->recent[i].at_s : oldest;
+    struct table_iter it = table_row_of(m, &mem->table, hash);
+    struct table_entry e = {0};
+    while (table_next(&it, &e))
+        oldest = time_of(&e) < oldest ? time_of(&e) : oldest;
+    return oldest;
+}
+
+static void trim_recent(struct memory *mem, struct trimming *t)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < mem->n_recent; i++) {
+        if (!lets_go(t, mem->recent[i].at_s))
+            mem->recent[n++] = mem->recent[i];
+    }
+    mem->n_recent = n;
+}
+
+/* --- adding --- */
+
+static void add_to_table(struct machine *m, struct memory *mem, const struct seen *seen, size_t n,
+                         struct trimming *t)
+{
+    struct table_entry *entries = arena_must(&m->scratch, n * sizeof *entries);
+    uint8_t *times = arena_must(&m->scratch, n * 4);
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < 4; k++)
+            times[4 * i + k] = (uint8_t)(seen[i].at_s >> 8 * k);
+        entries[i] = (struct table_entry){.hash = seen[i].hash, .value = {times + 4 * i, 4}};
+    }
+    table_add(m, &mem->table, entries, n, t ? drops : NULL, t);
+}
+
+static void add_all(struct machine *m, struct memory *mem, const struct seen *seen, size_t n,
+                    struct trimming *t)
+{
+    if (mem->table.n == 0 && mem->n_recent + n <= RECENT_MAX) {
+        for (size_t i = 0; i < n; i++)
+            mem->recent[mem->n_recent++] = seen[i];
+        return;
+    }
+    if (mem->n_recent > 0)
+        add_to_table(m, mem, mem->recent, mem->n_recent, NULL);
+    mem->n_recent = 0;
+    add_to_table(m, mem, seen, n, t);
+}
+
+void memory_add(struct machine *m, struct memory *mem, uint64_t hash)
+{
+    uint64_t n = memory_count(mem) + 1;
+    struct seen now = {hash, (uint32_t)(m->clock / 1000)};
+    struct trimming t = {.m = m,
+                         .now_s = now.at_s,
+                         .spare = n > m->o.dedup_min ? n - m->o.dedup_min : 0,
+                         .over = n > m->o.dedup_max};
+    if (t.over)
+        t.oldest = oldest_beside(m, mem, hash);
+    if (t.spare > 0)
+        trim_recent(mem, &t);
+    add_all(m, mem, &now, 1, t.spare > 0 ? &t : NULL);
+}
+
+static struct seen *all_of(struct machine *m, const struct memory *mem, size_t *n)
+{
+    size_t cap = mem->n_recent;
+    for (uint32_t row = 0; row < mem->table.rows; row++) {
+        struct table_iter it = table_row(m, &mem->table, row);
+        cap += reader_left(&it.r) / (MEMORY_ENTRY_SIZE + 1);
+    }
+    struct seen *all = arena_must(&m->scratch, cap * sizeof *all);
+    *n = 0;
+    for (size_t i = 0; i < mem->n_recent; i++)
+        all[(*n)++] = mem->recent[i];
+    for (uint32_t row = 0; row < mem->table.rows; row++) {
+        struct table_iter it = table_row(m, &mem->table, row);
+        struct table_entry e = {0};
+        while (*n < cap && table_next(&it, &e))
+            all[(*n)++] = (struct seen){e.hash, time_of(&e)};
+    }
+    return all;
+}
+
+/* The smaller goes into the larger: however often a person merges, each id moves a few times. */
+uint64_t memory_join(struct machine *m, struct memory *mem, struct memory *from)
+{
+    if (memory_count(from) > memory_count(mem)) {
+        struct memory t = *mem;
+        *mem = *from;
+        *from = t;
+    }
+    size_t n, fresh = 0;
+    struct seen *all = all_of(m, from, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (!memory_has(m, mem, all[i].hash))
+            all[fresh++] = all[i];
+    }
+    if (fresh > 0)
+        add_all(m, mem, all, fresh, NULL);
+    memory_delete(m, from);
+    return n - fresh;
+}
+
+void memory_copy(struct machine *m, const struct memory *from, struct memory *out)
+{
+    size_t n;
+    const struct seen *all = all_of(m, from, &n);
+    *out = (struct memory){0};
+    add_all(m, out, all, n, NULL);
+}
+
+void memory_delete(struct machine *m, struct memory *mem)
+{
+    table_delete(m, &mem->table);
+    mem->n_recent = 0;
+}
+
+/* --- in rows and between shards --- */
+
+static void put_seen(struct buf *out, const struct seen *seen, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        buf_put_u64(out, seen[i].hash);
+        buf_put_u32(out, seen[i].at_s);
+    }
+}
+
+static void take_seen(struct reader *r, struct seen *out, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        out[i].hash = reader_u64(r);
+        out[i].at_s = reader_u32(r);
+    }
+}
+
+void memory_put(struct buf *out, const struct memory *mem)
+{
+    if (mem->table.n > 0) {
+        buf_put_u8(out, IN_TABLE);
+        table_put(out, &mem->table);
+        return;
+    }
+    buf_put_u8(out, (uint8_t)mem->n_recent);
+    put_seen(out, mem->recent, mem->n_recent);
+}
+
+bool memory_take(struct reader *r, struct memory *out)
+{
+    out->n_recent = reader_u8(r);
+    out->table = (struct table){0};
+    if (out->n_recent == IN_TABLE) {
+        out->n_recent = 0;
+        return table_take(r, &out->table);
+    }
+    if (out->n_recent > RECENT_MAX)
+        return false;
+    take_seen(r, out->recent, out->n_recent);
+    return r->ok;
+}
+
+void memory_export(struct machine *m, const struct memory *mem, struct buf *out)
+{
+    size_t n;
+    struct seen *all = all_of(m, mem, &n);
+    buf_put_varint(out, n);
+    put_seen(out, all, n);
+}
+
+bool memory_take_entries(struct reader *r, struct bytes *entries)
+{
+    uint64_t n = reader_varint(r);
+    if (!r->ok || n > reader_left(r) / MEMORY_ENTRY_SIZE)
+        return false;
+    *entries = reader_take(r, (size_t)n * MEMORY_ENTRY_SIZE);
+    return true;
+}
+
+void memory_import(struct machine *m, struct bytes entries, struct memory *out)
+{
+    struct reader r = reader_of(entries);
+    size_t n = entries.len / MEMORY_ENTRY_SIZE;
+    struct seen *all = arena_must(&m->scratch, (n + 1) * sizeof *all);
+    *out = (struct memory){0};
+    take_seen(&r, all, n);
+    add_all(m, out, all, n, NULL);
+}

@@ -1,0 +1,43 @@
+/* The message ids of a person: hashes and receipt times. The first RECENT_MAX stand in a row that
+ * each event rewrites anyway; with one more all go into a table. */
+#ifndef PROFILES_MEMORY_H
+#define PROFILES_MEMORY_H
+
+#include "table.h"
+
+enum { RECENT_MAX = 8, MEMORY_ENTRY_SIZE = 12 };
+
+struct seen {
+    uint64_t hash;
+    uint32_t at_s; /* receipt */
+};
+
+struct memory {
+    size_t n_recent;
+    struct seen recent[RECENT_MAX];
+    struct table table; /* once it has entries there are no recent ones */
+};
+
+bool memory_has(struct machine *m, const struct memory *mem, uint64_t hash);
+/* Remembers a message that came now, and lets go of older ones as dedup_* say. */
+void memory_add(struct machine *m, struct memory *mem, uint64_t hash);
+/* Takes all of `from`, which is empty then. Returns the number of messages that both had. */
+uint64_t memory_join(struct machine *m, struct memory *mem, struct memory *from);
+/* With rows of its own. */
+void memory_copy(struct machine *m, const struct memory *from, struct memory *out);
+uint64_t memory_count(const struct memory *mem);
+/* Deletes its rows. */
+void memory_delete(struct machine *m, struct memory *mem);
+
+/* As it stands in front of a row. */
+void memory_put(struct buf *out, const struct memory *mem);
+bool memory_take(struct reader *r, struct memory *out);
+
+/* Between shards: varint count, then count times (u64 hash, u32 seconds). */
+void memory_export(struct machine *m, const struct memory *mem, struct buf *out);
+/* Takes an export off the reader, for memory_import. */
+bool memory_take_entries(struct reader *r, struct bytes *entries);
+/* `entries` holds whole entries. */
+void memory_import(struct machine *m, struct bytes entries, struct memory *out);
+
+#endif

@@ -1,0 +1,39 @@
+/* Taking identities out of a profile: UNLINK, FREE and ERASE, and their previews. Each is one step
+ * of one shard. Records here have fetched all, and views are loaded. */
+#ifndef PROFILES_PART_H
+#define PROFILES_PART_H
+
+#include "machine_internal.h"
+
+/* The identities that a change would take out of a profile. */
+struct parting {
+    const char *obstacle; /* why it cannot; NULL: it can */
+    bool *leaves;         /* by place in the record */
+    uint64_t fingerprint; /* of those; never 0 */
+};
+
+/* `change`: ASPECT_UNLINK, ASPECT_FREE or ASPECT_ERASE, of the command's identities. */
+struct parting part_plan(struct machine *m, const struct record *r, enum aspect change,
+                         const struct command *c);
+/* The identities of one side with the edges among them, and nothing else. */
+struct record part_side(struct machine *m, const struct record *r, const bool *leaves, bool side);
+bool part_is_connected(struct machine *m, const struct record *r);
+/* Does anything lie under the identity? */
+bool part_has_data(struct machine *m, const struct record_id *id);
+/* The facts of a fragment, as those of a former identity. */
+struct bytes part_former_facts(struct machine *m, struct bytes facts);
+
+/* UNLINK, FREE, ERASE. */
+void part_change(struct machine *m, const struct command *c, struct arena *arena,
+                 struct reply *out);
+/* Frees identities and saves the profile. `by`: the operator's FREE; NULL: a limit frees them, and
+ * the person may get them again. Returns their ERASING record; 0: there is no One-ID left. */
+one_id part_free(struct machine *m, struct profile *p, const bool *leaves,
+                 const struct command *by);
+
+/* preview.c: the packed graph, with a preview if the command's aspect asks for one. False: no
+ * memory. */
+bool preview_pack(struct machine *m, struct profile *p, const struct command *c,
+                  struct arena *arena, struct bytes *out);
+
+#endif

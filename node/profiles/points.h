@@ -1,0 +1,66 @@
+/* Points: lots that expire, spends, ledgers and statements (docs/points.md).
+ *
+ * A counter's FACT_SUM is all that was ever added and spent. A FACT_LOT is the part of it that is
+ * valid until one day. The balance is the sum less the lots whose day is over, so expiry writes
+ * nothing. Both add up, so merges add balances and unlinks part them. */
+#ifndef PROFILES_POINTS_H
+#define PROFILES_POINTS_H
+
+#include "machine_internal.h"
+
+#include <proto/points.h>
+
+/* --- lots.c --- */
+
+/* The lots of one counter, by rising day. */
+struct lots_iter {
+    struct facts_iter facts;
+    name_id counter;
+};
+struct lots_iter lots_of(struct bytes view, name_id counter);
+bool lots_next(struct lots_iter *it, struct statement_lot *out);
+int32_t lot_last_day(const struct fact *lot);
+
+/* As facts_trait; a counter that expires gives its balance on the day of the log. */
+struct fact lots_trait(const struct machine *m, struct bytes view, const struct schema_trait *t);
+/* The changes to the lots of `view` that the bookings make: facts in the scratch arena. */
+struct bytes lots_book(struct machine *m, struct bytes view, const struct command *c);
+/* After an unlink: spends that took from the other side's lots take from the profile's own instead,
+ * as far as it has any. Changes the view, and with `writes` the fragments. All identities are
+ * fetched. */
+void lots_settle(struct machine *m, struct profile *p, bool writes);
+
+/* --- spend.c --- */
+
+/* Everything else here takes only an APPLY that has passed this. */
+bool bookings_are_sound(const struct command *c);
+/* Tests the spends of an APPLY that is no duplicate against the LIVE profile that holds ids[0], or
+ * against nobody (`p` NULL). `is_linked`: no identity of the event is left to link. True: the event
+ * must not go on, and `out` is BALANCE or SHORT. The caller saves the profile. */
+bool spend_stops(struct machine *m, struct profile *p, const struct command *c, bool is_linked,
+                 struct reply *out);
+
+/* --- ledger.c; the caller writes the fragment --- */
+
+/* Appends the command's bookings of counters that keep a ledger. */
+void ledger_book(struct machine *m, uint64_t handle, struct fragment *f, const struct command *c);
+/* The entries that are kept, oldest first, in the scratch arena. */
+struct bytes ledger_export(struct machine *m, uint64_t handle, const struct fragment *f);
+/* The same of its newest so many rows. */
+struct bytes ledger_export_newest(struct machine *m, uint64_t handle, const struct fragment *f,
+                                  uint32_t rows);
+/* False at the end, and at bytes that are no entry (then `r->ok` is false). */
+bool ledger_next(struct reader *r, name_id *counter, struct statement_entry *out);
+bool ledger_check(struct bytes entries);
+/* Gives checked entries to a fragment that has none. */
+void ledger_import(struct machine *m, uint64_t handle, struct fragment *f, struct bytes entries);
+void ledger_drop(struct machine *m, uint64_t handle, const struct fragment *f);
+/* How many rows of the store it has. */
+uint32_t ledger_rows(const struct fragment *f);
+
+/* --- statement.c --- */
+
+/* The packed statement (proto/points.h) of a profile whose view is loaded. False: no memory. */
+bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out);
+
+#endif

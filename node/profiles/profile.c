@@ -1,0 +1,301 @@
+/* Profiles in the store, and the moves between their states:
+ *
+ *   ABSENT ── OPEN ──> LIVE         MERGING ── ABORT ──> LIVE
+ *   ABSENT ── CLAIM ─> MERGING      MERGING ── DONE ───> REDIRECT, or ABSENT after a claim
+ *   LIVE ─── FREEZE ─> MERGING      REDIRECT ─ DROP ───> ABSENT
+ *   LIVE ─── merged in one entry ─> REDIRECT
+ *   ABSENT ── UNLINK ─> LIVE
+ *   LIVE ─── ERASE ──> ERASING      ERASING ── DONE ───> ERASED, or ABSENT after a free
+ *   ABSENT ── FREE ──> ERASING
+ */
+#include "points.h"
+#include "machine_internal.h"
+
+#include <assert.h>
+
+enum { STATES = PROFILE_ERASED + 1 };
+
+static const bool may_move[STATES][STATES] = {
+    [PROFILE_ABSENT] = {[PROFILE_LIVE] = true, [PROFILE_MERGING] = true, [PROFILE_ERASING] = true},
+    [PROFILE_LIVE] =
+        {[PROFILE_MERGING] = true, [PROFILE_REDIRECT] = true, [PROFILE_ERASING] = true},
+    [PROFILE_MERGING] = {[PROFILE_LIVE] = true, [PROFILE_REDIRECT] = true, [PROFILE_ABSENT] = true},
+    [PROFILE_REDIRECT] = {[PROFILE_ABSENT] = true},
+    [PROFILE_ERASING] = {[PROFILE_ERASED] = true, [PROFILE_ABSENT] = true},
+};
+
+static bool has_content(uint8_t state)
+{
+    return state == PROFILE_LIVE || state == PROFILE_MERGING;
+}
+
+/* What must hold of a record in the state that it says it is in. */
+static bool is_in_order(const struct profile *p)
+{
+    const struct record *r = &p->rec;
+    switch (r->state) {
+    case PROFILE_ABSENT:
+        return true;
+    case PROFILE_LIVE:
+        return r->n_ids > 0 && r->target == 0;
+    case PROFILE_MERGING:
+        return r->n_ids > 0 && r->target != 0 && r->target < p->id && r->evid_b.ns != 0;
+    case PROFILE_REDIRECT:
+        return r->target != 0 && r->target < p->id && r->n_edges == 0;
+    default:
+        return r->n_edges == 0;
+    }
+}
+
+static void leave(struct machine *m, struct profile *p)
+{
+    if (p->rec.state == PROFILE_LIVE) {
+        m->counters.profiles--;
+    } else if (p->rec.state == PROFILE_MERGING || p->rec.state == PROFILE_ERASING) {
+        flight_remove(&m->flight, p->id);
+        store_del(m->o.store, key_of_number(m, 'm', p->id));
+    } else if (p->rec.state == PROFILE_REDIRECT) {
+        store_del(m->o.store, key_of_number(m, 't', p->id));
+        m->counters.tombstones--;
+    }
+}
+
+static void enter(struct machine *m, struct profile *p, uint8_t to)
+{
+    if (to == PROFILE_LIVE) {
+        m->counters.profiles++;
+    } else if (to == PROFILE_MERGING || to == PROFILE_ERASING) {
+        flight_add(&m->flight, p->id, m->clock);
+        buf_reset(&m->row);
+        buf_put_zigzag(&m->row, m->clock);
+        store_put(m->o.store, key_of_number(m, 'm', p->id), buf_bytes(&m->row));
+    } else if (to == PROFILE_REDIRECT) {
+        tombstone_put(m, p->id, p->rec.born_merging);
+        m->counters.tombstones++;
+    }
+}
+
+uint64_t profile_rank(const struct machine *m, name_id id)
+{
+    const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, id);
+    return ns ? (uint64_t)!ns->bridges << 32 | ns->priority : UINT64_MAX;
+}
+
+size_t profile_witness(const struct machine *m, const struct record *r)
+{
+    size_t best = 0;
+    uint64_t best_rank = UINT64_MAX;
+    for (size_t i = 0; i < r->n_ids && i < RECORD_IDS && r->n_ids > 1; i++) {
+        uint64_t rank = profile_rank(m, r->ids[i].id.ns);
+        if (rank < best_rank) {
+            best = i;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+/* Leaves nothing personal in a record that has fetched all. */
+static void keep_digests(struct machine *m, struct record *r)
+{
+    size_t witness = profile_witness(m, r);
+    struct record_id *ids = arena_must(&m->scratch, r->n_ids * sizeof *ids);
+    uint8_t *room = arena_must(&m->scratch, r->n_ids * IDENTITY_DIGEST_SIZE);
+    for (size_t i = 0; i < r->n_ids; i++, room += IDENTITY_DIGEST_SIZE) {
+        const struct record_id *from = &r->ids[(witness + i) % r->n_ids];
+        ids[i] = (struct record_id){.id = identity_of_digest(identity_digest(from->id), room),
+                                    .version = from->version};
+    }
+    r->ids = ids;
+    r->cap_ids = r->n_ids;
+    overflow_dissolve(m, r);
+}
+
+one_id profile_next(struct machine *m, const struct record *r, struct identity id)
+{
+    struct record_moved moved;
+    if (overflow_find_moved(m, r, id, &moved) && record_find(r, id) < 0)
+        return moved.to;
+    return r->state == PROFILE_REDIRECT ? r->target : 0;
+}
+
+void profile_move(struct machine *m, struct profile *p, uint8_t to)
+{
+    assert(p->rec.state < STATES && to < STATES && may_move[p->rec.state][to]);
+    if (has_content(p->rec.state) && !has_content(to))
+        profile_drop_content(m, p);
+    if (to == PROFILE_REDIRECT || to == PROFILE_ERASING)
+        keep_digests(m, &p->rec);
+    if (to != PROFILE_MERGING)
+        p->rec.evid_a = p->rec.evid_b = (struct identity){0};
+    if (to == PROFILE_LIVE) {
+        p->rec.target = 0;
+        /* Its One-ID may be told to anybody from here on. */
+        p->rec.born_merging = false;
+    }
+    leave(m, p);
+    enter(m, p, to);
+    p->rec.state = to;
+    p->changed = true;
+    m->dirty = true;
+    assert(is_in_order(p));
+}
+
+/* --- rows --- */
+
+struct bytes view_key(struct machine *m, one_id p)
+{
+    return key_of_part(m, 'P', p, 'V', 0, 0);
+}
+
+bool profile_load(struct machine *m, one_id id, struct profile *out)
+{
+    struct bytes value;
+    *out = (struct profile){.id = id};
+    if (id == 0 || !store_get(m->o.store, key_of_number(m, 'P', id), &value))
+        return false;
+    if (record_decode(arena_must_copy(&m->scratch, value), &m->scratch, &out->rec) &&
+        out->rec.target < id)
+        return true;
+    machine_damaged(m, "profile");
+    return false;
+}
+
+bool view_row_take(struct bytes row, struct memory *memory, struct bytes *view)
+{
+    struct reader r = reader_of(row);
+    if (!memory_take(&r, memory))
+        return false;
+    *view = bytes_of(r.p, reader_left(&r));
+    return true;
+}
+
+bool profile_load_with(struct machine *m, one_id id, const struct identity *ids, size_t n,
+                       struct profile *out)
+{
+    if (!profile_load(m, id, out))
+        return false;
+    overflow_fetch(m, &out->rec, ids, n);
+    return true;
+}
+
+void profile_load_view(struct machine *m, struct profile *p)
+{
+    assert(has_content(p->rec.state));
+    struct bytes row, view = {0};
+    struct fragment f;
+    if (p->rec.n_ids == 1) {
+        if (fragment_get(m, p->rec.ids[0].handle, &f))
+            profile_view_is(m, p, &f);
+        return;
+    }
+    if (!store_get(m->o.store, view_key(m, p->id), &row) || !view_row_take(row, &p->memory, &view))
+        machine_damaged(m, "view");
+    p->view = p->shown = arena_must_copy(&m->scratch, view);
+}
+
+void profile_view_is(struct machine *m, struct profile *p, const struct fragment *f)
+{
+    p->memory = f->memory;
+    p->view = p->shown = arena_must_copy(&m->scratch, f->facts);
+}
+
+void profile_set_view(struct profile *p, struct bytes view)
+{
+    p->view = view;
+    p->view_changed = true;
+}
+
+void profile_save(struct machine *m, struct profile *p)
+{
+    if (p->rec.state == PROFILE_ABSENT) {
+        table_delete(m, &p->rec.more);
+        store_del(m->o.store, key_of_number(m, 'P', p->id));
+        return;
+    }
+    if (p->changed) {
+        overflow_store(m, &p->rec);
+        buf_reset(&m->row);
+        record_encode(&p->rec, &m->row);
+        store_put(m->o.store, key_of_number(m, 'P', p->id), buf_bytes(&m->row));
+        p->changed = false;
+    }
+    if (p->view_changed && has_content(p->rec.state) && p->rec.n_ids > 1) {
+        buf_reset(&m->row);
+        memory_put(&m->row, &p->memory);
+        buf_put(&m->row, p->view.data, p->view.len);
+        store_put(m->o.store, view_key(m, p->id), buf_bytes(&m->row));
+    }
+    p->view_changed = false;
+}
+
+void profile_save_all(struct machine *m, struct profile *p)
+{
+    struct fragment f;
+    if (p->rec.n_ids == 1 && fragment_get(m, p->rec.ids[0].handle, &f)) {
+        f.memory = p->memory;
+        fragment_put(m, p->rec.ids[0].handle, &f);
+        store_del(m->o.store, view_key(m, p->id));
+    }
+    p->changed = p->view_changed = true;
+    profile_save(m, p);
+}
+
+void profile_bind(struct machine *m, struct profile *p, struct identity id, uint32_t version)
+{
+    struct record_id row = {.id = id, .version = version, .handle = machine_new_handle(m)};
+    struct fragment f = {.facts = facts_of_identity(m, id)};
+    if (p->rec.n_ids == 0)
+        f.memory = p->memory;
+    record_add_id(&p->rec, &m->scratch, &row);
+    fragment_put(m, row.handle, &f);
+    entry_put(m, id, (struct entry){p->id, version});
+    profile_set_view(p, p->rec.n_ids == 1 ? f.facts : facts_joined(m, p->view, f.facts));
+    p->changed = true;
+    m->counters.identities++;
+    m->dirty = true;
+}
+
+void profile_drop_content(struct machine *m, struct profile *p)
+{
+    struct memory memory = {0};
+    struct bytes row, view;
+    /* Without a handle it was merged inside this shard, and all is the winner's. */
+    bool has_any = p->rec.n_ids > 0 && p->rec.ids[0].handle != 0;
+    if (has_any)
+        overflow_fetch_all(m, &p->rec);
+    if (has_any && p->rec.n_ids > 1 && store_get(m->o.store, view_key(m, p->id), &row))
+        (void)view_row_take(row, &memory, &view);
+    for (size_t i = 0; i < p->rec.n_ids; i++) {
+        struct record_id *id = &p->rec.ids[i];
+        struct fragment f;
+        if (id->handle == 0)
+            continue;
+        if (fragment_get(m, id->handle, &f))
+            behaviour_drop(m, id->handle, &f);
+        ledger_drop(m, id->handle, &f);
+        if (p->rec.n_ids == 1)
+            memory = f.memory;
+        store_del(m->o.store, key_of_number(m, 'F', id->handle));
+        id->handle = 0;
+        m->counters.identities--;
+    }
+    memory_delete(m, &memory);
+    if (p->rec.n_ids > 1)
+        store_del(m->o.store, view_key(m, p->id));
+    p->rec.n_edges = 0;
+}
+
+struct bytes profile_fold(struct machine *m, const struct record *r)
+{
+    struct record all = *r;
+    size_t n = 0;
+    overflow_fetch_ids(m, &all);
+    struct bytes *parts = arena_must(&m->scratch, (all.n_ids + 1) * sizeof *parts);
+    for (size_t i = 0; i < all.n_ids; i++) {
+        struct fragment f;
+        if (fragment_get(m, all.ids[i].handle, &f))
+            parts[n++] = f.facts;
+    }
+    return facts_folded(m, parts, n);
+}

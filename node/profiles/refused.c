@@ -1,0 +1,193 @@
+/* Refused pairs: one row for each, by number ('X'), found by the hash of the pair ('x'). The rows
+ * that name an identity are a chain from its newest ('y'), so that an erase finds them at once. An
+ * emptied row keeps its two links. */
+#include "machine_internal.h"
+
+#include <base/hash.h>
+
+struct chain_link {
+    uint64_t digest; /* 0: none */
+    uint64_t older;  /* row that names it; 0: none */
+};
+
+struct stored_pair {
+    struct chain_link links[2];
+    bool is_empty;
+    struct refused_row row;
+};
+
+static uint64_t pair_hash(const struct refused_row *row)
+{
+    uint64_t seed = hash_u64((uint64_t)row->id.ns << 32 | row->with.ns) + (uint64_t)row->reason;
+    return hash64_seed(row->with.value, hash64_seed(row->id.value, seed));
+}
+
+/* --- rows that hold the number of a pair --- */
+
+static uint64_t pointer_get(struct machine *m, char kind, uint64_t hash)
+{
+    struct bytes value;
+    if (!store_get(m->o.store, key_of_number(m, kind, hash), &value))
+        return 0;
+    struct reader r = reader_of(value);
+    uint64_t number = reader_u64(&r);
+    if (!r.ok || number == 0)
+        machine_damaged(m, "refused pair");
+    return number;
+}
+
+static void pointer_put(struct machine *m, char kind, uint64_t hash, uint64_t number)
+{
+    uint8_t value[8];
+    bytes_store_u64(value, number);
+    store_put(m->o.store, key_of_number(m, kind, hash), bytes_of(value, sizeof value));
+}
+
+static void pointer_drop(struct machine *m, char kind, uint64_t hash, uint64_t number)
+{
+    if (pointer_get(m, kind, hash) == number)
+        store_del(m->o.store, key_of_number(m, kind, hash));
+}
+
+/* --- pairs --- */
+
+static void put_row(struct buf *out, const struct refused_row *row)
+{
+    buf_put_zigzag(out, row->at);
+    buf_put_u64(out, row->profile);
+    buf_put_u8(out, (uint8_t)row->reason);
+    buf_put_u32(out, row->id.ns);
+    buf_put_bytes(out, row->id.value);
+    buf_put_u32(out, row->with.ns);
+    buf_put_bytes(out, row->with.value);
+    buf_put_bytes(out, row->message_id);
+    buf_put_bytes(out, row->source);
+    buf_put_varint(out, row->times);
+}
+
+static void take_row(struct reader *r, struct refused_row *out)
+{
+    out->at = reader_zigzag(r);
+    out->profile = reader_u64(r);
+    out->reason = (enum refusal)reader_u8(r);
+    out->id.ns = reader_u32(r);
+    out->id.value = reader_bytes(r);
+    out->with.ns = reader_u32(r);
+    out->with.value = reader_bytes(r);
+    out->message_id = reader_bytes(r);
+    out->source = reader_bytes(r);
+    out->times = reader_varint(r);
+}
+
+static void put_pair(struct machine *m, const struct stored_pair *pair)
+{
+    buf_reset(&m->row);
+    for (size_t i = 0; i < 2; i++) {
+        buf_put_u64(&m->row, pair->links[i].digest);
+        buf_put_varint(&m->row, pair->links[i].older);
+    }
+    if (!pair->is_empty)
+        put_row(&m->row, &pair->row);
+    store_put(m->o.store, key_of_number(m, 'X', pair->row.number), buf_bytes(&m->row));
+}
+
+static bool get_pair(struct machine *m, uint64_t number, struct stored_pair *out)
+{
+    struct bytes value;
+    if (number == 0 || !store_get(m->o.store, key_of_number(m, 'X', number), &value))
+        return false;
+    struct reader r = reader_of(value);
+    *out = (struct stored_pair){.row.number = number};
+    for (size_t i = 0; i < 2; i++) {
+        out->links[i].digest = reader_u64(&r);
+        out->links[i].older = reader_varint(&r);
+        r.ok = r.ok && out->links[i].older < number;
+    }
+    out->is_empty = reader_left(&r) == 0;
+    if (!out->is_empty)
+        take_row(&r, &out->row);
+    if (!r.ok)
+        machine_damaged(m, "refused link");
+    return r.ok;
+}
+
+/* Two pairs may have one hash: then the row is of the other one. */
+static bool find_pair(struct machine *m, const struct refused_row *row, struct stored_pair *out)
+{
+    return get_pair(m, pointer_get(m, 'x', pair_hash(row)), out) &&
+           out->row.reason == row->reason && identity_equal(out->row.id, row->id) &&
+           identity_equal(out->row.with, row->with);
+}
+
+static void drop_pair(struct machine *m, uint64_t number)
+{
+    struct stored_pair pair;
+    if (!get_pair(m, number, &pair))
+        return;
+    pointer_drop(m, 'x', pair_hash(&pair.row), number);
+    pointer_drop(m, 'y', pair.links[0].digest, number);
+    pointer_drop(m, 'y', pair.links[1].digest, number);
+    store_del(m->o.store, key_of_number(m, 'X', number));
+}
+
+static struct chain_link chain_add(struct machine *m, struct identity id, uint64_t number)
+{
+    struct chain_link link = {.digest = identity_digest(id)};
+    link.older = pointer_get(m, 'y', link.digest);
+    if (id.ns == 0 || link.older == number)
+        return (struct chain_link){0};
+    pointer_put(m, 'y', link.digest, number);
+    return link;
+}
+
+static void begin_pair(struct machine *m, const struct refused_row *row, struct stored_pair *out)
+{
+    uint64_t number = m->next_refused++;
+    *out = (struct stored_pair){.row.number = number};
+    out->links[0] = chain_add(m, row->id, number);
+    out->links[1] = chain_add(m, row->with, number);
+    pointer_put(m, 'x', pair_hash(row), number);
+    if (number > REFUSED_KEPT)
+        drop_pair(m, number - REFUSED_KEPT);
+}
+
+void refused_note(struct machine *m, const struct refused_row *event)
+{
+    struct stored_pair pair;
+    struct refused_row row = *event;
+    size_t slots = sizeof m->counters.refused_by / sizeof m->counters.refused_by[0];
+    m->counters.refused++;
+    if ((size_t)row.reason < slots)
+        m->counters.refused_by[row.reason]++;
+    m->dirty = true;
+    if (row.reason == REFUSAL_ERASED) /* its value must not come back */
+        return;
+    if (!find_pair(m, event, &pair))
+        begin_pair(m, event, &pair);
+    row.number = pair.row.number;
+    row.times = pair.row.times + 1;
+    pair.row = row;
+    put_pair(m, &pair);
+}
+
+bool refused_get(struct machine *m, uint64_t number, struct refused_row *out)
+{
+    struct stored_pair pair;
+    if (!get_pair(m, number, &pair) || pair.is_empty)
+        return false;
+    *out = pair.row;
+    return true;
+}
+
+void refused_forget(struct machine *m, uint64_t digest)
+{
+    struct stored_pair pair;
+    uint64_t number = pointer_get(m, 'y', digest);
+    if (number != 0)
+        pointer_drop(m, 'y', digest, number);
+    for (; get_pair(m, number, &pair); number = pair.links[pair.links[0].digest != digest].older) {
+        pointer_drop(m, 'x', pair_hash(&pair.row), number);
+        pair.is_empty = true;
+        put_pair(m, &pair);
+    }
+}

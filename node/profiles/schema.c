@@ -1,0 +1,125 @@
+/* The schema that the shard goes by: a value of its log, so that each replica applies an entry by
+ * what was in force when it was written, and a replay does, too.
+ *
+ * Row 's': u8 version, varint number, the text (cluster/schema_version.h). */
+#include "machine_internal.h"
+
+#include <cluster/schema_change.h>
+
+enum { ROW_VERSION = 1 };
+
+static const char ROW_KEY[] = "s";
+
+/* --- the row --- */
+
+void schema_row_put(struct machine *m)
+{
+    const struct schema_version *v = m->catalogue->schema;
+    struct bytes text = schema_version_text(v);
+    buf_reset(&m->row);
+    buf_put_u8(&m->row, ROW_VERSION);
+    buf_put_varint(&m->row, v->number);
+    buf_put(&m->row, text.data, text.len);
+    store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(&m->row));
+}
+
+enum error_code schema_row_load(struct machine *m, struct schema_version **out, struct error *err)
+{
+    struct bytes value;
+    *out = NULL;
+    if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
+        return ERR_OK;
+    struct reader r = reader_of(value);
+    uint8_t form = reader_u8(&r);
+    uint64_t number = reader_varint(&r);
+    if (!r.ok || form != ROW_VERSION || number == 0 || number > UINT32_MAX)
+        return error_set(err, ERR_CORRUPT, "the row of the schema is damaged");
+    enum error_code rc =
+        schema_version_open((uint32_t)number, bytes_of(r.p, reader_left(&r)), out, err);
+    if (rc != ERR_CONFIG)
+        return rc;
+    err->code = ERR_CORRUPT;
+    return error_wrap(err, "row of the schema");
+}
+
+/* --- in force --- */
+
+void schema_follow(struct machine *m)
+{
+    static const struct schema none;
+    const struct schema_version *v = m->catalogue ? m->catalogue->schema : NULL;
+    m->takes_events = v || m->o.schema;
+    if (!m->o.schema)
+        m->o.schema = &none;
+    if (!v)
+        return;
+    m->o.schema = schema_version_schema(v);
+    m->o.dedup_hours = v->config->dedup_hours;
+    m->o.dedup_min = v->config->dedup_min;
+    m->o.dedup_max = v->config->dedup_max;
+    m->o.redirect_days = v->config->redirect_days;
+    m->tombstone_due = 0; /* the next sweep looks again */
+    m->o.watch_idle_days = v->config->watch_idle_days;
+}
+
+const struct schema *machine_schema(const struct machine *m)
+{
+    return m->o.schema;
+}
+
+bool schema_is_same(const struct machine *m, const struct command *c, struct reply *out)
+{
+    const struct schema_version *v = m->catalogue->schema;
+    if (m->takes_events && c->version == (v ? v->number : 0))
+        return true;
+    *out = (struct reply){.status = REPLY_STALE, .catalogue = m->catalogue->version};
+    return false;
+}
+
+/* --- the command --- */
+
+/* `out`: the catalogue with it; the one of now where it says the same. */
+static enum error_code take(struct machine *m, const struct command *c, struct catalogue **out,
+                            struct error *err)
+{
+    struct schema_version *was = m->catalogue->schema, *next = NULL;
+    struct bytes text = c->content;
+    if (was && bytes_equal(schema_version_text(was), text)) {
+        *out = catalogue_keep(m->catalogue);
+        return ERR_OK;
+    }
+    if (was && c->version != 0 && c->version != was->number)
+        return error_set(err, ERR_CONFLICT,
+                         "the schema was changed meanwhile, from version %u to %u: compare again",
+                         c->version, was->number);
+    enum error_code rc = schema_version_open(was ? was->number + 1 : 1, text, &next, err);
+    if (rc == ERR_OK && was)
+        rc = schema_check_change(was->config, next->config, c->convert, err);
+    if (rc == ERR_OK)
+        rc = catalogue_take_schema(m->catalogue, next, out, err);
+    schema_version_drop(next);
+    return rc;
+}
+
+void schema_set(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
+{
+    struct error err;
+    struct catalogue *next = NULL;
+    bool is_first = c->catalogue == 0 && m->o.shard == SEGMENTS_AUTHORITY;
+    if (!is_first && !segments_may_change(m, c, arena, out))
+        return;
+    if (is_first && m->catalogue->schema) { /* another leader was first */
+        segments_answer(m, REPLY_OK, arena, out);
+        return;
+    }
+    enum error_code rc = take(m, c, &next, &err);
+    if (rc != ERR_OK) {
+        reply_fail_copy(out, rc, err.msg, arena);
+        return;
+    }
+    if (next != m->catalogue)
+        segments_adopt(m, next);
+    else
+        catalogue_drop(next);
+    segments_answer(m, REPLY_OK, arena, out);
+}

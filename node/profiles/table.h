@@ -1,0 +1,45 @@
+/* Hash tables in rows of the store, for what one profile may have very many of: a look-up and a
+ * change touch one row, however many entries there are. A table grows by one row at a time (linear
+ * hashing: Litwin 1980), so that no command waits for a growing table. */
+#ifndef PROFILES_TABLE_H
+#define PROFILES_TABLE_H
+
+#include <base/bytes.h>
+
+struct machine;
+
+struct table {
+    uint64_t number; /* of its rows; 0: it has none yet */
+    uint32_t rows;
+    uint64_t n; /* entries */
+};
+
+/* Several entries may have the same hash. */
+struct table_entry {
+    uint64_t hash;
+    struct bytes value;
+    uint32_t row; /* table_add's own */
+};
+
+/* Entries borrow from the store until the table changes. */
+struct table_iter {
+    struct machine *m;
+    struct reader r;
+};
+struct table_iter table_row(struct machine *m, const struct table *t, uint32_t row);
+/* The row where entries with this hash are, beside others. */
+struct table_iter table_row_of(struct machine *m, const struct table *t, uint64_t hash);
+bool table_next(struct table_iter *it, struct table_entry *out);
+
+/* Is the entry to go? Asked for those in the rows that table_add changes. */
+typedef bool (*table_drop_cb)(void *ctx, const struct table_entry *e);
+/* Adds entries, which it sorts; `drop` may be NULL. */
+void table_add(struct machine *m, struct table *t, struct table_entry *entries, size_t n,
+               table_drop_cb drop, void *ctx);
+/* Deletes its rows. */
+void table_delete(struct machine *m, struct table *t);
+
+void table_put(struct buf *out, const struct table *t);
+bool table_take(struct reader *r, struct table *out);
+
+#endif

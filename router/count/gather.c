@@ -1,0 +1,640 @@
+#include "gather_internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { AUTHORITY = 0, ROUNDS_MAX = 32, RESEND_DOUBLINGS = 4, LATER_MS = 10, HOLD_AGAIN_MS = 4 };
+enum { REFUSED_ROWS = 256 }; /* of one command: a node reads them on its loop */
+
+void gather_effects_free(struct gather_effects *fx)
+{
+    free(fx->items);
+    *fx = (struct gather_effects){0};
+}
+
+static struct gather_effect *add_effect(struct gather_effects *fx)
+{
+    if (fx->n == fx->cap) {
+        fx->cap = fx->cap ? fx->cap * 2 : 16;
+        fx->items = realloc(fx->items, fx->cap * sizeof *fx->items);
+        if (!fx->items)
+            abort(); /* memory that is out ends the process */
+    }
+    struct gather_effect *e = &fx->items[fx->n++];
+    *e = (struct gather_effect){0};
+    return e;
+}
+
+/* --- ending --- */
+
+static void finish(struct gather *g, struct gather_effects *fx)
+{
+    g->done = true;
+    fold_finish(g);
+    struct gather_effect *e = add_effect(fx);
+    e->kind = GATHER_ANSWER;
+    e->answer = &g->answer;
+}
+
+/* The text is in g->err. */
+static void fail(struct gather *g, enum error_code code, struct gather_effects *fx)
+{
+    free(g->answer.groups);
+    free(g->answer.findings);
+    g->answer = (struct response){.code = code, .text = bytes_of_str(g->err.msg)};
+    finish(g, fx);
+}
+
+static void fail_with(struct gather *g, enum error_code code, const char *text,
+                      struct gather_effects *fx)
+{
+    fail(g, error_set(&g->err, code, "%s", text), fx);
+}
+
+/* --- asking --- */
+
+static struct command *command_of(struct gather *g, shard_id shard, enum gather_lane *lane)
+{
+    const struct part *p = &g->parts[shard];
+    bool carries = g->phase == PHASE_CARRYING || p->state == PART_BEHIND;
+    *lane = carries || g->phase == PHASE_CHANGING  ? GATHER_WRITE
+            : g->query && g->phase == PHASE_ASKING ? GATHER_QUERY
+                                                   : GATHER_READ;
+    if (carries)
+        return &g->sync;
+    if (g->phase == PHASE_FETCHING)
+        return &g->fetch;
+    if (g->phase == PHASE_SETTLING)
+        return &g->settle;
+    if (g->phase == PHASE_CHANGING)
+        return &g->change;
+    if (!g->listing)
+        return &g->command;
+    return g->is_new ? &g->hold : shard == g->at ? &g->command : &g->keep;
+}
+
+static void send_part(struct gather *g, shard_id shard, msec_t now, struct gather_effects *fx)
+{
+    struct part *p = &g->parts[shard];
+    p->resend_ms = now + ((msec_t)GATHER_RESEND_MS
+                          << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
+    struct gather_effect *e = add_effect(fx);
+    e->kind = GATHER_SEND;
+    /* A replica and the leader in turn: either may be away. */
+    e->stale = g->stale_ok && !g->listing && g->query && g->phase == PHASE_ASKING &&
+               p->state == PART_ASKED && p->sends % 2 == 0;
+    p->sends++;
+    e->shard = shard;
+    e->call = p->call;
+    struct command *c = command_of(g, shard, &e->lane);
+    if (g->type == REQUEST_CHECK)
+        c->age_ms = g->asked_ms + (uint32_t)(now - g->began_ms);
+    if (c->type == COMMAND_REFUSED && c->limit > REFUSED_ROWS)
+        c->limit = REFUSED_ROWS;
+    c->deadline_ms = g->deadline_ms > now ? (uint32_t)(g->deadline_ms - now) : 1;
+    e->command = c;
+}
+
+static void ask(struct gather *g, shard_id shard, enum part_state state, msec_t now,
+                struct gather_effects *fx)
+{
+    struct part *p = &g->parts[shard];
+    p->state = state;
+    p->call++;
+    p->sends = 0;
+    send_part(g, shard, now, fx);
+}
+
+static void rest_all(struct gather *g)
+{
+    for (shard_id i = 0; i < g->n_shards; i++)
+        g->parts[i].state = PART_IDLE;
+    g->n_answered = 0;
+}
+
+static void fetch(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    rest_all(g);
+    g->phase = PHASE_FETCHING;
+    g->fetch = (struct command){.type = COMMAND_SEGMENTS,
+                                .catalogue = g->catalogue ? g->catalogue->version : 0};
+    if (++g->rounds > ROUNDS_MAX)
+        fail_with(g, ERR_UNAVAILABLE, "schema and saved segments change faster than they are read",
+                  fx);
+    else
+        ask(g, g->fetch_from, PART_ASKED, now, fx);
+}
+
+static void fill_sync(struct gather *g)
+{
+    buf_reset(&g->sync_content);
+    catalogue_encode(g->catalogue, &g->sync_content);
+    g->sync =
+        (struct command){.type = COMMAND_SEGMENT_SYNC, .content = buf_bytes(&g->sync_content)};
+}
+
+static void ask_all(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    for (shard_id i = 0; i < g->n_shards; i++)
+        ask(g, i, PART_ASKED, now, fx);
+}
+
+static void ask_shards(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    rest_all(g);
+    fold_reset(g);
+    g->begun_later = 0;
+    g->phase = PHASE_ASKING;
+    /* All shards begin a listing; while one gives the page, those behind it keep the listing. */
+    bool is_alone = gather_is_of_replica(g) || (gather_is_paged(g) && !g->listing);
+    shard_id end = is_alone ? (shard_id)(g->at + 1) : g->n_shards;
+    for (shard_id i = g->at; i < end; i++)
+        ask(g, i, PART_ASKED, now, fx);
+}
+
+/* --- merges that lay between the readings --- */
+
+static void begin_pages(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    rest_all(g);
+    g->phase = PHASE_ASKING;
+    g->is_new = false;
+    if (g->held == 0)
+        finish(g, fx);
+    else
+        ask(g, g->at, PART_ASKED, now, fx);
+}
+
+/* Each shard is asked how many merges it has begun by now. */
+static void settle(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    rest_all(g);
+    g->phase = PHASE_SETTLING;
+    g->settle_until_ms = now + GATHER_SETTLE_MS;
+    g->settle = (struct command){.type = COMMAND_STATS};
+    ask_all(g, now, fx);
+}
+
+/* Someone who is there twice left his shard after it was read, and arrived before the other one
+ * was: so he left between the first readings and the second ones. Those who are missing are as many
+ * more as the figures do not balance by. */
+static uint64_t bound_of(const struct gather *g)
+{
+    uint64_t twice = g->begun_later - g->crossings.begun;
+    return twice + (g->crossings.open > 0 ? (uint64_t)g->crossings.open : 0);
+}
+
+static void settled(struct gather *g, uint64_t bound, msec_t now, struct gather_effects *fx)
+{
+    g->answer.in_flight = bound;
+    if (gather_is_paged(g))
+        begin_pages(g, now, fx);
+    else
+        finish(g, fx);
+}
+
+static bool balances(const struct gather *g)
+{
+    return g->crossings.open == 0 && g->crossings.sum == 0;
+}
+
+static void finish_counts(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    if (!g->query || balances(g))
+        finish(g, fx);
+    else
+        settle(g, now, fx);
+}
+
+/* --- listings --- */
+
+static void take_held(struct gather *g, const struct reply *r, msec_t now,
+                      struct gather_effects *fx)
+{
+    g->held += r->n_counts ? r->counts[0].members : 0;
+    crossings_add(&g->crossings, &r->crossings);
+    if (g->n_answered < g->n_shards)
+        return;
+    if (balances(g)) {
+        begin_pages(g, now, fx);
+    } else if (now - g->began_ms >= GATHER_HOLD_MS) {
+        settle(g, now, fx);
+    } else { /* soon, since merges last some milliseconds */
+        rest_all(g);
+        plan_new_listing(g);
+        g->again_ms = now + ((msec_t)HOLD_AGAIN_MS << g->n_holds++);
+    }
+}
+
+/* --- definitions --- */
+
+static void carry(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    rest_all(g);
+    g->phase = PHASE_CARRYING;
+    g->carry_until_ms = now + GATHER_CARRY_MS;
+    fill_sync(g);
+    for (shard_id i = 0; i < g->n_shards; i++) {
+        bool has_it = i == AUTHORITY || (g->versions && g->versions[i] >= g->catalogue->version);
+        if (has_it) {
+            g->parts[i].state = PART_ANSWERED;
+            g->n_answered++;
+        } else {
+            ask(g, i, PART_ASKED, now, fx);
+        }
+    }
+    if (g->n_answered == g->n_shards)
+        finish(g, fx);
+}
+
+/* Is the catalogue what the request wants it to be? */
+static bool is_reached(const struct gather *g)
+{
+    if (g->type == REQUEST_SCHEMA_APPLY)
+        return g->catalogue->schema &&
+               bytes_equal(schema_version_text(g->catalogue->schema), g->command.content);
+    const struct catalogue_entry *e = catalogue_find(g->catalogue, g->name);
+    if (g->type == REQUEST_SEGMENT_DROP)
+        return !e;
+    return e && e->code == ERR_OK && bytes_equal(segment_text(e->segment), g->command.expr);
+}
+
+static void change(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    g->answer.catalogue = g->catalogue->version;
+    if (is_reached(g)) {
+        if (g->type == REQUEST_SEGMENT_DROP && !g->wanted_there)
+            fail_with(g, ERR_NOT_FOUND, "no such saved segment", fx);
+        else
+            carry(g, now, fx);
+        return;
+    }
+    g->wanted_there = true;
+    rest_all(g);
+    g->phase = PHASE_CHANGING;
+    g->change = g->command;
+    g->change.catalogue = g->catalogue->version;
+    if (++g->rounds > ROUNDS_MAX)
+        fail_with(g, ERR_UNAVAILABLE, "schema and saved segments change too fast", fx);
+    else
+        ask(g, AUTHORITY, PART_ASKED, now, fx);
+}
+
+/* The catalogue is there, fresh from the authority. */
+static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    enum error_code rc;
+    switch ((int)g->type) {
+    case REQUEST_TYPE_END:
+        if (g->versions)
+            carry(g, now, fx);
+        else
+            finish(g, fx);
+        return;
+    case REQUEST_SEGMENT_DEFINE:
+    case REQUEST_SEGMENT_DROP:
+    case REQUEST_SCHEMA_APPLY:
+        change(g, now, fx);
+        return;
+    case REQUEST_SCHEMA:
+        finish(g, fx);
+        return;
+    case REQUEST_SEGMENTS:
+        rc = fold_segments(g);
+        break;
+    default:
+        rc = plan_check(g);
+        if (rc != ERR_OK)
+            break;
+        ask_shards(g, now, fx);
+        return;
+    }
+    if (rc == ERR_OK)
+        finish(g, fx);
+    else
+        fail(g, rc, fx);
+}
+
+/* Takes over what the authority said; false: it failed. */
+static bool learn(struct gather *g, const struct reply *r, struct gather_effects *fx)
+{
+    struct catalogue *next = NULL;
+    if (r->content.len == 0 && g->catalogue && r->catalogue == g->catalogue->version)
+        return true;
+    enum error_code rc = catalogue_decode(r->content, g->schema, g->catalogue, &next, &g->err);
+    if (rc != ERR_OK) {
+        fail(g, rc == ERR_NOMEM ? rc : ERR_INTERNAL, fx);
+        return false;
+    }
+    catalogue_drop(g->catalogue);
+    g->catalogue = next;
+    if (next->schema)
+        g->schema = schema_version_schema(next->schema);
+    struct gather_effect *e = add_effect(fx);
+    e->kind = GATHER_LEARN;
+    e->catalogue = next;
+    return true;
+}
+
+/* --- starting --- */
+
+/* Where a question that names segments begins: with what is known, if that will do. */
+static void start(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    bool definitions = g->type == REQUEST_SEGMENT_DEFINE || g->type == REQUEST_SEGMENT_DROP ||
+                       g->type == REQUEST_SEGMENTS || g->type == REQUEST_SCHEMA ||
+                       g->type == REQUEST_SCHEMA_APPLY || g->type == REQUEST_TYPE_END;
+    if (definitions) {
+        fetch(g, now, fx);
+        return;
+    }
+    enum error_code rc = g->query || gather_is_paged(g) ? plan_check(g) : ERR_OK;
+    bool may_be_old = g->names_segments && (rc != ERR_OK || !g->catalogue);
+    if (may_be_old)
+        fetch(g, now, fx);
+    else if (rc != ERR_OK)
+        fail(g, rc, fx);
+    else
+        ask_shards(g, now, fx);
+}
+
+static struct gather *gather_open(const struct gather_start *s)
+{
+    struct gather *g = calloc(1, sizeof *g);
+    if (!g)
+        return NULL;
+    g->schema = s->schema;
+    g->grant = grant_keep(s->grant);
+    g->node_of_shard = s->node_of_shard;
+    g->stale_ok = s->request && s->request->stale_ok;
+    g->type = s->request ? s->request->type : REQUEST_TYPE_END;
+    bool lists = g->type == REQUEST_LIST || g->type == REQUEST_EXPORT;
+    g->listing = lists && !g->stale_ok ? s->listing : 0;
+    g->is_new = g->listing != 0;
+    g->n_shards = s->n_shards;
+    g->deadline_ms = s->deadline_ms;
+    g->fetch_from = s->fetch_from;
+    g->versions = s->versions;
+    g->answer.map_epoch = s->map_epoch;
+    g->catalogue = s->catalogue ? catalogue_keep(s->catalogue) : NULL;
+    if (g->catalogue && g->catalogue->schema)
+        g->schema = schema_version_schema(g->catalogue->schema);
+    g->parts = arena_zalloc(&g->arena, g->n_shards * sizeof *g->parts);
+    if (g->parts)
+        return g;
+    gather_free(g);
+    return NULL;
+}
+
+struct gather *gather_new(const struct gather_start *s, msec_t now, struct gather_effects *fx)
+{
+    struct gather *g = gather_open(s);
+    if (!g)
+        return NULL;
+    g->began_ms = now;
+    enum error_code rc = s->request ? plan_command(g, s) : ERR_OK;
+    if (rc == ERR_OK && !fold_prepare(g))
+        rc = error_set(&g->err, ERR_NOMEM, "answer");
+    if (rc == ERR_OK)
+        start(g, now, fx);
+    else
+        fail(g, rc, fx);
+    return g;
+}
+
+void gather_free(struct gather *g)
+{
+    if (!g)
+        return;
+    catalogue_drop(g->catalogue);
+    grant_drop(g->grant);
+    buf_free(&g->sync_content);
+    arena_close(&g->arena);
+    free(g->answer.groups);
+    free(g->answer.findings);
+    free(g);
+}
+
+/* --- replies --- */
+
+/* The page goes on: in this shard, in the next one, or not at all. */
+static void next_page(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
+                      struct gather_effects *fx)
+{
+    struct response *a = &g->answer;
+    size_t have = a->n_members + a->n_lines + a->n_rows;
+    uint64_t position = r->cursor;
+    shard_id next = shard;
+    if (position == 0)
+        next++;
+    if (next >= g->n_shards) {
+        finish(g, fx);
+        return;
+    }
+    bool is_page = have >= g->wanted || (g->type == REQUEST_EXPORT && have > 0);
+    if (is_page) {
+        a->cursor = plan_token(g, next, position);
+        finish(g, fx);
+        return;
+    }
+    g->at = next;
+    g->command.cursor = position;
+    g->command.limit = g->wanted - (uint32_t)have;
+    ask(g, next, PART_ASKED, now, fx);
+}
+
+static void take_answer(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
+                        struct gather_effects *fx)
+{
+    g->parts[shard].state = PART_ANSWERED;
+    g->n_answered++;
+    if (g->is_new) {
+        take_held(g, r, now, fx);
+        return;
+    }
+    if (g->listing && shard != g->at) /* it keeps the listing */
+        return;
+    enum error_code rc = fold_reply(g, shard, r);
+    if (rc != ERR_OK)
+        fail(g, rc, fx);
+    else if (gather_is_paged(g))
+        next_page(g, shard, r, now, fx);
+    else if (g->n_answered == g->n_shards || gather_is_of_replica(g))
+        finish_counts(g, now, fx);
+}
+
+/* The shard has another version than the question. */
+static void on_other_version(struct gather *g, shard_id shard, uint64_t version, msec_t now,
+                             struct gather_effects *fx)
+{
+    if (!g->catalogue || version > g->catalogue->version || shard == AUTHORITY) {
+        fetch(g, now, fx);
+        return;
+    }
+    fill_sync(g);
+    ask(g, shard, PART_BEHIND, now, fx);
+}
+
+static void reply_asking(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
+                         struct gather_effects *fx)
+{
+    if (r->status == REPLY_STALE)
+        g->stale_ok =
+            false; /* who is behind is brought up to date, which only leaders are at once */
+    if (r->status == REPLY_STALE)
+        on_other_version(g, shard, r->catalogue, now, fx);
+    else if (g->parts[shard].state != PART_BEHIND)
+        take_answer(g, shard, r, now, fx);
+    else if (r->catalogue > g->catalogue->version)
+        fetch(g, now, fx);
+    else
+        ask(g, shard, PART_ASKED, now, fx);
+}
+
+static void fail_as_reply(struct gather *g, const struct reply *r, struct gather_effects *fx)
+{
+    char text[sizeof g->err.msg];
+    (void)snprintf(text, sizeof text, "%.*s",
+                   (int)(r->text.len < sizeof text ? r->text.len : sizeof text - 1),
+                   r->text.len ? (const char *)r->text.data : "");
+    fail_with(g, r->status == REPLY_ERROR ? r->error : ERR_INTERNAL, text, fx);
+}
+
+static void dispatch(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
+                     struct gather_effects *fx)
+{
+    switch (g->phase) {
+    case PHASE_ASKING:
+        reply_asking(g, shard, r, now, fx);
+        break;
+    case PHASE_SETTLING:
+        g->parts[shard].state = PART_ANSWERED;
+        g->begun_later += r->stats ? r->stats->crossings.begun : 0;
+        if (++g->n_answered == g->n_shards)
+            settled(g, bound_of(g), now, fx);
+        break;
+    case PHASE_FETCHING:
+        if (learn(g, r, fx))
+            on_catalogue(g, now, fx);
+        break;
+    case PHASE_CHANGING:
+        if (learn(g, r, fx))
+            change(g, now, fx);
+        break;
+    case PHASE_CARRYING:
+        g->parts[shard].state = PART_ANSWERED;
+        if (++g->n_answered == g->n_shards)
+            finish(g, fx);
+        break;
+    }
+}
+
+void gather_reply(struct gather *g, shard_id shard, uint32_t call, const struct reply *reply,
+                  msec_t now, struct gather_effects *fx)
+{
+    if (g->done || shard >= g->n_shards)
+        return;
+    struct part *p = &g->parts[shard];
+    if ((p->state != PART_ASKED && p->state != PART_BEHIND) || p->call != call)
+        return;
+    bool later = reply->status == REPLY_WRONG_SHARD ||
+                 (reply->status == REPLY_ERROR && error_is_retryable(reply->error));
+    if (later) {
+        msec_t soon =
+            now + ((msec_t)LATER_MS << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
+        p->resend_ms = soon < p->resend_ms ? soon : p->resend_ms;
+        return;
+    }
+    bool stale = reply->status == REPLY_STALE && reply->catalogue != 0;
+    bool stale_here =
+        stale && ((g->phase == PHASE_ASKING && g->query) || g->phase == PHASE_CHANGING);
+    bool looks_on = reply->status == REPLY_BUSY && g->type == REQUEST_CHECK;
+    if (reply->status == REPLY_OK || stale_here || looks_on)
+        dispatch(g, shard, reply, now, fx);
+    else
+        fail_as_reply(g, reply, fx);
+}
+
+/* --- time --- */
+
+static void list_pending(struct gather *g)
+{
+    for (shard_id i = 0; i < g->n_shards; i++) {
+        if (g->parts[i].state != PART_ANSWERED)
+            g->answer.pending[g->answer.n_pending++] = i;
+    }
+}
+
+static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    bool status = g->type == REQUEST_STATS;
+    if (g->phase == PHASE_CARRYING) {
+        list_pending(g);
+        finish(g, fx);
+        return;
+    }
+    if (g->phase == PHASE_SETTLING) { /* the error is not greater than all that there is */
+        settled(g, g->answer.population + g->held, now, fx);
+        return;
+    }
+    if (g->phase != PHASE_ASKING) {
+        fail_with(g, ERR_TIMEOUT, "shard 0, which keeps schema and saved segments, does not answer",
+                  fx);
+        return;
+    }
+    if (g->n_answered == 0 && !status) {
+        fail_with(g, ERR_TIMEOUT, "no shard answered within the deadline", fx);
+        return;
+    }
+    if (g->is_new) {
+        fail_with(g, ERR_TIMEOUT, "not every shard answered, and a listing is of all", fx);
+        return;
+    }
+    g->answer.partial = true;
+    if (gather_is_paged(g)) /* the next page starts with the shard that is missing */
+        g->answer.cursor = plan_token(g, g->at, g->command.cursor);
+    finish(g, fx);
+}
+
+static msec_t end_ms(const struct gather *g)
+{
+    msec_t end = g->deadline_ms - GATHER_MARGIN_MS;
+    if (g->phase == PHASE_CARRYING && g->carry_until_ms < end)
+        return g->carry_until_ms;
+    return g->phase == PHASE_SETTLING && g->settle_until_ms < end ? g->settle_until_ms : end;
+}
+
+void gather_tick(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    if (g->done)
+        return;
+    if (now >= end_ms(g)) {
+        give_up(g, now, fx);
+        return;
+    }
+    if (g->again_ms && now >= g->again_ms) {
+        g->again_ms = 0;
+        ask_shards(g, now, fx);
+        return;
+    }
+    for (shard_id i = 0; i < g->n_shards; i++) {
+        const struct part *p = &g->parts[i];
+        if ((p->state == PART_ASKED || p->state == PART_BEHIND) && now >= p->resend_ms)
+            send_part(g, i, now, fx);
+    }
+}
+
+msec_t gather_wake_ms(const struct gather *g)
+{
+    if (g->done)
+        return INT64_MAX;
+    msec_t wake = end_ms(g);
+    if (g->again_ms && g->again_ms < wake)
+        wake = g->again_ms;
+    for (shard_id i = 0; i < g->n_shards; i++) {
+        const struct part *p = &g->parts[i];
+        if ((p->state == PART_ASKED || p->state == PART_BEHIND) && p->resend_ms < wake)
+            wake = p->resend_ms;
+    }
+    return wake;
+}

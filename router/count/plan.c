@@ -1,0 +1,343 @@
+/* From a request to the commands that go to the shards. */
+#include "gather_internal.h"
+
+#include <base/hash.h>
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { PARSE_ARENA_MAX = 16 << 20, TOKEN_VERSION = 2 };
+
+/* --- the token of a page: "2-<shard>-<position>-<listing>-<check>" in hex --- */
+
+static bool has_listings(const struct gather *g)
+{
+    return g->type == REQUEST_LIST || g->type == REQUEST_EXPORT;
+}
+
+/* Ties a token to its question and to its own numbers. It has no secret: clients can forge it. */
+static uint32_t token_check(const struct gather *g, uint64_t shard, uint64_t position)
+{
+    uint64_t h = hash_u64(g->digest ^ hash_u64((uint64_t)g->type << 32 | shard));
+    return (uint32_t)hash_u64(hash_u64(h ^ position) ^ g->listing);
+}
+
+struct bytes plan_token(struct gather *g, shard_id shard, uint64_t position)
+{
+    (void)snprintf(g->cursor, sizeof g->cursor, "%d-%x-%" PRIx64 "-%" PRIx64 "-%08x", TOKEN_VERSION,
+                   shard, position, g->listing, token_check(g, shard, position));
+    return bytes_of_str(g->cursor);
+}
+
+/* Hex digits at *p as a number; moves *p behind them and the `-`, if one must follow. */
+static bool take_hex(const char **p, bool last, uint64_t *out)
+{
+    char *end;
+    if (!((**p >= '0' && **p <= '9') || (**p >= 'a' && **p <= 'f')))
+        return false;
+    errno = 0;
+    *out = strtoull(*p, &end, 16);
+    if (errno || (last ? *end != '\0' : *end != '-'))
+        return false;
+    *p = last ? end : end + 1;
+    return true;
+}
+
+static enum error_code take_token(struct gather *g)
+{
+    char text[CURSOR_MAX];
+    uint64_t version, shard, position, check;
+    const char *p = text;
+    if (g->token.len == 0)
+        return ERR_OK;
+    bool ok = g->token.len < sizeof text && !memchr(g->token.data, 'x', g->token.len);
+    if (ok) {
+        memcpy(text, g->token.data, g->token.len);
+        text[g->token.len] = '\0';
+        ok = take_hex(&p, false, &version) && version == TOKEN_VERSION &&
+             take_hex(&p, false, &shard) && take_hex(&p, false, &position) &&
+             take_hex(&p, false, &g->listing) && take_hex(&p, true, &check) && shard < g->n_shards;
+        g->is_new = false;
+    }
+    if (!ok || (g->listing && !has_listings(g)))
+        return error_set(&g->err, ERR_INVALID, "cursor: not one that an earlier page gave");
+    if (check != token_check(g, shard, position))
+        return error_set(&g->err, ERR_INVALID,
+                         "cursor: of another question, or a saved segment in it has changed since");
+    g->at = (shard_id)shard;
+    g->command.cursor = position;
+    return ERR_OK;
+}
+
+/* --- expressions --- */
+
+static enum error_code check_one(struct gather *g, struct bytes text, struct arena *arena,
+                                 bool *names)
+{
+    struct expr *e = NULL;
+    enum error_code rc = expr_parse(text, g->schema, arena, &e, &g->err);
+    if (rc != ERR_OK)
+        return rc;
+    bool asked = catalogue_is_asked(e);
+    *names |= asked;
+    if (asked && !g->catalogue)
+        return ERR_OK; /* looked at again with the catalogue */
+    if (asked)
+        rc = catalogue_check(g->catalogue, e, &g->err);
+    if (rc == ERR_OK)
+        rc = permit_expr(&(struct permit_view){.grant = g->grant, .catalogue = g->catalogue}, e,
+                         &g->err);
+    if (rc == ERR_OK)
+        g->digest = asked ? hash_u64(g->digest ^ catalogue_digest(g->catalogue, e))
+                          : hash64_seed(text, g->digest);
+    return rc;
+}
+
+static enum error_code check_exprs(struct gather *g)
+{
+    struct arena scratch;
+    bool names = g->type == REQUEST_REFRESH;
+    arena_init(&scratch, PARSE_ARENA_MAX);
+    enum error_code rc = ERR_OK;
+    g->digest = 0;
+    if (g->command.expr.len)
+        rc = check_one(g, g->command.expr, &scratch, &names);
+    for (size_t i = 0; i < g->command.n_exprs && rc == ERR_OK; i++) {
+        arena_reset(&scratch);
+        rc = check_one(g, g->command.exprs[i], &scratch, &names);
+        if (rc != ERR_OK)
+            (void)error_wrap(&g->err, "segment %zu", i + 1);
+    }
+    arena_close(&scratch);
+    g->names_segments = names;
+    return rc;
+}
+
+static enum error_code check_by(struct gather *g, struct bytes by)
+{
+    if (bytes_equal(by, bytes_of_str("level")) && g->schema->level_by)
+        return ERR_OK;
+    if (schema_trait_by_name(g->schema, by))
+        return ERR_OK;
+    if (!expr_is_field(by))
+        return error_set(&g->err, ERR_UNKNOWN_NAME,
+                         "breakdown: unknown trait, expected one of the cluster file's, level, or "
+                         "an event's field such as order.category(30d)");
+    struct expr_field field;
+    enum error_code rc = expr_parse_field(by, g->schema, &g->arena, &field, &g->err);
+    return rc == ERR_OK ? rc : error_wrap(&g->err, "breakdown");
+}
+
+static bool is_field(const struct schema *s, struct bytes name)
+{
+    static const char *const OTHERS[] = {"tags", "channels"};
+    for (size_t i = 0; i < sizeof OTHERS / sizeof *OTHERS; i++) {
+        if (bytes_equal(name, bytes_of_str(OTHERS[i])))
+            return true;
+    }
+    return schema_trait_by_name(s, name) ||
+           (s->level_by && bytes_equal(name, bytes_of_str("level")));
+}
+
+static enum error_code check_field(struct gather *g, struct bytes text)
+{
+    if (is_field(g->schema, text))
+        return ERR_OK;
+    if (!expr_is_measure(text))
+        return error_set(&g->err, ERR_UNKNOWN_NAME,
+                         "expected a trait of the cluster file, level, tags, channels, or a "
+                         "measure such as count(order, 30d)");
+    struct arena scratch;
+    struct expr *measure;
+    arena_init(&scratch, PARSE_ARENA_MAX);
+    enum error_code rc = expr_parse_measure(text, g->schema, &scratch, &measure, &g->err);
+    arena_close(&scratch);
+    return rc;
+}
+
+static enum error_code check_fields(struct gather *g)
+{
+    for (size_t i = 0; i < g->command.n_fields; i++) {
+        if (check_field(g, g->command.fields[i]) != ERR_OK)
+            return error_wrap(&g->err, "field %zu", i + 1);
+    }
+    return ERR_OK;
+}
+
+static enum error_code permit_columns(struct gather *g)
+{
+    const struct command *c = &g->command;
+    enum error_code rc = c->by.len ? permit_column(g->grant, g->schema, c->by, &g->err) : ERR_OK;
+    if (rc == ERR_OK && c->by2.len)
+        rc = permit_column(g->grant, g->schema, c->by2, &g->err);
+    for (size_t i = 0; i < c->n_fields && rc == ERR_OK; i++)
+        rc = permit_column(g->grant, g->schema, c->fields[i], &g->err);
+    return rc;
+}
+
+static void plan_listing(struct gather *g)
+{
+    if (!has_listings(g))
+        return;
+    g->listing = permit_listing(g->grant, g->listing);
+    g->command.other = g->listing;
+    g->hold = (struct command){.type = COMMAND_HOLD,
+                               .other = g->listing,
+                               .expr = g->command.expr,
+                               .today = g->command.today,
+                               .catalogue = g->command.catalogue,
+                               .version = g->command.version};
+    g->keep =
+        (struct command){.type = COMMAND_HOLD, .other = g->listing, .version = g->command.version};
+}
+
+void plan_new_listing(struct gather *g)
+{
+    uint64_t given_up = g->listing;
+    g->listing = hash_u64(given_up) | 1;
+    plan_listing(g);
+    g->hold.cursor = given_up;
+}
+
+enum error_code plan_check(struct gather *g)
+{
+    enum error_code rc = check_exprs(g);
+    if (rc == ERR_OK && g->type == REQUEST_BREAKDOWN)
+        rc = check_by(g, g->command.by);
+    if (rc == ERR_OK && g->type == REQUEST_BREAKDOWN && g->command.by2.len)
+        rc = check_by(g, g->command.by2);
+    if (rc == ERR_OK && g->type == REQUEST_EXPORT)
+        rc = check_fields(g);
+    if (rc == ERR_OK)
+        rc = permit_columns(g);
+    g->at = 0;
+    g->command.cursor = 0;
+    g->command.limit = g->wanted;
+    bool is_final = !g->names_segments || g->catalogue;
+    if (rc == ERR_OK && gather_is_paged(g) && is_final)
+        rc = take_token(g);
+    g->command.catalogue = g->names_segments && g->catalogue ? g->catalogue->version : 0;
+    if (g->query)
+        g->command.version =
+            g->catalogue && g->catalogue->schema ? g->catalogue->schema->number : 0;
+    plan_listing(g);
+    return rc;
+}
+
+/* --- the command --- */
+
+static bool set_type(struct gather *g)
+{
+    static const struct {
+        enum request_type request;
+        enum command_type command;
+        bool query;
+    } TYPES[] = {
+        {REQUEST_COUNT, COMMAND_COUNT, true},
+        {REQUEST_LIST, COMMAND_LIST, true},
+        {REQUEST_BREAKDOWN, COMMAND_BREAKDOWN, true},
+        {REQUEST_REFRESH, COMMAND_REFRESH, true},
+        {REQUEST_OVERLAP, COMMAND_OVERLAP, true},
+        {REQUEST_EXPORT, COMMAND_ROWS, true},
+        {REQUEST_REFUSED, COMMAND_REFUSED, false},
+        {REQUEST_CHECK, COMMAND_CHECK, false},
+        {REQUEST_STATS, COMMAND_STATS, false},
+        {REQUEST_SEGMENT_DEFINE, COMMAND_SEGMENT_DEFINE, false},
+        {REQUEST_SEGMENT_DROP, COMMAND_SEGMENT_DROP, false},
+        {REQUEST_SEGMENTS, COMMAND_SEGMENTS, false},
+        {REQUEST_SCHEMA, COMMAND_SEGMENTS, false},
+        {REQUEST_SCHEMA_APPLY, COMMAND_SCHEMA, false},
+        {REQUEST_LEAD, COMMAND_LEAD, false},
+        {REQUEST_RESYNC, COMMAND_RESYNC, false},
+    };
+    for (size_t i = 0; i < sizeof TYPES / sizeof *TYPES; i++) {
+        if (TYPES[i].request == g->type) {
+            g->command.type = TYPES[i].command;
+            g->query = TYPES[i].query;
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct bytes *copy_list(struct arena *a, const struct bytes *from, size_t n)
+{
+    struct bytes *to = n ? arena_alloc(a, n * sizeof *to) : NULL;
+    for (size_t i = 0; to && i < n; i++)
+        to[i] = arena_copy(a, from[i]);
+    return to;
+}
+
+/* Copies only the fields of the request's type, because request_check has not looked at the others.
+ * One invalid command makes a node refuse its whole batch, with the commands of other keys. */
+static void copy_arguments(struct arena *a, const struct request *r, struct command *c)
+{
+    switch ((int)r->type) {
+    case REQUEST_COUNT:
+        c->expr = arena_copy(a, r->expr);
+        c->explain = r->explain;
+        break;
+    case REQUEST_LIST:
+        c->expr = arena_copy(a, r->expr);
+        break;
+    case REQUEST_BREAKDOWN:
+        c->expr = arena_copy(a, r->expr);
+        c->by = arena_copy(a, r->by);
+        c->by2 = arena_copy(a, r->by2);
+        break;
+    case REQUEST_EXPORT:
+        c->expr = arena_copy(a, r->expr);
+        c->fields = copy_list(a, r->fields, r->n_fields);
+        c->n_fields = r->n_fields;
+        break;
+    case REQUEST_OVERLAP:
+        c->exprs = copy_list(a, r->exprs, r->n_exprs);
+        c->n_exprs = r->n_exprs;
+        break;
+    case REQUEST_SEGMENT_DEFINE:
+        c->expr = arena_copy(a, r->expr);
+        c->name = arena_copy(a, r->name);
+        break;
+    case REQUEST_SEGMENT_DROP:
+    case REQUEST_SEGMENTS:
+        c->name = arena_copy(a, r->name);
+        break;
+    case REQUEST_SCHEMA_APPLY:
+        c->content = arena_copy(a, r->change);
+        c->version = r->replaces;
+        c->convert = r->convert;
+        break;
+    case REQUEST_LEAD:
+    case REQUEST_RESYNC:
+        c->other = r->node;
+        break;
+    default:
+        break;
+    }
+}
+
+enum error_code plan_command(struct gather *g, const struct gather_start *s)
+{
+    const struct request *r = s->request;
+    struct command *c = &g->command;
+    if (!set_type(g))
+        return error_set(&g->err, ERR_INTERNAL, "not a question to all shards");
+    g->wanted = r->limit ? r->limit : LIST_DEFAULT;
+    if (gather_is_paged(g) && g->wanted > LIST_MAX)
+        return error_set(&g->err, ERR_INVALID, "limit: at most %d members a page", LIST_MAX);
+    if (gather_is_of_replica(g) && r->shard >= g->n_shards)
+        return error_set(&g->err, ERR_INVALID, "shard: expected 0 to %u", g->n_shards - 1U);
+    if (gather_is_of_replica(g))
+        g->at = (shard_id)r->shard;
+    g->asked_ms = r->asked_ms;
+    c->limit = g->wanted;
+    c->today = s->today;
+    g->token = arena_copy(&g->arena, r->cursor);
+    copy_arguments(&g->arena, r, c);
+    g->name = c->name;
+    if ((c->n_exprs && !c->exprs) || (c->n_fields && !c->fields))
+        return error_set(&g->err, ERR_NOMEM, "question");
+    return ERR_OK;
+}

@@ -1,0 +1,23 @@
+/* Compares the catalogue versions that shards report with the router's. Fetches a newer catalogue,
+ * and carries it to shards that stay behind: a router may have died while it carried a change. */
+#ifndef ROUTE_CATALOGUE_SYNC_H
+#define ROUTE_CATALOGUE_SYNC_H
+
+#include "gathers.h"
+
+struct catalogue_sync {
+    struct gathers *gathers;
+    uint64_t *versions; /* by shard; 0: unknown */
+    unsigned *behind;   /* by shard: reports in a row that were behind */
+    struct ref task;    /* the last one that fetched or carried; one runs at a time */
+};
+
+/* False: no memory. */
+bool catalogue_sync_init(struct catalogue_sync *c, struct gathers *gathers);
+void catalogue_sync_close(struct catalogue_sync *c);
+/* A sweep or a refused event has shown the shard's version. */
+void catalogue_sync_note(struct catalogue_sync *c, shard_id shard, uint64_t version);
+/* Was the shard behind in its last report? */
+bool catalogue_sync_is_behind(const struct catalogue_sync *c, shard_id shard);
+
+#endif

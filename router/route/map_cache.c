@@ -1,0 +1,103 @@
+#include "map_cache.h"
+
+#include <base/hash.h>
+
+#include <stdlib.h>
+
+enum {
+    MAP_RETRY_MS = 200,
+    MAP_CHECK_MS = 5000,  /* renews the subscriptions */
+    MAP_REFUSED_MS = 1000 /* after a refused map, none is taken for so long */
+};
+
+/* No batch and no status_poll has this id. */
+static const uint64_t MAP_REQUEST_ID = UINT64_C(1) << 62;
+
+void map_cache_close(struct map_cache *a)
+{
+    buf_free(&a->encoded);
+}
+
+void map_cache_subscribe(struct map_cache *a, node_id node)
+{
+    struct envelope e = {
+        .type = MESSAGE_MAP_REQUEST, .flags = ENVELOPE_MAP_SUBSCRIBE, .request_id = MAP_REQUEST_ID};
+    (void)nodes_send_empty(a->nodes, node, &e);
+}
+
+void map_cache_refresh(struct map_cache *a)
+{
+    if (a->asked_ms && a->turn->now - a->asked_ms < MAP_RETRY_MS)
+        return;
+    a->asked_ms = a->turn->now;
+    for (size_t i = 0; i < a->nodes->n; i++)
+        map_cache_subscribe(a, a->nodes->all[i].id);
+}
+
+msec_t map_cache_wake_ms(const struct map_cache *a)
+{
+    return a->asked_ms + (a->has_map ? MAP_CHECK_MS : MAP_RETRY_MS);
+}
+
+void map_cache_tick(struct map_cache *a)
+{
+    if (a->are_links_old)
+        nodes_follow(a->nodes, &a->map);
+    a->are_links_old = false;
+    if (map_cache_wake_ms(a) <= a->turn->now)
+        map_cache_refresh(a);
+}
+
+/* A map of this cluster? Two of one epoch that differ come from nodes that were founded with
+ * different cluster files: one of them may lead shards a second time. */
+static enum error_code check_map(const struct map_cache *a, const struct cluster_map *map,
+                                 struct error *err)
+{
+    if (map->cluster_id != hash64(bytes_of_str(a->turn->o.config->name)) ||
+        map->n_shards != a->turn->o.config->n_shards)
+        return error_set(err, ERR_MISMATCH, "the node serves another cluster than %s describes",
+                         a->turn->o.config->path);
+    if (map->epoch == a->map.epoch && cluster_map_digest(map) != cluster_map_digest(&a->map))
+        return error_set(err, ERR_MISMATCH,
+                         "nodes have different maps of one epoch: they were started with different "
+                         "cluster files; nothing is served until all agree");
+    return ERR_OK;
+}
+
+static void refuse(struct map_cache *a, node_id node, const char *text)
+{
+    if (a->turn->now >= a->refused_until)
+        log_event(a->turn->o.log, LOG_LEVEL_ERROR, "map_refused", "node=%u text=\"%s\"", node,
+                  text);
+    metric_bump(&a->turn->figures.maps_refused, 1);
+    a->refused_until = a->turn->now + MAP_REFUSED_MS;
+    a->has_map = false;
+}
+
+static void adopt(struct map_cache *a, const struct cluster_map *map, struct bytes encoded)
+{
+    a->map = *map;
+    buf_reset(&a->encoded);
+    buf_put(&a->encoded, encoded.data, encoded.len);
+    if (!a->has_map)
+        a->since_ms = a->turn->now;
+    a->has_map = a->are_links_old = true;
+    shards_follow_map(a->shards, &a->map);
+    log_event(a->turn->o.log, LOG_LEVEL_INFO, "map", "epoch=%llu shards=%u nodes=%u",
+              (unsigned long long)map->epoch, map->n_shards, map->n_nodes);
+}
+
+void map_cache_take(struct map_cache *a, node_id node, struct bytes body)
+{
+    struct error err;
+    if (a->has_map && bytes_equal(body, buf_bytes(&a->encoded)))
+        return;
+    struct cluster_map *map = malloc(sizeof *map);
+    if (!map)
+        return; /* it is asked for again */
+    if (cluster_map_decode(body, map, &err) != ERR_OK || check_map(a, map, &err) != ERR_OK)
+        refuse(a, node, err.msg);
+    else if (a->turn->now >= a->refused_until && (!a->has_map || map->epoch > a->map.epoch))
+        adopt(a, map, body);
+    free(map);
+}

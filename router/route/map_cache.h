@@ -1,0 +1,31 @@
+/* The cluster map: asks nodes for it, checks it, and lets shards and links follow it. */
+#ifndef ROUTE_MAP_CACHE_H
+#define ROUTE_MAP_CACHE_H
+
+#include "shards.h"
+
+/* Set the pointers and zero the rest to start. */
+struct map_cache {
+    struct turn *turn;
+    struct nodes *nodes;
+    struct shards *shards;
+    bool has_map;         /* false also while nodes disagree; `map` stays usable then */
+    bool are_links_old;   /* they follow the map at the next tick */
+    msec_t since_ms;      /* when has_map became true */
+    msec_t asked_ms;      /* the last request to all nodes; 0: none */
+    msec_t refused_until; /* no map is taken before */
+    struct buf encoded;   /* `map` on the wire */
+    struct cluster_map map;
+};
+
+void map_cache_close(struct map_cache *a);
+/* Asks a node for its map and for all later ones. */
+void map_cache_subscribe(struct map_cache *a, node_id node);
+/* The same for all nodes, at a limited rate. */
+void map_cache_refresh(struct map_cache *a);
+/* An encoded map that a node sent; `node` 0: the leader of shard 0. */
+void map_cache_take(struct map_cache *a, node_id node, struct bytes body);
+void map_cache_tick(struct map_cache *a);
+msec_t map_cache_wake_ms(const struct map_cache *a);
+
+#endif

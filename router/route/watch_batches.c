@@ -1,0 +1,79 @@
+#include "watch_batches.h"
+
+/* Further requests of the key's rate, for a watch that costs the nodes more than a read. */
+enum { SURCHARGE = 9 };
+
+void watch_batches_close(struct watch_batches *f)
+{
+    watch_batch_effects_free(&f->effects);
+}
+
+static void perform(struct watch_batches *f, struct task *t)
+{
+    for (size_t i = 0; i < f->effects.n; i++) {
+        const struct watch_batch_effect *e = &f->effects.items[i];
+        struct ref ref = task_ref(t, e->call);
+        switch (e->kind) {
+        case WATCH_BATCH_START:
+            shards_send(f->shards, e->shard, LANE_WRITE, e->command, ref);
+            break;
+        case WATCH_BATCH_READ:
+            shards_send(f->shards, e->shard, LANE_WATCH, e->command, ref);
+            break;
+        case WATCH_BATCH_ANSWER:
+            if (watch_batch_is_costly(t->state))
+                share_take_tokens(t->share, SURCHARGE);
+            tasks_end(f->tasks, t, e->answer);
+            return;
+        }
+    }
+    tasks_wake_at(f->tasks, t, watch_batch_wake_ms(t->state));
+}
+
+static void on_start(void *owner, struct task *t, const struct request *q)
+{
+    struct watch_batches *f = owner;
+    struct watch_batch_begin begin = {.request = q,
+                                      .cluster_id = f->map_cache->map.cluster_id,
+                                      .number = turn_random(f->turn) | 1,
+                                      .n_shards = f->map_cache->map.n_shards,
+                                      .today = clock_day_of_ms(turn_cluster_ms(f->turn)),
+                                      .deadline_ms = t->deadline_ms};
+    f->effects.n = 0;
+    t->state = watch_batch_new(&begin, f->turn->now, &f->effects);
+    if (t->state)
+        perform(f, t);
+    else
+        tasks_fail(f->tasks, t, ERR_NOMEM, NULL);
+}
+
+static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
+                     const struct reply *reply)
+{
+    struct watch_batches *f = owner;
+    f->effects.n = 0;
+    watch_batch_reply(t->state, shard, call, reply, f->turn->now, &f->effects);
+    perform(f, t);
+}
+
+static void on_tick(void *owner, struct task *t)
+{
+    struct watch_batches *f = owner;
+    f->effects.n = 0;
+    watch_batch_tick(t->state, f->turn->now, &f->effects);
+    perform(f, t);
+}
+
+static void on_cancel(void *owner, struct task *t)
+{
+    struct watch_batches *f = owner;
+    share_take_tokens(t->share, SURCHARGE); /* its waits at the nodes go on */
+    tasks_end_cancelled(f->tasks, t);
+}
+
+static void on_free(void *state)
+{
+    watch_batch_free(state);
+}
+
+const struct task_kind WATCH_BATCHES_KIND = {on_start, on_reply, on_tick, on_cancel, on_free};

@@ -1,0 +1,135 @@
+#include "cluster_status.h"
+
+#include "session.h"
+
+#include <base/clock.h>
+
+#include <stdio.h>
+
+enum { PROBE_MS = 3000 }; /* for each router, where there are several */
+
+/* False: the router was not asked, because of a local problem that has been reported. */
+static bool probe(struct cluster_status *v, const struct options *o, struct router_state *r,
+                  bool stats)
+{
+    struct options mine = *o;
+    struct session s = {0};
+    if (v->n_routers > 1 && mine.deadline_ms > PROBE_MS)
+        mine.deadline_ms = PROBE_MS;
+    mine.routers[0] = r->endpoint;
+    mine.n_routers = 1;
+    if (session_open(&s, &mine) != EXIT_OK) {
+        (void)snprintf(r->text, sizeof r->text, "cannot be asked");
+        session_close(&s);
+        return false;
+    }
+    r->asked_ms = clock_wall_ms();
+    r->results[0] = session_wait(oneid_status(s.client, 0));
+    r->heard_ms = clock_wall_ms();
+    r->status = oneid_result_reports(r->results[0]);
+    r->answers = r->status != NULL;
+    (void)snprintf(r->text, sizeof r->text, "%s", oneid_result_text(r->results[0]));
+    if (r->answers) {
+        v->n_answers++;
+        r->results[1] = session_wait(oneid_nodes(s.client, true, 0));
+        r->map = oneid_result_map(r->results[1]);
+    }
+    if (r->answers && stats) {
+        r->results[2] = session_wait(oneid_stats(s.client, 0));
+        r->stats = oneid_result_figures(r->results[2]);
+        r->serves = r->stats && !oneid_result_is_partial(r->results[2]);
+    }
+    session_close(&s);
+    return true;
+}
+
+int cluster_status_open(struct cluster_status *v, const struct options *o, bool stats)
+{
+    *v = (struct cluster_status){0};
+    for (size_t i = 0; i < o->n_routers; i++)
+        v->routers[v->n_routers++].endpoint = o->routers[i];
+    if (v->n_routers == 0) {
+        v->config = session_config(o);
+        if (!v->config)
+            return EXIT_PROBLEM;
+        for (size_t i = 0; i < v->config->n_routers; i++)
+            v->routers[v->n_routers++].endpoint = v->config->routers[i].listen;
+    }
+    bool has_asked = false;
+    for (size_t i = 0; i < v->n_routers; i++)
+        has_asked = probe(v, o, &v->routers[i], stats) || has_asked;
+    if (has_asked)
+        return EXIT_OK;
+    cluster_status_close(v);
+    return EXIT_PROBLEM;
+}
+
+void cluster_status_close(struct cluster_status *v)
+{
+    for (size_t i = 0; i < v->n_routers; i++) {
+        oneid_result_free(v->routers[i].results[0]);
+        oneid_result_free(v->routers[i].results[1]);
+        oneid_result_free(v->routers[i].results[2]);
+    }
+    cluster_config_close(v->config);
+    *v = (struct cluster_status){0};
+}
+
+const struct oneid_node *cluster_status_node(const struct cluster_status *v, uint16_t node)
+{
+    const struct oneid_node *best = NULL;
+    for (size_t i = 0; i < v->n_routers; i++) {
+        const struct oneid_reports *r = v->routers[i].status;
+        for (size_t k = 0; r && k < r->n_nodes; k++) {
+            const struct oneid_node *n = r->nodes[k];
+            if (n->node == node && n->answers && (!best || n->wall_ms > best->wall_ms))
+                best = n;
+        }
+    }
+    return best;
+}
+
+const struct oneid_replica *cluster_status_replica(const struct oneid_node *n, uint16_t shard)
+{
+    for (size_t i = 0; n && i < n->n_replicas; i++) {
+        if (n->replicas[i]->shard == shard)
+            return n->replicas[i];
+    }
+    return NULL;
+}
+
+const struct oneid_reports *cluster_status_any(const struct cluster_status *v)
+{
+    for (size_t i = 0; i < v->n_routers; i++) {
+        if (v->routers[i].status)
+            return v->routers[i].status;
+    }
+    return NULL;
+}
+
+const struct oneid_map *cluster_status_map(const struct cluster_status *v)
+{
+    const struct oneid_map *newest = NULL;
+    for (size_t i = 0; i < v->n_routers; i++) {
+        const struct oneid_map *m = v->routers[i].map;
+        if (m && (!newest || m->epoch > newest->epoch))
+            newest = m;
+    }
+    return newest;
+}
+
+const struct oneid_replica *cluster_status_leader(const struct cluster_status *v, uint16_t shard,
+                                                  uint16_t *node)
+{
+    const struct oneid_reports *any = cluster_status_any(v);
+    const struct oneid_replica *best = NULL;
+    for (size_t i = 0; any && i < any->n_nodes; i++) {
+        uint16_t id = any->nodes[i]->node;
+        const struct oneid_replica *r = cluster_status_replica(cluster_status_node(v, id), shard);
+        if (r && r->is_leader && (!best || r->term > best->term)) {
+            best = r;
+            *node = id;
+        }
+    }
+    return best;
+}
