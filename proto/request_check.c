@@ -3,7 +3,7 @@
 #include <proto/request.h>
 
 enum {
-    WATCH_TOKEN_MAX = 2 << 20, /* of as many shards as there can be */
+    WATCH_CURSOR_MAX = 2 << 20, /* enough for the largest number of shards */
     CHANGE_MAX = 1024,
     CURSOR_TEXT_MAX = 1024,
     IGNORED_TEXT_MAX = 1024
@@ -108,11 +108,11 @@ static bool check_event(struct checker *c, const struct event_message *e)
     return c->bytes <= EVENT_MAX_SIZE || fail(c, ERR_TOO_LARGE, "the event has more than 32 KiB");
 }
 
-static bool check_name(struct checker *c, struct bytes name)
+static bool check_name(struct checker *c, const struct request *r)
 {
-    if (name.len == 0)
+    if (r->name.len == 0)
         return fail(c, ERR_INVALID, "missing name of a segment");
-    return check_text(c, name, NAME_MAX_LEN, "name of a segment: more than 64 bytes");
+    return check_text(c, r->name, NAME_MAX_LEN, "name of a segment: more than 64 bytes");
 }
 
 static bool check_overlap(struct checker *c, const struct request *r)
@@ -147,16 +147,22 @@ static bool check_query(struct checker *c, const struct request *r)
 {
     if (r->expr.len == 0)
         return fail(c, ERR_INVALID, "missing expression");
-    if (r->type == REQUEST_BREAKDOWN && r->by.len == 0)
+    return check_text(c, r->expr, COMMAND_TEXT_MAX, TOO_LONG);
+}
+
+static bool check_breakdown(struct checker *c, const struct request *r)
+{
+    if (r->expr.len > 0 && r->by.len == 0)
         return fail(c, ERR_INVALID, "missing name to break down by");
-    return check_text(c, r->expr, COMMAND_TEXT_MAX, TOO_LONG) &&
+    return check_query(c, r) &&
            check_text(c, r->by, FIELD_TEXT_MAX, "name to break down by is too long") &&
            check_text(c, r->by2, FIELD_TEXT_MAX, "name to break down by is too long");
 }
 
 /* Clients begin and cancel tasks; what else can be done to the map, the cluster does itself. */
-static bool check_change(struct checker *c, struct bytes change)
+static bool check_change(struct checker *c, const struct request *r)
 {
+    struct bytes change = r->change;
     struct map_change p;
     if (change.len > CHANGE_MAX)
         return fail(c, ERR_TOO_LARGE, "the change of the map is too large");
@@ -168,11 +174,11 @@ static bool check_change(struct checker *c, struct bytes change)
     return true;
 }
 
-static bool check_schema(struct checker *c, struct bytes text)
+static bool check_schema(struct checker *c, const struct request *r)
 {
-    if (text.len == 0)
+    if (r->change.len == 0)
         return fail(c, ERR_INVALID, "missing schema");
-    return check_text(c, text, COMMAND_SCHEMA_MAX, "the schema: more than 1 MiB");
+    return check_text(c, r->change, COMMAND_SCHEMA_MAX, "the schema: more than 1 MiB");
 }
 
 static bool check_id_count(struct checker *c, size_t n, size_t least, size_t most)
@@ -202,6 +208,70 @@ static bool check_person(struct checker *c, const struct request *r, size_t leas
     return check_id_count(c, r->n_ids, least_ids, most_ids);
 }
 
+static bool check_ingest(struct checker *c, const struct request *r)
+{
+    return r->event ? check_event(c, r->event) : fail(c, ERR_INVALID, "missing event");
+}
+
+static bool check_resolve(struct checker *c, const struct request *r)
+{
+    return r->id.ns.len > 0 || fail(c, ERR_INVALID, "missing identity");
+}
+
+static bool check_unlink(struct checker *c, const struct request *r)
+{
+    return check_person(c, r, 2, EVENT_IDENTITIES_MAX);
+}
+
+static bool check_free(struct checker *c, const struct request *r)
+{
+    return check_person(c, r, 1, 1);
+}
+
+static bool check_erase(struct checker *c, const struct request *r)
+{
+    return check_person(c, r, 0, 0);
+}
+
+static bool check_link(struct checker *c, const struct request *r)
+{
+    return check_id_count(c, r->n_ids, 2, 2);
+}
+
+static bool check_export(struct checker *c, const struct request *r)
+{
+    return check_query(c, r) && check_fields(c, r);
+}
+
+static bool check_define(struct checker *c, const struct request *r)
+{
+    return check_name(c, r) && check_query(c, r);
+}
+
+static bool check_segments(struct checker *c, const struct request *r)
+{
+    return r->name.len == 0 || check_name(c, r);
+}
+
+static bool check_watch(struct checker *c, const struct request *r)
+{
+    return check_name(c, r) &&
+           (r->cursor.len <= WATCH_CURSOR_MAX || fail(c, ERR_TOO_LARGE, "cursor: more than 2 MiB"));
+}
+
+static bool check_node(struct checker *c, const struct request *r)
+{
+    return (r->node > 0 && r->node <= UINT16_MAX) ||
+           fail(c, ERR_INVALID, "node: expected 1 to 65535");
+}
+
+static bool check_nothing(struct checker *c, const struct request *r)
+{
+    (void)c;
+    (void)r;
+    return true;
+}
+
 /* A frame far beyond a key's limit ends the connection, which other requests share. So every part
  * of a request needs a bound that the sender can check. */
 static bool check_identities_and_cursor(struct checker *c, const struct request *r)
@@ -215,82 +285,21 @@ static bool check_identities_and_cursor(struct checker *c, const struct request 
            fail(c, ERR_TOO_LARGE, "cursor: more than 1024 bytes");
 }
 
+static bool (*const CHECKS[REQUEST_TYPE_END])(struct checker *c, const struct request *r) = {
+#define X(name, wire, text, role, kind, command, check, ...) [wire] = (check),
+    REQUEST_TYPE_LIST(X)
+#undef X
+};
+
 enum error_code request_check(const struct request *r, struct error *err)
 {
     struct checker c = {.err = err};
     if (r->limit > REQUEST_LIMIT_MAX)
         (void)fail(&c, ERR_TOO_LARGE, "limit is too great");
-    switch (r->type) {
-    case REQUEST_INGEST:
-        (void)(r->event ? check_event(&c, r->event) : fail(&c, ERR_INVALID, "missing event"));
-        break;
-    case REQUEST_RESOLVE:
-        if (r->id.ns.len == 0)
-            (void)fail(&c, ERR_INVALID, "missing identity");
-        break;
-    case REQUEST_PROFILE:
-        (void)check_profile(&c, r);
-        break;
-    case REQUEST_UNLINK:
-        (void)check_person(&c, r, 2, EVENT_IDENTITIES_MAX);
-        break;
-    case REQUEST_FREE:
-        (void)check_person(&c, r, 1, 1);
-        break;
-    case REQUEST_ERASE:
-        (void)check_person(&c, r, 0, 0);
-        break;
-    case REQUEST_LINK:
-        (void)check_id_count(&c, r->n_ids, 2, 2);
-        break;
-    case REQUEST_COUNT:
-    case REQUEST_LIST:
-    case REQUEST_BREAKDOWN:
-        (void)check_query(&c, r);
-        break;
-    case REQUEST_EXPORT:
-        (void)(check_query(&c, r) && check_fields(&c, r));
-        break;
-    case REQUEST_OVERLAP:
-        (void)check_overlap(&c, r);
-        break;
-    case REQUEST_SEGMENT_DEFINE:
-        (void)(check_name(&c, r->name) && check_query(&c, r));
-        break;
-    case REQUEST_WATCH:
-        (void)(check_name(&c, r->name) && (r->cursor.len <= WATCH_TOKEN_MAX ||
-                                           fail(&c, ERR_TOO_LARGE, "token: more than 2 MiB")));
-        break;
-    case REQUEST_UNWATCH:
-    case REQUEST_SEGMENT_DROP:
-        (void)check_name(&c, r->name);
-        break;
-    case REQUEST_SEGMENTS:
-        (void)(r->name.len == 0 || check_name(&c, r->name));
-        break;
-    case REQUEST_REFRESH:
-    case REQUEST_STATS:
-    case REQUEST_REFUSED:
-    case REQUEST_STATUS:
-    case REQUEST_CHECK:
-    case REQUEST_NODES:
-    case REQUEST_SCHEMA:
-        break;
-    case REQUEST_SCHEMA_APPLY:
-        (void)check_schema(&c, r->change);
-        break;
-    case REQUEST_NODE_TASK:
-        (void)check_change(&c, r->change);
-        break;
-    case REQUEST_LEAD:
-    case REQUEST_RESYNC:
-        (void)((r->node > 0 && r->node <= UINT16_MAX) ||
-               fail(&c, ERR_INVALID, "node: expected 1 to 65535"));
-        break;
-    case REQUEST_TYPE_END:
+    if ((unsigned)r->type < REQUEST_TYPE_END && CHECKS[r->type])
+        (void)CHECKS[r->type](&c, r);
+    else
         (void)fail(&c, ERR_INVALID, "unknown type");
-        break;
-    }
     if (c.code == ERR_OK)
         (void)check_identities_and_cursor(&c, r);
     return c.code;

@@ -233,8 +233,10 @@ static void forget(struct machine *m, const struct notice *n, const struct recor
         refused_forget(m, identity_digest(id->id));
 }
 
-void erase_forget(struct machine *m, const struct command *c, struct reply *out)
+void erase_forget(struct machine *m, const struct command *c, struct arena *arena,
+                  struct reply *out)
 {
+    (void)arena;
     struct notice n = {.cause = CAUSE_ERASED};
     if (c->content.len > 0 && !notice_decode(m, c->content, &n)) {
         reply_fail(out, ERR_MALFORMED, "notice of the identities to forget");

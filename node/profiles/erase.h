@@ -59,7 +59,8 @@ void erase_discard(struct machine *m, struct profile *p);
  * the message ids of `owner` if `with_messages`. */
 void erase_freed(struct machine *m, struct profile *freed, const struct profile *owner,
                  bool with_messages);
-void erase_forget(struct machine *m, const struct command *c, struct reply *out);
+void erase_forget(struct machine *m, const struct command *c, struct arena *arena,
+                  struct reply *out);
 /* DONE of an ERASING record. */
 void erase_finish(struct machine *m, struct profile *p, struct bytes marks, struct reply *out);
 /* The state of an ERASING or ERASED record as LOCATE says it. */

@@ -212,79 +212,24 @@ void reply_fail_copy(struct reply *out, enum error_code code, const char *text, 
 /* The slot at which a command acts, -1 for one that acts on the shard. */
 static int slot_of_command(const struct command *c)
 {
-    switch (c->type) {
-    case COMMAND_APPLY:
-    case COMMAND_LOCATE:
-    case COMMAND_GET:
-        return c->profile ? slot_of_one_id(c->profile) : slot_of_identity(c->ids[0]);
-    case COMMAND_CLAIM:
-    case COMMAND_REPAIR:
-        return slot_of_identity(c->ids[0]);
-    case COMMAND_FREEZE:
-    case COMMAND_ABSORB:
-    case COMMAND_DONE:
-    case COMMAND_ABORT:
-    case COMMAND_DROP:
-    case COMMAND_UNLINK:
-    case COMMAND_FREE:
-    case COMMAND_ERASE:
+    if (c->profile && command_is(c->type, COMMAND_IS_AT_PROFILE))
         return slot_of_one_id(c->profile);
-    case COMMAND_FORGET:
-    case COMMAND_SEGMENT_DEFINE:
-    case COMMAND_SEGMENT_DROP:
-    case COMMAND_SEGMENT_SYNC:
-    case COMMAND_DAY:
-    case COMMAND_WATCH_START:
-    case COMMAND_WATCH_STOP:
-    case COMMAND_MAP:
-    case COMMAND_SCHEMA:
-    case COMMAND_SWEEP:
-    case COMMAND_STATS:
-    case COMMAND_REFUSED:
-    case COMMAND_CHECK:
-    case COMMAND_SEGMENTS:
-    case COMMAND_LEAD:
-    case COMMAND_RESYNC:
-    case COMMAND_COUNT:
-    case COMMAND_LIST:
-    case COMMAND_BREAKDOWN:
-    case COMMAND_REFRESH:
-    case COMMAND_OVERLAP:
-    case COMMAND_ROWS:
-    case COMMAND_HOLD:
-    case COMMAND_WATCH_READ:
-    case COMMAND_TYPE_END:
-    default:
-        return -1;
-    }
+    return command_is(c->type, COMMAND_IS_AT_IDENTITY) ? slot_of_identity(c->ids[0]) : -1;
 }
 
-/* The decoder has checked all of this; a command that is made by hand is told so. */
+/* Repeats the decoder's checks that memory safety depends on, for commands built in code. */
 static bool is_complete(const struct command *c)
 {
-    size_t ids = 0;
-    bool profile = false;
     if (c->n_ids > EVENT_IDENTITIES_MAX)
         return false;
     for (size_t i = 0; i < c->n_ids; i++) {
         if (c->ids[i].ns == 0 || c->ids[i].value.len == 0 ||
             c->ids[i].value.len > IDENTITY_VALUE_MAX)
             return false;
-        if (c->ids[i].ns >= NAMESPACE_FORMER && c->type <= COMMAND_ABSORB)
+        if (c->ids[i].ns >= NAMESPACE_FORMER && command_is(c->type, COMMAND_IS_LINKING))
             return false;
     }
-    if (c->type == COMMAND_APPLY || c->type == COMMAND_REPAIR || c->type == COMMAND_FREE)
-        ids = 1;
-    else if (c->type == COMMAND_CLAIM || c->type == COMMAND_FREEZE || c->type == COMMAND_ABSORB ||
-             c->type == COMMAND_UNLINK)
-        ids = 2;
-    else if ((c->type == COMMAND_LOCATE || c->type == COMMAND_GET) && c->profile == 0)
-        ids = 1;
-    if (c->type == COMMAND_SEGMENT_DEFINE || c->type == COMMAND_SEGMENT_DROP ||
-        c->type == COMMAND_WATCH_START || c->type == COMMAND_WATCH_STOP)
-        return c->name.len > 0 && c->name.len <= NAME_MAX_LEN;
-    profile = c->type >= COMMAND_CLAIM && c->type <= COMMAND_DROP;
-    return c->n_ids >= ids && (!profile || c->profile != 0) &&
+    return command_has_target(c) && c->name.len <= NAME_MAX_LEN &&
            c->message_id.len <= MESSAGE_ID_MAX && c->source.len <= SOURCE_MAX_LEN;
 }
 
@@ -306,14 +251,17 @@ static bool may_run(struct machine *m, const struct command *c, struct reply *ou
     return c->type != COMMAND_APPLY || schema_is_same(m, c, out);
 }
 
-static void repair(struct machine *m, const struct command *c, struct reply *out)
+static void repair(struct machine *m, const struct command *c, struct arena *arena,
+                   struct reply *out)
 {
+    (void)arena;
     entry_repair(m, c->ids[0], (struct entry){c->profile, c->version});
     *out = (struct reply){.status = REPLY_OK, .profile = c->profile};
 }
 
-static void drop(struct machine *m, const struct command *c, struct reply *out)
+static void drop(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
+    (void)arena;
     struct profile p;
     *out = (struct reply){.status = REPLY_OK, .profile = c->profile};
     if (!profile_load(m, c->profile, &p) || p.rec.state != PROFILE_REDIRECT)
@@ -325,84 +273,13 @@ static void drop(struct machine *m, const struct command *c, struct reply *out)
 static void dispatch(struct machine *m, const struct command *c, struct arena *arena,
                      struct reply *out)
 {
-    switch (c->type) {
-    case COMMAND_APPLY:
-        apply_event(m, c, arena, out);
-        break;
-    case COMMAND_CLAIM:
-        merge_claim(m, c, arena, out);
-        break;
-    case COMMAND_FREEZE:
-        merge_freeze(m, c, arena, out);
-        break;
-    case COMMAND_ABSORB:
-        merge_absorb(m, c, arena, out);
-        break;
-    case COMMAND_DONE:
-        merge_done(m, c, out);
-        break;
-    case COMMAND_ABORT:
-        merge_abort(m, c, out);
-        break;
-    case COMMAND_REPAIR:
-        repair(m, c, out);
-        break;
-    case COMMAND_DROP:
-        drop(m, c, out);
-        break;
-    case COMMAND_UNLINK:
-    case COMMAND_FREE:
-    case COMMAND_ERASE:
-        part_change(m, c, arena, out);
-        break;
-    case COMMAND_FORGET:
-        erase_forget(m, c, out);
-        break;
-    case COMMAND_SEGMENT_DEFINE:
-        segments_define(m, c, arena, out);
-        break;
-    case COMMAND_SEGMENT_DROP:
-        segments_drop(m, c, arena, out);
-        break;
-    case COMMAND_SEGMENT_SYNC:
-        segments_sync(m, c, out);
-        break;
-    case COMMAND_DAY:
-        day_set(m, c, out);
-        break;
-    case COMMAND_WATCH_START:
-        watch_start(m, c, arena, out);
-        break;
-    case COMMAND_WATCH_STOP:
-        watch_stop(m, c, out);
-        break;
-    case COMMAND_MAP:
-        map_change(m, c, arena, out);
-        break;
-    case COMMAND_SCHEMA:
-        schema_set(m, c, arena, out);
-        break;
-    case COMMAND_LOCATE:
-    case COMMAND_GET:
-    case COMMAND_SWEEP:
-    case COMMAND_STATS:
-    case COMMAND_REFUSED:
-    case COMMAND_CHECK:
-    case COMMAND_SEGMENTS:
-    case COMMAND_LEAD:
-    case COMMAND_RESYNC:
-    case COMMAND_COUNT:
-    case COMMAND_LIST:
-    case COMMAND_BREAKDOWN:
-    case COMMAND_REFRESH:
-    case COMMAND_OVERLAP:
-    case COMMAND_ROWS:
-    case COMMAND_HOLD:
-    case COMMAND_WATCH_READ:
-    case COMMAND_TYPE_END:
-    default:
+    static void (*const HANDLERS[COMMAND_TYPE_END])(struct machine *, const struct command *,
+                                                    struct arena *,
+                                                    struct reply *) = {COMMAND_HANDLERS(WRITE)};
+    if (command_is_write(c->type))
+        HANDLERS[c->type](m, c, arena, out);
+    else
         reply_fail(out, ERR_INVALID, "the command does not write");
-    }
 }
 
 /* What one command on a very large profile needed is not kept for the next. */
@@ -453,8 +330,11 @@ uint64_t machine_digest(const struct machine *m)
     return m->digest;
 }
 
-static void read_stats(struct machine *m, struct arena *arena, struct reply *out)
+static void on_stats(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+                     struct reply *out)
 {
+    (void)now_ms;
+    (void)c;
     struct shard_stats *s = arena_alloc(arena, sizeof *s);
     if (!s) {
         reply_fail(out, ERR_NOMEM, "no memory for the reply");
@@ -469,6 +349,38 @@ static void read_stats(struct machine *m, struct arena *arena, struct reply *out
     *out = (struct reply){.status = REPLY_OK, .stats = s, .in_flight = s->merging};
 }
 
+static void on_get(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+                   struct reply *out)
+{
+    (void)now_ms;
+    read_get(m, c, arena, out);
+}
+
+static void on_sweep(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+                     struct reply *out)
+{
+    read_sweep(m, now_ms, c, arena, out);
+    out->catalogue = m->catalogue->version;
+}
+
+static void on_refused(struct machine *m, msec_t now_ms, const struct command *c,
+                       struct arena *arena, struct reply *out)
+{
+    (void)now_ms;
+    read_refused(m, c, arena, out);
+}
+
+static void on_segments(struct machine *m, msec_t now_ms, const struct command *c,
+                        struct arena *arena, struct reply *out)
+{
+    (void)now_ms;
+    segments_read(m, c, arena, out);
+}
+
+static void (*const READS[COMMAND_TYPE_END])(struct machine *, msec_t, const struct command *,
+                                             struct arena *,
+                                             struct reply *) = {COMMAND_HANDLERS(READ)};
+
 void machine_read(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                   struct reply *out)
 {
@@ -476,32 +388,12 @@ void machine_read(struct machine *m, msec_t now_ms, const struct command *c, str
     *out = (struct reply){0};
     if (!may_run(m, c, out))
         return;
-    switch ((unsigned)c->type) {
-    case COMMAND_LOCATE:
-        read_locate(m, now_ms, c, arena, out);
-        break;
-    case COMMAND_GET:
-        read_get(m, c, arena, out);
-        break;
-    case COMMAND_SWEEP:
-        read_sweep(m, now_ms, c, arena, out);
-        out->catalogue = m->catalogue->version;
-        break;
-    case COMMAND_STATS:
-        read_stats(m, arena, out);
-        break;
-    case COMMAND_REFUSED:
-        read_refused(m, c, arena, out);
-        break;
-    case COMMAND_CHECK:
+    if (command_is_read(c->type) && READS[c->type])
+        READS[c->type](m, now_ms, c, arena, out);
+    else if (c->type == COMMAND_CHECK) /* without a shell: the whole walk at once */
         (void)machine_check(m, NULL, arena, out);
-        break;
-    case COMMAND_SEGMENTS:
-        segments_read(m, c, arena, out);
-        break;
-    default:
+    else
         reply_fail(out, ERR_INVALID, "the command does not read the state");
-    }
     if (m->error.code != ERR_OK)
         reply_fail(out, m->error.code, "the shard's state is damaged");
 }

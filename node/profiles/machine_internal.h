@@ -343,8 +343,9 @@ void merge_freeze(struct machine *m, const struct command *c, struct arena *aren
                   struct reply *out);
 void merge_absorb(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);
-void merge_done(struct machine *m, const struct command *c, struct reply *out);
-void merge_abort(struct machine *m, const struct command *c, struct reply *out);
+void merge_done(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+void merge_abort(struct machine *m, const struct command *c, struct arena *arena,
+                 struct reply *out);
 /* Both LIVE, here, checked by merge_refusal, views loaded: the loser's identities come to the
  * winner. */
 void merge_local(struct machine *m, struct profile *winner, struct profile *loser);
@@ -357,7 +358,8 @@ void segments_define(struct machine *m, const struct command *c, struct arena *a
                      struct reply *out);
 void segments_drop(struct machine *m, const struct command *c, struct arena *arena,
                    struct reply *out);
-void segments_sync(struct machine *m, const struct command *c, struct reply *out);
+void segments_sync(struct machine *m, const struct command *c, struct arena *arena,
+                   struct reply *out);
 void segments_read(struct machine *m, const struct command *c, struct arena *arena,
                    struct reply *out);
 /* Takes the new catalogue over, with its schema. */
@@ -380,7 +382,7 @@ bool schema_is_same(const struct machine *m, const struct command *c, struct rep
 void watch_rows_load(struct machine *m);
 void watch_start(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
-void watch_stop(struct machine *m, const struct command *c, struct reply *out);
+void watch_stop(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
 void watch_rows_segments_changed(struct machine *m);
 void watch_rows_day_moved(struct machine *m);
 /* map.c: the cluster map ('M' row). */
@@ -388,7 +390,7 @@ enum error_code map_row_load(struct machine *m, struct error *err);
 void map_change(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
 /* What is wrong with the row; NULL: nothing. */
 const char *map_row_finding(struct machine *m);
-void day_set(struct machine *m, const struct command *c, struct reply *out);
+void day_set(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
 
 void read_locate(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                  struct reply *out);

@@ -436,8 +436,9 @@ static bool may_be_forgotten(struct machine *m, const struct profile *l)
            e.version > r->ids[0].version;
 }
 
-void merge_done(struct machine *m, const struct command *c, struct reply *out)
+void merge_done(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
+    (void)arena;
     struct profile l;
     *out = (struct reply){.status = REPLY_OK, .profile = c->profile};
     if (!profile_load(m, c->profile, &l))
@@ -460,8 +461,9 @@ static void forget_claim(struct machine *m, struct profile *l)
     profile_save(m, l);
 }
 
-void merge_abort(struct machine *m, const struct command *c, struct reply *out)
+void merge_abort(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
+    (void)arena;
     struct profile l;
     *out = (struct reply){.status = REPLY_OK, .profile = c->profile};
     if (!profile_load(m, c->profile, &l) || !is_merging_at(&l, c))

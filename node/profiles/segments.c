@@ -188,8 +188,10 @@ void segments_drop(struct machine *m, const struct command *c, struct arena *are
     segments_answer(m, REPLY_OK, arena, out);
 }
 
-void segments_sync(struct machine *m, const struct command *c, struct reply *out)
+void segments_sync(struct machine *m, const struct command *c, struct arena *arena,
+                   struct reply *out)
 {
+    (void)arena;
     struct error err;
     struct catalogue *next = NULL;
     if (m->o.shard == SEGMENTS_AUTHORITY) {
@@ -219,8 +221,9 @@ void segments_read(struct machine *m, const struct command *c, struct arena *are
         segments_answer(m, REPLY_OK, arena, out);
 }
 
-void day_set(struct machine *m, const struct command *c, struct reply *out)
+void day_set(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
+    (void)arena;
     if (c->today > m->today) {
         m->today = c->today;
         buf_reset(&m->row);

@@ -109,8 +109,9 @@ void watch_start(struct machine *m, const struct command *c, struct arena *arena
     *out = (struct reply){.status = REPLY_OK};
 }
 
-void watch_stop(struct machine *m, const struct command *c, struct reply *out)
+void watch_stop(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
+    (void)arena;
     const struct machine_watch *w = find(m, c->name);
     if (w)
         end_watch(m, (size_t)(w - m->watches.list));

@@ -340,29 +340,21 @@ static enum error_code run_overlap(struct query_run *r, struct reply *out)
     return rc;
 }
 
+static enum error_code on_count(struct query_run *r, struct reply *out)
+{
+    return r->command->explain ? run_explain(r, out) : run_count(r, out);
+}
+
+static enum error_code (*const HANDLERS[COMMAND_TYPE_END])(struct query_run *, struct reply *) = {
+    COMMAND_HANDLERS(QUERY)};
+
 enum error_code query_run(struct query_run *r, struct reply *out)
 {
     const struct command *c = r->command;
-    bool lists = c->type == COMMAND_LIST || c->type == COMMAND_ROWS || c->type == COMMAND_HOLD;
-    r->query.listing = lists ? c->other : 0;
-    if (c->type == COMMAND_HOLD)
-        return run_hold(r, out);
-    if (c->type == COMMAND_REFRESH)
-        return run_refresh(r, out);
-    if (c->type == COMMAND_OVERLAP)
-        return run_overlap(r, out);
     if (!command_is_query(c->type))
         return error_set(&r->err, ERR_MALFORMED, "not a query");
-    enum error_code rc = parse(r, c->expr, &r->query.expr);
-    if (rc != ERR_OK)
-        return rc;
-    if (c->type == COMMAND_COUNT)
-        return c->explain ? run_explain(r, out) : run_count(r, out);
-    if (c->type == COMMAND_LIST)
-        return run_list(r, out);
-    if (c->type == COMMAND_BREAKDOWN)
-        return run_breakdown(r, out);
-    if (c->type == COMMAND_ROWS)
-        return run_rows(r, out);
-    return error_set(&r->err, ERR_MALFORMED, "not a query");
+    r->query.listing = command_is(c->type, COMMAND_IS_LISTING) ? c->other : 0;
+    enum error_code rc =
+        command_is(c->type, COMMAND_IS_PARSED) ? parse(r, c->expr, &r->query.expr) : ERR_OK;
+    return rc == ERR_OK ? HANDLERS[c->type](r, out) : rc;
 }

@@ -320,15 +320,35 @@ static void on_installed(struct shard *s, struct state *state)
 
 /* --- requests --- */
 
+static void on_lead(struct shard *s, const struct command *c, struct arena *arena,
+                    struct reply *out)
+{
+    (void)arena;
+    lead_transfer(&s->lead, (node_id)c->other, out);
+}
+
+static void on_resync(struct shard *s, const struct command *c, struct arena *arena,
+                      struct reply *out)
+{
+    (void)arena;
+    check_peers_resync(&s->lead, c, out);
+}
+
+static void on_check(struct shard *s, const struct command *c, struct arena *arena,
+                     struct reply *out)
+{
+    check_answer(&s->check, c, arena, out);
+}
+
+static void (*const HANDLERS[COMMAND_TYPE_END])(struct shard *, const struct command *,
+                                                struct arena *,
+                                                struct reply *) = {COMMAND_HANDLERS(SHELL)};
+
 static void read_command(struct shard *s, const struct command *c, struct arena *arena,
                          struct reply *out)
 {
-    if (c->type == COMMAND_LEAD)
-        lead_transfer(&s->lead, (node_id)c->other, out);
-    else if (c->type == COMMAND_RESYNC)
-        check_peers_resync(&s->lead, c, out);
-    else if (c->type == COMMAND_CHECK)
-        check_answer(&s->check, c, arena, out);
+    if (HANDLERS[c->type])
+        HANDLERS[c->type](s, c, arena, out);
     else
         state_read(s->applier.state, board_time_ms(s->turn->board, s->turn->now), c, arena, out);
 }

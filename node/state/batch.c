@@ -69,13 +69,6 @@ void batch_begin_entry(struct batch *b, msec_t time_ms)
     buf_put_u8(&b->entry, 0);
 }
 
-static bool is_slow(enum command_type type)
-{
-    return type == COMMAND_SCHEMA || type == COMMAND_SEGMENT_DEFINE ||
-           type == COMMAND_SEGMENT_DROP || type == COMMAND_SEGMENT_SYNC || type == COMMAND_DAY ||
-           type == COMMAND_WATCH_START;
-}
-
 static enum error_code decode(struct arena *arena, const struct envelope *e,
                               struct batch_request *q, struct error *err)
 {
@@ -85,7 +78,7 @@ static enum error_code decode(struct arena *arena, const struct envelope *e,
     enum error_code rc = command_decode(body, e->items, arena, &q->commands, &q->n, err);
     for (size_t i = 0; rc == ERR_OK && i < q->n; i++) {
         enum command_type type = q->commands[i].type;
-        if (command_is_read(type) != (e->type == MESSAGE_SHARD_READ) || type >= COMMAND_COUNT)
+        if (e->type == MESSAGE_SHARD_READ ? !command_is_read(type) : !command_is_write(type))
             rc = error_set(err, ERR_MALFORMED, "command %zu does not belong into this message", i);
     }
     return rc;
@@ -96,7 +89,7 @@ static void put_in_entry(struct batch *b, const struct envelope *e, const struct
     buf_put_u32(&b->entry, e->items);
     buf_put_bytes(&b->entry, e->body);
     for (size_t i = 0; i < q->n; i++) {
-        if (is_slow(q->commands[i].type))
+        if (command_is(q->commands[i].type, COMMAND_IS_SLOW))
             b->entry.data[SLOW_AT] = 1;
     }
 }

@@ -271,11 +271,10 @@ enum error_code fold_reply(struct gather *g, shard_id shard, const struct reply 
     case REQUEST_CHECK:
         add_findings(g, shard, r);
         return ERR_OK;
-    case REQUEST_LEAD:
-    case REQUEST_RESYNC:
-        return ERR_OK;
-    default:
+    case REQUEST_STATS:
         add_stats(g, shard, r);
+        return ERR_OK;
+    default: /* the reply says only that the shard has answered */
         return ERR_OK;
     }
 }

@@ -341,10 +341,7 @@ static bool learn(struct gather *g, const struct reply *r, struct gather_effects
 /* Where a question that names segments begins: with what is known, if that will do. */
 static void start(struct gather *g, msec_t now, struct gather_effects *fx)
 {
-    bool definitions = g->type == REQUEST_SEGMENT_DEFINE || g->type == REQUEST_SEGMENT_DROP ||
-                       g->type == REQUEST_SEGMENTS || g->type == REQUEST_SCHEMA ||
-                       g->type == REQUEST_SCHEMA_APPLY || g->type == REQUEST_TYPE_END;
-    if (definitions) {
+    if (g->type == REQUEST_TYPE_END || request_is(g->type, REQUEST_IS_ON_CATALOGUE)) {
         fetch(g, now, fx);
         return;
     }

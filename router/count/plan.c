@@ -228,40 +228,6 @@ enum error_code plan_check(struct gather *g)
 
 /* --- the command --- */
 
-static bool set_type(struct gather *g)
-{
-    static const struct {
-        enum request_type request;
-        enum command_type command;
-        bool query;
-    } TYPES[] = {
-        {REQUEST_COUNT, COMMAND_COUNT, true},
-        {REQUEST_LIST, COMMAND_LIST, true},
-        {REQUEST_BREAKDOWN, COMMAND_BREAKDOWN, true},
-        {REQUEST_REFRESH, COMMAND_REFRESH, true},
-        {REQUEST_OVERLAP, COMMAND_OVERLAP, true},
-        {REQUEST_EXPORT, COMMAND_ROWS, true},
-        {REQUEST_REFUSED, COMMAND_REFUSED, false},
-        {REQUEST_CHECK, COMMAND_CHECK, false},
-        {REQUEST_STATS, COMMAND_STATS, false},
-        {REQUEST_SEGMENT_DEFINE, COMMAND_SEGMENT_DEFINE, false},
-        {REQUEST_SEGMENT_DROP, COMMAND_SEGMENT_DROP, false},
-        {REQUEST_SEGMENTS, COMMAND_SEGMENTS, false},
-        {REQUEST_SCHEMA, COMMAND_SEGMENTS, false},
-        {REQUEST_SCHEMA_APPLY, COMMAND_SCHEMA, false},
-        {REQUEST_LEAD, COMMAND_LEAD, false},
-        {REQUEST_RESYNC, COMMAND_RESYNC, false},
-    };
-    for (size_t i = 0; i < sizeof TYPES / sizeof *TYPES; i++) {
-        if (TYPES[i].request == g->type) {
-            g->command.type = TYPES[i].command;
-            g->query = TYPES[i].query;
-            return true;
-        }
-    }
-    return false;
-}
-
 static struct bytes *copy_list(struct arena *a, const struct bytes *from, size_t n)
 {
     struct bytes *to = n ? arena_alloc(a, n * sizeof *to) : NULL;
@@ -272,57 +238,31 @@ static struct bytes *copy_list(struct arena *a, const struct bytes *from, size_t
 
 /* Copies only the fields of the request's type, because request_check has not looked at the others.
  * One invalid command makes a node refuse its whole batch, with the commands of other keys. */
-static void copy_arguments(struct arena *a, const struct request *r, struct command *c)
+static void copy_arguments(struct arena *a, struct request r, struct command *c)
 {
-    switch ((int)r->type) {
-    case REQUEST_COUNT:
-        c->expr = arena_copy(a, r->expr);
-        c->explain = r->explain;
-        break;
-    case REQUEST_LIST:
-        c->expr = arena_copy(a, r->expr);
-        break;
-    case REQUEST_BREAKDOWN:
-        c->expr = arena_copy(a, r->expr);
-        c->by = arena_copy(a, r->by);
-        c->by2 = arena_copy(a, r->by2);
-        break;
-    case REQUEST_EXPORT:
-        c->expr = arena_copy(a, r->expr);
-        c->fields = copy_list(a, r->fields, r->n_fields);
-        c->n_fields = r->n_fields;
-        break;
-    case REQUEST_OVERLAP:
-        c->exprs = copy_list(a, r->exprs, r->n_exprs);
-        c->n_exprs = r->n_exprs;
-        break;
-    case REQUEST_SEGMENT_DEFINE:
-        c->expr = arena_copy(a, r->expr);
-        c->name = arena_copy(a, r->name);
-        break;
-    case REQUEST_SEGMENT_DROP:
-    case REQUEST_SEGMENTS:
-        c->name = arena_copy(a, r->name);
-        break;
-    case REQUEST_SCHEMA_APPLY:
-        c->content = arena_copy(a, r->change);
-        c->version = r->replaces;
-        c->convert = r->convert;
-        break;
-    case REQUEST_LEAD:
-    case REQUEST_RESYNC:
-        c->other = r->node;
-        break;
-    default:
-        break;
-    }
+    request_drop_foreign_fields(&r);
+    c->expr = arena_copy(a, r.expr);
+    c->explain = r.explain;
+    c->by = arena_copy(a, r.by);
+    c->by2 = arena_copy(a, r.by2);
+    c->fields = copy_list(a, r.fields, r.n_fields);
+    c->n_fields = r.n_fields;
+    c->exprs = copy_list(a, r.exprs, r.n_exprs);
+    c->n_exprs = r.n_exprs;
+    c->name = arena_copy(a, r.name);
+    c->content = arena_copy(a, r.change);
+    c->version = r.replaces;
+    c->convert = r.convert;
+    c->other = r.node;
 }
 
 enum error_code plan_command(struct gather *g, const struct gather_start *s)
 {
     const struct request *r = s->request;
     struct command *c = &g->command;
-    if (!set_type(g))
+    c->type = request_command(g->type);
+    g->query = command_is_query(c->type);
+    if (!c->type)
         return error_set(&g->err, ERR_INTERNAL, "not a question to all shards");
     g->wanted = r->limit ? r->limit : LIST_DEFAULT;
     if (gather_is_paged(g) && g->wanted > LIST_MAX)
@@ -335,7 +275,7 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     c->limit = g->wanted;
     c->today = s->today;
     g->token = arena_copy(&g->arena, r->cursor);
-    copy_arguments(&g->arena, r, c);
+    copy_arguments(&g->arena, *r, c);
     g->name = c->name;
     if ((c->n_exprs && !c->exprs) || (c->n_fields && !c->fields))
         return error_set(&g->err, ERR_NOMEM, "question");

@@ -91,6 +91,8 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
 {
     if (!g)
         return ERR_OK;
+    if (!request_is(q->type, REQUEST_IS_OPEN))
+        return error_set(err, ERR_DENIED, "%s needs an unrestricted key", request_name(q->type));
     switch ((int)q->type) {
     case REQUEST_INGEST:
         return check_event(g, schema, q->event, err);
@@ -103,17 +105,8 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
             return ERR_OK;
         return error_set(err, ERR_DENIED,
                          "the key may not watch this segment; add it to the key's watch=");
-    case REQUEST_RESOLVE:
-    case REQUEST_COUNT:
-    case REQUEST_LIST:
-    case REQUEST_BREAKDOWN:
-    case REQUEST_OVERLAP:
-    case REQUEST_EXPORT:
-    case REQUEST_SEGMENTS:
-    case REQUEST_REFRESH:
-        return ERR_OK;
     default:
-        return error_set(err, ERR_DENIED, "%s needs an unrestricted key", request_name(q->type));
+        return ERR_OK;
     }
 }
 

@@ -174,13 +174,6 @@ static void write_line(struct gate *g, const struct caller *c, enum request_type
         withhold(resp, ERR_IO, "the page was not exported: the router cannot write its audit log");
 }
 
-/* Monitors ask for these all day, and they tell nothing about people. */
-static bool is_about_cluster(enum request_type type)
-{
-    return type == REQUEST_STATS || type == REQUEST_STATUS || type == REQUEST_NODES ||
-           type == REQUEST_SCHEMA;
-}
-
 /* A breakdown by name and address is a list of people. */
 static uint32_t people_in(enum request_type type, const struct response *resp)
 {
@@ -196,7 +189,7 @@ static uint32_t count_read(struct gate *g, struct caller *c, enum request_type t
     bool is_look_up = type == REQUEST_PROFILE || type == REQUEST_RESOLVE;
     if (is_look_up && resp->code == ERR_NOT_FOUND)
         callers_count_read(&g->callers, c, type, 0, true);
-    if (resp->code != ERR_OK || is_about_cluster(type))
+    if (resp->code != ERR_OK || request_is(type, REQUEST_IS_ABOUT_CLUSTER))
         return 0;
     uint32_t people = is_look_up ? 1 : people_in(type, resp);
     callers_count_read(&g->callers, c, type, people, false);

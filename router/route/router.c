@@ -42,18 +42,25 @@ struct router {
 
 /* --- messages of clients --- */
 
+/* The task kinds of request_list.h, each with the state of its module. */
+#define TASK_SAGAS &SAGAS_KIND, &r->sagas
+#define TASK_GATHERS &GATHERS_KIND, &r->gathers
+#define TASK_WATCH_BATCHES &WATCH_BATCHES_KIND, &r->watch_batches
+#define TASK_STATUS_POLLS &STATUS_POLLS_KIND, &r->status_polls
+#define TASK_MAP_REQUESTS &MAP_REQUESTS_KIND, &r->map_requests
+
 static struct task *take_task(struct router *r, const struct request *q, msec_t time_ms)
 {
-    if (q->type == REQUEST_INGEST || q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE ||
-        request_changes_person(q->type))
-        return tasks_take(&r->tasks, &SAGAS_KIND, &r->sagas, time_ms);
-    if (q->type == REQUEST_WATCH || q->type == REQUEST_UNWATCH)
-        return tasks_take(&r->tasks, &WATCH_BATCHES_KIND, &r->watch_batches, time_ms);
-    if (q->type == REQUEST_STATUS)
-        return tasks_take(&r->tasks, &STATUS_POLLS_KIND, &r->status_polls, time_ms);
-    if (q->type == REQUEST_NODES || q->type == REQUEST_NODE_TASK)
-        return tasks_take(&r->tasks, &MAP_REQUESTS_KIND, &r->map_requests, time_ms);
-    return tasks_take(&r->tasks, &GATHERS_KIND, &r->gathers, time_ms);
+    switch (q->type) {
+#define X(name, wire, text, role, kind, ...)                                                       \
+    case REQUEST_##name:                                                                           \
+        return tasks_take(&r->tasks, TASK_##kind, time_ms);
+        REQUEST_TYPE_LIST(X) /* NOLINT(bugprone-branch-clone) */
+#undef X
+    case REQUEST_TYPE_END:
+        break;
+    }
+    return NULL; /* request_check has refused it */
 }
 
 static struct task *admit(void *ctx, struct client_message *c, struct request *q, msec_t time_ms,

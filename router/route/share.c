@@ -24,9 +24,7 @@ enum {
 
 static bool is_point(const struct request *q)
 {
-    return q->type == REQUEST_INGEST || q->type == REQUEST_RESOLVE ||
-           (q->type == REQUEST_PROFILE && q->aspect == ASPECT_PROFILE) ||
-           request_changes_person(q->type);
+    return request_is(q->type, REQUEST_IS_POINT) && q->aspect == ASPECT_PROFILE;
 }
 
 static size_t answer_bytes(const struct request *q)

@@ -35,7 +35,7 @@ static void show_requests(const struct router_figures *f, struct buf *out)
     char type[32], outcome[32], labels[96];
     metrics_family(out, NAME, METRIC_COUNTER, "Requests of clients that were answered");
     for (unsigned t = 1; t < REQUEST_TYPE_END; t++) {
-        lower(request_type_name((enum request_type)t), type, sizeof type);
+        lower(request_name((enum request_type)t), type, sizeof type);
         for (unsigned code = 0; code < ERROR_CODES; code++) {
             uint64_t n = metric_read(&f->requests[t][code]);
             if (n == 0 && code != ERR_OK)
@@ -54,7 +54,7 @@ static void show_latencies(const struct router_figures *f, struct buf *out)
     metrics_family(out, NAME, METRIC_HISTOGRAM,
                    "From a request's arrival to its answer, to a turn of the router's loop");
     for (unsigned t = 1; t < REQUEST_TYPE_END; t++) {
-        lower(request_type_name((enum request_type)t), type, sizeof type);
+        lower(request_name((enum request_type)t), type, sizeof type);
         (void)snprintf(labels, sizeof labels, "type=\"%s\"", type);
         metrics_latency(out, NAME, labels, &f->latency[t]);
     }

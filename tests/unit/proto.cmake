@@ -9,9 +9,13 @@ foreach(test test_zmtp test_zmtp_libzmq)
     target_include_directories(${test} PRIVATE $<TARGET_PROPERTY:oneid_proto,SOURCE_DIR>)
 endforeach()
 oneid_test(NAME test_curve SOURCES test_curve.c wire_proxy.c USES oneid_proto oneid_base Threads::Threads THREADS)
-# Looks behind the codecs: the direct way, protobuf-c's, and the descriptions of the messages.
-oneid_test(NAME test_direct_codec SOURCES test_direct_codec.c wire_random.c USES oneid_proto oneid_proto_generated oneid_cluster oneid_base)
-target_include_directories(test_direct_codec PRIVATE $<TARGET_PROPERTY:oneid_proto,SOURCE_DIR>)
+oneid_test(NAME test_codec_oracle SOURCES test_codec_oracle.c wire_random.c USES oneid_wire_oracle oneid_proto oneid_cluster oneid_base)
+# proto/oneid.proto must be what the field lists say.
+add_executable(print_proto print_proto.c)
+target_link_libraries(print_proto PRIVATE oneid_warnings oneid_proto oneid_cluster oneid_base)
+target_include_directories(print_proto PRIVATE $<TARGET_PROPERTY:oneid_proto,SOURCE_DIR>)
+add_test(NAME test_proto_file
+         COMMAND sh -c "\"$0\" | diff -u \"$1\" -" $<TARGET_FILE:print_proto> ${PROJECT_SOURCE_DIR}/proto/oneid.proto)
 foreach(module account tarpit)
     oneid_test(NAME test_${module} SOURCES test_${module}.c USES oneid_proto oneid_base)
     target_include_directories(test_${module} PRIVATE $<TARGET_PROPERTY:oneid_proto,SOURCE_DIR>)

@@ -206,7 +206,7 @@ static struct response map_answer(const struct request *q)
 static struct response answer_to(const struct request *q, struct bytes profile)
 {
     struct response r = {.profile = 42};
-    switch (q->type) {
+    switch ((int)q->type) {
     case REQUEST_INGEST:
         r.refused = REFUSED;
         r.n_refused = 1;
@@ -262,7 +262,7 @@ static struct response answer_to(const struct request *q, struct bytes profile)
         return (struct response){.schema = bytes_of_str("tags: {}"), .schema_number = 4};
     case REQUEST_SCHEMA_APPLY:
         return (struct response){.code = ERR_CONFLICT, .text = q->change};
-    case REQUEST_TYPE_END:
+    default:
         break;
     }
     return (struct response){.code = ERR_INTERNAL};

@@ -5,19 +5,9 @@
 
 #include <string.h>
 
-static const enum command_type all_types[] = {
-    COMMAND_APPLY,        COMMAND_CLAIM,        COMMAND_FREEZE,
-    COMMAND_ABSORB,       COMMAND_DONE,         COMMAND_ABORT,
-    COMMAND_REPAIR,       COMMAND_DROP,         COMMAND_LOCATE,
-    COMMAND_GET,          COMMAND_SWEEP,        COMMAND_STATS,
-    COMMAND_REFUSED,      COMMAND_CHECK,        COMMAND_COUNT,
-    COMMAND_LIST,         COMMAND_BREAKDOWN,    COMMAND_SEGMENT_DEFINE,
-    COMMAND_SEGMENT_DROP, COMMAND_SEGMENT_SYNC, COMMAND_DAY,
-    COMMAND_SEGMENTS,     COMMAND_REFRESH,      COMMAND_OVERLAP,
-    COMMAND_ROWS,         COMMAND_WATCH_START,  COMMAND_WATCH_STOP,
-    COMMAND_WATCH_READ,   COMMAND_LEAD,         COMMAND_MAP,
-    COMMAND_HOLD,         COMMAND_RESYNC,       COMMAND_UNLINK,
-    COMMAND_FREE,         COMMAND_ERASE,        COMMAND_FORGET};
+#define X(name, ...) COMMAND_##name,
+static const enum command_type all_types[] = {COMMAND_TYPE_LIST(X)};
+#undef X
 enum { N_TYPES = sizeof all_types / sizeof all_types[0] };
 
 static void assert_command(const struct command *a, const struct command *b)
@@ -53,6 +43,24 @@ static void assert_command(const struct command *a, const struct command *b)
     assert_true(a->scope == b->scope);
 }
 
+/* A full command without the fields that its row does not name. */
+static struct command own_fields(struct command full)
+{
+    struct command c = {.type = full.type, .ids = full.ids, .n_ids = full.n_ids};
+#define F(name) c.name = full.name;
+#define X(name, wire, place, handler, flags, fewest, most, required, others)                       \
+    if (c.type == COMMAND_##name) {                                                                \
+        required others                                                                            \
+    }
+    COMMAND_TYPE_LIST(X)
+#undef X
+#undef F
+    c.n_skips = c.skips ? full.n_skips : 0;
+    c.n_exprs = c.exprs ? full.n_exprs : 0;
+    c.n_fields = c.fields ? full.n_fields : 0;
+    return c;
+}
+
 static enum error_code decode_one(struct fixture *f, const struct command *c, struct command **out,
                                   struct error *err)
 {
@@ -78,8 +86,10 @@ static void test_command_round_trip_of_every_type(void **state)
     }
     assert_int_equal(command_decode(buf_bytes(&body), N_TYPES, &f->arena, &got, &n, NULL), ERR_OK);
     assert_int_equal(n, N_TYPES);
-    for (size_t i = 0; i < N_TYPES; i++)
+    for (size_t i = 0; i < N_TYPES; i++) {
+        sent[i] = own_fields(sent[i]);
         assert_command(&got[i], &sent[i]);
+    }
     buf_free(&body);
 }
 
@@ -192,11 +202,12 @@ static void test_command_limits(void **state)
     c.source = bytes_of(big, SOURCE_MAX_LEN);
     c.expr = c.by = bytes_of(big, COMMAND_TEXT_MAX);
     assert_int_equal(decode_one(f, &c, &got, NULL), ERR_OK);
-    assert_command(got, &c);
+    const struct command kept = own_fields(c);
+    assert_command(got, &kept);
 
     const struct command most = c;
     c.n_ids++;
-    refuse(f, c, "too many identities");
+    refuse(f, c, "too many ids");
     c = most;
     c.n_skips++;
     refuse(f, c, "too many skips");
@@ -208,10 +219,10 @@ static void test_command_limits(void **state)
     refuse(f, c, "source is too long");
     c = most;
     c.expr.len++;
-    refuse(f, c, "expr or by is too long");
+    refuse(f, c, "expr is too long");
     c = most;
     c.limit++;
-    refuse(f, c, "limit is too great");
+    refuse(f, c, "limit is out of range");
     uint8_t *much = calloc(1, COMMAND_MAP_MAX + 1);
     assert_non_null(much);
     c = full_command(f, COMMAND_MAP);
@@ -221,16 +232,16 @@ static void test_command_limits(void **state)
     refuse(f, c, "content is too long");
     free(much);
     ids[1].value.len++;
-    refuse(f, most, "an identity's value is empty or too long");
+    refuse(f, most, "value is too long");
     ids[1].value.len = 0;
-    refuse(f, most, "an identity's value is empty or too long");
+    refuse(f, most, "an identity without value");
     ids[1] = (struct identity){0, bytes_of(big, 1)};
     refuse(f, most, "an identity without namespace");
     ids[1] = ids[0];
     skips[3].id.value.len++;
-    refuse(f, most, "a refused identity's value is too long");
+    refuse(f, most, "value is too long");
     skips[3] = (struct skip){ids[0], (enum refusal)99};
-    refuse(f, most, "unknown reason of a refusal");
+    refuse(f, most, "reason is out of range");
 }
 
 static void test_command_bad_payload(void **state)

@@ -175,12 +175,12 @@ static void test_reply_required_fields(void **state)
     refuse_reply(f, (struct reply){.status = REPLY_ERROR}, "missing error");
     struct missing far = {EVENT_IDENTITIES_MAX, 0};
     refuse_reply(f, (struct reply){.status = REPLY_OK, .missing = &far, .n_missing = 1},
-                 "index of a missing identity out of range");
+                 "index is out of range");
     refuse_reply(f, (struct reply){.status = REPLY_OK, .reason = (enum refusal)50},
-                 "unknown reason of a refusal");
+                 "reason is out of range");
     struct sweep_row row = {.kind = (enum sweep_kind)3, .profile = 1};
     refuse_reply(f, (struct reply){.status = REPLY_OK, .sweeps = &row, .n_sweeps = 1},
-                 "unknown kind of sweep row");
+                 "a sweep row without kind or profile");
 }
 
 int main(void)

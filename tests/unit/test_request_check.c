@@ -68,7 +68,7 @@ static void test_check_takes_the_samples(void **state)
     for (int t = 1; t < REQUEST_TYPE_END; t++) {
         struct request r = full_request((enum request_type)t);
         assert_int_equal(request_check(&r, NULL), ERR_OK);
-        assert_string_not_equal(request_type_name(r.type), "UNKNOWN");
+        assert_string_not_equal(request_name(r.type), "other");
     }
 }
 

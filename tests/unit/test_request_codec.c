@@ -292,6 +292,28 @@ static void assert_response(const struct response *a, const struct response *b)
     assert_list(a->fields, a->n_fields, b->fields, b->n_fields);
 }
 
+/* A full request without the fields that its row does not name. */
+static struct request own_fields(struct request full)
+{
+    struct request r = {.type = full.type, .deadline_ms = full.deadline_ms};
+#define ns id.ns
+#define value id.value
+#define F(name) r.name = full.name;
+#define X(name, wire, text, role, kind, command, check, flags, fields)                             \
+    if (r.type == REQUEST_##name) {                                                                \
+        fields                                                                                     \
+    }
+    REQUEST_TYPE_LIST(X)
+#undef X
+#undef F
+#undef value
+#undef ns
+    r.n_ids = r.ids ? full.n_ids : 0;
+    r.n_exprs = r.exprs ? full.n_exprs : 0;
+    r.n_fields = r.fields ? full.n_fields : 0;
+    return r;
+}
+
 static void test_request_round_trip_of_every_type(void **state)
 {
     (void)state;
@@ -307,8 +329,10 @@ static void test_request_round_trip_of_every_type(void **state)
         request_encode(&sent[i], &body);
     assert_int_equal(request_decode(buf_bytes(&body), N, &arena, &got, &n, NULL), ERR_OK);
     assert_int_equal(n, N);
-    for (size_t i = 0; i < N; i++)
+    for (size_t i = 0; i < N; i++) {
+        sent[i] = own_fields(sent[i]);
         assert_request(&got[i], &sent[i]);
+    }
     buf_free(&body);
     arena_close(&arena);
 }
@@ -401,7 +425,7 @@ static void test_request_malformed(void **state)
         {"request 0: unknown type", B("\x0A\2\x08\x7F")},
         {"request 0: missing event", B("\x0A\2\x08\1")},
         {"request 0: not a message", B("\x0A\2\x08\x80")},
-        {"request 0: unknown type of a value", B("\x0A\x08\x08\1\x1A\4\x2A\2\x10\x05")},
+        {"request 0: type is out of range", B("\x0A\x08\x08\1\x1A\4\x2A\2\x10\x05")},
         {"request batch: not a batch", B("\x0A\5\x08\1")},
         {"request batch: not a batch", B("\x12\0")},
     };
@@ -442,7 +466,7 @@ static void test_response_item_out_of_range(void **state)
     size_t n;
     response_encode(&sent, &body);
     assert_int_equal(response_decode(buf_bytes(&body), 1, &arena, &got, &n, &err), ERR_MALFORMED);
-    assert_string_equal(err.msg, "response 0: item out of range");
+    assert_string_equal(err.msg, "response 0: item is out of range");
     buf_free(&body);
     arena_close(&arena);
 }

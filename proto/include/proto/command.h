@@ -12,53 +12,23 @@
 #include <base/error.h>
 #include <cluster/crossings.h>
 #include <cluster/slot.h>
+#include <proto/command_list.h>
 #include <proto/points.h>
 
 enum command_type {
-    /* Written through the log. */
-    COMMAND_APPLY = 1, /* see struct command */
-    COMMAND_CLAIM,
-    COMMAND_FREEZE,
-    COMMAND_ABSORB,
-    COMMAND_DONE,
-    COMMAND_ABORT,
-    COMMAND_REPAIR,
-    COMMAND_DROP,
-    COMMAND_SEGMENT_DEFINE,
-    COMMAND_SEGMENT_DROP,
-    COMMAND_SEGMENT_SYNC,
-    COMMAND_DAY,
-    COMMAND_UNLINK,
-    COMMAND_FREE,
-    COMMAND_ERASE,
-    COMMAND_FORGET,
-    COMMAND_WATCH_START = 24,
-    COMMAND_WATCH_STOP,
-    COMMAND_MAP,
-    COMMAND_SCHEMA,
-    /* Reads at the leader. */
-    COMMAND_LOCATE = 32,
-    COMMAND_GET,
-    COMMAND_SWEEP,
-    COMMAND_STATS,
-    COMMAND_REFUSED,
-    COMMAND_CHECK,
-    COMMAND_SEGMENTS,
-    COMMAND_LEAD,
-    COMMAND_RESYNC,
-    /* Answered by query threads from the segment index. */
-    COMMAND_COUNT = 64,
-    COMMAND_LIST,
-    COMMAND_BREAKDOWN,
-    COMMAND_REFRESH,
-    COMMAND_OVERLAP,
-    COMMAND_ROWS,
-    COMMAND_HOLD,
-    /* Answered by the watch thread, when there is something or the wait is over. */
-    COMMAND_WATCH_READ = 96,
-    COMMAND_TYPE_END
+#define X(name, wire, ...) COMMAND_##name = (wire),
+    COMMAND_TYPE_LIST(X)
+#undef X
+        COMMAND_TYPE_END
 };
+/* NULL: there is no such command. */
 const char *command_type_name(enum command_type t);
+/* These are false for an unknown type. `flags`: any of enum command_flag. */
+bool command_is(enum command_type t, unsigned flags);
+bool command_is_write(enum command_type t);
+bool command_is_read(enum command_type t); /* READ or SHELL */
+bool command_is_query(enum command_type t);
+bool command_is_watch(enum command_type t);
 
 enum {
     COMMAND_LIMIT_MAX = 1000000,     /* greatest `limit` */
@@ -90,6 +60,9 @@ enum refusal {
     REFUSAL_LIST(X)
 #undef X
 };
+#define X(...) 1 + /* NOLINT(bugprone-macro-parentheses) */
+enum { REFUSAL_END = REFUSAL_LIST(X) 0 };
+#undef X
 const char *refusal_text(enum refusal r);
 const char *refusal_name(enum refusal r);
 
@@ -185,7 +158,7 @@ struct skip {
  *         ids[0] may be a digest; HERE then has the identity in holders. Without ids, GOTO and MERGING
  *         name in holders the digest to go on with. GOTO with reason FREED: `other` has freed it.
  *         With profile 0: the index entry of ids[0] at its slot → KNOWN (profile, version), ABSENT.
- * GET     as LOCATE, but the answer carries the packed profile (client.proto Profile) in `content`;
+ * GET     as LOCATE, but the answer carries the packed profile (oneid.proto Profile) in `content`;
  *         with profile 0 it starts at the index entry and goes on as far as this shard can.
  *         MERGING carries the snapshot as well. aspect: what is packed; more ids: as in UNLINK.
  *         limit: ERR_BUSY for a profile that is estimated at more bytes; 0: any size.
@@ -274,30 +247,36 @@ static inline bool held_has_tags(struct bytes held)
     return held.len >= HELD_SIZE && bytes_load_u32(held.data + held.len - HELD_SIZE) == 0;
 }
 
+/* WRONG_SHARD: the slot is not served here, so refresh the map. ERROR: see `error` and `text`. */
+#define REPLY_STATUS_LIST(X)                                                                       \
+    X(OK, 1)                                                                                       \
+    X(DUP, 2)                                                                                      \
+    X(GOTO, 3)                                                                                     \
+    X(ABSENT, 4)                                                                                   \
+    X(MERGING, 5)                                                                                  \
+    X(MISSING, 6)                                                                                  \
+    X(CLAIMED, 7)                                                                                  \
+    X(KNOWN, 8)                                                                                    \
+    X(FROZEN, 9)                                                                                   \
+    X(ABSORBED, 10)                                                                                \
+    X(REFUSED, 11)                                                                                 \
+    X(STALE, 12)                                                                                   \
+    X(BUSY, 13)                                                                                    \
+    X(HERE, 14)                                                                                    \
+    X(ELSE, 15)                                                                                    \
+    X(PARTED, 16)                                                                                  \
+    X(ERASING, 17)                                                                                 \
+    X(ERASED, 18)                                                                                  \
+    X(WRONG_SHARD, 19)                                                                             \
+    X(ERROR, 20)                                                                                   \
+    X(SHORT, 21)                                                                                   \
+    X(BALANCE, 22)
+
 enum reply_status {
-    REPLY_OK = 1,
-    REPLY_DUP,
-    REPLY_GOTO,
-    REPLY_ABSENT,
-    REPLY_MERGING,
-    REPLY_MISSING,
-    REPLY_CLAIMED,
-    REPLY_KNOWN,
-    REPLY_FROZEN,
-    REPLY_ABSORBED,
-    REPLY_REFUSED,
-    REPLY_STALE,
-    REPLY_BUSY,
-    REPLY_HERE,
-    REPLY_ELSE,
-    REPLY_PARTED,
-    REPLY_ERASING,
-    REPLY_ERASED,
-    REPLY_WRONG_SHARD, /* the slot is not served here: refresh the map */
-    REPLY_ERROR,       /* error, text */
-    REPLY_SHORT,
-    REPLY_BALANCE,
-    REPLY_STATUS_END
+#define X(name, wire) REPLY_##name = (wire),
+    REPLY_STATUS_LIST(X)
+#undef X
+        REPLY_STATUS_END
 };
 const char *reply_status_name(enum reply_status s);
 
@@ -410,9 +389,8 @@ struct reply {
     uint64_t nanos;             /* queries: time it took */
 };
 
-bool command_is_read(enum command_type t);
-bool command_is_query(enum command_type t);
-bool command_is_watch(enum command_type t);
+/* Does it have enough ids, and the profile and name that its row requires? */
+bool command_has_target(const struct command *c);
 
 /* A batch to the body of MESSAGE_SHARD_WRITE/READ/QUERY, and back. Decoding checks sizes, required
  * fields, identity values' lengths, canonical facts, and gives ERR_MALFORMED with what was wrong.

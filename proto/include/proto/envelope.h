@@ -4,7 +4,7 @@
  *   4  u16 shard          6  u16 flags       8  u64 epoch of the sender's cluster map (0: none);
  *                                           of CLIENT_REQUEST: the client's clock in ms
  *   16 u64 request id     24 u32 items in the body   28 u32 length of the body in bytes
- *   32 body: a protobuf message (client.proto, shard.proto)
+ *   32 body: a protobuf message (oneid.proto, shard.proto)
  *
  * A node's front routes requests by the envelope alone.
  */

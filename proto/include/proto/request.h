@@ -7,48 +7,32 @@
 #include <base/clock.h>
 #include <base/error.h>
 #include <proto/command.h>
+#include <proto/request_list.h>
 
 enum { REQUEST_LIMIT_MAX = COMMAND_LIMIT_MAX };
 
 enum request_type {
-    REQUEST_INGEST = 1,
-    REQUEST_RESOLVE, /* identity → One-ID */
-    REQUEST_PROFILE, /* by identity or One-ID */
-    REQUEST_COUNT,
-    REQUEST_LIST,
-    REQUEST_BREAKDOWN,
-    REQUEST_STATS,
-    REQUEST_REFUSED,
-    REQUEST_STATUS, /* what each node says of itself and its replicas (status_poll) */
-    REQUEST_CHECK,
-    REQUEST_SEGMENT_DEFINE,
-    REQUEST_SEGMENT_DROP,
-    REQUEST_SEGMENTS, /* the definitions: all, or the one of `name` */
-    REQUEST_REFRESH,  /* counts of all saved segments */
-    REQUEST_OVERLAP,
-    REQUEST_EXPORT,
-    REQUEST_WATCH, /* events of a watched segment */
-    REQUEST_UNWATCH,
-    REQUEST_LEAD,         /* the shard shall be led by this node */
-    REQUEST_NODES,        /* the cluster map: nodes, their tasks, who holds what */
-    REQUEST_NODE_TASK,    /* a node comes, goes or is replaced, or that is taken back */
-    REQUEST_SCHEMA,       /* the schema that the cluster goes by */
-    REQUEST_SCHEMA_APPLY, /* another one, from now on */
-    REQUEST_RESYNC,       /* this node's replica of the shard shall fetch another's state */
-    REQUEST_UNLINK,       /* ids[0] stays in `profile`, the others leave it */
-    REQUEST_FREE,         /* `profile` gives ids[0] up */
-    REQUEST_ERASE,        /* `profile` */
-    REQUEST_LINK,         /* the two ids are one person */
-    REQUEST_TYPE_END
+#define X(name, wire, ...) REQUEST_##name = (wire),
+    REQUEST_TYPE_LIST(X)
+#undef X
+        REQUEST_TYPE_END
 };
 
-/* The role (trust.h) that may ask for it, and whether it is noted in the audit log. */
+/* The columns of request_list.h. An unknown type needs an admin, is audited, and has no other flag.
+ */
+const char *request_name(enum request_type type); /* "segment_define" */
 unsigned request_role(enum request_type type);
-bool request_is_audited(enum request_type type);
-/* UNLINK, FREE, ERASE, LINK. */
-bool request_changes_person(enum request_type type);
-/* "segment_define" and the like. */
-const char *request_name(enum request_type type);
+bool request_is(enum request_type type, unsigned flags); /* any of enum request_flag */
+bool request_may_be_stale(enum request_type type);
+enum command_type request_command(enum request_type type); /* 0: none */
+static inline bool request_is_audited(enum request_type type)
+{
+    return request_is(type, REQUEST_IS_AUDITED);
+}
+static inline bool request_changes_person(enum request_type type)
+{
+    return request_is(type, REQUEST_IS_PERSON_CHANGE);
+}
 
 /* A name and value as the application writes them. */
 struct named_identity {
@@ -263,9 +247,8 @@ struct response {
     uint32_t schema_number; /* ... and its number */
 };
 
-const char *request_type_name(enum request_type t);
-/* Does it know stale_ok? */
-bool request_may_be_stale(enum request_type t);
+/* Clears the fields that the request's type does not have. request_decode does this itself. */
+void request_drop_foreign_fields(struct request *r);
 
 /* Decoding looks at the form only, so that one faulty event does not take its whole batch along.
  * This looks at one request: required fields, sizes, UTF-8. Of an event it refuses only what makes

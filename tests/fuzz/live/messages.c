@@ -3,8 +3,7 @@
 
 #include <proto/command.h>
 #include <proto/request.h>
-#include <shard.pb-c.h>
-#include <client.pb-c.h>
+#include <oneid.pb-c.h>
 #include <transfer/message.h>
 #include <wire_random.h>
 

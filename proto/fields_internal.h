@@ -1,0 +1,532 @@
+/* One field list for each message. The lists generate the encoders, the decoders and their bounds
+ * checks (codec.c), and oneid.proto (tests/unit/print_proto.c). The public structs say what each
+ * field means.
+ *
+ * FIELD(X, number, kind, name, max[, message]). Rows are in the order of their numbers, and a
+ * number is never reused. A decoder refuses a value, a length or an element count above `max`.
+ *
+ * U32 U64 I64      varint                     BYTES    struct bytes
+ * S32 S64          zigzag varint              STRINGS  array of struct bytes, counted by n_<name>
+ * FIXED32 FIXED64  little-endian              LIST     array of messages, counted by n_<name>
+ * BOOL DOUBLE                                 ARRAY    fixed-size array of messages
+ * CODE             enum error_code            POINTER  a message; NULL: absent
+ * U32S U64S        packed, n_<name> varints   INLINE   a message inside the struct
+ * FIXED64S         packed, n_<name> words     U64ARRAY packed fixed-size array
+ */
+#ifndef PROTO_FIELDS_INTERNAL_H
+#define PROTO_FIELDS_INTERNAL_H
+
+#include <proto/envelope.h>
+#include <proto/facts.h>
+#include <proto/graph.h>
+#include <proto/status.h>
+
+#define ANY UINT64_MAX
+#define FIELD(X, number, kind, name, ...) X(number, kind, name, name, __VA_ARGS__)
+/* For a field whose struct member is not called `name`. */
+#define FIELD_AT(X, number, kind, name, member, ...) X(number, kind, name, member, __VA_ARGS__)
+
+/* clang-format off */
+/* M(struct tag, name in oneid.proto). A message comes after the messages that it contains. */
+#define MESSAGE_LIST(M)                                                                            \
+    M(identity, Identity)                                                                          \
+    M(skip, Skip)                                                                                  \
+    M(command, Command)                                                                            \
+    M(missing, Missing)                                                                            \
+    M(holder, Holder)                                                                              \
+    M(sweep_row, SweepRow)                                                                         \
+    M(refused_row, RefusedRow)                                                                     \
+    M(count_row, CountRow)                                                                         \
+    M(explain_row, ExplainRow)                                                                     \
+    M(crossings, Crossings)                                                                        \
+    M(shard_stats, ShardStats)                                                                     \
+    M(reply, Reply)                                                                                \
+    M(named_identity, NamedIdentity)                                                               \
+    M(named_value, NamedValue)                                                                     \
+    M(event_message, Event)                                                                        \
+    M(request, Request)                                                                            \
+    M(profile_identity, ProfileIdentity)                                                           \
+    M(profile_channel, ProfileChannel)                                                             \
+    M(profile_event, ProfileEvent)                                                                 \
+    M(profile_view, Profile)                                                                       \
+    M(graph_node, GraphNode)                                                                       \
+    M(graph_edge, GraphEdge)                                                                       \
+    M(graph_separation, GraphSeparation)                                                           \
+    M(graph_segment, GraphSegment)                                                                 \
+    M(graph, Graph)                                                                                \
+    M(receipt, Receipt)                                                                            \
+    M(named_refusal, NamedRefusal)                                                                 \
+    M(refused_line, RefusedLine)                                                                   \
+    M(shard_status, ShardStatus)                                                                   \
+    M(segment_row, SegmentRow)                                                                     \
+    M(explain_shard, ExplainShard)                                                                 \
+    M(status_member, StatusMember)                                                                 \
+    M(status_mark, StatusMark)                                                                     \
+    M(status_replica, StatusReplica)                                                               \
+    M(status_node, StatusNode)                                                                     \
+    M(status_ignored, StatusIgnored)                                                               \
+    M(status_router, StatusRouter)                                                                 \
+    M(node_answer, NodeAnswer)                                                                     \
+    M(response, Response)
+
+#define FIELDS_identity(X)                                                                         \
+    FIELD(X, 1, FIXED32, ns, ANY)                                                                  \
+    FIELD(X, 2, BYTES, value, IDENTITY_VALUE_MAX)
+
+#define FIELDS_skip(X)                                                                             \
+    FIELD_AT(X, 1, FIXED32, ns, id.ns, ANY)                                                        \
+    FIELD_AT(X, 2, BYTES, value, id.value, IDENTITY_VALUE_MAX)                                     \
+    FIELD(X, 3, U32, reason, REFUSAL_END - 1)
+
+#define FIELDS_command(X)                                                                          \
+    FIELD(X, 1, U32, type, ANY)                                                                    \
+    FIELD(X, 2, FIXED64, profile, ANY)                                                             \
+    FIELD(X, 3, FIXED64, other, ANY)                                                               \
+    FIELD(X, 4, U32, epoch, ANY)                                                                   \
+    FIELD(X, 5, U32, version, ANY)                                                                 \
+    FIELD(X, 6, LIST, ids, EVENT_IDENTITIES_MAX, identity)                                         \
+    FIELD(X, 7, BYTES, message_id, MESSAGE_ID_MAX)                                                 \
+    FIELD(X, 8, S64, ts, ANY)                                                                      \
+    FIELD(X, 9, BYTES, source, SOURCE_MAX_LEN)                                                     \
+    FIELD(X, 10, BYTES, facts, ANY)                                                                \
+    FIELD(X, 11, BYTES, behaviour, ANY)                                                            \
+    FIELD(X, 12, BYTES, content, ANY)                                                              \
+    FIELD(X, 13, LIST, skips, EVENT_IDENTITIES_MAX, skip)                                          \
+    FIELD(X, 14, BOOL, want_content, ANY)                                                          \
+    FIELD(X, 15, BYTES, expr, COMMAND_TEXT_MAX)                                                    \
+    FIELD(X, 16, BYTES, by, COMMAND_TEXT_MAX)                                                      \
+    FIELD(X, 17, S32, today, ANY)                                                                  \
+    FIELD(X, 18, U64, cursor, ANY)                                                                 \
+    FIELD(X, 19, U32, limit, COMMAND_LIMIT_MAX)                                                    \
+    FIELD(X, 20, U32, age_ms, ANY)                                                                 \
+    FIELD(X, 21, U32, deadline_ms, ANY)                                                            \
+    FIELD(X, 22, BYTES, name, NAME_MAX_LEN)                                                        \
+    FIELD(X, 23, U64, catalogue, ANY)                                                              \
+    FIELD(X, 24, STRINGS, exprs, COMMAND_EXPRS_MAX)                                                \
+    FIELD(X, 25, BYTES, by2, ANY)                                                                  \
+    FIELD(X, 26, STRINGS, fields, COMMAND_FIELDS_MAX)                                              \
+    FIELD(X, 27, BOOL, explain, ANY)                                                               \
+    FIELD(X, 28, FIXED64, scope, ANY)                                                              \
+    FIELD(X, 29, U32, gate, ANY)                                                                   \
+    FIELD(X, 30, BYTES, held, ANY)                                                                 \
+    FIELD(X, 31, BOOL, convert, ANY)                                                               \
+    FIELD(X, 32, U32, aspect, ASPECT_END - 1)                                                      \
+    FIELD(X, 33, U32, mandate, MANDATE_END - 1)                                                    \
+    FIELD(X, 34, BOOL, forever, ANY)                                                               \
+    FIELD(X, 50, BYTES, bookings, ANY)                                                             \
+    FIELD(X, 51, U32, spend_step, ANY)                                                             \
+    FIELD(X, 60, S64, day, ANY)
+
+#define FIELDS_missing(X)                                                                          \
+    FIELD(X, 1, U32, index, EVENT_IDENTITIES_MAX - 1)                                              \
+    FIELD(X, 2, FIXED64, hint, ANY)
+
+#define FIELDS_holder(X)                                                                           \
+    FIELD_AT(X, 1, FIXED32, ns, id.ns, ANY)                                                        \
+    FIELD_AT(X, 2, BYTES, value, id.value, IDENTITY_VALUE_MAX)                                     \
+    FIELD(X, 3, U32, version, ANY)
+
+#define FIELDS_sweep_row(X)                                                                        \
+    FIELD(X, 1, U32, kind, SWEEP_TOMBSTONE)                                                        \
+    FIELD(X, 2, FIXED64, profile, ANY)                                                             \
+    FIELD(X, 3, LIST, ids, ANY, holder)                                                            \
+    FIELD(X, 4, FIXED64S, absorbed, ANY)
+
+#define FIELDS_refused_row(X)                                                                      \
+    FIELD(X, 1, U64, number, ANY)                                                                  \
+    FIELD(X, 2, S64, at, ANY)                                                                      \
+    FIELD(X, 3, FIXED64, profile, ANY)                                                             \
+    FIELD_AT(X, 4, FIXED32, ns, id.ns, ANY)                                                        \
+    FIELD_AT(X, 5, BYTES, value, id.value, IDENTITY_VALUE_MAX)                                     \
+    FIELD_AT(X, 6, FIXED32, with_ns, with.ns, ANY)                                                 \
+    FIELD_AT(X, 7, BYTES, with_value, with.value, IDENTITY_VALUE_MAX)                              \
+    FIELD(X, 8, U32, reason, REFUSAL_END - 1)                                                      \
+    FIELD(X, 9, BYTES, message_id, MESSAGE_ID_MAX)                                                 \
+    FIELD(X, 10, BYTES, source, SOURCE_MAX_LEN)                                                    \
+    FIELD(X, 11, U64, times, ANY)
+
+#define FIELDS_count_row(X)                                                                        \
+    FIELD(X, 1, BYTES, value, ANY)                                                                 \
+    FIELD(X, 2, BOOL, none, ANY)                                                                   \
+    FIELD(X, 3, U64, members, ANY)                                                                 \
+    FIELD(X, 4, BYTES, value2, ANY)                                                                \
+    FIELD(X, 5, BOOL, none2, ANY)                                                                  \
+    FIELD(X, 6, CODE, error, ANY)
+
+#define FIELDS_explain_row(X)                                                                      \
+    FIELD(X, 1, BYTES, term, ANY)                                                                  \
+    FIELD(X, 2, U32, depth, ANY)                                                                   \
+    FIELD(X, 3, BYTES, strategy, ANY)                                                              \
+    FIELD(X, 4, U64, estimate, ANY)                                                                \
+    FIELD(X, 5, U64, chunks, ANY)                                                                  \
+    FIELD(X, 6, U64, skipped, ANY)                                                                 \
+    FIELD(X, 7, U64, nanos, ANY)                                                                   \
+    FIELD(X, 8, U64, emptied, ANY)                                                                 \
+    FIELD(X, 9, U64, decided, ANY)                                                                 \
+    FIELD(X, 10, U64, probed, ANY)
+
+#define FIELDS_crossings(X)                                                                        \
+    FIELD(X, 1, U64, begun, ANY)                                                                   \
+    FIELD(X, 2, S64, open, ANY)                                                                    \
+    FIELD(X, 3, FIXED64, sum, ANY)
+
+#define FIELDS_shard_stats(X)                                                                      \
+    FIELD(X, 1, U64, profiles, ANY)                                                                \
+    FIELD(X, 2, U64, identities, ANY)                                                              \
+    FIELD(X, 3, U64, events, ANY)                                                                  \
+    FIELD(X, 4, U64, merges, ANY)                                                                  \
+    FIELD(X, 5, U64, refused, ANY)                                                                 \
+    FIELD(X, 6, U64, duplicates, ANY)                                                              \
+    FIELD(X, 7, U64, merging, ANY)                                                                 \
+    FIELD(X, 8, U64, tombstones, ANY)                                                              \
+    FIELD(X, 9, U64, dedup_cut, ANY)                                                               \
+    FIELD(X, 10, U64ARRAY, refused_by, ANY)                                                        \
+    FIELD(X, 11, U64, applied, ANY)                                                                \
+    FIELD(X, 12, U64, disk_bytes, ANY)                                                             \
+    FIELD(X, 13, U64, memtable_bytes, ANY)                                                         \
+    FIELD(X, 14, U64, index_bytes, ANY)                                                            \
+    FIELD(X, 15, U64, index_members, ANY)                                                          \
+    FIELD(X, 16, BYTES, kernels, ANY)                                                              \
+    FIELD(X, 17, U64, catalogue, ANY)                                                              \
+    FIELD(X, 18, S32, today, ANY)                                                                  \
+    FIELD(X, 19, U64, counted_apart, ANY)                                                          \
+    FIELD(X, 20, INLINE, crossings, ANY, crossings)
+
+#define FIELDS_reply(X)                                                                            \
+    FIELD(X, 1, U32, status, ANY)                                                                  \
+    FIELD(X, 2, CODE, error, ANY)                                                                  \
+    FIELD(X, 3, BYTES, text, ANY)                                                                  \
+    FIELD(X, 4, FIXED64, profile, ANY)                                                             \
+    FIELD(X, 5, FIXED64, other, ANY)                                                               \
+    FIELD(X, 6, U32, epoch, ANY)                                                                   \
+    FIELD(X, 7, U32, version, ANY)                                                                 \
+    FIELD(X, 8, LIST, ids, EVENT_IDENTITIES_MAX, identity)                                         \
+    FIELD(X, 9, U32, reason, REFUSAL_END - 1)                                                      \
+    FIELD(X, 10, LIST, missing, EVENT_IDENTITIES_MAX, missing)                                     \
+    FIELD(X, 11, LIST, refused, ANY, skip)                                                         \
+    FIELD(X, 12, LIST, holders, ANY, holder)                                                       \
+    FIELD(X, 13, BYTES, content, ANY)                                                              \
+    FIELD(X, 14, LIST, sweeps, ANY, sweep_row)                                                     \
+    FIELD(X, 15, LIST, refusals, ANY, refused_row)                                                 \
+    FIELD(X, 16, LIST, counts, ANY, count_row)                                                     \
+    FIELD(X, 17, FIXED64S, members, ANY)                                                           \
+    FIELD(X, 18, U64, cursor, ANY)                                                                 \
+    FIELD(X, 19, U64, population, ANY)                                                             \
+    FIELD(X, 20, U64, in_flight, ANY)                                                              \
+    FIELD(X, 21, POINTER, stats, ANY, shard_stats)                                                 \
+    FIELD(X, 22, BOOL, created, ANY)                                                               \
+    FIELD(X, 23, U64, catalogue, ANY)                                                              \
+    FIELD(X, 24, U64S, combos, ANY)                                                                \
+    FIELD(X, 25, BYTES, rows, ANY)                                                                 \
+    FIELD(X, 26, U32, n_rows, ANY)                                                                 \
+    FIELD(X, 27, LIST, explain, ANY, explain_row)                                                  \
+    FIELD(X, 28, U64, nanos, ANY)                                                                  \
+    FIELD(X, 29, U32, gate, ANY)                                                                   \
+    FIELD(X, 30, BYTES, held, ANY)                                                                 \
+    FIELD(X, 31, INLINE, crossings, ANY, crossings)                                                \
+    FIELD(X, 50, U32, counter, ANY)                                                                \
+    FIELD(X, 51, S64, balance, ANY)
+
+#define FIELDS_named_identity(X)                                                                   \
+    FIELD(X, 1, BYTES, ns, ANY)                                                                    \
+    FIELD(X, 2, BYTES, value, ANY)
+
+#define FIELDS_named_value(X)                                                                      \
+    FIELD(X, 1, BYTES, name, ANY)                                                                  \
+    FIELD(X, 2, U32, type, VALUE_LIST)                                                             \
+    FIELD(X, 3, S64, integer, ANY)                                                                 \
+    FIELD(X, 4, DOUBLE, real, ANY)                                                                 \
+    FIELD(X, 5, BYTES, text, ANY)                                                                  \
+    FIELD(X, 6, STRINGS, list, ANY)
+
+#define FIELDS_event_message(X)                                                                    \
+    FIELD(X, 1, BYTES, message_id, ANY)                                                            \
+    FIELD(X, 2, S64, ts, ANY)                                                                      \
+    FIELD(X, 3, BYTES, source, ANY)                                                                \
+    FIELD(X, 4, LIST, ids, ANY, named_identity)                                                    \
+    FIELD(X, 5, LIST, traits, ANY, named_value)                                                    \
+    FIELD(X, 6, STRINGS, tags_add, ANY)                                                            \
+    FIELD(X, 7, STRINGS, tags_remove, ANY)                                                         \
+    FIELD(X, 8, LIST, counters, ANY, named_value)                                                  \
+    FIELD(X, 9, BYTES, event, ANY)                                                                 \
+    FIELD(X, 10, LIST, fields, ANY, named_value)                                                   \
+    FIELD(X, 11, U32, order, ANY)                                                                  \
+    FIELD(X, 12, BYTES, time, ANY)                                                                 \
+    FIELD(X, 13, STRINGS, ignored, ANY)                                                            \
+    FIELD(X, 50, LIST, spends, ANY, named_value)
+
+#define FIELDS_request(X)                                                                          \
+    FIELD(X, 1, U32, type, ANY)                                                                    \
+    FIELD(X, 2, U32, deadline_ms, ANY)                                                             \
+    FIELD(X, 3, POINTER, event, ANY, event_message)                                                \
+    FIELD_AT(X, 4, BYTES, ns, id.ns, ANY)                                                          \
+    FIELD_AT(X, 5, BYTES, value, id.value, ANY)                                                    \
+    FIELD(X, 6, FIXED64, profile, ANY)                                                             \
+    FIELD(X, 7, BYTES, expr, ANY)                                                                  \
+    FIELD(X, 8, BYTES, by, ANY)                                                                    \
+    FIELD(X, 9, BYTES, cursor, ANY)                                                                \
+    FIELD(X, 10, U32, limit, ANY)                                                                  \
+    FIELD(X, 11, BYTES, name, ANY)                                                                 \
+    FIELD(X, 12, STRINGS, exprs, ANY)                                                              \
+    FIELD(X, 13, BYTES, by2, ANY)                                                                  \
+    FIELD(X, 14, STRINGS, fields, ANY)                                                             \
+    FIELD(X, 15, BOOL, explain, ANY)                                                               \
+    FIELD(X, 16, U32, wait_ms, ANY)                                                                \
+    FIELD(X, 17, U32, shard, ANY)                                                                  \
+    FIELD(X, 18, U32, node, ANY)                                                                   \
+    FIELD(X, 19, BOOL, stale_ok, ANY)                                                              \
+    FIELD(X, 20, BYTES, change, ANY)                                                               \
+    FIELD(X, 21, U32, asked_ms, ANY)                                                               \
+    FIELD(X, 22, BOOL, convert, ANY)                                                               \
+    FIELD(X, 23, U32, replaces, ANY)                                                               \
+    FIELD(X, 24, U32, aspect, ANY)                                                                 \
+    FIELD(X, 25, U32, epoch, ANY)                                                                  \
+    FIELD(X, 26, FIXED64, fingerprint, ANY)                                                        \
+    FIELD(X, 27, LIST, ids, ANY, named_identity)                                                   \
+    FIELD(X, 28, BOOL, force, ANY)                                                                 \
+    FIELD(X, 29, BOOL, forever, ANY)
+
+#define FIELDS_profile_identity(X)                                                                 \
+    FIELD(X, 1, BYTES, ns, ANY)                                                                    \
+    FIELD(X, 2, BYTES, value, ANY)
+
+#define FIELDS_profile_channel(X)                                                                  \
+    FIELD(X, 1, BYTES, source, ANY)                                                                \
+    FIELD(X, 2, S64, first, ANY)                                                                   \
+    FIELD(X, 3, S64, last, ANY)
+
+#define FIELDS_profile_event(X)                                                                    \
+    FIELD(X, 1, BYTES, name, ANY)                                                                  \
+    FIELD(X, 2, S64, count, ANY)                                                                   \
+    FIELD(X, 3, S64, last, ANY)                                                                    \
+    FIELD(X, 4, LIST, sums, ANY, named_value)                                                      \
+    FIELD(X, 5, LIST, last_fields, ANY, named_value)                                               \
+    FIELD(X, 60, S64, first, ANY)
+
+#define FIELDS_profile_view(X)                                                                     \
+    FIELD(X, 1, FIXED64, id, ANY)                                                                  \
+    FIELD(X, 2, LIST, ids, ANY, profile_identity)                                                  \
+    FIELD(X, 3, LIST, traits, ANY, named_value)                                                    \
+    FIELD(X, 4, LIST, counters, ANY, named_value)                                                  \
+    FIELD(X, 5, STRINGS, tags, ANY)                                                                \
+    FIELD(X, 6, LIST, channels, ANY, profile_channel)                                              \
+    FIELD(X, 7, LIST, events, ANY, profile_event)                                                  \
+    FIELD(X, 8, BYTES, level, ANY)                                                                 \
+    FIELD(X, 9, LIST, current, ANY, named_identity)
+
+#define FIELDS_graph_node(X)                                                                       \
+    FIELD_AT(X, 1, BYTES, ns, id.ns, ANY)                                                          \
+    FIELD_AT(X, 2, BYTES, value, id.value, ANY)                                                    \
+    FIELD(X, 3, BOOL, has_data, ANY)                                                               \
+    FIELD(X, 4, BOOL, is_founder, ANY)                                                             \
+    FIELD(X, 5, BOOL, leaves, ANY)
+
+#define FIELDS_graph_edge(X)                                                                       \
+    FIELD(X, 1, U32, a, ANY)                                                                       \
+    FIELD(X, 2, U32, b, ANY)                                                                       \
+    FIELD(X, 3, BYTES, message_id, ANY)                                                            \
+    FIELD(X, 4, BYTES, source, ANY)                                                                \
+    FIELD(X, 5, S64, ts, ANY)                                                                      \
+    FIELD(X, 6, BOOL, by_operator, ANY)
+
+#define FIELDS_graph_separation(X)                                                                 \
+    FIELD(X, 1, U32, node, ANY)                                                                    \
+    FIELD(X, 2, FIXED64, number, ANY)                                                              \
+    FIELD(X, 3, BOOL, has_left, ANY)                                                               \
+    FIELD(X, 4, BOOL, is_free, ANY)                                                                \
+    FIELD(X, 5, BYTES, by, ANY)
+
+#define FIELDS_graph_segment(X)                                                                    \
+    FIELD(X, 1, BYTES, name, ANY)                                                                  \
+    FIELD(X, 2, BOOL, now, ANY)                                                                    \
+    FIELD(X, 3, BOOL, stays, ANY)                                                                  \
+    FIELD(X, 4, BOOL, leaves, ANY)
+
+#define FIELDS_graph(X)                                                                            \
+    FIELD(X, 1, LIST, nodes, ANY, graph_node)                                                      \
+    FIELD(X, 2, LIST, edges, ANY, graph_edge)                                                      \
+    FIELD(X, 3, LIST, separations, ANY, graph_separation)                                          \
+    FIELD(X, 4, U32, asked, ANY)                                                                   \
+    FIELD(X, 5, BYTES, obstacle, ANY)                                                              \
+    FIELD(X, 6, U32, epoch, ANY)                                                                   \
+    FIELD(X, 7, FIXED64, fingerprint, ANY)                                                         \
+    FIELD(X, 8, BYTES, stays, ANY)                                                                 \
+    FIELD(X, 9, BYTES, leaves, ANY)                                                                \
+    FIELD(X, 10, LIST, segments, ANY, graph_segment)
+
+#define FIELDS_receipt(X)                                                                          \
+    FIELD(X, 1, S64, at, ANY)                                                                      \
+    FIELD(X, 2, BYTES, by, ANY)                                                                    \
+    FIELD(X, 3, BOOL, forever, ANY)                                                                \
+    FIELD(X, 4, U64, identities, ANY)                                                              \
+    FIELD(X, 5, U64, messages, ANY)                                                                \
+    FIELD(X, 6, U64S, marks, ANY)
+
+#define FIELDS_named_refusal(X)                                                                    \
+    FIELD(X, 1, BYTES, ns, ANY)                                                                    \
+    FIELD(X, 2, U32, reason, REFUSAL_END - 1)
+
+#define FIELDS_refused_line(X)                                                                     \
+    FIELD(X, 1, U64, number, ANY)                                                                  \
+    FIELD(X, 2, U32, shard, UINT16_MAX)                                                            \
+    FIELD(X, 3, S64, at, ANY)                                                                      \
+    FIELD(X, 4, FIXED64, profile, ANY)                                                             \
+    FIELD_AT(X, 5, BYTES, ns, id.ns, ANY)                                                          \
+    FIELD_AT(X, 6, BYTES, value, id.value, ANY)                                                    \
+    FIELD_AT(X, 7, BYTES, with_ns, with.ns, ANY)                                                   \
+    FIELD_AT(X, 8, BYTES, with_value, with.value, ANY)                                             \
+    FIELD(X, 9, U32, reason, REFUSAL_END - 1)                                                      \
+    FIELD(X, 10, BYTES, message_id, ANY)                                                           \
+    FIELD(X, 11, BYTES, source, ANY)                                                               \
+    FIELD(X, 12, U64, times, ANY)
+
+#define FIELDS_shard_status(X)                                                                     \
+    FIELD(X, 1, U32, shard, UINT16_MAX)                                                            \
+    FIELD(X, 2, U32, node, UINT16_MAX)                                                             \
+    FIELD(X, 3, BOOL, reachable, ANY)                                                              \
+    FIELD(X, 4, INLINE, stats, ANY, shard_stats)
+
+#define FIELDS_segment_row(X)                                                                      \
+    FIELD(X, 1, BYTES, name, ANY)                                                                  \
+    FIELD(X, 2, BYTES, expr, ANY)                                                                  \
+    FIELD(X, 3, CODE, code, ANY)
+
+#define FIELDS_explain_shard(X)                                                                    \
+    FIELD(X, 1, U32, shard, UINT16_MAX)                                                            \
+    FIELD(X, 2, U64, nanos, ANY)                                                                   \
+    FIELD(X, 3, U64, count, ANY)                                                                   \
+    FIELD(X, 4, U64, in_flight, ANY)                                                               \
+    FIELD(X, 5, LIST, rows, ANY, explain_row)
+
+#define FIELDS_status_member(X)                                                                    \
+    FIELD(X, 1, U32, node, UINT16_MAX)                                                             \
+    FIELD(X, 2, FIXED64, folder, ANY)                                                              \
+    FIELD(X, 3, U32, role, STATUS_SPARE)                                                           \
+    FIELD(X, 4, U64, match, ANY)
+
+#define FIELDS_status_mark(X)                                                                      \
+    FIELD(X, 1, U64, index, ANY)                                                                   \
+    FIELD(X, 2, FIXED64, digest, ANY)
+
+#define FIELDS_status_replica(X)                                                                   \
+    FIELD(X, 1, U32, shard, UINT16_MAX)                                                            \
+    FIELD(X, 2, I64, said_ms, ANY)                                                                 \
+    FIELD(X, 3, BOOL, is_leader, ANY)                                                              \
+    FIELD(X, 4, BOOL, is_changing, ANY)                                                            \
+    FIELD(X, 5, U32, leader, UINT16_MAX)                                                           \
+    FIELD(X, 6, U32, wanted, UINT16_MAX)                                                           \
+    FIELD(X, 7, U64, term, ANY)                                                                    \
+    FIELD(X, 8, U64, commit, ANY)                                                                  \
+    FIELD(X, 9, U64, applied, ANY)                                                                 \
+    FIELD(X, 10, U64, first, ANY)                                                                  \
+    FIELD(X, 11, U64, last, ANY)                                                                   \
+    FIELD(X, 12, U64, snapshot, ANY)                                                               \
+    FIELD(X, 13, I64, led_ms, ANY)                                                                 \
+    FIELD(X, 14, LIST, members, ANY, status_member)                                                \
+    FIELD(X, 15, U64, memtable_bytes, ANY)                                                         \
+    FIELD(X, 16, U64, memtable_limit, ANY)                                                         \
+    FIELD(X, 17, U64, disk_bytes, ANY)                                                             \
+    FIELD(X, 18, U64, index_bytes, ANY)                                                            \
+    FIELD(X, 19, U64, index_members, ANY)                                                          \
+    FIELD(X, 20, U64, catalogue, ANY)                                                              \
+    FIELD(X, 21, I64, dirty_ms, ANY)                                                               \
+    FIELD(X, 22, BOOL, checkpoint_fails, ANY)                                                      \
+    FIELD(X, 23, U64, merging, ANY)                                                                \
+    FIELD(X, 24, U64, stuck, ANY)                                                                  \
+    FIELD(X, 25, U32, wanted_voters, ANY)                                                          \
+    FIELD(X, 26, BOOL, is_fetching, ANY)                                                           \
+    FIELD(X, 27, FIXED64, folder, ANY)                                                             \
+    FIELD(X, 28, BYTES, damage, ANY)                                                               \
+    FIELD(X, 29, ARRAY, marks, ANY, status_mark)                                                   \
+    FIELD(X, 70, U64, erasures, ANY)                                                               \
+    FIELD(X, 71, U64, scrubbed, ANY)                                                               \
+    FIELD(X, 72, BOOL, is_scrub_late, ANY)
+
+#define FIELDS_status_node(X)                                                                      \
+    FIELD(X, 1, U32, node, UINT16_MAX)                                                             \
+    FIELD(X, 2, FIXED64, folder, ANY)                                                              \
+    FIELD(X, 3, I64, wall_ms, ANY)                                                                 \
+    FIELD(X, 4, I64, up_ms, ANY)                                                                   \
+    FIELD(X, 5, U64, map_epoch, ANY)                                                               \
+    FIELD(X, 6, FIXED64, map_digest, ANY)                                                          \
+    FIELD(X, 7, FIXED64, schema_digest, ANY)                                                       \
+    FIELD(X, 8, BOOL, disk_full, ANY)                                                              \
+    FIELD(X, 9, BOOL, is_stopping, ANY)                                                            \
+    FIELD(X, 10, U64, disk_free, ANY)                                                              \
+    FIELD(X, 11, U64, disk_total, ANY)                                                             \
+    FIELD(X, 12, U64, log_bytes, ANY)                                                              \
+    FIELD(X, 13, U64, refused, ANY)                                                                \
+    FIELD(X, 14, U32, checkpoint_seconds, ANY)                                                     \
+    FIELD(X, 15, LIST, replicas, ANY, status_replica)                                              \
+    FIELD(X, 70, BOOL, has_remains, ANY)
+
+#define FIELDS_status_ignored(X)                                                                   \
+    FIELD(X, 1, BYTES, source, ANY)                                                                \
+    FIELD(X, 2, BYTES, what, ANY)                                                                  \
+    FIELD(X, 3, U64, count, ANY)                                                                   \
+    FIELD(X, 4, I64, last_ms, ANY)
+
+#define FIELDS_status_router(X)                                                                    \
+    FIELD(X, 1, U32, router, UINT16_MAX)                                                           \
+    FIELD(X, 2, I64, wall_ms, ANY)                                                                 \
+    FIELD(X, 3, I64, up_ms, ANY)                                                                   \
+    FIELD(X, 4, U64, map_epoch, ANY)                                                               \
+    FIELD(X, 5, FIXED64, map_digest, ANY)                                                          \
+    FIELD(X, 6, FIXED64, schema_digest, ANY)                                                       \
+    FIELD(X, 7, U64, catalogue, ANY)                                                               \
+    FIELD(X, 8, U64, refused, ANY)                                                                 \
+    FIELD(X, 9, U64, in_flight, ANY)                                                               \
+    FIELD(X, 10, LIST, ignored, ANY, status_ignored)                                               \
+    FIELD(X, 11, U64, ignored_others, ANY)
+
+#define FIELDS_node_answer(X)                                                                      \
+    FIELD(X, 1, U32, node, UINT16_MAX)                                                             \
+    FIELD(X, 2, BOOL, answers, ANY)                                                                \
+    FIELD(X, 3, I64, heard_ms, ANY)                                                                \
+    FIELD(X, 4, BYTES, status, ANY)                                                                \
+    FIELD(X, 5, BYTES, text, ANY)
+
+#define FIELDS_response(X)                                                                         \
+    FIELD(X, 1, CODE, code, ANY)                                                                   \
+    FIELD(X, 2, BYTES, text, ANY)                                                                  \
+    FIELD(X, 3, FIXED64, profile, ANY)                                                             \
+    FIELD(X, 4, BOOL, duplicate, ANY)                                                              \
+    FIELD(X, 5, LIST, refused, ANY, named_refusal)                                                 \
+    FIELD(X, 6, BYTES, view, ANY)                                                                  \
+    FIELD(X, 7, U64, count, ANY)                                                                   \
+    FIELD(X, 8, U64, population, ANY)                                                              \
+    FIELD(X, 9, U64, in_flight, ANY)                                                               \
+    FIELD(X, 10, BOOL, partial, ANY)                                                               \
+    FIELD(X, 11, LIST, groups, ANY, count_row)                                                     \
+    FIELD(X, 12, FIXED64S, members, ANY)                                                           \
+    FIELD(X, 13, BYTES, cursor, ANY)                                                               \
+    FIELD(X, 14, LIST, lines, ANY, refused_line)                                                   \
+    FIELD(X, 15, LIST, shards, ANY, shard_status)                                                  \
+    FIELD(X, 16, U64, map_epoch, ANY)                                                              \
+    FIELD(X, 17, STRINGS, findings, ANY)                                                           \
+    FIELD(X, 18, U32, item, BATCH_ITEMS_MAX - 1)                                                   \
+    FIELD(X, 19, LIST, segments, ANY, segment_row)                                                 \
+    FIELD(X, 20, U64, catalogue, ANY)                                                              \
+    FIELD(X, 21, U64S, combos, ANY)                                                                \
+    FIELD(X, 22, BYTES, rows, ANY)                                                                 \
+    FIELD(X, 23, U32, n_rows, ANY)                                                                 \
+    FIELD(X, 24, LIST, explain, ANY, explain_shard)                                                \
+    FIELD(X, 25, U64, nanos, ANY)                                                                  \
+    FIELD(X, 26, U32S, pending, ANY)                                                               \
+    FIELD(X, 27, STRINGS, fields, ANY)                                                             \
+    FIELD(X, 28, U32, ignored, ANY)                                                                \
+    FIELD(X, 29, U32, aspect, ANY)                                                                 \
+    FIELD(X, 40, BYTES, events, ANY)                                                               \
+    FIELD(X, 41, U32, n_events, ANY)                                                               \
+    FIELD(X, 42, LIST, nodes, ANY, node_answer)                                                    \
+    FIELD(X, 43, BYTES, router, ANY)                                                               \
+    FIELD(X, 44, U32, age_ms, ANY)                                                                 \
+    FIELD(X, 45, BYTES, map, ANY)                                                                  \
+    FIELD(X, 46, U32, task, ANY)                                                                   \
+    FIELD(X, 47, BYTES, schema, ANY)                                                               \
+    FIELD(X, 48, U32, schema_number, ANY)                                                          \
+    FIELD(X, 50, BYTES, counter, ANY)                                                              \
+    FIELD(X, 51, S64, balance, ANY)
+/* clang-format on */
+
+#endif

@@ -1,0 +1,120 @@
+/* One row for each command. command.h describes what each one does.
+ *
+ * X(name, wire number, place, handler, flags, fewest ids, most ids, required fields, other fields)
+ *
+ * The place says where the handler runs:
+ *   WRITE  through the log, in the state machine   node/profiles/machine.c
+ *   READ   at the leader, in the state machine     node/profiles/machine.c
+ *   SHELL  at the leader, outside the machine      node/shard/shard.c
+ *   QUERY  on a query thread                       node/query/query.c
+ *   WATCH  on the watch thread, which has one job  node/query/watch_thread.c
+ *
+ * The decoder refuses a command that lacks a required field, and drops the fields that its row does
+ * not name. Rows are in the order of their numbers, and a number is never reused. */
+#ifndef PROTO_COMMAND_LIST_H
+#define PROTO_COMMAND_LIST_H
+
+enum command_flag {
+    COMMAND_IS_AT_PROFILE = 1 << 0,  /* acts at the slot of `profile`, if that is set */
+    COMMAND_IS_AT_IDENTITY = 1 << 1, /* otherwise at the slot of ids[0]. Neither: on the shard */
+    COMMAND_IS_LINKING = 1 << 2,     /* links its ids, so they must not be digests */
+    COMMAND_IS_SLOW = 1 << 3,        /* can take long to apply (node/state/batch.c) */
+    COMMAND_IS_PARSED = 1 << 4,      /* `expr` is parsed before the handler runs */
+    COMMAND_IS_LISTING = 1 << 5      /* `other` is the number of a listing */
+};
+
+/* clang-format off */
+#define COMMAND_TYPE_LIST(X)                                                                       \
+    X(APPLY, 1, WRITE, apply_event, IS(AT_PROFILE) IS(AT_IDENTITY) IS(LINKING), 1, EVENT_IDENTITIES_MAX,\
+      F(message_id), F(profile) F(version) F(scope) F(ts) F(day) F(source) F(mandate) F(facts)     \
+      F(behaviour) F(bookings) F(spend_step) F(skips))                                             \
+    X(CLAIM, 2, WRITE, merge_claim, IS(AT_IDENTITY) IS(LINKING), 2, 2,                             \
+      F(profile), F(gate) F(held) F(message_id) F(scope) F(ts) F(source) F(mandate))               \
+    X(FREEZE, 3, WRITE, merge_freeze, IS(AT_PROFILE) IS(LINKING), 2, 2,                            \
+      F(profile) F(other), F(epoch) F(gate) F(held) F(message_id) F(scope) F(ts) F(source)         \
+      F(mandate))                                                                                  \
+    X(ABSORB, 4, WRITE, merge_absorb, IS(AT_PROFILE) IS(LINKING), 2, 2,                            \
+      F(profile) F(other), F(epoch) F(gate) F(content) F(message_id) F(scope) F(ts) F(source)      \
+      F(mandate))                                                                                  \
+    X(DONE, 5, WRITE, merge_done, IS(AT_PROFILE), 0, 0, F(profile), F(epoch) F(content))           \
+    X(ABORT, 6, WRITE, merge_abort, IS(AT_PROFILE), 0, 0, F(profile), F(epoch))                    \
+    X(REPAIR, 7, WRITE, repair, IS(AT_IDENTITY), 1, 1, F(profile), F(version))                     \
+    X(DROP, 8, WRITE, drop, IS(AT_PROFILE), 0, 0, F(profile), )                                    \
+    X(SEGMENT_DEFINE, 9, WRITE, segments_define, IS(SLOW), 0, 0, F(name) F(expr) F(catalogue), )   \
+    X(SEGMENT_DROP, 10, WRITE, segments_drop, IS(SLOW), 0, 0, F(name) F(catalogue), )              \
+    X(SEGMENT_SYNC, 11, WRITE, segments_sync, IS(SLOW), 0, 0, F(content), )                        \
+    X(DAY, 12, WRITE, day_set, IS(SLOW), 0, 0, , F(today))                                         \
+    X(UNLINK, 13, WRITE, part_change, IS(AT_PROFILE), 2, EVENT_IDENTITIES_MAX,                     \
+      F(profile), F(epoch) F(cursor) F(source))                                                    \
+    X(FREE, 14, WRITE, part_change, IS(AT_PROFILE), 1, 1,                                          \
+      F(profile), F(epoch) F(cursor) F(source))                                                    \
+    X(ERASE, 15, WRITE, part_change, IS(AT_PROFILE), 0, 0,                                         \
+      F(profile), F(epoch) F(cursor) F(source) F(forever))                                         \
+    X(FORGET, 16, WRITE, erase_forget, , 0, 0, , F(content))                                       \
+    X(WATCH_START, 24, WRITE, watch_start, IS(SLOW), 0, 0, F(name), )                              \
+    X(WATCH_STOP, 25, WRITE, watch_stop, , 0, 0, F(name), )                                        \
+    X(MAP, 26, WRITE, map_change, , 0, 0, F(content), )                                            \
+    X(SCHEMA, 27, WRITE, schema_set, IS(SLOW), 0, 0,                                               \
+      F(content), F(catalogue) F(version) F(convert))                                              \
+    X(LOCATE, 32, READ, read_locate, IS(AT_PROFILE) IS(AT_IDENTITY), 0, 1,                         \
+      , F(profile) F(version) F(mandate) F(want_content) F(held))                                  \
+    X(GET, 33, READ, on_get, IS(AT_PROFILE) IS(AT_IDENTITY), 0, EVENT_IDENTITIES_MAX,              \
+      , F(profile) F(version) F(mandate) F(want_content) F(held) F(aspect) F(limit))               \
+    X(SWEEP, 34, READ, on_sweep, , 0, 0, , F(limit) F(age_ms))                                     \
+    X(STATS, 35, READ, on_stats, , 0, 0, , )                                                       \
+    X(REFUSED, 36, READ, on_refused, , 0, 0, , F(cursor) F(limit))                                 \
+    X(CHECK, 37, SHELL, on_check, , 0, 0, , F(age_ms))                                             \
+    X(SEGMENTS, 38, READ, on_segments, , 0, 0, , F(catalogue))                                     \
+    X(LEAD, 39, SHELL, on_lead, , 0, 0, F(other), )                                                \
+    X(RESYNC, 40, SHELL, on_resync, , 0, 0, F(other), )                                            \
+    X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
+      F(expr), F(explain) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                \
+    X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING), 0, 0,                                     \
+      F(expr), F(other) F(cursor) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))        \
+    X(BREAKDOWN, 66, QUERY, run_breakdown, IS(PARSED), 0, 0,                                       \
+      F(expr) F(by), F(by2) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))              \
+    X(REFRESH, 67, QUERY, run_refresh, , 0, 0,                                                     \
+      F(catalogue), F(version) F(today) F(limit) F(deadline_ms))                                   \
+    X(OVERLAP, 68, QUERY, run_overlap, , 0, 0,                                                     \
+      F(exprs), F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                          \
+    X(ROWS, 69, QUERY, run_rows, IS(PARSED) IS(LISTING), 0, 0,                                     \
+      F(expr), F(fields) F(other) F(cursor) F(version) F(today) F(limit) F(deadline_ms)            \
+      F(catalogue))                                                                                \
+    X(HOLD, 70, QUERY, run_hold, IS(LISTING), 0, 0,                                                \
+      F(other), F(expr) F(cursor) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))        \
+    X(WATCH_READ, 96, WATCH, none, , 0, 0,                                                         \
+      F(name), F(profile) F(other) F(version) F(cursor) F(limit) F(age_ms))
+/* clang-format on */
+
+/* Initializes an array, indexed by type, with the handlers of one place. */
+#define COMMAND_HANDLERS(place) COMMAND_TYPE_LIST(COMMAND_ROW_##place)
+#define COMMAND_ROW_WRITE(name, wire, place, handler, ...)                                         \
+    COMMAND_WRITE_IF_##place([wire] = (handler), )
+#define COMMAND_ROW_READ(name, wire, place, handler, ...)                                          \
+    COMMAND_READ_IF_##place([wire] = (handler), )
+#define COMMAND_ROW_SHELL(name, wire, place, handler, ...)                                         \
+    COMMAND_SHELL_IF_##place([wire] = (handler), )
+#define COMMAND_ROW_QUERY(name, wire, place, handler, ...)                                         \
+    COMMAND_QUERY_IF_##place([wire] = (handler), )
+#define COMMAND_WRITE_IF_WRITE(...) __VA_ARGS__
+#define COMMAND_WRITE_IF_READ(...)
+#define COMMAND_WRITE_IF_SHELL(...)
+#define COMMAND_WRITE_IF_QUERY(...)
+#define COMMAND_WRITE_IF_WATCH(...)
+#define COMMAND_READ_IF_WRITE(...)
+#define COMMAND_READ_IF_READ(...) __VA_ARGS__
+#define COMMAND_READ_IF_SHELL(...)
+#define COMMAND_READ_IF_QUERY(...)
+#define COMMAND_READ_IF_WATCH(...)
+#define COMMAND_SHELL_IF_WRITE(...)
+#define COMMAND_SHELL_IF_READ(...)
+#define COMMAND_SHELL_IF_SHELL(...) __VA_ARGS__
+#define COMMAND_SHELL_IF_QUERY(...)
+#define COMMAND_SHELL_IF_WATCH(...)
+#define COMMAND_QUERY_IF_WRITE(...)
+#define COMMAND_QUERY_IF_READ(...)
+#define COMMAND_QUERY_IF_SHELL(...)
+#define COMMAND_QUERY_IF_QUERY(...) __VA_ARGS__
+#define COMMAND_QUERY_IF_WATCH(...)
+
+#endif

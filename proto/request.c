@@ -1,0 +1,137 @@
+/* The table of requests, and the codecs of requests and responses. */
+#include "codec.h"
+
+#include <proto/trust.h>
+
+#include <assert.h>
+
+/* --- the table --- */
+
+enum {
+#define X(number, kind, name, ...) NUMBER_##name = (number),
+    FIELDS_request(X)
+#undef X
+};
+
+static const struct row {
+    const char *name;
+    unsigned role;
+    enum command_type command;
+    unsigned flags;
+    uint64_t fields; /* a set of FIELD_BIT */
+} ROWS[REQUEST_TYPE_END] = {
+    {"other", ROLE_ADMIN, 0, REQUEST_IS_AUDITED, 0}, /* any unknown type */
+/* NOLINTBEGIN(bugprone-macro-parentheses) */
+#define IS(flag) | REQUEST_IS_##flag
+#define F(name) | FIELD_BIT(NUMBER_##name)
+#define X(name, wire, text, role, kind, command, check, flags, fields)                             \
+    [wire] = {text, ROLE_##role, command, 0 flags, 0 F(type) F(deadline_ms) fields},
+    REQUEST_TYPE_LIST(X)
+#undef X
+    /* NOLINTEND(bugprone-macro-parentheses) */
+};
+
+static const struct row *row_of(enum request_type type)
+{
+    return &ROWS[(unsigned)type < REQUEST_TYPE_END && ROWS[type].name ? type : 0];
+}
+
+const char *request_name(enum request_type type)
+{
+    return row_of(type)->name;
+}
+
+unsigned request_role(enum request_type type)
+{
+    return row_of(type)->role;
+}
+
+bool request_is(enum request_type type, unsigned flags)
+{
+    return (row_of(type)->flags & flags) != 0;
+}
+
+bool request_may_be_stale(enum request_type type)
+{
+    return (row_of(type)->fields & FIELD_BIT(NUMBER_stale_ok)) != 0;
+}
+
+enum command_type request_command(enum request_type type)
+{
+    return row_of(type)->command;
+}
+
+void request_drop_foreign_fields(struct request *r)
+{
+    struct request *m = r;
+    uint64_t keep = row_of(r->type)->fields;
+    FIELDS_request(CODEC_DROP)
+}
+
+/* --- requests --- */
+
+void request_encode(const struct request *r, struct buf *out)
+{
+    assert(r->type > 0 && r->type < REQUEST_TYPE_END);
+    CODEC_ENCODE_ITEM(request, r, out);
+}
+
+static bool take_request(struct decoder *d, struct pb_reader item, void *out)
+{
+    struct request *r = out;
+    if (!codec_take_request(d, item, r))
+        return false;
+    const struct row *row = row_of(r->type);
+    if (row == ROWS)
+        return decoder_fail(d, "unknown type");
+    if (d->present & ~row->fields)
+        request_drop_foreign_fields(r);
+    return r->type != REQUEST_INGEST || r->event || decoder_fail(d, "missing event");
+}
+
+enum error_code request_decode(struct bytes body, uint32_t items, struct arena *arena,
+                               struct request **out, size_t *n_out, struct error *err)
+{
+    struct decoder d = {.arena = arena, .err = err, .what = "request"};
+    *out = codec_decode_batch(&d, body, items, sizeof **out, take_request, n_out);
+    return d.code;
+}
+
+bool request_has_items(struct bytes body, uint32_t items)
+{
+    struct reader r = reader_of(body);
+    struct bytes item;
+    while (items > 0 && codec_next_item(&r, &item))
+        items--;
+    return items == 0 && reader_left(&r) == 0;
+}
+
+struct bytes request_split(struct bytes *body)
+{
+    struct reader r = reader_of(*body);
+    struct bytes item;
+    (void)codec_next_item(&r, &item);
+    struct bytes first = bytes_of(body->data, body->len - reader_left(&r));
+    *body = reader_take(&r, reader_left(&r));
+    return first;
+}
+
+/* --- responses --- */
+
+void response_encode(const struct response *r, struct buf *out)
+{
+    CODEC_ENCODE_ITEM(response, r, out);
+}
+
+static bool take_response(struct decoder *d, struct pb_reader item, void *out)
+{
+    return codec_take_response(d, item, out);
+}
+
+enum error_code response_decode(struct bytes body, uint32_t items, struct arena *arena,
+                                struct response **out, size_t *n_out, struct error *err)
+{
+    struct decoder d = {.arena = arena, .err = err, .what = "response"};
+    *out = codec_decode_batch(&d, body, items, sizeof **out, take_response, n_out);
+    return d.code;
+}
