@@ -1,4 +1,4 @@
-/* Shared by the files of the generator alone. */
+/* Private to the generator. */
 #ifndef GEN_INTERNAL_H
 #define GEN_INTERNAL_H
 
@@ -6,16 +6,15 @@
 #include <gen/gen.h>
 #include <gen/permute.h>
 
-/* Phone numbers, the scarcest values, have room for so many. */
+/* Limited by the range of phone numbers, the scarcest identity values. */
 #define GEN_PERSONS_MAX UINT64_C(7000000000)
 
 enum {
-    GEN_LAGS = 8, /* how far a late event may be behind, in kinds */
-    GEN_STEP_LEAST_MS =
-        GEN_LAGS + 1, /* each kind of lag has its own millisecond between two steps */
+    GEN_LAGS = 8,                     /* number of distinct lags that a late event can have */
+    GEN_STEP_LEAST_MS = GEN_LAGS + 1, /* each lag has its own millisecond between two steps */
 };
 
-/* What random numbers are for: each use draws from its own sequence. */
+/* Each use of random numbers draws from its own sequence. */
 enum gen_use { GEN_USE_PERSON = 1, GEN_USE_EVENT, GEN_USE_RESENT, GEN_USE_ORDER, GEN_USE_VALUE };
 
 /* A uniform 64-bit number of (seed, use, n). */

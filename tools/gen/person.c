@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* How many identities a person of so many parts has, in shares of 256 by rising number. */
+/* The number of identities of a person with `n_parts` parts. Thresholds are out of 256. */
 static unsigned count_ids(unsigned n_parts, unsigned r)
 {
     if (n_parts == 1)
@@ -12,7 +12,8 @@ static unsigned count_ids(unsigned n_parts, unsigned r)
     return n < n_parts ? n_parts : n;
 }
 
-/* Some channels reach more people than others: a namespace is picked as often as it stands here. */
+/* Some channels reach more people than others: a namespace's weight is its number of entries
+ * here. */
 static const uint8_t ns_weights[16] = {GEN_PHONE,   GEN_PHONE,  GEN_PHONE,  GEN_PHONE,
                                        GEN_OPENID,  GEN_OPENID, GEN_OPENID, GEN_OPENID,
                                        GEN_TMALL,   GEN_TMALL,  GEN_TMALL,  GEN_UNIONID,
@@ -44,8 +45,8 @@ static unsigned wave_of(const struct gen *g, uint64_t number)
     return i;
 }
 
-/* Within a wave persons stand by class: three parts linked, three never, two linked, two never,
- * whole. */
+/* Within a wave, persons are ordered by class: three parts linked, three never linked, two linked,
+ * two never linked, whole. */
 static void find_class(const struct gen_wave *w, struct gen_person *p)
 {
     uint64_t at = p->number - w->first_person, profiles = w->first_profile;
@@ -94,7 +95,7 @@ static unsigned put_hex(char *out, uint64_t v)
     return 16;
 }
 
-/* `width` digits, or as many as it takes. */
+/* Writes at least `width` digits. */
 static unsigned put_digits(char *out, uint64_t v, unsigned width)
 {
     char text[24];
@@ -109,8 +110,8 @@ static unsigned put_digits(char *out, uint64_t v, unsigned width)
     return n;
 }
 
-/* +86 1 3000000000 to 1 9999999999, each once: the factor shares no divisor with 7 * 10^9. Two of
- * them are blocked in cluster.yml; their persons get a number of Hong Kong. */
+/* +86 1 3000000000 to 1 9999999999, each once: the factor is coprime to 7 * 10^9. cluster.yml
+ * blocks two of these numbers; their persons get a Hong Kong number. */
 static unsigned put_phone(uint64_t seed, uint64_t number, char *out)
 {
     uint64_t n = (number * UINT64_C(1618033) + hash_u64(seed) % GEN_PERSONS_MAX) % GEN_PERSONS_MAX +
@@ -138,7 +139,7 @@ unsigned gen_identity_value(const struct gen *g, const struct gen_person *p, uns
         out[at++] = *c;
     if (ns == GEN_MEMBER || ns == GEN_CUSTOMER)
         return at + put_digits(out + at, p->number * 3 + (hash_u64(seed) & 0xFFFFF), 10);
-    /* gen_hash is one to one in its last argument, so values of one namespace never meet. */
+    /* gen_hash is one-to-one in its last argument, so values in a namespace never collide. */
     uint64_t n = device ? p->number / 2 : p->number;
     return at + put_hex(out + at, gen_hash(seed, GEN_USE_VALUE, n << 3 | j));
 }

@@ -27,7 +27,8 @@ struct classes {
     uint64_t three, three_never, two, two_never;
 };
 
-/* Of the first n persons. Taken as differences between waves, so that no rounding adds up. */
+/* Class sizes among the first n persons. Waves take differences, so rounding errors do not add
+ * up. */
 static struct classes classes_of(const struct gen_options *o, uint64_t n)
 {
     uint64_t split = share(n, o->split);
@@ -107,12 +108,11 @@ static enum error_code check_options(const struct gen_options *o, struct error *
     if (o->resent > GEN_PPM / 2 || o->late > GEN_PPM || o->split > GEN_PPM || o->never > GEN_PPM)
         return error_set(err, ERR_INVALID, "shares: expected at most 1, re-sent at most 0.5");
     if (o->events < gen_least_events(o))
-        return error_set(err, ERR_INVALID, "events: so many persons need at least %llu",
+        return error_set(err, ERR_INVALID, "events: this number of persons needs at least %llu",
                          (unsigned long long)gen_least_events(o));
     if (o->from_ms < 0 || o->to_ms <= o->from_ms ||
         (uint64_t)(o->to_ms - o->from_ms) / o->events < GEN_STEP_LEAST_MS)
-        return error_set(err, ERR_INVALID,
-                         "events: too many for the time they are spread over, each needs %d ms",
+        return error_set(err, ERR_INVALID, "events: too many for the time span; each needs %d ms",
                          GEN_STEP_LEAST_MS);
     return ERR_OK;
 }

@@ -1,4 +1,4 @@
-/* The segments that are checked, each with its meaning spelled out in C beside its text. */
+/* The checked segments, each as an expression and as a C predicate. */
 #include <gen/model.h>
 
 static bool has_tag(const struct gen_profile *p, unsigned tag)
@@ -87,7 +87,7 @@ const struct gen_segment gen_segments[] = {
 #define X(name, text, condition) {text, is_##name},
     SEGMENTS(X)
 #undef X
-    /* Each device stays with one of its persons, who has no other. */
+    /* Each device belongs to exactly one person, who has no other device. */
     {"has(device)", 0},
 };
 const unsigned gen_n_segments = sizeof gen_segments / sizeof gen_segments[0];

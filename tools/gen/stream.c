@@ -6,12 +6,12 @@
 
 enum role { ROLE_PART, ROLE_LINK, ROLE_EXTRA, ROLE_RESENT };
 
-/* What a place of the unshuffled stream holds. */
+/* The role of a position in the unshuffled stream. */
 struct place {
     uint64_t pos;
     unsigned wave;
     enum role role;
-    uint64_t at; /* among those of the role in the wave */
+    uint64_t at; /* index among the wave's events with this role */
 };
 
 static unsigned wave_of_place(const struct gen *g, uint64_t pos)
@@ -45,7 +45,7 @@ static struct place place_of(const struct gen *g, uint64_t pos)
     return p;
 }
 
-/* The place whose event is sent again: one of the few thousand before it. */
+/* The position of the event to re-send: one of the few thousand before `p`. */
 static struct place original_of(const struct gen *g, struct place p)
 {
     enum { BACK = 5000, TRIES = 32 };
@@ -102,8 +102,8 @@ static void scope_of_link(const struct gen *g, const struct place *p, struct sco
     out->stride = 1;
 }
 
-/* Half of the events come from early persons more often than from late ones. Before its link, and
- * when it is never linked, a person shows one part at a time. */
+/* Half of the events are skewed towards early persons. Until a person is linked, an event names
+ * only one of its parts. */
 static void scope_of_extra(const struct gen *g, const struct place *p, struct rng *r,
                            struct scope *out)
 {
@@ -136,8 +136,8 @@ static void name_link(const struct gen *g, const struct scope *s, struct rng *r,
     }
 }
 
-/* The first event of a part names up to three of its identities; each later one names at least one
- * of those, so that whatever is named hangs together. */
+/* The first event of a part names up to three of its identities. Each later event names at least
+ * one of those, so all named identities are connected. */
 static void name_scope(const struct gen *g, const struct scope *s, enum role role, struct rng *r,
                        struct gen_event *e)
 {
@@ -160,7 +160,7 @@ static bool chance(struct rng *r, unsigned percent)
     return rng_below(r, 100) < percent;
 }
 
-/* Small numbers more often than great ones. */
+/* Favours small numbers. */
 static int skewed(struct rng *r, unsigned n)
 {
     return (int)(rng_unit(r) * rng_unit(r) * n);
@@ -220,8 +220,9 @@ static void fill_behaviour(struct rng *r, struct gen_event *e)
         e->growth *= 20;
 }
 
-/* Regular events stand on multiples of the step. A late one is a fixed number of places behind and
- * between two multiples, at a millisecond of its kind of lag: no two events have the same time. */
+/* Regular events fall on multiples of the step. A late event lags by a fixed number of positions
+ * and falls between two multiples, on the millisecond reserved for its lag. So no two events have
+ * the same time. */
 static msec_t time_of(const struct gen *g, uint64_t pos, struct rng *r)
 {
     static const unsigned lag_hours[GEN_LAGS] = {1, 6, 24, 48, 120, 240, 480, 720};
@@ -309,14 +310,15 @@ void gen_event_at(const struct gen *g, uint64_t n, struct gen_event *out)
     fill_message_id(g, out);
 }
 
-void gen_who_at(const struct gen *g, uint64_t n, struct gen_event *out)
+void gen_identities_at(const struct gen *g, uint64_t n, struct gen_event *out)
 {
     struct place p = place_at(g, n, &out->resent);
     struct rng r = rng_of_place(g, &p);
     fill_who(g, &p, &r, out);
 }
 
-void gen_who_of_person(const struct gen *g, uint64_t person, struct rng *r, struct gen_event *out)
+void gen_identities_of_person(const struct gen *g, uint64_t person, struct rng *r,
+                              struct gen_event *out)
 {
     struct scope s = {.first = 0};
     gen_person_of(g, person, &s.person);
@@ -329,7 +331,7 @@ void gen_who_of_person(const struct gen *g, uint64_t person, struct rng *r, stru
     name_scope(g, &s, ROLE_EXTRA, r, out);
 }
 
-void gen_renew(struct rng *r, uint64_t run, uint64_t number, struct gen_event *e)
+void gen_make_update(struct rng *r, uint64_t run, uint64_t number, struct gen_event *e)
 {
     char *at = e->message_id;
     *at++ = 'u';

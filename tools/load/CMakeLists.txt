@@ -1,4 +1,4 @@
-# oneid-load: generated events and their answers as files, load on a cluster, and what it measured.
+# oneid-load: writes generated events and expected answers, puts load on a cluster, reports results.
 add_subdirectory(report)
 oneid_layer(load
     HEADERS include/load/commands.h include/load/drive.h include/load/event.h include/load/expected.h

@@ -1,4 +1,4 @@
-/* check: a cluster's answers beside the expected ones. */
+/* check: compares a cluster's answers with the expected ones. */
 #include <load/commands.h>
 #include <load/event.h>
 #include <load/expected.h>
@@ -18,11 +18,11 @@ struct check {
     const struct load_options *o;
     json_t *rows; /* with --json; else rows are printed as they come */
     unsigned differ, total;
-    bool lost; /* the cluster does not answer: asking on would only take time */
+    bool lost; /* the cluster does not answer, so the remaining checks are skipped */
     struct buf scratch;
 };
 
-/* `note` says what else was wrong with the answer; "" for nothing. */
+/* `note` describes any other problem with the answer; "" if there is none. */
 static void add_row(struct check *c, const char *what, uint64_t expected, uint64_t got,
                     const char *note)
 {
@@ -169,7 +169,7 @@ static void ask_for_members(struct all *a, const uint64_t *members, size_t n)
         oneid_poll(client, -1);
 }
 
-/* The last page's note; "" when all pages came. */
+/* Sets `note` from the last page; "" if all pages arrived. */
 static void read_all(struct all *a, char *note, size_t note_size)
 {
     char *cursor = NULL;
@@ -200,7 +200,7 @@ static void check_all(struct check *c, const struct expected *e)
     add_row(c, "all: growth", (uint64_t)e->growth, (uint64_t)a.growth, note);
     add_row(c, "all: cents of orders", (uint64_t)e->order_cents, (uint64_t)a.order_cents, note);
     add_row(c, "all: digest (low 31 bits)", e->digest & INT32_MAX, a.digest & INT32_MAX,
-            e->digest == a.digest ? note : "the whole of the profiles differs");
+            e->digest == a.digest ? note : "the checksum of all profiles differs");
 }
 
 /* --- the command --- */
@@ -244,7 +244,8 @@ static int run(struct check *c, const struct expected *e)
     if (c->o->all && !c->lost)
         check_all(c, e);
     if (c->lost) {
-        error_set(&err, ERR_UNAVAILABLE, "the cluster does not answer, so not all was checked");
+        error_set(&err, ERR_UNAVAILABLE,
+                  "the cluster does not answer, so some checks were skipped");
         load_fail(&err);
     }
     return print_result(c);

@@ -5,7 +5,7 @@
 #include <sys/prctl.h>
 #include <time.h>
 
-enum { WAIT_US = 50000 }; /* a signal does not end a poll, so polls are short */
+enum { WAIT_US = 50000 }; /* a signal does not interrupt a poll, so polls are short */
 
 static volatile sig_atomic_t interrupts;
 
@@ -36,9 +36,9 @@ struct drive {
     usec_t began, measure_from, last_answer;
     double cpu_from, thread_from;
     bool measuring, ended;
-    enum op ready; /* of a request that was made and not yet sent; OP_KINDS: there is none */
+    enum op ready; /* kind of the request that is built but not yet sent; OP_KINDS: none */
     uint64_t ready_tag;
-    bool closed; /* after a second interrupt: what still comes is only cancelled */
+    bool closed; /* after a second interrupt: remaining answers are only cancellations */
 };
 
 static double cpu_seconds(clockid_t clock)
@@ -113,7 +113,7 @@ static void note_late(struct drive *d, usec_t late)
     recorder_late(&d->recorder, late);
 }
 
-/* False: no more room for now. */
+/* False: the client is busy; retry later. */
 static bool send_one(struct drive *d, usec_t now, usec_t due)
 {
     struct slot *s = d->free;
@@ -204,7 +204,7 @@ static void turn(struct drive *d)
         poll_until(d, due_at(d, 0));
 }
 
-/* What the warm-up has counted goes; the series keeps it. */
+/* Discards the warm-up's counts; the series keeps them. */
 static void begin_measuring(struct drive *d, usec_t now)
 {
     for (unsigned i = 0; i < OP_KINDS; i++)
@@ -239,7 +239,7 @@ static void loop(struct drive *d)
     }
 }
 
-/* The thread that sends and the library's own that moves the bytes: either may be what binds. */
+/* Either the sending thread or the library's I/O thread may be the bottleneck. */
 static double busiest_share(const struct drive *d, double cpu_s, usec_t elapsed_us)
 {
     double sender = cpu_seconds(CLOCK_THREAD_CPUTIME_ID) - d->thread_from;

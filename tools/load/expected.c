@@ -49,7 +49,7 @@ enum error_code expected_write(const char *path, const struct gen_model *m, cons
     struct whole_file f;
     enum error_code rc = whole_file_open(&f, path, FILE_MODE, err);
     if (!rc) {
-        (void)json_dumpf(doc, f.out, JSON_INDENT(1)); /* what is not written shows at the stream */
+        (void)json_dumpf(doc, f.out, JSON_INDENT(1)); /* write errors show on the stream */
         rc = whole_file_keep(&f, err);
     }
     json_decref(doc);
@@ -122,7 +122,7 @@ void expected_close(struct expected *e)
     *e = (struct expected){0};
 }
 
-/* Asked by a different one of its identities from profile to profile. */
+/* The identity used for the lookup varies from profile to profile. */
 static bool write_sample(FILE *out, const struct gen_model *m, uint64_t profile,
                          struct buf *scratch)
 {

@@ -95,7 +95,7 @@ static void print_summary(const struct load_options *o, const struct gen_model *
                 : "lines %llu, unique events %llu, persons %llu, profiles %llu, identities %llu, "
                   "devices %llu, points %lld\n";
     const struct gen_options *p = &m->gen->options;
-    /* Both forms stand just above and take the same arguments. */
+    /* Both formats are defined just above and take the same arguments. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
     printf(form, (unsigned long long)p->events, (unsigned long long)m->n_events,

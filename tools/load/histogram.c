@@ -37,8 +37,8 @@ void histogram_reset(struct histogram *h)
     h->n = h->sum = h->min = h->max = 0;
 }
 
-/* Values below 2^bits stand for themselves; after that the top bit chooses the run of buckets and
- * the next `bits` bits the bucket in it. */
+/* Values below 2^bits have a bucket each. Above that, the top bit selects a group of buckets, and
+ * the next `bits` bits select the bucket in it. */
 unsigned histogram_bucket_of(const struct histogram *h, uint64_t value)
 {
     uint64_t in_run = UINT64_C(1) << h->bits;
@@ -149,7 +149,7 @@ void histogram_print(const struct histogram *h, FILE *out)
                     (unsigned long long)h->counts[i]);
 }
 
-/* HdrHistogram's percentile iterator: so many steps for each halving of what is left to 1. */
+/* HdrHistogram's percentile iterator: a fixed number of steps per halving of the distance to 1. */
 static double share_after(double share)
 {
     enum { STEPS = 5 };

@@ -5,7 +5,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-/* The text behind the first line that begins with `key`, without blanks and quotes around it. */
+/* The rest of the first line that begins with `key`, without surrounding blanks and quotes. */
 static void read_field(const char *path, const char *key, char *out, size_t size)
 {
     char line[256];

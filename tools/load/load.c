@@ -50,7 +50,7 @@ struct oneid_client *load_connect(const struct load_options *o, const struct clu
     return NULL;
 }
 
-/* What was typed; NULL: no memory. The caller frees. */
+/* Joins the arguments; the caller frees the text. NULL: no memory. */
 static char *command_line(int argc, char **argv)
 {
     size_t size = sizeof "oneid-load";
@@ -93,7 +93,7 @@ static int run_with_cluster(const struct load_options *o, const char *line)
         return load_fail(&err);
     int status = 2;
     if (clock_set_timezone(c->timezone)) {
-        error_set(&err, ERR_CONFIG, "%s: the system does not know the time zone", o->config);
+        error_set(&err, ERR_CONFIG, "%s: unknown time zone", o->config);
         load_fail(&err);
     } else {
         status = run(o, c, line);

@@ -57,7 +57,7 @@ void measure_close(struct measure *m)
     series_close(&m->series);
 }
 
-/* The measured time becomes that from the first beginning to the last end. */
+/* Extends the measured time from the earliest start to the latest end. */
 static void join_times(struct measure *to, const struct measure *from)
 {
     msec_t first = from->from_ms < to->from_ms ? from->from_ms : to->from_ms;
@@ -72,7 +72,7 @@ static size_t shift_of(msec_t began_ms, msec_t first_ms, usec_t interval_us)
     return (size_t)(((began_ms - first_ms) * 1000 + interval_us / 2) / interval_us);
 }
 
-/* False: no memory; `to` is as it was. */
+/* False: no memory; `to` is unchanged. */
 static bool join_series(struct measure *to, const struct measure *from)
 {
     msec_t first = from->began_ms < to->began_ms ? from->began_ms : to->began_ms;

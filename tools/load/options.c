@@ -11,47 +11,48 @@
 const char load_usage[] =
     "usage: oneid-load COMMAND [options]\n"
     "\n"
-    "  gen      write events as JSON lines, and the answers they must lead to\n"
+    "  gen      write events as JSON lines, and the expected answers\n"
     "  run      put a mix of requests on a cluster and measure\n"
     "  ingest   run --mix ingest=1: send the generated events, straight from memory\n"
     "  get      run --mix get=1: ask for profiles by identities of the generated persons\n"
     "  count    run --mix count=1: ask for segment counts\n"
-    "  report   show, add up and compare results of run --json FILE\n"
+    "  report   show, merge and compare results of run --json FILE\n"
     "  check    compare a cluster's answers with the expected ones\n"
     "\n"
-    "All but report:\n"
+    "All commands except report:\n"
     "            -c FILE            the cluster file (./cluster.yml)\n"
     "            --router ENDPOINT  instead of the file's routers; may be repeated\n"
-    "            --key FILE         our key ($ONEID_KEY, else admin.key of the keys' folder)\n"
-    "Population (all but check and report):\n"
+    "            --key FILE         the client key ($ONEID_KEY, else admin.key in the key folder)\n"
+    "Population (except check and report):\n"
     "            --persons P (100000)  --events N (10/3 of P)  --seed S (1)\n"
-    "            --shuffle SEED     another order of the same events\n"
-    "            --today YYYY-MM-DD the day that windows end with (today in the cluster's zone)\n"
+    "            --shuffle SEED     shuffle the events\n"
+    "            --today YYYY-MM-DD the last day of all windows (today in the cluster's zone)\n"
     "            --split X --never X --resent X --late X   shares, 0 to 1\n"
     "gen:        --out DIR  --parts K (1; 0: answers only)  --sample N (1000)  --json\n"
-    "run, ingest, get, count: what\n"
+    "run, ingest, get, count:\n"
+    "  requests\n"
     "            --mix KIND=WEIGHT,...   kinds: ingest, update, get, resolve, count\n"
-    "            --skew uniform | zipf:THETA | hotspot:PERSONS/REQUESTS   who is asked for\n"
+    "            --skew uniform | zipf:THETA | hotspot:PERSONS/REQUESTS   choice of persons\n"
     "            --from N           ingest: the first N events are in the cluster already\n"
     "            --part I/K         ingest: only every K-th event, from the I-th\n"
     "            --expr TEXT        count: instead of the built-in ones; may be repeated\n"
-    "  how much\n"
-    "            --in-flight N (256)   closed loop: always so many requests are open\n"
-    "            --rate R           open loop: so many a second, measured from the intended start\n"
+    "  volume\n"
+    "            --in-flight N (256)   closed loop: keep N requests in flight\n"
+    "            --rate R           open loop: R per second; latency counts from the due time\n"
     "            --duration S  --requests N  --warmup S  --deadline MS\n"
-    "            --processes N (1)  load processes that share all of this among them\n"
-    "  what comes out\n"
-    "            --json [FILE]      the result as JSON; with FILE all of it, with series and "
+    "            --processes N (1)  split the load among N processes\n"
+    "  output\n"
+    "            --json [FILE]      the result as JSON; FILE also gets series and "
     "histograms\n"
     "            --csv FILE         a row for each interval and kind  --interval MS (1000)\n"
     "            --html FILE        a page with charts\n"
     "            --hgrm FILE        percentiles as HdrHistogram writes them, in milliseconds\n"
     "            --hist FILE        the whole histogram, in microseconds  --digits 1..4 (2)\n"
     "report:     RESULT ...         files of --json FILE, before the options\n"
-    "            --merge            add them up: load processes that ran at the same time\n"
+    "            --merge            sum the results of concurrent runs\n"
     "            --json [FILE]  --csv FILE  --html FILE  --hgrm FILE  --hist FILE\n"
     "check:      --expected FILE    expected.json of gen\n"
-    "            --all              read every profile and compare the whole\n"
+    "            --all              read every profile and compare the totals\n"
     "            --json\n";
 
 enum kind { KIND_TEXT, KIND_LIST, KIND_FLAG, KIND_U32, KIND_U64, KIND_REAL, KIND_PART, KIND_JSON };
@@ -213,13 +214,13 @@ static bool is_run(const struct load_options *o)
            o->command == LOAD_COUNT;
 }
 
-/* ingest, get and count are mixes of one. */
+/* ingest, get and count are mixes with a single kind. */
 static enum error_code take_mix(struct load_options *o, struct error *err)
 {
     if (o->command == LOAD_RUN && !o->mix_text)
         return error_set(err, ERR_USAGE, "run needs --mix, as in --mix ingest=70,get=25,count=5");
     if (o->command != LOAD_RUN && o->mix_text)
-        return error_set(err, ERR_USAGE, "--mix goes with run alone");
+        return error_set(err, ERR_USAGE, "--mix is only valid with run");
     if (o->mix_text)
         return mix_parse(o->mix_text, &o->mix, err);
     o->mix_text = load_command_name(o->command);
@@ -234,15 +235,15 @@ static enum error_code check_amounts(const struct load_options *o, struct error 
     if (o->processes < 1 || o->processes > LOAD_LIST_MAX)
         return error_set(err, ERR_USAGE, "--processes: expected 1 to %d", LOAD_LIST_MAX);
     if (o->in_flight < o->processes || (o->requests && o->requests < o->processes))
-        return error_set(
-            err, ERR_USAGE,
-            "--in-flight and --requests are shared out: expected at least one for each "
-            "of %u processes",
-            o->processes);
+        return error_set(err, ERR_USAGE,
+                         "--in-flight and --requests are split: expected at least one for each "
+                         "of %u processes",
+                         o->processes);
     if (!o->mix.weight[OP_INGEST] && o->duration_s <= 0 && !o->requests)
         return error_set(err, ERR_USAGE, "expected --duration or --requests");
     if (o->duration_s > 0 && o->warmup_s >= o->duration_s)
-        return error_set(err, ERR_USAGE, "--warmup: expected less than --duration, which holds it");
+        return error_set(err, ERR_USAGE,
+                         "--warmup: expected less than --duration, which includes it");
     return ERR_OK;
 }
 
@@ -271,7 +272,7 @@ static enum error_code check_outputs(const struct load_options *o, struct error 
         return error_set(err, ERR_USAGE, "%s writes no result to a file",
                          load_command_name(o->command));
     if (o->merge && o->command != LOAD_REPORT)
-        return error_set(err, ERR_USAGE, "--merge goes with report alone");
+        return error_set(err, ERR_USAGE, "--merge is only valid with report");
     if (o->command != LOAD_REPORT)
         return ERR_OK;
     if (o->n_files == 0)
@@ -279,8 +280,8 @@ static enum error_code check_outputs(const struct load_options *o, struct error 
     if (o->n_files > 1 && !o->merge && (o->json_file || o->json || o->csv || o->hgrm || o->hist))
         return error_set(
             err, ERR_USAGE,
-            "several results are compared as text or --html; for one file of their sum "
-            "say --merge");
+            "several results are compared as text or --html; to write their sum to a file, "
+            "add --merge");
     return ERR_OK;
 }
 
@@ -298,7 +299,7 @@ static enum error_code check(struct load_options *o, struct error *err)
     return rc ? rc : check_outputs(o, err);
 }
 
-/* One argument that is no option. */
+/* Takes a positional argument. */
 static enum error_code take_file(struct load_options *out, const char *text, struct error *err)
 {
     if (out->command != LOAD_REPORT || *text == '-')
@@ -309,7 +310,7 @@ static enum error_code take_file(struct load_options *out, const char *text, str
     return ERR_OK;
 }
 
-/* The option at argv[*i], and its value; *i goes to the last argument that belongs to it. */
+/* Takes the option at argv[*i] and its value. Advances *i to the last argument used. */
 static enum error_code take_option(struct load_options *out, int argc, char **argv, int *i,
                                    struct error *err)
 {

@@ -10,14 +10,14 @@
 
 enum { FILE_MODE = 0666 };
 
-/* What goes into a file: results, how many (one unless they are compared), their names. */
+/* The results to write, and their names. There is one, unless results are compared. */
 struct shown {
     const struct result *results;
     const char *const *names;
     unsigned n;
 };
 
-/* Writes it; ERR_NOMEM and others, but not of the stream. */
+/* Returns ERR_NOMEM and the like. The caller checks the stream for errors. */
 typedef enum error_code (*writer)(const struct shown *s, FILE *out, struct error *err);
 
 static enum error_code write_json(const struct shown *s, FILE *out, struct error *err)

@@ -16,14 +16,14 @@ enum error_code page_check(struct error *err)
                      "configure and build again (docs/load.md)");
 }
 
-/* --- what the page's script draws, as JSON --- */
+/* --- the data for the page's script, as JSON --- */
 
 static void put_text(struct emit *e, const char *key, const char *text)
 {
     emit_string(e, key, text ? text : "");
 }
 
-/* 1 / (1 - share) and microseconds in turn, up to the one greatest value of n. */
+/* Alternates 1 / (1 - share) and microseconds, up to the maximum. */
 static void put_curve(struct emit *e, const struct histogram *h)
 {
     struct histogram_step s = {0};
@@ -198,9 +198,9 @@ static bool data_of(const struct result *results, const char *const *names, unsi
     return fclose(out) == 0 && ok;
 }
 
-/* --- the page: page.html with what belongs at its marks --- */
+/* --- the page: page.html with its marks replaced --- */
 
-/* In a script element only "<" can end it or open a comment; JSON has it in strings alone. */
+/* Only "<" can end a script element or open a comment, and JSON has it only in strings. */
 static void put_escaped(const char *json, FILE *out)
 {
     for (; *json; json++) {

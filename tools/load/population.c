@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Zones are at most 14 hours from UTC, and a day begins once: halve what is left. */
+/* Binary search: zones are at most 14 hours from UTC, and a day begins only once. */
 msec_t population_day_start(int32_t day)
 {
     msec_t lo = ((msec_t)day - 1) * MSEC_PER_DAY, hi = ((msec_t)day + 1) * MSEC_PER_DAY;

@@ -11,11 +11,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The start is so far ahead that all of them have heard of it. */
+/* The delay that lets all workers learn the start time in advance. */
 enum { HEAD_START_US = 50000 };
 
-/* A process and the parent's ends of its two pipes. It says 'r' when it is ready; then it is told
- * the time of the start; then it writes its result as JSON, or an error's text after an '!'. */
+/* A child process and the parent's ends of its two pipes. The child writes 'r' when it is ready and
+ * reads the start time. Then it writes its result as JSON, or '!' and an error text. */
 struct child {
     pid_t pid;
     int from, to; /* -1: closed */
@@ -26,7 +26,7 @@ struct driver {
     uint32_t n;
 };
 
-/* --- signals: the parent passes on what it gets --- */
+/* --- signals: the parent forwards them --- */
 
 enum { PASSED_ON = 2 };
 static const int passed_on[PASSED_ON] = {SIGINT, SIGTERM};
@@ -43,7 +43,7 @@ static void on_signal(int number)
     errno = before;
 }
 
-/* Also ignores SIGPIPE: a child that has died is found out by its missing result. */
+/* Also ignores SIGPIPE: a dead child is detected by its missing result. */
 static void take_signals(struct sigaction before[PASSED_ON + 1])
 {
     struct sigaction on = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
@@ -122,9 +122,9 @@ static void tell_result(int fd, const struct result *r, enum error_code rc, stru
     (void)fclose(out);
 }
 
-/* Its own group: a terminal's Ctrl-C reaches the parent alone, which passes it on once. */
-_Noreturn static void be_child(uint32_t index, const struct worker *w, struct pipes *pipes,
-                               pid_t parent)
+/* Runs in its own process group, so Ctrl-C reaches only the parent, which forwards it once. */
+_Noreturn static void run_child(uint32_t index, const struct worker *w, struct pipes *pipes,
+                                pid_t parent)
 {
     struct result r = {.in_flight = 0};
     struct error err = {0};
@@ -167,7 +167,7 @@ static enum error_code fork_child(struct driver *driver, uint32_t index, const s
         close(up[0]);
         close(down[1]);
         close_children(driver, index);
-        be_child(index, w, &(struct pipes){down[0], up[1]}, parent);
+        run_child(index, w, &(struct pipes){down[0], up[1]}, parent);
     }
     int sys = errno;
     close_end(&up[1]);
@@ -188,7 +188,7 @@ static enum error_code fork_all(struct driver *driver, uint32_t n, const struct 
     return rc;
 }
 
-/* A child that could not get ready says why where its 'r' would be. */
+/* A child that fails to prepare writes its error instead of 'r'. */
 static enum error_code start_all(struct driver *driver, struct error *err)
 {
     char ready;
@@ -207,8 +207,8 @@ static enum error_code start_all(struct driver *driver, struct error *err)
     return ERR_OK;
 }
 
-/* Where the parent spends the run, and signals find it: stdio would keep waiting inside a read that
- * a signal only interrupts (a thread sanitizer holds handlers back until that read is over). */
+/* The parent waits here during the run, so that signal handlers run. stdio would restart an
+ * interrupted read, and ThreadSanitizer defers handlers until that read returns. */
 static void await_bytes(int fd)
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
@@ -253,7 +253,7 @@ static enum error_code collect_all(struct driver *driver, struct result *out, st
     return rc;
 }
 
-/* A process whose pipes are closed has nothing more to do; one that goes on is told to end. */
+/* A child whose pipes are closed has no more work; one that keeps running is told to exit. */
 static void end_all(struct driver *driver, bool failed)
 {
     close_children(driver, driver->n);

@@ -1,4 +1,4 @@
-/* report: results of earlier runs shown, added up, compared. */
+/* report: shows, merges and compares the results of earlier runs. */
 #include <load/commands.h>
 #include <load/output.h>
 #include <load/result_json.h>

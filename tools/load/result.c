@@ -44,7 +44,7 @@ static enum error_code check_alike(const struct result *a, const struct result *
     return ERR_OK;
 }
 
-/* Rates of runs that were not at the same time are not the rate of anything. */
+/* The sum of rates is meaningless unless the runs were concurrent. */
 static void note_overlap(struct result *to, const struct result *from)
 {
     const struct measure *a = &to->measure, *b = &from->measure;
@@ -56,7 +56,7 @@ static void note_overlap(struct result *to, const struct result *from)
     if (share < 0.9)
         to->n_notes = add_text(to->notes, to->n_notes,
                                "the runs that were added up overlap by only %.0f %% of their time: "
-                               "their sum is no rate that was ever reached",
+                               "their summed rate was never reached",
                                share > 0 ? share * 100 : 0);
 }
 
@@ -66,7 +66,7 @@ static void join_text(char *to, size_t size, const char *from, const char *other
         snprintf(to, size, "%s", otherwise);
 }
 
-/* Another command line stands on a line of its own. When memory is short the first one must do. */
+/* Appends a different command line as a new line. Out of memory, keeps only the first. */
 static void join_lines(struct result *to, const struct result *from)
 {
     const char *a = to->line ? to->line : "", *b = from->line ? from->line : "";
@@ -110,7 +110,7 @@ enum error_code result_add(struct result *to, const struct result *from, struct 
 
 /* --- warnings --- */
 
-/* Shorter delays come from the system's timers and belong to any open loop. */
+/* Shorter delays come from the system's timers and are normal in an open loop. */
 enum { BEHIND_US = 20000 };
 
 static unsigned warn_of_generator(const struct result *r, unsigned n,
@@ -118,18 +118,17 @@ static unsigned warn_of_generator(const struct result *r, unsigned n,
 {
     const struct measure *m = &r->measure;
     if (m->busiest >= 0.9)
-        n = add_text(
-            out, n,
-            "the load process was the bottleneck: a thread of it took %.0f %% of a core. The "
-            "cluster may be able to do more; use more --processes",
-            m->busiest * 100);
+        n = add_text(out, n,
+                     "the load process was the bottleneck: one thread used %.0f %% of a core. The "
+                     "cluster may be able to do more; use more --processes",
+                     m->busiest * 100);
     if (r->rate > 0 && m->behind_us > BEHIND_US)
-        n = add_text(out, n, "requests were sent up to %.0f ms after they were due, %s",
-                     (double)m->behind_us / 1000,
-                     m->full
-                         ? "since all that may be in flight was: the cluster did not keep up, or "
-                           "--in-flight is too small for this --rate"
-                         : "since the load process did not get to it");
+        n = add_text(
+            out, n, "requests were sent up to %.0f ms after they were due, %s",
+            (double)m->behind_us / 1000,
+            m->full ? "because the in-flight limit was reached: the cluster did not keep up, or "
+                      "--in-flight is too small for this --rate"
+                    : "because the load process fell behind");
     return n;
 }
 

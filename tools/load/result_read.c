@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The first thing that is missing or of another type is kept. */
+/* Remembers the first field that is missing or has the wrong type. */
 struct reading {
     const char *name; /* of the file */
     const char *missing;
@@ -54,7 +54,7 @@ static void need_text(struct reading *r, json_t *from, const char *key, char *ou
 
 /* --- parts --- */
 
-/* Values and counts in turn. False: `buckets` is no such list. */
+/* The list alternates values and counts. False: it is malformed. */
 static bool each_pair(json_t *list, size_t i, uint64_t *value, uint64_t *count)
 {
     json_t *a = json_array_get(list, i), *b = json_array_get(list, i + 1);
@@ -215,9 +215,9 @@ static enum error_code open_measure(struct reading *r, json_t *doc, struct measu
     uint64_t bits = need_count(r, doc, "histogram_bits");
     int64_t interval_ms = need_integer(r, doc, "interval_ms");
     if (bits < 1 || bits > histogram_bits_of_digits(HISTOGRAM_DIGITS_MAX))
-        return error_set(err, ERR_MALFORMED, "%s: histogram_bits is not usable", r->name);
+        return error_set(err, ERR_MALFORMED, "%s: histogram_bits is invalid", r->name);
     if (interval_ms < 1 || interval_ms > INT32_MAX)
-        return error_set(err, ERR_MALFORMED, "%s: interval_ms is not usable", r->name);
+        return error_set(err, ERR_MALFORMED, "%s: interval_ms is invalid", r->name);
     if (!measure_open(m, (unsigned)bits, interval_ms * 1000))
         return error_set(err, ERR_NOMEM, "%s", r->name);
     return ERR_OK;
@@ -237,8 +237,7 @@ static enum error_code read_document(struct reading *r, json_t *doc, struct resu
     if (!read_series(r, need(r, doc, "series", JSON_ARRAY), &out->measure.series))
         return error_set(err, ERR_NOMEM, "%s", r->name);
     if (r->missing)
-        return error_set(err, ERR_MALFORMED, "%s: %s is missing or not what it should be", r->name,
-                         r->missing);
+        return error_set(err, ERR_MALFORMED, "%s: %s is missing or invalid", r->name, r->missing);
     return ERR_OK;
 }
 

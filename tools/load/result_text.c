@@ -76,7 +76,7 @@ static void print_rows(FILE *out, const struct result *r, const struct tally *to
 static void print_cost(FILE *out, const struct result *r, const struct tally *total)
 {
     const struct measure *m = &r->measure;
-    fprintf(out, "load       %.2f CPU s = %.2f us a request; busiest thread %.0f %% of a core\n",
+    fprintf(out, "load       %.2f CPU s = %.2f us per request; busiest thread %.0f %% of a core\n",
             m->cpu_s, total->answered ? m->cpu_s * 1e6 / (double)total->answered : 0,
             m->busiest * 100);
     if (r->rate > 0)
@@ -98,7 +98,7 @@ bool result_print(const struct result *r, FILE *out)
             r->measure.interrupted ? " (interrupted)" : "");
     print_rows(out, r, &total);
     print_codes(out, &total);
-    fprintf(out, "said       duplicate %llu, partial %llu, with refused links %llu\n",
+    fprintf(out, "flags      duplicate %llu, partial %llu, with refused links %llu\n",
             (unsigned long long)total.duplicates, (unsigned long long)total.partial,
             (unsigned long long)total.refused);
     print_cost(out, r, &total);

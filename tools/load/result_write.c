@@ -37,7 +37,7 @@ static void put_tally(struct emit *e, const struct result *r, const struct tally
     emit_unsigned(e, "with_refused", t->refused);
 }
 
-/* Greatest value and count of each bucket in turn. */
+/* Writes each bucket's greatest value, then its count. */
 static void put_histogram(struct emit *e, const struct histogram *h)
 {
     emit_object(e, "histogram");

@@ -1,4 +1,4 @@
-/* run: the load itself, by one process or several. */
+/* run: generates the load, in one process or several. */
 #include <load/commands.h>
 #include <load/output.h>
 #include <load/processes.h>
@@ -93,7 +93,7 @@ static enum error_code run_worker(void *ctx, uint32_t index, usec_t (*await)(voi
     return run_share(r, share, await, await_ctx, out, err);
 }
 
-/* 0: well; 1: errors, or answers that were not whole. */
+/* 0: success; 1: errors or incomplete answers. */
 static int status_of(const struct result *r)
 {
     for (unsigned i = 0; i < OP_KINDS; i++)

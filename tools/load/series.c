@@ -55,7 +55,7 @@ bool series_cell_take(struct series_cell *cell, const struct histogram *h, uint6
     return true;
 }
 
-/* Two lists by rising value become one. */
+/* Merges two ascending bucket lists. */
 static bool add_cell(struct series_cell *to, const struct series_cell *from)
 {
     size_t n = 0, a = 0, b = 0;

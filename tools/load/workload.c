@@ -7,33 +7,33 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* --- whom --- */
+/* --- choosing the person --- */
 
-/* The sampler of a growing population is made anew when that has grown by a sixteenth. */
-static bool renew_sampler(struct workload *w)
+/* Rebuilds the sampler whenever the population has grown by a sixteenth. */
+static bool update_sampler(struct workload *w)
 {
     uint64_t n = w->from + w->answered.low;
-    if (n > w->whom.n + w->whom.n / 16)
-        sampler_init(&w->whom, &w->options->skew, n, w->options->seed);
-    return w->whom.n > 0;
+    if (n > w->persons.n + w->persons.n / 16)
+        sampler_init(&w->persons, &w->options->skew, n, w->options->seed);
+    return w->persons.n > 0;
 }
 
-/* Fills in the event's identities. False: nobody is there yet. */
+/* Fills in the event's identities. False: no person exists yet. */
 static bool choose_person(struct workload *w)
 {
-    if (!w->follows) {
-        gen_who_of_person(&w->gen, sampler_draw(&w->whom, &w->rng), &w->rng, &w->event);
+    if (!w->is_growing) {
+        gen_identities_of_person(&w->gen, sampler_draw(&w->persons, &w->rng), &w->rng, &w->event);
         return true;
     }
-    if (!renew_sampler(w))
+    if (!update_sampler(w))
         return false;
-    uint64_t n = sampler_draw(&w->whom, &w->rng);
+    uint64_t n = sampler_draw(&w->persons, &w->rng);
     uint64_t place = n < w->from ? n : w->first + (n - w->from) * w->step;
-    gen_who_at(&w->gen, place, &w->event);
+    gen_identities_at(&w->gen, place, &w->event);
     return true;
 }
 
-/* --- what --- */
+/* --- building the request --- */
 
 static enum op make_ingest(struct workload *w)
 {
@@ -50,7 +50,7 @@ static enum op make_update(struct workload *w)
 {
     if (!choose_person(w))
         return make_ingest(w);
-    gen_renew(&w->rng, w->run, w->updates++, &w->event);
+    gen_make_update(&w->rng, w->run, w->updates++, &w->event);
     load_event_of(&w->event, &w->form);
     return OP_UPDATE;
 }
@@ -99,7 +99,7 @@ static enum op workload_next(void *ctx, uint64_t *tag)
     return w->op;
 }
 
-/* Whom an answered event names can be asked for. */
+/* Once an event is answered, requests may ask for its person. */
 static void workload_answered(void *ctx, enum op op, uint64_t tag, enum oneid_code code)
 {
     struct workload *w = ctx;
@@ -132,7 +132,7 @@ struct drive_source workload_source(struct workload *w)
     const struct mix *m = &w->options->mix;
     bool asks = m->weight[OP_UPDATE] || m->weight[OP_GET] || m->weight[OP_RESOLVE];
     return (struct drive_source){w, workload_next, workload_send,
-                                 w->follows && asks ? workload_answered : NULL};
+                                 w->is_growing && asks ? workload_answered : NULL};
 }
 
 /* --- */
@@ -150,7 +150,7 @@ enum error_code workload_init(struct workload *w, const struct load_options *o, 
                               struct error *err)
 {
     int32_t today;
-    *w = (struct workload){.options = o, .follows = o->mix.weight[OP_INGEST] > 0};
+    *w = (struct workload){.options = o, .is_growing = o->mix.weight[OP_INGEST] > 0};
     enum error_code rc = population_init(o, &w->gen, &today, err);
     if (rc)
         return rc;
@@ -158,10 +158,10 @@ enum error_code workload_init(struct workload *w, const struct load_options *o, 
         return error_set(err, ERR_USAGE, "--from: there are only %llu events",
                          (unsigned long long)w->gen.options.events);
     place_share(w, share);
-    /* Other persons, and other message ids, in each run and process. */
+    /* Each run and process uses different persons and message ids. */
     w->run = (uint64_t)clock_wall_ms() * 100000 + (uint64_t)getpid() % 100000;
     w->rng = rng_of_seed(w->run);
-    if (!w->follows)
-        sampler_init(&w->whom, &o->skew, w->gen.options.persons, o->seed);
+    if (!w->is_growing)
+        sampler_init(&w->persons, &o->skew, w->gen.options.persons, o->seed);
     return ERR_OK;
 }

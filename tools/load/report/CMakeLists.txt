@@ -1,6 +1,6 @@
-# The page of oneid-load's results. Its plotting library (uPlot) comes from npm when this is configured, at
-# the version and checksum of package-lock.json; without npm, or without a registry, all else is built and
-# the page is refused with a clear message.
+# The HTML report of oneid-load. Configuring fetches its plotting library (uPlot) from npm, at the
+# version and checksum in package-lock.json. Without npm or a registry, the build still succeeds,
+# and --html fails with a clear message.
 find_program(NPM npm)
 set(npm_dir ${CMAKE_CURRENT_BINARY_DIR}/npm)
 set(plot_dir ${npm_dir}/node_modules/uplot/dist)

@@ -1,4 +1,5 @@
-# Writes OUT, a C file with each asset as bytes. ASSETS: "name=file", an empty file for what is not there.
+# Writes OUT, a C file with each asset as bytes. ASSETS: "name=file"; the file is empty for a
+# missing asset.
 set(text "#include \"${HEADER}\"\n")
 foreach(asset IN LISTS ASSETS)
     string(REGEX MATCH "^([^=]+)=(.*)$" _ "${asset}")

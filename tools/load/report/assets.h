@@ -6,7 +6,7 @@
 
 struct asset {
     const unsigned char *data;
-    size_t len; /* 0: was not there when this was built */
+    size_t len; /* 0: missing at build time */
 };
 
 extern const struct asset asset_page_html, asset_page_css, asset_page_js, asset_plot_css,

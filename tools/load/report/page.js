@@ -1,4 +1,4 @@
-// Draws the results that stand in #data. Text reaches the page as text alone (textContent), never as markup.
+// Draws the results in #data. Text enters the page only as textContent, never as markup.
 (function () {
 'use strict';
 
@@ -8,8 +8,8 @@ const QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p99.9', 'p99.99', 'max'];
 const compares = results.length > 1;
 let charts = [];
 
-// File names without their folders, where that tells them apart; and of each series the intervals that were
-// measured from end to end, since the last, begun one would look like a breakdown.
+// Shortens names to their last component where that is unique. Drops the last, incomplete interval
+// of each series, which would look like a drop in throughput.
 const bare = results.map((r) => r.name.split('/').pop());
 results.forEach((r, i) => {
     r.name = bare.indexOf(bare[i]) === bare.lastIndexOf(bare[i]) ? bare[i] : r.name;
@@ -112,11 +112,11 @@ function machineOf(m) {
 
 function about(r) {
     const all = wholeOf(r), cost = all.requests ? (r.cpu_s * 1e6 / all.requests).toFixed(2) : '0';
-    const rows = [['Mix', r.mix], ['Load', loopOf(r)], ['Began', new Date(r.began_ms).toISOString()],
-                  ['Machine of the load', machineOf(r.machine)],
-                  ['Cost of the load', `${r.cpu_s.toFixed(2)} CPU s, ${cost} µs a request; busiest thread ${(r.busiest * 100).toFixed(0)} % of a core`],
+    const rows = [['Mix', r.mix], ['Load', loopOf(r)], ['Started', new Date(r.began_ms).toISOString()],
+                  ['Client machine', machineOf(r.machine)],
+                  ['Client CPU', `${r.cpu_s.toFixed(2)} CPU s, ${cost} µs per request; busiest thread ${(r.busiest * 100).toFixed(0)} % of a core`],
                   ['Errors', codesOf(all)],
-                  ['Answers said', `duplicate ${whole(all.duplicates)}, partial ${whole(all.partial)}, with refused links ${whole(all.refused)}`]];
+                  ['Answer flags', `duplicate ${whole(all.duplicates)}, partial ${whole(all.partial)}, with refused links ${whole(all.refused)}`]];
     if (r.rate > 0) rows.push(['Behind', `at most ${ms(r.behind_us)} ms after a request was due`]);
     const list = el('dl');
     for (const [name, value] of rows) list.append(el('dt', {}, name), el('dd', {}, value));
@@ -131,7 +131,7 @@ function axes(xText, yText, more) {
     return [{...base, label: xText, size: 34, ...(more && more.x)}, {...base, label: yText, size: 62, ...(more && more.y)}];
 }
 
-// Shades the warm-up of the longest one.
+// Shades the longest warm-up.
 function shadeWarmup(u) {
     const until = Math.max(...results.map((r) => r.measured_from_s));
     if (until <= 0) return;
@@ -157,7 +157,7 @@ function draw(box, options, data) {
 }
 
 const timeCursor = {sync: {key: 'time'}, drag: {x: true, y: false}};
-// Decades alone carry a number; the lines between them none.
+// Only powers of ten get a label.
 const logSplits = (u, splits) => splits.map((v) => (v > 0 && Math.abs(Math.log10(v) - Math.round(Math.log10(v))) < 1e-6 ? short(v) : ''));
 const logScale = {distr: 3, range: (u, min, max) => min == null || max == null || min <= 0 ? [1, 10]
                                           : [10 ** Math.floor(Math.log10(min)), 10 ** Math.ceil(Math.log10(Math.max(max, min * 1.001)))]};
@@ -195,7 +195,7 @@ function latency(box, kind) {
     overTime(box, lines, 'latency, ms (log)', inMs, logScale);
 }
 
-// x is 1 / (1 - share), so that each further nine takes as much room.
+// x is 1 / (1 - share), so each additional nine takes the same width.
 function percentileLabel(x) {
     if (x == null) return '';
     if (x <= 1) return '0 %';
@@ -235,8 +235,8 @@ function loadItself(box) {
 
 const CHARTS = [['Throughput', 'Requests answered, by interval', throughput],
                 ['Latency over time', compares ? 'p50 solid, p99 dashed' : 'Percentiles of each interval', latency],
-                ['Latency by percentile', 'Share of requests that took at most so long', curve],
-                ['The load itself', results.some((r) => r.rate > 0) ? 'The longest time a request was sent after it was due' : 'CPU of the load processes', loadItself]];
+                ['Latency by percentile', 'Share of requests at or below each latency', curve],
+                ['Load generator', results.some((r) => r.rate > 0) ? 'The longest time a request was sent after it was due' : 'CPU of the load processes', loadItself]];
 
 function drawAll(place, kind) {
     charts.forEach((close) => close());

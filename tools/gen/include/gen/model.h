@@ -1,8 +1,8 @@
 /* The expected answers: every final profile in memory, folded from the events by plain code that
- * shares nothing with the store. About 200 bytes a profile.
+ * shares nothing with the store. About 200 bytes per profile.
  *
- * Give it every event of a stream, in any order; re-sent ones are left out. Days and windows are
- * those of `today` in the zone that clock_set_timezone was given. */
+ * Add every event of a stream, in any order; re-sent events are ignored. Days and windows are
+ * relative to `today`, in the zone set by clock_set_timezone. */
 #ifndef GEN_MODEL_H
 #define GEN_MODEL_H
 
@@ -15,7 +15,7 @@ enum gen_window { GEN_ALL_DAYS, GEN_7D, GEN_14D, GEN_30D, GEN_60D, GEN_90D, GEN_
 
 struct gen_profile {
     uint64_t person;
-    /* Times of the latest word on a trait or tag; 0: none yet. */
+    /* Time of the latest write to each trait or tag; 0: none yet. */
     msec_t city_ts, gender_ts, birth_year_ts, birth_ts, name_ts, tag_ts[GEN_TAG_REMOVABLE];
     uint64_t tags;
     int64_t points, growth;
@@ -51,7 +51,7 @@ void gen_model_add(struct gen_model *m, const struct gen_event *e);
 
 struct gen_segment {
     const char *text; /* in the segment language */
-    /* Is the profile a member? NULL: the members are counted by gen_model_count otherwise. */
+    /* Is the profile a member? NULL: gen_model_count handles the segment as a special case. */
     bool (*is_member)(const struct gen_profile *p, int32_t today);
 };
 
@@ -67,8 +67,8 @@ struct gen_view_identity {
     struct bytes ns, value;
 };
 
-/* What a profile shows, in a form that both the model and a cluster's answer can be put into.
- * Devices are left out: which of its persons a shared device stays with depends on the order. */
+/* A profile in a form common to the model and a cluster's answer. Devices are left out, because the
+ * owner of a shared device depends on the order of events. */
 struct gen_view {
     struct gen_view_identity ids[GEN_VIEW_IDS_MAX];
     size_t n_ids;
@@ -80,11 +80,11 @@ struct gen_view {
     char values[GEN_PERSON_IDS_MAX][GEN_VALUE_MAX], birth_text[16], name_text[GEN_NAME_TEXT_MAX];
 };
 
-/* The view borrows from itself: it must not be copied. */
+/* The view points into itself, so it must not be copied. */
 void gen_model_view(const struct gen_model *m, uint64_t profile, struct gen_view *out);
-/* Appends one line of text, the same whatever the order of lists in the view (which it sorts). */
+/* Appends the view as one line of text. Sorts its lists first, so their order does not matter. */
 void gen_view_put(struct gen_view *v, struct buf *out);
-/* The sum of the hashes of all lines: the whole of the profiles in one number, in any order. */
+/* The hash of the view's line. The sum over all profiles is an order-independent checksum. */
 uint64_t gen_view_hash(struct gen_view *v, struct buf *scratch);
 uint64_t gen_model_digest(const struct gen_model *m);
 

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-/* Where the permutation of [0, n) drawn by `key` sends `x`, which is below n. */
+/* Maps `x` (below n) through the permutation of [0, n) that `key` selects. */
 uint64_t gen_permute(uint64_t n, uint64_t key, uint64_t x);
 
 #endif

@@ -33,7 +33,7 @@ enum {
     GEN_CATEGORY_COUNT = 12,
     GEN_INTEREST_COUNT = 12,
     GEN_TAG_COUNT = 64,
-    GEN_TAG_REMOVABLE = 4, /* only the first so many tags are ever removed */
+    GEN_TAG_REMOVABLE = 4, /* only this many tags, the first ones, are ever removed */
     GEN_NAME_COUNT = 400,
     GEN_NAME_TEXT_MAX = 16
 };
@@ -51,7 +51,7 @@ extern const char *const gen_category_names[GEN_CATEGORY_COUNT];
 extern const char *const gen_interest_names[GEN_INTEREST_COUNT];
 extern const char *const gen_tag_names[GEN_TAG_COUNT];
 
-/* A person's name, of its number below GEN_NAME_COUNT; NUL-terminated. */
+/* Writes the name with this number (below GEN_NAME_COUNT), NUL-terminated. */
 void gen_name_text(unsigned number, char out[GEN_NAME_TEXT_MAX]);
 
 #endif

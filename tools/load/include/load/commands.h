@@ -1,6 +1,5 @@
 /* The commands of oneid-load. Each prints its result to standard output and returns the exit
- * status: 0 all is well, 1 something was wrong with the answers (errors, differences), 2 it could
- * not run. */
+ * status: 0 success, 1 errors or differences in the answers, 2 the command could not run. */
 #ifndef LOAD_COMMANDS_H
 #define LOAD_COMMANDS_H
 
@@ -9,16 +8,16 @@
 #include <oneid/oneid.h>
 
 int load_gen(const struct load_options *o, const struct cluster_config *c);
-/* run, and ingest, get and count, which are mixes of one. `line` is the command line. */
+/* run, and its shorthands ingest, get and count. `line` is the command line. */
 int load_run(const struct load_options *o, const struct cluster_config *c, const char *line);
 int load_report(const struct load_options *o);
 int load_check(const struct load_options *o, const struct cluster_config *c);
 
-/* Connects to --router or the file's routers with room for `in_flight` requests; NULL after a line
- * on standard error. */
+/* Connects to --router or the file's routers, with room for `in_flight` requests. On failure,
+ * prints the error and returns NULL. */
 struct oneid_client *load_connect(const struct load_options *o, const struct cluster_config *c,
                                   uint32_t in_flight);
-/* The same with the reason in `err` instead. */
+/* Like load_connect, but returns the error in `err`. */
 enum error_code load_open_client(const struct load_options *o, const struct cluster_config *c,
                                  uint32_t in_flight, struct oneid_client **out, struct error *err);
 /* Prints "oneid-load: ..." on standard error and returns 2. */

@@ -7,7 +7,8 @@
 
 enum { LOAD_TRAITS_MAX = 6 };
 
-/* `event` borrows from the rest and from the generated event: neither may move while it is used. */
+/* `event` borrows from the other fields and from the generated event; neither may move
+ * meanwhile. */
 struct load_event {
     struct oneid_event event;
     struct oneid_identity ids[GEN_EVENT_IDS_MAX];

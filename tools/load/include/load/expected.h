@@ -20,7 +20,7 @@ struct expected {
 /* Writes `path` from the model; ERR_IO, ERR_NOMEM. */
 enum error_code expected_write(const char *path, const struct gen_model *m, const char *timezone,
                                struct error *err);
-/* ERR_IO, or ERR_MALFORMED when it is not what expected_write wrote. */
+/* ERR_IO, or ERR_MALFORMED if the file is not in expected_write's format. */
 enum error_code expected_read(const char *path, struct expected *out, struct error *err);
 void expected_close(struct expected *e);
 
@@ -29,7 +29,7 @@ enum error_code samples_write(const char *path, const struct gen_model *m, uint6
                               struct error *err);
 /* An identity of a profile and the line that gen_view_put makes of the profile. */
 typedef void (*sample_cb)(void *ctx, const char *ns, const char *value, const char *profile);
-/* Calls for each line; a file that is not there has none. ERR_IO, ERR_MALFORMED. */
+/* Calls `cb` for each line. A missing file counts as empty. ERR_IO, ERR_MALFORMED. */
 enum error_code samples_read(const char *path, sample_cb cb, void *ctx, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a run has measured, in a form that adds up over kinds of requests and over processes. One
+/* The measurements of a run, in a form that can be summed over request kinds and processes. One
  * owner, one thread. */
 #ifndef LOAD_MEASURE_H
 #define LOAD_MEASURE_H
@@ -14,9 +14,10 @@ enum { MEASURE_CODES = ONEID_ERR_INTERNAL + 1 };
 /* The answered requests of one kind. */
 struct tally {
     struct histogram latency_us;           /* errors included */
-    uint64_t answered;                     /* more than latency_us.n: some could not be sent */
+    uint64_t answered;                     /* exceeds latency_us.n if some requests could not be
+                                            * sent */
     uint64_t codes[MEASURE_CODES];         /* of the answered, by enum oneid_code */
-    uint64_t duplicates, partial, refused; /* answers that said so */
+    uint64_t duplicates, partial, refused; /* answers with these flags */
 };
 
 bool tally_open(struct tally *t, unsigned bits);
@@ -28,15 +29,15 @@ void tally_add(struct tally *to, const struct tally *from);
 uint64_t tally_errors(const struct tally *t);
 
 struct measure {
-    struct tally kinds[OP_KINDS]; /* of the measured time */
-    struct series series;         /* of all the time */
+    struct tally kinds[OP_KINDS]; /* excluding the warm-up */
+    struct series series;         /* including the warm-up */
     msec_t from_ms, began_ms;     /* wall clock: measuring began, sending began */
     usec_t elapsed_us;            /* measured: end of the warm-up to the last answer */
     uint64_t sent;                /* warm-up included */
     double cpu_s;                 /* of the load processes, user and system, while measuring */
-    double busiest;               /* greatest share of a core that one of their threads took */
+    double busiest;               /* share of a core that their busiest thread used */
     usec_t behind_us;             /* open loop: the longest time a request was sent late */
-    uint64_t full;                /* open loop: turns in which one was due and none could be sent */
+    uint64_t full;                /* open loop: turns in which a due request could not be sent */
     bool interrupted, ended;      /* ended: there was nothing more to send */
     unsigned processes;
 };
@@ -44,9 +45,9 @@ struct measure {
 /* False: no memory. A zeroed struct may be closed. */
 bool measure_open(struct measure *m, unsigned bits, usec_t interval_us);
 void measure_close(struct measure *m);
-/* Adds what was measured beside it. ERR_INVALID: of another interval or more bits; ERR_NOMEM. */
+/* Adds a concurrent measurement. ERR_INVALID: it has another interval or fewer bits; ERR_NOMEM. */
 enum error_code measure_add(struct measure *to, const struct measure *from, struct error *err);
-/* All kinds in one; the caller's to close. False: no memory. */
+/* Sums all kinds; the caller closes `out`. False: no memory. */
 bool measure_total(const struct measure *m, struct tally *out);
 
 #endif

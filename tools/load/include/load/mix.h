@@ -1,4 +1,4 @@
-/* What is asked, and in which shares. */
+/* The kinds of requests, and their weights in a run. */
 #ifndef LOAD_MIX_H
 #define LOAD_MIX_H
 
@@ -7,7 +7,7 @@
 
 enum op {
     OP_INGEST,  /* the next event of the generated stream */
-    OP_UPDATE,  /* an event beyond the stream, of a person that is already there */
+    OP_UPDATE,  /* an unplanned event for an existing person */
     OP_GET,     /* a profile by identity */
     OP_RESOLVE, /* a One-ID by identity */
     OP_COUNT,   /* a segment count */
@@ -15,19 +15,18 @@ enum op {
 };
 
 const char *op_name(enum op op);
-/* OP_KINDS: there is none of that name. */
+/* OP_KINDS: unknown name. */
 enum op op_of_name(const char *name, size_t len);
 
 struct mix {
-    uint32_t weight[OP_KINDS]; /* 0: not in it */
+    uint32_t weight[OP_KINDS]; /* 0: not in the mix */
     uint64_t total;
 };
 
-/* "ingest=70,get=25,count=5": weights, which need not add up to 100. ERR_USAGE with what is wrong.
- */
+/* Parses "ingest=70,get=25,count=5". The weights need not add up to 100. ERR_USAGE. */
 enum error_code mix_parse(const char *text, struct mix *out, struct error *err);
 struct mix mix_of_one(enum op op);
-/* Each kind with the probability of its weight. */
+/* Draws a kind with a probability proportional to its weight. */
 enum op mix_draw(const struct mix *m, struct rng *r);
 
 #endif

@@ -5,13 +5,13 @@
 #include <load/options.h>
 #include <load/result.h>
 
-/* What the options ask for, of one result. ERR_IO, ERR_NOMEM, ERR_INVALID: no page can be made. */
+/* Writes one result in the requested formats. ERR_IO, ERR_NOMEM; ERR_INVALID: no HTML support. */
 enum error_code output_result(const struct load_options *o, const struct result *r,
                               struct error *err);
-/* Several side by side: as text and as a page. `names` are those of their files. */
+/* Compares several results, as text and as a page. `names` are their file names. */
 enum error_code output_comparison(const struct load_options *o, const struct result *results,
                                   const char *const *names, unsigned n, struct error *err);
-/* Can the files be written that the options name? Asked before a long run, not after it. */
+/* Checks that the output files can be written, so that a long run does not fail at its end. */
 enum error_code output_check(const struct load_options *o, struct error *err);
 
 #endif

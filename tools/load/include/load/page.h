@@ -1,5 +1,4 @@
-/* Results as one HTML page with charts, which needs nothing else: style, script and plotting
- * library are in it. */
+/* Results as one self-contained HTML page: style, script and plotting library are embedded. */
 #ifndef LOAD_PAGE_H
 #define LOAD_PAGE_H
 

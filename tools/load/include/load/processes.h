@@ -1,22 +1,22 @@
-/* A run by several processes that begin together, and what they measured added up. */
+/* Runs the load in several processes that start together, and sums their measurements. */
 #ifndef LOAD_PROCESSES_H
 #define LOAD_PROCESSES_H
 
 #include <base/clock.h>
 #include <load/result.h>
 
-/* What each of them does, in its own process. */
+/* The work of one process. */
 struct worker {
     void *ctx;
-    /* Gets ready, calls await(await_ctx) once for the time of the start on the monotonic clock (0:
-     * there will be none), and measures. `index` counts from 0. */
+    /* Prepares, calls await(await_ctx) once to get the start time on the monotonic clock (0: the
+     * run is cancelled), and measures. `index` counts from 0. */
     enum error_code (*run)(void *ctx, uint32_t index, usec_t (*await)(void *await_ctx),
                            void *await_ctx, struct result *out, struct error *err);
 };
 
-/* Forks `n`, so it must be called before there are threads. SIGINT and SIGTERM are passed on to
- * them. ERR_INTERNAL when one ends without a result; else the first one's error. `out` is a result
- * in any case, to be closed. */
+/* Forks `n` workers, so call it before any thread starts. Forwards SIGINT and SIGTERM to them.
+ * Returns the first worker's error, or ERR_INTERNAL if one exits without a result. The caller
+ * always closes `out`. */
 enum error_code processes_run(uint32_t n, const struct worker *w, struct result *out,
                               struct error *err);
 

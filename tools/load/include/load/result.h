@@ -1,4 +1,4 @@
-/* A run and what it measured: what oneid-load prints, writes, reads back and adds up. */
+/* The parameters and measurements of a run, which oneid-load prints, saves, loads and merges. */
 #ifndef LOAD_RESULT_H
 #define LOAD_RESULT_H
 
@@ -17,22 +17,21 @@ struct result {
     double warmup_s;
     struct host host;
     struct measure measure;
-    char notes[RESULT_WARNINGS_MAX]
-              [RESULT_WARNING_SIZE]; /* what was found when results were added */
+    char notes[RESULT_WARNINGS_MAX][RESULT_WARNING_SIZE]; /* from merging results */
     unsigned n_notes;
 };
 
 void result_close(struct result *r);
-/* Adds a run that went on beside it. ERR_INVALID: they do not go together, and why. */
+/* Adds a concurrent run. ERR_INVALID: the runs are incompatible; the message says why. */
 enum error_code result_add(struct result *to, const struct result *from, struct error *err);
-/* Of the measured time. */
+/* `n` divided by the measured time. */
 double result_per_second(const struct result *r, uint64_t n);
-/* What a reader must know before believing the figures: the load process was the bottleneck, it
- * fell behind, answers were not whole. Returns how many. */
+/* Reasons to distrust the result: the load process was the bottleneck, it fell behind, or answers
+ * were incomplete. Returns the number of warnings. */
 unsigned result_warnings(const struct result *r, const struct tally *total,
                          char out[RESULT_WARNINGS_MAX][RESULT_WARNING_SIZE]);
 
-/* The quantiles that every form of a result shows. */
+/* The quantiles that every output format shows. */
 struct result_quantile {
     const char *name;
     double share;

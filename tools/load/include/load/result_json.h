@@ -1,5 +1,4 @@
-/* Results as JSON: to be read by other programs, and by oneid-load to add up and compare them.
- * docs/load.md describes the form. */
+/* Results as JSON, for other programs and for `oneid-load report`. docs/load.md has the format. */
 #ifndef LOAD_RESULT_JSON_H
 #define LOAD_RESULT_JSON_H
 
@@ -10,10 +9,10 @@
 
 enum { RESULT_FORMAT = 1 };
 
-/* `whole`: with series, histograms and machine, as result_read needs it. ERR_NOMEM, ERR_IO. */
+/* `whole` adds the series, histograms and machine, which result_read needs. ERR_NOMEM, ERR_IO. */
 enum error_code result_write(const struct result *r, FILE *out, bool whole, struct error *err);
-/* Reads what result_write wrote whole; `name` is for messages. ERR_MALFORMED says what is wrong.
- * result_close whatever comes back. */
+/* Reads a result written with `whole`; `name` is for error messages. ERR_MALFORMED. Always call
+ * result_close afterwards. */
 enum error_code result_read(FILE *in, const char *name, struct result *out, struct error *err);
 
 #endif

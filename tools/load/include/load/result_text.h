@@ -1,4 +1,4 @@
-/* Results for people, and as a table for other programs. */
+/* Results as text and as CSV. */
 #ifndef LOAD_RESULT_TEXT_H
 #define LOAD_RESULT_TEXT_H
 
@@ -9,7 +9,7 @@
 
 /* False: no memory. */
 bool result_print(const struct result *r, FILE *out);
-/* One line a result, under a heading. False: no memory. */
+/* A heading, then one line per result. False: no memory. */
 bool result_print_comparison(const struct result *results, const char *const *names, unsigned n,
                              FILE *out);
 /* One row for each interval and kind, and one of all kinds ("all"). False: no memory. */

@@ -1,4 +1,4 @@
-/* What happened in each interval of a run, by kind of request. One owner, one thread. */
+/* Measurements per interval of a run, by kind of request. One owner, one thread. */
 #ifndef LOAD_SERIES_H
 #define LOAD_SERIES_H
 
@@ -15,7 +15,7 @@ struct series_bucket {
 /* The answers of one kind in one interval. */
 struct series_cell {
     uint64_t answered, errors, max_us;
-    struct series_bucket *buckets; /* those that hold something, by rising value */
+    struct series_bucket *buckets; /* the non-empty ones, ascending */
     size_t n_buckets;
 };
 
@@ -28,21 +28,21 @@ struct series_point {
 
 struct series {
     usec_t interval_us;
-    struct series_point *points; /* the first begins with the sending, warm-up included */
+    struct series_point *points; /* from the first request on, warm-up included */
     size_t n, cap;
 };
 
 void series_close(struct series *s);
 /* A new last point, zeroed; NULL: no memory. */
 struct series_point *series_push(struct series *s);
-/* Replaces what the cell holds by the latencies of `h`; false: no memory. */
+/* Replaces the cell's latencies with those of `h`. False: no memory. */
 bool series_cell_take(struct series_cell *cell, const struct histogram *h, uint64_t errors);
 /* Adds `from`, whose first point is the `shift`-th of `to`. Both have the same interval. False: no
  * memory. */
 bool series_add(struct series *to, const struct series *from, size_t shift);
 /* As histogram_quantile. */
 uint64_t series_cell_quantile(const struct series_cell *cell, double share);
-/* All kinds of a point in one cell, which is the caller's to close; false: no memory. */
+/* Sums all kinds of a point into one cell, which the caller closes. False: no memory. */
 bool series_point_sum(const struct series_point *p, struct series_cell *out);
 void series_cell_close(struct series_cell *cell);
 
@@ -58,7 +58,7 @@ struct recorder {
     bool lost; /* memory ran out: the series ends early */
 };
 
-/* False: no memory. `series` is empty but for its interval. */
+/* `series` must be empty, with its interval set. False: no memory. */
 bool recorder_open(struct recorder *r, struct series *series, usec_t began, double cpu_s);
 void recorder_close(struct recorder *r);
 void recorder_answer(struct recorder *r, enum op op, usec_t latency_us, bool is_error);
@@ -67,9 +67,9 @@ static inline bool recorder_is_due(const struct recorder *r, usec_t now)
 {
     return now >= r->next;
 }
-/* Ends the intervals that are over: the first gets what was recorded, any others were silent. */
+/* Closes the elapsed intervals. The first gets the recorded values; any others are empty. */
 void recorder_turn(struct recorder *r, usec_t now, uint64_t in_flight, double cpu_s);
-/* Ends the last, begun one. */
+/* Closes the last, incomplete interval. */
 void recorder_finish(struct recorder *r, usec_t now, double cpu_s);
 
 #endif

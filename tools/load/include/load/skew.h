@@ -1,4 +1,4 @@
-/* Which persons are asked for: all alike, or some more often than others. */
+/* The distribution of requests over persons: uniform or skewed. */
 #ifndef LOAD_SKEW_H
 #define LOAD_SKEW_H
 
@@ -9,7 +9,7 @@ enum skew_kind { SKEW_UNIFORM, SKEW_ZIPF, SKEW_HOTSPOT };
 
 struct skew {
     enum skew_kind kind;
-    double theta; /* zipf: the k-th most wanted is drawn in proportion to 1 / k^theta */
+    double theta; /* zipf: rank k is drawn in proportion to 1 / k^theta */
     double hot_persons,
         hot_requests; /* hotspot: this share of the persons gets that of the draws */
 };
@@ -22,15 +22,16 @@ enum error_code skew_parse(const char *text, struct skew *out, struct error *err
 struct sampler {
     struct skew skew;
     uint64_t n;
-    uint64_t key; /* of the order in which ranks lie scattered over the population */
-    double h_first, h_last, shortcut; /* zipf: the integral's ends; below it no second look */
+    uint64_t key;                     /* selects the permutation from ranks to persons */
+    double h_first, h_last, shortcut; /* zipf: the integral's bounds; threshold for early
+                                       * acceptance */
 };
 
-/* The same key, skew and n: the same hot members. n is at least 1. */
+/* The same key, skew and n give the same hot persons. n is at least 1. */
 void sampler_init(struct sampler *s, const struct skew *skew, uint64_t n, uint64_t key);
-/* A rank below n, 0 the most wanted. */
+/* Draws a rank below n; 0 is the most frequent. */
 uint64_t sampler_rank(const struct sampler *s, struct rng *r);
-/* A member below n: the rank's place in the scattered population. */
+/* Draws a rank and maps it to a person below n. */
 uint64_t sampler_draw(const struct sampler *s, struct rng *r);
 
 #endif

@@ -1,4 +1,4 @@
-/* A cluster's profile in the form that expected ones are compared in. */
+/* Converts a cluster's profile for comparison with the expected one. */
 #ifndef LOAD_VIEW_H
 #define LOAD_VIEW_H
 

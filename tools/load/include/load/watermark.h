@@ -1,4 +1,4 @@
-/* Up to where numbered things have all ended, when they begin in order and end in any. A core. */
+/* The low watermark of numbered operations that start in order and end in any order. A core. */
 #ifndef LOAD_WATERMARK_H
 #define LOAD_WATERMARK_H
 
@@ -6,14 +6,14 @@
 
 enum { WATERMARK_WINDOW = 1 << 20 };
 
-/* All zero is one where nothing has ended. */
+/* Zero-initialised means that nothing has ended. */
 struct watermark {
     uint64_t low; /* all below have ended */
     uint64_t
         ended[WATERMARK_WINDOW / 64]; /* bits of [low, low + window), by number modulo window */
 };
 
-/* Number n, not ended before, ends. What lags behind by more than the window is taken for ended. */
+/* Marks n as ended, once. Numbers that lag by more than the window count as ended. */
 void watermark_end(struct watermark *w, uint64_t n);
 
 #endif

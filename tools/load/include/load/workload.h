@@ -1,5 +1,4 @@
-/* The requests of a run: which kind comes next, whom or what it is about. A source for drive_run.
- */
+/* A source for drive_run: chooses the kind and the subject of each request. */
 #ifndef LOAD_WORKLOAD_H
 #define LOAD_WORKLOAD_H
 
@@ -21,12 +20,12 @@ struct workload {
     const struct load_options *options; /* borrowed */
     struct gen gen;
     struct rng rng;
-    struct sampler whom;
-    bool follows;        /* asks for persons of events that were sent, not of all that there are */
-    uint64_t from, step; /* ingest: places from + index, from + index + step, ... of the stream */
+    struct sampler persons;
+    bool is_growing;     /* asks only for persons whose events were sent */
+    uint64_t from, step; /* ingest: sends the events from + index, from + index + step, ... */
     uint64_t first, sent;
     struct watermark answered; /* of the events that were sent, counted from 0 */
-    uint64_t run, updates;     /* name the updates' messages */
+    uint64_t run, updates;     /* form the message ids of updates */
     unsigned next_expr;
     /* The request that is ready. */
     enum op op;
@@ -36,7 +35,7 @@ struct workload {
     const char *expr;
 };
 
-/* ERR_USAGE, ERR_INVALID. Not to be moved afterwards. */
+/* ERR_USAGE, ERR_INVALID. `w` must not move afterwards. */
 enum error_code workload_init(struct workload *w, const struct load_options *o, struct share share,
                               struct error *err);
 struct drive_source workload_source(struct workload *w);
