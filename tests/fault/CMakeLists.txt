@@ -1,4 +1,5 @@
-# Faults of real processes, see run. Two programs: the books, and a network that can be harmed.
+# Fault tests with real processes; see run. Two programs: the ledger, and a network that injects
+# faults.
 add_executable(oneid-fault-ledger ledger.c)
 target_link_libraries(oneid-fault-ledger PRIVATE oneid_warnings oneid_client)
 add_executable(oneid-fault-wire wire.c)

@@ -34,7 +34,7 @@ def load(w, command, *options):
             "--events", 2 * w.args.hostile_persons, *options, "--json"]
     out = subprocess.run([str(a) for a in args], capture_output=True, text=True, check=False)
     if not out.stdout:
-        raise RuntimeError(f"oneid-load ended with {out.returncode}: {out.stderr}")
+        raise RuntimeError(f"oneid-load exited with {out.returncode}: {out.stderr}")
     return json.loads(out.stdout)
 
 
@@ -60,7 +60,7 @@ def measure_control(w):
 
 
 def comparisons(r):
-    """Yields a line of text for each figure, and whether it is within its bound."""
+    """Yields a line of text for each measurement, and whether it is within its bound."""
     for figure, bound in BOUNDS.items():
         for name, calm in r["calm"][figure].items():
             attacked = r["attacked"][figure].get(name, float("inf"))
@@ -75,7 +75,7 @@ def comparisons(r):
 
 
 def hostile(w):
-    """Returns the figures; `exceeded` counts those beyond their bounds."""
+    """Returns the measurements; `exceeded` counts those beyond their bounds."""
     filled = load(w, "ingest", "--deadline", 60000)
     if filled["errors"]:
         raise RuntimeError(f"loading the persons failed: {filled['codes']}")

@@ -1,4 +1,4 @@
-"""The kinds of faults. Each harms the cluster, waits, and heals it; `w` has cluster, wire, rng."""
+"""The kinds of faults. Each injects a fault, waits, and heals it; `w` has cluster, wire, rng."""
 import json
 import signal
 import time
@@ -37,7 +37,7 @@ def wipe(w):
 
 
 def stop(w):
-    """A node stands still (SIGSTOP) and goes on."""
+    """A node is paused (SIGSTOP) and resumed."""
     key = some_node(w)
     w.say(key)
     w.cluster.processes[key].send_signal(signal.SIGSTOP)
@@ -46,7 +46,7 @@ def stop(w):
 
 
 def rolling(w):
-    """Every node is ended by SIGTERM and started again, one after the other."""
+    """A rolling restart: each node in turn gets SIGTERM and starts again."""
     for i in w.cluster.members:
         key = f"node-{i}"
         w.cluster.terminate(key)
@@ -55,7 +55,7 @@ def rolling(w):
 
 
 def replace(w):
-    """The node that the cluster has not takes the place of one of its, which may be dead; and somebody is killed meanwhile."""
+    """The spare node replaces a node, which may be dead. Another node is killed meanwhile."""
     c = w.cluster
     old, new = w.rng.choice(c.members), c.spare
     is_dead, disturbed = w.rng.random() < 0.3, w.rng.random() < 0.5
@@ -91,7 +91,7 @@ def router(w):
 
 
 def cut(w):
-    """A node is cut off from everybody, in both directions."""
+    """A node is cut off from all hosts, in both directions."""
     key = some_node(w)
     w.say(key)
     for o in others(key):
@@ -114,7 +114,7 @@ def cut_peers(w):
 
 
 def one_way(w):
-    """What a node sends is lost, or what is sent to it."""
+    """A node loses either its outgoing or its incoming packets."""
     key, out = some_node(w), w.rng.random() < 0.5
     w.say(f"{key} {'out' if out else 'in'}")
     for o in others(key):
@@ -124,7 +124,7 @@ def one_way(w):
 
 
 def slow(w):
-    """Packets of a node take long, and some are lost."""
+    """A node's packets are delayed, and some are lost."""
     key = some_node(w)
     delay, jitter, loss = w.rng.randint(1, 60), w.rng.randint(0, 40), w.rng.randint(0, 50)
     w.say(f"{key} {delay}+{jitter}ms {loss / 10}%")

@@ -1,18 +1,18 @@
-/* Keeps books of a cluster while it is being harmed: sends events, remembers what was acknowledged,
- * reads along, and balances at the end. A program of its own on liboneid, as customers write them.
+/* Audits a cluster during fault injection: sends events, records the acknowledgements, reads
+ * concurrently, and reconciles at the end. It uses only liboneid, like a customer's program.
  *
  * Usage: oneid-fault-ledger RATE IN_FLIGHT SEED RUN KEY TRUST ROUTER...
- * KEY and TRUST: files as of oneidctl keygen, empty for plain text; the routers are router-1, ...
- * Commands on standard input, each answered with a line of JSON:
- *   lap    what happened since the last lap, once all that was sent before it has ended
- *   end    stops sending, settles what is in doubt, reads everybody through each router; then ends
  *
- * A person has several identities, at first apart; increments name one, links name two. Persons are
- * used for a while and then left, so that there always are some to be linked. An event that ends in
- * an error is counted as one and sent again under its message_id until it is acknowledged, as an
- * application would. So at the end everybody must hold exactly what was sent, in two counters: one
- * counts events, one adds a weight of the message's own, so that one event lost and another one
- * counted twice do not make up for each other. */
+ * KEY and TRUST are files from oneidctl keygen, or empty for plain text. The routers are named
+ * router-1, ... Commands come on standard input, and each is answered with a line of JSON. `lap`
+ * waits for all earlier requests and reports on the time since the last lap. `end` stops sending,
+ * retries events with an unknown outcome, reads every person through each router, and exits.
+ *
+ * A person has several identities, unlinked at first; increments name one, links name two. Persons
+ * are replaced after a while, so that some are always left to link. A failed event counts as an
+ * error and is retried under its message_id until it is acknowledged. So at the end every person
+ * must hold exactly what was sent, in two counters. One counts events. The other adds a weight that
+ * varies by message, so that a lost event and a duplicate cannot cancel out. */
 #include <oneid/oneid.h>
 
 #include <assert.h>
@@ -25,20 +25,20 @@
 
 enum {
     IDS = 4,              /* identities of a person */
-    PERSONS_MAX = 200000, /* then they come again */
+    PERSONS_MAX = 200000, /* then persons are reused */
     CROWD = 2000,         /* persons in use at a time */
-    MOVE_EVENTS = 8,      /* one of them is replaced after so many events */
+    MOVE_EVENTS = 8,      /* events between two replacements of a person */
     LINK_PERCENT = 12,
     READ_PERCENT = 15,
     DEADLINE_MS = 10000,
-    AGAIN_MS = 200, /* before an event that failed is sent again */
+    AGAIN_MS = 200, /* delay before a failed event is retried */
     ROUTERS_MAX = 8,
     CODES = 16
 };
 
 struct person {
-    uint32_t acked[IDS]; /* increments, by the identity that they came under */
-    uint8_t linked[IDS]; /* bit mask of who is known to be the same */
+    uint32_t acked[IDS]; /* increments, by the identity that they named */
+    uint8_t linked[IDS]; /* bit mask of the identities known to be linked */
     uint32_t increments; /* that were sent */
     uint64_t weight;     /* of all of them */
 };
@@ -70,7 +70,7 @@ static struct {
     const char *routers[ROUTERS_MAX];
     size_t n_routers;
     struct person *persons;
-    uint32_t base, touched; /* the crowd's first; persons[0 .. touched) were used */
+    uint32_t base, touched; /* first person in use; persons[0 .. touched) were used */
     uint64_t number, reads, rng;
     const char *run, *key_file, *trust_file; /* files: NULL: plain text */
     char server_names[ROUTERS_MAX][32];
@@ -99,7 +99,7 @@ static uint32_t weight_of(uint64_t number)
     return (uint32_t)((number + 1) * UINT64_C(0x9E3779B97F4A7C15) >> 44) + 1;
 }
 
-/* Of these routers, in this order. */
+/* A client of these routers, in this order. */
 static struct oneid_client *open_client(const size_t *order, size_t n)
 {
     const char *routers[ROUTERS_MAX], *names[ROUTERS_MAX];
@@ -121,7 +121,7 @@ static struct oneid_client *open_client(const size_t *order, size_t n)
     return c;
 }
 
-/* Each asks another router first. */
+/* Each client prefers a different router. */
 static void open_clients(void)
 {
     for (size_t i = 0; i < book.n_routers; i++) {
@@ -396,7 +396,7 @@ static void print_lap(const char *kind)
     book.lap = (struct lap){0};
 }
 
-/* One command; 0: none is there. Lines come one at a time, each after the answer to the last. */
+/* Reads one command; 0: none is waiting. A line arrives only after the previous one is answered. */
 static char take_command(void)
 {
     struct pollfd p = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -405,7 +405,7 @@ static char take_command(void)
         return 0;
     ssize_t n = read(STDIN_FILENO, text, sizeof text);
     if (n <= 0)
-        exit(1); /* whoever asked is gone */
+        exit(1); /* the parent is gone */
     return text[0];
 }
 
@@ -432,7 +432,7 @@ static void send_events(unsigned rate)
         last = now;
         for (; due >= 1 && book.in_flight < book.in_flight_max; due--)
             begin_any();
-        due = due > 64 ? 64 : due; /* who waited does not catch up all at once */
+        due = due > 64 ? 64 : due; /* limits the burst after a stall */
         turn(5);
     }
 }
@@ -443,7 +443,7 @@ static void drain(void)
         turn(50);
 }
 
-/* --- balancing --- */
+/* --- reconciling --- */
 
 struct reading {
     uint32_t person;
@@ -490,7 +490,7 @@ static void read_one(struct oneid_client *c, size_t router, uint32_t person, siz
     (*under_way)++;
 }
 
-/* Through this router alone. */
+/* Reads through this router only. */
 static void read_all(size_t router)
 {
     struct oneid_client *c = open_client(&router, 1);
@@ -506,7 +506,7 @@ static void read_all(size_t router)
     oneid_close(c);
 }
 
-/* So that what a person has can be read in one place. */
+/* Links each person's identities, so that one profile holds its totals. */
 static void link_everybody(void)
 {
     for (uint32_t i = 0; i < book.touched; i++) {

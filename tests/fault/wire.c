@@ -134,7 +134,7 @@ static unsigned below(unsigned n)
 static void deliver(size_t to, const uint8_t *data, size_t len)
 {
     ssize_t n = write(wire.tun[to], data, len);
-    (void)n; /* a queue that is full loses it, as networks do */
+    (void)n; /* a full queue drops the packet, as networks do */
 }
 
 static void hold(struct path *p, const uint8_t *data, size_t len)
@@ -191,7 +191,7 @@ static void drop_first(struct path *p)
     free(k);
 }
 
-/* Lets go what is due; returns when the next one is, INT64_MAX: none waits. */
+/* Delivers the packets that are due. Returns the next due time; INT64_MAX: none is waiting. */
 static int64_t let_go(int64_t now)
 {
     int64_t next = INT64_MAX;
@@ -209,7 +209,7 @@ static int64_t let_go(int64_t now)
     return next;
 }
 
-/* --- orders --- */
+/* --- commands --- */
 
 static void heal(struct path *p)
 {

@@ -1,4 +1,4 @@
-"""What is harmed: a cluster of real processes, its network, and the program that keeps the books."""
+"""The system under test: a cluster of real processes, its network, and the ledger."""
 import json
 import os
 import re
@@ -10,7 +10,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../
 from harness import BIN, Cluster, with_clock, write_clock  # noqa: E402
 
 NODES, ROUTERS, SHARDS = 3, 2, 6
-SPARE = NODES + 1  # a node that the cluster begins without
+SPARE = NODES + 1  # not in the cluster at first
 DISK_NODES = (3, 4)  # have a small disk; at most one of them is the spare
 CLOCK_NODE = 2  # has a clock that can be set
 DISK_MB = 2048  # hundreds of rounds fill 512 with logs and states
@@ -43,7 +43,7 @@ class Wire:
             raise RuntimeError(f"{line}: {answer}")
 
     def cut(self, a, b):
-        """Nothing gets from a to b."""
+        """Drops all packets from a to b."""
         self._order(f"cut {HOSTS.index(a)} {HOSTS.index(b)}")
 
     def slow(self, a, b, delay_ms, jitter_ms, loss):
@@ -76,7 +76,7 @@ class FaultCluster(Cluster):
                             self.node_folder(node)], check=True)
 
     def is_of_other(self, line, nodes):
-        """Is that the line of a node that is none of these?"""
+        """Does this line declare a node other than these?"""
         found = re.match(r"\s*- \{id: (\d+), listen: \"(\S+)\"", line)
         return found and found[2] in self.ends() and int(found[1]) not in nodes
 
@@ -84,7 +84,7 @@ class FaultCluster(Cluster):
         return [f"tcp://{self.wire.ips[f'node-{i + 1}'] if self.wire else '127.0.0.1'}:{p}" for i, p in enumerate(self.node_ports)]
 
     def name_nodes(self, nodes):
-        """The cluster file names these, from now on."""
+        """Rewrites the cluster file to list these nodes."""
         with open(self.file + ".new", "w", encoding="utf-8") as f:
             f.write("\n".join(line for line in self.lines if not self.is_of_other(line, nodes)))
         os.replace(self.file + ".new", self.file)
@@ -113,7 +113,7 @@ class FaultCluster(Cluster):
         write_clock(self.clock_file, seconds)
 
     def fill_disk(self, node):
-        """Leaves nothing free on the small disk; the file that does it is removed by free_disk."""
+        """Fills the small disk with a file, which free_disk removes."""
         with open(os.path.join(self.node_folder(node), "filler"), "ab", buffering=0) as f:
             for size in (1 << 20, 4096):
                 try:
@@ -137,7 +137,7 @@ class FaultCluster(Cluster):
             (shutil.rmtree if os.path.isdir(path) else os.remove)(path)
 
     def dead(self):
-        """Takes those that have ended by themselves off the list; their names."""
+        """Removes the processes that exited on their own from the list, and returns their names."""
         ended = [k for k, p in self.processes.items() if p.poll() is not None]
         for k in ended:
             del self.processes[k]
@@ -168,7 +168,7 @@ class Ledger:
         self.process.stdin.flush()
         line = self.process.stdout.readline()
         if not line:
-            raise RuntimeError(f"the ledger ended with {self.process.wait()}, see {self.errors.name}")
+            raise RuntimeError(f"the ledger exited with {self.process.wait()}, see {self.errors.name}")
         return json.loads(line)
 
     def close(self):

@@ -1,4 +1,4 @@
-/* The reader of the cluster file on any text; what it accepts must be usable. */
+/* Fuzzes the cluster file parser. An accepted file must be usable. */
 #include <cluster/map.h>
 
 #include <stdint.h>

@@ -1,5 +1,6 @@
-/* Two byte strings, split by the first byte. What facts_check takes must be canonical: written
- * again it is the same, and joins keep every law. The whole input is tried as a behaviour too. */
+/* Two byte strings, split by the first byte. Facts that facts_check accepts must be canonical: they
+ * re-encode to the same bytes, and joins obey every law. The whole input is also tried as a
+ * behaviour. */
 #include <proto/facts.h>
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* The segment language on any text: what it takes has a canonical text that it takes again and that
- * stays as it is; what it refuses has a column. */
+/* Fuzzes the segment language. An accepted expression has a canonical text that parses to itself;
+ * an error has a column. */
 #include <cluster/config.h>
 #include <segment/catalogue.h>
 
@@ -49,7 +49,7 @@ static void check_canonical(const struct expr *e, const struct schema *schema, s
     buf_free(&twice);
 }
 
-/* Any bytes as a catalogue; and any text as a definition beside others. */
+/* Tries any bytes as a catalogue, and any text as a definition among others. */
 static void check_catalogue(struct bytes in, const struct schema *schema)
 {
     struct catalogue *c = NULL, *again = NULL, *base = catalogue_new();

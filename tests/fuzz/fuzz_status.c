@@ -1,5 +1,5 @@
-/* What a node or a router says of itself: what is taken is written again and must be taken again,
- * unchanged. The first byte says which of the two. */
+/* The status of a node or a router, selected by the first byte. Accepted input must survive a round
+ * trip unchanged. */
 #include <proto/status.h>
 
 #include <stdlib.h>

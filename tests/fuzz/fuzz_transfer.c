@@ -1,5 +1,5 @@
-/* What nodes say to each other about copies of a state: what is taken is in bounds and, written
- * again, the same; and neither side can be led astray by it. */
+/* State transfer messages. Accepted input is within bounds, survives a round trip, and cannot
+ * corrupt either side. */
 #include <transfer/fetch.h>
 #include <transfer/serve.h>
 
@@ -32,7 +32,7 @@ static void try_answer(struct bytes in)
          (transfer_chunks(&a.info) > 0 && transfer_chunk_len(&a.info, 0) <= TRANSFER_CHUNK_MAX));
     must(a.data.len <= TRANSFER_CHUNK_MAX && a.text.len <= TRANSFER_TEXT_MAX);
     transfer_answer_encode(&a, &out);
-    /* A code that this program does not know comes out as INTERNAL. */
+    /* An unknown code decodes as INTERNAL. */
     must(a.type == TRANSFER_REFUSED ? out.len == in.len : bytes_equal(buf_bytes(&out), in));
     buf_free(&out);
 }

@@ -1,4 +1,4 @@
-# The fuzzer of running clusters, see run_live: its peer with good keys and bad intentions.
+# The fuzzer for running clusters (see run_live): a malicious peer with valid keys.
 if(ZMQ_FOUND AND NOT ONEID_FUZZ)
     add_executable(oneid-fuzz-hostile live/hostile.c live/messages.c live/spoil.c live/forge.c
                    ${PROJECT_SOURCE_DIR}/tests/unit/wire_random.c ${PROJECT_SOURCE_DIR}/tests/unit/libzmq_tsan.c)

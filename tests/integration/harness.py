@@ -1,4 +1,4 @@
-"""Real processes of a cluster on free ports in a folder of their own.
+"""Runs a cluster of real processes on free ports, in a temporary folder.
 
 Waits for conditions, never for time. A process that ends with another status than it was told to, or
 that a sanitizer complains about, fails the test that stops the cluster.
@@ -19,7 +19,7 @@ import unittest
 BIN = os.environ["ONEID_BIN"]
 WAIT_S = 180
 LONG = bool(os.environ.get("ONEID_TEST_LONG"))  # tools/test all
-# For what must arrive, also where a busy machine elects leaders anew.
+# For requests that must succeed, even if a busy machine causes new elections.
 PATIENT = ("--deadline", "60000")
 # ONEID_TEST_SECURITY=keys: all tests with encryption.
 SECURE = os.environ.get("ONEID_TEST_SECURITY") == "keys"
@@ -52,8 +52,9 @@ levels: {by: growth, steps: {silver: 1000, gold: 5000, black: 20000}}
 
 
 def free_ports(n):
-    """Ports that stay free while a killed process is away, whatever runs beside: below those that Linux gives to
-    outgoing connections, and reserved against other tests by a UDP socket of the same number, until this one ends."""
+    """Returns ports that stay free while a killed process is down. They lie below Linux's ephemeral
+    range, and a UDP socket on the same number reserves each against other tests until this process
+    exits."""
     ports = []
     while len(ports) < n:
         address = ("127.0.0.1", 10000 + secrets.randbelow(20000))
@@ -73,12 +74,13 @@ def free_ports(n):
 
 
 def faketime_library():
-    """Of Debian's package `libfaketime`; None: it is not installed."""
+    """The library of Debian's package `libfaketime`; None if it is not installed."""
     return next(iter(glob.glob("/usr/lib/*/faketime/libfaketime.so.1")), None)
 
 
 def with_clock(args, path):
-    """A command whose wall clock is shifted by what write_clock puts into `path`. Not for sanitized programs."""
+    """Wraps a command so that its wall clock has the offset that write_clock puts in `path`. Not
+    for sanitized programs."""
     return ["env", f"LD_PRELOAD={faketime_library()}", f"FAKETIME_TIMESTAMP_FILE={path}", "FAKETIME_CACHE_DURATION=1",
             "FAKETIME_DONT_FAKE_MONOTONIC=1"] + args
 
@@ -90,7 +92,8 @@ def write_clock(path, seconds):
 
 
 def patient(text):
-    """A thread sanitizer makes processes so slow that leaders seem to be gone: ONEID_ELECTION_MS is waited for instead."""
+    """ThreadSanitizer slows processes until leaders seem dead, so ONEID_ELECTION_MS overrides the
+    election timeout."""
     ms = os.environ.get("ONEID_ELECTION_MS")
     if not ms:
         return text
@@ -121,7 +124,7 @@ class Cluster:
             f.write("\n".join(lines))
         self.processes = {}
         self.logs = {}
-        self.is_damaged = False  # by the test: nodes may start again by themselves
+        self.is_damaged = False  # set by the test: nodes may restart on their own
         if secure:
             self.ctl("keygen", "--all")
 
@@ -132,7 +135,8 @@ class Cluster:
     # --- processes ---
 
     def command(self, key, args):
-        """How the process `key`, or "client", is run; for tests that put them into places of their own."""
+        """The command for the process `key`, or "client". Tests override it to run processes
+        elsewhere."""
         return args
 
     def _start(self, key, args):
@@ -161,7 +165,7 @@ class Cluster:
         return self
 
     def wait_serving(self):
-        """All shards answer through each router."""
+        """Waits until all shards answer through each router."""
         for r in range(len(self.router_ports)):
             if f"router-{r + 1}" in self.processes:
                 self.wait(lambda r=r: self._all_reachable(r), "all shards reachable")
@@ -177,11 +181,11 @@ class Cluster:
         end = began + WAIT_S
         while not condition():
             if time.monotonic() > end:
-                raise AssertionError(f"waited in vain: {what}\n{self.log_tails()}")
+                raise AssertionError(f"timed out waiting for: {what}\n{self.log_tails()}")
             for key, p in self.processes.items():
                 if p.poll() is not None:
-                    raise AssertionError(f"{key} ended with {p.returncode} while waiting: {what}\n{self.log_tails()}")
-            time.sleep(min(0.25, 0.02 + (time.monotonic() - began) / 20))  # most looks start a process
+                    raise AssertionError(f"{key} exited with {p.returncode} while waiting: {what}\n{self.log_tails()}")
+            time.sleep(min(0.25, 0.02 + (time.monotonic() - began) / 20))  # most polls start a process
 
     def kill(self, key):
         """kill -9; the process is expected to be gone."""
@@ -190,13 +194,13 @@ class Cluster:
         p.wait()
 
     def terminate(self, *keys):
-        """At once; they end in order."""
+        """Signals all at once; each shuts down cleanly."""
         for key in keys:
             self.processes[key].send_signal(signal.SIGTERM)
         for key in keys:
             code = self.processes.pop(key).wait(timeout=WAIT_S)
             if code != 0:
-                raise AssertionError(f"{key} ended with {code}\n{self.log_tails()}")
+                raise AssertionError(f"{key} exited with {code}\n{self.log_tails()}")
 
     def stop(self):
         try:
@@ -205,9 +209,9 @@ class Cluster:
                 with open(path, encoding="utf-8", errors="replace") as f:
                     text = f.read()
                 if re.search(r"ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|runtime error:", text):
-                    raise AssertionError(f"{key}: a sanitizer complains\n{text[-6000:]}")
+                    raise AssertionError(f"{key}: sanitizer report\n{text[-6000:]}")
                 if " restarted times=" in text and not self.is_damaged:
-                    raise AssertionError(f"{key}: it has crashed and started again\n{text[-6000:]}")
+                    raise AssertionError(f"{key}: crashed and restarted\n{text[-6000:]}")
         finally:
             for p in self.processes.values():
                 p.kill()
@@ -232,7 +236,7 @@ class Cluster:
     def log_tails(self):
         return "\n".join(f"--- {k}\n{self.log(k)[-1500:]}" for k in self.logs)
 
-    # --- questions ---
+    # --- queries ---
 
     def ctl(self, *args, router=None, data=None, check=True, timeout=WAIT_S * 4):
         cmd = [f"{BIN}/oneidctl", args[0], "-c", self.file]
@@ -241,14 +245,14 @@ class Cluster:
         cmd = self.command("client", cmd + list(args[1:]))
         out = subprocess.run(cmd, input=data, capture_output=True, text=True, timeout=timeout)
         if check and out.returncode != 0:
-            raise AssertionError(f"{cmd} ended with {out.returncode}\n{out.stdout}\n{out.stderr}\n{self.log_tails()}")
+            raise AssertionError(f"{cmd} exited with {out.returncode}\n{out.stdout}\n{out.stderr}\n{self.log_tails()}")
         return out
 
     def json(self, *args, **kw):
         return json.loads(self.ctl(args[0], *args[1:], "--json", **kw).stdout)
 
     def events(self, events, deadline=PATIENT, **kw):
-        """Imports dicts as JSON lines; the message_id is made up where there is none."""
+        """Imports dicts as JSON lines, generating a message_id where one is missing."""
         lines = []
         for i, e in enumerate(events):
             e = dict(e)
@@ -257,7 +261,7 @@ class Cluster:
         return self.ctl("import", "-", *deadline, data="\n".join(lines) + "\n", **kw)
 
     def count(self, expr):
-        """Of all shards."""
+        """Waits for a count that covers all shards."""
         answers = []
 
         def is_whole():
@@ -268,14 +272,14 @@ class Cluster:
         return answers[-1]["count"]
 
     def stats(self):
-        """Of all shards."""
+        """Waits for an answer that covers all shards."""
         answers = []
 
         def is_whole():
             answers.append(self.ctl("stats", "--json", check=False))
             return answers[-1].returncode == 0
 
-        self.wait(is_whole, "all shards give their figures")
+        self.wait(is_whole, "all shards report their stats")
         return json.loads(answers[-1].stdout)
 
     def importer(self, path, *options, router=None):
@@ -288,11 +292,11 @@ class Cluster:
         for p in importers:
             out, err = p.communicate(timeout=WAIT_S * 5)
             if p.returncode != 0:
-                raise AssertionError(f"an importer ended with {p.returncode}\n{out}\n{err}\n{self.log_tails()}")
+                raise AssertionError(f"an importer exited with {p.returncode}\n{out}\n{err}\n{self.log_tails()}")
 
 
 class ClusterTest(unittest.TestCase):
-    """A cluster for each test, stopped and looked over at its end."""
+    """A cluster per test, stopped and checked at its end."""
 
     options = {}
 
@@ -302,7 +306,7 @@ class ClusterTest(unittest.TestCase):
 
 
 class SharedClusterTest(unittest.TestCase):
-    """One cluster for all tests of the class, which leave its data as they found it."""
+    """One cluster for all tests of the class; they must leave its data unchanged."""
 
     options = {}
 

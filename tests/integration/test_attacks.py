@@ -43,7 +43,7 @@ class AttackTest(unittest.TestCase):
 
 
 class WireTest(AttackTest):
-    def test_what_is_harmed_on_the_way_is_noticed_and_counts_once(self):
+    def test_corrupted_traffic_is_detected_and_events_count_once(self):
         m = self.middle(self.cluster.router_ports[0], every_s=0.1)
         m.look_for(b"secret-of-o")
         n = 0
@@ -57,7 +57,7 @@ class WireTest(AttackTest):
         self.assertGreater(self.figure("router-1", "oneid_security_ended_total"), 0)
         self.assertEqual(m.leaks, 0)
 
-    def test_what_was_said_once_is_refused_when_it_is_said_again(self):
+    def test_replayed_traffic_is_refused(self):
         m = self.middle(self.cluster.router_ports[0], every_s=1e9)
         self.through(m.port, "import", "-", data='{"message_id":"m","ids":{"openid":"o1"},"add":{"points":1}}\n')
         said = m.recordings()

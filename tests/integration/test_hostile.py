@@ -36,7 +36,7 @@ class HostileTest(unittest.TestCase):
         return Attacker(f"{self.cluster.folder}/keys/{name}.key", targets_of(self.cluster), self.goes_on)
 
     def goes_on(self):
-        self.assertLess(time.monotonic(), self.end, "waited in vain")
+        self.assertLess(time.monotonic(), self.end, "timed out")
         return not self.is_over
 
     def in_background(self, attack, *args):

@@ -56,7 +56,7 @@ class SchemaTest(ClusterTest):
         self.assertGreaterEqual(self.cluster.count("true"), people)
         self.assertIn("has the schema that the cluster goes by", self.cluster.ctl("schema", "diff").stdout)
 
-    def test_what_would_mean_something_else_is_refused(self):
+    def test_change_of_meaning_is_refused(self):
         self.cluster.events([{"message_id": "a", "ts": T0, "source": "tmall", "ids": {"member": "a"},
                               "traits": {"city": "上海", "birth": "1990-01-01"}},
                              {"message_id": "b", "ts": T0, "source": "crm", "ids": {"member": "a"}, "traits": {"birth": "1980-01-01"}}])

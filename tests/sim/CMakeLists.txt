@@ -26,7 +26,7 @@ if(ONEID_LTO)
 endif()
 set_target_properties(sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/sim)
 add_test(NAME test_sim COMMAND sim)
-# A sanitizer makes a seed ten times as dear.
+# A sanitizer makes a seed ten times slower.
 if(ONEID_SANITIZE OR ONEID_COVERAGE)
     target_compile_definitions(sim PRIVATE SEEDS_DEFAULT=25)
 else()

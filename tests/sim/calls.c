@@ -1,4 +1,4 @@
-/* The clients' side of the wire: encodes requests, and hands each response to its asker. A router
+/* The client side of the wire: encodes requests, and passes each response to its caller. A router
  * must answer each request once, on its connection, by its deadline. */
 #include "sim.h"
 
@@ -8,9 +8,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Each change has an operator's key of its own number. A key has one connection. */
+/* Each change uses the operator key with the same number. A key has one connection. */
 enum { KEY_ADMIN = CHANGES_MAX, KEY_READER };
-/* Only before the healing may a message overfill the smallest task table. */
+/* A message may overflow the smallest task table only before the faults end. */
 enum { REQUESTS_HEALED = 8, REQUESTS_MAX = 32 };
 enum { HANG_UP_EVERY = 97 }; /* calls */
 
@@ -53,7 +53,7 @@ static void put_request(struct world *w, const struct call *c, struct buf *out)
         client_on_answer(w, c->number, &(struct response){.code = ERR_OK});
 }
 
-/* The connection of the events ends. Their sagas must still leave the shards sound. */
+/* Closes the connection that sends events. Their sagas must still leave the shards consistent. */
 static void hang_up(struct world *w, struct sim_router *r)
 {
     world_trace(w, "r%u loses its client", r->number);
@@ -126,7 +126,7 @@ void calls_on_message(struct world *w, uint64_t connection, struct bytes message
 
     if (envelope_decode(message, &e, NULL) != ERR_OK || e.type != MESSAGE_CLIENT_REPLY ||
         response_decode(e.body, e.items, &w->scratch, &list, &n, NULL) != ERR_OK) {
-        world_fail(w, "a router refuses a sound message, or its answer does not decode");
+        world_fail(w, "a router refuses a valid message, or its answer does not decode");
         return;
     }
     for (size_t i = 0; i < n; i++) {

@@ -1,4 +1,4 @@
-/* What happens to nodes and to the network between them, at random moments. */
+/* Injects faults into nodes and the network at random moments. */
 #include "sim.h"
 
 #include "groups.h"
@@ -15,7 +15,7 @@ static uint32_t some_node(struct world *w)
 
 /* --- cuts --- */
 
-/* Ends of the network that are in use: nodes, then routers. */
+/* A random network endpoint that is in use: nodes, then routers. */
 static uint32_t some_end(struct world *w)
 {
     uint32_t i = (uint32_t)rng_below(&w->rng, w->plan.n_nodes + w->plan.n_routers);
@@ -35,7 +35,7 @@ static void split(struct world *w)
     }
 }
 
-/* From the others, or from the other nodes only; in both directions or in one. */
+/* Cuts the node off from everything, or only from other nodes; in both directions or in one. */
 static void isolate(struct world *w, uint32_t node)
 {
     bool out = rng_below(&w->rng, 3) != 0, in = !out || rng_below(&w->rng, 2);
@@ -102,13 +102,13 @@ static void block_disk(struct world *w, uint32_t node)
     world_trace(w, "n%u disk %s", node, is_full ? "is full" : "hangs");
 }
 
-/* Fewer than half of the clocks are bad ones; none if operators may remove the good ones. */
+/* Fewer than half of the clocks are bad; none if operators may remove the good nodes. */
 static bool has_bad_clock(const struct world *w, uint32_t node)
 {
     return !w->plan.has_admin && (node + w->seed) % w->plan.n_nodes < (w->plan.n_nodes - 1) / 2;
 }
 
-/* Its wall clock jumps, forwards or back: a bad one by up to three years. */
+/* The node's wall clock jumps forwards or back; a bad clock by up to three years. */
 static void turn_clock(struct world *w, uint32_t node)
 {
     static const msec_t units[] = {100, 60000, MSEC_PER_DAY, 365 * (msec_t)MSEC_PER_DAY};
@@ -135,7 +135,7 @@ static void pause(struct world *w, uint32_t node)
     world_trace(w, "n%u stands still", node);
 }
 
-/* Where the one is gone, the leader of the others follows. */
+/* A second fault: after one node is lost, the leader of the remaining ones fails too. */
 static void second(struct world *w)
 {
     if (world_chance(w, 400))

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Whatever the clocks of a minority say: by the log's time windows end, message ids are forgotten
- * and tombstones go. */
+/* A minority of bad clocks must not advance the log's time, which ends windows, expires message ids
+ * and drops tombstones. */
 void check_time(struct world *w, uint32_t shard, msec_t now)
 {
     if (now > world_wall(w) + CLOCK_SLACK_MS)
@@ -18,7 +18,7 @@ void check_time(struct world *w, uint32_t shard, msec_t now)
 
 /* --- on the shadow, after every command --- */
 
-/* The highest that there was: who has more than a lower one keeps it. */
+/* The highest limit so far: a profile keeps its identities when the limit is lowered. */
 static uint32_t limit_of(const struct world *w, name_id ns)
 {
     const struct cluster_config *c =
@@ -64,7 +64,7 @@ static void check_settled(struct world *w, const struct ghost *g)
     }
 }
 
-/* From the index, over redirects and merges that are done, to the holder (8). */
+/* Follows the index through redirects and finished merges to the holder (8). */
 static void check_chase(struct world *w, uint32_t id, const struct ghost *holder)
 {
     one_id at = w->index[id].profile;
@@ -118,7 +118,7 @@ void check_state(struct world *w)
     }
 }
 
-/* --- the books: what the machines hold, message by message --- */
+/* --- the books: the machines' contents, message by message --- */
 
 struct books {
     struct world *w;
@@ -171,8 +171,8 @@ static id_set ids_of_profile(struct world *w, const struct machine_profile *p)
     return set;
 }
 
-/* What the profile shows is the join of the messages under its identities, whatever the order in
- * which they and the merges came. */
+/* A profile's view is the join of the messages under its identities, in whatever order messages and
+ * merges arrived. */
 static void check_view(struct world *w, const struct machine_profile *p, const struct ghost *g)
 {
     struct buf want = {0}, next = {0};
@@ -197,10 +197,10 @@ static void check_view(struct world *w, const struct machine_profile *p, const s
             more = facts_next(&b, &y);
         } while (more && y.kind != FACT_SUM && y.kind != FACT_TAG && y.kind != FACT_LATEST);
         if (facts_next(&a, &x) != more)
-            world_fail(w, "%" PRIx64 " does not show what its messages said", p->id);
+            world_fail(w, "%" PRIx64 " lacks facts from its messages", p->id);
         else if (more && (x.kind != y.kind || x.name != y.name || !bytes_equal(x.sub, y.sub) ||
                           x.ts != y.ts || x.number != y.number || !bytes_equal(x.text, y.text)))
-            world_fail(w, "%" PRIx64 " shows something else than its messages said", p->id);
+            world_fail(w, "%" PRIx64 " shows facts that differ from its messages", p->id);
     }
     buf_free(&want);
     buf_free(&next);
@@ -224,7 +224,7 @@ static void check_profile(void *ctx, const struct machine_profile *p)
     id_set ids = ids_of_profile(w, p);
 
     if (!g || !g->exists || g->state != (uint8_t)p->state || g->ids != ids) {
-        world_fail(w, "%" PRIx64 " is not what its record says", p->id);
+        world_fail(w, "%" PRIx64 " differs from its record", p->id);
         return;
     }
     if (!ghost_is_effective(w, g))
@@ -250,7 +250,7 @@ void check_books(struct world *w)
     int64_t points = 0;
 
     if (w->mutation == MUTATION_FORGET_IDS)
-        return; /* found by what comes of it, not by looking for the ids */
+        return; /* this mutation must be caught by its effects, not by looking for the ids */
     for (uint32_t s = 0; s < w->plan.n_shards; s++) {
         if (!w->shards[s].machine)
             return;
@@ -296,8 +296,8 @@ static const struct ghost *live_holder(struct world *w, uint32_t id)
 }
 
 /* Each profile is one component of the links that were acknowledged and not refused (14). All
- * messages are acknowledged by then, so that there are no others. Where limits changed, a copy of a
- * message that was on its way may have linked what the message itself was refused. */
+ * messages are acknowledged by now, so no other links exist. If limits changed, an in-flight copy
+ * of a message may have made a link that the original was refused. */
 static void check_components(struct world *w)
 {
     uint32_t parent[IDS_MAX];
@@ -322,11 +322,11 @@ static void check_components(struct world *w)
         const struct message *m = &w->messages[k];
         const struct ghost *g = live_holder(w, m->ids[0]);
         if (g && (g->ids & m->apart) && !w->plan.changes_schema && m->limits == check_limits_now(w))
-            world_fail(w, "m%u: a link that a limit refused is there", k);
+            world_fail(w, "m%u: a link exists that a limit refused", k);
     }
 }
 
-/* A person is there because of an event, not because a link was refused. */
+/* Every person comes from an event, never from a refused link. */
 static void check_people(struct world *w)
 {
     for (size_t i = 0; i < w->n_ghosts; i++) {
@@ -337,7 +337,7 @@ static void check_people(struct world *w)
         for (uint32_t k = 0; k < w->plan.n_messages && !has_event; k++)
             has_event = w->messages[k].committed && (g->ids >> w->messages[k].ids[0] & 1);
         if (!has_event)
-            world_fail(w, "%" PRIx64 " is a person whom no event made (19)", g->id);
+            world_fail(w, "%" PRIx64 " is a person that no event created (19)", g->id);
     }
 }
 

@@ -28,7 +28,7 @@ static uint32_t rank(const struct world *w, uint32_t id)
     return (w->ids[id].bridges ? 0 : 1000) + ns->priority;
 }
 
-/* Bridging ones first, each part strongest first, as a router prepares them. */
+/* Bridging identities first, each group strongest first, as a router orders them. */
 static void sort_ids(const struct world *w, struct message *m)
 {
     for (uint32_t i = 1; i < m->n_ids; i++) {
@@ -64,7 +64,8 @@ static bool has_same_ids(const struct message *a, const struct message *b)
     return same;
 }
 
-/* A tenth report what another one did, and know an identity of it, and others. */
+/* A tenth of the messages are copies: they repeat another message under one of its identities and
+ * some other ones. */
 static void make_copy(struct world *w, uint32_t k)
 {
     struct message *m = &w->messages[k];
@@ -110,7 +111,7 @@ static struct bytes keep(struct world *w, struct buf *b)
     return kept;
 }
 
-/* The facts that the event must leave, worked out without the router's code. */
+/* The facts that the event must produce, computed without the router's code. */
 static struct bytes expected_facts(struct world *w, const struct event_message *e)
 {
     struct facts_builder b;
@@ -141,7 +142,7 @@ static struct named_value integer(struct bytes name, int64_t value)
     return (struct named_value){.name = name, .type = VALUE_INTEGER, .integer = value};
 }
 
-/* An event leaves a tally and a tag of its own, so that one that counts twice, or not, is seen. */
+/* Each event leaves its own tally and tag, so a lost or double-counted event shows. */
 static void put_event(struct world *w, uint32_t k, struct named_identity *ids, struct buf *out)
 {
     struct message *m = &w->messages[k];
@@ -205,7 +206,7 @@ void client_put_message(struct world *w, uint32_t message, struct buf *out)
     buf_put(out, m->request.data, m->request.len);
 }
 
-/* Some are operators' links, some earn or spend, some are newer than erases. */
+/* Some messages are operator links, some earn or spend points, and some are newer than erases. */
 static void vary_message(struct world *w, struct message *m)
 {
     if (m->n_ids == 2 && world_chance(w, 500)) {
@@ -238,7 +239,7 @@ void client_plan(struct world *w)
                        EVENT_READ);
 }
 
-/* Any router will do, also while another still works on it; sometimes two at once. */
+/* Sends to any router, even while another still handles the message; sometimes to two at once. */
 void client_send(struct world *w, uint32_t message)
 {
     struct message *m = &w->messages[message];
@@ -264,8 +265,8 @@ void client_send(struct world *w, uint32_t message)
     world_schedule(w, 300 + (msec_t)rng_below(&w->rng, 2500), EVENT_SEND)->a = message;
 }
 
-/* The audit log fails at times. A router that has not heard of a jump of the clocks takes new
- * events for ones of the future. */
+/* The audit log fails at times. A router that has missed a clock jump sees new events as being in
+ * the future. */
 static bool may_retry(const struct world *w, const struct message *m, enum error_code code)
 {
     return error_is_retryable(code) || (code == ERR_IO && m->mandate) ||
@@ -356,7 +357,7 @@ void client_put_read(struct world *w, uint32_t read, struct buf *out)
     if (d->id < IDS_MAX)
         q.id = world_name_of(w, w->ids[d->id].id);
     else
-        q.profile = d->profile ? d->profile : 1; /* nobody's */
+        q.profile = d->profile ? d->profile : 1; /* an unused One-ID */
     request_encode(&q, out);
 }
 
@@ -381,7 +382,7 @@ static bool has_seen(const struct read_op *d, uint32_t message)
     return d->saw[message / 64] >> message % 64 & 1;
 }
 
-/* A view is one cut through time: its counter is the sum of the messages whose tags it shows. */
+/* A view is a consistent snapshot: its counter is the sum of the messages whose tags it shows. */
 static void take_tags(struct world *w, struct read_op *d, uint32_t read,
                       const struct profile_view *v)
 {
@@ -406,7 +407,8 @@ static void take_tags(struct world *w, struct read_op *d, uint32_t read,
         world_fail(w, "read %u shows %" PRId64 " points and tags of %" PRId64, read, points, sum);
 }
 
-/* What was acknowledged before the question must be in the answer, whichever end was asked. */
+/* The answer must include every message acknowledged before the read, whichever identity was asked
+ * for. */
 static void check_view(struct world *w, const struct read_op *d, uint32_t read,
                        const struct profile_view *v)
 {
@@ -424,8 +426,8 @@ static void check_view(struct world *w, const struct read_op *d, uint32_t read,
     }
 }
 
-/* A tombstone may be dropped before another one that leads to it, where clocks were wrong
- * (docs/protocol.md, limits). */
+/* With wrong clocks, a tombstone may be dropped before another that leads to it (docs/protocol.md,
+ * limits). */
 static bool may_be_lost(struct world *w, one_id profile)
 {
     const struct ghost *g = ghost_find(w, profile);
@@ -442,7 +444,7 @@ static void check_not_found(struct world *w, const struct read_op *d, uint32_t r
 {
     if (d->id == IDS_MAX) {
         if (d->profile && !may_be_lost(w, d->profile))
-            world_fail(w, "read %u does not find a One-ID that was told", read);
+            world_fail(w, "read %u does not find a One-ID that a client received", read);
         return;
     }
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {

@@ -1,16 +1,15 @@
-/* Counts and listings over several shards while people merge, against the truth: nobody is counted
- * more often, or missing more often, than the answer says. Questions go to the models, each after a
- * while of its own, and have random numbers of their own, so that they change nothing of the run.
- */
+/* Checks counts and listings over several shards while people merge: the duplicates and misses stay
+ * within the bounds that the answer states. Queries go to the models, each with its own delay. They
+ * use separate random numbers, so they do not affect the run. */
 #include "sim.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-enum { PHONE = 1 /* place among the schema's namespaces */ };
+enum { PHONE = 1 /* index among the schema's namespaces */ };
 enum { LISTING_SLOT = 1, PAGE = 3 };
 
-/* Is it a person with a phone? One that is only claimed is nobody yet. */
+/* Is it a person with a phone? A claim is not a person yet. */
 static bool is_counted(struct world *w, const struct ghost *g)
 {
     return (g->ids & w->of_namespace[PHONE]) && ghost_is_person(w, g);
@@ -52,7 +51,7 @@ static void check(struct world *w, const struct count *c, const struct response 
                    a->count, a->in_flight, w->people, came);
 }
 
-/* --- listings: people are told apart by their phones, whatever One-IDs they get meanwhile --- */
+/* --- listings: people are identified by phone, because their One-IDs may change --- */
 
 static void note_listed(struct world *w, struct count *c, one_id member)
 {
@@ -108,7 +107,8 @@ static void note_holders(struct world *w, struct count *c, uint32_t shard)
 
 /* --- asking --- */
 
-/* Sends the questions, or takes the answer. Listings are not kept alive: no real minutes pass. */
+/* Sends the queries, or takes the answer. Listings need no keep-alive, because no real time
+ * passes. */
 static void perform(struct world *w, uint32_t slot)
 {
     struct count *c = &w->counts[slot];

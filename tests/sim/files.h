@@ -17,7 +17,7 @@ void files_install(struct hosted *h, struct mail *job);
 /* The two steps of REMOVE; the second includes the first. */
 void files_forget_log(struct hosted *h);
 void files_remove(struct hosted *h);
-/* Drops all that is not on the disk. */
+/* Drops all state that is not on disk. */
 void files_close(struct hosted *h);
 
 #endif

@@ -1,5 +1,5 @@
-/* The shadow of all profiles. It reads the records as the machine keeps them, so that nothing the
- * machine says about itself has to be believed. */
+/* The shadow of all profiles. It reads the machine's raw records, so the checks need not trust the
+ * machine's own answers. */
 #include "sim.h"
 
 #include <base/hash.h>
@@ -173,8 +173,8 @@ static void check_change(struct world *w, const struct ghost *was, const struct 
         world_fail(w, "%" PRIx64 " lost an identity", now->id);
 }
 
-/* A record may go when nothing leads to it: no index entry at or below its versions, and nothing
- * it absorbed is still merging (12). */
+/* A record may be dropped when nothing leads to it: no index entry is at or below its versions, and
+ * no profile that it absorbed is still merging (12). */
 static void check_dropped(struct world *w, const struct ghost *was, const struct command *c)
 {
     bool forgotten = (c->type == COMMAND_DONE || c->type == COMMAND_ABORT) && was->born_merging &&
@@ -196,7 +196,7 @@ static void check_dropped(struct world *w, const struct ghost *was, const struct
     }
 }
 
-/* --- taking over --- */
+/* --- refreshing the shadow --- */
 
 struct refreshing {
     struct world *w;
@@ -293,7 +293,7 @@ static bool refresh_one(void *ctx, struct bytes key, struct bytes value)
     return !w->failed;
 }
 
-/* A claim that was not wanted leaves nothing: its identity is as new. */
+/* An unused claim leaves no trace: its identity counts as new. */
 static bool is_given_back(struct world *w, const struct ghost_entry *e, const struct command *c)
 {
     const struct ghost *g = ghost_find(w, e->profile);
@@ -325,7 +325,7 @@ static id_set ids_of(const struct message *m)
     return all;
 }
 
-/* The message that the command is of: copies have the same message id and other identities. */
+/* The command's message. Copies have the same message id but other identities. */
 struct message *ghost_message_of(struct world *w, const struct command *c)
 {
     struct message *like = NULL;
@@ -383,7 +383,7 @@ static void note_merge(struct world *w, const struct command *c, const struct re
 }
 
 /* A copy of a settled message links inside the shard before it answers MISSING. No client waits for
- * it, so it may never come to DUP. */
+ * it, so it may never reach DUP. */
 static void note_late_copy(struct world *w, const struct command *c, const struct reply *r)
 {
     const struct message *m = ghost_message_of(w, c);
@@ -404,8 +404,8 @@ static uint32_t copy_in(const struct world *w, const struct message *m, const st
     return MESSAGES_MAX;
 }
 
-/* When an event is answered, all it links is in that one profile (4), and it counts there once (2).
- */
+/* When an event is answered, all identities that it links are in one profile (4), and it counts
+ * there once (2). */
 static void check_event(struct world *w, const struct command *c, const struct reply *r)
 {
     const struct ghost *g = ghost_find(w, r->profile);
@@ -415,18 +415,18 @@ static void check_event(struct world *w, const struct command *c, const struct r
         return;
     if (!g || !g->exists || (g->ids & m->linked) != m->linked ||
         (r->status == REPLY_OK && g->state != PROFILE_LIVE)) {
-        world_fail(w, "m%u is applied and not all it links is in %" PRIx64 " (4)",
+        world_fail(w, "m%u is applied, but some of its identities are not in %" PRIx64 " (4)",
                    (unsigned)(m - w->messages), r->profile);
         return;
     }
     uint32_t copy = copy_in(w, m, g);
     if (r->status == REPLY_OK && copy < MESSAGES_MAX)
-        world_fail(w, "m%u counts for somebody for whom m%u does (2)", (unsigned)(m - w->messages),
+        world_fail(w, "m%u counts for the same person as m%u (2)", (unsigned)(m - w->messages),
                    copy);
     if (m->committed || m->is_twin || r->status == REPLY_OK)
         return;
     if (copy == MESSAGES_MAX)
-        world_fail(w, "m%u is a duplicate of nothing (2)", (unsigned)(m - w->messages));
+        world_fail(w, "m%u is a duplicate without an original (2)", (unsigned)(m - w->messages));
     m->is_twin = true;
     m->twin = copy;
     w->seen.twins++;

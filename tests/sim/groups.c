@@ -29,8 +29,8 @@ struct hosted *groups_leader(struct world *w, uint32_t shard)
     return leader;
 }
 
-/* True: the voters are the map's holders, they all have their files, and none of them knows of a
- * change of members or of a later term. */
+/* True: the voters are the map's holders, all have their files, and none knows of a membership
+ * change or a later term. */
 static bool is_settled(struct world *w, shard_id shard)
 {
     const struct cluster_map *map = groups_map(w);

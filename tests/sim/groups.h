@@ -11,12 +11,12 @@ struct hosted *groups_leader(struct world *w, uint32_t shard);
 /* True: every group would survive the loss of this node's folder. */
 bool groups_can_lose(struct world *w, uint32_t node);
 
-/* True: no task runs, each shard's voters are those of the map and have applied all, and no other
- * node has a replica. */
+/* True: no node task runs, each shard's voters match the map and have applied everything, and no
+ * other node has a replica. */
 bool groups_are_whole(struct world *w);
-/* True: the map's choices lead. */
+/* True: every shard is led by the map's preferred leader. */
 bool groups_are_led_as_wanted(struct world *w);
-/* True: all erasures are scrubbed, and no job is out. */
+/* True: all erasures are scrubbed, and no job is in flight. */
 bool groups_are_clean(struct world *w);
 bool groups_is_quiet(struct world *w, uint32_t shard);
 /* Writes all replicas to the trace. */

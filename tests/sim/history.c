@@ -1,16 +1,15 @@
-/* Is the history of the clients' requests linearizable (Herlihy, Wing 1990)?
+/* Checks that the history of client requests is linearizable (Herlihy, Wing 1990).
  *
- * The model: one object, the set of messages that count. An ingest of m adds m; it lasts from its
- * first sending to the first acknowledgement, over all retries. A read by an identity i answers,
- * for each message that links i, whether it is in the set (other messages it shows are not judged
- * here).
+ * The model is one object: the set of messages that count. An ingest of m adds m; it lasts from its
+ * first send to its first acknowledgement, over all retries. A read by identity i says, for each
+ * message that links i, whether it is in the set. Other messages in the answer are not checked
+ * here.
  *
- * Each message is added once and every read says yes or no of it, so a read stands in a known order
- * to each message that it judges: m before r where r shows m, r before m where it does not. The
- * history is linearizable exactly if these orders together with real time (a was answered before b
- * was asked) have no cycle: any order of the requests that keeps to all of them is a legal run, and
- * a legal run keeps to all of them. So nothing has to be searched, and nothing bounded; the set of
- * messages makes what is NP-hard in general (Gibbons, Korach 1997) a matter of sorting. */
+ * Each message is added once, so a read has a known order to each message that it checks: m
+ * precedes r if r shows m; otherwise r precedes m. Real time adds more orders: a precedes b if a
+ * was answered before b was sent. The history is linearizable if and only if these orders have no
+ * cycle. So the problem, NP-hard in general (Gibbons, Korach 1997), reduces to a topological sort,
+ * with no search and no bounds. */
 #include "sim.h"
 
 #include <inttypes.h>
@@ -27,7 +26,7 @@ struct history {
     const struct world *w;
     struct op ops[MESSAGES_MAX + READS_MAX];
     size_t n;
-    size_t before[MESSAGES_MAX + READS_MAX]; /* how many that are not placed must come first */
+    size_t before[MESSAGES_MAX + READS_MAX]; /* number of unplaced predecessors */
     bool placed[MESSAGES_MAX + READS_MAX];
 };
 
@@ -51,7 +50,8 @@ static void collect(const struct world *w, struct history *h)
     }
 }
 
-/* Does the read say whether this message counts? One by One-ID does of the message that told it. */
+/* Does the read say whether this message counts? A read by One-ID does so for the message that
+ * returned that One-ID. */
 static bool judges(const struct world *w, const struct read_op *d, uint32_t message)
 {
     if (d->id == IDS_MAX)
@@ -81,7 +81,7 @@ static void count_before(struct history *h)
     }
 }
 
-/* Places what nothing must precede, until nothing is left or all that is left waits in a circle. */
+/* Topological sort: places requests without predecessors until none, or only cycles, remain. */
 static size_t place(struct history *h)
 {
     size_t ready[MESSAGES_MAX + READS_MAX], n = 0, placed = 0;
@@ -111,8 +111,8 @@ static size_t some_before(const struct history *h, size_t b)
     return a;
 }
 
-/* Back from one that is left to what must precede it, until one comes again. */
-static void tell_circle(struct world *w, const struct history *h)
+/* Follows predecessors from an unplaced request until one repeats. */
+static void report_cycle(struct world *w, const struct history *h)
 {
     bool met[MESSAGES_MAX + READS_MAX] = {false};
     char text[200] = "";
@@ -143,6 +143,6 @@ void history_check(struct world *w)
     count_before(h);
     w->seen.ordered += h->n;
     if (place(h) < h->n)
-        tell_circle(w, h);
+        report_cycle(w, h);
     free(h);
 }

@@ -43,7 +43,7 @@ void hosts_post(struct sim_node *n, struct mail *m)
     wake(n, m->loop, world_between(n->world, 0, n->world->plan.wake_max));
 }
 
-/* A connection: the asker's life, its link, and its end of the network. */
+/* A connection: the sender's life, its link, and its network endpoint. */
 static struct peer peer_of(const struct packet *p, enum event_kind kind)
 {
     uint64_t end = kind == EVENT_TO_NODE ? NODES_MAX + p->router : p->from;
@@ -100,7 +100,7 @@ static struct packet *packet_of(struct sim_node *n, struct mail *m)
     n->world->seen.referrals += p->e.type == MESSAGE_ERROR;
     if ((p->e.type == MESSAGE_HELLO || p->e.type == MESSAGE_HELLO_REPLY) &&
         !jobs_are_members_saved(n))
-        world_fail(n->world, "n%u greets before its members are durable", n->number);
+        world_fail(n->world, "n%u sends its hello before its members are durable", n->number);
     return p;
 }
 
@@ -186,7 +186,7 @@ static void end_if_drained(struct sim_node *n)
     hosts_crash(n, world_between(w, 10, 500));
 }
 
-/* A loop gets no turn beyond its events and its timer, so a timer that it forgets shows. */
+/* A loop gets turns only for its events and its timer, so a forgotten timer shows. */
 static void turn(struct sim_node *n, uint16_t loop)
 {
     struct world *w = n->world;

@@ -12,17 +12,17 @@ void hosts_start(struct sim_node *n);
 /* Asks the process to end. It starts again a while after it has drained. */
 void hosts_stop(struct sim_node *n);
 void hosts_crash(struct sim_node *n, msec_t down_ms);
-/* A crash point, `weight` times as likely as one within a turn. True: the process has ended. */
+/* A crash point, `weight` times as likely as one within a turn. True: the process crashed. */
 bool hosts_may_crash(struct sim_node *n, uint32_t weight);
 /* Both crash the node. It loses its whole folder, or only its states. */
 void hosts_wipe(struct sim_node *n);
 void hosts_damage(struct sim_node *n);
-/* In a while the node's link to `other` ends. */
+/* Closes the node's link to `other` after a delay. */
 void hosts_end_link(struct sim_node *n, uint32_t other);
 
 /* The node's monotonic clock. */
 msec_t hosts_mono_ms(const struct sim_node *n);
-/* An event that is void if the node crashes or starts before it. */
+/* Schedules an event that is dropped if the node crashes or restarts first. */
 struct event *hosts_schedule(struct sim_node *n, msec_t in_ms, enum event_kind kind);
 void hosts_on_event(struct world *w, const struct event *e);
 /* Both take their argument. */

@@ -147,7 +147,7 @@ static bool must_wait(struct sim_node *n, const struct mail *m)
     return n->hangs_until > n->world->now || (needs_room && is_full(n));
 }
 
-/* All jobs that wait now share one sync. */
+/* All waiting jobs share one sync. */
 static void schedule_log(struct sim_node *n, msec_t in_ms)
 {
     uint32_t count = 0;

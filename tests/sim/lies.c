@@ -163,7 +163,7 @@ void lies_to_node(struct world *w, struct packet *p)
         p->node = (uint16_t)rng_below(&w->rng, w->plan.n_nodes);
     if (w->mutation == MUTATION_STAY_AT_SILENT && w->healed &&
         !packet_arrives(w, p, EVENT_TO_NODE)) {
-        struct packet echo = *p; /* the silent node seems to be merely busy */
+        struct packet echo = *p; /* the silent node appears merely busy */
         echo.node = (uint16_t)((p->node + 1U) % w->plan.n_nodes);
         struct buf body = {0};
         wire_error_encode(ERR_BUSY, "busy", &body);

@@ -1,8 +1,8 @@
 /* sim [--seed N] [--first N] [--seeds N] [--trace] [--mutation N] [--mutations]
  *
- * Runs seeds, some of them twice, and then compares the hashes of the traces. Without arguments the
- * numbers come from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--mutation` takes a guard out (enum
- * mutation); `--mutations` takes one guard out at a time and wants the checks to notice each. */
+ * Runs seeds; some run twice, and their trace hashes must match. Without arguments, the range comes
+ * from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--mutation` disables one guard (enum mutation).
+ * `--mutations` disables each guard in turn and expects the checks to fail. */
 #include "sim.h"
 
 #include <base/pages.h>
@@ -13,12 +13,12 @@
 
 enum { MUTATION_SEEDS = 1500 };
 
-/* These found faults, and run first when there are no arguments. tests/planted shows whether the
- * faults would still be noticed. */
+/* Seeds that once found bugs. They run first when there are no arguments. tests/planted shows
+ * whether they would still catch those bugs. */
 static const uint64_t KEPT_SEEDS[] = {72,      361,     1177,    3344,    3867,
                                       1001871, 1006071, 1006931, 1086106, 1088579};
 
-/* What happened in all seeds. Each of these must have. */
+/* Totals over all seeds. Each of these must have happened. */
 #define COUNTS(X)                                                                                  \
     X(merges)                                                                                      \
     X(twins)                                                                                       \
@@ -104,7 +104,7 @@ static bool run_checked(uint64_t seed, bool trace, bool twice, struct totals *t)
     return true;
 }
 
-/* Did anything happen at all? */
+/* Did the seeds exercise enough? */
 static bool is_lively(const struct totals *t, uint64_t seeds)
 {
     bool all = true;

@@ -1,5 +1,5 @@
-/* Operators look at a person, and send a change until it is answered. Copies of changes and of
- * messages that were answered long ago come, too. */
+/* Operators preview a person, and retry a change until it is answered. Late duplicates of changes
+ * and messages arrive too. */
 #include "sim.h"
 
 #include <proto/graph.h>
@@ -42,7 +42,7 @@ static uint32_t take_any(struct world *w, id_set *from)
     return (uint32_t)__builtin_ctzll(left);
 }
 
-/* Half of the operators insist on what they were shown. */
+/* Half of the operators make their change conditional on the preview. */
 static void look_first(struct world *w, const struct ghost *g, struct command *c)
 {
     struct command get = *c;

@@ -1,9 +1,10 @@
-/* A model of unlinks, frees, erases and spends that follows the committed commands.
- * Numbers in brackets are the invariants of docs/protocol.md.
+/* A model of unlinks, frees, erases and spends, driven by the committed commands. Numbers in
+ * brackets are the invariants of docs/protocol.md.
  *
- * A *life* is an identity from its index entry's beginning until it is erased. When it is freed,
- * the life goes on as a former identity, and the next owner begins another. A message's data
- * belongs to the life that its primary had at the commit, wherever that goes. */
+ * A *life* is an identity from the creation of its index entry until it is erased. When the
+ * identity is freed, the life continues as a former identity, and the next owner begins a new life.
+ * A message's data belongs to the life that its primary identity had at the commit, and moves with
+ * that life. */
 #include "sim.h"
 
 #include <base/hash.h>
@@ -18,7 +19,7 @@ enum { LIVES_MAX = 2048, PAIRS_MAX = 1024, GHOSTS_MAX = 4096, PHONE = 1 };
 struct life {
     uint32_t id;
     uint64_t digest;
-    one_id holder;      /* 0: nobody */
+    one_id holder;      /* 0: none */
     one_id erased_with; /* 0: it is not erased */
     bool is_former;
 };
@@ -165,7 +166,7 @@ static void follow_index(struct world *w, const struct command *c)
     }
 }
 
-/* The identity's barrier keeps the message ids of earlier lives, and gets none of this one. */
+/* The identity's barrier keeps the message ids of earlier lives, but gets none from this life. */
 static void forget_life(struct world *w, const struct life *life)
 {
     copy_knowledge(w, life->id, w->lives->inherited, w->lives->knows);
@@ -210,7 +211,8 @@ static void erase_life(struct world *w, struct life *life, const struct ghost *g
     l->barred_until[life->id] = c->forever ? INT64_MAX : machine_clock(w->shards[g->shard].machine);
 }
 
-/* `g` has become ERASING. A discarded profile's lives just end: data under them would be missed. */
+/* `g` has become ERASING. The lives of a discarded profile simply end, so any data under them is
+ * reported as lost. */
 static void end_lives(struct world *w, const struct ghost *g, const struct command *c,
                       const struct reply *r)
 {
@@ -273,7 +275,7 @@ static bool has_counted(const struct world *w, const struct message *m)
     return false;
 }
 
-/* Before the identities that it displaces have ended. */
+/* Runs before the lives that the event displaces end. */
 static void note_event(struct world *w, struct message *m, const struct reply *r)
 {
     struct lives *l = w->lives;
@@ -290,7 +292,7 @@ static void note_event(struct world *w, struct message *m, const struct reply *r
     if (r->status == REPLY_DUP) {
         m->is_twin = !m->committed;
         if (!has_counted(w, m))
-            world_fail(w, "%s is a duplicate of nothing (2)", m->text);
+            world_fail(w, "%s is a duplicate without an original (2)", m->text);
         return;
     }
     if (m->committed || (*knows_of(w, m) & (g->ids | linked)))
@@ -353,7 +355,7 @@ static void check_edges(struct world *w, const struct ghost *g)
         world_fail(w, "the edges of %" PRIx64 " do not connect its identities (21)", g->id);
     for (size_t i = 0; i < g->n_edges; i++) {
         if (!is_backed(w, g, &g->edges[i]))
-            world_fail(w, "%" PRIx64 " has an edge that no message says (14)", g->id);
+            world_fail(w, "%" PRIx64 " has an edge that no message created (14)", g->id);
     }
 }
 
@@ -367,7 +369,7 @@ static void note_unlink(struct world *w, const struct command *c, one_id left)
     for (size_t i = 1; i < c->n_ids; i++) {
         struct life *leaves = l->now[world_id_of(w, c->ids[i])];
         if (stays->holder != c->profile || leaves->holder != left)
-            world_fail(w, "an unlink does not part those that it names (14)");
+            world_fail(w, "an unlink does not separate its identities (14)");
         add_pair(l->apart, &l->n_apart, (struct pair){stays, leaves, 0, w->commands});
     }
     for (size_t i = l->n_links; i-- > 0;) {
@@ -376,7 +378,7 @@ static void note_unlink(struct world *w, const struct command *c, one_id left)
     }
 }
 
-/* An operator's link of the person's identities that was not finished when they were separated. */
+/* Was an operator's link of the person's identities still unfinished when they were separated? */
 static bool is_asked_for(struct world *w, const struct pair *p, const struct reply *r)
 {
     const struct ghost *displaced = ghost_find(w, r->other);
@@ -390,7 +392,7 @@ static bool is_asked_for(struct world *w, const struct pair *p, const struct rep
     return false;
 }
 
-/* A link that ends an unlink ends it for all the identities that it named. */
+/* A link that overrides an unlink does so for all identities that the unlink named. */
 static void end_separation(struct lives *l, uint64_t since)
 {
     for (size_t i = 0; i < l->n_apart; i++) {

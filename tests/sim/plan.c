@@ -17,7 +17,7 @@ static bool is_of_replicas(enum mutation m)
     return m >= MUTATION_ACK_UNCOMMITTED && m <= MUTATION_STAY_AT_SILENT;
 }
 
-/* Big groups are dear: they get fewer shards, and fewer messages. */
+/* Large groups are expensive, so they get fewer shards and fewer messages. */
 static void plan_groups(struct world *w)
 {
     struct plan *p = &w->plan;
@@ -53,7 +53,7 @@ static void plan_nodes(struct world *w)
     p->rests = world_chance(w, 200);
 }
 
-/* Small tables fill up and forget. With one set of first meetings, most events race. */
+/* Small tables fill up and evict. With one set of first meetings, most events race. */
 static void plan_routers(struct world *w)
 {
     struct router_limits *l = &w->plan.limits;
@@ -91,7 +91,7 @@ static void plan_chaos(struct world *w)
     p->has_admin = rng_below(&w->rng, 2) != 0;
 }
 
-/* Some mistakes of replicas show in rare moments only: these are made frequent. */
+/* Some replica bugs show only in rare situations; this plan makes those frequent. */
 static void plan_rough(struct world *w)
 {
     struct plan *p = &w->plan;
@@ -112,8 +112,8 @@ static void plan_rough(struct world *w)
     p->disk_max = 150;
 }
 
-/* Leaders are deposed while routers still wait for them: quick elections, short cuts, little else.
- */
+/* Deposes leaders while routers still wait for them: quick elections, short cuts, few other
+ * faults. */
 static void plan_coups(struct world *w)
 {
     struct plan *p = &w->plan;
@@ -130,7 +130,7 @@ static void plan_coups(struct world *w)
     p->election_ms = 200;
 }
 
-/* Few identities, so that operators and events meet. */
+/* Few identities, so that operators and events collide. */
 static void plan_people(struct world *w)
 {
     struct plan *p = &w->plan;

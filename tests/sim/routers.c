@@ -49,7 +49,7 @@ static void close_link(void *ctx, node_id node)
     r->links[node - 1] = (struct sim_link){0};
 }
 
-/* A reader's rest could outlast a deadline, so all keys have a writer's budget. */
+/* A throttled reader could miss a deadline, so all keys get a writer's budget. */
 static struct budget budget_of_client(void *ctx, const struct router_client *c)
 {
     (void)ctx, (void)c;
@@ -204,7 +204,7 @@ static bool can_deliver(const struct sim_router *r)
     return r->waiting.n > 0 && r->n_paused == 0 && router_is_listening(r->core);
 }
 
-/* The core gets no turn beyond its events and its timer, so a timer that it forgets shows. */
+/* The core gets turns only for its events and its timer, so a forgotten timer shows. */
 void routers_turn(struct world *w, uint32_t router, enum event_kind cause)
 {
     struct sim_router *r = &w->routers[router];

@@ -1,6 +1,5 @@
-/* Machines have no file: they go by the schema in their log. In some seeds an admin changes it
- * while all else goes on, and the limit of phones varies from 1 to SCHEMAS_MAX. Routers carry it.
- */
+/* Machines use the schema in their log, not a file. In some seeds an admin changes it during the
+ * run, and the limit of phones varies from 1 to SCHEMAS_MAX. Routers sync it to the shards. */
 #include "sim.h"
 
 #include "wrap.h"

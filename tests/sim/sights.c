@@ -1,5 +1,5 @@
-/* Where people also come apart, a read must show its person exactly as that was at some moment
- * between question and answer: One-ID, identities and messages (13, 25). */
+/* When people can also be split, a read must show its person exactly as it was at some moment
+ * between request and answer: One-ID, identities and messages (13, 25). */
 #include "sim.h"
 
 #include <base/hash.h>
@@ -11,7 +11,7 @@ struct sight {
 
 struct sights {
     struct sight *latest[READS_MAX];
-    bool is_free[READS_MAX]; /* nothing is promised */
+    bool is_free[READS_MAX]; /* any answer is allowed */
 };
 
 void sights_open(struct world *w)
@@ -67,5 +67,6 @@ void sights_check(struct world *w, uint32_t read, one_id profile, id_set ids)
         s = s->earlier;
     if (!s)
         world_fail(w, "read %u shows %s (%d)", read,
-                   profile ? "a person who was never so" : "nobody", d->id < IDS_MAX ? 13 : 25);
+                   profile ? "a state that the person never had" : "nobody",
+                   d->id < IDS_MAX ? 13 : 25);
 }

@@ -4,7 +4,7 @@
  *
  * A shard is a group of 1, 3 or 5 replicas, each at a node of its own; nodes have replicas of
  * several shards. Beside them each shard has a *model*: a machine of its own that applies an entry
- * when the first replica does. Every replica must come to the model's state and answers at each
+ * when the first replica does. Every replica must reach the model's state and answers at each
  * index. The model is what the committed log says, so the invariants of docs/protocol.md are
  * checked on it (shadowed by `struct ghost`) after every command, and the properties of Raft after
  * every effect (tests/support/group_check.h). The history of the clients' requests must be
@@ -63,12 +63,12 @@ enum {
     SCHEMAS_MAX = 4,
     CHANGES_MAX = 16,
     RUNS_TWICE_EVERY = 25,             /* seeds */
-    CLOCK_SLACK_MS = 1000,             /* what a good clock may be off */
+    CLOCK_SLACK_MS = 1000,             /* maximum error of a good clock */
     ENDS_MAX = NODES_MAX + ROUTERS_MAX /* of the network: nodes, then routers */
 };
 
-/* A guard taken out on the way between saga and machine, or a lie told to one of them: the checks
- * must notice each. */
+/* A mutation disables a guard, or falsifies a message between saga and machine. The checks must
+ * catch each one. */
 enum mutation {
     MUTATION_NONE,
     MUTATION_ACK_EARLY,       /* the router answers before APPLY */
@@ -77,19 +77,18 @@ enum mutation {
     MUTATION_DONE_FOR_ABORT,  /* a refused loser is closed as if it had been absorbed */
     MUTATION_BRIDGE_ALL,      /* shared keys merge profiles */
     MUTATION_REPAIR_WRONG,    /* index entries are sent to a version too high */
-    MUTATION_DROP_EARLY,      /* tombstones are dropped without a look */
+    MUTATION_DROP_EARLY,      /* tombstones are dropped unchecked */
     MUTATION_EMPTY_CONTENT,   /* message ids stay behind when a profile is absorbed */
     MUTATION_SKIP_ANY,        /* an identity that is missing is left out without a refusal */
-    MUTATION_GATE_OPEN,       /* an ABSORB names the gate as it is, not as it was */
-    MUTATION_ACK_UNCOMMITTED, /* a leader answers what only itself has */
-    MUTATION_ANSWER_BY_INDEX, /* a leader answers whatever was committed in the place of its entry
-                               */
-    MUTATION_READ_LOCAL,      /* who believes to lead answers reads at once */
+    MUTATION_GATE_OPEN,       /* an ABSORB names the current gate, not the one that was read */
+    MUTATION_ACK_UNCOMMITTED, /* a leader acknowledges entries that only it has */
+    MUTATION_ANSWER_BY_INDEX, /* a leader answers with any entry committed at its entry's index */
+    MUTATION_READ_LOCAL,      /* a replica that believes it leads answers reads at once */
     MUTATION_READ_NO_QUORUM,  /* reads ask no majority */
-    MUTATION_SEND_EARLY,      /* replicas promise what is not on their disk */
-    MUTATION_LOSE_LOG,        /* a crash takes a synced entry along */
-    MUTATION_OLD_ID,          /* a wiped replica comes back as the one that it was */
-    MUTATION_INSTALL_NOTHING, /* a snapshot is taken for installed without its state */
+    MUTATION_SEND_EARLY,      /* replicas acknowledge entries that are not on disk */
+    MUTATION_LOSE_LOG,        /* a crash loses a synced entry */
+    MUTATION_OLD_ID,          /* a wiped replica returns under its old id */
+    MUTATION_INSTALL_NOTHING, /* a snapshot counts as installed without its state */
     MUTATION_OWN_CLOCK,       /* replicas apply by their own clocks */
     MUTATION_LEADER_CLOCK,    /* a leader's own clock decides the log's time */
     /* Decisions of the router; mutation_name describes these and the following. */
@@ -123,7 +122,7 @@ enum mutation {
     MUTATION_END
 };
 
-/* One bit an identity of the small universe. */
+/* One bit per identity. */
 typedef uint64_t id_set;
 
 struct universe_id {
@@ -137,7 +136,7 @@ struct universe_id {
 /* --- the shadow --- */
 
 struct ghost_edge {
-    uint32_t a, b;    /* places in `held` */
+    uint32_t a, b;    /* indexes into `held` */
     uint64_t message; /* hash of its id; 0: it has none */
     bool by_operator;
 };
@@ -157,12 +156,12 @@ struct ghost {
     uint64_t *held; /* digests of its identities, former ones too; in the world's arena */
     struct ghost_edge *edges;
     size_t n_held, n_edges;
-    uint32_t strongest; /* of its identities; IDS_MAX: it has none, or too many to say */
+    uint32_t strongest; /* of its identities; IDS_MAX: none, or too many to tell */
     bool is_changed;    /* by the last command */
     one_id *absorbed;
     size_t n_absorbed;
     uint64_t row_hash;
-    uint64_t seen; /* pass of the last refresh in which its row was there */
+    uint64_t seen; /* the last refresh that saw its row */
 };
 
 struct ghost_entry {
@@ -181,11 +180,11 @@ struct message {
     msec_t ts;
     bool has_behaviour;
     bool is_ahead;        /* its time is later than any erase before its first sending */
-    struct bytes request; /* encoded, from its first sending on */
-    struct bytes facts;   /* that it must leave; a link leaves none */
+    struct bytes request; /* encoded at its first send */
+    struct bytes facts;   /* expected result; a link leaves none */
     enum mandate mandate;
     int64_t cash; /* below 0: a spend */
-    /* What the shards did: the truth. */
+    /* Ground truth from the shards. */
     bool committed;
     uint64_t committed_at; /* number of the command */
     bool is_twin;          /* not counted, because ... */
@@ -193,13 +192,13 @@ struct message {
     one_id profile;
     id_set linked; /* primary and what was not refused, as of the first answer */
     id_set joined; /* the same with what copies linked later */
-    id_set apart;  /* refused by a limit: for good, while limits are what they were */
+    id_set apart;  /* refused by a limit; final unless the limits change */
     uint64_t limits;
-    /* What the client knows. */
+    /* The client's knowledge. */
     bool acked;
     uint32_t ack_number; /* acknowledgements before this one */
     uint32_t attempts;
-    uint64_t sent_at, acked_at; /* steps of the run; sent_at: the first time */
+    uint64_t sent_at, acked_at; /* steps of the run; sent_at: the first send */
     one_id told;
 };
 
@@ -227,7 +226,7 @@ struct change {
 /* Between a router and a node, or two nodes. */
 struct packet {
     uint16_t shard, router, node; /* node: the receiver, or the one that answers a router */
-    uint32_t life;                /* of the asker */
+    uint32_t life;                /* of the sender */
     node_id link;                 /* the router's; a stray read arrives at another node */
     uint16_t from;                /* the sending node */
     struct packet *next;          /* in a router's inbox */
@@ -239,11 +238,11 @@ enum event_kind {
     EVENT_TO_NODE,   /* packet, of a router */
     EVENT_TO_ROUTER, /* packet */
     EVENT_TO_PEER,   /* packet, of another node */
-    EVENT_TO_LINK,   /* packet: the answer to such a one */
+    EVENT_TO_LINK,   /* packet: the answer to an EVENT_TO_PEER */
     /* Of hosts_schedule; a: node, c: its life. */
     EVENT_LOOP_WOKEN, /* b: loop, for which mail waits */
     EVENT_LOOP_DUE,   /* b: loop */
-    EVENT_LOG,        /* b: so many jobs of the log are due */
+    EVENT_LOG,        /* b: number of log jobs that are due */
     EVENT_WORK,       /* mail: a job that is due */
     EVENT_LINK_ENDED, /* b: the other node */
     EVENT_RESTART,
@@ -253,13 +252,13 @@ enum event_kind {
     EVENT_LINKS,  /* a: router; it notices which nodes are up */
     EVENT_SEND,   /* a: message, client sends it (again) if it is not acked */
     EVENT_ARRIVE, /* a: message, b: router */
-    EVENT_ACKED,  /* a: message; what the router said arrives at the client */
+    EVENT_ACKED,  /* a: message; the router's answer reaches the client */
     EVENT_READ,   /* a: read */
     EVENT_CRASH_ROUTER,
     EVENT_CHAOS,
-    EVENT_SECOND,      /* misfortunes seldom come singly */
+    EVENT_SECOND,      /* a second fault soon after the first */
     EVENT_UPKEEP,      /* an operator visits */
-    EVENT_JUMP,        /* all wall clocks go on by days */
+    EVENT_JUMP,        /* all wall clocks advance by days */
     EVENT_COUNT,       /* a: count that begins */
     EVENT_COUNT_SHARD, /* a: count, b: shard that is read, c: its call */
     EVENT_CHANGE,      /* a: change that is sent, b: also if it was answered */
@@ -277,14 +276,14 @@ struct event {
 
 /* --- shards and their replicas --- */
 
-/* What every replica has after an entry. */
+/* The state of every replica after an entry. */
 struct mark {
     uint64_t state; /* image_digest; 0: not taken */
     uint64_t written, answers, erasures;
     msec_t committed_ms;
 };
 
-/* The model of a shard: what its committed log gives. */
+/* The model of a shard: the result of its committed log. */
 struct model {
     struct store *store;
     struct machine *machine;
@@ -292,7 +291,7 @@ struct model {
     struct group_check group;
     struct mark *marks; /* by index */
     size_t cap_marks;
-    uint64_t committed; /* up to where it has applied */
+    uint64_t committed; /* last applied index */
 };
 
 /* The part of a replica that ends with its process. */
@@ -326,7 +325,7 @@ struct hosted {
 
 struct sim_loop {
     struct mails inbox;
-    bool is_woken; /* an EVENT_LOOP_WOKEN is under way */
+    bool is_woken; /* an EVENT_LOOP_WOKEN is scheduled */
     msec_t timer_at, paused_until, stepped_ms;
     uint32_t spins; /* turns without events at stepped_ms */
 };
@@ -368,7 +367,7 @@ struct call {
     uint32_t router, life;
     msec_t sent_ms; /* when the router took it */
     bool is_answered;
-    bool is_abandoned; /* its connection ended: it needs no answer */
+    bool is_abandoned; /* its connection closed, so it needs no answer */
 };
 
 struct calls {
@@ -389,8 +388,8 @@ struct sim_router {
     struct sim_link links[NODES_MAX];
     struct packet *inbox; /* of nodes, for the next turn */
     struct calls waiting; /* of clients, until it listens */
-    bool is_woken;        /* an EVENT_TURN is under way */
-    bool is_dying;        /* its last answers do not leave */
+    bool is_woken;        /* an EVENT_TURN is scheduled */
+    bool is_dying;        /* its last answers are lost */
     msec_t timer_at;
     int n_paused; /* keys */
 };
@@ -399,38 +398,38 @@ struct sim_router {
 
 enum { COUNTS_MAX = 2 };
 
-/* A question to all shards. */
+/* A query to all shards. */
 struct count {
-    struct gather *gather; /* NULL: none is under way */
+    struct gather *gather; /* NULL: none is in flight */
     struct gather_effects fx;
     const struct command *asked[SHARDS_MAX];
     uint64_t people, newcomers; /* as of its beginning */
     /* Of a listing. */
     struct buf cursor;     /* empty: the next page is a first one */
-    id_set phones, listed; /* that people had at its beginning; that those of its pages had */
+    id_set phones, listed; /* phones held at its start; phones of the people on its pages */
     one_id held_by[SHARDS_MAX][IDS_MAX]; /* phones' holders when each shard fixed its members */
     uint64_t twice, bound;
 };
 
 /* --- world --- */
 
-struct plan { /* what the seed decided */
+struct plan { /* the seed's choices */
     uint32_t n_shards, n_replicas, n_nodes, n_routers, n_ids, n_messages, n_reads;
     uint32_t loss, dup, slow; /* of 1000 packets */
-    uint32_t stray;           /* of 1000 reads: they are asked of any node */
-    bool ordered;             /* peers are connected: nothing is repeated or overtakes */
+    uint32_t stray;           /* of 1000 reads: sent to a random node */
+    bool ordered;             /* peers use connections: no duplicates, no reordering */
     msec_t delay_max, slow_max;
     uint32_t wake_max, disk_max, election_ms; /* ms */
     uint32_t loops_max, max_inflight, checkpoint_seconds, scrub_seconds;
     struct node_limits node_limits;
     uint32_t stop, stuck_disk; /* of 1000 */
-    msec_t idle_ms;            /* faults go on for so long after the last new message */
-    bool rests;                /* the run waits for the slow things too, see rest() */
+    msec_t idle_ms;            /* time that faults continue after the last new message */
+    bool rests;                /* the run also waits for slow background work, see rest() */
     uint32_t router_crashes, jumps;
     uint32_t crash, crash_within, blackout, cut, mend, slow_disk, bad_disk, clock,
         pause; /* of 1000 */
     bool has_admin;
-    bool hears_ends; /* nodes notice that others' connections end, at times wrongly */
+    bool hears_ends; /* nodes detect closed connections, sometimes wrongly */
     bool changes_schema, changes_people;
     bool keeps_newest; /* of phones */
     uint32_t n_changes;
@@ -438,7 +437,7 @@ struct plan { /* what the seed decided */
     uint32_t damage;       /* of 1000 */
     uint64_t digest_every; /* entries */
     msec_t issue_ms;       /* messages are issued in this time */
-    uint32_t hot;          /* of 100 messages, so many take a hot identity */
+    uint32_t hot;          /* of 100 messages: those that use a hot identity */
     struct router_limits limits;
     uint32_t deadline_ms; /* of requests */
     uint32_t coalesce_ms;
@@ -450,7 +449,7 @@ struct world {
     bool trace;
     struct rng rng;
     struct plan plan;
-    struct sim_node *running; /* has the present event, or had the last one */
+    struct sim_node *running; /* handles the current event, or handled the last one */
     msec_t now, days_ms;
     uint64_t steps;               /* events so far */
     bool has_begun, healed;       /* faults happen between the two */
@@ -469,7 +468,7 @@ struct world {
     struct model shards[SHARDS_MAX];
     struct sim_node nodes[NODES_MAX];
     struct sim_router routers[ROUTERS_MAX];
-    struct calls calls; /* that routers took; a request id is the place of its first one */
+    struct calls calls; /* taken by routers; a request id is the index of its first call */
     struct message messages[MESSAGES_MAX];
     struct read_op reads[READS_MAX];
     uint32_t n_reads, acks;
@@ -482,7 +481,7 @@ struct world {
     uint64_t pass, commands;
     struct count counts[COUNTS_MAX];
     struct rng count_rng;
-    uint64_t people, newcomers; /* with a phone: now, and those who ever came to be so */
+    uint64_t people, newcomers; /* people with a phone: now, and ever */
     uint64_t hash;
     bool failed;
     char failure[320];
@@ -495,7 +494,7 @@ struct world {
         uint64_t moves, maps, denials, timeouts, failovers;
         uint64_t unlinks, frees, displaced, erases, relinks, rebirths, replays, spends, shorts,
             old_ids;
-    } seen; /* what happened: a simulation in which nothing happens proves nothing */
+    } seen; /* event counts: a simulation in which nothing happens proves nothing */
 };
 
 /* The only one. It is global for the wrappers (wrap.h), which have no argument for it. */
@@ -515,7 +514,7 @@ void world_trace(struct world *w, const char *fmt, ...) __attribute__((format(pr
 void *world_alloc(struct world *w, size_t size);
 uint32_t world_id_of(const struct world *w, struct identity id); /* IDS_MAX: not one of ours */
 struct named_identity world_name_of(const struct world *w, struct identity id);
-/* Is this guard out? Most mutations end with the faults. */
+/* Is this guard disabled? Most mutations end when the faults end. */
 bool world_lacks(const struct world *w, enum mutation m);
 const char *mutation_name(enum mutation m);
 
@@ -535,7 +534,7 @@ bool schema_is_everywhere(const struct world *w);
 /* model.c */
 void model_open(struct world *w, uint32_t shard);
 void model_close(struct model *s);
-/* `index` is told the changes; may be NULL. */
+/* `index` receives the changes; may be NULL. */
 struct machine *model_machine(struct world *w, uint32_t shard, struct store *store,
                               struct index *index);
 /* A replica knows that this entry is committed: the model applies it, if it is new. */
@@ -555,7 +554,7 @@ struct packet *packet_new(void);
 void packet_free(struct packet *p);
 /* Decodes the envelope of a packet. */
 void packet_open(struct packet *p);
-/* Puts it on the wire; takes. */
+/* Takes the packet and sends it. */
 void packet_send(struct world *w, struct packet *p, enum event_kind kind);
 /* May it arrive now? */
 bool packet_arrives(const struct world *w, const struct packet *p, enum event_kind kind);
@@ -598,15 +597,15 @@ void client_on_read(struct world *w, uint32_t read, const struct response *a);
 
 /* ghost.c */
 struct ghost *ghost_find(struct world *w, one_id p);
-/* Takes over what the command changed in the shard, and checks how. */
+/* Copies the command's changes into the shadow, and checks them. */
 void ghost_refresh(struct world *w, uint32_t shard, const struct command *c, const struct reply *r);
 void ghost_close(struct world *w);
 /* Does this profile hold its identities as of now? */
 bool ghost_is_effective(struct world *w, const struct ghost *g);
 
-/* Not a claim, which is nobody yet. */
+/* False for a claim, which is not a person yet. */
 bool ghost_is_person(struct world *w, const struct ghost *g);
-/* The message that an APPLY is of; NULL: the run has failed. */
+/* The message of an APPLY; NULL: the run has failed. */
 struct message *ghost_message_of(struct world *w, const struct command *c);
 
 /* operator.c */
@@ -617,19 +616,19 @@ void operator_on_applied(struct world *w, const struct command *c);
 void operator_on_answer(struct world *w, uint32_t change, const struct response *a);
 bool operator_is_done(const struct world *w);
 
-/* people.c: where plan.changes_people, but for the first two */
-/* Does the message's data belong into this profile? */
+/* people.c: all but the first two need plan.changes_people */
+/* Does the message's data belong to this profile? */
 bool people_owns(const struct world *w, const struct ghost *g, uint32_t message);
-/* Has it counted, and is not erased? */
+/* Has the message counted, and not been erased? */
 bool people_keeps(const struct world *w, uint32_t message);
 void people_open(struct world *w);
-/* After the shadow has followed a command. */
+/* Call after the shadow has applied a command. */
 void people_note(struct world *w, const struct command *c, const struct reply *r);
 /* Was the identity freed or erased, and is still in the index? */
 bool people_is_ending(const struct world *w, uint32_t id);
-/* The person that an identity or a One-ID leads to; NULL: nobody. */
+/* The person that an identity or a One-ID leads to; NULL: none. */
 const struct ghost *people_of_identity(struct world *w, uint32_t id);
-/* `*is_known`: false if nothing is promised of it any more. */
+/* `*is_known`: false if the One-ID no longer has a guaranteed answer. */
 const struct ghost *people_of_one_id(struct world *w, one_id p, bool *is_known);
 void people_check_at_rest(struct world *w);
 
@@ -650,7 +649,7 @@ void check_at_rest(struct world *w);
 /* count.c */
 void count_open(struct world *w);
 void count_close(struct world *w);
-/* After each command: how many people there are. */
+/* Updates the number of people after each command. */
 void count_note(struct world *w);
 void count_begin(struct world *w, uint32_t slot);
 void count_ask_shard(struct world *w, uint32_t slot, uint32_t shard, uint32_t call);

@@ -1,4 +1,4 @@
-/* Watches the inside of the real nodes (wrap.h): each effect of a replica, each command that it
+/* Observes the real nodes from inside (wrap.h): each effect of a replica, each command that it
  * applies, and each read that it serves. */
 #include "node_lies.h"
 #include "hosts.h"
@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* The running node's replica that has this Raft core, machine or store. NULL: a model has it. */
+/* The running node's replica that owns this Raft core, machine or store. NULL: a model owns it. */
 static struct hosted *owner_of(const void *part)
 {
     struct sim_node *n = the_world.running;
@@ -215,8 +215,8 @@ WRAP(struct mail *, reads_next, struct reads *r, uint64_t applied)
     return read;
 }
 
-/* A follower cannot know more than it last heard, also while its clock stands still. A sole voter
- * needs to hear nobody. */
+/* A follower's state is no fresher than its last message, even while its clock is stopped. A sole
+ * voter needs no messages. */
 WRAP(bool, group_age, const struct group *g, msec_t *out)
 {
     msec_t heard_ms = the_world.running->hosted[g->shard].live.alone_ms;

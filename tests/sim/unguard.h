@@ -4,7 +4,7 @@
 
 struct replica;
 
-/* Its reads ask no majority from now on. */
+/* Makes the replica serve reads without a quorum. */
 void unguard_reads(struct replica *r);
 
 #endif

@@ -1,5 +1,5 @@
-/* An operator who looks after the cluster through its routers: adds, drains, removes and replaces
- * nodes, cancels that, moves leaders and runs checks. */
+/* An operator who maintains the cluster through its routers: starts and cancels node tasks, moves
+ * leaders and runs checks. */
 #ifndef SIM_UPKEEP_H
 #define SIM_UPKEEP_H
 

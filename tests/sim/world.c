@@ -49,17 +49,17 @@ const char *mutation_name(enum mutation m)
         [MUTATION_SPEND_UNTESTED] = "spends without their condition",
         [MUTATION_STALE_LANE] = "reads go in the stale lane",
         [MUTATION_STAY_AT_SILENT] = "a router stays with a silent node",
-        [MUTATION_OTHER_ASKER] = "replies go to other askers of the batch",
+        [MUTATION_OTHER_ASKER] = "replies go to other callers in the batch",
         [MUTATION_FIRST_ITEM] = "answers name the wrong request",
         [MUTATION_ANY_ROLE] = "roles are not checked",
         [MUTATION_FIRST_MAP] = "routers keep the first map",
         [MUTATION_FIRST_SCHEMA] = "routers ignore catalogue versions",
         [MUTATION_MAP_UNSAVED] = "a shard is dropped before the map is durable",
-        [MUTATION_MEMBERS_UNSAVED] = "a node greets before its members are durable",
+        [MUTATION_MEMBERS_UNSAVED] = "a node sends its hello before its members are durable",
         [MUTATION_READ_BEFORE_BACKLOG] = "reads do not wait for the backlog",
         [MUTATION_NEVER_WAKES] = "quiet followers do not miss beats",
         [MUTATION_AGE_STANDS] = "a quiet follower's state does not age",
-        [MUTATION_STUCK_LEADER] = "a leader with a stuck disk does not hand over",
+        [MUTATION_STUCK_LEADER] = "a leader with a stuck disk does not transfer leadership",
         [MUTATION_NO_SCRUB] = "scrubs never get their turn",
         [MUTATION_NO_SWEEPS] = "sweeps leave merges",
         [MUTATION_AUDIT_UNWRITTEN] = "a change goes on without its audit line",
@@ -342,7 +342,7 @@ static void run_until(struct world *w, msec_t end)
         w->now = end;
 }
 
-/* Runs until the condition holds, and fails with the complaint after a minute. */
+/* Runs until the condition holds; fails with the given message after a minute. */
 static void await(struct world *w, bool (*holds)(struct world *), const char *complaint)
 {
     for (msec_t end = w->now + 60000; !w->failed && !holds(w); run_until(w, w->now + 20)) {
@@ -380,7 +380,7 @@ static bool is_busy(struct world *w)
            has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING) || !groups_are_whole(w);
 }
 
-/* No more faults: everything must come to its end, with nothing but retries and sweeps. */
+/* Ends the faults. All work must then finish by retries and sweeps alone. */
 static void heal(struct world *w)
 {
     w->healed = true;
@@ -396,7 +396,7 @@ static void heal(struct world *w)
     if (!w->failed && !schema_is_everywhere(w))
         world_fail(w, "a shard was left with an old schema");
     if (!w->failed && !groups_are_whole(w))
-        world_fail(w, "a group has not come back in %d s without faults", 100);
+        world_fail(w, "a group has not recovered in %d s without faults", 100);
 }
 
 static void bury(struct world *w)
@@ -429,7 +429,7 @@ static bool read_all(struct world *w, uint32_t router)
     return are_answered(w, first);
 }
 
-/* A leader's node falls silent for good, and no connection ends: a router must find the others. */
+/* A leader's node goes silent permanently, with its connections open. A router must fail over. */
 static void fail_over(struct world *w)
 {
     const struct hosted *leader = groups_leader(w, 0);
@@ -444,10 +444,10 @@ static void fail_over(struct world *w)
         world_fail(w, "a read fails although only one node is silent");
 }
 
-/* All replicas come to the same state, and nothing that was applied is gone. */
+/* All replicas converge on the same state, and no applied entry is lost. */
 static void settle_groups(struct world *w)
 {
-    await(w, groups_are_whole, "the replicas of a group do not come together");
+    await(w, groups_are_whole, "the replicas of a group do not converge");
     w->seen.maps += groups_map(w)->epoch - 1;
     for (uint32_t n = 0; n < w->plan.n_nodes; n++) {
         for (uint32_t s = 0; s < w->plan.n_shards; s++) {
@@ -482,7 +482,7 @@ static void cut_routers(struct world *w, bool is_cut)
     }
 }
 
-/* The nodes finish all their own work. That may take 20 s, so only some seeds wait for it. */
+/* The nodes finish their background work. That may take 20 s, so only some seeds wait for it. */
 static void rest(struct world *w)
 {
     await(w, groups_are_led_as_wanted, "a shard is not led by the map's choice");
@@ -504,7 +504,7 @@ static bool is_led_from_sound_disk(struct world *w)
     return h && w->nodes[h->node].full_until == 0 && w->nodes[h->node].hangs_until == 0;
 }
 
-/* A leader's disk fills up or hangs for good, and a new day makes it write. */
+/* A leader's disk fills up or hangs permanently, and a new day forces a write. */
 static void block_leader(struct world *w)
 {
     const struct hosted *leader = groups_leader(w, 0);
@@ -515,7 +515,7 @@ static void block_leader(struct world *w)
     *(world_chance(w, 500) ? &n->full_until : &n->hangs_until) = INT64_MAX;
     world_trace(w, "n%u cannot write", n->number);
     jump(w);
-    await(w, is_led_from_sound_disk, "a leader with a stuck disk does not hand over");
+    await(w, is_led_from_sound_disk, "a leader with a stuck disk does not transfer leadership");
     w->seen.handovers++;
 }
 

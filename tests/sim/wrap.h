@@ -1,5 +1,5 @@
-/* The linker sends calls of the functions that CMakeLists.txt lists to __wrap_NAME, if they come
- * from another file. So the product needs no hooks for the simulation. */
+/* The linker redirects calls from other files to __wrap_NAME, for the functions that CMakeLists.txt
+ * lists. So the product needs no hooks for the simulation. */
 #ifndef SIM_WRAP_H
 #define SIM_WRAP_H
 

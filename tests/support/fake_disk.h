@@ -1,5 +1,5 @@
-/* The disk of one simulated replica: its log as the log thread keeps it, without I/O. What is in
- * here is durable; what is under way is the shell's (fake_replica.h). */
+/* The disk of one simulated replica: its log as the log thread keeps it, without I/O. Everything
+ * here is durable; in-flight writes belong to the shell (fake_replica.h). */
 #ifndef FAKE_DISK_H
 #define FAKE_DISK_H
 
@@ -19,23 +19,24 @@ struct fake_disk {
     uint64_t first;
 };
 
-/* A copy on the heap, and its end. */
+/* Makes a heap copy, and frees it. */
 struct bytes fake_copy(struct bytes b);
 void fake_free(struct bytes b);
 
-/* An empty disk; with `entry_1` that of a first voter. */
+/* Formats an empty disk; with `entry_1`, that of a founding voter. */
 void fake_disk_format(struct fake_disk *d, struct bytes entry_1);
 void fake_disk_close(struct fake_disk *d);
-/* One transaction. NULL, or what no log would take: then nothing of the entries was written. */
+/* One transaction. Returns NULL, or the reason why a log would refuse it; then no entry is
+ * written. */
 const char *fake_disk_write(struct fake_disk *d, const struct replica_write *w);
-/* All entries go; the log begins behind the snapshot. */
+/* Drops all entries; the log restarts after the snapshot. */
 void fake_disk_install(struct fake_disk *d, const struct replica_snapshot *s);
-/* Takes the newest entry away, which no disk may do. */
+/* Drops the newest entry, which a correct disk never does. */
 void fake_disk_lose_last(struct fake_disk *d);
-/* Borrows; returns how many of the n are there from `index` on. */
+/* Borrows up to n entries from `index` on, and returns their number. */
 size_t fake_disk_read(const struct fake_disk *d, uint64_t index, struct replica_entry *out,
                       size_t n);
-/* The term of the entry in front of `index`; 0: not known. */
+/* The term of the entry before `index`; 0: unknown. */
 uint64_t fake_disk_term_before(const struct fake_disk *d, uint64_t index);
 
 #endif

@@ -7,7 +7,7 @@
 
 enum { TORN_OF_1000 = 400, LOAD_MAX = 64 };
 
-/* A WRITE on its way to the disk (it borrows from the replica, as in production), or an install. */
+/* An in-flight WRITE (it borrows from the replica, as in production), or an install. */
 struct fake_op {
     struct fake_op *next;
     bool is_install;
@@ -164,7 +164,7 @@ static void perform(struct fake_replica *r, const struct replica_effect *e)
         r->env->hooks->fail(r, r->group->what);
 }
 
-/* Performs the effects, perhaps dies in between, and sees to the next time-out. */
+/* Performs the effects, may crash between them, and schedules the next timeout. */
 static void follow(struct fake_replica *r, const struct replica_effects *effects)
 {
     const struct fake_hooks *hooks = r->env->hooks;

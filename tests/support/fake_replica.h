@@ -1,9 +1,9 @@
-/* A simulated replica: the core of node/raft behind a shell that keeps to the contract of
- * docs/raft.md, with a fake disk. The world around it has the clock, the network and the state
- * machine, and is reached by hooks. One log transaction for each WRITE; SENDs are held until their
- * write is durable; a crash loses what was not written, but for a prefix of what was under way.
+/* A simulated replica: the core of node/raft in a shell that follows the contract of docs/raft.md,
+ * with a fake disk. The surrounding world owns the clock, the network and the state machine, and is
+ * called through hooks. Each WRITE is one log transaction. SENDs are held until their write is
+ * durable. A crash loses the in-flight writes, except for a prefix.
  *
- * The world keeps `env.now` up to date and gives back by fake_replica_event what was scheduled. */
+ * The world keeps `env.now` up to date, and delivers scheduled events with fake_replica_event. */
 #ifndef FAKE_REPLICA_H
 #define FAKE_REPLICA_H
 
@@ -29,13 +29,12 @@ struct fake_hooks {
     void (*apply)(struct fake_replica *r, const struct replica_entry *e);
     /* A read is served now, or refused. May not call the replica. */
     void (*read)(struct fake_replica *r, uint64_t token, bool ready);
-    /* The snapshot r->install is wanted from r->install_from; fake_replica_put_in_place when it is
-     * here. */
+    /* Fetch the snapshot r->install from r->install_from, then call fake_replica_put_in_place. */
     void (*fetch)(struct fake_replica *r);
-    /* The log was replaced by r->install; takes the fetched state, sets r->state and r->saved.
-     * False: it is not there (the world has said why). */
+    /* The log was replaced by r->install. Takes the fetched state, and sets r->state and r->saved.
+     * False: the state is missing (the world has reported why). */
     bool (*installed)(struct fake_replica *r);
-    /* Of n effects, how many are performed before it dies; above n: it lives. */
+    /* The number of the n effects to perform before a crash; above n: no crash. */
     size_t (*dies_after)(struct fake_replica *r, size_t n);
     void (*crash)(struct fake_replica *r);
     /* After each event and its effects. May call the replica. */
@@ -52,13 +51,13 @@ struct fake_env {
     unsigned guards_off;
     bool reads_alone;               /* mutation: as of the next start, reads ask no majority */
     bool sends_early;               /* mutation: SENDs do not wait for their write */
-    struct replica_options options; /* but for id and seed */
+    struct replica_options options; /* except id and seed */
     struct {
         uint64_t loads, installs, trims, truncations;
     } counts;
 };
 
-/* How far a state is. History: a chain of hashes, so that equal states have equal ones. */
+/* The progress of a state. `history` is a hash chain, so equal states have equal values. */
 struct fake_state {
     uint64_t applied, history;
 };
@@ -79,7 +78,7 @@ struct fake_replica {
     uint64_t install_from;
 
     uint64_t life, tick_number;
-    struct fake_op *ops, **ops_end; /* under way to the disk; they end in order */
+    struct fake_op *ops, **ops_end; /* in-flight disk operations; they complete in order */
     uint64_t last_done;
     uint64_t durable_seq;
     struct fake_held *held;
@@ -87,18 +86,18 @@ struct fake_replica {
     size_t first_load, n_loads;
 };
 
-/* env, group, id and clock are set. entry_1: of a first voter; empty: a joiner. */
+/* env, group, id and clock must be set. entry_1: that of a founding voter; empty for a joiner. */
 void fake_replica_format(struct fake_replica *r, struct bytes entry_1);
 void fake_replica_start(struct fake_replica *r);
-/* A prefix of what was under way may have reached the disk. An install is all or nothing. */
+/* A prefix of the in-flight writes may reach the disk. An install is atomic. */
 void fake_replica_crash(struct fake_replica *r);
-/* Frees all but the disk; that has fake_disk_close. */
+/* Frees everything except the disk, which needs fake_disk_close. */
 void fake_replica_stop(struct fake_replica *r);
 
 void fake_replica_event(struct fake_replica *r, enum fake_event e, uint64_t number);
 void fake_replica_receive(struct fake_replica *r, uint64_t from, struct bytes message);
 void fake_replica_peer_lost(struct fake_replica *r, uint64_t id);
-/* 0: not taken. Otherwise the index of the only command. */
+/* Returns the index of the only command; 0: refused. */
 uint64_t fake_replica_submit(struct fake_replica *r, const struct bytes *commands, size_t n);
 void fake_replica_read(struct fake_replica *r, uint64_t token);
 enum error_code fake_replica_change(struct fake_replica *r, uint64_t id,

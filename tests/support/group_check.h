@@ -1,5 +1,5 @@
-/* What must hold of one group of replicas, whatever happens to it: the properties of Raft (Ongaro
- * 2014, figure 3.2), looked at from outside. The first violation stays in `what`. */
+/* Checks the safety properties of Raft (Ongaro 2014, figure 3.2) on one group, from outside. `what`
+ * keeps the first violation. */
 #ifndef GROUP_CHECK_H
 #define GROUP_CHECK_H
 
@@ -7,16 +7,16 @@
 
 /* One version of a log index that reached a disk. */
 struct group_version {
-    uint64_t term, hash, before; /* before: term of the entry in front; 0 = not known */
+    uint64_t term, hash, before; /* before: term of the previous entry; 0 = unknown */
 };
 
-/* All that was ever seen at one log index. */
+/* Everything ever seen at one log index. */
 struct group_index {
     struct group_version *versions;
     size_t n;
     bool committed;
     uint64_t term, hash; /* of the committed entry */
-    uint64_t seen_in;    /* lowest term in which somebody applied it */
+    uint64_t seen_in;    /* lowest term in which a replica applied it */
     uint64_t history;    /* of the state after it; 0 = not known */
 };
 
@@ -35,14 +35,14 @@ void group_check_close(struct group_check *g);
 void group_check_fail(struct group_check *g, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Log matching: index and term name one entry, with one entry in front of it. Entries are judged
- * when they reach a disk. Before that, a sole voter that dies with its new term unwritten takes the
- * same term again, and what it had put there was never seen by anybody. `before`: the term of the
- * entry in front of the first one. */
+/* Log matching: an index and a term identify one entry and its predecessor. Entries are checked
+ * only when they reach a disk, because a sole voter that crashes before writing its new term reuses
+ * that term, and no other replica saw the lost entries. `before`: the term of the entry before the
+ * first one. */
 void group_check_durable(struct group_check *g, uint64_t replica, const struct replica_entry *list,
                          size_t n, uint64_t before);
-/* State machine safety: everybody applies the same entry at an index, after the same history.
- * `*applied` and `*history` go on by this entry. `term` is the replica's. */
+/* State machine safety: all replicas apply the same entry at an index, after the same history.
+ * Advances `*applied` and `*history` by this entry. `term` is the replica's. */
 void group_check_applied(struct group_check *g, uint64_t replica, uint64_t term,
                          const struct replica_entry *e, uint64_t *applied, uint64_t *history);
 /* Election safety, and leader completeness: `r` has just become the leader of `term`. */

@@ -1,5 +1,5 @@
-/* A cluster file in memory for tests of everything that needs a schema: the retail schema, with a
- * few declarations that only tests want (names that are keywords, metrics that are not kept). */
+/* An in-memory cluster file for tests that need a schema: the retail schema, plus a few test-only
+ * declarations (names that are keywords, metrics that are not kept). */
 #ifndef TESTS_RETAIL_YAML_H
 #define TESTS_RETAIL_YAML_H
 

@@ -1,4 +1,4 @@
-/* A folder of a test's own, removed with all that is in it. Aborts the test when it cannot. */
+/* A temporary folder for one test, removed with its contents. Aborts the test on failure. */
 #ifndef TESTS_TEMPDIR_H
 #define TESTS_TEMPDIR_H
 

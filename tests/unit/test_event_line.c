@@ -169,7 +169,7 @@ static void test_bad_lines_say_what_is_wrong_without_values(void **state)
     }
 }
 
-static void test_what_no_event_has_is_left_out_and_named(void **state)
+static void test_invalid_fields_are_skipped_and_reported(void **state)
 {
     struct world *w = *state;
     static const struct bad_line LINES[] = {
@@ -219,7 +219,7 @@ static void test_a_line_of_strange_keys_names_some_of_them(void **state)
 }
 
 /* Programs cut texts between the halves of a character, and write NULs. */
-static void test_what_is_no_character_is_replaced(void **state)
+static void test_invalid_characters_are_replaced(void **state)
 {
     struct world *w = *state;
     static const char *const TEXTS[][2] = {
@@ -306,9 +306,9 @@ int main(void)
         T(test_add_is_another_name_of_counters),
         T(test_plain_list_of_tags_adds_them),
         T(test_bad_lines_say_what_is_wrong_without_values),
-        T(test_what_no_event_has_is_left_out_and_named),
+        T(test_invalid_fields_are_skipped_and_reported),
         T(test_a_line_of_strange_keys_names_some_of_them),
-        T(test_what_is_no_character_is_replaced),
+        T(test_invalid_characters_are_replaced),
         T(test_times_go_to_the_cluster_as_they_are),
         T(test_numbers_and_names_stand_for_texts),
         T(test_broken_json_names_the_column),

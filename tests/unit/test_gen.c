@@ -486,7 +486,7 @@ static void test_times_are_distinct_and_within_bounds(void **state)
 }
 
 /* Who an event is about can be had alone, in any order of the stream. */
-static void test_who_is_that_of_the_event(void **state)
+static void test_identities_match_the_full_event(void **state)
 {
     (void)state;
     for (uint64_t shuffle = 0; shuffle < 2; shuffle++) {
@@ -555,7 +555,7 @@ int main(void)
         cmocka_unit_test(test_persons_keep_within_limits),
         cmocka_unit_test(test_links_come_after_the_parts),
         cmocka_unit_test(test_times_are_distinct_and_within_bounds),
-        cmocka_unit_test(test_who_is_that_of_the_event),
+        cmocka_unit_test(test_identities_match_the_full_event),
         cmocka_unit_test(test_options_that_do_not_fit_are_refused),
         cmocka_unit_test(test_smallest_population_has_its_profile),
     };

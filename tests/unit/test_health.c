@@ -558,7 +558,7 @@ static void test_the_only_replica_has_to_be_there(void **state)
     assert_non_null(strstr(g.help, "start node 1"));
 }
 
-static void test_what_one_router_does_not_reach(void **state)
+static void test_shard_unreachable_from_one_router(void **state)
 {
     struct world *w = *state;
     w->shards[1][2].reachable = false;
@@ -566,7 +566,7 @@ static void test_what_one_router_does_not_reach(void **state)
     assert_true(f.shard == 3 && f.router == 2);
 }
 
-static void test_what_passes_by_is_no_finding(void **state)
+static void test_transient_problem_is_no_finding(void **state)
 {
     struct world *w = *state;
     struct findings first = {0}, again = {0};
@@ -641,8 +641,8 @@ int main(void)
         T(test_a_node_may_leave_while_a_majority_of_the_others_answers),
         T(test_a_node_may_not_leave_when_another_one_is_away),
         T(test_the_only_replica_has_to_be_there),
-        T(test_what_one_router_does_not_reach),
-        T(test_what_passes_by_is_no_finding),
+        T(test_shard_unreachable_from_one_router),
+        T(test_transient_problem_is_no_finding),
         T(test_all_that_was_found_has_passed),
         T(test_one_finding_that_follows_another_is_no_peace),
     };

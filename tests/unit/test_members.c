@@ -321,7 +321,7 @@ static void test_a_founder_that_heard_a_joiner_first_still_founds(void **state)
     assert_int_equal(members_form(&joiner), MEMBERS_JOINER);
 }
 
-static void test_who_gets_a_shard_back_is_another_replica(void **state)
+static void test_returning_node_gets_a_new_replica_id(void **state)
 {
     (void)state;
     uint64_t founder = replica_id_of(7, 3, 0);
@@ -376,7 +376,7 @@ int main(void)
         cmocka_unit_test(test_a_node_that_comes_later_joins),
         cmocka_unit_test(test_a_node_joins_where_no_founder_is_left_and_one_is_away),
         cmocka_unit_test(test_a_founder_that_heard_a_joiner_first_still_founds),
-        cmocka_unit_test(test_who_gets_a_shard_back_is_another_replica),
+        cmocka_unit_test(test_returning_node_gets_a_new_replica_id),
         cmocka_unit_test(test_a_hello_of_another_cluster_or_damaged_is_refused),
         cmocka_unit_test(test_a_restart_does_not_bring_a_lost_folder_back),
     };

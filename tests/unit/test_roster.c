@@ -125,7 +125,7 @@ static void test_nobody_leaves_while_a_wanted_one_is_not_known(void **state)
 
 /* Nothing is known of node 2, in the middle of the map's list: those behind it count all the same.
  */
-static void test_one_that_is_not_known_hides_no_others(void **state)
+static void test_unknown_folder_hides_no_other_nodes(void **state)
 {
     (void)state;
     struct replica_member have[] = {voter(id(OLD, 1)), voter(id(OLD, 3)), voter(id(OLD, 5))};
@@ -196,7 +196,7 @@ int main(void)
         cmocka_unit_test(test_a_node_that_leaves_goes_last),
         cmocka_unit_test(test_a_live_voter_stays_while_the_others_are_no_majority),
         cmocka_unit_test(test_nobody_leaves_while_a_wanted_one_is_not_known),
-        cmocka_unit_test(test_one_that_is_not_known_hides_no_others),
+        cmocka_unit_test(test_unknown_folder_hides_no_other_nodes),
         cmocka_unit_test(test_a_member_that_was_not_heard_of_is_wanted),
         cmocka_unit_test(test_each_removal_leaves_a_live_majority),
     };

@@ -174,7 +174,7 @@ static void answer_not_leader(size_t at, node_id leader)
 
 /* --- a replica that is silent or cannot be reached --- */
 
-static void test_what_a_silent_replica_was_asked_fails_when_it_is_left(void **state)
+static void test_failover_fails_requests_to_the_silent_replica(void **state)
 {
     (void)state;
     ask_and_turn(LANE_WRITE, 1);
@@ -195,7 +195,7 @@ static void test_what_a_silent_replica_was_asked_fails_when_it_is_left(void **st
     assert_int_equal(rig.n_told, 2);
 }
 
-static void test_what_was_sent_to_one_that_is_left_holds_nothing_back(void **state)
+static void test_batches_to_the_old_replica_delay_no_new_ones(void **state)
 {
     (void)state;
     write_many(1);
@@ -208,7 +208,7 @@ static void test_what_was_sent_to_one_that_is_left_holds_nothing_back(void **sta
     assert_int_equal(rig.sent_to[2], 2);
 }
 
-static void test_what_was_sent_to_one_that_is_left_clogs_nothing(void **state)
+static void test_bytes_sent_to_the_old_replica_block_nothing(void **state)
 {
     (void)state;
     for (uint32_t i = 0; i < UNANSWERED_BYTES / BATCH_BYTES; i++)
@@ -254,7 +254,7 @@ static void test_a_batch_that_did_not_leave_does_not_clog_its_lane(void **state)
     assert_int_equal(rig.n_sent, 1);
 }
 
-static void test_one_that_cannot_be_reached_is_left_at_once(void **state)
+static void test_unreachable_replica_causes_immediate_failover(void **state)
 {
     (void)state;
     ask_and_turn(LANE_WRITE, 1); /* under way when the connection breaks */
@@ -288,7 +288,7 @@ static void test_one_whose_connection_ended_is_left_at_once(void **state)
 }
 
 /* It was started again between two looks: what it was asked is lost all the same. */
-static void test_one_that_was_restarted_is_left_as_well(void **state)
+static void test_restarted_replica_causes_failover(void **state)
 {
     (void)state;
     ask_and_turn(LANE_READ, 1);
@@ -328,7 +328,7 @@ static void test_the_only_holder_is_not_left(void **state)
     assert_int_equal(asked(), 1);
 }
 
-static void test_one_that_owes_nothing_is_not_left(void **state)
+static void test_no_failover_without_requests_in_flight(void **state)
 {
     (void)state;
     lose(1, false);
@@ -519,17 +519,17 @@ int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
-        IN_RIG(test_what_a_silent_replica_was_asked_fails_when_it_is_left),
-        IN_RIG(test_what_was_sent_to_one_that_is_left_holds_nothing_back),
-        IN_RIG(test_what_was_sent_to_one_that_is_left_clogs_nothing),
+        IN_RIG(test_failover_fails_requests_to_the_silent_replica),
+        IN_RIG(test_batches_to_the_old_replica_delay_no_new_ones),
+        IN_RIG(test_bytes_sent_to_the_old_replica_block_nothing),
         IN_RIG(test_late_answers_of_one_that_was_left_open_no_window),
         IN_RIG(test_a_batch_that_did_not_leave_does_not_clog_its_lane),
-        IN_RIG(test_one_that_cannot_be_reached_is_left_at_once),
+        IN_RIG(test_unreachable_replica_causes_immediate_failover),
         IN_RIG(test_one_whose_connection_ended_is_left_at_once),
-        IN_RIG(test_one_that_was_restarted_is_left_as_well),
+        IN_RIG(test_restarted_replica_causes_failover),
         IN_RIG(test_questions_fail_with_the_connection),
         IN_RIG(test_the_only_holder_is_not_left),
-        IN_RIG(test_one_that_owes_nothing_is_not_left),
+        IN_RIG(test_no_failover_without_requests_in_flight),
         IN_RIG(test_the_leader_that_a_replica_names_is_asked_next),
         IN_RIG(test_a_leader_that_is_named_and_dead_is_left_again),
         IN_RIG(test_a_leader_that_the_map_has_not_is_a_reason_to_ask_for_the_map),

@@ -301,7 +301,7 @@ static void test_install_replaces_the_state_and_nothing_else(void **state)
     tempdir_remove(dir);
 }
 
-static void test_what_belongs_elsewhere_is_refused(void **state)
+static void test_copy_of_another_cluster_or_shard_is_refused(void **state)
 {
     (void)state;
     char *dir = tempdir_make(), *old = make_state(dir, "old", 1), *new = make_state(dir, "new", 2),
@@ -520,7 +520,7 @@ int main(void)
         cmocka_unit_test(test_store_without_a_file_has_no_copy),
         cmocka_unit_test(test_copies_beside_checkpoints_are_each_of_one_moment),
         cmocka_unit_test(test_install_replaces_the_state_and_nothing_else),
-        cmocka_unit_test(test_what_belongs_elsewhere_is_refused),
+        cmocka_unit_test(test_copy_of_another_cluster_or_shard_is_refused),
         cmocka_unit_test(test_cut_copy_is_refused_wherever_it_is_cut),
         cmocka_unit_test(test_flipped_bit_in_a_meta_page_never_misleads),
         cmocka_unit_test(test_damaged_value_is_found_before_it_replaces_anything),

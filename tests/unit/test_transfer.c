@@ -348,7 +348,7 @@ static void test_a_full_disk_is_waited_out_and_costs_nothing(void **state)
     rig_close(&r);
 }
 
-static void test_what_does_not_fit_is_refused(void **state)
+static void test_oversized_copy_is_refused(void **state)
 {
     (void)state;
     struct rig r;
@@ -522,7 +522,7 @@ int main(void)
         cmocka_unit_test(test_a_sender_whose_state_is_behind_says_so),
         cmocka_unit_test(test_a_sender_without_space_is_asked_again),
         cmocka_unit_test(test_a_full_disk_is_waited_out_and_costs_nothing),
-        cmocka_unit_test(test_what_does_not_fit_is_refused),
+        cmocka_unit_test(test_oversized_copy_is_refused),
         cmocka_unit_test(test_a_wrong_whole_is_noticed),
         cmocka_unit_test(test_an_older_copy_than_asked_for_is_refused),
         cmocka_unit_test(test_a_request_for_no_chunk_is_refused),

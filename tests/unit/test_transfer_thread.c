@@ -438,7 +438,7 @@ static void test_a_full_disk_is_waited_out(void **state)
     unmake_pair(p);
 }
 
-static void test_what_cannot_be_is_answered_with_a_reason(void **state)
+static void test_impossible_fetch_is_answered_with_a_reason(void **state)
 {
     (void)state;
     struct pair *p = make_pair(1);
@@ -489,7 +489,7 @@ int main(void)
         cmocka_unit_test(test_a_receiver_that_restarts_begins_again),
         cmocka_unit_test(test_a_cancelled_fetch_comes_back_once),
         cmocka_unit_test(test_a_full_disk_is_waited_out),
-        cmocka_unit_test(test_what_cannot_be_is_answered_with_a_reason),
+        cmocka_unit_test(test_impossible_fetch_is_answered_with_a_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -47,7 +47,7 @@ static void test_mark_is_the_least_that_has_not_ended(void **state)
     }
 }
 
-static void test_what_lags_behind_the_window_is_given_up(void **state)
+static void test_numbers_behind_the_window_count_as_ended(void **state)
 {
     (void)state;
     for (uint64_t n = 1; n < WATERMARK_WINDOW; n++)
@@ -65,7 +65,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_mark_is_the_least_that_has_not_ended, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_what_lags_behind_the_window_is_given_up, setup,
+        cmocka_unit_test_setup_teardown(test_numbers_behind_the_window_count_as_ended, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

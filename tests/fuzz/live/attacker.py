@@ -200,7 +200,7 @@ class AttackerProcess:
         """Returns how often each attack ran, and the loot."""
         out, _ = self.process.communicate()
         if self.process.returncode != 0:
-            raise RuntimeError(f"an attacker ended with {self.process.returncode}")
+            raise RuntimeError(f"an attacker exited with {self.process.returncode}")
         return json.loads(out)
 
 

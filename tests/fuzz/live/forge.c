@@ -1,5 +1,5 @@
-/* Raft messages, and the question whether something is one. Apart from the rest, since both the
- * replicas and the wire have messages with types. */
+/* Builds and recognises Raft messages. A separate file, because the message types of the replicas
+ * and of the wire clash. */
 #include "forge.h"
 
 #include <message.h>

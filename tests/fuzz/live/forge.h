@@ -1,11 +1,11 @@
-/* Well-formed messages of Raft, as only an attacker would make them. */
+/* Well-formed Raft messages that only an attacker would send. */
 #ifndef LIVE_FORGE_H
 #define LIVE_FORGE_H
 
 #include <base/arena.h>
 #include <base/rng.h>
 
-/* No cluster gets there by itself: a replica that believed one of them can be told by its term. */
+/* No cluster reaches this term on its own, so it identifies a replica that accepted a forgery. */
 #define FORGED_TERM UINT64_C(1000000000)
 
 void forge_raft_of(struct rng *rng, struct buf *out);

@@ -75,7 +75,7 @@ static bool send_part(struct hostile *h, struct target *t, struct bytes b, int f
     return sent;
 }
 
-/* --- speaking --- */
+/* --- sending --- */
 
 static enum spoil any_spoil(struct hostile *h, const struct target *to)
 {
@@ -83,7 +83,7 @@ static enum spoil any_spoil(struct hostile *h, const struct target *to)
         return h->only;
     if (below(h, 4000) == 0)
         return SPOIL_OVERSIZED;
-    if (below(h, 100) == 0) /* rare as well, because it ends the connection */
+    if (below(h, 100) == 0) /* also rare, because it closes the connection */
         return SPOIL_PARTS;
     if (h->trade == TRADE_WRITER && to->node == 0 && chance(h, 20) && h->n_once < ONCE_MAX)
         return SPOIL_ONCE;
@@ -142,7 +142,7 @@ static void say(struct hostile *h, struct target *t)
     buf_free(&b);
 }
 
-/* Nodes tell the numbers of their folders and the cluster's to everybody with a node's key. */
+/* Nodes reveal their folder ids and the cluster id to any holder of a node's key. */
 static void learn(struct hostile *h, struct target *t)
 {
     static const enum message_type ASK[] = {MESSAGE_STATUS, MESSAGE_MAP_REQUEST, MESSAGE_HELLO};
@@ -155,7 +155,7 @@ static void learn(struct hostile *h, struct target *t)
     }
 }
 
-/* --- hearing --- */
+/* --- receiving --- */
 
 static void hear_responses(struct hostile *h, const struct envelope *e)
 {
@@ -255,7 +255,7 @@ static bool wait_turn(struct hostile *h)
     return items[0].revents == 0;
 }
 
-/* Nothing is sent in a node's or router's name before it is known what would be legitimate. */
+/* A node or router peer sends nothing until it can tell which messages would be legitimate. */
 static bool knows_enough(const struct hostile *h, const struct target *t)
 {
     return h->trade < TRADE_ROUTER || t->node == 0 ||
@@ -277,7 +277,7 @@ static void run(struct hostile *h, void *context, uint64_t rate)
         }
         turns++;
         if (due > said + rate)
-            said = due - rate; /* who waited does not catch up */
+            said = due - rate; /* no burst after a stall */
         for (; said < due; said++) {
             struct target *t = &h->targets[below(h, h->n_targets)];
             if (knows_enough(h, t))

@@ -1,9 +1,9 @@
-/* A peer with a good key and bad intentions. It makes messages as clients, routers and nodes send
- * them, spoils them in every way, and says them to all servers of a running cluster.
+/* A malicious peer with a valid key. It builds client, router and node messages, corrupts them in
+ * every way, and sends them to all servers of a running cluster.
  *
- * What a key entitles its owner to is not an attack: a router may write any command, a node may
- * take part in Raft for its own replicas. So of those keys only what is broken, or speaks for
- * somebody else, is sent (hostile_may_send). */
+ * Using a key's rights is not an attack: a router may write any command, and a node may take part
+ * in Raft for its own replicas. So with those keys the peer sends only malformed or impersonating
+ * messages (hostile_may_send). */
 #ifndef LIVE_HOSTILE_H
 #define LIVE_HOSTILE_H
 
@@ -22,13 +22,13 @@ enum { TARGETS_MAX = 16, NODES_MAX = 8, PERSONS = 16, RECENT = 64, SHARDS = 6 };
 
 enum trade { TRADE_READER, TRADE_WRITER, TRADE_ADMIN, TRADE_ROUTER, TRADE_NODE };
 
-/* What is done to a message. */
+/* The ways to corrupt a message. */
 #define SPOILS(X)                                                                                  \
     X(VALID, "valid")           /* nothing */                                                      \
-    X(AGAIN, "again")           /* one of the last ones, perhaps to somebody else */               \
+    X(AGAIN, "again")           /* a recent message, perhaps to another server */                  \
     X(FLIPPED, "flipped")       /* some bits */                                                    \
     X(CUT, "cut")               /* at any place */                                                 \
-    X(GROWN, "grown")           /* bytes put in or behind */                                       \
+    X(GROWN, "grown")           /* bytes inserted or appended */                                   \
     X(MISCOUNTED, "miscounted") /* items or length of the body in the envelope */                  \
     X(MISTYPED, "mistyped")     /* any of 256 types */                                             \
     X(MISPLACED, "misplaced")   /* shard, epoch or flags */                                        \
@@ -37,8 +37,8 @@ enum trade { TRADE_READER, TRADE_WRITER, TRADE_ADMIN, TRADE_ROUTER, TRADE_NODE }
     X(RANDOM, "random")         /* no message at all */                                            \
     X(PARTS, "parts")           /* several parts */                                                \
     X(OVERSIZED, "oversized")   /* one byte more than the server takes */                          \
-    X(ONCE, "once")             /* an event, to be counted once however often it is said */        \
-    X(FORGED, "forged")         /* Raft messages and greetings in the name of others */            \
+    X(ONCE, "once")             /* an event that must count once, however often it is sent */      \
+    X(FORGED, "forged")         /* Raft messages and hellos in the name of others */               \
     X(IMPOSTOR, "impostor")     /* a greeting of this cluster that says it is another node, with a \
                                    new folder. Only when asked for */
 
@@ -73,14 +73,14 @@ struct hostile {
     uint64_t request_id;
     struct buf recent[RECENT];
     uint64_t n_recent;
-    /* Events to be counted once: how many each person was sent, and how many were acknowledged. */
+    /* Events that must count once: the numbers sent and acknowledged per person. */
     uint64_t n_once, once_sent[PERSONS], once_acked[PERSONS];
     uint8_t *acked; /* by number */
     struct buf once[RECENT];
     uint64_t sent[SPOIL_END], kept_back, undelivered;
     uint64_t answers, errors, denied;
     uint64_t unreadable; /* answers that could not be decoded */
-    uint64_t granted;    /* answers to what the key may not ask for */
+    uint64_t granted;    /* answers to requests that the key may not make */
 };
 
 enum { ONCE_MAX = 1 << 20 };
@@ -96,7 +96,7 @@ static inline bool chance(struct hostile *h, unsigned percent)
     return below(h, 100) < percent;
 }
 
-/* --- messages.c: as they should be --- */
+/* --- messages.c: valid messages --- */
 /* Whole messages, appended to an empty buffer. */
 void message_make(struct hostile *h, const struct target *to, struct buf *out);
 void message_make_once(struct hostile *h, struct buf *out);

@@ -1,7 +1,7 @@
-"""What a run of the fuzzer has to show. Looks at its figures only, so that it can be tested."""
+"""Checks the result of a live fuzzer run. It reads only the result, so that it can be tested."""
 
-# Memory of a process at the end against the middle of the run, when all its buffers have been in use:
-# the load goes on and adds profiles all the while, hence something for growth.
+# Compares a process's memory at the end with that at mid-run, when all its buffers have been used.
+# The load keeps adding profiles, so some growth is allowed.
 RSS_FACTOR, RSS_MORE_KB = 1.15, 20 << 10
 FDS_MORE = 24
 FORGED_TERM = 1000000000  # as live/forge.h
@@ -46,7 +46,7 @@ def attacker(a):
 
 
 def once(sent, acked, counted):
-    """Events that were sent again and again: each acknowledged one is in, none twice."""
+    """Events that were sent repeatedly: each acknowledged one counts exactly once."""
     found = [f"once: person {i} has {c} points, {a} acknowledged, {s} sent"
              for i, (s, a, c) in enumerate(zip(sent, acked, counted)) if not a <= c <= s]
     return found if sum(acked) else found + ["once: nothing was acknowledged"]
@@ -58,7 +58,7 @@ def ledger(end):
 
 
 def judge(r):
-    """Complaints about the result of a run; none: it is well."""
+    """Returns the complaints about a run's result; empty if it passed."""
     found = [f"{key} ended by itself" for key in r["died"]]
     if r["unwell"]:
         found.append(f"oneidctl check: {r['unwell']}")

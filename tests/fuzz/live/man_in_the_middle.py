@@ -1,7 +1,5 @@
-"""A TCP proxy before a router that harms what passes: flips bits, repeats, drops and cuts off pieces.
-
-It keeps what clients said, to be said again by strangers, and to be searched for plain text.
-"""
+"""A TCP proxy in front of a router that corrupts traffic: flips bits, and repeats, drops or
+truncates chunks. It records client traffic, for replay attacks and to search it for plain text."""
 import random
 import select
 import socket
@@ -19,7 +17,7 @@ class Middle:
         self.lock = threading.Lock()
         self.harmed = dict.fromkeys(HARMS, 0)
         self.connections = 0
-        self.said = []  # of the last connections, what their clients said first
+        self.said = []  # the first bytes that clients sent on recent connections
         self.secret, self.leaks = b"", 0
         self.stopping = False
         self.listener = socket.socket()
@@ -31,7 +29,7 @@ class Middle:
         self.threads[0].start()
 
     def look_for(self, secret):
-        """Plain text that must not be seen on the way."""
+        """Sets plain text that must not appear in the traffic."""
         self.secret = secret
 
     def recordings(self):

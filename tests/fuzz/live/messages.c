@@ -1,4 +1,4 @@
-/* Messages as clients, routers and nodes send them, about persons of our own. */
+/* Valid client, router and node messages about the fuzzer's own persons. */
 #include "hostile.h"
 
 #include <proto/command.h>
@@ -20,7 +20,7 @@ static const char *const SPACES[] = {"openid", "unionid", "phone", "tmall", "not
 
 #define PICK(h, list) (list)[below(h, sizeof(list) / sizeof *(list))]
 
-/* Text of the arena: the prefix and the number. */
+/* The prefix and the number, allocated in the arena. */
 static struct bytes text_of(struct hostile *h, const char *prefix, uint64_t number)
 {
     char text[TEXT];
@@ -36,7 +36,7 @@ static struct bytes any_text(struct hostile *h, const char *const *list, size_t 
 
 /* --- of clients --- */
 
-/* What a reader writes must be nowhere: this tag is looked for. */
+/* A reader's writes must never be applied; the run searches for this tag. */
 static const char *tag_of(const struct hostile *h)
 {
     return h->trade == TRADE_READER ? "intruder" : "vip";
@@ -209,7 +209,7 @@ static enum message_type any_node_type(struct hostile *h)
     return PICK(h, ALL);
 }
 
-/* From a replica of its own node, as far as the key says, to one of the other. */
+/* A message from a replica of the key's node to a replica of the target. */
 static void make_for_node(struct hostile *h, const struct target *to, struct buf *out)
 {
     struct envelope e = {.type = any_node_type(h),

@@ -1,4 +1,4 @@
-"""A cluster, those who attack it, those who use it, and what is seen of it meanwhile."""
+"""A cluster under attack: its attackers, its ordinary clients, and the measurements."""
 import json
 import os
 import re
@@ -20,7 +20,7 @@ PEERS = {"reader": ("reader", "hostile-reader"), "writer": ("writer", "hostile-w
          "node-3": ("node-3", "node-3")}
 IDENTITIES = re.compile(r"zqmut|zqonce|zqledger|\bp\d+-[0-3]\b")
 SAMPLE = re.compile(r"^(\w+)(?:\{[^}]*\})? (\S+)$", re.M)
-# So small that what a shard keeps of changes and of its log does not grow for minutes.
+# Small enough that a shard's memtable and log stop growing early in the run.
 LIMITS = "limits: {checkpoint_seconds: 5, memtable_mb: 4, log_keep_mb: 1}"
 ATTACK_PAUSE_S = 2  # leaves CPU time for the other peers
 SAMPLES_A_SECOND, STATE_EVERY = 1, 5
@@ -40,7 +40,7 @@ class LiveCluster(Cluster):
         add_reader(self, "attacker")
 
     def command(self, key, args):
-        # What a sanitizer keeps of freed memory would look like growth.
+        # A sanitizer's quarantine of freed memory would look like growth.
         options = os.environ.get("ASAN_OPTIONS", "")
         if key != "client":
             args = ["env", f"ASAN_OPTIONS=quarantine_size_mb=4:thread_local_quarantine_size_kb=16:{options}"] + args
@@ -62,7 +62,7 @@ class LiveCluster(Cluster):
 
 
 def rss_kb(pid):
-    """Without the pages of mapped files, which the system takes back when it wants to."""
+    """Excludes the pages of mapped files, which the kernel can reclaim."""
     with open(f"/proc/{pid}/status", encoding="ascii") as f:
         return int(re.search(r"RssAnon:\s+(\d+)", f.read()).group(1))
 
@@ -82,7 +82,7 @@ class Siege:
         self.peers, self.rss, self.state, self.fds_start = {}, {}, {}, {}
         self.middle = self.before_node = self.strangers = self.attacker = self.ledger = None
 
-    # --- the course of it ---
+    # --- phases of the run ---
 
     def begin(self):
         c = self.cluster.start()
@@ -136,7 +136,7 @@ class Siege:
                 p.kill()
             p.wait()
 
-    # --- who takes part ---
+    # --- participants ---
 
     def _start_peer(self, trade, key, seed):
         c = self.cluster
@@ -154,7 +154,7 @@ class Siege:
     def _end_peer(self, p):
         out, _ = p.communicate()
         if p.returncode != 0:
-            raise RuntimeError(f"a peer ended with {p.returncode}")
+            raise RuntimeError(f"a peer exited with {p.returncode}")
         return json.loads(out)
 
     def _start_ledger(self):
@@ -169,10 +169,10 @@ class Siege:
         self.ledger.stdin.flush()
         line = self.ledger.stdout.readline()
         if not line:
-            raise RuntimeError(f"the ledger ended with {self.ledger.wait()}")
+            raise RuntimeError(f"the ledger exited with {self.ledger.wait()}")
         return json.loads(line)
 
-    # --- what is seen ---
+    # --- measurements ---
 
     def _died(self):
         return [k for k, p in self.cluster.processes.items() if p.poll() is not None]
@@ -182,7 +182,8 @@ class Siege:
         return "" if out.returncode == 0 else (out.stdout + out.stderr)[:2000]
 
     def _wait_well(self):
-        """Once it is over the cluster has a while to be well again. What is not: an empty text."""
+        """Gives the cluster time to recover after the attack. Returns the remaining problems as
+        text, or ""."""
         end = time.monotonic() + 90
         text = self._unwell()
         while text and time.monotonic() < end and not self._died():
@@ -204,7 +205,7 @@ class Siege:
         return figures
 
     def _state_kb(self, key):
-        """What the process says that its data take in memory."""
+        """The memory that the process reports for its data."""
         f = self._figures(key)
         return int(sum(f.get("oneid_shard_memtable_bytes", []) + f.get("oneid_shard_index_bytes", []))) >> 10
 
@@ -234,7 +235,7 @@ class Siege:
                 with open(os.path.join(c.folder, "data", name), encoding="utf-8") as f:
                     lines = f.read().splitlines()
                 found += [f"{name}: a line that is no JSON" for line in lines if not self._is_json(line)]
-                # What an admin calls a segment may be anything, also what came of a message that was spoiled.
+                # An admin may give a segment any name, including bytes of a corrupted message.
                 texts[name] = "\n".join(re.sub(r'"segment":"(?:[^"\\]|\\.)*"', "", line) for line in lines)
         for where, text in texts.items():
             hit = IDENTITIES.search(text)

@@ -1,4 +1,4 @@
-/* How messages are spoiled, and which of them a key makes legitimate. */
+/* Corrupts messages, and decides which ones a key makes legitimate. */
 #include "hostile.h"
 
 #include <proto/command.h>
@@ -31,7 +31,7 @@ static void flip(struct hostile *h, struct buf *b)
         b->data[from + below(h, b->len - from)] ^= (uint8_t)(1U << below(h, 8));
 }
 
-/* So that what is wrong is found behind the envelope, too. */
+/* Fixes the length, so that the corruption gets past the envelope check. */
 static void mend_length(struct hostile *h, struct buf *b)
 {
     if (b->len >= ENVELOPE_SIZE && chance(h, 80))
@@ -120,7 +120,7 @@ void put_bundle(struct hostile *h, node_id sender, uint64_t from, const struct t
     buf_free(&raft);
 }
 
-/* A replica that is really there, and whose words would count. */
+/* Impersonates an existing replica, whose messages would count. */
 static void put_forged_peer(struct hostile *h, const struct target *to, struct buf *out)
 {
     node_id from = any_other_node(h, to);
@@ -131,7 +131,7 @@ static void put_forged_peer(struct hostile *h, const struct target *to, struct b
     envelope_finish(out, offset, &e);
 }
 
-/* Node `node` has a new folder, the newest that there can be, and has founded nothing. */
+/* Claims that `node` has the newest possible folder and has founded nothing. */
 static void put_hello(struct hostile *h, uint64_t cluster, node_id node, struct buf *out)
 {
     struct buf hello = {0};
@@ -152,7 +152,7 @@ static void put_hello(struct hostile *h, uint64_t cluster, node_id node, struct 
     envelope_finish(out, offset, &e);
 }
 
-/* Of another cluster: as a node whose cluster file is that of somebody else. */
+/* A hello from a node of another cluster. */
 static void put_foreign_hello(struct hostile *h, const struct target *to, struct buf *out)
 {
     put_hello(h, h->cluster_id ^ (1 + below(h, 1000)), any_other_node(h, to), out);
@@ -247,9 +247,10 @@ void spoil(struct hostile *h, const struct target *to, enum spoil how, struct bu
     }
 }
 
-/* --- what is no attack --- */
+/* --- legitimate messages --- */
 
-/* Writes that can be read: only events of our own persons. LEAD moves leaders, as it may. */
+/* Decodable writes may only be events of the fuzzer's own persons. LEAD legitimately moves
+ * leaders. */
 static bool are_harmless(struct hostile *h, const struct envelope *e)
 {
     struct command *c;
@@ -262,7 +263,7 @@ static bool are_harmless(struct hostile *h, const struct envelope *e)
         for (size_t k = 0; k < c[i].n_ids; k++)
             ours = ours && c[i].ids[k].value.len > 5 &&
                    memcmp(c[i].ids[k].value.data, "zqmut", 5) == 0;
-        if (c[i].type == COMMAND_RESYNC) /* restarts a node, rightly */
+        if (c[i].type == COMMAND_RESYNC) /* legitimately restarts a node */
             return false;
         if (!ours && (e->type == MESSAGE_SHARD_WRITE || c[i].type == COMMAND_LEAD))
             return false;
@@ -295,7 +296,7 @@ uint64_t hello_cluster(struct bytes greeting, struct greeting *out, uint64_t *di
     return hello.ok && version == HELLO_VERSION ? id : 0;
 }
 
-/* Of this cluster. What it says may be true. */
+/* Is it a hello of this cluster? Its content may be true. */
 static bool is_greeting(const struct hostile *h, struct bytes greeting)
 {
     struct greeting said;

@@ -1,4 +1,4 @@
-"""Strangers without a key: what anybody who reaches a port can do to it."""
+"""Attacks without a key, open to anybody who can reach a port."""
 import random
 import socket
 import struct
@@ -24,7 +24,7 @@ def noise(rng, n):
 
 
 def connect_and_say(port, data):
-    """What is answered until the other side ends the connection, or says nothing for a while."""
+    """Reads until the other side closes the connection or stays silent for a while."""
     heard = b""
     with socket.create_connection(("127.0.0.1", port), timeout=10) as s:
         try:
@@ -37,7 +37,7 @@ def connect_and_say(port, data):
     return heard
 
 
-# --- ports that speak ZMTP; each returns what is sent, piece by piece ---
+# --- ZMTP ports; each attack returns the chunks to send ---
 
 def garbage(rng, _):
     yield noise(rng, rng.randrange(1, 5000))
@@ -77,7 +77,7 @@ def curve_hello(rng):
 
 
 def curve_handshake(rng, _):
-    """As far as one gets without the server's public key, and on from there."""
+    """A handshake that is valid until it needs the server's public key, and continues anyway."""
     yield greeting(b"CURVE")
     hello = bytearray(curve_hello(rng))
     for _ in range(rng.randrange(4)):
@@ -95,7 +95,7 @@ def wrong_lengths(rng, _):
 
 
 def large_command(rng, _):
-    """A command of a handshake that is as large as a message may be."""
+    """A handshake command of the maximum message size."""
     yield greeting(b"CURVE")
     yield frame(6, b"", 4 << 20)
     for _ in range(64):
@@ -108,7 +108,7 @@ def many_commands(rng, _):
 
 
 def said_again(rng, recordings):
-    """What a client said to the router, on a connection of its own: whole, cut, or in another order."""
+    """Replays a client's traffic on a new connection: whole, truncated, or reordered."""
     said = recordings()
     if not said:
         return
@@ -177,7 +177,7 @@ HTTP = [http_garbage, http_lawful, http_large_headers, http_endless_header, http
 
 
 class Strangers:
-    """Threads that do this to all ports until they are stopped."""
+    """Threads that attack all ports until they are stopped."""
 
     def __init__(self, zmtp_ports, http_ports, seed, recordings, crowd):
         self.seed, self.recordings, self.crowd = seed, recordings, crowd
@@ -210,12 +210,12 @@ class Strangers:
                         s.settimeout(rng.uniform(0.01, 0.3))
                         s.recv(1 << 16)
             except OSError:
-                pass  # being thrown out is what is expected
+                pass  # being disconnected is expected
             self._count(attack.__name__)
             time.sleep(rng.uniform(0, 0.03))
 
     def _crowd(self, rng, ports, _):
-        """Many connections at a time, that say little, or slowly, or nothing."""
+        """Many concurrent connections that send little, slowly, or nothing."""
         held = []
         while not self.stopping:
             port, n = rng.choice(ports), rng.choice([10, self.crowd // 4, self.crowd])

@@ -1,4 +1,4 @@
-"""What a run of the fuzzer shows is judged: each figure that is not as it should be is named, and nothing else."""
+"""The judge of a fuzzer run names each wrong value in the result, and nothing else."""
 import json
 import unittest
 
@@ -11,7 +11,7 @@ WELL = {"died": [], "unwell": "", "intruders": 0, "leaks": [], "harmed": {"flip"
         "ledger": {"lost": 0, "double": 0, "unread": 0, "stale": 0, "acked": 10},
         "once": {"sent": [3, 2], "acked": [2, 2], "counted": [3, 2]}, "processes": {"node-1": PROCESS},
         "peers": {"node-2": PEER, "unlisted": dict(PEER, answers=0, denied=0)}}
-# Where in the result, what is put there, and a part of the complaint.
+# A path in the result, the value to put there, and part of the expected complaint.
 WRONG = [
     (("died",), ["node-1"], "node-1 ended"), (("unwell",), "shard 3: no leader", "no leader"), (("intruders",), 1, "only read"),
     (("leaks",), ["an identity in node-1.log"], "node-1.log"), (("harmed", "flip"), 0, "flip"), (("ledger", "lost"), 1, "lost"),
