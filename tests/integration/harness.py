@@ -1,7 +1,7 @@
 """Runs a cluster of real processes on free ports, in a temporary folder.
 
-Waits for conditions, never for time. A process that ends with another status than it was told to, or
-that a sanitizer complains about, fails the test that stops the cluster.
+Waits for conditions, never for time. A process that exits with an unexpected status,
+or has a sanitizer report, fails the test that stops the cluster.
 """
 import errno
 import glob

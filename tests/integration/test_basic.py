@@ -1,4 +1,4 @@
-"""What a user does in the first hour: events in, one person out, segments, restarts."""
+"""A user's first hour: events in, one person out, segments, restarts."""
 import json
 import time
 import unittest

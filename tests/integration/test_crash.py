@@ -14,7 +14,8 @@ RETAIL = os.path.join(os.path.dirname(__file__), "../../cluster.yml")
 
 
 def schema_of_default_cluster():
-    """The sections of the default cluster file behind `timezone:`: what the generator's events fit."""
+    """The schema of the default cluster file (the sections after `timezone:`), which the
+    generator's events fit."""
     with open(RETAIL, encoding="utf-8") as f:
         text = f.read()
     return text[text.index("\nidentities:"):]
@@ -63,7 +64,7 @@ class CrashTest(unittest.TestCase):
             if p.returncode != 0:  # gave up at its deadline: the same file again, and nothing counts twice
                 self.cluster.wait_serving()
                 self.cluster.wait(lambda f=path: self.cluster.ctl("import", f, check=False).returncode == 0, f"{path} is in")
-        # What a killed router left half merged is finished by the other's sweeps.
+        # The other router's sweeps finish the merges that a killed router left half done.
         self.cluster.wait(lambda: self.cluster.stats()["merging"] == 0, "no merge in flight")
         self.check(expected)
 

@@ -1,4 +1,4 @@
-"""The schema of a running cluster: what its log says counts, not what the processes' files say."""
+"""The schema of a running cluster comes from its log, not from the processes' files."""
 import json
 import unittest
 

@@ -103,7 +103,7 @@ class LoadRunTest(ClusterTest):
         self.assertEqual(sum(counts), result["requests"])
 
     def check_cluster(self):
-        """What was put in is exactly what the generator says."""
+        """The cluster's contents match the generator's expected answers exactly."""
         self.load("gen", "-c", self.cluster.file, *POPULATION, "--parts", "0", "--out", self.path("gen"))
         self.load("check", "-c", self.cluster.file, "--expected", self.path("gen/expected.json"), "--all")
 

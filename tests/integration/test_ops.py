@@ -1,4 +1,4 @@
-"""What operators see of a replicated cluster: status, check, fix, leader."""
+"""The operator's commands on a replicated cluster: status, check, fix, leader."""
 import json
 import unittest
 

@@ -121,7 +121,7 @@ class MetricsTest(unittest.TestCase):
         self.assertIn("has no leader", self.get("node-1", "/healthz")[1])
         self.cluster.start_node(2)
         self.cluster.wait(lambda: self.health("node-1") == 200, "two of three serve")
-        # Whoever leads tells what the one that is away lacks.
+        # The leader reports the lag of the replica that is down.
         def lags():
             return [k for n in (1, 2) for k in self.figures(f"node-{n}")[1].get("oneid_shard_peer_lag_entries", {})]
         self.cluster.wait(lambda: any('peer="3"' in labels for labels in lags()), "leaders tell of node 3")

@@ -1,4 +1,4 @@
-"""Keys, roles, limits: who gets through, who does not, and what is left behind of it."""
+"""Keys, roles and limits: accepted and refused clients, and the records that they leave."""
 import json
 import os
 import re
@@ -142,7 +142,8 @@ class SecurityTest(SecuredTest):
         where = f"{self.allowed}:{len(good.splitlines()) + 1}:1: expected a public key"
         for key in ["node-1", "node-2", "router-1"]:
             self.cluster.wait(lambda key=key: where in self.cluster.log(key), f"{key} names the mistake")
-        # A tool that reads the list says the same; what knows the router's key goes on.
+        # A tool that reads the list is refused too; clients that know the router's key keep
+        # working.
         self.refused(self.cluster.ctl("stats", check=False), where)
         self.cluster.ctl("import", "-", "--server-key", f"{self.keys}/router-1.pub", "--key", f"{self.keys}/admin.key", router=1,
                          data='{"message_id":"m","ids":{"openid":"o1"}}\n')

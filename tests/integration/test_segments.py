@@ -87,7 +87,7 @@ class SegmentsTest(ClusterTest):
             ctl = subprocess.Popen([f"{BIN}/oneidctl", "segment", "define", "s", f"points >= {i}", "-c", self.cluster.file,
                                     "--router", f"tcp://127.0.0.1:{self.cluster.router_ports[0]}", "--deadline", "1000"],
                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-            if i % 2:  # at once, or when the change may be under way
+            if i % 2:  # at once, or while the change may be in flight
                 self.cluster.wait(lambda: ctl.poll() is not None or self.shown(2) != i - 1, "a change or its end")
             self.cluster.kill("router-1")
             ctl.communicate(timeout=60)

@@ -1,4 +1,4 @@
-"""A node that stands still for a while: what came up meanwhile gets through afterwards."""
+"""A paused node handles its backlog after it resumes."""
 import json
 import os
 import signal

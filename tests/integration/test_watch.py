@@ -1,4 +1,5 @@
-"""Watched segments over real processes: what a consumer is told adds up to the list, whatever dies."""
+"""Watches over real processes: a consumer's transitions add up to the listing, whichever process
+dies."""
 import itertools
 import json
 import os
@@ -23,8 +24,8 @@ def tagged(person, tag, on=True):
 
 
 class Consumer:
-    """What a consumer has been told, with repeated positions taken out. Fails where a member enters twice
-    or leaves without having entered."""
+    """A consumer's transitions, without repeated positions. Fails if a member enters twice or exits
+    without having entered."""
 
     def __init__(self):
         self.members = set()
@@ -244,7 +245,7 @@ class CrashTest(unittest.TestCase):
             self.told.take(line)
             lines -= 1
             if lines == 0:
-                p.kill()  # what it had printed is read all the same: its token may cover it
+                p.kill()  # its output is still read, because its cursor may cover it
                 break
         for line in p.stdout:
             if line.endswith("\n"):

@@ -16,7 +16,7 @@ void fake_open(struct fake_router *f);
 void fake_close(struct fake_router *f);
 const char *fake_endpoint(const struct fake_router *f);
 
-/* A message of a client; what it points to lives until fake_forget. */
+/* A client's message; its pointers are valid until fake_forget. */
 struct fake_message {
     struct peer peer;
     struct frame frame;

@@ -1,4 +1,4 @@
-/* What the tests of the segment index share: an index over the retail schema, short forms of its
+/* Shared by the segment index tests: an index over the retail schema, shorthands for its
  * operations, and queries from text. */
 #ifndef TESTS_INDEX_RIG_H
 #define TESTS_INDEX_RIG_H

@@ -120,7 +120,7 @@ void sim_send(struct sim *s, struct sim_message *m)
     deliver_later(s, m);
 }
 
-/* What the world does to the group. */
+/* Faults that the world injects into the group. */
 
 static void partition(struct sim *s)
 {

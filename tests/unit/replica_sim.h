@@ -13,7 +13,7 @@ struct sim_options {
     unsigned guards_off; /* enum guard */
 };
 
-/* What happened, so that a test can tell that it tested something. */
+/* Event counts, so that a test can tell that it tested something. */
 struct sim_counts {
     uint64_t events, elections, crashes, applies, acknowledged, truncations, installs, trims, loads,
         reads, changes, transfers;

@@ -1,6 +1,6 @@
 #include "replica_sim_world.h"
 
-#include <replica_internal.h> /* node/raft: is a trim under way? */
+#include <replica_internal.h> /* node/raft: is a trim in progress? */
 
 #include <stdlib.h>
 
@@ -38,7 +38,7 @@ static void note(struct fake_replica *r, const struct replica_effect *e)
     sim_trace(sim_of(r), e->type, r->id, e->type == REPLICA_APPLY ? e->entry.index : 0);
 }
 
-/* There is no state machine; what a leader applied, its clients were told. */
+/* There is no state machine; an entry that a leader applies counts as acknowledged. */
 static void apply(struct fake_replica *r, const struct replica_entry *e)
 {
     struct sim *s = sim_of(r);

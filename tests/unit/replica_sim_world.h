@@ -86,11 +86,11 @@ void sim_schedule(struct sim *s, uint64_t at, enum sim_event_type type, unsigned
 void sim_send(struct sim *s, struct sim_message *m);
 void sim_message_free(struct sim_message *m);
 
-/* replica_sim_node.c: what the replicas reach of the world */
+/* replica_sim_node.c: the replicas' hooks into the world */
 extern const struct fake_hooks sim_hooks;
 /* An empty disk; a founder's has entry 1. */
 void node_format(struct sim *s, struct sim_node *n, bool is_founder);
-/* Down for a while; what its clients asked is forgotten. */
+/* The node is down for a while and loses its clients' requests. */
 void node_crash(struct sim *s, struct sim_node *n);
 void node_submit(struct sim *s, struct sim_node *n, unsigned commands);
 void node_read(struct sim *s, struct sim_node *n);

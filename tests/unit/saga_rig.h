@@ -1,4 +1,4 @@
-/* Drives one saga by hand: what it sends is looked at, what shards answer is scripted. */
+/* Drives one saga by hand: tests inspect its commands and script the shards' replies. */
 #ifndef SAGA_RIG_H
 #define SAGA_RIG_H
 

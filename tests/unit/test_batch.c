@@ -9,8 +9,9 @@
 
 #include <cmocka.h>
 
-/* What this replica applies is what the others read in the entry, whatever becomes of the memory
- * that the proposal borrowed: a map that settled at the followers only was found by test_nodes. */
+/* This replica must apply the same bytes that the others read from the entry, even if the
+ * proposal's borrowed memory changes. test_nodes once found a map that settled only on the
+ * followers. */
 static void test_an_own_command_borrows_nothing(void **state)
 {
     (void)state;

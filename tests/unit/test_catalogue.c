@@ -226,8 +226,8 @@ static void test_catalogue_portable_form_gives_the_same_again(void **state)
     catalogue_drop(c);
 }
 
-/* What another shard's schema took and this one's does not is kept, and nothing that leads to it
- * is answered. */
+/* A definition that fits another shard's schema but not this one's is kept; queries that depend on
+ * it are refused. */
 static void test_catalogue_keeps_what_does_not_fit(void **state)
 {
     (void)state;

@@ -17,7 +17,7 @@
 /* A stall of the machine must not pass for a silent router: SILENCE_MS is long beside one. */
 enum { ROUTERS = 2, PATIENT_MS = 15000, SILENCE_MS = 1000, SOON_MS = 20 };
 
-/* What a callback saw. */
+/* The arguments of a callback. */
 struct seen {
     int calls;
     enum oneid_code code;

@@ -202,7 +202,7 @@ static struct response map_answer(const struct request *q)
     return r;
 }
 
-/* What this router says to each type of question. */
+/* This router's answer to each type of request. */
 static struct response answer_to(const struct request *q, struct bytes profile)
 {
     struct response r = {.profile = 42};

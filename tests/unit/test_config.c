@@ -1,4 +1,4 @@
-/* What a sound cluster file means. */
+/* Parsing valid cluster files. */
 #include "config_rig.h"
 
 #include <tempdir.h>

@@ -1,4 +1,4 @@
-/* What is refused in a cluster file, and where that is said to be. */
+/* Errors in a cluster file, and their reported positions. */
 #include "config_rig.h"
 
 #include <stdio.h>
@@ -409,10 +409,11 @@ static void test_config_reports_the_first_mistake_in_file_order(void **state)
     expect_mistake(bytes_of_str(file_with("nodes: [{listen: 1, id: 0}, {bad: 1}]\n")),
                    "t.yml:5:18: expected \"tcp://host:port\" with a port from 1 to 65535, "
                    "found '1'");
-    /* A missing key is known when its mapping ends: what is wrong inside comes first. */
+    /* A missing key is detected at the end of its mapping, so errors inside the mapping come
+     * first. */
     expect_mistake(bytes_of_str(file_with("nodes: [{id: 1, lisen: \"tcp://h:1\"}]\n")),
                    "t.yml:5:17: unknown key 'lisen', expected one of id, listen, metrics");
-    /* What only follows from a later mistake is not reported: there is no trait to level by. */
+    /* The consequence of a later error is not reported: there is no trait to level by. */
     expect_mistake(bytes_of_str("levels: {by: growth, steps: {a: 1}}\ntraits: [7]\n"),
                    "t.yml:2:10: expected a mapping, found '7'; its keys are name, type, merge, "
                    "sources, min, expires, ledger");

@@ -1,4 +1,4 @@
-/* CURVE at the endpoints: who gets through, who does not, and that it is noticed. */
+/* CURVE at the endpoints: peers are accepted or refused, and refusals are noticed. */
 #include "wire_proxy.h"
 
 #include <proto/envelope.h>

@@ -1,4 +1,4 @@
-/* What test_expr.c and test_expr_random.c share: a schema, an arena, and a comparison of trees. */
+/* Shared by test_expr.c and test_expr_random.c: a schema, an arena, and a comparison of trees. */
 #ifndef TESTS_TEST_EXPR_H
 #define TESTS_TEST_EXPR_H
 

@@ -96,7 +96,7 @@ static void test_facts_min_and_max(void **state)
     expect_join(NUMBER(FACT_MIN, 0, 4), TEXT(FACT_MIN, 0, "a"), NUMBER(FACT_MIN, 0, 4));
 }
 
-/* What 64 bits cannot say is kept all the same: a sum comes back from there. */
+/* A sum that overflows 64 bits is still kept exactly, and can return into range. */
 static void test_facts_sums_are_exact(void **state)
 {
     (void)state;
@@ -418,7 +418,7 @@ static void test_facts_check_truncated_and_mutated(void **state)
             uint8_t was = b.data[i];
             b.data[i] = (uint8_t)rng_u64(&r);
             if (facts_check(buf_bytes(&b))) {
-                /* What is taken is canonical: written again it is the same. */
+                /* Accepted facts are canonical: they re-encode to the same bytes. */
                 struct fact again[12];
                 size_t n = 0;
                 for (struct facts_iter it = facts_iter_of(buf_bytes(&b)); facts_next(&it, &f);)

@@ -122,7 +122,7 @@ static void test_gather_asks_again_and_becomes_partial(void **state)
     gather_reply(g, 0, 1, &ok, 1, &fx);
     gather_reply(g, 1, 1, &busy, 1, &fx);
     assert_int_equal(fx.n, 0);
-    msec_t soon = gather_wake_ms(g); /* who said "later" is asked before who said nothing */
+    msec_t soon = gather_wake_ms(g); /* a shard that said "later" is retried before a silent one */
     assert_true(soon < GATHER_RESEND_MS);
     gather_tick(g, soon, &fx);
     assert_int_equal(fx.n, 1);

@@ -53,7 +53,7 @@ struct asker {
     struct gather *gather;
     uint64_t turn;
     unsigned router;
-    unsigned want;  /* SEGMENT_DEFINE: what s shall mean */
+    unsigned want;  /* SEGMENT_DEFINE: the intended meaning of s */
     unsigned floor; /* COUNT: the least that may be answered */
 };
 

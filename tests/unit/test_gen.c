@@ -393,7 +393,7 @@ static void test_segments_tell_profiles_apart(void **state)
     gen_model_close(&m);
 }
 
-/* What the default cluster file allows of each namespace, by the order of enum gen_ns. */
+/* The default cluster file's limit for each namespace, in the order of enum gen_ns. */
 static const unsigned ns_limits[GEN_NS_COUNT] = {1, 3, 5, 20, 5, 5, 5, 10};
 
 static void test_persons_keep_within_limits(void **state)
@@ -485,7 +485,7 @@ static void test_times_are_distinct_and_within_bounds(void **state)
     free(times);
 }
 
-/* Who an event is about can be had alone, in any order of the stream. */
+/* An event's identities can be generated without its content, shuffled or not. */
 static void test_identities_match_the_full_event(void **state)
 {
     (void)state;

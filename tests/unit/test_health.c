@@ -15,7 +15,7 @@
 
 enum { NODES = 3, SHARDS = 3, MARKS = 2, AT = 1000000, LAST = 5000 };
 
-/* What two routers hear of three nodes with three shards: shard s is led by node s + 1. */
+/* Two routers' reports on three nodes with three shards: node s + 1 leads shard s. */
 struct world {
     struct oneid_peer peers[SHARDS][NODES];
     struct oneid_replica replicas[NODES][SHARDS];
@@ -356,7 +356,7 @@ static void test_merges_and_saved_segments(void **state)
 static void test_clocks_are_held_against_the_median(void **state)
 {
     struct world *w = *state;
-    /* This machine's clock is 10 s off, and that of router b by 5 s: what it heard shows that. */
+    /* This machine's clock is 10 s off, and router b's is 5 s off; its report shows that. */
     for (int r = 0; r < 2; r++)
         w->cluster_status.routers[r].heard_ms += 10000;
     w->self[1].wall_ms += 5000;
@@ -538,7 +538,8 @@ static void test_a_node_may_not_leave_when_another_one_is_away(void **state)
     w->peers[2][1].role = ONEID_SPARE; /* no voter of shard 2 */
     assert_false(guard_removal(&w->cluster_status, 3, &g));
     assert_int_equal(g.n_shards, 2);
-    assert_true(guard_removal(&w->cluster_status, 2, &g)); /* who is away is who leaves */
+    assert_true(guard_removal(&w->cluster_status, 2, &g)); /* the node that is down is the one that
+                                                            * leaves */
 }
 
 static void test_the_only_replica_has_to_be_there(void **state)

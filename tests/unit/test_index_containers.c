@@ -114,8 +114,8 @@ static void test_set_changes_its_form_at_the_borders(void **state)
     assert_int_equal(m.bytes, 0);
 }
 
-/* Few for so many chunks, so that loading begins with a vector; but most are in the first chunk,
- * where that vector outgrows what it may hold so far. */
+/* The set is sparse over all chunks, so loading begins with a vector. But most members are in the
+ * first chunk, where that vector outgrows its limit. */
 static void test_set_loads_what_is_crowded_in_its_first_chunks(void **state)
 {
     (void)state;

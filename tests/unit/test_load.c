@@ -237,7 +237,7 @@ static void test_segments_are_of_the_language(void **state)
     arena_close(&arena);
 }
 
-/* What is sent must be what is expected back, so every value is its own normal form. */
+/* The cluster must return the values as sent, so each one is already in normal form. */
 static void test_identities_are_normal_and_not_blocked(void **state)
 {
     (void)state;

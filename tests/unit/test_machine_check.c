@@ -1,4 +1,4 @@
-/* The walk over a view: what is damaged is a finding, and the walk can be ended. */
+/* The walk over a view reports damage as findings, and can be cancelled. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

@@ -24,7 +24,7 @@ struct rows {
 
 enum { ROWS_MAX = 128 };
 
-/* What the damaged machine is asked to do. */
+/* The commands for the damaged machine. */
 struct plan {
     struct identity a, b, c, d;
     one_id rich, other;

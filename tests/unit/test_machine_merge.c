@@ -209,7 +209,7 @@ static void test_merge_apply_waits_for_a_frozen_profile(void **state)
     assert_int_equal(r.other, p.w);
     assert_int_equal(r.epoch, 1);
     assert_int_equal(world_apply(w, p.l, 7, &p.b, 1, 5).status, REPLY_DUP);
-    /* What a router skips may be linked in the target by now. */
+    /* An identity that a router skips may be linked in the target by now. */
     struct skip skip = {p.a, REFUSAL_LIMIT};
     struct command c = world_event(w, p.l, 7, &p.b, 1, 5);
     c.skips = &skip;

@@ -1,6 +1,6 @@
-/* People with very many identities: what the record has no room for is in a table, and each command
- * finds there what it names. ONEID_IDENTITIES=100000 makes them as large as they can be, and says
- * how long an event takes. */
+/* People with very many identities: those that do not fit the record go to a table, where each
+ * command looks them up. ONEID_IDENTITIES=100000 makes them as large as possible, and prints how
+ * long an event takes. */
 #include "machine_rig.h"
 
 #include <setjmp.h>
@@ -215,7 +215,7 @@ static double seconds(void)
     return (double)clock_mono_ms() / 1000;
 }
 
-/* Not a test of the time it takes: what is printed is for people. */
+/* The printed time is only informative; the test does not check it. */
 static void test_overflow_as_large_as_it_gets(void **state)
 {
     struct world *w = *state;

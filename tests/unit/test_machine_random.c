@@ -1,5 +1,6 @@
-/* Random events over three shards by a small router that dies anywhere, with late copies of its
- * commands, against what must hold: who is with whom, and each message counted once. */
+/* A small router sends random events over three shards, dies at any point, and leaves late
+ * duplicates of its commands. The right identities must be linked, and each message counted
+ * once. */
 #include "machine_rig.h"
 
 #include <base/hash.h>

@@ -1,5 +1,5 @@
-/* The schema as a value of the log: what was in force when an entry was written decides what it
- * does, whatever the process's cluster file says. */
+/* The schema is a value of the log: an entry is applied with the schema in force when it was
+ * written, regardless of the process's cluster file. */
 #include "machine_rig.h"
 
 #include <segment/catalogue.h>

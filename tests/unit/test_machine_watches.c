@@ -182,7 +182,7 @@ static void test_watch_of_a_segment_too_large_to_write_out_is_refused(void **sta
     }
     assert_int_equal(run_named(w, 1, COMMAND_WATCH_START, "s3").status, REPLY_OK);
     assert_int_equal(run_named(w, 1, COMMAND_WATCH_START, "s5").error, ERR_TOO_LARGE);
-    /* One that grows too large while it is watched is told as it stands. */
+    /* A segment that grows too large while it is watched is reported as it stands. */
     define(w, "s3", "segment(s2) and tag(x)");
     struct index_watch list[INDEX_WATCHES_MAX];
     assert_int_equal(watched(w, 1, list), 1);

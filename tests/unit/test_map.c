@@ -206,8 +206,8 @@ static void test_map_refuses_truncated_and_longer_forms(void **state)
     buf_free(&b);
 }
 
-/* What a map says, each number of our choosing, under a check sum that holds. One shard takes all
- * slots unless `runs` says otherwise. */
+/* A map body with freely chosen numbers and a valid checksum. One shard takes all slots unless
+ * `runs` says otherwise. */
 struct body {
     uint64_t epoch, n_replicas, n_shards;
     uint64_t wanted, n_holders, moving, task, changed;

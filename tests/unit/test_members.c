@@ -259,7 +259,7 @@ static void test_nodes_that_would_found_from_other_maps_wait(void **state)
     assert_int_equal(members_form(&m[1]), MEMBERS_FOUNDER);
 }
 
-/* One that is new to a cluster has a file with more nodes than the founders had. */
+/* A new node's cluster file has more nodes than the founders' file had. */
 static void test_a_node_that_comes_later_joins(void **state)
 {
     (void)state;

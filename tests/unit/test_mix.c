@@ -51,7 +51,7 @@ static void test_mix_that_makes_no_sense_is_refused_with_the_reason(void **state
     }
 }
 
-/* Each kind within five standard deviations of its share; what is not in the mix never. */
+/* Each kind is within five standard deviations of its share; kinds outside the mix never occur. */
 static void test_kinds_are_drawn_by_their_weights(void **state)
 {
     (void)state;

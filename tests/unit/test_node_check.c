@@ -52,7 +52,7 @@ static void test_walk_waits_for_a_checkpoint_of_the_present_state(void **state)
     rig_open(6, 1, 1);
     node->holds[MAIL_CHECKPOINT] = true;
     change_state();
-    rig_run(61000); /* a checkpoint is under way, and is not enough */
+    rig_run(61000); /* a checkpoint is in progress, which is not enough */
     change_state();
     rig_reset_counts();
     (void)ask(0);

@@ -253,7 +253,7 @@ static void test_normalize_without_room_for_the_result(void **state)
     arena_init(&full, 1);
     struct schema_namespace ns = {.normalize = NORMALIZE_LOWER};
     assert_int_equal(schema_normalize(&ns, bytes_of_str("AB"), &full, &v), IDENTITY_TOO_LONG);
-    /* What is normal already borrows. */
+    /* A value that is already normal is borrowed. */
     assert_int_equal(schema_normalize(&ns, bytes_of_str("ab"), &full, &v), IDENTITY_OK);
     ns.normalize = NORMALIZE_PHONE;
     assert_int_equal(schema_normalize(&ns, bytes_of_str("13800138000"), &full, &v),
@@ -261,7 +261,7 @@ static void test_normalize_without_room_for_the_result(void **state)
     arena_close(&full);
 }
 
-/* What comes out is taken again as it is, whatever it was made of. */
+/* Normalising is idempotent for any input. */
 static void test_normalize_twice_is_once(void **state)
 {
     (void)state;

@@ -134,7 +134,7 @@ static json_t *kind_of(json_t *result, const char *kind)
     return NULL;
 }
 
-/* What is drawn is what was measured, of each result under its name. */
+/* The page holds each result's measurements under its name. */
 static void test_data_is_that_of_the_results(void **state)
 {
     (void)state;

@@ -43,7 +43,7 @@ static struct bytes str(const char *s)
     return bytes_of_str(s);
 }
 
-/* What was left out of the last event. */
+/* The fields left out of the last event. */
 static char ignored[8][240];
 static uint32_t n_ignored;
 
@@ -125,8 +125,8 @@ static void test_prepare_lists_no_part_of_a_long_value(void **state)
     }
 }
 
-/* What request_check and prepare_event take, nodes can decode: an event that they could not would
- * be sent to them again and again. */
+/* Nodes must be able to decode every event that request_check and prepare_event accept; otherwise
+ * it would be retried forever. */
 static enum error_code take(const struct event_message *e)
 {
     struct request r = {.type = REQUEST_INGEST, .event = e};

@@ -16,7 +16,7 @@ enum { N = 3 };
 
 enum how { WELL, FAILS_BEFORE, FAILS_AFTER, DIES_BEFORE, DIES_AFTER };
 
-/* What process 1 (counted from 0) does; the others do well. */
+/* The behaviour of process 1 (counted from 0); the others succeed. */
 static enum error_code work(void *ctx, uint32_t index, usec_t (*await)(void *await_ctx),
                             void *await_ctx, struct result *out, struct error *err)
 {

@@ -1,5 +1,5 @@
-/* What a node has of a shard that it gives up goes bit by bit, beside other shards' writes; and
- * what a crash or a stop in the middle leaves, at the next start. */
+/* A node deletes a dropped shard's data in steps, between other shards' writes. After a crash or a
+ * stop, the next start deletes the rest. */
 #include "file_jobs.h"
 #include "log_writer.h"
 #include "process_rig.h"

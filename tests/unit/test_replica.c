@@ -1,4 +1,4 @@
-/* One replica that is the only voter, driven by hand: what the shard thread does with it. */
+/* A sole voter, driven by hand as the shard thread would drive it. */
 #include <raft/replica.h>
 
 #include <setjmp.h>
@@ -11,7 +11,7 @@
 
 enum { ENTRIES_MAX = 512, ID = 7 };
 
-/* What survives a restart. */
+/* The state that survives a restart. */
 struct disk {
     uint64_t term, vote, first, applied;
     struct replica_snapshot snapshot;

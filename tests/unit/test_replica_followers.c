@@ -1,4 +1,4 @@
-/* What a leader does for followers that are not, or not any more, with the others. */
+/* How a leader treats followers that are out of step with the others. */
 #include "replica_rig.h"
 
 /* Three voters and the standby 4, which all have entry 1; replica 1 leads and has entry 2 alone. */

@@ -1,4 +1,4 @@
-/* Each guard by itself: what it answers with it, and the engine's defect without it. */
+/* Tests each guard alone: the answer with the guard, and the engine's defect without it. */
 #include "replica_rig.h"
 
 static struct message heartbeat_of(uint64_t term, uint64_t commit)
@@ -8,8 +8,8 @@ static struct message heartbeat_of(uint64_t term, uint64_t commit)
     return m;
 }
 
-/* What was committed when the leader spoke is here once it is applied; stale leaders say nothing.
- */
+/* The age counts once the entries that the leader had committed are applied; stale leaders do not
+ * count. */
 static void test_age_counts_from_what_is_applied(void **state)
 {
     struct rig *g = *state;
@@ -419,7 +419,7 @@ static void test_second_snapshot_is_dropped_while_installing(void **state)
     assert_int_equal(st.applied, 22);
     assert_int_equal(st.last, 20);
     assert_int_equal(st.snapshot, 20);
-    /* What was sent meanwhile comes now; whoever has no entries any more sends it again later. */
+    /* Messages sent meanwhile arrive now; a sender that no longer has the entries retries later. */
     rig_receive(g, 2, &m);
     assert_int_equal(rig_count(g, REPLICA_INSTALL), 0);
     g->now += INSTALL_TIMEOUTS * g->replica->options.election_timeout_ms;

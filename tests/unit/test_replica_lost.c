@@ -1,4 +1,4 @@
-/* What follows when the leader's process was seen to end. */
+/* The replicas' reaction when the leader's process is seen to exit. */
 #include "replica_rig.h"
 
 enum { HEARTBEAT = 100 };
@@ -119,7 +119,8 @@ static void test_leader_takes_no_notice(void **state)
     assert_true(replica_is_leader(g->replica));
 }
 
-/* Who has no vote in its own, perhaps old, configuration must not keep a new leader away (D5). */
+/* A replica that is no voter in its own, perhaps old, configuration must not block an election
+ * (D5). */
 static void test_standby_votes_after_the_loss(void **state)
 {
     static const struct member standby[] = {{1, RAFT_STANDBY}, {2, RAFT_VOTER}, {3, RAFT_VOTER}};

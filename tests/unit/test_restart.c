@@ -1,5 +1,4 @@
-/* A process that starts itself again: each case is this program, run anew with the name of what it
- * shall do. */
+/* A process that restarts itself. Each case re-runs this program with the name of its action. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

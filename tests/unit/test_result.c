@@ -264,7 +264,7 @@ static void test_files_of_another_kind_are_refused(void **state)
     }
 }
 
-/* Each key's name spoilt in turn: what is missing is named. */
+/* Corrupts each key in turn; the error names the missing one. */
 static void test_every_missing_part_is_found(void **state)
 {
     (void)state;
@@ -322,7 +322,7 @@ static void test_counts_that_contradict_are_refused(void **state)
     a.measure.kinds[OP_GET].latency_us.n--;
 }
 
-/* What other programs read from standard output stays under its names. */
+/* Other programs read these keys from standard output, so their names must stay. */
 static void test_short_form_has_its_keys(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* States that are written anew while they change. */
+/* States that are rewritten while they change. */
 #include <base/rng.h>
 #include <store/store.h>
 

@@ -72,7 +72,7 @@ static void test_a_lost_folder_is_replaced_step_by_step(void **state)
     assert_false(next(have, 3, want, 3, id(OLD, 1), &c));
 }
 
-/* Who is to leave stays until the others are complete, and a leader never removes itself. */
+/* A leaving node stays until the others have caught up, and a leader never removes itself. */
 static void test_a_node_that_leaves_goes_last(void **state)
 {
     (void)state;

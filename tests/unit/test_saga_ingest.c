@@ -227,8 +227,8 @@ static void test_ingest_refused_link_is_skipped_and_aborted(void **state)
     assert_int_equal(g->n_learned, 1);
 }
 
-/* What can never be linked is left out before anything is claimed or frozen for it; where a shared
- * key is, is kept for the next event. */
+/* An identity that can never be linked is left out before anything is claimed or frozen for it. The
+ * location of a shared key is cached for the next event. */
 static void test_ingest_refusal_comes_before_the_merge(void **state)
 {
     struct rig *g = *state;

@@ -1,5 +1,5 @@
-/* A process that is killed at each step of putting another state in place: what it leaves starts
- * again, as the old state with the old log or as the new one with the new log. */
+/* Kills a process at each step of installing a state. It must restart with either the old state and
+ * log, or the new state and log. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -261,7 +261,7 @@ static void check_opens(struct world *w, bool is_new)
     assert_true(store_get(w->state->store, bytes_of_str("zz-which"), &which));
     assert_true(bytes_equal(which, bytes_of_str(is_new ? "new" : "old")));
     ok(wal_load(w->wal, SHARD, &ws, &err), &err);
-    assert_int_equal(ws.term, TERM); /* what was promised stays promised */
+    assert_int_equal(ws.term, TERM); /* the promised term survives */
     assert_int_equal(ws.vote, voter(2));
     assert_int_equal(ws.snapshot.index, is_new ? SNAPSHOT_INDEX : 0);
     assert_int_equal(ws.last_index, is_new ? SNAPSHOT_INDEX : OLD_INDEX);
@@ -457,7 +457,7 @@ static void test_a_shard_that_comes_back_begins_anew(void **state)
         assert_int_equal(store_durable_index(w.state->store), again ? 3 : 0);
         ok(wal_load(w.wal, SHARD, &ws, &err), &err);
         assert_int_equal(ws.term, again ? 9 : 0);
-        if (!again) { /* what it does from now on stays */
+        if (!again) { /* its writes from now on persist */
             put_marker(w.state->store, "anew", 3);
             ok(wal_begin(w.wal, &err), &err);
             ok(wal_put_vote(w.wal, SHARD, 9, voter(2), &err), &err);

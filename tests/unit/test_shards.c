@@ -17,7 +17,7 @@ static struct {
     struct cluster_config config;
     struct cluster_map map;
     bool is_down[NODES];
-    struct envelope sent[SENT_LIST]; /* what left for shards */
+    struct envelope sent[SENT_LIST]; /* messages sent to shards */
     node_id sent_to[SENT_LIST];
     size_t n_sent, n_map_requests;
     uint32_t told[TOLD_LIST]; /* the calls that were answered ... */
@@ -257,7 +257,7 @@ static void test_a_batch_that_did_not_leave_does_not_clog_its_lane(void **state)
 static void test_unreachable_replica_causes_immediate_failover(void **state)
 {
     (void)state;
-    ask_and_turn(LANE_WRITE, 1); /* under way when the connection breaks */
+    ask_and_turn(LANE_WRITE, 1); /* in flight when the connection breaks */
     rig.is_down[0] = true;
     ask_and_turn(LANE_WRITE, 2);
     assert_int_equal(rig.n_told, 2);
@@ -287,7 +287,7 @@ static void test_one_whose_connection_ended_is_left_at_once(void **state)
     assert_int_equal(asked(), 3); /* 2 is away, too */
 }
 
-/* It was started again between two looks: what it was asked is lost all the same. */
+/* The node restarted between two checks; its in-flight requests are still lost. */
 static void test_restarted_replica_causes_failover(void **state)
 {
     (void)state;
@@ -346,12 +346,12 @@ static void test_the_leader_that_a_replica_names_is_asked_next(void **state)
     answer_not_leader(0, 3);
     assert_int_equal(rig.told_code[0], ERR_NOT_LEADER);
     assert_int_equal(asked(), 3);
-    answer_not_leader(1, 2); /* it was asked before: what it says is older */
+    answer_not_leader(1, 2); /* an answer to an earlier request, so it is stale */
     assert_int_equal(asked(), 3);
 }
 
-/* The replicas take the lost leader for alive still: asking it is in vain, and the others are tried
- * again, not more often than every MOVE_MS. */
+/* The replicas still believe that the lost leader is alive. Requests to it fail, so the others are
+ * retried, at most every MOVE_MS. */
 static void test_a_leader_that_is_named_and_dead_is_left_again(void **state)
 {
     (void)state;

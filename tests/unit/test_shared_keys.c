@@ -11,7 +11,7 @@
 static void add(struct shared_keys *k, const char *value, const char *reason, uint64_t one_id,
                 uint64_t times)
 {
-    char copy[32]; /* what is given need not stay */
+    char copy[32]; /* the argument need not outlive the call */
     (void)snprintf(copy, sizeof copy, "%s", reason);
     shared_keys_add(k, bytes_of_str("phone"), bytes_of_str(value), copy, one_id, times);
 }

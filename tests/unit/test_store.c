@@ -218,7 +218,7 @@ static void test_store_of_another_cluster_or_shard_is_refused(void **state)
     tempdir_remove(dir);
 }
 
-/* What an older program wrote, whose rows this one would misread. */
+/* A store from an older program, whose rows this one would misread. */
 static void test_store_of_an_older_format_is_refused(void **state)
 {
     (void)state;

@@ -194,7 +194,7 @@ static void test_copy_holds_what_the_file_holds(void **state)
     put_round(s, 21);
     checkpoint(s, 21);
     store_close(s);
-    s = open_at(to); /* it counts its transactions anew and goes on */
+    s = open_at(to); /* its transaction count restarts */
     assert_int_equal(round_of(s), 21);
     store_close(s);
     free(from);

@@ -1,4 +1,4 @@
-/* What the store does with a damaged file, a full disk, and a disk that fails. */
+/* The store with a damaged file, a full disk, and a failing disk. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

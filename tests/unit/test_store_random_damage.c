@@ -22,7 +22,7 @@
 
 enum { KEYS = 1500, ROUNDS = 12, TRIALS = 240, VALUE_MAX = 20000, BLOW = 16 };
 
-/* What each key holds: the round that wrote it, 0: nothing. The value follows from both. */
+/* For each key, the round that wrote it; 0: none. The value follows from key and round. */
 static unsigned model[KEYS];
 
 static struct store *open_at(const char *path, enum error_code *code, struct error *err)

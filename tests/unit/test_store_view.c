@@ -1,4 +1,4 @@
-/* Views of a store: what the file held when they were opened, whatever is written meanwhile. */
+/* A view of a store shows the file as of its opening, regardless of later writes. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

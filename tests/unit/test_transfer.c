@@ -154,7 +154,7 @@ static void test_an_idle_copy_goes_after_a_minute(void **state)
     rig_close(&r);
 }
 
-/* What a fetch left behind when it died does not keep the next one of that node waiting. */
+/* The leftovers of a dead fetch do not delay that node's next fetch. */
 static void test_a_fetcher_that_restarts_needs_no_patience(void **state)
 {
     (void)state;
@@ -298,7 +298,7 @@ static void test_a_sender_whose_state_is_behind_says_so(void **state)
         rig_step(&r);
     assert_false(r.fetchers[0].done || r.fetchers[0].failed);
     assert_true(r.copies_made > 1);
-    assert_true(rig_files(&r) <= 1); /* what is too old is not kept */
+    assert_true(rig_files(&r) <= 1); /* copies that are too old are dropped */
     r.state[1] = 101;
     assert_true(rig_run(&r, r.now + MINUTE_MS));
     rig_check_done(&r, 0);
@@ -468,12 +468,12 @@ static void try_seed(uint64_t seed)
     msec_t calm = r.now + 20000 + (msec_t)rng_below(&g, 40000);
     while (r.now < calm && !rig_run(&r, r.now + 1000)) {
         r.state[rng_below(&g, RIG_SHARDS)]++;
-        for (size_t i = 0; i < n; i++) /* given up: the shard asks anew */
+        for (size_t i = 0; i < n; i++) /* after a failure, the shard retries */
             if (r.fetchers[i].failed)
                 rig_start_fetch(&r, i, r.fetchers[i].shard, r.fetchers[i].at_least);
     }
     r.faults = (struct rig_faults){0};
-    (void)rig_run(&r, r.now + 2 * MINUTE_MS); /* who was about to give up may do so */
+    (void)rig_run(&r, r.now + 2 * MINUTE_MS); /* lets pending timeouts expire */
     for (size_t i = 0; i < n; i++)
         if (r.fetchers[i].failed)
             rig_start_fetch(&r, i, r.fetchers[i].shard, r.fetchers[i].at_least);

@@ -182,7 +182,7 @@ static void test_sums_are_of_copy_and_place(void **state)
     assert_int_not_equal(whole, transfer_sum_whole(&c, some));
 }
 
-/* What is taken from noise is in bounds. */
+/* A message decoded from noise is within bounds. */
 static void test_noise_is_refused_or_in_bounds(void **state)
 {
     (void)state;

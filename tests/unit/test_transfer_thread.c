@@ -31,7 +31,7 @@ struct node {
     node_id id;
     struct cluster_config config;
     struct cluster_node entries[2];
-    char *listen[2]; /* what the entries point to */
+    char *listen[2]; /* storage for the entries' strings */
     struct process_rig rig;
     struct shard_folder folder;
     struct state state; /* only its store */

@@ -24,7 +24,7 @@ static struct world {
     struct inode inodes[FILES_MAX];
     size_t n_inodes;
     struct rng rng;
-    struct wal_model told, tried; /* acknowledged; with the commit that is under way */
+    struct wal_model told, tried; /* acknowledged; including the in-flight commit */
     uint64_t calls, failing_call; /* counted from 1 */
     uint64_t cut_from, cut_to;    /* the power fails before these calls */
     uint64_t capacity;            /* bytes of the disk; 0: no limit */

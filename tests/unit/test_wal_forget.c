@@ -73,7 +73,7 @@ static void put_trimmed_log(struct wal *w, uint16_t shard)
     commit(w);
 }
 
-/* What each part leaves is what a crash leaves: it is opened again, and gone on with. */
+/* Each part leaves the log as a crash would; the log is reopened and used again. */
 static void test_wal_forgets_in_parts_that_each_leave_a_sound_log(void **state)
 {
     (void)state;

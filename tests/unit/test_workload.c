@@ -1,4 +1,4 @@
-/* What a run asks for, without anybody to ask. */
+/* The requests of a run, tested without a cluster. */
 #include <load/workload.h>
 
 #include <base/hash.h>

@@ -75,7 +75,7 @@ void rig_step(struct rig *r);
 /* Until all have ended or `until` has come. */
 bool rig_run(struct rig *r, msec_t until);
 void rig_restart_sender(struct rig *r, bool with_files);
-/* What a copy of this shard at this index is; appended to `out`. */
+/* Appends the content of a copy of this shard at this index to `out`. */
 void rig_content(uint16_t shard, uint64_t applied, size_t bytes, struct buf *out);
 /* Fails the test unless the fetcher has what it asked for, byte for byte. */
 void rig_check_done(struct rig *r, size_t no);
