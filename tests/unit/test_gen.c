@@ -495,7 +495,7 @@ static void test_identities_match_the_full_event(void **state)
         for (uint64_t n = 0; n < EVENTS; n += 7) {
             struct gen_event whole, who;
             gen_event_at(&g, n, &whole);
-            gen_identities_at(&g, n, &who);
+            gen_who_at(&g, n, &who);
             assert_int_equal(who.number, whole.number);
             assert_int_equal(who.person, whole.person);
             assert_int_equal(who.profile, whole.profile);

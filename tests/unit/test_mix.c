@@ -35,7 +35,7 @@ static void test_mix_that_makes_no_sense_is_refused_with_the_reason(void **state
                  {",get=1", "KIND=WEIGHT"},
                  {"gets=1", "unknown kind 'gets'"},
                  {"=1", "unknown kind ''"},
-                 {"get=1,get=2", "get appears twice"},
+                 {"get=1,get=2", "get stands there twice"},
                  {"get=0", "weight of get"},
                  {"get=-1", "weight of get"},
                  {"get=1.5", "weight of get"},

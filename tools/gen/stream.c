@@ -310,15 +310,14 @@ void gen_event_at(const struct gen *g, uint64_t n, struct gen_event *out)
     fill_message_id(g, out);
 }
 
-void gen_identities_at(const struct gen *g, uint64_t n, struct gen_event *out)
+void gen_who_at(const struct gen *g, uint64_t n, struct gen_event *out)
 {
     struct place p = place_at(g, n, &out->resent);
     struct rng r = rng_of_place(g, &p);
     fill_who(g, &p, &r, out);
 }
 
-void gen_identities_of_person(const struct gen *g, uint64_t person, struct rng *r,
-                              struct gen_event *out)
+void gen_who_of_person(const struct gen *g, uint64_t person, struct rng *r, struct gen_event *out)
 {
     struct scope s = {.first = 0};
     gen_person_of(g, person, &s.person);
@@ -331,7 +330,7 @@ void gen_identities_of_person(const struct gen *g, uint64_t person, struct rng *
     name_scope(g, &s, ROLE_EXTRA, r, out);
 }
 
-void gen_make_update(struct rng *r, uint64_t run, uint64_t number, struct gen_event *e)
+void gen_renew(struct rng *r, uint64_t run, uint64_t number, struct gen_event *e)
 {
     char *at = e->message_id;
     *at++ = 'u';

@@ -49,7 +49,7 @@ static enum error_code parse_part(const char *part, size_t len, struct mix *out,
                          "count",
                          (int)(name < 64 ? name : 64), part);
     if (out->weight[op])
-        return error_set(err, ERR_USAGE, "--mix: %s appears twice", names[op]);
+        return error_set(err, ERR_USAGE, "--mix: %s stands there twice", names[op]);
     if (!parse_weight(equals + 1, part + len, &weight))
         return error_set(err, ERR_USAGE,
                          "--mix: the weight of %s must be a whole number from 1 to %d", names[op],

@@ -118,17 +118,18 @@ static unsigned warn_of_generator(const struct result *r, unsigned n,
 {
     const struct measure *m = &r->measure;
     if (m->busiest >= 0.9)
-        n = add_text(out, n,
-                     "the load process was the bottleneck: one thread used %.0f %% of a core. The "
-                     "cluster may be able to do more; use more --processes",
-                     m->busiest * 100);
-    if (r->rate > 0 && m->behind_us > BEHIND_US)
         n = add_text(
-            out, n, "requests were sent up to %.0f ms after they were due, %s",
-            (double)m->behind_us / 1000,
-            m->full ? "because the in-flight limit was reached: the cluster did not keep up, or "
-                      "--in-flight is too small for this --rate"
-                    : "because the load process fell behind");
+            out, n,
+            "the load process was the bottleneck: a thread of it took %.0f %% of a core. The "
+            "cluster may be able to do more; use more --processes",
+            m->busiest * 100);
+    if (r->rate > 0 && m->behind_us > BEHIND_US)
+        n = add_text(out, n, "requests were sent up to %.0f ms after they were due, %s",
+                     (double)m->behind_us / 1000,
+                     m->full
+                         ? "since the in-flight limit was reached: the cluster did not keep up, or "
+                           "--in-flight is too small for this --rate"
+                         : "since the load process fell behind");
     return n;
 }
 

@@ -22,14 +22,14 @@ static bool update_sampler(struct workload *w)
 static bool choose_person(struct workload *w)
 {
     if (!w->is_growing) {
-        gen_identities_of_person(&w->gen, sampler_draw(&w->persons, &w->rng), &w->rng, &w->event);
+        gen_who_of_person(&w->gen, sampler_draw(&w->persons, &w->rng), &w->rng, &w->event);
         return true;
     }
     if (!update_sampler(w))
         return false;
     uint64_t n = sampler_draw(&w->persons, &w->rng);
     uint64_t place = n < w->from ? n : w->first + (n - w->from) * w->step;
-    gen_identities_at(&w->gen, place, &w->event);
+    gen_who_at(&w->gen, place, &w->event);
     return true;
 }
 
@@ -50,7 +50,7 @@ static enum op make_update(struct workload *w)
 {
     if (!choose_person(w))
         return make_ingest(w);
-    gen_make_update(&w->rng, w->run, w->updates++, &w->event);
+    gen_renew(&w->rng, w->run, w->updates++, &w->event);
     load_event_of(&w->event, &w->form);
     return OP_UPDATE;
 }

@@ -29,8 +29,8 @@ struct pool {
 static const char *next_event(struct pool *p)
 {
     struct gen_event e;
-    gen_identities_of_person(&p->gen, rng_below(&p->rng, p->gen.options.persons), &p->rng, &e);
-    gen_make_update(&p->rng, p->run, (uint64_t)p->events++, &e);
+    gen_who_of_person(&p->gen, rng_below(&p->rng, p->gen.options.persons), &p->rng, &e);
+    gen_renew(&p->rng, p->run, (uint64_t)p->events++, &e);
     e.ts = clock_wall_ms();
     p->points += e.points;
     p->growth += e.growth;

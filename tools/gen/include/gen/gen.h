@@ -139,14 +139,13 @@ struct gen_event {
 /* The event at position `n` (below options.events), after shuffling. */
 void gen_event_at(const struct gen *g, uint64_t n, struct gen_event *out);
 /* A cheaper gen_event_at: fills only `number`, `person`, `profile`, `resent` and the identities. */
-void gen_identities_at(const struct gen *g, uint64_t n, struct gen_event *out);
+void gen_who_at(const struct gen *g, uint64_t n, struct gen_event *out);
 /* Fills the same fields for an unplanned event of a person whose planned events have all been sent.
  * The identities belong to one part, so the event adds no link to the plan. */
-void gen_identities_of_person(const struct gen *g, uint64_t person, struct rng *r,
-                              struct gen_event *out);
+void gen_who_of_person(const struct gen *g, uint64_t person, struct rng *r, struct gen_event *out);
 /* Turns the result of either function above into an unplanned event: random content, `ts` 0 (the
  * time of receipt), and the message id "u<run>-<number>". */
-void gen_make_update(struct rng *r, uint64_t run, uint64_t number, struct gen_event *e);
+void gen_renew(struct rng *r, uint64_t run, uint64_t number, struct gen_event *e);
 /* The next event; false at the end. */
 bool gen_next(struct gen *g, struct gen_event *out);
 
