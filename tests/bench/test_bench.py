@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -20,7 +21,7 @@ except ImportError:
     print("skipped: Debian's package python3-numpy is not installed")
     sys.exit(77)
 
-from lib import dataset, members, questions, single, suite_hands, suite_rejoin, suite_scale, truth, workload  # noqa: E402
+from lib import context, dataset, members, questions, single, suite_hands, suite_rejoin, suite_scale, truth, workload  # noqa: E402
 from lib.rows import Rows, Sample, ratio, table_of  # noqa: E402
 from lib.system import Answer  # noqa: E402
 
@@ -147,6 +148,14 @@ class RowsTest(unittest.TestCase):
 
     def test_ratios_are_taken_by_pairs(self):
         self.assertEqual(ratio(Sample([10, 20, 90]), Sample([5, 5, 9])).values, [2, 4, 10])
+
+
+class PeersTest(unittest.TestCase):
+    def test_a_missing_peer_gives_a_skipped_row(self):
+        with tempfile.TemporaryDirectory() as empty, mock.patch.dict(os.environ, PATH=empty):
+            ctx = context.Context(empty, empty, context.TINY, None)
+            self.assertEqual(ctx.peers(context.DuckDB, context.Valkey), [])
+        self.assertEqual([r["name"] for r in ctx.rows.rows if "not installed" in r["skipped"]], ["DuckDB", "Valkey"])
 
 
 class RejoinTest(unittest.TestCase):

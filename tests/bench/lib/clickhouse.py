@@ -10,15 +10,10 @@ import urllib.parse
 
 from . import machine
 from .members import multipliers
-from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR
+from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR, answer_of_rows, numbers
 from .system import Answer, Process, fill_in
-from .truth import NONE
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../peers/clickhouse")
-
-
-def numbers(values):
-    return ", ".join(map(str, values))
 
 
 def any_of(*tags):
@@ -114,11 +109,5 @@ class ClickHouse:
                 begin = time.perf_counter()
                 rows = self._query(c, sql)
                 ms.append((time.perf_counter() - begin) * 1e3)
-            answers[name] = Answer(self._value(rows), ms[1:])
+            answers[name] = Answer(answer_of_rows(rows), ms[1:])
         return answers
-
-    @staticmethod
-    def _value(rows):
-        if len(rows) == 1 and len(rows[0]) == 1:
-            return int(rows[0][0])
-        return {"none" if int(g) == NONE else f"city{int(g):03}": int(n) for g, n in rows}

@@ -6,9 +6,10 @@ from dataclasses import dataclass
 from . import machine
 from .clickhouse import ClickHouse
 from .dataset import Dataset
+from .duckdb import DuckDB
 from .oneid import Oneid
 from .postgresql import PostgreSQL
-from .redis import Redis
+from .redis import Redis, Valkey
 from .rows import Rows
 from .tarantool import Tarantool
 from .truth import day_of
@@ -111,7 +112,7 @@ class Context:
         return found
 
     def store_peers(self):
-        return self.peers(PostgreSQL, Redis, Tarantool)
+        return self.peers(PostgreSQL, Redis, Valkey, Tarantool)
 
     def segment_peers(self):
-        return self.peers(PostgreSQL, ClickHouse, Redis)
+        return self.peers(PostgreSQL, ClickHouse, DuckDB, Redis, Valkey)

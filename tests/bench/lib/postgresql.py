@@ -9,16 +9,11 @@ import subprocess
 
 from . import machine
 from .members import multipliers
-from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR
+from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR, numbers
 from .system import Load, Process, System, Variant, fill_in, parse_answers
 from .truth import NONE
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../peers/postgresql")
-
-
-def numbers(values):
-    return ", ".join(map(str, values))
-
 
 # {day30}: the day before the window of 30 days that ends today; {day90} likewise.
 QUESTIONS = {

@@ -14,8 +14,19 @@ CITIES_OF_FOUR = range(5, 25)
 CITIES_OF_EIGHT = range(0, 40, 2)
 
 
-def cities(numbers):
-    return "city in (%s)" % ", ".join(f"city{c:03}" for c in numbers)
+def numbers(values):
+    return ", ".join(map(str, values))
+
+
+def cities(codes):
+    return "city in (%s)" % ", ".join(f"city{c:03}" for c in codes)
+
+
+def answer_of_rows(rows):
+    """Converts an SQL result: one count, or a row of city and count for each group."""
+    if len(rows) == 1 and len(rows[0]) == 1:
+        return int(rows[0][0])
+    return {"none" if int(city) == NONE else f"city{int(city):03}": int(n) for city, n in rows}
 
 
 class Facts:
@@ -43,8 +54,8 @@ class Facts:
         w = self._in_window(days)
         return np.bincount(self.truth.order_profile[w], self.truth.order_cents[w], self.n)
 
-    def city_in(self, numbers):
-        return np.isin(self.truth.city, list(numbers))
+    def city_in(self, codes):
+        return np.isin(self.truth.city, list(codes))
 
 
 def count(condition):

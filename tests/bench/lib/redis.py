@@ -1,4 +1,4 @@
-"""Redis: functions in Lua, and bitmaps for segments (peers/redis)."""
+"""Redis and Valkey: Lua functions, and bitmaps for segments (peers/redis)."""
 import os
 import re
 import shutil
@@ -43,6 +43,7 @@ class Connection:
 
 
 class Redis(System):
+    product, program = "Redis", "redis-server"
     variants = [Variant("Lua, appendfsync everysec", {"fsync": "everysec", "window": 8}),
                 Variant("Lua, appendfsync always", {"fsync": "always", "window": 16}, full_only=True),
                 Variant("Lua, appendfsync everysec, live bitmaps", {"fsync": "everysec", "window": 8, "bitmaps": True}, full_only=True)]
@@ -56,9 +57,9 @@ class Redis(System):
 
     def __init__(self, programs, folder):
         super().__init__(programs, folder)
-        self.server, self.process, self.port, self.variant = shutil.which("redis-server"), None, 0, None
+        self.server, self.process, self.port, self.variant = shutil.which(self.program), None, 0, None
         self.client = f"{programs}/bench_redis"
-        self.name = f"Redis {self._version()}" if self.server else "Redis"
+        self.name = f"{self.product} {self._version()}" if self.server else self.product
 
     def _version(self):
         out = subprocess.run([self.server, "--version"], capture_output=True, text=True, check=True).stdout
@@ -66,7 +67,7 @@ class Redis(System):
 
     def missing(self):
         if not self.server:
-            return "Redis is not installed"
+            return f"{self.product} is not installed"
         if not os.path.exists(self.client):
             return "bench_redis is not built (libhiredis-dev)"
         return None
@@ -78,7 +79,7 @@ class Redis(System):
                     "appendfsync": variant.options["fsync"], "save": "", "auto-aof-rewrite-percentage": 0, "io-threads": 1,
                     "hash-max-listpack-entries": 256, "daemonize": "no"}
         self.process = Process([self.server, *[x for k, v in settings.items() for x in (f"--{k}", str(v))]], f"{self.folder}.log")
-        self.process.wait_until(lambda: machine.is_listening(self.port), "Redis answers")
+        self.process.wait_until(lambda: machine.is_listening(self.port), f"{self.product} answers")
         self._load_library("oneid.lua")
 
     def _load_library(self, name):
@@ -136,3 +137,9 @@ class Redis(System):
             groups = answers["by_city"].value
             answers["by_city"].value = {"none" if g == str(CITIES) else f"city{int(g):03}": v for g, v in groups.items()}
         return answers
+
+
+class Valkey(Redis):
+    """A fork of Redis. It gets the same settings, functions and client."""
+
+    product, program = "Valkey", "valkey-server"

@@ -96,7 +96,7 @@ def report_ingest(ctx, stores):
         n = ctx.events.truth.profiles
         rows.add(f"{title}: {ours.label}", "B a profile", figure(ours) / n, {c.label: figure(c) / n for c in stores.theirs})
     for c in stores.theirs:
-        target = RATIOS[kind(c.system)] if c.variant == c.system.variants[0] else None
+        target = RATIOS.get(kind(c.system)) if c.variant == c.system.variants[0] else None
         rows.add(f"ingest, oneid to {c.label}", "times", ratio(ours.sample(lambda r: r.per_second), c.sample(lambda r: r.per_second)),
                  at_least=target)
 
