@@ -1,8 +1,8 @@
-# Measurements, not tests: they are built so that they stay right, and run by tests/bench/run.
+# Measurements, not tests: every build compiles them, and tests/bench/run runs them.
 add_executable(index_bench index_bench.c)
 target_link_libraries(index_bench PRIVATE oneid_warnings oneid_test_support oneid_segment_index oneid_segment oneid_cluster Threads::Threads)
 
-# The measuring clients. Those of the peers are built where the peer's library is (tools/packages bench).
+# The measuring clients. A peer's client is built only if its library is installed (tools/packages bench).
 add_library(oneid_bench_common STATIC clients/common.c clients/pace.c)
 set_source_files_properties(clients/pace.c clients/floor.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll, O_DIRECT
 target_include_directories(oneid_bench_common PUBLIC clients)
@@ -28,7 +28,7 @@ if(HIREDIS_FOUND)
     oneid_bench_client(redis PkgConfig::HIREDIS)
 endif()
 
-# That the benchmark runs and is right, on next to no data; no figure is looked at.
+# Tests the benchmark on a tiny data set. It checks answers, not timings.
 if(NOT ONEID_SANITIZE AND NOT ONEID_COVERAGE AND NOT ONEID_FUZZ)
     add_test(NAME test_bench COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_bench.py)
     set_tests_properties(test_bench PROPERTIES TIMEOUT 600 LABELS "release;bench" PROCESSORS 2 COST 300 SKIP_RETURN_CODE 77

@@ -1,10 +1,10 @@
 /* index_bench [--members N] [--json FILE] [--only NAME]: the segment index by itself over
  * uncorrelated random members (the worst case for it): size, changes, queries, saving and loading,
- * each beside the figure that it is held to (for 10 million members; what grows with the members is
- * held to its share for fewer).
+ * each beside its target. Targets are for 10 million members; those that grow with the members are
+ * scaled down for fewer.
  *
- * Times are the best of several runs, in CPU time of the thread, so that others on the machine
- * count little; saving, loading and the changes beside readers are by the clock on the wall. */
+ * Times are the best of several runs, in CPU time of the thread, so that other processes matter
+ * little. Saving, loading and the changes beside readers use wall-clock time. */
 #include <base/rng.h>
 #include <cluster/config.h>
 #include <segment_index/index.h>
@@ -89,7 +89,7 @@ static void put(struct bench *b, const char *name, const char *unit, double valu
     (void)fflush(stdout);
 }
 
-/* What grows with the members is held to its share. */
+/* Scales a target that grows with the number of members. */
 static double share(const struct bench *b, double at_ten_million)
 {
     return at_ten_million * (double)b->n / 1e7;
@@ -207,7 +207,7 @@ static void change(struct bench *b, one_id m, enum change_kind kind)
         put_order(b, m, 365);
 }
 
-/* Changes to random members, their making included; an order is two changes. */
+/* Changes to random members, including their construction; an order is two changes. */
 static double change_us(struct bench *b, const one_id *members, size_t n, enum change_kind kind,
                         bool hints)
 {
@@ -226,7 +226,7 @@ static double change_us(struct bench *b, const one_id *members, size_t n, enum c
     return (cpu_s() - begin) * 1e6 / (double)(b->changes - before);
 }
 
-/* Each without hints of what is to come, and with those that a shard thread can give. */
+/* Each kind runs without prefetch hints, and with the hints that a shard can give. */
 static void changes(struct bench *b)
 {
     static const char *const names[] = {"change_random_tag", "change_random_points",
@@ -447,7 +447,7 @@ static void pages(struct bench *b)
     arena_reset(&b->arena);
 }
 
-/* One in twenty-five goes and another comes: every chunk is cleaned about once and filled up with
+/* Replaces one member in 25: every chunk is cleaned about once and filled up with
  * new members, so that none has its One-IDs in order any more. */
 static void turnover(struct bench *b)
 {
@@ -511,7 +511,7 @@ static void beside_readers(struct bench *b, size_t n)
     double took = wall_s() - begin, took_cpu = cpu_s() - begin_cpu;
     __atomic_store_n(&done, true, __ATOMIC_RELEASE);
     for (size_t i = 0; i < n; i++) {
-        /* A reader may wait for what is pending. */
+        /* A reader may be waiting for pending changes. */
         while (!index_publish(b->ix))
             (void)nanosleep(&(struct timespec){.tv_nsec = 100000}, NULL);
         (void)pthread_join(readers[i].thread, NULL);
@@ -558,7 +558,7 @@ static void save_and_load(struct bench *b)
     put(b, "restore", "s", wall_s() - begin, share(b, 1.2));
     put(b, "restore_cpu", "s", cpu_s() - cpu, 0);
     if (index_digest(b->ix) != digest)
-        stop("load: another index than was saved", NULL);
+        stop("load: the index differs from the saved one", NULL);
     put(b, "memory_restored_to_live", "ratio", bytes_a_member(b) / live, 1.03);
     (void)remove(path);
 }

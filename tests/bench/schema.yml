@@ -1,5 +1,5 @@
-# The sections of the benchmark's cluster file behind `timezone`: what both the benchmark's events
-# (lib/workload.py) and those of oneid-load fit.
+# The sections of the benchmark's cluster file after `timezone`. They fit both the benchmark's events
+# (lib/workload.py) and those of oneid-load.
 identities:
   - {name: member,   limit: 1}
   - {name: unionid,  limit: 5}

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""The benchmark itself: that its data is what it says, that it notices what is wrong, and that all of it runs.
+"""Tests the benchmark itself: its data is as described, it detects wrong answers, and its suites run.
 
-ONEID_BIN names the folder of the programs. Ends with status 77 (skipped) without numpy. No figure is looked
-at, only that there is one.
+ONEID_BIN names the folder of the programs. Exits with status 77 (skipped) without numpy. The tests check
+that each row has a value, never the value itself.
 """
 import json
 import os
@@ -159,7 +159,7 @@ class PeersTest(unittest.TestCase):
 
 
 class RejoinTest(unittest.TestCase):
-    """When the node that lost its folder is back, by what `oneidctl status --json` says of it."""
+    """Decides from `oneidctl status --json` whether the node that lost its folder is back."""
 
     GOOD = {"node": suite_rejoin.NODE, "role": "voter", "up": True, "match": 9, "lag": 1, "applied": 9, "fetching": False}
 
@@ -202,7 +202,7 @@ class SingleTest(unittest.TestCase):
 
 
 class RunTest(unittest.TestCase):
-    """The whole of it on next to no data."""
+    """Runs the benchmark on a tiny data set."""
 
     def run_bench(self, *args):
         with tempfile.TemporaryDirectory(prefix="oneid-bench-", dir="/var/tmp") as folder:

@@ -39,7 +39,7 @@ long number_of(const char *text, long min, const char *what)
     errno = 0;
     long n = strtol(text, &end, 10);
     if (errno || end == text || *end || n < min)
-        die("%s: expected a whole number from %ld on, found '%s'", what, min, text);
+        die("%s: expected an integer of at least %ld, found '%s'", what, min, text);
     return n;
 }
 
@@ -116,7 +116,7 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* The least latency that `share` of all do not exceed. */
+/* The quantile `share` of the latencies. */
 static double quantile(const struct latencies *l, double share)
 {
     size_t at = (size_t)((double)l->n * share);
@@ -126,7 +126,7 @@ static double quantile(const struct latencies *l, double share)
 void latencies_print(struct latencies *l, double seconds, uint64_t missed)
 {
     if (l->n == 0)
-        die("not one answer in %.1f s", seconds);
+        die("no answer in %.1f s", seconds);
     qsort(l->us, l->n, sizeof *l->us, by_value);
     printf("{\"ops_s\":%.1f,\"p50_us\":%.1f,\"p99_us\":%.1f,\"n\":%zu,\"missed\":%llu}\n",
            (double)l->n / seconds, quantile(l, 0.5), quantile(l, 0.99), l->n,
@@ -138,7 +138,7 @@ void latencies_free(struct latencies *l)
     free(l->us);
 }
 
-/* --- what is printed --- */
+/* --- output --- */
 
 void ingest_print(uint64_t lines, uint64_t applied, double seconds)
 {
@@ -150,7 +150,7 @@ static void put_word(const char *text, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         if (!isalnum((unsigned char)text[i]) && !strchr("_-.", text[i]))
-            die("'%.*s' is not a word that could be printed", (int)len, text);
+            die("'%.*s' has characters that the output does not allow", (int)len, text);
     }
     printf("\"%.*s\"", (int)len, text);
 }

@@ -1,6 +1,5 @@
-/* What the measuring clients share: a clock, a file of lines in memory, latencies, and the end of
- * the program when anything goes wrong (these are tools of the benchmark: there is nobody to carry
- * on for).
+/* Shared code of the measuring clients: a clock, a file of lines in memory, and latencies. Any
+ * error ends the program.
  *
  * Every client prints one JSON object a line to standard output. */
 #ifndef BENCH_COMMON_H
@@ -11,16 +10,16 @@
 
 enum { PEER_LINE_MAX = 4096 }; /* of an event, with its line end */
 
-/* Seconds of a clock that never goes back. */
+/* Seconds of a monotonic clock. */
 double now_s(void);
 
-/* Says what is wrong and ends the program with status 1. */
+/* Prints the error and exits with status 1. */
 _Noreturn void die(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Like malloc and friends; the program ends when memory is out. */
+/* Like malloc and friends; the program exits when out of memory. */
 void *need(void *memory);
 
-/* A whole number from `min` on; anything else ends the program, naming `what`. */
+/* Parses an integer of at least `min`, or exits with an error that names `what`. */
 long number_of(const char *text, long min, const char *what);
 
 /* The lines of a file, NUL-terminated in one block; "-" is standard input. */
@@ -32,8 +31,7 @@ struct lines {
 void lines_read(struct lines *l, const char *path);
 void lines_free(struct lines *l);
 
-/* Cuts the text at the first tab and returns what is behind it; a line without one ends the
- * program. */
+/* Cuts the text at the first tab and returns the rest. Exits if the line has no tab. */
 char *after_tab(char *text);
 
 /* Latencies in microseconds, all kept. */
@@ -53,7 +51,7 @@ void ingest_print(uint64_t lines, uint64_t applied, double seconds);
  * and _ - . is all that is ever printed; anything else ends the program. */
 void answer_begin(const char *name);
 void answer_count(int64_t count);
-/* A group of a breakdown: call answer_groups once before, answer_groups_end once behind. */
+/* A group of a breakdown: call answer_groups once before, answer_groups_end once after. */
 void answer_groups(void);
 void answer_group(const char *group, size_t len, int64_t count);
 void answer_groups_end(void);

@@ -108,7 +108,7 @@ static void put_tags(const struct oneid_profile *p)
     for (size_t i = 0; i < p->n_tags; i++) {
         char text[16] = "";
         if (p->tags[i].len < 2 || p->tags[i].len >= sizeof text || p->tags[i].data[0] != 't')
-            die("a tag that was never given");
+            die("a profile has an unknown tag");
         memcpy(text, p->tags[i].data + 1, p->tags[i].len - 1);
         tags[i] = number_of(text, 0, "tag");
     }
@@ -391,6 +391,6 @@ int main(int argc, char **argv)
     }
     oneid_close(c);
     if (fflush(stdout) != 0 || ferror(stdout))
-        die("standard output: could not be written");
+        die("cannot write to standard output");
     return 0;
 }

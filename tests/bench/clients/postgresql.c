@@ -125,7 +125,7 @@ static void ingest(const char *conninfo, const char *path, long batch, long conn
     double begin = now_s();
     for (long i = 0; i < connections; i++) {
         if (pthread_create(&threads[i], NULL, ingest_worker, &g))
-            die("no thread to be had");
+            die("cannot start a thread");
     }
     for (long i = 0; i < connections; i++)
         pthread_join(threads[i], NULL);

@@ -5,7 +5,7 @@
  *     bench_redis get PORT IDS CONNECTIONS DEPTH SECONDS HOW profiles by identity: `commands`, GET
  *                                                             then HGETALL, or `function`, one call
  *     bench_redis dump PORT                                  every profile, one canonical line each
- *     bench_redis ask PORT REPEATS < QUESTIONS               `name<TAB>function`: called so often
+ *     bench_redis ask PORT REPEATS < QUESTIONS               `name<TAB>function`: one call a repeat
  *
  * The canonical line is that of lib/truth.py; the layout of the keys that of peers/redis/oneid.lua.
  */
@@ -35,7 +35,7 @@ static redisReply *expect(redisContext *c, int type)
     if (redisGetReply(c, (void **)&r) != REDIS_OK)
         die("%s", c->errstr);
     if (r->type != type)
-        die("an answer of another type: %s", r->str ? r->str : "");
+        die("unexpected reply type: %s", r->str ? r->str : "");
     return r;
 }
 

@@ -1,5 +1,5 @@
-"""ClickHouse: the segment questions on columns (peers/clickhouse). It has no way to merge profiles as
-events come in, so it takes no part in ingest, and reading single profiles is not what it is for."""
+"""ClickHouse: the segment questions on columns (peers/clickhouse). It cannot merge profiles during
+ingest and is not built for single look-ups, so it takes part in neither."""
 import http.client
 import os
 import re
@@ -20,7 +20,7 @@ def any_of(*tags):
     return "(" + " or ".join(f"has(tags, {t})" for t in tags) + ")"
 
 
-# The faster of the plain and the inverted table, where both can answer.
+# Each question uses the faster of the plain and the inverted table.
 QUESTIONS = {
     "one_tag": "select count() from tp where tag = 3",
     "three_tags": "select count() from sp where has(tags, 0) and has(tags, 1) and has(tags, 2)",

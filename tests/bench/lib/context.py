@@ -1,4 +1,4 @@
-"""What all suites share: where programs and data are, how much is measured, and the rows."""
+"""The state that all suites share: paths, data sizes and result rows."""
 import os
 import time
 from dataclasses import dataclass
@@ -15,13 +15,13 @@ from .tarantool import Tarantool
 from .truth import day_of
 
 SEED = 42
-BASE_PERSONS = 100000  # of the set whose profiles, some times over, are the members
+BASE_PERSONS = 100000  # the members are copies of these profiles
 LINES_A_PERSON = 10 / 3
 
 
 @dataclass(frozen=True)
 class Size:
-    """How much is measured."""
+    """Data sizes and durations of a run."""
 
     persons: int       # of the set for ingest and get
     base_persons: int  # of the set that members are copies of
@@ -67,7 +67,7 @@ class Context:
         return os.path.join(self.folder, name)
 
     def clean(self):
-        """What a run leaves besides the sets is of use only when it failed."""
+        """Removes logs and scratch files, which are useful only after a failure. The data sets stay."""
         for name in os.listdir(self.folder):
             path = self.scratch(name)
             if os.path.isfile(path) and name != "lock":
@@ -82,7 +82,7 @@ class Context:
     def dataset(self, persons):
         if persons not in self.sets:
             lines = int(persons * LINES_A_PERSON)
-            self.say(f"events of {persons:,} persons, {lines:,} lines, and what they must lead to")
+            self.say(f"preparing {lines:,} events of {persons:,} persons and the expected profiles")
             self.sets[persons] = Dataset(self.data_folder, persons, lines, SEED, self.today)
         return self.sets[persons]
 
@@ -100,7 +100,7 @@ class Context:
         return Oneid(self.programs, self.scratch("oneid"), layout or self.layout)
 
     def peers(self, *kinds):
-        """Those that can be measured; a row says of each other why not."""
+        """Returns the available peers, and adds a skipped row for each other one."""
         found = []
         for kind in kinds if self.use_peers else ():
             peer = kind(self.programs, self.scratch(kind.__name__.lower()))

@@ -4,7 +4,7 @@ import shutil
 
 from . import truth, workload
 
-VERSION = 1  # of what is in the folder
+VERSION = 1  # of the folder's format
 
 
 class Dataset:
@@ -21,7 +21,7 @@ class Dataset:
 
 
 def forget_other_days(folder, today):
-    """Sets end on a day, so those of other days are of no more use."""
+    """Removes the sets that do not end today."""
     for name in os.listdir(folder):
         if name.startswith("v") and not name.endswith(f"-{today}"):
             shutil.rmtree(os.path.join(folder, name))

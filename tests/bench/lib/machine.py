@@ -1,4 +1,4 @@
-"""What the machine says: CPU and memory of processes, and whether others are busy on it."""
+"""Reads the CPU and memory use of processes, and the load of unrelated ones."""
 import os
 import shutil
 import socket
@@ -20,20 +20,20 @@ def cpu_of_all():
 
 
 def _stat(pid):
-    """Parent, user and system ticks, the same of ended children."""
+    """Parent, user and system ticks, and the same for exited children."""
     with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as f:
         fields = f.read().rsplit(")", 1)[1].split()
     return int(fields[1]), [int(x) for x in fields[11:15]]
 
 
 def _family(pids):
-    """(pid, whether it is one of these and not a child of one, its ticks) of each process and child."""
+    """(pid, whether it is in `pids`, its ticks) for each of these processes and their children."""
     roots = set(pids)
     for name in filter(str.isdigit, os.listdir("/proc")):
         try:
             parent, ticks = _stat(name)
         except (OSError, IndexError):
-            continue  # it ended meanwhile
+            continue  # the process has exited
         if int(name) in roots or parent in roots:
             yield int(name), int(name) in roots, ticks
 
@@ -47,7 +47,7 @@ def cpu_clock(pid):
 
 
 def cpu_of(pids):
-    """Seconds that these processes and their children have used, also those that ended."""
+    """Seconds that these processes and their children have used, including exited children."""
     return sum(cpu_clock(pid) + (sum(ticks[2:]) / TICKS if is_root else 0) for pid, is_root, ticks in _family(pids))
 
 
@@ -65,7 +65,7 @@ def _unbacked_kib(pid):
         with open(f"/proc/{pid}/smaps_rollup", encoding="ascii") as f:
             return sum(int(line.split()[1]) for line in f if line.startswith(("Pss_Anon:", "Pss_Shmem:")))
     except (FileNotFoundError, ProcessLookupError):
-        return 0  # a child that ended meanwhile
+        return 0  # the child has exited
 
 
 def status_bytes(pid, key):
@@ -78,7 +78,7 @@ def status_bytes(pid, key):
 
 
 def description():
-    """One line: what figures of this machine are to be compared with."""
+    """The hardware and kernel, in one line."""
     with open("/proc/cpuinfo", encoding="utf-8", errors="replace") as f:
         models = [line.split(":", 1)[1].strip() for line in f if line.startswith("model name")]
     model = models[0] if models else os.uname().machine
@@ -102,7 +102,7 @@ def free_disk(folder):
 
 
 def disk_bytes(folder):
-    """What the files take, holes left out."""
+    """Bytes allocated to the files, without holes."""
     total = 0
     for base, _, names in os.walk(folder):
         total += sum(os.lstat(os.path.join(base, n)).st_blocks * 512 for n in names)
@@ -135,12 +135,12 @@ def wait_for(condition, what, seconds=120):
     end = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > end:
-            raise TimeoutError(f"waited {seconds} s in vain: {what}")
+            raise TimeoutError(f"timeout after {seconds} s, waiting until: {what}")
         time.sleep(0.05)
 
 
 def wait_quiet(seconds):
-    """Until the machine is nearly idle for a second, at most for so long."""
+    """Waits up to `seconds` until the machine is nearly idle for a second."""
     end = time.monotonic() + seconds
     while True:
         before = cpu_of_all()
@@ -151,7 +151,7 @@ def wait_quiet(seconds):
 
 @dataclass
 class Run:
-    """One run of a client: what it printed, and the CPU seconds of servers, client and everybody else."""
+    """One run of a client: its output, and the CPU use of servers, client and other processes."""
 
     text: str
     wall_s: float
@@ -170,12 +170,12 @@ def _children_s():
 
 
 def run(command, pids=(), text=None, folder=None):
-    """Runs a client to its end beside the servers `pids`. A failure raises with what it said."""
+    """Runs a client against the servers `pids` until it exits. A failure raises with the client's output."""
     everybody, servers, children, begin = cpu_of_all(), cpu_of(pids), _children_s(), time.monotonic()
     done = subprocess.run(command, input=text, capture_output=True, text=True, cwd=folder)
     wall, client = time.monotonic() - begin, _children_s() - children
     server = cpu_of(pids) - servers
     others = max(0.0, cpu_of_all() - everybody - server - client) / (wall * CORES)
     if done.returncode != 0:
-        raise RuntimeError(f"{command[0]} ended with {done.returncode}: {(done.stderr or done.stdout)[-2000:]}")
+        raise RuntimeError(f"{command[0]} exited with {done.returncode}: {(done.stderr or done.stdout)[-2000:]}")
     return Run(done.stdout, wall, server, client, others)

@@ -14,7 +14,7 @@ NOON_MS = 12 * 3600000
 
 
 def multipliers(n, copies):
-    """Numbers prime to n: profile p stands at place p * m mod n of its copy."""
+    """Numbers coprime to n: profile p is at position p * m mod n of its copy."""
     found, m = [], 1
     while len(found) < copies:
         if math.gcd(m, n) == 1:
@@ -40,7 +40,7 @@ def order_text(cents):
 class Members:
     def __init__(self, truth, copies, today):
         self.n, self.copies = truth.profiles, copies
-        self.first_day = time_of(today - 100)  # of who never ordered
+        self.first_day = time_of(today - 100)  # for members without orders
         self.heads, self.orders = self._heads(truth), [[] for _ in range(self.n)]
         for p, day, cents in zip(truth.order_profile.tolist(), truth.order_day.tolist(), truth.order_cents.tolist()):
             self.orders[p].append((time_of(day), order_text(cents)))
@@ -59,7 +59,7 @@ class Members:
 
     @staticmethod
     def _heads(truth):
-        """For each profile, what its first event says of traits, tags and points."""
+        """The traits, tags and points of each profile's first event, as JSON text."""
         heads = []
         columns = zip(truth.points.tolist(), truth.city.tolist(), truth.gender.tolist(), truth.birth_year.tolist(), truth.tags_of())
         for points, city, gender, year, tags in columns:

@@ -28,7 +28,7 @@ class Layout:
 
 
 def harness(programs):
-    """The module that runs clusters for the integration tests; it looks for its programs when it is loaded."""
+    """The module that runs clusters for the integration tests; it reads ONEID_BIN on import."""
     os.environ["ONEID_BIN"] = programs
     folder = os.path.join(HERE, "../../integration")
     if folder not in sys.path:
@@ -49,8 +49,8 @@ class Oneid(System):
 
     def missing(self):
         wanted = ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "bench_oneid", "index_bench"]
-        away = [w for w in wanted if not os.path.exists(f"{self.programs}/{w}")]
-        return f"not built: {', '.join(away)}" if away else None
+        absent = [w for w in wanted if not os.path.exists(f"{self.programs}/{w}")]
+        return f"not built: {', '.join(absent)}" if absent else None
 
     # --- the cluster ---
 
@@ -72,7 +72,7 @@ class Oneid(System):
             raise
 
     def stop(self):
-        """Without waiting for a last checkpoint: the data goes anyway."""
+        """Skips the last checkpoint, because the data is removed."""
         self.kill()
         shutil.rmtree(self.folder, ignore_errors=True)
 
@@ -97,7 +97,7 @@ class Oneid(System):
         return f"tcp://127.0.0.1:{self.cluster.router_ports[0]}"
 
     def settle(self, seconds=120):
-        """Until the checkpoints that an ingest set off have ended."""
+        """Waits until the checkpoints after an ingest have finished."""
         end = time.monotonic() + seconds
         while time.monotonic() < end:
             before = machine.cpu_of(self.pids())
@@ -120,18 +120,18 @@ class Oneid(System):
     # --- work ---
 
     def ingest(self, path):
-        """What counted is taken from the cluster: an event that was sent again, as an answer was late, comes back as a duplicate."""
+        """Reads the number of applied events from the cluster, because the import reports a retried event as a duplicate."""
         before = self.stats()["events"]
         run = machine.run([f"{self.programs}/oneidctl", "import", path, "-c", self.cluster.file, "--in-flight", str(IN_FLIGHT), "--json"],
                           self.pids())
         r = json.loads(run.text)
         if r["rejected"] or r["refused_links"] or not r["complete"]:
-            raise RuntimeError(f"an import was not taken whole: {run.text.strip()}")
+            raise RuntimeError(f"the import is incomplete or had refusals: {run.text.strip()}")
         self.wait_merged()
         return Ingest(r["lines"], self.stats()["events"] - before, r["seconds"], run)
 
     def wait_merged(self):
-        """The last steps of a merge follow the acknowledgement; until then statistics count some things twice."""
+        """The last steps of a merge follow the acknowledgement; until then statistics count some data twice."""
         self.cluster.wait(lambda: self.stats()["merging"] == 0, "merges end")
 
     def dump(self, path):
@@ -148,7 +148,7 @@ class Oneid(System):
     # --- saved segments ---
 
     def has_saved_segments(self):
-        """Wrong usage is what a oneidctl says that has no such command."""
+        """An older oneidctl without this command exits with a usage error."""
         return self.cluster.ctl("segment", "list", check=False).returncode != 2
 
     def define(self, name, expr):

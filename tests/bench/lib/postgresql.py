@@ -35,7 +35,7 @@ QUESTIONS = {
 
 
 def programs_folder():
-    """Of the newest version that is installed; None."""
+    """The folder of the newest installed version, or None."""
     found = glob.glob("/usr/lib/postgresql/*/bin/postgres")
     return os.path.dirname(max(found, key=lambda p: int(p.split("/")[4]))) if found else None
 
@@ -66,7 +66,7 @@ class PostgreSQL(System):
     # --- the server ---
 
     def _as_owner(self):
-        """How the server's user runs a program: PostgreSQL refuses root."""
+        """The command prefix that runs a program as the server's user. PostgreSQL refuses root."""
         return ["runuser", "-u", "postgres", "--"] if os.geteuid() == 0 else []
 
     def _own(self, folder):

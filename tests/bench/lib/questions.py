@@ -1,6 +1,6 @@
 """The segment questions: in oneid's language, and their answers by plain column arithmetic.
 
-How a peer is asked stands with the peer, under the question's name.
+Each peer's module has its own form of a question, under the same name.
 """
 from dataclasses import dataclass
 from typing import Callable, Optional
@@ -30,13 +30,13 @@ def answer_of_rows(rows):
 
 
 class Facts:
-    """A truth's columns, with what the questions need of them."""
+    """A truth's columns, with helpers for the questions."""
 
     def __init__(self, truth, today):
         self.truth, self.today, self.n = truth, today, truth.profiles
 
     def tag(self, *tags):
-        """Who has any of them."""
+        """A mask of the profiles that have any of the tags."""
         has = np.zeros(self.n, bool)
         has[self.truth.tag_profile[np.isin(self.truth.tag, tags)]] = True
         return has
@@ -83,13 +83,13 @@ class Question:
         return self.name.replace("_", " ")
 
 
-def eight(f):
+def ten_terms(f):
     t = f.truth
     return (f.tag(0, 7, 9) & ~f.tag(11) & f.city_in(CITIES_OF_EIGHT) & (t.gender == FEMALE) & (t.birth_year >= 1970)
             & (t.birth_year <= 1999) & (t.points >= 50) & (f.orders(30) >= 1) & (f.cents(90) >= 20000))
 
 
-def ten_sets(f):
+def ten_terms_no_window(f):
     t = f.truth
     return (f.all_tags(0, 1) & ~f.tag(8) & f.tag(2, 3) & (t.points >= 100) & (t.points < 400) & (t.birth_year >= 1960)
             & (t.gender != NONE) & (t.gender != 0) & (t.city != 7) & (t.city != NONE))
@@ -109,13 +109,13 @@ QUESTIONS = [
              count(lambda f: (f.cents(90) >= 100000) & f.tag(6)), target_ms=60),
     Question("ten_terms", f"(tag(t0) or tag(t7) or tag(t9)) and not tag(t11) and {cities(CITIES_OF_EIGHT)} and gender = F and "
              "birth_year between 1970 and 1999 and points >= 50 and count(order, 30d) >= 1 and sum(order.amount, 90d) >= 200",
-             count(eight), target_ms=6),
+             count(ten_terms), target_ms=6),
     Question("by_city", "(tag(t1) or tag(t4)) and gender = F",
              by_city(lambda f: f.tag(1, 4) & (f.truth.gender == FEMALE)), by="city", target_ms=8),
-    # Not asked of the peers: ten terms over sets and columns alone, as the index's own figures have them.
+    # Only for oneid: ten terms over sets and columns, as in index_bench.
     Question("ten_terms_no_window", "tag(t0) and tag(t1) and not tag(t8) and (tag(t2) or tag(t3)) and points >= 100 and "
              "points < 400 and birth_year >= 1960 and gender != M and city != city007 and has(phone)",
-             count(ten_sets), target_ms=6),
+             count(ten_terms_no_window), target_ms=6),
 ]
 BY_NAME = {q.name: q for q in QUESTIONS}
 
@@ -124,7 +124,7 @@ SAVED = {"orders_30_days": 0.8, "spent_90_days": 3, "ten_terms": 5}
 
 
 def six_terms(i):
-    """One of many saved segments that are counted in one pass; each is another."""
+    """One of many saved segments that are counted in one pass; each i gives a different one."""
     a, b, c, points, year = i % 10, 10 + i % 7, 20 + i % 13, 50 + i % 11 * 20, 1960 + i % 30
     return Question(
         f"six_{i:03}", f"tag(t{a}) and not tag(t{b}) and not tag(t{c}) and points >= {points} and gender = F and birth_year >= {year}",

@@ -13,7 +13,7 @@ from .system import Load, Process, System, Variant, parse_answers
 from .workload import CITIES, GENDERS, TAGS
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../peers/redis")
-QUESTIONS = ["one_tag", "three_tags", "any_and_not", "tag_and_cities", "by_city"]  # what bitmaps can answer
+QUESTIONS = ["one_tag", "three_tags", "any_and_not", "tag_and_cities", "by_city"]  # bitmaps can answer only these
 PER_CALL = 20
 
 
@@ -110,7 +110,7 @@ class Redis(System):
     # --- segments ---
 
     def load_segments(self, truth, copies):
-        """A bitmap for each tag, city and gender; the append-only file is of no use to questions."""
+        """A bitmap for each tag, city and gender; questions do not need the append-only file."""
         self._load_library("segments.lua")
         n, factors = truth.profiles, multipliers(truth.profiles, copies)
         with Connection(self.port) as c:

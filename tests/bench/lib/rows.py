@@ -1,7 +1,7 @@
 """The rows of the result: collected, printed as a table, written as JSON.
 
-A row is {name, unit, value, peers, target, held} with, where there were several rounds, min and max, and
-the greatest share of the machine that other processes took meanwhile. A row that could not be measured
+A row is {name, unit, value, peers, target, held}. Several rounds add min, max and rounds. `others` is
+the largest share of the machine that unrelated processes took. A row that could not be measured
 has `skipped` with the reason and no value.
 """
 import json
@@ -34,7 +34,7 @@ def per_round(figure, runs):
 
 
 def ratio(ours, theirs):
-    """By pairs: round i of ours beside round i of theirs."""
+    """By pairs: round i of ours divided by round i of theirs."""
     return Sample([a / b for a, b in zip(ours.values, theirs.values)], ours.others + theirs.others)
 
 

@@ -84,8 +84,8 @@ class Shipped(Oneid):
         return json.loads(self.cluster.ctl("status", "--json", check=False).stdout)["shards"]
 
     def wait_for_leaders(self):
-        """A transfer of leadership would count as latency."""
-        self.cluster.wait(lambda: all(s["leader"] and s["wanted"] in (0, s["leader"]) for s in self.shards()), "leaders are at their places")
+        """A leadership transfer would count as latency."""
+        self.cluster.wait(lambda: all(s["leader"] and s["wanted"] in (0, s["leader"]) for s in self.shards()), "leaders are on their preferred nodes")
 
     def load_members(self, population):
         self.population = population
@@ -130,7 +130,7 @@ def run_paced(command, pids=()):
             for _ in ("warm", "done"):
                 line = client.stdout.readline()
                 if not line:
-                    raise RuntimeError(f"{command[0]} ended with {client.wait()}")
+                    raise RuntimeError(f"{command[0]} exited with {client.wait()}")
                 clocks.append((time.monotonic(), machine.cpu_of_all(), machine.cpu_of([client.pid, *pids]), machine.cpu_clock(client.pid)))
             rest, _ = client.communicate()
         finally:

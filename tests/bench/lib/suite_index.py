@@ -1,4 +1,4 @@
-"""The segment index alone, by its own program: index_bench measures, and holds to its own targets."""
+"""The segment index alone. index_bench measures it and has its own targets."""
 import json
 import os
 

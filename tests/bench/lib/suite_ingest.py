@@ -1,15 +1,14 @@
 """Ingest with merges, and profiles by identity: oneid beside its peers on the same events.
 
-A round is one ingest of every system, one after the other, each into a server that was started afresh.
-What the servers hold after the last round is compared with the truth, profile by profile, and is what the
-look-ups read.
+A round is one ingest of every system, one after the other, each into an empty server.
+After the last round, every profile is compared with the truth. The look-ups read the same data.
 """
 from . import machine
 from .oneid import Oneid
 from .rows import Sample, per_round, ratio
 from .truth import Mismatch, compare_profiles
 
-RATIOS = {"PostgreSQL": 5, "Redis": 3, "Tarantool": 2}  # what oneid's ingest is held to, times the peer's
+RATIOS = {"PostgreSQL": 5, "Redis": 3, "Tarantool": 2}  # targets for oneid's ingest rate, as multiples of the peer's
 GET_RATIO = {"Redis": 2}
 MEMORY_TARGET, CPU_TARGET = 100000, 20
 
@@ -53,7 +52,7 @@ def variants_of(ctx, system):
 
 
 class Stores:
-    """oneid and the peers that can take events in, and at most one running server of each system."""
+    """oneid and the peers that can ingest events. Each system runs at most one server at a time."""
 
     def __init__(self, ctx):
         self.ctx, self.ours = ctx, Contender(ctx.oneid(), Oneid.variants[0])
@@ -80,7 +79,7 @@ class Stores:
                 c.system.stop()
 
     def load(self):
-        """Every system with the events in it, in its first variant."""
+        """Starts every system in its first variant and ingests the events."""
         for s in self.systems():
             s.stop()
             Contender(s, s.variants[0]).ingest(self.ctx)
@@ -102,7 +101,7 @@ def report_ingest(ctx, stores):
 
 
 def ingest_from_memory(ctx):
-    """oneid-load sends generated events without reading a file: the design's figure."""
+    """oneid-load sends generated events without reading a file. The design's target applies to this rate."""
     rounds = []
     for seed in range(1, ctx.size.rounds + 1):
         system = ctx.oneid()
@@ -139,7 +138,7 @@ def loads_of(ctx, system):
 
 
 def measure_gets(ctx, systems):
-    """{(system, load): [Gets]}; each round goes round all systems for each number in flight."""
+    """{(system, load): [Gets]}; each round measures all systems for each number in flight."""
     plan = [(s, load) for s in systems for load in loads_of(ctx, s)]
     plan.sort(key=lambda p: p[1].in_flight)
     results = {p: [] for p in plan}

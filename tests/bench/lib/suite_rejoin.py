@@ -1,4 +1,4 @@
-"""How fast a node that lost its folder gets its replicas back: with nothing else to do, and beside ingest at full speed."""
+"""How fast a node that lost its folder gets its replicas back: in an idle cluster, and during ingest at full speed."""
 import json
 import os
 import re
@@ -10,23 +10,23 @@ from dataclasses import dataclass
 from .oneid import Layout, checked_load
 from .rows import Sample
 
-LAYOUT = Layout(3, 2, 3, limits="limits: {log_keep_mb: 1}")  # so that what it lacks is not in the logs, however small the set
+LAYOUT = Layout(3, 2, 3, limits="limits: {log_keep_mb: 1}")  # forces a state transfer, even for a small set
 NODE = 3  # leads nothing
-PATIENCE_S = 600
-NEARLY_ALL = 64  # entries, each of what came together
+TIMEOUT_S = 600
+MAX_LAG = 64  # log entries; each is a batch
 
 
 @dataclass(frozen=True)
 class Joined:
     seconds: float      # from the start of the process until it votes in all shards
-    bytes: int          # of the states that it got
-    copy_mb_s: float    # of one of these, while it came
+    bytes: int          # size of the received states
+    copy_mb_s: float    # median speed of one state transfer
     others: float = 0.0
 
 
 def has_caught_up(replica):
-    """A node that answers may not hold the shard yet: then nothing is said of what it applied."""
-    return replica["up"] and not replica.get("fetching", True) and replica["applied"] > 0 and replica["lag"] <= NEARLY_ALL
+    """A node that answers may not hold the shard yet: its status then has no applied index."""
+    return replica["up"] and not replica.get("fetching", True) and replica["applied"] > 0 and replica["lag"] <= MAX_LAG
 
 
 def votes_in_all(status):
@@ -35,7 +35,7 @@ def votes_in_all(status):
 
 
 class Lost:
-    """The node, killed, its folder gone, and started again."""
+    """Kills the node, removes its folder, and starts it again."""
 
     def __init__(self, cluster):
         self.cluster, self.key = cluster, f"node-{NODE}"
@@ -49,13 +49,13 @@ class Lost:
         return self.cluster.log(key)[self.marks[key]:]
 
     def votes(self):
-        """It is a voter of all shards, and with the others but for what is under way."""
+        """Whether the node votes in all shards and lags only by entries in flight."""
         status = self.cluster.ctl("status", "--json", check=False)
         return status.returncode == 0 and votes_in_all(json.loads(status.stdout))
 
     def wait(self):
         while not self.votes():
-            if time.monotonic() - self.began > PATIENCE_S:
+            if time.monotonic() - self.began > TIMEOUT_S:
                 raise TimeoutError(f"node {NODE} does not vote again:\n{self.since(self.key)[-2000:]}")
             time.sleep(0.1)
         took = time.monotonic() - self.began
@@ -70,7 +70,7 @@ def population(n, seed):
 
 
 def beside_ingest(system, n):
-    """What joined while n events came in, and the ingest's own result."""
+    """Rejoins during an ingest of n events. Returns Joined, the ingest's result, and whether the ingest finished first."""
     command = system.load_command("ingest", *population(n, 3), "--in-flight", 2048)
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as load:
         time.sleep(1)
@@ -78,7 +78,7 @@ def beside_ingest(system, n):
         was_over = load.poll() is not None
         out, err = load.communicate()
     if load.returncode != 0:
-        raise RuntimeError(f"oneid-load ended with {load.returncode}: {err[-2000:]}")
+        raise RuntimeError(f"oneid-load exited with {load.returncode}: {err[-2000:]}")
     return joined, checked_load(out), was_over
 
 
@@ -87,10 +87,10 @@ def show(ctx, joined, how):
     if not joined.bytes:
         rows.skip(f"a node without its folder, {how}", "the logs still had everything, no state was sent")
         return
-    rows.add(f"a node without its folder, {how}: states that it gets ({LAYOUT})", "MB", joined.bytes / 1e6)
+    rows.add(f"a node without its folder, {how}: states received ({LAYOUT})", "MB", joined.bytes / 1e6)
     rows.add(f"  from its start until it votes in all shards ({how})", "s", joined.seconds)
-    rows.add(f"  that is ({how})", "MB/s", joined.bytes / 1e6 / joined.seconds)
-    rows.add(f"  one state on its way ({how})", "MB/s", joined.copy_mb_s)
+    rows.add(f"  overall speed ({how})", "MB/s", joined.bytes / 1e6 / joined.seconds)
+    rows.add(f"  speed of one state transfer ({how})", "MB/s", joined.copy_mb_s)
 
 
 def rejoin(ctx):
@@ -100,7 +100,7 @@ def rejoin(ctx):
         system.load("ingest", *population(n, 1), "--in-flight", 2048)
         system.settle()
         ctx.quiet()
-        show(ctx, Lost(system.cluster).wait(), "nothing else to do")
+        show(ctx, Lost(system.cluster).wait(), "idle cluster")
         system.settle()
         alone, _ = system.load("ingest", *population(n, 2), "--in-flight", 2048)
         system.settle()

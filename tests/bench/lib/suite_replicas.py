@@ -1,4 +1,4 @@
-"""What replicas cost, and what encryption does: the same load on one replica and on three, plain and with keys."""
+"""The cost of replicas and encryption: the same load on one replica and on three, plain and with keys."""
 from .oneid import Layout
 from .rows import Sample
 
@@ -7,7 +7,7 @@ LAYOUTS = (Layout(3, 2), Layout(3, 2, 3), Layout(3, 2, 3, True))
 
 
 class Round:
-    """One cluster, started afresh: ingest at full speed, events one at a time, profiles."""
+    """One new cluster: ingest at full speed, events one at a time, profiles."""
 
     def __init__(self, ctx, layout, seed):
         n = ctx.size.load_requests

@@ -19,9 +19,9 @@ from .truth import Mismatch, day_of
 
 MILLION = 1000000
 IMPORT_TARGET_S, RESTART_TARGET_S, INDEX_TARGET_B, ROUTER_TARGET_B = 30, 3, 45, 64
-DISK_A_MEMBER, MEMORY_A_MEMBER = 4000, 1200  # bytes: well above what was measured, for the look before 10 M members
-COPIES_A_FILE = 10  # of events to import: a million members
-TARGET_MEMBERS = 10 * MILLION  # the size that the targets of the questions are for
+DISK_A_MEMBER, MEMORY_A_MEMBER = 4000, 1200  # bytes: well above what was measured, for the check of free space
+COPIES_A_FILE = 10  # one import file holds a million members
+TARGET_MEMBERS = 10 * MILLION  # the questions' targets apply to this size
 
 
 @dataclass(frozen=True)
@@ -32,7 +32,7 @@ class Pass:
 
 
 def passes(size, wanted, usual):
-    """The clusters to load for the wanted suites, small ones first; `usual` is the layout where nothing else is asked for."""
+    """The clusters to load for the wanted suites, small ones first; `usual` is the default layout."""
     plan = {}
 
     def need(figure, copies, layout):
@@ -58,7 +58,7 @@ def amount(members):
 
 
 class Loaded:
-    """A cluster with members, and what importing them took."""
+    """A cluster with members, and the cost of their import."""
 
     def __init__(self, ctx, plan):
         self.ctx, self.plan = ctx, plan
@@ -67,8 +67,8 @@ class Loaded:
         self.label = f"{amount(self.members.total)} ({plan.layout})"
         self.seconds, self.all_s, self.others, self.router_bytes = 0.0, 0.0, [], 0
 
-    def lacks(self):
-        """What the machine has too little of; None."""
+    def shortage(self):
+        """Describes a shortage of disk or memory, or returns None."""
         n = self.members.total
         for what, want, have in (("disk", n * DISK_A_MEMBER, machine.free_disk(self.ctx.folder)),
                                  ("memory", n * MEMORY_A_MEMBER, machine.free_memory())):
@@ -135,7 +135,7 @@ def short(answer):
 
 
 def asked_on_one_day(ask):
-    """Windows end today: what was asked around midnight is asked again. (answers, the day)"""
+    """Returns (answers, day). Windows end today, so it asks again if midnight passed."""
     while True:
         today = today_now()
         answers = ask(today)
@@ -152,7 +152,7 @@ def ask_ours(ctx, loaded):
 
 
 def ask_peer(ctx, peer, copies):
-    """Loads the peer with the same members, asks, checks; nothing of it stays."""
+    """Loads the same members into the peer, checks its answers, and removes its data."""
     names = list(BY_NAME)
     try:
         peer.start(peer.variants[0] if hasattr(peer, "variants") else None)
@@ -241,7 +241,7 @@ def report_restart(ctx, loaded):
 
 
 def report_growth(ctx, loaded):
-    """What a greater number of members or shards does to everything."""
+    """Shows how the number of members or shards changes each figure."""
     m, s = loaded.members, loaded.system
     ctx.rows.add(f"growth, import, {loaded.label}", "events/s", Sample([m.events / loaded.seconds], loaded.others))
     ctx.rows.add(f"growth, import, CPU of all processes, {loaded.label}", "µs an event", loaded.all_s * 1e6 / m.events)
@@ -258,7 +258,7 @@ def report_growth(ctx, loaded):
 
 
 def write_ids(ctx, loaded):
-    """Some members' phones, all over the set."""
+    """Writes the phones of members from all parts of the set."""
     path, total = ctx.scratch("member-ids.txt"), loaded.members.total
     step = max(1, total // 200000) | 1
     with open(path, "w", encoding="ascii") as out:
@@ -279,7 +279,7 @@ class Mixed:
         self.seconds = ctx.size.mixed_seconds + WARMUP_S
 
     def _ingest_command(self):
-        """New persons for each run, more than it can take in."""
+        """New persons for each run, more than the run has time for."""
         self.seed += 1
         return self.system.load_command("ingest", "--persons", 3000000, "--events", 10000000, "--seed", self.seed, "--in-flight", 2048,
                                         "--duration", self.seconds, "--warmup", WARMUP_S)
@@ -320,7 +320,7 @@ def report_mixed(ctx, loaded):
             ctx.rows.add(f"{name}: ten terms, {q}", "ms", Sample([c["latency_us"][q] / 1e3 for c in counts]))
 
 
-# In this order: a restart ends what is in memory only, mixed adds other members.
+# The order matters: restart discards in-memory state, and mixed adds members.
 REPORTS = [("import", report_import), ("segments", report_segments), ("growth", report_growth), ("memory", report_memory),
            ("restart", report_restart), ("mixed", report_mixed)]
 FIGURES = [name for name, _ in REPORTS]
@@ -328,10 +328,10 @@ FIGURES = [name for name, _ in REPORTS]
 
 def run_pass(ctx, plan):
     loaded = Loaded(ctx, plan)
-    lacking = loaded.lacks()
-    if lacking:
+    shortage = loaded.shortage()
+    if shortage:
         for figure in sorted(plan.figures):
-            ctx.rows.skip(f"{figure}, {loaded.label}", lacking)
+            ctx.rows.skip(f"{figure}, {loaded.label}", shortage)
         return
     try:
         loaded.fill()

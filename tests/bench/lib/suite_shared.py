@@ -1,7 +1,7 @@
 """Keys that very many people share, and a person with very many keys.
 
-Members come in who all name one phone, as shops write a clerk's on orders: each link is refused. Beside them
-others' profiles are read. Then one customer gets as many order numbers, and events with these go on.
+New members all name one phone, as when a shop enters a clerk's number; each link is refused. Other profiles
+are read meanwhile. Then one customer gets as many order numbers, and further events name them.
 """
 import json
 import subprocess
@@ -17,14 +17,14 @@ def write_lines(path, name, n, ids):
     return path
 
 
-class Guests:
-    """Imports with the default number in flight, and what reads take meanwhile."""
+class Importer:
+    """Imports with the default number in flight, and measures reads meanwhile."""
 
     def __init__(self, ctx, system, n):
         self.ctx, self.system, self.n = ctx, system, n
         self.known = ctx.scratch("known.txt")
 
-    def take(self, name, ids):
+    def run(self, name, ids):
         """Events a second."""
         return self.finish(self.begin(name, ids))
 
@@ -38,7 +38,7 @@ class Guests:
         out, err = process.communicate()
         result = json.loads(out) if process.returncode == 0 else {}
         if not result.get("complete") or result["rejected"]:
-            raise RuntimeError(f"an import was not taken whole: {out.strip()} {err[-2000:]}")
+            raise RuntimeError(f"the import is incomplete or had refusals: {out.strip()} {err[-2000:]}")
         return result["lines"] / result["seconds"]
 
     def read_others(self):
@@ -58,22 +58,22 @@ class Guests:
 
 def shared(ctx):
     system, rows, n = ctx.oneid(), ctx.rows, ctx.size.load_requests // 10
-    guests = Guests(ctx, system, n)
+    importer = Importer(ctx, system, n)
     try:
         system.start()
-        guests.take("k", lambda i: f'"customer":"K{i}"')
-        with open(guests.known, "w", encoding="ascii") as out:
+        importer.run("k", lambda i: f'"customer":"K{i}"')
+        with open(importer.known, "w", encoding="ascii") as out:
             out.writelines(f"customer:K{i}\n" for i in range(n))
         ctx.quiet()
-        own, own_p99 = guests.beside("a", lambda i: f'"member":"A{i}","phone":"139{i:08}"')
-        one, one_p99 = guests.beside("b", lambda i: f'"member":"B{i}","phone":"13700000000"')
+        own, own_p99 = importer.beside("a", lambda i: f'"member":"A{i}","phone":"139{i:08}"')
+        one, one_p99 = importer.beside("b", lambda i: f'"member":"B{i}","phone":"13700000000"')
         rows.add(f"{n:,} members that name one phone", "events/s", one, {"each a phone of its own": own})
-        rows.add("  that is, of the usual rate", "times", one / own, at_least=0.5)
+        rows.add("  ratio to the usual rate", "times", one / own, at_least=0.5)
         rows.add("  p99 of others' profiles meanwhile", "ms", one_p99, {"each a phone of its own": own_p99})
-        rows.add("  that is, of the usual", "times", one_p99 / own_p99, at_most=3)
+        rows.add("  ratio to the usual p99", "times", one_p99 / own_p99, at_most=3)
         rows.add(f"{n:,} orders that name one phone, which joins them", "events/s",
-                 guests.take("o", lambda i: f'"order":"O{i}","phone":"13700000001"'))
-        rows.add(f"a person gets {n:,} identities", "events/s", guests.take("c", lambda i: f'"customer":"C","order":"{i}"'))
-        rows.add("  events of that person", "events/s", guests.take("d", lambda i: f'"customer":"C","order":"{i}"'), at_least=1000)
+                 importer.run("o", lambda i: f'"order":"O{i}","phone":"13700000001"'))
+        rows.add(f"a person gets {n:,} identities", "events/s", importer.run("c", lambda i: f'"customer":"C","order":"{i}"'))
+        rows.add("  events of that person", "events/s", importer.run("d", lambda i: f'"customer":"C","order":"{i}"'), at_least=1000)
     finally:
         system.stop()

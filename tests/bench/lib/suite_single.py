@@ -12,7 +12,7 @@ EVENT_TARGETS = {1000: {"p50_ms": 1.5, "p99_ms": 10, "all_us": 400}, 3000: {"p99
 READ_TARGETS = {"p99_ms": 0.3}
 MANY_SHARDS_TARGET = 1.25  # times the figure of 6 shards
 QUORUMS = {"postgresql": 1, "postgresql-both": 2}
-SETTLE_S = 15  # the first schema reaches all shards, and leaders move to their places
+SETTLE_S = 15  # the first schema reaches all shards, and leaders move to their preferred nodes
 
 
 class Single:
@@ -29,7 +29,7 @@ class Single:
         return Shipped(self.ctx.programs, self.ctx.scratch("oneid"), **layout)
 
     def report(self, title, timings, targets):
-        """The first of {label: Timing} is the row's value, the others stand beside it."""
+        """The first of {label: Timing} is the row's value, the others are its peers."""
         (label, first), *peers = timings.items()
         for field, column, unit in COLUMNS:
             self.ctx.rows.add(f"{title}, {column}: {label}", unit, Sample([getattr(first, field)], [t.others for t in timings.values()]),

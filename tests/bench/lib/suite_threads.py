@@ -5,7 +5,7 @@ from operator import attrgetter
 
 from . import machine
 from .rows import per_round, ratio
-from .suite_shared import Guests
+from .suite_shared import Importer
 
 THREADS = 16
 COLUMNS = (("per_second", "rate", "look-ups/s", {"at_least": 1}),
@@ -43,7 +43,7 @@ def threads(ctx):
     runs = {1: [], THREADS: []}  # by the number of clients
     try:
         system.start()
-        Guests(ctx, system, people).take("k", lambda i: f'"customer":"K{i}"')
+        Importer(ctx, system, people).run("k", lambda i: f'"customer":"K{i}"')
         ctx.quiet()
         for i in range(ctx.size.rounds):
             for clients in sorted(runs, reverse=i % 2 == 1):

@@ -1,6 +1,6 @@
-"""What the suites ask of oneid and of each peer.
+"""The interface that oneid and each peer offer to the suites.
 
-A system is started afresh in a folder of its own, takes in a file of events, is asked, and is stopped.
+A system starts empty in its own folder, ingests a file of events, answers requests, and stops.
 Its servers are children of this process (or of a child) and listen on loopback only.
 """
 import json
@@ -16,16 +16,16 @@ from . import machine
 
 @dataclass(frozen=True)
 class Variant:
-    """A way of running a system that changes what an ingest costs or promises."""
+    """A way of running a system that changes the cost or durability of ingest."""
 
-    label: str  # behind the system's name in the rows
+    label: str  # follows the system's name in the rows
     options: dict = field(default_factory=dict)
     full_only: bool = False  # left out by --quick
 
 
 @dataclass(frozen=True)
 class Load:
-    """So many requests in flight, in the system's own best way of having them."""
+    """A number of requests in flight, and the client arguments that suit the system best."""
 
     label: str
     in_flight: int
@@ -86,27 +86,27 @@ class System(ABC):
 
     @abstractmethod
     def missing(self):
-        """Why it cannot be measured here; None when it can."""
+        """The reason why the system cannot be measured here, or None."""
 
     @abstractmethod
     def start(self, variant):
-        """Afresh, without data."""
+        """Starts the servers without data."""
 
     @abstractmethod
     def stop(self):
-        """Ends the servers and removes the data. May be called at any time."""
+        """Stops the servers and removes the data. May be called at any time."""
 
     @abstractmethod
     def pids(self):
-        """The servers; children of theirs are counted with them."""
+        """The servers' process ids. Measurements include their children."""
 
     @abstractmethod
     def ingest(self, path):
-        """All lines of the file; Ingest."""
+        """Sends all lines of the file and returns an Ingest."""
 
     @abstractmethod
     def dump(self, path):
-        """Every profile as a canonical line to the file."""
+        """Writes every profile to the file as a canonical line."""
 
     @abstractmethod
     def _get_command(self, ids, load, seconds):
@@ -117,7 +117,7 @@ class System(ABC):
         result = json.loads(run.text)
         if result["missed"]:
             raise RuntimeError(f"{self.name}: {result['missed']} of {result['n']} identities were not found")
-        # The client's own loading of the identities is in its CPU; the servers' share is what counts.
+        # The client's CPU includes loading the identities, so only the servers' CPU is reported.
         return Gets(result["ops_s"], result["p50_us"], result["p99_us"], run.server_s * 1e6 / result["n"], run.others)
 
     def _run_ingest(self, command):
@@ -126,7 +126,7 @@ class System(ABC):
         return Ingest(result["lines"], result["applied"], result["seconds"], run)
 
     def data_bytes(self):
-        """On disk."""
+        """Bytes on disk."""
         return machine.disk_bytes(self.folder)
 
     def fresh_folder(self):
@@ -135,7 +135,7 @@ class System(ABC):
 
 
 class Process:
-    """A server as a child of ours."""
+    """A server that runs as a child process."""
 
     def __init__(self, command, log, **options):
         with open(log, "wb") as out:
@@ -149,7 +149,7 @@ class Process:
     def wait_until(self, condition, what):
         def ready():
             if self.popen.poll() is not None:
-                raise RuntimeError(f"{what}: the server ended with {self.popen.returncode}: {self.log_tail()}")
+                raise RuntimeError(f"{what}: the server exited with {self.popen.returncode}: {self.log_tail()}")
             return condition()
         machine.wait_for(ready, what)
 

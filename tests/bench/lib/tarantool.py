@@ -33,7 +33,7 @@ class Tarantool(System):
         self.fresh_folder()
         self.process = Process([self.program, f"{HERE}/server.lua", str(self.port), variant.options["wal"]], f"{self.folder}.log",
                                cwd=self.folder)
-        # It listens before the schema is there.
+        # The server listens before it has created the schema.
         self.process.wait_until(lambda: "schema is made" in self.process.log_tail(), "Tarantool has its schema")
 
     def pids(self):

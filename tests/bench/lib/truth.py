@@ -1,13 +1,13 @@
-"""What the profiles must be, computed from the lines alone and by other means than any system's.
+"""The expected profiles, computed from the lines alone. No measured system shares this code.
 
-Identities that stand in one event belong to one profile (union-find). A message_id counts once. Of a trait
-the value of the latest event counts. Tags are joined, points added up, orders follow the profile.
+Identities in one event belong to one profile (union-find). A message_id counts once. A trait has the
+value of the latest event. A merge joins tags and orders, and adds up points.
 
-The canonical line of a profile, which every system's content is written in to be compared:
+For the comparison, every system writes each profile as a canonical line:
 
     ns:value,ns:value,...|points|city|gender|birth_year|tag,tag,...|orders|cents
 
-with identities and tags (their numbers) sorted, and nothing where there is no trait.
+Identities and tag numbers are sorted. A missing trait is empty.
 """
 import json
 import os
@@ -27,7 +27,7 @@ def day_of(ts):
 
 
 class Union:
-    """Identities, numbered as they come, and which of them are one."""
+    """Union-find over identities, numbered in order of arrival."""
 
     def __init__(self):
         self.number, self.parent = {}, []
@@ -57,7 +57,7 @@ class Union:
 
 
 class Reader:
-    """Everything that the events say, each fact with an identity of the event."""
+    """Collects the facts of all events, each with one identity of its event."""
 
     def __init__(self, path):
         self.union, self.lines, self.messages = Union(), 0, set()
@@ -114,7 +114,7 @@ class Truth:
         return len(self.points)
 
     def tags_of(self):
-        """For each profile its tags, rising."""
+        """For each profile its tags, ascending."""
         tags = [[] for _ in range(self.profiles)]
         for p, t in zip(self.tag_profile.tolist(), self.tag.tolist()):
             tags[p].append(t)
@@ -167,7 +167,7 @@ def compute(events, folder):
     random.Random(7).shuffle(keys)
     write_lines(os.path.join(folder, "ids.txt"), keys)
     np.savez(os.path.join(folder, "part.npz"), **vars(truth))
-    os.replace(os.path.join(folder, "part.npz"), os.path.join(folder, "truth.npz"))  # last: then all is there
+    os.replace(os.path.join(folder, "part.npz"), os.path.join(folder, "truth.npz"))  # written last: it marks the set as complete
 
 
 def load(folder):
@@ -176,11 +176,11 @@ def load(folder):
 
 
 class Mismatch(Exception):
-    """A system's content or answer is not what it must be."""
+    """A system's content or answer differs from the truth."""
 
 
 def compare_profiles(folder, dump, system):
-    """Every profile in full. Raises Mismatch; names counts only, the lines are in the two files."""
+    """Compares every profile in full. A Mismatch gives only counts; the lines are in the two files."""
     with open(os.path.join(folder, "canonical.txt"), encoding="ascii") as f:
         expected = f.read().splitlines()
     with open(dump, encoding="utf-8", errors="replace") as f:

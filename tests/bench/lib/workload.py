@@ -1,4 +1,4 @@
-"""The events that oneid and its peers take in: JSON lines in the form of `oneidctl import`.
+"""The events that oneid and its peers ingest: JSON lines in the form of `oneidctl import`.
 
 The same persons, lines, seed and day give the same lines on every machine.
 
@@ -9,7 +9,7 @@ The same persons, lines, seed and day give the same lines on every machine.
   points; three in ten are orders.
 - 1 % of the lines are sent again, up to 5000 lines later. 3 % are late, by up to ten days.
 - Times spread over the 90 days that end with the given day. No two events have the same time, so "the
-  latest" is never a matter of luck.
+  latest" is always defined.
 """
 import os
 import uuid
@@ -27,7 +27,7 @@ MASK64 = (1 << 64) - 1
 
 
 def identity_value(namespace, person):
-    """The value of a person's identity; other persons have others."""
+    """The value of a person's identity; unique to that person."""
     h = (person * 0x9E3779B97F4A7C15 + namespace * 0xD1B54A32D192ED03 + 0x1234567) & MASK64
     h ^= h >> 31
     h = (h * 0xBF58476D1CE4E5B9) & MASK64
@@ -42,7 +42,7 @@ def identity_value(namespace, person):
 
 
 class Persons:
-    """Who there is: identities, the profiles that they start as, the number of events."""
+    """Each person's identities, initial profiles and number of events."""
 
     def __init__(self, rng, persons, events):
         self.n_ids = rng.choice([1, 2, 3, 4, 5], persons, p=[.25, .30, .22, .13, .10])
@@ -94,7 +94,7 @@ def event_times(rng, n, today):
 
 
 class Events:
-    """What each event holds besides its identities, as JSON text."""
+    """The fields of each event other than its identities, as JSON text."""
 
     def __init__(self, rng, n, today):
         city_weight, tag_weight = 1 / (np.arange(CITIES) + 8.0), 1 / (np.arange(TAGS) + 6.0)
@@ -132,7 +132,7 @@ class Events:
 
 
 class Walk:
-    """Which identities the next event of a person names."""
+    """Chooses the identities of a person's next event."""
 
     def __init__(self, persons):
         self.n_ids, self.parts, self.link = persons.n_ids.tolist(), persons.parts.tolist(), persons.link_event.tolist()
@@ -149,7 +149,7 @@ class Walk:
         return chosen
 
     def _scope(self, p, at, draw):
-        """The identities that may stand together: of one part before the link, of the person after it."""
+        """The identities that may appear together: of one part before the link, of the person after it."""
         if self.parts[p] == 1 or at > self.link[p]:
             return (1 << self.n_ids[p]) - 1
         return self.masks[p][at if at < self.parts[p] else draw % self.parts[p]]
@@ -195,7 +195,7 @@ def lines(persons, count, seed, today):
 
 
 class Resends:
-    """The lines that come once more, and after which other line."""
+    """The lines that are sent twice, and the position of each second copy."""
 
     def __init__(self, rng, n, again):
         self.first = dict(zip(rng.choice(n, again, replace=False).tolist(), rng.integers(1, 5000, again).tolist()))
@@ -213,7 +213,7 @@ class Resends:
 
 
 def write(path, persons, count, seed, today):
-    """The lines to a file that is there whole or not at all."""
+    """Writes the lines to a file atomically."""
     with open(path + ".part", "w", encoding="ascii", buffering=1 << 20) as out:
         out.writelines(lines(persons, count, seed, today))
     os.replace(path + ".part", path)

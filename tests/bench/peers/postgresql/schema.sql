@@ -1,5 +1,5 @@
 -- One-ID on PostgreSQL: normalised tables, and one function that takes a batch of events set by set.
--- A batch is one transaction: claimed message ids, identities, merges and profiles stand or fall together.
+-- A batch is one transaction: claimed message ids, identities, merges and profiles commit together.
 CREATE EXTENSION IF NOT EXISTS intarray;
 DROP TABLE IF EXISTS profile, identity, message, orders, tag_dict, ns_dict CASCADE;
 DROP SEQUENCE IF EXISTS pid_seq;

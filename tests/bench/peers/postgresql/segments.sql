@@ -1,5 +1,5 @@
 -- The members' final state for the segment questions: sp (profiles), so (orders), their numbers instead of
--- texts, and the index that each question wants. base_* hold one copy; :copies of it make the members, each
+-- texts, and the index that each question needs. base_* hold one copy; :copies of it make the members, each
 -- copy under its own permutation of numbers (:n profiles; i * n + pid * m mod n, with m prime to n).
 CREATE EXTENSION IF NOT EXISTS intarray;
 DROP TABLE IF EXISTS sp, so;

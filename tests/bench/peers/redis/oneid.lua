@@ -6,7 +6,7 @@
 --   i:<ns>:<value>    the profile's number
 --   p:<number>        HASH: points, a trait and <trait>_ts, "t:"tag, "i:"identity
 --   o:<number>        LIST of day|cents|category
---   b:t: b:c: b:g:    with live bitmaps: who has a tag, a city, a gender; bit = number
+--   b:t: b:c: b:g:    with live bitmaps: the profiles with a tag, city or gender; bit = number
 --
 -- Days are those of Asia/Shanghai, as in the benchmark's cluster file.
 local ZONE_MS, DAY_MS = 28800000, 86400000
