@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SHORT_BYTES_MAX = 64 << 20 /* a sound file lacks no more than that at its end */ };
+enum { SHORT_BYTES_MAX = 64 << 20 /* the most that a valid file lacks at its end */ };
 
 static bool is_page_size(uint64_t n)
 {
@@ -20,8 +20,8 @@ static bool is_root(const struct tree *t, uint64_t last_page)
     return t->root >= N_METAS && t->root <= last_page && t->depth > 0 && t->depth <= DEPTH_MAX;
 }
 
-/* Everything of one meta page that can be judged without the other. LMDB keeps the flags that a
- * file was made with among those of the free tree. */
+/* Validates one meta page on its own. LMDB stores the file's creation flags in the flags of the
+ * free tree. */
 static bool meta_is_sound(const struct meta_page *m, uint64_t number, uint64_t page_bytes)
 {
     return m->header.number == number && m->header.flags == PAGE_META && m->magic == META_MAGIC &&
@@ -43,7 +43,7 @@ static int newest_of(const struct meta_page m[N_METAS])
     return newest;
 }
 
-/* Both meta pages of a file that has any bytes. */
+/* Reads both meta pages of a non-empty file. */
 static enum error_code read_metas(const struct pages_file *f, struct meta_page m[N_METAS],
                                   struct error *err)
 {
@@ -112,7 +112,7 @@ static enum error_code look(const struct pages_file *f, enum how_much much,
     return rc == ERR_OK && much == LOOK_AT_ALL ? pages_walk(f, &now, keys, err) : rc;
 }
 
-/* False: there is none; `*rc` says whether that is an error. */
+/* False: the file was not opened. `*rc` is ERR_OK if it does not exist. */
 static bool open_file(struct pages_file *f, enum error_code *rc, struct error *err)
 {
     f->fd = open(f->path, O_RDONLY | O_CLOEXEC);

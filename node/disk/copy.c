@@ -1,4 +1,4 @@
-/* Copies of an environment: judged, and put in place of another one. */
+/* Validates and installs copies of an environment. */
 #include "check.h"
 #include "disk_internal.h"
 
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A copy has every byte that its meta page speaks of. */
+/* A copy must have exactly the length that its meta page gives. */
 static enum error_code check_length(const struct disk *d, const char *file, struct error *err)
 {
     struct file_check c;

@@ -21,7 +21,7 @@ enum {
     MAGIC_BYTES = 8,
     STAMP_BYTES = MAGIC_BYTES + 4 + 8 + 2 + 8 + 8 + 4,
     PROBE_BYTES = 65536,
-    BUSY_TRIES = 16,        /* each time two commits must have come in between */
+    BUSY_TRIES = 16,        /* a try fails only if two commits overtake it */
     LOCK_FILE_BYTES = 16384 /* LMDB's table of 126 readers takes half of it */
 };
 
@@ -56,7 +56,7 @@ enum error_code disk_error(const struct disk *d, int rc, const char *doing, stru
         return error_set(err, ERR_NOMEM, "%s: %s: out of memory", d->file, doing);
     if (rc > 0)
         return error_set_sys(err, ERR_IO, rc, "%s: %s", d->file, doing);
-    /* MAP_RESIZED: no other process writes to the file, so its meta page lies. */
+    /* MAP_RESIZED: no other process writes to the file, so its meta page must be wrong. */
     if (rc == MDB_CORRUPTED || rc == MDB_PAGE_NOTFOUND || rc == MDB_INVALID ||
         rc == MDB_MAP_RESIZED || rc == MDB_CURSOR_FULL || rc == MDB_INCOMPATIBLE)
         return error_set(err, ERR_CORRUPT, "%s: %s: %s", d->file, doing, mdb_strerror(rc));
@@ -264,7 +264,7 @@ static enum error_code create(struct disk *d, struct error *err)
     return disk_commit(d, txn, 0, err);
 }
 
-/* LMDB writes to its lock file through a map: with a hole in it, a full disk would be a SIGBUS. */
+/* LMDB maps its lock file. If the file were sparse, a full disk would cause a SIGBUS. */
 static enum error_code fill_lock_file(const struct disk *d, struct error *err)
 {
     int fd = open_in_folder(d, "lock.mdb", err);
@@ -324,7 +324,7 @@ static enum error_code open_checked(struct disk *d, const char *data, struct err
     if (code == ERR_OK) /* the file is new, or the last process may have died after renaming it */
         code = disk_sync_folder(d->path, err);
     if (code != ERR_OK && c.is_new && d->env) {
-        /* What LMDB wrote before the disk was full is not a file that can be opened again. */
+        /* A full disk may leave a partial new file that LMDB cannot open again. */
         mdb_env_close(d->env);
         d->env = NULL;
         (void)set_size(data, 0, NULL);
@@ -380,8 +380,8 @@ enum error_code disk_begin(struct disk *d, unsigned flags, MDB_txn **txn, struct
     return rc ? disk_error(d, rc, "cannot begin a transaction", err) : ERR_OK;
 }
 
-/* LMDB reports a short write as EIO. Is the disk (or the quota, or the largest file size) the
- * reason? Asked by writing after the file's end, where LMDB keeps nothing. */
+/* LMDB reports a short write as EIO. A test write past the end of the file shows whether the cause
+ * is a full disk, a quota or the file size limit. */
 static int probe_space(struct disk *d)
 {
     static const uint8_t zeros[PROBE_BYTES];
@@ -396,8 +396,8 @@ static int probe_space(struct disk *d)
     return rc;
 }
 
-/* After a meta page could not be written, LMDB refuses all further writing: then nobody knows
- * whether the transaction happened. */
+/* After a failed write of a meta page, LMDB refuses all writes, and the outcome of the transaction
+ * is unknown. */
 static bool can_write_again(struct disk *d)
 {
     MDB_txn *txn;
@@ -431,7 +431,7 @@ enum error_code disk_commit(struct disk *d, MDB_txn *txn, uint64_t mark, struct 
 static enum error_code check_snapshot(struct disk *d, const char *data, disk_go_on go_on, void *ctx,
                                       struct error *err)
 {
-    MDB_txn *txn; /* keeps the pages that it may read from being used again */
+    MDB_txn *txn; /* prevents reuse of the commit's pages */
     enum error_code code = disk_begin(d, MDB_RDONLY, &txn, err);
     if (code != ERR_OK)
         return code;

@@ -9,14 +9,14 @@
 
 enum { DISK_FILE_MODE = 0600 };
 
-/* For messages: the end of a long path. */
+/* Sets d->file for messages; a long path keeps only its end. */
 void disk_name_file(struct disk *d, const char *file);
-/* Makes the names in it durable. */
+/* Makes the folder's entries durable. */
 enum error_code disk_sync_folder(const char *path, struct error *err);
-/* If it is not there; its name is durable in its parent. */
+/* Creates the folder if it is missing, and syncs its parent. */
 enum error_code disk_make_folder(const char *path, struct error *err);
-/* On the folder d->path. Keeps a second process away: two writers of one replica would each believe
- * in their own log. */
+/* Locks the folder d->path against other processes: two writers would each apply their own log to
+ * one replica. */
 enum error_code disk_take_lock(struct disk *d, struct error *err);
 /* Makes d->env; `flags` are added to the usual ones. */
 enum error_code disk_open_env(struct disk *d, const char *path, unsigned flags, struct error *err);

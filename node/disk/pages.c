@@ -10,8 +10,7 @@
 
 enum { GO_ON_PAGES = 64, SUM_BYTES = 4, NUMBER_BYTES = 8 };
 
-/* The page of one depth on the way down. Its keys are not below `low` and are below `high`; no
- * data: no such bound. */
+/* The current page at one depth. Its keys are in [low, high); NULL data means no bound. */
 struct level {
     uint8_t *page;
     unsigned n, at;
@@ -23,15 +22,15 @@ enum tree_kind { TREE_FREE, TREE_MAIN, TREE_ROWS };
 struct walk {
     const struct pages_file *file;
     const struct meta_page *meta;
-    const struct disk_keys *keys; /* NULL: every page is looked at */
+    const struct disk_keys *keys; /* NULL: check every page */
     struct error *err;
     uint64_t page_bytes, n_pages;
-    uint8_t *taken; /* a bit a page: in a tree, or free */
+    uint8_t *taken; /* one bit per page: seen in a tree or in the free list */
     uint64_t n_taken;
     struct level levels[DEPTH_MAX];
-    uint8_t *value; /* of overflow pages */
+    uint8_t *value; /* buffer for a value in overflow pages */
     size_t value_cap;
-    enum tree_kind kind; /* of the tree that is walked, as what follows */
+    enum tree_kind kind; /* of the current tree, like `seen` */
     struct tree seen;
     struct tree named[DISK_DBS_MAX];
     size_t n_named;
@@ -71,7 +70,7 @@ static enum error_code damaged(const struct walk *w, uint64_t page, const char *
                      (unsigned long long)page, what);
 }
 
-/* Each page has one place. */
+/* Marks pages as seen. False: out of range, or seen before. */
 static bool take_pages(struct walk *w, uint64_t first, uint64_t n)
 {
     if (first < N_METAS || first >= w->n_pages || n == 0 || n > w->n_pages - first)
@@ -93,7 +92,7 @@ static uint64_t child_of(const struct node *n)
     return (uint64_t)n->low | (uint64_t)n->high << 16 | (uint64_t)n->flags << 32;
 }
 
-/* The node in its page; false: it does not lie in the page. */
+/* Reads entry `i`. False: it extends beyond the page. */
 static bool read_entry(const struct walk *w, const uint8_t *page, bool is_leaf, unsigned i,
                        struct entry *e)
 {
@@ -144,7 +143,7 @@ static enum error_code check_nodes(const struct walk *w, const struct level *l, 
         uint64_t size = NODE_HEADER_BYTES + e.key.len + e.value_len;
         bytes += size + size % 2;
         if (!is_leaf && i == 0)
-            continue; /* LMDB does not look at this key */
+            continue; /* LMDB ignores this key */
         if (e.key.len == 0 || (w->kind == TREE_FREE && e.key.len != NUMBER_BYTES) ||
             !is_in_order(w, l, before, e.key))
             return damaged(w, number, "a key is out of order");
@@ -179,9 +178,9 @@ static enum error_code enter(struct walk *w, struct level *l, uint64_t number, b
     return check_nodes(w, l, number, is_leaf, h.upper);
 }
 
-/* --- what a leaf holds --- */
+/* --- leaf contents --- */
 
-/* `e->value` is the number of the first of its own pages: reads them. */
+/* Reads a value from overflow pages; `e->value` holds the number of the first page. */
 static enum error_code read_big(struct walk *w, uint64_t number, struct entry *e)
 {
     struct page_header h;
@@ -211,7 +210,7 @@ static enum error_code read_big(struct walk *w, uint64_t number, struct entry *e
     return rc;
 }
 
-/* A count, then the numbers of free pages, falling. */
+/* A free list entry: a count, then page numbers in descending order. */
 static enum error_code take_free(struct walk *w, uint64_t number, const struct entry *e)
 {
     uint64_t txn, n, before = UINT64_MAX;
@@ -235,7 +234,7 @@ static enum error_code take_named(struct walk *w, uint64_t number, const struct 
 {
     struct tree t;
     if ((e->node.flags & NODE_TREE) == 0)
-        return ERR_OK; /* the stamp has a sum of its own */
+        return ERR_OK; /* the stamp has its own checksum */
     if (e->value_len != sizeof t || w->n_named == DISK_DBS_MAX)
         return damaged(w, number, "the record of a database is damaged");
     memcpy(&t, e->value, sizeof t);
@@ -261,7 +260,7 @@ static enum error_code check_leaf(struct walk *w, const struct level *l, uint64_
     enum error_code rc = ERR_OK;
     for (unsigned i = 0; i < l->n && rc == ERR_OK; i++) {
         struct entry e;
-        (void)read_entry(w, l->page, true, i, &e); /* check_nodes has seen that it is there */
+        (void)read_entry(w, l->page, true, i, &e); /* validated by check_nodes */
         w->seen.entries++;
         if (e.node.flags & ~(w->kind == TREE_MAIN ? NODE_BIG | NODE_TREE : NODE_BIG))
             return damaged(w, number, "an entry is of no known kind");
@@ -288,7 +287,7 @@ static struct bytes lower_bound_of(const struct walk *w, const struct level *l, 
     return e.key;
 }
 
-/* What is below the next child's lower bound. */
+/* The exclusive upper bound: the next child's lower bound. */
 static struct bytes upper_bound_of(const struct walk *w, const struct level *l, unsigned child)
 {
     return child + 1 < l->n ? lower_bound_of(w, l, child + 1) : l->high;
@@ -308,8 +307,8 @@ static uint64_t count_below(const struct disk_keys *keys, struct bytes bound)
     return from;
 }
 
-/* Those that a write of the keys may touch are where these belong, and the pages beside them, with
- * which LMDB levels out. The next one from `child` on; l->n: none. */
+/* The first child from `child` on that a write of the keys may touch; l->n: none. A write touches
+ * the pages of its keys and, when LMDB rebalances, their siblings. */
 static unsigned next_wanted(const struct walk *w, const struct level *l, unsigned child)
 {
     if (!w->keys || w->kind != TREE_ROWS)
@@ -324,7 +323,7 @@ static unsigned next_wanted(const struct walk *w, const struct level *l, unsigne
     return child;
 }
 
-/* The disk works on all of them at once, where they are not in memory. */
+/* Lets the disk read uncached children in parallel. */
 static void announce_children(const struct walk *w, const struct level *l)
 {
     for (unsigned i = next_wanted(w, l, 0); i < l->n; i = next_wanted(w, l, i + 1)) {
@@ -335,7 +334,7 @@ static void announce_children(const struct walk *w, const struct level *l)
     }
 }
 
-/* Goes to the next child of the page at `depth`, and says its number. */
+/* Advances to the next child of the page at `depth`; returns its page number. */
 static uint64_t next_child(struct walk *w, unsigned depth)
 {
     struct level *l = &w->levels[depth], *below = l + 1;

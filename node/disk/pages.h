@@ -12,11 +12,11 @@ struct pages_file {
     void *ctx;
 };
 
-/* All `len` bytes, or ERR_CORRUPT where the file ends before, or ERR_IO. */
+/* Reads exactly `len` bytes. ERR_CORRUPT: the file is too short. ERR_IO. */
 enum error_code pages_read(const struct pages_file *f, uint64_t offset, void *out, size_t len,
                            struct error *err);
-/* Everything that `meta`, which was found sound, speaks of; with `keys` what a write of them may
- * touch. */
+/* Checks all pages reachable from `meta`, which must be valid. With `keys`, checks only the pages
+ * that writing them may touch. */
 enum error_code pages_walk(const struct pages_file *f, const struct meta_page *meta,
                            const struct disk_keys *keys, struct error *err);
 

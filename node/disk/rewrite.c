@@ -55,7 +55,7 @@ static enum error_code begin(struct rewrite *r, const struct disk *d, const char
     return disk_open_env(&r->to, file, MDB_NOSUBDIR | MDB_NOLOCK, err);
 }
 
-/* LMDB does not write free pages at the end, but a copy must be as long as it says. */
+/* LMDB does not write trailing free pages, but a copy must have its full length. */
 static enum error_code fill_up(const struct disk *to, struct error *err)
 {
     int fd;
@@ -134,7 +134,7 @@ static int append_rows(struct step *s, MDB_cursor *from, MDB_cursor *to)
 static int copy_next(struct step *s)
 {
     struct rewrite *r = s->r;
-    MDB_cursor *from, *to; /* `to` ends with its transaction */
+    MDB_cursor *from, *to; /* `to` is closed with its transaction */
     int rc = mdb_cursor_open(s->write, r->to.dbi[r->db], &to);
     if (rc == 0)
         rc = mdb_cursor_open(s->read, s->from->dbi[r->db], &from);
@@ -149,7 +149,7 @@ static int copy_next(struct step *s)
     return 0;
 }
 
-/* A damaged page may hide rows, and the new file would look sound without them. */
+/* A damaged page may hide rows, and the new file would look valid without them. */
 static int compare_rows(const struct step *s, unsigned db)
 {
     MDB_stat from, to;
@@ -220,7 +220,7 @@ enum error_code disk_copy(struct disk *d, const char *file, uint64_t *mark, stru
     return code;
 }
 
-/* --- a copy that follows the writer --- */
+/* --- a copy concurrent with the writer --- */
 
 void rewrite_note(struct rewrite *r, unsigned db, struct bytes key, size_t value_bytes)
 {
@@ -295,7 +295,7 @@ static enum error_code reopen(struct disk *d, struct error *err)
         code = disk_open_env(d, d->path, 0, err);
     if (code == ERR_OK)
         code = disk_open_existing(d, &found, err);
-    return code == ERR_DISK_FULL ? ERR_IO : code; /* it cannot be tried again */
+    return code == ERR_DISK_FULL ? ERR_IO : code; /* a retry is impossible */
 }
 
 enum error_code rewrite_finish(struct rewrite *r, struct disk *d, int *old_fd, struct error *err)
@@ -311,7 +311,7 @@ enum error_code rewrite_finish(struct rewrite *r, struct disk *d, int *old_fd, s
     }
     release(r);
     enum error_code code = reopen(d, err);
-    if (code != ERR_OK && *old_fd >= 0) { /* a crash may bring it back, so it must not shrink */
+    if (code != ERR_OK && *old_fd >= 0) { /* a crash may restore the old file: do not shrink it */
         (void)close(*old_fd);
         *old_fd = -1;
     }

@@ -9,7 +9,7 @@ enum { DISPLACED_MESSAGES_MAX = 10000 };
 
 struct refused {
     struct skip skip;
-    struct identity with; /* what it was not linked with, or the tag */
+    struct identity with; /* the other identity of the refused link, or the tag */
 };
 
 struct applying {
@@ -20,15 +20,15 @@ struct applying {
     struct profile p;
     bool fresh;         /* p is made by this command, and nothing of its record is written yet */
     bool pointer_late;  /* the index entry of ids[0] does not point to p */
-    struct bytes facts; /* of the event, with what the machine adds */
+    struct bytes facts; /* of the event, plus derived facts */
     struct behaviour behaviour;
     bool has_behaviour;
     struct fragment fragment; /* of ids[0] */
     uint64_t message;         /* hash of its id */
     enum mandate mandate;
-    struct refused *refused; /* here, not by the router */
+    struct refused *refused; /* refused by this shard, not by the router */
     size_t n_refused, cap_refused;
-    bool waits; /* what follows, for what is missing */
+    bool waits; /* later identities wait for the missing ones */
     struct missing missing[EVENT_IDENTITIES_MAX];
     size_t n_missing;
 };
@@ -70,7 +70,7 @@ static bool make_facts(struct applying *a)
         return false;
     if (c->bookings.len && !bookings_are_sound(c))
         return false;
-    /* Membership is the machine's to say, not an event's. */
+    /* Only the machine may set FACT_HAS. */
     if (facts_has_kind(c->facts, FACT_HAS))
         return false;
     a->has_behaviour = c->behaviour.len > 0;
@@ -114,7 +114,7 @@ static bool answer(struct applying *a, enum reply_status status, one_id profile)
     return false;
 }
 
-/* The message is an erased person's, or has counted for `owner` before its identity was freed. */
+/* The message belongs to an erased person, or counted for `owner` before the identity was freed. */
 static bool answer_barred(struct applying *a, enum refusal reason, one_id owner)
 {
     if (reason == REFUSAL_ERASED) {
@@ -133,8 +133,8 @@ static bool answer_barred(struct applying *a, enum refusal reason, one_id owner)
     return false;
 }
 
-/* OPEN. The record is not written before it is known whether it stays: while it is fresh, nobody
- * but this command has heard of it. */
+/* OPEN. The record is written only once it is certain to stay. Until then it is fresh: only this
+ * command knows it. */
 static bool open_profile(struct applying *a)
 {
     struct machine *m = a->m;
@@ -163,7 +163,7 @@ static bool open_profile(struct applying *a)
     return true;
 }
 
-/* With all that the event names. */
+/* Loads the profile with all identities that the event names. */
 static bool load_with_all(struct applying *a, one_id at, struct profile *out)
 {
     if (!profile_load_with(a->m, at, a->c->ids, a->c->n_ids, out))
@@ -236,10 +236,10 @@ static void miss(struct applying *a, size_t j, one_id hint)
     a->missing[a->n_missing++] = (struct missing){(uint32_t)j, hint};
 }
 
-/* An identity that nobody knows, and whose slot is here, comes in directly. It is the same as OPEN,
- * FREEZE, ABSORB, DONE and REPAIR of a profile L of one, all in this entry: no other command comes
- * in between, L's One-ID was never given out, so that nobody can ask for it or send a late copy of
- * one of these steps, and whoever meets the identity later finds the index entry at version 1. */
+/* Binds an unknown identity whose slot is in this shard. This equals OPEN, FREEZE, ABSORB, DONE and
+ * REPAIR of a one-identity profile L in a single entry. No other command runs in between. L's
+ * One-ID is never given out, so no read or late copy can name it. Later commands find the index
+ * entry at version 1. */
 static void bind_new(struct applying *a, size_t j)
 {
     profile_bind(a->m, &a->p, a->c->ids[j], 1);
@@ -249,7 +249,7 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
 {
     struct machine *m = a->m;
     struct profile *p = &a->p;
-    /* Nobody has heard of a fresh One-ID, so it goes whatever the order. */
+    /* A fresh One-ID was never given out, so it loses regardless of order. */
     bool q_wins = a->fresh || q->id < p->id;
     struct profile *winner = q_wins ? q : p, *loser = q_wins ? p : q;
     enum refusal reason = merge_refusal(m, &winner->rec, &loser->rec, a->mandate);
@@ -274,7 +274,8 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
         limits_lift(m, p);
 }
 
-/* A known identity of another profile: merge if that is here and free, else the router must. */
+/* Links an identity of another profile: merges if that is LIVE in this shard, else leaves it to the
+ * router. */
 static void link_known(struct applying *a, size_t j, one_id at)
 {
     struct identity id = a->c->ids[j];
@@ -312,7 +313,7 @@ static uint32_t room_for(struct applying *a, name_id id)
     return room;
 }
 
-/* No tag keeps a displaced identity from its earlier owner, and no limit does while it stands
+/* A displaced identity has no tag against its earlier owner, and no limit applies while it is
  * alone. So a repeated message of that owner would take it back, with the new holder's data. */
 static bool is_of_earlier_owner(struct applying *a)
 {
@@ -324,10 +325,10 @@ static bool is_of_earlier_owner(struct applying *a)
            barrier_get(a->m, a->c->ids[0], &barrier) && barrier_has_message(a->m, &barrier, a->c);
 }
 
-/* Identities come in one after another, in the event's order, so that which of them a limit refuses
- * does not depend on where they are. So one that is here waits while an earlier one is missing, and
- * what follows waits with it; several that are elsewhere may be asked for at once, as far as there
- * is room for all. An APPLY comes after them in any case. */
+/* Identities are linked in the event's order, so that a limit refuses the same ones wherever their
+ * slots are. A local identity therefore waits while an earlier one is missing, and all later ones
+ * wait too. Several remote identities may be requested at once if there is room for all. Another
+ * APPLY always follows them. */
 static bool may_come(struct applying *a, size_t j)
 {
     if (is_of_earlier_owner(a)) {
@@ -347,7 +348,7 @@ static bool may_come(struct applying *a, size_t j)
     return !a->waits;
 }
 
-/* Does a LIVE profile of this shard hold it? Else it may be, or turn out to be, nobody's. */
+/* Does a LIVE profile of this shard hold it? If not, it may turn out to have no owner. */
 static bool is_held(struct applying *a, struct identity id, one_id holder)
 {
     struct profile p;
@@ -368,7 +369,7 @@ static void link_one(struct applying *a, size_t j)
         return;
     }
     if (!entry_get(a->m, id, &e)) {
-        if (barrier_get(a->m, id, &barrier)) /* CLAIM and ABSORB judge its past */
+        if (barrier_get(a->m, id, &barrier)) /* CLAIM and ABSORB check the barrier */
             miss(a, j, 0);
         else
             bind_new(a, j);
@@ -480,8 +481,8 @@ static void record_refusal(struct applying *a, const struct skip *s, struct iden
         a->out->refused[a->out->n_refused++] = *s;
 }
 
-/* All that was refused of the message goes to the log of refusals and into the reply: the router's
- * skips, unless somebody else linked them meanwhile, and those found here. */
+/* Adds the message's refusals to the refusal log and to the reply: those found here, and the
+ * router's skips that are still unlinked. */
 static void record_refusals(struct applying *a)
 {
     size_t n = a->c->n_skips + a->n_refused;
@@ -520,8 +521,7 @@ static void reply_missing(struct applying *a)
         out->refused[out->n_refused++] = a->refused[i].skip;
 }
 
-/* The answer lists what of this copy is not linked: the router's skips, and what was refused here.
- */
+/* The reply lists this copy's unlinked identities: the router's skips and the local refusals. */
 static void reply_duplicate(struct applying *a)
 {
     const struct command *c = a->c;
@@ -564,8 +564,8 @@ static bool load_content(struct applying *a)
     return true;
 }
 
-/* True when the person has the message and nothing is left to link, or nothing can be said now.
- * While the profile is merging, what the router skips may be linked in the target already. */
+/* True if the reply is complete: DUP (the person has the message and nothing is left to link) or
+ * MERGING. While the profile is merging, the router's skips may already be linked in the target. */
 static bool is_answered(struct applying *a)
 {
     bool knows_all = a->p.rec.state != PROFILE_MERGING || a->c->n_skips == 0;
@@ -579,7 +579,7 @@ static bool is_answered(struct applying *a)
     return true;
 }
 
-/* No data, and no message ids but those that the barrier of the primary gave it. */
+/* True if the profile has no data, and only the message ids from the primary's barrier. */
 static bool is_nobody_yet(const struct applying *a)
 {
     struct facts_iter it = facts_iter_of(a->p.view);
@@ -598,8 +598,8 @@ static bool is_nobody_yet(const struct applying *a)
     return memory_count(&a->p.memory) == barrier_count_messages(a->m, &barrier);
 }
 
-/* An event that names an erased identity counts for somebody else if there is somebody. It makes no
- * new person of its other identities: that would be the erased one. */
+/* An event that names an erased identity counts for another existing person, if there is one. It
+ * must not create a person from its other identities: that would be the erased person again. */
 static bool would_bring_back(const struct applying *a)
 {
     for (size_t i = 0; i < a->c->n_skips; i++) {
@@ -619,7 +619,7 @@ static void discard_profile(struct applying *a)
     a->out->other = a->p.id;
 }
 
-/* A spend is tested before the links, too, so that one that fails makes none. */
+/* A spend is also tested before linking, so that a failed spend creates no links. */
 static bool is_stopped_early(struct applying *a)
 {
     if (a->c->bookings.len == 0 || a->fresh || memory_has(a->m, &a->p.memory, a->message) ||
@@ -653,7 +653,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     if (a.n_missing) {
         emit_view(m, &a.p);
         reply_missing(&a);
-    } else if (memory_has(m, &a.p.memory, a.message)) { /* that of a profile it was merged with */
+    } else if (memory_has(m, &a.p.memory, a.message)) { /* a merge has just added the id */
         emit_view(m, &a.p);
         reply_duplicate(&a);
         out->other = newest_trim(m, &a.p, c);

@@ -115,7 +115,7 @@ bool barrier_has_message(struct machine *m, const struct barrier *b, const struc
            memory_has(m, &memory, hash64_seed(c->message_id, c->scope));
 }
 
-/* An event without a time of its own is as new as its replay, so message ids count, too. */
+/* An event without its own time gets the time of its replay, so message ids are checked too. */
 enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const struct command *c)
 {
     bool is_old = b->erased && c->ts <= b->until && c->mandate != MANDATE_FORCE;

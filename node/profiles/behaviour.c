@@ -1,10 +1,10 @@
-/* What a person did, by day: rows of 64 days, each a list of cells (event, day, combination of the
+/* A person's events by day: rows of 64 days, each a list of cells (event, day, combination of the
  * enum fields' values) → count and a sum for each number field.
  *
  * Row: u8 version, then cells: bytes key, bytes value.
  *   key    u32 event, zigzag day, varint n, n times (u32 field, bytes text)
  *   value  zigzag count, varint n, n times (u32 field, zigzag sum of up to 128 bits)
- * Cells stand in the order in which they first occurred.
+ * Cells are in order of first occurrence.
  */
 #include "machine_internal.h"
 
@@ -14,7 +14,7 @@ enum { BEHAVIOUR_VERSION = 1, BUCKET_DAYS = 64, KEEP_SLACK_DAYS = 2 };
 /* Each event rewrites its row. */
 enum { ROW_BYTES_MAX = 256 << 10 };
 
-/* Days that no calendar has share the outermost buckets; a cell carries its own day. */
+/* Out-of-range days share the outermost buckets; each cell stores its own day. */
 static int16_t bucket_of_day(int32_t day)
 {
     int32_t b = day / BUCKET_DAYS - (day % BUCKET_DAYS < 0);
@@ -131,9 +131,8 @@ struct cell_sum {
     wide_t sum;
 };
 
-/* Sums of a cell and of an event, both sorted by field. The sums of a cell are bounded like the
- * fields of an event; an event that would go beyond (its schema changed within 64 days) keeps the
- * cell's. */
+/* Adds the sums of a cell and of an event, both sorted by field. The result has at most
+ * EVENT_FIELDS_MAX sums; more can occur only if the schema changed within the bucket. */
 static size_t merge_sums(const struct behaviour_cell *cell, const struct behaviour *b,
                          struct cell_sum *out)
 {
@@ -172,7 +171,7 @@ static void put_cell_value(struct buf *out, const struct behaviour_cell *cell,
     }
 }
 
-/* The cell with this key in the row: what stands before it and behind it. */
+/* Finds the cell with this key; also gives the bytes before and after it. */
 static bool find_cell(struct bytes row, struct bytes key, struct bytes *before, struct bytes *value,
                       struct bytes *behind)
 {
@@ -222,8 +221,8 @@ static int32_t longest_keep_days(const struct schema *s)
     return days > 1000000 ? 1000000 : (int32_t)days;
 }
 
-/* Lets go of buckets that have left every event's window. Days are the cluster's and the clock is
- * UTC: hence the slack. */
+/* Drops buckets that are outside every event's window. The slack is needed because days are in the
+ * cluster's time zone and the clock is UTC. */
 static void drop_old_buckets(struct machine *m, uint64_t handle, struct fragment *f, int16_t fresh)
 {
     int32_t keep = longest_keep_days(m->o.schema) + KEEP_SLACK_DAYS;
@@ -248,7 +247,7 @@ static bool has_bucket(const struct fragment *f, int16_t bucket)
     return false;
 }
 
-/* False: enum fields were taken out. */
+/* False: enum fields were removed. */
 static bool fit_into(struct machine *m, struct bytes row, struct behaviour *b)
 {
     struct bytes before, value, behind;

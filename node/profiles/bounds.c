@@ -1,5 +1,5 @@
 /* Bounds on the lists of a profile whose entries producers choose freely: tags, elements of sets,
- * sources. Each event rewrites the view, so a list that grew for ever would stall the shard. */
+ * sources. Each event rewrites the view, so an unbounded list would stall the shard. */
 #include "machine_internal.h"
 
 #include <stdlib.h>
@@ -8,9 +8,9 @@ enum {
     LIST_ENTRIES_MAX = 1000,
     LIST_BYTES_MAX = 64 << 10,
     REMOVED_TAGS_KEPT = 1000, /* at least; twice as many at most */
-    TAGS_TOLD_MAX = 8,        /* of one event: more would push real refusals out of their list */
+    TAGS_TOLD_MAX = 8,        /* per event; more would evict real refusals from the log */
     VIEW_MAX = 1 << 20,
-    VIEW_SMALL = 64, /* an identity, and next to no facts */
+    VIEW_SMALL = 64, /* one identity and almost no facts */
     FACT_SIZE_MIN = 1 + 4 + 1 + 1 + 1
 };
 
@@ -35,7 +35,7 @@ static void list_add(struct list *l, const struct fact *f)
     l->bytes += f->sub.len + f->text.len;
 }
 
-/* The entries of the list of `like` that the profile has, and still has after the event. */
+/* Measures the list that `like` belongs to, without the tags that the event removes. */
 static struct list list_of(struct bytes view, struct bytes event, const struct fact *like)
 {
     struct list l = {.kind = like->kind, .name = like->name};
@@ -80,7 +80,7 @@ struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes eve
 {
     const struct schema *schema = m->o.schema;
     size_t most = (view.len + event.len) / FACT_SIZE_MIN;
-    if (most <= schema->tags_max && most <= LIST_ENTRIES_MAX) /* nearly everybody */
+    if (most <= schema->tags_max && most <= LIST_ENTRIES_MAX) /* the common case */
         return event;
     struct facts_builder kept;
     struct facts_iter it = facts_iter_of(event);

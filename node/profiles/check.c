@@ -1,4 +1,4 @@
-/* CHECK: walks the state and says which invariants are broken, with One-IDs and never values. */
+/* CHECK: scans the state and reports broken invariants. Findings name One-IDs, never values. */
 #include "points.h"
 #include "part.h"
 
@@ -13,12 +13,12 @@ struct checking {
     struct count_row *rows;
     size_t n;
     uint64_t more;                   /* findings beyond the bound */
-    const struct machine_walk *walk; /* NULL: the shard's own machine, to the end */
+    const struct machine_walk *walk; /* NULL: the shard's own machine; cannot be cancelled */
     uint64_t walked;                 /* rows */
     bool ended;
     uint64_t live, merging, redirect, identities, fragments;
-    uint64_t tabled, in_tables;    /* entries of tables: as their heads say, and as they are */
-    uint64_t ledgered, in_ledgers; /* blocks of ledgers: the same */
+    uint64_t tabled, in_tables;    /* table entries: expected from headers, and found */
+    uint64_t ledgered, in_ledgers; /* ledger blocks: expected, and found */
 };
 
 static void found(struct checking *c, one_id p, const char *fmt, ...)
@@ -28,7 +28,7 @@ static void found(struct checking *c, one_id p, const char *fmt, ...)
 {
     char text[200], id[17];
     va_list args;
-    if (!c->rows) /* most find nothing, and several are asked in one message */
+    if (!c->rows) /* lazily: findings are rare, and a message may hold several CHECKs */
         c->rows = arena_zalloc(c->arena, (FINDINGS_MAX + 1) * sizeof *c->rows);
     if (!c->rows || c->n == FINDINGS_MAX) {
         c->more++;
@@ -46,7 +46,7 @@ static void found(struct checking *c, one_id p, const char *fmt, ...)
     c->rows[c->n++].members = 1;
 }
 
-/* At each row. False: the walk is to end. */
+/* Called for each row. False: the walk is cancelled. */
 static bool go_on(struct checking *c)
 {
     c->walked++;
@@ -78,7 +78,7 @@ static void check_entry(struct checking *c, const struct profile *p, const struc
         found(c, p->id, "an identity's index entry points elsewhere at the same version");
 }
 
-/* Entries of the table of its message ids, as its head says. */
+/* The number of entries in its message id table, according to the header. */
 static uint64_t tabled_by(struct checking *c, const struct profile *p)
 {
     struct memory memory = {0};
@@ -92,7 +92,7 @@ static uint64_t tabled_by(struct checking *c, const struct profile *p)
     return memory.table.n;
 }
 
-/* Facts are looked at before they are joined. */
+/* Facts must be validated before they are joined. */
 static bool facts_are_sound(struct checking *c, const struct profile *p)
 {
     struct bytes row, view = {0};
@@ -233,7 +233,7 @@ static void check_count(struct checking *c, const char *what, uint64_t counted, 
               (unsigned long long)is);
 }
 
-/* A row of a view whose check sum is wrong: the key's, perhaps, and it may name a person. */
+/* Reports a row with a wrong checksum. The key may be damaged too, and may be personal data. */
 static void on_damaged(void *ctx, struct bytes key)
 {
     struct checking *c = ctx;
@@ -248,7 +248,7 @@ static void on_damaged(void *ctx, struct bytes key)
               kind > ' ' && kind <= '~' ? kind : '?');
 }
 
-/* The last kinds are read to see that they are sound; the shard's own machine knows its own. */
+/* The last kinds are read only to verify their checksums, and only on a store view. */
 static void walk_rows(struct checking *c)
 {
     static const struct {
@@ -294,7 +294,7 @@ static void balance(struct checking *c)
     check_count(c, "blocks of ledgers", c->ledgered, c->in_ledgers);
 }
 
-/* Nobody else will ever look at the errors of a view. */
+/* Reports the sticky errors of a store view, which no other code reads. */
 static void tell_errors(struct checking *c)
 {
     struct error err;

@@ -7,8 +7,7 @@
  *   varint e, e edges
  *   the evidence for the merge
  *
- * It comes from another shard: nothing in it is trusted.
- */
+ * It comes from another shard: all fields are validated. */
 #include "points.h"
 #include "machine_internal.h"
 
@@ -55,7 +54,7 @@ void content_encode(struct machine *m, const struct profile *p, struct buf *out)
 
 /* --- reading --- */
 
-/* An identity's facts say once, and only of its own namespace, that it is there. */
+/* An identity's facts have exactly one FACT_HAS, for its own namespace. */
 static bool facts_are_of(struct bytes facts, struct identity id)
 {
     struct facts_iter it = facts_iter_of(facts);
@@ -101,7 +100,7 @@ static bool take_id(struct machine *m, struct reader *r, struct content_id *out)
         return false;
     uint64_t version = reader_varint(r);
     out->version = (uint32_t)version;
-    /* The holder after this one counts one more. */
+    /* The next holder increments the version. */
     if (version >= UINT32_MAX || !never_links_take(r, &m->scratch, &out->tags, &out->n_tags))
         return false;
     out->facts = reader_bytes(r);

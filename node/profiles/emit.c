@@ -1,5 +1,5 @@
-/* What the segment index is told, by what differs between two views and translated through the
- * schema: a name that the schema does not know (any more) is not indexed. */
+/* Turns the differences between two views into updates for the segment index. Names that are not in
+ * the current schema are not indexed. */
 #include "points.h"
 #include "machine_internal.h"
 
@@ -52,7 +52,7 @@ void emit_lapse(struct machine *m)
 
 /* --- views --- */
 
-/* A trait whose value is chosen among several facts: it is compared when the new view is whole. */
+/* A trait whose value depends on several facts. It is compared once the new view is complete. */
 struct waiting {
     const struct schema_trait *trait;
     struct waiting *next;
@@ -69,7 +69,7 @@ static bool is_number(const struct schema_trait *t)
     return t->type == TRAIT_DATE || t->type == TRAIT_NUMBER || t->type == TRAIT_COUNTER;
 }
 
-/* Does the trait have this value, as the index understands it? */
+/* Is the fact a value of the type that the index expects for the trait? */
 static bool has_value(const struct schema_trait *t, const struct fact *f)
 {
     return f && f->type == (is_number(t) ? FACT_NUMBER : FACT_TEXT);
@@ -277,7 +277,7 @@ void emit_behaviour(struct machine *m, one_id member, const struct behaviour *b)
         emit_event(m, member, b->event, b->day, b->count, b->fields, b->n_fields);
 }
 
-/* The index counts 64 bits at a time. */
+/* The index adds at most 64 bits at a time. */
 static void emit_cell(struct machine *m, one_id member, struct behaviour_cell *cell)
 {
     bool more = true;

@@ -1,6 +1,6 @@
 /* A notice: u8 cause, u64 One-ID of its record, u64 owner, zigzag until, message ids (memory.h),
- * then to its end: identity, varint version, never-link tags. It comes from another shard: nothing
- * in it is trusted. */
+ * then to its end: identity, varint version, never-link tags. It comes from another shard: all
+ * fields are validated. */
 #include "erase.h"
 #include "number_set.h"
 
@@ -152,8 +152,8 @@ static bool names_any(struct machine *m, one_id merging, const struct number_set
     return number_set_has(digests, identity_digest(p.rec.evid_a));
 }
 
-/* A merge that nobody has finished still holds a copy. The oldest of them, so that all replicas
- * name the same; 0: none. */
+/* Finds an unfinished merge that still holds one of the identities. Returns the oldest, so that all
+ * replicas agree; 0: none. */
 static one_id find_leftover(struct machine *m, const struct notice *n)
 {
     struct number_set digests = number_set_new(&m->scratch, 2 * n->rec.n_ids);
@@ -189,7 +189,7 @@ static void bar(struct machine *m, const struct notice *n, const struct record_i
     if (n->cause == CAUSE_ERASED) {
         b.erased = n->number;
         b.until = n->until;
-    } else if (b.until == INT64_MAX) { /* a forced link has ended "for ever" */
+    } else if (b.until == INT64_MAX) { /* a forced link has ended "forever" */
         b.until = m->clock;
     }
     if (n->messages.len > 0) {
@@ -271,7 +271,7 @@ static bool sign_receipt(struct machine *m, one_id id, struct bytes marks)
         r.marks[i] = reader_varint(&in);
     if (!in.ok)
         return false;
-    r.marks[m->o.shard] = m->erasures; /* the notice goes only now */
+    r.marks[m->o.shard] = m->erasures; /* the notice is deleted only now */
     put_receipt(m, id, &r);
     return true;
 }
@@ -295,8 +295,9 @@ void erase_finish(struct machine *m, struct profile *p, struct bytes marks, stru
 
 /* --- reads --- */
 
-/* Any shard may have refused rows, leftovers or log entries of a person. Freed identities concern
- * their own shards only. In the order of the shards. */
+/* Lists one slot of each shard that needs the notice, in shard order. Any shard may have refused
+ * rows, unfinished merges or log entries of an erased person. Freed identities concern only their
+ * own shards. */
 static void list_slots(struct machine *m, const struct notice *n, struct reply *out)
 {
     const struct cluster_map *map = m->o.map;

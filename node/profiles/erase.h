@@ -1,8 +1,8 @@
-/* Identities that become nobody's: those of an erased person, and those that are freed.
+/* Releases identities: those of an erased person, and freed ones.
  *
- * An ERASING record holds them, and has a notice. Any router carries the notice to the shards
- * (FORGET), which put a barrier in place of each index entry, and then ends the record (DONE).
- * See docs/protocol.md, "Free and erase". */
+ * An ERASING record holds them and has a notice. Any router sends the notice to the shards
+ * (FORGET), which replace each index entry with a barrier. The router then finishes the record
+ * (DONE). See docs/protocol.md, "Free and erase". */
 #ifndef PROFILES_ERASE_H
 #define PROFILES_ERASE_H
 
@@ -10,12 +10,12 @@
 
 /* --- barrier.c --- */
 
-/* The past of an identity, kept for good under a hash of it. All zero: it has none. */
+/* The history of an identity, kept permanently under its hash. All zero: no history. */
 struct barrier {
     uint32_t next_version;
-    one_id owner;    /* the last one */
-    one_id erased;   /* the last erased one; 0: none */
-    msec_t until;    /* events up to this time are that one's; INT64_MAX: for ever */
+    one_id owner;    /* the last owner */
+    one_id erased;   /* the last erased owner; 0: none */
+    msec_t until;    /* events up to this time belong to `erased`; INT64_MAX: forever */
     one_id messages; /* the row with the message ids of earlier owners; 0: none */
     struct never_link *tags;
     size_t n_tags;
@@ -27,12 +27,12 @@ struct barrier_key {
 };
 struct barrier_key barrier_key_of(struct identity id);
 
-/* The name of a former identity has the number of its free and the key of its barrier, so that an
- * erase reaches that, too. In the scratch arena. */
+/* The name of a former identity contains the number of its free and its barrier key, so that an
+ * erase can find the barrier. In the scratch arena. */
 struct identity former_of(struct machine *m, struct identity id, one_id number);
 bool former_parse(struct identity former, one_id *number, struct barrier_key *key);
 
-/* Zeroes `out` where there is none. */
+/* Zeroes `out` if there is no barrier. */
 bool barrier_get(struct machine *m, struct identity id, struct barrier *out);
 bool barrier_get_by_key(struct machine *m, struct barrier_key key, struct barrier *out);
 uint64_t barrier_count_messages(struct machine *m, const struct barrier *b);
@@ -43,17 +43,17 @@ void barrier_put(struct machine *m, struct barrier_key key, const struct barrier
 void barrier_put_messages(struct machine *m, one_id number, struct bytes entries);
 /* May the event of an APPLY or CLAIM take the identity? REFUSAL_NONE, ERASED or FREED. */
 enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const struct command *c);
-/* Makes it the first identity of a new profile, which inherits tags and message ids. */
+/* Binds `id` as the first identity of a new profile, which inherits tags and message ids. */
 void barrier_bind(struct machine *m, const struct barrier *b, struct profile *p,
                   struct identity id);
 
 /* --- erase.c --- */
 
-/* Files of this shard hold data of an erased person now (machine_erasures). */
+/* Records that this shard's files hold data of an erased person (machine_erasures). */
 void erase_mark_files(struct machine *m);
 /* `p` is LIVE and saved, its view loaded. */
 void erase_person(struct machine *m, struct profile *p, const struct command *c);
-/* The same without a receipt, for a profile that no event has counted for. */
+/* Like erase_person without a receipt, for a profile that has no counted event. */
 void erase_discard(struct machine *m, struct profile *p);
 /* Makes and saves `freed`, a new record of identities without fragments. Their barriers get
  * the message ids of `owner` if `with_messages`. */
@@ -62,10 +62,10 @@ void erase_freed(struct machine *m, struct profile *freed, const struct profile 
 void erase_forget(struct machine *m, const struct command *c, struct reply *out);
 /* DONE of an ERASING record. */
 void erase_finish(struct machine *m, struct profile *p, struct bytes marks, struct reply *out);
-/* The state of an ERASING or ERASED record as LOCATE says it. */
+/* Replies with the state of an ERASING or ERASED record, as LOCATE does. */
 void erase_reply(struct machine *m, const struct profile *p, bool want_notice, struct arena *arena,
                  struct reply *out);
-/* Into the reply's content, if there is one. */
+/* Copies the receipt, if any, into the reply's content. */
 void erase_pack_receipt(struct machine *m, one_id id, struct arena *arena, struct reply *out);
 
 #endif

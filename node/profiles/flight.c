@@ -11,7 +11,7 @@ void flight_close(struct flight *f)
     *f = (struct flight){0};
 }
 
-/* Where the profile is, or the free place where it would go. The table is never full. */
+/* The profile's slot, or the free slot where it would go. The table is never full. */
 static size_t place_of(const struct flight *f, one_id profile)
 {
     size_t i = (size_t)hash_u64(profile) & (f->cap - 1);
@@ -59,7 +59,7 @@ bool flight_remove(struct flight *f, one_id profile)
     if (!flight_has(f, profile))
         return false;
     size_t mask = f->cap - 1, hole = place_of(f, profile);
-    /* Those that were pushed past the hole move back, so that no search stops at it. */
+    /* Backward-shift deletion: later entries move into the hole, so that no probe stops early. */
     for (size_t i = (hole + 1) & mask; f->slots[i].profile; i = (i + 1) & mask) {
         size_t home = (size_t)hash_u64(f->slots[i].profile) & mask;
         if (((i - home) & mask) >= ((i - hole) & mask)) {

@@ -1,5 +1,5 @@
-/* The merges in flight of a shard: MERGING profiles and since when. A small open-addressing table,
- * kept in RAM beside the 'm' rows so that asking for the old ones does not walk the state. */
+/* A shard's merges in flight: the MERGING profiles and their start times. This open-addressing
+ * table mirrors the 'm' rows in RAM, so that finding old merges needs no scan of the state. */
 #ifndef PROFILES_FLIGHT_H
 #define PROFILES_FLIGHT_H
 

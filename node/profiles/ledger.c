@@ -1,6 +1,6 @@
 /* The ledger of a fragment: blocks 'F' handle 'L' number, each a run of (u32 counter, entry as in
  * proto/points.c) in the order of arrival. An event rewrites the last block only. The oldest blocks
- * are deleted, so that a busy identity can still travel in a merge. */
+ * are deleted, so that a busy identity can still be sent in a merge. */
 #include "points.h"
 
 enum { BLOCK_FULL_BYTES = 1024, BLOCKS_KEPT = 512 };

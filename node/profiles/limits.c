@@ -1,5 +1,5 @@
-/* May identities come together? A refusal is given before anything is frozen or claimed, by what
- * the other profile held a moment ago. */
+/* Decides whether identities may be linked. A refusal comes before anything is frozen or claimed,
+ * based on what the other profile held a moment ago. */
 #include "number_set.h"
 #include "machine_internal.h"
 
@@ -18,8 +18,7 @@ static bool is_over(const struct schema_namespace *ns, uint64_t here, uint64_t t
     return here > 0 && there > 0 && here + there > ns->limit;
 }
 
-/* Only an identity that stands alone displaces an older one. So the limit still keeps whole people
- * apart. */
+/* Only a single identity displaces an older one, so the limit still keeps whole people apart. */
 static bool displaces(const struct schema_namespace *ns, size_t n_coming, const struct record *at)
 {
     return n_coming == 1 && newest_applies(ns, at);
@@ -138,8 +137,7 @@ uint32_t limits_room(const struct machine *m, const struct record *r, name_id ns
 
 /* --- between shards --- */
 
-/* An entry of namespace 0 is a side of a separation. Those that are not named are left to ABSORB.
- */
+/* An entry of namespace 0 is one side of a separation. ABSORB checks sides beyond this bound. */
 enum { HELD_SIDES_MAX = 64 };
 
 static void put_sides(struct buf *out, const struct record *r)

@@ -36,7 +36,7 @@ bool lots_next(struct lots_iter *it, struct statement_lot *out)
     return true;
 }
 
-/* The counter's sum less the lots that end before `day`. FACT_NULL: nothing was ever added. */
+/* The counter's sum minus the lots that end before `day`. FACT_NULL: nothing was ever added. */
 static struct fact balance_on(struct bytes view, name_id counter, int32_t day)
 {
     struct fact f;
@@ -93,7 +93,7 @@ static struct bytes book(struct machine *m, struct bytes view, const struct sche
     return facts_built(m, &lots);
 }
 
-/* The view as the event's next booking finds it. */
+/* The view that the event's next booking sees. */
 static struct bytes view_after(struct machine *m, struct bytes view, const struct booking *b,
                                struct bytes lots)
 {
@@ -123,8 +123,8 @@ struct bytes lots_book(struct machine *m, struct bytes view, const struct comman
 
 /* --- after an unlink --- */
 
-/* The part of a fragment's negative lot that the profile does not have, and has other points for:
- * those that end later, or never. Not above 0. */
+/* The part of a fragment's negative lot that must move: the profile's lot does not cover it, but
+ * points that expire later or never do. At most 0. */
 static int64_t misplaced(struct bytes view, const struct fact *taken)
 {
     struct fact lot;
@@ -136,7 +136,7 @@ static int64_t misplaced(struct bytes view, const struct fact *taken)
     return later <= 0 ? 0 : owed > -later ? owed : -later;
 }
 
-/* The fragment of the spend gets the correction, so that it goes along at the next unlink. */
+/* The correction goes to the spend's fragment, so that it moves along at the next unlink. */
 static void settle_fragment(struct machine *m, struct profile *p, uint64_t handle, bool writes)
 {
     struct fragment f;

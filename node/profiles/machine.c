@@ -9,8 +9,8 @@ enum { SCRATCH_KEPT = 1 << 20 };
 
 /* --- the 'S' row --- */
 
-/* `written`: of the entry. The digest of the row before is in the row, and so stands for all that
- * was ever written. */
+/* `written`: the checksum of this entry's writes. The row includes the previous row's digest, so
+ * its own digest covers all writes ever made. */
 static void put_state(struct machine *m, uint64_t written)
 {
     const struct shard_stats *s = &m->counters;
@@ -72,7 +72,7 @@ static bool take_state(struct machine *m, struct bytes value)
     s->crossings.begun = reader_varint(&r);
     s->crossings.open = reader_zigzag(&r);
     s->crossings.sum = reader_u64(&r);
-    (void)reader_u64(&r); /* digest and sum: they are in the next digest */
+    (void)reader_u64(&r); /* digest and checksum: only input for the next digest */
     (void)reader_u64(&r);
     m->digest = hash64(value);
     return r.ok && reader_left(&r) == 0;
@@ -147,7 +147,7 @@ void machine_close(struct machine *m)
     free(m);
 }
 
-/* --- what the others use --- */
+/* --- shared with the other files --- */
 
 void machine_damaged(struct machine *m, const char *what)
 {
@@ -259,7 +259,7 @@ static int slot_of_command(const struct command *c)
     }
 }
 
-/* The decoder has checked all of this; a command that is made by hand is told so. */
+/* The decoder checks all of this too; this check covers commands that are built in code. */
 static bool is_complete(const struct command *c)
 {
     size_t ids = 0;
@@ -405,7 +405,7 @@ static void dispatch(struct machine *m, const struct command *c, struct arena *a
     }
 }
 
-/* What one command on a very large profile needed is not kept for the next. */
+/* Releases the memory that a command on a very large profile needed. */
 static void clear_scratch(struct machine *m)
 {
     if (m->scratch.used > SCRATCH_KEPT)

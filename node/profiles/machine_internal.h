@@ -1,4 +1,4 @@
-/* What the files of the machine share: its state, and the rows it keeps in the store. */
+/* Shared by the machine's files: its state, and its rows in the store. */
 #ifndef MACHINE_INTERNAL_H
 #define MACHINE_INTERNAL_H
 
@@ -14,12 +14,12 @@
 struct machine_watch {
     uint8_t name[NAME_MAX_LEN];
     uint8_t len;
-    int32_t asked; /* the day of the log on which somebody last asked for it; 0: before all days */
+    int32_t asked; /* the log's day of the last request for it; 0: before the first DAY */
 };
 struct machine_watches {
     struct machine_watch list[INDEX_WATCHES_MAX];
     size_t n;
-    uint64_t generation; /* rises with every change to what is watched; not stored */
+    uint64_t generation; /* increases whenever the watches change; not stored */
 };
 
 struct machine {
@@ -32,8 +32,8 @@ struct machine {
     uint64_t next_handle, next_refused;
     uint64_t barriers;           /* ever written; without any, new identities need no look-up */
     uint64_t erasures;           /* machine_erasures */
-    struct shard_stats counters; /* those that the machine keeps */
-    bool dirty;                  /* something of the above is to be written */
+    struct shard_stats counters; /* only the fields that the machine maintains */
+    bool dirty;                  /* a field above has changed and must be written */
     uint64_t digest;             /* of the 'S' row as it was written last; 0: never */
     struct flight flight;
     struct catalogue
@@ -46,18 +46,18 @@ struct machine {
     struct error error;      /* sticky: a row that does not decode */
 };
 
-/* Refused pairs kept: the newest of them. */
+/* REFUSED_KEPT: the number of newest refused pairs that are kept. */
 enum { REFUSED_KEPT = 1 << 20, HOLDERS_MAX = 1024, CONTENT_MAX = 32 << 20, SPLIT_HOPS_MAX = 64 };
 enum { BORN_TOMBSTONE_MS = 10 * 60 * 1000 };
 
 /* Remembers that the state is damaged; `what` names the kind of row. */
 void machine_damaged(struct machine *m, const char *what);
 bool machine_owns(const struct machine *m, slot_id slot);
-/* A fresh One-ID at `slot` above `above` (0: none); 0 when time has run out of bits. */
+/* A new One-ID at `slot`, greater than `above` (0: no bound); 0 if the time bits overflow. */
 one_id machine_new_one_id(struct machine *m, slot_id slot, one_id above);
 uint64_t machine_new_handle(struct machine *m);
 void reply_fail(struct reply *out, enum error_code code, const char *text);
-/* The same with a text that does not outlive the call. */
+/* Like reply_fail, but copies the text into `arena`. */
 void reply_fail_copy(struct reply *out, enum error_code code, const char *text,
                      struct arena *arena);
 
@@ -72,11 +72,11 @@ enum { MAP_AUTHORITY = 0 };
 struct bytes key_of_identity(struct machine *m, struct identity id);
 struct bytes view_key(struct machine *m, one_id p);
 struct bytes key_of_number(struct machine *m, char kind, uint64_t number);
-/* The key of a row that belongs to that of key_of_number, and stands right behind it, so that what
- * one event changes lies in few pages. */
+/* The key of a part of a key_of_number row. Parts sort directly after their row, so that one event
+ * changes few pages. */
 struct bytes key_of_part(struct machine *m, char kind, uint64_t number, char part_kind,
                          uint32_t part, size_t width);
-/* What kind of row a key is of: the letter of its part where it has one. */
+/* The kind of a key's row: the letter of its part, if it has one. */
 static inline char row_kind(struct bytes key)
 {
     bool has_parts = key.data[0] == 'P' || key.data[0] == 'F';
@@ -97,27 +97,27 @@ void entry_drop(struct machine *m, struct identity id, one_id p);
 
 /* The fragment of one identity. `facts` borrow from the store until the fragment is put. */
 struct fragment {
-    struct memory memory; /* of the person who has this identity alone; else it says nothing */
+    struct memory memory; /* valid only if this is the person's only identity */
     struct bytes facts;
     int16_t *buckets; /* of behaviour rows, in the order they were made; in the scratch arena */
     size_t n_buckets;
     uint32_t ledger_blocks; /* ever begun (ledger.c) */
     bool has_link;          /* a recorded link of an operator has named the identity */
 };
-/* False when it is missing or damaged, which is an error of the state. Facts are not looked at:
- * what the store gives back is what was written to it. */
+/* False if the fragment is missing or damaged; that marks the state as damaged. Does not validate
+ * the facts: the store's checksum covers them. */
 bool fragment_get(struct machine *m, uint64_t handle, struct fragment *out);
 void fragment_put(struct machine *m, uint64_t handle, const struct fragment *f);
-/* What a builder of known good facts holds, in the scratch arena. */
+/* Finishes a builder of valid facts, into the scratch arena. */
 struct bytes facts_built(struct machine *m, struct facts_builder *b);
-/* The facts of an identity from which nothing has come yet. In the scratch arena. */
+/* The facts of an identity without events. In the scratch arena. */
 struct bytes facts_of_identity(struct machine *m, struct identity id);
 /* The join, in the scratch arena. */
 struct bytes facts_joined(struct machine *m, struct bytes a, struct bytes b);
-/* The same of any number. */
+/* The join of `n` parts, in the scratch arena. */
 struct bytes facts_folded(struct machine *m, const struct bytes *parts, size_t n);
 
-/* refused.c. Counts a refusal with the row of its pair; `number` and `times` are found here. */
+/* refused.c. Counts a refusal in the row of its pair; ignores the given `number` and `times`. */
 void refused_note(struct machine *m, const struct refused_row *event);
 /* False: it is not kept, or was forgotten. */
 bool refused_get(struct machine *m, uint64_t number, struct refused_row *out);
@@ -127,7 +127,7 @@ void refused_forget(struct machine *m, uint64_t digest);
 /* 't' rows. */
 void tombstone_put(struct machine *m, one_id p, bool born_merging);
 bool tombstone_decode(struct bytes value, msec_t *began, bool *born_merging);
-/* When it may go at the earliest; INT64_MAX: never. */
+/* The earliest time at which it may be dropped; INT64_MAX: never. */
 msec_t tombstone_due(const struct machine *m, msec_t began, bool born_merging);
 
 /* --- profiles (profile.c) --- */
@@ -138,64 +138,64 @@ struct profile {
     bool changed;         /* the record must be written */
     struct memory memory; /* its message ids; loaded, and written, with the view */
     struct bytes view;    /* join of its fragments, as of now; in the scratch arena */
-    struct bytes shown;   /* what the segment index was told */
+    struct bytes shown;   /* the view as last emitted to the segment index */
     bool view_changed;
 };
 
-/* False when there is none. Copies, so that it outlives writes. The view is not loaded, and of a
- * profile with very many identities only the first are there (overflow.c). */
+/* False if there is no such profile. Copies the record, so it outlives writes. Loads neither the
+ * view nor the identities in the overflow table (overflow.c). */
 bool profile_load(struct machine *m, one_id id, struct profile *out);
-/* The same with those of these identities that it holds, and edges between the first and others. */
+/* Also fetches those of `ids` that the profile holds, and the edges from ids[0] to the others. */
 bool profile_load_with(struct machine *m, one_id id, const struct identity *ids, size_t n,
                        struct profile *out);
 /* Loads memory, view and shown of a profile that has its content. */
 void profile_load_view(struct machine *m, struct profile *p);
-/* The same for a profile of one whose fragment the caller has. */
+/* Like profile_load_view, for a profile of one identity whose fragment is already loaded. */
 void profile_view_is(struct machine *m, struct profile *p, const struct fragment *f);
-/* The row that a profile of several identities has for its view. False: damaged. */
+/* Decodes the view row of a profile with several identities. False: damaged. */
 bool view_row_take(struct bytes row, struct memory *memory, struct bytes *view);
 void profile_set_view(struct profile *p, struct bytes view);
-/* Writes message ids and view where the number of its identities wants them, and the record. */
+/* Writes the record, message ids and view. The number of identities decides their rows. */
 void profile_save_all(struct machine *m, struct profile *p);
-/* Of a namespace: the lowest of an event is its primary. */
+/* A namespace's rank. An event's identity with the lowest rank is its primary. */
 uint64_t profile_rank(const struct machine *m, name_id id);
-/* The place of the identity that an old One-ID follows: its strongest. */
+/* The index of the strongest identity; a read by an old One-ID follows it. */
 size_t profile_witness(const struct machine *m, const struct record *r);
 /* Where to look next for an identity that the record does not hold with content; 0: nowhere. */
 one_id profile_next(struct machine *m, const struct record *r, struct identity id);
-/* Writes what changed. */
+/* Writes the changed parts. */
 void profile_save(struct machine *m, struct profile *p);
 
-/* ABSENT is no record. The moves and what each of them counts: profile.c. */
+/* ABSENT means no record. profile.c lists the allowed moves and updates the counters. */
 enum { PROFILE_ABSENT = 0 };
 void profile_move(struct machine *m, struct profile *p, uint8_t to);
 
-/* Takes an identity that has not been anywhere into the record, with an empty fragment. */
+/* Adds an unowned identity to the record, with an empty fragment. */
 void profile_bind(struct machine *m, struct profile *p, struct identity id, uint32_t version);
 /* Deletes fragments, message ids, behaviour and view, and the handles with them. */
 void profile_drop_content(struct machine *m, struct profile *p);
-/* The join of its fragments from nothing, in the scratch arena. */
+/* Recomputes the join of its fragments, in the scratch arena. */
 struct bytes profile_fold(struct machine *m, const struct record *r);
 
-/* --- what a record has no room for (overflow.c) --- */
+/* --- the overflow table of a record (overflow.c) --- */
 
-/* Before anything is added to the record. */
+/* Fetches `ids` and their edges from the table. Call it before adding to the record. */
 void overflow_fetch(struct machine *m, struct record *r, const struct identity *ids, size_t n);
-/* The same with all identities and absorbed profiles. */
+/* Fetches all identities and absorbed profiles. */
 void overflow_fetch_ids(struct machine *m, struct record *r);
-/* ... and all edges. */
+/* Fetches all identities, absorbed profiles and edges. */
 void overflow_fetch_all(struct machine *m, struct record *r);
 bool overflow_has_absorbed(struct machine *m, const struct record *r, one_id loser);
 bool overflow_find_moved(struct machine *m, const struct record *r, struct identity id,
                          struct record_moved *out);
-/* A copy with everything, also of a record that this command has added to. */
+/* A complete copy of the record, including this command's additions. */
 struct record overflow_whole(struct machine *m, struct record *r);
-/* Deletes the table of a record that has fetched all: then anything in it may change or go. */
+/* Deletes the table of a fully fetched record. Any entry may then be changed or removed. */
 void overflow_dissolve(struct machine *m, struct record *r);
-/* Writes what is new; the record's row is the caller's. */
+/* Writes the new entries; the caller writes the record's row. */
 void overflow_store(struct machine *m, struct record *r);
 
-/* --- lists that must not grow for ever (bounds.c) --- */
+/* --- bounded lists (bounds.c) --- */
 
 /* `what`: the tag, or the name of the list; lives until the command ends. */
 typedef void (*bounds_left_out_cb)(void *ctx, struct bytes what, enum refusal reason);
@@ -206,22 +206,22 @@ struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes eve
 /* A merge keeps all entries of both people, so it has a bound of its own: on the bytes of their
  * views. */
 bool bounds_allow_merge(size_t view_a, size_t view_b);
-/* A removed tag is remembered so that a late event does not set it again. After an event was
- * counted and its fragment written: forgets the oldest where there are too many. */
+/* Removed tags are remembered so that a late event does not set them again. Forgets the oldest if
+ * there are too many. Call it after the event's fragment is written. */
 void bounds_forget_tags(struct machine *m, struct profile *p, struct bytes event);
 
 /* --- behaviour (behaviour.c) --- */
 
-/* Adds one event to the rows, lets go of buckets that no window reaches, and keeps the fragment's
- * list of buckets (which the caller writes). False: the row has no room for a new combination of
- * values, so the event counts without its enum fields, which are taken out of `b`. */
+/* Adds one event to the rows, drops buckets outside every window, and updates the fragment's bucket
+ * list (the caller writes the fragment). False: the row has no room for a new combination of
+ * values, so the event counts without its enum fields, which are removed from `b`. */
 bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struct behaviour *b);
 bool behaviour_row_get(struct machine *m, uint64_t handle, int16_t bucket, struct bytes *row);
 void behaviour_row_put(struct machine *m, uint64_t handle, int16_t bucket, struct bytes row);
 void behaviour_drop(struct machine *m, uint64_t handle, const struct fragment *f);
 
-/* The cells of a row; a cell's sums stand in `fields` as FIELD_NUMBER, its combination of values as
- * FIELD_ENUM, each sorted by id, the enums first. `sums` has the exact sum at the same place. */
+/* A cell of a row. `fields` has its combination of values (FIELD_ENUM), then its sums
+ * (FIELD_NUMBER), each sorted by id. `sums` has the exact sums at the same indexes. */
 struct behaviour_cell {
     name_id event;
     int32_t day;
@@ -233,7 +233,7 @@ struct behaviour_cell {
 struct behaviour_iter {
     struct reader r;
 };
-/* False where the row is of another version. */
+/* False if the row has another version. */
 bool behaviour_iter_init(struct behaviour_iter *it, struct bytes row);
 bool behaviour_next(struct behaviour_iter *it, struct behaviour_cell *out);
 bool behaviour_row_check(struct bytes row, int16_t bucket);
@@ -266,63 +266,63 @@ struct content {
 };
 void content_encode(struct machine *m, const struct profile *p, struct buf *out);
 bool content_decode(struct machine *m, struct bytes in, struct content *out);
-/* That of a profile born merging, which its CLAIM need not send: nothing but the identity. */
+/* The content of a claimed profile: only its identity. So CLAIM need not send it. */
 void content_of_claim(struct machine *m, struct identity id, struct content *out);
 
-/* --- what the segment index is told (emit.c) --- */
+/* --- updates for the segment index (emit.c) --- */
 
 void emit_add(struct machine *m, one_id member);
 void emit_remove(struct machine *m, one_id member);
 void emit_erase(struct machine *m, one_id member);
-/* It merges into a profile of another shard; that was given up. */
+/* away: the member began to merge into a profile of another shard. back: the merge was aborted. */
 void emit_away(struct machine *m, one_id member);
 void emit_back(struct machine *m, one_id member);
 /* After the counters' crossings have changed. */
 void emit_crossings(struct machine *m);
-/* After the day has moved: lots expire. */
+/* After the day has changed: lots expire. */
 void emit_lapse(struct machine *m);
-/* What differs between p->shown and p->view; then it is shown. */
+/* Emits the difference between p->shown and p->view, then updates p->shown. */
 void emit_view(struct machine *m, struct profile *p);
-/* Joins the facts of an event into p->view and shows the result: as profile_set_view and emit_view,
- * without a walk over two whole views. */
+/* Joins an event's facts into p->view and emits the changes. Equals profile_set_view plus
+ * emit_view, but does not compare two whole views. */
 void emit_join(struct machine *m, struct profile *p, struct bytes facts);
 void emit_behaviour(struct machine *m, one_id member, const struct behaviour *b);
 /* All cells of a fragment. */
 void emit_fragment(struct machine *m, one_id member, uint64_t handle);
-/* A profile that the index does not have, with everything. */
+/* Emits a whole profile that the index does not have. */
 void emit_profile(struct machine *m, struct profile *p);
 
 /* --- limits.c --- */
 
-/* May the identities of `l` come to `w`? REFUSAL_NONE, LIMIT or NEVER_LINK. */
+/* May `l` merge into `w`? REFUSAL_NONE, LIMIT or NEVER_LINK. */
 enum refusal merge_refusal(struct machine *m, struct record *w, struct record *l,
                            enum mandate mandate);
 /* After an operator's merge: drops the tags of which the profile holds both sides. */
 void limits_lift(struct machine *m, struct profile *p);
-/* Of a record that has fetched all. */
+/* The record must be fully fetched. */
 bool limits_has_both_sides(struct machine *m, const struct record *r);
 /* How many more identities of the namespace it may take. */
 uint32_t limits_room(const struct machine *m, const struct record *r, name_id ns);
-/* How many identities of each namespace it holds, and how many of `coming` are of it: as struct
- * command has it. Empty: no memory. */
+/* Encodes `held` of struct command: for each namespace, the number of identities in the record and
+ * in `coming`. Empty: no memory. */
 struct bytes limits_held(struct machine *m, const struct record *r, const struct identity *coming,
                          size_t n_coming, struct arena *arena);
-/* As merge_refusal, as far as `held` says it of a profile at another shard. */
+/* Like merge_refusal, for a profile of another shard that `held` describes. */
 enum refusal limits_refuse(const struct machine *m, const struct record *r, struct bytes held,
                            enum mandate mandate);
-/* Would one break if that profile came to `r` together with all that is coming to it? */
+/* Would a limit break if that profile merged into `r` with all its incoming identities? */
 bool limits_are_tight(const struct machine *m, const struct record *r, struct bytes held);
 
 /* --- over_limit: newest (newest.c) --- */
 
-/* Does the profile still trade old identities of the namespace for new ones? */
+/* Do new identities of the namespace still displace old ones in this profile? */
 bool newest_applies(const struct schema_namespace *ns, const struct record *r);
 /* As limits_room, for an event that may displace identities which were linked before it. */
 uint32_t newest_room(struct machine *m, struct record *r, const struct command *c,
                      const struct schema_namespace *ns);
 /* Frees the oldest beyond each limit, after event `c`. Returns their ERASING record; 0: none. */
 one_id newest_trim(struct machine *m, struct profile *p, const struct command *c);
-/* The place of the one that was linked last, or -1. The record has fetched all. */
+/* The index of the most recently linked identity, or -1. The record must be fully fetched. */
 ptrdiff_t newest_current(struct machine *m, const struct record *r, name_id ns);
 
 /* --- commands --- */
@@ -331,7 +331,7 @@ static inline struct evidence evidence_of(const struct command *c)
 {
     return (struct evidence){c->message_id, c->source, c->ts, c->mandate};
 }
-/* An operator's word counts once: a copy of a message that the person has is like any event's. */
+/* A mandate counts once: if the person already has the message, it is MANDATE_EVENT. */
 enum mandate merge_mandate(struct machine *m, const struct profile *p, const struct evidence *e);
 
 void apply_event(struct machine *m, const struct command *c, struct arena *arena,
@@ -345,10 +345,10 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
                   struct reply *out);
 void merge_done(struct machine *m, const struct command *c, struct reply *out);
 void merge_abort(struct machine *m, const struct command *c, struct reply *out);
-/* Both LIVE, here, checked by merge_refusal, views loaded: the loser's identities come to the
- * winner. */
+/* Moves the loser's identities to the winner. Both must be LIVE in this shard, have their views
+ * loaded, and have passed merge_refusal. */
 void merge_local(struct machine *m, struct profile *winner, struct profile *loser);
-/* The same with a loser that exists in this command only. */
+/* Like merge_local, with a loser that exists only in this command. */
 void merge_fresh(struct machine *m, struct profile *winner, struct profile *fresh);
 
 /* segments.c: the catalogue of saved segments ('G' rows, 'g' its version) and the day ('d'). */
@@ -360,21 +360,21 @@ void segments_drop(struct machine *m, const struct command *c, struct arena *are
 void segments_sync(struct machine *m, const struct command *c, struct reply *out);
 void segments_read(struct machine *m, const struct command *c, struct arena *arena,
                    struct reply *out);
-/* Takes the new catalogue over, with its schema. */
+/* Takes ownership of `next` and makes it the current catalogue, with its schema. */
 void segments_adopt(struct machine *m, struct catalogue *next);
-/* The whole catalogue as it is now. */
+/* Replies with the whole current catalogue. */
 void segments_answer(const struct machine *m, enum reply_status status, struct arena *arena,
                      struct reply *out);
-/* May the command change the catalogue? Else it is answered. */
+/* May the command change the catalogue? If not, fills the reply. */
 bool segments_may_change(const struct machine *m, const struct command *c, struct arena *arena,
                          struct reply *out);
 /* schema.c: the schema of the log ('s' row). */
 enum error_code schema_row_load(struct machine *m, struct schema_version **out, struct error *err);
-/* The machine goes by the catalogue's schema from here on. */
+/* Switches the machine to the catalogue's schema. */
 void schema_follow(struct machine *m);
 void schema_row_put(struct machine *m);
 void schema_set(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
-/* Was the event prepared by the schema of this shard? Else it is answered. */
+/* Was the event prepared with this shard's schema? If not, fills the reply. */
 bool schema_is_same(const struct machine *m, const struct command *c, struct reply *out);
 /* watches.c: which segments are watched ('w' rows). */
 void watch_rows_load(struct machine *m);
@@ -386,7 +386,7 @@ void watch_rows_day_moved(struct machine *m);
 /* map.c: the cluster map ('M' row). */
 enum error_code map_row_load(struct machine *m, struct error *err);
 void map_change(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
-/* What is wrong with the row; NULL: nothing. */
+/* Describes a problem with the row; NULL: none. */
 const char *map_row_finding(struct machine *m);
 void day_set(struct machine *m, const struct command *c, struct reply *out);
 
@@ -397,11 +397,11 @@ void read_sweep(struct machine *m, msec_t now_ms, const struct command *c, struc
                 struct reply *out);
 void read_refused(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);
-/* The state of a loaded profile as LOCATE says it. Of a LOCATE or GET `version` counts. */
+/* Replies with the state of a loaded profile, as LOCATE does. Only LOCATE and GET use `version`. */
 void reply_locate(struct machine *m, const struct profile *p, const struct command *c,
                   struct arena *arena, struct reply *out);
 const char *view_namespace(const struct machine *m, name_id id);
-/* The packed profile. Its view is loaded. */
+/* Packs a profile whose view is loaded. */
 bool view_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out);
 
 #endif

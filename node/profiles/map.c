@@ -1,5 +1,5 @@
-/* The cluster map ('M' row): shard 0 has it and nobody else, so that its log is where the map
- * changes, in one order for all. In RAM as it is in the row. */
+/* The cluster map ('M' row). Only shard 0 has it, so that log orders all map changes. A decoded
+ * copy is kept in RAM. */
 #include "machine_internal.h"
 
 #include <cluster/placement.h>
@@ -13,7 +13,7 @@ static bool is_authority(const struct machine *m)
     return m->o.shard == MAP_AUTHORITY;
 }
 
-/* Another cluster's, or one whose slots are elsewhere, would be taken for the truth by all. */
+/* Every node trusts this map, so it must have this cluster's id and slot assignment. */
 static enum error_code check_cluster(const struct machine *m, const struct cluster_map *map,
                                      struct error *err)
 {
@@ -103,7 +103,7 @@ static enum error_code change(struct machine *m, const struct map_change *c, uin
     return rc;
 }
 
-/* With the whole map, as it is now. */
+/* Replies with the whole current map. */
 static void answer(struct machine *m, uint32_t task, struct arena *arena, struct reply *out)
 {
     struct buf b = {0};

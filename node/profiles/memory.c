@@ -1,9 +1,9 @@
-/* A hash is 64 bits: among the million ids that a person may have, a new one is taken for an old
- * one once in 2^44 times. Values in the table are u32 receipt times. */
+/* Hashes have 64 bits: with a million ids per person, a new id collides with probability 2^-44.
+ * Table values are u32 receipt times. */
 #include "memory.h"
 #include "machine_internal.h"
 
-/* Instead of the number of recent ids: they are in a table. */
+/* Written in place of the count of recent ids when the ids are in a table. */
 enum { IN_TABLE = 0xFF };
 
 static uint32_t time_of(const struct table_entry *e)
@@ -34,17 +34,17 @@ bool memory_has(struct machine *m, const struct memory *mem, uint64_t hash)
     return false;
 }
 
-/* --- letting go --- */
+/* --- trimming --- */
 
-/* An id may go when it is older than the window and the person has more than dedup_min; at
- * dedup_max the oldest of those at hand goes in any case, and is counted if that cuts the window
- * short. */
+/* An id may be dropped if it is older than the window and the person has more than dedup_min. At
+ * dedup_max the oldest id of the row is always dropped; dedup_cut counts it if it was still in the
+ * window. */
 struct trimming {
     struct machine *m;
     uint32_t now_s;
-    uint64_t spare;  /* so many may go for their age */
-    bool over;       /* one must go: */
-    uint32_t oldest; /* that of this time */
+    uint64_t spare;  /* how many may still be dropped for their age */
+    bool over;       /* dedup_max is exceeded: one must be dropped */
+    uint32_t oldest; /* the receipt time of that one */
 };
 
 static bool lets_go(struct trimming *t, uint32_t at_s)
@@ -153,7 +153,7 @@ static struct seen *all_of(struct machine *m, const struct memory *mem, size_t *
     return all;
 }
 
-/* The smaller goes into the larger: however often a person merges, each id moves a few times. */
+/* The smaller set moves into the larger, so each id moves only a few times over all merges. */
 uint64_t memory_join(struct machine *m, struct memory *mem, struct memory *from)
 {
     if (memory_count(from) > memory_count(mem)) {

@@ -1,5 +1,5 @@
-/* The message ids of a person: hashes and receipt times. The first RECENT_MAX stand in a row that
- * each event rewrites anyway; with one more all go into a table. */
+/* The message ids of a person: hashes and receipt times. Up to RECENT_MAX are stored in a row that
+ * each event rewrites anyway; beyond that, all move to a table. */
 #ifndef PROFILES_MEMORY_H
 #define PROFILES_MEMORY_H
 
@@ -19,23 +19,23 @@ struct memory {
 };
 
 bool memory_has(struct machine *m, const struct memory *mem, uint64_t hash);
-/* Remembers a message that came now, and lets go of older ones as dedup_* say. */
+/* Remembers a message received now, and drops older ones by the dedup_* settings. */
 void memory_add(struct machine *m, struct memory *mem, uint64_t hash);
-/* Takes all of `from`, which is empty then. Returns the number of messages that both had. */
+/* Moves all ids of `from` into `mem`. Returns the number of ids that both had. */
 uint64_t memory_join(struct machine *m, struct memory *mem, struct memory *from);
-/* With rows of its own. */
+/* The copy gets its own rows. */
 void memory_copy(struct machine *m, const struct memory *from, struct memory *out);
 uint64_t memory_count(const struct memory *mem);
 /* Deletes its rows. */
 void memory_delete(struct machine *m, struct memory *mem);
 
-/* As it stands in front of a row. */
+/* The encoding at the start of a view or fragment row. */
 void memory_put(struct buf *out, const struct memory *mem);
 bool memory_take(struct reader *r, struct memory *out);
 
 /* Between shards: varint count, then count times (u64 hash, u32 seconds). */
 void memory_export(struct machine *m, const struct memory *mem, struct buf *out);
-/* Takes an export off the reader, for memory_import. */
+/* Reads the output of memory_export, for memory_import. */
 bool memory_take_entries(struct reader *r, struct bytes *entries);
 /* `entries` holds whole entries. */
 void memory_import(struct machine *m, struct bytes entries, struct memory *out);

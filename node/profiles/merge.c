@@ -9,8 +9,8 @@
 
 /* --- taking over --- */
 
-/* The loser's identities under the winner, one version on. Their fragments stay under their
- * handles, which are the winner's from here on. */
+/* Adds the loser's identities to the winner, with version + 1. The fragments keep their handles,
+ * which now belong to the winner. */
 static void take_over(struct machine *m, struct profile *w, const struct record *l)
 {
     uint32_t base = (uint32_t)w->rec.n_ids;
@@ -79,8 +79,8 @@ void merge_fresh(struct machine *m, struct profile *w, struct profile *fresh)
 
 /* --- CLAIM and FREEZE --- */
 
-/* What the profile would take along, or nothing when that is more than a message may carry: a merge
- * that cannot be finished must not begin. So large a profile is not encoded for each attempt. */
+/* Encodes the profile's content. False if it does not fit in a message: a merge that cannot finish
+ * must not begin. The record remembers that, so later attempts skip the encoding. */
 static bool encode_content(struct machine *m, struct profile *p, struct buf *out)
 {
     size_t max = m->o.content_max ? m->o.content_max : CONTENT_MAX;
@@ -148,7 +148,7 @@ void merge_claim(struct machine *m, const struct command *c, struct arena *arena
     reply_with_content(&content, arena, out);
 }
 
-/* But for the epoch. */
+/* Checks everything except the epoch. */
 static bool may_freeze(const struct profile *l, const struct command *c)
 {
     const struct record *r = &l->rec;
@@ -175,7 +175,7 @@ void merge_freeze(struct machine *m, const struct command *c, struct arena *aren
     }
     struct buf content = {0};
     l.rec.evidence = evidence_of(c);
-    if (c->mandate != MANDATE_EVENT) { /* of a refused link only one side has the message */
+    if (c->mandate != MANDATE_EVENT) { /* after a refused link, one side has the message */
         profile_load_view(m, &l);
         l.rec.evidence.mandate = (uint8_t)merge_mandate(m, &l, &l.rec.evidence);
     }
@@ -202,7 +202,7 @@ void merge_freeze(struct machine *m, const struct command *c, struct arena *aren
 
 /* --- ABSORB --- */
 
-/* A record of the loser as it arrives here, its fragments under handles of this shard. */
+/* Stores the loser's fragments under handles of this shard, and returns its record. */
 static struct record install(struct machine *m, const struct content *content)
 {
     struct record l = {.edges = content->edges, .n_edges = content->n_edges};
@@ -227,7 +227,7 @@ static struct record install(struct machine *m, const struct content *content)
     return l;
 }
 
-/* For the tests only: no handles yet. */
+/* A record without handles, only for ABSORB's checks. */
 static struct record record_of_content(struct machine *m, const struct content *content)
 {
     struct record l = {0};
@@ -248,8 +248,8 @@ static struct bytes fold_content(struct machine *m, const struct content *c)
     return facts_folded(m, parts, c->n_ids);
 }
 
-/* The evidence for the merge: b, which came, was seen with a. It travels in the content, so a
- * helper's ABSORB has it, too. */
+/* Adds the merge's evidence as an edge: the loser's b was seen with a. The evidence is part of the
+ * content, so a helper's ABSORB has it too. */
 static void add_evidence(struct machine *m, struct profile *w, const struct command *c,
                          const struct evidence *by)
 {
@@ -263,7 +263,7 @@ static void add_evidence(struct machine *m, struct profile *w, const struct comm
     w->changed = true;
 }
 
-/* `first`: where the loser's identities may begin in W. */
+/* `first`: the likely index of the loser's first identity in W. */
 static void reply_absorbed(const struct profile *w, size_t first, const struct content *content,
                            struct arena *arena, struct reply *out)
 {
@@ -284,8 +284,8 @@ static void reply_absorbed(const struct profile *w, size_t first, const struct c
     }
 }
 
-/* For good: the loser comes back to life, so no copy of this attempt may be taken any more, nor any
- * other that began before. */
+/* The refusal is final. The loser becomes LIVE again, so the gate must reject every copy of this
+ * attempt and of all earlier ones. */
 static void refuse(struct machine *m, struct profile *w, enum refusal reason, struct reply *out)
 {
     w->rec.gate++;
@@ -296,7 +296,7 @@ static void refuse(struct machine *m, struct profile *w, enum refusal reason, st
                           .reason = reason};
 }
 
-/* A profile that cannot take anything any more, or not by this attempt, or not now. */
+/* True if the winner cannot absorb: STALE if the attempt is over, BUSY while it is merging. */
 static bool is_settled(const struct profile *w, const struct command *c, struct reply *out)
 {
     bool over = w->rec.gate != c->gate;
@@ -321,7 +321,7 @@ static bool take_content(struct machine *m, const struct command *c, struct cont
     return true;
 }
 
-/* An identity has one holder, so none of the loser's is here. */
+/* An identity has one holder, so the winner must have none of the loser's. */
 static bool is_disjoint(const struct record *w, const struct record *l)
 {
     for (size_t i = 0; i < l->n_ids; i++) {
@@ -349,7 +349,7 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
         emit_fragment(m, w->id, l.ids[i].handle);
     profile_save(m, w);
     m->counters.identities += l.n_ids;
-    /* A profile born merging never was anybody's One-ID. */
+    /* A claim's One-ID was never given out, so this does not count as a merge. */
     if (!content->born_merging) {
         m->counters.merges++;
         crossings_arrive(&m->counters.crossings, c->other);
@@ -358,7 +358,7 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
     m->dirty = true;
 }
 
-/* Those of the content's identities that W has. */
+/* Fetches those identities of the content that W holds. */
 static void fetch_holders(struct machine *m, struct profile *w, const struct content *content)
 {
     if (w->rec.more.n == 0)
@@ -424,9 +424,9 @@ static bool is_merging_at(const struct profile *l, const struct command *c)
     return l->rec.state == PROFILE_MERGING && l->rec.epoch == c->epoch;
 }
 
-/* A claim that came to its end needs no tombstone: nobody was told its One-ID (readers are sent on
- * to the target, see router/merge/read.c), nothing was merged into it, and the only pointer to it,
- * which is in this shard, has gone on. */
+/* A finished claim needs no tombstone. Its One-ID was never given out (readers continue to the
+ * target, see router/merge/read.c), nothing was merged into it, and its only index entry, which is
+ * in this shard, has moved on. */
 static bool may_be_forgotten(struct machine *m, const struct profile *l)
 {
     const struct record *r = &l->rec;
@@ -452,7 +452,7 @@ void merge_done(struct machine *m, const struct command *c, struct reply *out)
     profile_save(m, &l);
 }
 
-/* A claim that was not wanted has never been: its identity is nobody's, and free. */
+/* An aborted claim leaves no trace: its identity has no owner again. */
 static void forget_claim(struct machine *m, struct profile *l)
 {
     entry_drop(m, l->rec.ids[0].id, l->id);

@@ -1,16 +1,16 @@
 /* `over_limit: newest`: a person keeps the identities that were linked last, by the events' own
- * times. The new one comes in first; the event's commit frees the old one. */
+ * times. The new one is linked first; the event's commit frees the old one. */
 #include "part.h"
 
 #include <stdlib.h>
 
-/* Each trade rewrites the record and leaves a pointer in it. Beyond these bounds the limit refuses.
- */
+/* Each displacement rewrites the record and leaves a pointer in it. Beyond these bounds the limit
+ * refuses new identities. */
 enum { TRADES_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
 
 struct aged {
     msec_t linked;
-    bool is_named; /* by the event at hand */
+    bool is_named; /* by the current event */
     size_t place;
 };
 

@@ -1,4 +1,4 @@
-/* A set of 64-bit numbers for one command: append to `items`, seal it, ask it. */
+/* A set of 64-bit numbers for one command: append to `items`, seal it, then query it. */
 #ifndef PROFILES_NUMBER_SET_H
 #define PROFILES_NUMBER_SET_H
 

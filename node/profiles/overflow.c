@@ -1,8 +1,7 @@
-/* What a record has no room for: identities, edges and absorbed profiles beyond the first ones
- * stand in a table, so that a command on a profile of 100,000 identities reads and writes those
- * that it names. A record in memory begins with what is in its row, then has what was fetched from
- * the table, then what is new. The places of the first kind stay, so edges between them are in the
- * row, too.
+/* The overflow table of a record. Identities, edges and absorbed profiles beyond the first ones are
+ * stored here, so that a command on a profile of 100,000 identities reads and writes only those
+ * that it names. A record in memory has the row's entries, then fetched entries, then new ones. The
+ * row's identities keep their indexes, so edges between them are in the row, too.
  *
  * Values in the table: u8 kind, then
  *   'i'  identity, varint version, varint handle, never-link tags
@@ -216,7 +215,7 @@ void overflow_fetch_ids(struct machine *m, struct record *r)
 {
     if (r->more.n == 0)
         return;
-    /* Those fetched before come again; copies of the record keep theirs. */
+    /* Entries fetched earlier are fetched again; copies of the record keep their arrays. */
     r->n_ids = r->cap_ids = least(r->n_ids, RECORD_IDS);
     r->n_absorbed = r->cap_absorbed = least(r->n_absorbed, RECORD_ABSORBED);
     r->n_moved = r->cap_moved = least(r->n_moved, RECORD_MOVED);
@@ -266,7 +265,7 @@ void overflow_dissolve(struct machine *m, struct record *r)
 
 /* --- storing --- */
 
-/* Takes what is in m->join as an entry's value. */
+/* Copies m->join as the entry's value. */
 static void add_entry(struct machine *m, struct table_entry *out, uint64_t hash)
 {
     *out = (struct table_entry){.hash = hash,

@@ -56,7 +56,7 @@ bool part_is_connected(struct machine *m, const struct record *r)
 
 /* --- plans --- */
 
-/* Identities go along if only the named ones connect them with the one that stays. */
+/* An identity also leaves if only the named ones connect it with the one that stays. */
 static const char *plan_unlink(struct machine *m, const struct record *r, const struct command *c,
                                bool *leaves)
 {
@@ -130,7 +130,7 @@ static uint32_t attempt_of(const struct command *c)
     return (uint32_t)hash | 1;
 }
 
-/* Points from `p` to the identities of `q`, which are one version on from here. */
+/* Records in `p` that the identities moved to `q`, and increments their versions. */
 static void hand_over(struct machine *m, struct profile *p, struct profile *q, uint32_t attempt,
                       bool is_freed)
 {
@@ -179,8 +179,8 @@ static struct profile open_beside(struct machine *m, const struct profile *p, co
 
 /* --- UNLINK --- */
 
-/* The operator says that the named identities are one person, and another than the one that stays.
- */
+/* The operator asserts that the named identities are one person, distinct from the one that
+ * stays. */
 static void mark_named(struct machine *m, struct profile *p, struct profile *q,
                        const struct command *c)
 {
@@ -198,7 +198,7 @@ static void mark_named(struct machine *m, struct profile *p, struct profile *q,
     }
 }
 
-/* Index entries that are not named, for lack of room, lag: `moved` leads on. */
+/* The index entries of identities beyond HOLDERS_MAX lag; readers follow `moved`. */
 static void list_holders(const struct record *r, struct arena *arena, struct reply *out)
 {
     size_t n = r->n_ids < HOLDERS_MAX ? r->n_ids : HOLDERS_MAX;
@@ -210,7 +210,7 @@ static void list_holders(const struct record *r, struct arena *arena, struct rep
     }
 }
 
-/* Fragments go by their handles. Both keep all message ids: nothing says whose they were. */
+/* Fragments move by handle. Both sides keep all message ids, whose owner is unknown. */
 static one_id unlink_side(struct machine *m, struct profile *p, const bool *leaves,
                           const struct command *c, struct arena *arena, struct reply *out)
 {
@@ -328,7 +328,7 @@ static void reply_erased(struct machine *m, const struct profile *p, struct aren
     erase_pack_receipt(m, p->id, arena, out);
 }
 
-/* Has a copy of the command done it? */
+/* True if an earlier copy of the command has already made the change. */
 static bool is_done(struct machine *m, const struct profile *p, const struct command *c,
                     struct arena *arena, struct reply *out)
 {
@@ -381,7 +381,7 @@ void part_change(struct machine *m, const struct command *c, struct arena *arena
         carry_out(m, &p, plan.leaves, c, arena, out);
         return;
     }
-    p.rec.epoch++; /* STALE is final: no late copy may find that it fits again */
+    p.rec.epoch++; /* STALE is final: a late copy must not succeed */
     p.changed = true;
     profile_save(m, &p);
 }

@@ -1,5 +1,5 @@
 /* Taking identities out of a profile: UNLINK, FREE and ERASE, and their previews. Each is one step
- * of one shard. Records here have fetched all, and views are loaded. */
+ * of one shard. Records must be fully fetched, and views loaded. */
 #ifndef PROFILES_PART_H
 #define PROFILES_PART_H
 
@@ -7,9 +7,9 @@
 
 /* The identities that a change would take out of a profile. */
 struct parting {
-    const char *obstacle; /* why it cannot; NULL: it can */
-    bool *leaves;         /* by place in the record */
-    uint64_t fingerprint; /* of those; never 0 */
+    const char *obstacle; /* why the change is impossible; NULL: it is possible */
+    bool *leaves;         /* by index in the record */
+    uint64_t fingerprint; /* of the leaving identities; never 0 */
 };
 
 /* `change`: ASPECT_UNLINK, ASPECT_FREE or ASPECT_ERASE, of the command's identities. */
@@ -18,7 +18,7 @@ struct parting part_plan(struct machine *m, const struct record *r, enum aspect 
 /* The identities of one side with the edges among them, and nothing else. */
 struct record part_side(struct machine *m, const struct record *r, const bool *leaves, bool side);
 bool part_is_connected(struct machine *m, const struct record *r);
-/* Does anything lie under the identity? */
+/* Does the identity's fragment hold any data? */
 bool part_has_data(struct machine *m, const struct record_id *id);
 /* The facts of a fragment, as those of a former identity. */
 struct bytes part_former_facts(struct machine *m, struct bytes facts);

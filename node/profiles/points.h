@@ -1,8 +1,8 @@
 /* Points: lots that expire, spends, ledgers and statements (docs/points.md).
  *
- * A counter's FACT_SUM is all that was ever added and spent. A FACT_LOT is the part of it that is
- * valid until one day. The balance is the sum less the lots whose day is over, so expiry writes
- * nothing. Both add up, so merges add balances and unlinks part them. */
+ * A counter's FACT_SUM is the total of all additions and spends. A FACT_LOT is the part of it that
+ * is valid until one day. The balance is the sum minus the expired lots, so expiry writes nothing.
+ * Both add up, so merges add balances and unlinks split them. */
 #ifndef PROFILES_POINTS_H
 #define PROFILES_POINTS_H
 
@@ -12,7 +12,7 @@
 
 /* --- lots.c --- */
 
-/* The lots of one counter, by rising day. */
+/* The lots of one counter, by ascending day. */
 struct lots_iter {
     struct facts_iter facts;
     name_id counter;
@@ -25,18 +25,18 @@ int32_t lot_last_day(const struct fact *lot);
 struct fact lots_trait(const struct machine *m, struct bytes view, const struct schema_trait *t);
 /* The changes to the lots of `view` that the bookings make: facts in the scratch arena. */
 struct bytes lots_book(struct machine *m, struct bytes view, const struct command *c);
-/* After an unlink: spends that took from the other side's lots take from the profile's own instead,
- * as far as it has any. Changes the view, and with `writes` the fragments. All identities are
- * fetched. */
+/* After an unlink: spends that took from the other side's lots take from the profile's own lots
+ * instead, as far as possible. Changes the view, and with `writes` the fragments. All identities
+ * must be fetched. */
 void lots_settle(struct machine *m, struct profile *p, bool writes);
 
 /* --- spend.c --- */
 
-/* Everything else here takes only an APPLY that has passed this. */
+/* The other functions here require an APPLY that has passed this check. */
 bool bookings_are_sound(const struct command *c);
-/* Tests the spends of an APPLY that is no duplicate against the LIVE profile that holds ids[0], or
- * against nobody (`p` NULL). `is_linked`: no identity of the event is left to link. True: the event
- * must not go on, and `out` is BALANCE or SHORT. The caller saves the profile. */
+/* Tests the spends of a non-duplicate APPLY against the LIVE profile that holds ids[0] (`p` NULL:
+ * there is none). `is_linked`: no identity of the event is left to link. True: the event must stop,
+ * and `out` is BALANCE or SHORT. The caller saves the profile. */
 bool spend_stops(struct machine *m, struct profile *p, const struct command *c, bool is_linked,
                  struct reply *out);
 
@@ -46,16 +46,16 @@ bool spend_stops(struct machine *m, struct profile *p, const struct command *c, 
 void ledger_book(struct machine *m, uint64_t handle, struct fragment *f, const struct command *c);
 /* The entries that are kept, oldest first, in the scratch arena. */
 struct bytes ledger_export(struct machine *m, uint64_t handle, const struct fragment *f);
-/* The same of its newest so many rows. */
+/* Like ledger_export, for the newest `rows` rows. */
 struct bytes ledger_export_newest(struct machine *m, uint64_t handle, const struct fragment *f,
                                   uint32_t rows);
-/* False at the end, and at bytes that are no entry (then `r->ok` is false). */
+/* False at the end, and on an invalid entry (then `r->ok` is false). */
 bool ledger_next(struct reader *r, name_id *counter, struct statement_entry *out);
 bool ledger_check(struct bytes entries);
 /* Gives checked entries to a fragment that has none. */
 void ledger_import(struct machine *m, uint64_t handle, struct fragment *f, struct bytes entries);
 void ledger_drop(struct machine *m, uint64_t handle, const struct fragment *f);
-/* How many rows of the store it has. */
+/* The number of its rows in the store. */
 uint32_t ledger_rows(const struct fragment *f);
 
 /* --- statement.c --- */

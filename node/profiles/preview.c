@@ -1,4 +1,4 @@
-/* The graph of a profile, and what a change would make of the person. Writes nothing. */
+/* The graph of a profile, and the preview of a change. Writes nothing. */
 #include "part.h"
 #include "points.h"
 
@@ -64,7 +64,7 @@ static struct profile after_free(struct machine *m, const struct profile *p, con
     return out;
 }
 
-/* --- saved segments: asked of an index that has this one member --- */
+/* --- saved segments: evaluated on an index of this one member --- */
 
 static void on_index_op(void *ctx, const struct index_op *op)
 {

@@ -29,7 +29,7 @@ static bool has_content(uint8_t state)
     return state == PROFILE_LIVE || state == PROFILE_MERGING;
 }
 
-/* What must hold of a record in the state that it says it is in. */
+/* The invariants of a record in each state. */
 static bool is_in_order(const struct profile *p)
 {
     const struct record *r = &p->rec;
@@ -95,7 +95,7 @@ size_t profile_witness(const struct machine *m, const struct record *r)
     return best;
 }
 
-/* Leaves nothing personal in a record that has fetched all. */
+/* Removes all personal data from a fully fetched record. */
 static void keep_digests(struct machine *m, struct record *r)
 {
     size_t witness = profile_witness(m, r);
@@ -130,7 +130,7 @@ void profile_move(struct machine *m, struct profile *p, uint8_t to)
         p->rec.evid_a = p->rec.evid_b = (struct identity){0};
     if (to == PROFILE_LIVE) {
         p->rec.target = 0;
-        /* Its One-ID may be told to anybody from here on. */
+        /* From now on its One-ID may be given out. */
         p->rec.born_merging = false;
     }
     leave(m, p);
@@ -260,7 +260,7 @@ void profile_drop_content(struct machine *m, struct profile *p)
 {
     struct memory memory = {0};
     struct bytes row, view;
-    /* Without a handle it was merged inside this shard, and all is the winner's. */
+    /* No handle: it was merged inside this shard, and the winner owns the content. */
     bool has_any = p->rec.n_ids > 0 && p->rec.ids[0].handle != 0;
     if (has_any)
         overflow_fetch_all(m, &p->rec);

@@ -1,4 +1,4 @@
-/* The reads: where a profile or identity is, its view, what is left behind, what was refused. */
+/* The read commands: LOCATE, GET, SWEEP and REFUSED. */
 #include "points.h"
 #include "erase.h"
 #include "part.h"
@@ -109,7 +109,7 @@ void reply_locate(struct machine *m, const struct profile *p, const struct comma
     }
 }
 
-/* To a router that wants to bring another profile here. */
+/* Extends the reply for a router that wants to merge another profile into this one. */
 static void reply_to_a_guest(struct machine *m, const struct profile *p, const struct command *c,
                              struct arena *arena, struct reply *out)
 {
@@ -127,14 +127,14 @@ static void reply_to_a_guest(struct machine *m, const struct profile *p, const s
 }
 
 /* Every event that meets a merging profile helps it: it fetches the content and writes it into the
- * winner's log. A thousand events of one shared key would do so a thousand times. So each copy
- * costs time, by its size, and helpers beyond a short burst are told to ask again (a leaky bucket).
- * Each costs more than the last, or helpers would keep a slow cluster from ever finishing. */
+ * winner's log. A thousand events with one shared key would do so a thousand times. So a leaky
+ * bucket paces the copies by size, and helpers beyond a short burst must retry. Each copy costs
+ * more than the last, or helpers would keep a slow cluster from ever finishing. */
 enum { LEND_MS = 2, LEND_BYTES_A_MS = 256, LEND_BURST_MS = 100, LEND_MAX_MS = 2000 };
 
 static bool is_lent_out(const struct flight_entry *f, msec_t now_ms)
 {
-    /* Unless the time is unknown, or was set back. */
+    /* No pacing if the time is unknown or was set back. */
     return now_ms != 0 && f->lent_until - now_ms > LEND_BURST_MS &&
            f->lent_until - now_ms <= LEND_MAX_MS;
 }
@@ -221,7 +221,7 @@ static void pack(struct machine *m, struct profile *p, const struct command *c, 
         erase_pack_receipt(m, p->id, arena, out);
 }
 
-/* 0: nobody. */
+/* The first profile to read; 0: none. */
 static one_id first_to_ask(struct machine *m, const struct command *c)
 {
     struct entry e;
@@ -233,7 +233,8 @@ static one_id first_to_ask(struct machine *m, const struct command *c)
     return c->aspect == ASPECT_RECEIPT && barrier_get(m, c->ids[0], &barrier) ? barrier.erased : 0;
 }
 
-/* A reader by One-ID must hear of its witness, and that this was freed. */
+/* Follows pointers inside the shard. Stops early for a reader by One-ID, which must learn its
+ * witness, and when the identity was freed. */
 void read_get(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
     one_id at = first_to_ask(m, c);
@@ -318,8 +319,8 @@ static void sweep_row_of(struct sweeping *s, one_id id, struct sweep_row *out)
         out->absorbed[out->n_absorbed++] = p.rec.absorbed[i];
 }
 
-/* The log's clock may be ahead of this one, if a leader's clock once was: what seems to begin in
- * the future has no age that could be waited for. The same while the time is unknown. */
+/* The log's clock is ahead of this one if a leader's clock once was. So a start time in the future
+ * counts as old, and so does any start time while the current time is unknown. */
 static bool is_old(const struct sweeping *s, msec_t began, msec_t age_ms)
 {
     return s->now == 0 || began > s->now || s->now - began >= age_ms;

@@ -251,7 +251,7 @@ void record_encode(const struct record *r, struct buf *out)
 
 /* --- reading --- */
 
-/* Room for a few more than there are: most changes add one. */
+/* Spare capacity: most changes add one entry. */
 enum { SPARE = 2 };
 
 static bool take_u32(struct reader *r, uint32_t *out)
@@ -407,7 +407,7 @@ bool record_decode(struct bytes in, struct arena *arena, struct record *out)
     return is_sound(out);
 }
 
-/* --- looking --- */
+/* --- lookups --- */
 
 ptrdiff_t record_find(const struct record *r, struct identity id)
 {

@@ -111,7 +111,7 @@ static bool get_pair(struct machine *m, uint64_t number, struct stored_pair *out
     return r.ok;
 }
 
-/* Two pairs may have one hash: then the row is of the other one. */
+/* Compares the pair, because hashes may collide. */
 static bool find_pair(struct machine *m, const struct refused_row *row, struct stored_pair *out)
 {
     return get_pair(m, pointer_get(m, 'x', pair_hash(row)), out) &&
@@ -160,7 +160,7 @@ void refused_note(struct machine *m, const struct refused_row *event)
     if ((size_t)row.reason < slots)
         m->counters.refused_by[row.reason]++;
     m->dirty = true;
-    if (row.reason == REFUSAL_ERASED) /* its value must not come back */
+    if (row.reason == REFUSAL_ERASED) /* an erased value must not be stored again */
         return;
     if (!find_pair(m, event, &pair))
         begin_pair(m, event, &pair);

@@ -1,5 +1,5 @@
-/* The schema that the shard goes by: a value of its log, so that each replica applies an entry by
- * what was in force when it was written, and a replay does, too.
+/* The shard's schema. It is part of the log, so every replica and every replay applies an entry
+ * with the schema that was current when the entry was written.
  *
  * Row 's': u8 version, varint number, the text (cluster/schema_version.h). */
 #include "machine_internal.h"
@@ -42,7 +42,7 @@ enum error_code schema_row_load(struct machine *m, struct schema_version **out, 
     return error_wrap(err, "row of the schema");
 }
 
-/* --- in force --- */
+/* --- the current schema --- */
 
 void schema_follow(struct machine *m)
 {
@@ -58,7 +58,7 @@ void schema_follow(struct machine *m)
     m->o.dedup_min = v->config->dedup_min;
     m->o.dedup_max = v->config->dedup_max;
     m->o.redirect_days = v->config->redirect_days;
-    m->tombstone_due = 0; /* the next sweep looks again */
+    m->tombstone_due = 0; /* the next sweep recomputes it */
     m->o.watch_idle_days = v->config->watch_idle_days;
 }
 
@@ -78,7 +78,7 @@ bool schema_is_same(const struct machine *m, const struct command *c, struct rep
 
 /* --- the command --- */
 
-/* `out`: the catalogue with it; the one of now where it says the same. */
+/* `out`: the catalogue with the new schema; the current catalogue if the text is unchanged. */
 static enum error_code take(struct machine *m, const struct command *c, struct catalogue **out,
                             struct error *err)
 {

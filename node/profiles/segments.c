@@ -1,9 +1,7 @@
-/* The catalogue, which is the saved segments and the schema, and the day: what all shards of the
- * cluster agree on.
+/* State that all shards agree on: the day, and the catalogue (saved segments and schema).
  *
- * Shard 0 is the authority: changes are checked and numbered there. Every other shard takes
- * whole catalogues and only ever goes forward, so that it does not matter who carries them, how
- * often, or in which order they arrive. */
+ * Shard 0 is the authority: it checks and numbers changes. Other shards accept only whole, newer
+ * catalogues, so any router may send them, repeatedly and in any order. */
 #include "machine_internal.h"
 
 enum { ROW_VERSION = 1 };
@@ -27,7 +25,7 @@ static void put_version(struct machine *m)
     store_put(m->o.store, bytes_of_str("g"), buf_bytes(&m->row));
 }
 
-/* Rows of segments that are the same in both stay untouched. */
+/* Writes only the rows of changed segments. */
 void segments_adopt(struct machine *m, struct catalogue *next)
 {
     struct catalogue *was = m->catalogue;

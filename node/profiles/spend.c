@@ -1,5 +1,5 @@
-/* The test of an event's spends. A refusal is remembered among the person's message ids: else a
- * late copy would take points after the client was told that nothing was taken. */
+/* Tests an event's spends. A refusal is stored among the person's message ids. Otherwise a late
+ * copy could take points after the client was told that the spend failed. */
 #include "points.h"
 
 #include <base/hash.h>
@@ -33,8 +33,8 @@ static struct verdict judge(const struct machine *m, struct bytes view, struct b
     return v;
 }
 
-/* Another hash than that of the message when it counts. Not by another seed: with seeds that are
- * close, XXH3 gives the hashes of short texts to their neighbours. */
+/* Differs from the hash of the counted message. Another seed would not do: with close seeds, XXH3
+ * gives similar short texts the same hash. */
 static uint64_t refusal_hash(const struct command *c)
 {
     return ~hash64_seed(c->message_id, c->scope);
@@ -51,7 +51,7 @@ static void remember_refusal(struct machine *m, struct profile *p, const struct 
     fragment_put(m, p->rec.ids[0].handle, &f);
 }
 
-/* REPLY_OK: the event goes on. */
+/* REPLY_OK: the event proceeds. */
 static enum reply_status decide(enum spend_step step, bool is_short, bool is_linked)
 {
     if (step == SPEND_ASK)

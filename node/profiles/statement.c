@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-/* Rows of ledgers that one statement reads, and one more for each identity. */
+/* The most ledger rows that one statement reads, plus one for each identity. */
 enum { ROWS_READ_MAX = 1024 };
 
 struct line {

@@ -71,7 +71,7 @@ static void write_row(struct machine *m, const struct table *t, uint32_t row)
         store_del(m->o.store, row_key(m, t, row));
 }
 
-/* One row more: it takes its share of the entries of another. */
+/* Adds one row by splitting an existing one. */
 static void grow(struct machine *m, struct table *t)
 {
     uint32_t fresh = t->rows++;
@@ -146,7 +146,7 @@ void table_delete(struct machine *m, struct table *t)
     *t = (struct table){0};
 }
 
-/* --- in rows of others --- */
+/* --- the header, embedded in other rows --- */
 
 void table_put(struct buf *out, const struct table *t)
 {

@@ -1,5 +1,5 @@
-/* Hash tables in rows of the store, for what one profile may have very many of: a look-up and a
- * change touch one row, however many entries there are. A table grows by one row at a time (linear
+/* Hash tables in rows of the store, for the large collections of a profile. A lookup or a change
+ * touches one row, however many entries there are. A table grows by one row at a time (linear
  * hashing: Litwin 1980), so that no command waits for a growing table. */
 #ifndef PROFILES_TABLE_H
 #define PROFILES_TABLE_H
@@ -18,7 +18,7 @@ struct table {
 struct table_entry {
     uint64_t hash;
     struct bytes value;
-    uint32_t row; /* table_add's own */
+    uint32_t row; /* internal to table_add */
 };
 
 /* Entries borrow from the store until the table changes. */
@@ -27,11 +27,11 @@ struct table_iter {
     struct reader r;
 };
 struct table_iter table_row(struct machine *m, const struct table *t, uint32_t row);
-/* The row where entries with this hash are, beside others. */
+/* The row that holds the entries with this hash, among others. */
 struct table_iter table_row_of(struct machine *m, const struct table *t, uint64_t hash);
 bool table_next(struct table_iter *it, struct table_entry *out);
 
-/* Is the entry to go? Asked for those in the rows that table_add changes. */
+/* True drops the entry. Called for the entries of each row that table_add changes. */
 typedef bool (*table_drop_cb)(void *ctx, const struct table_entry *e);
 /* Adds entries, which it sorts; `drop` may be NULL. */
 void table_add(struct machine *m, struct table *t, struct table_entry *entries, size_t n,

@@ -1,4 +1,4 @@
-/* GET's answer: the unified view as the application's words have it. */
+/* Builds GET's answer: the unified view, with the schema's names. */
 #include "points.h"
 #include "machine_internal.h"
 
@@ -10,7 +10,7 @@ struct shaping {
     struct machine *m;
     struct arena *arena;
     struct bytes view;
-    struct fact *facts; /* the view, decoded once: it is looked at many times */
+    struct fact *facts; /* the view, decoded once for many lookups */
     size_t n_facts;
     struct profile_view *v;
     bool failed;
@@ -35,7 +35,7 @@ static const struct fact *find_fact(const struct shaping *s, enum fact_kind kind
     return NULL;
 }
 
-/* As facts_trait, which is asked only where there is a choice. */
+/* Like facts_trait, but calls it only if several facts compete. */
 static struct fact find_trait(const struct shaping *s, const struct schema_trait *t)
 {
     const struct fact *only = NULL;
@@ -67,7 +67,7 @@ static struct bytes text_of_day(struct shaping *s, int64_t day)
     return arena_copy(s->arena, bytes_of(text, (size_t)n));
 }
 
-/* False where the fact is not a value of the trait's type. */
+/* False if the fact is not a value of the trait's type. */
 static bool shape_value(struct shaping *s, const struct schema_trait *t, const struct fact *f,
                         struct named_value *out)
 {

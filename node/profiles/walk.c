@@ -1,4 +1,4 @@
-/* Walks over the whole state: the index's rebuild, and what tests look at. */
+/* Scans of the whole state: for the index rebuild, and for tests. */
 #include "machine_internal.h"
 
 #include <base/hash.h>

@@ -1,5 +1,5 @@
-/* Which saved segments are watched at this shard: rows 'w' name, in RAM as a short list. A watch
- * ends with its segment, by WATCH_STOP, or when nobody has asked for it for watch_idle_days. */
+/* The watched segments of this shard: rows 'w' name, in RAM as a short list. A watch ends with its
+ * segment, by WATCH_STOP, or after watch_idle_days without a request. */
 #include "machine_internal.h"
 
 #include <segment/expand.h>
@@ -77,8 +77,7 @@ void watch_rows_load(struct machine *m)
 
 /* --- commands --- */
 
-/* A shard whose catalogue is behind cannot tell a segment that is new from one that is not there;
- * the authority can. */
+/* A shard whose catalogue lags cannot tell a new segment from a missing one; the authority can. */
 static enum error_code check_segment(struct machine *m, struct bytes name, struct error *err)
 {
     struct bytes text;
@@ -117,7 +116,7 @@ void watch_stop(struct machine *m, const struct command *c, struct reply *out)
     *out = (struct reply){.status = REPLY_OK};
 }
 
-/* --- what else changes them --- */
+/* --- changes of the catalogue and the day --- */
 
 void watch_rows_segments_changed(struct machine *m)
 {
@@ -149,8 +148,8 @@ uint64_t machine_watch_generation(const struct machine *m)
     return m->watches.generation;
 }
 
-/* One that has become too large with what it names is told as it stands: the index refuses to
- * evaluate it, and says so to who reads. */
+/* An expression that has become too large to expand is passed unexpanded. The index refuses to
+ * evaluate it and reports that to readers. */
 size_t machine_watched(struct machine *m, struct arena *arena, struct index_watch *out)
 {
     for (size_t i = 0; i < m->watches.n; i++) {

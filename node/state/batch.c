@@ -6,9 +6,9 @@
 
 enum {
     ARENA_MAX = 1 << 30,   /* the decoded commands of one entry */
-    SPARE_BYTES = 4 << 20, /* that a spare batch holds on to */
+    SPARE_BYTES = 4 << 20, /* the most that a spare batch retains */
     SPARES_MAX = 16,
-    ANSWER_MAX = 48 << 20, /* links end at MESSAGE_SIZE_MAX */
+    ANSWER_MAX = 48 << 20, /* connections close above MESSAGE_SIZE_MAX */
     SLOW_AT = 8            /* offset of the flag in an entry */
 };
 
@@ -124,14 +124,14 @@ enum error_code batch_add(struct batch *b, const struct peer *from, const struct
     return ERR_OK;
 }
 
-/* It goes through the codec, so that the leader applies exactly the command that others read. */
+/* Encodes and decodes the command, so that the leader applies exactly what followers read. */
 void batch_add_own(struct batch *b, const struct command *c)
 {
     struct buf body = {0};
     struct error err;
     command_encode(c, &body);
     struct envelope e = {.type = MESSAGE_SHARD_WRITE, .items = 1, .body = buf_bytes(&body)};
-    (void)batch_add(b, NULL, &e, &err); /* else it is proposed again */
+    (void)batch_add(b, NULL, &e, &err); /* on failure it is proposed again */
     buf_free(&body);
 }
 

@@ -8,7 +8,7 @@
 #include <time.h>
 
 enum {
-    HINT_FAR = 8, /* the rows of the command so far ahead are prefetched */
+    HINT_FAR = 8, /* prefetch distance, in commands */
     HINT_NEAR = 4,
     WATCH_TEXTS_MAX = 16 << 20,
     NAP_NS = 1000000
@@ -23,7 +23,7 @@ void committed_free(struct committed *e)
     }
 }
 
-/* --- the segment index follows the machine --- */
+/* --- keeping the segment index in sync --- */
 
 static void on_change(void *ctx, const struct index_op *op)
 {

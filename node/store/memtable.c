@@ -19,15 +19,15 @@ enum {
 
 _Static_assert(CHUNK_BYTES == UNIT_BYTES << UNIT_BITS, "a place names every unit of a chunk");
 
-/* Chunks are numbered from 1, so no record has this place, and a fresh table is all zeros: the
- * system gives it out page by page, at the first use, instead of at once. */
+/* Chunks are numbered from 1, so place 0 is unused and a new table is all zeros. The system can
+ * then allocate its pages lazily. */
 enum { PLACE_NONE = 0 };
 
 struct record {
     uint32_t value_len, value_cap;
     uint16_t key_len;
     uint8_t deleted;
-    uint8_t replaced; /* no slot leads here any more */
+    uint8_t replaced; /* no slot points here any more */
     uint8_t data[];   /* key, value */
 };
 
@@ -188,7 +188,7 @@ static size_t chunk_room(const struct memtable_chunk *c)
     return (c->heap_bytes ? c->heap_bytes : CHUNK_BYTES) - c->used;
 }
 
-/* Chunks double in size until a huge page pays. */
+/* Chunks double in size until a huge page is worthwhile. */
 static uint32_t chunk_add_next(struct memtable *m, size_t record_bytes)
 {
     size_t size = FIRST_CHUNK_BYTES + m->record_bytes + record_bytes;
@@ -348,8 +348,7 @@ static void sort_few(struct memtable_order *a, size_t n)
     }
 }
 
-/* Merge sort. New rows come in the order of their keys, kind by kind: what is in order already is
- * not touched, which qsort cannot know. */
+/* Merge sort. New rows of one kind arrive in key order, and unlike qsort this skips sorted runs. */
 static void sort(struct memtable_order *a, size_t n, struct memtable_order *spare)
 {
     enum { FEW = 12 };

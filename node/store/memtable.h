@@ -1,13 +1,12 @@
-/* A hash table in RAM whose keys and values never move while they stand: the changes of a store
- * since its last checkpoint, deletions included.
+/* A hash table in RAM that holds the changes of a store since its last checkpoint, deletions
+ * included. A value does not move until its key is written again.
  *
  * Open addressing with linear probing over 8-byte slots (32 hash bits, 32-bit place of a record);
  * records lie in chunks that grow from 1 KiB to 2 MiB. The hash bits suffice to grow the table
- * without touching a record. Space of replaced records is not reused before the whole table goes.
+ * without touching a record. Space of replaced records is not reused until the table is closed.
  *
  * One owner writes; any number of threads may read while nobody writes. Running out of memory
- * aborts: there is no way to go on that would not lose data.
- */
+ * aborts: continuing would lose data. */
 #ifndef STORE_MEMTABLE_H
 #define STORE_MEMTABLE_H
 
@@ -19,8 +18,8 @@
 
 enum { MEMTABLE_VALUE_MAX = 1 << 30 };
 
-/* Emptied chunks that wait to be used again, so that freeing a large memtable does not stop the
- * owner for the time of returning its memory. Zeroed is empty. */
+/* Empty chunks for reuse, so that closing a large memtable does not stall the owner while memory is
+ * returned to the system. A zeroed pool is empty. */
 struct chunk_pool {
     uint8_t **chunks;
     size_t n, cap;
@@ -40,7 +39,7 @@ struct memtable {
     struct memtable_chunk {
         uint8_t *data;
         uint32_t used;       /* bytes that hold records */
-        uint32_t heap_bytes; /* its size if it is from malloc; 0: a usual one of 2 MiB */
+        uint32_t heap_bytes; /* its size if from malloc; 0: a standard 2 MiB chunk */
     } * chunks;              /* from number 1 on */
     uint32_t n_chunks, cap_chunks;
     uint32_t open_chunk;     /* where the next record goes; 0: none yet */
@@ -50,7 +49,7 @@ struct memtable {
 
 enum memtable_answer { MEMTABLE_UNKNOWN, MEMTABLE_PRESENT, MEMTABLE_DELETED };
 
-/* One record as the outside sees it. Borrowed. */
+/* A record, borrowed from the memtable. */
 struct memtable_record {
     struct bytes key, value;
     bool deleted;
@@ -58,14 +57,13 @@ struct memtable_record {
 
 /* `expected` keys: the table's first size (0: small). */
 void memtable_init(struct memtable *m, uint64_t expected, struct chunk_pool *pool);
-/* Gives the chunks to the pool, all else back. Accepts a zeroed one. */
+/* Returns the chunks to the pool and frees the rest. Accepts a zeroed struct. */
 void memtable_close(struct memtable *m);
 
 /* `hash` is hash64(key) everywhere. `*value` stays where it is until the same key is written. */
 enum memtable_answer memtable_get(const struct memtable *m, uint64_t hash, struct bytes key,
                                   struct bytes *value);
-/* Has the processor fetch the key's slot, and the second time its record: for keys that are looked
- * up soon, some look-ups apart. No effect otherwise. */
+/* Prefetch the key's slot and, a few lookups later, its record into the CPU cache. */
 void memtable_prefetch_slot(const struct memtable *m, uint64_t hash);
 void memtable_prefetch_record(const struct memtable *m, uint64_t hash);
 /* Copies both; either may point into this memtable. */
@@ -76,8 +74,8 @@ void memtable_del(struct memtable *m, uint64_t hash, struct bytes key);
 /* Walks all records in about the order in which they were written: start with *at = 0, false at the
  * end. */
 bool memtable_next(const struct memtable *m, uint64_t *at, struct memtable_record *out);
-/* Where each record is, by key (as bytes_compare orders): `count` elements, to be freed; NULL when
- * memory is out. */
+/* The records, sorted by key (bytes_compare): `count` elements, which the caller frees. NULL: no
+ * memory. */
 struct memtable_order {
     uint64_t
         head[2]; /* the key's first 16 bytes as numbers, so that sorting seldom reads records */

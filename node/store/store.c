@@ -22,18 +22,18 @@ struct store {
     MDB_txn *read;      /* held by the owner; renewed when a checkpoint is released */
     MDB_cursor *cursor; /* of look-ups in `read`; NULL: none yet */
     struct memtable active, frozen;
-    struct memtable base; /* instead of a file: what was "written" when there is none */
+    struct memtable base; /* stands in for the file if there is none */
     struct chunk_pool pool;
     bool has_frozen, frozen_is_written;
     bool frozen_is_tainted; /* frozen after a read had failed: must not be written */
-    atomic_bool is_urgent;  /* the checkpoint shall write at full speed */
+    atomic_bool is_urgent;  /* the checkpoint must write at full speed */
     uint64_t frozen_index, durable_index, disk_bytes;
     uint64_t written;    /* see store_take_written */
     struct error failed; /* sticky */
     struct rewrite rewrite;
-    pthread_mutex_t file_lock; /* of n_readers; held while the file is replaced */
+    pthread_mutex_t file_lock; /* guards n_readers; held while the file is replaced */
     unsigned n_readers;        /* views, checks and copies */
-    struct store *view_of;     /* owns `disk`; NULL: this is no view */
+    struct store *view_of;     /* owns `disk`; NULL: not a view */
     store_damage_cb on_damage;
     void *damage_ctx;
 };
@@ -199,7 +199,7 @@ uint64_t store_durable_index(const struct store *s)
     return s->durable_index;
 }
 
-/* Splits a stored record into check sum and value. */
+/* Verifies a stored record's checksum and extracts its value. */
 static bool is_sound(struct bytes key, struct bytes record, struct bytes *value)
 {
     uint32_t sum;
@@ -222,7 +222,7 @@ static bool unwrap(struct store *s, struct bytes key, struct bytes record, struc
     return false;
 }
 
-/* Is the row at the cursor sound, and on that `side` of `key` (-1: before, 1: behind)? */
+/* Is the row at the cursor valid, and on that `side` of `key` (-1: before, 1: after)? */
 static bool is_neighbour(MDB_val k, MDB_val v, struct bytes key, int side)
 {
     struct bytes value;
@@ -232,7 +232,7 @@ static bool is_neighbour(MDB_val k, MDB_val v, struct bytes key, int side)
 }
 
 /* A damaged key would make a row look absent, and other shards would act on that answer. So a key
- * is absent only between two sound neighbours; else MDB_CORRUPTED. */
+ * is absent only between two valid neighbours; else MDB_CORRUPTED. */
 static int find_row(struct store *s, struct bytes key, MDB_val *v)
 {
     MDB_val k = disk_val(key);
@@ -257,7 +257,7 @@ static bool get_written(struct store *s, uint64_t hash, struct bytes key, struct
         return memtable_get(&s->base, hash, key, value) == MEMTABLE_PRESENT;
     MDB_val k = disk_val(key), v;
     restart_on_fault(true);
-    /* A view reports damaged rows by its scans, and goes on. */
+    /* A view reports damaged rows in its scans, and continues. */
     int rc = s->view_of ? mdb_get(s->read, s->disk.dbi[STATE], &k, &v) : find_row(s, key, &v);
     bool found = rc == 0 && unwrap(s, key, disk_bytes_of(v), value);
     restart_on_fault(false);
@@ -331,7 +331,7 @@ static bool has_prefix(struct bytes key, struct bytes prefix)
            (prefix.len == 0 || memcmp(key.data, prefix.data, prefix.len) == 0);
 }
 
-/* Does a newer level say something about this key? */
+/* Does a newer level have an entry for this key? */
 static bool is_hidden(const struct store *s, const struct memtable *level, struct bytes key)
 {
     uint64_t hash = hash64(key);
@@ -435,8 +435,7 @@ void store_freeze(struct store *s, uint64_t applied_index)
     s->frozen_is_tainted = s->failed.code != ERR_OK;
     s->has_frozen = true;
     atomic_store_explicit(&s->is_urgent, false, memory_order_relaxed);
-    /* About as many keys will come until the next time: growing the table step by step would stop
-     * the owner each time. */
+    /* Presizes the table for as many keys as last time: each growth step would stall the owner. */
     memtable_init(&s->active, expected, &s->pool);
 }
 
@@ -529,7 +528,7 @@ enum error_code store_write_frozen(struct store *s, struct error *err)
     return code;
 }
 
-/* Without a file: what would be in it. */
+/* The checkpoint of a store without a file. */
 static void move_to_base(struct store *s)
 {
     struct memtable_record r;

@@ -47,7 +47,7 @@ static void send_done(struct saga *s, const struct closing *k)
     saga_send(s, CALL_CLOSE, 0, slot_of_one_id(k->loser), c);
 }
 
-/* The last REPAIR and the DONE of a loser leave together: a loser that was born merging has its
+/* The last REPAIR and the DONE of a loser are sent together: a loser that was born merging has its
  * index entry at its own slot, and the shard then drops its record at once. */
 bool closing_pump(struct saga *s)
 {
@@ -93,7 +93,7 @@ static void finish(struct saga *s)
     }
 }
 
-/* One link of the chain is settled: either it was all, or root has to be looked at again. */
+/* One merge of the chain is settled. Finishes if it was root's, else locates root again. */
 static void next_round(struct saga *s)
 {
     bool is_root = s->help.at == s->help.root;
@@ -235,7 +235,7 @@ static void on_absorb(struct saga *s, const struct reply *r)
             s->help.result = HELP_GAVE_UP;
             finish(s);
         } else {
-            locate(s, s->help.target); /* targets fall in One-ID, so this ends */
+            locate(s, s->help.target); /* targets have ever smaller One-IDs, so this ends */
         }
         return;
     }

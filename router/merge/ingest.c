@@ -2,8 +2,9 @@
 
 #include <assert.h>
 
-/* The way of one event. APPLY always goes first: it finds a repeated message before anything is
- * linked for it, and it says what is missing. Links are made in rounds (link.c) until it is OK. */
+/* The ingest of one event. APPLY always goes first: it detects a duplicate before anything is
+ * linked, and reports the missing identities. Rounds of links (link.c) follow until APPLY
+ * succeeds. */
 
 enum { RESTARTS_FREE = 2 };
 
@@ -64,7 +65,7 @@ void ingest_send_apply(struct saga *s)
               g->profile ? slot_of_one_id(g->profile) : slot_of_identity(c->ids[0]), c);
 }
 
-/* Losers that were refused come back to life beside the next APPLY. */
+/* Aborts the merges of refused losers, along with the next APPLY. */
 static void send_aborts(struct saga *s)
 {
     struct ingest *g = &s->u.ingest;
@@ -89,7 +90,7 @@ void ingest_apply(struct saga *s)
     ingest_send_apply(s);
 }
 
-/* Others were at work on the same profiles: look again, at once for the first times. */
+/* Another saga changed the same profiles: retry, the first few times without a pause. */
 void ingest_again(struct saga *s)
 {
     struct ingest *g = &s->u.ingest;
@@ -181,7 +182,7 @@ static void on_missing(struct saga *s, const struct reply *r)
     }
     for (size_t k = 0; k < r->n_missing && g->n_links < g->in.n_ids; k++) {
         uint32_t i;
-        /* The primary is what the profile was found by, it cannot be missing. */
+        /* The profile was found by the primary, so the primary cannot be missing. */
         if (r->missing[k].index >= g->n_sent || (i = g->sent[r->missing[k].index]) == 0)
             continue;
         g->links[g->n_links++] = (struct link){.id = i, .holder = r->missing[k].hint};
@@ -189,7 +190,7 @@ static void on_missing(struct saga *s, const struct reply *r)
     g->next = g->n_links && g->profile ? NEXT_LINK : NEXT_AGAIN;
 }
 
-/* Merges that it began are finished by sweeps. */
+/* Sweeps finish the merges that this saga began. */
 static void end_by_other_schema(struct saga *s)
 {
     s->answer = (struct saga_answer){.code = ERR_BUSY};
@@ -228,7 +229,7 @@ static void on_apply(struct saga *s, const struct reply *r)
         g->next = g->profile ? NEXT_HELP : NEXT_AGAIN;
     } else if (r->status == REPLY_MISSING) {
         on_missing(s, r);
-    } else if (g->profile != 0) { /* it is not there: the index knows better than whoever said so */
+    } else if (g->profile != 0) { /* the hint was wrong: ask the index */
         saga_forget(s, g->in.ids[0], g->profile);
         g->profile = 0;
         if (++g->hops % 4 != 0)
@@ -246,7 +247,7 @@ static void note_detour(struct saga *s, const struct call *c, const struct reply
     s->u.ingest.detours = d;
 }
 
-/* An old hint has led data of an erased person into logs: their shards must scrub them. */
+/* A stale hint has sent an erased person's data into other logs; those shards must scrub it. */
 static void forget_detours(struct saga *s)
 {
     bool is_erased = s->answer.code == ERR_ERASED;
@@ -287,8 +288,8 @@ void ingest_on_reply(struct saga *s, const struct call *c, const struct reply *r
     }
 }
 
-/* What was left to do after the answer: index entries, DONE, and losers that were refused while
- * the message turned out to be recorded already. */
+/* The work after the answer: index entries, DONE, and ABORTs of losers that were refused although
+ * the message was already recorded. */
 static void begin_tail(struct saga *s)
 {
     one_id erasing = s->u.ingest.help;
@@ -363,7 +364,7 @@ void ingest_on_refusal(struct saga *s, const struct identity pair[2], enum refus
     struct ingest *g = &s->u.ingest;
     const struct identity *primary = &g->in.ids[0];
 
-    if (g->in.mandate != MANDATE_EVENT) /* the refusal may be that of an event */
+    if (g->in.mandate != MANDATE_EVENT) /* the refusal may be for another event's link */
         return;
     if (identity_equal(pair[0], *primary))
         skip_identity(g, pair[1], reason);

@@ -2,15 +2,14 @@
 
 #include <assert.h>
 
-/* Bringing the missing identities into the profile. A round looks at all of them in parallel: one
- * that is new is claimed (born merging into the profile), one in a younger profile is frozen into
- * the profile, both with one command; then all are absorbed and the event is applied in one batch.
+/* Links the missing identities to the profile. A round handles all of them in parallel, with one
+ * command each: it claims a new identity, and freezes a younger profile that holds one. Then one
+ * batch absorbs them all and applies the event.
  *
- * Where an older profile holds one, the profile itself is frozen into that, and the next round goes
- * on there. Has the older one no room for all that the event brings, then the profile goes there
- * first, and what was claimed and frozen for identities behind that one stays where it is: they are
- * asked for anew from there, so that limits decide in the event's order, and sweeps undo the rest.
- */
+ * If an older profile holds an identity, the profile itself is frozen into that one, and the next
+ * round continues there. If the older one has no room for all of the event's identities, the
+ * profile moves first, without absorbing the claims and freezes of later identities. These are
+ * requested again from there, so that limits apply in the event's order; sweeps undo the rest. */
 
 static bool is_bridging(const struct ingest *g, uint32_t id)
 {
@@ -79,8 +78,8 @@ static void freeze(struct saga *s, struct link *l)
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_one_id(l->holder), c);
 }
 
-/* A younger holder is frozen without a look at it first: nearly all profiles were never frozen
- * before, and the answer names the epoch where this guess was wrong. */
+/* Freezes a younger holder without reading it first, guessing epoch 0. Few profiles were ever
+ * frozen before, and the reply gives the right epoch if the guess is wrong. */
 static void ask(struct saga *s, struct link *l, one_id holder)
 {
     struct ingest *g = &s->u.ingest;
@@ -88,7 +87,8 @@ static void ask(struct saga *s, struct link *l, one_id holder)
     l->state = LINK_ASKED;
     l->holder = holder;
     l->epoch = 0;
-    /* Most likely it has just come. If it is still missing, it has left, and the index lags. */
+    /* The identity has probably just been linked. If it is still missing, it has left and the index
+     * lags. */
     if ((holder == g->profile && g->restarts == 0) || !saga_has_room(s, 1)) {
         l->state = LINK_AGAIN;
         return;
@@ -104,7 +104,7 @@ void link_begin(struct saga *s)
     struct ingest *g = &s->u.ingest;
     uint32_t n = 0;
 
-    for (uint32_t k = 0; k < g->n_links; k++) { /* a refusal may have come in beside MISSING */
+    for (uint32_t k = 0; k < g->n_links; k++) { /* a refusal may have arrived along with MISSING */
         if (g->skip[g->links[k].id] == REFUSAL_NONE)
             g->links[n++] = g->links[k];
     }
@@ -152,7 +152,7 @@ static void on_here(struct saga *s, struct link *l, const struct command *asked,
     }
 }
 
-/* Nobody there, or somebody who does not have it. */
+/* The profile is absent or does not hold the identity. */
 static void on_lost(struct saga *s, struct link *l)
 {
     struct ingest *g = &s->u.ingest;
@@ -174,8 +174,8 @@ static void on_known(struct saga *s, struct link *l, one_id holder)
         ask(s, l, holder);
 }
 
-/* The holder would not come, or not take the profile. Events that name a shared key come often: the
- * next one goes to the holder at once. */
+/* The merge with the holder was refused. Events with a shared key are frequent, so the holder is
+ * cached for the next one. */
 static void on_refused(struct saga *s, struct link *l, enum refusal reason)
 {
     struct ingest *g = &s->u.ingest;
@@ -264,7 +264,7 @@ static bool is_loser(const struct ingest *g, one_id profile)
     return false;
 }
 
-/* What the round found that cannot be absorbed into the profile now. */
+/* The round's results that cannot be absorbed into the profile now. */
 struct rest {
     bool has_lower, again;
     uint32_t lower; /* the first link whose holder is older */
@@ -371,7 +371,7 @@ void link_on_frozen_self(struct saga *s, const struct reply *r)
     if (r->status == REPLY_FROZEN) {
         add_self(s, r);
         g->self = SELF_FROZEN;
-    } else if (r->status == REPLY_REFUSED) { /* APPLY goes on without the link */
+    } else if (r->status == REPLY_REFUSED) { /* APPLY continues without the link */
         g->skip[g->links[g->lower].id] = (uint8_t)r->reason;
     } else if (r->status == REPLY_HERE && r->epoch != g->epoch && ++g->freezes < HOPS_MAX) {
         g->epoch = r->epoch;
@@ -396,7 +396,7 @@ void link_self_settle(struct saga *s)
     case SELF_MERGING:
         help_start(s, g->profile);
         break;
-    case SELF_MOVED: /* APPLY says where */
+    case SELF_MOVED: /* APPLY will find it */
         ingest_again(s);
         break;
     }
@@ -412,8 +412,8 @@ void link_on_absorb(struct saga *s, struct loser *l, const struct reply *r)
     }
 }
 
-/* Not every loser was absorbed. Those refused are given up, together with their ABORT; what was
- * answered beside to APPLY says no more than that. */
+/* Not every loser was absorbed. Refused losers get an ABORT. The reply to the batch's APPLY adds no
+ * information. */
 static void after_mixed(struct saga *s)
 {
     struct ingest *g = &s->u.ingest;

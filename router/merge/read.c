@@ -1,10 +1,10 @@
 #include "saga_internal.h"
 
-/* Reads never write: they follow the index, `moved` and redirects. A profile that is merging has
- * everything up to its freeze; its target has all of that and more once it has absorbed it. So the
- * snapshot of the former is kept, and the target asked.
+/* Reads never write: they follow the index, `moved` and redirects. A merging profile has all data
+ * up to its freeze; after ABSORB its target has that and more. So the read keeps the profile's
+ * snapshot and asks the target.
  *
- * A One-ID that was merged away follows its witness, an identity of it, so that it finds its own
+ * A read by a merged One-ID follows its witness, one of its identities, so that it finds the right
  * person after an unlink. */
 
 static void ask(struct saga *s)
@@ -84,7 +84,7 @@ static void from_the_start(struct saga *s)
     d->hinted = d->has_snapshot = d->is_claim = false;
     d->hops = d->version = 0;
     d->restarts++;
-    d->is_stale_ok = false; /* replicas that are not equally old may contradict each other */
+    d->is_stale_ok = false; /* replicas of different ages may contradict each other */
     d->age_ms = 0;
     saga_back_off(s, STATE_READ_BACKOFF, d->restarts);
 }
@@ -106,8 +106,8 @@ static void on_merging(struct saga *s, const struct reply *r)
 {
     struct read *d = &s->u.read;
 
-    /* A claim is nobody's profile before its target has absorbed it, and its One-ID is never told:
-     * what was claimed is not acknowledged yet, so there is nothing to show. */
+    /* A claim is not a person until its target absorbs it. Its event is not acknowledged yet and
+     * its One-ID is never given out, so there is nothing to show. */
     if (r->created) {
         d->is_claim = true;
     } else {
@@ -163,7 +163,7 @@ static void on_goto(struct saga *s, const struct reply *r)
     }
 }
 
-/* Nobody there, or somebody who does not hold it. */
+/* The profile is absent or does not hold the identity. */
 static void on_lost(struct saga *s, const struct reply *r)
 {
     struct read *d = &s->u.read;
@@ -176,8 +176,9 @@ static void on_lost(struct saga *s, const struct reply *r)
         answer(s, d->snapshot_profile, d->snapshot);
         return;
     }
-    /* A target that is gone may have absorbed the profile before, and handed all on. It had not if
-     * the profile, asked again, is still merging into it: nobody goes before what it absorbed. */
+    /* A deleted target may have absorbed the profile and then merged on. So ask the profile again.
+     * If it still merges into that target, it was not absorbed: a tombstone is never dropped while
+     * one of its losers is merging. */
     if (d->has_snapshot) {
         d->gone = d->profile;
         from_the_start(s);
@@ -198,8 +199,8 @@ static void on_lost(struct saga *s, const struct reply *r)
     from_the_start(s);
 }
 
-/* The profile that was asked for is merging, and its witness has made more than this one step. The
- * merge may have been given up, and the witness have come by an unlink. */
+/* The requested profile is merging, and its witness has moved more than this one step. The merge
+ * may have been aborted, and an unlink may have moved the witness. */
 static bool is_in_doubt(const struct read *d, const struct reply *r)
 {
     return !is_by_identity(d) && d->has_snapshot && d->snapshot_profile == d->in.profile &&

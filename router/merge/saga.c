@@ -9,12 +9,11 @@ enum {
     RESEND_FIRST_MS = 500,
     RESEND_LAST_MS = 2000,
     TAIL_SENDS_MAX = 4,
-    ARENA_KEPT =
-        256 * 1024, /* what a saga that carried a great profile may keep for the next one */
+    ARENA_KEPT = 256 * 1024, /* the most arena memory that a saga keeps for reuse */
     CACHE_LINE = 64,
-    HOT_BYTES =
-        offsetof(struct saga, help) + CACHE_LINE, /* of struct saga: what the usual event touches */
-    INPUT_BYTES = 256 + sizeof(struct command),   /* the same, of the arena */
+    HOT_BYTES = offsetof(struct saga, help) +
+                CACHE_LINE, /* bytes of struct saga that a typical event touches */
+    INPUT_BYTES = 256 + sizeof(struct command), /* bytes of the arena that it touches */
 };
 
 #define BIT(name) (1u << STATE_##name)
@@ -55,7 +54,7 @@ static enum saga_kind kind_of_state(enum saga_state st)
     return st == STATE_CHANGE ? SAGA_CHANGE : SAGA_NONE;
 }
 
-/* What holds between two steps, whatever came in. */
+/* The invariants between two steps. */
 static bool is_consistent(const struct saga *s)
 {
     enum saga_kind kind = kind_of_state(s->state);
@@ -148,7 +147,7 @@ bool saga_has_room(const struct saga *s, uint32_t calls)
     return s->pending + calls <= CALLS_MAX;
 }
 
-/* Order among the waiting calls is kept: it is the order in which a batch is sent again. */
+/* Keeps the order of the waiting calls, because a batch is resent in that order. */
 static void calls_compact(struct saga *s)
 {
     uint32_t n = 0;
@@ -180,7 +179,7 @@ static void call_emit(struct saga *s, struct call *c)
     msec_t delay = (msec_t)RESEND_FIRST_MS << (c->sends < 2 ? c->sends : 2);
     struct saga_effect *e = effect_add(s, SAGA_SEND);
 
-    /* A replica and the leader in turn: either may be away. */
+    /* Alternates between any replica and the leader: either may be down. */
     e->stale = c->sends % 2 == 0 && s->kind == SAGA_READ && s->u.read.is_stale_ok;
     c->sends++;
     c->resend_ms = s->now + (delay < RESEND_LAST_MS ? delay : RESEND_LAST_MS);
@@ -260,7 +259,7 @@ void saga_back_off(struct saga *s, enum saga_state state, uint32_t tries)
 struct saga *saga_new(void)
 {
     struct saga *s = calloc(1, sizeof *s);
-    if (s && !arena_alloc(&s->arena, 1)) { /* its first block, right behind it in memory */
+    if (s && !arena_alloc(&s->arena, 1)) { /* allocates the first block next to the saga */
         free(s);
         return NULL;
     }
@@ -385,7 +384,7 @@ static void dispatch(struct saga *s, const struct call *c, const struct reply *r
     }
 }
 
-/* The shard did not do it: where that may change, the call waits and is sent again. */
+/* The command failed. If the error is retryable, the call is resent after a pause. */
 static void on_trouble(struct saga *s, struct call *c, enum error_code code)
 {
     if (!error_is_retryable(code)) {

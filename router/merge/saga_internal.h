@@ -1,4 +1,4 @@
-/* What the sagas share inside: the state machine, calls in flight, closing of merges, help.
+/* Internals that the sagas share: the state machine, calls in flight, closing of merges, help.
  *
  *  IDLE ─ ingest ─> APPLY <─────────────┬──────────┬─────── BACKOFF
  *                    │ │ └─ MERGING ─> HELP        │          ▲ (from any of them)
@@ -11,8 +11,7 @@
  *       ─ sweep ──> SWEEP_ASK ─> HELP | CHECK ─> FIX ─> DROP ─> next row … ─> END
  *
  * Every state but BACKOFF and READ_BACKOFF has calls in flight; any state may END at the deadline
- * or on an error that repeating cannot help.
- */
+ * or on an error that a retry cannot fix. */
 #ifndef SAGA_INTERNAL_H
 #define SAGA_INTERNAL_H
 
@@ -21,8 +20,8 @@
 
 enum { CALLS_MAX = 160, CALLS_FIRST = 2, HOPS_MAX = 32, UNLINK_HOPS_MAX = 4096 };
 
-/* Counts a hop from one profile to the next. Redirects lead to smaller One-IDs, so they cannot run
- * in a circle, however many a person has left behind: only other hops count. */
+/* Counts a hop from one profile to the next. Redirects lead to smaller One-IDs and cannot form a
+ * cycle, so only other hops count. */
 static inline bool hop_is_one_too_many(uint32_t *hops, one_id from, one_id to)
 {
     return to >= from && ++*hops > UNLINK_HOPS_MAX;
@@ -53,7 +52,7 @@ enum saga_state {
         STATE_COUNT
 };
 
-/* Whose a reply is. */
+/* Selects the handler of a reply. */
 enum purpose {
     CALL_APPLY = 1,
     CALL_LINK,   /* at: number of the link */
@@ -65,12 +64,12 @@ enum purpose {
     CALL_READ,
     CALL_CHANGE,
     CALL_SWEEP,
-    CALL_ROW /* at: number of what is checked in the row */
+    CALL_ROW /* at: number of the checked item in the row */
 };
 
 struct call {
-    uint32_t number; /* the same for all copies: whichever is answered first counts, or a shard that
-                        takes longer than the next copy waits would never be heard */
+    uint32_t number; /* the same for all retries, so that the reply of a shard slower than the retry
+                        timer still counts */
     enum purpose purpose;
     uint32_t at;
     uint32_t sends;
@@ -81,7 +80,7 @@ struct call {
     const struct command *command;
 };
 
-/* A committed merge whose index entries and loser are still to be brought up to date. */
+/* A committed merge whose index entries and loser still need updating. */
 struct closing {
     one_id loser, winner; /* after an unlink there is no loser */
     uint32_t epoch;
@@ -91,7 +90,7 @@ struct closing {
 
 enum help_result { HELP_NOT_MERGING, HELP_ABSORBED, HELP_ABORTED, HELP_GAVE_UP };
 
-/* The notice of an ERASING record on its way to the shards. */
+/* Progress of sending an ERASING record's notice to the shards. */
 struct forgetting {
     const struct command *command;
     const one_id *slots;
@@ -100,7 +99,7 @@ struct forgetting {
     one_id leftover; /* a merge that must end first; 0: none */
 };
 
-/* A shard whose log has got an event that did not count there. */
+/* A shard that logged the event without counting it. */
 struct detour {
     slot_id slot;
     struct detour *next;
@@ -108,7 +107,7 @@ struct detour {
 
 struct help {
     enum { HELP_IDLE, HELP_LOCATE, HELP_ABSORB, HELP_FORGET, HELP_CLOSE } phase;
-    one_id root, at; /* whom to help; whom it is now (root, or what root's target waits for) */
+    one_id root, at; /* the profile to help; the current one (root, or one that root waits for) */
     one_id target;
     uint32_t epoch;
     struct identity pair[2]; /* evidence: b in the loser, a in the target */
@@ -124,19 +123,19 @@ enum link_state {
     LINK_FROZEN,  /* merging into the profile */
     LINK_LOWER,   /* lives in an older profile: the profile itself must go there */
     LINK_MERGING, /* its holder is in another merge: help that first */
-    LINK_AGAIN,   /* things moved meanwhile: look again */
+    LINK_AGAIN,   /* the state changed meanwhile: retry */
     LINK_SKIPPED
 };
 
 /* One identity that the profile does not hold yet. */
 struct link {
-    uint32_t id; /* place in in.ids */
+    uint32_t id; /* index in in.ids */
     enum link_state state;
     one_id holder;
     uint32_t epoch;
-    uint32_t gate;     /* LOWER: the holder's ... */
-    struct bytes held; /* ... what it holds ... */
-    bool tight;        /* ... and it has no room for all that the event brings */
+    uint32_t gate;     /* LOWER: the holder's gate */
+    struct bytes held; /* LOWER: the holder's identity counts */
+    bool tight;        /* LOWER: the holder has no room for all of the event's identities */
     struct bytes content;
     bool hinted; /* holder is from a cache, not from the index */
     uint32_t hops;
@@ -144,7 +143,7 @@ struct link {
 
 struct loser {
     one_id profile, winner;
-    uint32_t id; /* place in in.ids of the identity whose link this is */
+    uint32_t id; /* index in in.ids of the linked identity */
     uint32_t epoch, gate;
     struct identity a, b;
     struct bytes content;
@@ -154,7 +153,7 @@ struct loser {
 /* spend.c */
 struct spending {
     enum spend_step step;
-    uint32_t at;           /* ASK, REFUSE: the place in in.ids of the identity that APPLY names */
+    uint32_t at;           /* ASK, REFUSE: the index in in.ids of the identity that APPLY names */
     one_id *holders;       /* one for each of in.ids, 0: none known; NULL until one is asked */
     int64_t total;         /* of their balances */
     struct bytes question; /* a booking that names the counter */
@@ -164,9 +163,9 @@ struct ingest {
     struct saga_ingest in;
     one_id profile; /* where APPLY goes; 0: to the index entry of the primary */
     uint32_t epoch, gate;
-    struct bytes held; /* by the profile: struct command */
+    struct bytes held; /* the profile's identity counts; see struct command */
     uint8_t *skip;     /* one for each of in.ids, enum refusal; 0: not skipped */
-    uint8_t *sent;     /* place in in.ids of each identity of the APPLY under way */
+    uint8_t *sent;     /* index in in.ids of each identity of the APPLY in flight */
     uint32_t n_sent;
     struct link *links; /* room for one of each of in.ids; NULL until the first is needed */
     uint32_t n_links;
@@ -183,16 +182,16 @@ struct ingest {
         NEXT_AGAIN,
         NEXT_TAIL
     } next;      /* when all replies are in */
-    one_id help; /* NEXT_HELP: whom. NEXT_TAIL: an ERASING record that the event made; 0: none */
+    one_id help; /* NEXT_HELP: the profile to help. NEXT_TAIL: the event's ERASING record, or 0 */
     struct detour *detours;
     struct spending spend;
 };
 
 struct read {
     struct saga_read in;
-    struct identity id; /* looked for; value.len == 0: none known */
-    one_id profile;     /* asked; 0: the index */
-    uint32_t version;   /* that it has at least, if the last snapshot was absorbed */
+    struct identity id; /* the identity to find; value.len == 0: none known */
+    one_id profile;     /* the profile to ask; 0: the index */
+    uint32_t version;   /* the identity's minimum version if the last snapshot was absorbed */
     bool hinted;
     uint32_t hops, restarts;
     bool has_snapshot, is_claim;
@@ -210,7 +209,7 @@ struct sweep {
     size_t sent;          /* of the row's checks */
     bool give_up;         /* this row must wait for another sweep */
     one_id help;          /* an absorbed loser that is still merging */
-    one_id *where;        /* per identity: its holder, or where it is looked for; 0: nobody */
+    one_id *where;        /* per identity: its holder, or the next profile to ask; 0: none */
     struct holder *found; /* per identity: its value and version at that holder */
     uint32_t *hops;       /* per identity */
     uint32_t helped, dropped;
@@ -222,13 +221,13 @@ struct change {
     one_id other;
 };
 
-/* Thousands are in flight, and each step of one begins with cache misses: what the usual event
- * needs lies together, at the front, and what few need is in the arena. */
+/* Thousands of sagas are in flight, and each step begins with cache misses. So the fields that a
+ * typical event needs are at the front, and rarely used data is in the arena. */
 struct saga {
     enum saga_kind kind;
     enum saga_state state;
     msec_t now, deadline_ms, wait_ms; /* wait_ms: end of a back-off */
-    struct saga_effects *fx;          /* of the step under way */
+    struct saga_effects *fx;          /* of the current step */
     struct arena arena;
     bool answered;
     uint32_t last_call;
@@ -263,13 +262,13 @@ void saga_answer(struct saga *s);
 void saga_end(struct saga *s);
 /* Answers with the code, unless answered, and ends. */
 void saga_fail(struct saga *s, enum error_code code);
-/* Goes to `state` and stays there until a random moment, later the higher `tries` is. */
+/* Moves to `state` and waits for a random time that grows with `tries`. */
 void saga_back_off(struct saga *s, enum saga_state state, uint32_t tries);
 
 /* help.c */
 void closing_add(struct saga *s, one_id loser, one_id winner, uint32_t epoch,
                  const struct reply *absorbed);
-/* Sends what there is room for; true when everything was sent and answered. */
+/* Sends as many calls as fit; true when all are sent and answered. */
 bool closing_pump(struct saga *s);
 void help_start(struct saga *s, one_id root);
 void help_on_reply(struct saga *s, const struct call *c, const struct reply *r);
@@ -283,7 +282,7 @@ void ingest_on_reply(struct saga *s, const struct call *c, const struct reply *r
 void ingest_settle(struct saga *s);
 void ingest_resume(struct saga *s);
 void ingest_after_help(struct saga *s);
-/* A shard refused the link between these two: if it is one of mine, I go on without it. */
+/* A shard refused to link this pair. If it is one of the event's links, skips it. */
 void ingest_on_refusal(struct saga *s, const struct identity pair[2], enum refusal reason);
 void ingest_apply(struct saga *s);
 void ingest_again(struct saga *s);
@@ -307,7 +306,7 @@ void change_after_help(struct saga *s);
 /* spend.c, for events with bookings */
 /* Completes an APPLY; it may then name another identity. */
 void spend_fill(struct saga *s, struct command *c);
-/* True: the reply to an APPLY is dealt with. */
+/* True: the reply to an APPLY was handled. */
 bool spend_on_reply(struct saga *s, const struct reply *r);
 
 /* read.c, sweep.c */

@@ -1,5 +1,5 @@
 /* A spend that the holder of the primary cannot pay alone, in an event with identities that are not
- * linked yet. Links cannot be taken back, so the holders of the others are asked first:
+ * linked yet. Links cannot be undone, so the holders of the others are asked first:
  *
  *   TRY ── BALANCE ─> ASK each ── enough together, or DUP or REFUSED ─> LINK
  *    │                   └─ too little ─> REFUSE at the first holder

@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-/* Clearing up on behalf of one shard: merges that nobody finished, and tombstones that nothing
- * leads to any more. A tombstone may go when every identity it ever held has an index entry beyond
- * it and no profile it absorbed is still merging (one that is could come back to life, once the
- * record that says "absorbed" is gone). It has only digests: each is followed to its holder, which
- * knows the value, and the index entry is repaired from there. */
+/* Cleans up one shard: abandoned merges, and tombstones that nothing points to. A tombstone may be
+ * dropped when every identity it ever held has a newer index entry, and no profile it absorbed is
+ * still merging. (Without the tombstone's `absorbed` list, such a profile could become LIVE again.)
+ * A tombstone has only digests. The sweep follows each to its holder, which knows the value, and
+ * repairs the index entry. */
 
 static struct sweep_row *row_of(struct sweep *w)
 {
@@ -44,7 +44,7 @@ static void keep_rows(struct saga *s, const struct reply *r)
 
     w->rows = saga_alloc(s, r->n_sweeps * sizeof *w->rows);
     w->n_rows = r->n_sweeps;
-    /* From a random row on: one that cannot be cleared now must not keep the others waiting. */
+    /* Starts at a random row, so that a stuck row does not starve the others. */
     size_t first = rng_below(&s->rng, r->n_sweeps);
     for (size_t i = 0; i < r->n_sweeps; i++)
         copy_row(s, &w->rows[i], &r->sweeps[(first + i) % r->n_sweeps]);
@@ -96,7 +96,7 @@ static void on_check(struct saga *s, size_t item, const struct reply *r)
     } else if (r->status == REPLY_HERE && r->n_holders == 1 && r->version > row->ids[i].version) {
         w->found[i] = (struct holder){saga_copy_identity(s, r->holders[0].id), r->version};
     } else if (r->status == REPLY_ABSENT || r->status == REPLY_ERASED) {
-        w->where[i] = 0; /* a later holder has ended, so the index is beyond that one */
+        w->where[i] = 0; /* a later holder was dropped, so the index is past it */
     } else if (r->status == REPLY_MERGING || r->status == REPLY_ERASING) {
         w->help = w->where[i];
     } else {
@@ -174,7 +174,7 @@ static void after_check(struct saga *s)
     struct sweep *w = &s->u.sweep;
 
     if (w->help) {
-        help_start(s, w->help); /* the row is for another sweep then */
+        help_start(s, w->help); /* a later sweep handles the row */
     } else if (w->give_up) {
         next_row(s);
     } else {

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <time.h>
 
-/* The next `n` digits, within the bounds; moves on. */
+/* Consumes `n` digits whose value is at most `most`. */
 static bool take_number(struct bytes *t, size_t n, int most, int *out)
 {
     int v = 0;
@@ -30,7 +30,7 @@ static bool take_one_of(struct bytes *t, const char *set)
     return true;
 }
 
-/* In ms; digits behind the third only need to be digits. */
+/* In ms; digits after the third are ignored. */
 static bool take_fraction(struct bytes *t, int *ms)
 {
     int n = 0, scale = 100;
@@ -43,7 +43,7 @@ static bool take_fraction(struct bytes *t, int *ms)
     return n > 0;
 }
 
-/* Behind the minutes of the day: all of it, or none. */
+/* Consumes HH:MM, with optional seconds and fraction. */
 static bool take_clock(struct bytes *t, msec_t *ms_of_day)
 {
     int hour, minute, second = 0, fraction = 0;

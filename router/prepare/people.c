@@ -17,8 +17,8 @@ static enum error_code take_usable(const struct named_identity *i, const struct 
     return rc == ERR_OK ? keep(arena, out->value, &out->value, err) : rc;
 }
 
-/* Also one that people hold and events cannot name: a former one, or one that was blocked after it
- * had done its harm. */
+/* Also accepts identities that people hold but events cannot name: former ones, and those that were
+ * blocked after they were linked. */
 static enum error_code take_held(const struct named_identity *i, const struct schema *schema,
                                  struct arena *arena, struct identity *out, struct error *err)
 {

@@ -8,11 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-enum {
-    FACTS_USUAL_BYTES = 512
-}; /* growing the buffer step by step would cost more than filling it */
+enum { FACTS_USUAL_BYTES = 512 }; /* preallocated: growing would cost more than filling */
 
-/* A name from outside, fit for a message: names are not personal data, but may hold any byte. */
+/* An external name, made safe for messages: names are not personal data, but may hold any byte. */
 struct shown {
     char text[48];
 };
@@ -21,7 +19,7 @@ static struct shown show(struct bytes name)
 {
     struct shown s;
     size_t n = name.len < sizeof s.text - 1 ? name.len : sizeof s.text - 1;
-    while (n < name.len && n > 0 && (name.data[n] & 0xC0) == 0x80) /* not within a character */
+    while (n < name.len && n > 0 && (name.data[n] & 0xC0) == 0x80) /* do not split a character */
         n--;
     bool is_utf8 = bytes_is_utf8(bytes_of(name.data, n));
     for (size_t i = 0; i < n; i++) {
@@ -35,7 +33,7 @@ static struct shown show(struct bytes name)
     return s;
 }
 
-/* An event under way. */
+/* An event being prepared. */
 struct preparing {
     const struct event_message *event;
     const struct prepare_rules *rules;
@@ -52,7 +50,8 @@ struct preparing {
 };
 
 /* `rc` is the verdict on one part of the event. A part that is refused is left out, unless the
- * rules are strict, or it is a spend: the application would hand out the goods for nothing. */
+ * rules are strict, or it is a spend: ignoring a spend would make the application hand out the
+ * goods for nothing. */
 static enum error_code leave_out(struct preparing *r, enum error_code rc)
 {
     if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict || r->has_bad_spend)
@@ -82,7 +81,7 @@ static bool is_stronger(const struct candidate *x, const struct candidate *y)
     return x->ns->priority < y->ns->priority;
 }
 
-/* Behind those that are as strong. Nearly all events have one to three identities. */
+/* Inserts after candidates of equal strength. Nearly all events have one to three identities. */
 static void put_by_strength(struct candidate *c, size_t n, struct candidate fresh)
 {
     size_t at = n;
@@ -100,8 +99,7 @@ static bool is_known(const struct candidate *c, size_t n, struct identity id)
     return false;
 }
 
-/* A value that cannot be listed is left out: the beginning of one that is too long may well be
- * another identity. */
+/* A value that is too long or not UTF-8 is omitted: a truncated value might be another identity. */
 static struct skip refused(const struct schema_namespace *ns, struct bytes value,
                            enum identity_verdict verdict)
 {
@@ -112,7 +110,7 @@ static struct skip refused(const struct schema_namespace *ns, struct bytes value
                          .reason = nobody ? REFUSAL_BLOCKED : REFUSAL_BAD_VALUE};
 }
 
-/* A text that has lost characters on its way is not what it was: two may have become one. */
+/* A replacement character means that characters were lost, so two values may have become equal. */
 static bool has_lost(struct bytes value)
 {
     for (size_t i = 0; i + 2 < value.len; i++) { /* U+FFFD */
@@ -157,7 +155,7 @@ static enum error_code sort_identities(struct preparing *r, struct candidate *c,
     return ERR_OK;
 }
 
-/* Says of the first one that could be one why it is none. */
+/* Explains why the first identity with a known namespace is unusable. */
 static enum error_code no_identity(struct preparing *r)
 {
     const struct event_message *e = r->event;
@@ -236,7 +234,7 @@ static struct bytes trim(struct bytes b)
     return b;
 }
 
-/* A number that is written as a text is that number. */
+/* Unless the rules are strict, accepts a number written as text. */
 static bool number_of(const struct preparing *r, const struct named_value *v, decimal_t *out)
 {
     if (v->type == VALUE_TEXT)
@@ -247,7 +245,7 @@ static bool number_of(const struct preparing *r, const struct named_value *v, de
            !__builtin_mul_overflow(v->integer, (int64_t)DECIMAL_ONE, out);
 }
 
-/* And a whole number that a text is expected of is its digits. */
+/* Unless the rules are strict, accepts an integer as its digits. */
 static bool text_of(const struct preparing *r, const struct named_value *v, struct bytes *out)
 {
     char digits[24];
@@ -364,7 +362,7 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
     return ERR_OK;
 }
 
-/* `where`: the key of the event that it stands under. */
+/* `where`: the event's key, for error texts. */
 static enum error_code book(struct preparing *r, const char *where, const struct schema_trait *t,
                             int64_t amount, bool is_spend)
 {
@@ -397,7 +395,7 @@ static enum error_code add_spend(struct preparing *r, const struct named_value *
     return book(r, "spend", t, -amount, true);
 }
 
-/* Also of a value that is no number. */
+/* Also works on a value that is not a valid number. */
 static bool has_minus(const struct named_value *v)
 {
     if (v->type != VALUE_TEXT)
@@ -434,7 +432,7 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
     return ERR_OK;
 }
 
-/* Moves them to the arena, whatever the verdict `rc` on the event is so far. */
+/* Moves the bookings to the arena, whatever `rc` is. */
 static enum error_code finish_bookings(struct preparing *r, enum error_code rc, struct bytes *out)
 {
     if (r->n_bookings == 0)
@@ -488,7 +486,7 @@ static enum error_code add_field(struct preparing *r, const struct schema_event 
                                  const struct named_value *v, struct behaviour *b)
 {
     const struct schema_field *field = schema_field_by_name(ev, v->name);
-    if (v->type == VALUE_NULL) /* a field without a value is none */
+    if (v->type == VALUE_NULL) /* a null field is ignored */
         return ERR_OK;
     if (!field)
         return error_set(r->err, ERR_UNKNOWN_NAME, "event: '%s' has no field '%s'", ev->name,
@@ -531,7 +529,7 @@ static enum error_code prepare_behaviour(struct preparing *r, struct bytes *out)
     return out->data ? ERR_OK : error_set(r->err, ERR_NOMEM, "event");
 }
 
-/* The client's own words. */
+/* Reports the parts that the client itself left out, with its texts. */
 static enum error_code note_ignored(struct preparing *r)
 {
     enum error_code rc = ERR_OK;

@@ -11,7 +11,7 @@
  * longer is corrected as the others are, and the events of a client keep their order. */
 enum { CLOCK_STEP_MS = 15 * 60000 };
 
-/* Fits its buffer for every number. */
+/* Large enough for every time. */
 struct moment_text {
     char text[48];
 };
@@ -38,7 +38,7 @@ static bool is_in_range(msec_t ts, const struct prepare_rules *rules)
     return ts >= rules->earliest_ms && ts <= rules->now_ms + EVENT_FUTURE_MAX_MS;
 }
 
-/* The unit that would make sense of it. */
+/* A hint if the time would be valid in another unit. */
 static const char *guess_unit(msec_t ts, const struct prepare_rules *rules)
 {
     msec_t as_seconds;

@@ -1,15 +1,16 @@
 /* The machine of a shard: the deterministic commands of docs/protocol.md on its state.
  *
  * No I/O, no clock, no random numbers: the same commands with the same times on the same state give
- * the same state and replies. It runs on a store (which may be in RAM only) and tells the segment
- * index what changed. One thread: the shard's.
+ * the same state and replies. It runs on a store (which may be in RAM only) and reports changes to
+ * the segment index. One thread: the shard's.
  *
- * Store layout (keys; docs/file-formats.md has the values). A row's parts stand right behind it:
+ * Store layout (keys; docs/file-formats.md has the values). A row's parts sort directly after
+ * it:
  *
  *   'P' be64 one_id                  profile record: state, epoch, identities {ns, value, version,
  *                                    handle, never-link tags}, edges with evidence, moved, absorbed
  *   'P' be64 one_id, 'V'             message ids and unified view (derived). A profile of one
- *                                    identity has none: the message ids stand before its fragment
+ *                                    identity has none: the message ids precede its fragment
  *   'P' be64 one_id, 'N'             notice of an ERASING record
  *   'P' be64 one_id, 'E'             receipt of an erase
  *   'Z' u64, u64 hashes              barrier of an identity that was freed or erased
@@ -19,21 +20,20 @@
  *                                    facts (proto/facts.h)
  *   'F' be64 handle, 'R' be16 b      its behaviour in the days of bucket b = day / 64
  *   'F' be64 handle, 'L' be32 n      block n of its ledger
- *   'D' be64 number, 'r' be32 n      row of a hash table: what a person has very many of
+ *   'D' be64 number, 'r' be32 n      row of a hash table: a person's large collections
  *   'X' be64 number                  refused pairs
  *   'x' be64 hash                    where the row of such a pair is
  *   'y' be64 digest                  the newest such row that names an identity
  *   'G' name, 'g'                    saved segments; the version of these and the schema
  *   's'                              the schema, under its number
  *   'd'                              the day of the shard's log
- *   'w' name                         a watched segment, and when it was last asked for
+ *   'w' name                         a watched segment, and when it was last requested
  *   'M'                              the cluster map; at shard 0 only
  *   'm' / 't' be64 one_id            merges in flight / tombstones, with the time they began
  *   'S'                              counters, allocators, machine clock
  *
  * A handle is a number of this shard, given to a fragment when it arrives and never reused: a merge
- * inside the shard moves the handle and copies nothing.
- */
+ * inside the shard moves the handle and copies nothing. */
 #ifndef PROFILES_MACHINE_H
 #define PROFILES_MACHINE_H
 
@@ -48,27 +48,27 @@
 struct machine;
 struct catalogue;
 
-/* The version of the rules that are in the code: how events find people, what is merged, refused,
- * kept and thrown away. Raise it with each change by which the same log would give another state or
- * another reply: replicas that go by different rules come apart. Nodes of other rules do not join,
- * and a node does not start on data of other rules (files/node_folder.h). What cluster.yml says is
- * no part of it: that is in the log. */
+/* The version of the rules in this code: how events find people, and what is merged, refused, kept
+ * and dropped. Raise it whenever the same log would give a different state or reply, because
+ * replicas with different rules diverge. A node with other rules cannot join, and a node does not
+ * start on data written under other rules (files/node_folder.h). Settings from cluster.yml are in
+ * the log and do not count as rules. */
 enum { MACHINE_RULES = 5 };
 
-/* What changed for the segment index; called during machine_apply and machine_rebuild. */
+/* Reports a change to the segment index; called during machine_apply and machine_rebuild. */
 typedef void (*machine_emit_cb)(void *ctx, const struct index_op *op);
 
 struct machine_options {
     struct store *store; /* keeps */
-    /* Keeps. With the limits below what it goes by until its log has a schema. NULL: it takes no
-     * events until then. */
+    /* Keeps. This schema and the limits below apply until the log has a schema. NULL: no events are
+     * accepted until then. */
     const struct schema *schema;
     const struct cluster_map *map; /* keeps: which slots are this shard's */
     shard_id shard;
     uint32_t dedup_hours, dedup_min, dedup_max; /* cluster/config.h */
     uint32_t redirect_days;
     uint32_t watch_idle_days;
-    uint32_t content_max; /* bytes of a profile that may move to another shard; 0: 32 MiB */
+    uint32_t content_max; /* size limit of a profile that moves between shards; 0: 32 MiB */
     machine_emit_cb emit; /* NULL: none */
     void *emit_ctx;
 };
@@ -82,33 +82,32 @@ void machine_close(struct machine *m);
  * until the next call. A command type that does not write gives REPLY_ERROR. */
 void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                    struct reply *out);
-/* Hints that the command will be run after some others (store_prefetch). Changes nothing. */
+/* Hints that the command will run soon (store_prefetch). Changes nothing. */
 void machine_prefetch(struct machine *m, const struct command *c, enum store_hint hint);
 /* After the last command of an entry: writes counters and clock to the store. */
 void machine_end_entry(struct machine *m);
-/* Of all that entries have written until now: replicas that are at the same entry have the same. */
+/* A digest of all writes so far. Replicas at the same entry have the same digest. */
 uint64_t machine_digest(const struct machine *m);
 
 /* LOCATE, GET, SWEEP, STATS, REFUSED, CHECK on the applied state. `now_ms` for ages. */
 void machine_read(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                   struct reply *out);
 
-/* The walk of CHECK, by who opened a machine of its own on a view of a store (store_view_open), so
- * that the shard's goes on. `out`: as CHECK says; what is damaged is a finding, too. */
+/* Controls a CHECK that runs on a separate machine over a store view (store_view_open), so that the
+ * shard keeps working. `out` is the reply to CHECK; damaged rows are findings too. */
 struct machine_walk {
     bool (*go_on)(void *ctx, uint64_t rows); /* at each row of the store; false ends the walk */
     void *ctx;
 };
-/* False: it was ended, and there is no answer. */
+/* False: the walk was cancelled, and there is no reply. */
 bool machine_check(struct machine *m, const struct machine_walk *walk, struct arena *arena,
                    struct reply *out);
 
-/* The first row that did not decode, or ERR_OK: sticky, like store_error. From then on every
- * command gives REPLY_ERROR. A read that only meets a missing row of the store's own fault shows
- * there. */
+/* The first row that did not decode, or ERR_OK. Sticky, like store_error: from then on every
+ * command gives REPLY_ERROR. The store's own read failures show in store_error. */
 enum error_code machine_error(const struct machine *m, struct error *err);
 
-/* The schema in force; never NULL. Lives as long as the catalogue of now, or the one of the
+/* The current schema; never NULL. Lives as long as the current catalogue, or as the schema in the
  * options. */
 const struct schema *machine_schema(const struct machine *m);
 /* The saved segments as this shard has them; lives until the next machine_apply, or as long as the
@@ -116,7 +115,7 @@ const struct schema *machine_schema(const struct machine *m);
 struct catalogue *machine_catalogue(const struct machine *m);
 /* The latest time of an entry that was applied: a log's time never goes back. */
 msec_t machine_clock(const struct machine *m);
-/* The day that the log has come to: 0 before the first DAY. */
+/* The log's current day; 0 before the first DAY. */
 int32_t machine_today(const struct machine *m);
 
 /* Shard 0: the cluster map, as of the newest COMMAND_MAP; NULL: there is none yet, or this is
@@ -124,18 +123,18 @@ int32_t machine_today(const struct machine *m);
 const struct cluster_map *machine_map(const struct machine *m);
 
 /* The watched segments with their expressions, INDEX_WATCHES_MAX at most, for index_set_watches;
- * the names live until the next machine_apply, the texts also in `arena`. They have to be told
- * again when the generation is another one. */
+ * the names live until the next machine_apply, the texts also in `arena`. Pass them to the index
+ * again whenever the generation changes. */
 uint64_t machine_watch_generation(const struct machine *m);
 size_t machine_watched(struct machine *m, struct arena *arena, struct index_watch *out);
 
-/* Rises with each command that deleted or carried data of an erased person. The files of a replica
- * hold such data until they are written anew from a state with this number. */
+/* Increases with each command that deleted or contained data of an erased person. A replica's files
+ * hold such data until they are rewritten from a state with this number. */
 uint64_t machine_erasures(const struct machine *m);
 
 /* Merges in flight: MERGING and ERASING profiles of this shard. */
 uint64_t machine_in_flight(const struct machine *m);
-/* Tells `emit` of every live profile from nothing (the index is empty). */
+/* Emits every live profile, to fill an empty index. */
 void machine_rebuild(struct machine *m, machine_emit_cb emit, void *ctx);
 
 /* For tests and the simulation: walks the state. Not for the hot path. */
@@ -154,7 +153,7 @@ struct machine_profile {
     size_t n_ids;
     const one_id *absorbed;
     size_t n_absorbed;
-    struct bytes view; /* join of its fragments, computed afresh */
+    struct bytes view; /* join of its fragments, recomputed */
 };
 typedef void (*machine_profile_cb)(void *ctx, const struct machine_profile *p);
 void machine_each_profile(struct machine *m, struct arena *arena, machine_profile_cb cb, void *ctx);

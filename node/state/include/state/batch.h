@@ -16,7 +16,7 @@ struct batch_request {
     struct envelope envelope; /* without its body */
     struct command *commands;
     size_t n;
-    bool is_own;       /* the shard proposed it: nobody waits for an answer */
+    bool is_own;       /* proposed by the shard itself: needs no answer */
     struct buf answer; /* room for an envelope, then the replies so far */
     struct batch_request *next;
 };
@@ -28,14 +28,14 @@ struct batch {
     size_t n_commands;
     uint64_t index, term; /* of the entry, once it is submitted */
     usec_t submitted_us;
-    unsigned n_spares; /* from this one to the end of a list of spare ones */
+    unsigned n_spares; /* length of the spare list from this batch on */
     struct batch *next;
 };
 
-/* An empty batch from a list of spare ones, and back. Aborts when memory runs out. */
+/* Takes an empty batch from the spare list, or returns one to it. Aborts when memory runs out. */
 struct batch *batch_take(struct batch **spare);
 void batch_give(struct batch **spare, struct batch *b);
-/* Frees `b` and all that follow it. Accepts NULL. */
+/* Frees `b` and the rest of its list. Accepts NULL. */
 void batch_free(struct batch *b);
 
 /* Before the first request of a batch of writes. */

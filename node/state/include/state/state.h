@@ -35,18 +35,18 @@ struct state {
     struct index *index;
     uint64_t applied;      /* log index */
     uint64_t index_loaded; /* the segment index was loaded with all entries up to this one */
-    uint64_t erased_at;    /* a log index at which the state has all its machine_erasures */
+    uint64_t erased_at;    /* the state at this log index includes all machine_erasures */
     struct status_mark marks[STATUS_MARKS];
     bool is_published;         /* by the last state_apply_all */
-    int32_t index_today;       /* the day that the index was told; 0: none */
-    uint64_t watch_generation; /* of the watches that the index was told; 0: none */
+    int32_t index_today;       /* the day last given to the index; 0: none */
+    uint64_t watch_generation; /* of the watches last given to the index; 0: none */
     pthread_mutex_t catalogue_lock;
     struct catalogue *catalogue; /* the owner changes the pointer, under the lock */
 
-    _Atomic uint64_t merging;     /* machine_in_flight, for queries */
-    _Atomic bool is_file_claimed; /* by an urgent scrub: checks end, and no copy begins */
-    _Atomic uint64_t walk;        /* number of the wanted check; any other one ends at once */
-    _Atomic uint64_t walked_rows, walk_rows; /* its progress, and the end of that */
+    _Atomic uint64_t merging;                /* machine_in_flight, for queries */
+    _Atomic bool is_file_claimed;            /* by an urgent scrub: checks stop, no copy starts */
+    _Atomic uint64_t walk;                   /* number of the current check; others stop at once */
+    _Atomic uint64_t walked_rows, walk_rows; /* its progress and total */
 };
 
 /* A committed log entry; one allocation with its data. */
@@ -54,14 +54,14 @@ struct committed {
     struct committed *next;
     uint64_t index, term;
     struct batch *batch; /* owned: its requests, if they wait here for answers; else NULL */
-    size_t len;          /* 0: an entry of Raft's own */
+    size_t len;          /* 0: a Raft-internal entry */
     uint8_t data[];
 };
-/* Frees `e` and all that follow it. Accepts NULL. */
+/* Frees `e` and the rest of its list. Accepts NULL. */
 void committed_free(struct committed *e);
 
-/* Takes the store, also on failure. Loads the segment index from `index_path`, or rebuilds it where
- * that is NULL, old or damaged. May take long. ERR_CORRUPT, ERR_NOMEM. */
+/* Takes the store, also on failure. Loads the segment index from `index_path`, or rebuilds it if
+ * the file is missing, old or damaged. May take long. ERR_CORRUPT, ERR_NOMEM. */
 enum error_code state_open(const struct state_options *o, struct store *store,
                            const char *index_path, struct state **out, struct error *err);
 /* No other thread may use it any more. Accepts NULL. */
@@ -69,12 +69,12 @@ void state_close(struct state *s);
 
 /* Applies the next entry, and fills the answers of its batch. Resets `scratch`. A slow entry
  * (entry_reader) may wait for running queries. After an error nothing may be answered.
- * ERR_MALFORMED: the entry is damaged. ERR_CORRUPT: the state is. */
+ * ERR_MALFORMED: the entry is damaged. ERR_CORRUPT: the state is damaged. */
 enum error_code state_apply(struct state *s, struct committed *e, struct arena *scratch,
                             struct error *err);
 /* For workers: applies a list, which may be empty, and tries index_publish once. */
 enum error_code state_apply_all(struct state *s, struct committed *list, struct error *err);
-/* The reply lives in `arena`. Look at state_error before sending it. */
+/* The reply lives in `arena`. Check state_error before sending it. */
 void state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
                 struct reply *out);
 /* The sticky error of the store or the machine. */

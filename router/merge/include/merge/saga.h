@@ -1,8 +1,8 @@
 /* The router's sagas: how one request becomes commands to shards (docs/protocol.md).
  *
  * A core: no clock, socket, thread, log or random source. saga_step() takes one event and appends
- * effects, which the shell performs in order and without deciding anything. A saga may vanish at
- * any step (a router that dies): what it leaves behind is finished by another saga or by a sweep.
+ * effects, which the shell performs in order and without deciding anything. The router may die at
+ * any step; another saga or a sweep then finishes the work.
  *
  * One thread owns a saga. A saga object serves one request at a time and is pooled by the shell:
  *     saga_reset(s); build the input in saga_arena(s); saga_step(s, now, START); then REPLY and
@@ -10,16 +10,15 @@
  * next saga_step or saga_reset of that saga.
  *
  * Sending. Each SAGA_SEND has a call number, which names its reply. A command that is sent again
- * keeps its number, and whichever copy is answered first counts; otherwise a number is used once in
- * a saga's life (from reset to END), and a reply to a call that is answered already is ignored.
- * SENDs of one step that go to the same shard must be put into one batch (one message), adjacent
- * and in their order: the shard applies a batch in order and in one log entry. The core sends again
- * on its own timer; a shell that knows that a call failed (node not reachable, whole batch refused)
- * may say so at once by a REPLY with REPLY_ERROR and the error's code.
+ * keeps its number, and the first reply to any copy counts; otherwise a number is used once in a
+ * saga's life (from reset to END), and a reply to a call that is answered already is ignored. SENDs
+ * of one step that go to the same shard must be put into one batch (one message), adjacent and in
+ * their order: the shard applies a batch in order and in one log entry. The core retries on its own
+ * timer. A shell that knows that a call failed (node not reachable, whole batch refused) may report
+ * that at once by a REPLY with REPLY_ERROR and the error's code.
  *
  * Time. After each step saga_wake_ms() says when a TICK is due at the latest. An early TICK does no
- * harm, so a shell may keep coarse timers and need not cancel any.
- */
+ * harm, so a shell may keep coarse timers and need not cancel any. */
 #ifndef MERGE_SAGA_H
 #define MERGE_SAGA_H
 
@@ -36,10 +35,9 @@ enum saga_kind { SAGA_NONE, SAGA_INGEST, SAGA_READ, SAGA_HELP, SAGA_SWEEP, SAGA_
 struct saga_ingest {
     const struct identity *ids; /* normalised, all different; bridging ones first, each part
                                    strongest first; ids[0] is the primary */
-    const one_id
-        *hints;        /* one for each: what the identity cache says, 0: nothing. NULL: no hints */
-    size_t n_ids;      /* 1 … EVENT_IDENTITIES_MAX */
-    size_t n_bridging; /* ids[n_bridging …] never cause a merge (the primary may be one) */
+    const one_id *hints;      /* from the identity cache, one per id; 0: unknown. NULL: no hints */
+    size_t n_ids;             /* 1 … EVENT_IDENTITIES_MAX */
+    size_t n_bridging;        /* ids[n_bridging …] never cause a merge (the primary may be one) */
     const struct skip *skips; /* identities that were left out before (blocked, bad value) */
     size_t n_skips;
     struct bytes message_id;
@@ -51,34 +49,34 @@ struct saga_ingest {
     struct bytes behaviour;
     struct bytes bookings; /* proto/points.h */
     enum mandate mandate;
-    uint32_t schema; /* the number of the one that it was prepared by */
+    uint32_t schema; /* the schema version that it was prepared with */
 };
 
-/* Who is it? By an identity (which lives in saga_arena()), or by One-ID where id.value is empty. */
+/* Looks up a person by identity (in saga_arena()), or by One-ID if id.value is empty. */
 struct saga_read {
     struct identity id;
-    one_id profile;     /* by One-ID: the question. By identity: what the cache says, 0: nothing */
-    bool want_profile;  /* the packed profile; else the One-ID only */
-    bool stale_ok;      /* any replica may say it, as it is */
-    enum aspect aspect; /* what is packed */
+    one_id profile;                 /* by One-ID: the One-ID. By identity: the cache's hint, or 0 */
+    bool want_profile;              /* the packed profile; else the One-ID only */
+    bool stale_ok;                  /* any replica may answer from its current state */
+    enum aspect aspect;             /* what is packed */
     const struct identity *leaving; /* ASPECT_UNLINK */
     size_t n_leaving;
 };
 
-/* An UNLINK, FREE or ERASE, which lives in saga_arena(). Answered when freed and erased identities
- * are nobody's at all shards. ERR_CONFLICT: the person is not as the preview showed them. */
+/* An UNLINK, FREE or ERASE, which lives in saga_arena(). Answered once all shards have released the
+ * freed or erased identities. ERR_CONFLICT: the person has changed since the preview. */
 struct saga_change {
     const struct command *command;
 };
 
-/* Finishes the merge or the erasure in which `profile` is, if it is in one. */
+/* Finishes the merge or erasure of `profile`, if one is in flight. */
 struct saga_help {
     one_id profile;
 };
 
-/* Asks the shard that serves `slot` for merges left behind and tombstones; helps the former, drops
- * the latter when nothing leads to them any more. Run periodically for each shard by some router;
- * several at once do no harm. */
+/* Asks the shard of `slot` for abandoned merges and due tombstones. Finishes the merges, and drops
+ * tombstones that nothing points to any more. Routers run it periodically for each shard;
+ * concurrent sweeps are safe. */
 struct saga_sweep {
     slot_id slot;
     uint32_t age_ms; /* merges in flight for longer than this */
@@ -112,14 +110,14 @@ enum saga_effect_kind {
     SAGA_SEND = 1,    /* call, slot (route by it), write, command */
     SAGA_ANSWER,      /* answer: exactly once, before END */
     SAGA_LEARN,       /* id, profile: put into the identity cache */
-    SAGA_FORGET,      /* id, profile: drop from the identity cache if it says `profile` */
-    SAGA_REFRESH_MAP, /* the cluster map may be old: fetch it, at most every now and then */
+    SAGA_FORGET,      /* id, profile: drop the cache entry if it maps to `profile` */
+    SAGA_REFRESH_MAP, /* the cluster map may be stale: fetch it, rate-limited */
     SAGA_END          /* last effect of the saga: it may be reset */
 };
 
 struct saga_answer {
-    /* OK, TIMEOUT, NOT_FOUND (READ), ERASED, BUSY (INGEST: it is to be prepared by another schema),
-     * or what a shard said */
+    /* OK, TIMEOUT, NOT_FOUND (READ), ERASED, BUSY (INGEST: prepare the event again with the current
+     * schema), or a shard's error */
     enum error_code code;
     bool duplicate;  /* INGEST: the message had been counted before */
     one_id profile;  /* the One-ID; after an UNLINK: the new one */
@@ -128,10 +126,10 @@ struct saga_answer {
     const struct skip *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;
     struct bytes content;     /* READ with want_profile: packed (proto/request.h, profile_decode);
-                                 may borrow from the reply of the step: perform ANSWER before the
-                                 reply goes */
+                                 may borrow from the reply of the step: perform ANSWER before the reply
+                                 is freed */
     enum aspect aspect;       /* of `content`; an ERASE brings its receipt */
-    uint32_t age_ms;          /* READ with stale_ok: at most so old */
+    uint32_t age_ms;          /* READ with stale_ok: the answer's maximum age */
     uint32_t helped, dropped; /* SWEEP: merges finished, tombstones dropped. HELP: helped */
 };
 
@@ -147,7 +145,7 @@ struct saga_effect {
     const struct saga_answer *answer;
 };
 
-/* Zero it to start; the shell keeps it over steps and empties it (n = 0) before each. */
+/* Zero it at first. The shell reuses it, and empties it (n = 0) before each step. */
 struct saga_effects {
     struct saga_effect *items;
     size_t n, cap;
@@ -162,8 +160,8 @@ void saga_reset(struct saga *s);
 /* Where the input of the next START is built; valid from saga_reset to SAGA_END. */
 struct arena *saga_arena(struct saga *s);
 
-/* For a shell that knows which sagas it steps next: brings the saga into the cache, and, a few
- * steps later, what it keeps of its input. Thousands of sagas do not fit there. */
+/* Prefetch the saga and, a few steps later, its input into the CPU cache, for a shell that knows
+ * which sagas it steps next. Thousands of sagas do not fit in the cache. */
 void saga_prefetch(const struct saga *s);
 void saga_prefetch_input(const struct saga *s);
 

@@ -1,4 +1,4 @@
-/* Instants as texts write them. Any thread. */
+/* Parses timestamps. Any thread. */
 #ifndef PREPARE_ISO_TIME_H
 #define PREPARE_ISO_TIME_H
 
@@ -7,9 +7,9 @@
 
 #include <stdbool.h>
 
-/* ISO 8601 in its long form: a date; with a time behind `T` or a space (HH:MM, HH:MM:SS, a fraction
- * behind `.` or `,`), which may have a zone (Z, +08:00, +0800, +08). Without one it is of the zone
- * of clock_set_timezone, a date alone its midnight. False: it is none. */
+/* Parses extended ISO 8601: a date, optionally `T` or a space and a time (HH:MM or HH:MM:SS, with a
+ * fraction after `.` or `,`), optionally a zone (Z, +08:00, +0800, +08). The default zone is that
+ * of clock_set_timezone; the default time is midnight. False: invalid text. */
 bool iso_time_parse(struct bytes text, msec_t *wall_ms);
 
 #endif

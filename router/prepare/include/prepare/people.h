@@ -1,6 +1,6 @@
-/* Requests about one person other than events, made ready for their sagas. Pure.
+/* Prepares requests about one person, other than events, for their sagas. Pure.
  *
- * All take a request that request_check has taken, and put what `out` points to into `arena`.
+ * Each function needs a request that passed request_check, and allocates its result in `arena`.
  * ERR_UNKNOWN_NAME, ERR_INVALID, ERR_NOMEM. `by` is the name of the operator's key. */
 #ifndef PREPARE_PEOPLE_H
 #define PREPARE_PEOPLE_H
