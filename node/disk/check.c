@@ -22,7 +22,7 @@ static bool is_root(const struct tree *t, uint64_t last_page)
 
 /* Validates one meta page on its own. LMDB stores the file's creation flags in the flags of the
  * free tree. */
-static bool meta_is_sound(const struct meta_page *m, uint64_t number, uint64_t page_bytes)
+static bool meta_is_valid(const struct meta_page *m, uint64_t number, uint64_t page_bytes)
 {
     return m->header.number == number && m->header.flags == PAGE_META && m->magic == META_MAGIC &&
            m->version == META_VERSION && m->free_tree.pad == page_bytes &&
@@ -54,18 +54,18 @@ static enum error_code read_metas(const struct pages_file *f, struct meta_page m
     if (m[0].magic != META_MAGIC || (m[0].header.flags & PAGE_META) == 0)
         return error_set(err, ERR_CORRUPT, "%s: not an LMDB file, or its beginning is damaged",
                          f->path);
-    if (!is_page_size(page_bytes) || !meta_is_sound(&m[0], 0, page_bytes))
+    if (!is_page_size(page_bytes) || !meta_is_valid(&m[0], 0, page_bytes))
         return error_set(err, ERR_CORRUPT, "%s: meta page 0 is damaged", f->path);
     rc = pages_read(f, page_bytes, &m[1], sizeof m[1], err);
     if (rc != ERR_OK)
         return rc;
-    return meta_is_sound(&m[1], 1, page_bytes)
+    return meta_is_valid(&m[1], 1, page_bytes)
                ? ERR_OK
                : error_set(err, ERR_CORRUPT, "%s: meta page 1 is damaged", f->path);
 }
 
-static enum error_code look_at_size(const struct pages_file *f, struct file_check *out,
-                                    struct error *err)
+static enum error_code read_size(const struct pages_file *f, struct file_check *out,
+                                 struct error *err)
 {
     struct stat st;
     if (fstat(f->fd, &st) != 0)
@@ -78,8 +78,8 @@ static enum error_code look_at_size(const struct pages_file *f, struct file_chec
 }
 
 /* Chooses the newest commit. */
-static enum error_code look_at_metas(const struct pages_file *f, struct file_check *out,
-                                     struct meta_page *now, struct error *err)
+static enum error_code choose_meta(const struct pages_file *f, struct file_check *out,
+                                   struct meta_page *now, struct error *err)
 {
     struct meta_page m[N_METAS] = {{.txn = 0}};
     enum error_code rc = read_metas(f, m, err);
@@ -99,17 +99,18 @@ static enum error_code look_at_metas(const struct pages_file *f, struct file_che
     return ERR_OK;
 }
 
-enum how_much { LOOK_AT_METAS, LOOK_AT_ALL };
+enum check_scope { SCOPE_METAS, SCOPE_ALL };
 
-static enum error_code look(const struct pages_file *f, enum how_much much,
-                            const struct disk_keys *keys, struct file_check *out, struct error *err)
+static enum error_code check_open_file(const struct pages_file *f, enum check_scope scope,
+                                       const struct disk_keys *keys, struct file_check *out,
+                                       struct error *err)
 {
     struct meta_page now = {.txn = 0};
-    enum error_code rc = look_at_size(f, out, err);
+    enum error_code rc = read_size(f, out, err);
     if (rc != ERR_OK || out->is_new)
         return rc;
-    rc = look_at_metas(f, out, &now, err);
-    return rc == ERR_OK && much == LOOK_AT_ALL ? pages_walk(f, &now, keys, err) : rc;
+    rc = choose_meta(f, out, &now, err);
+    return rc == ERR_OK && scope == SCOPE_ALL ? pages_walk(f, &now, keys, err) : rc;
 }
 
 /* False: the file was not opened. `*rc` is ERR_OK if it does not exist. */
@@ -129,7 +130,7 @@ enum error_code check_file(const char *path, struct file_check *out, struct erro
     *out = (struct file_check){.is_new = true};
     if (!open_file(&f, &rc, err))
         return rc;
-    rc = look(&f, LOOK_AT_METAS, NULL, out, err);
+    rc = check_open_file(&f, SCOPE_METAS, NULL, out, err);
     (void)close(f.fd);
     return rc;
 }
@@ -142,7 +143,7 @@ enum error_code check_pages(const char *path, check_go_on go_on, void *ctx, stru
     *out = (struct file_check){.is_new = true};
     if (!open_file(&f, &rc, err))
         return rc;
-    rc = look(&f, LOOK_AT_ALL, NULL, out, err);
+    rc = check_open_file(&f, SCOPE_ALL, NULL, out, err);
     (void)close(f.fd);
     return rc;
 }
@@ -153,8 +154,8 @@ enum error_code check_pages_for(const char *path, const struct disk_keys *keys, 
     struct file_check c = {.is_new = true};
     enum error_code rc;
     if (!open_file(&f, &rc, err))
-        return rc != ERR_OK ? rc : error_set(err, ERR_CORRUPT, "%s: is gone", path);
-    rc = look(&f, LOOK_AT_ALL, keys, &c, err);
+        return rc != ERR_OK ? rc : error_set(err, ERR_CORRUPT, "%s: the file is missing", path);
+    rc = check_open_file(&f, SCOPE_ALL, keys, &c, err);
     (void)close(f.fd);
     return rc;
 }
@@ -166,10 +167,10 @@ enum error_code check_pages_of(const char *path, uint64_t txn, check_go_on go_on
     struct meta_page m[N_METAS] = {{.txn = 0}};
     enum error_code rc;
     if (!open_file(&f, &rc, err))
-        return rc != ERR_OK ? rc : error_set(err, ERR_CORRUPT, "%s: is gone", path);
+        return rc != ERR_OK ? rc : error_set(err, ERR_CORRUPT, "%s: the file is missing", path);
     rc = read_metas(&f, m, err);
     if (rc == ERR_OK && m[txn & 1].txn != txn)
-        rc = error_set(err, ERR_BUSY, "%s: was written to meanwhile", path);
+        rc = error_set(err, ERR_BUSY, "%s: changed during the check", path);
     if (rc == ERR_OK)
         rc = pages_walk(&f, &m[txn & 1], NULL, err);
     (void)close(f.fd);

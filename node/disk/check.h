@@ -26,8 +26,7 @@ typedef bool (*check_go_on)(void *ctx);
 /* Reads every page that the newest commit can reach, and its free list:
  *
  * - each page is in one tree or in the free list, once, and none is lost,
- * - offsets and lengths stay inside their page, keys ascend and lie between those of the parent
- * page,
+ * - offsets and lengths stay inside their page, keys ascend within the parent page's bounds,
  * - the value of each row of a named database begins with its checksum (disk_checksum).
  *
  * ERR_CORRUPT names the page. ERR_IO and ERR_NOMEM say nothing about the file. ERR_CANCELLED: by

@@ -18,17 +18,17 @@ static enum error_code check_length(const struct disk *d, const char *file, stru
     if (code != ERR_OK)
         return code;
     if (c.is_new || c.size != c.needed)
-        return error_set(err, ERR_CORRUPT, "%s: no whole copy (%llu bytes, %llu expected)", d->file,
-                         (unsigned long long)c.size, (unsigned long long)c.needed);
+        return error_set(err, ERR_CORRUPT, "%s: incomplete copy (%llu bytes, %llu expected)",
+                         d->file, (unsigned long long)c.size, (unsigned long long)c.needed);
     return ERR_OK;
 }
 
 enum error_code disk_open_copy(struct disk *d, const struct disk_options *o, const char *file,
                                struct error *err)
 {
-    struct error unwanted;
+    struct error ignored;
     if (!err)
-        err = &unwanted;
+        err = &ignored;
     *d = (struct disk){.options = *o, .lock_fd = -1};
     d->options.path = NULL;
     disk_name_file(d, file);
@@ -63,7 +63,7 @@ static enum error_code replace(const struct disk *d, const char *file, const cha
     if (code != ERR_OK)
         return code;
     if (rename(file, data) != 0)
-        return error_set_sys(err, ERR_IO, errno, "%s: cannot be put in place as %s", file, d->file);
+        return error_set_sys(err, ERR_IO, errno, "%s: cannot be installed as %s", file, d->file);
     return disk_sync_folder(d->path, err);
 }
 

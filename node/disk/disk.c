@@ -48,7 +48,7 @@ enum error_code disk_error(const struct disk *d, int rc, const char *doing, stru
 {
     if (rc == MDB_MAP_FULL)
         return error_set(err, ERR_DISK_FULL,
-                         "%s: %s: the file has its largest size; raise limits: map_gb", d->file,
+                         "%s: %s: the file is at its size limit; raise limits: map_gb", d->file,
                          doing);
     if (is_full(rc))
         return error_set_sys(err, ERR_DISK_FULL, rc, "%s: %s", d->file, doing);
@@ -153,14 +153,14 @@ static enum error_code stamp_check(const struct disk *d, struct bytes record, st
     struct bytes magic = reader_take(&r, MAGIC_BYTES);
     s->version = reader_u32(&r);
     if (!r.ok || !bytes_equal(magic, bytes_of(o->magic, MAGIC_BYTES)))
-        return error_set(err, ERR_MISMATCH, "%s: is not a file of this kind", d->file);
+        return error_set(err, ERR_MISMATCH, "%s: is another kind of file", d->file);
     if (s->version > o->version)
         return error_set(err, ERR_MISMATCH, "%s: format %u is newer than this program's %u",
                          d->file, s->version, o->version);
     if (s->version < o->oldest)
         return error_set(err, ERR_MISMATCH,
-                         "%s: format %u is older than what this program reads (%u): use the "
-                         "program that wrote it, or load the data anew",
+                         "%s: format %u is older than this program's oldest (%u): use the "
+                         "program that wrote it, or load the data again",
                          d->file, s->version, o->oldest);
     s->cluster_id = reader_u64(&r);
     s->owner = reader_u16(&r);
@@ -335,9 +335,9 @@ static enum error_code open_checked(struct disk *d, const char *data, struct err
 enum error_code disk_open(struct disk *d, const struct disk_options *o, struct error *err)
 {
     assert(o->n_dbs <= DISK_DBS_MAX && strlen(o->magic) == MAGIC_BYTES);
-    struct error unwanted;
+    struct error ignored;
     if (!err)
-        err = &unwanted;
+        err = &ignored;
     *d = (struct disk){.options = *o, .lock_fd = -1};
     size_t len = strlen(o->path);
     d->path = malloc(len + 1);

@@ -71,7 +71,7 @@ static enum error_code damaged(const struct walk *w, uint64_t page, const char *
 }
 
 /* Marks pages as seen. False: out of range, or seen before. */
-static bool take_pages(struct walk *w, uint64_t first, uint64_t n)
+static bool mark_pages(struct walk *w, uint64_t first, uint64_t n)
 {
     if (first < N_METAS || first >= w->n_pages || n == 0 || n > w->n_pages - first)
         return false;
@@ -139,7 +139,7 @@ static enum error_code check_nodes(const struct walk *w, const struct level *l, 
     for (unsigned i = 0; i < l->n; i++) {
         struct entry e;
         if (!read_entry(w, l->page, is_leaf, i, &e))
-            return damaged(w, number, "an entry does not lie in it");
+            return damaged(w, number, "an entry is out of bounds");
         uint64_t size = NODE_HEADER_BYTES + e.key.len + e.value_len;
         bytes += size + size % 2;
         if (!is_leaf && i == 0)
@@ -155,10 +155,10 @@ static enum error_code check_nodes(const struct walk *w, const struct level *l, 
 /* Reads page `number` into the level, whose bounds are set. */
 static enum error_code enter(struct walk *w, struct level *l, uint64_t number, bool is_leaf)
 {
-    if (!take_pages(w, number, 1))
-        return damaged(w, number, "is in two places, or not in the file");
+    if (!mark_pages(w, number, 1))
+        return damaged(w, number, "is used twice, or lies outside the file");
     if (w->file->go_on && w->n_taken % GO_ON_PAGES == 0 && !w->file->go_on(w->file->ctx))
-        return error_set(w->err, ERR_CANCELLED, "%s: not looked at to the end", w->file->path);
+        return error_set(w->err, ERR_CANCELLED, "%s: the check was cancelled", w->file->path);
     enum error_code rc =
         pages_read(w->file, number * w->page_bytes, l->page, w->page_bytes, w->err);
     if (rc != ERR_OK)
@@ -166,7 +166,7 @@ static enum error_code enter(struct walk *w, struct level *l, uint64_t number, b
     struct page_header h;
     memcpy(&h, l->page, sizeof h);
     if (h.number != number || h.flags != (is_leaf ? PAGE_LEAF : PAGE_BRANCH))
-        return damaged(w, number, "is not the page that belongs there");
+        return damaged(w, number, "has the wrong page number or type");
     l->n = h.lower < PAGE_HEADER_BYTES ? 0 : (h.lower - PAGE_HEADER_BYTES) / 2U;
     unsigned least = is_leaf || w->kind == TREE_FREE ? 1 : 2;
     if (l->n < least || h.lower % 2 || h.lower > h.upper || h.upper > w->page_bytes)
@@ -193,15 +193,15 @@ static enum error_code read_big(struct walk *w, uint64_t number, struct entry *e
         return rc;
     uint64_t n = h.lower | (uint64_t)h.upper << 16;
     uint64_t least = (PAGE_HEADER_BYTES - 1 + size) / w->page_bytes + 1;
-    if (h.number != first || h.flags != PAGE_OVERFLOW || n < least || !take_pages(w, first, n))
-        return damaged(w, first, "does not hold the value that belongs there");
+    if (h.number != first || h.flags != PAGE_OVERFLOW || n < least || !mark_pages(w, first, n))
+        return damaged(w, first, "is not a valid overflow page for its value");
     w->seen.overflow_pages += n;
     if (size > w->value_cap) {
         free(w->value);
         w->value_cap = 0;
         w->value = malloc(size);
         if (!w->value)
-            return error_set(w->err, ERR_NOMEM, "%s: no memory to look at it", w->file->path);
+            return error_set(w->err, ERR_NOMEM, "%s: no memory to check it", w->file->path);
         w->value_cap = size;
     }
     rc = pages_read(w->file, first * w->page_bytes + PAGE_HEADER_BYTES, w->value, size, w->err);
@@ -223,7 +223,7 @@ static enum error_code take_free(struct walk *w, uint64_t number, const struct e
     for (uint64_t i = 1; i <= n; i++) {
         uint64_t page;
         memcpy(&page, e->value + i * sizeof page, sizeof page);
-        if (page >= before || !take_pages(w, page, 1))
+        if (page >= before || !mark_pages(w, page, 1))
             return damaged(w, number, "the free list is damaged");
         before = page;
     }
@@ -252,7 +252,7 @@ static enum error_code check_row(const struct walk *w, uint64_t number, const st
     memcpy(&sum, e->value, sizeof sum);
     struct bytes value = bytes_of(e->value + SUM_BYTES, e->value_len - SUM_BYTES);
     return sum == disk_checksum(e->key, value) ? ERR_OK
-                                               : damaged(w, number, "a row's check sum is wrong");
+                                               : damaged(w, number, "a row's checksum is wrong");
 }
 
 static enum error_code check_leaf(struct walk *w, const struct level *l, uint64_t number)
@@ -263,7 +263,7 @@ static enum error_code check_leaf(struct walk *w, const struct level *l, uint64_
         (void)read_entry(w, l->page, true, i, &e); /* validated by check_nodes */
         w->seen.entries++;
         if (e.node.flags & ~(w->kind == TREE_MAIN ? NODE_BIG | NODE_TREE : NODE_BIG))
-            return damaged(w, number, "an entry is of no known kind");
+            return damaged(w, number, "an entry has unknown flags");
         if (e.node.flags & NODE_BIG)
             rc = read_big(w, number, &e);
         if (rc != ERR_OK)
@@ -324,7 +324,7 @@ static unsigned next_wanted(const struct walk *w, const struct level *l, unsigne
 }
 
 /* Lets the disk read uncached children in parallel. */
-static void announce_children(const struct walk *w, const struct level *l)
+static void prefetch_children(const struct walk *w, const struct level *l)
 {
     for (unsigned i = next_wanted(w, l, 0); i < l->n; i = next_wanted(w, l, i + 1)) {
         struct entry e;
@@ -346,10 +346,11 @@ static uint64_t next_child(struct walk *w, unsigned depth)
     return child_of(&e.node);
 }
 
-static bool is_as_counted(const struct tree *said, const struct tree *seen)
+static bool counts_match(const struct tree *expected, const struct tree *seen)
 {
-    return said->branch_pages == seen->branch_pages && said->leaf_pages == seen->leaf_pages &&
-           said->overflow_pages == seen->overflow_pages && said->entries == seen->entries;
+    return expected->branch_pages == seen->branch_pages &&
+           expected->leaf_pages == seen->leaf_pages &&
+           expected->overflow_pages == seen->overflow_pages && expected->entries == seen->entries;
 }
 
 static enum error_code walk_tree(struct walk *w, const struct tree *t, enum tree_kind kind)
@@ -357,7 +358,7 @@ static enum error_code walk_tree(struct walk *w, const struct tree *t, enum tree
     w->kind = kind;
     w->seen = (struct tree){0};
     if ((t->root == NO_ROOT) != (t->depth == 0) || t->depth > DEPTH_MAX)
-        return damaged(w, t->root, "is no root of a tree");
+        return damaged(w, t->root, "is not a valid root page");
     uint64_t number = t->root;
     unsigned depth = 0;
     w->levels[0].low = w->levels[0].high = (struct bytes){0};
@@ -371,14 +372,14 @@ static enum error_code walk_tree(struct walk *w, const struct tree *t, enum tree
             return rc;
         l->at = is_leaf ? l->n : next_wanted(w, l, 0);
         if (!is_leaf)
-            announce_children(w, l);
+            prefetch_children(w, l);
         while (depth > 0 && w->levels[depth].at == w->levels[depth].n)
             depth--;
         if (w->levels[depth].at == w->levels[depth].n)
             break;
         number = next_child(w, depth++);
     }
-    return (w->keys && kind == TREE_ROWS) || is_as_counted(t, &w->seen)
+    return (w->keys && kind == TREE_ROWS) || counts_match(t, &w->seen)
                ? ERR_OK
                : damaged(w, t->root, "its tree has lost pages or rows");
 }
@@ -413,7 +414,7 @@ enum error_code pages_walk(const struct pages_file *f, const struct meta_page *m
             w.levels[i].page = pages + i * w.page_bytes;
         rc = walk_all(&w);
     } else {
-        (void)error_set(err, ERR_NOMEM, "%s: no memory to look at it", f->path);
+        (void)error_set(err, ERR_NOMEM, "%s: no memory to check it", f->path);
     }
     free(w.value);
     free(pages);

@@ -56,7 +56,7 @@ static enum error_code begin(struct rewrite *r, const struct disk *d, const char
 }
 
 /* LMDB does not write trailing free pages, but a copy must have its full length. */
-static enum error_code fill_up(const struct disk *to, struct error *err)
+static enum error_code extend_file(const struct disk *to, struct error *err)
 {
     int fd;
     int rc = mdb_env_get_fd(to->env, &fd);
@@ -74,7 +74,7 @@ struct step {
     uint64_t bytes, bytes_max;
 };
 
-static bool is_sound(MDB_val k, MDB_val v)
+static bool is_valid(MDB_val k, MDB_val v)
 {
     struct reader row = reader_of(disk_bytes_of(v));
     uint32_t sum = reader_u32(&row);
@@ -86,7 +86,7 @@ static int copy_key(const struct step *s, unsigned db, MDB_val k)
     MDB_val v;
     int rc = mdb_get(s->read, s->from->dbi[db], &k, &v);
     if (rc == 0)
-        return is_sound(k, v) ? mdb_put(s->write, s->r->to.dbi[db], &k, &v, 0) : MDB_CORRUPTED;
+        return is_valid(k, v) ? mdb_put(s->write, s->r->to.dbi[db], &k, &v, 0) : MDB_CORRUPTED;
     if (rc == MDB_NOTFOUND)
         rc = mdb_del(s->write, s->r->to.dbi[db], &k, NULL);
     return rc == MDB_NOTFOUND ? 0 : rc;
@@ -119,7 +119,7 @@ static int append_rows(struct step *s, MDB_cursor *from, MDB_cursor *to)
     MDB_val k, v;
     int rc = seek_after(from, buf_bytes(&s->r->last), &k, &v);
     while (rc == 0 && s->bytes < s->bytes_max) {
-        if (!is_sound(k, v))
+        if (!is_valid(k, v))
             return MDB_CORRUPTED;
         s->bytes += k.mv_size + v.mv_size;
         buf_reset(&s->r->last);
@@ -193,7 +193,7 @@ static enum error_code step(struct rewrite *r, const struct disk *d, MDB_txn *re
         return disk_error(d, rc, "cannot copy", err);
     }
     code = disk_commit(&r->to, s.write, mark, err);
-    return code == ERR_OK && is_at_end(r) ? fill_up(&r->to, err) : code;
+    return code == ERR_OK && is_at_end(r) ? extend_file(&r->to, err) : code;
 }
 
 /* --- a copy of one commit --- */

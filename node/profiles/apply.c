@@ -18,9 +18,9 @@ struct applying {
     struct arena *arena;
     struct reply *out;
     struct profile p;
-    bool fresh;         /* p is made by this command, and nothing of its record is written yet */
-    bool pointer_late;  /* the index entry of ids[0] does not point to p */
-    struct bytes facts; /* of the event, plus derived facts */
+    bool fresh;          /* p is made by this command, and nothing of its record is written yet */
+    bool index_is_stale; /* the index entry of ids[0] does not point to p */
+    struct bytes facts;  /* of the event, plus derived facts */
     struct behaviour behaviour;
     bool has_behaviour;
     struct fragment fragment; /* of ids[0] */
@@ -68,7 +68,7 @@ static bool make_facts(struct applying *a)
     struct facts_builder b;
     if (c->behaviour.len && !behaviour_decode(c->behaviour, &a->behaviour))
         return false;
-    if (c->bookings.len && !bookings_are_sound(c))
+    if (c->bookings.len && !bookings_are_valid(c))
         return false;
     /* Only the machine may set FACT_HAS. */
     if (facts_has_kind(c->facts, FACT_HAS))
@@ -177,7 +177,7 @@ static bool load_with_all(struct applying *a, one_id at, struct profile *out)
 static bool chase_primary(struct applying *a, one_id at)
 {
     struct identity i = a->c->ids[0];
-    for (int hops = 0; hops < SPLIT_HOPS_MAX;) {
+    for (int hops = 0; hops < LOCAL_HOPS_MAX;) {
         if (!machine_owns(a->m, slot_of_one_id(at)))
             return answer(a, REPLY_GOTO, at);
         if (!load_with_all(a, at, &a->p))
@@ -206,7 +206,7 @@ static bool find_profile(struct applying *a)
         return open_profile(a);
     if (!chase_primary(a, e.profile))
         return false;
-    a->pointer_late = a->p.id != e.profile;
+    a->index_is_stale = a->p.id != e.profile;
     return true;
 }
 
@@ -231,7 +231,7 @@ static void refuse_link(struct applying *a, size_t j, enum refusal reason)
     note_refusal(a, a->c->ids[j], a->c->ids[0], reason);
 }
 
-static void miss(struct applying *a, size_t j, one_id hint)
+static void add_missing(struct applying *a, size_t j, one_id hint)
 {
     a->missing[a->n_missing++] = (struct missing){(uint32_t)j, hint};
 }
@@ -279,10 +279,10 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
 static void link_known(struct applying *a, size_t j, one_id at)
 {
     struct identity id = a->c->ids[j];
-    for (int hops = 0; hops < SPLIT_HOPS_MAX;) {
+    for (int hops = 0; hops < LOCAL_HOPS_MAX;) {
         struct profile q;
         if (at == a->p.id || !machine_owns(a->m, slot_of_one_id(at)) || !load_with_all(a, at, &q)) {
-            miss(a, j, at == a->p.id ? 0 : at);
+            add_missing(a, j, at == a->p.id ? 0 : at);
             return;
         }
         bool holds = record_find(&q.rec, id) >= 0;
@@ -293,12 +293,12 @@ static void link_known(struct applying *a, size_t j, one_id at)
         one_id to = profile_next(a->m, &q.rec, id);
         hops += to >= at;
         if (!to) {
-            miss(a, j, at);
+            add_missing(a, j, at);
             return;
         }
         at = to;
     }
-    miss(a, j, 0);
+    add_missing(a, j, 0);
 }
 
 /* A repeated message displaces nothing. A displaced identity may take a copy of all message ids. */
@@ -329,7 +329,7 @@ static bool is_of_earlier_owner(struct applying *a)
  * slots are. A local identity therefore waits while an earlier one is missing, and all later ones
  * wait too. Several remote identities may be requested at once if there is room for all. Another
  * APPLY always follows them. */
-static bool may_come(struct applying *a, size_t j)
+static bool may_link_now(struct applying *a, size_t j)
 {
     if (is_of_earlier_owner(a)) {
         refuse_link(a, j, REFUSAL_FREED);
@@ -362,15 +362,15 @@ static void link_one(struct applying *a, size_t j)
     struct identity id = a->c->ids[j];
     struct entry e;
     struct barrier barrier;
-    if (record_find(&a->p.rec, id) >= 0 || is_skipped(a->c, id) || !may_come(a, j))
+    if (record_find(&a->p.rec, id) >= 0 || is_skipped(a->c, id) || !may_link_now(a, j))
         return;
     if (!machine_owns(a->m, slot_of_identity(id))) {
-        miss(a, j, 0);
+        add_missing(a, j, 0);
         return;
     }
     if (!entry_get(a->m, id, &e)) {
         if (barrier_get(a->m, id, &barrier)) /* CLAIM and ABSORB check the barrier */
-            miss(a, j, 0);
+            add_missing(a, j, 0);
         else
             bind_new(a, j);
         return;
@@ -381,7 +381,7 @@ static void link_one(struct applying *a, size_t j)
     else if (is_held(a, id, e.profile))
         refuse_link(a, j, REFUSAL_NON_BRIDGING);
     else
-        miss(a, j, e.profile);
+        add_missing(a, j, e.profile);
 }
 
 /* An edge for each pair (primary, other) that is in the profile and was not seen together before.
@@ -412,7 +412,7 @@ static void settle_links(struct applying *a)
     }
     add_edges(a);
     ptrdiff_t i = record_find(&a->p.rec, a->c->ids[0]);
-    if (a->pointer_late)
+    if (a->index_is_stale)
         entry_repair(a->m, a->c->ids[0], (struct entry){a->p.id, a->p.rec.ids[i].version});
 }
 
@@ -580,7 +580,7 @@ static bool is_answered(struct applying *a)
 }
 
 /* True if the profile has no data, and only the message ids from the primary's barrier. */
-static bool is_nobody_yet(const struct applying *a)
+static bool is_empty_profile(const struct applying *a)
 {
     struct facts_iter it = facts_iter_of(a->p.view);
     struct fact f;
@@ -600,13 +600,13 @@ static bool is_nobody_yet(const struct applying *a)
 
 /* An event that names an erased identity counts for another existing person, if there is one. It
  * must not create a person from its other identities: that would be the erased person again. */
-static bool would_bring_back(const struct applying *a)
+static bool would_restore_erased(const struct applying *a)
 {
     for (size_t i = 0; i < a->c->n_skips; i++) {
         const struct skip *s = &a->c->skips[i];
         const struct schema_namespace *ns = schema_namespace_by_id(a->m->o.schema, s->id.ns);
         if (s->reason == REFUSAL_ERASED && ns && ns->bridges)
-            return is_nobody_yet(a);
+            return is_empty_profile(a);
     }
     return false;
 }
@@ -640,7 +640,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     a.out = out;
     a.message = hash64_seed(c->message_id, c->scope);
     if (!make_facts(&a)) {
-        reply_fail(out, ERR_MALFORMED, "facts or behaviour of the event");
+        reply_fail(out, ERR_MALFORMED, "the event's facts or behaviour are malformed");
         return;
     }
     for (size_t i = 0; i < c->n_skips; i++) {
@@ -657,7 +657,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         emit_view(m, &a.p);
         reply_duplicate(&a);
         out->other = newest_trim(m, &a.p, c);
-    } else if (would_bring_back(&a)) {
+    } else if (would_restore_erased(&a)) {
         discard_profile(&a);
     } else if (c->bookings.len && spend_stops(m, &a.p, c, true, out)) {
         emit_view(m, &a.p);

@@ -8,7 +8,7 @@ enum {
     LIST_ENTRIES_MAX = 1000,
     LIST_BYTES_MAX = 64 << 10,
     REMOVED_TAGS_KEPT = 1000, /* at least; twice as many at most */
-    TAGS_TOLD_MAX = 8,        /* per event; more would evict real refusals from the log */
+    TAGS_REPORTED_MAX = 8,    /* per event; more would evict real refusals from the log */
     VIEW_MAX = 1 << 20,
     VIEW_SMALL = 64, /* one identity and almost no facts */
     FACT_SIZE_MIN = 1 + 4 + 1 + 1 + 1
@@ -101,7 +101,7 @@ struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes eve
         if (has_room(schema, &l, &f)) {
             list_add(&l, &f);
             facts_builder_add(&kept, &f);
-        } else if (f.kind == FACT_TAG && n_left_out++ < TAGS_TOLD_MAX) {
+        } else if (f.kind == FACT_TAG && n_left_out++ < TAGS_REPORTED_MAX) {
             size_t len = f.sub.len < IDENTITY_VALUE_MAX ? f.sub.len : IDENTITY_VALUE_MAX;
             left_out(ctx, bytes_of(f.sub.data, len), REFUSAL_TAG_LIMIT);
         } else if (n_left_out++ == 0) {

@@ -15,10 +15,11 @@ struct checking {
     uint64_t more;                   /* findings beyond the bound */
     const struct machine_walk *walk; /* NULL: the shard's own machine; cannot be cancelled */
     uint64_t walked;                 /* rows */
-    bool ended;
+    bool is_cancelled;
     uint64_t live, merging, redirect, identities, fragments;
-    uint64_t tabled, in_tables;    /* table entries: expected from headers, and found */
-    uint64_t ledgered, in_ledgers; /* ledger blocks: expected, and found */
+    uint64_t table_entries,
+        table_entries_found; /* table entries: expected from headers, and found */
+    uint64_t ledger_blocks, ledger_blocks_found; /* ledger blocks: expected, and found */
 };
 
 static void found(struct checking *c, one_id p, const char *fmt, ...)
@@ -50,8 +51,8 @@ static void found(struct checking *c, one_id p, const char *fmt, ...)
 static bool go_on(struct checking *c)
 {
     c->walked++;
-    c->ended = c->ended || (c->walk && !c->walk->go_on(c->walk->ctx, c->walked));
-    return !c->ended;
+    c->is_cancelled = c->is_cancelled || (c->walk && !c->walk->go_on(c->walk->ctx, c->walked));
+    return !c->is_cancelled;
 }
 
 /* --- one profile --- */
@@ -79,7 +80,7 @@ static void check_entry(struct checking *c, const struct profile *p, const struc
 }
 
 /* The number of entries in its message id table, according to the header. */
-static uint64_t tabled_by(struct checking *c, const struct profile *p)
+static uint64_t table_entries_of(struct checking *c, const struct profile *p)
 {
     struct memory memory = {0};
     struct bytes row, view;
@@ -93,7 +94,7 @@ static uint64_t tabled_by(struct checking *c, const struct profile *p)
 }
 
 /* Facts must be validated before they are joined. */
-static bool facts_are_sound(struct checking *c, const struct profile *p)
+static bool facts_are_valid(struct checking *c, const struct profile *p)
 {
     struct bytes row, view = {0};
     struct memory memory;
@@ -107,7 +108,7 @@ static bool facts_are_sound(struct checking *c, const struct profile *p)
             found(c, p->id, "a fragment is damaged");
             return false;
         }
-        c->ledgered += ledger_rows(&f);
+        c->ledger_blocks += ledger_rows(&f);
     }
     if (p->rec.n_ids > 1 && (!store_get(c->m->o.store, view_key(c->m, p->id), &row) ||
                              !view_row_take(row, &memory, &view) || !facts_check(view))) {
@@ -119,7 +120,7 @@ static bool facts_are_sound(struct checking *c, const struct profile *p)
 
 static void check_view(struct checking *c, struct profile *p)
 {
-    if (!facts_are_sound(c, p))
+    if (!facts_are_valid(c, p))
         return;
     profile_load_view(c->m, p);
     if (!bytes_equal(p->view, profile_fold(c->m, &p->rec)))
@@ -129,7 +130,7 @@ static void check_view(struct checking *c, struct profile *p)
 static void check_content(struct checking *c, struct profile *p)
 {
     check_view(c, p);
-    c->tabled += tabled_by(c, p);
+    c->table_entries += table_entries_of(c, p);
     c->identities += p->rec.n_ids;
     for (size_t i = 0; i < p->rec.n_ids; i++)
         check_entry(c, p, &p->rec.ids[i]);
@@ -146,14 +147,14 @@ static bool check_profile(void *ctx, struct bytes key, struct bytes value)
     struct profile p;
     (void)value;
     if (!go_on(c) || row_kind(key) != 'P')
-        return !c->ended;
+        return !c->is_cancelled;
     arena_reset(&c->m->scratch);
     reader_u8(&k);
     if (!profile_load(c->m, reader_be64(&k), &p)) {
         found(c, p.id, "its record is damaged");
         return true;
     }
-    c->tabled += p.rec.more.n;
+    c->table_entries += p.rec.more.n;
     overflow_fetch_all(c->m, &p.rec);
     if (p.rec.state == PROFILE_LIVE || p.rec.state == PROFILE_MERGING)
         check_content(c, &p);
@@ -163,9 +164,9 @@ static bool check_profile(void *ctx, struct bytes key, struct bytes value)
     c->merging += merging;
     c->redirect += redirect;
     if (has_row(c->m, 'm', p.id) != merging || flight_has(&c->m->flight, p.id) != merging)
-        found(c, p.id, "is not listed as a merge in flight as it should be");
+        found(c, p.id, "its state disagrees with the list of merges in flight");
     if (has_row(c->m, 't', p.id) != redirect)
-        found(c, p.id, "is not listed as a tombstone as it should be");
+        found(c, p.id, "its state disagrees with the list of tombstones");
     return true;
 }
 
@@ -181,7 +182,7 @@ static bool check_index(void *ctx, struct bytes key, struct bytes value)
     if (!entry_decode(value, &e))
         found(c, 0, "an index entry is damaged");
     else if (machine_owns(c->m, slot_of_one_id(e.profile)) && !has_row(c->m, 'P', e.profile))
-        found(c, e.profile, "is not there, but an index entry points to it");
+        found(c, e.profile, "is missing, but an index entry points to it");
     return true;
 }
 
@@ -189,7 +190,7 @@ static bool count_fragment(void *ctx, struct bytes key, struct bytes value)
 {
     struct checking *c = ctx;
     c->fragments += row_kind(key) == 'F';
-    c->in_ledgers += row_kind(key) == 'L';
+    c->ledger_blocks_found += row_kind(key) == 'L';
     if (row_kind(key) == 'L' && !ledger_check(value))
         found(c, 0, "a block of a ledger is damaged");
     return go_on(c);
@@ -202,7 +203,7 @@ static bool count_entries(void *ctx, struct bytes key, struct bytes value)
     struct table_entry e;
     (void)key;
     while (table_next(&it, &e))
-        c->in_tables++;
+        c->table_entries_found++;
     return go_on(c);
 }
 
@@ -213,13 +214,13 @@ static bool count_barred_messages(void *ctx, struct bytes key, struct bytes valu
     struct memory memory;
     (void)key;
     if (memory_take(&r, &memory))
-        c->tabled += memory.table.n;
+        c->table_entries += memory.table.n;
     else
         found(c, 0, "the message ids of a barrier are damaged");
     return go_on(c);
 }
 
-static bool look_at(void *ctx, struct bytes key, struct bytes value)
+static bool visit_row(void *ctx, struct bytes key, struct bytes value)
 {
     (void)key;
     (void)value;
@@ -241,10 +242,10 @@ static void on_damaged(void *ctx, struct bytes key)
     char kind = row_kind(key);
     (void)go_on(c);
     if (reader_u8(&k) == 'P' && key.len >= 9)
-        found(c, reader_be64(&k), "the check sum of its %s is wrong",
+        found(c, reader_be64(&k), "the checksum of its %s is wrong",
               kind == 'V' ? "view" : "record");
     else
-        found(c, 0, "the check sum of a row of kind %c is wrong",
+        found(c, 0, "the checksum of a row of kind %c is wrong",
               kind > ' ' && kind <= '~' ? kind : '?');
 }
 
@@ -253,33 +254,33 @@ static void walk_rows(struct checking *c)
 {
     static const struct {
         const char *prefix;
-        store_scan_cb look;
+        store_scan_cb visit;
         bool of_view;
     } PARTS[] = {{"P", check_profile, false},
                  {"I", check_index, false},
                  {"F", count_fragment, false},
                  {"D", count_entries, false},
                  {"z", count_barred_messages, false},
-                 {"Z", look_at, true},
-                 {"x", look_at, true},
-                 {"y", look_at, true},
-                 {"X", look_at, true},
-                 {"G", look_at, true},
-                 {"M", look_at, true},
-                 {"S", look_at, true},
-                 {"d", look_at, true},
-                 {"g", look_at, true},
-                 {"m", look_at, true},
-                 {"s", look_at, true},
-                 {"t", look_at, true},
-                 {"w", look_at, true}};
-    for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS && !c->ended; i++) {
+                 {"Z", visit_row, true},
+                 {"x", visit_row, true},
+                 {"y", visit_row, true},
+                 {"X", visit_row, true},
+                 {"G", visit_row, true},
+                 {"M", visit_row, true},
+                 {"S", visit_row, true},
+                 {"d", visit_row, true},
+                 {"g", visit_row, true},
+                 {"m", visit_row, true},
+                 {"s", visit_row, true},
+                 {"t", visit_row, true},
+                 {"w", visit_row, true}};
+    for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS && !c->is_cancelled; i++) {
         if (c->walk || !PARTS[i].of_view)
-            store_scan(c->m->o.store, bytes_of_str(PARTS[i].prefix), PARTS[i].look, c);
+            store_scan(c->m->o.store, bytes_of_str(PARTS[i].prefix), PARTS[i].visit, c);
     }
 }
 
-static void balance(struct checking *c)
+static void check_totals(struct checking *c)
 {
     const struct machine *m = c->m;
     check_count(c, "profiles", m->counters.profiles, c->live);
@@ -290,18 +291,18 @@ static void balance(struct checking *c)
     if (of_map)
         found(c, 0, "%s", of_map);
     check_count(c, "fragments", c->fragments, c->identities);
-    check_count(c, "entries of tables", c->tabled, c->in_tables);
-    check_count(c, "blocks of ledgers", c->ledgered, c->in_ledgers);
+    check_count(c, "entries of tables", c->table_entries, c->table_entries_found);
+    check_count(c, "blocks of ledgers", c->ledger_blocks, c->ledger_blocks_found);
 }
 
 /* Reports the sticky errors of a store view, which no other code reads. */
-static void tell_errors(struct checking *c)
+static void report_errors(struct checking *c)
 {
     struct error err;
     if (machine_error(c->m, &err) != ERR_OK)
         found(c, 0, "%s", err.msg);
     if (store_error(c->m->o.store, &err) != ERR_OK)
-        found(c, 0, "not all of it can be read: %s", err.msg);
+        found(c, 0, "some rows cannot be read: %s", err.msg);
 }
 
 bool machine_check(struct machine *m, const struct machine_walk *walk, struct arena *arena,
@@ -312,11 +313,11 @@ bool machine_check(struct machine *m, const struct machine_walk *walk, struct ar
     store_view_on_damage(m->o.store, on_damaged, &c);
     walk_rows(&c);
     store_view_on_damage(m->o.store, NULL, NULL);
-    if (c.ended)
+    if (c.is_cancelled)
         return false;
-    balance(&c);
+    check_totals(&c);
     if (walk)
-        tell_errors(&c);
+        report_errors(&c);
     if (c.more && !c.rows) {
         reply_fail(out, ERR_NOMEM, "no memory for the reply");
         return true;

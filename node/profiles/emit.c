@@ -58,7 +58,7 @@ struct waiting {
     struct waiting *next;
 };
 
-struct differing {
+struct view_diff {
     struct machine *m;
     const struct profile *p;
     struct waiting *waiting;
@@ -75,7 +75,7 @@ static bool has_value(const struct schema_trait *t, const struct fact *f)
     return f && f->type == (is_number(t) ? FACT_NUMBER : FACT_TEXT);
 }
 
-static void emit_trait(const struct differing *d, const struct schema_trait *t,
+static void emit_trait(const struct view_diff *d, const struct schema_trait *t,
                        const struct fact *before, const struct fact *after)
 {
     bool was = has_value(t, before), is = has_value(t, after);
@@ -104,7 +104,7 @@ static void emit_trait(const struct differing *d, const struct schema_trait *t,
     }
 }
 
-static void let_wait(struct differing *d, const struct schema_trait *t)
+static void defer_trait(struct view_diff *d, const struct schema_trait *t)
 {
     for (const struct waiting *w = d->waiting; w; w = w->next) {
         if (w->trait == t)
@@ -115,7 +115,7 @@ static void let_wait(struct differing *d, const struct schema_trait *t)
     d->waiting = w;
 }
 
-static void emit_waiting(const struct differing *d)
+static void emit_deferred(const struct view_diff *d)
 {
     for (const struct waiting *w = d->waiting; w; w = w->next) {
         struct fact was = lots_trait(d->m, d->p->shown, w->trait);
@@ -124,7 +124,7 @@ static void emit_waiting(const struct differing *d)
     }
 }
 
-static void differs_trait(struct differing *d, const struct fact *before, const struct fact *after)
+static void diff_trait(struct view_diff *d, const struct fact *before, const struct fact *after)
 {
     const struct fact *f = after ? after : before;
     const struct schema_trait *t = schema_trait_by_id(d->m->o.schema, f->name);
@@ -141,14 +141,14 @@ static void differs_trait(struct differing *d, const struct fact *before, const 
             emit(d->m, &op);
     } else if (!is_current || f->kind == FACT_SOURCE || t->expires.months ||
                (f->kind != FACT_SUM && facts_trait_is_mixed(d->p->view, t))) {
-        let_wait(d, t);
+        defer_trait(d, t);
     } else {
         emit_trait(d, t, before, after);
     }
 }
 
-static void differs_span(const struct differing *d, const struct fact *before,
-                         const struct fact *after)
+static void diff_span(const struct view_diff *d, const struct fact *before,
+                      const struct fact *after)
 {
     const struct fact *f = after ? after : before;
     struct index_op op = {.member = d->p->id, .name = f->name, .text = f->sub, .on = after != NULL};
@@ -166,7 +166,7 @@ static void differs_span(const struct differing *d, const struct fact *before,
 }
 
 /* The index has the lots that are still valid; the others are out of the balance already. */
-static void differs_lot(struct differing *d, const struct fact *before, const struct fact *after)
+static void diff_lot(struct view_diff *d, const struct fact *before, const struct fact *after)
 {
     const struct fact *f = after ? after : before;
     const struct schema_trait *t = schema_trait_by_id(d->m->o.schema, f->name);
@@ -177,12 +177,12 @@ static void differs_lot(struct differing *d, const struct fact *before, const st
     op.number = wide_bounded((after ? after->sum : 0) - (before ? before->sum : 0));
     if (last.day >= d->m->today)
         emit(d->m, &op);
-    let_wait(d, t);
+    defer_trait(d, t);
 }
 
-static void differs(void *ctx, const struct fact *before, const struct fact *after)
+static void on_difference(void *ctx, const struct fact *before, const struct fact *after)
 {
-    struct differing *d = ctx;
+    struct view_diff *d = ctx;
     const struct fact *f = after ? after : before;
     struct index_op op = {.member = d->p->id, .name = f->name, .text = f->sub};
     bool was = false;
@@ -201,7 +201,7 @@ static void differs(void *ctx, const struct fact *before, const struct fact *aft
         break;
     case FACT_CHANNEL:
     case FACT_EVENT:
-        differs_span(d, before, after);
+        diff_span(d, before, after);
         return;
     case FACT_LATEST:
     case FACT_FIRST:
@@ -210,10 +210,10 @@ static void differs(void *ctx, const struct fact *before, const struct fact *aft
     case FACT_SUM:
     case FACT_UNION:
     case FACT_SOURCE:
-        differs_trait(d, before, after);
+        diff_trait(d, before, after);
         return;
     case FACT_LOT:
-        differs_lot(d, before, after);
+        diff_lot(d, before, after);
         return;
     case FACT_TOTAL:
     case FACT_FIELDS:
@@ -227,21 +227,21 @@ static void differs(void *ctx, const struct fact *before, const struct fact *aft
 
 void emit_view(struct machine *m, struct profile *p)
 {
-    struct differing d = {.m = m, .p = p};
+    struct view_diff d = {.m = m, .p = p};
     if (m->o.emit && p->shown.data != p->view.data)
-        facts_diff(p->shown, p->view, differs, &d);
-    emit_waiting(&d);
+        facts_diff(p->shown, p->view, on_difference, &d);
+    emit_deferred(&d);
     p->shown = p->view;
 }
 
 void emit_join(struct machine *m, struct profile *p, struct bytes facts)
 {
-    struct differing d = {.m = m, .p = p};
+    struct view_diff d = {.m = m, .p = p};
     emit_view(m, p);
     buf_reset(&m->join);
-    facts_join_diff(p->view, facts, &m->join, m->o.emit ? differs : NULL, &d);
+    facts_join_diff(p->view, facts, &m->join, m->o.emit ? on_difference : NULL, &d);
     profile_set_view(p, arena_must_copy(&m->scratch, buf_bytes(&m->join)));
-    emit_waiting(&d);
+    emit_deferred(&d);
     p->shown = p->view;
 }
 
@@ -253,21 +253,21 @@ static void emit_event(struct machine *m, one_id member, name_id event, int32_t 
     const struct schema_event *e = schema_event_by_id(m->o.schema, event);
     if (!e)
         return;
-    struct index_event metrics = {.day = day,
-                                  .count = (int32_t)(count > INT32_MAX   ? INT32_MAX
-                                                     : count < INT32_MIN ? INT32_MIN
-                                                                         : count)};
+    struct index_event totals = {.day = day,
+                                 .count = (int32_t)(count > INT32_MAX   ? INT32_MAX
+                                                    : count < INT32_MIN ? INT32_MIN
+                                                                        : count)};
     for (size_t i = 0; i < e->n_fields; i++) {
         for (size_t k = 0; k < n; k++) {
             if (fields[k].id != e->fields[i].id || fields[k].type != e->fields[i].type)
                 continue;
-            metrics.fields[i].present = true;
-            metrics.fields[i].text = fields[k].text;
-            metrics.fields[i].sum = fields[k].number;
+            totals.fields[i].present = true;
+            totals.fields[i].text = fields[k].text;
+            totals.fields[i].sum = fields[k].number;
         }
     }
     struct index_op op = {
-        .kind = INDEX_EVENT, .member = member, .name = event, .on = true, .event = &metrics};
+        .kind = INDEX_EVENT, .member = member, .name = event, .on = true, .event = &totals};
     emit(m, &op);
 }
 

@@ -175,7 +175,7 @@ static one_id find_leftover(struct machine *m, const struct notice *n)
     return oldest;
 }
 
-static void bar(struct machine *m, const struct notice *n, const struct record_id *id)
+static void put_barrier(struct machine *m, const struct notice *n, const struct record_id *id)
 {
     struct barrier b;
     (void)barrier_get(m, id->id, &b);
@@ -228,7 +228,7 @@ static void forget(struct machine *m, const struct notice *n, const struct recor
         return;
     }
     if (machine_owns(m, slot_of_identity(id->id)))
-        bar(m, n, id);
+        put_barrier(m, n, id);
     if (n->cause == CAUSE_ERASED)
         refused_forget(m, identity_digest(id->id));
 }
@@ -237,7 +237,7 @@ void erase_forget(struct machine *m, const struct command *c, struct reply *out)
 {
     struct notice n = {.cause = CAUSE_ERASED};
     if (c->content.len > 0 && !notice_decode(m, c->content, &n)) {
-        reply_fail(out, ERR_MALFORMED, "notice of the identities to forget");
+        reply_fail(out, ERR_MALFORMED, "the notice to forget is malformed");
         return;
     }
     if (n.cause != CAUSE_FREED)
@@ -285,7 +285,7 @@ void erase_finish(struct machine *m, struct profile *p, struct bytes marks, stru
     if (n.cause != CAUSE_FREED)
         erase_mark_files(m);
     if (n.cause == CAUSE_ERASED && !sign_receipt(m, p->id, marks)) {
-        reply_fail(out, ERR_MALFORMED, "marks of the shards");
+        reply_fail(out, ERR_MALFORMED, "the shards' erasure counts are malformed");
         return;
     }
     store_del(m->o.store, notice_key(m, p->id));

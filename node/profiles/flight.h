@@ -12,8 +12,8 @@
 struct flight_entry {
     one_id profile; /* 0: free */
     msec_t began;
-    msec_t lent_until; /* paces the copies of its content for helpers (read.c); not stored */
-    uint32_t n_lent;
+    msec_t paced_until; /* paces the copies of its content for helpers (read.c); not stored */
+    uint32_t n_copies;
 };
 struct flight {
     struct flight_entry *slots;

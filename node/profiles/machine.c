@@ -122,7 +122,7 @@ enum error_code machine_open(const struct machine_options *o, struct machine **o
     if (!m)
         return error_set(err, ERR_NOMEM, "no memory for a machine");
     m->o = *o;
-    schema_follow(m);
+    schema_adopt(m);
     arena_init(&m->scratch, 0);
     enum error_code code = load(m, err);
     if (code != ERR_OK) {
@@ -295,7 +295,7 @@ static bool may_run(struct machine *m, const struct command *c, struct reply *ou
         return false;
     }
     if (!is_complete(c)) {
-        reply_fail(out, ERR_MALFORMED, "the command lacks a field or has too long a one");
+        reply_fail(out, ERR_MALFORMED, "a field of the command is missing or too long");
         return false;
     }
     int slot = slot_of_command(c);

@@ -47,7 +47,7 @@ struct machine {
 };
 
 /* REFUSED_KEPT: the number of newest refused pairs that are kept. */
-enum { REFUSED_KEPT = 1 << 20, HOLDERS_MAX = 1024, CONTENT_MAX = 32 << 20, SPLIT_HOPS_MAX = 64 };
+enum { REFUSED_KEPT = 1 << 20, HOLDERS_MAX = 1024, CONTENT_MAX = 32 << 20, LOCAL_HOPS_MAX = 64 };
 enum { BORN_TOMBSTONE_MS = 10 * 60 * 1000 };
 
 /* Remembers that the state is damaged; `what` names the kind of row. */
@@ -172,8 +172,6 @@ void profile_move(struct machine *m, struct profile *p, uint8_t to);
 
 /* Adds an unowned identity to the record, with an empty fragment. */
 void profile_bind(struct machine *m, struct profile *p, struct identity id, uint32_t version);
-/* Deletes fragments, message ids, behaviour and view, and the handles with them. */
-void profile_drop_content(struct machine *m, struct profile *p);
 /* Recomputes the join of its fragments, in the scratch arena. */
 struct bytes profile_fold(struct machine *m, const struct record *r);
 
@@ -371,7 +369,7 @@ bool segments_may_change(const struct machine *m, const struct command *c, struc
 /* schema.c: the schema of the log ('s' row). */
 enum error_code schema_row_load(struct machine *m, struct schema_version **out, struct error *err);
 /* Switches the machine to the catalogue's schema. */
-void schema_follow(struct machine *m);
+void schema_adopt(struct machine *m);
 void schema_row_put(struct machine *m);
 void schema_set(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
 /* Was the event prepared with this shard's schema? If not, fills the reply. */

@@ -20,7 +20,7 @@ static enum error_code check_cluster(const struct machine *m, const struct clust
     const struct cluster_map *of = m->o.map;
     if (map->cluster_id != of->cluster_id || map->n_shards != of->n_shards ||
         memcmp(map->shard_of_slot, of->shard_of_slot, sizeof map->shard_of_slot) != 0)
-        return error_set(err, ERR_MISMATCH, "the cluster map is of another cluster");
+        return error_set(err, ERR_MISMATCH, "the cluster map belongs to another cluster");
     return ERR_OK;
 }
 
@@ -63,15 +63,17 @@ const char *map_row_finding(struct machine *m)
     struct bytes value;
     bool is_there = store_get(m->o.store, bytes_of_str(ROW_KEY), &value);
     if (!is_authority(m))
-        return is_there ? "a cluster map is here, which belongs to shard 0" : NULL;
+        return is_there ? "this shard has a cluster map, but only shard 0 may" : NULL;
     if (is_there != (machine_map(m) != NULL))
-        return is_there ? "the cluster map is not known" : "the row of the cluster map is missing";
+        return is_there ? "the cluster map is stored but not loaded"
+                        : "the row of the cluster map is missing";
     if (!is_there)
         return NULL;
     buf_reset(&m->row);
     cluster_map_encode(m->map, &m->row);
-    return bytes_equal(value, buf_bytes(&m->row)) ? NULL
-                                                  : "the row of the cluster map is another one";
+    return bytes_equal(value, buf_bytes(&m->row))
+               ? NULL
+               : "the row of the cluster map differs from the map in memory";
 }
 
 /* --- the command --- */
@@ -95,7 +97,7 @@ static enum error_code change(struct machine *m, const struct map_change *c, uin
     if (c->op == MAP_CHANGE_SEED)
         return seed(m, c->map, err);
     if (!machine_map(m))
-        return error_set(err, ERR_BUSY, "the cluster has no map yet: ask again");
+        return error_set(err, ERR_BUSY, "the cluster has no map yet: retry");
     uint64_t epoch = m->map->epoch;
     enum error_code rc = map_change_apply(m->map, c, m->clock, task, err);
     if (m->map->epoch != epoch)

@@ -47,7 +47,7 @@ struct trimming {
     uint32_t oldest; /* the receipt time of that one */
 };
 
-static bool lets_go(struct trimming *t, uint32_t at_s)
+static bool should_drop(struct trimming *t, uint32_t at_s)
 {
     bool old = t->now_s >= at_s && t->now_s - at_s > (uint64_t)t->m->o.dedup_hours * 3600;
     if (old && t->spare > 0) {
@@ -64,10 +64,10 @@ static bool lets_go(struct trimming *t, uint32_t at_s)
 
 static bool drops(void *ctx, const struct table_entry *e)
 {
-    return lets_go(ctx, time_of(e));
+    return should_drop(ctx, time_of(e));
 }
 
-static uint32_t oldest_beside(struct machine *m, const struct memory *mem, uint64_t hash)
+static uint32_t oldest_in_row(struct machine *m, const struct memory *mem, uint64_t hash)
 {
     uint32_t oldest = UINT32_MAX;
     for (size_t i = 0; i < mem->n_recent; i++)
@@ -83,7 +83,7 @@ static void trim_recent(struct memory *mem, struct trimming *t)
 {
     size_t n = 0;
     for (size_t i = 0; i < mem->n_recent; i++) {
-        if (!lets_go(t, mem->recent[i].at_s))
+        if (!should_drop(t, mem->recent[i].at_s))
             mem->recent[n++] = mem->recent[i];
     }
     mem->n_recent = n;
@@ -127,7 +127,7 @@ void memory_add(struct machine *m, struct memory *mem, uint64_t hash)
                          .spare = n > m->o.dedup_min ? n - m->o.dedup_min : 0,
                          .over = n > m->o.dedup_max};
     if (t.over)
-        t.oldest = oldest_beside(m, mem, hash);
+        t.oldest = oldest_in_row(m, mem, hash);
     if (t.spare > 0)
         trim_recent(mem, &t);
     add_all(m, mem, &now, 1, t.spare > 0 ? &t : NULL);

@@ -297,7 +297,7 @@ static void refuse(struct machine *m, struct profile *w, enum refusal reason, st
 }
 
 /* True if the winner cannot absorb: STALE if the attempt is over, BUSY while it is merging. */
-static bool is_settled(const struct profile *w, const struct command *c, struct reply *out)
+static bool cannot_absorb(const struct profile *w, const struct command *c, struct reply *out)
 {
     bool over = w->rec.gate != c->gate;
     if (!over && w->rec.state == PROFILE_LIVE)
@@ -387,14 +387,14 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
         reply_absorbed(&w, 0, &content, arena, out);
         return;
     }
-    if (is_settled(&w, c, out))
+    if (cannot_absorb(&w, c, out))
         return;
     if (record_find(&w.rec, c->ids[0]) < 0) {
         refuse(m, &w, REFUSAL_NONE, out);
         return;
     }
     if (!take_content(m, c, &content)) {
-        reply_fail(out, ERR_MALFORMED, "content of the profile to absorb");
+        reply_fail(out, ERR_MALFORMED, "the content to absorb is malformed");
         return;
     }
     struct record l = record_of_content(m, &content);
@@ -427,7 +427,7 @@ static bool is_merging_at(const struct profile *l, const struct command *c)
 /* A finished claim needs no tombstone. Its One-ID was never given out (readers continue to the
  * target, see router/merge/read.c), nothing was merged into it, and its only index entry, which is
  * in this shard, has moved on. */
-static bool may_be_forgotten(struct machine *m, const struct profile *l)
+static bool needs_no_tombstone(struct machine *m, const struct profile *l)
 {
     const struct record *r = &l->rec;
     struct entry e;
@@ -448,7 +448,7 @@ void merge_done(struct machine *m, const struct command *c, struct reply *out)
         return;
     if (!l.rec.born_merging)
         emit_remove(m, l.id);
-    profile_move(m, &l, may_be_forgotten(m, &l) ? PROFILE_ABSENT : PROFILE_REDIRECT);
+    profile_move(m, &l, needs_no_tombstone(m, &l) ? PROFILE_ABSENT : PROFILE_REDIRECT);
     profile_save(m, &l);
 }
 

@@ -6,7 +6,7 @@
 
 /* Each displacement rewrites the record and leaves a pointer in it. Beyond these bounds the limit
  * refuses new identities. */
-enum { TRADES_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
+enum { DISPLACEMENTS_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
 
 struct aged {
     msec_t linked;
@@ -16,7 +16,7 @@ struct aged {
 
 bool newest_applies(const struct schema_namespace *ns, const struct record *r)
 {
-    return ns->keeps_newest && r->more_moved < TRADES_MAX && r->more.n < TABLE_ENTRIES_MAX;
+    return ns->keeps_newest && r->more_moved < DISPLACEMENTS_MAX && r->more.n < TABLE_ENTRIES_MAX;
 }
 
 static int oldest_first(const void *a, const void *b)

@@ -66,7 +66,7 @@ static const char *plan_unlink(struct machine *m, const struct record *r, const 
     for (size_t i = 1; i < c->n_ids; i++) {
         ptrdiff_t at = record_find(r, c->ids[i]);
         if (at < 0)
-            return "these identities are not all of one person";
+            return "these identities do not all belong to one person";
         if (at == stays)
             return "an identity cannot both stay and leave";
         leaves[at] = true;
@@ -131,8 +131,8 @@ static uint32_t attempt_of(const struct command *c)
 }
 
 /* Records in `p` that the identities moved to `q`, and increments their versions. */
-static void hand_over(struct machine *m, struct profile *p, struct profile *q, uint32_t attempt,
-                      bool is_freed)
+static void move_identities(struct machine *m, struct profile *p, struct profile *q,
+                            uint32_t attempt, bool is_freed)
 {
     struct record *r = &p->rec;
     struct number_set digests = number_set_new(&m->scratch, q->rec.n_ids);
@@ -169,7 +169,7 @@ static void keep_others(struct machine *m, struct profile *p, const bool *leaves
 }
 
 /* A new record beside `p`, in the same slot. Its One-ID is 0 if there is none left. */
-static struct profile open_beside(struct machine *m, const struct profile *p, const bool *leaves)
+static struct profile open_sibling(struct machine *m, const struct profile *p, const bool *leaves)
 {
     struct profile q = {.id = machine_new_one_id(m, slot_of_one_id(p->id), p->id),
                         .rec = part_side(m, &p->rec, leaves, true)};
@@ -214,11 +214,11 @@ static void list_holders(const struct record *r, struct arena *arena, struct rep
 static one_id unlink_side(struct machine *m, struct profile *p, const bool *leaves,
                           const struct command *c, struct arena *arena, struct reply *out)
 {
-    struct profile q = open_beside(m, p, leaves);
+    struct profile q = open_sibling(m, p, leaves);
     if (q.id == 0)
         return 0;
     keep_others(m, p, leaves);
-    hand_over(m, p, &q, attempt_of(c), false);
+    move_identities(m, p, &q, attempt_of(c), false);
     mark_named(m, p, &q, c);
     memory_copy(m, &p->memory, &q.memory);
     profile_set_view(&q, profile_fold(m, &q.rec));
@@ -287,7 +287,7 @@ static bool has_link(struct machine *m, const struct record_id *id)
 
 one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const struct command *by)
 {
-    struct profile q = open_beside(m, p, leaves);
+    struct profile q = open_sibling(m, p, leaves);
     bool *needless = flags_new(m, p->rec.n_ids), has_data = false;
     if (q.id == 0)
         return 0;
@@ -311,7 +311,7 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
         k++;
     }
     keep_others(m, p, needless);
-    hand_over(m, p, &q, by ? attempt_of(by) : 0, true);
+    move_identities(m, p, &q, by ? attempt_of(by) : 0, true);
     emit_view(m, p);
     profile_save_all(m, p);
     q.rec.n_edges = 0;
@@ -346,8 +346,8 @@ static bool is_done(struct machine *m, const struct profile *p, const struct com
     return true;
 }
 
-static void carry_out(struct machine *m, struct profile *p, const bool *leaves,
-                      const struct command *c, struct arena *arena, struct reply *out)
+static void apply_change(struct machine *m, struct profile *p, const bool *leaves,
+                         const struct command *c, struct arena *arena, struct reply *out)
 {
     profile_load_view(m, p);
     if (c->type == COMMAND_ERASE) {
@@ -378,7 +378,7 @@ void part_change(struct machine *m, const struct command *c, struct arena *arena
     overflow_fetch_all(m, &p.rec);
     struct parting plan = part_plan(m, &p.rec, change, c);
     if (!plan.obstacle && (c->cursor == 0 || c->cursor == plan.fingerprint)) {
-        carry_out(m, &p, plan.leaves, c, arena, out);
+        apply_change(m, &p, plan.leaves, c, arena, out);
         return;
     }
     p.rec.epoch++; /* STALE is final: a late copy must not succeed */

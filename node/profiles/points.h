@@ -33,7 +33,7 @@ void lots_settle(struct machine *m, struct profile *p, bool writes);
 /* --- spend.c --- */
 
 /* The other functions here require an APPLY that has passed this check. */
-bool bookings_are_sound(const struct command *c);
+bool bookings_are_valid(const struct command *c);
 /* Tests the spends of a non-duplicate APPLY against the LIVE profile that holds ids[0] (`p` NULL:
  * there is none). `is_linked`: no identity of the event is left to link. True: the event must stop,
  * and `out` is BALANCE or SHORT. The caller saves the profile. */

@@ -30,7 +30,7 @@ static bool has_content(uint8_t state)
 }
 
 /* The invariants of a record in each state. */
-static bool is_in_order(const struct profile *p)
+static bool is_consistent(const struct profile *p)
 {
     const struct record *r = &p->rec;
     switch (r->state) {
@@ -119,11 +119,42 @@ one_id profile_next(struct machine *m, const struct record *r, struct identity i
     return r->state == PROFILE_REDIRECT ? r->target : 0;
 }
 
+/* Deletes fragments, message ids, behaviour and view, and clears the handles. */
+static void drop_content(struct machine *m, struct profile *p)
+{
+    struct memory memory = {0};
+    struct bytes row, view;
+    /* No handle: it was merged inside this shard, and the winner owns the content. */
+    bool has_any = p->rec.n_ids > 0 && p->rec.ids[0].handle != 0;
+    if (has_any)
+        overflow_fetch_all(m, &p->rec);
+    if (has_any && p->rec.n_ids > 1 && store_get(m->o.store, view_key(m, p->id), &row))
+        (void)view_row_take(row, &memory, &view);
+    for (size_t i = 0; i < p->rec.n_ids; i++) {
+        struct record_id *id = &p->rec.ids[i];
+        struct fragment f;
+        if (id->handle == 0)
+            continue;
+        if (fragment_get(m, id->handle, &f))
+            behaviour_drop(m, id->handle, &f);
+        ledger_drop(m, id->handle, &f);
+        if (p->rec.n_ids == 1)
+            memory = f.memory;
+        store_del(m->o.store, key_of_number(m, 'F', id->handle));
+        id->handle = 0;
+        m->counters.identities--;
+    }
+    memory_delete(m, &memory);
+    if (p->rec.n_ids > 1)
+        store_del(m->o.store, view_key(m, p->id));
+    p->rec.n_edges = 0;
+}
+
 void profile_move(struct machine *m, struct profile *p, uint8_t to)
 {
     assert(p->rec.state < STATES && to < STATES && may_move[p->rec.state][to]);
     if (has_content(p->rec.state) && !has_content(to))
-        profile_drop_content(m, p);
+        drop_content(m, p);
     if (to == PROFILE_REDIRECT || to == PROFILE_ERASING)
         keep_digests(m, &p->rec);
     if (to != PROFILE_MERGING)
@@ -138,7 +169,7 @@ void profile_move(struct machine *m, struct profile *p, uint8_t to)
     p->rec.state = to;
     p->changed = true;
     m->dirty = true;
-    assert(is_in_order(p));
+    assert(is_consistent(p));
 }
 
 /* --- rows --- */
@@ -254,36 +285,6 @@ void profile_bind(struct machine *m, struct profile *p, struct identity id, uint
     p->changed = true;
     m->counters.identities++;
     m->dirty = true;
-}
-
-void profile_drop_content(struct machine *m, struct profile *p)
-{
-    struct memory memory = {0};
-    struct bytes row, view;
-    /* No handle: it was merged inside this shard, and the winner owns the content. */
-    bool has_any = p->rec.n_ids > 0 && p->rec.ids[0].handle != 0;
-    if (has_any)
-        overflow_fetch_all(m, &p->rec);
-    if (has_any && p->rec.n_ids > 1 && store_get(m->o.store, view_key(m, p->id), &row))
-        (void)view_row_take(row, &memory, &view);
-    for (size_t i = 0; i < p->rec.n_ids; i++) {
-        struct record_id *id = &p->rec.ids[i];
-        struct fragment f;
-        if (id->handle == 0)
-            continue;
-        if (fragment_get(m, id->handle, &f))
-            behaviour_drop(m, id->handle, &f);
-        ledger_drop(m, id->handle, &f);
-        if (p->rec.n_ids == 1)
-            memory = f.memory;
-        store_del(m->o.store, key_of_number(m, 'F', id->handle));
-        id->handle = 0;
-        m->counters.identities--;
-    }
-    memory_delete(m, &memory);
-    if (p->rec.n_ids > 1)
-        store_del(m->o.store, view_key(m, p->id));
-    p->rec.n_edges = 0;
 }
 
 struct bytes profile_fold(struct machine *m, const struct record *r)

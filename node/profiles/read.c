@@ -110,8 +110,8 @@ void reply_locate(struct machine *m, const struct profile *p, const struct comma
 }
 
 /* Extends the reply for a router that wants to merge another profile into this one. */
-static void reply_to_a_guest(struct machine *m, const struct profile *p, const struct command *c,
-                             struct arena *arena, struct reply *out)
+static void add_merge_verdict(struct machine *m, const struct profile *p, const struct command *c,
+                              struct arena *arena, struct reply *out)
 {
     if (out->status != REPLY_HERE || c->held.len == 0)
         return;
@@ -130,20 +130,20 @@ static void reply_to_a_guest(struct machine *m, const struct profile *p, const s
  * winner's log. A thousand events with one shared key would do so a thousand times. So a leaky
  * bucket paces the copies by size, and helpers beyond a short burst must retry. Each copy costs
  * more than the last, or helpers would keep a slow cluster from ever finishing. */
-enum { LEND_MS = 2, LEND_BYTES_A_MS = 256, LEND_BURST_MS = 100, LEND_MAX_MS = 2000 };
+enum { COPY_MS = 2, COPY_BYTES_PER_MS = 256, COPY_BURST_MS = 100, COPY_MAX_MS = 2000 };
 
-static bool is_lent_out(const struct flight_entry *f, msec_t now_ms)
+static bool is_throttled(const struct flight_entry *f, msec_t now_ms)
 {
     /* No pacing if the time is unknown or was set back. */
-    return now_ms != 0 && f->lent_until - now_ms > LEND_BURST_MS &&
-           f->lent_until - now_ms <= LEND_MAX_MS;
+    return now_ms != 0 && f->paced_until - now_ms > COPY_BURST_MS &&
+           f->paced_until - now_ms <= COPY_MAX_MS;
 }
 
-static void lend(struct flight_entry *f, msec_t now_ms, size_t bytes)
+static void charge_copy(struct flight_entry *f, msec_t now_ms, size_t bytes)
 {
-    msec_t cost = ++f->n_lent * (LEND_MS + (msec_t)(bytes / LEND_BYTES_A_MS));
-    msec_t owed = (f->lent_until > now_ms ? f->lent_until - now_ms : 0) + cost;
-    f->lent_until = now_ms + (owed < LEND_MAX_MS ? owed : LEND_MAX_MS);
+    msec_t cost = ++f->n_copies * (COPY_MS + (msec_t)(bytes / COPY_BYTES_PER_MS));
+    msec_t owed = (f->paced_until > now_ms ? f->paced_until - now_ms : 0) + cost;
+    f->paced_until = now_ms + (owed < COPY_MAX_MS ? owed : COPY_MAX_MS);
 }
 
 void read_locate(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
@@ -158,13 +158,13 @@ void read_locate(struct machine *m, msec_t now_ms, const struct command *c, stru
                 (struct reply){.status = REPLY_KNOWN, .profile = e.profile, .version = e.version};
         else
             *out = (struct reply){.status = REPLY_ABSENT};
-    } else if (helped && is_lent_out(helped, now_ms)) {
-        reply_fail(out, ERR_BUSY, "others are finishing this merge");
+    } else if (helped && is_throttled(helped, now_ms)) {
+        reply_fail(out, ERR_BUSY, "other requests are finishing this merge: retry");
     } else if (profile_load_with(m, c->profile, c->ids, c->n_ids, &p)) {
         reply_locate(m, &p, c, arena, out);
-        reply_to_a_guest(m, &p, c, arena, out);
+        add_merge_verdict(m, &p, c, arena, out);
         if (helped)
-            lend(helped, now_ms, out->content.len);
+            charge_copy(helped, now_ms, out->content.len);
     } else {
         *out = (struct reply){.status = REPLY_ABSENT};
     }
@@ -238,7 +238,7 @@ static one_id first_to_ask(struct machine *m, const struct command *c)
 void read_get(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
     one_id at = first_to_ask(m, c);
-    for (int hops = 0; hops < SPLIT_HOPS_MAX; hops++) {
+    for (int hops = 0; hops < LOCAL_HOPS_MAX; hops++) {
         struct profile p;
         if (at && !machine_owns(m, slot_of_one_id(at))) {
             *out = (struct reply){.status = REPLY_GOTO, .profile = at};

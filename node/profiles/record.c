@@ -360,7 +360,7 @@ static bool take_section(unsigned kind, struct reader *r, struct arena *arena, s
     }
 }
 
-static bool is_sound(const struct record *r)
+static bool is_valid(const struct record *r)
 {
     switch (r->state) {
     case PROFILE_LIVE:
@@ -404,7 +404,7 @@ bool record_decode(struct bytes in, struct arena *arena, struct record *out)
     out->stored_edges = out->n_edges;
     out->stored_absorbed = out->n_absorbed;
     out->stored_moved = out->n_moved;
-    return is_sound(out);
+    return is_valid(out);
 }
 
 /* --- lookups --- */

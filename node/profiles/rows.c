@@ -161,7 +161,7 @@ struct bytes facts_built(struct machine *m, struct facts_builder *b)
 {
     buf_reset(&m->join);
     if (!facts_builder_finish(b, &m->join)) {
-        fputs("oneid: facts of the machine's own making are not facts\n", stderr);
+        fputs("oneid: the machine built invalid facts\n", stderr);
         abort();
     }
     return arena_must_copy(&m->scratch, buf_bytes(&m->join));

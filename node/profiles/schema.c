@@ -44,7 +44,7 @@ enum error_code schema_row_load(struct machine *m, struct schema_version **out, 
 
 /* --- the current schema --- */
 
-void schema_follow(struct machine *m)
+void schema_adopt(struct machine *m)
 {
     static const struct schema none;
     const struct schema_version *v = m->catalogue ? m->catalogue->schema : NULL;
@@ -90,8 +90,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
     }
     if (was && c->version != 0 && c->version != was->number)
         return error_set(err, ERR_CONFLICT,
-                         "the schema was changed meanwhile, from version %u to %u: compare again",
-                         c->version, was->number);
+                         "the schema has changed, from version %u to %u: compare again", c->version,
+                         was->number);
     enum error_code rc = schema_version_open(was ? was->number + 1 : 1, text, &next, err);
     if (rc == ERR_OK && was)
         rc = schema_check_change(was->config, next->config, c->convert, err);

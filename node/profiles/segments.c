@@ -44,7 +44,7 @@ void segments_adopt(struct machine *m, struct catalogue *next)
     put_version(m);
     if (next->schema != was->schema) {
         schema_row_put(m);
-        schema_follow(m);
+        schema_adopt(m);
     }
     catalogue_drop(was);
     watch_rows_segments_changed(m);
@@ -97,7 +97,7 @@ static enum error_code load_catalogue(struct machine *m, struct bytes head, stru
         return error_set(err, ERR_CORRUPT, "the rows of the saved segments are damaged");
     catalogue_drop(m->catalogue);
     m->catalogue = c;
-    schema_follow(m);
+    schema_adopt(m);
     return ERR_OK;
 }
 
@@ -133,13 +133,6 @@ void segments_answer(const struct machine *m, enum reply_status status, struct a
         reply_fail(out, ERR_NOMEM, "no memory for the reply");
 }
 
-static void fail(struct arena *arena, const struct error *err, struct reply *out)
-{
-    *out = (struct reply){.status = REPLY_ERROR,
-                          .error = err->code,
-                          .text = arena_copy(arena, bytes_of_str(err->msg))};
-}
-
 bool segments_may_change(const struct machine *m, const struct command *c, struct arena *arena,
                          struct reply *out)
 {
@@ -161,7 +154,7 @@ void segments_define(struct machine *m, const struct command *c, struct arena *a
     if (!segments_may_change(m, c, arena, out))
         return;
     if (catalogue_define(m->catalogue, c->name, c->expr, m->o.schema, &next, &err) != ERR_OK) {
-        fail(arena, &err, out);
+        reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }
     if (next != m->catalogue)
@@ -179,7 +172,7 @@ void segments_drop(struct machine *m, const struct command *c, struct arena *are
     if (!segments_may_change(m, c, arena, out))
         return;
     if (catalogue_remove(m->catalogue, c->name, &next, &err) != ERR_OK) {
-        fail(arena, &err, out);
+        reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }
     segments_adopt(m, next);
@@ -191,7 +184,7 @@ void segments_sync(struct machine *m, const struct command *c, struct reply *out
     struct error err;
     struct catalogue *next = NULL;
     if (m->o.shard == SEGMENTS_AUTHORITY) {
-        reply_fail(out, ERR_INVALID, "this shard takes no catalogue from others");
+        reply_fail(out, ERR_INVALID, "shard 0 owns the catalogue and accepts no copy");
         return;
     }
     enum error_code rc = catalogue_decode(c->content, m->o.schema, m->catalogue, &next, &err);
@@ -210,7 +203,7 @@ void segments_read(struct machine *m, const struct command *c, struct arena *are
                    struct reply *out)
 {
     if (!m->takes_events && m->o.shard == SEGMENTS_AUTHORITY)
-        reply_fail(out, ERR_BUSY, "the first schema is on its way into the log");
+        reply_fail(out, ERR_BUSY, "the first schema is not committed yet: retry");
     else if (c->catalogue == m->catalogue->version)
         *out = (struct reply){.status = REPLY_OK, .catalogue = m->catalogue->version};
     else

@@ -4,7 +4,7 @@
 
 #include <base/hash.h>
 
-bool bookings_are_sound(const struct command *c)
+bool bookings_are_valid(const struct command *c)
 {
     return bookings_check(c->bookings) && (unsigned)c->spend_step < SPEND_STEP_END &&
            c->day >= -BOOKING_DAY_MAX && c->day <= BOOKING_DAY_MAX;
@@ -16,7 +16,7 @@ struct verdict {
     bool is_short;
 };
 
-static struct verdict judge(const struct machine *m, struct bytes view, struct bytes bookings)
+static struct verdict test_spends(const struct machine *m, struct bytes view, struct bytes bookings)
 {
     struct reader r = reader_of(bookings);
     struct verdict v = {0};
@@ -64,7 +64,7 @@ static enum reply_status decide(enum spend_step step, bool is_short, bool is_lin
 bool spend_stops(struct machine *m, struct profile *p, const struct command *c, bool is_linked,
                  struct reply *out)
 {
-    struct verdict v = judge(m, p ? p->view : bytes_of(NULL, 0), c->bookings);
+    struct verdict v = test_spends(m, p ? p->view : bytes_of(NULL, 0), c->bookings);
     if (!v.counter)
         return false;
     bool was_refused = p && memory_has(m, &p->memory, refusal_hash(c));

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 enum {
-    ENTRIES_A_ROW = 32, /* on average; rows that are not split yet have up to twice as many */
+    ENTRIES_PER_ROW = 32, /* on average; rows that are not split yet have up to twice as many */
     ROWS_MAX = 1 << 24
 };
 
@@ -126,7 +126,7 @@ void table_add(struct machine *m, struct table *t, struct table_entry *entries, 
         return;
     if (t->number == 0)
         *t = (struct table){.number = machine_new_handle(m), .rows = 1};
-    while (t->n + n > (uint64_t)t->rows * ENTRIES_A_ROW)
+    while (t->n + n > (uint64_t)t->rows * ENTRIES_PER_ROW)
         grow(m, t);
     for (size_t i = 0; i < n; i++)
         entries[i].row = place_of(entries[i].hash, t->rows);

@@ -92,7 +92,7 @@ void watch_start(struct machine *m, const struct command *c, struct arena *arena
     enum error_code code = check_segment(m, c->name, &err);
     struct machine_watch *w = find(m, c->name);
     if (code == ERR_OK && !w && m->watches.n == INDEX_WATCHES_MAX)
-        code = error_set(&err, ERR_TOO_LARGE, "%d segments are watched already, no more can be",
+        code = error_set(&err, ERR_TOO_LARGE, "%d segments are watched already: stop a watch first",
                          INDEX_WATCHES_MAX);
     if (code != ERR_OK) {
         reply_fail_copy(out, code, err.msg, arena);

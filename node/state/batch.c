@@ -86,7 +86,8 @@ static enum error_code decode(struct arena *arena, const struct envelope *e,
     for (size_t i = 0; rc == ERR_OK && i < q->n; i++) {
         enum command_type type = q->commands[i].type;
         if (command_is_read(type) != (e->type == MESSAGE_SHARD_READ) || type >= COMMAND_COUNT)
-            rc = error_set(err, ERR_MALFORMED, "command %zu does not belong into this message", i);
+            rc =
+                error_set(err, ERR_MALFORMED, "command %zu is not allowed in this message type", i);
     }
     return rc;
 }

@@ -11,7 +11,7 @@ enum {
     HINT_FAR = 8, /* prefetch distance, in commands */
     HINT_NEAR = 4,
     WATCH_TEXTS_MAX = 16 << 20,
-    NAP_NS = 1000000
+    POLL_NS = 1000000
 };
 
 void committed_free(struct committed *e)
@@ -86,16 +86,16 @@ static void end_index_entry(struct state *s, msec_t time_ms)
 /* Running queries have deadlines, and new ones wait. */
 static void wait_for_queries(void)
 {
-    (void)nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
+    (void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
 }
 
-static void tell_schema(const struct state *s, const struct schema_version *v)
+static void notify_schema(const struct state *s, const struct schema_version *v)
 {
     if (v && s->options.on_schema)
         s->options.on_schema(s->options.ctx, v);
 }
 
-static void follow_schema(struct state *s)
+static void sync_schema(struct state *s)
 {
     enum index_followed done;
     while ((done = index_follow_schema(s->index, machine_schema(s->machine))) == INDEX_IN_USE)
@@ -104,14 +104,14 @@ static void follow_schema(struct state *s)
         fill_index(s, "the schema changed");
 }
 
-static void follow_catalogue(struct state *s)
+static void sync_catalogue(struct state *s)
 {
     struct catalogue *now = machine_catalogue(s->machine), *was = s->catalogue;
     if (now == was)
         return;
     if (now->schema != was->schema) {
-        tell_schema(s, now->schema);
-        follow_schema(s);
+        notify_schema(s, now->schema);
+        sync_schema(s);
     }
     (void)catalogue_keep(now);
     (void)pthread_mutex_lock(&s->catalogue_lock);
@@ -180,7 +180,7 @@ enum error_code state_open(const struct state_options *o, struct store *store,
     if (rc == ERR_OK) {
         s->catalogue = catalogue_keep(machine_catalogue(s->machine));
         s->merging = machine_in_flight(s->machine);
-        tell_schema(s, s->catalogue->schema);
+        notify_schema(s, s->catalogue->schema);
         rc = open_index(s, index_path, err);
     }
     *out = rc == ERR_OK ? s : NULL;
@@ -229,7 +229,7 @@ static void apply_request(struct state *s, msec_t time_ms, struct batch_request 
         if (i + HINT_NEAR < q->n)
             prefetch(s, &q->commands[i + HINT_NEAR], STORE_HINT_SECOND, INDEX_HINT_SECOND);
         machine_apply(s->machine, time_ms, &q->commands[i], arena, &reply);
-        follow_catalogue(s);
+        sync_catalogue(s);
         if (!q->is_own)
             batch_put_reply(q, &reply);
     }
@@ -309,8 +309,6 @@ void state_read(struct state *s, msec_t time_ms, const struct command *c, struct
     index_get_stats(s->index, &index);
     *stats = *out->stats;
     stats->applied = s->applied;
-    stats->disk_bytes = store_disk_bytes(s->store);
-    stats->memtable_bytes = store_active_bytes(s->store);
     stats->index_bytes = index.bytes;
     stats->index_members = index.members;
     stats->kernels = bytes_of_str(index_kernels());

@@ -156,7 +156,7 @@ static void grow(struct memtable *m)
     m->mask = mask;
 }
 
-static uint8_t *usual_chunk(struct memtable *m)
+static uint8_t *standard_chunk(struct memtable *m)
 {
     if (m->pool && m->pool->n > 0)
         return m->pool->chunks[--m->pool->n];
@@ -177,7 +177,7 @@ static uint32_t chunk_add(struct memtable *m, size_t heap_bytes)
         m->cap_chunks = cap;
         m->n_chunks = m->n_chunks ? m->n_chunks : 1;
     }
-    uint8_t *data = must(heap_bytes ? malloc(size) : usual_chunk(m), size);
+    uint8_t *data = must(heap_bytes ? malloc(size) : standard_chunk(m), size);
     m->chunks[m->n_chunks] =
         (struct memtable_chunk){.data = data, .heap_bytes = (uint32_t)heap_bytes};
     return m->n_chunks++;
@@ -307,7 +307,7 @@ static const struct record *next_record(const struct memtable *m, uint64_t *at)
     return NULL;
 }
 
-static struct memtable_record shown(const struct record *r)
+static struct memtable_record public_record(const struct record *r)
 {
     return (struct memtable_record){key_of(r), value_of(r), r->deleted};
 }
@@ -316,7 +316,7 @@ bool memtable_next(const struct memtable *m, uint64_t *at, struct memtable_recor
 {
     const struct record *r = next_record(m, at);
     if (r)
-        *out = shown(r);
+        *out = public_record(r);
     return r != NULL;
 }
 
@@ -404,7 +404,7 @@ struct memtable_order *memtable_sorted(const struct memtable *m)
 
 struct memtable_record memtable_at(const struct memtable_order *o)
 {
-    return shown(o->record);
+    return public_record(o->record);
 }
 
 uint64_t memtable_bytes(const struct memtable *m)

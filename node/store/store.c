@@ -200,7 +200,7 @@ uint64_t store_durable_index(const struct store *s)
 }
 
 /* Verifies a stored record's checksum and extracts its value. */
-static bool is_sound(struct bytes key, struct bytes record, struct bytes *value)
+static bool is_valid(struct bytes key, struct bytes record, struct bytes *value)
 {
     uint32_t sum;
     if (record.len < SUM_BYTES)
@@ -212,12 +212,12 @@ static bool is_sound(struct bytes key, struct bytes record, struct bytes *value)
 
 static bool unwrap(struct store *s, struct bytes key, struct bytes record, struct bytes *value)
 {
-    if (is_sound(key, record, value))
+    if (is_valid(key, record, value))
         return true;
     if (s->view_of)
         return false;
     struct error e;
-    (void)error_set(&e, ERR_CORRUPT, "%s: a value's check sum is wrong", s->disk.file);
+    (void)error_set(&e, ERR_CORRUPT, "%s: a value's checksum is wrong", s->disk.file);
     fail(s, &e);
     return false;
 }
@@ -228,7 +228,7 @@ static bool is_neighbour(MDB_val k, MDB_val v, struct bytes key, int side)
     struct bytes value;
     int order = bytes_compare(disk_bytes_of(k), key);
     return (side < 0 ? order < 0 : order > 0) &&
-           is_sound(disk_bytes_of(k), disk_bytes_of(v), &value);
+           is_valid(disk_bytes_of(k), disk_bytes_of(v), &value);
 }
 
 /* A damaged key would make a row look absent, and other shards would act on that answer. So a key
@@ -367,10 +367,10 @@ static int walk_disk(const struct scan *c, MDB_cursor *cursor)
             return 0;
         if (is_hidden(c->s, NULL, key))
             continue;
-        bool sound = unwrap(c->s, key, disk_bytes_of(v), &value);
-        if (!sound && c->s->on_damage)
+        bool valid = unwrap(c->s, key, disk_bytes_of(v), &value);
+        if (!valid && c->s->on_damage)
             c->s->on_damage(c->s->damage_ctx, key);
-        if (sound ? !c->cb(c->ctx, key, value) : !c->s->view_of)
+        if (valid ? !c->cb(c->ctx, key, value) : !c->s->view_of)
             return 0;
     }
     return rc == MDB_NOTFOUND ? 0 : rc;
@@ -510,7 +510,7 @@ enum error_code store_write_frozen(struct store *s, struct error *err)
 {
     assert(s->has_frozen);
     if (s->frozen_is_tainted)
-        return error_set(err, ERR_CORRUPT, "a read had failed before: the state is not written");
+        return error_set(err, ERR_CORRUPT, "checkpoint refused: an earlier read failed");
     if (s->frozen_is_written || !s->on_disk) {
         s->frozen_is_written = true;
         return ERR_OK;

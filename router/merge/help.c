@@ -84,13 +84,8 @@ static void finish(struct saga *s)
         ingest_after_help(s);
     else if (s->kind == SAGA_SWEEP)
         sweep_after_help(s);
-    else if (s->kind == SAGA_CHANGE)
+    else
         change_after_help(s);
-    else {
-        s->answer.helped = s->help.result == HELP_ABSORBED || s->help.result == HELP_ABORTED;
-        saga_answer(s);
-        saga_end(s);
-    }
 }
 
 /* One merge of the chain is settled. Finishes if it was root's, else locates root again. */
@@ -113,11 +108,6 @@ void help_start(struct saga *s, one_id root)
     saga_move(s, STATE_HELP);
     s->help = (struct help){.root = root, .result = HELP_NOT_MERGING};
     locate(s, root);
-}
-
-void help_saga_start(struct saga *s, const struct saga_help *in)
-{
-    help_start(s, in->profile);
 }
 
 static void absorb(struct saga *s, const struct reply *r)

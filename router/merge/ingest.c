@@ -101,12 +101,7 @@ void ingest_again(struct saga *s)
         saga_back_off(s, STATE_BACKOFF, g->restarts - RESTARTS_FREE);
 }
 
-void ingest_resume(struct saga *s)
-{
-    ingest_apply(s);
-}
-
-static bool input_is_sound(const struct saga_ingest *in)
+static bool input_is_valid(const struct saga_ingest *in)
 {
     return in->n_ids >= 1 && in->n_ids <= EVENT_IDENTITIES_MAX && in->n_bridging <= in->n_ids &&
            in->message_id.len > 0;
@@ -116,7 +111,7 @@ void ingest_start(struct saga *s, const struct saga_ingest *in)
 {
     struct ingest *g = &s->u.ingest;
 
-    assert(input_is_sound(in));
+    assert(input_is_valid(in));
     g->in = *in;
     g->profile = in->hints ? in->hints[0] : 0;
     g->epoch = g->gate = 0;

@@ -205,7 +205,7 @@ void link_on_reply(struct saga *s, struct link *l, const struct command *asked,
     } else if (r->status == REPLY_HERE) {
         on_here(s, l, asked, r);
     } else if (r->status == REPLY_GOTO) {
-        if (r->profile == 0 || hop_is_one_too_many(&l->hops, l->holder, r->profile))
+        if (r->profile == 0 || hop_exceeds_limit(&l->hops, l->holder, r->profile))
             l->state = LINK_AGAIN;
         else
             ask(s, l, r->profile);
@@ -414,7 +414,7 @@ void link_on_absorb(struct saga *s, struct loser *l, const struct reply *r)
 
 /* Not every loser was absorbed. Refused losers get an ABORT. The reply to the batch's APPLY adds no
  * information. */
-static void after_mixed(struct saga *s)
+static void after_partial_absorb(struct saga *s)
 {
     struct ingest *g = &s->u.ingest;
     bool is_self = identity_equal(g->losers[0].b, g->in.ids[0]);
@@ -439,7 +439,7 @@ void link_absorb_settle(struct saga *s)
 
     for (uint32_t k = 0; k < g->n_losers; k++) {
         if (g->losers[k].status != REPLY_ABSORBED) {
-            after_mixed(s);
+            after_partial_absorb(s);
             return;
         }
     }

@@ -75,7 +75,7 @@ static void answer_here(struct saga *s, const struct reply *r)
     answer(s, profile, r->content);
 }
 
-static void from_the_start(struct saga *s)
+static void restart(struct saga *s)
 {
     struct read *d = &s->u.read;
 
@@ -93,9 +93,8 @@ static void go_to(struct saga *s, one_id profile)
 {
     struct read *d = &s->u.read;
 
-    if (profile == 0 || profile == d->profile ||
-        hop_is_one_too_many(&d->hops, d->profile, profile)) {
-        from_the_start(s);
+    if (profile == 0 || profile == d->profile || hop_exceeds_limit(&d->hops, d->profile, profile)) {
+        restart(s);
         return;
     }
     d->profile = profile;
@@ -123,7 +122,7 @@ static void on_merging(struct saga *s, const struct reply *r)
     go_to(s, r->other);
 }
 
-static void ask_the_index(struct saga *s)
+static void ask_index(struct saga *s)
 {
     struct read *d = &s->u.read;
 
@@ -138,7 +137,7 @@ static void ask_the_index(struct saga *s)
 static void on_erased(struct saga *s, const struct reply *r)
 {
     if (s->u.read.hinted)
-        ask_the_index(s);
+        ask_index(s);
     else if (r->content.len > 0)
         answer(s, r->profile, r->content);
     else
@@ -169,7 +168,7 @@ static void on_lost(struct saga *s, const struct reply *r)
     struct read *d = &s->u.read;
 
     if (d->is_stale_ok) {
-        from_the_start(s);
+        restart(s);
         return;
     }
     if (d->has_snapshot && r->status != REPLY_ABSENT) {
@@ -181,11 +180,11 @@ static void on_lost(struct saga *s, const struct reply *r)
      * one of its losers is merging. */
     if (d->has_snapshot) {
         d->gone = d->profile;
-        from_the_start(s);
+        restart(s);
         return;
     }
     if (d->hinted) {
-        ask_the_index(s);
+        ask_index(s);
         return;
     }
     if (d->is_claim && r->status == REPLY_ELSE) {
@@ -196,7 +195,7 @@ static void on_lost(struct saga *s, const struct reply *r)
         saga_fail(s, ERR_NOT_FOUND);
         return;
     }
-    from_the_start(s);
+    restart(s);
 }
 
 /* The requested profile is merging, and its witness has moved more than this one step. The merge
@@ -212,7 +211,7 @@ void read_on_reply(struct saga *s, const struct reply *r)
     struct read *d = &s->u.read;
 
     if (is_in_doubt(d, r)) {
-        from_the_start(s);
+        restart(s);
         return;
     }
     if (r->age_ms > d->age_ms)

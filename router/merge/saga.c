@@ -19,7 +19,7 @@ enum {
 #define BIT(name) (1u << STATE_##name)
 
 static const uint32_t allowed_moves[STATE_COUNT] = {
-    [STATE_IDLE] = BIT(APPLY) | BIT(READ) | BIT(HELP) | BIT(SWEEP_ASK) | BIT(CHANGE),
+    [STATE_IDLE] = BIT(APPLY) | BIT(READ) | BIT(SWEEP_ASK) | BIT(CHANGE),
     [STATE_APPLY] = BIT(APPLY) | BIT(LINK) | BIT(HELP) | BIT(BACKOFF) | BIT(TAIL),
     [STATE_LINK] = BIT(APPLY) | BIT(FREEZE) | BIT(ABSORB) | BIT(HELP) | BIT(BACKOFF),
     [STATE_FREEZE] = BIT(APPLY) | BIT(FREEZE) | BIT(ABSORB) | BIT(HELP) | BIT(BACKOFF),
@@ -35,12 +35,6 @@ static const uint32_t allowed_moves[STATE_COUNT] = {
     [STATE_DROP] = BIT(HELP) | BIT(CHECK),
     [STATE_CHANGE] = BIT(HELP) | BIT(TAIL),
     [STATE_END] = 0,
-};
-
-static const char *const state_names[STATE_COUNT] = {
-#define X(name) [STATE_##name] = #name,
-    SAGA_STATES(X)
-#undef X
 };
 
 static enum saga_kind kind_of_state(enum saga_state st)
@@ -330,9 +324,6 @@ static void on_start(struct saga *s, const struct saga_start *start)
     case SAGA_READ:
         read_start(s, &start->in.read);
         break;
-    case SAGA_HELP:
-        help_saga_start(s, &start->in.help);
-        break;
     case SAGA_SWEEP:
         sweep_start(s, &start->in.sweep);
         break;
@@ -385,7 +376,7 @@ static void dispatch(struct saga *s, const struct call *c, const struct reply *r
 }
 
 /* The command failed. If the error is retryable, the call is resent after a pause. */
-static void on_trouble(struct saga *s, struct call *c, enum error_code code)
+static void on_call_error(struct saga *s, struct call *c, enum error_code code)
 {
     if (!error_is_retryable(code)) {
         if (s->state != STATE_TAIL)
@@ -412,7 +403,7 @@ static void on_reply(struct saga *s, uint32_t number, const struct reply *r)
     if (!c)
         return;
     if (r->status == REPLY_WRONG_SHARD || r->status == REPLY_ERROR) {
-        on_trouble(s, c, r->status == REPLY_ERROR ? r->error : ERR_WRONG_SHARD);
+        on_call_error(s, c, r->status == REPLY_ERROR ? r->error : ERR_WRONG_SHARD);
     } else {
         copy = *c;
         call_drop(s, c);
@@ -448,7 +439,7 @@ static void on_tick(struct saga *s)
         if (s->kind == SAGA_READ)
             read_resume(s);
         else
-            ingest_resume(s);
+            ingest_apply(s);
         return;
     }
     resend_due(s);
@@ -490,9 +481,4 @@ msec_t saga_wake_ms(const struct saga *s)
             at = s->calls[i].resend_ms;
     }
     return at;
-}
-
-const char *saga_state_name(const struct saga *s)
-{
-    return state_names[s->state];
 }

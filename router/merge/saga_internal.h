@@ -6,7 +6,6 @@
  *                    │                └─> FREEZE ──┘  (the profile itself goes into a smaller one)
  *                    └─ OK, DUP (also out of ABSORB): answered ─> TAIL ─> END
  *       ─ read ───> READ <─> READ_BACKOFF        READ ─> END
- *       ─ help ───> HELP ─> END
  *       ─ change ─> CHANGE <─> HELP               CHANGE, HELP ─> TAIL ─> END
  *       ─ sweep ──> SWEEP_ASK ─> HELP | CHECK ─> FIX ─> DROP ─> next row … ─> END
  *
@@ -22,34 +21,29 @@ enum { CALLS_MAX = 160, CALLS_FIRST = 2, HOPS_MAX = 32, UNLINK_HOPS_MAX = 4096 }
 
 /* Counts a hop from one profile to the next. Redirects lead to smaller One-IDs and cannot form a
  * cycle, so only other hops count. */
-static inline bool hop_is_one_too_many(uint32_t *hops, one_id from, one_id to)
+static inline bool hop_exceeds_limit(uint32_t *hops, one_id from, one_id to)
 {
     return to >= from && ++*hops > UNLINK_HOPS_MAX;
 }
 
-#define SAGA_STATES(X)                                                                             \
-    X(IDLE)                                                                                        \
-    X(APPLY)                                                                                       \
-    X(LINK)                                                                                        \
-    X(FREEZE)                                                                                      \
-    X(ABSORB)                                                                                      \
-    X(BACKOFF)                                                                                     \
-    X(TAIL)                                                                                        \
-    X(HELP)                                                                                        \
-    X(READ)                                                                                        \
-    X(READ_BACKOFF)                                                                                \
-    X(SWEEP_ASK)                                                                                   \
-    X(CHECK)                                                                                       \
-    X(FIX)                                                                                         \
-    X(DROP)                                                                                        \
-    X(CHANGE)                                                                                      \
-    X(END)
-
 enum saga_state {
-#define X(name) STATE_##name,
-    SAGA_STATES(X)
-#undef X
-        STATE_COUNT
+    STATE_IDLE,
+    STATE_APPLY,
+    STATE_LINK,
+    STATE_FREEZE,
+    STATE_ABSORB,
+    STATE_BACKOFF,
+    STATE_TAIL,
+    STATE_HELP,
+    STATE_READ,
+    STATE_READ_BACKOFF,
+    STATE_SWEEP_ASK,
+    STATE_CHECK,
+    STATE_FIX,
+    STATE_DROP,
+    STATE_CHANGE,
+    STATE_END,
+    STATE_COUNT
 };
 
 /* Selects the handler of a reply. */
@@ -273,14 +267,12 @@ bool closing_pump(struct saga *s);
 void help_start(struct saga *s, one_id root);
 void help_on_reply(struct saga *s, const struct call *c, const struct reply *r);
 void help_settle(struct saga *s);
-void help_saga_start(struct saga *s, const struct saga_help *in);
 
 /* ingest.c, link.c */
 void ingest_start(struct saga *s, const struct saga_ingest *in);
 void ingest_on_reply(struct saga *s, const struct call *c, const struct reply *r);
 /* All calls of the round are answered. */
 void ingest_settle(struct saga *s);
-void ingest_resume(struct saga *s);
 void ingest_after_help(struct saga *s);
 /* A shard refused to link this pair. If it is one of the event's links, skips it. */
 void ingest_on_refusal(struct saga *s, const struct identity pair[2], enum refusal reason);

@@ -10,7 +10,7 @@
 
 #include <base/decimal.h>
 
-static bool is_aside(const struct spending *p)
+static bool is_side_query(const struct spending *p)
 {
     return p->step == SPEND_ASK || p->step == SPEND_REFUSE;
 }
@@ -29,7 +29,7 @@ void spend_fill(struct saga *s, struct command *c)
 
     c->bookings = g->in.bookings;
     c->spend_step = g->spend.step;
-    if (!is_aside(&g->spend))
+    if (!is_side_query(&g->spend))
         return;
     c->ids[0] = g->in.ids[g->spend.at];
     c->n_ids = 1;
@@ -108,7 +108,7 @@ bool spend_on_reply(struct saga *s, const struct reply *r)
         answer_short(s, r, p->step == SPEND_REFUSE ? p->total : r->balance);
     else if (r->status == REPLY_BALANCE)
         on_balance(s, r);
-    else if ((r->status == REPLY_DUP || r->status == REPLY_REFUSED) && is_aside(p))
+    else if ((r->status == REPLY_DUP || r->status == REPLY_REFUSED) && is_side_query(p))
         go_to(g, SPEND_LINK, 0);
     else
         return false;

@@ -90,7 +90,7 @@ static void on_check(struct saga *s, size_t item, const struct reply *r)
         if (r->status == REPLY_MERGING)
             w->help = row->absorbed[item];
     } else if (r->status == REPLY_GOTO &&
-               !hop_is_one_too_many(&w->hops[i], w->where[i], r->profile)) {
+               !hop_exceeds_limit(&w->hops[i], w->where[i], r->profile)) {
         w->where[i] = r->profile;
         send_check(s, item);
     } else if (r->status == REPLY_HERE && r->n_holders == 1 && r->version > row->ids[i].version) {

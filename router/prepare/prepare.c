@@ -82,7 +82,7 @@ static bool is_stronger(const struct candidate *x, const struct candidate *y)
 }
 
 /* Inserts after candidates of equal strength. Nearly all events have one to three identities. */
-static void put_by_strength(struct candidate *c, size_t n, struct candidate fresh)
+static void insert_by_strength(struct candidate *c, size_t n, struct candidate fresh)
 {
     size_t at = n;
     for (; at > 0 && is_stronger(&fresh, &c[at - 1]); at--)
@@ -111,7 +111,7 @@ static struct skip refused(const struct schema_namespace *ns, struct bytes value
 }
 
 /* A replacement character means that characters were lost, so two values may have become equal. */
-static bool has_lost(struct bytes value)
+static bool has_replacement_char(struct bytes value)
 {
     for (size_t i = 0; i + 2 < value.len; i++) { /* U+FFFD */
         if (value.data[i] == 0xEF && value.data[i + 1] == 0xBF && value.data[i + 2] == 0xBD)
@@ -123,7 +123,8 @@ static bool has_lost(struct bytes value)
 static enum identity_verdict normalize(struct preparing *r, const struct schema_namespace *ns,
                                        struct bytes value, struct bytes *out)
 {
-    return has_lost(value) ? IDENTITY_BAD_FORM : schema_normalize(ns, value, r->arena, out);
+    return has_replacement_char(value) ? IDENTITY_BAD_FORM
+                                       : schema_normalize(ns, value, r->arena, out);
 }
 
 static enum error_code sort_identities(struct preparing *r, struct candidate *c, size_t *n,
@@ -150,7 +151,7 @@ static enum error_code sort_identities(struct preparing *r, struct candidate *c,
         }
         struct identity id = {ns->id, value};
         if (!is_known(c, *n, id))
-            put_by_strength(c, (*n)++, (struct candidate){id, ns});
+            insert_by_strength(c, (*n)++, (struct candidate){id, ns});
     }
     return ERR_OK;
 }
@@ -164,7 +165,7 @@ static enum error_code no_identity(struct preparing *r)
         const struct schema_namespace *ns = schema_namespace_by_name(r->schema, e->ids[i].ns);
         if (ns)
             return error_set(r->err, ERR_NO_IDENTITY,
-                             "ids: none of the %zu can be used; that of '%s' %s", e->n_ids,
+                             "ids: none of the %zu can be used; the value of '%s' %s", e->n_ids,
                              ns->name,
                              identity_verdict_text(normalize(r, ns, e->ids[i].value, &value)));
     }
@@ -180,8 +181,8 @@ static enum error_code prepare_ids(struct preparing *r, struct saga_ingest *out)
     if (e->n_ids == 0)
         return error_set(err, ERR_NO_IDENTITY, "ids: at least one identity is expected");
     if (e->n_ids > EVENT_IDENTITIES_MAX)
-        return error_set(err, ERR_TOO_LARGE, "ids: %zu identities, at most %d are taken", e->n_ids,
-                         EVENT_IDENTITIES_MAX);
+        return error_set(err, ERR_TOO_LARGE, "ids: %zu identities, at most %d are allowed",
+                         e->n_ids, EVENT_IDENTITIES_MAX);
     struct candidate c[EVENT_IDENTITIES_MAX];
     size_t n = 0;
     struct skip *skips = arena_alloc(r->arena, e->n_ids * sizeof *skips);
@@ -500,7 +501,7 @@ static enum error_code add_field(struct preparing *r, const struct schema_event 
     while (at > 0 && b->fields[at - 1].id > f.id)
         at--;
     if (at > 0 && b->fields[at - 1].id == f.id)
-        return error_set(r->err, ERR_INVALID, "event: field '%s' is there twice", field->name);
+        return error_set(r->err, ERR_INVALID, "event: field '%s' is given twice", field->name);
     memmove(&b->fields[at + 1], &b->fields[at], (b->n_fields - at) * sizeof f);
     b->fields[at] = f;
     b->n_fields++;

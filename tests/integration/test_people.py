@@ -115,7 +115,7 @@ class Changes(People, SharedClusterTest):
         left = c.json("unlink", a, b, "--yes")["one_id"]
         self.assertEqual(self.get(old_one_id)["one_id"], left)
         self.assertEqual([(s["action"], s["number"]) for s in c.json("why", a, b)["apart"]], [("unlink", left)])
-        self.fails("not all of one person", "unlink", a, b, "--yes")
+        self.fails("do not all belong to one person", "unlink", a, b, "--yes")
         c.ctl("link", a, b, "--yes")
         self.assertEqual((self.points(old_one_id), c.json("graph", a)["apart"]), (580, []))
         self.assertIn("linked by hand", c.ctl("why", a, b).stdout)

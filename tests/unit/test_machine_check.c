@@ -182,9 +182,9 @@ static void test_check_names_what_is_damaged(void **state)
     damage(&p, MARK); /* in a fragment and in the view; it would not open any more */
     assert_true(machine_check(p.machine, &walk, &w->arena, &r));
     assert_int_equal(r.status, REPLY_OK);
-    (void)snprintf(view, sizeof view, "profile %s: the check sum of its view is wrong", id);
+    (void)snprintf(view, sizeof view, "profile %s: the checksum of its view is wrong", id);
     assert_true(has_finding(&r, view));
-    assert_true(has_finding(&r, "the check sum of a row of kind F is wrong"));
+    assert_true(has_finding(&r, "the checksum of a row of kind F is wrong"));
     assert_int_equal(pace.rows, store_rows(p.view)); /* it went on behind them */
     assert_false(has_finding(&r, "city"));
     close_view(&p);

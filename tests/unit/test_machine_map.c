@@ -110,15 +110,15 @@ static void test_map_of_another_cluster_is_not_taken(void **state)
     struct world *w = *state;
     struct cluster_map other = *w->map;
     other.cluster_id++;
-    expect_error(seed(w, &other), ERR_MISMATCH, "of another cluster");
+    expect_error(seed(w, &other), ERR_MISMATCH, "belongs to another cluster");
     assert_null(machine_map(w->machines[0]));
     other = *w->map;
     other.n_shards++;
     other.shards[other.n_shards - 1] = other.shards[0];
-    expect_error(seed(w, &other), ERR_MISMATCH, "of another cluster");
+    expect_error(seed(w, &other), ERR_MISMATCH, "belongs to another cluster");
     other = *w->map;
     other.shard_of_slot[0] = 1;
-    expect_error(seed(w, &other), ERR_MISMATCH, "of another cluster");
+    expect_error(seed(w, &other), ERR_MISMATCH, "belongs to another cluster");
     expect_error(
         change(w, &(struct map_change){.op = MAP_CHANGE_SEED, .map = bytes_of_str("not a map")}),
         ERR_CORRUPT, "not a cluster map");
@@ -343,16 +343,16 @@ static void test_check_finds_a_row_that_is_not_the_map(void **state)
     struct world *w = *state;
     struct bytes key = bytes_of_str("M"), row = encoded(w, w->map);
     store_put(w->stores[0], key, row);
-    expect_finding(w, 0, "the cluster map is not known");
+    expect_finding(w, 0, "the cluster map is stored but not loaded");
     store_del(w->stores[0], key);
     seed(w, w->map);
     begin(w, NODE_TASK_ADD, 77, "tcp://127.0.0.1:7777");
     store_put(w->stores[0], key, row);
-    expect_finding(w, 0, "the row of the cluster map is another one");
+    expect_finding(w, 0, "the row of the cluster map differs from the map in memory");
     store_del(w->stores[0], key);
     expect_finding(w, 0, "the row of the cluster map is missing");
     store_put(w->stores[1], key, row);
-    expect_finding(w, 1, "a cluster map is here, which belongs to shard 0");
+    expect_finding(w, 1, "this shard has a cluster map, but only shard 0 may");
 }
 
 int main(void)

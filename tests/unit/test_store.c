@@ -237,7 +237,7 @@ static void test_store_of_an_older_format_is_refused(void **state)
     struct disk d;
     assert_int_equal(disk_open(&d, &old, NULL), ERR_OK);
     disk_close(&d);
-    assert_refused(&o, "is older than what this program reads");
+    assert_refused(&o, "is older than this program's oldest");
     tempdir_remove(dir);
 }
 

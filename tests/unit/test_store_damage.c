@@ -140,7 +140,7 @@ static void test_store_damaged_value_is_found_and_sticks(void **state)
 
     struct store_options o = options(dir);
     assert_int_equal(store_open(&o, &s, &err), ERR_CORRUPT);
-    assert_non_null(strstr(err.msg, "a row's check sum is wrong"));
+    assert_non_null(strstr(err.msg, "a row's checksum is wrong"));
     flip_where(dir, "DAMAGED-VALUG"); /* and back: the file is otherwise as it was left */
     s = open_at(dir);
     assert_int_equal(store_durable_index(s), 1);

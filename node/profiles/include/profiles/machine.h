@@ -4,8 +4,7 @@
  * the same state and replies. It runs on a store (which may be in RAM only) and reports changes to
  * the segment index. One thread: the shard's.
  *
- * Store layout (keys; docs/file-formats.md has the values). A row's parts sort directly after
- * it:
+ * Store layout (keys; docs/file-formats.md has the values). Parts sort right after their row:
  *
  *   'P' be64 one_id                  profile record: state, epoch, identities {ns, value, version,
  *                                    handle, never-link tags}, edges with evidence, moved, absorbed

@@ -29,7 +29,7 @@
 
 struct saga;
 
-enum saga_kind { SAGA_NONE, SAGA_INGEST, SAGA_READ, SAGA_HELP, SAGA_SWEEP, SAGA_CHANGE };
+enum saga_kind { SAGA_NONE, SAGA_INGEST, SAGA_READ, SAGA_SWEEP, SAGA_CHANGE };
 
 /* An event that is ready to be applied. The arrays and bytes live in saga_arena(). */
 struct saga_ingest {
@@ -69,11 +69,6 @@ struct saga_change {
     const struct command *command;
 };
 
-/* Finishes the merge or erasure of `profile`, if one is in flight. */
-struct saga_help {
-    one_id profile;
-};
-
 /* Asks the shard of `slot` for abandoned merges and due tombstones. Finishes the merges, and drops
  * tombstones that nothing points to any more. Routers run it periodically for each shard;
  * concurrent sweeps are safe. */
@@ -90,7 +85,6 @@ struct saga_start {
     union {
         struct saga_ingest ingest;
         struct saga_read read;
-        struct saga_help help;
         struct saga_sweep sweep;
         struct saga_change change;
     } in;
@@ -126,11 +120,10 @@ struct saga_answer {
     const struct skip *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;
     struct bytes content;     /* READ with want_profile: packed (proto/request.h, profile_decode);
-                                 may borrow from the reply of the step: perform ANSWER before the reply
-                                 is freed */
+                                 may borrow from the step's reply: perform ANSWER first */
     enum aspect aspect;       /* of `content`; an ERASE brings its receipt */
     uint32_t age_ms;          /* READ with stale_ok: the answer's maximum age */
-    uint32_t helped, dropped; /* SWEEP: merges finished, tombstones dropped. HELP: helped */
+    uint32_t helped, dropped; /* SWEEP: merges finished, tombstones dropped */
 };
 
 struct saga_effect {
@@ -170,7 +163,5 @@ void saga_step(struct saga *s, msec_t now_mono_ms, const struct saga_event *e,
 
 /* A TICK is due at this time at the latest (monotonic). INT64_MAX when the saga has ended. */
 msec_t saga_wake_ms(const struct saga *s);
-/* Name of the state, for logs and traces. */
-const char *saga_state_name(const struct saga *s);
 
 #endif
