@@ -326,7 +326,7 @@ static void test_map_row_that_is_damaged_is_refused(void **state)
     struct cluster_map other = *w->map;
     other.cluster_id++;
     struct store *s = store_with_row(encoded(w, &other));
-    assert_null(open_on(w, s, ERR_MISMATCH, "row of the cluster map: the cluster map is of"));
+    assert_null(open_on(w, s, ERR_MISMATCH, "row of the cluster map: the cluster map belongs to"));
     store_close(s);
 }
 
