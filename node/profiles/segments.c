@@ -1,9 +1,7 @@
-/* The catalogue, which is the saved segments and the schema, and the day: what all shards of the
- * cluster agree on.
+/* State that all shards agree on: the day, and the catalogue (saved segments and schema).
  *
- * Shard 0 is the authority: changes are checked and numbered there. Every other shard takes
- * whole catalogues and only ever goes forward, so that it does not matter who carries them, how
- * often, or in which order they arrive. */
+ * Shard 0 is the authority: it checks and numbers changes. Other shards accept only whole, newer
+ * catalogues, so any router may send them, repeatedly and in any order. */
 #include "machine_internal.h"
 
 enum { ROW_VERSION = 1 };
@@ -27,7 +25,7 @@ static void put_version(struct machine *m)
     store_put(m->o.store, bytes_of_str("g"), buf_bytes(&m->row));
 }
 
-/* Rows of segments that are the same in both stay untouched. */
+/* Writes only the rows of changed segments. */
 void segments_adopt(struct machine *m, struct catalogue *next)
 {
     struct catalogue *was = m->catalogue;
@@ -46,7 +44,7 @@ void segments_adopt(struct machine *m, struct catalogue *next)
     put_version(m);
     if (next->schema != was->schema) {
         schema_row_put(m);
-        schema_follow(m);
+        schema_adopt(m);
     }
     catalogue_drop(was);
     watch_rows_segments_changed(m);
@@ -99,7 +97,7 @@ static enum error_code load_catalogue(struct machine *m, struct bytes head, stru
         return error_set(err, ERR_CORRUPT, "the rows of the saved segments are damaged");
     catalogue_drop(m->catalogue);
     m->catalogue = c;
-    schema_follow(m);
+    schema_adopt(m);
     return ERR_OK;
 }
 
@@ -135,13 +133,6 @@ void segments_answer(const struct machine *m, enum reply_status status, struct a
         reply_fail(out, ERR_NOMEM, "no memory for the reply");
 }
 
-static void fail(struct arena *arena, const struct error *err, struct reply *out)
-{
-    *out = (struct reply){.status = REPLY_ERROR,
-                          .error = err->code,
-                          .text = arena_copy(arena, bytes_of_str(err->msg))};
-}
-
 bool segments_may_change(const struct machine *m, const struct command *c, struct arena *arena,
                          struct reply *out)
 {
@@ -163,7 +154,7 @@ void segments_define(struct machine *m, const struct command *c, struct arena *a
     if (!segments_may_change(m, c, arena, out))
         return;
     if (catalogue_define(m->catalogue, c->name, c->expr, m->o.schema, &next, &err) != ERR_OK) {
-        fail(arena, &err, out);
+        reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }
     if (next != m->catalogue)
@@ -181,7 +172,7 @@ void segments_drop(struct machine *m, const struct command *c, struct arena *are
     if (!segments_may_change(m, c, arena, out))
         return;
     if (catalogue_remove(m->catalogue, c->name, &next, &err) != ERR_OK) {
-        fail(arena, &err, out);
+        reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }
     segments_adopt(m, next);
@@ -193,7 +184,7 @@ void segments_sync(struct machine *m, const struct command *c, struct reply *out
     struct error err;
     struct catalogue *next = NULL;
     if (m->o.shard == SEGMENTS_AUTHORITY) {
-        reply_fail(out, ERR_INVALID, "this shard takes no catalogue from others");
+        reply_fail(out, ERR_INVALID, "shard 0 owns the catalogue and accepts no copy");
         return;
     }
     enum error_code rc = catalogue_decode(c->content, m->o.schema, m->catalogue, &next, &err);
@@ -212,7 +203,7 @@ void segments_read(struct machine *m, const struct command *c, struct arena *are
                    struct reply *out)
 {
     if (!m->takes_events && m->o.shard == SEGMENTS_AUTHORITY)
-        reply_fail(out, ERR_BUSY, "the first schema is on its way into the log");
+        reply_fail(out, ERR_BUSY, "the first schema is not committed yet: retry");
     else if (c->catalogue == m->catalogue->version)
         *out = (struct reply){.status = REPLY_OK, .catalogue = m->catalogue->version};
     else

@@ -1,10 +1,10 @@
-/* The test of an event's spends. A refusal is remembered among the person's message ids: else a
- * late copy would take points after the client was told that nothing was taken. */
+/* Tests an event's spends. A refusal is stored among the person's message ids. Otherwise a late
+ * copy could take points after the client was told that the spend failed. */
 #include "points.h"
 
 #include <base/hash.h>
 
-bool bookings_are_sound(const struct command *c)
+bool bookings_are_valid(const struct command *c)
 {
     return bookings_check(c->bookings) && (unsigned)c->spend_step < SPEND_STEP_END &&
            c->day >= -BOOKING_DAY_MAX && c->day <= BOOKING_DAY_MAX;
@@ -16,7 +16,7 @@ struct verdict {
     bool is_short;
 };
 
-static struct verdict judge(const struct machine *m, struct bytes view, struct bytes bookings)
+static struct verdict test_spends(const struct machine *m, struct bytes view, struct bytes bookings)
 {
     struct reader r = reader_of(bookings);
     struct verdict v = {0};
@@ -33,8 +33,8 @@ static struct verdict judge(const struct machine *m, struct bytes view, struct b
     return v;
 }
 
-/* Another hash than that of the message when it counts. Not by another seed: with seeds that are
- * close, XXH3 gives the hashes of short texts to their neighbours. */
+/* Differs from the hash of the counted message. Another seed would not do: with close seeds, XXH3
+ * gives similar short texts the same hash. */
 static uint64_t refusal_hash(const struct command *c)
 {
     return ~hash64_seed(c->message_id, c->scope);
@@ -51,7 +51,7 @@ static void remember_refusal(struct machine *m, struct profile *p, const struct 
     fragment_put(m, p->rec.ids[0].handle, &f);
 }
 
-/* REPLY_OK: the event goes on. */
+/* REPLY_OK: the event proceeds. */
 static enum reply_status decide(enum spend_step step, bool is_short, bool is_linked)
 {
     if (step == SPEND_ASK)
@@ -64,7 +64,7 @@ static enum reply_status decide(enum spend_step step, bool is_short, bool is_lin
 bool spend_stops(struct machine *m, struct profile *p, const struct command *c, bool is_linked,
                  struct reply *out)
 {
-    struct verdict v = judge(m, p ? p->view : bytes_of(NULL, 0), c->bookings);
+    struct verdict v = test_spends(m, p ? p->view : bytes_of(NULL, 0), c->bookings);
     if (!v.counter)
         return false;
     bool was_refused = p && memory_has(m, &p->memory, refusal_hash(c));
