@@ -1,0 +1,1 @@
+add_test(NAME test_doc_links COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_doc_links.py)
