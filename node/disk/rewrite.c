@@ -55,8 +55,8 @@ static enum error_code begin(struct rewrite *r, const struct disk *d, const char
     return disk_open_env(&r->to, file, MDB_NOSUBDIR | MDB_NOLOCK, err);
 }
 
-/* LMDB does not write free pages at the end, but a copy must be as long as it says. */
-static enum error_code fill_up(const struct disk *to, struct error *err)
+/* LMDB does not write trailing free pages, but a copy must have its full length. */
+static enum error_code extend_file(const struct disk *to, struct error *err)
 {
     int fd;
     int rc = mdb_env_get_fd(to->env, &fd);
@@ -74,7 +74,7 @@ struct step {
     uint64_t bytes, bytes_max;
 };
 
-static bool is_sound(MDB_val k, MDB_val v)
+static bool is_valid(MDB_val k, MDB_val v)
 {
     struct reader row = reader_of(disk_bytes_of(v));
     uint32_t sum = reader_u32(&row);
@@ -86,7 +86,7 @@ static int copy_key(const struct step *s, unsigned db, MDB_val k)
     MDB_val v;
     int rc = mdb_get(s->read, s->from->dbi[db], &k, &v);
     if (rc == 0)
-        return is_sound(k, v) ? mdb_put(s->write, s->r->to.dbi[db], &k, &v, 0) : MDB_CORRUPTED;
+        return is_valid(k, v) ? mdb_put(s->write, s->r->to.dbi[db], &k, &v, 0) : MDB_CORRUPTED;
     if (rc == MDB_NOTFOUND)
         rc = mdb_del(s->write, s->r->to.dbi[db], &k, NULL);
     return rc == MDB_NOTFOUND ? 0 : rc;
@@ -119,7 +119,7 @@ static int append_rows(struct step *s, MDB_cursor *from, MDB_cursor *to)
     MDB_val k, v;
     int rc = seek_after(from, buf_bytes(&s->r->last), &k, &v);
     while (rc == 0 && s->bytes < s->bytes_max) {
-        if (!is_sound(k, v))
+        if (!is_valid(k, v))
             return MDB_CORRUPTED;
         s->bytes += k.mv_size + v.mv_size;
         buf_reset(&s->r->last);
@@ -134,7 +134,7 @@ static int append_rows(struct step *s, MDB_cursor *from, MDB_cursor *to)
 static int copy_next(struct step *s)
 {
     struct rewrite *r = s->r;
-    MDB_cursor *from, *to; /* `to` ends with its transaction */
+    MDB_cursor *from, *to; /* `to` is closed with its transaction */
     int rc = mdb_cursor_open(s->write, r->to.dbi[r->db], &to);
     if (rc == 0)
         rc = mdb_cursor_open(s->read, s->from->dbi[r->db], &from);
@@ -149,7 +149,7 @@ static int copy_next(struct step *s)
     return 0;
 }
 
-/* A damaged page may hide rows, and the new file would look sound without them. */
+/* A damaged page may hide rows, and the new file would look valid without them. */
 static int compare_rows(const struct step *s, unsigned db)
 {
     MDB_stat from, to;
@@ -193,7 +193,7 @@ static enum error_code step(struct rewrite *r, const struct disk *d, MDB_txn *re
         return disk_error(d, rc, "cannot copy", err);
     }
     code = disk_commit(&r->to, s.write, mark, err);
-    return code == ERR_OK && is_at_end(r) ? fill_up(&r->to, err) : code;
+    return code == ERR_OK && is_at_end(r) ? extend_file(&r->to, err) : code;
 }
 
 /* --- a copy of one commit --- */
@@ -220,7 +220,7 @@ enum error_code disk_copy(struct disk *d, const char *file, uint64_t *mark, stru
     return code;
 }
 
-/* --- a copy that follows the writer --- */
+/* --- a copy concurrent with the writer --- */
 
 void rewrite_note(struct rewrite *r, unsigned db, struct bytes key, size_t value_bytes)
 {
@@ -295,7 +295,7 @@ static enum error_code reopen(struct disk *d, struct error *err)
         code = disk_open_env(d, d->path, 0, err);
     if (code == ERR_OK)
         code = disk_open_existing(d, &found, err);
-    return code == ERR_DISK_FULL ? ERR_IO : code; /* it cannot be tried again */
+    return code == ERR_DISK_FULL ? ERR_IO : code; /* a retry is impossible */
 }
 
 enum error_code rewrite_finish(struct rewrite *r, struct disk *d, int *old_fd, struct error *err)
@@ -311,7 +311,7 @@ enum error_code rewrite_finish(struct rewrite *r, struct disk *d, int *old_fd, s
     }
     release(r);
     enum error_code code = reopen(d, err);
-    if (code != ERR_OK && *old_fd >= 0) { /* a crash may bring it back, so it must not shrink */
+    if (code != ERR_OK && *old_fd >= 0) { /* a crash may restore the old file: do not shrink it */
         (void)close(*old_fd);
         *old_fd = -1;
     }

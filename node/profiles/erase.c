@@ -1,6 +1,6 @@
 /* A notice: u8 cause, u64 One-ID of its record, u64 owner, zigzag until, message ids (memory.h),
- * then to its end: identity, varint version, never-link tags. It comes from another shard: nothing
- * in it is trusted. */
+ * then to its end: identity, varint version, never-link tags. It comes from another shard: all
+ * fields are validated. */
 #include "erase.h"
 #include "number_set.h"
 
@@ -152,8 +152,8 @@ static bool names_any(struct machine *m, one_id merging, const struct number_set
     return number_set_has(digests, identity_digest(p.rec.evid_a));
 }
 
-/* A merge that nobody has finished still holds a copy. The oldest of them, so that all replicas
- * name the same; 0: none. */
+/* Finds an unfinished merge that still holds one of the identities. Returns the oldest, so that all
+ * replicas agree; 0: none. */
 static one_id find_leftover(struct machine *m, const struct notice *n)
 {
     struct number_set digests = number_set_new(&m->scratch, 2 * n->rec.n_ids);
@@ -175,7 +175,7 @@ static one_id find_leftover(struct machine *m, const struct notice *n)
     return oldest;
 }
 
-static void bar(struct machine *m, const struct notice *n, const struct record_id *id)
+static void put_barrier(struct machine *m, const struct notice *n, const struct record_id *id)
 {
     struct barrier b;
     (void)barrier_get(m, id->id, &b);
@@ -189,7 +189,7 @@ static void bar(struct machine *m, const struct notice *n, const struct record_i
     if (n->cause == CAUSE_ERASED) {
         b.erased = n->number;
         b.until = n->until;
-    } else if (b.until == INT64_MAX) { /* a forced link has ended "for ever" */
+    } else if (b.until == INT64_MAX) { /* a forced link has ended "forever" */
         b.until = m->clock;
     }
     if (n->messages.len > 0) {
@@ -228,7 +228,7 @@ static void forget(struct machine *m, const struct notice *n, const struct recor
         return;
     }
     if (machine_owns(m, slot_of_identity(id->id)))
-        bar(m, n, id);
+        put_barrier(m, n, id);
     if (n->cause == CAUSE_ERASED)
         refused_forget(m, identity_digest(id->id));
 }
@@ -239,7 +239,7 @@ void erase_forget(struct machine *m, const struct command *c, struct arena *aren
     (void)arena;
     struct notice n = {.cause = CAUSE_ERASED};
     if (c->content.len > 0 && !notice_decode(m, c->content, &n)) {
-        reply_fail(out, ERR_MALFORMED, "notice of the identities to forget");
+        reply_fail(out, ERR_MALFORMED, "the notice to forget is malformed");
         return;
     }
     if (n.cause != CAUSE_FREED)
@@ -273,7 +273,7 @@ static bool sign_receipt(struct machine *m, one_id id, struct bytes marks)
         r.marks[i] = reader_varint(&in);
     if (!in.ok)
         return false;
-    r.marks[m->o.shard] = m->erasures; /* the notice goes only now */
+    r.marks[m->o.shard] = m->erasures; /* the notice is deleted only now */
     put_receipt(m, id, &r);
     return true;
 }
@@ -287,7 +287,7 @@ void erase_finish(struct machine *m, struct profile *p, struct bytes marks, stru
     if (n.cause != CAUSE_FREED)
         erase_mark_files(m);
     if (n.cause == CAUSE_ERASED && !sign_receipt(m, p->id, marks)) {
-        reply_fail(out, ERR_MALFORMED, "marks of the shards");
+        reply_fail(out, ERR_MALFORMED, "the shards' erasure counts are malformed");
         return;
     }
     store_del(m->o.store, notice_key(m, p->id));
@@ -297,8 +297,9 @@ void erase_finish(struct machine *m, struct profile *p, struct bytes marks, stru
 
 /* --- reads --- */
 
-/* Any shard may have refused rows, leftovers or log entries of a person. Freed identities concern
- * their own shards only. In the order of the shards. */
+/* Lists one slot of each shard that needs the notice, in shard order. Any shard may have refused
+ * rows, unfinished merges or log entries of an erased person. Freed identities concern only their
+ * own shards. */
 static void list_slots(struct machine *m, const struct notice *n, struct reply *out)
 {
     const struct cluster_map *map = m->o.map;

@@ -56,7 +56,7 @@ bool part_is_connected(struct machine *m, const struct record *r)
 
 /* --- plans --- */
 
-/* Identities go along if only the named ones connect them with the one that stays. */
+/* An identity also leaves if only the named ones connect it with the one that stays. */
 static const char *plan_unlink(struct machine *m, const struct record *r, const struct command *c,
                                bool *leaves)
 {
@@ -66,7 +66,7 @@ static const char *plan_unlink(struct machine *m, const struct record *r, const 
     for (size_t i = 1; i < c->n_ids; i++) {
         ptrdiff_t at = record_find(r, c->ids[i]);
         if (at < 0)
-            return "these identities are not all of one person";
+            return "these identities do not all belong to one person";
         if (at == stays)
             return "an identity cannot both stay and leave";
         leaves[at] = true;
@@ -130,9 +130,9 @@ static uint32_t attempt_of(const struct command *c)
     return (uint32_t)hash | 1;
 }
 
-/* Points from `p` to the identities of `q`, which are one version on from here. */
-static void hand_over(struct machine *m, struct profile *p, struct profile *q, uint32_t attempt,
-                      bool is_freed)
+/* Records in `p` that the identities moved to `q`, and increments their versions. */
+static void move_identities(struct machine *m, struct profile *p, struct profile *q,
+                            uint32_t attempt, bool is_freed)
 {
     struct record *r = &p->rec;
     struct number_set digests = number_set_new(&m->scratch, q->rec.n_ids);
@@ -169,7 +169,7 @@ static void keep_others(struct machine *m, struct profile *p, const bool *leaves
 }
 
 /* A new record beside `p`, in the same slot. Its One-ID is 0 if there is none left. */
-static struct profile open_beside(struct machine *m, const struct profile *p, const bool *leaves)
+static struct profile open_sibling(struct machine *m, const struct profile *p, const bool *leaves)
 {
     struct profile q = {.id = machine_new_one_id(m, slot_of_one_id(p->id), p->id),
                         .rec = part_side(m, &p->rec, leaves, true)};
@@ -179,8 +179,8 @@ static struct profile open_beside(struct machine *m, const struct profile *p, co
 
 /* --- UNLINK --- */
 
-/* The operator says that the named identities are one person, and another than the one that stays.
- */
+/* The operator asserts that the named identities are one person, distinct from the one that
+ * stays. */
 static void mark_named(struct machine *m, struct profile *p, struct profile *q,
                        const struct command *c)
 {
@@ -198,7 +198,7 @@ static void mark_named(struct machine *m, struct profile *p, struct profile *q,
     }
 }
 
-/* Index entries that are not named, for lack of room, lag: `moved` leads on. */
+/* The index entries of identities beyond HOLDERS_MAX lag; readers follow `moved`. */
 static void list_holders(const struct record *r, struct arena *arena, struct reply *out)
 {
     size_t n = r->n_ids < HOLDERS_MAX ? r->n_ids : HOLDERS_MAX;
@@ -210,15 +210,15 @@ static void list_holders(const struct record *r, struct arena *arena, struct rep
     }
 }
 
-/* Fragments go by their handles. Both keep all message ids: nothing says whose they were. */
+/* Fragments move by handle. Both sides keep all message ids, whose owner is unknown. */
 static one_id unlink_side(struct machine *m, struct profile *p, const bool *leaves,
                           const struct command *c, struct arena *arena, struct reply *out)
 {
-    struct profile q = open_beside(m, p, leaves);
+    struct profile q = open_sibling(m, p, leaves);
     if (q.id == 0)
         return 0;
     keep_others(m, p, leaves);
-    hand_over(m, p, &q, attempt_of(c), false);
+    move_identities(m, p, &q, attempt_of(c), false);
     mark_named(m, p, &q, c);
     memory_copy(m, &p->memory, &q.memory);
     profile_set_view(&q, profile_fold(m, &q.rec));
@@ -287,7 +287,7 @@ static bool has_link(struct machine *m, const struct record_id *id)
 
 one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const struct command *by)
 {
-    struct profile q = open_beside(m, p, leaves);
+    struct profile q = open_sibling(m, p, leaves);
     bool *needless = flags_new(m, p->rec.n_ids), has_data = false;
     if (q.id == 0)
         return 0;
@@ -311,7 +311,7 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
         k++;
     }
     keep_others(m, p, needless);
-    hand_over(m, p, &q, by ? attempt_of(by) : 0, true);
+    move_identities(m, p, &q, by ? attempt_of(by) : 0, true);
     emit_view(m, p);
     profile_save_all(m, p);
     q.rec.n_edges = 0;
@@ -328,7 +328,7 @@ static void reply_erased(struct machine *m, const struct profile *p, struct aren
     erase_pack_receipt(m, p->id, arena, out);
 }
 
-/* Has a copy of the command done it? */
+/* True if an earlier copy of the command has already made the change. */
 static bool is_done(struct machine *m, const struct profile *p, const struct command *c,
                     struct arena *arena, struct reply *out)
 {
@@ -346,8 +346,8 @@ static bool is_done(struct machine *m, const struct profile *p, const struct com
     return true;
 }
 
-static void carry_out(struct machine *m, struct profile *p, const bool *leaves,
-                      const struct command *c, struct arena *arena, struct reply *out)
+static void apply_change(struct machine *m, struct profile *p, const bool *leaves,
+                         const struct command *c, struct arena *arena, struct reply *out)
 {
     profile_load_view(m, p);
     if (c->type == COMMAND_ERASE) {
@@ -378,10 +378,10 @@ void part_change(struct machine *m, const struct command *c, struct arena *arena
     overflow_fetch_all(m, &p.rec);
     struct parting plan = part_plan(m, &p.rec, change, c);
     if (!plan.obstacle && (c->cursor == 0 || c->cursor == plan.fingerprint)) {
-        carry_out(m, &p, plan.leaves, c, arena, out);
+        apply_change(m, &p, plan.leaves, c, arena, out);
         return;
     }
-    p.rec.epoch++; /* STALE is final: no late copy may find that it fits again */
+    p.rec.epoch++; /* STALE is final: a late copy must not succeed */
     p.changed = true;
     profile_save(m, &p);
 }

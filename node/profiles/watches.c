@@ -1,5 +1,5 @@
-/* Which saved segments are watched at this shard: rows 'w' name, in RAM as a short list. A watch
- * ends with its segment, by WATCH_STOP, or when nobody has asked for it for watch_idle_days. */
+/* The watched segments of this shard: rows 'w' name, in RAM as a short list. A watch ends with its
+ * segment, by WATCH_STOP, or after watch_idle_days without a request. */
 #include "machine_internal.h"
 
 #include <segment/expand.h>
@@ -77,8 +77,7 @@ void watch_rows_load(struct machine *m)
 
 /* --- commands --- */
 
-/* A shard whose catalogue is behind cannot tell a segment that is new from one that is not there;
- * the authority can. */
+/* A shard whose catalogue lags cannot tell a new segment from a missing one; the authority can. */
 static enum error_code check_segment(struct machine *m, struct bytes name, struct error *err)
 {
     struct bytes text;
@@ -93,7 +92,7 @@ void watch_start(struct machine *m, const struct command *c, struct arena *arena
     enum error_code code = check_segment(m, c->name, &err);
     struct machine_watch *w = find(m, c->name);
     if (code == ERR_OK && !w && m->watches.n == INDEX_WATCHES_MAX)
-        code = error_set(&err, ERR_TOO_LARGE, "%d segments are watched already, no more can be",
+        code = error_set(&err, ERR_TOO_LARGE, "%d segments are watched already: stop a watch first",
                          INDEX_WATCHES_MAX);
     if (code != ERR_OK) {
         reply_fail_copy(out, code, err.msg, arena);
@@ -118,7 +117,7 @@ void watch_stop(struct machine *m, const struct command *c, struct arena *arena,
     *out = (struct reply){.status = REPLY_OK};
 }
 
-/* --- what else changes them --- */
+/* --- changes of the catalogue and the day --- */
 
 void watch_rows_segments_changed(struct machine *m)
 {
@@ -150,8 +149,8 @@ uint64_t machine_watch_generation(const struct machine *m)
     return m->watches.generation;
 }
 
-/* One that has become too large with what it names is told as it stands: the index refuses to
- * evaluate it, and says so to who reads. */
+/* An expression that has become too large to expand is passed unexpanded. The index refuses to
+ * evaluate it and reports that to readers. */
 size_t machine_watched(struct machine *m, struct arena *arena, struct index_watch *out)
 {
     for (size_t i = 0; i < m->watches.n; i++) {

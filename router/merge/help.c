@@ -47,7 +47,7 @@ static void send_done(struct saga *s, const struct closing *k)
     saga_send(s, CALL_CLOSE, 0, slot_of_one_id(k->loser), c);
 }
 
-/* The last REPAIR and the DONE of a loser leave together: a loser that was born merging has its
+/* The last REPAIR and the DONE of a loser are sent together: a loser that was born merging has its
  * index entry at its own slot, and the shard then drops its record at once. */
 bool closing_pump(struct saga *s)
 {
@@ -84,16 +84,11 @@ static void finish(struct saga *s)
         ingest_after_help(s);
     else if (s->kind == SAGA_SWEEP)
         sweep_after_help(s);
-    else if (s->kind == SAGA_CHANGE)
+    else
         change_after_help(s);
-    else {
-        s->answer.helped = s->help.result == HELP_ABSORBED || s->help.result == HELP_ABORTED;
-        saga_answer(s);
-        saga_end(s);
-    }
 }
 
-/* One link of the chain is settled: either it was all, or root has to be looked at again. */
+/* One merge of the chain is settled. Finishes if it was root's, else locates root again. */
 static void next_round(struct saga *s)
 {
     bool is_root = s->help.at == s->help.root;
@@ -113,11 +108,6 @@ void help_start(struct saga *s, one_id root)
     saga_move(s, STATE_HELP);
     s->help = (struct help){.root = root, .result = HELP_NOT_MERGING};
     locate(s, root);
-}
-
-void help_saga_start(struct saga *s, const struct saga_help *in)
-{
-    help_start(s, in->profile);
 }
 
 static void absorb(struct saga *s, const struct reply *r)
@@ -235,7 +225,7 @@ static void on_absorb(struct saga *s, const struct reply *r)
             s->help.result = HELP_GAVE_UP;
             finish(s);
         } else {
-            locate(s, s->help.target); /* targets fall in One-ID, so this ends */
+            locate(s, s->help.target); /* targets have ever smaller One-IDs, so this ends */
         }
         return;
     }

@@ -1,5 +1,5 @@
-"""ClickHouse: the segment questions on columns (peers/clickhouse). It has no way to merge profiles as
-events come in, so it takes no part in ingest, and reading single profiles is not what it is for."""
+"""ClickHouse: the segment questions on columns (peers/clickhouse). It cannot merge profiles during
+ingest and is not built for single look-ups, so it takes part in neither."""
 import http.client
 import os
 import re
@@ -10,22 +10,17 @@ import urllib.parse
 
 from . import machine
 from .members import multipliers
-from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR
+from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR, answer_of_rows, numbers
 from .system import Answer, Process, fill_in
-from .truth import NONE
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../peers/clickhouse")
-
-
-def numbers(values):
-    return ", ".join(map(str, values))
 
 
 def any_of(*tags):
     return "(" + " or ".join(f"has(tags, {t})" for t in tags) + ")"
 
 
-# The faster of the plain and the inverted table, where both can answer.
+# Each question uses the faster of the plain and the inverted table.
 QUESTIONS = {
     "one_tag": "select count() from tp where tag = 3",
     "three_tags": "select count() from sp where has(tags, 0) and has(tags, 1) and has(tags, 2)",
@@ -114,11 +109,5 @@ class ClickHouse:
                 begin = time.perf_counter()
                 rows = self._query(c, sql)
                 ms.append((time.perf_counter() - begin) * 1e3)
-            answers[name] = Answer(self._value(rows), ms[1:])
+            answers[name] = Answer(answer_of_rows(rows), ms[1:])
         return answers
-
-    @staticmethod
-    def _value(rows):
-        if len(rows) == 1 and len(rows[0]) == 1:
-            return int(rows[0][0])
-        return {"none" if int(g) == NONE else f"city{int(g):03}": int(n) for g, n in rows}

@@ -9,16 +9,11 @@ import subprocess
 
 from . import machine
 from .members import multipliers
-from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR
+from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR, numbers
 from .system import Load, Process, System, Variant, fill_in, parse_answers
 from .truth import NONE
 
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../peers/postgresql")
-
-
-def numbers(values):
-    return ", ".join(map(str, values))
-
 
 # {day30}: the day before the window of 30 days that ends today; {day90} likewise.
 QUESTIONS = {
@@ -40,7 +35,7 @@ QUESTIONS = {
 
 
 def programs_folder():
-    """Of the newest version that is installed; None."""
+    """The folder of the newest installed version, or None."""
     found = glob.glob("/usr/lib/postgresql/*/bin/postgres")
     return os.path.dirname(max(found, key=lambda p: int(p.split("/")[4]))) if found else None
 
@@ -71,7 +66,7 @@ class PostgreSQL(System):
     # --- the server ---
 
     def _as_owner(self):
-        """How the server's user runs a program: PostgreSQL refuses root."""
+        """The command prefix that runs a program as the server's user. PostgreSQL refuses root."""
         return ["runuser", "-u", "postgres", "--"] if os.geteuid() == 0 else []
 
     def _own(self, folder):
