@@ -76,7 +76,7 @@ static inline struct bytes take_bytes(struct reader *r)
     return b;
 }
 
-/* Does the key suit the kind? The one place that knows what name and sub may be. */
+/* Does the key suit the kind? Only this function knows the valid names and subs. */
 static bool key_is_valid(const struct fact *f)
 {
     switch (f->kind) {
@@ -106,7 +106,8 @@ static bool key_is_valid(const struct fact *f)
     return false;
 }
 
-/* Is there a choice of type? The others have a number (and UNION none) whatever a caller wrote. */
+/* Is there a choice of type? The others have a number (and UNION none) regardless of the caller's
+ * value. */
 static bool kind_has_value(enum fact_kind k)
 {
     return k <= FACT_MAX || k == FACT_SOURCE || k == FACT_FIELDS;
@@ -367,7 +368,7 @@ enum fact_kind facts_kind_of_merge(enum trait_merge m)
     case MERGE_SOURCE_PRIORITY:
         return FACT_SOURCE;
     }
-    assert(false && "a merge policy that is none");
+    assert(false && "unknown merge policy");
     return FACT_KIND_END;
 }
 
@@ -391,7 +392,7 @@ size_t facts_source_rank(const struct schema_trait *t, struct bytes sub)
     return rank;
 }
 
-/* Does x count before y, by the trait's policy of now? */
+/* Does x count before y, by the trait's current policy? */
 static bool precedes(const struct schema_trait *t, const struct fact *x, const struct fact *y)
 {
     size_t rank_x = facts_source_rank(t, x->sub), rank_y = facts_source_rank(t, y->sub);

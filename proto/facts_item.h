@@ -1,8 +1,8 @@
-/* Facts as they lie in canonical bytes, unread. Private to proto/.
+/* Access to encoded facts without decoding them. Private to proto/.
  *
  * A join or a search looks at keys and steps over values: only the few facts that it changes are
- * decoded. All bytes here have passed facts_check once, or are of our own making: what does not
- * parse is a bug and asserts. */
+ * decoded. All bytes here have passed facts_check once, or were written by us: a parse error is a
+ * bug and asserts. */
 #ifndef PROTO_FACTS_ITEM_H
 #define PROTO_FACTS_ITEM_H
 
@@ -18,7 +18,7 @@ struct item {
     const uint8_t *at, *sub, *value, *next;
 };
 
-/* Eight bytes at once, where so many are left; on other processors byte by byte. */
+/* Eight bytes at once, if at least eight are left; on other processors byte by byte. */
 #if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
 static inline bool item_load8(const uint8_t *p, const uint8_t *end, uint64_t *out)
 {
@@ -131,7 +131,7 @@ ITEM_INLINE const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, const
     default:
         break;
     }
-    assert(false && "a fact of no kind");
+    assert(false && "unknown kind of fact");
     return end;
 }
 

@@ -60,7 +60,7 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_KIND_END:
         break;
     }
-    assert(false && "a fact of no kind");
+    assert(false && "unknown kind of fact");
     return f;
 }
 
@@ -122,7 +122,7 @@ static uint8_t *write_by_kind(uint8_t *p, const struct fact *f)
     case FACT_KIND_END:
         break;
     }
-    assert(false && "a fact of no kind");
+    assert(false && "unknown kind of fact");
     return p;
 }
 
@@ -137,14 +137,14 @@ void fact_put(struct buf *out, const struct fact *f)
     out->len = (size_t)(p - out->data);
 }
 
-/* The same but for what no key and no value tells apart. `sum` overlays a span's days. */
+/* Equal in key and value. `sum` overlays a span's days. */
 static bool is_same(const struct fact *a, const struct fact *b)
 {
     return a->ts == b->ts && a->type == b->type && a->number == b->number && a->sum == b->sum &&
            bytes_equal(a->text, b->text);
 }
 
-/* Walks `from` up to the first item that does not stand before `to`; `*item` is that item where
+/* Walks `from` up to the first item that does not sort before `to`; `*item` is that item where
  * there is one. */
 ITEM_INLINE const uint8_t *skip_before(const uint8_t *from, const uint8_t *end,
                                        const struct item *to, struct item *item)

@@ -96,7 +96,7 @@ void statement_put(struct buf *out, const struct statement_account *a)
         statement_entry_put(out, &a->entries[i]);
 }
 
-/* Reads a count and makes room for so many. NULL: no memory. */
+/* Reads a count and allocates that many elements. NULL: no memory. */
 static void *take_array(struct reader *r, struct arena *arena, size_t size, size_t *n)
 {
     uint64_t count = reader_varint(r);

@@ -9,16 +9,16 @@ enum {
     IGNORED_TEXT_MAX = 1024
 };
 
-/* In the words of the language's own errors. */
 enum { FIELD_TEXT_MAX = 1024 }; /* bytes of a field to export or to break down by */
 
+/* Worded like the segment parser's errors. */
 static const char TOO_LONG[] = "column 1: expected at most 65536 bytes, found more";
-_Static_assert(COMMAND_TEXT_MAX == 65536, "what TOO_LONG says");
+_Static_assert(COMMAND_TEXT_MAX == 65536 && COMMAND_LIMIT_MAX == 1000000, "error texts name these");
 
-/* Counts the bytes of an event while its parts are looked at. */
+/* Counts the bytes of an event while its parts are checked. */
 struct checker {
     struct error *err;
-    enum error_code code; /* the first mistake */
+    enum error_code code; /* the first error */
     size_t bytes;
 };
 
@@ -159,16 +159,16 @@ static bool check_breakdown(struct checker *c, const struct request *r)
            check_text(c, r->by2, FIELD_TEXT_MAX, "name to break down by is too long");
 }
 
-/* Clients begin and cancel tasks; what else can be done to the map, the cluster does itself. */
+/* Clients may only begin and cancel node tasks; the cluster makes all other map changes itself. */
 static bool check_change(struct checker *c, const struct request *r)
 {
     struct bytes change = r->change;
     struct map_change p;
     if (change.len > CHANGE_MAX)
-        return fail(c, ERR_TOO_LARGE, "the change of the map is too large");
+        return fail(c, ERR_TOO_LARGE, "the map change is too large");
     if (map_change_decode(change, &p, NULL) != ERR_OK ||
         (p.op != MAP_CHANGE_BEGIN && p.op != MAP_CHANGE_CANCEL))
-        return fail(c, ERR_INVALID, "expected a task of a node, or the end of one");
+        return fail(c, ERR_INVALID, "expected a map change that begins or cancels a node task");
     if (p.op == MAP_CHANGE_BEGIN && !bytes_is_utf8(p.request.listen))
         return fail(c, ERR_INVALID, "not UTF-8");
     return true;
@@ -272,7 +272,7 @@ static bool check_nothing(struct checker *c, const struct request *r)
     return true;
 }
 
-/* A frame far beyond a key's limit ends the connection, which other requests share. So every part
+/* A frame far beyond a key's limit closes the connection, which other requests share. So every part
  * of a request needs a bound that the sender can check. */
 static bool check_identities_and_cursor(struct checker *c, const struct request *r)
 {
@@ -295,7 +295,7 @@ enum error_code request_check(const struct request *r, struct error *err)
 {
     struct checker c = {.err = err};
     if (r->limit > REQUEST_LIMIT_MAX)
-        (void)fail(&c, ERR_TOO_LARGE, "limit is too great");
+        (void)fail(&c, ERR_TOO_LARGE, "limit: more than 1000000");
     if ((unsigned)r->type < REQUEST_TYPE_END && CHECKS[r->type])
         (void)CHECKS[r->type](&c, r);
     else

@@ -344,8 +344,8 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
 void merge_done(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
 void merge_abort(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
-/* Both LIVE, here, checked by merge_refusal, views loaded: the loser's identities come to the
- * winner. */
+/* Moves the loser's identities to the winner. Both must be LIVE in this shard, have their views
+ * loaded, and have passed merge_refusal. */
 void merge_local(struct machine *m, struct profile *winner, struct profile *loser);
 /* Like merge_local, with a loser that exists only in this command. */
 void merge_fresh(struct machine *m, struct profile *winner, struct profile *fresh);

@@ -70,7 +70,8 @@ static void answer_found(struct check *k, msec_t since, struct arena *arena, str
     struct error err;
     size_t n;
     k->asked_ms = k->peers.group->turn->now;
-    if (reply_decode(buf_bytes(&k->found), 1, arena, &found, &n, &err) == ERR_OK)
+    /* A copy: the reply may outlive these findings. */
+    if (reply_decode(arena_copy(arena, buf_bytes(&k->found)), 1, arena, &found, &n, &err) == ERR_OK)
         *out = *found;
     else
         *out = (struct reply){.status = REPLY_ERROR, .error = ERR_NOMEM};

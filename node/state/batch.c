@@ -79,7 +79,8 @@ static enum error_code decode(struct arena *arena, const struct envelope *e,
     for (size_t i = 0; rc == ERR_OK && i < q->n; i++) {
         enum command_type type = q->commands[i].type;
         if (e->type == MESSAGE_SHARD_READ ? !command_is_read(type) : !command_is_write(type))
-            rc = error_set(err, ERR_MALFORMED, "command %zu does not belong into this message", i);
+            rc =
+                error_set(err, ERR_MALFORMED, "command %zu is not allowed in this message type", i);
     }
     return rc;
 }

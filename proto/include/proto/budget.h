@@ -8,13 +8,13 @@
 enum { CLIENT_MESSAGE_MAX = 16 << 20 };
 
 struct budget {
-    bool is_reader; /* and nothing more */
+    bool is_reader; /* it has no higher role */
     uint32_t connections;
     uint32_t connect_ms;  /* between two new connections, after a burst */
     size_t message_bytes; /* of one message's body */
     size_t input_bytes;   /* of unfinished messages; beyond it, one connection is read at a time */
     size_t queue_bytes;   /* of waiting requests; beyond it, no connection is read */
-    size_t answer_bytes;  /* expected of running requests; again as much for unsent answers */
+    size_t answer_bytes;  /* expected from running requests; the same again for unsent answers */
     size_t unsent_max;    /* in bytes; further answers are dropped */
     uint32_t requests_per_second; /* 0: any number */
     uint32_t in_flight;
@@ -24,7 +24,7 @@ struct budget {
 
 struct budget budget_of(unsigned roles, struct key_limits limits);
 
-/* The bound that a key has met. */
+/* The limit that a key has reached. */
 enum excess {
     EXCESS_RATE,
     EXCESS_SIZE,

@@ -1,7 +1,7 @@
-/* What routers ask of shards, and the answers: docs/protocol.md in plain structs.
+/* Commands from routers to shards, and their replies: docs/protocol.md in plain structs.
  *
  * A command acts at one slot and is one atomic step of the log; a batch is applied in order, and
- * when it fits in one log entry, at once. All pointers borrow: what was decoded points into the
+ * atomically if it fits in one log entry. All pointers borrow: a decoded struct points into the
  * message's bytes and into the arena that was given to the decoder, and lives as long as both.
  */
 #ifndef PROTO_COMMAND_H
@@ -40,7 +40,7 @@ enum {
     COMMAND_MAP_MAX = 1 << 20        /* of a MAP */
 };
 
-/* Why an identity of an event was not linked, or a piece of it not taken. Recorded, counted,
+/* Why an identity of an event was not linked, or a part of it was refused. Recorded, counted,
  * listable. */
 #define REFUSAL_LIST(X)                                                                            \
     X(NONE, 0, "none")                                                                             \
@@ -82,7 +82,7 @@ enum aspect {
 enum mandate {
     MANDATE_EVENT,
     MANDATE_OPERATOR, /* ends unlinks between the two; `source` is the operator's name */
-    MANDATE_FORCE,    /* ... and passes over limits, `bridges: false`, frees and erasures */
+    MANDATE_FORCE,    /* ... and overrides limits, `bridges: false`, frees and erasures */
     MANDATE_END
 };
 
@@ -93,16 +93,14 @@ struct skip {
 
 /* clang-format off: it would run the rows of this table together.
  *
- * Which fields a type uses:
+ * The meaning of each type's fields (command_list.h says which it has):
  * APPLY   profile (0: start at the index entry of ids[0], and make a profile of one if there is
  *         none), ids (ids[0] is the primary), message_id, scope, ts, source, facts, behaviour,
  *         skips, version = the number of the schema that it was prepared by.
- *         At the profile's shard, or with profile 0 at the slot of ids[0]. Links what this shard
- *         alone can link (OPEN, merges of profiles and identities that are all here), then applies.
+ *         At the profile's shard, or with profile 0 at the slot of ids[0]. Makes the links that need only this shard (OPEN, merges of profiles and identities that are all here), then applies.
  *         → OK, DUP (profile, refused), GOTO (profile), ABSENT, MERGING (see LOCATE), MISSING
- *           (profile, epoch, gate, held; missing: indexes into ids that are to be linked now, with a
- *           hint each; refused: those that never can be), STALE (catalogue: the version here): this
- *           shard goes by another schema; ERASING (profile); REFUSED: it is of an erased person.
+ *           (profile, epoch, gate, held; missing: indexes into ids to link now, with a
+ *           hint each; refused: those that can never be linked), STALE (catalogue: the version here): this shard has another schema; ERASING (profile); REFUSED: the person is erased.
  *           OK and DUP name in `other` an ERASING record of identities that a limit has freed.
  *         mandate: an operator's link, which counts nothing and opens no profile.
  *         With spends among its bookings, and spend_step, also → SHORT (profile, 0: nobody; counter,
@@ -128,30 +126,30 @@ struct skip {
  *         → PARTED (other: the new profile; holders), MERGING, STALE: the person has changed
  * FREE    the same; ids[0] is freed. → PARTED (other: an ERASING record), MERGING, STALE
  * ERASE   the same without ids; forever. → ERASING, ERASED (content: the receipt), MERGING, STALE
- * FORGET  content: the notice of an ERASING record. Empty: this shard's log has got data of an
+ * FORGET  content: the notice of an ERASING record. Empty: this shard's log has received data of an
  *         erased person. → OK (cursor: machine_erasures), BUSY (other: finish this merge first)
  * SCHEMA  content: the text of a schema (cluster/schema_version.h), catalogue = the version that the
  *         asker saw; 0: the first one, of a cluster file; convert: traits may change their
  *         policy; version: of the schema that it replaces, 0: any. At shard 0. → as SEGMENT_DEFINE
  * SEGMENT_DEFINE  name, expr, catalogue = the version that the asker saw. At shard 0.
  *         → OK (catalogue, content: the whole of it afterwards), STALE (the same: it has changed
- *         since, look and ask again), ERROR (why it is no segment)
+ *         since, look and ask again), ERROR (why it is invalid)
  * SEGMENT_DROP    name, catalogue. At shard 0. → as DEFINE
  * SEGMENT_SYNC    content: a whole catalogue (segment/catalogue.h). At any shard but 0.
  *         → OK (catalogue: the version here now, which may be a newer one)
  * WATCH_START  name. The segment is watched from here on, and was asked for on this day. → OK,
- *         ERROR (NOT_FOUND: no such segment; BUSY: this shard has not heard of it; why it cannot be)
+ *         ERROR (NOT_FOUND: no such segment; BUSY: this shard does not have it yet; or another reason)
  * WATCH_STOP   name. → OK
  * MAP     content: a change of the cluster map (cluster/placement.h). At shard 0.
  *         → OK (content: the encoded map afterwards; version: the task that was begun or cancelled,
- *           else 0), ERROR (why it cannot be: the map is as it was; BUSY: there is none yet)
+ *           else 0), ERROR (the reason; the map is unchanged; BUSY: there is none yet)
  * DAY     today: the day that the cluster's time zone has. Proposed by the shard itself. → OK
  * LOCATE  profile, ids[0] (optional: is it here?), want_content, held (optional: of a profile that
  *         wants to be absorbed here).
  *         → HERE (LIVE, holds ids[0]; epoch; gate, held; reason: there is room for the guest, and not
  *           for all that the event brings to it), REFUSED (the same, but a limit would break),
  *           GOTO (profile), MERGING (other = target, epoch, gate, ids:
- *           evidence b, a; content if wanted; created: it was born merging), ABSENT, ELSE (whoever it is does not hold it)
+ *           evidence b, a; content if wanted; created: it was born merging), ABSENT, ELSE (the profile does not hold it)
  *           ERASING (epoch; if wanted, content: its notice, members: a slot of each shard that must
  *           get it), ERASED.
  *         version: the identity had at least this one; earlier stays of it here do not count.
@@ -173,24 +171,24 @@ struct skip {
  *         looked; population: rows)
  * SEGMENTS catalogue: the version that the asker has. → OK (catalogue; content unless it is that)
  * LEAD    other = the node that shall lead the shard. Answered by the shard's shell, not the machine.
- *         → OK: it has begun to hand over, or leads there; ERROR (NOT_FOUND: no voter there)
- * RESYNC  other = the node whose replica shall give its state up and fetch another's. The leader
- *         passes it on. → OK, BUSY as an error: the leader itself is meant, and hands over first
+ *         → OK: the leadership transfer has begun, or that node leads; ERROR (NOT_FOUND: no voter there)
+ * RESYNC  other = the node whose replica must discard its state and fetch a copy. The leader
+ *         passes it on. → OK, BUSY as an error: the node is the leader, and transfers leadership first
  * COUNT, LIST, BREAKDOWN: expr (text), today, cursor, limit, by, by2, explain, deadline_ms
  *         → OK, counts
  * REFRESH catalogue → OK, counts: one row for each saved segment, in the order of their names
  * OVERLAP exprs → OK, combos[1 << n]: members in exactly the segments whose bits are set
  * ROWS    expr, fields, cursor, limit → OK, rows (proto/rows.h), cursor
- * HOLD    other = number of a listing, expr. Fixes who satisfies it, once: asked again, it says the
+ * HOLD    other = number of a listing, expr. Fixes the set of members once; a retry answers the
  *         same. Without expr the listing is kept for longer. LIST and ROWS with this `other` are of
  *         these members. cursor: an earlier attempt, which ends.
  *         → OK, counts, ERROR (TOO_OLD: it is not kept here)
  * WATCH_READ name, limit, and the place to read on from: version = enum index_watch_from, cursor =
- *         log index, profile = One-ID; age_ms = how long to wait where there is nothing, other = the
+ *         log index, profile = One-ID; age_ms = how long to wait for a transition, other = the
  *         asker's number: a read that waits under the same number is answered at once.
  *         → OK (rows, n_rows: proto/watch.h; the place to go on from in version, cursor, profile),
  *           ERROR (NOT_FOUND: not watched, TOO_OLD: the place is not kept any more)
- *         All queries: catalogue, where saved segments are named: the version they are meant by.
+ *         All queries: catalogue, where saved segments are named: the version that defines them.
  *         → STALE (catalogue: the version here) where that is another one
  */
 /* clang-format on */
@@ -217,9 +215,9 @@ struct command {
     uint8_t aspect;  /* enum aspect */
     uint8_t mandate; /* enum mandate */
     uint64_t scope;  /* within which message_id is unique; 0: within the person */
-    uint32_t gate;   /* of the profile that shall absorb the other */
+    uint32_t gate;   /* of the profile that will absorb the other */
     /* How many identities of each namespace a profile holds: n times u32 namespace, u32 number, u32
-     * how many more an event brings. Shards write and read it; routers carry it. Empty: not said.
+     * how many more an event brings. Shards write and read it; routers forward it. Empty: unknown.
      */
     struct bytes held;
     struct bytes expr;
@@ -240,7 +238,7 @@ struct command {
     bool explain;
 };
 
-/* Entries of `held` with namespace 0 stand last, and are never-link tags. */
+/* Entries of `held` with namespace 0 come last, and are never-link tags. */
 enum { HELD_SIZE = 12 };
 static inline bool held_has_tags(struct bytes held)
 {
@@ -298,7 +296,7 @@ struct sweep_row {
     one_id *absorbed; /* TOMBSTONE */
     size_t n_absorbed;
 };
-/* One for each pair that was refused: an identity, whom it was not linked with, and why. Time,
+/* One for each pair that was refused: an identity, the one it was not linked with, and why. Time,
  * profile and message are those of the last time. */
 struct refused_row {
     uint64_t number; /* rising within the shard, in the order of the first times */
@@ -323,15 +321,15 @@ struct explain_row {
     uint32_t depth;                    /* of nesting */
     struct bytes strategy;             /* in words */
     uint64_t estimate;                 /* members that satisfy it, as it was planned with */
-    uint64_t chunks, skipped;          /* 65,536 members each, in which it was looked at, or not */
-    uint64_t nanos;                    /* in it, and in what is beneath it */
+    uint64_t chunks, skipped;          /* 65,536 members each, evaluated or skipped */
+    uint64_t nanos;                    /* in this term and its subterms */
     uint64_t emptied, decided, probed; /* chunks: see index.h */
 };
 struct shard_stats {
     uint64_t profiles, identities, events, merges, refused, duplicates;
     uint64_t merging; /* merges in flight */
     uint64_t tombstones;
-    uint64_t dedup_cut;      /* message ids let go inside their window */
+    uint64_t dedup_cut;      /* message ids dropped inside their window */
     uint64_t counted_apart;  /* messages that count for two people who turned out to be one */
     uint64_t refused_by[11]; /* by enum refusal */
     uint64_t applied, disk_bytes, memtable_bytes, index_bytes, index_members;
@@ -357,8 +355,7 @@ struct reply {
     int64_t balance;
     struct missing *missing;
     size_t n_missing;
-    struct skip
-        *refused; /* OK, DUP: all that was refused of this message, the command's skips too */
+    struct skip *refused; /* OK, DUP: all refusals of this message, including the command's skips */
     size_t n_refused;
     struct holder *holders;
     size_t n_holders;
@@ -376,16 +373,16 @@ struct reply {
     uint64_t in_flight; /* merges in flight on this shard */
     const struct shard_stats *stats;
     bool created;       /* APPLY: the profile was made by this command */
-    uint64_t catalogue; /* its version here; 0: not said */
+    uint64_t catalogue; /* its version here; 0: not set */
     uint64_t *combos;   /* OVERLAP */
     size_t n_combos;
     struct bytes rows; /* ROWS */
     uint32_t n_rows;
     struct explain_row *explain;
     size_t n_explain;
-    uint32_t age_ms; /* of a replica that was read as it is: at most so old. Travels in the
-                        envelope, for all replies of a batch */
-    struct crossings crossings; /* queries: as of the point that they were answered for */
+    uint32_t age_ms;            /* of a stale read: the maximum age. Travels in the
+                                   envelope, for all replies of a batch */
+    struct crossings crossings; /* queries: as of the moment of the read */
     uint64_t nanos;             /* queries: time it took */
 };
 
@@ -393,7 +390,7 @@ struct reply {
 bool command_has_target(const struct command *c);
 
 /* A batch to the body of MESSAGE_SHARD_WRITE/READ/QUERY, and back. Decoding checks sizes, required
- * fields, identity values' lengths, canonical facts, and gives ERR_MALFORMED with what was wrong.
+ * fields, identity values' lengths, canonical facts, and returns ERR_MALFORMED with the reason.
  */
 void command_encode(const struct command *c, struct buf *out); /* appends one item to the body */
 enum error_code command_decode(struct bytes body, uint32_t items, struct arena *arena,

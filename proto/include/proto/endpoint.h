@@ -21,12 +21,12 @@ void net_close(struct net *n);
 
 /* A connection accepts no further message while this many bytes wait to be written. */
 enum { SEND_QUEUE_BYTES = 64 << 20 };
-/* With more handshakes under way, a server ends the oldest one of the busiest address. */
+/* With more handshakes in progress, a server closes the oldest one of the busiest address. */
 enum { SERVER_HANDSHAKES_MAX = 256 };
 /* Of a bounded server. */
 enum { SERVER_ADDRESS_CONNECTIONS_MAX = 4096 };
 
-/* Who sent a message, as far as the process may know: roles (trust.h) and the number of the key. On
+/* The sender of a message: roles (trust.h) and the number of the key. On
  * a plain net everybody may do everything. */
 #define SENDER_NO_KEY UINT32_MAX
 struct sender {
@@ -36,7 +36,7 @@ struct sender {
 
 struct server;
 /* Binds. ERR_IO with the endpoint's name when the port is in use. `max_message` in bytes: a peer
- * that sends more is cut off. */
+ * that sends more is disconnected. */
 enum error_code server_open(struct net *n, const char *endpoint, int64_t max_message,
                             struct server **out, struct error *err);
 /* Waits up to 200 ms for pending bytes to leave. */
@@ -47,7 +47,7 @@ void server_require(struct server *s, unsigned role);
 /* Holds each key to its budget (budget.h); on a plain net, each connection. Call it before the
  * first endpoint_wait. */
 void server_bound(struct server *s);
-/* These two are about all connections of `key` at a bounded server; on a plain net, about `peer`.
+/* These two apply to all connections of `key` at a bounded server; on a plain net, to `peer`.
  * A paused key is not read, and its connections that hang up lose their unread messages. */
 void server_pause(struct server *s, uint32_t key, const struct peer *peer, bool is_paused);
 /* True: too many of its answers are unsent. */
@@ -61,8 +61,8 @@ bool server_heard_node(const struct server *s, unsigned node);
 /* Returns the next message, round robin over the connections. Reads only as fast as it is called.
  * False: nothing more in this turn. Messages of revoked keys are answered with ERR_DENIED. */
 bool server_recv(struct server *s, struct peer *from, struct frame *f);
-/* Returns a connection whose end server_recv has found, after its last message. The server keeps
- * only the latest endings; an owner that takes all of them in every turn misses none. */
+/* Returns a connection that server_recv found closed, after its last message. The server keeps only
+ * the latest ones; an owner that takes all of them in every turn misses none. */
 bool server_take_closed(struct server *s, struct peer *closed);
 /* Queues the message, which it borrows. False: the peer is gone or its queue is full. */
 bool server_send_bytes(struct server *s, const struct peer *to, struct bytes message);
@@ -70,9 +70,9 @@ bool server_send_bytes(struct server *s, const struct peer *to, struct bytes mes
 bool server_send(struct server *s, const struct peer *to, struct frame *f);
 /* Writes now: one system call for each connection with pending bytes. Never blocks. */
 void server_flush(struct server *s);
-/* Counts failed sends, denied messages, and messages that ended their connection. */
+/* Counts failed sends, denied messages, and messages that closed their connection. */
 uint64_t server_dropped(const struct server *s);
-/* Where it listens, with the port that "tcp://…:*" was given. Borrowed from the server. */
+/* The bound endpoint, with the port that "tcp://…:*" was given. Borrowed from the server. */
 const char *server_endpoint(const struct server *s);
 
 struct link;
@@ -80,25 +80,26 @@ struct link;
  * ERR_INVALID: the endpoint is malformed. */
 enum error_code link_open(struct net *n, const char *endpoint, struct link **out,
                           struct error *err);
-/* As link_open, but nothing waits for a connection: link_send says false while there is none, and
- * what still waits when one breaks is dropped. For owners that ask again by themselves: a peer that
- * is away for long would cost memory, and get all of it, long outdated, when it comes back. */
+/* As link_open, but nothing waits for a connection: link_send returns false while there is none,
+ * and queued messages are dropped when one breaks. For owners that retry by themselves: a long
+ * outage would otherwise cost memory and then deliver outdated messages. */
 enum error_code link_open_unqueued(struct net *n, const char *endpoint, struct link **out,
                                    struct error *err);
 /* Drops pending bytes. */
 void link_close(struct link *l);
-/* Drops the connection and all queued messages, and connects again. Not counted as an ending. */
+/* Drops the connection and all queued messages, and connects again. Not counted as a closed
+ * connection. */
 void link_reset(struct link *l);
-/* What is known of why there is no connection: for messages, not for decisions, since anybody on
- * the way could have made it look so. */
+/* The likely reason why there is no connection. Use it for error texts only: an attacker on the
+ * path can fake it. */
 enum link_trouble {
     LINK_NO_TROUBLE,
     LINK_KEY_REFUSED, /* the server does not allow our key */
-    LINK_NO_HANDSHAKE /* it is not the server that we know the key of, or speaks plain text */
+    LINK_NO_HANDSHAKE /* the server has another key, or uses plain text */
 };
 enum link_trouble link_trouble(const struct link *l);
-/* How many connections of it have ended: with each, the process at the other end has probably died,
- * or was out of reach for seconds. */
+/* Counts its closed connections. Each one means that the peer probably died, or was unreachable for
+ * seconds. */
 unsigned link_endings(const struct link *l);
 /* Is there a connection now, as far as is known? */
 bool link_is_up(const struct link *l);
@@ -115,11 +116,11 @@ bool link_send(struct link *l, struct frame *f);
 /* Writes now: one system call if bytes are pending. Never blocks. */
 void link_flush(struct link *l);
 
-/* Thread to thread: pointers, many senders, one receiver. Ownership of what is pointed to moves. */
+/* Thread to thread: pointers, many senders, one receiver. The receiver takes ownership. */
 struct inbox;
 struct outbox;
 enum error_code inbox_open(struct net *n, const char *name, struct inbox **out, struct error *err);
-/* What still waits in it is lost: take it out first. */
+/* Queued messages are lost: receive them first. */
 void inbox_close(struct inbox *b);
 /* NULL: nothing waits. */
 void *inbox_take(struct inbox *b);
@@ -127,7 +128,7 @@ void *inbox_take(struct inbox *b);
 enum error_code outbox_open(struct net *n, const char *name, struct outbox **out,
                             struct error *err);
 void outbox_close(struct outbox *b);
-/* Never blocks: the queue is bounded by what callers keep in flight. False: the inbox is closed,
+/* Never blocks: the queue is bounded by the callers' work in flight. False: the inbox is closed,
  * and the message still belongs to the caller. */
 bool outbox_put(struct outbox *b, void *message);
 

@@ -4,7 +4,7 @@
  *   4  u16 shard          6  u16 flags       8  u64 epoch of the sender's cluster map (0: none);
  *                                           of CLIENT_REQUEST: the client's clock in ms
  *   16 u64 request id     24 u32 items in the body   28 u32 length of the body in bytes
- *   32 body: a protobuf message (oneid.proto, shard.proto)
+ *   32 body: a protobuf message (oneid.proto)
  *
  * A node's front routes requests by the envelope alone.
  */
@@ -21,8 +21,8 @@ enum {
     BATCH_ITEMS_MAX = 65536
 };
 
-/* Flags of SHARD_READ and SHARD_QUERY: any replica may answer, as it is; the flags of its answer
- * are how old that may be in ms. */
+/* Flags of SHARD_READ and SHARD_QUERY: any replica may answer from its current state. The flags of
+ * its answer are the maximum age in ms. */
 enum { ENVELOPE_STALE_OK = 1, ENVELOPE_AGE_MAX = UINT16_MAX };
 /* More flags of SHARD_QUERY: the key that asks (docs/security.md, "Queries at the nodes"). The bits
  * from ENVELOPE_ASKER_SHIFT on are the router's number for it. */
@@ -32,8 +32,8 @@ enum {
     ENVELOPE_ASKER_SHIFT = 3,
     ENVELOPE_ASKERS = 1 << (16 - ENVELOPE_ASKER_SHIFT)
 };
-/* Flag of MAP_REQUEST: until the asker is gone, another MAP_REPLY of the same request id comes
- * whenever the node has a later map. Asking again renews that. */
+/* Flag of MAP_REQUEST: subscribe. The node sends another MAP_REPLY with the same request id for
+ * each newer map, until the asker disconnects. Asking again renews the subscription. */
 enum { ENVELOPE_MAP_SUBSCRIBE = 2 };
 
 enum message_type {
@@ -47,15 +47,15 @@ enum message_type {
     MESSAGE_MAP_REPLY,    /* node → router: an encoded cluster map (cluster/map.h) */
     MESSAGE_ERROR,        /* → asker: u16 code, text; the whole request failed. Where the code is
                              NOT_LEADER, `items` is the node that leads, 0: not known */
-    MESSAGE_CANCEL, /* → who was asked: the message of this request id is not wanted any more; to a
-                       router the body is the u32 items of it that are not. No answer */
-    MESSAGE_SHARD_WATCH, /* router → node: reads of watched segments, answered when there is news */
-    MESSAGE_PEER,        /* node → node: the Raft messages and beats of a turn. No answer */
-    MESSAGE_HELLO,       /* node → node: which folder it has (membership/members.h) */
-    MESSAGE_HELLO_REPLY,  /* the answer: the same of the other one */
+    MESSAGE_CANCEL, /* → router or node: cancels the message with this request id; to a router, the
+                       body lists the cancelled items as u32. No answer */
+    MESSAGE_SHARD_WATCH,  /* router → node: reads of watched segments, answered on a transition */
+    MESSAGE_PEER,         /* node → node: the Raft messages and beats of a turn. No answer */
+    MESSAGE_HELLO,        /* node → node: which folder it has (membership/members.h) */
+    MESSAGE_HELLO_REPLY,  /* the answer: the same about the receiver */
     MESSAGE_FETCH,        /* node → node: asks about a copy of a shard's state (node/transfer) */
     MESSAGE_FETCH_REPLY,  /* its answer */
-    MESSAGE_STATUS,       /* router → node: how are you? Empty body */
+    MESSAGE_STATUS,       /* router → node: asks for its status; empty body */
     MESSAGE_STATUS_REPLY, /* the answer: a StatusNode (proto/status.h) */
     MESSAGE_TYPE_END
 };
@@ -63,7 +63,7 @@ enum message_type {
 struct envelope {
     enum message_type type;
     uint16_t shard;
-    uint16_t flags; /* 0 but for what is said above */
+    uint16_t flags; /* see the flags above; otherwise 0 */
     uint64_t epoch;
     uint64_t request_id;
     uint32_t items;
@@ -72,8 +72,8 @@ struct envelope {
 
 /* Appends the header; the body of exactly `body_len` bytes must follow. */
 void envelope_encode(const struct envelope *e, size_t body_len, struct buf *out);
-/* Puts a header in front of nothing: ENVELOPE_SIZE bytes that envelope_finish fills once the body
- * is appended behind them. Returns their offset. */
+/* Reserves ENVELOPE_SIZE bytes, which envelope_finish fills after the body is appended. Returns
+ * their offset. */
 size_t envelope_begin(struct buf *out);
 void envelope_finish(struct buf *out, size_t offset, const struct envelope *e);
 /* ERR_MALFORMED (magic, sizes, type), ERR_MISMATCH (another version). On an error `request_id` is
@@ -83,6 +83,6 @@ enum error_code envelope_decode(struct bytes frame, struct envelope *out, struct
 /* The body of MESSAGE_ERROR. */
 void wire_error_encode(enum error_code code, const char *text, struct buf *out);
 enum error_code wire_error_decode(struct bytes body,
-                                  struct error *out); /* returns the carried code */
+                                  struct error *out); /* returns the code in the body */
 
 #endif

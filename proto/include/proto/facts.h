@@ -1,9 +1,9 @@
-/* Facts: what is known under an identity, as one flat, canonical byte string.
+/* Facts: the data stored under an identity, as one flat, canonical byte string.
  *
  * An event's traits, tags and counters are facts; a fragment is the join of all facts that arrived
  * under one identity; a profile's unified view is the join of its fragments. The join is
  * associative and commutative, so neither the order of events nor that of merges matters (it adds
- * sums, so it is not idempotent: message ids see to it that each event is joined once). Because a
+ * sums, so it is not idempotent: message ids ensure that each event is joined once). Because a
  * fact's kind carries the merge policy, nodes join without looking at the schema.
  *
  * Encoding: items sorted by (kind, name, sub), each at most once:
@@ -55,8 +55,8 @@ struct fact {
     int64_t number; /* whole counts, millionths (number traits), day numbers (dates) */
     struct bytes text;
     union {
-        /* SUM, HAS, TOTAL, LOT: the exact sum, of which `number` is what 64 bits can say. Set by
-         * reading; a fact that is made needs the number only. */
+        /* SUM, HAS, TOTAL, LOT: the exact sum, which `number` clamps to 64 bits. Set by reading; a
+         * new fact needs only `number`. */
         wide_t sum;
         /* CHANNEL and EVENT span the time from `ts` to `number` (ms). These are the days of both
          * ends in the cluster's time zone, as routers computed them. */
@@ -100,7 +100,7 @@ struct facts_builder {
     struct arena *arena;
     struct fact *items;
     size_t n, cap;
-    bool failed; /* out of arena, or a fact that facts_check would not take */
+    bool failed; /* out of arena, or a fact that facts_check would refuse */
 };
 void facts_builder_init(struct facts_builder *b, struct arena *arena);
 void facts_builder_add(struct facts_builder *b, const struct fact *f);
@@ -121,8 +121,8 @@ void facts_diff(struct bytes before, struct bytes after, facts_diff_cb cb, void 
 
 /* --- the effective value of a trait --- */
 
-/* A source as facts name it: its name_id in four bytes, so that another order of `sources` finds
- * each value where it belongs. */
+/* A source as facts name it: its name_id in four bytes, so that reordering `sources` does not
+ * affect stored values. */
 struct facts_source {
     uint8_t id[4];
 };
@@ -131,11 +131,11 @@ struct facts_source facts_source_of(struct bytes source);
 size_t facts_source_rank(const struct schema_trait *t, struct bytes sub);
 
 /* By the schema's policy, from a unified view: FACT_NULL when there is none. With SOURCE a source
- * that removed its value leaves the word to the next in rank. UNION traits have no single value:
+ * that removed its value yields to the next in rank. UNION traits have no single value:
  * iterate.
  *
  * After a conversion (`schema apply --convert`) the view may hold facts of an earlier policy. They
- * compete by the policy of now: without a time they are the oldest, without a source they rank
+ * compete by the current policy: without a time they are the oldest, without a source they rank
  * behind the named sources. */
 struct fact facts_trait(struct bytes view, const struct schema_trait *t);
 /* Does the view hold a fact of the trait that an earlier policy wrote? */

@@ -1,6 +1,6 @@
-/* Why a person is one person, what a change would make of them, and the receipt of an erase: other
- * aspects of a GET than the profile. Shards pack them, routers forward them unopened. Pointers
- * borrow, as in command.h. */
+/* A person's identity graph, the preview of a change, and the receipt of an erase: the aspects of a
+ * GET besides the profile. Shards pack them, routers forward them unopened. Pointers borrow, as in
+ * command.h. */
 #ifndef PROTO_GRAPH_H
 #define PROTO_GRAPH_H
 
@@ -8,14 +8,14 @@
 
 struct graph_node {
     struct named_identity id;
-    bool has_data;   /* events lie under it */
+    bool has_data;   /* events are stored under it */
     bool is_founder; /* the One-ID was first given to it */
     bool leaves;     /* in a preview */
 };
 
 /* The first message that named two identities together. */
 struct graph_edge {
-    uint32_t a, b; /* indexes into nodes; the message's data lies under a */
+    uint32_t a, b; /* indexes into nodes; the message's data is stored under a */
     struct bytes message_id;
     struct bytes source; /* by_operator: the name of the key */
     msec_t ts;
@@ -25,7 +25,7 @@ struct graph_edge {
 /* One side of an unlink or a free. The other side has the same number. */
 struct graph_separation {
     uint32_t node;
-    one_id number; /* says its time */
+    one_id number; /* contains its time */
     bool has_left, is_free;
     struct bytes by; /* the name of the operator's key */
 };

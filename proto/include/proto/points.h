@@ -24,7 +24,7 @@ struct booking {
 };
 
 void booking_put(struct buf *out, const struct booking *b);
-/* False at the end, and at bytes that are no booking (then `r->ok` is false). */
+/* False at the end, and at an invalid booking (then `r->ok` is false). */
 bool booking_next(struct reader *r, struct booking *out);
 bool bookings_check(struct bytes bookings);
 /* The sum of the spends from this counter, as a positive number. */

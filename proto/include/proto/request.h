@@ -1,4 +1,4 @@
-/* What clients ask of routers, and the answers, in plain structs. Pointers borrow, as in command.h.
+/* Requests from clients to routers, and their responses. Pointers borrow, as in command.h.
  */
 #ifndef PROTO_REQUEST_H
 #define PROTO_REQUEST_H
@@ -71,7 +71,7 @@ struct event_message {
     struct bytes event; /* empty: no behaviour */
     struct named_value *fields;
     size_t n_fields;
-    struct bytes *ignored; /* what was left out before it came here, and why */
+    struct bytes *ignored; /* parts that the sender left out, and why */
     size_t n_ignored;
 };
 
@@ -91,8 +91,8 @@ struct request {
     struct bytes expr;
     struct bytes by;
     struct bytes cursor; /* LIST, REFUSED: as the last answer gave it; empty: from the start.
-                            WATCH: likewise; empty or `now`: what comes from now on, `start`: who is
-                            in it, then what comes */
+                            WATCH: likewise; empty or `now`: transitions from now on; `start`: the
+                            current members, then transitions */
     uint32_t limit;
     struct bytes name;   /* SEGMENT_DEFINE, SEGMENT_DROP, SEGMENTS, WATCH, UNWATCH */
     struct bytes *exprs; /* OVERLAP */
@@ -103,14 +103,13 @@ struct request {
     uint32_t replaces; /* SCHEMA_APPLY: the version that must be in force; 0: any */
     bool convert;      /* SCHEMA_APPLY: traits may change their policy */
     bool explain;      /* COUNT */
-    uint32_t wait_ms;  /* WATCH: how long to wait where there is nothing */
+    uint32_t wait_ms;  /* WATCH: how long to wait for a transition */
     uint32_t shard;    /* LEAD */
     uint32_t node;     /* LEAD */
     /* NODE_TASK: a BEGIN or CANCEL of cluster/placement.h, encoded. SCHEMA_APPLY: the text
      * (cluster/schema_version.h) */
     struct bytes change;
-    /* RESOLVE, PROFILE and questions on segments: any replica may answer, as it is. NODES: the
-     * router may, with the map that it has. */
+    /* Any replica may answer from its current state. NODES: the router answers from its own map. */
     bool stale_ok;
     uint32_t asked_ms; /* CHECK: how long ago it was first asked for */
 };
@@ -172,12 +171,12 @@ struct shard_status {
     bool reachable;
     struct shard_stats stats;
 };
-/* What a router heard of a node. */
+/* A node's status, as a router received it. */
 struct node_answer {
     node_id node;
     bool answers;
-    msec_t heard_ms;     /* the router's wall clock when it came; 0: nothing did */
-    struct bytes status; /* packed; status_node_decode; empty: it says nothing of itself */
+    msec_t heard_ms;     /* the router's wall clock at receipt; 0: no answer */
+    struct bytes status; /* packed; status_node_decode; empty: none */
     struct bytes text;   /* why there is none */
 };
 struct segment_row {
@@ -191,12 +190,12 @@ struct explain_shard {
     size_t n_rows;
 };
 
-/* One message of requests may be answered by several of responses, each with some of the items, as
- * they get ready. */
+/* A router may answer one batch of requests with several batches of responses, as they become
+ * ready. */
 struct response {
     uint32_t item; /* position of the answered request in the client's message */
     enum error_code code;
-    struct bytes text;    /* what and where, when code != OK */
+    struct bytes text;    /* the reason, when code != OK */
     one_id profile;       /* of the person; UNLINK: of the one that left */
     bool duplicate;       /* INGEST: the message had been counted before */
     uint32_t ignored;     /* INGEST: parts of the event that were left out */
@@ -222,20 +221,20 @@ struct response {
     size_t n_findings;
     struct segment_row *segments; /* SEGMENTS */
     size_t n_segments;
-    uint64_t catalogue; /* version of the saved segments; 0: not said */
+    uint64_t catalogue; /* version of the saved segments; 0: not set */
     uint64_t *combos;   /* OVERLAP: as in a reply */
     size_t n_combos;
     struct bytes rows; /* EXPORT: proto/rows.h */
     uint32_t n_rows;
-    struct bytes *fields; /* EXPORT: what each row has */
+    struct bytes *fields; /* EXPORT: the columns */
     size_t n_fields;
     struct bytes events; /* WATCH: proto/watch.h */
     uint32_t n_events;
     struct explain_shard *explain;
     size_t n_explain;
     uint64_t nanos;    /* COUNT with explain: from the first question to the last answer */
-    uint32_t *pending; /* SEGMENT_*: shards that do not have the change yet; CHECK: that still
-                           look: it is to be asked for again */
+    uint32_t *pending; /* SEGMENT_*: shards that do not have the change yet; CHECK: shards that are
+                          still checking, so ask again */
     size_t n_pending;
     struct node_answer *nodes; /* STATUS */
     size_t n_nodes;
@@ -250,18 +249,17 @@ struct response {
 /* Clears the fields that the request's type does not have. request_decode does this itself. */
 void request_drop_foreign_fields(struct request *r);
 
-/* Decoding looks at the form only, so that one faulty event does not take its whole batch along.
- * This looks at one request: required fields, sizes, UTF-8. Of an event it refuses only what makes
- * it meaningless or too large; traits, tags and fields are looked at by the router, which leaves
- * out what does not fit (prepare/prepare.h). Clients call it before they send, routers on each
- * request they got. The message has no value of the input in it. ERR_INVALID, ERR_TOO_LARGE,
- * ERR_NO_IDENTITY. */
+/* Decoding checks only the form, so that one invalid event does not fail its batch. This validates
+ * one request: required fields, sizes, UTF-8. It refuses an event only if that is meaningless or
+ * too large. The router checks traits, tags and fields, and leaves out the invalid ones
+ * (prepare/prepare.h). Clients call it before they send, routers on each request they receive. The
+ * error text contains no input. ERR_INVALID, ERR_TOO_LARGE, ERR_NO_IDENTITY. */
 enum error_code request_check(const struct request *r, struct error *err);
 
 void request_encode(const struct request *r, struct buf *out); /* appends one item to the body */
 enum error_code request_decode(struct bytes body, uint32_t items, struct arena *arena,
                                struct request **out, size_t *n_out, struct error *err);
-/* Does the body consist of so many items? It does not look into them. */
+/* Does the body consist of exactly `items` items? It does not look into them. */
 bool request_has_items(struct bytes body, uint32_t items);
 /* Removes the first item of such a body, and returns it as a body of one item. */
 struct bytes request_split(struct bytes *body);

@@ -17,8 +17,8 @@ void rows_put_decimal(struct buf *out, int64_t millionths);
 void rows_put_text(struct buf *out, struct bytes text);
 void rows_put_list(struct buf *out, const struct bytes *list, size_t n);
 
-/* One value; its list lives in `arena`, texts borrow. False: not a value, or no memory (r->ok says
- * which: memory is out where it is still true). `name` is left alone. */
+/* One value; its list lives in `arena`, texts borrow. False: not a value, or no memory (then r->ok
+ * is still true). `name` is left alone. */
 bool rows_take_value(struct reader *r, struct arena *arena, struct named_value *out);
 
 #endif

@@ -1,8 +1,8 @@
-/* What a node and a router say of themselves: for `oneidctl status` and `check`, and for nobody's
- * decisions. A node answers from what its shards last said, without asking the log: so a replica
- * that does not lead, and a node that cannot write, answers as well.
+/* The status of a node and of a router, for `oneidctl status` and `check`. No decision depends on
+ * it. A node answers from its shards' last reports without using the log, so followers and nodes
+ * that cannot write answer too.
  *
- * Routers forward what nodes say unopened. Pointers borrow, as in command.h.
+ * Routers forward a node's status unopened. Pointers borrow, as in command.h.
  */
 #ifndef PROTO_STATUS_H
 #define PROTO_STATUS_H
@@ -17,15 +17,15 @@ enum status_role { STATUS_STANDBY = 0, STATUS_VOTER = 1, STATUS_SPARE = 2 };
 /* A replica of the group, as another one knows it. */
 struct status_member {
     node_id node;
-    uint64_t folder; /* what its id says beside the node (membership/members.h): a folder that was
-                        made anew, and one that got the shard back, has another */
+    uint64_t folder; /* the rest of its replica id (membership/members.h); it changes when the
+                        folder is recreated or gets the shard back */
     enum status_role role;
     uint64_t match; /* at the leader: stored there up to this index; else 0 */
 };
 
-/* What a replica's state was at an entry of its log: others were as the same there. Replicas are
- * asked at different moments: so there is one of the last entry, and one each of the last whose
- * index is a multiple of 2^6, 2^10, 2^14. */
+/* The digest of a replica's state at a log index; all replicas must agree on it. Replicas answer at
+ * different moments, so there is a mark for the last entry, and one each for the last index that is
+ * a multiple of 2^6, 2^10, 2^14. */
 enum { STATUS_MARKS = 4 };
 struct status_mark {
     uint64_t index; /* 0: none yet */
@@ -35,18 +35,18 @@ struct status_mark {
 struct status_replica {
     shard_id shard;
     uint64_t folder; /* its own, as in status_member */
-    msec_t said_ms;  /* age of what follows: an idle thread says it about once a second */
+    msec_t said_ms;  /* age of this report: an idle thread reports about once a second */
     bool is_leader;
-    bool is_changing;    /* a change of members is under way */
-    bool is_fetching;    /* it gets another replica's state in place of its own */
-    struct bytes damage; /* why it has no state: it serves nothing until it got another one */
+    bool is_changing;    /* a membership change is in progress */
+    bool is_fetching;    /* it is fetching another replica's state */
+    struct bytes damage; /* why it has no state: it serves nothing until it has fetched one */
     node_id leader;      /* 0: not known */
-    node_id wanted;      /* where the map wants it to be led */
+    node_id wanted;      /* the leader that the map prefers */
     uint32_t wanted_voters;
     uint64_t term, commit, applied;
     uint64_t first, last; /* of the log */
     uint64_t snapshot;
-    msec_t led_ms; /* has led for so long; 0: does not */
+    msec_t led_ms; /* time as leader; 0: not the leader */
     struct status_member *members;
     size_t n_members;
     uint64_t memtable_bytes, memtable_limit, disk_bytes, index_bytes, index_members;
@@ -54,7 +54,7 @@ struct status_replica {
     msec_t dirty_ms;       /* age of the oldest change that is in no checkpoint */
     bool checkpoint_fails; /* the disk is full: it is tried again */
     uint64_t merging;      /* merges in flight */
-    uint64_t stuck;        /* ... of these older than STATUS_STUCK_MS; the leader looks */
+    uint64_t stuck;        /* ... of these older than STATUS_STUCK_MS; set by the leader only */
     struct status_mark marks[STATUS_MARKS];
     uint64_t erasures; /* rises with each erase; the same on all replicas at one log index */
     uint64_t scrubbed; /* the greatest `erasures` of which its files and the node's log are clean */
@@ -68,7 +68,7 @@ struct status_node {
     node_id node;
     uint64_t folder;
     msec_t wall_ms; /* its clock when it answered */
-    msec_t up_ms;   /* since it began to serve */
+    msec_t up_ms;   /* since it started to serve */
     uint64_t map_epoch, map_digest, schema_digest;
     bool disk_full; /* the log cannot be written */
     bool is_stopping;
@@ -93,15 +93,15 @@ struct status_router {
     uint16_t router;
     msec_t wall_ms, up_ms;
     uint64_t map_epoch, map_digest, schema_digest;
-    uint64_t catalogue; /* the newest that it has heard of; 0: none yet */
+    uint64_t catalogue; /* the newest version that it knows; 0: none yet */
     uint64_t refused;
     uint64_t in_flight; /* requests */
     struct status_ignored *ignored;
     size_t n_ignored;
-    uint64_t ignored_others; /* that have lost their row to newer ones */
+    uint64_t ignored_others; /* counts of rows that newer rows evicted */
 };
 
-/* Appended; and back. ERR_MALFORMED, ERR_NOMEM. */
+/* Encoders append. Decoders return ERR_MALFORMED, ERR_NOMEM. */
 void status_node_encode(const struct status_node *n, struct buf *out);
 enum error_code status_node_decode(struct bytes b, struct arena *arena, struct status_node **out,
                                    struct error *err);

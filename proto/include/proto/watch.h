@@ -1,5 +1,5 @@
-/* Events of watched segments on the wire: rows, one after the other, as WATCH_READ's reply and the
- * router's answer carry them in `rows`. Rows of several shards are put together by appending. */
+/* Transitions of watched segments on the wire: rows, one after the other, as WATCH_READ's reply and
+ * the router's answer carry them in `rows`. Rows of several shards are concatenated. */
 #ifndef PROTO_WATCH_H
 #define PROTO_WATCH_H
 
@@ -7,12 +7,12 @@
 #include <base/clock.h>
 #include <cluster/slot.h>
 
-/* Where a read goes on: segment_index/watch.h says what they mean. */
+/* The position where a read continues: segment_index/watch.h says what they mean. */
 enum watch_from { WATCH_NOW, WATCH_ALL, WATCH_LISTING, WATCH_AFTER };
 
 struct watch_row {
     uint16_t shard;
-    uint64_t log_index; /* with the One-ID the event's position in its shard */
+    uint64_t log_index; /* with the One-ID the transition's position in its shard */
     one_id member;
     msec_t time_ms; /* when the member entered or left; 0: it was there when the listing began */
     bool enter;
