@@ -33,9 +33,9 @@
         p = pb_put_bytes(w, p, n, m->f[i]);
 #define PUT_MESSAGES(n, rows, count, message)                                                      \
     for (size_t i = 0; i < (count); i++) {                                                         \
-        size_t start;                                                                              \
-        p = pb_open(w, p, n, &start);                                                              \
-        p = pb_close(w, codec_put_##message(w, p, &(rows)[i]), start);                             \
+        struct pb_nest nest;                                                                       \
+        p = pb_open(w, p, n, 0, &nest);                                                            \
+        p = pb_close(w, codec_put_##message(w, p, &(rows)[i]), nest);                              \
     }
 #define PUT_LIST(n, f, max, message) PUT_MESSAGES(n, m->f, m->n_##f, message)
 #define PUT_ARRAY(n, f, max, message) PUT_MESSAGES(n, m->f, LENGTH_OF(m->f), message)

@@ -35,18 +35,18 @@ MESSAGE_LIST(M)
 /* A batch is a message whose only field is `repeated ... items = 1`. */
 enum { BATCH_FIELD = 1 };
 
-/* Appends a message to `out`, as it is or as an item of a batch. */
+/* Appends a message to `out`, as it is or as an item of a batch. `at_least`: see pb_open. */
 #define CODEC_ENCODE(message, m, out)                                                              \
     do {                                                                                           \
         struct pb_writer w;                                                                        \
         pb_finish(&w, codec_put_##message(&w, pb_start(&w, out), m));                              \
     } while (0)
-#define CODEC_ENCODE_ITEM(message, m, out)                                                         \
+#define CODEC_ENCODE_ITEM(message, m, at_least, out)                                               \
     do {                                                                                           \
         struct pb_writer w;                                                                        \
-        size_t start;                                                                              \
-        uint8_t *p = pb_open(&w, pb_start(&w, out), BATCH_FIELD, &start);                          \
-        pb_finish(&w, pb_close(&w, codec_put_##message(&w, p, m), start));                         \
+        struct pb_nest nest;                                                                       \
+        uint8_t *p = pb_open(&w, pb_start(&w, out), BATCH_FIELD, at_least, &nest);                 \
+        pb_finish(&w, pb_close(&w, codec_put_##message(&w, p, m), nest));                          \
     } while (0)
 
 /* Decodes and validates one item. False: the decoder has failed. */

@@ -110,7 +110,7 @@ const char *reply_status_name(enum reply_status s)
 void command_encode(const struct command *c, struct buf *out)
 {
     assert(command_type_name(c->type));
-    CODEC_ENCODE_ITEM(command, c, out);
+    CODEC_ENCODE_ITEM(command, c, c->facts.len + c->content.len, out);
 }
 
 static bool check_identity(struct decoder *d, const struct identity *id)
@@ -234,7 +234,7 @@ enum error_code command_decode(struct bytes body, uint32_t items, struct arena *
 void reply_encode(const struct reply *r, struct buf *out)
 {
     assert(r->status > 0 && r->status < REPLY_STATUS_END);
-    CODEC_ENCODE_ITEM(reply, r, out);
+    CODEC_ENCODE_ITEM(reply, r, r->content.len + r->rows.len, out);
 }
 
 static bool check_holders(struct decoder *d, const struct holder *holders, size_t n)

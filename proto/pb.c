@@ -10,14 +10,12 @@ uint8_t *pb_grow(struct pb_writer *w, const uint8_t *p, size_t n)
     return moved;
 }
 
-uint8_t *pb_close_long(struct pb_writer *w, uint8_t *p, size_t n)
+uint8_t *pb_close_long(struct pb_writer *w, uint8_t *p, size_t n, size_t room)
 {
-    size_t extra = 1;
-    for (size_t rest = n >> 14; rest; rest >>= 7)
-        extra++;
+    size_t extra = pb_size_varint(n) - room;
     uint8_t *content = pb_reserve(w, p, extra) - n;
     memmove(content + extra, content, n);
-    return bytes_store_varint(content - 1, n) + n;
+    return bytes_store_varint(content - room, n) + n;
 }
 
 uint8_t *pb_put_packed(struct pb_writer *w, uint8_t *p, unsigned number, enum pb_packed kind,
@@ -31,11 +29,11 @@ uint8_t *pb_put_packed(struct pb_writer *w, uint8_t *p, unsigned number, enum pb
             bytes_store_u64(p + i * 8, wide[i]);
         return p + n * 8;
     }
-    size_t start;
-    p = pb_open(w, p, number, &start);
+    struct pb_nest nest;
+    p = pb_open(w, p, number, n, &nest);
     for (size_t i = 0; i < n; i++)
         p = bytes_store_varint(pb_reserve(w, p, VARINT_MAX), kind == PB_U32S ? narrow[i] : wide[i]);
-    return pb_close(w, p, start);
+    return pb_close(w, p, nest);
 }
 
 /* --- reading --- */

@@ -84,22 +84,37 @@ PB_INLINE uint64_t pb_bits_of(double v)
     return bits;
 }
 
-/* A nested message starts with room for a one-byte length. `*start` gets the content's offset. */
-PB_INLINE uint8_t *pb_open(struct pb_writer *w, uint8_t *p, unsigned number, size_t *start)
+PB_INLINE size_t pb_size_varint(size_t v)
 {
-    p = pb_put_tag(w, p, PB_TAG(number, PB_BYTES), 0) + 1;
-    *start = (size_t)(p - w->out->data);
+    size_t n = 1;
+    for (; v >= 0x80; v >>= 7)
+        n++;
+    return n;
+}
+
+/* A nested message that is being written. */
+struct pb_nest {
+    size_t start; /* offset of the content */
+    size_t room;  /* bytes in front of it for its length */
+};
+/* `at_least` must not exceed the content's size. A close value saves moving the content. */
+PB_INLINE uint8_t *pb_open(struct pb_writer *w, uint8_t *p, unsigned number, size_t at_least,
+                           struct pb_nest *nest)
+{
+    nest->room = pb_size_varint(at_least);
+    p = pb_put_tag(w, p, PB_TAG(number, PB_BYTES), 0) + nest->room;
+    nest->start = (size_t)(p - w->out->data);
     return p;
 }
 /* Moves the content, `n` bytes before `p`, to make room for a longer length. */
-uint8_t *pb_close_long(struct pb_writer *w, uint8_t *p, size_t n);
-PB_INLINE uint8_t *pb_close(struct pb_writer *w, uint8_t *p, size_t start)
+uint8_t *pb_close_long(struct pb_writer *w, uint8_t *p, size_t n, size_t room);
+PB_INLINE uint8_t *pb_close(struct pb_writer *w, uint8_t *p, struct pb_nest nest)
 {
-    uint8_t *content = w->out->data + start;
+    uint8_t *content = w->out->data + nest.start;
     size_t n = (size_t)(p - content);
-    if (n >= 0x80)
-        return pb_close_long(w, p, n);
-    content[-1] = (uint8_t)n;
+    if (n >> 7 * nest.room)
+        return pb_close_long(w, p, n, nest.room);
+    (void)bytes_store_varint(content - nest.room, n);
     return p;
 }
 

@@ -73,7 +73,7 @@ void request_drop_foreign_fields(struct request *r)
 void request_encode(const struct request *r, struct buf *out)
 {
     assert(r->type > 0 && r->type < REQUEST_TYPE_END);
-    CODEC_ENCODE_ITEM(request, r, out);
+    CODEC_ENCODE_ITEM(request, r, 0, out);
 }
 
 static bool take_request(struct decoder *d, struct pb_reader item, void *out)
@@ -120,7 +120,7 @@ struct bytes request_split(struct bytes *body)
 
 void response_encode(const struct response *r, struct buf *out)
 {
-    CODEC_ENCODE_ITEM(response, r, out);
+    CODEC_ENCODE_ITEM(response, r, r->view.len + r->rows.len, out);
 }
 
 static bool take_response(struct decoder *d, struct pb_reader item, void *out)

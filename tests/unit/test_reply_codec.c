@@ -180,7 +180,7 @@ static void test_reply_required_fields(void **state)
                  "reason is out of range");
     struct sweep_row row = {.kind = (enum sweep_kind)3, .profile = 1};
     refuse_reply(f, (struct reply){.status = REPLY_OK, .sweeps = &row, .n_sweeps = 1},
-                 "a sweep row without kind or profile");
+                 "kind is out of range");
 }
 
 int main(void)
