@@ -6,7 +6,7 @@
 /* Blocks double in size: thousands of small arenas stay small, big ones have few blocks. */
 enum { BLOCK_MIN = 1024, BLOCK_MAX = 256 * 1024 };
 
-/* Those behind the current one are free. */
+/* Blocks after the current one are free. */
 struct arena_block {
     struct arena_block *next;
     size_t size; /* of the bytes after this header, a multiple of the alignment */
@@ -22,7 +22,7 @@ static uint8_t *block_data(struct arena_block *b)
     return (uint8_t *)b + align_up(sizeof *b);
 }
 
-/* Goes on at the start of this block; NULL: of none yet. */
+/* Continues at the start of this block; NULL: there is no block yet. */
 static void enter(struct arena *a, struct arena_block *b)
 {
     a->current = b;
@@ -82,7 +82,7 @@ static struct arena_block *block_new(const struct arena_block *last, size_t size
     size_t n = last ? last->size * 2 : BLOCK_MIN;
     if (n > BLOCK_MAX)
         n = BLOCK_MAX;
-    while (n < size) /* with room to spare: what grows by a little fits again the next time */
+    while (n < size) /* leaves slack, so that a slightly larger request fits next time */
         n = n <= SIZE_MAX / 4 ? 2 * n : size;
     struct arena_block *b = malloc(align_up(sizeof *b) + n);
     if (b)
@@ -90,7 +90,7 @@ static struct arena_block *block_new(const struct arena_block *last, size_t size
     return b;
 }
 
-/* The next block with room for `size`, taken from those kept over a reset or made anew. */
+/* The next block with room for `size`: a kept block or a new one. */
 static struct arena_block *block_with_room(struct arena *a, size_t size)
 {
     struct arena_block *last = a->current, *b = last ? last->next : a->first;

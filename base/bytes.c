@@ -42,7 +42,7 @@ static size_t utf8_sequence(const uint8_t *p, size_t left)
 bool bytes_is_utf8(struct bytes b)
 {
     for (size_t i = 0; i < b.len;) {
-        /* Mostly it is ASCII: eight of it at once. */
+        /* Fast path: eight ASCII bytes at once. */
         if (b.len - i >= 8 && (bytes_load_u64(b.data + i) & UINT64_C(0x8080808080808080)) == 0) {
             i += 8;
             continue;

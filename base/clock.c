@@ -33,7 +33,7 @@ usec_t clock_thread_us(void)
     return clock_read_us(CLOCK_THREAD_CPUTIME_ID);
 }
 
-/* A file of the tz database begins with "TZif" (RFC 8536): folders and tables beside it do not. */
+/* A zone file begins with "TZif" (RFC 8536); other files in the tz database do not. */
 static int is_zone_file(const char *path)
 {
     char magic[4];
@@ -56,7 +56,7 @@ int clock_has_timezone(const char *zone)
     return n > 0 && (size_t)n < sizeof path && is_zone_file(path);
 }
 
-/* Rises with each change of the zone. */
+/* Incremented on each change of the zone. */
 static atomic_uint zone_number;
 
 /* NOLINTBEGIN(concurrency-mt-unsafe): TZ exists before any thread starts, and glibc replaces an
@@ -78,8 +78,8 @@ int clock_set_timezone(const char *zone)
 
 int32_t clock_day_of_ms(msec_t wall_ms)
 {
-    /* A thread asks for near instants again and again: remember the hour's answer. Offsets change
-     * on multiples of 15 minutes in every zone of the tz database since 1972. */
+    /* Callers ask for nearby instants, so cache the answer per quarter hour. Offsets change on
+     * multiples of 15 minutes in every zone of the tz database since 1972. */
     static _Thread_local msec_t cached_quarter = INT64_MIN;
     static _Thread_local int32_t cached_day;
     static _Thread_local unsigned cached_zone;

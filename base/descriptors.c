@@ -8,5 +8,5 @@ void descriptors_allow_many(void)
     if (getrlimit(RLIMIT_NOFILE, &r) != 0)
         return;
     r.rlim_cur = r.rlim_max;
-    (void)setrlimit(RLIMIT_NOFILE, &r); /* else it stays as it was */
+    (void)setrlimit(RLIMIT_NOFILE, &r); /* on failure the old limit stays */
 }

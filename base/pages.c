@@ -1,4 +1,4 @@
-#define _DEFAULT_SOURCE /* NOLINT: as the C library asks, for MAP_ANONYMOUS and madvise */
+#define _DEFAULT_SOURCE /* NOLINT: libc requires it for MAP_ANONYMOUS and madvise */
 #include <base/pages.h>
 
 #include <malloc.h>
@@ -19,7 +19,7 @@ void *pages_alloc(size_t size, bool huge)
         mmap(NULL, n + PAGES_UNIT, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (p == MAP_FAILED)
         return NULL;
-    /* Alignment: what stands before and behind goes back. */
+    /* Unmap the excess on both sides of the aligned range. */
     size_t before = (PAGES_UNIT - (uintptr_t)p % PAGES_UNIT) % PAGES_UNIT;
     if (before)
         (void)munmap(p, before);
@@ -32,7 +32,7 @@ void *pages_alloc(size_t size, bool huge)
 void pages_keep_freed(void)
 {
     enum { KEEP_BYTES = 512 << 20, MMAP_BYTES = 32 << 20 };
-#ifdef __GLIBC__ /* elsewhere malloc does as it likes */
+#ifdef __GLIBC__ /* other C libraries keep their defaults */
     /* NOLINTBEGIN(concurrency-mt-unsafe): before the first thread starts */
     (void)mallopt(M_TRIM_THRESHOLD, KEEP_BYTES);
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES);

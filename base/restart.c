@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Its value: how often, and since when, "3 1760000000". */
+/* The value is the restart count and the start of the period: "3 1760000000". */
 static const char NAME[] = "ONEID_RESTARTS=";
 
 enum { VALUE_BYTES = 40, DIGITS_MAX = 20, EXEC_TRIES = 100 };
@@ -18,21 +18,21 @@ extern char **environ;
 static const int FAULTS[] = {SIGSEGV, SIGBUS, SIGFPE, SIGABRT};
 enum { N_FAULTS = sizeof FAULTS / sizeof *FAULTS };
 
-/* Set before other threads start, and read alone from then on: also by signal handlers. */
+/* Set before other threads start; read-only afterwards, also in signal handlers. */
 static struct {
     bool is_ready;
     char **argv, **env;
     char variable[sizeof NAME + VALUE_BYTES];
     unsigned n; /* restarts since `since` */
     time_t since;
-    sigset_t mask; /* the process was started with it */
+    sigset_t mask; /* the signal mask at start */
     pthread_t main;
     struct sigaction before[N_FAULTS];
 } self;
 
 static _Thread_local unsigned guarded;
 
-/* All that follows is called by signal handlers. */
+/* The functions below run in signal handlers. */
 
 static char *put_number(char *at, unsigned long long v)
 {
@@ -52,7 +52,7 @@ static void start_again(void)
     *at++ = ' ';
     *put_number(at, (unsigned long long)self.since) = '\0';
     (void)pthread_sigmask(SIG_SETMASK, &self.mask, NULL);
-    for (int i = 0; i < EXEC_TRIES; i++) { /* memory may be short for a moment */
+    for (int i = 0; i < EXEC_TRIES; i++) { /* retries, because memory may be short */
         struct timespec wait = {.tv_nsec = 20000000};
         (void)execve("/proc/self/exe", self.argv, self.env);
         (void)nanosleep(&wait, NULL);
@@ -66,7 +66,7 @@ static void on_told(int sig)
     start_again();
 }
 
-/* The main thread does it: a new program would keep the nice value of the thread that calls it. */
+/* The main thread calls execve, because the new program inherits the caller's nice value. */
 bool restart_now(void)
 {
     if (!self.is_ready || self.n >= RESTARTS_MAX)
@@ -91,12 +91,12 @@ static void on_fault(int sig, siginfo_t *info, void *context)
     while (FAULTS[i] != sig)
         i++;
     const struct sigaction *before = &self.before[i];
-    if (before->sa_flags & SA_SIGINFO) { /* a sanitizer's */
+    if (before->sa_flags & SA_SIGINFO) { /* a sanitizer's handler */
         before->sa_sigaction(sig, info, context);
         return;
     }
     (void)signal(sig, SIG_DFL);
-    (void)raise(sig); /* comes when this handler has returned */
+    (void)raise(sig); /* delivered with the default action */
 }
 
 /* --- before other threads start --- */

@@ -12,7 +12,7 @@ uint64_t rng_below(struct rng *r, uint64_t n)
 {
     if (n == 0)
         return 0;
-    /* Rejects the last run of n numbers: cut short, it would make small results likelier. */
+    /* Rejects the last, incomplete block of n numbers, which would favour small results. */
     uint64_t v, rest;
     do {
         v = rng_u64(r);

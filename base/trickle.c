@@ -1,4 +1,4 @@
-#define _GNU_SOURCE /* NOLINT: as the C library asks, for sync_file_range */
+#define _GNU_SOURCE /* NOLINT: libc requires it for sync_file_range */
 #include <base/trickle.h>
 
 #include <errno.h>
@@ -10,7 +10,7 @@
 enum {
     FREE_PIECE_BYTES = 1 << 20, /* a discard is faster than a write */
     PIECES_MAX = 4096,          /* bounds the time for a huge file with few dirty pages */
-    PAUSE_MIN_US = 100,         /* a faster piece has delayed nobody */
+    PAUSE_MIN_US = 100,         /* no pause after a faster piece */
     PAUSE_MAX_US = 2000
 };
 

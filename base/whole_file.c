@@ -1,4 +1,4 @@
-#define _XOPEN_SOURCE 700 /* NOLINT: as the C library asks, for realpath */
+#define _XOPEN_SOURCE 700 /* NOLINT: libc requires it for realpath */
 #include <base/whole_file.h>
 
 #include <errno.h>
@@ -10,7 +10,7 @@
 
 enum { BUFFER_BYTES = 1 << 18, SUFFIX_MAX = 32 };
 
-/* A link stays: the file that it leads to is replaced. */
+/* A symbolic link stays; its target is replaced. */
 static char *target_of(const char *path)
 {
     struct stat st;

@@ -3,7 +3,7 @@
 #include <base/clock.h>
 #include <base/decimal.h>
 
-/* The range of decimal_parse, in units of either kind; far enough from INT64_MAX, "open". */
+/* The range of decimal_parse, in either unit; safely below INT64_MAX, which means "open". */
 static const int64_t number_max = INT64_C(9200000000000000000);
 enum { DAYS_AGO_MAX = 36600 };
 

@@ -4,7 +4,7 @@
 
 #include "lexer.h"
 
-/* What a term's bounds count in. */
+/* The unit of a term's bounds. */
 enum unit {
     UNIT_WHOLE,     /* counters, counts */
     UNIT_MILLIONTH, /* numbers, sums */
@@ -18,13 +18,13 @@ int64_t amount_min(enum unit unit);
 
 enum amount_verdict {
     AMOUNT_OK,
-    AMOUNT_WRONG_KIND, /* not the kind of token that this unit is written as */
+    AMOUNT_WRONG_KIND, /* the wrong kind of token for this unit */
     AMOUNT_TOO_BIG,
     AMOUNT_TOO_FINE, /* more than six decimals */
     AMOUNT_NO_DATE,  /* there is no such day */
 };
 
-/* `floor` + `fraction` millionths of a unit; the fraction is 0 but for UNIT_WHOLE. */
+/* `floor` + `fraction` millionths of a unit; the fraction is 0 except for UNIT_WHOLE. */
 struct amount {
     int64_t floor;
     uint32_t fraction;
@@ -34,12 +34,12 @@ struct amount {
 enum amount_verdict amount_of_token(enum unit unit, const struct token *t, struct amount *out);
 int amount_compare(struct amount a, struct amount b);
 
-/* lo <= v <= hi; lo > hi where no value of the unit satisfies the comparison. */
+/* lo <= v <= hi; lo > hi if no value of the unit satisfies the comparison. */
 struct bounds {
     int64_t lo, hi;
 };
 
-/* `op` is TOKEN_EQ, NE (the bounds of what is left out), LT, LE, GT, GE. */
+/* `op` is TOKEN_EQ, NE (gives the excluded bounds), LT, LE, GT or GE. */
 struct bounds bounds_of_comparison(enum token_kind op, struct amount a);
 struct bounds bounds_of_between(struct amount a, struct amount b);
 

@@ -33,7 +33,7 @@ void catalogue_drop(struct catalogue *c)
     free(c);
 }
 
-/* What expressions are read by. */
+/* The schema for parsing expressions. */
 static const struct schema *schema_of(const struct schema_version *own, const struct schema *other)
 {
     return own ? schema_version_schema(own) : other;
@@ -69,7 +69,7 @@ const struct schema *catalogue_schema(const struct catalogue *c)
     return schema_of(c->schema, &none);
 }
 
-/* Where the name stands, or would. */
+/* The index of the name, or its insertion point. */
 static size_t place_of(const struct catalogue *c, struct bytes name, bool *is_there)
 {
     size_t from = 0, to = c->n;
@@ -102,9 +102,9 @@ const struct expr *catalogue_expr(void *catalogue, struct bytes name)
     return e && e->code == ERR_OK ? segment_expr(e->segment) : NULL;
 }
 
-/* --- what segments lead to --- */
+/* --- references between segments --- */
 
-/* The measure of a segment from those of the segments it names, which are known. */
+/* Computes a segment's depth and size. The segments it refers to must be measured already. */
 static void measure(const struct catalogue *c, struct catalogue_entry *e)
 {
     const struct segment *s = e->segment;
@@ -126,11 +126,11 @@ static void measure(const struct catalogue *c, struct catalogue_entry *e)
     }
 }
 
-/* A walk over who names whom, deepest first. What is reached beyond the depth, or from within
- * itself, is not usable; nor is what leads there. */
+/* A depth-first walk over references. A segment that is nested too deep or is part of a cycle is
+ * unusable, and so is every segment that refers to it. */
 struct measuring {
     struct catalogue *c;
-    uint8_t *state; /* 0: not seen, 1: on the way down to here, 2: measured */
+    uint8_t *state; /* 0: not seen, 1: on the current path, 2: measured */
 };
 
 static enum error_code measure_at(struct measuring *m, size_t at, uint32_t level)
@@ -216,8 +216,8 @@ enum error_code catalogue_check(const struct catalogue *c, const struct expr *e,
     return check_uses(c, e, &nodes, err);
 }
 
-/* The texts of all segments below `e`, each as often as it is named: bounded by the depth and the
- * nodes of what catalogue_check takes. */
+/* Hashes the texts of all referenced segments, recursively. The depth and node limits of
+ * catalogue_check bound the work. */
 static uint64_t digest_uses(const struct catalogue *c, const struct segment_use *uses, size_t n,
                             uint64_t sum)
 {
@@ -254,7 +254,7 @@ static enum error_code nomem(struct error *err)
     return error_set(err, ERR_NOMEM, "no memory for the saved segments");
 }
 
-/* Can the segment be reached from the entry at all? */
+/* Is the named segment reachable from the entry? */
 static bool leads_to(const struct catalogue *c, const struct catalogue_entry *e, struct bytes name,
                      uint32_t level)
 {
@@ -270,7 +270,7 @@ static bool leads_to(const struct catalogue *c, const struct catalogue_entry *e,
     return false;
 }
 
-/* The new definition before it goes in: what it names is looked up in the old catalogue. */
+/* Checks a new definition; its references are looked up in the old catalogue. */
 static enum error_code check_new(const struct catalogue *c, const struct segment *s,
                                  struct error *err)
 {
@@ -291,7 +291,7 @@ static enum error_code check_new(const struct catalogue *c, const struct segment
     return rc;
 }
 
-/* Do it and those that use it fit the bounds? */
+/* Do the segment and its users stay within the limits? */
 static enum error_code check_users(const struct catalogue *was, const struct catalogue *now,
                                    struct bytes name, struct error *err)
 {
@@ -319,7 +319,7 @@ static enum error_code check_room(const struct catalogue *c, struct error *err)
     return ERR_OK;
 }
 
-/* The old entries with `s` (taken) in the place of its name; NULL `s`: without `name`. */
+/* Copies the catalogue with `s` (taken) under its name. If `s` is NULL, omits `name`. */
 static struct catalogue *copy_with(const struct catalogue *c, struct segment *s, struct bytes name)
 {
     struct catalogue *next = catalogue_with_room(c->version + 1, c->schema, c->n + 1);
@@ -378,7 +378,7 @@ enum error_code catalogue_define(struct catalogue *c, struct bytes name, struct 
     return ERR_OK;
 }
 
-/* "a, b, c, ..." of those that name it; empty: nobody does. */
+/* Lists the segments that use it as "a, b, c, ..."; empty if there are none. */
 static void list_users(const struct catalogue *c, struct bytes name, char *out, size_t size)
 {
     size_t len = 0;
@@ -415,7 +415,7 @@ enum error_code catalogue_remove(struct catalogue *c, struct bytes name, struct 
     return *out ? ERR_OK : nomem(err);
 }
 
-/* The first that was usable and is not any more. */
+/* Reports the first segment that was usable and no longer is. */
 static enum error_code check_still_fit(const struct catalogue *was, const struct catalogue *now,
                                        struct error *err)
 {
@@ -457,7 +457,7 @@ enum error_code catalogue_take_schema(struct catalogue *c, struct schema_version
     return ERR_OK;
 }
 
-/* --- putting one together --- */
+/* --- building from rows --- */
 
 static int by_name(const void *a, const void *b)
 {
@@ -506,7 +506,7 @@ enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
                                   struct catalogue **out, struct error *err)
 {
     if (base && base->schema != own)
-        base = NULL; /* its segments were read by another */
+        base = NULL; /* its segments were parsed with another schema */
     if (n > CATALOGUE_SEGMENTS_MAX || version == 0)
         return error_set(err, ERR_MALFORMED, "saved segments: too many, or no version");
     struct catalogue *c = catalogue_with_room(version, own, n);
@@ -525,7 +525,7 @@ enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
     return ERR_OK;
 }
 
-/* --- portable form --- */
+/* --- encoding --- */
 
 void catalogue_encode(const struct catalogue *c, struct buf *out)
 {
@@ -541,7 +541,7 @@ void catalogue_encode(const struct catalogue *c, struct buf *out)
     }
 }
 
-/* That of `base` where it is the same, so that what was read by it stays. NULL: none. */
+/* Reuses the schema of `base` if it is equal, so that its segments can be shared. NULL: none. */
 static enum error_code take_schema(struct reader *r, const struct catalogue *base,
                                    struct schema_version **out, struct error *err)
 {
@@ -551,7 +551,7 @@ static enum error_code take_schema(struct reader *r, const struct catalogue *bas
         return ERR_OK;
     struct bytes text = reader_bytes(r);
     if (!r->ok || number > UINT32_MAX)
-        return ERR_OK; /* the caller finds it cut short */
+        return ERR_OK; /* the caller detects the truncation */
     struct schema_version *own = base ? base->schema : NULL;
     if (own && own->number == number && bytes_equal(schema_version_text(own), text)) {
         *out = schema_version_keep(own);

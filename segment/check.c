@@ -13,7 +13,7 @@ static uint8_t lower(uint8_t c)
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
 }
 
-/* Levenshtein distance without regard to ASCII case; EDIT_DISTANCE_MAX + 1 stands for "more". */
+/* Levenshtein distance, ignoring ASCII case; capped at EDIT_DISTANCE_MAX + 1. */
 static size_t edit_distance(struct bytes a, struct bytes b)
 {
     size_t row[NAME_MAX_LEN + 1];
@@ -37,7 +37,7 @@ static size_t edit_distance(struct bytes a, struct bytes b)
     return row[b.len] <= EDIT_DISTANCE_MAX ? row[b.len] : EDIT_DISTANCE_MAX + 1;
 }
 
-/* The declared name that is nearest to what was written. */
+/* The declared name closest to the input. */
 struct suggestion {
     struct bytes wanted;
     const char *best;
@@ -247,7 +247,7 @@ static enum error_code wrong_operator(struct parser *p, const struct comparison 
     return parser_refuse(p, ERR_INVALID, &cmp->op, expected);
 }
 
-/* A literal of the wrong type: a mistake of meaning, not of grammar. */
+/* A literal of the wrong type is a semantic error, not a syntax error. */
 static enum error_code wrong_literal(struct parser *p, const struct token *t, const char *expected)
 {
     return parser_refuse(p, ERR_INVALID, t, expected);
@@ -307,7 +307,7 @@ static const char *trait_type_text(enum trait_type type)
 
 /* --- the level --- */
 
-/* Ranks: 0 is "none", below the first level; then the levels as they rise. */
+/* Rank 0 is "none", below the first level; the levels follow in ascending order. */
 static const char *level_name(const struct schema *s, size_t rank)
 {
     return rank == 0 ? "none" : s->levels[rank - 1].name;
@@ -434,8 +434,8 @@ static enum error_code read_amount(struct parser *p, enum unit unit, const struc
     return wrong_literal(p, t, unit_text(unit));
 }
 
-/* A copy of `term` with these bounds. Only of whole numbers can bounds be empty (= 1.5), and those
- * are never absent, so that is the same for everybody. */
+/* A copy of `term` with these bounds. Bounds can be empty (= 1.5) only for whole numbers. Those are
+ * never absent, so the term is then a constant. */
 static enum error_code bounded_term(struct parser *p, const struct expr *term, struct bounds b,
                                     bool negate, struct expr **out)
 {

@@ -4,7 +4,7 @@ enum { SCRATCH_MAX = 32 << 20 };
 
 struct expansion {
     const struct catalogue *catalogue;
-    struct arena arena; /* of the copied nodes: bounds how much is written out */
+    struct arena arena; /* for the copied nodes; its limit bounds the expansion */
 };
 
 static struct expr *expanded(struct expansion *x, const struct expr *e);
@@ -23,7 +23,7 @@ static struct expr *expanded_children(struct expansion *x, const struct expr *e)
     return copy;
 }
 
-/* The depth is bounded: a usable segment leads CATALOGUE_DEPTH_MAX deep at most. */
+/* Recursion is bounded: a usable segment nests at most CATALOGUE_DEPTH_MAX deep. */
 static struct expr *expanded(struct expansion *x, const struct expr *e)
 {
     if (e->kind != EXPR_SEGMENT)
@@ -38,7 +38,7 @@ static enum error_code too_large(struct error *err)
                      "with all segments that it names written out, the segment is too large");
 }
 
-/* The text is what an expression may be. */
+/* Checks that the text is within the limits of an expression. */
 static enum error_code check_text(struct bytes text, const struct schema *schema, struct error *err)
 {
     struct arena scratch;

@@ -67,7 +67,7 @@ static void put_signed(struct buf *out, const char *sign, enum unit unit, int64_
     put_amount(out, unit, v);
 }
 
-/* A bound one beyond the greatest or least literal can only be written with the strict sign. */
+/* A bound just outside the range of literals can only be written with < or >. */
 static void put_bounds(struct buf *out, const struct expr *e, enum unit unit)
 {
     int64_t max = amount_max(unit), min = amount_min(unit);
@@ -161,7 +161,7 @@ static void put_expiring(struct buf *out, const struct expr *e)
     put_bounds(out, e, UNIT_WHOLE);
 }
 
-/* How tightly a node binds: a child that binds less tightly than its parent needs parentheses. */
+/* A child with lower precedence than its parent needs parentheses. */
 static int tightness(const struct expr *e)
 {
     return e->kind == EXPR_OR ? 0 : e->kind == EXPR_AND ? 1 : 2;

@@ -61,8 +61,8 @@ static size_t char_size(uint8_t c)
     return c < 0x80 ? 1 : c < 0xE0 ? 2 : c < 0xF0 ? 3 : 4;
 }
 
-/* Non-ASCII spaces, punctuation, symbols and controls. A full-width bracket or comma is a frequent
- * slip of input methods; taken as a letter it would end up inside a name. */
+/* Non-ASCII spaces, punctuation, symbols and controls. Input methods often produce a full-width
+ * bracket or comma by mistake; treated as a letter, it would become part of a name. */
 static bool is_foreign_sign(uint32_t c)
 {
     static const struct {
@@ -80,7 +80,7 @@ static bool is_foreign_sign(uint32_t c)
     return false;
 }
 
-/* The size of the word character at `p`; 0 where there is none. */
+/* The size of the word character at `p`; 0 if there is none. */
 static size_t word_char(const uint8_t *p, const uint8_t *end)
 {
     if (p == end)
@@ -221,7 +221,7 @@ static void lex_word(struct lexer *lx, struct token *out)
     skip(lx, len);
 }
 
-/* What to write instead of a sign that the language does not have. */
+/* Reports an unsupported character, with a hint at what to write instead. */
 static enum error_code wrong_sign(const struct lexer *lx, uint8_t c, struct error *err)
 {
     unsigned column = lx->column;

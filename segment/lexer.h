@@ -1,7 +1,7 @@
-/* Words, texts, numbers and signs of the segment language. Private to segment/.
+/* The tokens of the segment language. Private to segment/.
  *
- * The whole text is checked to be UTF-8 once by lexer_init; after that characters are only counted.
- * A token's text borrows from the input, or lives in the arena where escapes had to be resolved. */
+ * lexer_init validates the whole text as UTF-8 once; later code only counts characters. A token's
+ * text borrows from the input, or lives in the arena if it had escapes. */
 #ifndef SEGMENT_LEXER_H
 #define SEGMENT_LEXER_H
 
@@ -14,7 +14,7 @@
 
 enum token_kind {
     TOKEN_END,
-    TOKEN_WORD,   /* a bare word; `keyword` says whether it is one of the language's */
+    TOKEN_WORD,   /* a bare word; see `keyword` */
     TOKEN_STRING, /* "..." without the quotes, escapes resolved */
     TOKEN_NUMBER, /* -12.5 as written */
     TOKEN_DAYS,   /* 30d: the digits */
@@ -73,15 +73,15 @@ struct lexer {
     struct arena *arena;
 };
 
-/* ERR_SYNTAX where the text is not UTF-8. `text` and `arena` outlive the tokens. */
+/* ERR_SYNTAX if the text is not UTF-8. `text` and `arena` must outlive the tokens. */
 enum error_code lexer_init(struct lexer *lx, struct bytes text, struct arena *arena,
                            struct error *err);
 /* ERR_SYNTAX or ERR_NOMEM; after TOKEN_END it gives TOKEN_END again. */
 enum error_code lexer_next(struct lexer *lx, struct token *out, struct error *err);
 
-/* Compares without regard to the case of ASCII letters. */
+/* Compares, ignoring ASCII case. */
 bool lexer_is_word(struct bytes word, const char *lower_case);
-/* The keyword that a word is, whatever its letters' case. */
+/* The keyword for a word, ignoring case. */
 enum keyword keyword_of(struct bytes word);
 /* Its text in lower case; NULL for KEYWORD_NONE. */
 const char *keyword_text(enum keyword k);

@@ -5,7 +5,7 @@ enum error_code parser_nomem(const struct parser *p)
     return error_set(p->err, ERR_NOMEM, "no memory for the expression");
 }
 
-/* Is the word one that the cluster file declares? Such words are no personal data. */
+/* Does the schema declare this word? Such words are not personal data. */
 static bool is_schema_word(const struct schema *s, struct bytes word)
 {
     if (schema_trait_by_name(s, word) || schema_event_by_name(s, word) ||
@@ -296,7 +296,7 @@ static enum error_code parse_where(struct parser *p, struct expr *term)
     return rc;
 }
 
-/* window ")", after the sign that stands before it. */
+/* window ")"; the current token is the one before the window. */
 static enum error_code parse_window(struct parser *p, struct expr *term)
 {
     enum error_code rc = advance(p);
@@ -480,7 +480,7 @@ static enum error_code parse_keyword(struct parser *p, struct expr **out)
     return rc ? rc : check_level_comparison(p, &word, &cmp, out);
 }
 
-/* These two are no keywords, because they are common names: tag(expiring), cabin = first. */
+/* These two are not keywords, because they are common names: tag(expiring), cabin = first. */
 static bool is_measure_word(const struct token *t, enum expr_kind *kind)
 {
     *kind = token_is_word(t, "first") ? EXPR_FIRST : EXPR_EXPIRING;
@@ -600,7 +600,7 @@ static enum error_code parse_or(struct parser *p, struct expr **out)
     return rc ? rc : parser_list_join(p, EXPR_OR, &list, out);
 }
 
-/* Saved segments may be stored in canonical form, so it must be readable again. */
+/* Saved segments may be stored in canonical form, so that form must parse again. */
 static enum error_code check_canonical_size(const struct expr *e, struct error *err)
 {
     struct buf text = {0};

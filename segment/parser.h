@@ -1,7 +1,7 @@
-/* What parser.c (grammar) and check.c (names, types, bounds) share. Private to segment/.
+/* Shared by parser.c (grammar) and check.c (names, types, bounds). Private to segment/.
  *
  * The parser reads a comparison without knowing types: an operator and literals. The checks turn it
- * into terms, so that a wrong type is reported where the value stands. */
+ * into terms, so that a type error is reported at the value's column. */
 #ifndef SEGMENT_PARSER_H
 #define SEGMENT_PARSER_H
 
@@ -11,7 +11,7 @@
 
 struct parser {
     struct lexer lexer;
-    struct token token; /* looked at, not yet taken */
+    struct token token; /* the lookahead */
     const struct schema *schema;
     struct arena *arena;
     struct error *err;
@@ -27,15 +27,15 @@ struct expr_list {
 
 struct literal {
     struct token token;
-    bool ago; /* TOKEN_DAYS that "ago" follows */
+    bool ago; /* TOKEN_DAYS followed by "ago" */
 };
 
 enum comparison_kind { COMPARE_SIGN, COMPARE_IN, COMPARE_BETWEEN };
 
-/* What follows a trait, a level, a field or a function. */
+/* The comparison after a trait, level, field or function. */
 struct comparison {
     enum comparison_kind kind;
-    struct token op;          /* the first token of the operator: where a mistake is shown */
+    struct token op;          /* the operator's first token; errors point here */
     bool negate;              /* "not in", "not between" */
     struct literal *literals; /* COMPARE_SIGN: 1, COMPARE_BETWEEN: 2, COMPARE_IN: any number */
     size_t n_literals;
@@ -49,16 +49,15 @@ enum error_code parser_expected(const struct parser *p, const struct token *foun
 enum error_code parser_refuse(const struct parser *p, enum error_code code,
                               const struct token *found, const char *expected);
 enum error_code parser_nomem(const struct parser *p);
-/* One level deeper, at `column`; the caller takes it back with `depth--`. */
+/* Enters one nesting level at `column`; the caller leaves it with `depth--`. */
 enum error_code parser_enter(struct parser *p, uint32_t column);
-/* One more term or condition; ERR_TOO_LARGE where that is too many. */
+/* Counts a term or condition; ERR_TOO_LARGE beyond SEGMENT_TERMS_MAX. */
 enum error_code parser_count_term(struct parser *p, uint32_t column);
 /* A term's node, counted against SEGMENT_TERMS_MAX. */
 enum error_code parser_new_term(struct parser *p, enum expr_kind kind, uint32_t column,
                                 struct expr **out);
 enum error_code parser_list_add(struct parser *p, struct expr_list *list, struct expr *e);
-/* The list as one node: its only item, or an AND / OR into which items of the same kind dissolve.
- */
+/* The list as one node: its only item, or an AND / OR with items of the same kind flattened. */
 enum error_code parser_list_join(struct parser *p, enum expr_kind kind, struct expr_list *list,
                                  struct expr **out);
 
@@ -68,7 +67,7 @@ bool token_is_word(const struct token *t, const char *word);
 enum error_code check_expiring_counter(struct parser *p, const struct token *name, struct expr *e);
 enum error_code check_period(struct parser *p, const struct token *period, struct expr *e);
 
-/* check.c. `name` is the token that named the thing. */
+/* check.c. `name` is the token that has the name. */
 enum error_code check_text(struct parser *p, const struct token *name, const char *what,
                            size_t max_len);
 enum error_code check_namespace(struct parser *p, const struct token *name,
@@ -83,7 +82,7 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
                             const struct token *name, const struct schema_field **out);
 enum error_code check_enum_field(struct parser *p, const struct schema_field *field,
                                  const struct token *name);
-/* May counts (sums of e->field) of e->event be asked for, in this window? `window` may be NULL. */
+/* Does e->event keep counts (sums of e->field), and for this window? */
 enum error_code check_counted(struct parser *p, const struct expr *e, const struct token *name);
 enum error_code check_summed(struct parser *p, const struct expr *e, const struct token *name);
 enum error_code check_window(struct parser *p, const struct token *window, struct expr *e);

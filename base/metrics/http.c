@@ -81,7 +81,7 @@ static enum MHD_Result show_health(struct http_server *s, struct MHD_Connection 
     return rc;
 }
 
-/* What a request may carry along is not looked at. */
+/* Ignores the request body. */
 static enum MHD_Result on_request(void *ctx, struct MHD_Connection *c, const char *url,
                                   const char *method, const char *version, const char *data,
                                   size_t *data_len, void **state)
@@ -219,8 +219,8 @@ static bool start_daemon(struct http_server *s, struct sockaddr_in *at)
         return false;
     s->port = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
     s->epoll_fd = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-    /* The kernel hands a connection over with its first bytes. A flood then cannot evict a probe
-     * between its connect and its request. */
+    /* Defer the accept until the first bytes arrive. A flood then cannot evict a probe between its
+     * connect and its request. */
     int listener = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd,
         seconds = 1;
     (void)setsockopt(listener, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof seconds);

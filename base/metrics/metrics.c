@@ -28,7 +28,7 @@ static void put(struct buf *out, const char *fmt, ...)
     va_start(args, fmt);
     int n = vsnprintf(at, LINE_MAX_BYTES, fmt, args);
     va_end(args);
-    if (n > 0 && n < LINE_MAX_BYTES) /* a longer line would be no line of the format */
+    if (n > 0 && n < LINE_MAX_BYTES) /* drops a truncated line, which would be invalid */
         out->len += (size_t)n;
 }
 
@@ -74,5 +74,5 @@ void metrics_latency(struct buf *out, const char *name, const char *labels, cons
     put_name(out, name, "_sum", labels);
     put(out, "%.6f\n", (double)metric_read(&l->sum_us) / 1e6);
     put_name(out, name, "_count", labels);
-    put(out, "%" PRIu64 "\n", n); /* as the last bucket, whatever came in since */
+    put(out, "%" PRIu64 "\n", n); /* equals the last bucket, despite concurrent updates */
 }

@@ -2,7 +2,7 @@
 #include "expiry.h"
 #include "hold.h"
 
-/* A dictionary's values of one chunk, by looking at each. */
+/* Removes the positions in `gone` from every value of a dictionary. */
 static void clean_dict(struct core *c, struct dict *d, uint32_t chunk, const uint64_t *gone)
 {
     for (uint32_t id = 0; id < d->n; id++) {
@@ -21,7 +21,7 @@ static void remove_value(struct core *c, struct dict *d, uint32_t id, uint32_t o
         dict_drop(&c->mem, d, id);
 }
 
-/* An enum or string: the column says which value each had. */
+/* For an enum or string: the column gives each member's value. */
 static void clean_single(struct core *c, struct trait_index *t, uint32_t chunk,
                          const uint64_t *gone)
 {

@@ -1,8 +1,8 @@
-/* Members by the values of one or two dimensions.
+/* Counts members by the values of one or two dimensions.
  *
- * A dimension of a set trait is split by its values, one register each; what is left of a member
- * has one value per dimension. Where these are few, they are counted in an array of cells, else in
- * the tally. A field of an event is counted member by member, once for each of its values. */
+ * A set trait is split by value, using one register per dimension. Each member then has one value
+ * per remaining dimension. Few distinct values are counted in an array of cells, many in the tally.
+ * An event's field is counted member by member, once for each of its values. */
 #include "field_values.h"
 #include "session.h"
 #include "tally.h"
@@ -25,8 +25,8 @@ struct breakdown {
     struct session s;
     struct dimension dims[INDEX_BREAKDOWN_MAX];
     size_t n_dims;
-    uint32_t chunk;  /* that is being counted */
-    bool has_single; /* a dimension that is not of a set trait */
+    uint32_t chunk;  /* being counted */
+    bool has_single; /* some dimension is not a set trait */
     struct tally tally;
     uint64_t *cells;   /* by code (n_codes: none); NULL: the tally is used */
     struct reg *split; /* per dimension */
@@ -70,8 +70,8 @@ static void set_key(const struct breakdown *b, size_t dim, uint32_t low, struct 
         key->values[dim] = 0;
 }
 
-/* Counts the member under each of its values of dimension `dim` and those behind it. `key` has the
- * values of traits, and n_values says how many values of each field were found. */
+/* Counts the member under each of its values in dimension `dim` and later ones. `key` has the trait
+ * values; `n_values` has the number of values found for each field. */
 static enum error_code count_values(struct breakdown *b, size_t dim, const size_t *n_values,
                                     struct tally_key *key)
 {
@@ -115,7 +115,7 @@ static enum error_code count_singles(struct breakdown *b, const struct reg *reg,
     return ERR_OK;
 }
 
-/* `reg` by the values of dimension `dim` and those behind it. */
+/* Counts `reg` by the values of dimension `dim` and later ones. */
 static enum error_code split(struct breakdown *b, size_t dim, const struct reg *reg,
                              struct tally_key key)
 {
@@ -214,7 +214,7 @@ static size_t cells_of(const struct breakdown *b)
     return n;
 }
 
-/* The cells' contents to the tally. */
+/* Adds the cells to the tally. */
 static enum error_code pour(struct breakdown *b)
 {
     size_t n = b->cells ? cells_of(b) : 0;
@@ -268,7 +268,7 @@ static enum error_code count_chunks(struct breakdown *b, const struct node *root
 struct sortable {
     struct index_group group;
     struct tally_key key;
-    uint64_t orders[INDEX_BREAKDOWN_MAX]; /* rising; equal ones go by the value's bytes */
+    uint64_t orders[INDEX_BREAKDOWN_MAX]; /* ascending; ties are ordered by the value's bytes */
 };
 
 static int by_first_key(const void *a, const void *b)
@@ -294,7 +294,7 @@ static int by_order(const void *a, const void *b)
     return 0;
 }
 
-/* Of the texts, the value with most members comes first; numbers rise. */
+/* Texts sort by descending member count; numbers ascend. */
 static uint64_t order_of(const struct dimension *d, int64_t value, uint64_t members)
 {
     if (d->texts)

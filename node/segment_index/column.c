@@ -33,8 +33,8 @@ static void chunk_close(struct mem *m, struct column_chunk *c)
     *c = (struct column_chunk){0};
 }
 
-/* The narrowest width for min..max, at least `least`, and a base that leaves room on both sides;
- * 0 where that serves, since most columns count up from there. */
+/* Returns the narrowest width for min..max, at least `least`. The base leaves room on both sides,
+ * but is 0 if possible, since most columns count up from 0. */
 static uint8_t choose_frame(int64_t min, int64_t max, uint8_t least, uint64_t *base)
 {
     uint64_t range = (uint64_t)max - (uint64_t)min;
@@ -166,7 +166,7 @@ bool column_get(const struct column *c, uint32_t ordinal, int64_t *out)
     return true;
 }
 
-/* Values that do not exist are saved, too, and a base may have been made from one of them. */
+/* Absent slots are saved too, and the base may derive from a removed value, so wipe both. */
 static void chunk_wipe(struct mem *m, struct column_chunk *c, const uint64_t *gone)
 {
     uint32_t kept = 0;

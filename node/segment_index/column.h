@@ -1,9 +1,8 @@
-/* A column of numbers, one per ordinal, some of which do not exist.
+/* A nullable column of numbers, one per ordinal.
  *
- * Per chunk: which exist, the least and greatest value ever put in since the last rebuild (so a
- * bound, perhaps not tight), and the values as unsigned distances from `base` in 1, 2, 4 or 8
- * bytes. A value that does not fit makes the chunk be rebuilt, wider if need be; never narrower.
- */
+ * Each chunk has a presence bitmap, the minimum and maximum since its last rebuild (bounds, perhaps
+ * not tight), and the values as unsigned offsets from `base` in 1, 2, 4 or 8 bytes. A value that
+ * does not fit triggers a rebuild, which may widen the chunk but never narrows it. */
 #ifndef SEGMENT_INDEX_COLUMN_H
 #define SEGMENT_INDEX_COLUMN_H
 
@@ -13,10 +12,10 @@
 
 struct column_chunk {
     uint8_t *data;
-    uint64_t *exists; /* NULL: none does */
+    uint64_t *exists; /* NULL: the chunk has no values */
     uint64_t base;    /* value = base + stored, modulo 2^64 */
     int64_t min, max;
-    uint32_t n;   /* that exist */
+    uint32_t n;   /* values present */
     uint32_t cap; /* values that `data` has room for, a multiple of 64; the rest do not exist */
     uint8_t width;
 };
@@ -30,12 +29,12 @@ struct column {
 void column_put(struct mem *m, struct column *c, uint32_t ordinal, int64_t value);
 bool column_drop(struct mem *m, struct column *c, uint32_t ordinal);
 bool column_get(const struct column *c, uint32_t ordinal, int64_t *out);
-/* Takes out the positions of one chunk that `gone` has, and leaves no trace of their values. */
+/* Removes the positions in `gone` from one chunk and wipes their values. */
 void column_drop_chunk(struct mem *m, struct column *c, uint32_t chunk, const uint64_t *gone);
 void column_close(struct mem *m, struct column *c);
-/* NULL where nothing exists in the chunk. */
+/* NULL if the chunk has no values. */
 const struct column_chunk *column_chunk_at(const struct column *c, uint32_t chunk);
-/* Room for the chunk, empty if new (loading). */
+/* Returns the chunk, creating an empty one if needed. */
 struct column_chunk *column_reach(struct mem *m, struct column *c, uint32_t chunk);
 
 static inline uint64_t column_raw(const struct column_chunk *c, uint32_t low)

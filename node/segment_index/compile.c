@@ -131,7 +131,7 @@ static enum error_code make_sets(struct compiler *k, const struct set **sets, si
     return ERR_OK;
 }
 
-/* Members of one set; NULL: nobody. */
+/* The members of one set; NULL is the empty set. */
 static enum error_code make_set(struct compiler *k, const struct set *s, struct node **out)
 {
     if (!s)
@@ -202,7 +202,7 @@ static int64_t level_border(const struct schema *s, size_t i)
     return v;
 }
 
-/* Level `i`, or the state below the first where i == n_levels. */
+/* Level `i`; i == n_levels means below the first level. */
 static enum error_code make_level(struct compiler *k, size_t i, struct node **out)
 {
     const struct schema *s = k->core->schema;
@@ -431,8 +431,8 @@ static enum error_code compile_expiring(struct compiler *k, const struct expr *e
     return ERR_OK;
 }
 
-/* The sets among the children of a disjunction as one union, which needs no registers of its own
- * per term. */
+/* Combines the sets among a disjunction's children into one union, which needs no registers per
+ * term. */
 static enum error_code unite_sets(struct compiler *k, struct node **children, size_t *n)
 {
     size_t n_sets = 0, n_terms = 0, kept = 0;
@@ -473,7 +473,7 @@ static bool may_join(const struct node *a, const struct node *b)
            !b->negate;
 }
 
-/* Two ranges of one column, both of which a member must be in, as one. */
+/* Intersects two ranges of one column. */
 static enum error_code join_pair(struct compiler *k, struct node *a, struct node *b,
                                  struct node **out)
 {
@@ -490,7 +490,7 @@ static enum error_code join_pair(struct compiler *k, struct node *a, struct node
     return ERR_OK;
 }
 
-/* The ranges among the children of a conjunction, one for each column. */
+/* Merges the ranges among a conjunction's children into one per column. */
 static enum error_code join_ranges(struct compiler *k, struct node **children, size_t *n)
 {
     size_t kept = 0;
@@ -586,7 +586,8 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     return error_set(k->err, ERR_INTERNAL, "an expression of an unknown kind");
 }
 
-/* Saved segments may name each other: a circle ends at the depth, a flood at the node count. */
+/* Saved segments may refer to each other. The depth limit stops cycles; the node limit stops
+ * exponential growth. */
 static enum error_code compile(struct compiler *k, const struct expr *e, struct node **out)
 {
     if (k->depth >= COMPILE_DEPTH_MAX)

@@ -61,7 +61,7 @@ void core_close(struct core *c)
     *c = (struct core){0};
 }
 
-/* What both schemas know moves to its new place; the rest is closed with `from`. */
+/* Moves the columns that both schemas have; the others are closed with `from`. */
 static void move_columns(const struct core *from, struct core *to)
 {
     for (size_t i = 0; i < to->schema->n_namespaces; i++) {
@@ -163,7 +163,7 @@ void core_expire(struct core *c, int32_t today)
     }
 }
 
-/* The place of a field's sums, -1 where it has none. */
+/* The sum column of a field, or -1. */
 static int sum_column_of(const struct event_index *e, name_id field)
 {
     size_t k = 0;

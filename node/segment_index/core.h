@@ -1,4 +1,4 @@
-/* The data of the index and how one change goes in. No threads here: index.c guards it. */
+/* The data of the index, and how a change is applied. No locking here: index.c guards it. */
 #ifndef SEGMENT_INDEX_CORE_H
 #define SEGMENT_INDEX_CORE_H
 
@@ -11,11 +11,11 @@
 
 #include <segment_index/index.h>
 
-/* At each so many dead ordinals a chunk is cleaned, unless a listing has one of them. */
+/* A chunk is cleaned at each multiple of this many dead ordinals, unless a listing has one. */
 enum { CORE_DEAD_MAX = 2048 };
 
-/* A text trait has a dictionary, and a column: of an enum or string the value's number, of a set
- * how many values there are. The others have a column of numbers. */
+/* A text trait has a dictionary and a column. The column holds the value's number (enum, string) or
+ * the count of values (set). Other traits have only a column of numbers. */
 struct trait_index {
     const struct schema_trait *schema;
     struct dict dict;
@@ -36,14 +36,14 @@ struct core {
     struct dict tags, channels;
     struct recency *seen; /* by a channel's number; only members of its set have a day */
     uint32_t n_seen;
-    struct set *namespaces; /* in the schema's order, as the next two */
+    struct set *namespaces; /* in schema order, like the next two */
     struct trait_index *traits;
     struct event_index *events;
     struct windows windows;
     uint64_t applied; /* 0: being rebuilt */
     struct crossings crossings;
-    struct holds *holds; /* the index's; NULL: none */
-    int32_t today;       /* that windows and watched segments count from; 0: not set */
+    struct holds *holds; /* owned by the index; may be NULL */
+    int32_t today;       /* reference day of windows and watches; 0: not set */
     struct watches watches;
     one_id recent; /* the member looked up last; 0: none */
     uint32_t recent_ordinal;
@@ -52,27 +52,27 @@ struct core {
 /* Borrows the schema for as long as the core lives. */
 void core_init(struct core *c, const struct schema *schema);
 void core_close(struct core *c);
-/* Another schema that gives what is here no other meaning (schema_changes_index). */
+/* Switches to a schema that keeps the meaning of all indexed data (see schema_changes_index). */
 void core_follow_schema(struct core *c, const struct schema *schema);
 void core_apply(struct core *c, const struct index_op *op);
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 void core_set_today(struct core *c, int32_t day);
 void core_expire(struct core *c, int32_t today);
-/* Registers these windows in place of those before. */
+/* Replaces the registered windows. */
 void core_set_windows(struct core *c, const struct index_window *windows, size_t n);
 /* Frees all dead ordinals of the chunk. */
 void core_clean_chunk(struct core *c, uint32_t chunk);
-/* index_scrub. */
+/* See index_scrub. */
 enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force);
 
-/* The days of the channel with this number, empty if it is new. */
+/* The last-seen days of a channel; empty if the channel is new. */
 struct recency *core_reach_seen(struct core *c, uint32_t channel);
 
-/* NULL where the index has no such name. */
+/* NULL if the index has no such name. */
 struct trait_index *core_trait(const struct core *c, name_id id);
 struct event_index *core_event(const struct core *c, name_id id);
 struct set *core_namespace(const struct core *c, name_id id);
-/* The place of the level that a value of schema's level_by gives, n_levels below the first. */
+/* The level index for a value of the schema's level_by trait; n_levels if below the first. */
 size_t core_level_of(const struct schema *s, int64_t value);
 
 static inline bool trait_is_single_text(enum trait_type type)

@@ -1,6 +1,6 @@
-/* The values of one trait (or all tags, all channels): text to a small number and the set of who
- * has it. A value lives while its set is not empty (the owner calls dict_drop); numbers are used
- * again. */
+/* The values of one trait (or all tags, or all channels): maps a text to a small number and to the
+ * set of members that have it. The owner calls dict_drop when a set becomes empty. Numbers are
+ * reused. */
 #ifndef SEGMENT_INDEX_DICT_H
 #define SEGMENT_INDEX_DICT_H
 
@@ -19,14 +19,14 @@ struct dict_value {
 
 struct dict {
     struct dict_value *values;
-    uint32_t n, cap; /* numbers given out so far, free ones included */
+    uint32_t n, cap; /* numbers allocated so far, including free ones */
     uint32_t used;
     uint32_t free_head; /* number + 1; 0: none */
     uint32_t *slots;    /* number + 1; 0: empty */
     uint32_t n_slots;   /* a power of two */
 };
 
-/* DICT_NONE where it is not there. */
+/* DICT_NONE if absent. */
 uint32_t dict_find(const struct dict *d, struct bytes text);
 uint32_t dict_find_or_add(struct mem *m, struct dict *d, struct bytes text);
 /* Forgets a value; its set must be empty. */

@@ -2,8 +2,8 @@
 
 #include <base/hash.h>
 
-/* A sum over facts, each a hash of member, name and value, so that order does not matter. Metrics
- * enter in proportion to their numbers, so that it does not matter either how rows are split. */
+/* The digest is a sum of hashes of (member, name, value), so order does not matter. Metric hashes
+ * are weighted by their counts and sums, so the split into rows does not matter either. */
 
 static uint64_t mix(uint64_t a, uint64_t b)
 {

@@ -2,7 +2,7 @@
 
 enum { ESTIMATE_CHUNKS = 16 };
 
-/* The part of min..max that lo..hi covers. */
+/* The fraction of min..max that lo..hi covers. */
 static double covered(int64_t lo, int64_t hi, int64_t min, int64_t max)
 {
     if (lo > hi || lo > max || hi < min)
@@ -26,7 +26,7 @@ uint64_t estimate_range(const struct column *column, int64_t lo, int64_t hi)
     return n < column->n ? n : column->n;
 }
 
-/* Most are 0; of the others, the smaller the more. */
+/* Assumes that most totals are 0 and that small totals are more common than large ones. */
 uint64_t estimate_window(const struct window *w, int64_t lo, int64_t hi, uint64_t population)
 {
     uint64_t others = w->n_others < population ? w->n_others : population;

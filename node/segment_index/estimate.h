@@ -1,13 +1,13 @@
-/* How many members satisfy a term, roughly: conjunctions take the sparse first. */
+/* Estimates how many members satisfy a term, so that conjunctions run selective terms first. */
 #ifndef SEGMENT_INDEX_ESTIMATE_H
 #define SEGMENT_INDEX_ESTIMATE_H
 
 #include "core.h"
 
-/* With a value in lo..hi, as if values were spread evenly within each chunk's bounds; looks at a
- * few chunks. */
+/* Members with a value in lo..hi. Samples a few chunks and assumes that values are uniform within
+ * each chunk's bounds. */
 uint64_t estimate_range(const struct column *column, int64_t lo, int64_t hi);
-/* Whose window is in lo..hi, among `population`. */
+/* Members, out of `population`, whose window total is in lo..hi. */
 uint64_t estimate_window(const struct window *w, int64_t lo, int64_t hi, uint64_t population);
 
 #endif

@@ -5,8 +5,8 @@
 #include <time.h>
 
 enum {
-    PROBE_MAX = 512,        /* up to so many candidates a column is probed, not scanned */
-    RUN_WORK_MAX = 1 << 20, /* words and rows between two looks at the clock */
+    PROBE_MAX = 512,        /* up to this many candidates, probe a column instead of scanning */
+    RUN_WORK_MAX = 1 << 20, /* words and rows between two checks of the clock */
 };
 
 static bool eval(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
@@ -68,7 +68,7 @@ enum error_code run_check(struct run *r, struct error *err)
     return ERR_OK;
 }
 
-/* Counts work done; true when the evaluation is to be given up. */
+/* Counts work done; true if evaluation must stop. */
 static inline bool is_stopped(struct run *r, uint32_t work)
 {
     r->work += work;
@@ -151,7 +151,7 @@ static bool range_probe(const struct node *n, const struct column_chunk *c, uint
     return left > 0;
 }
 
-/* Candidates are rising, so those behind the column's end are the last; they have no value. */
+/* Candidates are sorted, so those past the column's end come last; they have no value. */
 static bool probe_whole(const struct node *n, const struct column_chunk *c, uint64_t lo,
                         uint64_t hi, struct reg *reg)
 {
@@ -211,7 +211,7 @@ static void note_decided(struct run *r, const struct node *n)
         r->trace[n->id].decided++;
 }
 
-/* Few candidates: to a list, and true. */
+/* If few candidates remain, converts them to a list and returns true. */
 static bool want_probes(struct run *r, const struct node *n, struct reg *reg)
 {
     if (!reg->is_list && reg_count(reg, r->kernels) <= PROBE_MAX)
@@ -232,7 +232,7 @@ static bool keep_none(struct reg *reg)
     return false;
 }
 
-/* Keeps who has a value (present) and who has none (absent) in the column. */
+/* Keeps members with a value if `present`, and members without one if `absent`. */
 static bool keep_by_presence(struct run *r, const struct column_chunk *c, bool present, bool absent,
                              struct reg *reg)
 {
@@ -285,7 +285,7 @@ static int64_t div_down(int64_t v, int64_t unit)
     return v / unit - (v % unit < 0);
 }
 
-/* As scan_raw, of a column with sums that 64 bits do not hold. */
+/* Like scan_raw, for a column whose sums exceed 64 bits. */
 static void scan_beyond(const struct node *n, uint32_t chunk, uint32_t cap, int64_t lo, int64_t hi,
                         uint64_t *out)
 {
@@ -316,7 +316,7 @@ static bool eval_window(struct run *r, const struct node *n, uint32_t chunk, str
         scan_beyond(n, chunk, c->cap, lo, hi, scratch->words);
     else
         scan_raw(r->kernels, c->data, c->width, c->cap, (uint64_t)lo, (uint64_t)hi, scratch->words);
-    /* Behind the column's end all are 0. */
+    /* All values past the column's end are 0. */
     bool rest = (lo <= 0 && 0 <= hi);
     memset(scratch->words + c->cap / 64, rest ? 0xFF : 0,
            (CHUNK_WORDS - c->cap / 64) * sizeof(uint64_t));
@@ -333,7 +333,7 @@ static inline void total_add(struct run *r, uint32_t low, int64_t v)
     bit_set(r->touched, low);
 }
 
-/* The sum, bounded to 64 bits. */
+/* The sum, clamped to 64 bits. */
 static inline int64_t total_at(const struct run *r, uint32_t low)
 {
     if (!r->beyond || r->carries[low] == 0)
@@ -438,7 +438,8 @@ static bool eval_and(struct run *r, const struct node *n, uint32_t chunk, struct
     return n->n_children > 0 || any_of(reg, r->kernels);
 }
 
-/* What is still a candidate goes through each term; `reg` keeps those that none took. */
+/* Each term tests the candidates that no earlier term matched. Those still in `left` at the end are
+ * removed from `reg`. */
 static bool eval_or(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
                     struct reg *scratch)
 {

@@ -42,7 +42,7 @@ static bool lapse_counter(struct mem *m, struct trait_index *t, int32_t today)
     return any;
 }
 
-/* Watched segments that look at the counter are compared at all members. */
+/* Schedules a full comparison of the watches that read this counter. */
 static void wake_watches(struct core *c, name_id counter)
 {
     uint64_t facet = facets_of_op(&(struct index_op){.kind = INDEX_NUMBER, .name = counter});

@@ -26,7 +26,7 @@ static enum index_strategy strategy_of(const struct node *n)
         return INDEX_BY_WINDOW;
     case NODE_AND:
     case NODE_OR:
-    case NODE_NOT: /* what one term was made into: levels, values that it must not have */
+    case NODE_NOT: /* may be one expanded term: levels, or excluded values */
         return n->source ? strategy_of(n->children[0]) : INDEX_BY_NONE;
     case NODE_CONST:
         break;

@@ -1,5 +1,6 @@
-/* What changes and terms are about, as 63 bits by hash and one for birth and death: a segment is
- * evaluated at a member only if they meet. Two names that fall on one bit cost an evaluation. */
+/* A facet mask says which data a change or a term touches: 63 hashed bits, and one for adding and
+ * removing a member. A segment is evaluated for a member only if the masks intersect. A hash
+ * collision costs only an extra evaluation. */
 #include "watch.h"
 
 #include <base/hash.h>
@@ -47,7 +48,7 @@ uint64_t facets_of_op(const struct index_op *op)
     case INDEX_CROSSED:
     case INDEX_LAPSE:
         return 0;
-    case INDEX_BACK: /* what changed while it was away was put off */
+    case INDEX_BACK: /* changes made while it was away were deferred */
         return UINT64_MAX;
     }
     return UINT64_MAX;

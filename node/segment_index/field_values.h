@@ -7,7 +7,7 @@
 
 struct field_values {
     const struct metric *metric;
-    uint32_t place;           /* of the field in a combination */
+    uint32_t place;           /* index of the field in a combination */
     int64_t day_from, day_to; /* inclusive */
     uint32_t *heads;          /* per position: its first link; 0: none */
     struct field_link {
@@ -16,10 +16,10 @@ struct field_values {
     } * links; /* one per row of the window, from 1 */
     size_t n_links, room;
     int64_t *counts; /* per value; 0 between uses */
-    int64_t *found;  /* the answer of field_values_of */
+    int64_t *found;  /* the result of field_values_of */
 };
 
-/* ERR_UNKNOWN_NAME, ERR_NOMEM. field_values_close takes a zeroed or half-made one. */
+/* ERR_UNKNOWN_NAME, ERR_NOMEM. field_values_close accepts a zeroed or half-built struct. */
 enum error_code field_values_init(struct field_values *v, const struct core *c,
                                   const struct expr_field *field, int32_t today, struct error *err);
 void field_values_close(struct field_values *v);

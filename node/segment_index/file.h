@@ -1,6 +1,6 @@
 /* The saved index: a header, then parts, all little-endian; docs/segment-index.md has the layout.
- * Every part carries its place in the file, its length and the XXH3-64 of its bytes, seeded with
- * kind and place. */
+ * Each part header has the part's sequence number (`place`), its length and the XXH3-64 of its
+ * bytes, seeded with kind and place. */
 #ifndef SEGMENT_INDEX_FILE_H
 #define SEGMENT_INDEX_FILE_H
 
@@ -9,26 +9,26 @@
 enum {
     FILE_HEADER_BYTES = 48,
     FILE_PART_HEADER_BYTES = 24,
-    FILE_PART_TARGET_BYTES = 4 << 20, /* a part that may be split is ended beyond this */
+    FILE_PART_TARGET_BYTES = 4 << 20, /* a splittable part ends after this size */
 };
 
-/* In the order in which they come; a reader needs what comes before. */
+/* In file order; later parts depend on earlier ones. */
 enum part_kind {
     PART_META = 1, /* once, first */
     PART_IDS,      /* per chunk */
-    PART_DICT,     /* tags, channels, a text trait; as many as it takes */
+    PART_DICT,     /* tags, channels or a text trait; may be split */
     PART_SET,      /* per namespace */
     PART_COLUMN,   /* per column and chunk */
     PART_EVENT,    /* per event: its values and combinations */
     PART_METRIC,   /* per event and chunk */
     PART_LOTS,     /* per counter that has lots, and chunk */
-    PART_RECENCY,  /* the days of channels; as many as it takes */
+    PART_RECENCY,  /* last-seen days of channels; may be split */
     PART_WATCH,    /* per watched segment */
-    PART_JOURNAL,  /* events of a watched segment; as many as it takes */
+    PART_JOURNAL,  /* transitions of a watched segment; may be split */
     PART_END,      /* once, last */
 };
 
-/* Bitmaps of a chunk of PART_IDS beside the live members. */
+/* Flags for the optional bitmaps of a PART_IDS chunk. */
 enum { FILE_HAS_DEAD = 1, FILE_HAS_AWAY = 2 };
 
 enum dict_family { DICT_TAGS, DICT_CHANNELS, DICT_TRAIT };
@@ -37,7 +37,7 @@ enum column_family { COLUMN_TRAIT, COLUMN_LAST, COLUMN_FIRST };
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
                "the file holds arrays as they lie in RAM");
 
-/* Of what the file's parts depend on. */
+/* A digest of the schema properties that the file depends on. */
 uint64_t file_schema_digest(const struct schema *s);
 static inline uint64_t file_part_seed(uint32_t kind, uint32_t place)
 {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { GATE_LOOK_MS = 20 }; /* how often a waiting reader looks at its `cancelled` */
+enum { GATE_LOOK_MS = 20 }; /* how often a waiting reader checks `cancelled` */
 
 static void must(int rc)
 {

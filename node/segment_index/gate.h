@@ -1,10 +1,9 @@
-/* Lets many readers or the one writer in. The writer never waits.
+/* A readers-writer lock whose writer never blocks.
  *
- * The writer tries gate_write; where readers are in, it announces that it has something
- * (gate_announce), which keeps new readers out, and tries again later. gate_write_end admits all
- * readers that waited until then, even if the writer announces itself again before they have woken
- * up, so neither side starves. Writer calls: one thread. Reader calls: any thread.
- */
+ * The writer tries gate_write. If readers are inside, it calls gate_announce, which keeps new
+ * readers out, and retries later. gate_write_end admits all waiting readers, even if the writer
+ * announces again before they wake up, so neither side starves. Writer calls: one thread. Reader
+ * calls: any thread. */
 #ifndef SEGMENT_INDEX_GATE_H
 #define SEGMENT_INDEX_GATE_H
 
@@ -27,8 +26,8 @@ struct gate {
 void gate_init(struct gate *g);
 void gate_close(struct gate *g);
 
-/* OK: inside, gate_read_end follows. ERR_TIMEOUT at the deadline (monotonic ms, 0: none),
- * ERR_CANCELLED when `*cancelled` (may be NULL) turns true. */
+/* On ERR_OK the caller must call gate_read_end. ERR_TIMEOUT at the deadline (monotonic ms, 0:
+ * none), ERR_CANCELLED when `*cancelled` (may be NULL) turns true. */
 enum error_code gate_read(struct gate *g, msec_t deadline_mono_ms, const bool *cancelled);
 void gate_read_end(struct gate *g);
 bool gate_has_waiting(struct gate *g);

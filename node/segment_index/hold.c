@@ -48,7 +48,7 @@ bool hold_set_chunk(struct hold *hold, uint32_t chunk, const uint64_t *members)
     return true;
 }
 
-/* --- all of them; the lock is held --- */
+/* --- all listings; the lock is held --- */
 
 static bool is_over(const struct hold *hold, msec_t now)
 {
@@ -84,8 +84,8 @@ static size_t count_of(const struct holds *h, uint64_t asker)
     return n;
 }
 
-/* A free slot, or that of the least recently used listing of the asker with the most; NULL: all
- * are read. */
+/* Returns a free slot, evicting the least recently used listing of the owner with the most if
+ * needed. NULL: all listings are being read. */
 static struct hold **make_room(struct holds *h)
 {
     struct hold **best = NULL;
@@ -106,7 +106,7 @@ static struct hold **make_room(struct holds *h)
     return best;
 }
 
-/* --- for the others --- */
+/* --- entry points that take the lock --- */
 
 void holds_init(struct holds *h)
 {
@@ -232,7 +232,7 @@ static enum error_code fill(struct session *s, const struct node *root, struct h
     return run_check(&s->run, err);
 }
 
-/* A question that comes twice must not fix another membership. */
+/* A retried request must get the same listing. */
 static bool is_there(struct index *ix, const struct index_query *q, uint64_t *members)
 {
     struct hold *hold = holds_pin(&ix->holds, q->listing);

@@ -133,7 +133,7 @@ void ids_prefetch_member(const struct ids *ids, one_id member)
     }
 }
 
-/* Room for the member at `ordinal`. */
+/* Makes room for the member at `ordinal`. */
 static struct ids_chunk *reach(struct mem *m, struct ids *ids, uint32_t ordinal)
 {
     uint32_t chunk = chunk_of(ordinal);
@@ -186,7 +186,7 @@ static uint32_t take_ordinal(struct ids *ids)
     return ids->next++;
 }
 
-/* Writes the member down; `end` positions of the chunk have been given out so far. */
+/* Stores the member; `end` positions of the chunk are allocated so far. */
 static void place_member(struct ids_chunk *c, uint32_t low, uint32_t end, one_id member)
 {
     bool rises = low == 0 || c->members[low - 1] <= member;
@@ -336,7 +336,7 @@ bool ids_load_chunk(struct mem *m, struct ids *ids, uint32_t chunk, uint32_t n, 
     return true;
 }
 
-/* False: the member is there. */
+/* False: the member is already present. */
 static bool table_insert_new(const struct ids *ids, struct ids_table *t, uint64_t hash,
                              uint32_t ordinal)
 {
@@ -367,7 +367,7 @@ static void size_tables(struct mem *m, struct ids *ids)
     }
 }
 
-/* Members on the way into the tables: their slots are fetched ahead, since each is elsewhere. */
+/* A queue of inserts whose slots are prefetched, because each would miss the cache. */
 struct pipe {
     struct {
         uint64_t hash;

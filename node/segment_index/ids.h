@@ -1,10 +1,8 @@
-/* One-IDs to ordinals and back.
+/* Maps One-IDs to ordinals and back.
  *
- * An ordinal is free, live, away or dead. One that is away is of a member that is in no answer for
- * a while. A dead one belonged to a member that is gone and may still lie in sets and columns; it
- * becomes free when its chunk is cleaned. New members take the lowest free
- * ordinal.
- */
+ * An ordinal is free, live, away or dead. A member that is away is temporarily hidden from queries.
+ * A dead ordinal belonged to a removed member and may still occur in sets and columns; it becomes
+ * free when its chunk is cleaned. New members take the lowest free ordinal. */
 #ifndef SEGMENT_INDEX_IDS_H
 #define SEGMENT_INDEX_IDS_H
 
@@ -17,11 +15,11 @@
 enum { IDS_TABLES = 256, IDS_SLOT_BYTES = 5 };
 
 struct ids_chunk {
-    one_id *members; /* meaningful where live; elsewhere the last one who was there */
+    one_id *members; /* valid where live; elsewhere the previous member */
     one_id least,
         most; /* bounds of the live ones, perhaps not tight; least > most: no member yet */
     uint32_t cap;
-    bool sorted; /* `members` rise with the position (new One-IDs are greater than older ones) */
+    bool sorted; /* `members` is ascending (new One-IDs are greater than older ones) */
     uint32_t n_live, n_dead;
     uint64_t *live;
     uint64_t *dead; /* NULL: none */
@@ -29,8 +27,8 @@ struct ids_chunk {
 };
 
 /* Open addressing with linear probing; many small tables, so that none takes long to grow. A slot
- * is 5 bytes: 8 bits of the hash (never 0; 0: empty), so that passing a slot does not touch its
- * member, and the ordinal. */
+ * has 5 bytes: 8 bits of the hash (0 only if empty) and the ordinal. The hash bits let a probe skip
+ * a slot without reading its member. */
 struct ids_table {
     uint8_t *slots;
     uint32_t n, cap;
@@ -39,7 +37,7 @@ struct ids_table {
 struct ids {
     struct ids_chunk *chunks;
     uint32_t n_chunks;
-    uint32_t next;       /* ordinals below it have been given out */
+    uint32_t next;       /* ordinals below it have been allocated */
     uint32_t n_free;     /* free ones below `next` */
     uint32_t first_free; /* no chunk before this one has a free ordinal below `next` */
     uint64_t n_live;
@@ -47,25 +45,24 @@ struct ids {
 };
 
 bool ids_find(const struct ids *ids, one_id member, uint32_t *ordinal);
-/* Fetches where ids_find will look first, and, once that has come, where it will look second. */
+/* Prefetch for ids_find in two stages: first the slot, then the member that it points to. */
 void ids_prefetch_slot(const struct ids *ids, one_id member);
 void ids_prefetch_member(const struct ids *ids, one_id member);
-/* The member must not be there. */
+/* The member must be absent. */
 uint32_t ids_add(struct mem *m, struct ids *ids, one_id member);
 /* Live to away, and back. */
 void ids_hide(struct mem *m, struct ids *ids, uint32_t ordinal);
 void ids_show(struct ids *ids, uint32_t ordinal);
-/* Live or away to dead; returns how many are dead in its chunk now. */
+/* Marks a live or away ordinal dead; returns the number of dead ordinals in its chunk. */
 uint32_t ids_kill(struct mem *m, struct ids *ids, uint32_t ordinal);
-/* All dead of the chunk to free: nothing refers to them any more. */
+/* Frees the chunk's dead ordinals. Nothing may refer to them any more. */
 void ids_release_dead(struct mem *m, struct ids *ids, uint32_t chunk);
 void ids_close(struct mem *m, struct ids *ids);
-/* For loading, chunk by chunk: that many positions were given out, with these One-IDs (8 bytes
- * each, anywhere). `live`, `dead` and `away` are bitmaps; the latter two may be NULL. False: they
- * contradict. */
+/* Loads the next chunk: `n` allocated positions and their One-IDs (8 bytes each, unaligned).
+ * `live`, `dead` and `away` are bitmaps; the latter two may be NULL. False: inconsistent input. */
 bool ids_load_chunk(struct mem *m, struct ids *ids, uint32_t chunk, uint32_t n, const void *members,
                     const uint64_t *live, const uint64_t *dead, const uint64_t *away);
-/* After the last chunk: members can be found from then on. False: one is there twice. */
+/* Builds the lookup tables after the last chunk. False: a member occurs twice. */
 bool ids_load_end(struct mem *m, struct ids *ids);
 
 static inline bool ids_is_away(const struct ids *ids, uint32_t ordinal)
@@ -73,7 +70,7 @@ static inline bool ids_is_away(const struct ids *ids, uint32_t ordinal)
     const struct ids_chunk *c = &ids->chunks[chunk_of(ordinal)];
     return c->away && bit_get(c->away, low_of(ordinal));
 }
-/* Of 64 positions: those of members that can be found, live or away; and all that are not free. */
+/* One bitmap word: ids_held gives the live or away positions, ids_taken all that are not free. */
 static inline uint64_t ids_held(const struct ids_chunk *c, uint32_t word)
 {
     return c->live[word] | (c->away ? c->away[word] : 0);

@@ -14,7 +14,7 @@ enum {
     PENDING_TODAY = 203,
     PENDING_WATCHES = 204,
     PENDING_KEEP_BYTES = 1 << 20,
-    PENDING_HINT_FAR = 8, /* changes ahead of the one that goes in whose members are fetched */
+    PENDING_HINT_FAR = 8, /* prefetch distances, in changes */
     PENDING_HINT_NEAR = 4,
 };
 
@@ -221,7 +221,7 @@ static void pending_apply(struct index *ix)
     pending_clear(ix);
 }
 
-/* May a change go straight in? */
+/* Can a change be applied directly? */
 static bool writer_enter(struct index *ix)
 {
     if (ix->mode == WRITER_IDLE) {

@@ -1,4 +1,4 @@
-/* What struct index is, for the files that implement segment_index/index.h. */
+/* The definition of struct index, for the files that implement segment_index/index.h. */
 #ifndef INDEX_INTERNAL_H
 #define INDEX_INTERNAL_H
 
@@ -6,10 +6,10 @@
 #include "gate.h"
 #include "hold.h"
 
-/* The writer's way with the gate since the last publish. */
+/* The writer's state since the last publish. */
 enum writer_mode {
     WRITER_IDLE,    /* nothing changed */
-    WRITER_INSIDE,  /* holds the gate and applies straight through */
+    WRITER_INSIDE,  /* holds the gate and applies changes directly */
     WRITER_PENDING, /* queries were running: changes collect in `pending` */
 };
 
@@ -17,10 +17,10 @@ struct index {
     struct core core; /* guarded by the gate; the writer may read it at any time */
     struct gate gate;
     struct holds holds;
-    /* The writer's own. */
+    /* Used only by the writer. */
     enum writer_mode mode;
     struct buf pending;
-    struct buf pending_members; /* of each change in `pending`, 8 bytes, to be fetched ahead */
+    struct buf pending_members; /* 8 bytes per change in `pending`, for prefetching */
     uint64_t applied;
 };
 

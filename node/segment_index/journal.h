@@ -1,4 +1,4 @@
-/* The journal of one watched segment: its newest events in a ring. */
+/* The journal of one watched segment: its newest transitions in a ring. */
 #ifndef SEGMENT_INDEX_JOURNAL_H
 #define SEGMENT_INDEX_JOURNAL_H
 
@@ -15,7 +15,7 @@ struct journal_event {
     uint64_t stamp; /* time in ms << 1 | enter */
 };
 
-/* Events rise by (log_index, member). All after (begin_index, begin_member) are there. */
+/* Sorted by (log_index, member); complete after (begin_index, begin_member). */
 struct journal {
     struct journal_event *ring;
     uint32_t cap; /* a power of two, or 0 */
@@ -25,14 +25,14 @@ struct journal {
 };
 
 void journal_close(struct mem *m, struct journal *j);
-/* Empty, beginning after the whole entry. */
+/* Empties the journal; it starts after the entry `log_index`. */
 void journal_begin(struct mem *m, struct journal *j, uint64_t log_index);
 void journal_push(struct mem *m, struct journal *j, const struct journal_event *e);
-/* The oldest goes; there is one. */
+/* Drops the oldest transition. The journal must not be empty. */
 void journal_shift(struct mem *m, struct journal *j);
 /* Does it hold everything after the position? */
 bool journal_reaches(const struct journal *j, uint64_t log_index, one_id member);
-/* The number of the first event after the position, counted from the oldest; j->n: none. */
+/* The index of the first transition after the position (0 is the oldest); j->n: none. */
 uint32_t journal_find(const struct journal *j, uint64_t log_index, one_id member);
 
 static inline const struct journal_event *journal_at(const struct journal *j, uint32_t i)

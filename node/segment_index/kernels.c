@@ -32,7 +32,7 @@ const struct kernels *kernels_at(size_t i)
     return NULL;
 }
 
-/* What index_use_kernels chose; NULL: the best. */
+/* Set by index_use_kernels; NULL: the best. */
 static const struct kernels *chosen;
 
 const struct kernels *kernels_get(void)

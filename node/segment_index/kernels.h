@@ -1,5 +1,5 @@
-/* The inner loops over one chunk's words and columns, behind one table, so that versions for
- * certain processors can be chosen at run time. */
+/* The inner loops over one chunk's words and columns. A function table allows choosing the
+ * instruction set at run time. */
 #ifndef SEGMENT_INDEX_KERNELS_H
 #define SEGMENT_INDEX_KERNELS_H
 
@@ -9,12 +9,12 @@
 
 struct kernels {
     const char *name;
-    /* dst &= src, dst &= ~src: the union of the result's words, so 0 says that it is empty. */
+    /* dst &= src, dst &= ~src. Both return the OR of the result's words: 0 means empty. */
     uint64_t (*and)(uint64_t *dst, const uint64_t *src);
     uint64_t (*and_not)(uint64_t *dst, const uint64_t *src);
     void (* or)(uint64_t *dst, const uint64_t *src);
-    /* dst &= where `exists`: the bit of `in` ^ negate, else absent (both are 0 or all bits). The
-     * union of the result's words. */
+    /* dst &= exists ? in ^ negate : absent, bit by bit. `negate` and `absent` are 0 or all ones.
+     * Returns the OR of the result's words. */
     uint64_t (*keep)(uint64_t *dst, const uint64_t *in, const uint64_t *exists, uint64_t negate,
                      uint64_t absent);
     uint32_t (*count)(const uint64_t *words);
@@ -26,9 +26,9 @@ struct kernels {
     void (*range64)(const uint64_t *v, uint32_t n, uint64_t lo, uint64_t hi, uint64_t *out);
 };
 
-/* What index_use_kernels chose. Any thread. */
+/* The kernels that index_use_kernels chose. Any thread. */
 const struct kernels *kernels_get(void);
-/* All that this processor runs, the best first; NULL after the last. */
+/* The kernels that this processor supports, best first; NULL after the last. */
 const struct kernels *kernels_at(size_t i);
 extern const struct kernels kernels_plain, kernels_avx2, kernels_avx512;
 

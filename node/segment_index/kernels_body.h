@@ -1,6 +1,6 @@
-/* The kernels, compiled once per instruction set: the including file defines KERNELS, the table's
- * name, and KERNELS_NAME, and is compiled with that set's flags. Plain C that the compiler
- * vectorises, with intrinsics where it does not see the short way. */
+/* The kernels, compiled once per instruction set. The including file defines KERNELS (the table's
+ * name) and KERNELS_NAME, and is compiled with that set's flags. Plain C, with intrinsics where the
+ * compiler vectorises badly. */
 #include "kernels.h"
 
 #include <string.h>
@@ -63,8 +63,8 @@ static uint32_t kernel_and_count(const uint64_t *a, const uint64_t *b)
     return (uint32_t)n;
 }
 #else
-/* Bytes' bit counts of 31 words at most fit in a byte lane; written so that it vectorises where the
- * processor has no popcount instruction. */
+/* Bit counts per byte; a byte lane holds the sum of up to 31 words. This vectorises on processors
+ * without a popcount instruction. */
 static inline uint64_t lanes_of(uint64_t x)
 {
     x -= x >> 1 & UINT64_C(0x5555555555555555);
@@ -127,9 +127,8 @@ RANGE(16, 32, _mm512_set1_epi16, _mm512_sub_epi16, _mm512_cmple_epu16_mask)
 RANGE(32, 16, _mm512_set1_epi32, _mm512_sub_epi32, _mm512_cmple_epu32_mask)
 RANGE(64, 8, _mm512_set1_epi64, _mm512_sub_epi64, _mm512_cmple_epu64_mask)
 #elif defined(__AVX2__)
-/* v - lo <= span without sign: the lesser of both is v - lo. One bit per value, 64 values a word.
- */
-/* Columns are longer than the pages at whose borders the processor stops reading ahead. */
+/* Unsigned v - lo <= span, tested as min(v - lo, span) == v - lo. One bit per value. */
+/* Columns span several pages, and the hardware prefetcher stops at page boundaries. */
 static inline void ahead(const void *v, size_t bytes)
 {
     for (size_t i = 0; i < bytes; i += 64)
@@ -168,7 +167,7 @@ static void kernel_range16(const uint16_t *v, uint32_t n, uint16_t lo, uint16_t 
         ahead(v, 128);
         __m256i a = _mm256_packs_epi16(in16(v, 0, low, span), in16(v, 1, low, span));
         __m256i b = _mm256_packs_epi16(in16(v, 2, low, span), in16(v, 3, low, span));
-        a = _mm256_permute4x64_epi64(a, 0xD8); /* packing goes by halves */
+        a = _mm256_permute4x64_epi64(a, 0xD8); /* packing works per 128-bit lane */
         b = _mm256_permute4x64_epi64(b, 0xD8);
         *out++ =
             (uint64_t)(uint32_t)_mm256_movemask_epi8(b) << 32 | (uint32_t)_mm256_movemask_epi8(a);
@@ -186,7 +185,7 @@ static inline uint32_t bits32(const uint32_t *v, __m256i low, __m256i span)
 {
     __m256i a = _mm256_packs_epi32(in32(v, 0, low, span), in32(v, 1, low, span));
     __m256i b = _mm256_packs_epi32(in32(v, 2, low, span), in32(v, 3, low, span));
-    /* In fours of values: a0 a2 b0 b2 | a1 a3 b1 b3. */
+    /* In groups of four values: a0 a2 b0 b2 | a1 a3 b1 b3. */
     const __m256i order = _mm256_setr_epi32(0, 4, 1, 5, 2, 6, 3, 7);
     __m256i c = _mm256_permutevar8x32_epi32(_mm256_packs_epi16(a, b), order);
     return (uint32_t)_mm256_movemask_epi8(c);
@@ -202,7 +201,7 @@ static void kernel_range32(const uint32_t *v, uint32_t n, uint32_t lo, uint32_t 
     }
 }
 
-/* There is no unsigned comparison of 64 bits: both sides are moved by the sign bit. */
+/* AVX2 has no unsigned 64-bit comparison, so flip the sign bit on both sides. */
 static void kernel_range64(const uint64_t *v, uint32_t n, uint64_t lo, uint64_t hi, uint64_t *out)
 {
     const uint64_t sign = UINT64_C(1) << 63;

@@ -15,11 +15,11 @@ struct loader {
     int fd;
     uint64_t left; /* bytes of the file not yet read */
     uint32_t place;
-    uint32_t n_chunks; /* as the meta part says */
+    uint32_t n_chunks; /* from the meta part */
     enum part_kind last;
     uint8_t *part;
     size_t part_cap;
-    bool *events;                   /* which event parts came */
+    bool *events;                   /* which event parts were read */
     uint16_t positions[CHUNK_SIZE]; /* scratch */
     struct error *err;
 };
@@ -48,7 +48,7 @@ static enum error_code read_all(struct loader *l, uint8_t *out, uint64_t len)
     return ERR_OK;
 }
 
-/* Does a member, dead ones too, have this ordinal? */
+/* Does a member, even a dead one, have this ordinal? */
 static bool is_taken(const struct loader *l, uint32_t chunk, uint32_t low)
 {
     return ids_taken(&l->core->ids.chunks[chunk], low / 64) >> low % 64 & 1;
@@ -115,7 +115,7 @@ static bool get_array(struct loader *l, struct reader *r, struct set *s, uint32_
     return true;
 }
 
-/* What the set has in one chunk after `last`. */
+/* Loads the set's next chunk, which must come after `last`. */
 static bool get_view(struct loader *l, struct reader *r, struct set *s, int64_t *last)
 {
     uint64_t chunk = reader_varint(r);
@@ -223,7 +223,7 @@ static bool settle_chunk(struct column *column, struct column_chunk *c, const st
     c->min = (int64_t)(c->base + least);
     c->max = (int64_t)(c->base + most);
     column->n += c->n;
-    /* A frame that wraps is none that was saved. */
+    /* A frame that wraps cannot come from a valid file. */
     return c->n > 0 && c->min <= c->max && (!d || (c->min >= 0 && c->max < (int64_t)d->n));
 }
 
@@ -534,7 +534,7 @@ static enum error_code load_core(struct core *c, const char *path, uint64_t clus
     return code;
 }
 
-/* The registered windows stay, built anew. */
+/* Rebuilds the registered windows in the loaded core. */
 static void move_windows(const struct core *from, struct core *to)
 {
     struct window wanted[INDEX_WINDOWS_MAX];

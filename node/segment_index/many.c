@@ -1,10 +1,10 @@
-/* Several queries in one pass over the chunks, so that what they share stays in the caches. */
+/* Runs several queries in one pass over the chunks, so that shared data stays in the cache. */
 #include "session.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Their programs; NULL where one cannot be answered, for which `errors` says why. */
+/* Compiles each query. One that fails gets a NULL root and an error in its answer. */
 static enum error_code compile_each(struct session *s, const struct index_query *queries, size_t n,
                                     struct node **roots, struct index_answer *answers,
                                     struct error *err)
@@ -66,13 +66,13 @@ struct overlap {
     struct session s;
     struct node *roots[INDEX_OVERLAP_MAX];
     size_t n;
-    struct reg *regs;   /* per query, who satisfies it in the chunk; dense */
+    struct reg *regs;   /* per query: a bitmap of its members in the chunk */
     uint64_t *scratch;  /* per depth of the descent, CHUNK_WORDS each */
-    uint64_t *at_least; /* per combination: who is in all of its queries, whatever else */
+    uint64_t *at_least; /* per combination: members in at least these queries */
 };
 
-/* Adds up the combinations that are `mask` and any queries from `from` on; `words` is who is in all
- * of `mask` (NULL: everybody). Combinations of nobody are not gone into. */
+/* Counts the combinations that extend `mask` by queries from `from` on. `words` holds the members
+ * in all queries of `mask` (NULL: all members). Empty combinations are pruned. */
 static void count_combinations(struct overlap *o, size_t mask, size_t from, size_t depth,
                                const uint64_t *words)
 {
@@ -103,8 +103,7 @@ static void overlap_chunk(struct overlap *o, uint32_t chunk)
     count_combinations(o, 0, 0, 0, NULL);
 }
 
-/* From "in at least these" to "in exactly these": each query in turn is taken out of who is not in
- * it. */
+/* Turns "in at least these" into "in exactly these" by inclusion-exclusion. */
 static void make_exact(uint64_t *counts, size_t n)
 {
     for (size_t i = 0; i < n; i++)

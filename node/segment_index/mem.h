@@ -1,5 +1,5 @@
-/* Memory of the index, counted. One owner, the writer. Growth that fails aborts the process with a
- * line on stderr, as in base/bytes.h. */
+/* Counted allocations of the index. One owner, the writer. A failed allocation aborts the process
+ * with a message on stderr, as in base/bytes.h. */
 #ifndef SEGMENT_INDEX_MEM_H
 #define SEGMENT_INDEX_MEM_H
 
@@ -17,7 +17,7 @@ struct mem {
     size_t bytes;
 };
 
-/* realloc with the sizes told; `size` 0 frees and returns NULL. New bytes are not zeroed. */
+/* realloc with accounting; `size` 0 frees and returns NULL. New bytes are not zeroed. */
 void *mem_resize(struct mem *m, void *p, size_t old_size, size_t size);
 /* The same, new bytes zeroed. */
 void *mem_resize_zero(struct mem *m, void *p, size_t old_size, size_t size);
@@ -26,8 +26,8 @@ uint64_t *mem_bitmap_new(struct mem *m);
 void mem_bitmap_free(struct mem *m, uint64_t *bitmap);
 /* The next capacity that holds `need`: grows by a quarter, in steps of 8. */
 uint32_t mem_grow_cap(uint32_t cap, uint32_t need);
-/* The same for what is many and cheap to move: grows by an eighth, in steps of `step` (a power of
- * two), to at most CHUNK_SIZE. */
+/* The same for numerous arrays that are cheap to move: grows by an eighth, in steps of `step` (a
+ * power of two), to at most CHUNK_SIZE. */
 uint32_t mem_grow_tight(uint32_t cap, uint32_t need, uint32_t step);
 
 static inline uint32_t chunk_of(uint32_t ordinal)

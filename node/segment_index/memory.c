@@ -1,6 +1,6 @@
 #include "index_internal.h"
 
-/* What mem counted, part by part, by walking over all of it. */
+/* Breaks down the bytes that struct mem counts by walking the whole index. */
 
 static uint64_t bytes_of_set(const struct set *s)
 {

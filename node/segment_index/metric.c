@@ -93,7 +93,7 @@ static void block_store(struct metric_block *b, uint32_t i, const struct metric_
     }
 }
 
-/* The widths that hold what `b` holds and the row as well. */
+/* The widths needed for the rows of `b` and the new row. */
 static struct metric_block widths_for(const struct metric_block *b, const struct metric_row *row)
 {
     struct metric_block w = *b;
@@ -119,7 +119,7 @@ static bool same_widths(const struct metric_block *a, const struct metric_block 
            a->wide_sums == b->wide_sums;
 }
 
-/* Moves the rows into new widths and room. */
+/* Copies the rows into a block with new widths and capacity. */
 static void block_rebuild(struct mem *m, struct metric_block *b, struct metric_block widths,
                           uint32_t cap)
 {
@@ -148,7 +148,7 @@ static int compare_keys(const void *a, const void *b)
     return x->row < y->row ? -1 : x->row > y->row;
 }
 
-/* Adds `from` to `into` where all numbers stay in range; else they remain two rows. */
+/* Adds `from` to `into`. On overflow returns false and changes nothing. */
 static bool row_join(struct metric_row *into, const struct metric_row *from, uint32_t n_sums)
 {
     struct metric_row both = *into;
@@ -418,7 +418,7 @@ static void renumber_rows(struct metric_block *b, const uint32_t *numbers)
         store_combo(b, i, numbers[metric_combo_at(b, i)]);
 }
 
-/* `numbers` says which combinations are used, and then their new numbers. */
+/* On entry `numbers` marks the used combinations; on return it has their new numbers. */
 static void keep_used(struct mem *m, struct metric *x, uint32_t *numbers)
 {
     struct metric old = *x;

@@ -1,8 +1,7 @@
-/* What was counted of one event: per chunk and day one block of append-only columns, one row per
- * addition: position, combination of the enum fields' values, count, and a sum per summed field.
- * A correction is a row with negative numbers. Rows of one member and combination are merged when
- * a block grows.
- */
+/* The counts and sums of one event. Each chunk and day has one block of append-only columns. A row
+ * is one addition: position, combination of enum values, count, and a sum per summed field. A
+ * correction is a row with negative numbers. Rows of one member and combination are merged when a
+ * block grows. */
 #ifndef SEGMENT_INDEX_METRIC_H
 #define SEGMENT_INDEX_METRIC_H
 
@@ -17,7 +16,7 @@ struct metric_block {
     uint8_t *data; /* positions u16 | combinations | counts | sums, each `cap` long */
     int32_t day;
     uint32_t n, cap;     /* `cap` is a multiple of 8 */
-    uint32_t merged;     /* rows that the last merge left */
+    uint32_t merged;     /* row count after the last merge */
     uint8_t combo_width; /* 0 (all are 0), 1, 2 or 4 */
     uint8_t count_width; /* 1 or 4, signed */
     uint8_t wide_sums;   /* bit i: sum column i has 8 bytes of millionths, else 4 of hundredths */
@@ -25,7 +24,7 @@ struct metric_block {
 };
 
 struct metric_chunk {
-    struct metric_block *blocks; /* by rising day */
+    struct metric_block *blocks; /* sorted by day */
     uint32_t n, cap;
 };
 
@@ -40,9 +39,9 @@ struct metric_combos {
 struct metric {
     const struct schema_event *event;
     uint8_t n_enums, n_sums;
-    int8_t enum_of[EVENT_FIELDS_MAX];     /* per field: its place in a tuple, -1 for none */
+    int8_t enum_of[EVENT_FIELDS_MAX];     /* per field: its index in a tuple, -1 for none */
     int8_t sum_of[EVENT_FIELDS_MAX];      /* per field: its sum column, -1 for none */
-    struct dict values[EVENT_FIELDS_MAX]; /* per enum field, by its place; sets unused */
+    struct dict values[EVENT_FIELDS_MAX]; /* per enum field, by tuple index; sets unused */
     struct metric_combos combos;
     int32_t kept_from; /* days before it were dropped and are ignored */
     struct metric_chunk *chunks;
@@ -58,20 +57,20 @@ struct metric_row {
 
 void metric_init(struct metric *x, const struct schema_event *event);
 void metric_close(struct mem *m, struct metric *x);
-/* The field's place in the index's own schema, -1 when unknown. */
+/* The field's index in the metric's event, -1 if unknown. */
 int metric_field_place(const struct metric *x, const struct schema_field *f);
-/* The number of a combination, made if new; 0 where the event has no enum field. */
+/* The number of a combination, created if new; 0 if the event has no enum field. */
 uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple);
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, uint32_t combo,
                 int32_t count, const int64_t *sums);
 /* Drops the days before `from`. */
 void metric_expire(struct mem *m, struct metric *x, int32_t from);
-/* Drops the rows of positions that `gone` has. */
+/* Drops the rows of the positions in `gone`. */
 void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const uint64_t *gone);
-/* Drops the combinations and texts that no row has; the others get new numbers. */
+/* Drops the combinations and texts that no row uses, and renumbers the rest. */
 void metric_drop_unused(struct mem *m, struct metric *x);
 
-/* A day's block, made if new, and its rows one by one. */
+/* A day's block, created if new, and access to its rows. */
 struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t chunk, int32_t day);
 void metric_block_push(struct mem *m, struct metric_block *b, const struct metric_row *row);
 void metric_block_row(const struct metric_block *b, uint32_t i, struct metric_row *out);

@@ -3,15 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Chunks are taken by their least One-ID, and only those that can still hold one of the `limit`
- * least after the cursor. What is found collects in twice the room; when that is full, the greater
- * half goes and `below` says what is too great from then on. */
+/* Collects the `limit` smallest One-IDs after the cursor. It visits chunks in order of their
+ * smallest One-ID and skips those that cannot contribute. The buffer has twice the needed size;
+ * when it is full, the upper half is dropped and `below` becomes the bound. */
 struct collector {
     struct session *session;
     const struct node *root;
     one_id after; /* the cursor */
     one_id below; /* UINT64_MAX: no bound yet */
-    size_t want;  /* the limit and one more, which tells whether something follows */
+    size_t want;  /* limit + 1, to detect whether more members follow */
     struct page_row *rows;
     size_t n, room;
     bool *done; /* per chunk */
@@ -30,7 +30,7 @@ static void swap_rows(struct page_row *a, struct page_row *b)
     *b = t;
 }
 
-/* Hoare's selection: afterwards the `k` least are in front, in any order. */
+/* Quickselect: moves the `k` smallest to the front, in any order. */
 static void select_least(struct page_row *rows, size_t n, size_t k)
 {
     size_t lo = 0, hi = n;
@@ -93,7 +93,7 @@ static void take_unsorted(struct collector *c, uint32_t chunk)
     REG_EACH(c->session->run.result, low, { take(c, members[low], chunk << CHUNK_BITS | low); });
 }
 
-/* Stops where enough were taken or the rest is too great. */
+/* Stops after enough members, or when the remaining One-IDs are too large. */
 static void take_sorted(struct collector *c, uint32_t chunk)
 {
     const struct ids *ids = &c->session->ix->core.ids;
@@ -135,8 +135,7 @@ static bool find_members(const struct collector *c, uint32_t chunk)
     return true;
 }
 
-/* The chunk with the least One-IDs among those that are not done and can still matter, or
- * UINT32_MAX. */
+/* The unvisited chunk with the smallest One-ID that can still contribute, or UINT32_MAX. */
 static uint32_t next_chunk(const struct collector *c)
 {
     const struct ids *ids = &c->session->ix->core.ids;

@@ -1,4 +1,4 @@
-/* One page of the members that satisfy a query, by rising One-ID. */
+/* One page of the members that satisfy a query, in ascending One-ID order. */
 #ifndef SEGMENT_INDEX_PAGE_H
 #define SEGMENT_INDEX_PAGE_H
 
@@ -10,9 +10,9 @@ struct page_row {
 };
 
 struct page {
-    struct page_row *rows; /* the result: by rising One-ID */
+    struct page_row *rows; /* sorted by One-ID */
     size_t n;
-    uint64_t next; /* the cursor to go on from; 0: nothing follows */
+    uint64_t next; /* the next cursor; 0: last page */
 };
 
 /* At most `limit` members after `cursor`. The rows live in the session's arena. */

@@ -1,6 +1,6 @@
-/* A checked expression made ready for one query: names resolved to sets and columns, the terms of
- * each conjunction ordered so that the cheap and sparse come first. Lives in the query's arena and
- * is valid while the query is inside the gate. */
+/* An expression compiled for one query. Names are resolved to sets and columns, and each
+ * conjunction has its cheap and selective terms first. A program lives in the query's arena and is
+ * valid while the query is inside the gate. */
 #ifndef SEGMENT_INDEX_PROGRAM_H
 #define SEGMENT_INDEX_PROGRAM_H
 
@@ -21,14 +21,14 @@ enum node_kind {
     NODE_NOT,
 };
 
-/* What a node costs in a chunk, by order of magnitude. */
+/* The cost of a node per chunk, by order of magnitude. */
 enum node_cost { COST_SET, COST_COLUMN, COST_METRIC };
 
 struct node {
     enum node_kind kind;
     enum node_cost cost;
     uint64_t estimate; /* members that satisfy it, roughly */
-    uint32_t regs;     /* scratch registers that it and all beneath need at once */
+    uint32_t regs;     /* scratch registers that its subtree needs at once */
     bool truth, negate, absent;
     struct node **children;
     size_t n_children;
@@ -42,12 +42,11 @@ struct node {
     const bool *combos; /* which combinations count; NULL: all */
     const struct window *window;
     const struct recency *seen;
-    const struct expr *source; /* the term that it was made of; NULL: an operator, or what several
-                                  terms became, which are then its children */
+    const struct expr *source; /* the source term; NULL for an operator, or for combined terms, which are then its children */
     uint32_t id;               /* below the program's number of nodes */
 };
 
-/* What a node did in the chunks so far (explain). */
+/* Statistics of a node over the chunks so far, for explain. */
 struct node_trace {
     uint32_t chunks, emptied, decided, probed;
     uint64_t nanoseconds;
@@ -55,41 +54,41 @@ struct node_trace {
 
 enum error_code program_compile(const struct core *c, const struct index_query *q,
                                 struct arena *arena, struct node **out, struct error *err);
-/* More than the ids of all nodes of a program. */
+/* One more than the greatest node id of a program. */
 uint32_t program_size(const struct node *root);
 
-/* The scratch of evaluations, one at a time, for as many programs as it was made for. */
+/* Scratch space for evaluating the programs given to run_init, one at a time. */
 struct run {
     const struct core *core;
     const struct kernels *kernels;
     struct reg *result; /* of the last chunk */
     struct reg *regs;
     int64_t *totals; /* per position; 0 between uses */
-    /* How often a total left the range at its upper end, less how often at the lower one: while it
-     * is not 0, the sum is beyond. Set where `beyond` is. */
+    /* Per position: overflows minus underflows of the total. Nonzero means that the sum is outside
+     * 64 bits. Valid if `has_overflow`. */
     int32_t *carries;
     bool beyond;
     uint64_t touched[CHUNK_WORDS];
-    /* Looked at between chunks, and within one after much work. */
+    /* Checked between chunks, and within a chunk after RUN_WORK_MAX. */
     msec_t deadline_mono_ms;
     const bool *cancelled;
     bool (*must_yield)(void *ctx);
     void *yield_ctx;
-    uint32_t work;            /* done since the last look, in RUN_WORK_MAX */
-    enum error_code stopped;  /* why the evaluation was given up; what came of it is undefined */
-    struct node_trace *trace; /* by node id; NULL: nobody wants to know */
+    uint32_t work;            /* since the last check; see RUN_WORK_MAX */
+    enum error_code stopped;  /* why evaluation stopped; the result is then undefined */
+    struct node_trace *trace; /* by node id; NULL: no tracing */
 };
 
-/* Deadline and cancellation are the query's; roots that are NULL are passed over. ERR_NOMEM.
- * run_close takes a half-made one. */
+/* Uses the query's deadline and cancellation, and skips NULL roots. ERR_NOMEM. run_close accepts a
+ * half-built run. */
 enum error_code run_init(struct run *r, const struct core *c, const struct index_query *q,
                          struct node *const *roots, size_t n_roots, struct error *err);
 void run_close(struct run *r);
-/* ERR_OK, or ERR_TIMEOUT or ERR_CANCELLED: the query is over. */
+/* ERR_OK, or ERR_TIMEOUT or ERR_CANCELLED if the query must stop. */
 enum error_code run_check(struct run *r, struct error *err);
 /* The live members of a chunk that satisfy the program, in r->result; false: none. */
 bool run_chunk(struct run *r, const struct node *root, uint32_t chunk);
-/* How many they are; r->result is then undefined. */
+/* Counts those members; r->result is then undefined. */
 uint32_t run_count_chunk(struct run *r, const struct node *root, uint32_t chunk);
 
 #endif

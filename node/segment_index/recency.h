@@ -22,14 +22,14 @@ struct recency_pair {
 };
 
 struct recency_chunk {
-    struct recency_pair *pairs; /* by rising position; NULL where `days` is used */
+    struct recency_pair *pairs; /* sorted by position; NULL if `days` is used */
     uint16_t *days;             /* CHUNK_SIZE of them; 0: not seen */
-    uint32_t n, cap;            /* members; room for pairs */
+    uint32_t n, cap;            /* members; capacity of `pairs` */
     uint32_t number;            /* of the chunk */
 };
 
 struct recency {
-    struct recency_chunk *chunks; /* by rising number; none is empty */
+    struct recency_chunk *chunks; /* sorted by number; none is empty */
     uint32_t n;
 };
 
@@ -42,7 +42,7 @@ static inline uint16_t recency_day(int64_t day)
 /* Replaces the member's day. True: it had none. */
 bool recency_put(struct mem *m, struct recency *r, uint32_t ordinal, uint16_t day);
 void recency_drop(struct mem *m, struct recency *r, uint32_t ordinal);
-/* Takes out the positions of one chunk that `gone` has. */
+/* Removes the positions in `gone` from one chunk. */
 void recency_drop_chunk(struct mem *m, struct recency *r, uint32_t chunk, const uint64_t *gone);
 void recency_close(struct mem *m, struct recency *r);
 
@@ -51,7 +51,7 @@ uint16_t recency_get(const struct recency *r, uint32_t ordinal);
 /* Fills the bitmap `out` with the members of the chunk that were seen on `day` or later. */
 void recency_since(const struct recency *r, uint32_t chunk, uint16_t day, const struct kernels *k,
                    uint64_t *out);
-/* The members of a chunk by rising position; `*at` begins at 0. False at the end. */
+/* Iterates over a chunk's members in position order; `*at` starts at 0. False at the end. */
 bool recency_next(const struct recency_chunk *c, uint32_t *at, struct recency_pair *out);
 uint64_t recency_bytes(const struct recency *r);
 

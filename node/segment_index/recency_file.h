@@ -1,4 +1,4 @@
-/* The days of channels in the saved index (PART_RECENCY). */
+/* The last-seen days of channels in the saved index (PART_RECENCY). */
 #ifndef SEGMENT_INDEX_RECENCY_FILE_H
 #define SEGMENT_INDEX_RECENCY_FILE_H
 

@@ -89,7 +89,7 @@ bool reg_and_view(struct reg *r, const struct set_view *v, const struct kernels 
         return reg_and_words(r, v->bitmap, k);
     if (r->is_list)
         return list_filter_view(r, v, true);
-    /* A vector may have more in one chunk than a list has room for. */
+    /* A vector may have more members in one chunk than a list can hold. */
     return v->n <= CONTAINER_ARRAY_MAX ? dense_to_list(r, v) : dense_and_view(r, v, k);
 }
 

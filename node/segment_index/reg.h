@@ -1,5 +1,5 @@
-/* A register of the evaluation: which positions of one chunk are still candidates. Dense words, or
- * a sorted list once an array narrowed it down. Refining only ever takes candidates away. */
+/* An evaluation register: the positions of one chunk that are still candidates. It is a bitmap, or
+ * a sorted list once an array has narrowed it down. Refining only removes candidates. */
 #ifndef SEGMENT_INDEX_REG_H
 #define SEGMENT_INDEX_REG_H
 
@@ -7,14 +7,14 @@
 #include "set.h"
 
 struct reg {
-    _Alignas(64) uint64_t words[CHUNK_WORDS]; /* meaningful where !is_list */
+    _Alignas(64) uint64_t words[CHUNK_WORDS]; /* valid if !is_list */
     uint16_t list[CONTAINER_ARRAY_MAX];
     uint32_t n; /* of the list */
     bool is_list;
 };
 
 void reg_copy(struct reg *to, const struct reg *from);
-/* To dense words. */
+/* Converts to a bitmap. */
 void reg_spread(struct reg *r);
 uint32_t reg_count(const struct reg *r, const struct kernels *k);
 
@@ -23,14 +23,14 @@ bool reg_and_view(struct reg *r, const struct set_view *v, const struct kernels 
 bool reg_and_not_view(struct reg *r, const struct set_view *v, const struct kernels *k);
 bool reg_and_words(struct reg *r, const uint64_t *words, const struct kernels *k);
 bool reg_and_not_words(struct reg *r, const uint64_t *words, const struct kernels *k);
-/* r &= ~other; `other` is a part of r. */
+/* r &= ~other; `other` is a subset of r. */
 bool reg_and_not(struct reg *r, const struct reg *other, const struct kernels *k);
 void reg_clear(struct reg *r);
 
 void words_or_view(uint64_t *words, const struct set_view *v, const struct kernels *k);
 uint32_t reg_count_view(const struct reg *r, const struct set_view *v, const struct kernels *k);
 
-/* Calls the block for each candidate, rising, with `low` set. */
+/* Runs the block for each candidate in ascending order, with `low` set. */
 #define REG_EACH(r, low, block)                                                                    \
     do {                                                                                           \
         if ((r)->is_list) {                                                                        \

@@ -1,5 +1,5 @@
-/* A page of members with chosen fields, for exports. Everything of the answer is copied: nothing of
- * the index may be looked at once the query has left the gate. */
+/* A page of members with selected fields, for exports. The result is a copy, because the index must
+ * not be read after the query leaves the gate. */
 #include "page.h"
 
 #include <stdlib.h>
@@ -14,7 +14,7 @@ struct rows {
     struct session s;
     struct page page;
     int32_t today;
-    uint32_t *by_ordinal; /* the page's rows by rising ordinal */
+    uint32_t *by_ordinal; /* the page's rows, sorted by ordinal */
     struct arena *arena;
     struct index_rows *out;
     size_t n_fields;
@@ -39,9 +39,9 @@ static bool copy_text(struct rows *r, struct bytes text, struct bytes *out)
     return text.len == 0 || out->data != NULL;
 }
 
-/* --- one value for each --- */
+/* --- single-valued fields --- */
 
-/* A text trait's value; `texts` (NULL: too many values) keeps what was copied before, by number. */
+/* Copies a text trait's value. `texts` caches the copies by number (NULL: too many values). */
 static bool put_text(struct rows *r, const struct dict *d, uint32_t id, struct bytes *texts,
                      struct bytes *out)
 {
@@ -100,12 +100,12 @@ static enum error_code fill_levels(struct rows *r, size_t field)
     return ERR_OK;
 }
 
-/* --- lists: value by value, so that each is looked for once in the page, not once a member --- */
+/* --- lists: each value is looked up once per page, not once per member --- */
 
 /* The page's rows of one chunk. */
 struct group {
     uint64_t words[CHUNK_WORDS];  /* their positions */
-    uint32_t before[CHUNK_WORDS]; /* rows in the words before, from the page's first by ordinal */
+    uint32_t before[CHUNK_WORDS]; /* index into by_ordinal of each word's first row */
     uint32_t chunk, first_word, last_word;
 };
 
@@ -169,7 +169,7 @@ static bool hit_view(struct rows *r, const struct group *g, const struct set_vie
     return true;
 }
 
-/* The rows from `at` on (by ordinal) that are in one chunk; returns where the next chunk begins. */
+/* Groups the rows from `at` on (by ordinal) that share a chunk; returns the next group's start. */
 static size_t make_group(const struct rows *r, size_t at, struct group *g)
 {
     const struct page_row *rows = r->page.rows;
@@ -298,7 +298,7 @@ static void fill_window(struct rows *r, size_t field, const struct window *w)
             (struct index_cell){.present = true, .number = window_get(w, r->page.rows[i].ordinal)};
 }
 
-/* The measure is compiled as a condition is, so both read the same data. */
+/* The measure is compiled like a condition, so both read the same data. */
 static enum error_code fill_measure(struct rows *r, size_t field, const struct expr *measure)
 {
     const struct index_query q = {.expr = measure, .today = r->today};
@@ -315,7 +315,7 @@ static enum error_code fill_measure(struct rows *r, size_t field, const struct e
     return ERR_OK;
 }
 
-/* --- together --- */
+/* --- the page --- */
 
 static enum error_code fill_trait(struct rows *r, size_t field, const struct schema_trait *trait)
 {

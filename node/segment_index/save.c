@@ -142,7 +142,7 @@ static void put_view(struct buf *b, uint32_t chunk, const struct set_view *v)
         buf_put_u16(b, (uint16_t)set_view_at(v, i));
 }
 
-/* How many are in it, and its chunks that are not empty, their number first. */
+/* Writes the member count, the number of non-empty chunks, and those chunks. */
 static void put_set(struct buf *b, const struct set *s, uint32_t n_chunks)
 {
     struct set_view v;
@@ -160,7 +160,7 @@ static void put_set(struct buf *b, const struct set *s, uint32_t n_chunks)
     }
 }
 
-/* Values are numbered anew, without gaps, in the order in which they are written. */
+/* Values are renumbered without gaps, in the order in which they are written. */
 static void save_dict(struct saver *s, enum dict_family family, uint32_t place,
                       const struct dict *d)
 {
@@ -221,7 +221,7 @@ static void save_column(struct saver *s, enum column_family family, uint32_t pla
     }
 }
 
-/* A chunk's value numbers as they are renumbered. */
+/* Copies a chunk with its values renumbered. */
 static void renumber_chunk(struct mem *m, const struct column_chunk *c, const uint32_t *renumbered,
                            struct column *one)
 {
@@ -233,7 +233,8 @@ static void renumber_chunk(struct mem *m, const struct column_chunk *c, const ui
     }
 }
 
-/* A column of value numbers, in the numbers that save_dict gives: the same where none is free. */
+/* Saves a column of value numbers in save_dict's numbering, which differs only if there are
+ * gaps. */
 static void save_codes(struct saver *s, uint32_t place, const struct trait_index *t)
 {
     if (t->dict.free_head == 0) {
@@ -408,7 +409,7 @@ static enum error_code sync_file(int fd, const atomic_bool *is_urgent, struct er
 static enum error_code replace_file(const char *temporary, const char *path,
                                     const atomic_bool *is_urgent, struct error *err)
 {
-    int old = open(path, O_RDWR | O_CLOEXEC); /* or the rename would free all its blocks at once */
+    int old = open(path, O_RDWR | O_CLOEXEC); /* else the rename frees all its blocks at once */
     enum error_code code = rename(temporary, path) == 0
                                ? sync_folder(path, err)
                                : error_set_sys(err, ERR_IO, errno, "renaming the index file");
@@ -419,7 +420,7 @@ static enum error_code replace_file(const char *temporary, const char *path,
     return code;
 }
 
-/* Inside the gate: the file's bytes, not yet synced. */
+/* Inside the gate: writes the file, but does not sync it. */
 static enum error_code save_locked(struct saver *s, uint64_t cluster_id, uint16_t shard,
                                    uint64_t store_index)
 {

@@ -68,7 +68,7 @@ static void container_demote(struct mem *m, struct container *c)
     c->cap = (uint16_t)cap;
 }
 
-/* After elements went: the form that fits the number left. */
+/* After removals: switches to the form that suits the remaining size. */
 static void container_settle(struct mem *m, struct container *c)
 {
     if (c->n == 0)
@@ -203,7 +203,7 @@ static void few_to_vector(struct mem *m, struct set *s)
     s->kind = SET_VECTOR;
 }
 
-/* After elements went: the form that fits the number left. */
+/* After removals: switches to the form that suits the remaining size. */
 static void set_settle(struct mem *m, struct set *s)
 {
     if (s->kind == SET_CHUNKED && s->n < set_vector_max(s->cap) / 2)
@@ -375,7 +375,7 @@ void set_load_bitmap(struct mem *m, struct set *s, uint32_t chunk, const uint64_
                      uint32_t n)
 {
     if (s->kind == SET_CHUNKED && n >= CONTAINER_BITMAP_MIN) {
-        chunked_reach(m, s, chunk); /* a vector that outgrew itself has no more than it needed */
+        chunked_reach(m, s, chunk); /* a set converted from a vector may have too few containers */
         struct container *c = &s->u.chunks[chunk];
         *c = (struct container){.u.bitmap = mem_bitmap_new(m), .n = n, .kind = CONTAINER_BITMAP};
         memcpy(c->u.bitmap, words, CHUNK_BYTES);

@@ -1,9 +1,8 @@
-/* A set of ordinals: who has one tag, channel, namespace or trait value.
+/* A set of ordinals: the members that have one tag, channel, namespace or trait value.
  *
- * Up to two ordinals lie in the struct; up to set_vector_max in one sorted vector; more in one
- * container per chunk, which is empty, a sorted array of up to CONTAINER_ARRAY_MAX 16-bit
- * positions, or a bitmap. Each border has a lower one on the way back.
- */
+ * Up to two ordinals are stored inline, and up to set_vector_max in one sorted vector. Larger sets
+ * have one container per chunk: empty, a sorted array of up to CONTAINER_ARRAY_MAX 16-bit
+ * positions, or a bitmap. The thresholds for shrinking are lower than those for growing. */
 #ifndef SEGMENT_INDEX_SET_H
 #define SEGMENT_INDEX_SET_H
 
@@ -40,12 +39,12 @@ struct set {
         struct container *chunks;
     } u;
     uint32_t n;
-    uint32_t cap : 30; /* of the vector; the number of containers */
+    uint32_t cap : 30; /* vector capacity, or number of containers */
     uint32_t kind : 2;
 };
 
-/* The most that a vector over so many chunks holds: beyond, containers are smaller and faster. Half
- * of it is the border on the way back. */
+/* The largest vector for a set over `n_chunks` chunks; beyond it, containers are smaller and
+ * faster. A set converts back to a vector at half this size. */
 static inline uint32_t set_vector_max(uint32_t n_chunks)
 {
     if (n_chunks >= SET_VECTOR_MAX / SET_VECTOR_PER_CHUNK)
@@ -57,19 +56,19 @@ static inline uint32_t set_vector_max(uint32_t n_chunks)
 /* Both are idempotent; true when the set changed. */
 bool set_add(struct mem *m, struct set *s, uint32_t ordinal);
 bool set_remove(struct mem *m, struct set *s, uint32_t ordinal);
-/* Takes out the positions of one chunk that `gone` has. */
+/* Removes the positions in `gone` from one chunk. */
 void set_remove_chunk(struct mem *m, struct set *s, uint32_t chunk, const uint64_t *gone);
 bool set_has(const struct set *s, uint32_t ordinal);
 void set_close(struct mem *m, struct set *s);
-/* Loading into an empty set: `n` members in all of `n_chunks` chunks, then chunk by chunk, rising,
- * who is in it: a bitmap of that many or an array of rising positions. */
+/* Loads an empty set. Call set_load with the total size, then load each chunk in ascending order,
+ * as a bitmap of `n` members or as a sorted array of positions. */
 void set_load(struct mem *m, struct set *s, uint32_t n, uint32_t n_chunks);
 void set_load_bitmap(struct mem *m, struct set *s, uint32_t chunk, const uint64_t *words,
                      uint32_t n);
 void set_load_array(struct mem *m, struct set *s, uint32_t chunk, const uint16_t *array,
                     uint32_t n);
 
-/* What a set has in one chunk, borrowed until the set changes. */
+/* One chunk of a set, borrowed until the set changes. */
 struct set_view {
     enum { VIEW_EMPTY, VIEW_ARRAY, VIEW_WIDE, VIEW_BITMAP } kind;
     const uint16_t *array; /* VIEW_ARRAY: sorted positions */

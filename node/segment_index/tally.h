@@ -1,4 +1,4 @@
-/* Members by the values of up to INDEX_BREAKDOWN_MAX dimensions; open addressing, bounded. */
+/* Member counts by the values of up to INDEX_BREAKDOWN_MAX dimensions; a bounded hash table. */
 #ifndef SEGMENT_INDEX_TALLY_H
 #define SEGMENT_INDEX_TALLY_H
 
@@ -15,7 +15,7 @@ struct tally {
         uint64_t members; /* 0: the slot is empty */
     } * slots;
     size_t n, n_slots; /* n_slots: a power of two */
-    size_t max;        /* keys that it may hold */
+    size_t max;        /* maximum number of keys */
 };
 
 /* ERR_NOMEM, or ERR_TOO_LARGE beyond `max`. Nothing happens for 0 members. */

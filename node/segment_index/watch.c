@@ -12,7 +12,7 @@ void watches_init(struct watches *w)
     arena_init(&w->scratch, SCRATCH_KEEP_BYTES);
 }
 
-/* --- membership --- */
+/* --- members --- */
 
 bool watch_has(const struct watch *w, uint32_t ordinal)
 {
@@ -129,8 +129,8 @@ static void set_one(struct core *c, const struct index_watch *to)
     }
 }
 
-/* A slot that becomes free may be taken in the same entry; what `was` says of it is then of no
- * matter, because a fresh watch compares with nothing. */
+/* A freed slot may be reused in the same entry. Stale `was` bits do no harm, because a fresh watch
+ * has no previous members to compare with. */
 void watches_set(struct core *c, const struct index_watch *list, size_t n)
 {
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++)
@@ -197,7 +197,7 @@ void watch_push(struct core *c, struct watch *w, const struct journal_event *e)
     trim(c);
 }
 
-/* --- what an entry touches --- */
+/* --- members that an entry touches --- */
 
 static struct watch_dirty *dirty_of(struct core *c, one_id member)
 {

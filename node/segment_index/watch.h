@@ -1,5 +1,5 @@
-/* The watched segments of a core: who is in each, and which members are to be looked at when the
- * log entry ends. Part of the core: one writer, readers inside the gate. */
+/* The watched segments of a core: their members, and the members to re-evaluate when the log entry
+ * ends. Part of the core: one writer, readers inside the gate. */
 #ifndef SEGMENT_INDEX_WATCH_CORE_H
 #define SEGMENT_INDEX_WATCH_CORE_H
 
@@ -14,11 +14,11 @@ struct watch {
     struct bytes name, text;
     struct arena arena; /* holds expr */
     struct expr *expr;  /* NULL: it does not parse, or cannot be compiled */
-    uint64_t facets;    /* what its terms look at, as in watch_dirty */
-    bool timed;         /* the day alone may change who is in it */
-    bool fresh;         /* nothing is known yet: the end of the entry begins the journal */
-    bool due;           /* to be compared at all members */
-    uint64_t **chunks;  /* who is in it, by ordinal: live ones only; NULL: nobody of the chunk */
+    uint64_t facets;    /* the facets that its terms read; see watch_dirty */
+    bool timed;         /* a new day alone may change its members */
+    bool fresh;         /* not evaluated yet: the journal starts when the entry ends */
+    bool due;           /* needs a comparison of all members */
+    uint64_t **chunks;  /* live or away members, by ordinal; NULL: none in the chunk */
     uint32_t n_chunks;
     struct journal journal;
 };
@@ -26,8 +26,8 @@ struct watch {
 /* A member that the entry touched. */
 struct watch_dirty {
     one_id member;
-    uint64_t facets; /* what of it changed: bits by hash, FACET_LIFE for birth and death */
-    uint64_t was;    /* in which watches (by slot) it was when it was removed */
+    uint64_t facets; /* changed data, as hashed bits; FACET_LIFE for add and remove */
+    uint64_t was;    /* the watches (by slot) that it was in when it was removed */
 };
 
 struct watches {
@@ -35,7 +35,7 @@ struct watches {
     uint32_t n;
     struct watch_dirty *dirty;
     uint32_t n_dirty, cap_dirty;
-    struct arena scratch; /* of the programs of one entry */
+    struct arena scratch; /* for the programs of one entry */
     uint64_t events_max;
     uint64_t n_events; /* in all journals */
     uint64_t pushed;
@@ -45,33 +45,32 @@ struct watches {
 
 void watches_init(struct watches *w);
 void watches_close(struct core *c);
-/* index_set_watches. */
+/* See index_set_watches. */
 void watches_set(struct core *c, const struct index_watch *list, size_t n);
-/* Reads the expressions again, by c->schema, and compares at the end of the entry. */
+/* Reparses the expressions with c->schema; all members are compared when the entry ends. */
 void watches_follow_schema(struct core *c);
 void watches_set_events_max(struct core *c, uint64_t n);
-/* Windows count from another day now. */
+/* Call it when the reference day changes. */
 void watches_day_moved(struct core *c);
-/* What a change touches; called when n > 0. A removal is noted while the member still lives. */
+/* Records a change; call it only if n > 0. Record a removal while the member is still live. */
 void watches_note(struct core *c, const struct index_op *op);
 void watches_note_removal(struct core *c, one_id member, uint32_t ordinal);
 /* Evaluates, compares, and puts the differences into the journals. */
 void watches_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 /* NULL: there is none. */
 struct watch *watches_find(const struct core *c, struct bytes name);
-/* Another watch in an empty slot, without members and events, its text parsed (loading). */
+/* Creates a watch without members or transitions in an empty slot, and parses its text. */
 struct watch *watch_new(struct core *c, uint32_t slot, struct bytes name, struct bytes text);
-/* Into the journal, and out of the fullest one what is beyond the limit. */
+/* Appends to the journal; over the limit, the fullest journal drops its oldest. */
 void watch_push(struct core *c, struct watch *w, const struct journal_event *e);
 bool watch_has(const struct watch *w, uint32_t ordinal);
-/* The bitmap of a chunk, made if there is none. */
+/* The bitmap of a chunk, created if needed. */
 uint64_t *watch_reach(struct core *c, struct watch *w, uint32_t chunk);
 
-/* The facets that an expression's terms look at. */
+/* The facets that an expression's terms read. */
 uint64_t facets_of_expr(const struct expr *e, const struct schema *s);
 uint64_t facets_of_op(const struct index_op *op);
-/* May the day alone change who satisfies it? Also where counts take in all that is kept: days
- * expire. */
+/* Can a new day alone change the result? Also true for counts without a window: days expire. */
 bool expr_is_timed(const struct expr *e);
 
 #endif

@@ -1,4 +1,4 @@
-/* The end of a log entry: who is in each watched segment now, against who was. */
+/* At the end of a log entry, compares each watched segment's members with the previous ones. */
 #include "core.h"
 #include "match.h"
 
@@ -6,8 +6,8 @@
 #include <string.h>
 
 enum {
-    /* A count or sum at one member reads over its chunk's rows: where so many members of a chunk
-     * are to be looked at, adding up all of it is cheaper (measured). */
+    /* A count or sum for one member scans its chunk's rows. From this many members per chunk on,
+     * summing the whole chunk is cheaper (measured). */
     PROBES_PER_CHUNK = 16,
 };
 
@@ -19,7 +19,7 @@ struct comparison {
     msec_t time_ms;
     struct node *root;
     struct run run;
-    struct journal_event *found; /* of a comparison of all members, in any order */
+    struct journal_event *found; /* transitions found, in any order */
     size_t n_found, cap_found;
 };
 
@@ -52,8 +52,8 @@ static void push_events(struct comparison *k)
 
 /* --- all members --- */
 
-/* Who left with its life has no ordinal any more; who came back has another one, and is there
- * again as it was until the chunk is compared. */
+/* Deleted members no longer have an ordinal, so they exit here. A re-added member has a new
+ * ordinal; its old bit is restored there before the chunk is compared. */
 static void put_back_removed(struct comparison *k)
 {
     const struct watches *ws = &k->core->watches;
@@ -79,7 +79,7 @@ static void note_differences(struct comparison *k, uint32_t chunk, const uint64_
         }
 }
 
-/* Members that are away are in no answer: they stay as they were until they are back or gone. */
+/* Members that are away keep their previous state until they are back or removed. */
 static void keep_away(const struct ids_chunk *c, const uint64_t *old, uint64_t *now)
 {
     for (uint32_t w = 0; c->away && w < CHUNK_WORDS; w++)
@@ -116,7 +116,7 @@ static void compare_all(struct comparison *k)
 
 /* --- the members that the entry touched --- */
 
-/* The chunk that `run` has evaluated last, for programs that are dear at one member. */
+/* Caches the chunk that `run` evaluated last, for programs that are expensive per member. */
 struct touched {
     struct comparison *k;
     bool by_chunk;
@@ -175,7 +175,7 @@ static int by_dirty_member(const void *a, const void *b)
     return x->member < y->member ? -1 : x->member > y->member;
 }
 
-/* One row for each member, by rising One-ID; returns what any of them touched. */
+/* Leaves one row per member, sorted by One-ID; returns the union of their facets. */
 static uint64_t settle_dirty(struct watches *ws)
 {
     uint32_t kept = 0;
@@ -205,14 +205,14 @@ static uint32_t count_touched(const struct comparison *k)
     return n;
 }
 
-/* Dear programs go by chunk where the touched members lie close together. */
+/* Expensive programs run per chunk if the touched members are dense enough. */
 static bool is_by_chunk(const struct comparison *k)
 {
     return k->watch->due || (k->root->cost == COST_METRIC &&
                              count_touched(k) / PROBES_PER_CHUNK >= k->core->ids.n_chunks);
 }
 
-/* Without a program there are no events; readers are told. */
+/* A watch that fails to compile has no transitions; its readers get an error. */
 static bool prepare(struct comparison *k)
 {
     struct core *c = k->core;

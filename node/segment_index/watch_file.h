@@ -1,5 +1,5 @@
-/* Watches in the saved index: the payloads of their parts. Getters are false where the bytes are
- * not sound; the core is then thrown away. */
+/* Encodes and decodes the watch parts of the saved index. Getters return false for invalid bytes;
+ * the caller then discards the core. */
 #ifndef SEGMENT_INDEX_WATCH_FILE_H
 #define SEGMENT_INDEX_WATCH_FILE_H
 
@@ -7,7 +7,7 @@
 
 void watch_file_put(struct buf *b, uint32_t slot, const struct watch *w);
 bool watch_file_get(struct core *c, struct reader *r);
-/* `n` events from number `from` on. */
+/* `n` transitions, starting at index `from`. */
 void watch_file_put_events(struct buf *b, uint32_t slot, const struct watch *w, uint32_t from,
                            uint32_t n);
 bool watch_file_get_events(struct core *c, struct reader *r);

@@ -1,4 +1,4 @@
-/* Reading a watched segment: pages of its members as of an entry, and its events. */
+/* Reads a watched segment: pages of its members as of an entry, and its transitions. */
 #include "index_internal.h"
 
 #include <stdlib.h>
@@ -14,7 +14,7 @@ struct reading {
     struct error *err;
 };
 
-/* --- events --- */
+/* --- transitions --- */
 
 static void read_events(struct reading *r)
 {
@@ -34,12 +34,12 @@ static void read_events(struct reading *r)
 
 /* --- a page of members --- */
 
-/* The least `cap` members above a bound, as a heap with the greatest on top. */
+/* The `cap` smallest members above a bound, as a max-heap. */
 struct least {
     one_id *heap;
     size_t n, cap;
     one_id above;
-    bool more; /* some found no room */
+    bool more; /* some members did not fit */
 };
 
 static void sift_up(struct least *l, size_t i)
@@ -84,7 +84,7 @@ static void least_offer(struct least *l, one_id member)
     }
 }
 
-/* Can no more of these One-IDs, or greater ones, come in? */
+/* Is the heap closed to this One-ID and all greater ones? */
 static bool is_beyond(const struct least *l, one_id member)
 {
     return l->n == l->cap && member >= l->heap[0];
@@ -128,10 +128,10 @@ static bool select_members(const struct reading *r, struct least *l)
     return true;
 }
 
-/* The first event since the listing's entry says where its member was then: on the other side. */
+/* A member's first transition after the listing's entry reveals its state at that entry. */
 struct correction {
     one_id member;
-    uint32_t number; /* of the event in the journal */
+    uint32_t number; /* index of the transition in the journal */
     bool was_in;
 };
 
@@ -143,7 +143,7 @@ static int by_correction(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-/* Those of members in (above, upto], one each, by rising One-ID. NULL: out of memory. */
+/* One correction per member in (from.member, upto], sorted by One-ID. NULL: out of memory. */
 static struct correction *find_corrections(const struct reading *r, one_id upto, size_t *n_out)
 {
     const struct journal *j = &r->watch->journal;
@@ -178,7 +178,7 @@ static bool list_member(struct reading *r, one_id member)
     return true;
 }
 
-/* Who is in it now, with the corrections laid over; false when the page is full. */
+/* Lists the current members with the corrections applied; false when the page is full. */
 static bool list_corrected(struct reading *r, const struct least *l, const struct correction *list,
                            size_t n)
 {
@@ -218,7 +218,7 @@ static enum error_code read_members(struct reading *r)
 
 /* --- a read --- */
 
-/* Turns `now` into a position, and checks one that was given. */
+/* Resolves NOW and ALL to a position, and validates the position. */
 static enum error_code settle_place(struct reading *r)
 {
     uint64_t applied = r->core->applied;

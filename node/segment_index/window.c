@@ -133,7 +133,7 @@ static void add_block(struct mem *m, struct window *w, uint32_t chunk, const str
     }
 }
 
-/* The days from..to come in, or go. */
+/* Adds or subtracts the days from..to. */
 static void add_days(struct mem *m, struct window *w, int64_t from, int64_t to, bool subtract)
 {
     for (uint32_t chunk = 0; chunk < w->metric->n_chunks && from <= to; chunk++) {
@@ -161,8 +161,8 @@ static void window_close(struct mem *m, struct window *w)
     *w = (struct window){0};
 }
 
-/* Makes from..to the days that are in. Far moves, where more would go and come than is in, are
- * built anew, which makes columns narrow again. */
+/* Moves the window to from..to. If the old and new ranges do not overlap, the window is rebuilt,
+ * which also narrows its columns. */
 static void window_move(struct mem *m, struct window *w, int32_t from, int32_t to)
 {
     bool overlaps = w->from <= w->to && from <= w->to && to >= w->from;

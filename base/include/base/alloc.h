@@ -1,5 +1,5 @@
-/* Allocation for callers that cannot go on without the memory: both abort with a clear line. Never
- * for a size that a peer merely announces. Release with free. Any thread. */
+/* Allocation for callers that cannot continue without the memory: both abort with a message. Never
+ * pass a size that a peer merely announces. Release with free. Any thread. */
 #ifndef BASE_ALLOC_H
 #define BASE_ALLOC_H
 

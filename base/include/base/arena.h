@@ -1,6 +1,6 @@
-/* A bump allocator: everything taken since the last reset is released at once.
- * One owner, one thread. Memory is aligned for any type and not zeroed. Blocks are kept over a
- * reset, so that a loop that resets each turn stops calling malloc. */
+/* A bump allocator: a reset releases all allocations at once. One owner, one thread. Memory is
+ * aligned for any type and not zeroed. Blocks survive a reset, so a loop that resets each turn
+ * stops calling malloc. */
 #ifndef BASE_ARENA_H
 #define BASE_ARENA_H
 
@@ -12,29 +12,28 @@ struct arena_block;
 
 struct arena {
     struct arena_block *first, *current;
-    uint8_t *at;  /* what is free of the current block, and of the limit: `left` bytes from here */
+    uint8_t *at;  /* `left` bytes from here are free and within the limit */
     size_t left;  /* a multiple of the alignment */
     size_t used;  /* bytes handed out since the last reset */
     size_t limit; /* refuse to hand out more than this; 0 = no limit. Fixed once in use */
 };
 
-/* Zero-initialised is ready too. `limit` in bytes. */
+/* A zeroed arena is valid too. `limit` is in bytes. */
 void arena_init(struct arena *a, size_t limit);
 void arena_close(struct arena *a);
 void arena_reset(struct arena *a);
-/* A reset that gives back what is held beyond `keep` bytes: a reset alone keeps all for the next
- * time, also what was needed only once. */
+/* Resets, and frees the blocks beyond `keep` bytes. A plain reset keeps all blocks. */
 void arena_shrink(struct arena *a, size_t keep);
 /* Bytes held, in use or not. */
 size_t arena_held(const struct arena *a);
 
 enum { ARENA_ALIGN = 16 };
-/* Where the current block has no room: not for callers. */
+/* Slow path of arena_alloc; do not call directly. */
 void *arena_alloc_more(struct arena *a, size_t size);
-/* NULL past the limit, or when memory is out. */
+/* NULL past the limit, or when out of memory. */
 static inline void *arena_alloc(struct arena *a, size_t size)
 {
-    if (size - 1 >= a->left) /* 0 too */
+    if (size - 1 >= a->left) /* also true for 0 */
         return arena_alloc_more(a, size);
     size = (size + ARENA_ALIGN - 1) & ~(size_t)(ARENA_ALIGN - 1);
     void *p = a->at;
@@ -48,7 +47,7 @@ void *arena_zalloc(struct arena *a, size_t size);
 /* A copy that lives until the reset; data == NULL on failure (and for an empty input). */
 struct bytes arena_copy(struct arena *a, struct bytes b);
 
-/* What has been taken since the mark can be given back, as long as nothing older was reset. */
+/* A rewind releases all allocations since the mark. A reset invalidates the mark. */
 struct arena_mark {
     struct arena_block *current;
     uint8_t *at;

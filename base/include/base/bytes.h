@@ -27,7 +27,7 @@ static inline bool bytes_equal(struct bytes a, struct bytes b)
 {
     return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
 }
-/* Order by content, a prefix before what it begins. <0, 0, >0. */
+/* Lexicographic order; a prefix sorts first. Returns <0, 0 or >0. */
 int bytes_compare(struct bytes a, struct bytes b);
 /* Is it well-formed UTF-8 (no surrogates, no overlong forms, at most U+10FFFF)? */
 bool bytes_is_utf8(struct bytes b);
@@ -65,7 +65,7 @@ static inline uint64_t bytes_load_u64(const uint8_t *p)
 }
 
 enum { VARINT_MAX = 10 }; /* bytes of the longest varint */
-/* LEB128 in its shortest form; the end of it. */
+/* Writes LEB128 in its shortest form; returns its end. */
 static inline uint8_t *bytes_store_varint(uint8_t *p, uint64_t v)
 {
     while (v >= 0x80) {
@@ -84,8 +84,8 @@ static inline int64_t zigzag_to(uint64_t v)
     return (int64_t)(v >> 1 ^ (v & 1 ? UINT64_MAX : 0));
 }
 
-/* A growable buffer. Zero it to start; buf_free releases and zeroes. Growth that fails aborts the
- * process with a line on stderr: there is no way to go on that would not lose data. */
+/* A growable buffer. Zero it to start; buf_free releases and zeroes. A failed allocation aborts the
+ * process with a message on stderr, because continuing would lose data. */
 struct buf {
     uint8_t *data;
     size_t len, cap;
@@ -100,7 +100,7 @@ static inline struct bytes buf_bytes(const struct buf *b)
 {
     return bytes_of(b->data, b->len);
 }
-/* Where there is no room: not for callers. */
+/* Slow path of buf_reserve; do not call directly. */
 uint8_t *buf_grow(struct buf *b, size_t extra);
 /* Makes room for `extra` more bytes and returns where they go; `len` is left as it was. */
 static inline uint8_t *buf_reserve(struct buf *b, size_t extra)
@@ -132,7 +132,7 @@ static inline void buf_put_u64(struct buf *b, uint64_t v)
     bytes_store_u64(buf_reserve(b, 8), v);
     b->len += 8;
 }
-/* Big-endian: for keys whose byte order must be their number order. */
+/* Big-endian: for keys that must sort numerically. */
 void buf_put_be64(struct buf *b, uint64_t v);
 static inline void buf_put_varint(struct buf *b, uint64_t v)
 {
@@ -192,7 +192,7 @@ static inline uint64_t reader_u64(struct reader *r)
     return bytes_load_u64(r->p - 8);
 }
 uint64_t reader_be64(struct reader *r);
-/* One of more than one byte, or none: not for callers. */
+/* Slow path of reader_varint; do not call directly. */
 uint64_t reader_long_varint(struct reader *r);
 static inline uint64_t reader_varint(struct reader *r)
 {

@@ -1,4 +1,4 @@
-/* The shells' clocks. Cores never call these: they are told the time. Any thread. */
+/* Clocks for shells. Cores never call these; they get the time as an argument. Any thread. */
 #ifndef BASE_CLOCK_H
 #define BASE_CLOCK_H
 
@@ -17,15 +17,14 @@ usec_t clock_mono_us(void);
 /* The CPU time of the calling thread. A system call. */
 usec_t clock_thread_us(void);
 
-/* Day numbers (days since 1970-01-01) in one time zone.
- * A day is what the zone's calendar says: it may have 23 or 25 hours.
- * The process-wide TZ is set by clock_set_timezone: first before any thread starts, later by one
- * thread at a time. */
+/* Day numbers count days since 1970-01-01 in one time zone; a day may have 23 or 25 hours.
+ * clock_set_timezone sets the process-wide TZ. The first call must precede all threads; later calls
+ * must not overlap. */
 /* 0, or -1 when the system does not know the zone (IANA name, e.g. "Asia/Shanghai"). */
 int clock_set_timezone(const char *zone);
-/* Is this a zone that clock_set_timezone would take? */
+/* Would clock_set_timezone accept this zone? */
 int clock_has_timezone(const char *zone);
-/* The day in which the instant lies, in the zone that was set. Any thread. */
+/* The day number of an instant in the current zone. Any thread. */
 int32_t clock_day_of_ms(msec_t wall_ms);
 /* The civil date of a day number and back (proleptic Gregorian; H. Hinnant, "chrono-compatible
  * low-level date algorithms"). Month and day count from 1. */

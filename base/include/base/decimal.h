@@ -15,12 +15,12 @@ enum { DECIMAL_ONE = 1000000, DECIMAL_TEXT_MAX = 24 };
 
 /* Rounds half away from zero to a millionth; false when not finite or out of range. */
 bool decimal_of_double(double v, decimal_t *out);
-/* "-12.5", "1e3" is not taken. More than six decimals round half away from zero. */
+/* Parses "-12.5"; refuses "1e3". More than six decimals round half away from zero. */
 bool decimal_parse(struct bytes text, decimal_t *out);
 /* Shortest form without trailing zeros: "12.5", "-3". Writes at most DECIMAL_TEXT_MAX bytes with
  * the NUL; returns the length without it. */
 size_t decimal_format(decimal_t v, char *out);
-/* a + b, stopping at the ends of the range instead of wrapping. */
+/* a + b, saturating instead of wrapping. */
 int64_t int64_add_saturating(int64_t a, int64_t b);
 
 #endif

@@ -1,9 +1,9 @@
-/* How many files and connections a process may have open. */
+/* The limit on open files and connections. */
 #ifndef BASE_DESCRIPTORS_H
 #define BASE_DESCRIPTORS_H
 
-/* As many as the system lets it have: strangers who open connections must not take those that its
- * files need, and the usual 1024 are soon taken. Once, as a process that listens begins. */
+/* Raises the soft limit to the hard limit, so that unauthenticated connections cannot use up the
+ * descriptors needed for files. Call it once when a server starts. */
 void descriptors_allow_many(void);
 
 #endif

@@ -51,7 +51,7 @@ enum error_code {
 
 struct error {
     enum error_code code;
-    int sys;       /* errno where the system said something, else 0 */
+    int sys;       /* errno if a system call failed, else 0 */
     char msg[240]; /* NUL-terminated, one line, no personal data */
 };
 
@@ -70,7 +70,7 @@ enum error_code error_set(struct error *err, enum error_code code, const char *f
 /* The same with errno's text appended; ENOSPC and EDQUOT turn the code into ERR_DISK_FULL. */
 enum error_code error_set_sys(struct error *err, enum error_code code, int sys, const char *fmt,
                               ...) __attribute__((format(printf, 4, 5)));
-/* Puts "phrase: " in front of the message and returns the code that is already there. */
+/* Prepends "phrase: " to the message and returns the existing code. */
 enum error_code error_wrap(struct error *err, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -1,4 +1,4 @@
-/* Hashes: XXH3 (xxhash), stable over machines and releases, so they may be stored. */
+/* Hashes: XXH3 (xxhash), stable across machines and releases, so they may be stored. */
 #ifndef BASE_HASH_H
 #define BASE_HASH_H
 
@@ -18,7 +18,7 @@ static inline uint64_t hash_u64(uint64_t x)
     x *= UINT64_C(0x94D049BB133111EB);
     return x ^ x >> 31;
 }
-/* A stored value's check sum: the low 32 bits of XXH3-64. */
+/* The checksum of a stored value: the low 32 bits of XXH3-64. */
 uint32_t hash_checksum(struct bytes b);
 
 #endif

@@ -1,9 +1,9 @@
-/* A process that starts itself again, in place and under its own number, because its memory is not
- * to be trusted any more: with what it was started with, and nothing else.
+/* Restarts a process whose memory can no longer be trusted. The process re-executes itself with the
+ * same pid, arguments and environment.
  *
- * It is for files that are read through a map by a library that trusts them, as LMDB does: a
- * damaged page ends in SIGSEGV, SIGBUS, or an assertion. Such reads stand between
- * restart_on_fault(true) and (false). A fault anywhere else ends the process, as ever. */
+ * LMDB trusts its mapped files, so a damaged page causes SIGSEGV, SIGBUS or a failed assertion. Put
+ * such reads between restart_on_fault(true) and (false). Elsewhere only SIGBUS restarts the
+ * process; other faults terminate it. */
 #ifndef BASE_RESTART_H
 #define BASE_RESTART_H
 
@@ -11,13 +11,12 @@
 
 enum { RESTARTS_MAX = 8, RESTARTS_SECONDS = 600 };
 
-/* Main thread, first of all. Returns how often the process has started itself again within the last
- * RESTARTS_SECONDS; beyond RESTARTS_MAX it would end instead. `argv` is kept. */
+/* Call it first, on the main thread. Returns the number of restarts in the last RESTARTS_SECONDS;
+ * after RESTARTS_MAX the process terminates instead. Keeps `argv`. */
 unsigned restart_prepare(char **argv);
-/* This thread reads, or has read, such a file; calls nest. Without restart_prepare they do nothing.
- */
+/* Begins or ends a guarded read on this thread; calls nest. No effect without restart_prepare. */
 void restart_on_fault(bool begin);
-/* Any thread. False: not prepared, or it happened too often: the caller ends the process. */
+/* Any thread. Returns false if not prepared or restarted too often; the caller must then exit. */
 bool restart_now(void);
 
 #endif

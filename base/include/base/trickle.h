@@ -12,13 +12,13 @@
 enum { TRICKLE_PIECE_BYTES = 128 << 10 };
 
 /* Sends the file's dirty pages to the device. This makes nothing durable: the caller syncs next,
- * which also writes all that is left. Stops early once `*is_urgent` (may be NULL) is true.
- * Returns 0 or an errno. An error counts as a failed sync, because Linux reports it only once. */
+ * which also writes the rest. Stops early once `*is_urgent` (may be NULL) is true. Returns 0 or an
+ * errno. An error counts as a failed sync, because Linux reports it only once. */
 int trickle_write_back(int fd, const atomic_bool *is_urgent);
-/* Takes `fd`; accepts -1. If it is open for writing and the file has no name any more, the file
- * shrinks step by step first. The removal of the name must be durable. */
+/* Takes `fd`; accepts -1. An unlinked file that is open for writing is first truncated step by
+ * step. The unlink must already be durable. */
 void trickle_close(int fd);
-/* Leaves the device to others after a piece of work that began at that time (clock_mono_us). */
+/* Yields the device after a piece of work that started at `began_us` (clock_mono_us). */
 void trickle_pause(usec_t began_us);
 
 #endif

@@ -1,6 +1,5 @@
-/* A file that takes its place when it is whole. It is written beside it under another name, so that
- * after an error or a crash the old one is still there. What is no regular file (a pipe, /dev/null)
- * is written to directly. */
+/* Atomic file replacement. The new file is written under a temporary name and then renamed, so the
+ * old file survives an error or a crash. Special files (a pipe, /dev/null) are written directly. */
 #ifndef BASE_WHOLE_FILE_H
 #define BASE_WHOLE_FILE_H
 
@@ -11,17 +10,17 @@
 
 /* Zero-initialised: none is open. */
 struct whole_file {
-    FILE *out; /* to write to; the caller need not look for errors */
+    FILE *out; /* write here; whole_file_keep checks for errors */
     char *path, *temporary;
 };
 
-/* `mode` as of open(2). ERR_IO, ERR_NOMEM; nothing is open then. */
+/* `mode` as in open(2). On ERR_IO or ERR_NOMEM no file is open. */
 enum error_code whole_file_open(struct whole_file *f, const char *path, mode_t mode,
                                 struct error *err);
-/* All that was written is on disk and in its place. ERR_IO, ERR_DISK_FULL: something was not
- * written, and the old file is there. Nothing is open afterwards. */
+/* Syncs, closes and renames the file. On ERR_IO or ERR_DISK_FULL the file is closed too, and the
+ * old file stays. */
 enum error_code whole_file_keep(struct whole_file *f, struct error *err);
-/* The old file stays. Does nothing where none is open. */
+/* Discards the new file and keeps the old one. Does nothing if no file is open. */
 void whole_file_drop(struct whole_file *f);
 
 #endif

@@ -1,13 +1,11 @@
-/* The saved segments of a cluster, names to expressions, and the schema that they are read by: one
- * value, under a version that only rises.
+/* The catalogue: a cluster's saved segments and the schema they are parsed with, under one
+ * increasing version.
  *
- * Immutable and counted: a change makes a new catalogue that shares all segments which stayed as
- * they were, so that a query goes on with the one it began with. Any thread may read, keep and
- * drop.
+ * A catalogue is immutable and reference-counted. A change creates a new catalogue that shares the
+ * unchanged segments, so a query keeps the one it started with. Any thread may read, keep and drop.
  *
- * A definition that does not fit the schema any more, or that names one which does not, stays in
- * the catalogue with what is wrong; whoever asks for it is told. New definitions are refused then.
- */
+ * A definition that no longer fits the schema, or refers to one that does not, stays in the
+ * catalogue with its error. Queries and new definitions that use it are refused. */
 #ifndef SEGMENT_CATALOGUE_H
 #define SEGMENT_CATALOGUE_H
 
@@ -16,26 +14,26 @@
 
 enum {
     CATALOGUE_SEGMENTS_MAX = 1000,
-    CATALOGUE_BYTES_MAX = 4 << 20, /* names and texts of all: the whole fits into one message */
-    CATALOGUE_DEPTH_MAX = 16,      /* segments within segments */
-    CATALOGUE_NODES_MAX = 50000,   /* of one segment, with everything it names written out */
+    CATALOGUE_BYTES_MAX = 4 << 20, /* all names and texts, so that it fits one message */
+    CATALOGUE_DEPTH_MAX = 16,      /* nesting of saved segments */
+    CATALOGUE_NODES_MAX = 50000,   /* per segment, with all references expanded */
     SEGMENT_NAME_MAX = NAME_MAX_LEN
 };
 
-struct segment; /* of one catalogue or several */
+struct segment; /* may be shared by several catalogues */
 
 /* One segment as this catalogue sees it. */
 struct catalogue_entry {
     struct segment *segment;
-    enum error_code code; /* ERR_OK: usable, and so is all that it names */
-    uint32_t depth;       /* 1: it names none */
-    uint64_t nodes;       /* with everything it names written out */
+    enum error_code code; /* ERR_OK: it and all segments it refers to are usable */
+    uint32_t depth;       /* 1: it refers to no other segment */
+    uint64_t nodes;       /* with all references expanded */
 };
 
 struct catalogue {
-    uint64_t version;                /* the empty one that everybody begins with has 1 */
+    uint64_t version;                /* the initial, empty catalogue has 1 */
     struct schema_version *schema;   /* NULL: the log has none yet */
-    struct catalogue_entry *entries; /* by name */
+    struct catalogue_entry *entries; /* sorted by name */
     size_t n;
     size_t bytes;  /* of names and texts */
     uint32_t refs; /* atomic */
@@ -46,12 +44,12 @@ struct bytes segment_text(const struct segment *s);
 /* NULL: it does not fit the schema. */
 const struct expr *segment_expr(const struct segment *s);
 
-/* Version 1 without segments and schema; NULL when memory is out. */
+/* Version 1 without segments and schema; NULL when out of memory. */
 struct catalogue *catalogue_new(void);
 struct catalogue *catalogue_keep(struct catalogue *c);
-void catalogue_drop(struct catalogue *c); /* NULL is taken */
+void catalogue_drop(struct catalogue *c); /* accepts NULL */
 
-/* What it is read by; one without anything where it has none. */
+/* The catalogue's schema, or an empty schema if it has none. */
 const struct schema *catalogue_schema(const struct catalogue *c);
 
 /* The segment, NULL: there is none. */
@@ -59,42 +57,41 @@ const struct catalogue_entry *catalogue_find(const struct catalogue *c, struct b
 /* For index_query: the expression of a usable segment. `catalogue` is a struct catalogue. */
 const struct expr *catalogue_expr(void *catalogue, struct bytes name);
 
-/* Does the expression name saved segments? */
+/* Does the expression refer to saved segments? */
 bool catalogue_is_asked(const struct expr *e);
-/* Are all segments that the expression names there and usable, and is it not too large with them?
- * ERR_UNKNOWN_NAME, ERR_INVALID, ERR_TOO_LARGE with the column. */
+/* Checks that all referenced segments exist and are usable, and that the expanded expression is not
+ * too large. ERR_UNKNOWN_NAME, ERR_INVALID, ERR_TOO_LARGE with the column. */
 enum error_code catalogue_check(const struct catalogue *c, const struct expr *e, struct error *err);
-/* A number for what the expression means: its text and that of each segment it leads to. */
+/* A hash of the expression's text and of all segments it refers to, directly or indirectly. */
 uint64_t catalogue_digest(const struct catalogue *c, const struct expr *e);
 
 /* --- changes: a new catalogue with the next version; `c` stays as it is ---
  *
- * `schema`, here and below: for a catalogue that has none of its own. */
+ * Here and below, `schema` is the fallback for a catalogue without its own. */
 
-/* Defines or replaces. ERR_INVALID (name; circle), ERR_TOO_LARGE, and what expr_parse and
- * catalogue_check give; an equal definition gives the same catalogue again, kept once more. */
+/* Defines or replaces a segment. An identical definition returns `c` with a new reference.
+ * ERR_INVALID (name, cycle), ERR_TOO_LARGE, and the errors of expr_parse and catalogue_check. */
 enum error_code catalogue_define(struct catalogue *c, struct bytes name, struct bytes text,
                                  const struct schema *schema, struct catalogue **out,
                                  struct error *err);
-/* ERR_NOT_FOUND; ERR_INVALID where others use it: the text names them. */
+/* ERR_NOT_FOUND; ERR_INVALID if other segments use it (the message names them). */
 enum error_code catalogue_remove(struct catalogue *c, struct bytes name, struct catalogue **out,
                                  struct error *err);
 
-/* All segments read by another schema; keeps it. ERR_CONFLICT with the name of one that does not
- * fit any more. */
+/* Reparses all segments with another schema, and keeps that schema. ERR_CONFLICT names a segment
+ * that would no longer fit. */
 enum error_code catalogue_take_schema(struct catalogue *c, struct schema_version *schema,
                                       struct catalogue **out, struct error *err);
 
-/* --- portable form --- */
+/* --- encoding --- */
 
 void catalogue_encode(const struct catalogue *c, struct buf *out);
-/* Takes over from `base` (may be NULL) what is equal there. ERR_MALFORMED, ERR_TOO_LARGE,
- * ERR_NOMEM. */
+/* Shares unchanged segments with `base` (may be NULL). ERR_MALFORMED, ERR_TOO_LARGE, ERR_NOMEM. */
 enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
                                  const struct catalogue *base, struct catalogue **out,
                                  struct error *err);
 
-/* --- putting one together from stored rows --- */
+/* --- building from stored rows --- */
 
 struct catalogue_row {
     struct bytes name, text;

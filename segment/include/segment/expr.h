@@ -45,12 +45,12 @@ enum expr_kind {
     EXPR_CHANNEL, /* name: a source, seen within window_days (0: ever) */
     EXPR_HAS,     /* ns */
     EXPR_EXISTS,  /* trait */
-    EXPR_SEGMENT, /* name: a saved segment; resolved by who evaluates */
+    EXPR_SEGMENT, /* name: a saved segment; the evaluator resolves it */
     /* lo <= the points of `trait` that expire <= hi: within window_days, or else in a month. */
     EXPR_EXPIRING,
-    /* The trait is (negate: is not) one of `values`, of which there is at least one: enum, string,
-     * set traits. trait NULL: the level, where "none" is among the values for who is below the
-     * first level and `negate` is never set. */
+    /* The trait is (negate: is not) one of `values`, which is not empty; for enum, string and set
+     * traits. A NULL trait means the level: "none" stands for below the first level, and `negate`
+     * is never set. */
     EXPR_VALUES,
     EXPR_RANGE, /* lo <= number(trait) <= hi, inclusive */
     EXPR_COUNT, /* lo <= count(event where, window) <= hi */
@@ -59,7 +59,7 @@ enum expr_kind {
     EXPR_LAST,  /* lo <= day of last(event) <= hi; days relative to today or absolute */
 };
 
-/* A condition on an enum field of an event: the field is there and is (negate: is not) one of
+/* A condition on an enum field of an event: the field is present and is (negate: is not) one of
  * `values`. */
 struct expr_where {
     const struct schema_field *field;
@@ -72,8 +72,8 @@ struct expr {
     enum expr_kind kind;
     uint32_t column; /* where the term begins, from 1 */
     bool truth;      /* EXPR_CONST */
-    /* EXPR_VALUES: not in / !=. EXPR_RANGE, COUNT, SUM, LAST: outside lo..hi; a date, number or
-     * last day that is not there is not outside either (a counter, count or sum is 0 then). */
+    /* EXPR_VALUES: not in / !=. EXPR_RANGE, COUNT, SUM, LAST: outside lo..hi. An absent date,
+     * number or last day is not outside either; an absent counter, count or sum is 0. */
     bool negate;
     bool is_next_month; /* EXPR_EXPIRING without window_days; false: this month */
     struct expr **children;
@@ -83,9 +83,9 @@ struct expr {
     const struct schema_trait *trait; /* NULL in EXPR_VALUES: the level */
     struct bytes *values;             /* sorted, distinct; in EXPR_VALUES */
     size_t n_values;
-    /* Inclusive bounds; INT64_MIN / INT64_MAX where open. Units: counters and counts whole numbers,
-     * numbers and sums millionths, dates day numbers. A strict `<` has been turned into `<=`.
-     * lo <= hi always: what no value satisfies (`qty = 1.5`) is an EXPR_CONST. */
+    /* Inclusive bounds; INT64_MIN / INT64_MAX if open. Units: whole numbers for counters and
+     * counts, millionths for numbers and sums, day numbers for dates. A strict `<` becomes `<=`.
+     * Always lo <= hi: an unsatisfiable comparison (`qty = 1.5`) becomes an EXPR_CONST. */
     int64_t lo, hi;
     const struct schema_event *event;
     const struct schema_field *field; /* EXPR_SUM */
@@ -95,14 +95,13 @@ struct expr {
     bool relative;        /* FIRST, LAST: lo and hi are offsets to today (-14: 14 days ago) */
 };
 
-/* Parses and checks. The result and all it holds live in `arena`; strings may borrow from `text`
- * and from the schema. ERR_SYNTAX (grammar) / ERR_UNKNOWN_NAME / ERR_INVALID (types, what the
- * cluster keeps) / ERR_TOO_LARGE with "column N: ..." and what was expected, or ERR_NOMEM; names
- * from the schema may be suggested, values are not repeated.
+/* Parses and checks. The result lives in `arena`; strings may borrow from `text` and from the
+ * schema. ERR_SYNTAX (grammar), ERR_UNKNOWN_NAME, ERR_INVALID (types, data that the cluster does
+ * not keep) and ERR_TOO_LARGE come with "column N: expected ...". Messages may suggest schema names
+ * but never echo values. Also ERR_NOMEM.
  *
- * The tree: AND in AND, OR in OR and NOT in NOT do not occur, AND and OR have at least two
- * children, and it is at most 2 * SEGMENT_DEPTH_MAX + 2 nodes deep, so that recursion over it is
- * safe. */
+ * The tree has no AND in AND, OR in OR or NOT in NOT. AND and OR have at least two children. Its
+ * depth is at most 2 * SEGMENT_DEPTH_MAX + 2, so recursion is safe. */
 enum error_code expr_parse(struct bytes text, const struct schema *schema, struct arena *arena,
                            struct expr **out, struct error *err);
 
@@ -125,8 +124,8 @@ enum error_code expr_parse_field(struct bytes text, const struct schema *schema,
 /* Is the text meant as an event's field, and not as a plain name? */
 bool expr_is_field(struct bytes text);
 
-/* Appends a canonical text of the expression (for tests, saved segments). It holds values: not for
- * logs. expr_parse takes it again under the same schema and gives an equal expression. */
+/* Appends the expression's canonical text. It contains values, so never log it. Parsing it with the
+ * same schema gives an equal expression. */
 void expr_format(const struct expr *e, struct buf *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* The HTTP port of a process: GET /metrics and GET /healthz, nothing else. One thread of its own, a
- * few connections, small requests; whatever else is asked gets 404 or 405. */
+/* The HTTP port of a process: GET /metrics and GET /healthz. Other requests get 404 or 405. The
+ * server has its own thread and is meant for a few connections with small requests. */
 #ifndef METRICS_HTTP_H
 #define METRICS_HTTP_H
 
@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 enum {
-    HTTP_CONNECTIONS_MAX = 32, /* one more evicts the oldest of the address that has the most */
+    HTTP_CONNECTIONS_MAX = 32, /* one more evicts the oldest of the busiest address */
     HTTP_DEADLINE_MS = 5000    /* for a connection's one request and its answer */
 };
 
@@ -18,16 +18,16 @@ struct http_server;
 /* Both run on the server's thread and append to `out`. */
 struct http_pages {
     void (*metrics)(void *ctx, struct buf *out);
-    /* Does the process serve? Why it does not goes to `out`. */
+    /* Is the process serving? If not, appends the reason to `out`. */
     bool (*is_serving)(void *ctx, struct buf *out);
     void *ctx;
 };
 
-/* `address` is "a.b.c.d:port", port 0: any. ERR_CONFIG: no such address; ERR_IO: cannot be bound.
- */
+/* `address` is "a.b.c.d:port"; port 0 picks a free one. ERR_CONFIG: invalid address. ERR_IO: cannot
+ * bind. */
 enum error_code http_start(const char *address, const struct http_pages *pages,
                            struct http_server **out, struct error *err);
-/* Ends the thread; nothing of `pages` is called any more. NULL is fine. */
+/* Joins the thread; no callback runs afterwards. Accepts NULL. */
 void http_stop(struct http_server *s);
 uint16_t http_port(const struct http_server *s);
 

@@ -1,9 +1,8 @@
-/* Figures of a process for Prometheus: counters and latencies that any thread may read while others
- * write, without locks, and the text that they are shown in.
+/* Prometheus metrics: lock-free counters and latency histograms, and their text format. Any thread
+ * may read while others write.
  *
- * Each figure is one relaxed atomic: what is read together need not be of one moment. No personal
- * data goes into a label or a name.
- */
+ * Each metric is one relaxed atomic, so several reads are not a consistent snapshot. Labels and
+ * names must not contain personal data. */
 #ifndef METRICS_METRICS_H
 #define METRICS_METRICS_H
 
@@ -24,18 +23,18 @@ static inline void metric_set(metric *m, uint64_t v)
 {
     atomic_store_explicit(m, v, memory_order_relaxed);
 }
-/* By several threads. */
+/* For metrics with several writers. */
 static inline void metric_add(metric *m, uint64_t n)
 {
     atomic_fetch_add_explicit(m, n, memory_order_relaxed);
 }
-/* By the one thread that writes this one: no locked instruction. */
+/* For metrics with a single writer: no locked instruction. */
 static inline void metric_bump(metric *m, uint64_t n)
 {
     metric_set(m, metric_read(m) + n);
 }
 
-/* How long something takes, in buckets from 0.1 ms to 10 s. Zero it to start. */
+/* A latency histogram with buckets from 0.1 ms to 10 s. Zero it to start. */
 enum { LATENCY_BUCKETS = 17 };
 struct latency {
     metric buckets[LATENCY_BUCKETS]; /* not cumulative; the last one has no bound */
@@ -48,12 +47,12 @@ void latency_add(struct latency *l, usec_t us);
 
 enum metric_kind { METRIC_COUNTER, METRIC_GAUGE, METRIC_HISTOGRAM };
 
-/* A figure, and all that is shown of it follows before the next one. `help` is one line. */
+/* Starts a metric family; all its samples must come before the next one. `help` is one line. */
 void metrics_family(struct buf *out, const char *name, enum metric_kind kind, const char *help);
 /* `labels`: `shard="1",peer="2"`, or "". */
 void metrics_value(struct buf *out, const char *name, const char *labels, uint64_t v);
 void metrics_real(struct buf *out, const char *name, const char *labels, double v);
-/* Seconds, as it is told in Prometheus. */
+/* Writes the histogram in seconds, as Prometheus expects. */
 void metrics_latency(struct buf *out, const char *name, const char *labels,
                      const struct latency *l);
 

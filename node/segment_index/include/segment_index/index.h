@@ -1,15 +1,13 @@
-/* The segment index of one shard replica: who has which tag, trait value, number, event metric.
+/* The segment index of one shard replica: members by tag, trait value, number and event metric.
  *
- * In RAM, derived from the profiles' unified views. Each member has a dense 32-bit ordinal; a chunk
- * is 2^16 ordinals (see docs/segment-index.md).
+ * It lives in RAM and is derived from the profiles' views. Each member has a dense 32-bit ordinal;
+ * a chunk is 2^16 ordinals (see docs/segment-index.md).
  *
- * Threads and consistency: one writer (the state's owner) and any number of query threads. A query
- * sees the index at one point of the shard's log: the writer's changes collect in a pending list
- * and index_publish() puts them in only when no query is running; it never waits. While changes are
- * pending, new queries wait for the running ones to end and the changes to go in, so that a query
- * that starts after an acknowledged write sees it. The writer's own thread publishes before it asks
- * anything, or it would wait for itself.
- */
+ * Threads: one writer (the state's owner) and any number of query threads. A query sees the index
+ * at one point of the shard's log. While queries run, the writer's changes collect in a pending
+ * list. index_publish() applies them once no query is running; it never blocks. New queries wait
+ * for pending changes, so a query sees every write acknowledged before it started. The writer's
+ * thread must publish before it runs a query, or it deadlocks. */
 #ifndef SEGMENT_INDEX_INDEX_H
 #define SEGMENT_INDEX_INDEX_H
 
@@ -31,30 +29,30 @@ enum { INDEX_FORMAT_VERSION = 4, INDEX_CHUNK_BITS = 16 };
 
 /* Borrows the schema until index_follow_schema gives it another. NULL: out of memory. */
 struct index *index_new(const struct schema *schema);
-/* Chooses the instruction set that queries of this process run with: auto (or NULL; the best that
- * the processor has), avx512, avx2 or plain. Before the first query. ERR_INVALID, with what there
- * is to choose from: no such name, or the processor has not got it. */
+/* Selects the instruction set for this process's queries: auto (or NULL; the best available),
+ * avx512, avx2 or plain. Call it before the first query. ERR_INVALID, listing the choices: the name
+ * is unknown or the processor does not support it. */
 enum error_code index_use_kernels(const char *name, struct error *err);
-/* The one in use, for the log. Any thread. */
+/* The instruction set in use, for the log. Any thread. */
 const char *index_kernels(void);
 void index_free(struct index *ix);
 
 /* --- writer: the state's owner --- */
 
-/* Goes by another schema from here on, and borrows it. Columns that mean the same in both stay.
- * Windows are to be registered again. */
+/* Switches to another schema and borrows it. Columns with the same meaning in both stay. The caller
+ * must register windows again. */
 enum index_followed {
     INDEX_FOLLOWS,
-    INDEX_EMPTIED, /* ... without members, watches and listings: fill it, then publish */
-    INDEX_IN_USE   /* not yet: queries run. Ask again */
+    INDEX_EMPTIED, /* members, watches and listings were dropped: refill, then publish */
+    INDEX_IN_USE   /* queries are running: retry */
 };
 enum index_followed index_follow_schema(struct index *ix, const struct schema *schema);
 
-/* What the machine says of a member. All bytes are borrowed for the call; nothing is visible before
- * index_publish. */
+/* A change to a member, reported by the state machine. All bytes are borrowed for the call; nothing
+ * is visible before index_publish. */
 enum index_op_kind {
-    INDEX_ADD,     /* the member came to life (nothing set yet) */
-    INDEX_REMOVE,  /* it is gone, with everything set on it; also its event metrics */
+    INDEX_ADD,     /* creates an empty member */
+    INDEX_REMOVE,  /* removes the member and all its data, including event metrics */
     INDEX_TAG,     /* text: tag; on */
     INDEX_CHANNEL, /* text: source; number: day on which it was last seen; on */
     INDEX_HAS,     /* name: namespace; on */
@@ -64,12 +62,12 @@ enum index_op_kind {
     INDEX_FIRST,   /* name: event; number: day of the first one; on = there is one */
     INDEX_LAST,    /* name: event; number: day of the last one; on = there is one */
     INDEX_EVENT,   /* name: event; an addition to one day's metrics, see struct index_event */
-    INDEX_AWAY,    /* the member is on its way into another shard: in no answer, all is kept */
-    INDEX_BACK,    /* it did not go, and is in answers again */
-    INDEX_CROSSED, /* crossings: what the shard says of such merges from now on */
+    INDEX_AWAY,    /* the member is moving to another shard: hidden, but its data stays */
+    INDEX_BACK,    /* the move was cancelled: the member is visible again */
+    INDEX_CROSSED, /* crossings: the shard's new summary of cross-shard merges */
     INDEX_LOT,     /* name: counter; number: an addition to its lot that ends on event->day */
-    INDEX_LAPSE,   /* number: today. The lots of earlier days leave all balances */
-    INDEX_ERASE,   /* as REMOVE, and it leaves all listings, even if it was removed before */
+    INDEX_LAPSE,   /* number: today. Subtracts lots of earlier days from all balances */
+    INDEX_ERASE,   /* like REMOVE, and drops it from all listings, even if already removed */
 };
 
 struct index_event {
@@ -95,26 +93,26 @@ struct index_op {
     struct crossings crossings;
 };
 
-/* Idempotent but for INDEX_EVENT and INDEX_LOT. ADD of a member that is there makes it empty; what
- * is said of an unknown member or name is ignored. */
+/* Idempotent except for INDEX_EVENT and INDEX_LOT. ADD of an existing member empties it. Changes to
+ * unknown members or names are ignored. */
 void index_apply(struct index *ix, const struct index_op *op);
-/* Hints that a member will be changed after some others: first when about eight others come before
- * it, again when about four do. Where members are in no order, finding one is most of what a change
- * costs. Changes nothing. */
+/* Prefetches a member that will soon be changed: call it about eight changes ahead, and again about
+ * four ahead. With members in random order, the lookup is most of a change's cost. */
 enum index_hint { INDEX_HINT_FIRST, INDEX_HINT_SECOND };
 void index_prefetch(const struct index *ix, one_id member, enum index_hint hint);
-/* The log position that the changes so far bring the index to; 0 while it is being rebuilt. */
+/* Sets the log index that the changes so far correspond to; 0 during a rebuild. */
 void index_set_applied(struct index *ix, uint64_t log_index);
 uint64_t index_applied(const struct index *ix);
-/* Makes pending changes visible if no query is running; true when nothing is pending any more. */
+/* Makes pending changes visible if no query is running; true if none remain pending. */
 bool index_publish(struct index *ix);
 /* Drops event metrics of days that no window can reach (keep_days), and ignores additions to them
  * from now on; cheap to call each day. */
 void index_expire(struct index *ix, int32_t today);
 
-/* One step, between log entries, of dropping all values that only removed members had; `*cursor` is
- * 0 at first. After the last step a saved index has only the One-IDs of members that were removed
- * before the first. Answers do not change. Publish afterwards. */
+/* Runs one step of a scrub, which drops all values that only removed members had. Call it between
+ * log entries, with `*cursor` 0 at first, and publish afterwards. After the last step, a saved
+ * index holds only the One-IDs of members removed before the first step. Query results do not
+ * change. */
 enum index_scrubbed {
     INDEX_SCRUB_DONE,
     INDEX_SCRUB_MORE,
@@ -122,24 +120,24 @@ enum index_scrubbed {
 };
 enum index_scrubbed index_scrub(struct index *ix, uint32_t *cursor, bool force);
 
-/* A window over the last days of one metric, without conditions on its fields, that queries will
- * ask for often. It is kept at write time, in 1 to 8 bytes a member. */
+/* A frequently queried window over the last days of one metric, without conditions on its fields.
+ * It is maintained at write time, in 1 to 8 bytes a member. */
 struct index_window {
     name_id event;
     name_id field; /* sum(event.field); 0: count(event) */
     uint32_t days;
 };
 enum { INDEX_WINDOWS_MAX = 256 };
-/* Registers these windows in place of those before; equal ones are kept once. New ones are built
- * from the metrics. Survives index_load, is not saved. ERR_TOO_LARGE, ERR_UNKNOWN_NAME (event or
- * field), ERR_INVALID (no days): nothing has changed. */
+/* Replaces the registered windows and drops duplicates. New windows are built from the metrics.
+ * They survive index_load but are not saved. On ERR_TOO_LARGE, ERR_UNKNOWN_NAME (event or field) or
+ * ERR_INVALID (no days) nothing changes. */
 enum error_code index_set_windows(struct index *ix, const struct index_window *windows, size_t n,
                                   struct error *err);
-/* The day that windows end with, and that watched segments (watch.h) count from. Queries of another
- * day read the events. Saved: a loaded index has the day of its log position. */
+/* Sets the reference day of windows and watches (watch.h). Queries for another day read the events
+ * instead. The day is saved: a loaded index has the day of its log position. */
 void index_set_today(struct index *ix, int32_t today);
-/* Adds the windows of an expression that may be registered and are not yet among the `n` of `out`;
- * returns how many there are then, at most `room`. Saved segments that it names are left out. */
+/* Appends the expression's registrable windows to the `n` in `out`, without duplicates. Returns the
+ * new count, at most `room`. Does not descend into saved segments. */
 size_t index_windows_of(const struct expr *e, struct index_window *out, size_t n, size_t room);
 
 /* --- queries: any thread --- */
@@ -148,19 +146,18 @@ size_t index_windows_of(const struct expr *e, struct index_window *out, size_t n
 typedef const struct expr *(*index_segment_cb)(void *ctx, struct bytes name);
 
 struct index_query {
-    /* The schema that it was parsed by: ERR_BUSY if the index has another by now. NULL: not
-     * compared. */
+    /* The schema of `expr`: ERR_BUSY if the index has switched since. NULL: no check. */
     const struct schema *schema;
     const struct expr *expr;
     int32_t today;           /* day number that windows and `ago` count from */
-    msec_t deadline_mono_ms; /* 0: none. A query looks at the clock between chunks */
-    const bool *cancelled;   /* may be NULL; looked at between chunks (relaxed atomic load) */
+    msec_t deadline_mono_ms; /* 0: none; checked between chunks */
+    const bool *cancelled;   /* may be NULL; checked between chunks (relaxed atomic load) */
     index_segment_cb segment;
     void *segment_ctx;
-    struct crossings *crossings; /* out, as of the point of the answer; may be NULL */
-    uint64_t listing;            /* lists: of these members; 0: of those that satisfy it now */
-    uint64_t asker;              /* the owner of a listing that it begins */
-    /* Called where `cancelled` is looked at; true has the same effect. May be NULL. */
+    struct crossings *crossings; /* out: the value at the query's log position; may be NULL */
+    uint64_t listing;            /* list this listing's members; 0: evaluate the query now */
+    uint64_t asker;              /* the owner of a new listing */
+    /* Called whenever `cancelled` is checked; true has the same effect. May be NULL. */
     bool (*must_yield)(void *ctx);
     void *yield_ctx;
 };
@@ -169,19 +166,19 @@ struct index_query {
 bool index_has_waiting_queries(struct index *ix);
 
 struct index_count {
-    uint64_t members;    /* that satisfy it */
+    uint64_t members;    /* that satisfy the query */
     uint64_t population; /* live members of the shard */
-    uint64_t applied;    /* log index of the point it is exact for */
+    uint64_t applied;    /* log index at which the count is exact */
 };
 
 /* ERR_TIMEOUT, ERR_CANCELLED, ERR_UNKNOWN_NAME (segment, or a name newer than the index),
- * ERR_TOO_LARGE (saved segments too deep, too many, or in a circle), ERR_NOMEM. */
+ * ERR_TOO_LARGE (saved segments too deep, too many, or cyclic), ERR_NOMEM. */
 enum error_code index_count_members(struct index *ix, const struct index_query *q,
                                     struct index_count *out, struct error *err);
 
-/* Many queries in one pass, all at one point of the log. The deadline and the cancellation of the
- * first one hold for all. What is wrong with one query (`answers[i].err`, whose code is ERR_OK
- * where it was answered) does not keep the others from being answered. */
+/* Runs many queries in one pass, at one point of the log. The first query's deadline and
+ * cancellation apply to all. Queries fail independently: `answers[i].err.code` is ERR_OK for each
+ * one that succeeded. */
 struct index_answer {
     struct error err;
     struct index_count count;
@@ -189,66 +186,65 @@ struct index_answer {
 enum error_code index_count_many(struct index *ix, const struct index_query *queries, size_t n,
                                  struct index_answer *answers, struct error *err);
 
-/* How many are in exactly each combination of up to INDEX_OVERLAP_MAX queries, in one pass:
- * counts[mask], 1 << n of them, is who satisfies query i where bit i is set and none of the others
- * (counts[0]: who satisfies none). `all->members` is who satisfies any. Deadline and cancellation
- * as with index_count_many; an error of one query is that of all. */
+/* Counts each combination of up to INDEX_OVERLAP_MAX queries in one pass. `counts` has 1 << n
+ * entries: counts[mask] is the number of members that satisfy exactly the queries in `mask`
+ * (counts[0]: none). `all->members` counts those that satisfy any. Deadline and cancellation as in
+ * index_count_many; an error in one query fails the call. */
 enum { INDEX_OVERLAP_MAX = 8 };
 enum error_code index_overlap(struct index *ix, const struct index_query *queries, size_t n,
                               uint64_t *counts, struct index_count *all, struct error *err);
 
-/* Where a count comes from: a row per term and operator, in the order of evaluation. */
+/* A count's explanation: one row per term and operator, in evaluation order. */
 enum index_operator { INDEX_TERM, INDEX_AND, INDEX_OR, INDEX_NOT };
 enum index_strategy {
     INDEX_BY_NONE,   /* an operator, or a term that is always true or false */
-    INDEX_BY_SET,    /* who has it is kept */
-    INDEX_BY_COLUMN, /* a value per member, scanned, or probed where few candidates are left */
-    INDEX_BY_EVENTS, /* the events' rows of the window are added up */
+    INDEX_BY_SET,    /* a stored set of members */
+    INDEX_BY_COLUMN, /* a value per member; scanned, or probed if few candidates remain */
+    INDEX_BY_EVENTS, /* the window's event rows are summed */
     INDEX_BY_WINDOW, /* a registered window */
 };
 struct index_explain_row {
     struct bytes text; /* the term in canonical form: personal data; operators: their name */
-    uint32_t depth;    /* of nesting, 0 for the whole */
+    uint32_t depth;    /* nesting depth; 0 for the root */
     enum index_operator operator;
     enum index_strategy strategy;
-    uint64_t estimate;    /* members, as far as the order of terms went by it */
-    uint32_t chunks;      /* in which it was evaluated */
-    uint32_t skipped;     /* in which it was not: nobody was left, or nobody lives there */
-    uint32_t emptied;     /* after which nobody was left in the chunk */
-    uint32_t decided;     /* decided by the least and greatest value alone */
-    uint32_t probed;      /* member by member */
-    uint64_t nanoseconds; /* in it, and in what is beneath it */
+    uint64_t estimate;    /* members, as estimated for ordering the terms */
+    uint32_t chunks;      /* chunks in which it was evaluated */
+    uint32_t skipped;     /* the other chunks: no candidates or no live members */
+    uint32_t emptied;     /* chunks in which it left no candidate */
+    uint32_t decided;     /* chunks decided by minimum and maximum alone */
+    uint32_t probed;      /* chunks probed member by member */
+    uint64_t nanoseconds; /* including its children */
 };
-/* index_count_members, and how it came about; the rows and texts lie in `arena`. */
+/* index_count_members with an explanation; rows and texts are allocated in `arena`. */
 enum error_code index_count_explain(struct index *ix, const struct index_query *q,
                                     struct index_count *out, struct arena *arena,
                                     struct index_explain_row **rows, size_t *n_rows,
                                     struct error *err);
 
-/* Fixes who satisfies the query now, under the number `q->listing` that the caller chose, for lists
- * that are to be of one membership: who is gone meanwhile is still in them, with what was known
- * last, unless erased. Kept as long as it is used once in INDEX_LISTING_IDLE_MS, and while there
- * are fewer than INDEX_LISTINGS_MAX; then the asker with the most loses its oldest.
- * `*members`: how many they are. Also ERR_BUSY. */
+/* Freezes the query's current members under the caller's ID `q->listing`, and puts their count in
+ * `*members`. A member removed later stays listed with its last known data, unless it is erased. A
+ * listing expires after INDEX_LISTING_IDLE_MS without use. At INDEX_LISTINGS_MAX, the owner with
+ * the most listings loses its least recently used one. Also ERR_BUSY. */
 enum { INDEX_LISTINGS_MAX = 64, INDEX_LISTING_IDLE_MS = 10 * 60 * 1000 };
 #define INDEX_LISTING_GONE "the listing is not kept any more: begin again"
 enum error_code index_begin_listing(struct index *ix, const struct index_query *q,
                                     uint64_t *members, struct error *err);
-/* Counts as a use. ERR_TOO_OLD: it is not kept any more, which lists say, too. */
+/* Counts as a use. ERR_TOO_OLD, as from the list calls: the listing has expired. */
 enum error_code index_keep_listing(struct index *ix, uint64_t listing, struct error *err);
-/* Frees its place early, unless it is unknown or being read. */
+/* Frees the listing early, unless it is unknown or being read. */
 void index_end_listing(struct index *ix, uint64_t listing);
 
-/* The members by rising One-ID, after `cursor`, which is the last One-ID that was given (0 at
- * first). It stays valid over updates, restarts, rebuilds and on other replicas: a member that was
- * there all the time is listed exactly once. `*next` is the cursor to go on from, 0 at the end.
- * Also ERR_INVALID: a limit of 0. */
+/* Lists members in ascending One-ID order after `cursor`, the last One-ID returned (0 at first).
+ * The cursor stays valid across updates, restarts, rebuilds and replicas: a member that matches
+ * throughout is listed exactly once. `*next` is the next cursor, 0 at the end. Also ERR_INVALID: a
+ * limit of 0. */
 enum error_code index_list_members(struct index *ix, const struct index_query *q, one_id cursor,
                                    size_t limit, one_id *out, size_t *n_out, one_id *next,
                                    struct error *err);
 
-/* The same page with chosen fields of each member, all from the index. Everything lies in `arena`
- * or is the schema's; values are personal data. */
+/* The same page with selected fields of each member, all from the index. The result lives in
+ * `arena` or in the schema; values are personal data. */
 enum index_field_kind {
     INDEX_FIELD_TRAIT,
     INDEX_FIELD_MEASURE,
@@ -262,10 +258,10 @@ struct index_field {
     const struct expr *measure;       /* INDEX_FIELD_MEASURE: see expr_parse_measure */
 };
 struct index_cell {
-    bool present;       /* false: the member has none (below the first level, for the level) */
+    bool present;       /* false: no value (for the level: below the first) */
     int64_t number;     /* number, sum (millionths); date, first, last (day); counter, count */
     struct bytes text;  /* enum, string, level */
-    struct bytes *list; /* set trait, tags, channels: by rising bytes */
+    struct bytes *list; /* set trait, tags, channels: sorted by bytes */
     size_t n_list;
 };
 struct index_rows {
@@ -278,12 +274,13 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
                                 size_t limit, const struct index_field *fields, size_t n_fields,
                                 struct arena *arena, struct index_rows *out, struct error *err);
 
-/* Counts by the values of one or two dimensions. An event's field counts as a set trait. Members
- * that are in a group several times (a set trait has several values) are counted in each. In the
- * first dimension the values of enum, string and set traits come by falling number of members,
- * then by value, numbers and dates rising, levels from the lowest; `none`, who has no value (a
- * counter that is not there is 0), last. Within each of them the second dimension likewise. Groups
- * without members are left out. Also ERR_TOO_LARGE: there would be more than `max_groups`. */
+/* Counts members by the values of one or two dimensions. An event's field counts as a set trait. A
+ * member with several values is counted in each of their groups.
+ *
+ * Order: enum, string and set values by descending member count, then by value; numbers, dates and
+ * levels ascending; `none` (no value; an absent counter is 0) last. The second dimension is ordered
+ * likewise within the first. Empty groups are omitted. Also ERR_TOO_LARGE: more than
+ * `max_groups`. */
 enum { INDEX_BREAKDOWN_MAX = 2 };
 /* A trait of any type, or a field of an event; with neither, the level. A member has the value v
  * of a field if `count(event where field = v, window) >= 1`. */
@@ -305,13 +302,13 @@ enum error_code index_breakdown(struct index *ix, const struct index_query *q,
 
 /* --- saving --- */
 
-/* Writes everything published to `path` (temporary file, XXH3 per part, fsync, rename, fsync of the
- * folder). `store_index` is the applied index of the checkpoint that it belongs to; an index behind
- * it is refused with ERR_INVALID. Counts as a query until the bytes are written, not while they are
- * synced: the writer does not wait for it. */
+/* Writes all published data to `path` (temporary file, XXH3 per part, fsync, rename, fsync of the
+ * folder). `store_index` is the applied index of the matching checkpoint; ERR_INVALID if the index
+ * is behind it. Counts as a query while it writes, but not while it syncs, so the writer does not
+ * wait for the sync. */
 enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err);
-/* The same beside a log that takes commits: it trickles (base/trickle.h) until `*is_urgent`. */
+/* The same while the log is committing: trickles (base/trickle.h) until `*is_urgent`. */
 enum error_code index_save_trickling(struct index *ix, const char *path, uint64_t cluster_id,
                                      uint16_t shard, uint64_t store_index,
                                      const atomic_bool *is_urgent, struct error *err);
@@ -327,10 +324,10 @@ struct index_stats {
 };
 /* Writer's thread. */
 void index_get_stats(const struct index *ix, struct index_stats *out);
-/* Where the bytes are. Writer's thread; walks over all values and chunks. */
+/* Memory use by component. Writer's thread; walks all values and chunks. */
 struct index_memory {
-    uint64_t ids;          /* One-IDs, the way from them to ordinals, who lives */
-    uint64_t sets;         /* who has a tag, channel, namespace, value */
+    uint64_t ids;          /* One-IDs, lookup tables, live bitmaps */
+    uint64_t sets;         /* member sets of tags, channels, namespaces, values */
     uint64_t dictionaries; /* the values' texts */
     uint64_t columns, events, windows;
     uint64_t pending; /* changes that wait for queries to end */
