@@ -46,7 +46,7 @@ static char *put_number(char *at, unsigned long long v)
     return at;
 }
 
-static void start_again(void)
+static void exec_self(void)
 {
     char *at = put_number(self.variable + sizeof NAME - 1, self.n + 1);
     *at++ = ' ';
@@ -60,10 +60,10 @@ static void start_again(void)
     _exit(1);
 }
 
-static void on_told(int sig)
+static void on_restart_signal(int sig)
 {
     (void)sig;
-    start_again();
+    exec_self();
 }
 
 /* The main thread calls execve, because the new program inherits the caller's nice value. */
@@ -72,7 +72,7 @@ bool restart_now(void)
     if (!self.is_ready || self.n >= RESTARTS_MAX)
         return false;
     if (pthread_equal(pthread_self(), self.main))
-        start_again();
+        exec_self();
     if (pthread_kill(self.main, SIGUSR1) != 0)
         return false;
     for (;;)
@@ -81,10 +81,10 @@ bool restart_now(void)
 
 static void on_fault(int sig, siginfo_t *info, void *context)
 {
-    static const char SAYING[] = "a file that it reads is damaged: the process starts again\n";
+    static const char MESSAGE[] = "a mapped file is damaged; restarting the process\n";
     size_t i = 0;
     if (guarded > 0 || sig == SIGBUS) {
-        ssize_t n = write(STDERR_FILENO, SAYING, sizeof SAYING - 1);
+        ssize_t n = write(STDERR_FILENO, MESSAGE, sizeof MESSAGE - 1);
         (void)n;
         (void)restart_now();
     }
@@ -141,9 +141,10 @@ unsigned restart_prepare(char **argv)
     if (!copy_environment() || pthread_sigmask(SIG_SETMASK, NULL, &self.mask) != 0)
         return self.n;
     self.is_ready = true;
-    struct sigaction told = {.sa_handler = on_told}, fault = {.sa_flags = SA_SIGINFO | SA_NODEFER};
+    struct sigaction restart = {.sa_handler = on_restart_signal},
+                     fault = {.sa_flags = SA_SIGINFO | SA_NODEFER};
     fault.sa_sigaction = on_fault;
-    (void)sigaction(SIGUSR1, &told, NULL);
+    (void)sigaction(SIGUSR1, &restart, NULL);
     for (size_t i = 0; i < N_FAULTS; i++)
         (void)sigaction(FAULTS[i], &fault, &self.before[i]);
     return self.n;

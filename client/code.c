@@ -26,15 +26,15 @@ const char *oneid_code_text(enum oneid_code code)
     case ONEID_ERR_INTERNAL:
         return "internal error";
     case ONEID_ERR_TOO_OLD:
-        return "not kept any more";
+        return "no longer available";
     case ONEID_ERR_ERASED:
         return "erased";
     case ONEID_ERR_DENIED:
         return "not allowed";
     case ONEID_ERR_CONFLICT:
-        return "not possible as things are";
+        return "conflicts with the current state";
     case ONEID_ERR_SHORT:
-        return "balance too small";
+        return "insufficient balance";
     }
     return "unknown error";
 }

@@ -1,4 +1,4 @@
-# The flags every target of ours is compiled with; generated code links oneid_flags only.
+# Compiler flags for all targets; generated code links oneid_flags only.
 add_library(oneid_flags INTERFACE)
 target_compile_definitions(oneid_flags INTERFACE _POSIX_C_SOURCE=200809L)
 target_compile_options(oneid_flags INTERFACE -fno-omit-frame-pointer)

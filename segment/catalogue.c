@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-enum { FORM_VERSION = 2 };
+enum { FORMAT_VERSION = 2 };
 
 struct catalogue *catalogue_new(void)
 {
@@ -70,14 +70,14 @@ const struct schema *catalogue_schema(const struct catalogue *c)
 }
 
 /* The index of the name, or its insertion point. */
-static size_t place_of(const struct catalogue *c, struct bytes name, bool *is_there)
+static size_t place_of(const struct catalogue *c, struct bytes name, bool *found)
 {
     size_t from = 0, to = c->n;
     while (from < to) {
         size_t mid = from + (to - from) / 2;
         int order = bytes_compare(segment_name(c->entries[mid].segment), name);
         if (order == 0) {
-            *is_there = true;
+            *found = true;
             return mid;
         }
         if (order < 0)
@@ -85,15 +85,15 @@ static size_t place_of(const struct catalogue *c, struct bytes name, bool *is_th
         else
             to = mid;
     }
-    *is_there = false;
+    *found = false;
     return from;
 }
 
 const struct catalogue_entry *catalogue_find(const struct catalogue *c, struct bytes name)
 {
-    bool is_there;
-    size_t at = place_of(c, name, &is_there);
-    return is_there ? &c->entries[at] : NULL;
+    bool found;
+    size_t at = place_of(c, name, &found);
+    return found ? &c->entries[at] : NULL;
 }
 
 const struct expr *catalogue_expr(void *catalogue, struct bytes name)
@@ -110,7 +110,7 @@ static void measure(const struct catalogue *c, struct catalogue_entry *e)
     const struct segment *s = e->segment;
     e->code = segment_code(s);
     e->depth = 1;
-    e->nodes = segment_nodes(s);
+    e->nodes = s->nodes;
     for (size_t i = 0; i < s->n_uses; i++) {
         const struct catalogue_entry *u = catalogue_find(c, s->uses[i].name);
         if (!u || u->code != ERR_OK) {
@@ -144,9 +144,9 @@ static enum error_code measure_at(struct measuring *m, size_t at, uint32_t level
     enum error_code below = ERR_OK;
     const struct segment *s = e->segment;
     for (size_t i = 0; i < s->n_uses && below == ERR_OK; i++) {
-        bool is_there;
-        size_t used = place_of(m->c, s->uses[i].name, &is_there);
-        if (is_there)
+        bool found;
+        size_t used = place_of(m->c, s->uses[i].name, &found);
+        if (found)
             below = measure_at(m, used, level + 1);
     }
     if (below == ERR_OK)
@@ -167,11 +167,11 @@ static bool measure_all(struct catalogue *c)
     return ok;
 }
 
-bool catalogue_is_asked(const struct expr *e)
+bool catalogue_is_needed(const struct expr *e)
 {
     bool found = e->kind == EXPR_SEGMENT;
     for (size_t i = 0; i < e->n_children && !found; i++)
-        found = catalogue_is_asked(e->children[i]);
+        found = catalogue_is_needed(e->children[i]);
     return found;
 }
 
@@ -183,8 +183,7 @@ static enum error_code check_use(const struct catalogue *c, const struct expr *e
     if (u->code == ERR_OK)
         return ERR_OK;
     return error_set(err, ERR_INVALID,
-                     "column %u: the saved segment does not fit the cluster file any more: define "
-                     "it anew",
+                     "column %u: the saved segment no longer fits the schema; define it again",
                      e->column);
 }
 
@@ -200,7 +199,7 @@ static enum error_code check_uses(const struct catalogue *c, const struct expr *
     }
     if (*nodes > CATALOGUE_NODES_MAX)
         return error_set(err, ERR_TOO_LARGE,
-                         "column %u: expected at most %d terms with those of the saved segments",
+                         "column %u: expected at most %d terms, including those of saved segments",
                          e->column, CATALOGUE_NODES_MAX);
     for (size_t i = 0; i < e->n_children; i++) {
         enum error_code rc = check_uses(c, e->children[i], nodes, err);
@@ -276,7 +275,7 @@ static enum error_code check_new(const struct catalogue *c, const struct segment
 {
     for (size_t i = 0; i < s->n_uses; i++) {
         if (bytes_equal(s->uses[i].name, segment_name(s)))
-            return error_set(err, ERR_INVALID, "column %u: the segment would name itself",
+            return error_set(err, ERR_INVALID, "column %u: the segment would refer to itself",
                              s->uses[i].column);
     }
     enum error_code rc = catalogue_check(c, segment_expr(s), err); /* bounds the walks below */
@@ -284,9 +283,10 @@ static enum error_code check_new(const struct catalogue *c, const struct segment
         const struct segment_use *use = &s->uses[i];
         const struct catalogue_entry *u = catalogue_find(c, use->name);
         if (u && u->code == ERR_OK && leads_to(c, u, segment_name(s), 0))
-            return error_set(err, ERR_INVALID,
-                             "column %u: this segment names the one to be defined: a circle",
-                             use->column);
+            return error_set(
+                err, ERR_INVALID,
+                "column %u: this segment refers to the one being defined, which would form a cycle",
+                use->column);
     }
     return rc;
 }
@@ -301,8 +301,8 @@ static enum error_code check_users(const struct catalogue *was, const struct cat
         bool was_fit = !old || old->code == ERR_OK || bytes_equal(segment_name(e->segment), name);
         if (e->code == ERR_TOO_LARGE && was_fit)
             return error_set(err, ERR_TOO_LARGE,
-                             "expected at most %d segments within segments and %d terms in all, "
-                             "also of those that use this one",
+                             "expected at most %d segments within segments and %d terms in total, "
+                             "also in the segments that use this one",
                              CATALOGUE_DEPTH_MAX, CATALOGUE_NODES_MAX);
     }
     return ERR_OK;
@@ -314,7 +314,7 @@ static enum error_code check_room(const struct catalogue *c, struct error *err)
         return error_set(err, ERR_TOO_LARGE, "expected at most %d saved segments",
                          CATALOGUE_SEGMENTS_MAX);
     if (c->bytes > CATALOGUE_BYTES_MAX)
-        return error_set(err, ERR_TOO_LARGE, "expected at most %d bytes of saved segments in all",
+        return error_set(err, ERR_TOO_LARGE, "expected at most %d bytes of saved segments in total",
                          CATALOGUE_BYTES_MAX);
     return ERR_OK;
 }
@@ -327,12 +327,12 @@ static struct catalogue *copy_with(const struct catalogue *c, struct segment *s,
         segment_drop(s);
         return NULL;
     }
-    bool is_there;
-    size_t at = place_of(c, name, &is_there);
+    bool found;
+    size_t at = place_of(c, name, &found);
     for (size_t i = 0; i < c->n; i++) {
         if (i == at && s)
             add_entry(next, s);
-        if (i != at || !is_there)
+        if (i != at || !found)
             add_entry(next, segment_keep(c->entries[i].segment));
     }
     if (at == c->n && s)
@@ -427,9 +427,9 @@ static enum error_code check_still_fit(const struct catalogue *was, const struct
         (void)segment_error(now->entries[i].segment, &why);
         return error_set(
             err, ERR_CONFLICT,
-            "the saved segment %.*s would not fit any more (%s): change or drop it first",
+            "the saved segment %.*s would no longer fit the schema (%s): change or drop it first",
             (int)name.len, (const char *)name.data,
-            why.code ? why.msg : "by another that it names");
+            why.code ? why.msg : "a segment that it uses does not fit");
     }
     return ERR_OK;
 }
@@ -476,14 +476,14 @@ static enum error_code add_row(struct catalogue *c, const struct catalogue_row *
     }
     struct segment *s = NULL;
     if (segment_check_name(row->name, err) != ERR_OK || row->text.len > SEGMENT_TEXT_MAX)
-        return error_set(err, ERR_MALFORMED, "saved segments: a name or text of a wrong size");
+        return error_set(err, ERR_MALFORMED, "saved segments: invalid name or text size");
     enum error_code rc = segment_new(row->name, row->text, schema, &s, err);
     if (rc == ERR_OK)
         add_entry(c, s);
     return rc;
 }
 
-static bool has_doubles(const struct catalogue *c)
+static bool has_duplicates(const struct catalogue *c)
 {
     for (size_t i = 1; i < c->n; i++) {
         if (by_name(&c->entries[i - 1], &c->entries[i]) == 0)
@@ -495,8 +495,8 @@ static bool has_doubles(const struct catalogue *c)
 static enum error_code sort_and_measure(struct catalogue *c, struct error *err)
 {
     qsort(c->entries, c->n, sizeof *c->entries, by_name);
-    if (has_doubles(c))
-        return error_set(err, ERR_MALFORMED, "saved segments: a name stands twice");
+    if (has_duplicates(c))
+        return error_set(err, ERR_MALFORMED, "saved segments: duplicate name");
     return measure_all(c) ? check_room(c, err) : nomem(err);
 }
 
@@ -529,7 +529,7 @@ enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
 
 void catalogue_encode(const struct catalogue *c, struct buf *out)
 {
-    buf_put_u8(out, FORM_VERSION);
+    buf_put_u8(out, FORMAT_VERSION);
     buf_put_varint(out, c->version);
     buf_put_varint(out, c->schema ? c->schema->number : 0);
     if (c->schema)
@@ -567,7 +567,7 @@ static enum error_code take_rows(struct reader *r, uint64_t version, struct sche
 {
     uint64_t n = reader_varint(r);
     if (!r->ok || n > CATALOGUE_SEGMENTS_MAX)
-        return error_set(err, ERR_MALFORMED, "saved segments: cut short, or too many");
+        return error_set(err, ERR_MALFORMED, "saved segments: truncated, or too many");
     struct catalogue_row *rows = calloc((size_t)n + 1, sizeof *rows);
     if (!rows)
         return nomem(err);
@@ -577,7 +577,7 @@ static enum error_code take_rows(struct reader *r, uint64_t version, struct sche
     }
     enum error_code rc = ERR_OK;
     if (!r->ok || reader_left(r) != 0)
-        rc = error_set(err, ERR_MALFORMED, "saved segments: cut short, or something behind them");
+        rc = error_set(err, ERR_MALFORMED, "saved segments: truncated, or trailing bytes");
     if (rc == ERR_OK)
         rc = catalogue_of_rows(version, own, rows, (size_t)n, schema, base, out, err);
     free(rows);
@@ -592,8 +592,8 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
     struct schema_version *own = NULL;
     uint8_t form = reader_u8(&r);
     uint64_t version = reader_varint(&r);
-    if (!r.ok || form != FORM_VERSION)
-        return error_set(err, ERR_MALFORMED, "saved segments: of another form, or cut short");
+    if (!r.ok || form != FORMAT_VERSION)
+        return error_set(err, ERR_MALFORMED, "saved segments: unknown format, or truncated");
     enum error_code rc = take_schema(&r, base, &own, err);
     if (rc == ERR_OK)
         rc = take_rows(&r, version, own, schema, base, out, err);

@@ -53,7 +53,7 @@ static void suggest(struct suggestion *s, const char *name)
     }
 }
 
-static bool is_repeatable(const struct token *name)
+static bool is_safe_to_echo(const struct token *name)
 {
     if (name->kind != TOKEN_WORD || name->text.len > NAME_MAX_LEN)
         return false;
@@ -68,7 +68,7 @@ static enum error_code unknown_name(struct parser *p, const struct token *name, 
                                     const struct suggestion *s)
 {
     char shown[NAME_MAX_LEN + 4] = "";
-    if (is_repeatable(name))
+    if (is_safe_to_echo(name))
         snprintf(shown, sizeof shown, " '%.*s'", (int)name->text.len,
                  (const char *)name->text.data);
     if (s->best)
@@ -123,8 +123,8 @@ enum error_code check_trait(struct parser *p, const struct token *name,
         return ERR_OK;
     if (schema_event_by_name(p->schema, name->text))
         return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: expected a trait, found an event; events are asked for with "
-                         "count(), sum(), first() and last()",
+                         "column %u: expected a trait, found an event; query events with count(), "
+                         "sum(), first() and last()",
                          name->column);
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_traits; i++)
@@ -155,7 +155,7 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
     for (size_t i = 0; i < event->n_fields; i++)
         suggest(&s, event->fields[i].name);
     snprintf(what, sizeof what, "field of event '%s':", event->name);
-    if (!is_repeatable(name))
+    if (!is_safe_to_echo(name))
         what[strlen(what) - 1] = '\0';
     return unknown_name(p, name, what, &s);
 }
@@ -212,8 +212,7 @@ enum error_code check_window(struct parser *p, const struct token *window, struc
                          window->column, CHANNEL_DAYS_MAX);
     if (e->event && days > e->event->keep_days)
         return error_set(p->err, ERR_INVALID,
-                         "column %u: expected a window of at most %ud, for so long event '%s' is "
-                         "kept",
+                         "column %u: expected a window of at most %ud, the retention of event '%s'",
                          window->column, e->event->keep_days, e->event->name);
     e->window_days = (uint32_t)days;
     return ERR_OK;
@@ -421,7 +420,7 @@ static enum error_code read_amount(struct parser *p, enum unit unit, const struc
     case AMOUNT_WRONG_KIND:
         break;
     case AMOUNT_TOO_BIG:
-        return error_set(p->err, ERR_INVALID, "column %u: expected %s that is not so far out",
+        return error_set(p->err, ERR_INVALID, "column %u: expected %s within the supported range",
                          t->column, unit_text(unit));
     case AMOUNT_TOO_FINE:
         return error_set(p->err, ERR_INVALID,
@@ -429,7 +428,8 @@ static enum error_code read_amount(struct parser *p, enum unit unit, const struc
     case AMOUNT_NO_DATE:
         return error_set(
             p->err, ERR_INVALID,
-            "column %u: expected a date such as 2026-01-31, found none of the calendar", t->column);
+            "column %u: expected a date such as 2026-01-31, found a day that does not exist",
+            t->column);
     }
     return wrong_literal(p, t, unit_text(unit));
 }

@@ -35,7 +35,7 @@ static struct expr *expanded(struct expansion *x, const struct expr *e)
 static enum error_code too_large(struct error *err)
 {
     return error_set(err, ERR_TOO_LARGE,
-                     "with all segments that it names written out, the segment is too large");
+                     "the segment is too large after expanding the segments that it uses");
 }
 
 /* Checks that the text is within the limits of an expression. */
@@ -78,7 +78,7 @@ enum error_code catalogue_expand(const struct catalogue *c, struct bytes name,
     if (!entry)
         return error_set(err, ERR_NOT_FOUND, "no such saved segment");
     if (entry->code != ERR_OK)
-        return error_set(err, ERR_INVALID, "the saved segment does not fit the cluster file");
+        return error_set(err, ERR_INVALID, "the saved segment does not fit the schema");
     struct expansion x = {.catalogue = c};
     arena_init(&x.arena, SCRATCH_MAX);
     enum error_code code = write_out(&x, entry->segment, schema, arena, out, err);

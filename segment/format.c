@@ -162,14 +162,14 @@ static void put_expiring(struct buf *out, const struct expr *e)
 }
 
 /* A child with lower precedence than its parent needs parentheses. */
-static int tightness(const struct expr *e)
+static int precedence(const struct expr *e)
 {
     return e->kind == EXPR_OR ? 0 : e->kind == EXPR_AND ? 1 : 2;
 }
 
 static void put_child(struct buf *out, const struct expr *parent, const struct expr *child)
 {
-    bool parentheses = tightness(child) < tightness(parent);
+    bool parentheses = precedence(child) < precedence(parent);
     put(out, parentheses ? "(" : "");
     expr_format(child, out);
     put(out, parentheses ? ")" : "");

@@ -63,7 +63,7 @@ static size_t char_size(uint8_t c)
 
 /* Non-ASCII spaces, punctuation, symbols and controls. Input methods often produce a full-width
  * bracket or comma by mistake; treated as a letter, it would become part of a name. */
-static bool is_foreign_sign(uint32_t c)
+static bool is_unicode_symbol(uint32_t c)
 {
     static const struct {
         uint32_t first, last;
@@ -91,7 +91,7 @@ static size_t word_char(const uint8_t *p, const uint8_t *end)
     uint32_t c = *p & (0x7Fu >> n);
     for (size_t i = 1; i < n; i++)
         c = c << 6 | (p[i] & 0x3Fu);
-    return is_foreign_sign(c) ? 0 : n;
+    return is_unicode_symbol(c) ? 0 : n;
 }
 
 enum error_code lexer_init(struct lexer *lx, struct bytes text, struct arena *arena,
@@ -163,11 +163,10 @@ static enum error_code lex_number(struct lexer *lx, struct token *out, struct er
     out->text = bytes_of(start, n);
     bool runs_on = end - start > (ptrdiff_t)n && start[n] == '-';
     if (runs_on || word_char(start + n + left_out, end))
-        return error_set(
-            err, ERR_SYNTAX,
-            "column %u: expected a number, a date as 2026-01-31 or a window as 30d (a name or "
-            "value that begins with a digit is written in quotes)",
-            out->column);
+        return error_set(err, ERR_SYNTAX,
+                         "column %u: expected a number, a date as 2026-01-31 or a window as 30d "
+                         "(quote a name or value that begins with a digit)",
+                         out->column);
     skip(lx, n + left_out);
     return ERR_OK;
 }
@@ -226,12 +225,12 @@ static enum error_code wrong_sign(const struct lexer *lx, uint8_t c, struct erro
 {
     unsigned column = lx->column;
     if (c >= 0x80)
-        return error_set(err, ERR_SYNTAX,
-                         "column %u: found a full-width or special character; signs and spaces "
-                         "are written in ASCII",
-                         column);
+        return error_set(
+            err, ERR_SYNTAX,
+            "column %u: found a full-width or special character; use ASCII symbols and spaces",
+            column);
     if (c == '\'')
-        return error_set(err, ERR_SYNTAX, "column %u: texts are written in double quotes", column);
+        return error_set(err, ERR_SYNTAX, "column %u: use double quotes for text", column);
     if (c == '&' || c == '|' || c == '!')
         return error_set(err, ERR_SYNTAX, "column %u: found '%c'; write %s", column, c,
                          c == '&'   ? "'and'"
@@ -239,7 +238,7 @@ static enum error_code wrong_sign(const struct lexer *lx, uint8_t c, struct erro
                                     : "'not' or '!='");
     if (c < 0x20 || c == 0x7F)
         return error_set(err, ERR_SYNTAX, "column %u: found a control character", column);
-    return error_set(err, ERR_SYNTAX, "column %u: found '%c', which means nothing here", column, c);
+    return error_set(err, ERR_SYNTAX, "column %u: found '%c', which is not valid here", column, c);
 }
 
 static enum error_code lex_sign(struct lexer *lx, struct token *out, struct error *err)

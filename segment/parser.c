@@ -77,8 +77,7 @@ static enum error_code take_name(struct parser *p, const char *expected, struct 
 {
     if (p->token.keyword != KEYWORD_NONE)
         return error_set(p->err, ERR_SYNTAX,
-                         "column %u: expected %s, found '%s' (a keyword that is meant as a name is "
-                         "written in quotes)",
+                         "column %u: expected %s, found '%s' (quote a keyword to use it as a name)",
                          p->token.column, expected, keyword_text(p->token.keyword));
     if (!is_name(&p->token))
         return parser_expected(p, &p->token, expected);
@@ -610,7 +609,7 @@ static enum error_code check_canonical_size(const struct expr *e, struct error *
     if (len <= SEGMENT_TEXT_MAX)
         return ERR_OK;
     return error_set(err, ERR_TOO_LARGE,
-                     "column 1: expected at most %d bytes when written out in full, found more",
+                     "column 1: expected at most %d bytes in canonical form, found more",
                      SEGMENT_TEXT_MAX);
 }
 

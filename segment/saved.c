@@ -41,12 +41,12 @@ enum error_code segment_check_name(struct bytes name, struct error *err)
     if (ok)
         return ERR_OK;
     return error_set(err, ERR_INVALID,
-                     "name of a segment: expected 1 to %d bytes of UTF-8 without control "
+                     "segment name: expected 1 to %d bytes of UTF-8 without control "
                      "characters",
                      SEGMENT_NAME_MAX);
 }
 
-/* --- what an expression names --- */
+/* --- references in an expression --- */
 
 struct collecting {
     struct segment_use *uses;

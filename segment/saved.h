@@ -35,10 +35,6 @@ static inline enum error_code segment_code(const struct segment *s)
 {
     return s->expr ? ERR_OK : s->error.code;
 }
-static inline uint64_t segment_nodes(const struct segment *s)
-{
-    return s->nodes;
-}
 /* Copies the parse error and returns its code. */
 enum error_code segment_error(const struct segment *s, struct error *err);
 bool segment_uses(const struct segment *s, struct bytes name);

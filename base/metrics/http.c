@@ -17,7 +17,7 @@
 
 enum { CONNECTION_BYTES = 16 * 1024 };
 
-struct visitor {
+struct connection {
     int fd; /* libmicrohttpd owns it */
     in_addr_t address;
     msec_t deadline_ms;
@@ -31,8 +31,8 @@ struct http_server {
     int stop_fd;  /* an eventfd, or -1 */
     pthread_t thread;
     bool has_thread;
-    struct visitor visitors[HTTP_CONNECTIONS_MAX]; /* open connections, oldest first */
-    size_t n_visitors;
+    struct connection connections[HTTP_CONNECTIONS_MAX]; /* open connections, oldest first */
+    size_t n_connections;
 };
 
 /* --- pages --- */
@@ -98,15 +98,16 @@ static enum MHD_Result on_request(void *ctx, struct MHD_Connection *c, const cha
         return show_metrics(s, c);
     if (strcmp(url, "/healthz") == 0)
         return show_health(s, c);
-    return answer_text(c, MHD_HTTP_NOT_FOUND, "there are /metrics and /healthz\n");
+    return answer_text(c, MHD_HTTP_NOT_FOUND, "not found; use /metrics or /healthz\n");
 }
 
 /* --- connections --- */
 
 static void forget(struct http_server *s, size_t i)
 {
-    s->n_visitors--;
-    memmove(s->visitors + i, s->visitors + i + 1, (s->n_visitors - i) * sizeof *s->visitors);
+    s->n_connections--;
+    memmove(s->connections + i, s->connections + i + 1,
+            (s->n_connections - i) * sizeof *s->connections);
 }
 
 /* libmicrohttpd sees the hang-up in its next turn and closes the socket. The reset frees unsent
@@ -114,18 +115,18 @@ static void forget(struct http_server *s, size_t i)
 static void evict(struct http_server *s, size_t i)
 {
     const struct linger reset = {.l_onoff = 1};
-    (void)setsockopt(s->visitors[i].fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
-    (void)shutdown(s->visitors[i].fd, SHUT_RDWR);
+    (void)setsockopt(s->connections[i].fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    (void)shutdown(s->connections[i].fd, SHUT_RDWR);
     forget(s, i);
 }
 
 static size_t oldest_of_busiest_address(const struct http_server *s)
 {
     size_t oldest = 0, most = 0;
-    for (size_t i = 0; i < s->n_visitors; i++) {
+    for (size_t i = 0; i < s->n_connections; i++) {
         size_t n = 0;
-        for (size_t j = i; j < s->n_visitors; j++)
-            n += s->visitors[j].address == s->visitors[i].address;
+        for (size_t j = i; j < s->n_connections; j++)
+            n += s->connections[j].address == s->connections[i].address;
         if (n > most) {
             most = n;
             oldest = i;
@@ -139,13 +140,13 @@ static void admit(struct http_server *s, struct MHD_Connection *c, int fd)
     struct sockaddr_in from;
     memcpy(&from, MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
            sizeof from);
-    if (s->n_visitors == HTTP_CONNECTIONS_MAX)
+    if (s->n_connections == HTTP_CONNECTIONS_MAX)
         evict(s, oldest_of_busiest_address(s));
-    s->visitors[s->n_visitors++] =
-        (struct visitor){fd, from.sin_addr.s_addr, clock_mono_ms() + HTTP_DEADLINE_MS};
+    s->connections[s->n_connections++] =
+        (struct connection){fd, from.sin_addr.s_addr, clock_mono_ms() + HTTP_DEADLINE_MS};
 }
 
-/* libmicrohttpd reports the end before it closes the socket, so no visitor has a stale fd. */
+/* libmicrohttpd reports the end before it closes the socket, so no entry has a stale fd. */
 static void on_connection(void *ctx, struct MHD_Connection *c, void **state,
                           enum MHD_ConnectionNotificationCode event)
 {
@@ -156,8 +157,8 @@ static void on_connection(void *ctx, struct MHD_Connection *c, void **state,
         admit(s, c, fd);
         return;
     }
-    for (size_t i = 0; i < s->n_visitors; i++) {
-        if (s->visitors[i].fd == fd)
+    for (size_t i = 0; i < s->n_connections; i++) {
+        if (s->connections[i].fd == fd)
             forget(s, i);
     }
 }
@@ -166,9 +167,9 @@ static void on_connection(void *ctx, struct MHD_Connection *c, void **state,
 static int evict_overdue(struct http_server *s)
 {
     msec_t now = clock_mono_ms();
-    while (s->n_visitors > 0 && s->visitors[0].deadline_ms <= now)
+    while (s->n_connections > 0 && s->connections[0].deadline_ms <= now)
         evict(s, 0);
-    return s->n_visitors > 0 ? (int)(s->visitors[0].deadline_ms - now) : -1;
+    return s->n_connections > 0 ? (int)(s->connections[0].deadline_ms - now) : -1;
 }
 
 /* The loop is ours because libmicrohttpd only has an idle timeout, which every byte restarts. */
@@ -253,7 +254,7 @@ enum error_code http_start(const char *address, const struct http_pages *pages,
     }
     int sys = errno;
     http_stop(s);
-    return error_set_sys(err, ERR_IO, sys, "metrics: %s cannot be listened on", address);
+    return error_set_sys(err, ERR_IO, sys, "metrics: cannot listen on %s", address);
 }
 
 void http_stop(struct http_server *s)

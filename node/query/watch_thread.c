@@ -61,7 +61,7 @@ static enum error_code read_one(struct look *l, const struct command *c, struct 
     size_t n = 0;
     if (!has_from(c) || c->limit == 0 || c->limit > EVENTS_MAX)
         return error_set(err, ERR_INVALID, "expected a place, and a limit of 1 to %d", EVENTS_MAX);
-    struct index_watch_event *events = arena_alloc(arena, c->limit * sizeof *events);
+    struct index_watch_transition *events = arena_alloc(arena, c->limit * sizeof *events);
     if (!events)
         return error_set(err, ERR_NOMEM, "no memory left for events");
     enum error_code code = index_watch_read(l->state->index, c->name, &place, c->limit,

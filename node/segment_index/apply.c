@@ -143,7 +143,7 @@ static void apply_channel(struct core *c, const struct index_op *op, uint32_t or
     uint32_t id = op->on ? dict_find_or_add(&c->mem, d, op->text) : dict_find(d, op->text);
     if (id == DICT_NONE)
         return;
-    struct recency *seen = core_reach_seen(c, id);
+    struct recency *seen = core_ensure_seen(c, id);
     if (!op->on) {
         recency_drop(&c->mem, seen, ordinal);
         remove_value(c, d, id, ordinal);

@@ -215,7 +215,7 @@ static size_t cells_of(const struct breakdown *b)
 }
 
 /* Adds the cells to the tally. */
-static enum error_code pour(struct breakdown *b)
+static enum error_code flush_cells(struct breakdown *b)
 {
     size_t n = b->cells ? cells_of(b) : 0;
     enum error_code code = ERR_OK;
@@ -448,7 +448,7 @@ enum error_code index_breakdown(struct index *ix, const struct index_query *q,
     if (code == ERR_OK)
         code = count_chunks(&b, root);
     if (code == ERR_OK)
-        code = pour(&b);
+        code = flush_cells(&b);
     if (code == ERR_OK)
         code = make_groups(&b, arena, out, n_out);
     for (size_t d = 0; d < n_by; d++)

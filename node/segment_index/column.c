@@ -108,7 +108,7 @@ static void chunk_extend(struct mem *m, struct column_chunk *c, uint32_t low)
     c->cap = cap;
 }
 
-struct column_chunk *column_reach(struct mem *m, struct column *c, uint32_t chunk)
+struct column_chunk *column_ensure_chunk(struct mem *m, struct column *c, uint32_t chunk)
 {
     if (chunk >= c->n_chunks) {
         uint32_t n = chunk + 1;
@@ -122,7 +122,7 @@ struct column_chunk *column_reach(struct mem *m, struct column *c, uint32_t chun
 void column_put(struct mem *m, struct column *c, uint32_t ordinal, int64_t value)
 {
     uint32_t low = low_of(ordinal);
-    struct column_chunk *chunk = column_reach(m, c, chunk_of(ordinal));
+    struct column_chunk *chunk = column_ensure_chunk(m, c, chunk_of(ordinal));
     if (!chunk->exists)
         chunk_start(m, chunk, value);
     if (low >= chunk->cap)

@@ -35,7 +35,7 @@ void column_close(struct mem *m, struct column *c);
 /* NULL if the chunk has no values. */
 const struct column_chunk *column_chunk_at(const struct column *c, uint32_t chunk);
 /* Returns the chunk, creating an empty one if needed. */
-struct column_chunk *column_reach(struct mem *m, struct column *c, uint32_t chunk);
+struct column_chunk *column_ensure_chunk(struct mem *m, struct column *c, uint32_t chunk);
 
 static inline uint64_t column_raw(const struct column_chunk *c, uint32_t low)
 {

@@ -1,6 +1,6 @@
 #include "estimate.h"
 #include "expiry.h"
-#include "program.h"
+#include "program_internal.h"
 
 #include <stdlib.h>
 
@@ -192,7 +192,7 @@ static enum error_code unknown(struct compiler *k, const char *what)
     return error_set(k->err, ERR_UNKNOWN_NAME, "the index has no such %s", what);
 }
 
-static int64_t level_border(const struct schema *s, size_t i)
+static int64_t level_threshold(const struct schema *s, size_t i)
 {
     if (s->level_by->type != TRAIT_NUMBER)
         return s->levels[i].at_least;
@@ -210,11 +210,11 @@ static enum error_code make_level(struct compiler *k, size_t i, struct node **ou
     if (!t)
         return unknown(k, "level");
     bool none = i == s->n_levels;
-    int64_t lo = none ? INT64_MIN : level_border(s, i);
+    int64_t lo = none ? INT64_MIN : level_threshold(s, i);
     size_t next = none ? 0 : i + 1;
     int64_t hi = INT64_MAX;
     if (next < s->n_levels) {
-        hi = level_border(s, next);
+        hi = level_threshold(s, next);
         if (hi == INT64_MIN)
             return make_const(k, false, out);
         hi--;
@@ -591,9 +591,10 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
 static enum error_code compile(struct compiler *k, const struct expr *e, struct node **out)
 {
     if (k->depth >= COMPILE_DEPTH_MAX)
-        return error_set(k->err, ERR_TOO_LARGE, "nested too deep, or segments that go in a circle");
+        return error_set(k->err, ERR_TOO_LARGE,
+                         "saved segments are nested too deeply or form a cycle");
     if (++k->nodes > COMPILE_NODES_MAX)
-        return error_set(k->err, ERR_TOO_LARGE, "too many terms with all its saved segments");
+        return error_set(k->err, ERR_TOO_LARGE, "too many terms after expanding saved segments");
     k->depth++;
     enum error_code code = compile_term(k, e, out);
     k->depth--;

@@ -90,19 +90,19 @@ static void move_columns(const struct core *from, struct core *to)
     }
 }
 
-void core_follow_schema(struct core *c, const struct schema *schema)
+void core_switch_schema(struct core *c, const struct schema *schema)
 {
     windows_set(&c->mem, &c->windows, NULL, 0); /* they point into the columns */
     struct core old = *c;
     open_columns(c, schema);
     move_columns(&old, c);
     close_columns(&old, &c->mem);
-    watches_follow_schema(c);
+    watches_switch_schema(c);
     if (c->today != 0)
         core_expire(c, c->today);
 }
 
-struct recency *core_reach_seen(struct core *c, uint32_t channel)
+struct recency *core_ensure_seen(struct core *c, uint32_t channel)
 {
     if (channel >= c->n_seen) {
         uint32_t n = c->channels.cap;
@@ -147,7 +147,7 @@ void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
 void core_set_today(struct core *c, int32_t day)
 {
     if (day != c->today)
-        watches_day_moved(c);
+        watches_day_changed(c);
     c->today = day;
     windows_set_today(&c->mem, &c->windows, day);
 }

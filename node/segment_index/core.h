@@ -53,7 +53,7 @@ struct core {
 void core_init(struct core *c, const struct schema *schema);
 void core_close(struct core *c);
 /* Switches to a schema that keeps the meaning of all indexed data (see schema_changes_index). */
-void core_follow_schema(struct core *c, const struct schema *schema);
+void core_switch_schema(struct core *c, const struct schema *schema);
 void core_apply(struct core *c, const struct index_op *op);
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 void core_set_today(struct core *c, int32_t day);
@@ -66,7 +66,7 @@ void core_clean_chunk(struct core *c, uint32_t chunk);
 enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force);
 
 /* The last-seen days of a channel; empty if the channel is new. */
-struct recency *core_reach_seen(struct core *c, uint32_t channel);
+struct recency *core_ensure_seen(struct core *c, uint32_t channel);
 
 /* NULL if the index has no such name. */
 struct trait_index *core_trait(const struct core *c, name_id id);

@@ -29,8 +29,8 @@ uint64_t estimate_range(const struct column *column, int64_t lo, int64_t hi)
 /* Assumes that most totals are 0 and that small totals are more common than large ones. */
 uint64_t estimate_window(const struct window *w, int64_t lo, int64_t hi, uint64_t population)
 {
-    uint64_t others = w->n_others < population ? w->n_others : population;
+    uint64_t nonzero = w->n_nonzero < population ? w->n_nonzero : population;
     if (lo <= 0 && 0 <= hi)
-        return population - others / 2;
-    return lo > 1 ? others / 2 : others;
+        return population - nonzero / 2;
+    return lo > 1 ? nonzero / 2 : nonzero;
 }

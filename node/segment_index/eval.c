@@ -1,4 +1,4 @@
-#include "program.h"
+#include "program_internal.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ void run_close(struct run *r)
     *r = (struct run){0};
 }
 
-static void look(struct run *r)
+static void check_stop(struct run *r)
 {
     r->work = 0;
     if ((r->cancelled && __atomic_load_n(r->cancelled, __ATOMIC_RELAXED)) ||
@@ -60,11 +60,11 @@ static void look(struct run *r)
 enum error_code run_check(struct run *r, struct error *err)
 {
     if (r->stopped == ERR_OK)
-        look(r);
+        check_stop(r);
     if (r->stopped == ERR_CANCELLED)
         return error_set(err, ERR_CANCELLED, "the query was cancelled");
     if (r->stopped == ERR_TIMEOUT)
-        return error_set(err, ERR_TIMEOUT, "the query's deadline passed");
+        return error_set(err, ERR_TIMEOUT, "the query timed out");
     return ERR_OK;
 }
 
@@ -73,7 +73,7 @@ static inline bool is_stopped(struct run *r, uint32_t work)
 {
     r->work += work;
     if (r->work > RUN_WORK_MAX)
-        look(r);
+        check_stop(r);
     return r->stopped != ERR_OK;
 }
 
@@ -286,8 +286,8 @@ static int64_t div_down(int64_t v, int64_t unit)
 }
 
 /* Like scan_raw, for a column whose sums exceed 64 bits. */
-static void scan_beyond(const struct node *n, uint32_t chunk, uint32_t cap, int64_t lo, int64_t hi,
-                        uint64_t *out)
+static void scan_wide(const struct node *n, uint32_t chunk, uint32_t cap, int64_t lo, int64_t hi,
+                      uint64_t *out)
 {
     memset(out, 0, cap / 8);
     for (uint32_t low = 0; low < cap; low++) {
@@ -313,7 +313,7 @@ static bool eval_window(struct run *r, const struct node *n, uint32_t chunk, str
     lo = lo > c->min ? lo : c->min;
     hi = hi < c->max ? hi : c->max;
     if (c->width > 8)
-        scan_beyond(n, chunk, c->cap, lo, hi, scratch->words);
+        scan_wide(n, chunk, c->cap, lo, hi, scratch->words);
     else
         scan_raw(r->kernels, c->data, c->width, c->cap, (uint64_t)lo, (uint64_t)hi, scratch->words);
     /* All values past the column's end are 0. */
@@ -328,7 +328,7 @@ static inline void total_add(struct run *r, uint32_t low, int64_t v)
 {
     if (__builtin_add_overflow(r->totals[low], v, &r->totals[low])) {
         r->carries[low] += v < 0 ? -1 : 1;
-        r->beyond = true;
+        r->has_overflow = true;
     }
     bit_set(r->touched, low);
 }
@@ -336,7 +336,7 @@ static inline void total_add(struct run *r, uint32_t low, int64_t v)
 /* The sum, clamped to 64 bits. */
 static inline int64_t total_at(const struct run *r, uint32_t low)
 {
-    if (!r->beyond || r->carries[low] == 0)
+    if (!r->has_overflow || r->carries[low] == 0)
         return r->totals[low];
     return r->carries[low] > 0 ? INT64_MAX : INT64_MIN;
 }
@@ -416,9 +416,9 @@ static void total_clear(struct run *r)
             r->totals[w * 64 + (uint32_t)__builtin_ctzll(bits)] = 0;
         r->touched[w] = 0;
     }
-    if (r->beyond)
+    if (r->has_overflow)
         memset(r->carries, 0, CHUNK_SIZE * sizeof *r->carries);
-    r->beyond = false;
+    r->has_overflow = false;
 }
 
 static bool eval_metric(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg)

@@ -3,7 +3,7 @@
 #ifndef SEGMENT_INDEX_FIELD_VALUES_H
 #define SEGMENT_INDEX_FIELD_VALUES_H
 
-#include "program.h"
+#include "program_internal.h"
 
 struct field_values {
     const struct metric *metric;

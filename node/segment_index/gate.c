@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { GATE_LOOK_MS = 20 }; /* how often a waiting reader checks `cancelled` */
+enum { GATE_POLL_MS = 20 }; /* how often a waiting reader checks `cancelled` */
 
 static void must(int rc)
 {
@@ -30,9 +30,9 @@ void gate_close(struct gate *g)
     must(pthread_mutex_destroy(&g->lock));
 }
 
-static void wait_a_little(struct gate *g, msec_t now, msec_t deadline)
+static void wait_one_poll(struct gate *g, msec_t now, msec_t deadline)
 {
-    msec_t until = now + GATE_LOOK_MS;
+    msec_t until = now + GATE_POLL_MS;
     if (deadline != 0 && deadline < until)
         until = deadline;
     struct timespec ts = {.tv_sec = (time_t)(until / 1000),
@@ -56,7 +56,7 @@ static enum error_code wait_for_admission(struct gate *g, msec_t deadline, const
             g->waiting--;
             return code;
         }
-        wait_a_little(g, now, deadline);
+        wait_one_poll(g, now, deadline);
     }
     return ERR_OK; /* gate_write_end counted us among the readers */
 }

@@ -50,7 +50,7 @@ bool hold_set_chunk(struct hold *hold, uint32_t chunk, const uint64_t *members)
 
 /* --- all listings; the lock is held --- */
 
-static bool is_over(const struct hold *hold, msec_t now)
+static bool is_expired(const struct hold *hold, msec_t now)
 {
     return hold->pins == 0 && now - hold->used_ms > INDEX_LISTING_IDLE_MS;
 }
@@ -61,10 +61,10 @@ static void drop(struct hold **slot)
     *slot = NULL;
 }
 
-static void drop_old(struct holds *h, msec_t now)
+static void drop_expired(struct holds *h, msec_t now)
 {
     for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++)
-        if (h->list[i] && is_over(h->list[i], now))
+        if (h->list[i] && is_expired(h->list[i], now))
             drop(&h->list[i]);
 }
 
@@ -132,7 +132,7 @@ bool holds_put(struct holds *h, struct hold *hold)
 {
     msec_t now = hold->used_ms = clock_mono_ms();
     must(pthread_mutex_lock(&h->lock));
-    drop_old(h, now);
+    drop_expired(h, now);
     struct hold **slot = make_room(h);
     if (slot)
         *slot = hold;
@@ -144,7 +144,7 @@ struct hold *holds_pin(struct holds *h, uint64_t listing)
 {
     msec_t now = clock_mono_ms();
     must(pthread_mutex_lock(&h->lock));
-    drop_old(h, now);
+    drop_expired(h, now);
     struct hold **slot = find(h, listing), *hold = slot ? *slot : NULL;
     if (hold) {
         hold->pins++;
@@ -161,7 +161,7 @@ void holds_unpin(struct holds *h, struct hold *hold)
     must(pthread_mutex_unlock(&h->lock));
 }
 
-static bool meets(const uint64_t *a, const uint64_t *b)
+static bool intersects(const uint64_t *a, const uint64_t *b)
 {
     for (uint32_t w = 0; a && w < CHUNK_WORDS; w++)
         if (a[w] & b[w])
@@ -173,9 +173,9 @@ bool holds_need(struct holds *h, uint32_t chunk, const uint64_t *members)
 {
     bool needed = false;
     must(pthread_mutex_lock(&h->lock));
-    drop_old(h, clock_mono_ms());
+    drop_expired(h, clock_mono_ms());
     for (size_t i = 0; i < INDEX_LISTINGS_MAX && !needed; i++)
-        needed = h->list[i] && meets(hold_chunk(h->list[i], chunk), members);
+        needed = h->list[i] && intersects(hold_chunk(h->list[i], chunk), members);
     must(pthread_mutex_unlock(&h->lock));
     return needed;
 }
@@ -184,7 +184,7 @@ void holds_end(struct holds *h, uint32_t chunk, const uint64_t *members)
 {
     must(pthread_mutex_lock(&h->lock));
     for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++)
-        if (h->list[i] && meets(hold_chunk(h->list[i], chunk), members))
+        if (h->list[i] && intersects(hold_chunk(h->list[i], chunk), members))
             drop(&h->list[i]);
     must(pthread_mutex_unlock(&h->lock));
 }
@@ -233,7 +233,7 @@ static enum error_code fill(struct session *s, const struct node *root, struct h
 }
 
 /* A retried request must get the same listing. */
-static bool is_there(struct index *ix, const struct index_query *q, uint64_t *members)
+static bool find_existing(struct index *ix, const struct index_query *q, uint64_t *members)
 {
     struct hold *hold = holds_pin(&ix->holds, q->listing);
     if (!hold)
@@ -255,7 +255,7 @@ enum error_code index_begin_listing(struct index *ix, const struct index_query *
     enum error_code code = session_open(&s, ix, &query, &root, err);
     if (code != ERR_OK)
         return code;
-    if (!is_there(ix, q, members)) {
+    if (!find_existing(ix, q, members)) {
         struct hold *hold = hold_new(q->listing, ix->core.ids.n_chunks);
         code = hold ? fill(&s, root, hold, err)
                     : error_set(err, ERR_NOMEM, "no memory left for the listing");
@@ -265,7 +265,7 @@ enum error_code index_begin_listing(struct index *ix, const struct index_query *
             hold->crossings = ix->core.crossings;
         }
         if (code == ERR_OK && !holds_put(&ix->holds, hold))
-            code = error_set(err, ERR_BUSY, "too many listings are read at once");
+            code = error_set(err, ERR_BUSY, "too many listings are in use; retry later");
         if (code != ERR_OK)
             hold_free(hold);
     }
@@ -278,7 +278,7 @@ enum error_code index_keep_listing(struct index *ix, uint64_t listing, struct er
 {
     msec_t now = clock_mono_ms();
     must(pthread_mutex_lock(&ix->holds.lock));
-    drop_old(&ix->holds, now);
+    drop_expired(&ix->holds, now);
     struct hold **slot = find(&ix->holds, listing);
     if (slot)
         (*slot)->used_ms = now;

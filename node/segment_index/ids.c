@@ -134,7 +134,7 @@ void ids_prefetch_member(const struct ids *ids, one_id member)
 }
 
 /* Makes room for the member at `ordinal`. */
-static struct ids_chunk *reach(struct mem *m, struct ids *ids, uint32_t ordinal)
+static struct ids_chunk *ensure_position(struct mem *m, struct ids *ids, uint32_t ordinal)
 {
     uint32_t chunk = chunk_of(ordinal);
     if (chunk >= ids->n_chunks) {
@@ -203,7 +203,7 @@ uint32_t ids_add(struct mem *m, struct ids *ids, one_id member)
     struct ids_table *t = table_of(ids, hash);
     table_grow(m, ids, t);
     uint32_t ordinal = take_ordinal(ids);
-    struct ids_chunk *c = reach(m, ids, ordinal);
+    struct ids_chunk *c = ensure_position(m, ids, ordinal);
     uint32_t end = ids->next - (ordinal - low_of(ordinal));
     place_member(c, low_of(ordinal), end < CHUNK_SIZE ? end : CHUNK_SIZE, member);
     bit_set(c->live, low_of(ordinal));
@@ -306,7 +306,7 @@ bool ids_load_chunk(struct mem *m, struct ids *ids, uint32_t chunk, uint32_t n, 
 {
     if (n == 0 || n > CHUNK_SIZE || chunk != ids->n_chunks || low_of(ids->next) != 0)
         return false;
-    struct ids_chunk *c = reach(m, ids, (chunk << CHUNK_BITS) + n - 1);
+    struct ids_chunk *c = ensure_position(m, ids, (chunk << CHUNK_BITS) + n - 1);
     memcpy(c->members, members, n * sizeof *c->members);
     ids->next = (chunk << CHUNK_BITS) + n;
     uint32_t n_away = 0;

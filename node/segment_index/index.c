@@ -30,7 +30,7 @@ struct index *index_new(const struct schema *schema)
     return ix;
 }
 
-enum index_followed index_follow_schema(struct index *ix, const struct schema *schema)
+enum index_switch_result index_switch_schema(struct index *ix, const struct schema *schema)
 {
     if (!index_publish(ix))
         return INDEX_IN_USE;
@@ -39,16 +39,16 @@ enum index_followed index_follow_schema(struct index *ix, const struct schema *s
         return INDEX_IN_USE;
     }
     if (!schema_changes_index(ix->core.schema, schema)) {
-        core_follow_schema(&ix->core, schema);
+        core_switch_schema(&ix->core, schema);
         gate_write_end(&ix->gate);
-        return INDEX_FOLLOWS;
+        return INDEX_SWITCHED;
     }
-    uint64_t events_max = ix->core.watches.events_max;
+    uint64_t transitions_max = ix->core.watches.transitions_max;
     holds_clear(&ix->holds); /* members get new ordinals */
     core_close(&ix->core);
     core_init(&ix->core, schema);
     ix->core.holds = &ix->holds;
-    watches_set_events_max(&ix->core, events_max);
+    watches_set_transitions_max(&ix->core, transitions_max);
     ix->mode = WRITER_INSIDE; /* queries wait until it is filled and published */
     return INDEX_EMPTIED;
 }
@@ -289,9 +289,9 @@ uint64_t index_watch_pushed(const struct index *ix)
     return ix->core.watches.pushed;
 }
 
-void index_set_watch_events(struct index *ix, uint64_t n)
+void index_set_transitions_max(struct index *ix, uint64_t n)
 {
-    watches_set_events_max(&ix->core, n);
+    watches_set_transitions_max(&ix->core, n);
 }
 
 void index_prefetch(const struct index *ix, one_id member, enum index_hint hint)
@@ -340,7 +340,7 @@ enum error_code index_set_windows(struct index *ix, const struct index_window *w
     for (size_t i = 0; i < n; i++) {
         if (!knows_window(ix->core.schema, &windows[i]))
             return error_set(err, ERR_UNKNOWN_NAME,
-                             "window %zu is of an event or field that is not kept", i + 1);
+                             "window %zu refers to an event or field that is not indexed", i + 1);
         if (windows[i].days == 0)
             return error_set(err, ERR_INVALID, "window %zu has no days", i + 1);
     }

@@ -6,7 +6,7 @@ enum { JOURNAL_CAP_MIN = 64 };
 
 static void resize(struct mem *m, struct journal *j, uint32_t cap)
 {
-    struct journal_event *ring = mem_resize(m, NULL, 0, (size_t)cap * sizeof *ring);
+    struct journal_transition *ring = mem_resize(m, NULL, 0, (size_t)cap * sizeof *ring);
     for (uint32_t i = 0; i < j->n; i++)
         ring[i] = *journal_at(j, i);
     (void)mem_resize(m, j->ring, (size_t)j->cap * sizeof *ring, 0);
@@ -28,7 +28,7 @@ void journal_begin(struct mem *m, struct journal *j, uint64_t log_index)
     j->begin_member = UINT64_MAX;
 }
 
-void journal_push(struct mem *m, struct journal *j, const struct journal_event *e)
+void journal_push(struct mem *m, struct journal *j, const struct journal_transition *e)
 {
     if (j->n == j->cap)
         resize(m, j, j->cap ? j->cap * 2 : JOURNAL_CAP_MIN);
@@ -38,7 +38,7 @@ void journal_push(struct mem *m, struct journal *j, const struct journal_event *
 
 void journal_shift(struct mem *m, struct journal *j)
 {
-    const struct journal_event *oldest = journal_at(j, 0);
+    const struct journal_transition *oldest = journal_at(j, 0);
     j->begin_index = oldest->log_index;
     j->begin_member = oldest->member;
     j->head = (j->head + 1) & (j->cap - 1);
@@ -57,7 +57,7 @@ uint32_t journal_find(const struct journal *j, uint64_t log_index, one_id member
     uint32_t lo = 0, hi = j->n;
     while (lo < hi) {
         uint32_t mid = lo + (hi - lo) / 2;
-        const struct journal_event *e = journal_at(j, mid);
+        const struct journal_transition *e = journal_at(j, mid);
         if (position_before(log_index, member, e->log_index, e->member))
             hi = mid;
         else

@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-struct journal_event {
+struct journal_transition {
     uint64_t log_index;
     one_id member;
     uint64_t stamp; /* time in ms << 1 | enter */
@@ -17,7 +17,7 @@ struct journal_event {
 
 /* Sorted by (log_index, member); complete after (begin_index, begin_member). */
 struct journal {
-    struct journal_event *ring;
+    struct journal_transition *ring;
     uint32_t cap; /* a power of two, or 0 */
     uint32_t head, n;
     uint64_t begin_index;
@@ -27,7 +27,7 @@ struct journal {
 void journal_close(struct mem *m, struct journal *j);
 /* Empties the journal; it starts after the entry `log_index`. */
 void journal_begin(struct mem *m, struct journal *j, uint64_t log_index);
-void journal_push(struct mem *m, struct journal *j, const struct journal_event *e);
+void journal_push(struct mem *m, struct journal *j, const struct journal_transition *e);
 /* Drops the oldest transition. The journal must not be empty. */
 void journal_shift(struct mem *m, struct journal *j);
 /* Does it hold everything after the position? */
@@ -35,7 +35,7 @@ bool journal_reaches(const struct journal *j, uint64_t log_index, one_id member)
 /* The index of the first transition after the position (0 is the oldest); j->n: none. */
 uint32_t journal_find(const struct journal *j, uint64_t log_index, one_id member);
 
-static inline const struct journal_event *journal_at(const struct journal *j, uint32_t i)
+static inline const struct journal_transition *journal_at(const struct journal *j, uint32_t i)
 {
     return &j->ring[(j->head + i) & (j->cap - 1)];
 }
@@ -43,11 +43,11 @@ static inline uint64_t journal_stamp(msec_t time_ms, bool enter)
 {
     return (uint64_t)time_ms << 1 | enter;
 }
-static inline msec_t journal_time(const struct journal_event *e)
+static inline msec_t journal_time(const struct journal_transition *e)
 {
     return (msec_t)(e->stamp >> 1);
 }
-static inline bool journal_enters(const struct journal_event *e)
+static inline bool journal_enters(const struct journal_transition *e)
 {
     return e->stamp & 1;
 }

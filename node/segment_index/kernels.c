@@ -1,6 +1,6 @@
 #define KERNELS kernels_plain
 #define KERNELS_NAME "plain"
-#include "kernels_body.h"
+#include "kernels_internal.h"
 
 #include <segment_index/index.h>
 
@@ -55,7 +55,8 @@ enum error_code index_use_kernels(const char *name, struct error *err)
         found = true;
     }
     if (!found)
-        return error_set(err, ERR_INVALID, "no kernels '%.32s' on this processor: choose one of %s",
+        return error_set(err, ERR_INVALID,
+                         "kernels '%.32s' are not available on this processor: choose one of %s",
                          name, names);
     __atomic_store_n(&chosen, k, __ATOMIC_RELAXED);
     return ERR_OK;

@@ -1,3 +1,3 @@
 #define KERNELS kernels_avx512
 #define KERNELS_NAME "avx512"
-#include "kernels_body.h"
+#include "kernels_internal.h"

@@ -1,4 +1,4 @@
-#include "file.h"
+#include "file_internal.h"
 #include "recency_file.h"
 #include "watch_file.h"
 
@@ -245,7 +245,7 @@ static bool load_column(struct loader *l, struct reader *r)
     if (!r->ok)
         return false;
     struct mem *m = &l->core->mem;
-    struct column_chunk *c = column_reach(m, column, chunk);
+    struct column_chunk *c = column_ensure_chunk(m, column, chunk);
     *c = (struct column_chunk){.base = base, .cap = cap, .width = width};
     c->data = mem_resize(m, NULL, 0, data.len);
     memcpy(c->data, data.data, data.len);
@@ -301,7 +301,7 @@ static bool load_event(struct loader *l, struct reader *r)
     return load_combos(l, r, x);
 }
 
-static bool block_is_sound(const struct loader *l, const struct metric *x, uint32_t chunk,
+static bool block_is_valid(const struct loader *l, const struct metric *x, uint32_t chunk,
                            const struct metric_block *b)
 {
     uint32_t n_combos = x->n_enums ? x->combos.n : 1;
@@ -354,7 +354,7 @@ static bool load_block(struct loader *l, struct reader *r, struct metric *x, uin
     head.cap = mem_grow_cap(0, head.n);
     head.data = mem_resize(&l->core->mem, NULL, 0, metric_block_bytes(&head, head.cap));
     *b = head;
-    return get_columns(r, b) && block_is_sound(l, x, chunk, b);
+    return get_columns(r, b) && block_is_valid(l, x, chunk, b);
 }
 
 static bool load_blocks(struct loader *l, struct reader *r, struct metric *x)
@@ -429,7 +429,7 @@ static bool load_part(struct loader *l, uint32_t kind, struct bytes payload)
         ok = watch_file_get(l->core, &r);
         break;
     case PART_JOURNAL:
-        ok = watch_file_get_events(l->core, &r);
+        ok = watch_file_get_transitions(l->core, &r);
         break;
     case PART_END:
         ok = load_end(l, &r);
@@ -497,11 +497,12 @@ static enum error_code load_header(struct loader *l, uint64_t cluster_id, uint16
     if (version != INDEX_FORMAT_VERSION)
         return error_set(l->err, ERR_MISMATCH, "the saved index has format version %u", version);
     if (its_cluster != cluster_id || its_shard != shard)
-        return error_set(l->err, ERR_MISMATCH, "the saved index is of another cluster or shard");
+        return error_set(l->err, ERR_MISMATCH,
+                         "the saved index belongs to another cluster or shard");
     if (its_store != store_index)
-        return error_set(l->err, ERR_MISMATCH, "the saved index is of another checkpoint");
+        return error_set(l->err, ERR_MISMATCH, "the saved index belongs to another checkpoint");
     if (its_schema != file_schema_digest(l->core->schema))
-        return error_set(l->err, ERR_MISMATCH, "the saved index is of another schema");
+        return error_set(l->err, ERR_MISMATCH, "the saved index belongs to another schema");
     return ERR_OK;
 }
 
@@ -555,7 +556,7 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
 {
     struct core fresh;
     if (ix->mode != WRITER_IDLE || ix->core.ids.n_chunks != 0)
-        return error_set(err, ERR_INVALID, "an index is loaded into an empty one");
+        return error_set(err, ERR_INVALID, "cannot load: the index is not empty");
     core_init(&fresh, ix->core.schema);
     enum error_code code = load_core(&fresh, path, cluster_id, shard, store_index, err);
     if (code == ERR_OK && !gate_write(&ix->gate))
@@ -564,12 +565,12 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
         core_close(&fresh);
         return code;
     }
-    uint64_t events_max = ix->core.watches.events_max;
+    uint64_t transitions_max = ix->core.watches.transitions_max;
     move_windows(&ix->core, &fresh);
     core_close(&ix->core);
     ix->core = fresh;
     ix->core.holds = &ix->holds;
-    watches_set_events_max(&ix->core, events_max);
+    watches_set_transitions_max(&ix->core, transitions_max);
     ix->applied = fresh.applied;
     gate_write_end(&ix->gate);
     return ERR_OK;

@@ -2,7 +2,7 @@
 #ifndef SEGMENT_INDEX_MATCH_H
 #define SEGMENT_INDEX_MATCH_H
 
-#include "program.h"
+#include "program_internal.h"
 
 /* The ordinal must be allocated; false if it is not live. Cheap except for unregistered windows,
  * which scan the chunk's rows of their days. No allocation; any thread that may read the core. */

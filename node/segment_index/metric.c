@@ -152,12 +152,12 @@ static int compare_keys(const void *a, const void *b)
 static bool row_join(struct metric_row *into, const struct metric_row *from, uint32_t n_sums)
 {
     struct metric_row both = *into;
-    bool beyond = __builtin_add_overflow(into->count, from->count, &both.count);
+    bool overflow = __builtin_add_overflow(into->count, from->count, &both.count);
     for (uint32_t k = 0; k < n_sums; k++)
-        beyond |= __builtin_add_overflow(into->sums[k], from->sums[k], &both.sums[k]);
-    if (!beyond)
+        overflow |= __builtin_add_overflow(into->sums[k], from->sums[k], &both.sums[k]);
+    if (!overflow)
         *into = both;
-    return !beyond;
+    return !overflow;
 }
 
 static bool row_is_zero(const struct metric_row *row, uint32_t n_sums)

@@ -184,7 +184,7 @@ enum error_code page_collect(struct session *s, const struct node *root, one_id 
 {
     const struct ids *ids = &s->ix->core.ids;
     if (limit == 0)
-        return error_set(err, ERR_INVALID, "a page of no members was asked for");
+        return error_set(err, ERR_INVALID, "limit: expected at least 1");
     uint64_t most = s->hold ? s->hold->n : ids->n_live;
     size_t want = limit < most ? limit + 1 : most + 1, room = 2 * want;
     struct collector c = {.session = s,

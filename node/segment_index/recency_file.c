@@ -24,7 +24,7 @@ static bool get_chunk(struct core *c, struct reader *r)
     struct reader pairs = reader_of(reader_bytes(r));
     if (!r->ok || channel == DICT_NONE || chunk >= c->ids.n_chunks)
         return false;
-    struct recency *seen = core_reach_seen(c, channel);
+    struct recency *seen = core_ensure_seen(c, channel);
     struct set_view members;
     set_view_chunk(&c->channels.values[channel].set, chunk, &members);
     while (reader_left(&pairs) > 0) {

@@ -1,4 +1,4 @@
-#include "file.h"
+#include "file_internal.h"
 #include "recency_file.h"
 #include "watch_file.h"
 
@@ -343,10 +343,10 @@ static void save_recency(struct saver *s)
 
 static void save_journal(struct saver *s, uint32_t slot, const struct watch *w)
 {
-    const uint32_t most = FILE_PART_TARGET_BYTES / sizeof(struct journal_event);
+    const uint32_t most = FILE_PART_TARGET_BYTES / sizeof(struct journal_transition);
     for (uint32_t from = 0; from < w->journal.n; from += most) {
         uint32_t left = w->journal.n - from;
-        watch_file_put_events(&s->part, slot, w, from, left < most ? left : most);
+        watch_file_put_transitions(&s->part, slot, w, from, left < most ? left : most);
         end_part(s, PART_JOURNAL);
     }
 }

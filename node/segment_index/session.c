@@ -17,7 +17,7 @@ enum error_code session_enter(struct session *s, struct index *ix, const struct 
     *s = (struct session){.ix = ix};
     enum error_code code = gate_read(&ix->gate, q->deadline_mono_ms, q->cancelled);
     if (code != ERR_OK)
-        return error_set(err, code, "while waiting for changes to go in");
+        return error_set(err, code, "while waiting for pending index changes");
     if (q->schema && q->schema != ix->core.schema) {
         gate_read_end(&ix->gate);
         return error_set(err, ERR_BUSY, "the schema changed while the query waited");

@@ -3,7 +3,7 @@
 #define SEGMENT_INDEX_SESSION_H
 
 #include "index_internal.h"
-#include "program.h"
+#include "program_internal.h"
 
 struct session {
     struct index *ix;

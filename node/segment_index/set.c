@@ -144,7 +144,7 @@ static uint32_t container_filter(struct mem *m, struct container *c, const uint6
     return before - n;
 }
 
-static void chunked_reach(struct mem *m, struct set *s, uint32_t chunk)
+static void chunked_ensure(struct mem *m, struct set *s, uint32_t chunk)
 {
     if (chunk < s->cap)
         return;
@@ -159,7 +159,7 @@ static void vector_to_chunked(struct mem *m, struct set *s)
     struct set wide = {.kind = SET_CHUNKED};
     for (uint32_t i = 0; i < s->n; i++) {
         uint32_t ordinal = s->u.vector[i];
-        chunked_reach(m, &wide, chunk_of(ordinal));
+        chunked_ensure(m, &wide, chunk_of(ordinal));
         (void)container_add(m, &wide.u.chunks[chunk_of(ordinal)], low_of(ordinal));
     }
     wide.n = s->n;
@@ -238,7 +238,7 @@ bool set_add(struct mem *m, struct set *s, uint32_t ordinal)
 {
     if (s->kind != SET_CHUNKED)
         return vector_add(m, s, ordinal);
-    chunked_reach(m, s, chunk_of(ordinal));
+    chunked_ensure(m, s, chunk_of(ordinal));
     if (!container_add(m, &s->u.chunks[chunk_of(ordinal)], low_of(ordinal)))
         return false;
     s->n++;
@@ -362,7 +362,7 @@ void set_load(struct mem *m, struct set *s, uint32_t n, uint32_t n_chunks)
         return;
     if (n > set_vector_max(n_chunks)) {
         s->kind = SET_CHUNKED;
-        chunked_reach(m, s, n_chunks - 1);
+        chunked_ensure(m, s, n_chunks - 1);
         return;
     }
     uint32_t cap = mem_grow_cap(0, n);
@@ -375,7 +375,7 @@ void set_load_bitmap(struct mem *m, struct set *s, uint32_t chunk, const uint64_
                      uint32_t n)
 {
     if (s->kind == SET_CHUNKED && n >= CONTAINER_BITMAP_MIN) {
-        chunked_reach(m, s, chunk); /* a set converted from a vector may have too few containers */
+        chunked_ensure(m, s, chunk); /* a set that was a vector may lack this container */
         struct container *c = &s->u.chunks[chunk];
         *c = (struct container){.u.bitmap = mem_bitmap_new(m), .n = n, .kind = CONTAINER_BITMAP};
         memcpy(c->u.bitmap, words, CHUNK_BYTES);
@@ -390,7 +390,7 @@ void set_load_bitmap(struct mem *m, struct set *s, uint32_t chunk, const uint64_
 void set_load_array(struct mem *m, struct set *s, uint32_t chunk, const uint16_t *array, uint32_t n)
 {
     if (s->kind == SET_CHUNKED && n <= CONTAINER_ARRAY_MAX && n > 0) {
-        chunked_reach(m, s, chunk);
+        chunked_ensure(m, s, chunk);
         struct container *c = &s->u.chunks[chunk];
         uint32_t cap = mem_grow_tight(0, n, CONTAINER_CAP_STEP);
         *c = (struct container){.n = n, .cap = (uint16_t)cap, .kind = CONTAINER_ARRAY};

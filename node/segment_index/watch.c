@@ -8,7 +8,7 @@ enum { SCRATCH_KEEP_BYTES = 64 << 20 };
 
 void watches_init(struct watches *w)
 {
-    *w = (struct watches){.events_max = INDEX_WATCH_EVENTS};
+    *w = (struct watches){.transitions_max = INDEX_WATCH_TRANSITIONS};
     arena_init(&w->scratch, SCRATCH_KEEP_BYTES);
 }
 
@@ -20,7 +20,7 @@ bool watch_has(const struct watch *w, uint32_t ordinal)
     return chunk < w->n_chunks && w->chunks[chunk] && bit_get(w->chunks[chunk], low_of(ordinal));
 }
 
-uint64_t *watch_reach(struct core *c, struct watch *w, uint32_t chunk)
+uint64_t *watch_ensure_chunk(struct core *c, struct watch *w, uint32_t chunk)
 {
     if (chunk >= w->n_chunks) {
         w->chunks = mem_resize_zero(&c->mem, w->chunks, w->n_chunks * sizeof *w->chunks,
@@ -74,7 +74,7 @@ static void drop(struct core *c, uint32_t slot)
     struct watch *w = c->watches.slots[slot];
     c->watches.slots[slot] = NULL;
     c->watches.n--;
-    c->watches.n_events -= w->journal.n;
+    c->watches.n_transitions -= w->journal.n;
     journal_close(&c->mem, &w->journal);
     forget_members(c, w);
     arena_close(&w->arena);
@@ -140,7 +140,7 @@ void watches_set(struct core *c, const struct index_watch *list, size_t n)
         set_one(c, &list[i]);
 }
 
-void watches_follow_schema(struct core *c)
+void watches_switch_schema(struct core *c)
 {
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
         struct watch *w = c->watches.slots[i];
@@ -155,7 +155,7 @@ void watches_follow_schema(struct core *c)
     }
 }
 
-void watches_day_moved(struct core *c)
+void watches_day_changed(struct core *c)
 {
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++)
         if (c->watches.slots[i] && c->watches.slots[i]->timed)
@@ -177,22 +177,22 @@ static struct watch *fullest(const struct core *c)
 
 static void trim(struct core *c)
 {
-    while (c->watches.n_events > c->watches.events_max) {
+    while (c->watches.n_transitions > c->watches.transitions_max) {
         journal_shift(&c->mem, &fullest(c)->journal);
-        c->watches.n_events--;
+        c->watches.n_transitions--;
     }
 }
 
-void watches_set_events_max(struct core *c, uint64_t n)
+void watches_set_transitions_max(struct core *c, uint64_t n)
 {
-    c->watches.events_max = n;
+    c->watches.transitions_max = n;
     trim(c);
 }
 
-void watch_push(struct core *c, struct watch *w, const struct journal_event *e)
+void watch_push(struct core *c, struct watch *w, const struct journal_transition *e)
 {
     journal_push(&c->mem, &w->journal, e);
-    c->watches.n_events++;
+    c->watches.n_transitions++;
     c->watches.pushed++;
     trim(c);
 }

@@ -36,8 +36,8 @@ struct watches {
     struct watch_dirty *dirty;
     uint32_t n_dirty, cap_dirty;
     struct arena scratch; /* for the programs of one entry */
-    uint64_t events_max;
-    uint64_t n_events; /* in all journals */
+    uint64_t transitions_max;
+    uint64_t n_transitions; /* in all journals */
     uint64_t pushed;
 };
 
@@ -48,10 +48,10 @@ void watches_close(struct core *c);
 /* See index_set_watches. */
 void watches_set(struct core *c, const struct index_watch *list, size_t n);
 /* Reparses the expressions with c->schema; all members are compared when the entry ends. */
-void watches_follow_schema(struct core *c);
-void watches_set_events_max(struct core *c, uint64_t n);
+void watches_switch_schema(struct core *c);
+void watches_set_transitions_max(struct core *c, uint64_t n);
 /* Call it when the reference day changes. */
-void watches_day_moved(struct core *c);
+void watches_day_changed(struct core *c);
 /* Records a change; call it only if n > 0. Record a removal while the member is still live. */
 void watches_note(struct core *c, const struct index_op *op);
 void watches_note_removal(struct core *c, one_id member, uint32_t ordinal);
@@ -62,10 +62,10 @@ struct watch *watches_find(const struct core *c, struct bytes name);
 /* Creates a watch without members or transitions in an empty slot, and parses its text. */
 struct watch *watch_new(struct core *c, uint32_t slot, struct bytes name, struct bytes text);
 /* Appends to the journal; over the limit, the fullest journal drops its oldest. */
-void watch_push(struct core *c, struct watch *w, const struct journal_event *e);
+void watch_push(struct core *c, struct watch *w, const struct journal_transition *e);
 bool watch_has(const struct watch *w, uint32_t ordinal);
 /* The bitmap of a chunk, created if needed. */
-uint64_t *watch_reach(struct core *c, struct watch *w, uint32_t chunk);
+uint64_t *watch_ensure_chunk(struct core *c, struct watch *w, uint32_t chunk);
 
 /* The facets that an expression's terms read. */
 uint64_t facets_of_expr(const struct expr *e, const struct schema *s);

@@ -19,11 +19,11 @@ struct comparison {
     msec_t time_ms;
     struct node *root;
     struct run run;
-    struct journal_event *found; /* transitions found, in any order */
+    struct journal_transition *found; /* transitions found, in any order */
     size_t n_found, cap_found;
 };
 
-static void note_event(struct comparison *k, one_id member, bool enter)
+static void note_transition(struct comparison *k, one_id member, bool enter)
 {
     if (k->n_found == k->cap_found) {
         size_t cap = k->cap_found ? k->cap_found * 2 : 64;
@@ -32,16 +32,16 @@ static void note_event(struct comparison *k, one_id member, bool enter)
         k->cap_found = cap;
     }
     k->found[k->n_found++] =
-        (struct journal_event){k->log_index, member, journal_stamp(k->time_ms, enter)};
+        (struct journal_transition){k->log_index, member, journal_stamp(k->time_ms, enter)};
 }
 
 static int by_member(const void *a, const void *b)
 {
-    const struct journal_event *x = a, *y = b;
+    const struct journal_transition *x = a, *y = b;
     return x->member < y->member ? -1 : x->member > y->member;
 }
 
-static void push_events(struct comparison *k)
+static void push_transitions(struct comparison *k)
 {
     if (k->n_found > 1)
         qsort(k->found, k->n_found, sizeof *k->found, by_member);
@@ -62,9 +62,9 @@ static void put_back_removed(struct comparison *k)
         if (!(ws->dirty[i].was & k->slot_bit))
             continue;
         if (ids_find(&k->core->ids, ws->dirty[i].member, &ordinal))
-            bit_set(watch_reach(k->core, k->watch, chunk_of(ordinal)), low_of(ordinal));
+            bit_set(watch_ensure_chunk(k->core, k->watch, chunk_of(ordinal)), low_of(ordinal));
         else
-            note_event(k, ws->dirty[i].member, false);
+            note_transition(k, ws->dirty[i].member, false);
     }
 }
 
@@ -75,7 +75,7 @@ static void note_differences(struct comparison *k, uint32_t chunk, const uint64_
     for (uint32_t w = 0; w < CHUNK_WORDS; w++)
         for (uint64_t bits = old[w] ^ now[w]; bits; bits &= bits - 1) {
             uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(bits);
-            note_event(k, members[low], bit_get(now, low));
+            note_transition(k, members[low], bit_get(now, low));
         }
 }
 
@@ -88,9 +88,9 @@ static void keep_away(const struct ids_chunk *c, const uint64_t *old, uint64_t *
 
 static void compare_chunk(struct comparison *k, uint32_t chunk)
 {
-    static const uint64_t nobody[CHUNK_WORDS];
+    static const uint64_t empty[CHUNK_WORDS];
     struct watch *w = k->watch;
-    const uint64_t *now = nobody;
+    const uint64_t *now = empty;
     bool had = chunk < w->n_chunks && w->chunks[chunk];
     if (run_chunk(&k->run, k->root, chunk) || (had && k->core->ids.chunks[chunk].away)) {
         reg_spread(k->run.result);
@@ -99,9 +99,9 @@ static void compare_chunk(struct comparison *k, uint32_t chunk)
         now = k->run.result->words;
     }
     if (!w->fresh)
-        note_differences(k, chunk, had ? w->chunks[chunk] : nobody, now);
-    if (had || now != nobody)
-        memcpy(watch_reach(k->core, w, chunk), now, CHUNK_BYTES);
+        note_differences(k, chunk, had ? w->chunks[chunk] : empty, now);
+    if (had || now != empty)
+        memcpy(watch_ensure_chunk(k->core, w, chunk), now, CHUNK_BYTES);
 }
 
 static void compare_all(struct comparison *k)
@@ -150,12 +150,12 @@ static void compare_one(struct touched *t, const struct watch_dirty *d)
         was = was || marked;
         is = matches(t, ordinal);
         if (is && !marked)
-            bit_set(watch_reach(k->core, k->watch, chunk_of(ordinal)), low_of(ordinal));
+            bit_set(watch_ensure_chunk(k->core, k->watch, chunk_of(ordinal)), low_of(ordinal));
         else if (!is && marked)
             bit_clear(k->watch->chunks[chunk_of(ordinal)], low_of(ordinal));
     }
     if (was != is)
-        note_event(k, d->member, is);
+        note_transition(k, d->member, is);
 }
 
 static void compare_touched(struct comparison *k)
@@ -176,7 +176,7 @@ static int by_dirty_member(const void *a, const void *b)
 }
 
 /* Leaves one row per member, sorted by One-ID; returns the union of their facets. */
-static uint64_t settle_dirty(struct watches *ws)
+static uint64_t merge_dirty(struct watches *ws)
 {
     uint32_t kept = 0;
     uint64_t facets = 0;
@@ -239,7 +239,7 @@ static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t 
             compare_all(&k);
         else
             compare_touched(&k);
-        push_events(&k);
+        push_transitions(&k);
         w->due = w->fresh = false;
     }
     run_close(&k.run);
@@ -248,7 +248,7 @@ static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t 
 void watches_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
 {
     struct watches *ws = &c->watches;
-    uint64_t facets = settle_dirty(ws);
+    uint64_t facets = merge_dirty(ws);
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX && ws->n > 0; i++) {
         const struct watch *w = ws->slots[i];
         if (w && (w->due || (w->facets & facets)))

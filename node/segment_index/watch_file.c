@@ -1,6 +1,6 @@
 #include "watch_file.h"
 
-enum { FLAG_FRESH = 1, FLAG_DUE = 2, FLAG_SOUND = 4 };
+enum { FLAG_FRESH = 1, FLAG_DUE = 2, FLAG_VALID = 4 };
 
 static void put_members(struct buf *b, const struct watch *w)
 {
@@ -20,7 +20,7 @@ void watch_file_put(struct buf *b, uint32_t slot, const struct watch *w)
 {
     buf_put_u8(b, (uint8_t)slot);
     buf_put_u8(b, (uint8_t)((w->fresh ? FLAG_FRESH : 0) | (w->due ? FLAG_DUE : 0) |
-                            (w->expr ? FLAG_SOUND : 0)));
+                            (w->expr ? FLAG_VALID : 0)));
     buf_put_bytes(b, w->name);
     buf_put_bytes(b, w->text);
     buf_put_u64(b, w->journal.begin_index);
@@ -35,7 +35,7 @@ static bool get_chunk(struct core *c, struct watch *w, struct reader *r)
     struct bytes raw = reader_take(r, CHUNK_BYTES);
     if (!r->ok || chunk >= c->ids.n_chunks || (chunk < w->n_chunks && w->chunks[chunk]))
         return false;
-    uint64_t *words = watch_reach(c, w, (uint32_t)chunk);
+    uint64_t *words = watch_ensure_chunk(c, w, (uint32_t)chunk);
     memcpy(words, raw.data, CHUNK_BYTES);
     for (uint32_t i = 0; i < CHUNK_WORDS; i++)
         if (words[i] & ~ids_held(&c->ids.chunks[chunk], i))
@@ -56,7 +56,7 @@ bool watch_file_get(struct core *c, struct reader *r)
     struct watch *w = watch_new(c, slot, name, text);
     w->fresh = flags & FLAG_FRESH;
     w->due = flags & FLAG_DUE;
-    if (!(flags & FLAG_SOUND))
+    if (!(flags & FLAG_VALID))
         w->expr = NULL;
     w->journal.begin_index = begin_index;
     w->journal.begin_member = begin_member;
@@ -66,33 +66,33 @@ bool watch_file_get(struct core *c, struct reader *r)
     return true;
 }
 
-void watch_file_put_events(struct buf *b, uint32_t slot, const struct watch *w, uint32_t from,
-                           uint32_t n)
+void watch_file_put_transitions(struct buf *b, uint32_t slot, const struct watch *w, uint32_t from,
+                                uint32_t n)
 {
     buf_put_u8(b, (uint8_t)slot);
     for (uint32_t i = from; i < from + n; i++) {
-        const struct journal_event *e = journal_at(&w->journal, i);
+        const struct journal_transition *e = journal_at(&w->journal, i);
         buf_put_u64(b, e->log_index);
         buf_put_u64(b, e->member);
         buf_put_u64(b, e->stamp);
     }
 }
 
-bool watch_file_get_events(struct core *c, struct reader *r)
+bool watch_file_get_transitions(struct core *c, struct reader *r)
 {
     uint8_t slot = reader_u8(r);
     struct watch *w = r->ok && slot < INDEX_WATCHES_MAX ? c->watches.slots[slot] : NULL;
     while (w && r->ok && reader_left(r) > 0) {
         struct journal *j = &w->journal;
-        struct journal_event e = {reader_u64(r), reader_u64(r), reader_u64(r)};
-        const struct journal_event *last = j->n ? journal_at(j, j->n - 1) : NULL;
+        struct journal_transition e = {reader_u64(r), reader_u64(r), reader_u64(r)};
+        const struct journal_transition *last = j->n ? journal_at(j, j->n - 1) : NULL;
         uint64_t last_index = last ? last->log_index : j->begin_index;
         one_id last_member = last ? last->member : j->begin_member;
         if (!r->ok || e.log_index > c->applied ||
             !position_before(last_index, last_member, e.log_index, e.member))
             return false;
         journal_push(&c->mem, j, &e);
-        c->watches.n_events++;
+        c->watches.n_transitions++;
     }
     return w && r->ok;
 }

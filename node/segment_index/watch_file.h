@@ -8,8 +8,8 @@
 void watch_file_put(struct buf *b, uint32_t slot, const struct watch *w);
 bool watch_file_get(struct core *c, struct reader *r);
 /* `n` transitions, starting at index `from`. */
-void watch_file_put_events(struct buf *b, uint32_t slot, const struct watch *w, uint32_t from,
-                           uint32_t n);
-bool watch_file_get_events(struct core *c, struct reader *r);
+void watch_file_put_transitions(struct buf *b, uint32_t slot, const struct watch *w, uint32_t from,
+                                uint32_t n);
+bool watch_file_get_transitions(struct core *c, struct reader *r);
 
 #endif

@@ -8,7 +8,7 @@ struct reading {
     const struct watch *watch;
     struct index_watch_place from;
     size_t limit;
-    struct index_watch_event *out;
+    struct index_watch_transition *out;
     size_t n;
     struct index_watch_place next;
     struct error *err;
@@ -16,14 +16,14 @@ struct reading {
 
 /* --- transitions --- */
 
-static void read_events(struct reading *r)
+static void read_transitions(struct reading *r)
 {
     const struct journal *j = &r->watch->journal;
     uint32_t i = journal_find(j, r->from.log_index, r->from.member);
     for (; i < j->n && r->n < r->limit; i++) {
-        const struct journal_event *e = journal_at(j, i);
-        r->out[r->n++] =
-            (struct index_watch_event){e->log_index, e->member, journal_time(e), journal_enters(e)};
+        const struct journal_transition *e = journal_at(j, i);
+        r->out[r->n++] = (struct index_watch_transition){e->log_index, e->member, journal_time(e),
+                                                         journal_enters(e)};
     }
     r->next = (struct index_watch_place){INDEX_WATCH_AFTER, r->core->applied, UINT64_MAX};
     if (i < j->n) {
@@ -156,7 +156,7 @@ static struct correction *find_corrections(const struct reading *r, one_id upto,
         return NULL;
     n = 0;
     for (uint32_t i = first; i < j->n; i++) {
-        const struct journal_event *e = journal_at(j, i);
+        const struct journal_transition *e = journal_at(j, i);
         if (e->member > r->from.member && e->member <= upto)
             list[n++] = (struct correction){e->member, i, !journal_enters(e)};
     }
@@ -174,7 +174,7 @@ static bool list_member(struct reading *r, one_id member)
 {
     if (r->n == r->limit)
         return false;
-    r->out[r->n++] = (struct index_watch_event){r->from.log_index, member, 0, true};
+    r->out[r->n++] = (struct index_watch_transition){r->from.log_index, member, 0, true};
     return true;
 }
 
@@ -219,7 +219,7 @@ static enum error_code read_members(struct reading *r)
 /* --- a read --- */
 
 /* Resolves NOW and ALL to a position, and validates the position. */
-static enum error_code settle_place(struct reading *r)
+static enum error_code resolve_place(struct reading *r)
 {
     uint64_t applied = r->core->applied;
     struct index_watch_place *p = &r->from;
@@ -232,7 +232,8 @@ static enum error_code settle_place(struct reading *r)
                          (unsigned long long)applied, (unsigned long long)p->log_index);
     one_id member = p->from == INDEX_WATCH_LISTING ? UINT64_MAX : p->member;
     if (!journal_reaches(&r->watch->journal, p->log_index, member))
-        return error_set(r->err, ERR_TOO_OLD, "events after log entry %llu are not kept any more",
+        return error_set(r->err, ERR_TOO_OLD,
+                         "transitions after log entry %llu are no longer available",
                          (unsigned long long)p->log_index);
     return ERR_OK;
 }
@@ -244,18 +245,18 @@ static enum error_code read_inside(struct reading *r, struct bytes name)
         return error_set(r->err, ERR_NOT_FOUND, "the segment is not watched");
     if (!r->watch->expr)
         return error_set(r->err, ERR_INVALID, "the segment cannot be evaluated: define it again");
-    enum error_code code = settle_place(r);
+    enum error_code code = resolve_place(r);
     if (code != ERR_OK)
         return code;
     if (r->from.from == INDEX_WATCH_LISTING)
         return read_members(r);
-    read_events(r);
+    read_transitions(r);
     return ERR_OK;
 }
 
 enum error_code index_watch_read(struct index *ix, struct bytes name,
                                  const struct index_watch_place *place, size_t limit,
-                                 msec_t deadline_mono_ms, struct index_watch_event *out,
+                                 msec_t deadline_mono_ms, struct index_watch_transition *out,
                                  size_t *n_out, struct index_watch_place *next, struct error *err)
 {
     struct reading r = {
@@ -266,7 +267,7 @@ enum error_code index_watch_read(struct index *ix, struct bytes name,
         return error_set(err, ERR_INVALID, "limit: expected at least 1");
     enum error_code code = gate_read(&ix->gate, deadline_mono_ms, NULL);
     if (code != ERR_OK)
-        return error_set(err, code, "while waiting for changes to go in");
+        return error_set(err, code, "while waiting for pending index changes");
     code = read_inside(&r, name);
     gate_read_end(&ix->gate);
     if (code != ERR_OK)
@@ -279,7 +280,7 @@ enum error_code index_watch_read(struct index *ix, struct bytes name,
 void index_get_watch_stats(const struct index *ix, struct index_watch_stats *out)
 {
     const struct watches *ws = &ix->core.watches;
-    *out = (struct index_watch_stats){.watches = ws->n, .events = ws->n_events};
+    *out = (struct index_watch_stats){.watches = ws->n, .transitions = ws->n_transitions};
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
         const struct watch *w = ws->slots[i];
         if (!w)

@@ -89,7 +89,7 @@ static void chunk_widen(struct mem *m, const struct window *w, struct window_chu
     *c = to;
 }
 
-static void chunk_reach(struct mem *m, struct window_chunk *c, uint32_t low)
+static void chunk_ensure(struct mem *m, struct window_chunk *c, uint32_t low)
 {
     if (low < c->cap)
         return;
@@ -102,19 +102,19 @@ static void chunk_reach(struct mem *m, struct window_chunk *c, uint32_t low)
 static void chunk_add(struct mem *m, struct window *w, struct window_chunk *c, uint32_t low,
                       wide_t delta)
 {
-    chunk_reach(m, c, low);
+    chunk_ensure(m, c, low);
     wide_t old = stored_at(c, low) * window_unit(w, c), sum = old + delta;
     uint8_t width = width_for(w, sum, c->width);
     if (width != c->width)
         chunk_widen(m, w, c, width);
-    w->n_others += (uint64_t)(sum != 0) - (uint64_t)(old != 0);
+    w->n_nonzero += (uint64_t)(sum != 0) - (uint64_t)(old != 0);
     int64_t value = wide_bounded(sum) / window_unit(w, c);
     store(c, low, width > 8 ? sum : value);
     c->min = value < c->min ? value : c->min;
     c->max = value > c->max ? value : c->max;
 }
 
-static void window_reach(struct mem *m, struct window *w, uint32_t chunk)
+static void window_ensure_chunk(struct mem *m, struct window *w, uint32_t chunk)
 {
     if (chunk < w->n_chunks)
         return;
@@ -138,7 +138,7 @@ static void add_days(struct mem *m, struct window *w, int64_t from, int64_t to, 
 {
     for (uint32_t chunk = 0; chunk < w->metric->n_chunks && from <= to; chunk++) {
         const struct metric_chunk *c = &w->metric->chunks[chunk];
-        window_reach(m, w, chunk);
+        window_ensure_chunk(m, w, chunk);
         for (uint32_t i = c->n; i-- > 0 && c->blocks[i].day >= from;)
             if (c->blocks[i].day <= to)
                 add_block(m, w, chunk, &c->blocks[i], subtract);
@@ -149,7 +149,7 @@ static void window_clear(struct mem *m, struct window *w)
 {
     for (uint32_t i = 0; i < w->n_chunks; i++)
         chunk_close(m, &w->chunks[i]);
-    w->n_others = 0;
+    w->n_nonzero = 0;
     w->from = 0;
     w->to = -1;
 }
@@ -179,7 +179,7 @@ static void window_move(struct mem *m, struct window *w, int32_t from, int32_t t
     w->to = to;
 }
 
-static void window_follow(struct mem *m, struct window *w, int32_t today, int32_t kept_from)
+static void window_move_to_day(struct mem *m, struct window *w, int32_t today, int32_t kept_from)
 {
     int64_t from = (int64_t)today - w->days + 1;
     window_move(m, w, from > kept_from ? (int32_t)from : kept_from, today);
@@ -214,7 +214,7 @@ void windows_set(struct mem *m, struct windows *w, const struct window *wanted, 
         *next = (struct window){.metric = wanted[i].metric, .sum = wanted[i].sum, .to = -1};
         next->days = wanted[i].days;
         if (to.has_today)
-            window_follow(m, next, to.today, next->metric->kept_from);
+            window_move_to_day(m, next, to.today, next->metric->kept_from);
     }
     windows_close(m, w);
     to.items = mem_resize(m, to.items, n * sizeof *to.items, to.n * sizeof *to.items);
@@ -226,7 +226,7 @@ void windows_set_today(struct mem *m, struct windows *w, int32_t today)
     w->today = today;
     w->has_today = true;
     for (uint32_t i = 0; i < w->n; i++)
-        window_follow(m, &w->items[i], today, w->items[i].metric->kept_from);
+        window_move_to_day(m, &w->items[i], today, w->items[i].metric->kept_from);
 }
 
 void windows_add(struct mem *m, struct windows *w, const struct metric *x, uint32_t ordinal,
@@ -236,7 +236,7 @@ void windows_add(struct mem *m, struct windows *w, const struct metric *x, uint3
         struct window *one = &w->items[i];
         if (one->metric != x || day < one->from || day > one->to)
             continue;
-        window_reach(m, one, chunk_of(ordinal));
+        window_ensure_chunk(m, one, chunk_of(ordinal));
         chunk_add(m, one, &one->chunks[chunk_of(ordinal)], low_of(ordinal),
                   one->sum < 0 ? count : sums[one->sum]);
     }
@@ -246,7 +246,7 @@ void windows_expire(struct mem *m, struct windows *w, const struct metric *x, in
 {
     for (uint32_t i = 0; i < w->n && w->has_today; i++)
         if (w->items[i].metric == x && from > w->items[i].from)
-            window_follow(m, &w->items[i], w->today, from);
+            window_move_to_day(m, &w->items[i], w->today, from);
 }
 
 void windows_clean_chunk(struct windows *w, uint32_t chunk, const uint64_t *gone)
@@ -259,7 +259,7 @@ void windows_clean_chunk(struct windows *w, uint32_t chunk, const uint64_t *gone
         for (uint32_t low = 0; low < c->cap; low++) {
             if (!bit_get(gone, low))
                 continue;
-            one->n_others -= stored_at(c, low) != 0;
+            one->n_nonzero -= stored_at(c, low) != 0;
             store(c, low, 0);
         }
     }

@@ -15,7 +15,8 @@ struct window_chunk {
     uint8_t *data; /* NULL: all are 0 */
     uint32_t cap;  /* values that `data` has room for, a multiple of 64; the rest are 0 */
     uint8_t width;
-    int64_t min, max; /* bounds of the stored numbers and 0, perhaps not tight; clamped to 64 bits */
+    int64_t min,
+        max; /* bounds of the stored numbers and 0, perhaps not tight; clamped to 64 bits */
 };
 
 struct window {
@@ -25,7 +26,7 @@ struct window {
     int32_t from, to; /* the days covered; none if from > to */
     struct window_chunk *chunks;
     uint32_t n_chunks;
-    uint64_t n_others; /* may include removed members */
+    uint64_t n_nonzero; /* may include removed members */
 };
 
 struct windows {

@@ -97,8 +97,8 @@ static void tell_schema(const struct state *s, const struct schema_version *v)
 
 static void follow_schema(struct state *s)
 {
-    enum index_followed done;
-    while ((done = index_follow_schema(s->index, machine_schema(s->machine))) == INDEX_IN_USE)
+    enum index_switch_result done;
+    while ((done = index_switch_schema(s->index, machine_schema(s->machine))) == INDEX_IN_USE)
         wait_for_queries();
     if (done == INDEX_EMPTIED)
         fill_index(s, "the schema changed");
@@ -137,7 +137,7 @@ static enum error_code new_index(struct state *s, struct error *err)
     s->index = index_new(machine_schema(s->machine));
     if (!s->index)
         return error_set(err, ERR_NOMEM, "index");
-    index_set_watch_events(s->index, s->options.watch_events);
+    index_set_transitions_max(s->index, s->options.watch_events);
     return ERR_OK;
 }
 

@@ -80,7 +80,7 @@ static enum error_code check_one(struct gather *g, struct bytes text, struct are
     enum error_code rc = expr_parse(text, g->schema, arena, &e, &g->err);
     if (rc != ERR_OK)
         return rc;
-    bool asked = catalogue_is_asked(e);
+    bool asked = catalogue_is_needed(e);
     *names |= asked;
     if (asked && !g->catalogue)
         return ERR_OK; /* looked at again with the catalogue */

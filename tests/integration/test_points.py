@@ -115,7 +115,7 @@ class CrowdTest(unittest.TestCase):
                              stdout=subprocess.PIPE, check=True, timeout=2 * WAIT_S).stdout.splitlines()
         if victim:
             c.kill(victim)
-        self.assertEqual(collections.Counter(line.split(":")[0] for line in out), {"ok": len(links) + 1, "balance too small": 499})
+        self.assertEqual(collections.Counter(line.split(":")[0] for line in out), {"ok": len(links) + 1, "insufficient balance": 499})
         got = account(c, key)
         self.assertEqual([e["message_id"] for e in got["entries"] if e["amount"] < 0], [f"rush{out.index('ok: 0', len(links))}"])
         self.assertEqual((got["balance"], c.json("get", key)["metrics"]["order"]["count"]), (0, 1))

@@ -35,7 +35,7 @@ class SegmentsTest(ClusterTest):
         for args, text in [
             (("define", "x", "tag("), "column 5"), (("define", "x", "nothing = 1"), "column 1: unknown trait"),
             (("define", "x", "segment(no)"), "column 1: unknown saved segment"),
-            (("define", "base", "segment(top)"), "circle"), (("define", "base", "segment(base)"), "itself"),
+            (("define", "base", "segment(top)"), "cycle"), (("define", "base", "segment(base)"), "itself"),
             (("define", "x" * 65, "true"), "64 bytes"), (("define", "", "true"), "missing name"),
             (("define", "x\ny", "true"), "control characters"),
             (("drop", "base"), "other segments use it: top"), (("drop", "no"), "no such saved segment"),

@@ -261,8 +261,7 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
         {"tag(a, b)", ERR_SYNTAX, "column 6: expected ')', found ','"},
         {"tag(13800138000)", ERR_SYNTAX, "column 5: expected a tag, found a number"},
         {"tag(last)", ERR_SYNTAX,
-         "column 5: expected a tag, found 'last' (a keyword that is meant as a name is written in "
-         "quotes)"},
+         "column 5: expected a tag, found 'last' (quote a keyword to use it as a name)"},
         {"12 = qty", ERR_SYNTAX, "column 1: expected a condition, found a number"},
         {"city", ERR_SYNTAX,
          "column 5: expected a comparison (= != < <= > >= in between), found the end"},
@@ -326,15 +325,15 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
         {"points > 5d ago", ERR_INVALID, "column 10: expected a number, found a window"},
         {"score = 1.0000001", ERR_INVALID, "column 9: expected a number of at most six decimals"},
         {"score = 9200000000000.1", ERR_INVALID,
-         "column 9: expected a number that is not so far out"},
+         "column 9: expected a number within the supported range"},
         {"qty = 9200000000000000001", ERR_INVALID,
-         "column 7: expected a number that is not so far out"},
+         "column 7: expected a number within the supported range"},
         {"qty between 2 and 1", ERR_INVALID,
          "column 13: expected the lower end first, found the upper one"},
         {"qty between 1.8 and 1.2", ERR_INVALID, "column 13: expected the lower end first"},
         {"birth = 5", ERR_INVALID, "column 9: expected a date such as 2026-01-31, found a number"},
         {"birth = 2026-02-30", ERR_INVALID,
-         "column 9: expected a date such as 2026-01-31, found none of the calendar"},
+         "column 9: expected a date such as 2026-01-31, found a day that does not exist"},
         {"birth = \"2026\"", ERR_INVALID,
          "column 9: expected a date such as 2026-01-31, found a text"},
         {"birth > 14d ago", ERR_INVALID,
@@ -373,7 +372,7 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
          "column 28: expected =, != or in after enum field 'category', found '>'"},
         {"count(order, 0d) > 1", ERR_INVALID, "column 14: expected a window of at least 1d"},
         {"count(order, 401d) > 1", ERR_INVALID,
-         "column 14: expected a window of at most 400d, for so long event 'order' is kept"},
+         "column 14: expected a window of at most 400d, the retention of event 'order'"},
         {"count(order, 99999999999999999999999d) > 1", ERR_INVALID,
          "column 14: expected a window of at most 400d"},
     };
@@ -499,7 +498,7 @@ static void test_expr_written_out_size_is_bounded(void **state)
 {
     struct fixture *f = *state;
     assert_repeated(f, repeated("", "level>none or ", 2000, "true"), ERR_TOO_LARGE,
-                    "column 1: expected at most 65536 bytes when written out in full, found more");
+                    "column 1: expected at most 65536 bytes in canonical form, found more");
     assert_repeated(f, repeated("", "level>none or ", 1900, "true"), ERR_OK, "");
 }
 

@@ -1,6 +1,6 @@
 /* Expressions that are too much: bounded, and given up when the asker says so. */
 #include "index_rig.h"
-#include "program.h"
+#include "program_internal.h"
 #include "index_internal.h"
 
 #include <setjmp.h>

@@ -26,7 +26,7 @@ static void test_watch_event_carries_position_and_time_of_its_entry(void **state
 {
     struct rig *r = *state;
     struct index_watch_place all = from_all();
-    struct index_watch_event e[2];
+    struct index_watch_transition e[2];
     size_t n;
     watch(r, "s", "tag(vip)");
     end(r, 4);
@@ -205,7 +205,7 @@ static void test_watch_redefined_gives_the_differences(void **state)
 static void test_watch_dropped_and_begun_again_refuses_old_places(void **state)
 {
     struct rig *r = *state;
-    struct index_watch_event e[1];
+    struct index_watch_transition e[1];
     size_t n;
     watch(r, "s", "tag(a)");
     end(r, 1);
@@ -227,7 +227,7 @@ static void test_watch_dropped_and_begun_again_refuses_old_places(void **state)
 static void test_watch_that_cannot_be_evaluated_says_so(void **state)
 {
     struct rig *r = *state;
-    struct index_watch_event e[1];
+    struct index_watch_transition e[1];
     size_t n;
     struct index_watch_place all = from_all();
     rig_add(r, 1);
@@ -255,9 +255,9 @@ static void test_watch_journals_share_one_bound(void **state)
     struct index_watch w[] = {{bytes_of_str("quiet"), bytes_of_str("tag(q)")},
                               {bytes_of_str("busy"), bytes_of_str("tag(b)")}};
     struct index_watch_stats stats;
-    struct index_watch_event e[PAGE_MAX];
+    struct index_watch_transition e[PAGE_MAX];
     size_t n;
-    index_set_watch_events(r->ix, 100);
+    index_set_transitions_max(r->ix, 100);
     index_set_watches(r->ix, w, 2);
     end(r, 1);
     struct index_watch_place quiet = from_all(), busy = from_all(), late;
@@ -271,7 +271,7 @@ static void test_watch_journals_share_one_bound(void **state)
     }
     index_get_watch_stats(r->ix, &stats);
     assert_int_equal(stats.watches, 2);
-    assert_int_equal(stats.events, 100);
+    assert_int_equal(stats.transitions, 100);
     assert_string_equal(events_after(r, "quiet", &quiet), "+1");
     assert_int_equal(read_some(r, "busy", &busy, PAGE_MAX, e, &n), ERR_TOO_OLD);
     /* 99 events are left, of entries 101 to 199: after 100 is the oldest place that is held. */
@@ -285,7 +285,7 @@ static void test_watch_journals_share_one_bound(void **state)
 static void test_watch_listing_is_as_of_its_entry(void **state)
 {
     struct rig *r = *state;
-    struct index_watch_event e[2];
+    struct index_watch_transition e[2];
     size_t n;
     struct index_watch_place all = from_all(), begun;
     watch(r, "s", "tag(a)");

@@ -116,7 +116,7 @@ static void test_rebuild_ends_listings_and_holds_queries_back(void **state)
     events[0].keep_days++;
     fill(r, 1, 10);
     (void)begin(r, "tag(t)", 7);
-    assert_int_equal(index_follow_schema(r->ix, &next), INDEX_EMPTIED);
+    assert_int_equal(index_switch_schema(r->ix, &next), INDEX_EMPTIED);
     assert_int_equal(index_keep_listing(r->ix, 7, &r->err), ERR_TOO_OLD);
     q.deadline_mono_ms = clock_mono_ms() + 50;
     assert_int_equal(index_count_members(r->ix, &q, &count, &r->err), ERR_TIMEOUT);

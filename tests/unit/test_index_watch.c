@@ -111,7 +111,7 @@ static void one_entry(struct world *w)
     index_end_entry(w->rig->ix, w->log_index, (msec_t)w->log_index);
 }
 
-static void fold(struct world *w, int i, const struct index_watch_event *e)
+static void fold(struct world *w, int i, const struct index_watch_transition *e)
 {
     struct follower *f = &w->followers[i];
     bool listed = e->time_ms == 0;
@@ -128,7 +128,8 @@ static void fold(struct world *w, int i, const struct index_watch_event *e)
     buf_put_u8(&w->seen[i], e->enter);
 }
 
-static bool is_same_event(const struct index_watch_event *a, const struct index_watch_event *b)
+static bool is_same_event(const struct index_watch_transition *a,
+                          const struct index_watch_transition *b)
 {
     return a->log_index == b->log_index && a->member == b->member && a->time_ms == b->time_ms &&
            a->enter == b->enter;
@@ -137,7 +138,7 @@ static bool is_same_event(const struct index_watch_event *a, const struct index_
 /* One page; false when there was nothing. */
 static bool follow(struct world *w, int i, size_t limit)
 {
-    struct index_watch_event e[PAGE_MAX];
+    struct index_watch_transition e[PAGE_MAX];
     const struct index_watch_place before = w->followers[i].place;
     struct index_watch_place again = before;
     char name[8];
@@ -149,7 +150,7 @@ static bool follow(struct world *w, int i, size_t limit)
     for (size_t k = 0; k < n; k++)
         fold(w, i, &e[k]);
     if (before.from == INDEX_WATCH_AFTER && n > 0) { /* the same place gives the same events */
-        struct index_watch_event twice[PAGE_MAX];
+        struct index_watch_transition twice[PAGE_MAX];
         size_t n_twice = 0;
         assert_int_equal(read_some(w->rig, name, &again, limit, twice, &n_twice), ERR_OK);
         assert_int_equal(n_twice, n);
@@ -287,7 +288,7 @@ static void dump(struct world *w, struct buf *out)
     for (int i = 0; i < WATCHES; i++) {
         const struct watch *x = w->rig->ix->core.watches.slots[i];
         for (uint32_t k = 0; x && k < x->journal.n; k++)
-            buf_put(out, journal_at(&x->journal, k), sizeof(struct journal_event));
+            buf_put(out, journal_at(&x->journal, k), sizeof(struct journal_transition));
         if (x)
             buf_put_bytes(out, x->text);
     }
@@ -320,7 +321,7 @@ static void test_watch_rebuilt_goes_on_with_the_same_events(void **state)
 {
     struct rig *r = *state;
     struct index_watch_place live = from_all(), rebuilt, old;
-    struct index_watch_event e[1];
+    struct index_watch_transition e[1];
     size_t n;
     watch(r, "s", "tag(a) and points >= 10");
     for (one_id m = 1; m <= 20; m++) {
@@ -374,7 +375,7 @@ static void *read_along(void *arg)
     struct error err;
     while (!t->wrong && (place.from != INDEX_WATCH_AFTER || place.log_index < LOUD_ENTRIES ||
                          place.member != UINT64_MAX)) {
-        struct index_watch_event e[16];
+        struct index_watch_transition e[16];
         size_t n = 0;
         if (index_watch_read(t->rig->ix, bytes_of_str("s"), &place, 16, 0, e, &n, &place, &err))
             t->wrong = "a read failed";

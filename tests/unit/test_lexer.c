@@ -129,15 +129,15 @@ static void test_lexer_refuses_with_a_column(void **state)
         {"a && b", "column 3: found '&'; write 'and'"},
         {"a | b", "column 3: found '|'; write 'or'"},
         {"!a", "column 1: found '!'; write 'not' or '!='"},
-        {"city = 'x'", "column 8: texts are written in double quotes"},
-        {"a ; b", "column 3: found ';', which means nothing here"},
+        {"city = 'x'", "column 8: use double quotes for text"},
+        {"a ; b", "column 3: found ';', which is not valid here"},
         {"a \x01", "column 3: found a control character"},
         {"30days", "column 1: expected a number, a date as"},
         {"1e3", "column 1: expected a number, a date as"},
         {"2026-01-31x", "column 1: expected a number, a date as"},
         {"2026-1-31", "column 1: expected a number, a date as"},
         {"-5d", "column 1: expected a number, a date as"},
-        {"- 5", "column 1: found '-', which means nothing here"},
+        {"- 5", "column 1: found '-', which is not valid here"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct token t = {0};

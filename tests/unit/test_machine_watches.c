@@ -216,7 +216,7 @@ static void end_entry(struct feed *f)
 static const char *news(struct feed *f, one_id *member)
 {
     static char text[32];
-    struct index_watch_event e[16];
+    struct index_watch_transition e[16];
     size_t n = 0;
     struct error err;
     if (index_watch_read(f->w->indexes[1], bytes_of_str("big"), &f->place, 16, 0, e, &n, &f->place,

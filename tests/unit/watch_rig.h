@@ -29,7 +29,7 @@ static inline void watch(struct rig *r, const char *name, const char *text)
 
 static inline enum error_code read_some(struct rig *r, const char *name,
                                         struct index_watch_place *place, size_t limit,
-                                        struct index_watch_event *out, size_t *n)
+                                        struct index_watch_transition *out, size_t *n)
 {
     return index_watch_read(r->ix, bytes_of_str(name), place, limit, 0, out, n, place, &r->err);
 }
@@ -39,7 +39,7 @@ static inline const char *events_after(struct rig *r, const char *name,
                                        struct index_watch_place *place)
 {
     static char text[1024];
-    struct index_watch_event e[PAGE_MAX];
+    struct index_watch_transition e[PAGE_MAX];
     size_t n = 0, len = 0;
     text[0] = '\0';
     do {

@@ -19,7 +19,7 @@
     X(DISK_FULL, 3, true, "disk full")                                                             \
     X(CORRUPT, 4, false, "damaged data")                                                           \
     X(MISMATCH, 5, false, "belongs to another cluster, shard or version")                          \
-    X(CONFIG, 6, false, "mistake in the cluster file")                                             \
+    X(CONFIG, 6, false, "invalid cluster file")                                                    \
     X(USAGE, 7, false, "wrong usage")                                                              \
     X(MALFORMED, 8, false, "malformed message")                                                    \
     X(TOO_LARGE, 9, false, "too large")                                                            \
@@ -28,20 +28,20 @@
     X(NOT_FOUND, 12, false, "not found")                                                           \
     X(NO_IDENTITY, 13, false, "no usable identity")                                                \
     X(BUSY, 14, true, "busy")                                                                      \
-    X(TIMEOUT, 15, true, "deadline passed")                                                        \
+    X(TIMEOUT, 15, true, "deadline exceeded")                                                      \
     X(UNAVAILABLE, 16, true, "not reachable")                                                      \
     X(NOT_LEADER, 17, true, "not the leader")                                                      \
-    X(WRONG_SHARD, 18, true, "slot is served elsewhere")                                           \
+    X(WRONG_SHARD, 18, true, "slot belongs to another shard")                                      \
     X(STALE_EPOCH, 19, true, "cluster map is stale")                                               \
     X(CANCELLED, 20, false, "cancelled")                                                           \
     X(SYNTAX, 21, false, "syntax error")                                                           \
     X(ERASED, 22, false, "erased")                                                                 \
     X(SHUTDOWN, 23, true, "shutting down")                                                         \
     X(INTERNAL, 24, false, "internal error")                                                       \
-    X(TOO_OLD, 25, false, "not kept any more")                                                     \
+    X(TOO_OLD, 25, false, "no longer available")                                                   \
     X(DENIED, 26, false, "not allowed")                                                            \
-    X(CONFLICT, 27, false, "not possible as things are")                                           \
-    X(SHORT, 28, false, "balance too small")
+    X(CONFLICT, 27, false, "conflicts with the current state")                                     \
+    X(SHORT, 28, false, "insufficient balance")
 
 enum error_code {
 #define X(name, wire, retry, text) ERR_##name = (wire),

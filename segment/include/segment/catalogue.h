@@ -58,7 +58,7 @@ const struct catalogue_entry *catalogue_find(const struct catalogue *c, struct b
 const struct expr *catalogue_expr(void *catalogue, struct bytes name);
 
 /* Does the expression refer to saved segments? */
-bool catalogue_is_asked(const struct expr *e);
+bool catalogue_is_needed(const struct expr *e);
 /* Checks that all referenced segments exist and are usable, and that the expanded expression is not
  * too large. ERR_UNKNOWN_NAME, ERR_INVALID, ERR_TOO_LARGE with the column. */
 enum error_code catalogue_check(const struct catalogue *c, const struct expr *e, struct error *err);

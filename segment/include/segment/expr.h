@@ -15,14 +15,12 @@
  *   literal  = name | number | date | days "ago"
  *   days     = digits "d"                   (whole days of the cluster's time zone, today included)
  *
- * A trait that a profile does not have satisfies no comparison, and `!=` and `not in` are
- * comparisons too; counters, counts and sums are 0 where nothing was counted. Keywords are
- * case-insensitive; a name may be bare ([A-Za-z_][A-Za-z0-9_]* and any non-ASCII letters, no
- * keyword) or quoted "..." with \" and \\. A level is the name of one, or `none` for who is below
- * the first; levels are ordered. Columns in errors count characters from 1. Nesting (parentheses,
- * `not`s, lists of numbers or dates), terms (a list of numbers has one for each, a `where` one for
- * each condition) and size are bounded (SEGMENT_*_MAX). docs/segment-language.md is the user's
- * text.
+ * An absent trait satisfies no comparison, not even `!=` or `not in`. Absent counters, counts and
+ * sums are 0. Keywords are case-insensitive. A name is bare ([A-Za-z_][A-Za-z0-9_]* and any
+ * non-ASCII letters, no keyword) or quoted "..." with \" and \\. Levels are ordered; `none` is
+ * below the first. Columns in errors count characters from 1. SEGMENT_*_MAX limit the size, the
+ * nesting (parentheses, `not`s, lists of numbers or dates) and the terms (one per number in a list,
+ * one per `where` condition). The user guide is docs/segment-language.md.
  */
 #ifndef SEGMENT_EXPR_H
 #define SEGMENT_EXPR_H

@@ -27,7 +27,7 @@ struct index;
 
 enum { INDEX_FORMAT_VERSION = 4, INDEX_CHUNK_BITS = 16 };
 
-/* Borrows the schema until index_follow_schema gives it another. NULL: out of memory. */
+/* Borrows the schema until index_switch_schema gives it another. NULL: out of memory. */
 struct index *index_new(const struct schema *schema);
 /* Selects the instruction set for this process's queries: auto (or NULL; the best available),
  * avx512, avx2 or plain. Call it before the first query. ERR_INVALID, listing the choices: the name
@@ -41,12 +41,12 @@ void index_free(struct index *ix);
 
 /* Switches to another schema and borrows it. Columns with the same meaning in both stay. The caller
  * must register windows again. */
-enum index_followed {
-    INDEX_FOLLOWS,
+enum index_switch_result {
+    INDEX_SWITCHED,
     INDEX_EMPTIED, /* members, watches and listings were dropped: refill, then publish */
     INDEX_IN_USE   /* queries are running: retry */
 };
-enum index_followed index_follow_schema(struct index *ix, const struct schema *schema);
+enum index_switch_result index_switch_schema(struct index *ix, const struct schema *schema);
 
 /* A change to a member, reported by the state machine. All bytes are borrowed for the call; nothing
  * is visible before index_publish. */
@@ -227,7 +227,7 @@ enum error_code index_count_explain(struct index *ix, const struct index_query *
  * listing expires after INDEX_LISTING_IDLE_MS without use. At INDEX_LISTINGS_MAX, the owner with
  * the most listings loses its least recently used one. Also ERR_BUSY. */
 enum { INDEX_LISTINGS_MAX = 64, INDEX_LISTING_IDLE_MS = 10 * 60 * 1000 };
-#define INDEX_LISTING_GONE "the listing is not kept any more: begin again"
+#define INDEX_LISTING_GONE "the listing has expired; start a new one"
 enum error_code index_begin_listing(struct index *ix, const struct index_query *q,
                                     uint64_t *members, struct error *err);
 /* Counts as a use. ERR_TOO_OLD, as from the list calls: the listing has expired. */

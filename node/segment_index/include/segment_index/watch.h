@@ -13,7 +13,7 @@
 
 #include <segment_index/index.h>
 
-enum { INDEX_WATCHES_MAX = 64, INDEX_WATCH_EVENTS = 1 << 20 };
+enum { INDEX_WATCHES_MAX = 64, INDEX_WATCH_TRANSITIONS = 1 << 20 };
 
 /* --- writer: the state's owner --- */
 
@@ -30,7 +30,7 @@ void index_set_watches(struct index *ix, const struct index_watch *watches, size
 void index_end_entry(struct index *ix, uint64_t log_index, msec_t time_ms);
 /* Limits the transitions in all journals together (default INDEX_WATCH_TRANSITIONS). At the limit
  * the fullest journal drops its oldest. Call it before the first entry. */
-void index_set_watch_events(struct index *ix, uint64_t n);
+void index_set_transitions_max(struct index *ix, uint64_t n);
 /* Transitions journalled since index_new or index_load, for waking waiting readers. Changes only in
  * index_publish and in calls that apply directly. */
 uint64_t index_watch_pushed(const struct index *ix);
@@ -50,7 +50,7 @@ struct index_watch_place {
     one_id member; /* UINT64_MAX: after the whole entry */
 };
 
-struct index_watch_event {
+struct index_watch_transition {
     uint64_t log_index;
     one_id member;
     msec_t time_ms; /* of the entry; 0: part of the initial listing */
@@ -65,11 +65,11 @@ struct index_watch_event {
  * ERR_NOMEM. */
 enum error_code index_watch_read(struct index *ix, struct bytes name,
                                  const struct index_watch_place *place, size_t limit,
-                                 msec_t deadline_mono_ms, struct index_watch_event *out,
+                                 msec_t deadline_mono_ms, struct index_watch_transition *out,
                                  size_t *n_out, struct index_watch_place *next, struct error *err);
 
 struct index_watch_stats {
-    uint64_t watches, events, bytes; /* bytes: bitmaps and journals */
+    uint64_t watches, transitions, bytes; /* bytes: bitmaps and journals */
 };
 /* Writer's thread. */
 void index_get_watch_stats(const struct index *ix, struct index_watch_stats *out);

@@ -1,8 +1,8 @@
 /* An expression compiled for one query. Names are resolved to sets and columns, and each
  * conjunction has its cheap and selective terms first. A program lives in the query's arena and is
  * valid while the query is inside the gate. */
-#ifndef SEGMENT_INDEX_PROGRAM_H
-#define SEGMENT_INDEX_PROGRAM_H
+#ifndef SEGMENT_INDEX_PROGRAM_INTERNAL_H
+#define SEGMENT_INDEX_PROGRAM_INTERNAL_H
 
 #include "core.h"
 #include "reg.h"
@@ -42,7 +42,8 @@ struct node {
     const bool *combos; /* which combinations count; NULL: all */
     const struct window *window;
     const struct recency *seen;
-    const struct expr *source; /* the source term; NULL for an operator, or for combined terms, which are then its children */
+    const struct expr *source; /* the source term; NULL for an operator, or for combined terms,
+                                  which are then its children */
     uint32_t id;               /* below the program's number of nodes */
 };
 
@@ -67,7 +68,7 @@ struct run {
     /* Per position: overflows minus underflows of the total. Nonzero means that the sum is outside
      * 64 bits. Valid if `has_overflow`. */
     int32_t *carries;
-    bool beyond;
+    bool has_overflow;
     uint64_t touched[CHUNK_WORDS];
     /* Checked between chunks, and within a chunk after RUN_WORK_MAX. */
     msec_t deadline_mono_ms;
