@@ -101,7 +101,7 @@ static void test_catalogue_refuses_what_is_no_segment(void **state)
         {"x", "tag(a) or segment(none)", ERR_UNKNOWN_NAME, "column 11: unknown saved segment"},
         {"x", "segment(x)", ERR_INVALID, "itself"},
         {"base", "segment(top)", ERR_INVALID, "cycle"},
-        {"base", "tag(a) and segment(middle)", ERR_INVALID, "column 12: this segment names"},
+        {"base", "tag(a) and segment(middle)", ERR_INVALID, "column 12: this segment refers to"},
         {"", "true", ERR_INVALID, "1 to 64"},
         {"a\nb", "true", ERR_INVALID, "control"},
         {"\xff", "true", ERR_INVALID, "UTF-8"},

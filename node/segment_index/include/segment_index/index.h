@@ -227,7 +227,7 @@ enum error_code index_count_explain(struct index *ix, const struct index_query *
  * listing expires after INDEX_LISTING_IDLE_MS without use. At INDEX_LISTINGS_MAX, the owner with
  * the most listings loses its least recently used one. Also ERR_BUSY. */
 enum { INDEX_LISTINGS_MAX = 64, INDEX_LISTING_IDLE_MS = 10 * 60 * 1000 };
-#define INDEX_LISTING_GONE "the listing has expired; start a new one"
+#define INDEX_LISTING_GONE "the listing has expired: begin again"
 enum error_code index_begin_listing(struct index *ix, const struct index_query *q,
                                     uint64_t *members, struct error *err);
 /* Counts as a use. ERR_TOO_OLD, as from the list calls: the listing has expired. */
