@@ -10,8 +10,7 @@
 
 enum { GO_ON_PAGES = 64, SUM_BYTES = 4, NUMBER_BYTES = 8 };
 
-/* The page of one depth on the way down. Its keys are not below `low` and are below `high`; no
- * data: no such bound. */
+/* The current page at one depth. Its keys are in [low, high); NULL data means no bound. */
 struct level {
     uint8_t *page;
     unsigned n, at;
@@ -23,15 +22,15 @@ enum tree_kind { TREE_FREE, TREE_MAIN, TREE_ROWS };
 struct walk {
     const struct pages_file *file;
     const struct meta_page *meta;
-    const struct disk_keys *keys; /* NULL: every page is looked at */
+    const struct disk_keys *keys; /* NULL: check every page */
     struct error *err;
     uint64_t page_bytes, n_pages;
-    uint8_t *taken; /* a bit a page: in a tree, or free */
+    uint8_t *taken; /* one bit per page: seen in a tree or in the free list */
     uint64_t n_taken;
     struct level levels[DEPTH_MAX];
-    uint8_t *value; /* of overflow pages */
+    uint8_t *value; /* buffer for a value in overflow pages */
     size_t value_cap;
-    enum tree_kind kind; /* of the tree that is walked, as what follows */
+    enum tree_kind kind; /* of the current tree, like `seen` */
     struct tree seen;
     struct tree named[DISK_DBS_MAX];
     size_t n_named;
@@ -71,8 +70,8 @@ static enum error_code damaged(const struct walk *w, uint64_t page, const char *
                      (unsigned long long)page, what);
 }
 
-/* Each page has one place. */
-static bool take_pages(struct walk *w, uint64_t first, uint64_t n)
+/* Marks pages as seen. False: out of range, or seen before. */
+static bool mark_pages(struct walk *w, uint64_t first, uint64_t n)
 {
     if (first < N_METAS || first >= w->n_pages || n == 0 || n > w->n_pages - first)
         return false;
@@ -93,7 +92,7 @@ static uint64_t child_of(const struct node *n)
     return (uint64_t)n->low | (uint64_t)n->high << 16 | (uint64_t)n->flags << 32;
 }
 
-/* The node in its page; false: it does not lie in the page. */
+/* Reads entry `i`. False: it extends beyond the page. */
 static bool read_entry(const struct walk *w, const uint8_t *page, bool is_leaf, unsigned i,
                        struct entry *e)
 {
@@ -140,11 +139,11 @@ static enum error_code check_nodes(const struct walk *w, const struct level *l, 
     for (unsigned i = 0; i < l->n; i++) {
         struct entry e;
         if (!read_entry(w, l->page, is_leaf, i, &e))
-            return damaged(w, number, "an entry does not lie in it");
+            return damaged(w, number, "an entry is out of bounds");
         uint64_t size = NODE_HEADER_BYTES + e.key.len + e.value_len;
         bytes += size + size % 2;
         if (!is_leaf && i == 0)
-            continue; /* LMDB does not look at this key */
+            continue; /* LMDB ignores this key */
         if (e.key.len == 0 || (w->kind == TREE_FREE && e.key.len != NUMBER_BYTES) ||
             !is_in_order(w, l, before, e.key))
             return damaged(w, number, "a key is out of order");
@@ -156,10 +155,10 @@ static enum error_code check_nodes(const struct walk *w, const struct level *l, 
 /* Reads page `number` into the level, whose bounds are set. */
 static enum error_code enter(struct walk *w, struct level *l, uint64_t number, bool is_leaf)
 {
-    if (!take_pages(w, number, 1))
-        return damaged(w, number, "is in two places, or not in the file");
+    if (!mark_pages(w, number, 1))
+        return damaged(w, number, "is used twice, or lies outside the file");
     if (w->file->go_on && w->n_taken % GO_ON_PAGES == 0 && !w->file->go_on(w->file->ctx))
-        return error_set(w->err, ERR_CANCELLED, "%s: not looked at to the end", w->file->path);
+        return error_set(w->err, ERR_CANCELLED, "%s: the check was cancelled", w->file->path);
     enum error_code rc =
         pages_read(w->file, number * w->page_bytes, l->page, w->page_bytes, w->err);
     if (rc != ERR_OK)
@@ -167,7 +166,7 @@ static enum error_code enter(struct walk *w, struct level *l, uint64_t number, b
     struct page_header h;
     memcpy(&h, l->page, sizeof h);
     if (h.number != number || h.flags != (is_leaf ? PAGE_LEAF : PAGE_BRANCH))
-        return damaged(w, number, "is not the page that belongs there");
+        return damaged(w, number, "has the wrong page number or type");
     l->n = h.lower < PAGE_HEADER_BYTES ? 0 : (h.lower - PAGE_HEADER_BYTES) / 2U;
     unsigned least = is_leaf || w->kind == TREE_FREE ? 1 : 2;
     if (l->n < least || h.lower % 2 || h.lower > h.upper || h.upper > w->page_bytes)
@@ -179,9 +178,9 @@ static enum error_code enter(struct walk *w, struct level *l, uint64_t number, b
     return check_nodes(w, l, number, is_leaf, h.upper);
 }
 
-/* --- what a leaf holds --- */
+/* --- leaf contents --- */
 
-/* `e->value` is the number of the first of its own pages: reads them. */
+/* Reads a value from overflow pages; `e->value` holds the number of the first page. */
 static enum error_code read_big(struct walk *w, uint64_t number, struct entry *e)
 {
     struct page_header h;
@@ -194,15 +193,15 @@ static enum error_code read_big(struct walk *w, uint64_t number, struct entry *e
         return rc;
     uint64_t n = h.lower | (uint64_t)h.upper << 16;
     uint64_t least = (PAGE_HEADER_BYTES - 1 + size) / w->page_bytes + 1;
-    if (h.number != first || h.flags != PAGE_OVERFLOW || n < least || !take_pages(w, first, n))
-        return damaged(w, first, "does not hold the value that belongs there");
+    if (h.number != first || h.flags != PAGE_OVERFLOW || n < least || !mark_pages(w, first, n))
+        return damaged(w, first, "is not a valid overflow page for its value");
     w->seen.overflow_pages += n;
     if (size > w->value_cap) {
         free(w->value);
         w->value_cap = 0;
         w->value = malloc(size);
         if (!w->value)
-            return error_set(w->err, ERR_NOMEM, "%s: no memory to look at it", w->file->path);
+            return error_set(w->err, ERR_NOMEM, "%s: no memory to check it", w->file->path);
         w->value_cap = size;
     }
     rc = pages_read(w->file, first * w->page_bytes + PAGE_HEADER_BYTES, w->value, size, w->err);
@@ -211,7 +210,7 @@ static enum error_code read_big(struct walk *w, uint64_t number, struct entry *e
     return rc;
 }
 
-/* A count, then the numbers of free pages, falling. */
+/* A free list entry: a count, then page numbers in descending order. */
 static enum error_code take_free(struct walk *w, uint64_t number, const struct entry *e)
 {
     uint64_t txn, n, before = UINT64_MAX;
@@ -224,7 +223,7 @@ static enum error_code take_free(struct walk *w, uint64_t number, const struct e
     for (uint64_t i = 1; i <= n; i++) {
         uint64_t page;
         memcpy(&page, e->value + i * sizeof page, sizeof page);
-        if (page >= before || !take_pages(w, page, 1))
+        if (page >= before || !mark_pages(w, page, 1))
             return damaged(w, number, "the free list is damaged");
         before = page;
     }
@@ -235,7 +234,7 @@ static enum error_code take_named(struct walk *w, uint64_t number, const struct 
 {
     struct tree t;
     if ((e->node.flags & NODE_TREE) == 0)
-        return ERR_OK; /* the stamp has a sum of its own */
+        return ERR_OK; /* the stamp has its own checksum */
     if (e->value_len != sizeof t || w->n_named == DISK_DBS_MAX)
         return damaged(w, number, "the record of a database is damaged");
     memcpy(&t, e->value, sizeof t);
@@ -253,7 +252,7 @@ static enum error_code check_row(const struct walk *w, uint64_t number, const st
     memcpy(&sum, e->value, sizeof sum);
     struct bytes value = bytes_of(e->value + SUM_BYTES, e->value_len - SUM_BYTES);
     return sum == disk_checksum(e->key, value) ? ERR_OK
-                                               : damaged(w, number, "a row's check sum is wrong");
+                                               : damaged(w, number, "a row's checksum is wrong");
 }
 
 static enum error_code check_leaf(struct walk *w, const struct level *l, uint64_t number)
@@ -261,10 +260,10 @@ static enum error_code check_leaf(struct walk *w, const struct level *l, uint64_
     enum error_code rc = ERR_OK;
     for (unsigned i = 0; i < l->n && rc == ERR_OK; i++) {
         struct entry e;
-        (void)read_entry(w, l->page, true, i, &e); /* check_nodes has seen that it is there */
+        (void)read_entry(w, l->page, true, i, &e); /* validated by check_nodes */
         w->seen.entries++;
         if (e.node.flags & ~(w->kind == TREE_MAIN ? NODE_BIG | NODE_TREE : NODE_BIG))
-            return damaged(w, number, "an entry is of no known kind");
+            return damaged(w, number, "an entry has unknown flags");
         if (e.node.flags & NODE_BIG)
             rc = read_big(w, number, &e);
         if (rc != ERR_OK)
@@ -288,7 +287,7 @@ static struct bytes lower_bound_of(const struct walk *w, const struct level *l, 
     return e.key;
 }
 
-/* What is below the next child's lower bound. */
+/* The exclusive upper bound: the next child's lower bound. */
 static struct bytes upper_bound_of(const struct walk *w, const struct level *l, unsigned child)
 {
     return child + 1 < l->n ? lower_bound_of(w, l, child + 1) : l->high;
@@ -308,8 +307,8 @@ static uint64_t count_below(const struct disk_keys *keys, struct bytes bound)
     return from;
 }
 
-/* Those that a write of the keys may touch are where these belong, and the pages beside them, with
- * which LMDB levels out. The next one from `child` on; l->n: none. */
+/* The first child from `child` on that a write of the keys may touch; l->n: none. A write touches
+ * the pages of its keys and, when LMDB rebalances, their siblings. */
 static unsigned next_wanted(const struct walk *w, const struct level *l, unsigned child)
 {
     if (!w->keys || w->kind != TREE_ROWS)
@@ -324,8 +323,8 @@ static unsigned next_wanted(const struct walk *w, const struct level *l, unsigne
     return child;
 }
 
-/* The disk works on all of them at once, where they are not in memory. */
-static void announce_children(const struct walk *w, const struct level *l)
+/* Lets the disk read uncached children in parallel. */
+static void prefetch_children(const struct walk *w, const struct level *l)
 {
     for (unsigned i = next_wanted(w, l, 0); i < l->n; i = next_wanted(w, l, i + 1)) {
         struct entry e;
@@ -335,7 +334,7 @@ static void announce_children(const struct walk *w, const struct level *l)
     }
 }
 
-/* Goes to the next child of the page at `depth`, and says its number. */
+/* Advances to the next child of the page at `depth`; returns its page number. */
 static uint64_t next_child(struct walk *w, unsigned depth)
 {
     struct level *l = &w->levels[depth], *below = l + 1;
@@ -347,10 +346,11 @@ static uint64_t next_child(struct walk *w, unsigned depth)
     return child_of(&e.node);
 }
 
-static bool is_as_counted(const struct tree *said, const struct tree *seen)
+static bool counts_match(const struct tree *expected, const struct tree *seen)
 {
-    return said->branch_pages == seen->branch_pages && said->leaf_pages == seen->leaf_pages &&
-           said->overflow_pages == seen->overflow_pages && said->entries == seen->entries;
+    return expected->branch_pages == seen->branch_pages &&
+           expected->leaf_pages == seen->leaf_pages &&
+           expected->overflow_pages == seen->overflow_pages && expected->entries == seen->entries;
 }
 
 static enum error_code walk_tree(struct walk *w, const struct tree *t, enum tree_kind kind)
@@ -358,7 +358,7 @@ static enum error_code walk_tree(struct walk *w, const struct tree *t, enum tree
     w->kind = kind;
     w->seen = (struct tree){0};
     if ((t->root == NO_ROOT) != (t->depth == 0) || t->depth > DEPTH_MAX)
-        return damaged(w, t->root, "is no root of a tree");
+        return damaged(w, t->root, "is not a valid root page");
     uint64_t number = t->root;
     unsigned depth = 0;
     w->levels[0].low = w->levels[0].high = (struct bytes){0};
@@ -372,14 +372,14 @@ static enum error_code walk_tree(struct walk *w, const struct tree *t, enum tree
             return rc;
         l->at = is_leaf ? l->n : next_wanted(w, l, 0);
         if (!is_leaf)
-            announce_children(w, l);
+            prefetch_children(w, l);
         while (depth > 0 && w->levels[depth].at == w->levels[depth].n)
             depth--;
         if (w->levels[depth].at == w->levels[depth].n)
             break;
         number = next_child(w, depth++);
     }
-    return (w->keys && kind == TREE_ROWS) || is_as_counted(t, &w->seen)
+    return (w->keys && kind == TREE_ROWS) || counts_match(t, &w->seen)
                ? ERR_OK
                : damaged(w, t->root, "its tree has lost pages or rows");
 }
@@ -414,7 +414,7 @@ enum error_code pages_walk(const struct pages_file *f, const struct meta_page *m
             w.levels[i].page = pages + i * w.page_bytes;
         rc = walk_all(&w);
     } else {
-        (void)error_set(err, ERR_NOMEM, "%s: no memory to look at it", f->path);
+        (void)error_set(err, ERR_NOMEM, "%s: no memory to check it", f->path);
     }
     free(w.value);
     free(pages);
