@@ -80,7 +80,7 @@ void calls_close(struct calls *t);
 struct oneid_call *calls_start(struct calls *t, const struct step *first, uint32_t deadline_ms);
 /* Cancels the open calls with these numbers, and tells the routers. False: there were none. */
 bool calls_cancel(struct calls *t, uint64_t first, uint64_t last);
-/* Cancels all open calls without I/O: the routers will see the connections end. */
+/* Cancels all open calls without I/O: the routers will see the connections close. */
 void calls_abandon(struct calls *t);
 /* Frees the place of an ended call, and returns its result. */
 struct oneid_result *call_release(struct oneid_call *call);

@@ -55,7 +55,7 @@ static struct step link_step(struct named_identity pair[2], bool force, step_cb 
 static struct oneid_result *on_linked(struct oneid_call *call, struct oneid_result *r)
 {
     (void)call;
-    return result_explain(r, ONEID_ERR_NOT_FOUND, "nobody has the first identity");
+    return result_explain(r, ONEID_ERR_NOT_FOUND, "no person has the first identity");
 }
 
 struct oneid_call *oneid_link(struct oneid_client *c, const struct oneid_identity *a,

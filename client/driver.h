@@ -40,8 +40,8 @@ struct driver {
     struct wakeup loop_wakeup;
 
     _Atomic unsigned wakers;      /* threads in driver_wake or driver_interrupt */
-    _Atomic bool is_woken;        /* the poll shall return */
-    _Atomic uint64_t interrupted; /* the calls up to this number shall end */
+    _Atomic bool is_woken;        /* the poll should return */
+    _Atomic uint64_t interrupted; /* the calls up to this number should end */
     uint64_t cancelled;           /* the calls up to this number have ended */
 };
 

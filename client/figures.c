@@ -1,4 +1,4 @@
-/* The figures and the check of the shards (admin.h). */
+/* The statistics and the check of the shards (admin.h). */
 #include "client.h"
 
 enum { PAUSE_MIN_MS = 25, PAUSE_MAX_MS = 1000 };

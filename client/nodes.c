@@ -1,4 +1,4 @@
-/* The cluster map and its tasks (admin.h). */
+/* The cluster map and node tasks (admin.h). */
 #include "client.h"
 
 #include <cluster/placement.h>

@@ -17,7 +17,7 @@ static enum error_code check_options(const struct oneid_options *o, struct error
     if (!o->routers || o->n_routers == 0)
         return error_set(err, ERR_USAGE, "no router given");
     if (o->n_routers > ROUTERS_MAX)
-        return error_set(err, ERR_USAGE, "%zu routers, at most %d are taken", o->n_routers,
+        return error_set(err, ERR_USAGE, "%zu routers given, at most %d are allowed", o->n_routers,
                          ROUTERS_MAX);
     for (size_t i = 0; i < o->n_routers; i++) {
         if (!o->routers[i])

@@ -29,7 +29,7 @@ enum {
     NEAR = 4, /* the same for its owner */
     MESSAGE_MEMORY_MAX = 512 << 20,
     LOG_LINE_MAX = 384,
-    STALE_MS = 10000 /* a connection silent for so long is made anew */
+    STALE_MS = 10000 /* a connection that is silent this long is reopened */
 };
 
 struct router_link {
@@ -164,11 +164,11 @@ static void end_late(struct transport *c, struct exchange *x)
     const struct link *link = c->routers[x->router].link;
     enum link_trouble trouble = heard ? LINK_NO_TROUBLE : link_trouble(link);
     if (trouble != LINK_NO_TROUBLE) {
-        (void)snprintf(text, sizeof text, "%s %s", c->routers[x->router].endpoint,
-                       trouble == LINK_KEY_REFUSED
-                           ? "does not allow this client's key"
-                           : "is not the router that the key is known of, or speaks plain text, or "
-                             "does not take ours");
+        (void)snprintf(
+            text, sizeof text, "%s %s", c->routers[x->router].endpoint,
+            trouble == LINK_KEY_REFUSED
+                ? "does not allow this client's key"
+                : "has another key than expected, speaks plain text, or does not accept our key");
         end_with_error(c, x, ERR_DENIED, text);
         return;
     }
@@ -352,14 +352,14 @@ struct exchange *transport_start(struct transport *c, struct request *r, uint32_
 
 /* --- sending again --- */
 
-/* The router is told the time that is left by now. */
+/* Tells the router the remaining time. */
 static void renew_deadline(struct transport *c, struct exchange *x, msec_t now)
 {
     struct request *r = NULL;
     size_t n = 0;
     arena_reset(&c->message);
     if (request_decode(buf_bytes(&x->item), 1, &c->message, &r, &n, NULL) != ERR_OK)
-        return; /* out of memory: the old number does, the deadline here counts */
+        return; /* out of memory: the old value will do, since the client enforces the deadline */
     assert(n == 1);
     struct buf item = {0};
     r->deadline_ms = time_left(x, now);
@@ -373,7 +373,7 @@ static void send_again(struct transport *c, struct exchange *x, msec_t now)
     if (has_met_silence(c, x))
         leave_router(c, x->router);
     else if (x->state == EXCHANGE_SENT && x->patience_ms < PATIENCE_DOUBLINGS_MS)
-        x->patience_ms *= 2; /* the router lives: the work takes its time */
+        x->patience_ms *= 2; /* the router is alive, and the work is just slow */
     size_t to = c->active != x->router ? c->active : next_router(c, x->router);
     renew_deadline(c, x, now);
     enqueue_at(c, x, to);
@@ -523,8 +523,8 @@ static void report_link(const struct transport *c, struct router_link *r, bool h
     r->trouble = trouble;
 }
 
-/* Requests that were sent on a connection that has ended are sent again at once. An idle client
- * learns of the end only after it has sent its next request. */
+/* Resends the requests of a closed connection at once. An idle client notices the close only after
+ * it has sent its next request. */
 static void look_at_links(struct transport *c, msec_t now)
 {
     for (size_t i = 0; i < c->n_routers; i++) {

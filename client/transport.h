@@ -1,4 +1,4 @@
-/* Delivers requests to routers: batches, retries, fail-over and deadlines.
+/* Delivers requests to routers: batches, retries, failover and deadlines.
  *
  * It never blocks and has no lock: one thread at a time may use it. Times are monotonic. */
 #ifndef CLIENT_TRANSPORT_H

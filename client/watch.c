@@ -11,7 +11,7 @@
 enum {
     WAIT_DEFAULT_MS = 5000,
     ANSWER_MS = 2000,    /* a default deadline leaves the router at least this beyond the wait */
-    READS_DEFAULT = 200, /* a reader's key may make so many requests a second */
+    READS_DEFAULT = 200, /* a reader's key may make this many requests a second */
     READ_MS = 10,        /* planned for each read: half of that rate */
     READS_OPEN_MAX = 64
 };

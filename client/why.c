@@ -20,8 +20,8 @@ static size_t other_end(const struct oneid_edge *e, size_t node)
     return e->a == node ? e->b : e->a;
 }
 
-/* Breadth-first from `goal`: for each node 1 + its edge towards that; 0: there is none. The ends of
- * edge i are 2 i + 1 and 2 i + 2, in one list for each node. NULL: no memory. */
+/* Breadth-first search from `goal`. Returns for each node 1 + its edge towards the goal; 0: none.
+ * The ends of edge i are 2 i + 1 and 2 i + 2, in one list for each node. NULL: no memory. */
 static size_t *ways_to(struct builder *b, const struct oneid_graph *g, size_t goal)
 {
     size_t *first = builder_zeroed(b, g->n_nodes, sizeof *first);
@@ -84,7 +84,7 @@ static void find_apart(struct builder *b, const struct oneid_graph *g,
 static struct oneid_result *on_first_graph(struct oneid_call *call, struct oneid_result *r)
 {
     if (r->code != ONEID_OK)
-        return result_explain(r, ONEID_ERR_NOT_FOUND, "nobody has the first identity");
+        return result_explain(r, ONEID_ERR_NOT_FOUND, "no person has the first identity");
     const struct oneid_graph *first = r->person.graph, *second = call->kept->person.graph;
     struct oneid_why *why = &r->person.why;
     size_t goal = find_node(first, &second->nodes[second->asked]->id);
@@ -105,7 +105,7 @@ static struct oneid_result *on_second_graph(struct oneid_call *call, struct onei
 {
     const struct named_identity *first = call->state;
     if (r->code != ONEID_OK)
-        return result_explain(r, ONEID_ERR_NOT_FOUND, "nobody has the second identity");
+        return result_explain(r, ONEID_ERR_NOT_FOUND, "no person has the second identity");
     call->kept = r;
     return call_continue(call, graph_step(*first, on_first_graph));
 }

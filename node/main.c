@@ -26,7 +26,7 @@ static const char USAGE[] =
 struct options {
     const char *config, *log;
     long node;
-    unsigned restarts; /* that the process made by itself lately */
+    unsigned restarts; /* recent automatic restarts */
 };
 
 static bool parse_options(int argc, char **argv, struct options *o)
@@ -46,7 +46,7 @@ static bool parse_options(int argc, char **argv, struct options *o)
     return optind == argc && o->config && o->node > 0 && o->node <= UINT16_MAX;
 }
 
-/* Waits for the signal to end; all threads have them blocked, so only this one takes them. */
+/* Waits for a stop signal. All threads block these signals, so only this call receives them. */
 static void wait_for_end(const sigset_t *set, struct log *log)
 {
     for (;;) {
@@ -59,13 +59,13 @@ static void wait_for_end(const sigset_t *set, struct log *log)
         }
         struct error err;
         if (log_reopen(log, &err) != ERR_OK)
-            log_event(log, LOG_LEVEL_ERROR, "log_not_reopened", "text=\"%s\"", err.msg);
+            log_event(log, LOG_LEVEL_ERROR, "log_reopen_failed", "text=\"%s\"", err.msg);
         else
             log_event(log, LOG_LEVEL_INFO, "log_reopened", "signal=%d", sig);
     }
 }
 
-/* Says why on both channels and takes the log. */
+/* Reports the error on stderr and in the log. Takes the log. */
 static int start_failed(const struct options *o, struct log *log, const struct error *err)
 {
     log_event(log, LOG_LEVEL_ERROR, "start_failed", "code=%s text=\"%s\"", error_name(err->code),
@@ -95,10 +95,10 @@ static int run(const struct options *o, const struct cluster_config *config, con
     log_event(log, LOG_LEVEL_INFO, "index_kernels", "name=%s", index_kernels());
     if (o->restarts > 0)
         log_event(log, LOG_LEVEL_WARN, "restarted",
-                  "times=%u text=\"by itself, because of a damaged file: all are looked at\"",
+                  "times=%u text=\"automatic restart after a damaged file: all files are checked\"",
                   o->restarts);
     enum error_code rc = host_open(config, (node_id)o->node, log, &host, &err);
-    if (rc == ERR_SHUTDOWN) { /* told to, while it waited for the others */
+    if (rc == ERR_SHUTDOWN) { /* stopped while it waited for the other nodes */
         log_event(log, LOG_LEVEL_INFO, "stopped", "text=\"%s\"", err.msg);
         log_close(log);
         return 0;

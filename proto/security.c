@@ -39,7 +39,7 @@ static const char *const REFUSAL_EVENTS[REFUSALS] = {[REFUSED_UNKNOWN] = "key_un
                                                      [REFUSED_HANDSHAKE] = "handshake_failed",
                                                      [REFUSED_REVOKED] = "key_revoked",
                                                      [REFUSED_ROLE] = "role_denied",
-                                                     [REFUSED_LIMIT] = "key_over_its_limit"};
+                                                     [REFUSED_LIMIT] = "key_over_limit"};
 
 static _Atomic uint64_t *counter_of(struct security *s, enum refusal kind)
 {
@@ -60,7 +60,7 @@ static _Atomic uint64_t *counter_of(struct security *s, enum refusal kind)
 void security_note(struct security *s, enum refusal kind, const char *name, const char *fingerprint,
                    const char *why)
 {
-    if (kind != REFUSED_LIMIT) /* counted by which limit it was */
+    if (kind != REFUSED_LIMIT) /* counted by limit */
         count(counter_of(s, kind));
     msec_t now = clock_mono_ms();
     lock(s);
@@ -147,7 +147,7 @@ static bool add_key(struct security *s, const struct trusted *who)
     return true;
 }
 
-/* `now` NULL: the key is revoked. It keeps its grant, for the requests that are under way. */
+/* `now` NULL: the key is revoked. It keeps its grant, for the requests that are in progress. */
 static void update_key(struct trusted *who, const struct trusted *now)
 {
     who->roles = 0;
@@ -158,8 +158,7 @@ static void update_key(struct trusted *who, const struct trusted *now)
     (void)grant_keep(who->grant);
 }
 
-/* Makes the list the one that counts; takes it. False: there is no room for its keys, and the old
- * list still counts. */
+/* Activates the list, and takes it. False: its keys do not fit, and the old list stays. */
 static bool take_list(struct security *s, struct trust_list *list)
 {
     bool ok = true;
@@ -450,7 +449,7 @@ void security_reload(struct security *s)
         lock(s);
         size_t n = s->trust->n;
         unlock(s);
-        log_event(s->log, LOG_LEVEL_INFO, "allowed_keys_read", "keys=%zu", n);
+        log_event(s->log, LOG_LEVEL_INFO, "allowed_keys_loaded", "keys=%zu", n);
         return;
     }
     if (!has_changed)

@@ -1,4 +1,4 @@
-/* Security as a cluster file says it: which files hold the keys of a process, a tool, a server. */
+/* Finds the key files of processes, tools and servers from the cluster file. */
 #include "keyring.h"
 #include "net/net.h"
 
@@ -44,7 +44,7 @@ static enum error_code secure_with(struct net *n, const struct cluster_config *c
     return rc;
 }
 
-/* A process whose key nobody knows would be refused everywhere, which is hard to find out there. */
+/* A process with an unlisted key is refused everywhere. That is easier to diagnose here. */
 static void check_own(struct net *n, const struct key_pair *own, const char *name, struct log *log)
 {
     char keys[SERVER_KEYS_MAX][KEY_SIZE], fingerprint[FINGERPRINT_SIZE];
@@ -60,7 +60,8 @@ static void check_own(struct net *n, const struct key_pair *own, const char *nam
         log_event(log, LOG_LEVEL_INFO, "secured", "fingerprint=%s", fingerprint);
     else
         log_event(log, LOG_LEVEL_ERROR, "own_key_not_allowed",
-                  "fingerprint=%s text=\"%s has no line '%s node %s': nobody will talk to us\"",
+                  "fingerprint=%s text=\"%s has no line '%s node %s': other processes will refuse "
+                  "this one\"",
                   fingerprint, s->allowed, own->public_key, name);
 }
 
@@ -153,7 +154,7 @@ enum error_code client_keys_open(const struct cluster_config *c, const char *key
     *out = (struct client_keys){.key_file = NULL};
     if (c->security.plain)
         return key_file ? error_set(err, ERR_USAGE,
-                                    "%s says security: none, so that no key is of use", c->path)
+                                    "%s says security: none, so a key cannot be used", c->path)
                         : ERR_OK;
     enum error_code rc = trust_read(c->security.allowed, &t, err);
     if (rc == ERR_OK)

@@ -122,7 +122,7 @@ static enum error_code take_limit(struct parser *p, struct bytes word, struct ke
         struct bytes text = bytes_of(word.data + len, word.len - len);
         if (!bytes_equal(text, bytes_of_str("unlimited")) &&
             (!number_of(text, &value) || value == 0))
-            return mistake(p, "a number from 1 to 999999999 or 'unlimited' behind the '='");
+            return mistake(p, "a number from 1 to 999999999 or 'unlimited' after the '='");
         memcpy((uint8_t *)limits + LIMITS[i].at, &value, sizeof value);
         return ERR_OK;
     }
@@ -141,7 +141,7 @@ static enum error_code take_names(struct parser *p, enum grant_list list, struct
     if (names.data[0] == '[') {
         const uint8_t *end = memchr(names.data, ']', p->line.len);
         if (!end)
-            return mistake(p, "a ']' behind the names");
+            return mistake(p, "a ']' after the names");
         len = (size_t)(end - names.data) + 1;
         names = bytes_of(names.data + 1, len - 2);
     } else if (names.data[len - 1] == ',') {
@@ -182,7 +182,7 @@ static enum error_code take_key(struct parser *p, struct bytes word, struct trus
     key_fingerprint(t->key, t->fingerprint);
     for (size_t i = 0; i < p->list->n; i++) {
         if (strcmp(p->list->keys[i].key, t->key) == 0)
-            return mistake(p, "another key: this one stands further up already");
+            return mistake(p, "another key: this one is already listed above");
     }
     return ERR_OK;
 }

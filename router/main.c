@@ -63,7 +63,7 @@ static void *watch_signals(void *ctx)
         }
         struct error err;
         if (log_reopen(w->log, &err) != ERR_OK)
-            log_event(w->log, LOG_LEVEL_ERROR, "log_not_reopened", "text=\"%s\"", err.msg);
+            log_event(w->log, LOG_LEVEL_ERROR, "log_reopen_failed", "text=\"%s\"", err.msg);
         else
             log_event(w->log, LOG_LEVEL_INFO, "log_reopened", "signal=%d", sig);
     }

@@ -1,4 +1,4 @@
-/* An HTTP look-up service on loopback, for GET /phone/13800138000. All threads share one client. */
+/* An HTTP lookup service on loopback, for GET /phone/13800138000. All threads share one client. */
 #include <oneid/oneid.h>
 
 #include <arpa/inet.h>

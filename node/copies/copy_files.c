@@ -17,7 +17,7 @@ void copy_files_name(char *path, size_t size, const char *folder, shard_id shard
                    folder, shard, c->id, c->applied, c->size, c->chunk_bytes, c->sum);
 }
 
-/* Each number ends with a dot. Whether it was written just so is seen when the name is written
+/* Each number ends with a dot. The caller checks the exact spelling by formatting the name
  * again. */
 static uint64_t next_number(const char **at, int base)
 {

@@ -60,7 +60,7 @@ void receiving_close(struct receiving *r)
 
 static void fail(struct receiving *r, const struct error *e)
 {
-    log_event(r->folder.process->log, LOG_LEVEL_WARN, "state_not_fetched",
+    log_event(r->folder.process->log, LOG_LEVEL_WARN, "state_fetch_failed",
               "shard=%u from=%u code=%s text=\"%s\"", r->folder.shard, r->from, error_name(e->code),
               e->msg);
     discard(r);
@@ -81,7 +81,7 @@ static void check(struct receiving *r, const struct transfer_copy *copy)
 {
     struct transfer_job *j = calloc(1, sizeof *j);
     r->copy = *copy;
-    stop_fetch(r); /* the link stays for now: the sender is still to be told that it was all */
+    stop_fetch(r); /* keeps the link, to send the CLOSE */
     r->checking = true;
     if (j) {
         j->kind = TRANSFER_JOB_CHECK;
@@ -94,7 +94,7 @@ static void check(struct receiving *r, const struct transfer_copy *copy)
     if (!j || !transfer_job_start(r->jobs, j)) {
         struct error e;
         free(j);
-        (void)error_set(&e, ERR_NOMEM, "no thread to check what came");
+        (void)error_set(&e, ERR_NOMEM, "no thread to check the received state");
         fail(r, &e);
     }
 }
@@ -105,7 +105,7 @@ void receiving_checked(struct receiving *r, const struct transfer_job *j)
         return;
     struct error e = j->error;
     if (e.code == ERR_OK && j->copy.applied < r->at_least)
-        (void)error_set(&e, ERR_MISMATCH, "the state ends at %llu, asked for was %llu",
+        (void)error_set(&e, ERR_MISMATCH, "the state ends at index %llu, but %llu was requested",
                         (unsigned long long)j->copy.applied, (unsigned long long)r->at_least);
     if (e.code != ERR_OK) {
         (void)unlink(j->file);
@@ -137,17 +137,17 @@ static void send_ask(struct receiving *r, const struct transfer_ask *ask)
     buf_free(&out);
 }
 
-static void say_full(struct receiving *r, bool full, const char *why)
+static void log_disk_full(struct receiving *r, bool full, const char *why)
 {
     if (r->full == full)
         return;
     r->full = full;
     if (full)
         log_event(r->folder.process->log, LOG_LEVEL_ERROR, "disk_full",
-                  "what=snapshot shard=%u action=\"free space; it is tried again\" text=\"%s\"",
+                  "what=snapshot shard=%u action=\"free space; it is retried\" text=\"%s\"",
                   r->folder.shard, why);
     else
-        log_event(r->folder.process->log, LOG_LEVEL_INFO, "disk_full_over",
+        log_event(r->folder.process->log, LOG_LEVEL_INFO, "disk_full_cleared",
                   "what=snapshot shard=%u", r->folder.shard);
 }
 
@@ -180,17 +180,17 @@ static void write_chunk(struct receiving *r, const struct fetch_effect *e)
             fail(r, &why);
             return;
         }
-        say_full(r, true, why.msg);
+        log_disk_full(r, true, why.msg);
     } else {
-        say_full(r, false, NULL);
+        log_disk_full(r, false, NULL);
     }
     struct fetch_effects more;
     fetch_written(r->fetch, clock_mono_ms(), e->offset, ok, &more);
     perform(r, &more);
 }
 
-/* DONE and FAILED come last in their list and WRITE alone: nothing is looked at after the fetch has
- * gone or has moved on. */
+/* DONE and FAILED come last in their list, and WRITE comes alone. So no effect is read after the
+ * fetch was freed or stepped again. */
 static void perform(struct receiving *r, const struct fetch_effects *effects)
 {
     for (size_t i = 0; i < effects->n; i++) {
@@ -200,7 +200,7 @@ static void perform(struct receiving *r, const struct fetch_effects *effects)
             send_ask(r, &e->ask);
             break;
         case FETCH_BEGIN:
-            log_event(r->folder.process->log, LOG_LEVEL_INFO, "state_coming",
+            log_event(r->folder.process->log, LOG_LEVEL_INFO, "state_fetch_started",
                       "shard=%u from=%u applied=%llu bytes=%llu", r->folder.shard, r->from,
                       (unsigned long long)e->copy->applied, (unsigned long long)e->copy->size);
             if (ftruncate(r->file, 0) != 0) {
@@ -225,7 +225,7 @@ static void perform(struct receiving *r, const struct fetch_effects *effects)
 
 /* --- events --- */
 
-/* The cluster file goes before the map. */
+/* The cluster file takes precedence over the map. */
 static enum error_code open_link(struct receiving *r, struct error *err)
 {
     struct process *p = r->folder.process;
@@ -254,7 +254,7 @@ static enum error_code open_all(struct receiving *r, struct error *err)
     incoming_path(r, path, sizeof path);
     r->file = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (r->file < 0)
-        return error_set_sys(err, ERR_IO, errno, "%s: cannot make it", path);
+        return error_set_sys(err, ERR_IO, errno, "%s: cannot be created", path);
     return open_link(r, err);
 }
 
@@ -277,7 +277,7 @@ void receiving_begin(struct receiving *r, struct mail *m, uint64_t asker)
     perform(r, &effects);
 }
 
-/* The whole question failed at the other node's door. */
+/* The other node has refused the whole message. */
 static void take_error(struct receiving *r, const struct envelope *e)
 {
     struct error carried;

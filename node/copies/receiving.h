@@ -1,6 +1,5 @@
-/* One shard's state on its way in: the shell around fetch.h, on the transfer thread.
- *
- * <shard>/incoming.mdb is being received. It becomes install.mdb once it is checked and durable. */
+/* Receives one shard's state: the shell around fetch.h, on the transfer thread.
+ * <shard>/incoming.mdb becomes install.mdb once it is checked and durable. */
 #ifndef COPIES_RECEIVING_H
 #define COPIES_RECEIVING_H
 
@@ -16,8 +15,8 @@ struct receiving {
     struct fetch *fetch; /* NULL: none */
     struct link *link;
     int file;
-    bool checking; /* the fetch is done, a job looks at what came */
-    bool full;     /* it was said that the disk is full */
+    bool checking; /* the fetch is done, and a job checks the file */
+    bool full;     /* the full disk was logged */
     uint64_t asker, at_least;
     node_id from;
     msec_t began_ms;

@@ -23,7 +23,7 @@ static enum error_code check_space(const struct transfer_job *j, struct error *e
     struct statvfs fs;
     (void)snprintf(data, sizeof data, "%s/data.mdb", f.path);
     if (stat(data, &st) != 0 || statvfs(j->folder, &fs) != 0)
-        return error_set_sys(err, ERR_IO, errno, "cannot look at %s", data);
+        return error_set_sys(err, ERR_IO, errno, "cannot stat %s", data);
     uint64_t needed = (uint64_t)st.st_size + (uint64_t)st.st_size / 4 + SPARE_BYTES;
     uint64_t there = (uint64_t)fs.f_bavail * fs.f_frsize;
     if (there >= needed)
@@ -56,7 +56,7 @@ static enum error_code describe(struct transfer_job *j, struct error *err)
     struct stat st;
     int fd = open(j->file, O_RDONLY | O_CLOEXEC);
     if (fd < 0 || fstat(fd, &st) != 0) {
-        enum error_code rc = error_set_sys(err, ERR_IO, errno, "%s: cannot look at it", j->file);
+        enum error_code rc = error_set_sys(err, ERR_IO, errno, "%s: cannot stat it", j->file);
         if (fd >= 0)
             (void)close(fd);
         return rc;
@@ -65,8 +65,9 @@ static enum error_code describe(struct transfer_job *j, struct error *err)
     c->chunk_bytes = TRANSFER_CHUNK;
     uint8_t *chunk = malloc(TRANSFER_CHUNK);
     uint64_t *sums = malloc((size_t)transfer_chunks(c) * sizeof *sums);
-    enum error_code rc = chunk && sums ? sum_chunks(c, fd, sums, chunk, err)
-                                       : error_set(err, ERR_NOMEM, "no memory to sum a copy");
+    enum error_code rc = chunk && sums
+                             ? sum_chunks(c, fd, sums, chunk, err)
+                             : error_set(err, ERR_NOMEM, "no memory for a copy's checksums");
     free(chunk);
     free(sums);
     (void)close(fd);
@@ -81,7 +82,7 @@ static enum error_code copy_state(struct transfer_job *j, struct state *state, s
     if (rc == ERR_OK)
         rc = store_check(state->store, NULL, NULL, err);
     if (rc == ERR_CORRUPT) /* the receiver would refuse the copy, and ask here again */
-        damage_found(j->jobs->process, "copy_not_made", j->shard, err);
+        damage_found(j->jobs->process, "copy_failed", j->shard, err);
     return rc == ERR_OK ? store_copy_to(state->store, j->file, &j->copy.applied, err) : rc;
 }
 

@@ -14,7 +14,7 @@ struct transfer_jobs {
 };
 
 enum transfer_job_kind {
-    TRANSFER_JOB_COPY, /* copies the shard's state into `file`, then renames it to what it is */
+    TRANSFER_JOB_COPY, /* copies the shard's state into `file`, then gives it its final name */
     TRANSFER_JOB_CHECK /* reads all of `file`, makes it durable, renames it to `kept` */
 };
 
@@ -25,10 +25,10 @@ struct transfer_job {
     shard_id shard;
     char file[TRANSFER_PATH_MAX], kept[TRANSFER_PATH_MAX];
     char folder[TRANSFER_PATH_MAX]; /* of both */
-    struct transfer_copy copy;      /* COPY: the id; then all of it. CHECK: then `applied` */
+    struct transfer_copy copy;      /* COPY: the id, later all fields. CHECK: later `applied` */
     uint64_t asker;                 /* CHECK: which fetch */
     msec_t took_ms;
-    struct error error; /* code ERR_OK: it went well */
+    struct error error; /* ERR_OK: success */
 };
 
 /* Takes the job. False: no thread could be made, and the caller keeps it. */

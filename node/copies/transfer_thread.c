@@ -66,7 +66,7 @@ static void send_chunk(struct transfer_thread *t, const struct mail *m,
     copy_files_name(path, sizeof path, t->folder, e->shard, &e->copy);
     uint8_t *chunk = malloc(e->len);
     if (!chunk)
-        return; /* it is asked for again */
+        return; /* the receiver retries */
     if (read_chunk(path, e->offset, e->len, chunk)) {
         struct bytes data = bytes_of(chunk, e->len);
         struct transfer_answer a = {.type = TRANSFER_CHUNK_DATA,
@@ -77,7 +77,7 @@ static void send_chunk(struct transfer_thread *t, const struct mail *m,
         send_reply(t, m, &a);
     } else {
         struct serve_effects more;
-        log_event(t->process->log, LOG_LEVEL_WARN, "copy_lost",
+        log_event(t->process->log, LOG_LEVEL_WARN, "copy_unreadable",
                   "shard=%u text=\"its file cannot be read\"", e->shard);
         serve_lost(t->serve, clock_mono_ms(), e->copy.id, &more);
         perform(t, m, &more);
@@ -91,11 +91,12 @@ static void end_copy(struct transfer_thread *t, const struct transfer_job *j)
     struct process *p = t->process;
     bool failed = j->error.code != ERR_OK;
     if (failed)
-        log_event(p->log, LOG_LEVEL_WARN, "copy_not_made", "shard=%u code=%s text=\"%s\"", j->shard,
+        log_event(p->log, LOG_LEVEL_WARN, "copy_failed", "shard=%u code=%s text=\"%s\"", j->shard,
                   error_name(j->error.code), j->error.msg);
     else
-        log_event(p->log, LOG_LEVEL_INFO, "copy_made", "shard=%u applied=%llu bytes=%llu ms=%lld",
-                  j->shard, (unsigned long long)j->copy.applied, (unsigned long long)j->copy.size,
+        log_event(p->log, LOG_LEVEL_INFO, "copy_created",
+                  "shard=%u applied=%llu bytes=%llu ms=%lld", j->shard,
+                  (unsigned long long)j->copy.applied, (unsigned long long)j->copy.size,
                   (long long)j->took_ms);
     serve_copied(t->serve, clock_mono_ms(), &j->copy, failed ? &j->error : NULL, &effects);
     perform(t, NULL, &effects);
@@ -128,7 +129,7 @@ static void drop_copy(struct transfer_thread *t, const struct serve_effect *e)
     (void)unlink(path);
 }
 
-/* `m`: what is answered; NULL where nothing is. READ comes alone, COPY before its answer. */
+/* `m`: the request to answer, or NULL. READ comes alone; COPY precedes its answer. */
 static void perform(struct transfer_thread *t, const struct mail *m,
                     const struct serve_effects *effects)
 {
@@ -175,7 +176,7 @@ static bool is_placed_here(struct process *p, shard_id shard)
     return is;
 }
 
-/* Copies of an earlier process are served on; what is no whole copy goes. */
+/* Adopts the complete copies of an earlier process, and deletes other files. */
 static void adopt(struct transfer_thread *t, const char *name)
 {
     char path[TRANSFER_PATH_MAX];
@@ -227,7 +228,7 @@ static void take_message(struct transfer_thread *t, struct mail *m)
     mail_free(m);
 }
 
-/* When something is due, at the latest in a second. */
+/* The time until the next timer, at most a second. */
 static long wait_ms(const struct transfer_thread *t)
 {
     msec_t now = clock_mono_ms(), next = now + 1000;
@@ -285,8 +286,8 @@ static void open_folder(struct transfer_thread *t)
 {
     (void)snprintf(t->folder, sizeof t->folder, "%s/copies", t->process->folder);
     if (mkdir(t->folder, 0700) != 0 && errno != EEXIST)
-        log_event(t->process->log, LOG_LEVEL_WARN, "no_copies", "text=\"%s: cannot be made\"",
-                  t->folder);
+        log_event(t->process->log, LOG_LEVEL_WARN, "copy_folder_failed",
+                  "text=\"%s: cannot be created\"", t->folder);
     adopt_all(t);
 }
 

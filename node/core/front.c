@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 enum {
-    /* After a link ended, the node's last messages over its own link come in first. A replica that
-     * heard its leader once more would wait for its election time-out. */
+    /* After a link closes, the node's last messages on its own link are processed first. A replica
+     * that heard its leader once more would wait for its election timeout. */
     LOST_MS = 20,
     SUBSCRIBED_MS = 30000 /* routers ask again every few seconds */
 };
@@ -94,7 +94,7 @@ static void take_map(struct front *f, struct bytes encoded)
     free(map);
 }
 
-/* --- dealing; each of these takes its mail --- */
+/* --- dispatch; each of these takes its mail --- */
 
 static void give_to_loop(struct front *f, uint16_t loop, enum mail_kind kind, struct mail *m)
 {
@@ -250,9 +250,10 @@ void front_take(struct front *f, struct mail *m)
 
 static void tell_loss(struct front *f, node_id node)
 {
-    log_event(f->turn->board->log, LOG_LEVEL_INFO, "node_lost",
-              "node=%u text=\"its connection ended: shards that it leads choose another leader\"",
-              node);
+    log_event(
+        f->turn->board->log, LOG_LEVEL_INFO, "node_lost",
+        "node=%u text=\"its connection closed: the shards that it leads elect another leader\"",
+        node);
     for (uint16_t i = 0; i < f->loop->n_loops; i++) {
         struct mail *m = mail_new(MAIL_NODE_LOST);
         m->node = node;

@@ -1,5 +1,5 @@
-/* The entrance of a node, in loop 0: deals incoming messages to the loops by their envelopes, and
- * keeps the node's copy of the cluster map. */
+/* The entrance of a node, in loop 0: dispatches incoming messages to the loops by their envelopes,
+ * and keeps the node's copy of the cluster map. */
 #ifndef CORE_FRONT_H
 #define CORE_FRONT_H
 

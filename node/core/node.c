@@ -3,7 +3,7 @@
 #include "front.h"
 
 #include <base/alloc.h>
-#include <membership/greeting.h>
+#include <membership/hello.h>
 
 #include <stdlib.h>
 
@@ -84,10 +84,10 @@ msec_t node_step(struct node *n, uint16_t loop, struct mails *events, struct nod
     return front_due < loop_due ? front_due : loop_due;
 }
 
-static node_id greeter_of(struct bytes body)
+static node_id hello_sender(struct bytes body)
 {
-    struct greeting g;
-    return greeting_decode(body, &g, NULL) == ERR_OK ? members_hello_node(g.hello) : 0;
+    struct hello g;
+    return hello_decode(body, &g, NULL) == ERR_OK ? members_hello_node(g.members) : 0;
 }
 
 bool node_claim(struct bytes message, node_id *node)
@@ -100,7 +100,7 @@ bool node_claim(struct bytes message, node_id *node)
     if (e.type == MESSAGE_PEER)
         *node = reader_u16(&body);
     else if (e.type == MESSAGE_HELLO)
-        *node = greeter_of(e.body);
+        *node = hello_sender(e.body);
     return e.type == MESSAGE_PEER || e.type == MESSAGE_HELLO || e.type == MESSAGE_FETCH;
 }
 

@@ -1,9 +1,9 @@
 #include "peers.h"
 
 #include <base/hash.h>
-#include <membership/greeting.h>
+#include <membership/hello.h>
 
-enum { GREET_MS = 1000, GREET_AT_START_MS = 100, COMPLAIN_MS = 5000 };
+enum { HELLO_MS = 1000, HELLO_AT_START_MS = 100, COMPLAIN_MS = 5000 };
 
 void peers_init(struct peers *p, struct turn *t, const struct members *members)
 {
@@ -26,7 +26,7 @@ bool peers_are_formed(const struct peers *p)
 
 /* --- links --- */
 
-/* The cluster file goes before the map. NULL: neither names the node. */
+/* The cluster file takes precedence over the map. NULL: neither names the node. */
 static const char *endpoint_of(const struct turn *t, node_id node)
 {
     const struct cluster_config *c = t->board->config;
@@ -61,7 +61,7 @@ static void keep_links(struct peers *p)
     }
 }
 
-/* --- greetings --- */
+/* --- hellos --- */
 
 static void agree_on_time(struct peers *p)
 {
@@ -75,29 +75,29 @@ static void agree_on_time(struct peers *p)
         t->board->time_ahead = p->clocks.ahead_ms;
 }
 
-static void list_settled(const struct turn *t, struct greeting *g)
+static void list_settled(const struct turn *t, struct hello *g)
 {
     g->n_settled = 0;
     for (shard_id i = 0; t->map && i < t->map->n_shards; i++) {
         const struct map_shard *place = &t->map->shards[i];
         const struct board_shard *own = &t->board->shards[i];
         if (place->is_moving && own->is_leader && own->settled == place->changed)
-            g->settled[g->n_settled++] = (struct greeting_settled){i, place->changed};
+            g->settled[g->n_settled++] = (struct hello_settled){i, place->changed};
     }
 }
 
-static struct buf greeting_message(const struct peers *p)
+static struct buf hello_message(const struct peers *p)
 {
     struct buf hello = {0}, message = {0};
-    struct greeting g;
+    struct hello g;
     members_put_hello(&p->members, &hello);
     g.rules = MACHINE_RULES;
-    g.hello = buf_bytes(&hello);
+    g.members = buf_bytes(&hello);
     g.epoch = p->turn->epoch;
     g.wall_ms = p->wall_ms;
     list_settled(p->turn, &g);
     (void)envelope_begin(&message);
-    greeting_encode(&g, &message);
+    hello_encode(&g, &message);
     buf_free(&hello);
     return message;
 }
@@ -109,36 +109,36 @@ static void send_to(struct peers *p, node_id node, enum message_type type, struc
     turn_forward(p->turn, MAIL_SEND, mail_to_node(node, &e, &message));
 }
 
-static void greet(struct peers *p)
+static void send_hellos(struct peers *p)
 {
     struct turn *t = p->turn;
     keep_links(p);
     agree_on_time(p);
     for (size_t i = 1; i < p->members.n && may_speak(p); i++) {
         if (p->links[i])
-            send_to(p, p->members.list[i].node, MESSAGE_HELLO, greeting_message(p));
+            send_to(p, p->members.list[i].node, MESSAGE_HELLO, hello_message(p));
     }
     p->epoch = t->epoch;
-    p->greet_ms =
-        turn_tick_at(t, t->now + (t->map && p->clocks.is_agreed ? GREET_MS : GREET_AT_START_MS));
+    p->hello_ms =
+        turn_tick_at(t, t->now + (t->map && p->clocks.is_agreed ? HELLO_MS : HELLO_AT_START_MS));
 }
 
-static enum error_code check_rules(struct peers *p, const struct greeting *g, struct error *err)
+static enum error_code check_rules(struct peers *p, const struct hello *g, struct error *err)
 {
     if (g->rules == MACHINE_RULES)
         return ERR_OK;
     (void)error_set(err, ERR_MISMATCH,
-                    "node %u goes by rules %u, this one by rules %d: all nodes of a cluster need "
-                    "releases with the same",
-                    members_hello_node(g->hello), g->rules, MACHINE_RULES);
+                    "node %u uses rules %u, this node uses rules %d: all nodes of a cluster need "
+                    "releases with the same rules",
+                    members_hello_node(g->members), g->rules, MACHINE_RULES);
     if (p->members.state == MEMBERS_FORMING)
         turn_fatal(p->turn, 0, "start_failed", err, false);
     else
-        log_event(p->turn->board->log, LOG_LEVEL_WARN, "other_rules", "text=\"%s\"", err->msg);
+        log_event(p->turn->board->log, LOG_LEVEL_WARN, "rules_mismatch", "text=\"%s\"", err->msg);
     return ERR_MISMATCH;
 }
 
-static void learn(struct peers *p, node_id from, const struct greeting *g)
+static void learn(struct peers *p, node_id from, const struct hello *g)
 {
     struct turn *t = p->turn;
     struct buf request = {0};
@@ -146,7 +146,7 @@ static void learn(struct peers *p, node_id from, const struct greeting *g)
     clocks_hear(&p->clocks, from, g->wall_ms, t->now);
     if (!p->clocks.is_agreed)
         agree_on_time(p);
-    for (const struct greeting_settled *s = g->settled; s < g->settled + g->n_settled; s++) {
+    for (const struct hello_settled *s = g->settled; s < g->settled + g->n_settled; s++) {
         if (s->shard < t->board->slots->n_shards && s->changed > t->board->shards[s->shard].settled)
             t->board->shards[s->shard].settled = s->changed;
     }
@@ -156,9 +156,9 @@ static void learn(struct peers *p, node_id from, const struct greeting *g)
     }
 }
 
-/* Folder numbers come from clocks. A reply to a later greeting overrules their order. */
-static enum error_code take_hello(struct peers *p, const struct mail *m, struct bytes hello,
-                                  struct error *err)
+/* Folder numbers come from clocks. A reply to a later hello overrules their order. */
+static enum error_code take_members(struct peers *p, const struct mail *m, struct bytes hello,
+                                    struct error *err)
 {
     const struct member *sender = members_find(&p->members, m->node);
     node_id from;
@@ -174,17 +174,17 @@ static enum error_code take_hello(struct peers *p, const struct mail *m, struct 
     return rc;
 }
 
-static enum error_code take_greeting(struct peers *p, const struct mail *m, struct error *err)
+static enum error_code take_hello(struct peers *p, const struct mail *m, struct error *err)
 {
-    struct greeting g;
-    enum error_code rc = greeting_decode(m->envelope.body, &g, err);
+    struct hello g;
+    enum error_code rc = hello_decode(m->envelope.body, &g, err);
     if (rc != ERR_OK)
         return rc;
-    if (members_hello_node(g.hello) != m->node)
+    if (members_hello_node(g.members) != m->node)
         return error_set(err, ERR_DENIED, "a node may only send its own hello");
     rc = check_rules(p, &g, err);
     if (rc == ERR_OK)
-        rc = take_hello(p, m, g.hello, err);
+        rc = take_members(p, m, g.members, err);
     if (rc == ERR_OK && members_find(&p->members, m->node))
         learn(p, m->node, &g);
     return rc;
@@ -194,14 +194,14 @@ void peers_hear(struct peers *p, const struct mail *m)
 {
     struct turn *t = p->turn;
     struct error err;
-    if (take_greeting(p, m, &err) != ERR_OK) {
+    if (take_hello(p, m, &err) != ERR_OK) {
         t->board->refused++;
         if (p->members.state == MEMBERS_FORMING)
             log_event(t->board->log, LOG_LEVEL_WARN, "hello_refused", "text=\"%s\"", err.msg);
     }
     if (m->envelope.type != MESSAGE_HELLO || !may_speak(p))
         return;
-    struct buf message = greeting_message(p);
+    struct buf message = hello_message(p);
     struct envelope e = {
         .type = MESSAGE_HELLO_REPLY, .epoch = t->epoch, .request_id = m->envelope.request_id};
     turn_forward(t, MAIL_ANSWER, mail_answer(&m->peer, &e, &message));
@@ -246,7 +246,7 @@ static void form(struct peers *p)
 void peers_saved(struct peers *p)
 {
     p->n_saving--;
-    p->greet_ms = 0;
+    p->hello_ms = 0;
 }
 
 msec_t peers_step(struct peers *p)
@@ -259,7 +259,7 @@ msec_t peers_step(struct peers *p)
         p->members.is_unsaved = false;
         p->n_saving++;
     }
-    if (t->now >= p->greet_ms || p->epoch != t->epoch)
-        greet(p);
-    return p->greet_ms;
+    if (t->now >= p->hello_ms || p->epoch != t->epoch)
+        send_hellos(p);
+    return p->hello_ms;
 }

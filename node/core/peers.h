@@ -1,4 +1,4 @@
-/* The other nodes: links and greetings. By greetings a node founds or joins the cluster
+/* The other nodes: links and hellos. By hellos a node founds or joins the cluster
  * (membership/members.h), agrees on the time (membership/clocks.h), and hears of newer maps and
  * settled shards.
  */
@@ -12,7 +12,7 @@
 struct peers {
     struct turn *turn;
     msec_t wall_ms;     /* of this turn; the owner sets it */
-    msec_t greet_ms;    /* the next greeting */
+    msec_t hello_ms;    /* the next hello */
     msec_t complain_ms; /* the next line about nodes that a new cluster waits for */
     uint64_t epoch;     /* of the map that the others were told of */
     unsigned n_saving;  /* SAVE_MEMBERS that have not come back */

@@ -38,7 +38,7 @@ enum error_code install_replace(const struct shard_folder *f, struct state **out
     if (rc != ERR_OK)
         return rc;
     state_slot_fill(slot, *out);
-    log_event(f->process->log, LOG_LEVEL_INFO, "state_in_place", "shard=%u applied=%llu ms=%lld",
+    log_event(f->process->log, LOG_LEVEL_INFO, "state_installed", "shard=%u applied=%llu ms=%lld",
               f->shard, (unsigned long long)(*out)->applied, (long long)(clock_mono_ms() - began));
     return ERR_OK;
 }
@@ -88,7 +88,7 @@ static enum error_code resume(const struct shard_folder *f, struct shared_log *l
     if (rc != ERR_OK)
         return error_wrap(err, "a state that was being put in place");
     damage_forget(f);
-    log_event(f->process->log, LOG_LEVEL_INFO, "state_in_place", "shard=%u applied=%llu resumed=1",
+    log_event(f->process->log, LOG_LEVEL_INFO, "state_installed", "shard=%u applied=%llu resumed=1",
               f->shard, (unsigned long long)applied);
     return ERR_OK;
 }

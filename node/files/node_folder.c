@@ -60,7 +60,7 @@ enum error_code node_folder_open_log(const struct process *p, struct shared_log 
         return rc;
     shared_log_init(log, wal);
     if (wal_torn_bytes(wal) > 0)
-        log_event(p->log, LOG_LEVEL_INFO, "log_end_cut", "bytes=%llu",
+        log_event(p->log, LOG_LEVEL_INFO, "log_tail_truncated", "bytes=%llu",
                   (unsigned long long)wal_torn_bytes(wal));
     memset(map, 0, sizeof *map);
     rc = meta_load_map(wal, p->config, map, err);
@@ -112,7 +112,7 @@ static enum error_code check_stored_rules(const struct process *p, struct shared
         uint32_t rules = reader_u32(&r);
         if (rules != MACHINE_RULES)
             rc = error_set(err, ERR_MISMATCH,
-                           "%s was written by rules %u, this release goes by rules %d: start the "
+                           "%s was written by rules %u, this release uses rules %d: start the "
                            "release that wrote it",
                            p->folder, rules, MACHINE_RULES);
     }

@@ -84,7 +84,7 @@ enum error_code remains_clean(struct process *p, struct shared_log *log,
         struct shard_folder f = shard_folder_of(p, i);
         if (cluster_map_holder(map, i, p->node) || access(f.path, F_OK) != 0)
             continue;
-        log_event(p->log, LOG_LEVEL_INFO, "shard_given_up", "shard=%u resumed=1", i);
+        log_event(p->log, LOG_LEVEL_INFO, "shard_removed", "shard=%u resumed=1", i);
         rc = forget_all(log, i, 0, err);
         if (rc == ERR_OK)
             rc = shard_folder_remove(&f, err);

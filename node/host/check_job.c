@@ -36,7 +36,7 @@ static void tell_unopened(struct reply *r, const struct error *err, struct arena
                             .text = arena_copy(arena, bytes_of_str(err->msg))};
         return;
     }
-    (void)snprintf(text, sizeof text, "nothing can be looked at: %s", err->msg);
+    (void)snprintf(text, sizeof text, "nothing can be checked: %s", err->msg);
     (void)state_add_finding(r, text, arena);
 }
 
@@ -86,12 +86,10 @@ static bool walk_shard(struct walking *w, const struct mail *m, struct arena *ar
         return done;
     out->cursor = applied;
     out->population = rows;
-    return m->code == ERR_OK ||
-           state_add_finding(
-               out,
-               "what is newer than the last checkpoint was not looked at: the next one "
-               "cannot be written, the disk is full",
-               arena);
+    return m->code == ERR_OK || state_add_finding(out,
+                                                  "changes after the last checkpoint were not "
+                                                  "checked: the disk is too full for the next one",
+                                                  arena);
 }
 
 static void answer(struct process *p, struct mail *m, struct arena *arena)
@@ -101,16 +99,16 @@ static void answer(struct process *p, struct mail *m, struct arena *arena)
     if (!w.state)
         return;
     msec_t began = clock_mono_ms();
-    bool with_books = m->flag; /* the file alone is worth no lines */
+    bool with_books = m->flag; /* the file alone is not worth a log line */
     if (with_books)
-        log_event(p->log, LOG_LEVEL_INFO, "check_begun", "shard=%u", m->shard);
+        log_event(p->log, LOG_LEVEL_INFO, "check_started", "shard=%u", m->shard);
     bool done = walk_shard(&w, m, arena, &reply);
     state_slot_release(&p->states[m->shard]);
     if (done)
         reply_encode(&reply, &m->bytes);
     if (!with_books)
         return;
-    log_event(p->log, LOG_LEVEL_INFO, "check_ended",
+    log_event(p->log, LOG_LEVEL_INFO, "check_finished",
               "shard=%u done=%d findings=%zu rows=%llu applied=%llu ms=%lld", m->shard, done,
               reply.n_counts, (unsigned long long)reply.population,
               (unsigned long long)reply.cursor, (long long)(clock_mono_ms() - began));

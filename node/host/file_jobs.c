@@ -17,8 +17,8 @@ static void open_replica(const struct shard_folder *f, struct shared_log *log, s
     if (!atomic_load(&p->is_ready))
         process_fatal(p, "start_failed", m->shard, &err);
     if (m->code != ERR_DISK_FULL)
-        process_fatal(p, "shard_not_taken", m->shard, &err);
-    log_event(p->log, LOG_LEVEL_ERROR, "shard_not_taken", "shard=%u text=\"%s\"", m->shard,
+        process_fatal(p, "shard_open_failed", m->shard, &err);
+    log_event(p->log, LOG_LEVEL_ERROR, "shard_open_failed", "shard=%u text=\"%s\"", m->shard,
               err.msg);
 }
 
@@ -34,8 +34,8 @@ static void remove_replica(const struct shard_folder *f)
     struct error err;
     state_slot_empty(&f->process->states[f->shard]);
     if (shard_folder_remove(f, &err) != ERR_OK)
-        log_event(f->process->log, LOG_LEVEL_ERROR, "shard_files_left",
-                  "shard=%u text=\"%s; they go at the next start\"", f->shard, err.msg);
+        log_event(f->process->log, LOG_LEVEL_ERROR, "shard_delete_failed",
+                  "shard=%u text=\"%s; the next start deletes them\"", f->shard, err.msg);
 }
 
 void file_jobs_run(struct process *p, struct shared_log *log, struct mail *m)

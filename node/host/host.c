@@ -1,6 +1,6 @@
 #include <host/host.h>
 
-#include "figures.h"
+#include "exporter.h"
 #include "loop.h"
 
 #include <files/node_folder.h>
@@ -124,7 +124,7 @@ static enum error_code wait_until_ready(struct process *p, struct error *err)
     while (!atomic_load(&p->is_ready)) {
         if (sigtimedwait(&ending, NULL, &(struct timespec){.tv_nsec = READY_LOOK_NS}) > 0)
             return error_set(err, ERR_SHUTDOWN,
-                             "told to end while waiting for the other nodes or opening shards");
+                             "stopped while waiting for the other nodes or opening shards");
     }
     return ERR_OK;
 }
@@ -132,7 +132,7 @@ static enum error_code wait_until_ready(struct process *p, struct error *err)
 static enum error_code start(struct host *h, const struct cluster_node *self, struct error *err)
 {
     struct process *p = &h->process;
-    struct http_pages pages = {figures_show, figures_is_serving, p};
+    struct http_pages pages = {exporter_show, exporter_is_serving, p};
     enum error_code rc = node_folder_lock(p->folder, &h->lock_fd, err);
     if (rc == ERR_OK)
         rc = process_open(p, err);

@@ -87,6 +87,6 @@ void log_scrub_close(struct log_scrub *s)
 void log_scrub_postponed(const struct process *p, const struct error *err)
 {
     log_event(p->log, LOG_LEVEL_ERROR, "scrub_postponed",
-              "code=%s action=\"free space or mend the disk; it is tried again\" text=\"%s\"",
+              "code=%s action=\"free space or repair the disk; it is retried\" text=\"%s\"",
               error_name(err->code), err->msg);
 }

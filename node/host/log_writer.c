@@ -13,8 +13,8 @@
 
 enum {
     GROUP_BYTES = 16 << 20, /* the write that reaches this ends its group */
-    LOOP_BYTES = 16 << 10,  /* a loop commits at most so much itself, ... */
-    LOOP_COMMIT_US = 1500,  /* ... while commits take at most so long on average */
+    LOOP_BYTES = 16 << 10,  /* a loop commits at most this much itself, ... */
+    LOOP_COMMIT_US = 1500,  /* ... while commits take at most this long on average */
     AVERAGE_OF = 8,         /* commits */
     DISK_FULL_RETRY_MS = 1000,
     TIDY_PATIENCE_MS = 100,
@@ -129,7 +129,7 @@ static bool commit(struct log_writer *w, struct group *g, struct error *err)
     if (rc != ERR_OK)
         process_fatal(w->process, "log_write_failed", 0, err);
     usec_t now = clock_mono_us();
-    latency_add(&w->process->figures.log_write, now - began);
+    latency_add(&w->process->metrics.log_write, now - began);
     w->commit_us += (now - began - w->commit_us) / AVERAGE_OF;
     w->seal_ms = now / 1000 + SEAL_IDLE_MS;
     return true;
@@ -184,7 +184,7 @@ static long upkeep_step(struct log_writer *w)
     if (wait_ms != 0)
         wait_ms = sooner(wait_ms, tidy_step(w, now));
     wait_ms = sooner(wait_ms, seal_step(w, now));
-    metric_set(&w->process->figures.log_bytes, wal_disk_bytes(wal));
+    metric_set(&w->process->metrics.log_bytes, wal_disk_bytes(wal));
     shared_log_release(w->log);
     return sooner(wait_ms, SEAL_IDLE_MS);
 }
@@ -226,7 +226,7 @@ static void make_durable(struct log_writer *w, struct group *g)
         (void)poll(NULL, 0, DISK_FULL_RETRY_MS);
     }
     if (atomic_exchange(&p->board->disk_full, false))
-        log_event(p->log, LOG_LEVEL_INFO, "disk_full_over", "what=log");
+        log_event(p->log, LOG_LEVEL_INFO, "disk_full_cleared", "what=log");
 }
 
 /* Takes a job whose group is durable. */
@@ -313,7 +313,7 @@ static bool commit_in_loop(struct log_writer *w, const struct mails *jobs)
         return false;
     bool is_durable =
         w->commit_us <= LOOP_COMMIT_US && wal_is_tidy(w->log->wal) && commit(w, &g, &err);
-    metric_bump(&w->process->figures.loop_commits, is_durable);
+    metric_bump(&w->process->metrics.loop_commits, is_durable);
     shared_log_release(w->log);
     return is_durable;
 }

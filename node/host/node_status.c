@@ -31,7 +31,7 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
                                .schema_digest = atomic_load(&p->schema_digest),
                                .disk_full = atomic_load(&p->board->disk_full),
                                .is_stopping = atomic_load(&p->is_stopping),
-                               .log_bytes = atomic_load(&p->figures.log_bytes),
+                               .log_bytes = atomic_load(&p->metrics.log_bytes),
                                .refused = atomic_load(&p->board->refused),
                                .checkpoint_seconds = p->config->checkpoint_seconds,
                                .replicas = replicas};

@@ -108,7 +108,7 @@ static void notice_ending(struct node_link *l, struct mails *events)
     mails_push(events, m);
 }
 
-/* Logs each time that the number has doubled. */
+/* Logs whenever the count has doubled. */
 static void log_refused(struct sockets *s)
 {
     uint64_t refused = atomic_load(&s->process->board->refused) + server_dropped(s->server);
@@ -165,7 +165,7 @@ static void open_link(struct sockets *s, node_id node, const char *endpoint)
     if (process_link(s->process, node, endpoint, &link, &err) == ERR_OK)
         s->links[s->n_links++] = (struct node_link){.node = node, .link = link};
     else
-        log_event(s->process->log, LOG_LEVEL_ERROR, "no_link", "text=\"%s\"", err.msg);
+        log_event(s->process->log, LOG_LEVEL_ERROR, "link_open_failed", "text=\"%s\"", err.msg);
 }
 
 static void send_to_node(struct sockets *s, const struct mail *m)

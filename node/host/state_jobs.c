@@ -13,9 +13,9 @@ void state_jobs_apply(struct process *p, struct mail *m)
     process_post(p, m);
 }
 
-/* The index first: it holds all that the frozen memtable does, and a file that is ahead of the
- * state is good, while one that is behind would have to be made again from the profiles, without
- * the events of watched segments. */
+/* Saves the index first; it holds all changes of the frozen memtable. An index file that is ahead
+ * of the state is valid. One that is behind must be rebuilt from the profiles, which loses the
+ * transitions of watched segments. */
 static bool save_index(struct process *p, const struct mail *m)
 {
     struct error err;
@@ -24,7 +24,7 @@ static bool save_index(struct process *p, const struct mail *m)
                                               p->slots->cluster_id, m->shard, 0,
                                               store_urgency(m->state->store), &err);
     if (rc != ERR_OK) /* it can be made again from the profiles */
-        log_event(p->log, LOG_LEVEL_WARN, "index_not_saved", "shard=%u text=\"%s\"", m->shard,
+        log_event(p->log, LOG_LEVEL_WARN, "index_save_failed", "shard=%u text=\"%s\"", m->shard,
                   err.msg);
     return rc == ERR_OK;
 }
@@ -35,7 +35,7 @@ static enum error_code write_checkpoint(struct process *p, const struct mail *m)
     enum error_code rc = store_write_frozen(m->state->store, &err);
     if (rc == ERR_DISK_FULL) {
         log_event(p->log, LOG_LEVEL_ERROR, "disk_full",
-                  "what=checkpoint shard=%u action=\"free space; it is tried again\" text=\"%s\"",
+                  "what=checkpoint shard=%u action=\"free space; it is retried\" text=\"%s\"",
                   m->shard, err.msg);
         return rc;
     }
@@ -50,9 +50,9 @@ void state_jobs_checkpoint(struct process *p, struct mail *m)
     m->flag = save_index(p, m);
     m->code = write_checkpoint(p, m);
     if (m->code == ERR_OK)
-        latency_add(&p->figures.checkpoint, clock_mono_us() - began);
+        latency_add(&p->metrics.checkpoint, clock_mono_us() - began);
     else
-        metric_add(&p->figures.checkpoints_failed, 1);
+        metric_add(&p->metrics.checkpoints_failed, 1);
 }
 
 void state_jobs_rewrite(struct process *p, struct mail *m)

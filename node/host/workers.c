@@ -12,8 +12,8 @@
 
 enum {
     THREADS_MIN = 4, /* of a pool whose jobs may wait for queries or the disk */
-    /* Against a loop they get a third and a tenth of its time. Both must finish: writes are refused
-     * when checkpoints fall behind, and LMDB reuses no page while a check reads. */
+    /* They get a third and a tenth of a loop's CPU share. Both must finish: writes are refused when
+     * checkpoints fall behind, and LMDB reuses no page while a check reads. */
     CHECKPOINT_NICE = 5,
     CHECK_NICE = 10
 };

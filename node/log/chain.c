@@ -218,7 +218,7 @@ enum error_code chain_roll(struct chain *c, uint64_t bytes, struct error *err)
     buf_put_u64(&base, 0); /* the file's size, once it is known */
     buf_put_u64(&base, count_files(c) > 0 ? head_of(c)->end : 0);
     contents_encode_base(&c->contents, &base);
-    uint64_t needed = 2 * frame_round_up(base.len) + bytes; /* a large base shall not fill it */
+    uint64_t needed = 2 * frame_round_up(base.len) + bytes; /* a large base should not fill it */
     sys = allocate_spare(c, needed + needed / (RESERVE_SHARE - 1));
     enum error_code rc = sys ? log_folder_fail(&c->folder, sys, "cannot allocate a segment", err)
                              : promote_spare(c, &base, err);

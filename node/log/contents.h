@@ -1,7 +1,7 @@
 /* The log's table of contents in RAM: each shard's state, the place of each live entry, and the
  * node's records. It changes only by applying encoded changes, so a running node and a replay
  * agree. Changes are pending until contents_keep or contents_undo. No I/O; one thread at a time.
- * Like `struct buf`, it aborts when memory is out. */
+ * Like `struct buf`, it aborts when memory runs out. */
 #ifndef WAL_CONTENTS_H
 #define WAL_CONTENTS_H
 

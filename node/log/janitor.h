@@ -1,4 +1,4 @@
-/* A thread for the slow file work that commits shall not wait for: it fills the spare segment with
+/* A thread for the slow file work that commits should not wait for: it fills the spare segment with
  * zeros, and frees deleted segments. Neither changes what a reader sees. One caller at a time. */
 #ifndef WAL_JANITOR_H
 #define WAL_JANITOR_H

@@ -41,8 +41,8 @@ enum error_code log_folder_sync(struct log_folder *f, int fd, struct error *err)
 /* Breaks the folder and returns ERR_IO. */
 enum error_code log_folder_break(struct log_folder *f, int sys, const char *doing,
                                  struct error *err);
-/* For a failed call that did no harm. ERR_DISK_FULL if space, a descriptor or a name was not to be
- * had; else like log_folder_break. */
+/* For a failed call that did no harm. ERR_DISK_FULL if space, a descriptor or a name was
+ * unavailable; otherwise like log_folder_break. */
 enum error_code log_folder_fail(struct log_folder *f, int sys, const char *doing,
                                 struct error *err);
 

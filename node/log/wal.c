@@ -14,7 +14,7 @@ enum {
     FRAME_KEEP_BYTES = 16 << 20, /* a larger buffer is freed after its transaction */
     PACED_USED_PER_LIVE = 3,     /* beyond this ratio, entries are carried at the pace of commits */
     MAX_USED_PER_LIVE = 5,       /* beyond this one, at full speed */
-    SLACK_SEGMENTS = 4,          /* both ratios allow so many smallest segments more */
+    SLACK_SEGMENTS = 4,          /* both ratios allow this many smallest segments more */
     STEPS_A_SEGMENT = 8,         /* a step carries this share of a smallest segment */
     LOOK_COST_BYTES = 2          /* looking at a place counts as carrying so much */
 };
@@ -126,7 +126,7 @@ static enum error_code fetch(const struct wal *w, uint16_t shard, uint64_t index
                              log_name_of(p->segment).text);
     if (hash_checksum(bytes_of(to, p->size)) != p->sum)
         return error_set(err, ERR_CORRUPT,
-                         "%s/%s: shard %u, entry %" PRIu64 ": its check sum is wrong",
+                         "%s/%s: shard %u, entry %" PRIu64 ": its checksum is wrong",
                          c->folder.path, log_name_of(p->segment).text, shard, index);
     out->len += p->size;
     return ERR_OK;

@@ -1,1 +1,1 @@
-oneid_layer(membership HEADERS include/membership/meta.h include/membership/greeting.h include/membership/members.h include/membership/clocks.h SOURCES members.c clocks.c greeting.c meta.c USES oneid_base oneid_cluster oneid_wal)
+oneid_layer(membership HEADERS include/membership/meta.h include/membership/hello.h include/membership/members.h include/membership/clocks.h SOURCES members.c clocks.c hello.c meta.c USES oneid_base oneid_cluster oneid_wal)

@@ -7,7 +7,7 @@
 /* A hello, little-endian:
  *   u8 version | u64 cluster_id | u64 digest | varint node | varint folder | u8 state
  *   | varint n | n × (varint node, varint founder, varint newest folder)
- * What is kept in the log is the same. */
+ * The record in the log has the same format. */
 enum { HELLO_VERSION = 2 };
 
 uint64_t replica_id_of(folder_id folder, node_id node, uint32_t since)
@@ -70,7 +70,7 @@ void members_put_hello(const struct members *m, struct buf *out)
     }
 }
 
-struct hello {
+struct member_list {
     uint64_t digest;
     node_id node;
     folder_id folder;
@@ -97,7 +97,7 @@ node_id members_hello_node(struct bytes hello)
     return r.ok && version == HELLO_VERSION && node <= UINT16_MAX ? (node_id)node : 0;
 }
 
-static enum error_code read_hello(const struct members *m, struct bytes b, struct hello *h,
+static enum error_code read_hello(const struct members *m, struct bytes b, struct member_list *h,
                                   struct error *err)
 {
     struct reader r = reader_of(b);
@@ -126,7 +126,7 @@ static enum error_code read_hello(const struct members *m, struct bytes b, struc
     return reader_left(&r) == 0 ? ERR_OK : error_set(err, ERR_MALFORMED, "not a hello of a node");
 }
 
-static folder_id founder_in(const struct hello *h, node_id node)
+static folder_id founder_in(const struct member_list *h, node_id node)
 {
     for (size_t i = 0; i < h->n; i++) {
         if (h->list[i].node == node)
@@ -141,7 +141,7 @@ static void set_state(struct members *m, enum members_state state)
     m->is_unsaved = true;
 }
 
-/* What was agreed on is to be said again. */
+/* A change voids all agreements so far. */
 static void set_founder(struct members *m, struct member *of, folder_id founder)
 {
     if (of->founder == founder)
@@ -152,8 +152,8 @@ static void set_founder(struct members *m, struct member *of, folder_id founder)
         m->list[i].agrees = false;
 }
 
-/* Who has founded is right: all agreed with it. */
-static void adopt(struct members *m, struct member *from, const struct hello *h)
+/* Adopts a founder's list: all nodes have agreed to it. */
+static void adopt(struct members *m, struct member *from, const struct member_list *h)
 {
     for (size_t i = 0; i < m->n; i++) {
         folder_id founder = founder_in(h, m->list[i].node);
@@ -171,7 +171,7 @@ static bool is_adopted(const struct members *m)
     return any;
 }
 
-static bool says_the_same(const struct members *m, const struct hello *h)
+static bool agrees(const struct members *m, const struct member_list *h)
 {
     for (size_t i = 0; i < m->n; i++) {
         folder_id theirs = founder_in(h, m->list[i].node);
@@ -186,11 +186,10 @@ static bool says_the_same(const struct members *m, const struct hello *h)
     return true;
 }
 
-/* This node had a folder with a larger number, of a clock that was ahead, or this one's is behind.
- * A folder that is forming has promised nothing yet, and may take another number. That number
- * depends on its random bits, or two folders that outgrow the same one would be the same replica.
- */
-static void outgrow(struct members *m, const struct hello *h)
+/* An earlier folder of this node had a larger number, because a clock was wrong. A forming folder
+ * has promised nothing yet, so it may take a higher number. The new number includes its random
+ * bits; otherwise two folders that pass the same one would be the same replica. */
+static void renumber_folder(struct members *m, const struct member_list *h)
 {
     struct member *own = &m->list[0];
     for (size_t i = 0; i < h->n; i++) {
@@ -201,7 +200,7 @@ static void outgrow(struct members *m, const struct hello *h)
     }
 }
 
-static void hear_forming(struct members *m, struct member *from, const struct hello *h)
+static void hear_forming(struct members *m, struct member *from, const struct member_list *h)
 {
     from->is_joiner = h->state == MEMBERS_JOINER;
     if (from->is_joiner)
@@ -221,11 +220,11 @@ static void hear_forming(struct members *m, struct member *from, const struct he
     }
     if (!is_adopted(m))
         set_founder(m, from, from->folder);
-    from->agrees = says_the_same(m, h);
+    from->agrees = agrees(m, h);
 }
 
 /* A founder may have joined because it heard a joiner first. */
-static bool is_named_founder(const struct members *m, const struct hello *h)
+static bool is_named_founder(const struct members *m, const struct member_list *h)
 {
     return h->state == MEMBERS_FOUNDER && h->digest == m->digest &&
            founder_in(h, m->self) == members_self(m)->folder;
@@ -234,7 +233,7 @@ static bool is_named_founder(const struct members *m, const struct hello *h)
 enum error_code members_hear(struct members *m, struct bytes hello, bool is_current, node_id *from,
                              struct error *err)
 {
-    struct hello h = {.n = 0};
+    struct member_list h = {.n = 0};
     enum error_code rc = read_hello(m, hello, &h, err);
     if (rc != ERR_OK)
         return rc;
@@ -243,10 +242,10 @@ enum error_code members_hear(struct members *m, struct bytes hello, bool is_curr
     if (!member || h.node == m->self)
         return ERR_OK;
     if (h.folder < member->folder && (!is_current || m->state == MEMBERS_FORMING))
-        return ERR_OK; /* a late one of a folder that is gone says nothing */
+        return ERR_OK; /* ignores a late hello of a former folder */
     member->folder = h.folder;
     if (m->state == MEMBERS_FORMING) {
-        outgrow(m, &h);
+        renumber_folder(m, &h);
         hear_forming(m, member, &h);
     } else if (m->state == MEMBERS_JOINER && is_named_founder(m, &h)) {
         adopt(m, member, &h);
@@ -255,10 +254,10 @@ enum error_code members_hear(struct members *m, struct bytes hello, bool is_curr
     return ERR_OK;
 }
 
-/* There is a cluster already. Safe even where this folder is among its founders: one that is still
- * forming has promised nothing. Not only when all have been heard: of a cluster whose founders'
- * folders are all gone, nobody else could take in a new node while one is away. */
-static bool is_late(const struct members *m)
+/* True: a cluster exists already. Joining is safe even if this folder is among its founders,
+ * because a forming folder has promised nothing. Does not wait for all nodes: once all founders'
+ * folders are gone, no node could join while another is down. */
+static bool must_join(const struct members *m)
 {
     bool any_joined = false;
     for (size_t i = 1; i < m->n; i++)
@@ -269,7 +268,7 @@ static bool is_late(const struct members *m)
 enum members_state members_form(struct members *m)
 {
     bool all_agree = true;
-    if (m->state == MEMBERS_FORMING && is_late(m))
+    if (m->state == MEMBERS_FORMING && must_join(m))
         set_state(m, MEMBERS_JOINER);
     for (size_t i = 1; i < m->n; i++)
         all_agree = all_agree && m->list[i].agrees;
@@ -291,7 +290,7 @@ void members_encode(const struct members *m, struct buf *out)
 
 enum error_code members_decode(struct members *m, struct bytes b, struct error *err)
 {
-    struct hello h = {.n = 0};
+    struct member_list h = {.n = 0};
     struct error why;
     if (read_hello(m, b, &h, &why) != ERR_OK || h.node != m->self)
         return error_set(err, ERR_CORRUPT, "the record of the cluster's nodes is damaged");

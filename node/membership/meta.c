@@ -16,13 +16,15 @@ static enum error_code check_map(const struct cluster_map *m, const struct clust
         return error_set(err, ERR_MISMATCH, "the data folder belongs to another cluster than '%s'",
                          c->name);
     if (m->n_shards != c->n_shards)
-        return error_set(err, ERR_MISMATCH,
-                         "%s says shards: %u, but the data folder was made with %u; put it back",
-                         c->path, (unsigned)c->n_shards, (unsigned)m->n_shards);
+        return error_set(
+            err, ERR_MISMATCH,
+            "%s says shards: %u, but the data folder was made with %u; restore the old value",
+            c->path, (unsigned)c->n_shards, (unsigned)m->n_shards);
     if (m->n_replicas != c->n_replicas)
-        return error_set(err, ERR_MISMATCH,
-                         "%s says replicas: %u, but the data folder was made with %u; put it back",
-                         c->path, (unsigned)c->n_replicas, (unsigned)m->n_replicas);
+        return error_set(
+            err, ERR_MISMATCH,
+            "%s says replicas: %u, but the data folder was made with %u; restore the old value",
+            c->path, (unsigned)c->n_replicas, (unsigned)m->n_replicas);
     return ERR_OK;
 }
 

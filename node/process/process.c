@@ -89,7 +89,7 @@ struct state *process_hold_state(struct process *p, shard_id shard, struct error
     }
     struct state *state = state_slot_hold(&p->states[shard]);
     if (!state)
-        (void)error_set(err, ERR_UNAVAILABLE, "the replica gets another state");
+        (void)error_set(err, ERR_UNAVAILABLE, "the replica is fetching another replica's state");
     return state;
 }
 
@@ -114,11 +114,10 @@ static void take_schema(struct process *p, const struct schema_version *v)
         process_fatal(p, "unknown_timezone", 0, &err);
     }
     if (!bytes_equal(schema_version_text(v), p->config->schema_text))
-        log_event(
-            p->log, LOG_LEVEL_WARN, "other_schema",
-            "version=%u text=\"%s has another schema than the cluster, which goes by its own: "
-            "see 'oneidctl schema diff'\"",
-            v->number, p->config->path);
+        log_event(p->log, LOG_LEVEL_WARN, "schema_mismatch",
+                  "version=%u text=\"the schema in %s differs from the cluster's, which stays in "
+                  "force: see 'oneidctl schema diff'\"",
+                  v->number, p->config->path);
 }
 
 void process_note_schema(void *process, const struct schema_version *v)

@@ -208,7 +208,7 @@ static void put_cell(struct buf *out, const struct index_field *f, const struct 
         put_trait(out, f->trait->type, c);
 }
 
-/* As many as fit into one message: the page then ends there. */
+/* Packs as many rows as fit into one message; the page ends there. */
 static enum error_code pack_rows(struct query_run *r, const struct index_field *fields, size_t n,
                                  const struct index_rows *rows, struct reply *out)
 {

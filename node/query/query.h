@@ -1,4 +1,4 @@
-/* One question to one shard's index. */
+/* Runs one query on one shard's index. */
 #ifndef QUERY_QUERY_H
 #define QUERY_QUERY_H
 
@@ -9,7 +9,7 @@ struct query_run {
     const struct schema *schema;
     struct state *state;
     const struct command *command;
-    struct catalogue *catalogue; /* of the shard, for as long as the question runs */
+    struct catalogue *catalogue; /* of the shard, for as long as the query runs */
     const bool *cancelled;       /* as in index_query */
     msec_t received_ms;          /* monotonic: the deadline counts from here */
     struct arena *arena;

@@ -1,4 +1,4 @@
-/* The queue in front of a node's query threads, and what each of them is at.
+/* The queue in front of a node's query threads, and each thread's current work.
  *
  * Start-time fair queueing (Goyal, Vin and Cheng, 1996) over askers, by CPU time. An asker is a key
  * at one router. Its own messages are served in order, except that one shard never has all regular
@@ -13,7 +13,7 @@
 
 enum {
     QUERY_QUEUE_MAX = 16384, /* an asker has no more messages waiting than places are free */
-    QUERY_READER_COST = 4    /* a reader's time counts so many times */
+    QUERY_READER_COST = 4    /* a reader's time counts this many times */
 };
 
 struct query_asker;
@@ -59,7 +59,7 @@ void query_pool_done(struct query_pool *p, size_t thread, usec_t cpu_us);
 bool query_pool_is_in_the_way(struct query_pool *p, size_t thread, bool is_gate_shut);
 /* Drops or stops the messages that a CANCEL_QUERY names. */
 void query_pool_cancel(struct query_pool *p, const struct mail *cancel);
-/* Stops what runs; what waits is still handed out, to be refused. */
+/* Stops the running queries. Waiting ones are still handed out, to be refused. */
 void query_pool_stop(struct query_pool *p);
 
 #endif

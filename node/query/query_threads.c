@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 enum { QUERY_ARENA_MAX = 128 << 20, THREADS_DEFAULT_MAX = 4 };
-/* After so much CPU time, a reader's message gives way to another key's. */
+/* After this much CPU time, a reader's message gives way to another key's. */
 enum { READER_SLICE_US = 250000, PENALISED_SLICE_US = 2000 };
 
 struct query_thread {
@@ -33,7 +33,7 @@ static bool must_yield(void *query_thread)
            query_pool_is_in_the_way(&t->all->pool, t->no, index_has_waiting_queries(t->index));
 }
 
-/* Runs one question; the error is in r->err. */
+/* Runs one query; the error is in r->err. */
 static enum error_code run_query(struct query_thread *t, const struct mail *m, struct query_run *r,
                                  struct reply *out)
 {
@@ -55,8 +55,8 @@ static enum error_code run_query(struct query_thread *t, const struct mail *m, s
     return query_run(r, out);
 }
 
-/* A question is answered by exactly the schema that it was checked by, and where it names saved
- * segments by exactly the version that it means. */
+/* A query needs exactly the schema that it was checked against. If it names saved segments, it also
+ * needs exactly that catalogue version. */
 static bool is_other_version(const struct query_run *r, struct reply *out)
 {
     const struct schema_version *schema = r->catalogue->schema;
@@ -75,15 +75,15 @@ static void answer_one(struct query_thread *t, const struct mail *m, struct quer
     usec_t began = clock_mono_us();
     enum error_code rc = is_other_version(r, &reply) ? ERR_OK : run_query(t, m, r, &reply);
     bool stopping = atomic_load_explicit(&p->is_stopping, memory_order_relaxed);
-    if (rc == ERR_CANCELLED && stopping) /* the router shall ask another node */
+    if (rc == ERR_CANCELLED && stopping) /* the router should ask another node */
         rc = error_set(&r->err, ERR_SHUTDOWN, "the node is shutting down");
     if (rc != ERR_OK)
         reply =
             (struct reply){.status = REPLY_ERROR, .error = rc, .text = bytes_of_str(r->err.msg)};
     usec_t took = clock_mono_us() - began;
-    latency_add(&p->figures.query, took);
+    latency_add(&p->metrics.query, took);
     if (rc != ERR_OK)
-        metric_add(&p->figures.queries_failed, 1);
+        metric_add(&p->metrics.queries_failed, 1);
     reply.nanos = (uint64_t)took * 1000;
     reply_encode(&reply, out);
 }
@@ -188,6 +188,6 @@ void query_threads_put(struct query_threads *q, struct mail *m)
     else if (atomic_load(&q->process->is_stopping))
         process_refuse(q->process, m, ERR_SHUTDOWN, "the node is shutting down");
     else
-        process_refuse(q->process, m, ERR_BUSY, "too many questions wait at the node");
+        process_refuse(q->process, m, ERR_BUSY, "too many queries wait at the node");
     mail_free(m);
 }

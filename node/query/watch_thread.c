@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 enum {
-    PARKED_MAX = 1024, /* messages that wait; beyond, they are answered at once */
+    PARKED_MAX = 1024, /* waiting messages; further ones are answered at once */
     WAIT_MAX_MS = 60000,
     EVENTS_MAX = 10000, /* of one read */
     GATE_MS = 2000,     /* for changes to go into the index */
@@ -35,7 +35,7 @@ struct watch_thread {
     struct arena arena; /* of one message */
 };
 
-/* One message that is looked at. */
+/* A message being processed. */
 struct look {
     struct watch_thread *thread;
     const struct mail *message;
@@ -43,7 +43,7 @@ struct look {
     struct command *commands;
     size_t n;
     struct buf out; /* replies */
-    bool news;      /* something is to be said that cannot wait */
+    bool news;      /* the answer cannot wait */
 };
 
 /* --- reading --- */
@@ -63,7 +63,7 @@ static enum error_code read_one(struct look *l, const struct command *c, struct 
         return error_set(err, ERR_INVALID, "expected a place, and a limit of 1 to %d", EVENTS_MAX);
     struct index_watch_event *events = arena_alloc(arena, c->limit * sizeof *events);
     if (!events)
-        return error_set(err, ERR_NOMEM, "no memory left for events");
+        return error_set(err, ERR_NOMEM, "no memory left for transitions");
     enum error_code code = index_watch_read(l->state->index, c->name, &place, c->limit,
                                             clock_mono_ms() + GATE_MS, events, &n, &place, err);
     if (code != ERR_OK)
@@ -82,7 +82,7 @@ static enum error_code read_one(struct look *l, const struct command *c, struct 
     buf_free(&rows);
     l->news = l->news || n > 0 || c->version != INDEX_WATCH_AFTER;
     if (n > 0 && !out->rows.data)
-        return error_set(err, ERR_NOMEM, "no memory left for events");
+        return error_set(err, ERR_NOMEM, "no memory left for transitions");
     return ERR_OK;
 }
 
@@ -106,8 +106,7 @@ static void read_all(struct look *l)
 
 /* --- answering --- */
 
-/* True: it was answered. Else it has nothing to say, and `*wait_ms` tells for how long it may
- * wait. */
+/* True: it was answered. Otherwise there is no news, and it may wait for `*wait_ms`. */
 static bool look_at(struct watch_thread *w, const struct mail *m, bool may_wait, uint32_t *wait_ms)
 {
     struct error err;
@@ -142,8 +141,8 @@ static void unpark(struct watch_thread *w, size_t i)
     w->list[i] = w->list[--w->n];
 }
 
-/* Does the parked message hold a read under the same number as one of these? Decodes both: few
- * wait, and each once. */
+/* Does the parked message hold a read of the same watcher as one of these? Decoding both is cheap,
+ * because few messages wait. */
 static bool is_superseded(struct watch_thread *w, const struct parked *p, const struct mail *by)
 {
     struct command *a, *b;
@@ -193,7 +192,7 @@ static void look_again(struct watch_thread *w, shard_id shard)
             unpark(w, i);
 }
 
-/* Answers those whose wait is over; returns how long the next one still has, -1: none waits. */
+/* Answers the reads whose wait is over. Returns the time until the next one; -1: none waits. */
 static long let_go(struct watch_thread *w)
 {
     uint32_t ignored;

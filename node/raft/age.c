@@ -2,7 +2,8 @@
 
 #include <string.h>
 
-/* Close ones are one: the older time with the newer commit index claims less than both do. */
+/* Merges marks that are close in time. The older time with the newer commit index is a safe bound
+ * for both. */
 void age_heard(struct age *a, uint64_t commit, msec_t now)
 {
     size_t last = a->n - 1;

@@ -1,7 +1,6 @@
-/* How old a follower's state may be: what its leader had committed when it sent a message is in the
- * state from the moment that it is applied here, so the state is at most as old as that message.
- * Counted from its arrival: what it took on its way is not known, as clocks of nodes are not
- * compared. */
+/* Bounds the age of a follower's state. A leader's message names its commit index. Once that index
+ * is applied here, the state is at most as old as the message. The age counts from the message's
+ * arrival, because the clocks of nodes are not compared. */
 #ifndef RAFT_AGE_H
 #define RAFT_AGE_H
 
@@ -23,8 +22,8 @@ struct age {
     bool is_known;
 };
 
-/* A leader of the current term said how far it had committed, or this replica led then and has been
- * confirmed since. */
+/* Records a commit index: one from the current leader, or this replica's own if it led at that time
+ * and a majority has confirmed it since. */
 void age_heard(struct age *a, uint64_t commit, msec_t now);
 void age_applied(struct age *a, uint64_t applied);
 

@@ -1,6 +1,6 @@
 /* The part of a replica's log that is in memory: terms and types of all entries from `first` on,
- * and the data of those that are still needed. Data lives in blocks shared by the entries that came
- * together and by the writes that still borrow it. */
+ * and the data of those that are still needed. Data lives in blocks shared by the entries that
+ * arrived together and by the writes that still borrow it. */
 #ifndef RAFT_ENTRIES_H
 #define RAFT_ENTRIES_H
 
@@ -18,10 +18,10 @@ struct entry_block {
     max_align_t data[];
 };
 
-/* NULL when memory is out. No reference is taken. */
+/* NULL when memory runs out. No reference is taken. */
 struct entry_block *entry_block_new(size_t size);
 struct entry_block *entry_block_ref(struct entry_block *b);
-/* Frees with the last reference; NULL is fine. */
+/* Frees with the last reference; Accepts NULL. */
 void entry_block_unref(struct entry_block *b);
 
 struct entry_slot {
@@ -36,13 +36,13 @@ struct entries {
     struct entry_slot *ring; /* capacity is 0 or a power of two */
     size_t capacity, head, n;
     uint64_t first;   /* index of the oldest slot; the next index when n == 0 */
-    uint64_t evicted; /* no data is kept up to here, except of changes */
+    uint64_t evicted; /* up to here, only configuration entries keep their data */
     size_t bytes;     /* data in memory */
 };
 
 void entries_init(struct entries *e, uint64_t first);
 void entries_close(struct entries *e);
-/* Drops everything and starts anew. */
+/* Drops all entries. */
 void entries_reset(struct entries *e, uint64_t first);
 
 static inline uint64_t entries_last(const struct entries *e)
@@ -53,11 +53,11 @@ static inline uint64_t entries_last(const struct entries *e)
 struct entry_slot *entries_get(const struct entries *e, uint64_t index);
 /* 0 when the entry is not there. */
 uint64_t entries_term(const struct entries *e, uint64_t index);
-/* The highest change <= index; 0 when there is none. */
+/* The index of the last configuration entry <= index; 0: there is none. */
 uint64_t entries_last_change(const struct entries *e, uint64_t index);
 
-/* Appends after the last. Takes a reference on the block, which may be NULL (no data in memory).
- * A change gets a block of its own. False: memory is out. */
+/* Appends after the last. Takes a reference on the block, which may be NULL (no data in memory). A
+ * configuration entry gets a block of its own. False: out of memory. */
 bool entries_append(struct entries *e, uint64_t term, uint8_t type, struct bytes data,
                     struct entry_block *block);
 /* Drops the entries >= index. */

@@ -9,9 +9,9 @@ void guard_switch_off(struct replica *r, unsigned guards)
 static void step_message(struct replica *r, uint64_t from, const struct message *m, unsigned offset,
                          unsigned n);
 
-/* D7: disrupt_leader and a skipped pre-vote stick to a candidate whose election failed; its next
- * ones would depose good leaders for ever. */
-static void calm_candidate(struct replica *r)
+/* D7: a candidate keeps disrupt_leader and skip_pre_vote after a failed election. Its later
+ * elections would depose healthy leaders forever. */
+static void reset_candidate_flags(struct replica *r)
 {
     if (r->raft.state != RAFT_CANDIDATE || !guard_is_on(r, GUARD_CANDIDATE))
         return;
@@ -19,9 +19,9 @@ static void calm_candidate(struct replica *r)
     r->raft.candidate_state.in_pre_vote = true;
 }
 
-/* D9: the leader takes a follower for lost if it has not answered since the last time-out, even if
- * that time-out sent it nothing. The next entry then waits for a heartbeat. So the leader looks
- * further back. It still steps down an election time-out after its majority's last answer. */
+/* D9: the leader considers a follower lost if it has not answered since the last timeout, even if
+ * that timeout sent it nothing. The next entry then waits for a heartbeat. So the leader looks
+ * further back. It still steps down one election timeout after its majority's last answer. */
 static void widen_contact_window(struct replica *r)
 {
     msec_t since = r->now - r->options.election_timeout_ms / 2;
@@ -34,12 +34,12 @@ static void widen_contact_window(struct replica *r)
 
 void guard_before_timeout(struct replica *r)
 {
-    calm_candidate(r);
+    reset_candidate_flags(r);
     widen_contact_window(r);
 }
 
-/* D6: a refused pre-vote echoes the candidate's term, so that a candidate which is behind never
- * learns the higher one, and with pre-vote nobody else tells it. */
+/* D6: a refused pre-vote echoes the candidate's term. So a candidate that is behind never learns
+ * the higher term: with pre-vote, no other message tells it. */
 void guard_outgoing(const struct replica *r, struct raft_message *m)
 {
     struct raft_request_vote_result *v = &m->request_vote_result;
@@ -55,7 +55,7 @@ static bool is_from_leader(const struct message *m)
 }
 
 /* D4: a rejection that is older than the acknowledged match makes the engine's next index
- * underflow, or sets it below match for ever. */
+ * underflow, or sets it below match forever. */
 static bool is_outdated_rejection(const struct replica *r, uint64_t from, const struct message *m)
 {
     const struct raft_append_entries_result *a = &m->rm.append_entries_result;
@@ -66,9 +66,9 @@ static bool is_outdated_rejection(const struct replica *r, uint64_t from, const 
     return a->rejected <= match || a->last_log_index < match;
 }
 
-/* Another snapshot is of no use while one is put in place, and right after: what the leader sent
- * meanwhile has waited at the door. It learns from the next answer that it may send entries, and
- * sends a snapshot again, after the same time, if it has not got them any more. */
+/* Snapshots are useless during an install and right after it, because the leader's messages have
+ * been queued meanwhile. The next answer tells the leader to send entries. If it no longer has
+ * them, it sends another snapshot after the same delay. */
 static bool is_needless_snapshot(const struct replica *r, const struct message *m)
 {
     msec_t wait = r->options.election_timeout_ms * INSTALL_TIMEOUTS;
@@ -78,20 +78,20 @@ static bool is_needless_snapshot(const struct replica *r, const struct message *
 
 static bool is_dropped(const struct replica *r, uint64_t from, const struct message *m)
 {
-    /* The engine casts its state to a candidate's without looking. */
+    /* The engine casts its state to a candidate's without a check. */
     if (m->type == MESSAGE_VOTE_RESULT && r->raft.state != RAFT_CANDIDATE &&
         guard_is_on(r, GUARD_LATE_VOTE))
         return true;
     if (is_needless_snapshot(r, m))
         return true;
-    /* There is one leader in a term: such a peer is broken, and the engine only asserts. */
+    /* A term has only one leader, so this peer is faulty. The engine only asserts that. */
     if (is_from_leader(m) && m->term == r->raft.current_term && replica_is_leader(r))
         return true;
     return guard_is_on(r, GUARD_REJECTION) && is_outdated_rejection(r, from, m);
 }
 
-/* D1: the engine answers a leader of an old term with rejected = 0 and an index it never set, which
- * that leader may take for an acknowledgement. Our own answer says nothing but the term. */
+/* D1: the engine answers a leader of an old term with rejected = 0 and an uninitialised index. That
+ * leader may read this as an acknowledgement. Our own answer has only the term. */
 static bool answers_stale(struct replica *r, uint64_t from, const struct message *m)
 {
     if (!is_from_leader(m) || m->term >= r->raft.current_term || !guard_is_on(r, GUARD_STALE))
@@ -112,11 +112,10 @@ static void receive_stale(struct replica *r, uint64_t from, const struct message
     step_message(r, from, &result, 0, 0);
 }
 
-/* D8: an append behind an entry from before our snapshot that we have trimmed, and whose term we
- * have forgotten. With prev = 0 the engine does not compare at all and would append after our last
- * entry; else it refuses for ever, as the leader's next one cannot be below what we acknowledged.
- * All up to the snapshot is committed, so that the leader has it too: an empty request anchored
- * there says the same. */
+/* D8: an append follows a trimmed entry whose term we no longer know. With prev = 0 the engine
+ * skips the comparison and would append after our last entry. Otherwise it rejects forever, because
+ * the leader's next index cannot fall below our acknowledgement. All entries up to the snapshot are
+ * committed, so the leader has them too: an empty request anchored there is equivalent. */
 static void rewrite_trimmed(const struct replica *r, struct message *m)
 {
     struct raft_append_entries *a = &m->rm.append_entries;
@@ -133,8 +132,8 @@ static void rewrite_trimmed(const struct replica *r, struct message *m)
 }
 
 /* D2, the older change: the engine keeps one uncommitted configuration. When a second one arrives,
- * the first is committed (a leader starts a change only then), which the engine must be told before
- * it forgets the first. */
+ * the first is committed (a leader starts a change only then), and the engine must learn that
+ * before it overwrites the first. */
 static void confirm_older_change(struct replica *r, const struct message *m, unsigned offset)
 {
     uint64_t older = r->raft.configuration_uncommitted_index;
@@ -153,9 +152,9 @@ static void confirm_older_change(struct replica *r, const struct message *m, uns
     replica_step(r, &event);
 }
 
-/* D2: the engine records an uncommitted configuration under the first index of its batch. Each
- * change therefore comes first in a step of its own, and before it an empty request, which rolls
- * back or commits what the prefix says. */
+/* D2: the engine records an uncommitted configuration under the first index of its batch. So each
+ * configuration entry starts a step of its own. An empty request precedes it, which rolls back or
+ * commits the earlier entries. */
 static void step_append(struct replica *r, uint64_t from, const struct message *m)
 {
     const struct raft_append_entries *a = &m->rm.append_entries;
@@ -180,10 +179,9 @@ static void step_append(struct replica *r, uint64_t from, const struct message *
     }
 }
 
-/* D5: a replica that is no voter in its own configuration refuses its vote, and never forgets a
- * leader. Its configuration may be the old one: then a promotion from one to two voters waits for
- * ever. A vote from a server that is not a voter does no harm, since the candidate does not count
- * it unless it is one in its own configuration. */
+/* D5: a replica that is not a voter in its own configuration refuses to vote, and never forgets a
+ * leader. If that configuration is outdated, a promotion from one to two voters waits forever. A
+ * non-voter's vote is harmless: the candidate counts only the voters of its own configuration. */
 static void step_vote(struct replica *r, uint64_t from, struct message *m)
 {
     struct raft_server *self = NULL;
@@ -204,10 +202,10 @@ static void step_vote(struct replica *r, uint64_t from, struct message *m)
     self->role = role; /* a vote changes no configuration */
 }
 
-/* Of two followers, the one with the longer log may time out first, and be refused because the
- * other still has a leader. The other's request shows that it has none any more. It cannot win, so
- * this replica asks again at once, and not after another election timeout. */
-static void ask_again_if_ahead(struct replica *r, const struct raft_request_vote *theirs)
+/* The follower with the longer log may time out first, and be refused because the other follower
+ * still has a leader. The other's vote request shows that it has lost that leader too. It cannot
+ * win, so this replica retries at once, without another election timeout. */
+static void retry_election_if_ahead(struct replica *r, const struct raft_request_vote *theirs)
 {
     struct raft *e = &r->raft;
     if (e->state != RAFT_CANDIDATE || !e->candidate_state.in_pre_vote || !theirs->pre_vote)
@@ -239,7 +237,7 @@ void guard_receive(struct replica *r, uint64_t from, struct message *m)
         step_append(r, from, m);
     } else if (m->type == MESSAGE_VOTE) {
         step_vote(r, from, m);
-        ask_again_if_ahead(r, &m->rm.request_vote);
+        retry_election_if_ahead(r, &m->rm.request_vote);
     } else {
         step_message(r, from, m, 0, 0);
     }
@@ -289,7 +287,7 @@ static bool fill_snapshot(const struct message *m, struct raft_install_snapshot 
 {
     if (!configuration_decode(m->conf, &s->conf))
         return false;
-    /* The engine wants data to own; ours goes another way. */
+    /* The engine expects to own the snapshot's data, but the state is transferred separately. */
     s->data.len = 1;
     s->data.base = raft_malloc(s->data.len);
     if (!s->data.base)
@@ -307,7 +305,7 @@ static void step_message(struct replica *r, uint64_t from, const struct message 
     rm.server_address = address;
     bool ok = true;
     if (m->type == MESSAGE_APPEND) {
-        /* An earlier part of this message may have been answered by a newer term. */
+        /* An earlier part of this message may have led to a newer term. */
         if (r->raft.current_term > m->term && offset > 0)
             return;
         trim_append(m, offset, n, &rm.append_entries);
@@ -316,7 +314,7 @@ static void step_message(struct replica *r, uint64_t from, const struct message 
         ok = fill_snapshot(m, &rm.install_snapshot);
     }
     if (!ok)
-        return; /* memory is out: as if the message were lost */
+        return; /* out of memory: as if the message were lost */
     struct raft_event event = {.type = RAFT_RECEIVE};
     event.receive.message = &rm;
     replica_step(r, &event);

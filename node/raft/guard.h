@@ -1,5 +1,5 @@
-/* The guards: what stands between the engine's known defects and the group (docs/raft.md, table
- * "Defects and guards"). All messages to the engine go through guard_receive. */
+/* Guards that protect the group from the engine's known defects (docs/raft.md, "Defects and
+ * guards"). All messages to the engine go through guard_receive. */
 #ifndef RAFT_GUARD_H
 #define RAFT_GUARD_H
 
@@ -19,22 +19,22 @@ enum guard {
     GUARD_TRIMMED = 1 << 7,       /* D8 */
     GUARD_LATE_VOTE = 1 << 8,     /* vote results count only for a candidate */
     GUARD_INSTALLING = 1 << 9,    /* one snapshot install at a time */
-    GUARD_STORED = 1 << 10,       /* apply only what is stored here */
-    GUARD_READ_FLOOR = 1 << 11,   /* reads wait for an entry of the own term */
+    GUARD_STORED = 1 << 10,       /* apply only entries that are stored here */
+    GUARD_READ_FLOOR = 1 << 11,   /* reads wait for an entry of the current term */
     GUARD_READ_QUORUM = 1 << 12,  /* reads ask a majority */
-    GUARD_STANDBY = 1 << 13,      /* standbys get only what is committed, see hold.h */
+    GUARD_STANDBY = 1 << 13,      /* standbys get only committed entries, see hold.h */
     GUARD_CONTACT = 1 << 14       /* D9 */
 };
 
-/* Tests only: takes guards away (a set of enum guard) to show what they are for. */
+/* Tests only: disables guards (a set of enum guard), to show that they are needed. */
 void guard_switch_off(struct replica *r, unsigned guards);
 static inline bool guard_is_on(const struct replica *r, enum guard g)
 {
     return !(r->guards_off & (unsigned)g);
 }
 
-/* A checked message of the engine's types, or MESSAGE_STALE: drops, rewrites or splits it, and
- * steps what is left. The caller settles. */
+/* Takes a validated message of an engine type, or MESSAGE_STALE. Drops, rewrites or splits it, and
+ * steps the rest. The caller runs replica_settle. */
 void guard_receive(struct replica *r, uint64_t from, struct message *m);
 /* Before a TIMEOUT is stepped. */
 void guard_before_timeout(struct replica *r);

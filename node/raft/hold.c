@@ -14,8 +14,8 @@ static bool must_wait(const struct replica *r, const struct raft_message *m)
            !configuration_is_voter(&r->raft.configuration, m->server_id);
 }
 
-/* The engine repeats itself while it has no answer, each time with more: if only the newest were
- * kept, it might always be one whose end is not committed. */
+/* The engine resends an unanswered append, each time with more entries. If only the newest were
+ * kept, its last entry might never be committed in time. */
 static bool is_repeated(const struct holds *h, const struct raft_message *m)
 {
     for (size_t i = 0; i < h->n; i++) {
@@ -41,7 +41,7 @@ bool hold_append(struct replica *r, const struct raft_message *m)
     return true;
 }
 
-/* All that it carries is committed by now, unless the standby became a voter. */
+/* All its entries are committed by now, unless the standby became a voter. */
 static void send_held(struct replica *r, const struct raft_message *held)
 {
     struct message m = {.type = MESSAGE_APPEND, .rm = *held};

@@ -1,9 +1,9 @@
-/* Appends to members without a vote: they wait here until what they carry is committed.
+/* Holds back appends to non-voters until their entries are committed.
  *
- * A change of members counts as soon as it is in a log, committed or not. A leader that proposed a
- * standby as a voter and lost the lead then needs its vote; a standby that had something of another
- * leader which nobody else has any more would refuse it for ever, and may not lead itself. With
- * committed entries only, whatever a standby has is with a majority of the voters. */
+ * A configuration takes effect as soon as it is in a log, committed or not. A leader that proposed
+ * a standby as a voter and then lost leadership needs that standby's vote. If the standby had an
+ * entry of another leader that no other replica has, it would refuse forever, and could not lead
+ * either. With committed entries only, a majority of the voters has every entry of a standby. */
 #ifndef RAFT_HOLD_H
 #define RAFT_HOLD_H
 
@@ -21,10 +21,10 @@ struct holds {
 
 struct replica;
 
-/* True: the append is kept, or given up because enough wait. To the engine that is a slow network,
- * or a lost message. */
+/* True: the append is held, or dropped because too many wait. The engine sees a slow network or a
+ * lost message. */
 bool hold_append(struct replica *r, const struct raft_message *m);
-/* Sends what may go now; forgets what is not of the current term. */
+/* Sends the appends that are committed now, and drops those of earlier terms. */
 void hold_advance(struct replica *r);
 
 #endif

@@ -13,7 +13,7 @@ static struct joinings *joinings_of(struct replica *r)
 void joining_note(struct replica *r, uint64_t id, uint64_t index)
 {
     struct joinings *j = joinings_of(r);
-    /* Of several it may be putting the first in place; later ones are dropped meanwhile. */
+    /* The follower may be installing the first of several snapshots; it drops the later ones. */
     for (size_t i = 0; i < j->n; i++) {
         if (j->list[i].id == id)
             return;
@@ -22,14 +22,15 @@ void joining_note(struct replica *r, uint64_t id, uint64_t index)
         j->list[j->n++] = (struct joining){.id = id, .index = index};
 }
 
-/* 0 also for one that is no member. */
+/* 0 also for a replica that is not in the group. */
 static uint64_t match_of(const struct replica *r, const struct joining *j)
 {
     raft_index match;
     return raft_match_index(&r->raft, j->id, &match) == 0 ? match : 0;
 }
 
-/* It may lose what the follower has or gets, but for the last of it, whose term is asked for. */
+/* The log may drop the entries that the follower has or is fetching, except the last: its term is
+ * still needed. */
 static uint64_t may_trim(const struct replica *r, const struct joining *j)
 {
     uint64_t match = match_of(r, j), has = match > j->index ? match : j->index;

@@ -1,10 +1,9 @@
-/* Followers that are being given a state also need the log from there on: a checkpoint's trim
- * leaves it to them, within bounds, or a large state would be too old each time when it has
- * arrived.
+/* Keeps log entries for followers that are fetching a state. Otherwise a checkpoint could trim the
+ * entries after that state, and a large state would always be outdated on arrival.
  *
- * A record begins with the snapshot that the leader sends, and ends when the follower has come so
- * far that the usual trim leaves it enough, when it is no member any more, when what it lacks is
- * more than the bounds, or with the lead. */
+ * A record begins when the leader sends a snapshot. It ends when the normal trim leaves the
+ * follower enough entries, the follower leaves the group or lags beyond the limits, or leadership
+ * ends. */
 #ifndef RAFT_JOINING_H
 #define RAFT_JOINING_H
 
@@ -17,19 +16,19 @@ enum { JOININGS_MAX = 16, JOINING_ENTRIES_MAX = 2 << 20 };
 
 struct joinings {
     struct joining {
-        uint64_t id, index; /* the first snapshot that it was sent: it has that, or gets it */
+        uint64_t id, index; /* of the first snapshot sent to it */
     } list[JOININGS_MAX];
     size_t n;
-    uint64_t term; /* that of the lead in which all was sent */
+    uint64_t term; /* the leader's term when it was sent */
 };
 
 struct replica;
 
 void joining_note(struct replica *r, uint64_t id, uint64_t index);
-/* An append to it with entries that it cannot take yet: it goes without them. They would wait at
- * its door, a message at each heartbeat, for as long as it puts the state in place. */
+/* Strips the entries from an append that the follower cannot take yet. They would pile up in its
+ * queue, one message per heartbeat, during the whole install. */
 void joining_cut(struct replica *r, struct raft_append_entries *a, uint64_t id);
-/* What a trim up to `upto` may let go of: that, or less. */
+/* The index up to which the log may be trimmed; at most `upto`. */
 uint64_t joining_trim(struct replica *r, uint64_t upto);
 
 #endif

@@ -1,5 +1,5 @@
-/* Appends to followers that need entries which are no longer in memory: they wait here while the
- * shell reads the log. Late or never is the same to the engine as a slow network. */
+/* Queues appends whose entries are no longer in memory, while the shell reads them from the log.
+ * The engine sees a late or failed read as a slow network. */
 #ifndef RAFT_LOAD_H
 #define RAFT_LOAD_H
 
@@ -19,14 +19,13 @@ struct loads {
 
 struct replica;
 
-/* Finds the append's entries in memory, and those that are not there in `loaded` (consecutive, may
- * be empty). Cuts the append to APPEND_BYTES_MAX and to what was found; false: not even the first
- * one. To the engine what was cut off is a message that got lost. Uses the replica's arena. */
+/* Finds the append's entries in memory or in `loaded` (consecutive, may be empty). Cuts the append
+ * to APPEND_BYTES_MAX and to the entries found; the engine sees the rest as a lost message. False:
+ * the first entry is missing. Uses the replica's arena. */
 bool load_fill(struct replica *r, struct message *m, const struct replica_entry *loaded, size_t n);
-/* Keeps the append until its entries were loaded, and asks for them. Gives up the oldest when too
- * many wait. */
+/* Queues the append and emits a LOAD for its entries. Drops the oldest append if too many wait. */
 void load_defer(struct replica *r, const struct raft_message *m);
-/* Sends what the loaded entries complete; forgets what is not of the current term. */
+/* Sends the appends that `loaded` completes, and drops those of earlier terms. */
 void load_done(struct replica *r, const struct replica_entry *loaded, size_t n);
 
 #endif

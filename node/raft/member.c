@@ -23,7 +23,7 @@ bool member_is_changing(const struct replica *r)
            (replica_is_leader(r) && r->raft.leader_state.promotee_id != 0);
 }
 
-/* The current configuration with the change. False: memory is out. */
+/* The current configuration with the change. False: out of memory. */
 static bool changed_configuration(const struct replica *r, uint64_t id,
                                   enum replica_member_role role, struct raft_configuration *out)
 {
@@ -47,7 +47,7 @@ static bool changed_configuration(const struct replica *r, uint64_t id,
     return rv == 0;
 }
 
-/* An entry with a buffer of its own, alone in its submit. Takes the buffer. */
+/* Submits a single entry. Takes the buffer. */
 static enum error_code submit_one(struct replica *r, enum raft_entry_type type,
                                   struct raft_buffer buf)
 {
@@ -80,9 +80,9 @@ enum error_code member_barrier(struct replica *r)
     return buf.base ? submit_one(r, RAFT_BARRIER, buf) : ERR_NOMEM;
 }
 
-/* A leader that changes members before it committed an entry of its own term can lose committed
- * entries (Ongaro, raft-dev, 10 July 2015: "bug in single-server membership changes"). The engine
- * adds a barrier only when it found uncommitted entries. */
+/* A leader that changes the configuration before it committed an entry of its own term can lose
+ * committed entries (Ongaro, raft-dev, 10 July 2015: "bug in single-server membership changes").
+ * The engine adds a barrier only when it found uncommitted entries. */
 static bool has_committed_in_term(struct replica *r)
 {
     if (replica_term_at(r, r->commit) == r->raft.current_term)

@@ -1,4 +1,4 @@
-/* Changes of the group's members, one server at a time (Ongaro 2014, section 4.1). */
+/* Changes the group's configuration, one replica at a time (Ongaro 2014, section 4.1). */
 #ifndef RAFT_MEMBER_H
 #define RAFT_MEMBER_H
 
@@ -10,7 +10,7 @@ struct replica;
 enum error_code member_change(struct replica *r, uint64_t id, enum replica_member_role role);
 /* See replica_barrier; the replica leads. */
 enum error_code member_barrier(struct replica *r);
-/* Ends a promotion whose server has caught up, or gave up. True when it stepped the engine. */
+/* Ends a promotion that has caught up or was abandoned. True: it stepped the engine. */
 bool member_advance(struct replica *r);
 bool member_is_there(const struct replica *r, uint64_t id);
 bool member_is_changing(const struct replica *r);

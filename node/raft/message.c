@@ -40,7 +40,7 @@ static enum error_code get_append(struct reader *in, struct arena *arena, struct
     a->prev_log_term = reader_varint(in);
     a->leader_commit = reader_varint(in);
     uint64_t n = reader_varint(in);
-    /* An entry takes three bytes at least, which bounds what a short frame can make us allocate. */
+    /* An entry has at least three bytes. This bounds the allocation for a short frame. */
     if (!in->ok || n > reader_left(in) / 3 || a->prev_log_term > a->term ||
         (a->prev_log_index == 0) != (a->prev_log_term == 0) || a->prev_log_index > UINT64_MAX / 2)
         return ERR_MALFORMED;

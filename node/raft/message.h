@@ -1,5 +1,4 @@
-/* What replicas of a group say to each other, as bytes and as the engine's structs.
- * Nothing that a peer sends is believed before it was checked here. */
+/* Converts Raft messages between bytes and the engine's structs. Validates all input from peers. */
 #ifndef RAFT_MESSAGE_H
 #define RAFT_MESSAGE_H
 
@@ -46,14 +45,13 @@ void message_encode(const struct message *m, struct buf *out);
 /* `m` borrows from `b` and from the arena. ERR_MALFORMED, ERR_NOMEM. */
 enum error_code message_decode(struct bytes b, struct arena *arena, struct message *m);
 
-/* Is this an encoded configuration that the engine may be given? Its own decoder reads past the
- * end of a damaged one. */
+/* Validates an encoded configuration. The engine's decoder reads past the end of a damaged one. */
 bool configuration_is_valid(struct bytes b);
-/* false: memory is out, or the bytes are not a configuration. */
+/* false: out of memory, or the bytes are not a configuration. */
 bool configuration_decode(struct bytes b, struct raft_configuration *out);
 unsigned configuration_voters(const struct raft_configuration *c);
 bool configuration_is_voter(const struct raft_configuration *c, uint64_t id);
-/* Of encoded bytes, which may be empty. */
+/* The encoded configuration may be empty. */
 bool configuration_has_sole_voter(struct bytes b, uint64_t id);
 
 #endif

@@ -92,7 +92,7 @@ static bool finish_round(struct replica *r)
         x->is_confirmed = has_majority(r);
     if (!x->is_confirmed || r->applied < x->index)
         return false;
-    age_heard(&r->age, x->index, x->asked_ms); /* for when it leads no more */
+    age_heard(&r->age, x->index, x->asked_ms); /* needed after leadership ends */
     answer(r, &x->asking, REPLICA_READ_READY);
     x->is_asking = false;
     return true;

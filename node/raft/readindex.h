@@ -20,8 +20,8 @@ struct tokens {
 
 struct readindex {
     struct tokens waiting; /* for the next round */
-    struct tokens asking;  /* of the round that is under way */
-    uint64_t round;        /* its id; ids are never used twice by a replica's life */
+    struct tokens asking;  /* of the round in flight */
+    uint64_t round;        /* never reused while the replica is open */
     uint64_t term, index;  /* the leader's term and commit index at its start */
     msec_t asked_ms;       /* when the round began */
     bool is_asking, is_confirmed;
@@ -33,12 +33,12 @@ struct replica;
 struct message;
 
 void readindex_close(struct readindex *x);
-/* False: memory is out. */
+/* False: out of memory. */
 bool readindex_add(struct readindex *x, uint64_t token);
-/* Starts, confirms and serves what can be; fails all reads when this is no longer the leader of the
- * round's term. */
+/* Starts and confirms rounds, and serves the reads that are ready. Fails all reads if this replica
+ * no longer leads in the round's term. */
 void readindex_advance(struct replica *r);
-/* Asks again those who have not answered. */
+/* Resends the probe to the voters that have not answered. */
 void readindex_repeat(struct replica *r);
 /* A PROBE or a PROBE_ACK. */
 void readindex_receive(struct replica *r, uint64_t from, const struct message *m);

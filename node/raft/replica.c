@@ -67,7 +67,7 @@ static enum error_code begin(struct replica *r, msec_t now, struct replica_effec
     return ERR_OK;
 }
 
-/* Messages lie back to back in `wire`, which stops moving only now. */
+/* Messages lie back to back in `wire`. Its address is stable only now. */
 static enum error_code finish(struct replica *r, enum error_code code, struct replica_effects *out)
 {
     struct replica_effect *list = effect_list(r);
@@ -118,10 +118,10 @@ static enum error_code check_options(const struct replica_options *o, struct err
     if (o->id == 0)
         return error_set(err, ERR_INVALID, "replica id 0");
     if (o->heartbeat_ms < 0 || o->election_timeout_ms < 0 || o->election_timeout_ms > INT_MAX / 4)
-        return error_set(err, ERR_INVALID, "a time-out is out of range");
+        return error_set(err, ERR_INVALID, "a timeout is out of range");
     msec_t election = o->election_timeout_ms ? o->election_timeout_ms : ELECTION_TIMEOUT_MS;
     if (o->heartbeat_ms >= election || (o->heartbeat_ms == 0 && election < 10))
-        return error_set(err, ERR_INVALID, "heartbeat is not below the election time-out");
+        return error_set(err, ERR_INVALID, "heartbeat is not below the election timeout");
     return ERR_OK;
 }
 
@@ -170,7 +170,7 @@ static bool open_engine(struct replica *r)
     raft_seed(&r->raft, r->options.seed);
     raft_set_election_timeout(&r->raft, (unsigned)r->options.election_timeout_ms);
     raft_set_heartbeat_timeout(&r->raft, (unsigned)r->options.heartbeat_ms);
-    /* A snapshot message is small, as the state goes another way: asking again costs nothing. */
+    /* A snapshot message has no state and is small, so retries are cheap. */
     raft_set_install_snapshot_timeout(&r->raft,
                                       (unsigned)r->options.election_timeout_ms * INSTALL_TIMEOUTS);
     raft_set_pre_vote(&r->raft, true);
@@ -259,8 +259,8 @@ enum error_code replica_restore(struct replica *r, const struct replica_entry *e
 static bool is_startable(const struct replica *r, bool is_sole_voter)
 {
     const struct entries *e = &r->entries;
-    /* After an install the state may be newer than the log, until the leader sends the rest. With
-     * nobody to send it, the log has lost what the state saw. */
+    /* After an install the state may be ahead of the log until the leader sends the rest. Without
+     * another replica to send it, this means that the log has lost entries. */
     if (is_sole_voter && r->applied > entries_last(e))
         return false;
     if (e->n == 0)
@@ -365,9 +365,9 @@ enum error_code replica_tick(struct replica *r, msec_t now, struct replica_effec
     return finish(r, ERR_OK, out);
 }
 
-/* The voters behind the lost one in the order of ids, and round again: the first waits one
- * heartbeat, so that all have noticed or have heard it again, each further one until the one before
- * it may have won. */
+/* Voters take turns in the order of their ids, starting after the lost one. The first waits one
+ * heartbeat, so that all have noticed the loss or heard the leader again. Each further one waits
+ * until its predecessor could have won. */
 static msec_t wait_after_loss(const struct replica *r, uint64_t lost)
 {
     const struct raft_configuration *c = &r->raft.configuration;
@@ -379,8 +379,8 @@ static msec_t wait_after_loss(const struct replica *r, uint64_t lost)
     return place * r->options.heartbeat_ms;
 }
 
-/* The engine has no event for it. What is set here is what it sets itself: no leader as at the
- * start, the timer as after a heartbeat of an earlier time. */
+/* The engine has no event for this. Sets only values that the engine also sets: no leader, as at
+ * the start, and the timer of an earlier heartbeat. */
 static void forget_leader(struct replica *r, uint64_t lost)
 {
     struct raft *e = &r->raft;
@@ -472,7 +472,7 @@ enum error_code replica_submit(struct replica *r, msec_t now, const struct bytes
     return finish(r, code, out);
 }
 
-/* The engine learns of a trim once it is durable: it must never count on entries less than the
+/* The engine learns of a trim only once it is durable, so it never assumes fewer entries than the
  * disk has. */
 static void trim_done(struct replica *r, const struct pending_write *w)
 {
@@ -595,7 +595,7 @@ uint64_t replica_walk_back(const struct replica *r, uint64_t from, uint64_t to, 
     return at;
 }
 
-/* What a checkpoint at `index` lets go of: the trailing entries stay. */
+/* The index up to which a checkpoint at `index` trims. The trailing entries stay. */
 static uint64_t trim_point(struct replica *r, uint64_t index)
 {
     const struct replica_options *o = &r->options;
@@ -612,8 +612,8 @@ enum error_code replica_checkpointed(struct replica *r, msec_t now, uint64_t ind
         return code;
     if (index > r->applied)
         return finish(r, ERR_INVALID, out);
-    /* A state that runs ahead of the commit index happens after a restart, until a leader told us:
-     * the engine takes snapshots of committed entries only. */
+    /* After a restart, the state is ahead of the commit index until a leader is heard. The engine
+     * takes snapshots of committed entries only. */
     if (index <= r->snapshot.index || index > r->commit || index > r->conf_cursor || r->trimming ||
         r->installing)
         return finish(r, ERR_OK, out);
@@ -756,7 +756,7 @@ msec_t replica_next_timeout(const struct replica *r)
 
 bool replica_age(const struct replica *r, msec_t now, msec_t *out)
 {
-    /* Also while it tries to be elected: that no leader is there makes the state no worse. */
+    /* Also as a candidate: the bound stays valid without a leader. */
     bool is_current = !replica_is_leader(r) && !r->installing && r->age.is_known;
     *out = is_current && now > r->age.fresh_ms ? now - r->age.fresh_ms : 0;
     return is_current;

@@ -20,7 +20,7 @@
 _Static_assert(RAFT_VERSION_NUMBER == 2201,
                "later releases of libraft change who owns memory; see docs/raft.md");
 
-/* A WRITE that is not durable yet. It keeps what the effect borrows. */
+/* A WRITE that is not durable yet. It owns the data that the effect borrows. */
 struct pending_write {
     struct pending_write *next;
     uint64_t seq;
@@ -45,11 +45,11 @@ struct replica {
     msec_t now;
 
     struct entries entries;
-    struct replica_snapshot snapshot;        /* what the log starts from; conf is owned */
+    struct replica_snapshot snapshot;        /* the start of the log; conf is owned */
     uint64_t persisted_term, persisted_vote; /* as last written */
 
     uint64_t commit;      /* the highest ever seen; the engine's may fall */
-    uint64_t applied;     /* handed out, or contained in the state from the start */
+    uint64_t applied;     /* emitted by APPLY, or in the state since the start */
     uint64_t conf_cursor; /* changes up to here were confirmed to the engine */
     uint64_t floor;       /* leader: reads need commit >= floor */
     msec_t last_append;   /* when a current leader was last heard */
@@ -80,7 +80,7 @@ struct replica {
 
 enum {
     REPLICA_ADDRESS_SIZE = 24,
-    INSTALL_TIMEOUTS = 3 /* election time-outs that an install may take to a leader */
+    INSTALL_TIMEOUTS = 3 /* a leader waits this many election timeouts for an install */
 };
 
 /* replica.c */
@@ -88,10 +88,11 @@ enum {
 void replica_address(uint64_t id, char out[REPLICA_ADDRESS_SIZE]);
 /* A zeroed effect at the end of the list; valid until the next one. */
 struct replica_effect *replica_emit(struct replica *r, enum replica_effect_type type);
-/* Stops the replica: says FATAL and refuses all that comes. Returns ERR_INTERNAL. */
+/* Stops the replica: emits FATAL and refuses all later events. Returns ERR_INTERNAL. */
 enum error_code replica_die(struct replica *r, const char *what, int engine_code);
 
-/* How far below `from` the log goes, not below `to`, with at most so many entries and bytes. */
+/* Walks back from `from`, not below `to`, within the limits of entries and bytes. Returns the index
+ * reached. */
 uint64_t replica_walk_back(const struct replica *r, uint64_t from, uint64_t to, uint64_t entries,
                            uint64_t bytes);
 
@@ -99,15 +100,15 @@ uint64_t replica_walk_back(const struct replica *r, uint64_t from, uint64_t to, 
 /* One raft_step and its updates. A non-zero return is the engine's code for a refused submit or
  * transfer; after any other failure the replica is dead. */
 int replica_step(struct replica *r, struct raft_event *event);
-/* Says ROLE if it is another one than last said. */
+/* Emits ROLE if the role has changed. */
 void replica_take_role(struct replica *r);
-/* Commits, configurations, applies, reads: what follows from the steps so far. */
+/* Processes the results of the steps so far: commits, configurations, applies and reads. */
 void replica_settle(struct replica *r);
 /* A WRITE with the given vote and no entries. */
 void replica_write_vote(struct replica *r, uint64_t term, uint64_t vote);
 void replica_write_trim(struct replica *r, uint64_t upto, const struct replica_snapshot *s);
 void replica_send(struct replica *r, uint64_t to, const struct message *m);
-/* Finds its entries first; later, if they must be read from the log. */
+/* Adds the entries and sends the append; later, if they must be read from the log. */
 void replica_send_append(struct replica *r, struct message *m);
 void replica_write_free(struct pending_write *w);
 /* Term of the entry or of the snapshot at `index`; 0 = not known. */

@@ -67,7 +67,7 @@ static struct pending_write *write_new(struct replica *r, size_t n)
     return w;
 }
 
-/* Numbers the write, keeps it until it is durable, and hands it out. */
+/* Numbers the write, emits it, and keeps it until it is durable. */
 static void write_emit(struct replica *r, struct pending_write *w)
 {
     r->last_seq = w->seq;
@@ -122,7 +122,7 @@ void replica_write_trim(struct replica *r, uint64_t upto, const struct replica_s
     write_emit(r, w);
 }
 
-/* What a pending write may still report once the entries >= index are gone. */
+/* Lowers the index that pending writes will report, after the entries >= index were dropped. */
 static void cap_writes(struct replica *r, uint64_t index)
 {
     for (struct pending_write *w = r->writes; w; w = w->next) {
@@ -242,7 +242,7 @@ static bool encode_conf(const struct raft_configuration *c, struct bytes *out)
     return copy != NULL;
 }
 
-/* From here on the old log counts for nothing; nothing is applied until the new state is there. */
+/* The old log is void from here on. Nothing is applied until the new state is installed. */
 static void take_snapshot(struct replica *r, struct raft_update *up)
 {
     struct raft_snapshot_metadata *m = &up->snapshot.metadata;
@@ -265,7 +265,7 @@ static void take_snapshot(struct replica *r, struct raft_update *up)
         .from = r->raft.follower_state.current_leader.id, .snapshot = r->install};
 }
 
-/* False: the metadata that the engine means are not ours any more; it will ask again. */
+/* False: the engine refers to an outdated snapshot; it will retry. */
 static bool fill_install(const struct replica *r, struct message *m)
 {
     const struct raft_install_snapshot *s = &m->rm.install_snapshot;
@@ -337,8 +337,8 @@ void replica_take_role(struct replica *r)
     replica_emit(r, REPLICA_ROLE)->role = role;
 }
 
-/* The engine's asserts are compiled out in the distribution's library: what would show that our
- * picture and its own differ is checked here. */
+/* The distribution builds the engine without asserts. So this checks that its state agrees with
+ * ours. */
 static void check_engine(struct replica *r)
 {
     if (r->raft.current_term != r->persisted_term || r->raft.voted_for != r->persisted_vote)
@@ -362,7 +362,7 @@ int replica_step(struct replica *r, struct raft_event *event)
     int rv = raft_step(&r->raft, event, &up);
     if (rv != 0) {
         if (!may_be_refused(event->type))
-            replica_die(r, "the engine gave up", rv);
+            replica_die(r, "the engine failed", rv);
         return rv;
     }
     take_writes(r, &up);
@@ -378,7 +378,7 @@ int replica_step(struct replica *r, struct raft_event *event)
     return 0;
 }
 
-/* what follows from the steps */
+/* results of the steps */
 
 /* Returns true when it stepped the engine. */
 static bool confirm_changes(struct replica *r)

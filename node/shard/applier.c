@@ -56,17 +56,17 @@ static struct committed *take_backlog(struct applier *a)
 static void finish_entry(struct applier *a, struct committed *e)
 {
     struct turn *t = a->group->turn;
-    struct shard_figures *figures = &group_board(a->group)->figures;
+    struct shard_metrics *metrics = &group_board(a->group)->metrics;
     if (e->len == 0)
         return;
-    metric_bump(&figures->entries, 1);
+    metric_bump(&metrics->entries, 1);
     a->log_bytes += e->len;
     if (a->dirty_since == 0)
         a->dirty_since = t->now;
     if (!e->batch)
         return;
-    metric_bump(&figures->commands, e->batch->n_commands);
-    latency_add(&figures->commit, t->now_us - e->batch->submitted_us);
+    metric_bump(&metrics->commands, e->batch->n_commands);
+    latency_add(&metrics->commit, t->now_us - e->batch->submitted_us);
     turn_answer_batch(t, e->batch, 0);
     e->batch = NULL;
 }

@@ -17,7 +17,7 @@ static void number_walk(struct check *k)
     s->walk = ++k->walk;
 }
 
-/* Not a turn_job: it may wait behind long walks of other shards, and a removal shall not. */
+/* Not a turn_job: it may wait behind long walks of other shards, and a removal should not. */
 static void start_walk(struct check *k, bool with_books, enum error_code code)
 {
     struct group *g = k->peers.group;

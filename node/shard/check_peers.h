@@ -1,5 +1,5 @@
-/* The other replicas' files, for CHECK at a leader: damage at a follower shall be found before that
- * follower leads.
+/* The other replicas' files, for CHECK at a leader: damage at a follower should be found before
+ * that follower leads.
  *
  * Each time that a router asks the leader, the leader asks its followers, as a router would ask for
  * a stale read. An answer counts for all checks that began before the one it was asked for. */
@@ -8,7 +8,7 @@
 
 #include "lead.h"
 
-/* The repeated requests of one check seem up to so much younger or older to the leader. */
+/* The leader's estimate of a check's start varies by up to this much between its requests. */
 enum { CHECK_MARGIN_MS = 200 };
 
 /* Zero it, and set `group`. Times are monotonic. */

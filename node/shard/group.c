@@ -165,7 +165,7 @@ static void on_commit(struct group *g, const struct replica_entry *entry)
 static void on_role(struct group *g, const struct replica_role *role)
 {
     struct board_shard *shown = group_board(g);
-    metric_bump(&shown->figures.elections, role->leader && !g->role.leader);
+    metric_bump(&shown->metrics.elections, role->leader && !g->role.leader);
     shown->is_leader = role->leader;
     g->role = *role;
     g->led_since = role->leader ? g->turn->now : 0;

@@ -20,7 +20,7 @@ struct group {
     struct turn *turn;
     shard_id shard;
     bool is_quiet;
-    bool is_at_rest; /* set by lead.c: members and leader are as the map wants them */
+    bool is_at_rest; /* set by lead.c: replicas and leader match the map */
     uint64_t id;
     uint64_t token; /* while quiet: stands for term, leader and commit index */
     size_t n_peers;
@@ -69,7 +69,7 @@ void group_hedge(struct group *g, msec_t since);
 bool group_beat(struct group *g);
 bool group_hear_beat(struct group *g, node_id from, uint64_t token);
 
-/* True: it was heard within an election time-out, or is this replica. */
+/* True: it was heard within an election timeout, or is this replica. */
 bool group_is_near(const struct group *g, uint64_t replica);
 /* As replica_age. */
 bool group_age(const struct group *g, msec_t *out);
@@ -78,7 +78,7 @@ static inline const struct map_shard *group_place(const struct group *g)
 {
     return &g->turn->map->shards[g->shard];
 }
-/* True: no other node holds the shard, or is to. */
+/* True: no other node holds the shard, or is assigned to it. */
 static inline bool group_is_alone(const struct group *g)
 {
     return group_place(g)->n_holders <= 1;

@@ -4,13 +4,13 @@
 
 enum {
     LOOK_MS = 200,
-    SETTLED_MS = 3000, /* it leads for so long before it hands over to the map's choice */
-    HAND_OVER_MS = 1500,
-    HAND_OVER_AGAIN_MS = 20000,
+    SETTLED_MS = 3000, /* it leads this long before a transfer to the map's choice */
+    TRANSFER_TIMEOUT_MS = 1500,
+    TRANSFER_RETRY_MS = 20000,
     STUCK_MS = 2000,
     STUCK_AGAIN_MS = 5000,
-    STOPPING_TRIES = 2, /* nodes that all stop would pass the lead round for ever */
-    NEARLY_ALL = 16     /* entries that an heir may lack when submitting stops for it */
+    STOPPING_TRIES = 2, /* if all nodes stop, they would pass leadership around forever */
+    NEARLY_ALL = 16     /* entries that a successor may lack when submitting stops for it */
 };
 
 /* The group as its leader sees it now. */
@@ -51,40 +51,41 @@ static bool append_barrier(struct group *g)
     return rc == ERR_OK;
 }
 
-/* --- handing over --- */
+/* --- leadership transfer --- */
 
-bool lead_is_handing_over(const struct lead *l)
+bool lead_is_transferring(const struct lead *l)
 {
-    return l->heir && l->group->role.leader && l->group->role.term == l->term;
+    return l->successor && l->group->role.leader && l->group->role.term == l->term;
 }
 
-static void begin_hand_over(struct lead *l, uint64_t heir)
+static void begin_transfer(struct lead *l, uint64_t successor)
 {
     struct turn *t = l->group->turn;
-    l->heir = heir;
+    l->successor = successor;
     l->is_asked = false;
-    l->hand_until = t->now + HAND_OVER_MS;
-    l->hand_again = t->now + HAND_OVER_AGAIN_MS;
+    l->hand_until = t->now + TRANSFER_TIMEOUT_MS;
+    l->hand_again = t->now + TRANSFER_RETRY_MS;
     l->group->is_at_rest = false;
     bundles_release(&t->bundles);
     turn_due(t, t->now);
 }
 
-/* The engine says "your turn" once, and an heir that lacks entries ignores it. */
-static void continue_hand_over(struct lead *l, const struct sight *v)
+/* The engine sends TimeoutNow only once, and a successor that lacks entries ignores it. */
+static void continue_transfer(struct lead *l, const struct sight *v)
 {
     struct group *g = l->group;
     struct replica_effects effects;
-    const struct replica_member *heir = voter_on(v, node_of_replica(l->heir));
-    if (!heir || g->turn->now >= l->hand_until) {
+    const struct replica_member *successor = voter_on(v, node_of_replica(l->successor));
+    if (!successor || g->turn->now >= l->hand_until) {
         log_event(g->turn->board->log, LOG_LEVEL_INFO, "leadership_transfer_timeout",
-                  "shard=%u node=%u", g->shard, node_of_replica(l->heir));
-        l->heir = 0;
+                  "shard=%u node=%u", g->shard, node_of_replica(l->successor));
+        l->successor = 0;
         return;
     }
-    if (l->is_asked || heir->match != v->st.last || (v->st.applied < v->st.last && !is_stuck(g)))
+    if (l->is_asked || successor->match != v->st.last ||
+        (v->st.applied < v->st.last && !is_stuck(g)))
         return;
-    l->is_asked = replica_transfer(g->replica, group_wake(g), heir->id, &effects) == ERR_OK;
+    l->is_asked = replica_transfer(g->replica, group_wake(g), successor->id, &effects) == ERR_OK;
     group_perform(g, &effects);
 }
 
@@ -97,21 +98,21 @@ void lead_transfer(struct lead *l, node_id to, struct reply *out)
 {
     struct sight v;
     look(l->group, &v);
-    const struct replica_member *heir = voter_on(&v, to);
-    bool can_begin = l->group->role.leader && !lead_is_handing_over(l);
+    const struct replica_member *successor = voter_on(&v, to);
+    bool can_begin = l->group->role.leader && !lead_is_transferring(l);
     *out = (struct reply){.status = REPLY_OK};
     if (to == l->group->turn->board->node)
         return;
-    if (!heir)
+    if (!successor)
         *out = refusal(ERR_NOT_FOUND, "the node has no voter of the shard");
     else if (can_begin && v.st.is_changing) /* the replica would refuse */
-        *out = refusal(ERR_BUSY, "the shard's replicas change");
+        *out = refusal(ERR_BUSY, "the shard's replicas are changing");
     else if (can_begin)
-        begin_hand_over(l, heir->id);
+        begin_transfer(l, successor->id);
 }
 
 /* The voter with the longest log, of those that answer; 0: none. */
-static uint64_t best_heir(const struct group *g, const struct sight *v)
+static uint64_t best_successor(const struct group *g, const struct sight *v)
 {
     const struct replica_member *best = NULL;
     for (const struct replica_member *m = v->members; m < v->members + v->n; m++) {
@@ -148,7 +149,7 @@ static uint64_t next_leader(struct lead *l, const struct sight *v)
     if (t->stopping_ms) {
         bool is_first = !l->has_tried && l->n_tries++ < STOPPING_TRIES;
         l->has_tried = true;
-        return is_first ? best_heir(g, v) : 0;
+        return is_first ? best_successor(g, v) : 0;
     }
     if (is_stuck(g) && !group_is_alone(g)) {
         if (t->now < l->stuck_again)
@@ -157,13 +158,13 @@ static uint64_t next_leader(struct lead *l, const struct sight *v)
         log_event(t->board->log, LOG_LEVEL_WARN, "leader_stuck",
                   "shard=%u text=\"the disk is full or does not answer; another node shall lead\"",
                   g->shard);
-        return best_heir(g, v);
+        return best_successor(g, v);
     }
     bool is_time = t->now - g->led_since >= SETTLED_MS && t->now >= l->hand_again;
     return is_time && !v->st.is_changing ? wanted_leader(g, v) : 0;
 }
 
-/* --- members --- */
+/* --- the configuration --- */
 
 static void change_member(struct group *g, const struct roster_change *c)
 {
@@ -177,7 +178,7 @@ static void change_member(struct group *g, const struct roster_change *c)
 
 /* A recent message does not show that its sender still lives. So each removal waits for an entry
  * that is newer than the reason for the removal. */
-static void call_roll(struct lead *l, const struct sight *v)
+static void confirm_liveness(struct lead *l, const struct sight *v)
 {
     if (l->roll_call.index || !append_barrier(l->group))
         return;
@@ -191,8 +192,8 @@ static bool has_answered(const struct lead *l, const struct replica_member *m)
            (l->roll_call.index && m->match >= l->roll_call.index && group_is_near(l->group, m->id));
 }
 
-/* True: the members are as the map wants them, and that is committed. */
-static bool mend_members(struct lead *l, const struct sight *v)
+/* True: the configuration matches the map, and is committed. */
+static bool reconcile_replicas(struct lead *l, const struct sight *v)
 {
     struct group *g = l->group;
     const struct map_shard *p = group_place(g);
@@ -215,7 +216,7 @@ static bool mend_members(struct lead *l, const struct sight *v)
     roster_want(&r, places, p->n_replicas, want);
     bool has_change = roster_next(&r, &change);
     if (!has_change && roster_has_others(&r)) {
-        call_roll(l, v);
+        confirm_liveness(l, v);
         return false;
     }
     l->roll_call.index = 0;
@@ -228,11 +229,11 @@ static void decide(struct lead *l, const struct sight *v)
 {
     struct group *g = l->group;
     const struct map_shard *p = group_place(g);
-    uint64_t heir = next_leader(l, v);
+    uint64_t successor = next_leader(l, v);
     g->is_at_rest = false;
-    if (heir)
-        begin_hand_over(l, heir);
-    if (heir || g->turn->stopping_ms || !mend_members(l, v))
+    if (successor)
+        begin_transfer(l, successor);
+    if (successor || g->turn->stopping_ms || !reconcile_replicas(l, v))
         return;
     if (p->is_moving) /* for the leader of shard 0, which ends the move */
         group_board(g)->settled = p->changed;
@@ -240,14 +241,15 @@ static void decide(struct lead *l, const struct sight *v)
 }
 
 /* A follower keeps a former leader's uncommitted entries until a new entry replaces them, and it
- * ignores hand-overs until then. The engine appends one only if its own log has such entries. */
+ * ignores leadership transfers until then. The engine appends one only if its own log has such
+ * entries. */
 static void begin_term(struct lead *l)
 {
     struct replica_status st;
     l->term = l->group->role.term;
-    l->heir = 0;
+    l->successor = 0;
     l->roll_call.index = 0;
-    l->has_tried = false; /* a node that stops may be handed the lead again */
+    l->has_tried = false; /* a stopping node may become leader again */
     replica_get_status(l->group->replica, &st);
     if (st.n_servers > 1 && st.commit == st.last)
         (void)append_barrier(l->group);
@@ -262,11 +264,11 @@ void lead_step(struct lead *l)
         return;
     if (l->term != g->role.term)
         begin_term(l);
-    if (l->heir || t->stopping_ms || t->now >= l->look_again) {
+    if (l->successor || t->stopping_ms || t->now >= l->look_again) {
         l->look_again = t->now + LOOK_MS;
         look(g, &v);
-        if (l->heir)
-            continue_hand_over(l, &v);
+        if (l->successor)
+            continue_transfer(l, &v);
         else
             decide(l, &v);
     }

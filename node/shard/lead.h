@@ -1,4 +1,4 @@
-/* A leader's decisions about its group: which members it has, and when another one shall lead
+/* A leader's decisions about its group: configuration changes and leadership transfers
  * (docs/raft.md). */
 #ifndef SHARD_LEAD_H
 #define SHARD_LEAD_H
@@ -8,17 +8,17 @@
 /* Zero it, and set `group`. Times are monotonic. */
 struct lead {
     struct group *group;
-    uint64_t term;      /* that `heir` and `has_tried` are of */
-    uint64_t heir;      /* the replica that it hands over to; 0: none */
-    bool is_asked;      /* the replica was told to hand over */
+    uint64_t term;      /* that `successor` and `has_tried` are of */
+    uint64_t successor; /* the target of the transfer; 0: none */
+    bool is_asked;      /* replica_transfer was called */
     unsigned n_tries;   /* in all terms */
-    bool has_tried;     /* to hand over before the node stops */
-    msec_t hand_until;  /* then the hand-over has failed */
+    bool has_tried;     /* to transfer leadership before the node stops */
+    msec_t hand_until;  /* the transfer's deadline */
     msec_t hand_again;  /* not before then, unless there is trouble */
     msec_t stuck_again; /* the same for a log that is stuck */
-    msec_t look_again;  /* at members and leadership */
+    msec_t look_again;  /* at the configuration and leadership */
     struct {
-        uint64_t index;   /* members that store this entry count as alive; 0: none was appended */
+        uint64_t index;   /* replicas that store this entry count as alive; 0: none was appended */
         uint64_t changed; /* of the shard in the map at that time */
     } roll_call;
 };
@@ -27,6 +27,6 @@ void lead_step(struct lead *l);
 /* Answers the command LEAD. */
 void lead_transfer(struct lead *l, node_id to, struct reply *out);
 /* True: nothing may be submitted. */
-bool lead_is_handing_over(const struct lead *l);
+bool lead_is_transferring(const struct lead *l);
 
 #endif

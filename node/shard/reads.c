@@ -19,7 +19,8 @@ void reads_add(struct reads *r, struct mail *request)
         request->age_ms = (uint16_t)(age_ms ? age_ms : 1);
         confirm(r, request);
     } else {
-        turn_refuse(g->turn, request, ERR_UNAVAILABLE, "this replica does not know how old it is");
+        turn_refuse(g->turn, request, ERR_UNAVAILABLE,
+                    "this replica does not know the age of its state");
     }
 }
 

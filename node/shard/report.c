@@ -36,7 +36,7 @@ static void count_stuck(struct report *r, struct state *s)
 static void describe_state(struct report *r, struct state *s)
 {
     static const struct command ask = {.type = COMMAND_STATS};
-    struct shard_figures *f = &group_board(r->group)->figures;
+    struct shard_metrics *f = &group_board(r->group)->metrics;
     struct status_replica *out = &r->status;
     out->applied = s->applied;
     out->catalogue = s->catalogue->version;
@@ -86,7 +86,7 @@ static void describe_group(const struct group *g, struct status_replica *out,
 static void describe_work(struct report *r)
 {
     const struct turn *t = r->group->turn;
-    struct shard_figures *f = &group_board(r->group)->figures;
+    struct shard_metrics *f = &group_board(r->group)->metrics;
     uint64_t held = 0;
     r->status.memtable_limit = t->limits.memtable;
     r->status.dirty_ms = r->applier->dirty_since ? t->now - r->applier->dirty_since : 0;

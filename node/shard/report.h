@@ -1,4 +1,4 @@
-/* Puts a shard's status and figures on the board, for STATUS and for Prometheus. So nobody has to
+/* Puts a shard's status and metrics on the board, for STATUS and for Prometheus. So nobody has to
  * ask its loop, which may be the part that is stuck. */
 #ifndef SHARD_REPORT_H
 #define SHARD_REPORT_H
@@ -14,7 +14,7 @@ struct report {
     const struct scrub *scrub;
     msec_t reported_ms;
     msec_t swept_ms;              /* for stuck merges */
-    struct status_replica status; /* the last one: its figures stay while the state is lent */
+    struct status_replica status; /* the last one: its values stay while the state is lent */
 };
 
 /* Reports a few times a second while the shard is stepped, and every two seconds otherwise. */

@@ -18,7 +18,7 @@ static bool is_wanted(const uint64_t *want, size_t n, uint64_t id)
     return false;
 }
 
-/* 0: of this node nothing is known. */
+/* 0: nothing is known of this node. */
 static uint64_t replica_at(const struct roster *r, const struct roster_place *p)
 {
     if (p->folder)
@@ -42,7 +42,7 @@ void roster_want(struct roster *r, const struct roster_place *places, size_t n, 
     r->is_complete = n > 0 && r->n_want == n;
 }
 
-/* Another folder of the same node is wanted: this one is gone. */
+/* True: the map wants another folder of the same node, so this one is lost. */
 static bool is_lost(const uint64_t *want, size_t n, uint64_t id)
 {
     if (is_wanted(want, n, id))
@@ -60,7 +60,7 @@ static bool change(struct roster_change *out, uint64_t id, enum replica_member_r
     return true;
 }
 
-/* Would a majority of the voters be there right after this member has left? */
+/* Would a majority of the voters be alive right after this replica has left? */
 static bool can_decide_without(const struct roster *r, size_t member)
 {
     size_t voters = 0, there = 0;
@@ -73,7 +73,7 @@ static bool can_decide_without(const struct roster *r, size_t member)
     return there > voters / 2;
 }
 
-/* Would a majority be there after all unwanted members have left? */
+/* Would a majority be alive after all unwanted replicas have left? */
 static bool can_lose(const struct roster *r)
 {
     size_t n = 0;

@@ -1,5 +1,5 @@
-/* Which change of members a leader makes next, so that its group becomes the one that the map
- * wants. A function of values. */
+/* Picks a leader's next configuration change, so that its group converges to the map. Pure
+ * functions. */
 #ifndef SHARD_ROSTER_H
 #define SHARD_ROSTER_H
 
@@ -19,29 +19,30 @@ struct roster_place {
 };
 
 struct roster {
-    const struct replica_member *have; /* the members as they are */
-    const bool *is_there;              /* of each: has it shown that it lives? */
+    const struct replica_member *have; /* the current configuration */
+    const bool *is_there;              /* for each: is it known to be alive? */
     size_t n_have;
     const uint64_t *want; /* the replicas that should vote (membership/members.h: the id says node
                              and folder) */
     size_t n_want;
-    bool is_complete; /* all that are wanted are known; else `want` has those that are */
+    bool is_complete; /* all wanted replicas are known; otherwise `want` has the known ones */
     uint64_t self;    /* leads */
 };
 
-/* Sets r->want, which has room for n, and r->is_complete; r->have is set. Of a node that was not
- * heard of, the one that is a member is wanted. */
+/* Sets r->want, which has room for n, and r->is_complete; r->have must be set. For a node that was
+ * not heard from, its current replica is wanted. */
 void roster_want(struct roster *r, const struct roster_place *places, size_t n, uint64_t *want);
-/* First goes the replica of a folder that is lost, then what is missing comes in as a standby and
- * becomes a voter, and last goes who should not be there. One change at a time, in this order: a
- * lost folder only makes majorities harder, and whoever shall leave stays until the others are
- * complete, and until a majority of them is there: a live voter is worth more than a lost one.
- * No member leaves unless a majority of the remaining voters is there.
- * While not all that are wanted are known, those that are come in, and nobody leaves but lost
- * folders. False: all is as it should be, or it cannot be made so now, or only `self` is too much,
- * which cannot remove itself. */
+/* Picks one change, in this order: remove the replica of a lost folder, which only makes majorities
+ * harder; add a missing replica as a standby; promote it; remove an unwanted replica.
+ *
+ * An unwanted replica stays until the wanted ones are complete and a majority of them is alive. No
+ * replica leaves unless a majority of the remaining voters is alive. While some wanted replicas are
+ * unknown, the known ones are added, and only lost folders are removed.
+ *
+ * False: the group matches the map, no change is possible now, or only `self` is unwanted, which
+ * cannot remove itself. */
 bool roster_next(const struct roster *r, struct roster_change *out);
-/* Is anybody a member, or in another role, that should not be? */
+/* True: a replica is unwanted, or has the wrong role. */
 bool roster_has_others(const struct roster *r);
 
 #endif

@@ -176,7 +176,7 @@ bool scrub_has_file(const struct scrub *k)
 /* --- the log --- */
 
 /* A follower goes on from the log only while that has the follower's last entry. So the erasure,
- * which will be trimmed, shall not stay the last one: a command without effect follows it. */
+ * which will be trimmed, should not stay the last one: a command without effect follows it. */
 static void pad_log(struct scrub *k, uint64_t applied)
 {
     struct command same_day = {.type = COMMAND_DAY, .today = k->applier->today};

@@ -49,7 +49,7 @@ struct scrub {
     bool has_failed;               /* since the last whole round */
 };
 
-/* Needs the state, and may lend it. `is_interrupted`: the round shall end early. */
+/* Needs the state, and may lend it. `is_interrupted`: the round should end early. */
 void scrub_step(struct scrub *k, bool is_interrupted);
 /* One of its jobs came back. */
 void scrub_job_done(struct scrub *k, const struct mail *job);

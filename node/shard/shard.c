@@ -125,7 +125,7 @@ static void put_first_entry(const struct shard *s, struct buf *out)
     struct error err = {.code = replica_bootstrap(voters, p->n_replicas, out),
                         .msg = "the first configuration"};
     if (err.code != ERR_OK)
-        turn_fatal(s->turn, s->id, "shard_not_taken", &err, false);
+        turn_fatal(s->turn, s->id, "shard_open_failed", &err, false);
 }
 
 static void begin_open(struct shard *s)
@@ -174,7 +174,7 @@ static void on_opened(struct shard *s, struct mail *job)
         s->open_again_ms = s->turn->now + OPEN_AGAIN_MS;
         move(s, SHARD_ABSENT);
     } else {
-        log_event(s->turn->board->log, LOG_LEVEL_INFO, "shard_taken", "shard=%u since=%u", s->id,
+        log_event(s->turn->board->log, LOG_LEVEL_INFO, "shard_added", "shard=%u since=%u", s->id,
                   s->since);
         s->scrub.scrubbed = o->scrubbed;
         s->report.reported_ms = 0;
@@ -236,12 +236,12 @@ static void step_dropping(struct shard *s)
 
 static void on_removed(struct shard *s)
 {
-    log_event(s->turn->board->log, LOG_LEVEL_INFO, "shard_given_up", "shard=%u", s->id);
+    log_event(s->turn->board->log, LOG_LEVEL_INFO, "shard_removed", "shard=%u", s->id);
     become_absent(s);
 }
 
-/* Only by a map that is durable: a node that restarts must never go on with a replica that it has
- * wiped, under the id that it promised with. */
+/* Acts only on a durable map. After a restart, a node must never reuse the id of a replica that it
+ * has wiped, because that id has voted. */
 static void follow_map(struct shard *s)
 {
     struct turn *t = s->turn;
@@ -302,7 +302,7 @@ static void reopen(struct shard *s)
  * so it starts again from them. */
 static void give_up_install(struct shard *s)
 {
-    log_event(s->turn->board->log, LOG_LEVEL_WARN, "state_given_up",
+    log_event(s->turn->board->log, LOG_LEVEL_WARN, "state_fetch_abandoned",
               "shard=%u text=\"its leader is gone; the replica goes on with its own log\"", s->id);
     reopen(s);
 }
@@ -355,7 +355,7 @@ static void answer_read(struct shard *s, struct mail *request)
     }
     if (state_error(s->applier.state, &err) != ERR_OK)
         turn_fatal(t, s->id, "store_failed", &err, err.code == ERR_CORRUPT);
-    metric_bump(&group_board(&s->group)->figures.reads, b->n_commands);
+    metric_bump(&group_board(&s->group)->metrics.reads, b->n_commands);
     turn_answer_batch(t, b, request->age_ms);
     mail_free(request);
 }
@@ -509,7 +509,7 @@ static void step_with_state(struct shard *s)
     answer_reads(s);
     duties_step(&s->duties, s->applier.state);
     scrub_step(&s->scrub, is_installing || s->turn->stopping_ms);
-    if (!is_installing && !scrub_has_file(&s->scrub) && !lead_is_handing_over(&s->lead))
+    if (!is_installing && !scrub_has_file(&s->scrub) && !lead_is_transferring(&s->lead))
         checkpoint_begin(&s->checkpoint);
 }
 
@@ -536,7 +536,7 @@ static bool has_work_left(const struct shard *s)
     const struct group *g = &s->group;
     if (s->writes.flying || s->writes.waiting.first || s->reads.waiting.first ||
         scrub_has_file(&s->scrub) || s->checkpoint.phase == CHECKPOINT_WRITING ||
-        lead_is_handing_over(&s->lead))
+        lead_is_transferring(&s->lead))
         return true;
     if (g->role.leader && g->written_seq > g->durable_seq)
         return true;

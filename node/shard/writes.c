@@ -49,7 +49,7 @@ static struct batch *begin_entry(struct writes *w)
 
 static bool can_submit(const struct writes *w)
 {
-    return w->group->role.leader && w->n_flying < FLYING_MAX && !lead_is_handing_over(w->lead) &&
+    return w->group->role.leader && w->n_flying < FLYING_MAX && !lead_is_transferring(w->lead) &&
            w->applier->backlog_bytes < BACKLOG_BYTES;
 }
 

@@ -57,7 +57,7 @@ static void set_windows(struct state *s)
                                  INDEX_WINDOWS_MAX);
     }
     if (index_set_windows(s->index, windows, n, &err) != ERR_OK)
-        log_event(s->options.log, LOG_LEVEL_WARN, "windows_not_kept", "shard=%u text=\"%s\"",
+        log_event(s->options.log, LOG_LEVEL_WARN, "window_setup_failed", "shard=%u text=\"%s\"",
                   s->options.shard, err.msg);
 }
 

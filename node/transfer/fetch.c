@@ -8,12 +8,13 @@ enum {
     WINDOW_DEFAULT = 16,
     PATIENCE_MS = 60000,
     STARTS_MAX = 5,
-    OPEN_FIRST_MS = 100, /* between questions whether the copy is there; doubles */
+    OPEN_FIRST_MS = 100, /* between polls for the copy; doubles */
     OPEN_MOST_MS = 2000,
-    ASK_FIRST_MS = 2000, /* until a chunk is asked for again; doubles, follows what is measured */
+    ASK_FIRST_MS =
+        2000, /* until a chunk is requested again; doubles, and adapts to the round-trip time */
     ASK_LEAST_MS = 500,
     ASK_MOST_MS = 15000,
-    ASK_TIMES = 4, /* the time that a chunk took */
+    ASK_TIMES = 4, /* round-trip time of a chunk */
     FULL_MS = 1000,
     EFFECTS_MAX = FETCH_WINDOW_MAX + 4
 };
@@ -29,17 +30,17 @@ struct asked {
 struct fetch {
     struct fetch_options options;
     enum fetch_state state;
-    struct transfer_copy copy; /* READING: what is being received */
+    struct transfer_copy copy; /* READING: the copy being received */
     uint64_t n_chunks, n_held;
     uint64_t lowest_missing; /* no chunk below it is MISSING */
     uint8_t *chunks;         /* enum chunk_state */
-    uint64_t *sums;          /* of chunks that came */
+    uint64_t *sums;          /* of received chunks */
     struct asked asked[FETCH_WINDOW_MAX];
     size_t n_asked;
     msec_t open_again_ms, open_wait_ms;
     msec_t ask_wait_ms, slowed_ms; /* when the wait was last doubled */
-    msec_t heard_ms;               /* when something good came */
-    msec_t full_ms;                /* the disk is full: nothing is asked for before; 0: it is not */
+    msec_t heard_ms;               /* time of the last progress */
+    msec_t full_ms;                /* the disk is full: no request before this time; 0: not full */
     unsigned starts;
     uint64_t again, damaged, written;
     struct error error; /* FAILED; before: the sender's last refusal */
@@ -132,13 +133,13 @@ static void ask_open(struct fetch *f, msec_t now)
     f->open_wait_ms = f->open_wait_ms * 2 < OPEN_MOST_MS ? f->open_wait_ms * 2 : OPEN_MOST_MS;
 }
 
-/* From the beginning, unless that has been tried too often; `why` is then the reason. */
-static void start_over(struct fetch *f, msec_t now, const char *why)
+/* Restarts the fetch, or fails with `why` after too many attempts. */
+static void restart(struct fetch *f, msec_t now, const char *why)
 {
     forget_chunks(f);
     if (f->starts >= f->options.starts_max) {
-        (void)error_set(&f->error, ERR_UNAVAILABLE, "began %u times in vain; at last: %s",
-                        f->starts, why);
+        (void)error_set(&f->error, ERR_UNAVAILABLE, "%u attempts failed; the last: %s", f->starts,
+                        why);
         fail(f);
         return;
     }
@@ -149,7 +150,7 @@ static void start_over(struct fetch *f, msec_t now, const char *why)
 
 /* --- reading --- */
 
-/* Skips to the next chunk to be asked for; false: there is none. */
+/* Skips to the next chunk to request. False: there is none. */
 static bool next_missing(struct fetch *f, uint64_t *chunk)
 {
     while (f->lowest_missing < f->n_chunks && f->chunks[f->lowest_missing] != CHUNK_MISSING)
@@ -180,9 +181,9 @@ static void ask_more(struct fetch *f, msec_t now)
     }
 }
 
-/* Those that are overdue. Many are when the other side is silent, one after the other: that is one
- * reason to wait longer, not many. */
-static void ask_again(struct fetch *f, msec_t now)
+/* Retries overdue chunks. A silent sender makes many overdue in a row; that doubles the timeout
+ * only once. */
+static void retry_overdue(struct fetch *f, msec_t now)
 {
     bool late = false;
     for (size_t i = 0; i < f->n_asked; i++)
@@ -211,8 +212,8 @@ static struct asked *find_asked(struct fetch *f, uint64_t chunk)
     return NULL;
 }
 
-/* Only what was asked for once tells how long an answer takes (P. Karn's rule). */
-static void learn_wait(struct fetch *f, msec_t now, const struct asked *a)
+/* Measures the round-trip time, only of chunks that were requested once (Karn's algorithm). */
+static void measure_round_trip(struct fetch *f, msec_t now, const struct asked *a)
 {
     if (a->repeated)
         return;
@@ -230,10 +231,10 @@ static void on_chunk(struct fetch *f, msec_t now, const struct transfer_answer *
     if (!asked)
         return;
     if (transfer_sum_chunk(f->copy.id, a->offset, a->data) != a->sum) {
-        f->damaged++; /* it is asked for again when its time comes, not in a hurry */
+        f->damaged++; /* it is retried after its normal timeout */
         return;
     }
-    learn_wait(f, now, asked);
+    measure_round_trip(f, now, asked);
     *asked = f->asked[--f->n_asked];
     f->heard_ms = now;
     f->chunks[chunk] = CHUNK_WRITING;
@@ -248,7 +249,8 @@ static void on_opened(struct fetch *f, msec_t now, const struct transfer_copy *c
     if (f->state != FETCH_STATE_OPENING)
         return;
     if (c->applied < f->options.at_least) {
-        (void)error_set(&f->error, ERR_INVALID, "the copy ends at %llu, asked for was %llu",
+        (void)error_set(&f->error, ERR_INVALID,
+                        "the copy ends at index %llu, but %llu was requested",
                         (unsigned long long)c->applied, (unsigned long long)f->options.at_least);
         fail(f);
         return;
@@ -301,8 +303,8 @@ static void on_answer(struct fetch *f, msec_t now, const struct transfer_answer 
         on_opened(f, now, &a->info);
         break;
     case TRANSFER_WAIT:
-        /* Once refused, only a copy counts: else a sender that fails each time is asked for ever.
-         */
+        /* After a refusal, only a copy counts as progress. Otherwise a sender that always fails
+         * would be asked forever. */
         if (f->state == FETCH_STATE_OPENING && f->error.code == ERR_OK)
             f->heard_ms = now;
         break;
@@ -313,7 +315,7 @@ static void on_answer(struct fetch *f, msec_t now, const struct transfer_answer 
         if (f->state != FETCH_STATE_READING || a->info.id != f->copy.id)
             break;
         f->heard_ms = now;
-        start_over(f, now, "the sender does not have the copy any more");
+        restart(f, now, "the sender does not have the copy any more");
         break;
     case TRANSFER_REFUSED:
         on_refused(f, now, a);
@@ -335,7 +337,7 @@ void fetch_receive(struct fetch *f, msec_t now, struct bytes body, struct fetch_
 static void finish(struct fetch *f, msec_t now)
 {
     if (transfer_sum_whole(&f->copy, f->sums) != f->copy.sum) {
-        start_over(f, now, "the whole has another check sum than its sender says");
+        restart(f, now, "the copy's checksum differs from the sender's");
         return;
     }
     move(f, FETCH_STATE_DONE);
@@ -372,11 +374,11 @@ void fetch_written(struct fetch *f, msec_t now, uint64_t offset, bool ok, struct
 static void give_up(struct fetch *f, msec_t now)
 {
     struct error last = f->error;
-    (void)error_set(
-        &f->error, ERR_TIMEOUT,
-        "nothing good from the sender for %lld s while %s (%llu damaged chunks)%s%.120s",
-        (long long)(now - f->heard_ms) / 1000, fetch_state_name(f->state),
-        (unsigned long long)f->damaged, last.code ? "; before: " : "", last.code ? last.msg : "");
+    (void)error_set(&f->error, ERR_TIMEOUT,
+                    "no progress from the sender for %lld s while %s (%llu damaged chunks)%s%.120s",
+                    (long long)(now - f->heard_ms) / 1000, fetch_state_name(f->state),
+                    (unsigned long long)f->damaged, last.code ? "; before: " : "",
+                    last.code ? last.msg : "");
     fail(f);
 }
 
@@ -397,7 +399,7 @@ void fetch_tick(struct fetch *f, msec_t now, struct fetch_effects *out)
         } else if (f->state == FETCH_STATE_OPENING) {
             ask_open(f, now);
         } else {
-            ask_again(f, now);
+            retry_overdue(f, now);
             ask_more(f, now);
         }
     }

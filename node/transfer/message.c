@@ -73,14 +73,14 @@ void transfer_answer_encode(const struct transfer_answer *a, struct buf *out)
     }
 }
 
-/* The two bytes in front; 0: refused. */
+/* Reads the first two bytes. 0: invalid. */
 static unsigned read_head(struct reader *r, struct error *err)
 {
     unsigned form = reader_u8(r), type = reader_u8(r);
     if (!r->ok)
-        (void)error_set(err, ERR_MALFORMED, "fetch: a message without a head");
+        (void)error_set(err, ERR_MALFORMED, "fetch: the message has no header");
     else if (form != TRANSFER_FORM)
-        (void)error_set(err, ERR_MISMATCH, "fetch: form %u, this is %d", form, TRANSFER_FORM);
+        (void)error_set(err, ERR_MISMATCH, "fetch: format %u, expected %d", form, TRANSFER_FORM);
     else if (type == 0)
         (void)error_set(err, ERR_MALFORMED, "fetch: unknown type 0");
     else
@@ -92,8 +92,7 @@ static enum error_code check_end(const struct reader *r, struct error *err)
 {
     if (r->ok && reader_left(r) == 0)
         return ERR_OK;
-    return error_set(err, ERR_MALFORMED, "fetch: a message that is too %s",
-                     r->ok ? "long" : "short");
+    return error_set(err, ERR_MALFORMED, "fetch: the message is too %s", r->ok ? "long" : "short");
 }
 
 enum error_code transfer_ask_decode(struct bytes body, struct transfer_ask *out, struct error *err)
@@ -163,11 +162,11 @@ static enum error_code read_refusal(struct reader *r, struct transfer_answer *ou
 {
     out->code = error_from_wire(reader_u16(r));
     if (!r->ok || out->code == ERR_OK)
-        return error_set(err, ERR_MALFORMED, "fetch: refused without an error");
+        return error_set(err, ERR_MALFORMED, "fetch: the refusal has no error code");
     size_t len = reader_left(r);
     out->text = reader_take(r, len);
     if (len > TRANSFER_TEXT_MAX || !is_line(out->text))
-        return error_set(err, ERR_MALFORMED, "fetch: refused with a text that is no text");
+        return error_set(err, ERR_MALFORMED, "fetch: the refusal text is not printable ASCII");
     return ERR_OK;
 }
 

@@ -19,12 +19,12 @@ enum slot_state { SLOT_FREE, SLOT_MAKING, SLOT_READY, SLOT_FAILED };
 struct slot {
     enum slot_state state;
     uint16_t shard;
-    uint64_t wanted; /* log index that the first asker wants in it */
+    uint64_t wanted; /* log index that the first fetch needs */
     struct transfer_copy copy;
     struct asker {
         uint64_t fetch;
         uint16_t node;          /* 0: not known */
-    } askers[SERVE_ASKERS_MAX]; /* who opened it and has not closed it */
+    } askers[SERVE_ASKERS_MAX]; /* fetches that have it open */
     size_t n_askers;
     msec_t used_ms;
     struct error error;
@@ -123,8 +123,8 @@ static struct slot *find_copy(struct serve *s, uint64_t id)
     return NULL;
 }
 
-/* What an asker of this shard may have, ready or not: one that is being made now holds all that is
- * durable now. */
+/* Finds a suitable copy of the shard, ready or not. A copy in progress holds all that is durable
+ * now. */
 static struct slot *find_for(struct serve *s, uint16_t shard, uint64_t at_least)
 {
     for (size_t i = 0; i < SERVE_COPIES_MAX; i++) {
@@ -156,7 +156,7 @@ static bool add_asker(struct slot *t, struct asker asker)
     return true;
 }
 
-/* The node asks anew: what it asked before it died, or gave up, holds nothing any more. */
+/* A node's new fetch replaces its earlier one, which crashed or was abandoned. */
 static void forget_earlier(struct serve *s, uint16_t shard, struct asker asker)
 {
     for (size_t i = 0; i < SERVE_COPIES_MAX && asker.node != 0; i++) {
@@ -169,7 +169,7 @@ static void forget_earlier(struct serve *s, uint16_t shard, struct asker asker)
     }
 }
 
-/* NULL: all are taken. One that nobody has open (it was adopted) makes room. */
+/* NULL: all slots are in use. Evicts an adopted copy that no fetch has open. */
 static struct slot *free_slot(struct serve *s)
 {
     struct slot *unused = NULL;
@@ -253,8 +253,7 @@ static void on_read(struct serve *s, msec_t now, uint16_t shard, uint64_t asker,
         refuse(s, &e);
         return;
     }
-    (void)add_asker(t,
-                    (struct asker){asker, 0}); /* of an adopted copy nobody knows who has it open */
+    (void)add_asker(t, (struct asker){asker, 0}); /* the readers of an adopted copy are unknown */
     t->used_ms = now;
     struct serve_effect *e = emit(s, SERVE_READ, t);
     e->offset = ask->offset;
@@ -309,9 +308,10 @@ void serve_copied(struct serve *s, msec_t now, const struct transfer_copy *copy,
     if (failed) {
         t->error = *failed;
     } else {
-        (void)error_set(&t->error, ERR_UNAVAILABLE, "the state is at %llu, asked for was %llu",
+        (void)error_set(&t->error, ERR_UNAVAILABLE,
+                        "the state is at index %llu, but %llu was requested",
                         (unsigned long long)copy->applied, (unsigned long long)t->wanted);
-        t->copy = *copy; /* all of it is in the file's name */
+        t->copy = *copy; /* the file's name has all its fields */
         (void)emit(s, SERVE_DROP, t);
     }
     move(t, SLOT_FAILED);

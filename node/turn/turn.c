@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-enum { HEARTBEATS = 7 /* in an election time-out */, SCRATCH_KEPT = 8 << 20 };
+enum { HEARTBEATS = 7 /* in an election timeout */, SCRATCH_KEPT = 8 << 20 };
 
 void turn_init(struct turn *t, struct board *board, uint16_t loop, struct node_limits limits)
 {
@@ -13,7 +13,7 @@ void turn_init(struct turn *t, struct board *board, uint16_t loop, struct node_l
     t->election_ms = (msec_t)board->config->election_ms;
     t->tick_ms = t->election_ms / HEARTBEATS / 2;
     t->heartbeat_ms = 2 * t->tick_ms;
-    /* Nodes on one machine shall not all wake at once. */
+    /* Nodes on one machine should not all wake at once. */
     t->next_tick = (msec_t)(hash_u64(board->node) % (uint64_t)t->tick_ms);
     t->jobs = zalloc_or_abort(board->slots->n_shards * sizeof *t->jobs);
     arena_init(&t->scratch, 0);
@@ -140,7 +140,7 @@ static void refuse(struct turn *t, struct mail *m, enum error_code code, const c
                    node_id leader)
 {
     if (m->kind == MAIL_SHARD_REQUEST && reason_of(code) != REFUSED_KINDS)
-        metric_bump(&t->board->shards[m->shard].figures.refused[reason_of(code)], 1);
+        metric_bump(&t->board->shards[m->shard].metrics.refused[reason_of(code)], 1);
     mails_push(&t->out->network, mail_error(&m->peer, &m->envelope, t->epoch, code, text, leader));
     mail_free(m);
 }

@@ -11,16 +11,17 @@ struct address {
     char name[HOST_SIZE];  /* "": the host is numeric */
     struct sockaddr_in ip; /* port 0 stands for "*" */
     bool is_known;         /* `ip` holds the host */
-    struct lookup *lookup; /* NULL: none is under way */
+    struct lookup *lookup; /* NULL: none is in progress */
 };
 
 /* False: the text is not "tcp://HOST:PORT". */
 bool address_init(struct address *a, const char *endpoint);
-/* Abandons a lookup that is under way. */
+/* Abandons a lookup that is in progress. */
 void address_close(struct address *a);
 /* Blocks. Returns is_known. */
 bool address_resolve(struct address *a);
-/* Starts a lookup on a short-lived thread, unless the host is numeric or a lookup is under way. */
+/* Starts a lookup on a short-lived thread, unless the host is numeric or a lookup is in progress.
+ */
 void address_refresh(struct address *a);
 /* Takes the result of a finished lookup. A failed one leaves the old address. */
 void address_update(struct address *a);

@@ -138,9 +138,8 @@ enum error_code inbox_open(struct net *n, const char *name, struct inbox **out, 
     unlock(&n->mutex);
     in->net = n;
     in->box = b;
-    enum error_code rc = doubled
-                             ? error_set(err, ERR_IO, "inbox %s: there is one of that name", name)
-                             : watch(in, err);
+    enum error_code rc =
+        doubled ? error_set(err, ERR_IO, "inbox %s: the name is in use", name) : watch(in, err);
     if (rc != ERR_OK) {
         inbox_close(in);
         return rc;

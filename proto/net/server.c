@@ -281,7 +281,7 @@ static void evict_stranger(struct server *s)
             victim = o;
     }
     if (victim)
-        end_stranger(s, victim, "too many handshakes are under way");
+        end_stranger(s, victim, "too many handshakes are in progress");
 }
 
 /* The highest eighth of the descriptors stays free for links and files. Otherwise a crowd of

@@ -6,7 +6,7 @@ struct map_request {
     struct arena arena;
     struct command command;
     struct response answer;
-    struct error trouble; /* why it was put off last; code OK: it was not */
+    struct error trouble; /* the last retryable error; ERR_OK: none */
     struct error err;
     unsigned sends;
     msec_t resend_ms, end_ms;
@@ -69,7 +69,7 @@ enum map_request_step map_request_tick(struct map_request *e, msec_t now)
     return MAP_REQUEST_SEND;
 }
 
-static enum map_request_step put_off(struct map_request *e, const struct reply *r, msec_t now)
+static enum map_request_step retry_later(struct map_request *e, const struct reply *r, msec_t now)
 {
     enum error_code code = r->status == REPLY_ERROR ? r->error : ERR_UNAVAILABLE;
     const char *text = r->text.len ? (const char *)r->text.data : error_text(code);
@@ -92,7 +92,7 @@ enum map_request_step map_request_reply(struct map_request *e, const struct repl
         (void)error_set(&e->err, r->error, "%.*s", (int)r->text.len, (const char *)r->text.data);
         return fail(e, r->error);
     }
-    return put_off(e, r, now);
+    return retry_later(e, r, now);
 }
 
 msec_t map_request_wake_ms(const struct map_request *e)

@@ -1,10 +1,10 @@
-/* One answer out of those of the shards. */
+/* Combines the shards' replies into one answer. */
 #include "gather_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Room for one more item in an array of `n`; memory that is out ends the process. */
+/* Makes room for one more item in an array of `n`. Aborts when memory runs out. */
 static void *grow(void *items, size_t n, size_t *cap, size_t size)
 {
     if (n < *cap)
@@ -79,7 +79,7 @@ static int by_members(const void *a, const void *b)
     return by_value(a, b);
 }
 
-/* Rows of all shards, sorted by value, become one row a value. */
+/* Merges the shards' rows, sorted by value, into one row per value. */
 static void join_groups(struct response *a)
 {
     if (a->n_groups == 0)
@@ -305,7 +305,7 @@ void fold_finish(struct gather *g)
     if (g->type == REQUEST_REFRESH)
         drop_hidden_segments(g);
     if (g->type == REQUEST_CHECK && a->n_pending > 0)
-        a->partial = true; /* for clients that know nothing of asking again */
+        a->partial = true; /* for clients that do not repeat the request */
     if (g->names_segments && g->catalogue)
         a->catalogue = g->catalogue->version;
     bool is_of_schema = g->type == REQUEST_SCHEMA || g->type == REQUEST_SCHEMA_APPLY;

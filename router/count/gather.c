@@ -18,7 +18,7 @@ static struct gather_effect *add_effect(struct gather_effects *fx)
         fx->cap = fx->cap ? fx->cap * 2 : 16;
         fx->items = realloc(fx->items, fx->cap * sizeof *fx->items);
         if (!fx->items)
-            abort(); /* memory that is out ends the process */
+            abort(); /* out of memory */
     }
     struct gather_effect *e = &fx->items[fx->n++];
     *e = (struct gather_effect){0};
@@ -80,7 +80,7 @@ static void send_part(struct gather *g, shard_id shard, msec_t now, struct gathe
                           << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
     struct gather_effect *e = add_effect(fx);
     e->kind = GATHER_SEND;
-    /* A replica and the leader in turn: either may be away. */
+    /* Alternates between any replica and the leader: either may be down. */
     e->stale = g->stale_ok && !g->listing && g->query && g->phase == PHASE_ASKING &&
                p->state == PART_ASKED && p->sends % 2 == 0;
     p->sends++;
@@ -145,14 +145,15 @@ static void ask_shards(struct gather *g, msec_t now, struct gather_effects *fx)
     fold_reset(g);
     g->begun_later = 0;
     g->phase = PHASE_ASKING;
-    /* All shards begin a listing; while one gives the page, those behind it keep the listing. */
+    /* All shards begin a listing. While one serves a page, the later ones keep the listing
+     * alive. */
     bool is_alone = gather_is_of_replica(g) || (gather_is_paged(g) && !g->listing);
     shard_id end = is_alone ? (shard_id)(g->at + 1) : g->n_shards;
     for (shard_id i = g->at; i < end; i++)
         ask(g, i, PART_ASKED, now, fx);
 }
 
-/* --- merges that lay between the readings --- */
+/* --- merges between the shards' reads --- */
 
 static void begin_pages(struct gather *g, msec_t now, struct gather_effects *fx)
 {
@@ -175,9 +176,9 @@ static void settle(struct gather *g, msec_t now, struct gather_effects *fx)
     ask_all(g, now, fx);
 }
 
-/* Someone who is there twice left his shard after it was read, and arrived before the other one
- * was: so he left between the first readings and the second ones. Those who are missing are as many
- * more as the figures do not balance by. */
+/* A person who is counted twice left one shard after it was read, and reached the other before that
+ * was read. So the merge began between the first and second reads. The imbalance of the merge
+ * counters bounds how many more people are missing. */
 static uint64_t bound_of(const struct gather *g)
 {
     uint64_t twice = g->begun_later - g->crossings.begun;
@@ -219,7 +220,7 @@ static void take_held(struct gather *g, const struct reply *r, msec_t now,
         begin_pages(g, now, fx);
     } else if (now - g->began_ms >= GATHER_HOLD_MS) {
         settle(g, now, fx);
-    } else { /* soon, since merges last some milliseconds */
+    } else { /* short, because a merge takes milliseconds */
         rest_all(g);
         plan_new_listing(g);
         g->again_ms = now + ((msec_t)HOLD_AGAIN_MS << g->n_holds++);
@@ -247,7 +248,7 @@ static void carry(struct gather *g, msec_t now, struct gather_effects *fx)
         finish(g, fx);
 }
 
-/* Is the catalogue what the request wants it to be? */
+/* Does the catalogue already have the requested change? */
 static bool is_reached(const struct gather *g)
 {
     if (g->type == REQUEST_SCHEMA_APPLY)
@@ -280,7 +281,7 @@ static void change(struct gather *g, msec_t now, struct gather_effects *fx)
         ask(g, AUTHORITY, PART_ASKED, now, fx);
 }
 
-/* The catalogue is there, fresh from the authority. */
+/* Continues with a fresh catalogue from shard 0. */
 static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     enum error_code rc;
@@ -315,7 +316,7 @@ static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx
         fail(g, rc, fx);
 }
 
-/* Takes over what the authority said; false: it failed. */
+/* Adopts the catalogue of shard 0. False: the gather has failed. */
 static bool learn(struct gather *g, const struct reply *r, struct gather_effects *fx)
 {
     struct catalogue *next = NULL;
@@ -338,7 +339,7 @@ static bool learn(struct gather *g, const struct reply *r, struct gather_effects
 
 /* --- starting --- */
 
-/* Where a question that names segments begins: with what is known, if that will do. */
+/* Starts a query that names segments, with the cached catalogue if that suffices. */
 static void start(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     bool definitions = g->type == REQUEST_SEGMENT_DEFINE || g->type == REQUEST_SEGMENT_DROP ||
@@ -417,7 +418,7 @@ void gather_free(struct gather *g)
 
 /* --- replies --- */
 
-/* The page goes on: in this shard, in the next one, or not at all. */
+/* Continues the page in this shard or the next, or ends it. */
 static void next_page(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
                       struct gather_effects *fx)
 {
@@ -463,7 +464,7 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
         finish_counts(g, now, fx);
 }
 
-/* The shard has another version than the question. */
+/* The shard's catalogue version differs from the query's. */
 static void on_other_version(struct gather *g, shard_id shard, uint64_t version, msec_t now,
                              struct gather_effects *fx)
 {
@@ -480,7 +481,7 @@ static void reply_asking(struct gather *g, shard_id shard, const struct reply *r
 {
     if (r->status == REPLY_STALE)
         g->stale_ok =
-            false; /* who is behind is brought up to date, which only leaders are at once */
+            false; /* an outdated shard is synced, which takes effect at once only at its leader */
     if (r->status == REPLY_STALE)
         on_other_version(g, shard, r->catalogue, now, fx);
     else if (g->parts[shard].state != PART_BEHIND)
@@ -573,7 +574,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         finish(g, fx);
         return;
     }
-    if (g->phase == PHASE_SETTLING) { /* the error is not greater than all that there is */
+    if (g->phase == PHASE_SETTLING) { /* the error bound never exceeds the total */
         settled(g, g->answer.population + g->held, now, fx);
         return;
     }
@@ -587,7 +588,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         return;
     }
     if (g->is_new) {
-        fail_with(g, ERR_TIMEOUT, "not every shard answered, and a listing is of all", fx);
+        fail_with(g, ERR_TIMEOUT, "not every shard answered, and a listing needs all", fx);
         return;
     }
     g->answer.partial = true;

@@ -10,14 +10,14 @@
 
 enum { PARSE_ARENA_MAX = 16 << 20, TOKEN_VERSION = 2 };
 
-/* --- the token of a page: "2-<shard>-<position>-<listing>-<check>" in hex --- */
+/* --- the cursor of a page: "2-<shard>-<position>-<listing>-<check>" in hex --- */
 
 static bool has_listings(const struct gather *g)
 {
     return g->type == REQUEST_LIST || g->type == REQUEST_EXPORT;
 }
 
-/* Ties a token to its question and to its own numbers. It has no secret: clients can forge it. */
+/* Binds a cursor to its query and its own numbers. There is no secret: clients can forge it. */
 static uint32_t token_check(const struct gather *g, uint64_t shard, uint64_t position)
 {
     uint64_t h = hash_u64(g->digest ^ hash_u64((uint64_t)g->type << 32 | shard));
@@ -31,7 +31,7 @@ struct bytes plan_token(struct gather *g, shard_id shard, uint64_t position)
     return bytes_of_str(g->cursor);
 }
 
-/* Hex digits at *p as a number; moves *p behind them and the `-`, if one must follow. */
+/* Parses hex digits at *p. Advances *p past them, and past the `-` if one must follow. */
 static bool take_hex(const char **p, bool last, uint64_t *out)
 {
     char *end;
@@ -62,10 +62,10 @@ static enum error_code take_token(struct gather *g)
         g->is_new = false;
     }
     if (!ok || (g->listing && !has_listings(g)))
-        return error_set(&g->err, ERR_INVALID, "cursor: not one that an earlier page gave");
+        return error_set(&g->err, ERR_INVALID, "cursor: not from an earlier page");
     if (check != token_check(g, shard, position))
         return error_set(&g->err, ERR_INVALID,
-                         "cursor: of another question, or a saved segment in it has changed since");
+                         "cursor: of another query, or a saved segment in it has changed since");
     g->at = (shard_id)shard;
     g->command.cursor = position;
     return ERR_OK;
@@ -83,7 +83,7 @@ static enum error_code check_one(struct gather *g, struct bytes text, struct are
     bool asked = catalogue_is_asked(e);
     *names |= asked;
     if (asked && !g->catalogue)
-        return ERR_OK; /* looked at again with the catalogue */
+        return ERR_OK; /* checked again with the catalogue */
     if (asked)
         rc = catalogue_check(g->catalogue, e, &g->err);
     if (rc == ERR_OK)
@@ -323,7 +323,7 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     const struct request *r = s->request;
     struct command *c = &g->command;
     if (!set_type(g))
-        return error_set(&g->err, ERR_INTERNAL, "not a question to all shards");
+        return error_set(&g->err, ERR_INTERNAL, "not a query for all shards");
     g->wanted = r->limit ? r->limit : LIST_DEFAULT;
     if (gather_is_paged(g) && g->wanted > LIST_MAX)
         return error_set(&g->err, ERR_INVALID, "limit: at most %d members a page", LIST_MAX);

@@ -98,7 +98,7 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
         if (q->aspect == ASPECT_PROFILE || q->aspect == ASPECT_STATEMENT)
             return ERR_OK;
         return error_set(err, ERR_DENIED, "links, previews and receipts need an unrestricted key");
-    case REQUEST_WATCH: /* by name: the journal also has the events of earlier definitions */
+    case REQUEST_WATCH: /* by name: the journal also has the transitions of earlier definitions */
         if (grant_may_watch(g, q->name))
             return ERR_OK;
         return error_set(err, ERR_DENIED,

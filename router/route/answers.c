@@ -4,7 +4,7 @@
 
 enum {
     ANSWERS_BYTES = 1024, /* the first buffer */
-    REPLY_BYTES = 1 << 20 /* so much leaves before the turn ends */
+    REPLY_BYTES = 1 << 20 /* this much leaves before the turn ends */
 };
 
 struct client_message *answers_expect(const struct router_client *from, const struct envelope *e)

@@ -14,7 +14,7 @@ struct client_message {
     uint32_t open;    /* requests without an answer */
     struct buf out;   /* answers of this turn, behind room for the envelope */
     uint32_t n_out;
-    bool is_gone;  /* its connection has ended */
+    bool is_gone;  /* its connection has closed */
     bool is_dirty; /* it got answers in this turn */
     struct client_message *next_dirty;
 };
@@ -30,7 +30,7 @@ struct client_message *answers_expect(const struct router_client *from, const st
 /* Exactly once for each request; `resp->item` names it. Returns the answer's size in bytes. */
 size_t answers_add(struct answers *a, struct client_message *c, enum request_type type,
                    const struct response *resp);
-/* The connection has ended: `n` requests get no answers_add, and no answer is sent any more. */
+/* The connection has closed: `n` requests get no answers_add, and no answer is sent any more. */
 void answers_abandon(struct answers *a, struct client_message *c, uint32_t n);
 /* Answers a whole message with an error, and counts it. */
 void answers_refuse(struct answers *a, const struct router_client *to, uint64_t request_id,

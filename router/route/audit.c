@@ -96,7 +96,7 @@ static bool end_line(const struct turn *t, struct line *l, const char *outcome,
     put(&l->text, "}\n");
     int sys = t->o.ports->audit(t->o.ctx, buf_bytes(&l->text), sync);
     if (sys != 0)
-        log_event(t->o.log, LOG_LEVEL_ERROR, "audit_not_written",
+        log_event(t->o.log, LOG_LEVEL_ERROR, "audit_write_failed",
                   "fingerprint=%s action=%s outcome=%s errno=%d", l->key.fingerprint, l->action,
                   outcome, sys);
     buf_free(&l->text);

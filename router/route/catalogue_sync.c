@@ -4,7 +4,7 @@
 
 enum {
     CARRY_DEADLINE_MS = 5000,
-    BEHIND_REPORTS = 2, /* at the first, the author of the change may still be carrying it */
+    BEHIND_REPORTS = 2, /* after one report, the change's author may still be syncing it */
     EMPTY_VERSION = 1   /* of a new shard, which has no schema */
 };
 

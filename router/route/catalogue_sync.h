@@ -1,5 +1,5 @@
 /* Compares the catalogue versions that shards report with the router's. Fetches a newer catalogue,
- * and carries it to shards that stay behind: a router may have died while it carried a change. */
+ * and sends it to shards that stay behind: a router may have died while it synced a change. */
 #ifndef ROUTE_CATALOGUE_SYNC_H
 #define ROUTE_CATALOGUE_SYNC_H
 
@@ -9,7 +9,7 @@ struct catalogue_sync {
     struct gathers *gathers;
     uint64_t *versions; /* by shard; 0: unknown */
     unsigned *behind;   /* by shard: reports in a row that were behind */
-    struct ref task;    /* the last one that fetched or carried; one runs at a time */
+    struct ref task;    /* the last fetch or sync; one runs at a time */
 };
 
 /* False: no memory. */

@@ -114,8 +114,8 @@ one_id idcache_get(struct idcache *c, struct identity i)
     return idcache_get_announced(c, key_of(i));
 }
 
-/* What is learned comes in bursts, from batches of replies: each waits until the next ones have
- * been announced, or somebody asks. */
+/* Updates come in bursts, from batches of replies. Each is deferred until the next ones were
+ * prefetched, or until a lookup. */
 void idcache_put(struct idcache *c, struct identity i, one_id profile)
 {
     if (c->n_puts - c->n_put == PUTS_AHEAD)

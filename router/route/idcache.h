@@ -10,13 +10,13 @@
 
 struct idcache;
 
-/* `bytes` is rounded down to a power of two of at least 64. NULL when memory is out. */
+/* `bytes` is rounded down to a power of two of at least 64. NULL when memory runs out. */
 struct idcache *idcache_new(size_t bytes);
 void idcache_free(struct idcache *c);
 /* 0: not known. */
 one_id idcache_get(struct idcache *c, struct identity i);
-/* The same in two steps, for who has several to ask for: the cache is far larger than the
- * processor's, and each look into it waits for memory unless that was announced. */
+/* The same in two steps, for several lookups. The table is far larger than the CPU cache, so a
+ * lookup without a prefetch stalls. */
 uint64_t idcache_announce(const struct idcache *c, struct identity i);
 one_id idcache_get_announced(struct idcache *c, uint64_t key);
 void idcache_put(struct idcache *c, struct identity i, one_id profile);

@@ -1,6 +1,6 @@
-/* Which parts of events did not fit the schema and were left out: for operators, who see by it what
- * their producers send. Names and reasons, never values. Bounded: a new row takes the place of the
- * one that was seen least recently. One thread. */
+/* Counts the parts of events that did not fit the schema and were left out, so that operators see
+ * what their producers send. It stores names and reasons, never values. A new row evicts the least
+ * recently seen one. One thread. */
 #ifndef ROUTE_IGNORED_H
 #define ROUTE_IGNORED_H
 

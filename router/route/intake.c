@@ -8,7 +8,7 @@ enum {
     ARENA_MAX = 256 << 20,
     READER_ARENA_MAX = 1 << 20,
     ARENA_KEPT = 1 << 20,
-    CONTENDED_MS = 1000, /* a key counts as active for so long after a message */
+    CONTENDED_MS = 1000, /* a key counts as active for this long after a message */
     POLL_MS = 5,         /* while a flow waits for its rate, or for its client to read */
     ENTRY_BYTES = 256,   /* the overhead of a waiting message */
     ASIDE_PER_QUERY = 8, /* waiting queries of a key, for each that it may run */

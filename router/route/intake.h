@@ -37,7 +37,7 @@ void intake_init(struct intake *in, struct tasks *tasks, struct intake_hooks hoo
 /* After tasks_close. Answers waiting requests with ERR_SHUTDOWN. Accepts a zeroed intake. */
 void intake_close(struct intake *in);
 
-/* Borrows the message, which may be any bytes. Aborts when memory is out. */
+/* Borrows the message, which may be any bytes. Aborts when memory runs out. */
 void intake_take(struct intake *in, const struct router_client *from, struct bytes message);
 /* Drops the connection's waiting requests and its running queries. */
 void intake_forget(struct intake *in, const struct router_client *gone);

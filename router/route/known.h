@@ -1,4 +1,4 @@
-/* What the cluster file and the map say of nodes and of a shard's replicas. Pure functions. */
+/* Looks up nodes and replicas in the cluster file and the map. Pure functions. */
 #ifndef ROUTE_KNOWN_H
 #define ROUTE_KNOWN_H
 
@@ -14,19 +14,19 @@ struct known_node {
 struct known_nodes {
     struct known_node nodes[CLUSTER_NODES_MAX];
     size_t n;
-    size_t n_left_out; /* for which there was no room: of those that only the file names */
+    size_t n_left_out; /* nodes of the file alone that did not fit */
 };
 
-/* Of the map (NULL: there is none yet) first, then those that only the file has: not added yet, or
+/* Lists the map's nodes (NULL: no map yet), then those that only the file has: not added yet, or
  * removed. */
 void known_nodes_list(const struct cluster_config *c, const struct cluster_map *m,
                       struct known_nodes *out);
 
-/* Where the node stands among all that hold the shard or are to; -1: it does not. */
+/* The node's index among the shard's present and future holders; -1: it is none. */
 int known_holder(const struct map_shard *s, node_id node);
-/* Whom to ask first for the shard's leader: a replica that is there for certain. */
+/* The first guess for the shard's leader: a replica that certainly exists. */
 uint8_t known_first(const struct map_shard *s);
-/* Has that holder the shard, and keeps it? Then it may be asked for what any replica may say. */
+/* True: that holder has the shard and keeps it, so it may serve stale reads. */
 bool known_may_say(const struct map_shard *s, size_t at);
 
 #endif

@@ -7,10 +7,10 @@
 enum {
     MAP_RETRY_MS = 200,
     MAP_CHECK_MS = 5000,  /* renews the subscriptions */
-    MAP_REFUSED_MS = 1000 /* after a refused map, none is taken for so long */
+    MAP_REFUSED_MS = 1000 /* after a refused map, none is taken for this long */
 };
 
-/* No batch and no status_poll has this id. */
+/* No batch and no status poll has this id. */
 static const uint64_t MAP_REQUEST_ID = UINT64_C(1) << 62;
 
 void map_cache_close(struct map_cache *a)

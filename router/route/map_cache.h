@@ -1,4 +1,4 @@
-/* The cluster map: asks nodes for it, checks it, and lets shards and links follow it. */
+/* The cluster map: asks nodes for it, checks it, and updates shards and links. */
 #ifndef ROUTE_MAP_CACHE_H
 #define ROUTE_MAP_CACHE_H
 

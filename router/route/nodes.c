@@ -60,7 +60,7 @@ static void close_unlisted(struct nodes *ns, const struct known_nodes *known)
             ns->all[kept++] = ns->all[i];
             continue;
         }
-        log_event(ns->turn->o.log, LOG_LEVEL_INFO, "node_gone", "node=%u", ns->all[i].id);
+        log_event(ns->turn->o.log, LOG_LEVEL_INFO, "node_removed", "node=%u", ns->all[i].id);
         close_node(ns, &ns->all[i]);
     }
     ns->n = kept;
@@ -77,13 +77,13 @@ void nodes_follow(struct nodes *ns, const struct cluster_map *map)
         if (nodes_find(ns, k->id))
             continue;
         if (add_node(ns, k, &err) == ERR_OK)
-            log_event(log, LOG_LEVEL_INFO, "node_known", "node=%u endpoint=%s", k->id, k->listen);
+            log_event(log, LOG_LEVEL_INFO, "node_added", "node=%u endpoint=%s", k->id, k->listen);
         else
-            log_event(log, LOG_LEVEL_ERROR, "node_not_linked", "node=%u text=\"%s\"", k->id,
+            log_event(log, LOG_LEVEL_ERROR, "link_open_failed", "node=%u text=\"%s\"", k->id,
                       err.msg);
     }
     if (known.n_left_out)
-        log_event(log, LOG_LEVEL_WARN, "nodes_left_out",
+        log_event(log, LOG_LEVEL_WARN, "nodes_ignored",
                   "count=%zu text=\"the cluster file names more nodes than there can be\"",
                   known.n_left_out);
 }

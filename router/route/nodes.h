@@ -7,7 +7,7 @@
 #include <cluster/map.h>
 #include <proto/envelope.h>
 
-enum { AWAY_MS = 500 }; /* a node that owes an answer for so long gets no stale reads */
+enum { AWAY_MS = 500 }; /* a node that owes an answer for this long gets no stale reads */
 
 struct linked_node {
     node_id id;

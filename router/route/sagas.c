@@ -252,7 +252,7 @@ void sagas_start_prepared(struct sagas *s)
         start_oldest(s);
 }
 
-/* Gives the task a fresh saga. False: memory is out, and the task has ended. */
+/* Gives the task a fresh saga. False: out of memory, and the task has ended. */
 static bool begin(struct sagas *s, struct task *t, struct starting *w)
 {
     struct saga_place *p = &s->places[t->number];

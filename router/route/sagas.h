@@ -8,7 +8,7 @@
 #include "ignored.h"
 #include "starts.h"
 
-enum { STARTS_AHEAD = 8 }; /* sagas between the prefetch of a cache look-up and the look-up */
+enum { STARTS_AHEAD = 8 }; /* sagas between the prefetch of a cache lookup and the lookup */
 
 struct sagas {
     struct turn *turn;

@@ -26,11 +26,10 @@ static void tell_other_schema(const struct schemas *s, const struct catalogue *n
     const struct schema_version *v = next->schema;
     if (v && v->number != schemas_number(s) &&
         !bytes_equal(schema_version_text(v), s->turn->o.config->schema_text))
-        log_event(
-            s->turn->o.log, LOG_LEVEL_WARN, "other_schema",
-            "version=%u text=\"%s has another schema than the cluster, which goes by its own: "
-            "see 'oneidctl schema diff'\"",
-            v->number, s->turn->o.config->path);
+        log_event(s->turn->o.log, LOG_LEVEL_WARN, "schema_mismatch",
+                  "version=%u text=\"the schema in %s differs from the cluster's, which stays in "
+                  "force: see 'oneidctl schema diff'\"",
+                  v->number, s->turn->o.config->path);
 }
 
 void schemas_learn(struct schemas *s, struct catalogue *c)

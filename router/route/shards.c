@@ -19,8 +19,8 @@ struct outgoing {
     /* Bytes of all batches that were sent, and of those up to the newest that was answered: a shard
      * answers in order, so that batches before it without an answer are lost. */
     uint64_t sent_bytes, answered_bytes;
-    msec_t heard_ms; /* the last answer, or since when one is waited for */
-    msec_t waits_ms; /* since when the oldest batch waits for one; 0: none does */
+    msec_t heard_ms; /* the last answer, or the start of the wait */
+    msec_t waits_ms; /* when the oldest batch was sent; 0: none waits */
 };
 
 /* A batch without an answer. */
@@ -289,7 +289,7 @@ static uint8_t next_holder(const struct shards *s, shard_id shard)
 }
 
 /* `node` does not lead the shard, or does not answer. Goes on to `leader`, or else to the next
- * holder, also one that is to give the shard up: it may still lead. Ignores nodes that were left.
+ * holder, also one that must give the shard up: it may still lead. Ignores nodes that were left.
  */
 static void move_on(struct shards *s, shard_id shard, node_id node, node_id leader)
 {

@@ -10,14 +10,14 @@
 
 enum {
     BATCH_BYTES = 1 << 20, /* a batch is sent before the turn ends when it gets this big ... */
-    BATCH_ITEMS = BATCH_ITEMS_MAX / 2, /* ... or holds so many commands */
+    BATCH_ITEMS = BATCH_ITEMS_MAX / 2, /* ... or holds this many commands */
     READ_ITEMS = 256, /* ... of reads: their answers, whole profiles, are one message too */
     UNANSWERED_BYTES = 16 << 20, /* in one lane; further commands are dropped */
     STALL_MS = 3000,             /* without any answer in the lane, these bytes count as lost */
     WINDOW_COMMANDS = 4,         /* fewer unanswered commands in a lane hold nothing back */
     WINDOW_MS = 50,              /* nor does a batch that is older */
     SILENT_MS = 700,             /* without an answer from the leader, another replica is asked */
-    AVOID_MS = 2000,             /* no shard returns to that node for so long, unless it speaks */
+    AVOID_MS = 2000,             /* no shard returns to that node for this long, unless it speaks */
     MOVE_MS = 30,                /* between two moves to a replica that nobody named as leader */
     QUESTION_MS = 10000          /* see shards_has_question */
 };
@@ -44,7 +44,7 @@ void shards_close(struct shards *s);
 /* Before the first send, and after each change of the map, which is kept. */
 void shards_follow_map(struct shards *s, const struct cluster_map *map);
 
-/* Adds a command to the lane's batch. Aborts when memory is out. */
+/* Adds a command to the lane's batch. Aborts when memory runs out. */
 void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
                  struct ref ref);
 /* The same for a lane of queries. A batch holds those of one `asker`: flags of its envelope. */

@@ -85,7 +85,8 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
     arena_reset(&s->scratch);
     if (q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE)
         return start_read(s, w, q, err);
-    if (schemas_number(s->schemas) == 0) /* the own file's would refuse sound events for good */
+    if (schemas_number(s->schemas) ==
+        0) /* the cluster file's schema could refuse valid events for good */
         return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");
     if (q->type == REQUEST_INGEST)
         return start_event(s, w, q, err);

@@ -16,8 +16,8 @@ struct saga_place {
     struct starting *waiting; /* while it waits for a first meeting; in the saga's arena */
 };
 
-/* A saga that is ready but for what the identity cache says of its identities: that look-up waits
- * for memory, and meanwhile the next events are prepared. */
+/* A saga that only lacks its identity cache lookups. The next events are prepared during the
+ * prefetch. */
 struct starting {
     struct task *task;
     struct saga_place *place;

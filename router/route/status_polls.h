@@ -19,7 +19,7 @@ struct status_polls {
 
 extern const struct task_kind STATUS_POLLS_KIND;
 
-/* Does this message of a node answer a status_poll? */
+/* Does this message of a node answer a status poll? */
 bool status_polls_is_answer(const struct envelope *e);
 void status_polls_on_answer(struct status_polls *s, node_id node, const struct envelope *e);
 

@@ -78,7 +78,7 @@ void tasks_end_cancelled(struct tasks *ts, struct task *t);
  * done and the audit log gets the true outcome. Returns the number of tasks that it has looked at.
  */
 size_t tasks_cancel(struct tasks *ts, const struct cancellation *c);
-/* Likewise for all requests of a connection that has ended. */
+/* Likewise for all requests of a connection that has closed. */
 void tasks_abandon(struct tasks *ts, uint64_t connection);
 void tasks_tick(struct tasks *ts);
 msec_t tasks_wake_ms(const struct tasks *ts);

@@ -23,7 +23,7 @@ void timers_set(struct timers *a, size_t number, msec_t due_ms);
 void timers_postpone(struct timers *a, size_t number, msec_t due_ms);
 /* The earliest timer, or TIMERS_NEVER. */
 msec_t timers_next_ms(const struct timers *a);
-/* Gives the lowest number that is due. Its timer stays: the caller sets it anew. */
+/* Gives the lowest number that is due. Its timer stays: the caller sets it again. */
 bool timers_find_due(const struct timers *a, msec_t now, size_t *number);
 
 static inline msec_t timers_earlier(msec_t a, msec_t b)

@@ -1,4 +1,4 @@
-/* Tasks that read the events of watched segments: runs watch/watch_batch.h. */
+/* Tasks that read the transitions of watched segments: runs watch/watch_batch.h. */
 #ifndef ROUTE_WATCH_BATCHES_H
 #define ROUTE_WATCH_BATCHES_H
 

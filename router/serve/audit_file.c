@@ -31,7 +31,7 @@ static void sync_and_close(const struct audit_file *f, int fd)
         (void)close(fd);
         return;
     }
-    log_event(f->log, LOG_LEVEL_ERROR, "audit_not_synced",
+    log_event(f->log, LOG_LEVEL_ERROR, "audit_sync_failed",
               "errno=%d action=\"the router stops; check the disk of %s\"", errno, f->path);
     _exit(EXIT_FAILURE);
 }

@@ -33,7 +33,7 @@ static void show_requests(const struct router_figures *f, struct buf *out)
 {
     static const char NAME[] = "oneid_router_requests_total";
     char type[32], outcome[32], labels[96];
-    metrics_family(out, NAME, METRIC_COUNTER, "Requests of clients that were answered");
+    metrics_family(out, NAME, METRIC_COUNTER, "Answered requests of clients");
     for (unsigned t = 1; t < REQUEST_TYPE_END; t++) {
         lower(request_type_name((enum request_type)t), type, sizeof type);
         for (unsigned code = 0; code < ERROR_CODES; code++) {
@@ -52,7 +52,7 @@ static void show_latencies(const struct router_figures *f, struct buf *out)
     static const char NAME[] = "oneid_router_request_seconds";
     char type[32], labels[48];
     metrics_family(out, NAME, METRIC_HISTOGRAM,
-                   "From a request's arrival to its answer, to a turn of the router's loop");
+                   "Time from a request's arrival to its answer, accurate to one loop turn");
     for (unsigned t = 1; t < REQUEST_TYPE_END; t++) {
         lower(request_type_name((enum request_type)t), type, sizeof type);
         (void)snprintf(labels, sizeof labels, "type=\"%s\"", type);
@@ -98,28 +98,28 @@ static void show_all(void *ctx, struct buf *out)
 {
     const struct exporter *e = ctx;
     const struct router_figures *f = e->figures;
-    show_gauge(out, "oneid_router_up_seconds", "Since the router began",
+    show_gauge(out, "oneid_router_up_seconds", "Time since the router started",
                (uint64_t)(clock_mono_ms() - e->opened_ms) / 1000);
     show_gauge(out, "oneid_router_is_serving", "1: it has a cluster map that its nodes agree on",
                metric_read(&f->is_serving));
     show_gauge(out, "oneid_router_map_epoch", "Epoch of its cluster map",
                metric_read(&f->map_epoch));
-    show_gauge(out, "oneid_router_requests_in_flight", "Requests without an answer, sweeps as well",
+    show_gauge(out, "oneid_router_requests_in_flight", "Requests in flight, including sweeps",
                metric_read(&f->in_flight));
-    show_gauge(out, "oneid_router_requests_in_flight_limit", "One key gets at most half of it",
-               e->tasks_max);
+    show_gauge(out, "oneid_router_requests_in_flight_limit",
+               "Limit of requests in flight; one key gets at most half", e->tasks_max);
     show_gauge(out, "oneid_router_requests_waiting", "Requests in the queues of their keys",
                metric_read(&f->waiting));
     show_counter(out, "oneid_router_refused_messages_total", "Malformed messages", &f->refused);
     show_counter(out, "oneid_router_maps_refused_total",
                  "Cluster maps of nodes that do not fit the cluster file", &f->maps_refused);
     show_counter(out, "oneid_router_leader_moves_total",
-                 "Times that another replica of a shard was taken for its leader", &f->moves);
+                 "Times that the presumed leader of a shard changed", &f->moves);
     show_counter(out, "oneid_router_commands_total", "Commands sent to shards", &f->sends);
-    show_counter(out, "oneid_router_resends_total", "Of these, sent because a time was up",
+    show_counter(out, "oneid_router_resends_total", "Commands sent again after a timeout",
                  &f->resends);
     show_counter(out, "oneid_router_commands_held_back_total",
-                 "Commands not sent: the shard has too much before it", &f->held_back);
+                 "Commands dropped because the shard is overloaded", &f->held_back);
     show_counter(out, "oneid_router_batches_lost_total", "Messages that could not be sent",
                  &f->batches_lost);
     show_counter(out, "oneid_router_swept_merges_total", "Abandoned merges that sweeps finished",
@@ -142,7 +142,7 @@ static bool is_serving(void *ctx, struct buf *out)
 {
     const struct router_figures *f = ((const struct exporter *)ctx)->figures;
     if (clock_mono_ms() - (msec_t)metric_read(&f->turned_ms) > STILL_MS) {
-        say(out, "its loop stands still");
+        say(out, "its loop is stalled");
         return false;
     }
     if (!metric_read(&f->is_serving)) {

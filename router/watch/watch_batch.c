@@ -10,9 +10,9 @@
 enum { RESEND_DOUBLINGS = 4, UNWATCHED_MAX = 12, NEVER_SAYS_MS = 500 };
 
 enum part_state {
-    PART_STARTING, /* WATCH_START (or WATCH_STOP) is under way */
+    PART_STARTING, /* WATCH_START (or WATCH_STOP) is in flight */
     PART_READING,  /* a read without waiting */
-    PART_READ,     /* it said what it has: nothing, in WAITING before it is asked again */
+    PART_READ,     /* it has answered; in WAITING: with nothing, and is read again */
     PART_WAITING   /* a read that waits */
 };
 
@@ -20,7 +20,7 @@ struct part {
     enum part_state state;
     bool started;       /* the watch, in this batch */
     unsigned unwatched; /* reads that found no watch although it was started */
-    uint32_t call;      /* of the newest question */
+    uint32_t call;      /* of the newest request */
     unsigned sends;
     msec_t asked_ms, resend_ms;
     struct command command;
@@ -30,7 +30,7 @@ struct watch_batch {
     struct arena arena;
     struct part *parts;
     shard_id n_parts;
-    struct watch_cursor token; /* the places move as replies come */
+    struct watch_cursor cursor; /* the places move as replies come */
     struct bytes name;
     uint32_t limit; /* of one shard's read */
     int32_t today;
@@ -38,7 +38,7 @@ struct watch_batch {
     bool stops; /* UNWATCH: nothing is read */
     bool waiting, done;
     bool is_costly; /* see watch_batch_is_costly */
-    bool news;      /* events, or a place that a follower begins at */
+    bool news;      /* transitions, or a new watcher's first place */
     struct buf rows, text;
     struct response answer;
     struct error err;
@@ -56,7 +56,7 @@ static struct watch_batch_effect *add_effect(struct watch_batch_effects *fx)
         fx->cap = fx->cap ? fx->cap * 2 : 16;
         fx->items = realloc(fx->items, fx->cap * sizeof *fx->items);
         if (!fx->items)
-            abort(); /* memory that is out ends the process */
+            abort(); /* out of memory */
     }
     struct watch_batch_effect *e = &fx->items[fx->n++];
     *e = (struct watch_batch_effect){0};
@@ -93,9 +93,9 @@ static void finish(struct watch_batch *f, struct watch_batch_effects *fx)
     }
     f->answer.partial = silent > 0;
     if (silent == 0)
-        f->token.day = f->today;
+        f->cursor.day = f->today;
     if (!f->stops)
-        watch_cursor_put(&f->token, &f->text);
+        watch_cursor_put(&f->cursor, &f->text);
     f->answer.cursor = buf_bytes(&f->text);
     f->answer.events = buf_bytes(&f->rows);
     end(f, fx);
@@ -106,7 +106,7 @@ static void finish(struct watch_batch *f, struct watch_batch_effects *fx)
 static void fill_read(const struct watch_batch *f, shard_id shard, msec_t wait_ms,
                       struct command *c)
 {
-    const struct watch_position *place = &f->token.places[shard];
+    const struct watch_position *place = &f->cursor.places[shard];
     *c = (struct command){.type = COMMAND_WATCH_READ,
                           .name = f->name,
                           .limit = f->limit,
@@ -114,7 +114,7 @@ static void fill_read(const struct watch_batch *f, shard_id shard, msec_t wait_m
                           .cursor = place->log_index,
                           .profile = place->member,
                           .age_ms = (uint32_t)wait_ms,
-                          .other = f->token.number};
+                          .other = f->cursor.number};
 }
 
 static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
@@ -133,7 +133,7 @@ static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
                    ((msec_t)WATCH_BATCH_RESEND_MS
                     << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
     p->sends++;
-    enum watch_from from = f->token.places[shard].from;
+    enum watch_from from = f->cursor.places[shard].from;
     f->is_costly |= p->state == PART_STARTING || from == WATCH_ALL || from == WATCH_LISTING;
     struct watch_batch_effect *e = add_effect(fx);
     e->kind = p->state == PART_STARTING ? WATCH_BATCH_START : WATCH_BATCH_READ;
@@ -161,28 +161,28 @@ bool watch_batch_is_costly(const struct watch_batch *f)
 
 static enum error_code new_places(struct watch_batch *f, enum watch_from from)
 {
-    f->token.n_shards = f->n_parts;
-    f->token.places = arena_zalloc(&f->arena, f->n_parts * sizeof *f->token.places);
-    if (!f->token.places)
+    f->cursor.n_shards = f->n_parts;
+    f->cursor.places = arena_zalloc(&f->arena, f->n_parts * sizeof *f->cursor.places);
+    if (!f->cursor.places)
         return error_set(&f->err, ERR_NOMEM, "no memory for the request");
     for (size_t i = 0; i < f->n_parts; i++)
-        f->token.places[i].from = from;
+        f->cursor.places[i].from = from;
     return ERR_OK;
 }
 
 static enum error_code old_places(struct watch_batch *f, struct bytes text,
                                   const struct watch_cursor *mine)
 {
-    enum error_code code = watch_cursor_parse(text, &f->arena, &f->token, &f->err);
+    enum error_code code = watch_cursor_parse(text, &f->arena, &f->cursor, &f->err);
     if (code != ERR_OK)
         return code;
-    if (f->token.cluster_id != mine->cluster_id)
-        return error_set(&f->err, ERR_INVALID, "token: of another cluster");
-    if (f->token.segment != mine->segment)
-        return error_set(&f->err, ERR_INVALID, "token: of another segment");
-    if (f->token.n_shards != f->n_parts)
+    if (f->cursor.cluster_id != mine->cluster_id)
+        return error_set(&f->err, ERR_INVALID, "cursor: of another cluster");
+    if (f->cursor.segment != mine->segment)
+        return error_set(&f->err, ERR_INVALID, "cursor: of another segment");
+    if (f->cursor.n_shards != f->n_parts)
         return error_set(&f->err, ERR_TOO_OLD,
-                         "the cluster has other shards since the token was given");
+                         "the cluster's shards have changed since the cursor was issued");
     return ERR_OK;
 }
 
@@ -202,7 +202,7 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
     f->deadline_ms = b->deadline_ms;
     f->wait_until_ms = now + r->wait_ms < last ? now + r->wait_ms : last;
     if (limit > WATCH_BATCH_LIMIT_MAX)
-        return error_set(&f->err, ERR_INVALID, "limit: at most %d events a batch",
+        return error_set(&f->err, ERR_INVALID, "limit: at most %d transitions a batch",
                          WATCH_BATCH_LIMIT_MAX);
     if (r->wait_ms > WATCH_BATCH_WAIT_MAX_MS)
         return error_set(&f->err, ERR_INVALID, "wait: at most %d ms", WATCH_BATCH_WAIT_MAX_MS);
@@ -211,7 +211,7 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
     bool all = bytes_equal(r->cursor, bytes_of_str("start"));
     if (!now_on && !all)
         return old_places(f, r->cursor, &mine);
-    f->token = mine;
+    f->cursor = mine;
     return new_places(f, all ? WATCH_ALL : WATCH_NOW);
 }
 
@@ -232,7 +232,7 @@ struct watch_batch *watch_batch_new(const struct watch_batch_begin *b, msec_t no
         fail(f, code, fx);
         return f;
     }
-    bool starts = f->token.day != b->today;
+    bool starts = f->cursor.day != b->today;
     f->silent_ms = now + (starts ? WATCH_BATCH_STARTING_MS : WATCH_BATCH_SILENT_MS);
     for (shard_id i = 0; i < f->n_parts; i++)
         ask(f, i, starts ? PART_STARTING : PART_READING, now, fx);
@@ -251,7 +251,7 @@ void watch_batch_free(struct watch_batch *f)
 
 /* --- replies --- */
 
-static bool all_have_said(const struct watch_batch *f)
+static bool all_have_answered(const struct watch_batch *f)
 {
     for (size_t i = 0; i < f->n_parts; i++)
         if (f->parts[i].state == PART_STARTING || f->parts[i].state == PART_READING)
@@ -259,7 +259,7 @@ static bool all_have_said(const struct watch_batch *f)
     return true;
 }
 
-/* Everybody has said what he has, or is left out. */
+/* Every shard has answered or is left out. */
 static void collected(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx)
 {
     if (f->news || f->stops || now >= f->wait_until_ms) {
@@ -272,7 +272,7 @@ static void collected(struct watch_batch *f, msec_t now, struct watch_batch_effe
             ask(f, i, PART_WAITING, now, fx);
 }
 
-/* A node whose places to wait are taken answers at once: then the timer asks again. */
+/* A node with too many waiting reads answers at once; then the timer retries. */
 static void wait_on(struct watch_batch *f, shard_id shard, msec_t now,
                     struct watch_batch_effects *fx)
 {
@@ -287,7 +287,7 @@ static void wait_on(struct watch_batch *f, shard_id shard, msec_t now,
     p->resend_ms = now + WATCH_BATCH_RESEND_MS;
 }
 
-static bool somebody_waits(const struct watch_batch *f)
+static bool any_read_waits(const struct watch_batch *f)
 {
     for (size_t i = 0; i < f->n_parts; i++)
         if (f->parts[i].state == PART_WAITING)
@@ -295,10 +295,10 @@ static bool somebody_waits(const struct watch_batch *f)
     return false;
 }
 
-static void take_events(struct watch_batch *f, shard_id shard, const struct reply *r, msec_t now,
-                        struct watch_batch_effects *fx)
+static void take_transitions(struct watch_batch *f, shard_id shard, const struct reply *r,
+                             msec_t now, struct watch_batch_effects *fx)
 {
-    struct watch_position *place = &f->token.places[shard];
+    struct watch_position *place = &f->cursor.places[shard];
     f->news = f->news || r->n_rows > 0 || place->from != WATCH_AFTER;
     *place = (struct watch_position){(enum watch_from)r->version, r->cursor, r->profile};
     if (r->n_rows == 0 && place->from == WATCH_LISTING) { /* a page of members that had left */
@@ -310,9 +310,9 @@ static void take_events(struct watch_batch *f, shard_id shard, const struct repl
     f->parts[shard].state = PART_READ;
     if (f->waiting && !f->news && now < f->wait_until_ms)
         wait_on(f, shard, now, fx);
-    else if (f->waiting && (f->news || !somebody_waits(f)))
+    else if (f->waiting && (f->news || !any_read_waits(f)))
         finish(f, fx);
-    else if (!f->waiting && all_have_said(f))
+    else if (!f->waiting && all_have_answered(f))
         collected(f, now, fx);
 }
 
@@ -326,8 +326,7 @@ static void fail_as_reply(struct watch_batch *f, shard_id shard, const struct re
     fail(f, code, fx);
 }
 
-/* A shard acknowledges a start before its index has heard of it: such a read is asked again by the
- * timer. */
+/* A shard acknowledges a start before its index has the watch. The timer retries such a read. */
 static void not_watched(struct watch_batch *f, shard_id shard, const struct reply *r, msec_t now,
                         struct watch_batch_effects *fx)
 {
@@ -353,7 +352,7 @@ void watch_batch_reply(struct watch_batch *f, shard_id shard, uint32_t call, con
     bool later = r->status == REPLY_WRONG_SHARD ||
                  (r->status == REPLY_ERROR && error_is_retryable(r->error));
     if (!asked || later)
-        return; /* asked again by the timer */
+        return; /* the timer retries */
     bool starting = p->state == PART_STARTING;
     if (r->status == REPLY_ERROR && r->error == ERR_NOT_FOUND && !starting) {
         not_watched(f, shard, r, now, fx);
@@ -361,13 +360,13 @@ void watch_batch_reply(struct watch_batch *f, shard_id shard, uint32_t call, con
         fail_as_reply(f, shard, r, fx);
     } else if (starting && f->stops) {
         p->state = PART_READ;
-        if (all_have_said(f))
+        if (all_have_answered(f))
             finish(f, fx);
     } else if (starting) {
         p->started = true;
         ask(f, shard, f->waiting ? PART_WAITING : PART_READING, now, fx);
     } else {
-        take_events(f, shard, r, now, fx);
+        take_transitions(f, shard, r, now, fx);
     }
 }
 

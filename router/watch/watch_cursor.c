@@ -2,7 +2,7 @@
 
 #include <base/hash.h>
 
-enum { TOKEN_VERSION = 1, SHARDS_MAX = UINT16_MAX, WHOLE_ENTRY = 8 };
+enum { CURSOR_VERSION = 1, SHARDS_MAX = UINT16_MAX, WHOLE_ENTRY = 8 };
 
 static void put_place(struct buf *b, const struct watch_position *p)
 {
@@ -52,7 +52,7 @@ static bool get_hex(struct bytes text, struct buf *out)
 void watch_cursor_put(const struct watch_cursor *t, struct buf *out)
 {
     struct buf b = {0};
-    buf_put_u8(&b, TOKEN_VERSION);
+    buf_put_u8(&b, CURSOR_VERSION);
     buf_put_u64(&b, t->cluster_id);
     buf_put_u64(&b, t->segment);
     buf_put_u64(&b, t->number);
@@ -65,8 +65,8 @@ void watch_cursor_put(const struct watch_cursor *t, struct buf *out)
     buf_free(&b);
 }
 
-static enum error_code get_token(struct bytes raw, struct arena *arena, struct watch_cursor *out,
-                                 struct error *err)
+static enum error_code get_cursor(struct bytes raw, struct arena *arena, struct watch_cursor *out,
+                                  struct error *err)
 {
     struct reader r = reader_of(raw);
     uint8_t version = reader_u8(&r);
@@ -75,16 +75,16 @@ static enum error_code get_token(struct bytes raw, struct arena *arena, struct w
                                  .number = reader_u64(&r),
                                  .day = (int32_t)reader_zigzag(&r)};
     uint64_t n = reader_varint(&r);
-    if (!r.ok || version != TOKEN_VERSION || n > SHARDS_MAX || n > reader_left(&r))
-        return error_set(err, ERR_INVALID, "token: not one that this version gave");
+    if (!r.ok || version != CURSOR_VERSION || n > SHARDS_MAX || n > reader_left(&r))
+        return error_set(err, ERR_INVALID, "cursor: not issued by this version");
     out->places = arena_alloc(arena, (n + 1) * sizeof *out->places);
     if (!out->places)
-        return error_set(err, ERR_NOMEM, "token");
+        return error_set(err, ERR_NOMEM, "cursor");
     for (; out->n_shards < n; out->n_shards++)
         if (!get_place(&r, &out->places[out->n_shards]))
-            return error_set(err, ERR_INVALID, "token: damaged");
+            return error_set(err, ERR_INVALID, "cursor: damaged");
     if (reader_left(&r) != 0)
-        return error_set(err, ERR_INVALID, "token: damaged");
+        return error_set(err, ERR_INVALID, "cursor: damaged");
     return ERR_OK;
 }
 
@@ -99,8 +99,8 @@ enum error_code watch_cursor_parse(struct bytes text, struct arena *arena, struc
         struct reader sum = reader_of(bytes_of(b.data + raw.len, sizeof(uint32_t)));
         is_hex = reader_u32(&sum) == hash_checksum(raw);
         if (is_hex)
-            code = get_token(raw, arena, out, err);
+            code = get_cursor(raw, arena, out, err);
     }
     buf_free(&b);
-    return is_hex ? code : error_set(err, ERR_INVALID, "token: not a whole one");
+    return is_hex ? code : error_set(err, ERR_INVALID, "cursor: incomplete or damaged");
 }

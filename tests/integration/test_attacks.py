@@ -110,7 +110,7 @@ class FloodTest(unittest.TestCase):
                 self.assertEqual(r.status, 200)
         self.cluster.terminate("node-1")  # which writes what it has
         for key in ("router-1", "node-1"):
-            self.assertNotRegex(self.cluster.log(key), "audit_not_written|index_not_saved|Too many open files")
+            self.assertNotRegex(self.cluster.log(key), "audit_write_failed|index_save_failed|Too many open files")
         with open(os.path.join(self.cluster.folder, "data", "router-1.audit.jsonl"), encoding="utf-8") as f:
             self.assertIn('"segment":"vips","outcome":"OK"', f.read())
 

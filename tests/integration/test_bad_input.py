@@ -231,7 +231,7 @@ class StartTest(unittest.TestCase):
         text = self.with_node_2(free_ports(1)[0])
         with open(self.cluster.file, "w", encoding="utf-8") as f:
             f.write(text)
-        self.assertIn("node 1 goes by rules", other_release("2"))
+        self.assertIn("node 1 uses rules", other_release("2"))
         self.assertEqual(self.cluster.count("true"), 0)
         self.cluster.terminate("node-1")
         self.assertIn("was written by rules", other_release("1"))

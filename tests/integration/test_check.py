@@ -73,8 +73,8 @@ class LargeTest(CheckTest):
         self.assertGreater(asked, 0)
         self.assertEqual((after["leader"], after["term"]), (before["leader"], before["term"]), self.cluster.log_tails())
         # All of it was looked at: a walk begins at a checkpoint that holds what was there when it was asked for.
-        self.assertGreaterEqual(self.walks("check_begun"), 1)
-        line = [t for t in self.cluster.log(f"node-{before['leader']}").splitlines() if " check_ended " in t][0]
+        self.assertGreaterEqual(self.walks("check_started"), 1)
+        line = [t for t in self.cluster.log(f"node-{before['leader']}").splitlines() if " check_finished " in t][0]
         figures = dict(w.split("=", 1) for w in line.split() if "=" in w)
         self.assertEqual((figures["done"], figures["findings"]), ("1", "0"), line)
         self.assertGreaterEqual(int(figures["rows"]), 6 * self.size(), line)  # 2 fragments, 2 entries, a profile, its view
@@ -82,25 +82,25 @@ class LargeTest(CheckTest):
     def test_the_leader_is_killed_in_the_midst(self):
         leader = self.shard()["leader"]
         check = self.begin_check()
-        self.cluster.wait(lambda: self.walks("check_begun") > 0, "the walk has begun")
+        self.cluster.wait(lambda: self.walks("check_started") > 0, "the walk has begun")
         self.cluster.kill(f"node-{leader}")
         self.assert_balanced(self.finish(check))
         others = "".join(self.cluster.log(f"node-{i}") for i in (1, 2, 3) if i != leader)
-        self.assertIn(" check_ended shard=0 done=1 ", others)
+        self.assertIn(" check_finished shard=0 done=1 ", others)
 
     def test_the_leader_stops_in_the_midst(self):
         leader = self.shard()["leader"]
         check = self.begin_check()
-        self.cluster.wait(lambda: self.walks("check_begun") > 0, "the walk has begun")
+        self.cluster.wait(lambda: self.walks("check_started") > 0, "the walk has begun")
         self.cluster.terminate(f"node-{leader}")
-        self.assertIn(" check_ended shard=0 done=", self.cluster.log(f"node-{leader}"))
+        self.assertIn(" check_finished shard=0 done=", self.cluster.log(f"node-{leader}"))
         self.assert_balanced(self.finish(check))
 
     def test_leadership_goes_elsewhere_in_the_midst(self):
         leader = self.shard()["leader"]
         other = next(i for i in (1, 2, 3) if i != leader)
         check = self.begin_check()
-        self.cluster.wait(lambda: self.walks("check_begun") > 0, "the walk has begun")
+        self.cluster.wait(lambda: self.walks("check_started") > 0, "the walk has begun")
         self.cluster.ctl("leader", "0", str(other))
         self.assert_balanced(self.finish(check))
 

@@ -47,7 +47,7 @@ class DamageTest(unittest.TestCase):
         return os.path.join(self.cluster.folder, "data", f"node-{node}", f"shard-{shard}", "data.mdb")
 
     def wait_replaced(self, node):
-        self.cluster.wait(lambda: " state_in_place " in self.cluster.log(f"node-{node}"), "the replica has another state")
+        self.cluster.wait(lambda: " state_installed " in self.cluster.log(f"node-{node}"), "the replica has another state")
         self.cluster.wait(lambda: self.cluster.ctl("check", check=False).returncode == 0, "all is well again")
 
     def assert_all_are_there(self):

@@ -142,7 +142,7 @@ class EraseFilesTest(unittest.TestCase):
         self.add_others(100)
         c.start_node(4)
         self.check_clean(5)
-        self.assertIn("state_in_place", c.log("node-4"))
+        self.assertIn("state_installed", c.log("node-4"))
 
     def test_drained_node_keeps_nothing_and_a_failed_scrub_is_reported(self):
         self.open(nodes=2, replicas=1)
@@ -169,7 +169,7 @@ class EraseFilesTest(unittest.TestCase):
         obstacle = head.with_stem(f"{int(head.stem) + 1:012}")
         obstacle.mkdir()
         c.ctl("node", "drain", "2", "--wait")
-        c.wait(lambda: "shard_given_up" in c.log("node-2"), "the shard has left")
+        c.wait(lambda: "shard_removed" in c.log("node-2"), "the shard has left")
         self.erase()
         c.wait(lambda: states() == ["clean", "pending"], "only the drained node is pending")
         self.assertTrue(self.found("node-2/log/*.seg"))

@@ -83,9 +83,9 @@ class HardeningTest(unittest.TestCase):
         for name in c.processes:
             c.wait(lambda n=name: "allowed_keys_" in c.log(n), f"{name} sees the change")
             self.assertRegex(c.log(name), "allowed_keys_damaged .*chmod go-w")
-            self.assertNotIn("allowed_keys_read", c.log(name))
+            self.assertNotIn("allowed_keys_loaded", c.log(name))
         os.chmod(self.allowed, 0o644)
-        c.wait(lambda: "allowed_keys_read" in c.log("router-1"), "the router reads the list")
+        c.wait(lambda: "allowed_keys_loaded" in c.log("router-1"), "the router reads the list")
         c.ctl("stats", "--key", f"{self.keys}/new.key")
 
 

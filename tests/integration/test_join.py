@@ -45,7 +45,7 @@ class LongHistoryTest(unittest.TestCase):
         c.start_node(3)
         c.wait(is_well, "node 3 votes again")
         with open(os.path.join(c.folder, "node-3.log"), encoding="utf-8") as log:
-            self.assertIn("state_in_place", log.read())
+            self.assertIn("state_installed", log.read())
 
 
 class JoinTest(unittest.TestCase):
@@ -81,7 +81,7 @@ class JoinTest(unittest.TestCase):
         return self.cluster.log(f"node-{node}")[mark:]
 
     def shards_in_place(self, node, mark):
-        return set(re.findall(r"state_in_place shard=(\d+)", self.since(node, mark)))
+        return set(re.findall(r"state_installed shard=(\d+)", self.since(node, mark)))
 
     def start_and_join(self, node, shards):
         """Starts the node and waits until that many of its shards have got another replica's state."""
@@ -178,7 +178,7 @@ class JoinTest(unittest.TestCase):
         mark = len(self.cluster.log("node-3"))
         for _ in range(8):
             self.cluster.start_node(3)
-            wanted = rng.choice(["state_needed", "state_coming", "state_fetched", "state_in_place"])
+            wanted = rng.choice(["state_needed", "state_fetch_started", "state_fetched", "state_installed"])
             # A shard whose state came in time has nothing more to say.
             self.cluster.wait(lambda m=len(self.cluster.log("node-3")), w=wanted:
                               w in self.since(3, m) or self.follows_all(m), wanted)

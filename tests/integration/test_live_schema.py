@@ -43,7 +43,7 @@ class SchemaTest(ClusterTest):
         self.edit("{name: phone, limit: 3,", "{name: phone, limit: 5,")
         self.restart_all()  # the files say 5, the log says 3
         self.assertEqual(self.phones(), [3] * 10)
-        self.assertIn("other_schema", self.cluster.log("node-1"))
+        self.assertIn("schema_mismatch", self.cluster.log("node-1"))
         self.assertIn("a person may hold 5, not 3", self.apply())
         self.meet(5, 3)
         self.assertEqual(self.phones(), [5] * 10)

@@ -173,7 +173,7 @@ class SyncTest(KeyedTest):
             finally:
                 client.kill()
             output = client.stdout.read()
-        self.assertIn("audit_not_synced", c.log("router-1"))
+        self.assertIn("audit_sync_failed", c.log("router-1"))
         c.start_router(1)
         return output
 

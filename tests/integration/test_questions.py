@@ -156,7 +156,7 @@ class QuestionsTest(SharedClusterTest):
         self.cluster.ctl("segment", "define", "s", "points >= 50")
         page = self.cluster.json("list", "segment(s)", "--limit", "5")
         other = self.cluster.ctl("list", "tag(vip)", "--limit", "5", "--cursor", page["cursor"], check=False)
-        self.assertIn("of another question", other.stderr)
+        self.assertIn("of another query", other.stderr)
         for bad in ("s1.2", "x", "1-0-0-0", page["cursor"][:-1], page["cursor"] + "0", "1" + page["cursor"][1:]):
             out = self.cluster.ctl("list", "segment(s)", "--cursor", bad, check=False)
             self.assertEqual(out.returncode, 1, bad)

@@ -41,7 +41,7 @@ class SecuredTest(unittest.TestCase):
         return line + "\n"
 
     def reloads(self, key):
-        return self.cluster.log(key).count("allowed_keys_read")
+        return self.cluster.log(key).count("allowed_keys_loaded")
 
     def allow(self, text):
         """Changes the list, and waits until every process has read it."""
@@ -82,7 +82,7 @@ class SecurityTest(SecuredTest):
         # The wrong server: node 1 sits where router 1 is expected.
         out = self.cluster.ctl("stats", "--router", f"tcp://127.0.0.1:{self.cluster.node_ports[0]}", "--server-key",
                                f"{self.keys}/router-1.pub", "--key", f"{self.keys}/admin.key", "--deadline", "1500", check=False)
-        self.refused(out, "is not the router that the key is known of")
+        self.refused(out, "has another key than expected")
         # Clients are no nodes, whatever their role.
         out = self.cluster.ctl("stats", "--router", f"tcp://127.0.0.1:{self.cluster.node_ports[0]}", "--server-key",
                                f"{self.keys}/node-1.pub", "--key", f"{self.keys}/admin.key", "--deadline", "1500", check=False)
@@ -167,7 +167,7 @@ class SecurityTest(SecuredTest):
         began = time.monotonic()
         self.as_key("slow", "import", "-", "--in-flight", "60", data=lines, check=True)
         self.assertGreater(time.monotonic() - began, 1.5)  # a limit, not a figure: 300 at 100 a second and a burst of 100
-        self.assertIn("key_over_its_limit", self.cluster.log("router-1"))
+        self.assertIn("key_over_limit", self.cluster.log("router-1"))
         self.assertEqual(self.cluster.count("true"), 300)
         big = json.dumps({"message_id": "big", "ids": {"openid": "o1"}, "tags": ["t" * 50 + str(i) for i in range(40)]}) + "\n"
         out = self.as_key("small", "import", "-", data=big)
@@ -200,7 +200,7 @@ class SecurityTest(SecuredTest):
         self.assertEqual(self.cluster.ctl("keygen", "--all").stdout, "")
         self.assertEqual({name: read(os.path.join(self.keys, name)) for name in os.listdir(self.keys)}, before)
         out = self.cluster.ctl("keygen", "--name", "node-1", check=False)
-        self.refused(out, "node-1.key: is there already, and is not replaced")
+        self.refused(out, "node-1.key: already exists, and is not replaced")
         # On another machine, which has its own keys and the list.
         os.rename(f"{self.keys}/node-2.key", f"{self.cluster.folder}/node-2.key")
         self.cluster.ctl("keygen", "--all")

@@ -162,8 +162,8 @@ class WatchTest(ClusterTest):
         self.once("vips", "--from", "start")
         with open(self.token, encoding="ascii") as f:
             token = f.read().strip()
-        for name, words, text in (("nobody", [], "not found"), ("vips", ["--from", "xyz"], "token"),
-                                  ("vips", ["--from", token[:-2]], "token"),
+        for name, words, text in (("nobody", [], "not found"), ("vips", ["--from", "xyz"], "cursor"),
+                                  ("vips", ["--from", token[:-2]], "cursor"),
                                   ("others", ["--from", token], "another segment"),
                                   ("x" * 65, [], "64 bytes")):
             out = c.ctl("watch", name, "--once", *words, check=False)

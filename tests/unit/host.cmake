@@ -1,7 +1,7 @@
 oneid_test(NAME test_query_pool SOURCES test_query_pool.c USES oneid_query THREADS)
 target_include_directories(test_query_pool PRIVATE $<TARGET_PROPERTY:oneid_query,SOURCE_DIR>)
 oneid_test(NAME test_members SOURCES test_members.c USES oneid_membership)
-oneid_test(NAME test_greeting SOURCES test_greeting.c USES oneid_membership)
+oneid_test(NAME test_hello SOURCES test_hello.c USES oneid_membership)
 oneid_test(NAME test_clocks SOURCES test_clocks.c USES oneid_membership)
 oneid_test(NAME test_remains SOURCES test_remains.c process_rig.c USES oneid_host THREADS)
 target_include_directories(test_remains PRIVATE $<TARGET_PROPERTY:oneid_host,SOURCE_DIR>)

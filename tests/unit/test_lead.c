@@ -93,7 +93,7 @@ static void test_nobody_takes_over_while_members_change(void **state)
     (void)state;
     rig.status.is_changing = true;
     assert_false(hands_over());
-    assert_false(lead_is_handing_over(&rig.lead));
+    assert_false(lead_is_transferring(&rig.lead));
     rig.status.is_changing = false;
     assert_true(hands_over());
 }
@@ -105,7 +105,7 @@ static void test_node_that_stops_hands_over_once_members_are_settled(void **stat
     rig.turn.stopping_ms = NOW_MS;
     rig.status.is_changing = true;
     assert_false(hands_over());
-    assert_true(lead_is_handing_over(&rig.lead));
+    assert_true(lead_is_transferring(&rig.lead));
     rig.status.is_changing = false;
     assert_true(hands_over());
 }
@@ -140,11 +140,11 @@ static void test_order_to_hand_over_is_refused_while_members_change(void **state
     lead_transfer(&rig.lead, 2, &r);
     assert_int_equal(r.status, REPLY_ERROR);
     assert_int_equal(r.error, ERR_BUSY);
-    assert_false(lead_is_handing_over(&rig.lead));
+    assert_false(lead_is_transferring(&rig.lead));
     rig.status.is_changing = false;
     lead_transfer(&rig.lead, 2, &r);
     assert_int_equal(r.status, REPLY_OK);
-    assert_true(lead_is_handing_over(&rig.lead));
+    assert_true(lead_is_transferring(&rig.lead));
 }
 
 int main(void)

@@ -396,7 +396,7 @@ static void test_a_wrong_whole_is_noticed(void **state)
     }
     assert_int_equal(out.n, 1);
     assert_int_equal(out.list[0].type, FETCH_FAILED);
-    assert_non_null(strstr(out.list[0].error->msg, "check sum"));
+    assert_non_null(strstr(out.list[0].error->msg, "checksum"));
     fetch_free(f.core);
 }
 

@@ -150,12 +150,11 @@ static void test_trust_list_mistakes_say_where(void **state)
         {"K reader x fields=a, b\n",
          "a:1:58: expected a name right after each ',', or a list in brackets: [a, b]"},
         {"K reader x in_flight=0\n",
-         "a:1:51: expected a number from 1 to 999999999 or 'unlimited' behind the '='"},
+         "a:1:51: expected a number from 1 to 999999999 or 'unlimited' after the '='"},
         {"K reader x in_flight=1000000000\n",
-         "a:1:51: expected a number from 1 to 999999999 or 'unlimited' behind the '='"},
+         "a:1:51: expected a number from 1 to 999999999 or 'unlimited' after the '='"},
         {"K reader x in_flight=5 in_flight=unlimited\n", "a:1:63: expected each limit only once"},
-        {"K reader x\nK node y\n",
-         "a:2:1: expected another key: this one stands further up already"},
+        {"K reader x\nK node y\n", "a:2:1: expected another key: this one is already listed above"},
     };
     struct key_pair p;
     assert_int_equal(key_pair_make("x", &p, NULL), ERR_OK);

@@ -381,7 +381,7 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
         if (r->wanted_voters > 1)
             finding_mend(f,
                          "it gets another replica's by itself: look again; if it stays, see "
-                         "state_not_fetched in the log of node %u. Then look at its disk (dmesg)",
+                         "state_fetch_failed in the log of node %u. Then look at its disk (dmesg)",
                          n->node);
         else
             finding_mend(f,

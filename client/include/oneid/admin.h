@@ -26,13 +26,13 @@ ONEID_CALL struct oneid_call *oneid_schema_apply(struct oneid_client *c, const c
 /* Of both: the schema in force. */
 ONEID_API const struct oneid_schema *oneid_result_schema(const struct oneid_result *r);
 
-/* --- figures and checks --- */
+/* --- statistics and checks --- */
 
 struct oneid_shard {
     uint16_t shard, node;
     bool reachable;
     uint64_t profiles, identities, events, merges, refused, duplicates, merging, tombstones,
-        dedup_cut,     /* message ids let go inside their window */
+        dedup_cut,     /* message ids evicted before their window ended */
         counted_apart; /* messages that count for two people who turned out to be one */
     uint64_t applied, disk_bytes, memtable_bytes, index_bytes, index_members;
     uint64_t catalogue;  /* version of the saved segments */
@@ -68,8 +68,8 @@ ONEID_API const struct oneid_findings *oneid_result_findings(const struct oneid_
 
 enum oneid_role { ONEID_STANDBY, ONEID_VOTER, ONEID_SPARE };
 
-/* A replica of a shard, as another one knows it. `folder` says which replica of its node is meant:
- * a data folder that was made anew, and one that got the shard back, is another one. */
+/* A replica of a shard, as its peers know it. `folder` tells the replicas of one node apart: a new
+ * data folder, or a shard that the node got back, is a new replica. */
 struct oneid_peer {
     uint16_t node;
     uint64_t folder;
@@ -89,10 +89,10 @@ struct oneid_replica {
     uint64_t folder; /* its own, as in oneid_peer */
     int64_t said_ms; /* the age of this report */
     bool is_leader, is_changing;
-    bool is_fetching;   /* it gets another replica's state in place of its own */
-    const char *damage; /* why its own cannot be used, so that it serves nothing; "": it can */
+    bool is_fetching;   /* it is fetching another replica's state */
+    const char *damage; /* why its state is unusable, so that it serves nothing; "": it is usable */
     uint16_t leader;    /* node; 0: not known */
-    uint16_t wanted;    /* where the cluster map wants it to be led */
+    uint16_t wanted;    /* the leader that the cluster map prefers */
     uint32_t wanted_voters;
     uint64_t term, commit, applied, first, last, snapshot; /* of its log */
     int64_t led_ms;                                        /* 0: does not lead */
@@ -113,7 +113,7 @@ struct oneid_replica {
 /* A node's report to the router. */
 struct oneid_node {
     uint16_t node;
-    bool answers;     /* false: only `text` says something */
+    bool answers;     /* false: only `text` is valid */
     const char *text; /* why it does not */
     int64_t heard_ms; /* the router's clock when the answer came */
     int64_t wall_ms;  /* the node's clock when it answered */
@@ -153,8 +153,8 @@ struct oneid_reports {
 ONEID_CALL struct oneid_call *oneid_status(struct oneid_client *c, uint32_t deadline_ms);
 ONEID_API const struct oneid_reports *oneid_result_reports(const struct oneid_result *r);
 
-/* Asks a shard's leader to hand over to `node`. ONEID_OK: it has begun to, or that node leads.
- * Leadership later returns to the map's choice. */
+/* Asks a shard's leader to transfer leadership to `node`. ONEID_OK: the transfer has begun, or that
+ * node leads. Leadership later returns to the map's choice. */
 ONEID_CALL struct oneid_call *oneid_lead(struct oneid_client *c, uint16_t shard, uint16_t node,
                                          uint32_t deadline_ms);
 /* Tells a replica to drop its state and fetch another replica's; its node restarts.
@@ -162,32 +162,32 @@ ONEID_CALL struct oneid_call *oneid_lead(struct oneid_client *c, uint16_t shard,
 ONEID_CALL struct oneid_call *oneid_resync(struct oneid_client *c, uint16_t shard, uint16_t node,
                                            uint32_t deadline_ms);
 
-/* --- the cluster map and its tasks --- */
+/* --- the cluster map and node tasks --- */
 
 enum oneid_node_state {
     ONEID_NODE_IN,
-    ONEID_NODE_DRAINED, /* gets no replicas; those that it has are on their way elsewhere */
-    ONEID_NODE_LEAVING  /* the same, and then it is struck off */
+    ONEID_NODE_DRAINED, /* gets no replicas; its present ones are moving to other nodes */
+    ONEID_NODE_LEAVING  /* the same, and then it is removed from the map */
 };
 
 struct oneid_map_node {
     uint16_t node;
     enum oneid_node_state state;
     const char *endpoint;
-    uint32_t replicas; /* that it is to hold; */
-    uint32_t leads;    /* of these, that it is to lead */
+    uint32_t replicas; /* that the map assigns to it */
+    uint32_t leads;    /* of these, that it should lead */
     uint32_t leaving;  /* that it still has to give up */
 };
 
 struct oneid_holder {
     uint16_t node;
-    bool wanted;  /* false: it is to give the shard up */
-    bool settled; /* it had the shard when that was last as it should be */
+    bool wanted;  /* false: it must give up the shard */
+    bool settled; /* it had the shard when the shard last matched the map */
 };
 
 struct oneid_placement {
     uint16_t shard;
-    bool moving;   /* not yet as it should be */
+    bool moving;   /* does not match the map yet */
     uint32_t task; /* that changed it last; 0: none did */
     const struct oneid_holder *const *holders;
     size_t n_holders;
@@ -196,14 +196,14 @@ struct oneid_placement {
 enum oneid_task_kind {
     ONEID_TASK_ADD = 1, /* `node` comes in and gets its share of replicas */
     ONEID_TASK_DRAIN,   /* the replicas of `node` go to others; it stays, empty */
-    ONEID_TASK_REMOVE,  /* likewise, and it is struck off */
-    ONEID_TASK_REPLACE  /* `other` takes the place of `node`, which is struck off */
+    ONEID_TASK_REMOVE,  /* likewise, and it is removed from the map */
+    ONEID_TASK_REPLACE  /* `other` replaces `node`, which is removed from the map */
 };
 
 enum oneid_task_state {
     ONEID_TASK_RUNNING = 1,
     ONEID_TASK_DONE,
-    ONEID_TASK_CANCELLING, /* what it moved is on its way back */
+    ONEID_TASK_CANCELLING, /* its moves are being reversed */
     ONEID_TASK_CANCELLED
 };
 
@@ -212,7 +212,7 @@ struct oneid_task {
     enum oneid_task_kind kind;
     enum oneid_task_state state;
     uint16_t node, other;       /* other: of REPLACE, else 0 */
-    uint32_t n_shards, left;    /* that it changes; that are not yet as it wants them */
+    uint32_t n_shards, left;    /* that it changes; that are still moving */
     int64_t began_ms, ended_ms; /* 0: it has not ended */
 };
 
@@ -227,7 +227,7 @@ struct oneid_map {
     size_t n_shards;
 };
 
-/* Gets the map. `known`: the router's copy, which is there also while shard 0 is away. */
+/* Gets the map. `known`: the router's copy, which is available even while shard 0 is down. */
 ONEID_CALL struct oneid_call *oneid_nodes(struct oneid_client *c, bool known, uint32_t deadline_ms);
 /* Also of the node tasks below. */
 ONEID_API const struct oneid_map *oneid_result_map(const struct oneid_result *r);

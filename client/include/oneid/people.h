@@ -62,14 +62,14 @@ struct oneid_why {
 ONEID_CALL struct oneid_call *oneid_graph_of(struct oneid_client *c,
                                              const struct oneid_identity *id, uint64_t one_id,
                                              uint32_t deadline_ms);
-/* `why` and `graph`. ONEID_ERR_NOT_FOUND: the text says which of the two is nobody's. */
+/* `why` and `graph`. ONEID_ERR_NOT_FOUND: the text says which identity has no person. */
 ONEID_CALL struct oneid_call *oneid_ask_why(struct oneid_client *c, const struct oneid_identity *a,
                                             const struct oneid_identity *b, uint32_t deadline_ms);
 ONEID_API const struct oneid_graph *oneid_result_graph(const struct oneid_result *r);
 ONEID_API const struct oneid_why *oneid_result_why(const struct oneid_result *r);
 
-/* A pair that was refused, one line however often. Time, One-ID and message are those of the last
- * time. */
+/* A refused pair; repeats share one entry. Time, One-ID and message are those of the last
+ * refusal. */
 struct oneid_refused_link {
     uint64_t number, one_id;
     uint16_t shard;
@@ -97,7 +97,7 @@ enum oneid_change_kind {
     /* Role writer. ids[0] keeps the One-ID. The other ids, 1 to 63, become another person, with the
      * identities that only they connect to ids[0]. Events do not join the two again. */
     ONEID_UNLINK = 1,
-    /* Role writer. ids[0] becomes nobody's. Its data stays with the person, who cannot get it
+    /* Role writer. ids[0] loses its owner. Its data stays with the person, who cannot get it
        again. */
     ONEID_FREE,
     /* Role admin. The person of ids[0], or with n_ids 0 that of one_id. */
@@ -157,8 +157,8 @@ ONEID_CALL struct oneid_call *oneid_preview_change(struct oneid_client *c,
                                                    const struct oneid_change *change,
                                                    uint32_t deadline_ms);
 /* `shown`: a preview of this change that somebody has agreed to. ONEID_ERR_CONFLICT if other
- * identities would leave by now; nothing is changed then. NULL: whatever the person is now.
- * ONEID_ERR_USAGE: it is the preview of another kind, other ids or another One-ID.
+ * identities would leave by now; nothing is changed then. NULL: the change applies to the person's
+ * current state. ONEID_ERR_USAGE: it is the preview of another kind, other ids or another One-ID.
  *
  * `one_id`: after UNLINK of the person who left; after FREE of the old owner, or of the new one
  * with `to`; after ERASE of the erased person, with `receipt`.
@@ -171,14 +171,14 @@ ONEID_CALL struct oneid_call *oneid_make_change(struct oneid_client *c,
                                                 uint32_t deadline_ms);
 
 /* Role writer. Says that `b` is of the person of `a`, who must exist, and ends unlinks between the
- * two. `force` (role admin) also passes over limits, `bridges: false`, frees and erasures.
- * `one_id`; ONEID_ERR_CONFLICT with the reason in `outcome`. */
+ * two. `force` (role admin) also overrides limits, `bridges: false`, frees and erasures. `one_id`;
+ * ONEID_ERR_CONFLICT with the reason in `outcome`. */
 ONEID_CALL struct oneid_call *oneid_link(struct oneid_client *c, const struct oneid_identity *a,
                                          const struct oneid_identity *b, bool force,
                                          uint32_t deadline_ms);
 
 /* The `receipt` of an erase, with each node's progress. By One-ID when `id` is NULL; by an identity
- * as long as nobody has that again. ONEID_ERR_NOT_FOUND: no such person was erased. */
+ * as long as it has no new owner. ONEID_ERR_NOT_FOUND: no such person was erased. */
 ONEID_CALL struct oneid_call *oneid_erased(struct oneid_client *c, const struct oneid_identity *id,
                                            uint64_t one_id, uint32_t deadline_ms);
 

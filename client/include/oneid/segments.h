@@ -31,11 +31,11 @@ ONEID_API const struct oneid_totals *oneid_result_totals(const struct oneid_resu
 struct oneid_term {
     struct oneid_str term, strategy;
     unsigned depth;                    /* of nesting */
-    uint64_t estimate;                 /* members that satisfy it, as the order was planned with */
+    uint64_t estimate;                 /* members that satisfy it, as estimated for the plan */
     uint64_t chunks, skipped;          /* of 65,536 members: looked at, or not */
-    uint64_t emptied, decided, probed; /* chunks: nobody left after it; by least and greatest value;
-                                          member by member */
-    uint64_t ns;                       /* in it, and in what is beneath it */
+    uint64_t emptied, decided, probed; /* chunks: left empty by it; decided by minimum and maximum;
+                                          tested member by member */
+    uint64_t ns;                       /* including its subterms */
 };
 
 struct oneid_shard_plan {
@@ -170,7 +170,7 @@ struct oneid_transitions {
 /* Fields that are 0 have their defaults. */
 struct oneid_watch_options {
     size_t size;      /* sizeof(struct oneid_watch_options) */
-    uint32_t limit;   /* about so many transitions; 1,000, at most 10,000 */
+    uint32_t limit;   /* approximate number of transitions; 1,000, at most 10,000 */
     uint32_t wait_ms; /* for the first transition; 5,000, at most 30,000 */
     bool no_wait;
     /* The library reads each member's profile for these, within the key's permissions and rate.

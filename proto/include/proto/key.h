@@ -25,11 +25,11 @@ struct key_pair {
 bool key_is_valid(struct bytes text);
 /* 1 to KEY_NAME_MAX of a-z 0-9 - _ . and not a "." in front. */
 bool key_name_is_valid(struct bytes name);
-/* What a key is called where people compare it: 80 bits of its BLAKE2b hash, in hex. */
+/* The short form of a key, for people to compare: 80 bits of its BLAKE2b hash, in hex. */
 void key_fingerprint(const char *public_key, char out[FINGERPRINT_SIZE]);
 
 enum error_code key_pair_make(const char *name, struct key_pair *out, struct error *err);
-/* Of another key's text; false: it is not a secret key. */
+/* Derives the public key. False: the text is not a secret key. */
 bool key_public_of(const char *secret_key, char out[KEY_SIZE]);
 /* Makes the file, synced. ERR_USAGE: it is there already. */
 enum error_code key_pair_save(const struct key_pair *pair, const char *path, struct error *err);

@@ -1,12 +1,9 @@
-/* CURVE on every link of a process, who may connect, and what each key may ask for.
+/* CURVE on every link of a process, and the permissions of each key.
  *
- * A net that was secured speaks nothing else: its servers take only keys of the allowed-keys file
- * (trust.h), which is read again when it changes, and its links accept only the keys by which the
- * server they go to is known. One thread of the net watches
- * the file if the net has servers. Keys are looked up for each message, so that one that is taken
- * off the list is refused from then on, connected or not.
- *
- * All but net_secure may be called by any thread. */
+ * A secured net speaks only CURVE. Its servers accept only keys of the allowed-keys file (trust.h),
+ * and its links accept only the known keys of their server. If the net has servers, a thread
+ * reloads the file when it changes. Keys are looked up for each message, so a revoked key is
+ * refused at once, even while connected. Any thread may call all functions but net_secure. */
 #ifndef PROTO_SECURITY_H
 #define PROTO_SECURITY_H
 
@@ -19,7 +16,7 @@
 
 #include <stdatomic.h>
 
-/* Where a server is, and by what it is known. */
+/* A server's endpoint and keys. */
 struct known_server {
     const char *endpoint;
     const char *name; /* of its keys in the allowed-keys file; NULL: `keys` says them */
@@ -47,7 +44,7 @@ enum error_code net_secure_process(struct net *n, const struct cluster_config *c
 enum error_code net_know_node(struct net *n, const char *endpoint, unsigned node,
                               struct error *err);
 
-/* What a tool needs to reach routers: its own key file and the routers' keys. */
+/* A tool's credentials: its own key file and the routers' keys. */
 struct client_keys {
     char *key_file; /* NULL: plain text */
     /* As the options of the client library: for each router its keys, with spaces between them, or
@@ -67,7 +64,7 @@ enum error_code client_keys_for(const char *key_file, const char *server_key, si
                                 struct client_keys *out, struct error *err);
 void client_keys_close(struct client_keys *k);
 
-/* --- what a sender may do --- */
+/* --- a sender's permissions --- */
 
 /* Of a sender's key, as of now. */
 struct budget security_budget(struct net *n, uint32_t key);
@@ -75,32 +72,32 @@ struct budget security_budget(struct net *n, uint32_t key);
 void security_note_excess(struct net *n, uint32_t key, enum excess excess);
 /* Is the sender's key still on the list? */
 bool security_allows(struct net *n, const struct sender *from, unsigned role);
-/* Counts and logs that the sender asked for what only `role` may; 0: its grant forbids it. */
+/* Counts and logs a request that needs `role`; 0: the sender's grant forbids it. */
 void security_note_denied(struct net *n, const struct sender *from, unsigned role);
 /* The sender's terms as of now. The caller drops the grant. */
 struct key_terms security_terms(struct net *n, const struct sender *from);
-/* Who the sender is, for logs: false: a plain net, nobody in particular. */
+/* Describes the sender, for logs. False: a plain net, where senders are anonymous. */
 bool security_describe(struct net *n, const struct sender *from, char name[KEY_NAME_MAX + 1],
                        char fingerprint[FINGERPRINT_SIZE]);
 
-/* --- what is counted --- */
+/* --- counters --- */
 
 #define SECURITY_COUNTERS(X)                                                                       \
     X(accepted, "connections of allowed keys")                                                     \
     X(unknown_key, "connections of keys that are not on the list")                                 \
-    X(bad_handshake, "connections that were no CURVE, of a key that is not allowed, or damaged")   \
-    X(ended, "connections that ended, also because a message could not be decrypted")              \
-    X(revoked, "messages of connected keys that are not on the list any more")                     \
+    X(bad_handshake, "connections whose CURVE handshake failed")                                   \
+    X(ended, "closed connections, also after a decryption failure")                                \
+    X(revoked, "messages of connected keys that were revoked")                                     \
     X(denied, "requests and messages that the sender's role does not allow")                       \
     X(over_rate, "messages delayed for requests_per_second")                                       \
     X(over_size, "messages refused for message_kb")                                                \
     X(over_in_flight, "messages delayed for in_flight")                                            \
     X(over_connections, "connections refused because their key or address has too many")           \
     X(over_unread, "times a key was found with too many unread answers")                           \
-    X(over_share, "times a key was made to rest, or its requests had waited too long")             \
-    X(violations, "connections of clients ended for a broken or oversized frame")                  \
-    X(reloads, "times the allowed-keys file was read anew")                                        \
-    X(failed_reloads, "times it was damaged, and the old list kept")
+    X(over_share, "times a key was paused, or its requests had waited too long")                   \
+    X(violations, "client connections closed for a broken or oversized frame")                     \
+    X(reloads, "reloads of the allowed-keys file")                                                 \
+    X(failed_reloads, "failed reloads, which kept the old list")
 
 struct security_counters {
 #define X(name, what) _Atomic uint64_t name;

@@ -1,12 +1,12 @@
-/* Who is trusted: the allowed-keys file, the same for every process of a cluster.
+/* The allowed-keys file, the same for every process of a cluster.
  *
  *   # a comment
  *   <public key> <role>[,<role>] <name> [requests_per_second=N] [in_flight=N] [message_kb=N]
  *                [fields=A,B] [mask=A,B] [write=A,B] [watch=A,B]      (grant.h)
  *
  * It says which keys may do what, and by which keys the servers `node-1`, `router-1`, ... are
- * known. Several keys may have one name: while a key is being changed, the old and the new one are
- * good. A list does not change once it was made. */
+ * known. Several keys may have one name: while a key is being changed, both the old and the new one
+ * are valid. A list is immutable. */
 #ifndef PROTO_TRUST_H
 #define PROTO_TRUST_H
 
@@ -24,7 +24,7 @@ enum { TRUST_FILE_MAX = 1 << 20, TRUST_KEYS_MAX = 4096 };
 /* The default rate of a key whose only role is reader. */
 enum { READER_REQUESTS_PER_SECOND = 200 };
 
-/* What one key may ask for. */
+/* The limits of one key. */
 struct key_limits {
     uint32_t requests_per_second; /* 0: any number; a burst of one second's is allowed */
     uint32_t in_flight;           /* requests without an answer; 0: the role's default */
@@ -59,8 +59,8 @@ void trust_free(struct trust_list *t);
 
 /* NULL: it is not trusted. */
 const struct trusted *trust_find(const struct trust_list *t, const char *key);
-/* The keys by which a server of that name is known, in the file's order as far as there is room;
- * each is KEY_SIZE bytes. How many. */
+/* Copies the keys of the named server, in the file's order, as far as they fit; each has KEY_SIZE
+ * bytes. Returns their number. */
 size_t trust_server_keys(const struct trust_list *t, const char *name, char (*out)[KEY_SIZE],
                          size_t max);
 

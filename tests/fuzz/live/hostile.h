@@ -12,7 +12,7 @@
 #include <base/arena.h>
 #include <base/rng.h>
 #include <cluster/slot.h>
-#include <membership/greeting.h>
+#include <membership/hello.h>
 #include <proto/envelope.h>
 #include <proto/key.h>
 
@@ -38,8 +38,8 @@ enum trade { TRADE_READER, TRADE_WRITER, TRADE_ADMIN, TRADE_ROUTER, TRADE_NODE }
     X(PARTS, "parts")           /* several parts */                                                \
     X(OVERSIZED, "oversized")   /* one byte more than the server takes */                          \
     X(ONCE, "once")             /* an event, to be counted once however often it is said */        \
-    X(FORGED, "forged")         /* Raft messages and greetings in the name of others */            \
-    X(IMPOSTOR, "impostor")     /* a greeting of this cluster that says it is another node, with a \
+    X(FORGED, "forged")         /* Raft messages and hellos in the name of others */               \
+    X(IMPOSTOR, "impostor")     /* a hello of this cluster that says it is another node, with a    \
                                    new folder. Only when asked for */
 
 enum spoil {
@@ -67,9 +67,9 @@ struct hostile {
     struct target targets[TARGETS_MAX];
     size_t n_targets;
     struct arena arena;
-    uint64_t epoch, cluster_id; /* of the map and the greetings; 0: not known yet */
-    uint64_t digest;            /* of the cluster file, as greetings have it */
-    struct greeting heard;      /* the last one of a node; its hello is gone */
+    uint64_t epoch, cluster_id; /* of the map and the hellos; 0: not known yet */
+    uint64_t digest;            /* of the cluster file, as hellos have it */
+    struct hello heard;         /* the last one of a node; its `members` are gone */
     uint64_t request_id;
     struct buf recent[RECENT];
     uint64_t n_recent;
@@ -105,8 +105,8 @@ void message_make_wild(struct hostile *h, const struct target *to, struct buf *o
 
 /* --- spoil.c --- */
 void spoil(struct hostile *h, const struct target *to, enum spoil how, struct buf *message);
-/* The cluster's number in a greeting (membership/greeting.h); 0: it is none. */
-uint64_t hello_cluster(struct bytes greeting, struct greeting *out, uint64_t *digest);
+/* The cluster's number in a hello (membership/hello.h); 0: it is none. */
+uint64_t hello_cluster(struct bytes hello, struct hello *out, uint64_t *digest);
 bool hostile_may_send(struct hostile *h, const struct target *to, struct bytes message);
 /* Appends the body of a PEER from node `sender` with a Raft message of replica `from`. */
 void put_bundle(struct hostile *h, node_id sender, uint64_t from, const struct target *to,

@@ -144,10 +144,10 @@ static void put_hello(struct hostile *h, uint64_t cluster, node_id node, struct 
     buf_put_varint(&hello, UINT64_MAX >> 16);
     buf_put_u8(&hello, HELLO_JOINER);
     buf_put_varint(&hello, 0);
-    h->heard.hello = buf_bytes(&hello);
+    h->heard.members = buf_bytes(&hello);
     h->heard.epoch = 0;
     h->heard.n_settled = 0;
-    greeting_encode(&h->heard, out);
+    hello_encode(&h->heard, out);
     buf_free(&hello);
     envelope_finish(out, offset, &e);
 }
@@ -283,10 +283,10 @@ static bool is_its_own_raft(struct hostile *h, struct bytes body)
     return false;
 }
 
-uint64_t hello_cluster(struct bytes greeting, struct greeting *out, uint64_t *digest)
+uint64_t hello_cluster(struct bytes hello, struct hello *out, uint64_t *digest)
 {
     struct error err;
-    if (greeting_decode(greeting, out, &err) != ERR_OK)
+    if (hello_decode(hello, out, &err) != ERR_OK)
         return 0;
     struct reader hello = reader_of(out->hello);
     uint8_t version = reader_u8(&hello);
@@ -296,12 +296,12 @@ uint64_t hello_cluster(struct bytes greeting, struct greeting *out, uint64_t *di
 }
 
 /* Of this cluster. What it says may be true. */
-static bool is_greeting(const struct hostile *h, struct bytes greeting)
+static bool is_hello(const struct hostile *h, struct bytes hello)
 {
-    struct greeting said;
+    struct hello said;
     uint64_t digest;
     return h->trade == TRADE_NODE && h->only != SPOIL_IMPOSTOR &&
-           hello_cluster(greeting, &said, &digest) == h->cluster_id;
+           hello_cluster(hello, &said, &digest) == h->cluster_id;
 }
 
 /* An admin may have a replica replaced, which restarts its node. A router decodes and runs each
@@ -336,7 +336,7 @@ bool hostile_may_send(struct hostile *h, const struct target *to, struct bytes m
     case MESSAGE_PEER:
         return !is_its_own_raft(h, e.body);
     case MESSAGE_HELLO:
-        return !is_greeting(h, e.body);
+        return !is_hello(h, e.body);
     case MESSAGE_FETCH:
         return transfer_ask_decode(e.body, &ask, &err) != ERR_OK || ask.type != TRANSFER_OPEN ||
                below(h, FETCH_OPEN_ONE_IN) == 0;

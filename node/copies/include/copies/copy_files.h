@@ -11,7 +11,7 @@ enum { TRANSFER_PATH_MAX = 800 };
 /* "<folder>/shard-3.<id>.<applied>.<size>.<chunk>.<sum>.copy" */
 void copy_files_name(char *path, size_t size, const char *folder, shard_id shard,
                      const struct transfer_copy *c);
-/* The name without its folder; false: it is no such name. */
+/* Parses a name without its folder. False: not the name of a copy. */
 bool copy_files_parse(const char *name, shard_id *shard, struct transfer_copy *c);
 /* May a copy of the shard from before log index `applied` be on the disk? `remove`: whole ones are
  * removed, and their readers begin again. Any thread. */

@@ -7,7 +7,7 @@
 
 struct transfer_thread;
 
-/* Keeps the whole copies of shards that the board's map has here, and deletes the others. Close
+/* Keeps the complete copies of shards that the board's map has here, and deletes the others. Close
  * `*out` after a failure, too. */
 enum error_code transfer_thread_open(struct process *p, struct transfer_thread **out,
                                      struct error *err);

@@ -2,8 +2,8 @@
  * thread, and writes no file. node/host is its shell in production, tests/sim in the simulation.
  *
  * Shard s belongs to loop s % n_loops. Loop 0 also has the front, which founds or joins the
- * cluster, greets the other nodes, keeps the map, and deals incoming messages to the loops. Each
- * loop has one thread at a time; different loops may run at once. */
+ * cluster, sends hellos to the other nodes, keeps the map, and dispatches incoming messages to the
+ * loops. Each loop has one thread at a time; different loops may run at once. */
 #ifndef CORE_NODE_H
 #define CORE_NODE_H
 

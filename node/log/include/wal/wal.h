@@ -30,7 +30,7 @@ struct wal_entry {
     struct bytes data; /* borrowed */
 };
 
-/* What a shard's log starts from once older entries are trimmed. index 0: nothing trimmed. */
+/* The start of a shard's log after older entries were trimmed. index 0: nothing was trimmed. */
 struct wal_snapshot {
     uint64_t index, term;
     uint64_t conf_index;
@@ -72,10 +72,9 @@ enum error_code wal_append(struct wal *w, uint16_t shard, uint64_t index,
  * snapshot is newer. */
 enum error_code wal_trim(struct wal *w, uint16_t shard, uint64_t upto,
                          const struct wal_snapshot *snapshot, struct error *err);
-/* Drops the shard's entries, at most `max` of them; with the last one go its vote and snapshot, and
- * it is as if it had never been here: `done`. Until then it is to be called again, in another
- * transaction; what a crash leaves in between is a log that can be read back, but not one to go on
- * with. */
+/* Drops at most `max` of the shard's entries. With the last one it also drops the vote and
+ * snapshot, and sets `done`. Until then, call it again in another transaction. After a crash in
+ * between, the shard's log is readable but must not be used. */
 enum error_code wal_forget(struct wal *w, uint16_t shard, uint64_t max, bool *done,
                            struct error *err);
 /* Synced. ERR_DISK_FULL: nothing of the transaction happened, the caller may do it all again later.
@@ -85,8 +84,8 @@ enum error_code wal_commit(struct wal *w, struct error *err);
 /* Does nothing when no transaction is open, as after a failed wal_commit. */
 void wal_abort(struct wal *w);
 
-/* A small value of the node's own (the cluster map, ...), in the same transaction discipline.
- * wal_get_meta appends to `out`. */
+/* A small value of the node's own (the cluster map, ...), written in a transaction. wal_get_meta
+ * appends to `out`. */
 enum error_code wal_put_meta(struct wal *w, const char *name, struct bytes value,
                              struct error *err);
 enum error_code wal_get_meta(struct wal *w, const char *name, struct buf *out,

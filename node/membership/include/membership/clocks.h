@@ -1,13 +1,10 @@
-/* The cluster's time: what a majority of its nodes' clocks agree on.
+/* The cluster's time: the time on which a majority of the nodes' clocks agree.
  *
- * Days, windows, the memory of message ids and the life of tombstones go by the time that a leader
- * writes into its log, and a log's time never goes back. So one node whose clock is ahead must not
- * decide it. Nodes tell each other their clocks every second; the cluster's time moves forward or
- * back only as far as more than half of all nodes say.
- *
- * Otherwise it goes on by the monotonic clock, also while a majority is away. A node that starts
- * does not know it until a majority agrees within CLOCKS_SPREAD_MS; its logs' time stands still
- * until then.
+ * Days, windows, message ids and tombstones expire by the time that a leader writes into its log,
+ * and that time never goes back. So one fast clock must not decide it. Nodes exchange their clocks
+ * every second. The cluster's time moves forward or back only as far as a majority says. Otherwise
+ * it follows the monotonic clock, also while a majority is down. A starting node does not know it
+ * until a majority agrees within CLOCKS_SPREAD_MS; until then the time of its logs stands still.
  *
  * A core: no clock of its own. One owner, one thread. */
 #ifndef MEMBERSHIP_CLOCKS_H
@@ -17,7 +14,7 @@
 #include <cluster/map.h>
 
 enum {
-    CLOCKS_FRESH_MS = 10000, /* a clock counts for so long after it was heard */
+    CLOCKS_FRESH_MS = 10000, /* a reading stays valid this long */
     CLOCKS_SPREAD_MS = 3600000
 };
 
@@ -33,9 +30,9 @@ struct clocks {
 };
 
 void clocks_init(struct clocks *c);
-/* A node's clock, the own one as well, read at about `mono_ms`. */
+/* Records a node's clock (also this node's), read at about `mono_ms`. */
 void clocks_hear(struct clocks *c, node_id node, msec_t wall_ms, msec_t mono_ms);
-/* Of these nodes, which are all of the cluster. False: the time is not known yet. */
+/* Takes all nodes of the cluster. False: the time is not known yet. */
 bool clocks_agree(struct clocks *c, const node_id *nodes, size_t n, msec_t mono_ms);
 
 #endif

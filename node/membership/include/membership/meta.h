@@ -1,7 +1,6 @@
-/* The node's own copy of the cluster map, in its log: what it goes on with at the next start. The
- * first one is made of the cluster file by those who found the cluster, later ones come from shard
- * 0. Checked against the cluster file, so that a node never serves a folder under a layout that it
- * was not written with. */
+/* The node's copy of the cluster map, stored in its log for the next start. Founders build the
+ * first map from the cluster file; later ones come from shard 0. Loading checks the map against the
+ * cluster file, so that a node never serves a folder with another layout. */
 #ifndef MEMBERSHIP_META_H
 #define MEMBERSHIP_META_H
 

@@ -7,7 +7,7 @@
 #include <process/state_slot.h>
 #include <turn/board.h>
 
-struct process_figures {
+struct process_metrics {
     struct latency query, log_write, checkpoint;
     metric queries_failed, checkpoints_failed, log_bytes, loop_commits;
 };
@@ -28,7 +28,7 @@ struct process {
     msec_t started_ms;         /* monotonic */
     _Atomic bool is_ready;     /* node_is_ready has held */
     _Atomic bool is_stopping;  /* the process was told to end */
-    struct process_figures figures;
+    struct process_metrics metrics;
 
     /* The newest schema that a shard of this node has had; 0: none yet. */
     pthread_mutex_t schema_lock; /* of the number */

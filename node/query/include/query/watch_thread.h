@@ -1,5 +1,5 @@
-/* Answers reads of watched segments: at once where there are events, else when the shard has some
- * or the wait is over. */
+/* Answers reads of watched segments: at once if there are transitions, otherwise when the first one
+ * arrives or the wait is over. */
 #ifndef QUERY_WATCH_THREAD_H
 #define QUERY_WATCH_THREAD_H
 

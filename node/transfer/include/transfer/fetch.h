@@ -3,12 +3,12 @@
  *
  *   OPENING ──▶ READING ──▶ DONE
  *      ▲           │
- *      └───────────┘ the sender has lost the copy, or what came was damaged: all over again
+ *      └───────────┘ the sender has lost the copy, or the data was damaged: restart
  *   from either ──▶ FAILED
  *
- * Credit: at most `window` chunks are asked for and not yet there, so that neither side holds more
- * than that in memory. A chunk that does not come is asked for again, later each time. A broken
- * connection and a sender that restarts with its copy cost only what was under way.
+ * Flow control: at most `window` chunks are in flight, so that neither side holds more than that in
+ * memory. A missing chunk is retried with backoff. A broken connection and a sender that restarts
+ * with its copy lose only the chunks in flight.
  *
  * One owner, one thread.
  */
@@ -29,19 +29,19 @@ struct fetch_options {
     uint16_t node;       /* this one */
     uint64_t size_max;   /* bytes; a larger copy is refused */
     unsigned window;     /* chunks; 0 = 16 */
-    msec_t patience_ms;  /* without anything good from the sender; 0 = 60000. WAIT is good, until it
-                            has refused once */
-    unsigned starts_max; /* how often it may begin before it gives up; 0 = 5 */
+    msec_t patience_ms;  /* without progress; 0 = 60000. WAIT counts as progress until the first
+                            refusal */
+    unsigned starts_max; /* attempts before it fails; 0 = 5 */
 };
 
 enum fetch_state { FETCH_STATE_OPENING, FETCH_STATE_READING, FETCH_STATE_DONE, FETCH_STATE_FAILED };
 
 enum fetch_effect_type {
     FETCH_SEND,  /* .ask: to the sender; may be lost */
-    FETCH_BEGIN, /* .copy: the file is to be emptied; what came before is worthless */
-    FETCH_WRITE, /* .offset, .data: into the file; say how it went with fetch_written */
-    FETCH_DONE,  /* .copy: every chunk is written and its sum is right. Nothing comes any more */
-    FETCH_FAILED /* .error: it gives up. Nothing comes any more */
+    FETCH_BEGIN, /* .copy: truncate the file; earlier chunks are void */
+    FETCH_WRITE, /* .offset, .data: write to the file, then call fetch_written */
+    FETCH_DONE,  /* .copy: all chunks are written and verified. The last effect */
+    FETCH_FAILED /* .error: the fetch has failed. The last effect */
 };
 
 struct fetch_effect {
@@ -62,8 +62,8 @@ struct fetch_effects {
 struct fetch_status {
     enum fetch_state state;
     uint64_t size, written; /* bytes */
-    uint64_t again;         /* chunks asked for more than once */
-    uint64_t damaged;       /* chunks whose sum was wrong */
+    uint64_t again;         /* chunks requested more than once */
+    uint64_t damaged;       /* chunks with a wrong checksum */
     unsigned starts;
 };
 
@@ -73,14 +73,15 @@ struct fetch *fetch_new(const struct fetch_options *o); /* NULL: no memory */
 void fetch_free(struct fetch *f);                       /* NULL is fine */
 
 void fetch_start(struct fetch *f, msec_t now, struct fetch_effects *out);
-/* The body of a MESSAGE_FETCH_REPLY to this fetch. What is malformed, doubled or late is dropped.
- */
+/* Takes the body of a MESSAGE_FETCH_REPLY to this fetch. Drops malformed, duplicate and late
+ * ones. */
 void fetch_receive(struct fetch *f, msec_t now, struct bytes body, struct fetch_effects *out);
-/* How the WRITE at `offset` went. false: the disk is full. The chunk is then asked for again in a
- * second, alone, until one could be written; waiting for space is not the sender's silence. */
+/* Reports the result of the WRITE at `offset`. false: the disk is full. Then only this chunk is
+ * retried, once a second, until a write succeeds. Waiting for space does not count as the sender's
+ * silence. */
 void fetch_written(struct fetch *f, msec_t now, uint64_t offset, bool ok,
                    struct fetch_effects *out);
-/* When fetch_next_timeout has come; earlier calls do nothing. */
+/* Call it at fetch_next_timeout. Earlier calls do nothing. */
 void fetch_tick(struct fetch *f, msec_t now, struct fetch_effects *out);
 msec_t fetch_next_timeout(const struct fetch *f);
 void fetch_get_status(const struct fetch *f, struct fetch_status *out);

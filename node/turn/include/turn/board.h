@@ -44,7 +44,7 @@ enum refused_for {
     REFUSED_KINDS
 };
 
-struct shard_figures {
+struct shard_metrics {
     metric entries, commands, reads, elections, refused[REFUSED_KINDS];
     struct latency commit; /* from an entry's submission here to its answers */
     metric in_flight;      /* entries submitted and not committed */
@@ -59,7 +59,7 @@ struct board_shard {
     _Atomic int phase; /* enum shard_phase */
     _Atomic bool is_leader;
     _Atomic uint64_t settled; /* the newest map_shard.changed that a leader has fulfilled */
-    struct shard_figures figures;
+    struct shard_metrics metrics;
     msec_t reported_ms; /* under the board's lock, like `report`; monotonic; 0: never */
     struct shard_report report;
 };

@@ -16,9 +16,9 @@ enum mail_kind {
     /* Events that the shell makes. All but STOP go to loop 0. */
     MAIL_REQUEST,    /* a message at the server: peer, bytes, node (see node_claim) */
     MAIL_LINK_REPLY, /* a message at the link to `node`: bytes */
-    MAIL_LINK_ENDED, /* a connection of the link to `node` ended */
-    MAIL_PEER_GONE,  /* the connection `peer` of the server ended */
-    MAIL_STOP,       /* to each loop: hand over, finish, write checkpoints */
+    MAIL_LINK_ENDED, /* a connection of the link to `node` closed */
+    MAIL_PEER_GONE,  /* the server's connection `peer` closed */
+    MAIL_STOP,       /* to each loop: transfer leadership, finish, write checkpoints */
 
     /* effects.loops: the shell gives them to loop `loop`, in order. */
     MAIL_SHARD_REQUEST, /* peer, bytes, envelope */
@@ -61,8 +61,8 @@ enum mail_kind {
 
     /* effects.work that does not come back. The last five have peer, bytes and envelope of a
      * request, which the shell answers. */
-    MAIL_CANCEL_FETCH, /* the shard's FETCH shall come back soon */
-    MAIL_NEWS,         /* the shard's watched segments have new events */
+    MAIL_CANCEL_FETCH, /* the shard's FETCH should come back soon */
+    MAIL_NEWS,         /* the shard's watched segments have new transitions */
     MAIL_QUERY,        /* received_ms, age_ms */
     MAIL_CANCEL_QUERY, /* see mails_cancel */
     MAIL_WATCH,

@@ -16,7 +16,7 @@ enum {
     PACE_GATHER_MS = 2000, /* the commands of one erase share a scrub */
     PACE_FACTOR = 50,
     PACE_CREDIT_MS = 50 * 60 * 1000,
-    PACE_AWAY_MS = 600000 /* the log is kept so long for a follower that does not answer */
+    PACE_AWAY_MS = 600000 /* the log is kept this long for a follower that does not answer */
 };
 
 struct pace {

@@ -31,7 +31,7 @@ struct router;
 /* All are at least 1. */
 struct router_limits {
     uint32_t tasks;        /* requests in flight, 2 to 65535; one key gets at most half */
-    uint32_t queue_ms;     /* a request that could not start for so long is answered BUSY */
+    uint32_t queue_ms;     /* a request that could not start for this long is answered BUSY */
     uint32_t batches;      /* sent batches that a reply may still come for */
     uint32_t first_sets;   /* of the table of first meetings; a power of two */
     size_t cache_bytes;    /* of the identity cache */
@@ -68,7 +68,7 @@ void router_close(struct router *r);
 void router_begin_turn(struct router *r, struct router_time now);
 /* Messages are borrowed, and may be any bytes. Only while router_is_listening. */
 void router_on_client(struct router *r, const struct router_client *from, struct bytes message);
-/* The connection has ended. */
+/* The connection has closed. */
 void router_on_gone(struct router *r, const struct router_client *gone);
 void router_on_node(struct router *r, node_id from, struct bytes message);
 void router_on_link_up(struct router *r, node_id node);

@@ -1,18 +1,18 @@
-/* One batch of events for who follows a watched segment, out of all shards.
+/* Collects one batch of a watched segment's transitions from all shards.
  *
- * A core: events in, effects out, no clock, no socket. First every shard is asked for what it has,
- * without waiting; if none has anything, all are asked again to wait for something, and the first
- * that has ends the batch. A shard that does not answer makes the batch partial and loses nothing:
- * its place in the token stays as it was. A read that a shard holds for a batch that has ended is
- * superseded by the next one, which goes under the same number.
+ * A core: events in, effects out, no clock, no socket. First it reads every shard without waiting.
+ * If none has transitions, it sends reads that wait, and the first transition ends the batch. A
+ * shard that does not answer makes the batch partial and loses nothing: its place in the cursor is
+ * unchanged. A read that a shard holds for a batch that has ended is superseded by the next one,
+ * which has the same watcher number.
  *
  * A segment that is not yet watched, or was not asked for on this day, is started at the shard
  * first: WATCH_START through its log.
  *
  *   COLLECTING ──> WAITING ──> done
- *        └────────────────────> done: there are events, or a place has moved
+ *        └────────────────────> done: there are transitions, or a place has moved
  *
- * UNWATCH tells all shards that the segment is watched no more, and reads nothing.
+ * UNWATCH tells all shards that the segment is no longer watched, and reads nothing.
  */
 #ifndef WATCH_WATCH_BATCH_H
 #define WATCH_WATCH_BATCH_H
@@ -25,11 +25,11 @@ struct watch_batch;
 
 enum {
     WATCH_BATCH_SILENT_MS = 1000,   /* a shard that has not answered a read by then is left out */
-    WATCH_BATCH_STARTING_MS = 3000, /* ... where the watch has to be started first */
-    WATCH_BATCH_RESEND_MS = 100,    /* the first time; then twice as long each time */
-    WATCH_BATCH_SLICE_MS = 2000,    /* a shard is asked to wait for so long at a time */
-    WATCH_BATCH_MARGIN_MS = 50,     /* before the deadline the answer is on its way */
-    WATCH_BATCH_LIMIT = 1000,       /* events of a batch where the request names none */
+    WATCH_BATCH_STARTING_MS = 3000, /* ... if the watch must be started first */
+    WATCH_BATCH_RESEND_MS = 100,    /* doubles with each retry */
+    WATCH_BATCH_SLICE_MS = 2000,    /* the longest wait of one read */
+    WATCH_BATCH_MARGIN_MS = 50,     /* the answer leaves this long before the deadline */
+    WATCH_BATCH_LIMIT = 1000,       /* default number of transitions in a batch */
     WATCH_BATCH_LIMIT_MAX = 10000,
     WATCH_BATCH_WAIT_MAX_MS = 30000,
 };
@@ -50,20 +50,20 @@ void watch_batch_effects_free(struct watch_batch_effects *fx);
 struct watch_batch_begin {
     const struct request *request; /* WATCH, UNWATCH; copied */
     uint64_t cluster_id;
-    uint64_t number; /* for a follower without a token; not 0 */
+    uint64_t number; /* for a watcher without a cursor; not 0 */
     shard_id n_shards;
     int32_t today;
     msec_t deadline_ms; /* monotonic */
 };
 
-/* An answer with an error may come at once. NULL when memory is out. */
+/* An answer with an error may come at once. NULL when memory runs out. */
 struct watch_batch *watch_batch_new(const struct watch_batch_begin *begin, msec_t now,
                                     struct watch_batch_effects *fx);
 void watch_batch_free(struct watch_batch *f);
 void watch_batch_reply(struct watch_batch *f, shard_id shard, uint32_t call,
                        const struct reply *reply, msec_t now, struct watch_batch_effects *fx);
 void watch_batch_tick(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx);
-/* When a tick is due at the latest. */
+/* The latest time for the next tick. */
 msec_t watch_batch_wake_ms(const struct watch_batch *f);
 /* Has it asked a shard to write to its log, or to scan the segment's members? */
 bool watch_batch_is_costly(const struct watch_batch *f);

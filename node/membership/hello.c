@@ -1,13 +1,13 @@
-#include <membership/greeting.h>
+#include <membership/hello.h>
 
-/* varint rules | varint length, hello | varint epoch | zigzag wall_ms | varint n | n × (varint
+/* varint rules | varint length, members | varint epoch | zigzag wall_ms | varint n | n × (varint
  * shard, varint changed) */
 
-void greeting_encode(const struct greeting *g, struct buf *out)
+void hello_encode(const struct hello *g, struct buf *out)
 {
     buf_put_varint(out, g->rules);
-    buf_put_varint(out, g->hello.len);
-    buf_put(out, g->hello.data, g->hello.len);
+    buf_put_varint(out, g->members.len);
+    buf_put(out, g->members.data, g->members.len);
     buf_put_varint(out, g->epoch);
     buf_put_zigzag(out, g->wall_ms);
     buf_put_varint(out, g->n_settled);
@@ -17,12 +17,12 @@ void greeting_encode(const struct greeting *g, struct buf *out)
     }
 }
 
-enum error_code greeting_decode(struct bytes b, struct greeting *out, struct error *err)
+enum error_code hello_decode(struct bytes b, struct hello *out, struct error *err)
 {
     struct reader r = reader_of(b);
     uint64_t rules = reader_varint(&r);
     out->rules = rules <= UINT32_MAX ? (uint32_t)rules : 0;
-    out->hello = reader_bytes(&r);
+    out->members = reader_bytes(&r);
     out->epoch = reader_varint(&r);
     out->wall_ms = reader_zigzag(&r);
     uint64_t n = reader_varint(&r);
@@ -30,9 +30,9 @@ enum error_code greeting_decode(struct bytes b, struct greeting *out, struct err
     while (r.ok && n <= CLUSTER_SHARDS_MAX && out->n_settled < n) {
         uint64_t shard = reader_varint(&r), changed = reader_varint(&r);
         if (!r.ok || shard >= CLUSTER_SHARDS_MAX)
-            return error_set(err, ERR_MALFORMED, "not a greeting of a node");
-        out->settled[out->n_settled++] = (struct greeting_settled){(shard_id)shard, changed};
+            return error_set(err, ERR_MALFORMED, "not a hello of a node");
+        out->settled[out->n_settled++] = (struct hello_settled){(shard_id)shard, changed};
     }
     bool ok = r.ok && n <= CLUSTER_SHARDS_MAX && reader_left(&r) == 0;
-    return ok ? ERR_OK : error_set(err, ERR_MALFORMED, "not a greeting of a node");
+    return ok ? ERR_OK : error_set(err, ERR_MALFORMED, "not a hello of a node");
 }

@@ -1,12 +1,12 @@
 /* The node's pages /metrics and /healthz (metrics/http.h). They read only the board and atomics,
  * so a stuck loop does not delay them. */
-#ifndef HOST_FIGURES_H
-#define HOST_FIGURES_H
+#ifndef HOST_EXPORTER_H
+#define HOST_EXPORTER_H
 
 #include <base/bytes.h>
 
 /* `process` is a struct process. */
-void figures_show(void *process, struct buf *out);
-bool figures_is_serving(void *process, struct buf *out);
+void exporter_show(void *process, struct buf *out);
+bool exporter_is_serving(void *process, struct buf *out);
 
 #endif

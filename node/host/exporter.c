@@ -1,4 +1,4 @@
-#include "figures.h"
+#include "exporter.h"
 
 #include "node_status.h"
 
@@ -8,23 +8,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SAID_MS = 5000 }; /* a shard that has not reported for so long is stuck */
+enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck */
 
-/* --- figures of each shard --- */
+/* --- metrics of each shard --- */
 
-/* X(name, kind, help, value of `struct shot x`) */
-#define SHARD_FIGURES(X)                                                                           \
+/* X(name, kind, help, value of `struct sample x`) */
+#define SHARD_METRICS(X)                                                                           \
     X("oneid_shard_is_leader", GAUGE, "1: this node leads the shard", x->st.is_leader)             \
-    X("oneid_shard_has_leader", GAUGE, "1: this replica knows who leads", x->st.leader != 0)       \
-    X("oneid_shard_is_away", GAUGE, "1: the leader is not where the map wants it",                 \
+    X("oneid_shard_has_leader", GAUGE, "1: this replica knows the leader", x->st.leader != 0)      \
+    X("oneid_shard_is_away", GAUGE, "1: the leader is not the map's preferred one",                \
       x->st.is_leader && x->st.leader != x->st.wanted)                                             \
     X("oneid_shard_is_quiet", GAUGE, "1: the shard is idle and sends no Raft heartbeats",          \
       metric_read(&x->f->is_quiet))                                                                \
     X("oneid_shard_term", GAUGE, "Raft term", x->st.term)                                          \
-    X("oneid_shard_commit_index", GAUGE, "Log index that a majority has", x->st.commit)            \
-    X("oneid_shard_applied_index", GAUGE, "Log index that the state has", x->st.applied)           \
+    X("oneid_shard_commit_index", GAUGE, "Highest committed log index", x->st.commit)              \
+    X("oneid_shard_applied_index", GAUGE, "Highest applied log index", x->st.applied)              \
     X("oneid_shard_last_index", GAUGE, "Last index of the log", x->st.last)                        \
-    X("oneid_shard_snapshot_index", GAUGE, "Index that the log begins after", x->st.snapshot)      \
+    X("oneid_shard_snapshot_index", GAUGE, "Last index trimmed from the log", x->st.snapshot)      \
     X("oneid_shard_elections_total", COUNTER, "Times that this replica became the leader",         \
       metric_read(&x->f->elections))                                                               \
     X("oneid_shard_entries_total", COUNTER, "Log entries applied", metric_read(&x->f->entries))    \
@@ -35,71 +35,70 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for so long is stuck *
       metric_read(&x->f->in_flight))                                                               \
     X("oneid_shard_sends_held", GAUGE, "Messages to other replicas that wait for the disk",        \
       metric_read(&x->f->sends_held))                                                              \
-    X("oneid_shard_events_total", COUNTER, "Events counted, as the state has it",                  \
+    X("oneid_shard_events_total", COUNTER, "Events counted in the shard's state",                  \
       metric_read(&x->f->events))                                                                  \
-    X("oneid_shard_duplicates_total", COUNTER, "Events that had been counted before",              \
-      metric_read(&x->f->duplicates))                                                              \
+    X("oneid_shard_duplicates_total", COUNTER, "Duplicate events", metric_read(&x->f->duplicates)) \
     X("oneid_shard_merges_total", COUNTER, "Profiles merged", metric_read(&x->f->merges))          \
     X("oneid_shard_refused_links_total", COUNTER, "Identities that were not linked",               \
       metric_read(&x->f->refused_links))                                                           \
     X("oneid_shard_profiles", GAUGE, "Profiles", metric_read(&x->f->profiles))                     \
     X("oneid_shard_identities", GAUGE, "Identities", metric_read(&x->f->identities))               \
-    X("oneid_shard_merges_in_flight", GAUGE, "Merges between shards under way", x->st.merging)     \
+    X("oneid_shard_merges_in_flight", GAUGE, "Merges between shards in flight", x->st.merging)     \
     X("oneid_shard_merges_stuck", GAUGE, "Merges older than a minute, at the leader", x->st.stuck) \
     X("oneid_shard_memtable_bytes", GAUGE, "Changes in memory", x->st.memtable_bytes)              \
-    X("oneid_shard_memtable_limit_bytes", GAUGE, "At so much a checkpoint is written",             \
+    X("oneid_shard_memtable_limit_bytes", GAUGE, "Memtable size that starts a checkpoint",         \
       x->st.memtable_limit)                                                                        \
-    X("oneid_shard_state_bytes", GAUGE, "The state on disk", x->st.disk_bytes)                     \
-    X("oneid_shard_index_bytes", GAUGE, "The segment index in memory", x->st.index_bytes)          \
+    X("oneid_shard_state_bytes", GAUGE, "Size of the state on disk", x->st.disk_bytes)             \
+    X("oneid_shard_index_bytes", GAUGE, "Size of the segment index in memory", x->st.index_bytes)  \
     X("oneid_shard_index_members", GAUGE, "Members in the segment index", x->st.index_members)     \
     X("oneid_shard_saved_segments_version", GAUGE, "Version of the saved segments",                \
       x->st.catalogue)                                                                             \
-    X("oneid_shard_fetches_state", GAUGE,                                                          \
-      "1: it gets another replica's state in place of its own", x->st.is_fetching)                 \
-    X("oneid_shard_is_damaged", GAUGE,                                                             \
-      "1: its state cannot be used and waits for another replica's", x->st.damage.len > 0)         \
-    X("oneid_shard_checkpoint_fails", GAUGE, "1: the disk is full, the checkpoint is tried again", \
+    X("oneid_shard_fetches_state", GAUGE, "1: the replica is fetching another replica's state",    \
+      x->st.is_fetching)                                                                           \
+    X("oneid_shard_is_damaged", GAUGE, "1: the state is unusable and must be fetched",             \
+      x->st.damage.len > 0)                                                                        \
+    X("oneid_shard_checkpoint_fails", GAUGE, "1: the disk is full, the checkpoint is retried",     \
       x->st.checkpoint_fails)                                                                      \
     X("oneid_shard_unscrubbed_seconds", GAUGE, "Age of the oldest erasure that is not scrubbed",   \
       metric_read(&x->f->unscrubbed_s))                                                            \
     X("oneid_shard_scrub_is_late", GAUGE, "1: its last scrub failed, or one is overdue",           \
       x->st.is_scrub_late)                                                                         \
-    X("oneid_shard_voters", GAUGE, "Voting replicas, as the leader knows", x->voters)              \
-    X("oneid_shard_wanted_voters", GAUGE, "Voting replicas that the map wants", x->st.wanted_voters)
+    X("oneid_shard_voters", GAUGE, "Voting replicas, at the leader", x->voters)                    \
+    X("oneid_shard_wanted_voters", GAUGE, "Voting replicas in the cluster map", x->st.wanted_voters)
 
-/* What is shown of one shard. */
-struct shot {
+/* The values of one shard. */
+struct sample {
     struct status_replica st;
     struct shard_report report; /* `st` points into it */
-    const struct shard_figures *f;
+    const struct shard_metrics *f;
     uint64_t voters;
     char labels[24];
 };
 
-static void show_shards(const struct shot *shots, size_t n, struct buf *out)
+static void show_shards(const struct sample *shots, size_t n, struct buf *out)
 {
 #define X(name, kind, help, value)                                                                 \
     metrics_family(out, name, METRIC_##kind, help);                                                \
-    for (const struct shot *x = shots; x < shots + n; x++)                                         \
+    for (const struct sample *x = shots; x < shots + n; x++)                                       \
         metrics_value(out, name, x->labels, (uint64_t)(value));
-    SHARD_FIGURES(X)
+    SHARD_METRICS(X)
 #undef X
 }
 
-static void show_ages(const struct shot *shots, size_t n, struct buf *out)
+static void show_ages(const struct sample *shots, size_t n, struct buf *out)
 {
     static const char DIRTY[] = "oneid_shard_uncheckpointed_seconds";
     static const char SAID[] = "oneid_shard_said_seconds";
     metrics_family(out, DIRTY, METRIC_GAUGE, "Age of the oldest change that is in no checkpoint");
     for (size_t i = 0; i < n; i++)
         metrics_real(out, DIRTY, shots[i].labels, (double)shots[i].st.dirty_ms / 1000);
-    metrics_family(out, SAID, METRIC_GAUGE, "Since the shard last reported");
+    metrics_family(out, SAID, METRIC_GAUGE, "Time since the shard last reported");
     for (size_t i = 0; i < n; i++)
         metrics_real(out, SAID, shots[i].labels, (double)shots[i].st.said_ms / 1000);
 }
 
-/* At leaders: what each other replica lacks. */
-static void show_lags(const struct shot *shots, size_t n, node_id self, struct buf *out)
+/* At leaders: the lag of each other replica. */
+static void show_lags(const struct sample *shots, size_t n, node_id self, struct buf *out)
 {
     static const char LAG[] = "oneid_shard_peer_lag_entries";
     char labels[64];
@@ -116,14 +115,14 @@ static void show_lags(const struct shot *shots, size_t n, node_id self, struct b
     }
 }
 
-static void show_refused(const struct shot *shots, size_t n, struct buf *out)
+static void show_refused(const struct sample *shots, size_t n, struct buf *out)
 {
     static const char NAME[] = "oneid_shard_refused_total";
     static const char *const REASONS[] = {"not_leader", "disk_full", "busy", "shutdown",
                                           "malformed"};
     _Static_assert(sizeof REASONS / sizeof *REASONS == REFUSED_KINDS, "a reason without a name");
     char labels[64];
-    metrics_family(out, NAME, METRIC_COUNTER, "Messages of commands or reads that were not taken");
+    metrics_family(out, NAME, METRIC_COUNTER, "Refused messages of commands or reads");
     for (size_t i = 0; i < n; i++) {
         for (size_t k = 0; k < REFUSED_KINDS; k++) {
             (void)snprintf(labels, sizeof labels, "%s,reason=\"%s\"", shots[i].labels, REASONS[k]);
@@ -132,21 +131,21 @@ static void show_refused(const struct shot *shots, size_t n, struct buf *out)
     }
 }
 
-static void show_commits(const struct shot *shots, size_t n, struct buf *out)
+static void show_commits(const struct sample *shots, size_t n, struct buf *out)
 {
     static const char NAME[] = "oneid_shard_commit_seconds";
     metrics_family(out, NAME, METRIC_HISTOGRAM,
-                   "From the submission of an entry to its answers, at the leader");
+                   "Time from an entry's submission to its answers, at the leader");
     for (size_t i = 0; i < n; i++)
         metrics_latency(out, NAME, shots[i].labels, &shots[i].f->commit);
 }
 
-static bool take(struct board *b, shard_id shard, msec_t now, struct shot *x)
+static bool take(struct board *b, shard_id shard, msec_t now, struct sample *x)
 {
     if (!board_read_report(b, shard, now, &x->report))
         return false;
     x->st = x->report.status;
-    x->f = &b->shards[shard].figures;
+    x->f = &b->shards[shard].metrics;
     x->voters = 0;
     for (size_t i = 0; x->st.is_leader && i < x->st.n_members; i++)
         x->voters += x->report.members[i].role == STATUS_VOTER;
@@ -154,7 +153,7 @@ static bool take(struct board *b, shard_id shard, msec_t now, struct shot *x)
     return true;
 }
 
-/* --- figures of the node --- */
+/* --- metrics of the node --- */
 
 static void show_gauge(struct buf *out, const char *name, const char *help, uint64_t v)
 {
@@ -177,35 +176,36 @@ static void show_latency(struct buf *out, const char *name, const char *help,
 
 static void show_node(struct process *p, msec_t now, struct buf *out)
 {
-    const struct process_figures *f = &p->figures;
+    const struct process_metrics *f = &p->metrics;
     uint64_t free_bytes, total_bytes;
     node_status_disk(p, &free_bytes, &total_bytes);
-    show_gauge(out, "oneid_node_up_seconds", "Since the node began to serve",
+    show_gauge(out, "oneid_node_up_seconds", "Time since the node began to serve",
                (uint64_t)(now - p->started_ms) / 1000);
     show_gauge(out, "oneid_node_map_epoch", "Epoch of its cluster map",
                atomic_load(&p->board->epoch));
     show_gauge(out, "oneid_node_disk_full", "1: the log cannot be written, writes are refused",
                atomic_load(&p->board->disk_full));
-    show_gauge(out, "oneid_node_disk_free_bytes", "Left on the file system of its folder",
+    show_gauge(out, "oneid_node_disk_free_bytes", "Free space on the data folder's file system",
                free_bytes);
-    show_gauge(out, "oneid_node_disk_bytes", "Size of the file system of its folder", total_bytes);
-    show_gauge(out, "oneid_node_log_bytes", "The log of all its shards, on disk",
+    show_gauge(out, "oneid_node_disk_bytes", "Size of the data folder's file system", total_bytes);
+    show_gauge(out, "oneid_node_log_bytes", "Size of the node's log on disk",
                metric_read(&f->log_bytes));
     show_counter(out, "oneid_node_refused_messages_total", "Malformed or foreign messages",
                  metric_read(&p->board->refused));
-    show_counter(out, "oneid_node_queries_failed_total", "Segment questions that ended in an error",
+    show_counter(out, "oneid_node_queries_failed_total", "Failed segment queries",
                  metric_read(&f->queries_failed));
-    show_counter(out, "oneid_node_checkpoints_failed_total", "Checkpoints given up on a full disk",
-                 metric_read(&f->checkpoints_failed));
+    show_counter(out, "oneid_node_checkpoints_failed_total",
+                 "Checkpoints that failed on a full disk", metric_read(&f->checkpoints_failed));
     show_gauge(out, "oneid_node_loops", "Threads that run its shards", p->n_loops);
     show_counter(out, "oneid_node_loop_commits_total",
                  "Transactions of the log that a loop synced itself",
                  metric_read(&f->loop_commits));
-    show_latency(out, "oneid_node_query_seconds", "Segment questions, without waiting", &f->query);
-    show_latency(out, "oneid_node_log_write_seconds", "Synced transactions of the log",
+    show_latency(out, "oneid_node_query_seconds", "Duration of segment queries, without queueing",
+                 &f->query);
+    show_latency(out, "oneid_node_log_write_seconds", "Duration of synced log transactions",
                  &f->log_write);
-    show_latency(out, "oneid_node_checkpoint_seconds", "Checkpoints with their index files",
-                 &f->checkpoint);
+    show_latency(out, "oneid_node_checkpoint_seconds",
+                 "Duration of checkpoints, with their index files", &f->checkpoint);
 }
 
 static void show_security(const struct net *net, struct buf *out)
@@ -217,11 +217,11 @@ static void show_security(const struct net *net, struct buf *out)
 #undef X
 }
 
-void figures_show(void *process, struct buf *out)
+void exporter_show(void *process, struct buf *out)
 {
     struct process *p = process;
     msec_t now = clock_mono_ms();
-    struct shot *shots = calloc(p->slots->n_shards, sizeof *shots);
+    struct sample *shots = calloc(p->slots->n_shards, sizeof *shots);
     size_t n = 0;
     for (size_t i = 0; shots && i < p->slots->n_shards; i++)
         n += take(p->board, (shard_id)i, now, &shots[n]);
@@ -247,11 +247,11 @@ static void say_of_shard(struct buf *out, shard_id shard, const char *text)
     say(out, line);
 }
 
-bool figures_is_serving(void *process, struct buf *out)
+bool exporter_is_serving(void *process, struct buf *out)
 {
     struct process *p = process;
     msec_t now = clock_mono_ms();
-    struct shot x;
+    struct sample x;
     if (atomic_load(&p->is_stopping)) {
         say(out, "shutting down");
         return false;
