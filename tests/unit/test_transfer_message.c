@@ -118,7 +118,7 @@ static void test_other_forms_are_refused_as_such(void **state)
     struct error err = {0};
     const uint8_t newer[] = {2, 1}, zero[] = {1, 0}, high[] = {1, 200};
     assert_int_equal(transfer_answer_decode(bytes_of(newer, 2), &a, &err), ERR_MISMATCH);
-    assert_non_null(strstr(err.msg, "form 2"));
+    assert_non_null(strstr(err.msg, "format 2"));
     assert_int_equal(transfer_ask_decode(bytes_of(newer, 2), &k, &err), ERR_MISMATCH);
     assert_int_equal(transfer_answer_decode(bytes_of(zero, 2), &a, &err), ERR_MALFORMED);
     assert_int_equal(transfer_ask_decode(bytes_of(high, 2), &k, &err), ERR_MALFORMED);

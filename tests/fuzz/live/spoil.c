@@ -283,12 +283,12 @@ static bool is_its_own_raft(struct hostile *h, struct bytes body)
     return false;
 }
 
-uint64_t hello_cluster(struct bytes hello, struct hello *out, uint64_t *digest)
+uint64_t hello_cluster(struct bytes body, struct hello *out, uint64_t *digest)
 {
     struct error err;
-    if (hello_decode(hello, out, &err) != ERR_OK)
+    if (hello_decode(body, out, &err) != ERR_OK)
         return 0;
-    struct reader hello = reader_of(out->hello);
+    struct reader hello = reader_of(out->members);
     uint8_t version = reader_u8(&hello);
     uint64_t id = reader_u64(&hello);
     *digest = reader_u64(&hello);
