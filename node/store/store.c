@@ -22,18 +22,18 @@ struct store {
     MDB_txn *read;      /* held by the owner; renewed when a checkpoint is released */
     MDB_cursor *cursor; /* of look-ups in `read`; NULL: none yet */
     struct memtable active, frozen;
-    struct memtable base; /* instead of a file: what was "written" when there is none */
+    struct memtable base; /* stands in for the file if there is none */
     struct chunk_pool pool;
     bool has_frozen, frozen_is_written;
     bool frozen_is_tainted; /* frozen after a read had failed: must not be written */
-    atomic_bool is_urgent;  /* the checkpoint shall write at full speed */
+    atomic_bool is_urgent;  /* the checkpoint must write at full speed */
     uint64_t frozen_index, durable_index, disk_bytes;
     uint64_t written;    /* see store_take_written */
     struct error failed; /* sticky */
     struct rewrite rewrite;
-    pthread_mutex_t file_lock; /* of n_readers; held while the file is replaced */
+    pthread_mutex_t file_lock; /* guards n_readers; held while the file is replaced */
     unsigned n_readers;        /* views, checks and copies */
-    struct store *view_of;     /* owns `disk`; NULL: this is no view */
+    struct store *view_of;     /* owns `disk`; NULL: not a view */
     store_damage_cb on_damage;
     void *damage_ctx;
 };
@@ -199,8 +199,8 @@ uint64_t store_durable_index(const struct store *s)
     return s->durable_index;
 }
 
-/* Splits a stored record into check sum and value. */
-static bool is_sound(struct bytes key, struct bytes record, struct bytes *value)
+/* Verifies a stored record's checksum and extracts its value. */
+static bool is_valid(struct bytes key, struct bytes record, struct bytes *value)
 {
     uint32_t sum;
     if (record.len < SUM_BYTES)
@@ -212,27 +212,27 @@ static bool is_sound(struct bytes key, struct bytes record, struct bytes *value)
 
 static bool unwrap(struct store *s, struct bytes key, struct bytes record, struct bytes *value)
 {
-    if (is_sound(key, record, value))
+    if (is_valid(key, record, value))
         return true;
     if (s->view_of)
         return false;
     struct error e;
-    (void)error_set(&e, ERR_CORRUPT, "%s: a value's check sum is wrong", s->disk.file);
+    (void)error_set(&e, ERR_CORRUPT, "%s: a value's checksum is wrong", s->disk.file);
     fail(s, &e);
     return false;
 }
 
-/* Is the row at the cursor sound, and on that `side` of `key` (-1: before, 1: behind)? */
+/* Is the row at the cursor valid, and on that `side` of `key` (-1: before, 1: after)? */
 static bool is_neighbour(MDB_val k, MDB_val v, struct bytes key, int side)
 {
     struct bytes value;
     int order = bytes_compare(disk_bytes_of(k), key);
     return (side < 0 ? order < 0 : order > 0) &&
-           is_sound(disk_bytes_of(k), disk_bytes_of(v), &value);
+           is_valid(disk_bytes_of(k), disk_bytes_of(v), &value);
 }
 
 /* A damaged key would make a row look absent, and other shards would act on that answer. So a key
- * is absent only between two sound neighbours; else MDB_CORRUPTED. */
+ * is absent only between two valid neighbours; else MDB_CORRUPTED. */
 static int find_row(struct store *s, struct bytes key, MDB_val *v)
 {
     MDB_val k = disk_val(key);
@@ -257,7 +257,7 @@ static bool get_written(struct store *s, uint64_t hash, struct bytes key, struct
         return memtable_get(&s->base, hash, key, value) == MEMTABLE_PRESENT;
     MDB_val k = disk_val(key), v;
     restart_on_fault(true);
-    /* A view reports damaged rows by its scans, and goes on. */
+    /* A view reports damaged rows in its scans, and continues. */
     int rc = s->view_of ? mdb_get(s->read, s->disk.dbi[STATE], &k, &v) : find_row(s, key, &v);
     bool found = rc == 0 && unwrap(s, key, disk_bytes_of(v), value);
     restart_on_fault(false);
@@ -331,7 +331,7 @@ static bool has_prefix(struct bytes key, struct bytes prefix)
            (prefix.len == 0 || memcmp(key.data, prefix.data, prefix.len) == 0);
 }
 
-/* Does a newer level say something about this key? */
+/* Does a newer level have an entry for this key? */
 static bool is_hidden(const struct store *s, const struct memtable *level, struct bytes key)
 {
     uint64_t hash = hash64(key);
@@ -367,10 +367,10 @@ static int walk_disk(const struct scan *c, MDB_cursor *cursor)
             return 0;
         if (is_hidden(c->s, NULL, key))
             continue;
-        bool sound = unwrap(c->s, key, disk_bytes_of(v), &value);
-        if (!sound && c->s->on_damage)
+        bool valid = unwrap(c->s, key, disk_bytes_of(v), &value);
+        if (!valid && c->s->on_damage)
             c->s->on_damage(c->s->damage_ctx, key);
-        if (sound ? !c->cb(c->ctx, key, value) : !c->s->view_of)
+        if (valid ? !c->cb(c->ctx, key, value) : !c->s->view_of)
             return 0;
     }
     return rc == MDB_NOTFOUND ? 0 : rc;
@@ -435,8 +435,7 @@ void store_freeze(struct store *s, uint64_t applied_index)
     s->frozen_is_tainted = s->failed.code != ERR_OK;
     s->has_frozen = true;
     atomic_store_explicit(&s->is_urgent, false, memory_order_relaxed);
-    /* About as many keys will come until the next time: growing the table step by step would stop
-     * the owner each time. */
+    /* Presizes the table for as many keys as last time: each growth step would stall the owner. */
     memtable_init(&s->active, expected, &s->pool);
 }
 
@@ -511,7 +510,7 @@ enum error_code store_write_frozen(struct store *s, struct error *err)
 {
     assert(s->has_frozen);
     if (s->frozen_is_tainted)
-        return error_set(err, ERR_CORRUPT, "a read had failed before: the state is not written");
+        return error_set(err, ERR_CORRUPT, "checkpoint refused: an earlier read failed");
     if (s->frozen_is_written || !s->on_disk) {
         s->frozen_is_written = true;
         return ERR_OK;
@@ -529,7 +528,7 @@ enum error_code store_write_frozen(struct store *s, struct error *err)
     return code;
 }
 
-/* Without a file: what would be in it. */
+/* The checkpoint of a store without a file. */
 static void move_to_base(struct store *s)
 {
     struct memtable_record r;

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""The benchmark itself: that its data is what it says, that it notices what is wrong, and that all of it runs.
+"""Tests the benchmark itself: its data is as described, it detects wrong answers, and its suites run.
 
-ONEID_BIN names the folder of the programs. Ends with status 77 (skipped) without numpy. No figure is looked
-at, only that there is one.
+ONEID_BIN names the folder of the programs. Exits with status 77 (skipped) without numpy. The tests check
+that each row has a value, never the value itself.
 """
 import json
 import os
@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -20,7 +21,7 @@ except ImportError:
     print("skipped: Debian's package python3-numpy is not installed")
     sys.exit(77)
 
-from lib import dataset, members, questions, single, suite_hands, suite_rejoin, suite_scale, truth, workload  # noqa: E402
+from lib import context, dataset, members, questions, single, suite_hands, suite_rejoin, suite_scale, truth, workload  # noqa: E402
 from lib.rows import Rows, Sample, ratio, table_of  # noqa: E402
 from lib.system import Answer  # noqa: E402
 
@@ -149,8 +150,16 @@ class RowsTest(unittest.TestCase):
         self.assertEqual(ratio(Sample([10, 20, 90]), Sample([5, 5, 9])).values, [2, 4, 10])
 
 
+class PeersTest(unittest.TestCase):
+    def test_a_missing_peer_gives_a_skipped_row(self):
+        with tempfile.TemporaryDirectory() as empty, mock.patch.dict(os.environ, PATH=empty):
+            ctx = context.Context(empty, empty, context.TINY, None)
+            self.assertEqual(ctx.peers(context.DuckDB, context.Valkey), [])
+        self.assertEqual([r["name"] for r in ctx.rows.rows if "not installed" in r["skipped"]], ["DuckDB", "Valkey"])
+
+
 class RejoinTest(unittest.TestCase):
-    """When the node that lost its folder is back, by what `oneidctl status --json` says of it."""
+    """Decides from `oneidctl status --json` whether the node that lost its folder is back."""
 
     GOOD = {"node": suite_rejoin.NODE, "role": "voter", "up": True, "match": 9, "lag": 1, "applied": 9, "fetching": False}
 
@@ -193,7 +202,7 @@ class SingleTest(unittest.TestCase):
 
 
 class RunTest(unittest.TestCase):
-    """The whole of it on next to no data."""
+    """Runs the benchmark on a tiny data set."""
 
     def run_bench(self, *args):
         with tempfile.TemporaryDirectory(prefix="oneid-bench-", dir="/var/tmp") as folder:

@@ -17,7 +17,7 @@ static struct {
     struct cluster_config config;
     struct cluster_map map;
     bool is_down[NODES];
-    struct envelope sent[SENT_LIST]; /* what left for shards */
+    struct envelope sent[SENT_LIST]; /* messages sent to shards */
     node_id sent_to[SENT_LIST];
     size_t n_sent, n_map_requests;
     uint32_t told[TOLD_LIST]; /* the calls that were answered ... */
@@ -174,7 +174,7 @@ static void answer_not_leader(size_t at, node_id leader)
 
 /* --- a replica that is silent or cannot be reached --- */
 
-static void test_what_a_silent_replica_was_asked_fails_when_it_is_left(void **state)
+static void test_failover_fails_requests_to_the_silent_replica(void **state)
 {
     (void)state;
     ask_and_turn(LANE_WRITE, 1);
@@ -195,7 +195,7 @@ static void test_what_a_silent_replica_was_asked_fails_when_it_is_left(void **st
     assert_int_equal(rig.n_told, 2);
 }
 
-static void test_what_was_sent_to_one_that_is_left_holds_nothing_back(void **state)
+static void test_batches_to_the_old_replica_delay_no_new_ones(void **state)
 {
     (void)state;
     write_many(1);
@@ -208,7 +208,7 @@ static void test_what_was_sent_to_one_that_is_left_holds_nothing_back(void **sta
     assert_int_equal(rig.sent_to[2], 2);
 }
 
-static void test_what_was_sent_to_one_that_is_left_clogs_nothing(void **state)
+static void test_bytes_sent_to_the_old_replica_block_nothing(void **state)
 {
     (void)state;
     for (uint32_t i = 0; i < UNANSWERED_BYTES / BATCH_BYTES; i++)
@@ -254,10 +254,10 @@ static void test_a_batch_that_did_not_leave_does_not_clog_its_lane(void **state)
     assert_int_equal(rig.n_sent, 1);
 }
 
-static void test_one_that_cannot_be_reached_is_left_at_once(void **state)
+static void test_unreachable_replica_causes_immediate_failover(void **state)
 {
     (void)state;
-    ask_and_turn(LANE_WRITE, 1); /* under way when the connection breaks */
+    ask_and_turn(LANE_WRITE, 1); /* in flight when the connection breaks */
     rig.is_down[0] = true;
     ask_and_turn(LANE_WRITE, 2);
     assert_int_equal(rig.n_told, 2);
@@ -287,8 +287,8 @@ static void test_one_whose_connection_ended_is_left_at_once(void **state)
     assert_int_equal(asked(), 3); /* 2 is away, too */
 }
 
-/* It was started again between two looks: what it was asked is lost all the same. */
-static void test_one_that_was_restarted_is_left_as_well(void **state)
+/* The node restarted between two checks; its in-flight requests are still lost. */
+static void test_restarted_replica_causes_failover(void **state)
 {
     (void)state;
     ask_and_turn(LANE_READ, 1);
@@ -328,7 +328,7 @@ static void test_the_only_holder_is_not_left(void **state)
     assert_int_equal(asked(), 1);
 }
 
-static void test_one_that_owes_nothing_is_not_left(void **state)
+static void test_no_failover_without_requests_in_flight(void **state)
 {
     (void)state;
     lose(1, false);
@@ -346,12 +346,12 @@ static void test_the_leader_that_a_replica_names_is_asked_next(void **state)
     answer_not_leader(0, 3);
     assert_int_equal(rig.told_code[0], ERR_NOT_LEADER);
     assert_int_equal(asked(), 3);
-    answer_not_leader(1, 2); /* it was asked before: what it says is older */
+    answer_not_leader(1, 2); /* an answer to an earlier request, so it is stale */
     assert_int_equal(asked(), 3);
 }
 
-/* The replicas take the lost leader for alive still: asking it is in vain, and the others are tried
- * again, not more often than every MOVE_MS. */
+/* The replicas still believe that the lost leader is alive. Requests to it fail, so the others are
+ * retried, at most every MOVE_MS. */
 static void test_a_leader_that_is_named_and_dead_is_left_again(void **state)
 {
     (void)state;
@@ -519,17 +519,17 @@ int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
-        IN_RIG(test_what_a_silent_replica_was_asked_fails_when_it_is_left),
-        IN_RIG(test_what_was_sent_to_one_that_is_left_holds_nothing_back),
-        IN_RIG(test_what_was_sent_to_one_that_is_left_clogs_nothing),
+        IN_RIG(test_failover_fails_requests_to_the_silent_replica),
+        IN_RIG(test_batches_to_the_old_replica_delay_no_new_ones),
+        IN_RIG(test_bytes_sent_to_the_old_replica_block_nothing),
         IN_RIG(test_late_answers_of_one_that_was_left_open_no_window),
         IN_RIG(test_a_batch_that_did_not_leave_does_not_clog_its_lane),
-        IN_RIG(test_one_that_cannot_be_reached_is_left_at_once),
+        IN_RIG(test_unreachable_replica_causes_immediate_failover),
         IN_RIG(test_one_whose_connection_ended_is_left_at_once),
-        IN_RIG(test_one_that_was_restarted_is_left_as_well),
+        IN_RIG(test_restarted_replica_causes_failover),
         IN_RIG(test_questions_fail_with_the_connection),
         IN_RIG(test_the_only_holder_is_not_left),
-        IN_RIG(test_one_that_owes_nothing_is_not_left),
+        IN_RIG(test_no_failover_without_requests_in_flight),
         IN_RIG(test_the_leader_that_a_replica_names_is_asked_next),
         IN_RIG(test_a_leader_that_is_named_and_dead_is_left_again),
         IN_RIG(test_a_leader_that_the_map_has_not_is_a_reason_to_ask_for_the_map),
