@@ -106,7 +106,7 @@ void message_make_wild(struct hostile *h, const struct target *to, struct buf *o
 /* --- spoil.c --- */
 void spoil(struct hostile *h, const struct target *to, enum spoil how, struct buf *message);
 /* The cluster's number in a hello (membership/hello.h); 0: it is none. */
-uint64_t hello_cluster(struct bytes hello, struct hello *out, uint64_t *digest);
+uint64_t hello_cluster(struct bytes body, struct hello *out, uint64_t *digest);
 bool hostile_may_send(struct hostile *h, const struct target *to, struct bytes message);
 /* Appends the body of a PEER from node `sender` with a Raft message of replica `from`. */
 void put_bundle(struct hostile *h, node_id sender, uint64_t from, const struct target *to,

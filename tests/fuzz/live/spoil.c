@@ -284,7 +284,7 @@ static bool is_its_own_raft(struct hostile *h, struct bytes body)
     return false;
 }
 
-uint64_t hello_cluster(struct bytes hello, struct hello *out, uint64_t *digest)
+uint64_t hello_cluster(struct bytes body, struct hello *out, uint64_t *digest)
 {
     struct error err;
     if (hello_decode(body, out, &err) != ERR_OK)
