@@ -33,8 +33,8 @@ static void chunk_close(struct mem *m, struct column_chunk *c)
     *c = (struct column_chunk){0};
 }
 
-/* The narrowest width for min..max, at least `least`, and a base that leaves room on both sides;
- * 0 where that serves, since most columns count up from there. */
+/* Returns the narrowest width for min..max, at least `least`. The base leaves room on both sides,
+ * but is 0 if possible, since most columns count up from 0. */
 static uint8_t choose_frame(int64_t min, int64_t max, uint8_t least, uint64_t *base)
 {
     uint64_t range = (uint64_t)max - (uint64_t)min;
@@ -108,7 +108,7 @@ static void chunk_extend(struct mem *m, struct column_chunk *c, uint32_t low)
     c->cap = cap;
 }
 
-struct column_chunk *column_reach(struct mem *m, struct column *c, uint32_t chunk)
+struct column_chunk *column_ensure_chunk(struct mem *m, struct column *c, uint32_t chunk)
 {
     if (chunk >= c->n_chunks) {
         uint32_t n = chunk + 1;
@@ -122,7 +122,7 @@ struct column_chunk *column_reach(struct mem *m, struct column *c, uint32_t chun
 void column_put(struct mem *m, struct column *c, uint32_t ordinal, int64_t value)
 {
     uint32_t low = low_of(ordinal);
-    struct column_chunk *chunk = column_reach(m, c, chunk_of(ordinal));
+    struct column_chunk *chunk = column_ensure_chunk(m, c, chunk_of(ordinal));
     if (!chunk->exists)
         chunk_start(m, chunk, value);
     if (low >= chunk->cap)
@@ -166,7 +166,7 @@ bool column_get(const struct column *c, uint32_t ordinal, int64_t *out)
     return true;
 }
 
-/* Values that do not exist are saved, too, and a base may have been made from one of them. */
+/* Absent slots are saved too, and the base may derive from a removed value, so wipe both. */
 static void chunk_wipe(struct mem *m, struct column_chunk *c, const uint64_t *gone)
 {
     uint32_t kept = 0;

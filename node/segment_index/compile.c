@@ -1,6 +1,6 @@
 #include "estimate.h"
 #include "expiry.h"
-#include "program.h"
+#include "program_internal.h"
 
 #include <stdlib.h>
 
@@ -131,7 +131,7 @@ static enum error_code make_sets(struct compiler *k, const struct set **sets, si
     return ERR_OK;
 }
 
-/* Members of one set; NULL: nobody. */
+/* The members of one set; NULL is the empty set. */
 static enum error_code make_set(struct compiler *k, const struct set *s, struct node **out)
 {
     if (!s)
@@ -192,7 +192,7 @@ static enum error_code unknown(struct compiler *k, const char *what)
     return error_set(k->err, ERR_UNKNOWN_NAME, "the index has no such %s", what);
 }
 
-static int64_t level_border(const struct schema *s, size_t i)
+static int64_t level_threshold(const struct schema *s, size_t i)
 {
     if (s->level_by->type != TRAIT_NUMBER)
         return s->levels[i].at_least;
@@ -202,7 +202,7 @@ static int64_t level_border(const struct schema *s, size_t i)
     return v;
 }
 
-/* Level `i`, or the state below the first where i == n_levels. */
+/* Level `i`; i == n_levels means below the first level. */
 static enum error_code make_level(struct compiler *k, size_t i, struct node **out)
 {
     const struct schema *s = k->core->schema;
@@ -210,11 +210,11 @@ static enum error_code make_level(struct compiler *k, size_t i, struct node **ou
     if (!t)
         return unknown(k, "level");
     bool none = i == s->n_levels;
-    int64_t lo = none ? INT64_MIN : level_border(s, i);
+    int64_t lo = none ? INT64_MIN : level_threshold(s, i);
     size_t next = none ? 0 : i + 1;
     int64_t hi = INT64_MAX;
     if (next < s->n_levels) {
-        hi = level_border(s, next);
+        hi = level_threshold(s, next);
         if (hi == INT64_MIN)
             return make_const(k, false, out);
         hi--;
@@ -431,8 +431,8 @@ static enum error_code compile_expiring(struct compiler *k, const struct expr *e
     return ERR_OK;
 }
 
-/* The sets among the children of a disjunction as one union, which needs no registers of its own
- * per term. */
+/* Combines the sets among a disjunction's children into one union, which needs no registers per
+ * term. */
 static enum error_code unite_sets(struct compiler *k, struct node **children, size_t *n)
 {
     size_t n_sets = 0, n_terms = 0, kept = 0;
@@ -473,7 +473,7 @@ static bool may_join(const struct node *a, const struct node *b)
            !b->negate;
 }
 
-/* Two ranges of one column, both of which a member must be in, as one. */
+/* Intersects two ranges of one column. */
 static enum error_code join_pair(struct compiler *k, struct node *a, struct node *b,
                                  struct node **out)
 {
@@ -490,7 +490,7 @@ static enum error_code join_pair(struct compiler *k, struct node *a, struct node
     return ERR_OK;
 }
 
-/* The ranges among the children of a conjunction, one for each column. */
+/* Merges the ranges among a conjunction's children into one per column. */
 static enum error_code join_ranges(struct compiler *k, struct node **children, size_t *n)
 {
     size_t kept = 0;
@@ -586,13 +586,15 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     return error_set(k->err, ERR_INTERNAL, "an expression of an unknown kind");
 }
 
-/* Saved segments may name each other: a circle ends at the depth, a flood at the node count. */
+/* Saved segments may refer to each other. The depth limit stops cycles; the node limit stops
+ * exponential growth. */
 static enum error_code compile(struct compiler *k, const struct expr *e, struct node **out)
 {
     if (k->depth >= COMPILE_DEPTH_MAX)
-        return error_set(k->err, ERR_TOO_LARGE, "nested too deep, or segments that go in a circle");
+        return error_set(k->err, ERR_TOO_LARGE,
+                         "saved segments are nested too deeply or form a cycle");
     if (++k->nodes > COMPILE_NODES_MAX)
-        return error_set(k->err, ERR_TOO_LARGE, "too many terms with all its saved segments");
+        return error_set(k->err, ERR_TOO_LARGE, "too many terms after expanding saved segments");
     k->depth++;
     enum error_code code = compile_term(k, e, out);
     k->depth--;

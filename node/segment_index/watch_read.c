@@ -1,4 +1,4 @@
-/* Reading a watched segment: pages of its members as of an entry, and its events. */
+/* Reads a watched segment: pages of its members as of an entry, and its transitions. */
 #include "index_internal.h"
 
 #include <stdlib.h>
@@ -8,22 +8,22 @@ struct reading {
     const struct watch *watch;
     struct index_watch_place from;
     size_t limit;
-    struct index_watch_event *out;
+    struct index_watch_transition *out;
     size_t n;
     struct index_watch_place next;
     struct error *err;
 };
 
-/* --- events --- */
+/* --- transitions --- */
 
-static void read_events(struct reading *r)
+static void read_transitions(struct reading *r)
 {
     const struct journal *j = &r->watch->journal;
     uint32_t i = journal_find(j, r->from.log_index, r->from.member);
     for (; i < j->n && r->n < r->limit; i++) {
-        const struct journal_event *e = journal_at(j, i);
-        r->out[r->n++] =
-            (struct index_watch_event){e->log_index, e->member, journal_time(e), journal_enters(e)};
+        const struct journal_transition *e = journal_at(j, i);
+        r->out[r->n++] = (struct index_watch_transition){e->log_index, e->member, journal_time(e),
+                                                         journal_enters(e)};
     }
     r->next = (struct index_watch_place){INDEX_WATCH_AFTER, r->core->applied, UINT64_MAX};
     if (i < j->n) {
@@ -34,12 +34,12 @@ static void read_events(struct reading *r)
 
 /* --- a page of members --- */
 
-/* The least `cap` members above a bound, as a heap with the greatest on top. */
+/* The `cap` smallest members above a bound, as a max-heap. */
 struct least {
     one_id *heap;
     size_t n, cap;
     one_id above;
-    bool more; /* some found no room */
+    bool more; /* some members did not fit */
 };
 
 static void sift_up(struct least *l, size_t i)
@@ -84,7 +84,7 @@ static void least_offer(struct least *l, one_id member)
     }
 }
 
-/* Can no more of these One-IDs, or greater ones, come in? */
+/* Is the heap closed to this One-ID and all greater ones? */
 static bool is_beyond(const struct least *l, one_id member)
 {
     return l->n == l->cap && member >= l->heap[0];
@@ -128,10 +128,10 @@ static bool select_members(const struct reading *r, struct least *l)
     return true;
 }
 
-/* The first event since the listing's entry says where its member was then: on the other side. */
+/* A member's first transition after the listing's entry reveals its state at that entry. */
 struct correction {
     one_id member;
-    uint32_t number; /* of the event in the journal */
+    uint32_t number; /* index of the transition in the journal */
     bool was_in;
 };
 
@@ -143,7 +143,7 @@ static int by_correction(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-/* Those of members in (above, upto], one each, by rising One-ID. NULL: out of memory. */
+/* One correction per member in (from.member, upto], sorted by One-ID. NULL: out of memory. */
 static struct correction *find_corrections(const struct reading *r, one_id upto, size_t *n_out)
 {
     const struct journal *j = &r->watch->journal;
@@ -156,7 +156,7 @@ static struct correction *find_corrections(const struct reading *r, one_id upto,
         return NULL;
     n = 0;
     for (uint32_t i = first; i < j->n; i++) {
-        const struct journal_event *e = journal_at(j, i);
+        const struct journal_transition *e = journal_at(j, i);
         if (e->member > r->from.member && e->member <= upto)
             list[n++] = (struct correction){e->member, i, !journal_enters(e)};
     }
@@ -174,11 +174,11 @@ static bool list_member(struct reading *r, one_id member)
 {
     if (r->n == r->limit)
         return false;
-    r->out[r->n++] = (struct index_watch_event){r->from.log_index, member, 0, true};
+    r->out[r->n++] = (struct index_watch_transition){r->from.log_index, member, 0, true};
     return true;
 }
 
-/* Who is in it now, with the corrections laid over; false when the page is full. */
+/* Lists the current members with the corrections applied; false when the page is full. */
 static bool list_corrected(struct reading *r, const struct least *l, const struct correction *list,
                            size_t n)
 {
@@ -218,8 +218,8 @@ static enum error_code read_members(struct reading *r)
 
 /* --- a read --- */
 
-/* Turns `now` into a position, and checks one that was given. */
-static enum error_code settle_place(struct reading *r)
+/* Resolves NOW and ALL to a position, and validates the position. */
+static enum error_code resolve_place(struct reading *r)
 {
     uint64_t applied = r->core->applied;
     struct index_watch_place *p = &r->from;
@@ -232,7 +232,8 @@ static enum error_code settle_place(struct reading *r)
                          (unsigned long long)applied, (unsigned long long)p->log_index);
     one_id member = p->from == INDEX_WATCH_LISTING ? UINT64_MAX : p->member;
     if (!journal_reaches(&r->watch->journal, p->log_index, member))
-        return error_set(r->err, ERR_TOO_OLD, "events after log entry %llu are not kept any more",
+        return error_set(r->err, ERR_TOO_OLD,
+                         "transitions after log entry %llu are no longer available",
                          (unsigned long long)p->log_index);
     return ERR_OK;
 }
@@ -244,18 +245,18 @@ static enum error_code read_inside(struct reading *r, struct bytes name)
         return error_set(r->err, ERR_NOT_FOUND, "the segment is not watched");
     if (!r->watch->expr)
         return error_set(r->err, ERR_INVALID, "the segment cannot be evaluated: define it again");
-    enum error_code code = settle_place(r);
+    enum error_code code = resolve_place(r);
     if (code != ERR_OK)
         return code;
     if (r->from.from == INDEX_WATCH_LISTING)
         return read_members(r);
-    read_events(r);
+    read_transitions(r);
     return ERR_OK;
 }
 
 enum error_code index_watch_read(struct index *ix, struct bytes name,
                                  const struct index_watch_place *place, size_t limit,
-                                 msec_t deadline_mono_ms, struct index_watch_event *out,
+                                 msec_t deadline_mono_ms, struct index_watch_transition *out,
                                  size_t *n_out, struct index_watch_place *next, struct error *err)
 {
     struct reading r = {
@@ -266,7 +267,7 @@ enum error_code index_watch_read(struct index *ix, struct bytes name,
         return error_set(err, ERR_INVALID, "limit: expected at least 1");
     enum error_code code = gate_read(&ix->gate, deadline_mono_ms, NULL);
     if (code != ERR_OK)
-        return error_set(err, code, "while waiting for changes to go in");
+        return error_set(err, code, "while waiting for pending index changes");
     code = read_inside(&r, name);
     gate_read_end(&ix->gate);
     if (code != ERR_OK)
@@ -279,7 +280,7 @@ enum error_code index_watch_read(struct index *ix, struct bytes name,
 void index_get_watch_stats(const struct index *ix, struct index_watch_stats *out)
 {
     const struct watches *ws = &ix->core.watches;
-    *out = (struct index_watch_stats){.watches = ws->n, .events = ws->n_events};
+    *out = (struct index_watch_stats){.watches = ws->n, .transitions = ws->n_transitions};
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
         const struct watch *w = ws->slots[i];
         if (!w)

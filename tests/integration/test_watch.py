@@ -163,8 +163,8 @@ class WatchTest(ClusterTest):
         self.once("vips", "--from", "start")
         with open(self.token, encoding="ascii") as f:
             token = f.read().strip()
-        for name, words, text in (("nobody", [], "not found"), ("vips", ["--from", "xyz"], "token"),
-                                  ("vips", ["--from", token[:-2]], "token"),
+        for name, words, text in (("nobody", [], "not found"), ("vips", ["--from", "xyz"], "cursor"),
+                                  ("vips", ["--from", token[:-2]], "cursor"),
                                   ("others", ["--from", token], "another segment"),
                                   ("x" * 65, [], "64 bytes")):
             out = c.ctl("watch", name, "--once", *words, check=False)
@@ -183,7 +183,7 @@ class WatchTest(ClusterTest):
         c.events([tagged(i, "vip") for i in range(20)])
         out = c.ctl("watch", "vips", "--once", "--token-file", self.token, check=False)
         self.assertEqual(out.returncode, 1)
-        self.assertIn("not kept any more", out.stderr)
+        self.assertIn("no longer available", out.stderr)
         self.told.forget()
         self.once("vips", "--from", "start")
         self.check()
@@ -202,7 +202,7 @@ class BoundTest(unittest.TestCase):
             c.events([tagged(i, "vip", False) for i in range(1200)])
         out = c.ctl("watch", "vips", "--once", "--token-file", token, check=False)
         self.assertEqual(out.returncode, 1)
-        self.assertIn("not kept any more", out.stderr)
+        self.assertIn("no longer available", out.stderr)
         told.forget()
         watch_once(c, told, "vips", token, "--from", "start")
         self.assertEqual(told.members, listed(c, "segment(vips)"))
