@@ -377,6 +377,14 @@ static void on_segments(struct machine *m, msec_t now_ms, const struct command *
     segments_read(m, c, arena, out);
 }
 
+/* The reply shows that this shard has a leader that can serve reads. */
+static void on_ping(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+                    struct reply *out)
+{
+    (void)m, (void)now_ms, (void)c, (void)arena;
+    *out = (struct reply){.status = REPLY_OK};
+}
+
 static void (*const READS[COMMAND_TYPE_END])(struct machine *, msec_t, const struct command *,
                                              struct arena *,
                                              struct reply *) = {COMMAND_HANDLERS(READ)};

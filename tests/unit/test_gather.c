@@ -323,6 +323,25 @@ static void test_gather_list_pages_through_the_shards(void **state)
     assert_int_equal(pages, 4);
 }
 
+static void test_gather_ping_is_partial_unless_all_shards_answer(void **state)
+{
+    (void)state;
+    for (shard_id answering = SHARDS - 1; answering <= SHARDS; answering++) {
+        struct gather_effects fx = {0};
+        struct gather *g = ask(REQUEST_PING, "", "", "", 0, &fx);
+        assert_int_equal(fx.n, SHARDS);
+        assert_int_equal(fx.items[0].command->type, COMMAND_PING);
+        for (shard_id i = 0; i < answering; i++)
+            gather_reply(g, i, 1, &(struct reply){.status = REPLY_OK}, 1, &fx);
+        if (answering < SHARDS)
+            gather_tick(g, DEADLINE, &fx);
+        assert_int_equal(fx.items[fx.n - 1].answer->code, ERR_OK);
+        assert_int_equal(fx.items[fx.n - 1].answer->partial, answering < SHARDS);
+        gather_free(g);
+        gather_effects_free(&fx);
+    }
+}
+
 static void test_gather_stats_name_shards_that_are_away(void **state)
 {
     (void)state;
@@ -384,6 +403,7 @@ int main(void)
         cmocka_unit_test(test_gather_refuses_monsters_with_a_column),
         cmocka_unit_test(test_gather_breakdown_folds_groups),
         cmocka_unit_test(test_gather_list_pages_through_the_shards),
+        cmocka_unit_test(test_gather_ping_is_partial_unless_all_shards_answer),
         cmocka_unit_test(test_gather_stats_name_shards_that_are_away),
         cmocka_unit_test(test_gather_leadership_asks_one_shard),
     };

@@ -425,6 +425,14 @@ static void test_apply_sums_stay_exact(void **state)
     assert_true(v->events[0].sums[0].real == 1.5);
 }
 
+static void test_ping_is_a_read(void **state)
+{
+    struct world *w = *state;
+    struct reply r;
+    machine_read(w->machines[0], w->now, &(struct command){.type = COMMAND_PING}, &w->arena, &r);
+    assert_int_equal(r.status, REPLY_OK);
+}
+
 static void test_apply_refuses_bad_commands(void **state)
 {
     struct world *w = *state;
@@ -500,6 +508,7 @@ int main(void)
         TEST(test_apply_values_follow_the_latest),
         TEST(test_apply_level_and_growth),
         TEST(test_apply_sums_stay_exact),
+        TEST(test_ping_is_a_read),
         TEST(test_apply_refuses_bad_commands),
         TEST(test_apply_state_survives_reopening),
         TEST(test_apply_damaged_rows_stop_the_machine),

@@ -67,6 +67,7 @@ enum command_flag {
     X(SEGMENTS, 38, READ, on_segments, , 0, 0, , F(catalogue))                                     \
     X(LEAD, 39, SHELL, on_lead, , 0, 0, F(other), )                                                \
     X(RESYNC, 40, SHELL, on_resync, , 0, 0, F(other), )                                            \
+    X(PING, 41, READ, on_ping, , 0, 0, , )                                                         \
     X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
       F(expr), F(explain) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                \
     X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING), 0, 0,                                     \

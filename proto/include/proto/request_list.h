@@ -72,7 +72,8 @@ enum request_flag {
     X(ERASE, 27, "erase", ADMIN, SAGAS, 0, check_erase,                                            \
       IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(forever))      \
     X(LINK, 28, "link", WRITER, SAGAS, 0, check_link,                                              \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(ids) F(fingerprint) F(force))
+      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(ids) F(fingerprint) F(force))                     \
+    X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing, IS(OPEN) IS(ABOUT_CLUSTER), )
 /* clang-format on */
 
 #endif
