@@ -43,12 +43,9 @@ static struct oneid_result *on_ping(struct oneid_call *call, struct oneid_result
         "a router answers, but not every shard's leader does; see `oneidctl status`");
 }
 
-/* Every key may count a constant, and the count asks all leaders. */
 struct oneid_call *oneid_ping(struct oneid_client *c, uint32_t deadline_ms)
 {
-    struct step s = {.request = {.type = REQUEST_COUNT, .expr = bytes_of_str("false")},
-                     .then = on_ping,
-                     .needs_leader = true};
+    struct step s = {.request = {.type = REQUEST_PING}, .then = on_ping};
     return client_start(c, NULL, &s, deadline_ms ? deadline_ms : PING_DEADLINE_MS);
 }
 

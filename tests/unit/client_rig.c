@@ -36,7 +36,7 @@ void rig_reopen(struct rig *g, struct oneid_options o)
     assert_int_equal(oneid_close(g->client), ONEID_OK);
     assert_int_equal(oneid_open(&o, &g->client), ONEID_OK);
     rig_start(g, oneid_ping(g->client, RIG_PATIENT_MS));
-    rig_serve(g, REQUEST_COUNT, (struct response){0});
+    rig_serve(g, REQUEST_PING, (struct response){0});
     rig_finish(g, ONEID_OK);
 }
 

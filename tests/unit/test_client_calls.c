@@ -265,7 +265,7 @@ static void test_ping_needs_all_leaders(void **state)
     struct rig *g = *state;
     rig_reopen(g, (struct oneid_options){.stale_ok = true});
     rig_start(g, oneid_ping(g->client, RIG_PATIENT_MS));
-    assert_false(rig_serve(g, REQUEST_COUNT, (struct response){.partial = true})->stale_ok);
+    assert_false(rig_serve(g, REQUEST_PING, (struct response){.partial = true})->stale_ok);
     assert_non_null(strstr(oneid_result_text(rig_finish(g, ONEID_ERR_UNAVAILABLE)), "leader"));
     assert_true(oneid_is_retryable(ONEID_ERR_UNAVAILABLE));
     assert_false(oneid_is_retryable(ONEID_ERR_SHORT));
