@@ -146,7 +146,7 @@ static struct oneid_call *begin(struct oneid_client *c, enum node_task_kind kind
                                 uint16_t other, const char *endpoint, uint32_t deadline_ms)
 {
     struct map_change p = {.op = MAP_CHANGE_BEGIN,
-                           .request = {kind, node, other, bytes_of_str(endpoint)}};
+                           .request = {kind, node, other, bytes_of_str(endpoint), 0}};
     return change(c, &p, deadline_ms);
 }
 
@@ -170,6 +170,13 @@ struct oneid_call *oneid_node_replace(struct oneid_client *c, uint16_t node, uin
                                       const char *endpoint, uint32_t deadline_ms)
 {
     return begin(c, NODE_TASK_REPLACE, node, other, endpoint, deadline_ms);
+}
+
+struct oneid_call *oneid_rebalance(struct oneid_client *c, uint32_t last_task, uint32_t deadline_ms)
+{
+    struct map_change p = {.op = MAP_CHANGE_BEGIN,
+                           .request = {.kind = NODE_TASK_REBALANCE, .last_task = last_task}};
+    return change(c, &p, deadline_ms);
 }
 
 struct oneid_call *oneid_node_cancel(struct oneid_client *c, uint32_t task, uint32_t deadline_ms)

@@ -1,4 +1,4 @@
-#include "config_sections.h"
+#include "config_internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

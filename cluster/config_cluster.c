@@ -1,4 +1,4 @@
-#include "config_sections.h"
+#include "config_internal.h"
 
 #include <cluster/listen.h>
 #include <cluster/map.h>

@@ -1,6 +1,6 @@
 /* Writes sections of a cluster file in one fixed form: comments, anchors and layout are gone, keys
  * stand in a fixed order. The same parser reads it again and gets the same. */
-#include "config_sections.h"
+#include "config_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

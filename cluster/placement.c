@@ -1,4 +1,4 @@
-#include "placement_plan.h"
+#include "placement_internal.h"
 
 #include <cluster/listen.h>
 
@@ -37,6 +37,10 @@ static enum error_code check_form(const struct cluster_map *m, const struct node
 {
     if (q->kind < NODE_TASK_ADD || q->kind >= NODE_TASK_KINDS)
         return error_set(err, ERR_INVALID, "no such kind of task");
+    if (q->kind == NODE_TASK_REBALANCE)
+        return q->node || q->other || q->listen.len
+                   ? error_set(err, ERR_INVALID, "a rebalance takes no node and no endpoint")
+                   : ERR_OK;
     if (q->node == 0 || (q->other == 0) != (q->kind != NODE_TASK_REPLACE) || q->other == q->node)
         return error_set(err, ERR_INVALID,
                          q->kind == NODE_TASK_REPLACE
@@ -76,6 +80,7 @@ static bool stands(const struct cluster_map *m, const struct node_task *t)
         return is_gone(m, t->node);
     case NODE_TASK_REPLACE:
         return is_gone(m, t->node) && is_in_state(m, t->other, MAP_NODE_IN);
+    case NODE_TASK_REBALANCE:
     case NODE_TASK_KINDS:
         break;
     }
@@ -86,11 +91,15 @@ static bool stands(const struct cluster_map *m, const struct node_task *t)
  * later one. 0: none. */
 static uint32_t task_of(const struct cluster_map *m, const struct node_task_spec *q)
 {
+    if (q->kind == NODE_TASK_REBALANCE) {
+        const struct node_task *t = cluster_map_task(m, q->last_task + 1);
+        return t && t->kind == q->kind ? t->id : 0;
+    }
     for (size_t i = m->n_tasks; i-- > 0;) {
         const struct node_task *t = &m->tasks[i];
         if (t->kind == q->kind && t->node == q->node && t->other == q->other)
             return stands(m, t) ? t->id : 0;
-        if (t->node == q->node || t->node == q->other)
+        if (t->node && (t->node == q->node || t->node == q->other))
             return 0;
     }
     return 0;
@@ -102,11 +111,32 @@ static enum error_code leaves_already(node_id id, struct error *err)
                      "node %u is leaving the cluster: wait until it is gone, or cancel that", id);
 }
 
+/* Once all tasks have ended, only a new task changes the map. So `last_task` identifies the map
+ * that the caller planned with, and the planner gives the same plan here. */
+static enum error_code check_rebalance(const struct cluster_map *m, const struct node_task_spec *q,
+                                       struct error *err)
+{
+    if (q->last_task != m->last_task)
+        return error_set(err, ERR_CONFLICT,
+                         "the cluster map has changed since the rebalance was planned: plan again");
+    for (size_t i = 0; i < m->n_tasks; i++) {
+        if (node_task_is_running(&m->tasks[i]))
+            return error_set(err, ERR_CONFLICT,
+                             "cannot rebalance while task %u is running: wait until it ends",
+                             m->tasks[i].id);
+    }
+    return ERR_OK;
+}
+
 /* May the task begin on nodes in this state? */
 static enum error_code check_states(const struct cluster_map *m, const struct node_task_spec *q,
                                     struct error *err)
 {
     const struct map_node *node = cluster_map_node(m, q->node);
+    if (m->epoch >= UINT32_MAX || m->last_task == UINT32_MAX)
+        return error_set(err, ERR_CONFLICT, "the cluster map was changed too often");
+    if (q->kind == NODE_TASK_REBALANCE)
+        return check_rebalance(m, q, err);
     if (!node && q->kind != NODE_TASK_ADD)
         return error_set(err, ERR_NOT_FOUND, "the cluster has no node %u", q->node);
     if (is_in_state(m, q->node, MAP_NODE_LEAVING))
@@ -116,17 +146,10 @@ static enum error_code check_states(const struct cluster_map *m, const struct no
     if (q->kind == NODE_TASK_REPLACE && node->state == MAP_NODE_DRAINED)
         return error_set(err, ERR_CONFLICT,
                          "node %u is drained, there is nothing to take over: remove it", q->node);
-    if (m->epoch >= UINT32_MAX || m->last_task == UINT32_MAX)
-        return error_set(err, ERR_CONFLICT, "the cluster map was changed too often");
     return ERR_OK;
 }
 
 /* --- tasks --- */
-
-static bool is_running(const struct node_task *t)
-{
-    return t->state == NODE_TASK_RUNNING || t->state == NODE_TASK_CANCELLING;
-}
 
 /* Forgets the oldest that has ended where there is no room for one more. */
 static enum error_code make_room(struct cluster_map *m, struct error *err)
@@ -134,7 +157,7 @@ static enum error_code make_room(struct cluster_map *m, struct error *err)
     size_t at = 0;
     if (m->n_tasks < NODE_TASKS_MAX)
         return ERR_OK;
-    while (at < m->n_tasks && is_running(&m->tasks[at]))
+    while (at < m->n_tasks && node_task_is_running(&m->tasks[at]))
         at++;
     if (at == m->n_tasks)
         return error_set(err, ERR_CONFLICT, "%d tasks are running: wait for one, or cancel one",
@@ -177,6 +200,8 @@ static enum error_code make_changes(struct plan *p, const struct node_task_spec 
         return plan_remove(p, q, err);
     case NODE_TASK_REPLACE:
         return plan_replace(p, q, err);
+    case NODE_TASK_REBALANCE:
+        return plan_rebalance(p, err);
     case NODE_TASK_KINDS:
         break;
     }
@@ -217,15 +242,6 @@ enum error_code node_task_begin(struct cluster_map *m, const struct node_task_sp
 
 /* --- cancelling --- */
 
-static bool has(const node_id *nodes, size_t n, node_id node)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (nodes[i] == node)
-            return true;
-    }
-    return false;
-}
-
 /* On which nodes the shard was when it was last settled, in the order of their places. */
 static size_t settled_on(const struct map_shard *s, node_id *out)
 {
@@ -247,7 +263,7 @@ static node_id stand_in(const struct plan *p, const struct map_shard *s, const n
     node_id last = 0;
     for (size_t i = 0; i < s->n_holders; i++) {
         node_id node = s->holders[(s->n_replicas + i) % s->n_holders].node;
-        if (has(nodes, n, node) || !is_in_state(p->m, node, MAP_NODE_IN))
+        if (plan_is_among(nodes, n, node) || !is_in_state(p->m, node, MAP_NODE_IN))
             continue;
         if (node != comer)
             return node;

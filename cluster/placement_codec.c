@@ -4,6 +4,7 @@
  *   u8 version | u8 op, then
  *   SEED    varint length, an encoded map
  *   BEGIN   u8 kind | varint node | varint other | varint length, endpoint
+ *           | varint last task (REBALANCE only)
  *   CANCEL  varint task
  *   SETTLE  varint shard | varint changed
  *   READ    nothing */
@@ -15,6 +16,8 @@ static void put_request(const struct node_task_spec *q, struct buf *out)
     buf_put_varint(out, q->node);
     buf_put_varint(out, q->other);
     buf_put_bytes(out, q->listen);
+    if (q->kind == NODE_TASK_REBALANCE)
+        buf_put_varint(out, q->last_task);
 }
 
 void map_change_encode(const struct map_change *c, struct buf *out)
@@ -56,6 +59,8 @@ static void read_request(struct reader *r, struct node_task_spec *q)
     q->node = (node_id)number_up_to(r, UINT16_MAX);
     q->other = (node_id)number_up_to(r, UINT16_MAX);
     q->listen = reader_bytes(r);
+    if (q->kind == NODE_TASK_REBALANCE)
+        q->last_task = (uint32_t)number_up_to(r, UINT32_MAX);
 }
 
 static void read_body(struct reader *r, struct map_change *out)

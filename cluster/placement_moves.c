@@ -1,4 +1,4 @@
-#include "placement_plan.h"
+#include "placement_internal.h"
 
 /* --- a node that comes --- */
 
@@ -38,8 +38,9 @@ struct move {
     int place, score; /* score: -1 none */
 };
 
-/* Which of its shards: one that it leads if `to` has not got its share of those, else one that it
- * follows; then one that `to` still has; then one that stands still. */
+/* Chooses the shard that `from` gives to `to`. Preferences, strongest first: a replica that this
+ * plan assigned (it needs no extra copy); a shard that `from` leads if `to` lacks leaders, else one
+ * that it follows; a shard that `to` still holds; a shard that is not moving. */
 static struct move move_between(const struct plan *p, int from, int to, size_t share)
 {
     struct move best = {.score = -1};
@@ -49,7 +50,8 @@ static struct move move_between(const struct plan *p, int from, int to, size_t s
         int place = cluster_map_place(p->m, i, giver);
         if (place < 0 || cluster_map_place(p->m, i, taker) >= 0)
             continue;
-        int score = 4 * ((place == 0) == to_lead) +
+        int score = 8 * (p->m->shards[i].holders[place].since == p->m->epoch) +
+                    4 * ((place == 0) == to_lead) +
                     2 * (cluster_map_holder(p->m, i, taker) != NULL) + !p->m->shards[i].is_moving;
         if (score > best.score)
             best = (struct move){.shard = i, .place = place, .score = score};
@@ -69,10 +71,26 @@ static struct move move_to(const struct plan *p, int to, size_t share)
     return (struct move){.score = -1};
 }
 
+static enum error_code assign(struct plan *p, struct move mv, int to, struct error *err)
+{
+    node_id nodes[CLUSTER_REPLICAS_MAX];
+    size_t n = plan_wanted(p, mv.shard, nodes);
+    nodes[mv.place] = p->m->nodes[to].id;
+    return plan_want(p, mv.shard, nodes, n, err);
+}
+
+static enum error_code make_leader(struct plan *p, shard_id shard, node_id node, struct error *err)
+{
+    node_id nodes[CLUSTER_REPLICAS_MAX];
+    size_t n = plan_wanted(p, shard, nodes);
+    memmove(&nodes[1], &nodes[0], (size_t)cluster_map_place(p->m, shard, node) * sizeof nodes[0]);
+    nodes[0] = node;
+    return plan_want(p, shard, nodes, n, err);
+}
+
 /* Until the node has its share of all replicas, or nobody can give it more. */
 static enum error_code level(struct plan *p, int to, size_t share, struct error *err)
 {
-    node_id nodes[CLUSTER_REPLICAS_MAX];
     size_t total = 0, n_in = plan_nodes_in(p);
     for (size_t i = 0; i < p->m->n_shards; i++)
         total += p->m->shards[i].n_replicas;
@@ -80,9 +98,7 @@ static enum error_code level(struct plan *p, int to, size_t share, struct error 
         struct move mv = move_to(p, to, share);
         if (mv.score < 0)
             break;
-        size_t n = plan_wanted(p, mv.shard, nodes);
-        nodes[mv.place] = p->m->nodes[to].id;
-        enum error_code rc = plan_want(p, mv.shard, nodes, n, err);
+        enum error_code rc = assign(p, mv, to, err);
         if (rc != ERR_OK)
             return rc;
     }
@@ -109,16 +125,11 @@ static int lead_to_take(const struct plan *p, int to)
 /* First places in what it has got, until it has its share of those. */
 static enum error_code lead(struct plan *p, int to, size_t share, struct error *err)
 {
-    node_id nodes[CLUSTER_REPLICAS_MAX];
     while (p->first[to] < share) {
         int shard = lead_to_take(p, to);
         if (shard < 0)
             break;
-        size_t n = plan_wanted(p, (shard_id)shard, nodes);
-        int place = cluster_map_place(p->m, (shard_id)shard, p->m->nodes[to].id);
-        memmove(&nodes[1], &nodes[0], (size_t)place * sizeof nodes[0]);
-        nodes[0] = p->m->nodes[to].id;
-        enum error_code rc = plan_want(p, (shard_id)shard, nodes, n, err);
+        enum error_code rc = make_leader(p, (shard_id)shard, p->m->nodes[to].id, err);
         if (rc != ERR_OK)
             return rc;
     }
@@ -237,4 +248,113 @@ enum error_code plan_replace(struct plan *p, const struct node_task_spec *q, str
             return rc;
     }
     return ERR_OK;
+}
+
+/* --- rebalance --- */
+
+static enum error_code restore_replicas(struct plan *p, struct error *err)
+{
+    node_id nodes[CLUSTER_REPLICAS_MAX];
+    for (shard_id i = 0; i < p->m->n_shards; i++) {
+        size_t n = plan_wanted(p, i, nodes);
+        while (n < p->m->n_replicas && (nodes[n] = taker_of(p, i)) != 0) {
+            enum error_code rc = plan_want(p, i, nodes, ++n, err);
+            if (rc != ERR_OK)
+                return rc;
+        }
+    }
+    return ERR_OK;
+}
+
+/* Moves replicas from the most to the least loaded node until they differ by at most one. No node
+ * both gives and takes, so no shorter series of moves gets there. */
+static enum error_code even_out_replicas(struct plan *p, struct error *err)
+{
+    for (;;) {
+        int to = -1;
+        for (int i = 0; i < p->m->n_nodes; i++) {
+            if (p->m->nodes[i].state == MAP_NODE_IN && (to < 0 || p->load[i] < p->load[to]))
+                to = i;
+        }
+        if (to < 0)
+            return ERR_OK;
+        struct move mv = move_to(p, to, p->m->n_shards / plan_nodes_in(p));
+        if (mv.score < 0)
+            return ERR_OK;
+        enum error_code rc = assign(p, mv, to, err);
+        if (rc != ERR_OK)
+            return rc;
+    }
+}
+
+/* The leaders that are being chosen. Nodes are indexes into m->nodes. */
+struct leaders {
+    int of_shard[CLUSTER_SHARDS_MAX];
+    int count[CLUSTER_NODES_MAX];
+};
+
+/* Moves one leadership from a node that leads most to a node that leads at least two fewer. The two
+ * may share no shard, so a breadth-first search finds the shortest chain of transfers (an
+ * augmenting path). False: there is none. */
+static bool shift_leader(const struct plan *p, struct leaders *l)
+{
+    int queue[CLUSTER_NODES_MAX], via[CLUSTER_NODES_MAX], n = 0, most = 0;
+    bool seen[CLUSTER_NODES_MAX] = {false};
+    for (int i = 0; i < p->m->n_nodes; i++)
+        most = l->count[i] > most ? l->count[i] : most;
+    for (int i = 0; i < p->m->n_nodes; i++) {
+        via[i] = -1; /* the shard that the node would take over */
+        if ((seen[i] = l->count[i] == most))
+            queue[n++] = i;
+    }
+    int at = 0;
+    for (; at < n && l->count[queue[at]] > most - 2; at++) {
+        for (int s = 0; s < p->m->n_shards; s++) {
+            for (int k = 0; l->of_shard[s] == queue[at] && k < p->m->shards[s].n_replicas; k++) {
+                int next = plan_node(p, p->m->shards[s].holders[k].node);
+                if (seen[next])
+                    continue;
+                seen[next] = true;
+                via[next] = s;
+                queue[n++] = next;
+            }
+        }
+    }
+    if (at == n)
+        return false;
+    int node = queue[at];
+    l->count[node]++;
+    while (via[node] >= 0) {
+        int giver = l->of_shard[via[node]];
+        l->of_shard[via[node]] = node;
+        node = giver;
+    }
+    l->count[node]--;
+    return true;
+}
+
+static enum error_code even_out_leaders(struct plan *p, struct error *err)
+{
+    struct leaders l = {.count = {0}};
+    for (shard_id i = 0; i < p->m->n_shards; i++) {
+        l.of_shard[i] = plan_node(p, p->m->shards[i].holders[0].node);
+        l.count[l.of_shard[i]]++;
+    }
+    while (shift_leader(p, &l))
+        continue;
+    enum error_code rc = ERR_OK;
+    for (shard_id i = 0; i < p->m->n_shards && rc == ERR_OK; i++) {
+        node_id node = p->m->nodes[l.of_shard[i]].id;
+        if (node != p->m->shards[i].holders[0].node)
+            rc = make_leader(p, i, node, err);
+    }
+    return rc;
+}
+
+enum error_code plan_rebalance(struct plan *p, struct error *err)
+{
+    enum error_code rc;
+    if ((rc = restore_replicas(p, err)) != ERR_OK || (rc = even_out_replicas(p, err)) != ERR_OK)
+        return rc;
+    return even_out_leaders(p, err);
 }

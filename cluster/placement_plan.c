@@ -1,4 +1,4 @@
-#include "placement_plan.h"
+#include "placement_internal.h"
 
 /* --- loads --- */
 
@@ -114,7 +114,7 @@ size_t plan_wanted(const struct plan *p, shard_id shard, node_id *out)
     return s->n_replicas;
 }
 
-static bool is_among(const node_id *nodes, size_t n, node_id node)
+bool plan_is_among(const node_id *nodes, size_t n, node_id node)
 {
     for (size_t i = 0; i < n; i++) {
         if (nodes[i] == node)
@@ -135,7 +135,8 @@ static enum error_code line_up(const struct plan *p, shard_id shard, const node_
             had ? *had : (struct map_replica){.node = nodes[i], .since = (uint32_t)p->m->epoch};
     }
     for (size_t i = 0; i < s->n_holders; i++) {
-        if (is_among(nodes, n, s->holders[i].node))
+        /* A replica that this same plan assigned does not exist yet. */
+        if (plan_is_among(nodes, n, s->holders[i].node) || s->holders[i].since == p->m->epoch)
             continue;
         if (out->n_holders == MAP_HOLDERS_MAX)
             return error_set(err, ERR_CONFLICT,
@@ -166,12 +167,16 @@ enum error_code plan_want(struct plan *p, shard_id shard, const node_id *nodes, 
 
 /* --- tasks --- */
 
+bool node_task_is_running(const struct node_task *t)
+{
+    return t->state == NODE_TASK_RUNNING || t->state == NODE_TASK_CANCELLING;
+}
+
 void plan_end_tasks(struct cluster_map *m, msec_t now_ms)
 {
     for (size_t i = 0; i < m->n_tasks; i++) {
         struct node_task *t = &m->tasks[i];
-        bool goes_on = t->state == NODE_TASK_RUNNING || t->state == NODE_TASK_CANCELLING;
-        if (!goes_on || cluster_map_task_left(m, t->id) > 0)
+        if (!node_task_is_running(t) || cluster_map_task_left(m, t->id) > 0)
             continue;
         t->state = t->state == NODE_TASK_RUNNING ? NODE_TASK_DONE : NODE_TASK_CANCELLED;
         t->ended_ms = now_ms;

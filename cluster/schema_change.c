@@ -1,6 +1,6 @@
 #include <cluster/schema_change.h>
 
-#include "config_sections.h"
+#include "config_internal.h"
 
 #include <stdarg.h>
 #include <stdio.h>

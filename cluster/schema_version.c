@@ -1,6 +1,6 @@
 #include <cluster/schema_version.h>
 
-#include "config_sections.h"
+#include "config_internal.h"
 
 #include <stdlib.h>
 

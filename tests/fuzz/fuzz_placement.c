@@ -31,7 +31,8 @@ static void try_on(struct cluster_map *m)
     uint32_t task;
     for (int kind = NODE_TASK_ADD; kind < NODE_TASK_KINDS && m->n_nodes > 0; kind++) {
         const struct node_task_spec q = {.kind = (enum node_task_kind)kind,
-                                         .node = m->nodes[0].id,
+                                         .node = kind == NODE_TASK_REBALANCE ? 0 : m->nodes[0].id,
+                                         .last_task = m->last_task,
                                          .other = kind == NODE_TASK_REPLACE ? 9 : 0};
         (void)node_task_begin(m, &q, 1, &task, NULL);
         must_come_back(m);

@@ -246,6 +246,42 @@ class NodesTest(unittest.TestCase):
         held = self.check_all()
         self.assertFalse(any(4 in nodes for nodes in held.values()))
 
+    def test_rebalance_does_what_it_showed(self):
+        self.open(nodes=4, replicas=1)
+        ctl = self.cluster.ctl
+        self.load(0)
+        self.assertIn("nothing to do", ctl("rebalance").stdout)
+        self.node("drain", "2", "--wait")  # node 1 gets its shard
+        self.node("replace", "3", "2", "--wait")
+        self.node("replace", "4", "1", "--wait")  # now node 1 has three shards, and node 2 has one
+        plan = json.loads(ctl("rebalance", "--simulate", "--json").stdout)
+        self.assertEqual([(n["replicas_before"], n["replicas_after"]) for n in plan["nodes"]], [(3, 2), (1, 2)])
+        (move,) = plan["moves"]
+        out = subprocess.run([f"{BIN}/oneidctl", "rebalance", "-c", self.cluster.file], stdin=subprocess.DEVNULL,
+                             capture_output=True, text=True)
+        self.assertEqual(out.returncode, 1)  # not confirmed
+        self.assertRegex(out.stdout, rf"shard {move['shard']} +nodes 1\* -> 2\*")
+        for node in (3, 4):
+            self.cluster.terminate(f"node-{node}")
+        loading = self.loading(1, 2, 3, 4, 5)
+        done = json.loads(ctl("rebalance", "--yes", "--wait", "--json").stdout)
+        self.finish((1, 2, 3, 4, 5), loading)
+        self.assertEqual((done["moves"], done["task"]["task"], done["task"]["state"]), ([move], 4, "done"))
+        self.assertIn("nothing to do", ctl("rebalance").stdout)
+        self.assertEqual(self.check_all(1)[move["shard"]], [2])
+
+    def test_rebalance_moves_leaders_and_reports_misplaced_ones(self):
+        self.open(nodes=4)
+        self.node("remove", "2", "--wait")  # the taker of its shard now leads two
+        self.node("remove", "4", "--wait")  # two nodes are left: node 1 leads one shard, node 3 leads three
+
+        def plan(*args):
+            return json.loads(self.cluster.ctl("rebalance", "--json", *args).stdout)
+        done = plan("--yes", "--wait")
+        self.assertEqual([sorted(m["before"]) == sorted(m["after"]) for m in done["moves"]], [True])
+        self.cluster.wait(lambda: not plan("--simulate")["misplaced_leaders"], "the leaders are where the map wants them")
+        self.assertEqual([n["leads"] for n in self.nodes()["nodes"]], [2, 2])
+
     def test_shards_without_replicas_move_too(self):
         self.open(nodes=1, replicas=1)
         self.load(0)

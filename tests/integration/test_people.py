@@ -126,7 +126,7 @@ class Changes(People, SharedClusterTest):
         self.send("pre4", 3, phone="13900120001")
         for name, expr in {"rich": "points > 550", "poor": "points < 100", "any": "points > 0"}.items():
             c.ctl("segment", "define", name, expr)
-        watch = ("watch", "any", "--once", "--json", "--token-file", os.path.join(c.folder, "token"))
+        watch = ("watch", "any", "--once", "--json", "--cursor-file", os.path.join(c.folder, "cursor"))
         c.ctl(*watch)
         seen = c.json("unlink", a, b, "--preview")
         self.assertEqual(seen["stays"].pop("segments"), {"rich": "leaves", "any": "remains"})

@@ -110,7 +110,7 @@ class SegmentsTest(ClusterTest):
         away = next(n for n in (1, 2, 3) if n != owner[0])
         self.cluster.kill(f"node-{away}")
         out = json.loads(self.segment("define", "s", "tag(b)", "--json").stdout)
-        self.assertEqual({owner[s] for s in out["carrying"]}, {away})
+        self.assertEqual({owner[s] for s in out["pending"]}, {away})
         self.cluster.start_node(away)
         self.cluster.wait_serving()
         self.assertEqual(self.cluster.json("count", "segment(s)", router=2)["count"], self.cluster.count("tag(b)"))

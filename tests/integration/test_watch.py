@@ -34,7 +34,7 @@ class Consumer:
 
     def take(self, line):
         e = json.loads(line)
-        if "token" in e:
+        if "cursor" in e:
             return
         position = (e["shard"], e["log_index"], e["one_id"])
         if position in self.positions:
@@ -51,8 +51,8 @@ class Consumer:
         self.__init__()
 
 
-def watch_once(cluster, consumer, name, token_file, *args):
-    out = cluster.ctl("watch", name, "--once", "--json", "--token-file", token_file, *args)
+def watch_once(cluster, consumer, name, cursor_file, *args):
+    out = cluster.ctl("watch", name, "--once", "--json", "--cursor-file", cursor_file, *args)
     for line in out.stdout.splitlines():
         consumer.take(line)
     return out
@@ -73,11 +73,11 @@ class WatchTest(ClusterTest):
 
     def setUp(self):
         super().setUp()
-        self.token = os.path.join(self.cluster.folder, "token")
+        self.cursor = os.path.join(self.cluster.folder, "cursor")
         self.told = Consumer()
 
     def once(self, name="vips", *args):
-        return watch_once(self.cluster, self.told, name, self.token, *args)
+        return watch_once(self.cluster, self.told, name, self.cursor, *args)
 
     def check(self, name="vips"):
         self.once(name)
@@ -88,12 +88,12 @@ class WatchTest(ClusterTest):
         c.ctl("segment", "define", "vips", "tag(vip)")
         c.events([tagged(i, "vip") for i in range(500)] + [event(ids={"phone": "13800000000", "openid": "o1"})])
         out = self.once("vips", "--from", "start", "--ids", "phone,openid").stdout
-        ids = {e["one_id"]: e["ids"] for e in map(json.loads, out.splitlines()) if "token" not in e}
+        ids = {e["one_id"]: e["ids"] for e in map(json.loads, out.splitlines()) if "cursor" not in e}
         first = c.json("get", "openid:o1")["one_id"]
         self.assertEqual(ids.pop(first), {"phone": ["+8613800000000"], "openid": ["o1"]})
         self.assertCountEqual(ids.values(), [{"phone": [f"+86138{i:08d}"], "openid": []} for i in range(1, 500)])
         c.events([tagged(0, "vip", on=False)])
-        out = c.ctl("watch", "vips", "--once", "--token-file", self.token, "--ids", "openid").stdout
+        out = c.ctl("watch", "vips", "--once", "--cursor-file", self.cursor, "--ids", "openid").stdout
         self.assertEqual(out.split()[1:], ["exit", first, "openid:o1"])
         self.assertIn("no namespace fax", c.ctl("watch", "vips", "--once", "--ids", "fax", check=False).stderr)
 
@@ -111,7 +111,7 @@ class WatchTest(ClusterTest):
             c.start_node(int(key[-1]))
         c.wait_serving()
         c.events([tagged(i, "blocked", False) for i in range(0, 100, 2)])
-        out = c.ctl("watch", "vips", "--once", "--json", "--token-file", self.token, router=2)
+        out = c.ctl("watch", "vips", "--once", "--json", "--cursor-file", self.cursor, router=2)
         for line in out.stdout.splitlines():
             self.told.take(line)
         self.check()
@@ -143,16 +143,16 @@ class WatchTest(ClusterTest):
         p = subprocess.Popen([f"{BIN}/oneidctl", "watch", "vips", "-c", c.file, "--from", "start", "--json"],
                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(p.kill)
-        self.assertIn("token", json.loads(p.stdout.readline()))  # it has begun
+        self.assertIn("cursor", json.loads(p.stdout.readline()))  # it has begun
         c.events([tagged(1, "vip")])
         self.assertEqual(json.loads(p.stdout.readline())["event"], "enter")
-        token = json.loads(p.stdout.readline())["token"]
+        cursor = json.loads(p.stdout.readline())["cursor"]
         c.events([tagged(1, "vip", False)])
         self.assertEqual(json.loads(p.stdout.readline())["event"], "exit")
         p.send_signal(signal.SIGINT)
         out, err = p.communicate(timeout=60)
         self.assertEqual(p.returncode, 0, out + err)
-        again = c.ctl("watch", "vips", "--once", "--from", token).stdout
+        again = c.ctl("watch", "vips", "--once", "--from", cursor).stdout
         self.assertRegex(again, r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z  exit   [0-9a-f]{16}\n$")
 
     def test_mistakes_have_clear_errors(self):
@@ -160,17 +160,17 @@ class WatchTest(ClusterTest):
         c.ctl("segment", "define", "vips", "tag(vip)")
         c.ctl("segment", "define", "others", "tag(other)")
         self.once("vips", "--from", "start")
-        with open(self.token, encoding="ascii") as f:
-            token = f.read().strip()
+        with open(self.cursor, encoding="ascii") as f:
+            cursor = f.read().strip()
         for name, words, text in (("nobody", [], "not found"), ("vips", ["--from", "xyz"], "token"),
-                                  ("vips", ["--from", token[:-2]], "token"),
-                                  ("others", ["--from", token], "another segment"),
+                                  ("vips", ["--from", cursor[:-2]], "token"),
+                                  ("others", ["--from", cursor], "another segment"),
                                   ("x" * 65, [], "64 bytes")):
             out = c.ctl("watch", name, "--once", *words, check=False)
             self.assertEqual(out.returncode, 1, out.stdout)
             self.assertIn(text, out.stderr)
         c.ctl("segment", "drop", "vips")
-        out = c.ctl("watch", "vips", "--once", "--token-file", self.token, check=False)
+        out = c.ctl("watch", "vips", "--once", "--cursor-file", self.cursor, check=False)
         self.assertEqual(out.returncode, 1)
         self.assertIn("not found", out.stderr)
 
@@ -180,7 +180,7 @@ class WatchTest(ClusterTest):
         self.once("vips", "--from", "start")
         c.ctl("watch", "vips", "--stop")
         c.events([tagged(i, "vip") for i in range(20)])
-        out = c.ctl("watch", "vips", "--once", "--token-file", self.token, check=False)
+        out = c.ctl("watch", "vips", "--once", "--cursor-file", self.cursor, check=False)
         self.assertEqual(out.returncode, 1)
         self.assertIn("not kept any more", out.stderr)
         self.told.forget()
@@ -193,30 +193,30 @@ class BoundTest(unittest.TestCase):
     def test_a_consumer_that_was_away_too_long_is_told_so(self):
         c = Cluster(nodes=1, shards=2, limits="limits: {watch_events: 1000}\n").start()
         self.addCleanup(c.stop)
-        token, told = os.path.join(c.folder, "token"), Consumer()
+        cursor, told = os.path.join(c.folder, "cursor"), Consumer()
         c.ctl("segment", "define", "vips", "tag(vip)")
-        watch_once(c, told, "vips", token, "--from", "start")
+        watch_once(c, told, "vips", cursor, "--from", "start")
         for _ in range(2):
             c.events([tagged(i, "vip") for i in range(1500)])
             c.events([tagged(i, "vip", False) for i in range(1200)])
-        out = c.ctl("watch", "vips", "--once", "--token-file", token, check=False)
+        out = c.ctl("watch", "vips", "--once", "--cursor-file", cursor, check=False)
         self.assertEqual(out.returncode, 1)
         self.assertIn("not kept any more", out.stderr)
         told.forget()
-        watch_once(c, told, "vips", token, "--from", "start")
+        watch_once(c, told, "vips", cursor, "--from", "start")
         self.assertEqual(told.members, listed(c, "segment(vips)"))
         self.assertEqual(len(told.members), 300)
 
 
 class CrashTest(unittest.TestCase):
     """kill -9 of nodes and routers in the middle of an import, with checkpoints all the time, and a consumer
-    that is killed as well and goes on from its token."""
+    that is killed as well and goes on from its cursor."""
 
     def setUp(self):
         limits = "limits: {checkpoint_seconds: 1}\n"
         self.cluster = Cluster(nodes=2, shards=4, routers=2, schema=SCHEMA, limits=limits).start()
         self.addCleanup(self.cluster.stop)
-        self.token = os.path.join(self.cluster.folder, "token")
+        self.cursor = os.path.join(self.cluster.folder, "cursor")
         self.told = Consumer()
         self.rng = random.Random(int(os.environ.get("ONEID_WATCH_SEED", "1")))
 
@@ -236,15 +236,15 @@ class CrashTest(unittest.TestCase):
         return path
 
     def consume_some(self):
-        """Follows for a few lines and is then killed: its token may be older than what it has told."""
-        p = subprocess.Popen([f"{BIN}/oneidctl", "watch", "vips", "-c", self.cluster.file, "--json", "--token-file", self.token],
+        """Follows for a few lines and is then killed: its cursor may be older than what it has told."""
+        p = subprocess.Popen([f"{BIN}/oneidctl", "watch", "vips", "-c", self.cluster.file, "--json", "--cursor-file", self.cursor],
                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         lines = self.rng.randrange(1, 400)
         for line in p.stdout:
             self.told.take(line)
             lines -= 1
             if lines == 0:
-                p.kill()  # what it had printed is read all the same: its token may cover it
+                p.kill()  # what it had printed is read all the same: its cursor may cover it
                 break
         for line in p.stdout:
             if line.endswith("\n"):
@@ -255,7 +255,7 @@ class CrashTest(unittest.TestCase):
     def test_kills_lose_nothing(self):
         c = self.cluster
         c.ctl("segment", "define", "vips", "tag(vip) and points >= 2")
-        watch_once(c, self.told, "vips", self.token, "--from", "start")
+        watch_once(c, self.told, "vips", self.cursor, "--from", "start")
         path = self.changes(int(os.environ.get("ONEID_WATCH_EVENTS", "12000")))
         importer = c.importer(path)
         for _ in range(10):
@@ -271,9 +271,9 @@ class CrashTest(unittest.TestCase):
             c.wait_serving()
             c.wait(lambda: c.ctl("import", path, check=False).returncode == 0, "the changes are in")
         c.wait(lambda: c.stats()["merging"] == 0, "no merge in flight")
-        c.wait(lambda: not c.ctl("watch", "vips", "--once", "--token-file", self.token + ".x", check=False).returncode,
+        c.wait(lambda: not c.ctl("watch", "vips", "--once", "--cursor-file", self.cursor + ".x", check=False).returncode,
                "all shards answer")
-        watch_once(c, self.told, "vips", self.token)
+        watch_once(c, self.told, "vips", self.cursor)
         self.assertEqual(self.told.members, listed(c, "segment(vips)"))
         self.assertGreater(self.told.events, 1000)
         for key in c.logs:

@@ -21,9 +21,10 @@ static node_id any_node(struct world *w)
 /* Many of these make no sense, and are refused. */
 static struct node_task_spec any_task(struct world *w)
 {
-    struct node_task_spec q = {.kind = world_between(w, NODE_TASK_ADD, NODE_TASK_REPLACE)};
+    struct node_task_spec q = {.kind = world_between(w, NODE_TASK_ADD, NODE_TASK_REBALANCE)};
 
-    q.node = any_node(w);
+    q.last_task = groups_map(w)->last_task;
+    q.node = q.kind == NODE_TASK_REBALANCE ? 0 : any_node(w);
     while (q.kind == NODE_TASK_REPLACE && (q.other == 0 || q.other == q.node))
         q.other = any_node(w);
     if (q.kind == NODE_TASK_ADD || q.other)

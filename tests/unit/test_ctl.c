@@ -95,6 +95,12 @@ static void test_wrong_usage_says_what_is_wrong(void **state)
     } BAD[] = {
         {"", "a command is missing"},
         {"nothing", "unknown command nothing"},
+        {"add-node 4", "use: oneidctl node add ID ENDPOINT"},
+        {"reshard --cluster-yes", "use: oneidctl rebalance"},
+        {"cuont x", "did you mean count?"},
+        {"coun x", "did you mean count?"},
+        {"counts x", "did you mean count?"},
+        {"caunt x", "did you mean count?"},
         {"count", "EXPR is missing"},
         {"count a b", "too many arguments"},
         {"count a b c d e", "too many arguments"},

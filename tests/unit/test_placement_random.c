@@ -23,6 +23,7 @@ struct trial {
 static struct trial t;
 static uint64_t seed;
 static unsigned n_done[KINDS], n_refused[KINDS], n_same, n_cancelled, n_overridden, n_settled;
+static unsigned n_copied, n_restored;
 
 #define MUST(what)                                                                                 \
     do {                                                                                           \
@@ -197,7 +198,7 @@ static void begin(void)
     static char listen[32];
     node_id node = (node_id)(1 + rng_below(&t.rng, NODES));
     node_id other = (node_id)(1 + rng_below(&t.rng, NODES));
-    enum node_task_kind kind = (enum node_task_kind)(1 + rng_below(&t.rng, KINDS - 1));
+    enum node_task_kind kind = (enum node_task_kind)(1 + rng_below(&t.rng, NODE_TASK_REPLACE));
     struct map_change c = {.op = MAP_CHANGE_BEGIN, .request = {.kind = kind, .node = node}};
     node_id comer = kind == NODE_TASK_REPLACE ? other : node;
     uint32_t task;
@@ -221,6 +222,51 @@ static void begin(void)
     uint32_t same;
     MUST(change(&c, &same) == ERR_OK && same == task);
     MUST(memcmp(&once, &t.m, sizeof once) == 0);
+}
+
+/* Loads differ by at most one, no replica is missing, and no smaller plan achieves that. */
+static void check_balanced(void)
+{
+    size_t n_in = 0, total = 0, had = 0, excess = 0, deficit = 0, copies = 0, leads;
+    for (size_t i = 0; i < t.m.n_nodes; i++)
+        n_in += t.m.nodes[i].state == MAP_NODE_IN;
+    for (shard_id i = 0; i < t.m.n_shards; i++) {
+        const struct map_shard *s = &t.m.shards[i];
+        MUST(s->n_replicas == (n_in < t.m.n_replicas ? n_in : t.m.n_replicas));
+        total += s->n_replicas;
+        had += t.before.shards[i].n_replicas;
+        copies += (size_t)(s->n_holders - t.before.shards[i].n_holders);
+    }
+    for (size_t i = 0; i < t.m.n_nodes; i++) {
+        if (t.m.nodes[i].state != MAP_NODE_IN)
+            continue;
+        size_t low = total / n_in, high = (total + n_in - 1) / n_in;
+        size_t was = placement_load(&t.before, t.m.nodes[i].id, &leads);
+        size_t load = placement_load(&t.m, t.m.nodes[i].id, &leads);
+        MUST(load >= low && load <= high);
+        MUST(leads >= t.m.n_shards / n_in && leads <= (t.m.n_shards + n_in - 1) / n_in);
+        excess += was > high ? was - high : 0;
+        deficit += was < low ? low - was : 0;
+    }
+    excess += total - had;
+    MUST(copies == (excess > deficit ? excess : deficit));
+    n_copied += copies > total - had;
+    n_restored += total > had;
+}
+
+static void rebalance(void)
+{
+    struct map_change c = {.op = MAP_CHANGE_BEGIN,
+                           .request = {.kind = NODE_TASK_REBALANCE, .last_task = t.m.last_task}};
+    uint32_t task, same;
+    bool is_busy = count_running(&t.m) > 0;
+    MUST(change(&c, &task) == (is_busy ? ERR_CONFLICT : ERR_OK));
+    n_refused[NODE_TASK_REBALANCE] += is_busy;
+    n_done[NODE_TASK_REBALANCE] += !is_busy;
+    if (is_busy)
+        return;
+    check_balanced();
+    MUST(change(&c, &same) == ERR_OK && same == task && t.m.epoch == t.before.epoch);
 }
 
 /* What moved for it wants what was settled, as far as those nodes take replicas. */
@@ -286,6 +332,9 @@ static void step(void)
     case 5:
         settle_late(shard);
         break;
+    case 6:
+        rebalance();
+        break;
     default:
         settle(shard);
     }
@@ -343,6 +392,10 @@ static void test_placement_holds_under_random_changes(void **state)
         for (int i = 0; i < STEPS; i++)
             step();
         finish();
+        rebalance();
+        finish();
+        rebalance(); /* finds nothing to do */
+        MUST(count_running(&t.m) == 0);
     }
     /* All that is to be tried was. */
     for (int kind = NODE_TASK_ADD; kind < KINDS; kind++) {
@@ -350,7 +403,7 @@ static void test_placement_holds_under_random_changes(void **state)
         assert_true(n_refused[kind] > SEEDS / 4);
     }
     assert_true(n_cancelled > SEEDS / 2 && n_overridden > SEEDS / 2 && n_settled > SEEDS);
-    assert_true(n_same > 0);
+    assert_true(n_same > 0 && n_copied > 0 && n_restored > 0);
 }
 
 int main(void)

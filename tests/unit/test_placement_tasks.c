@@ -315,6 +315,75 @@ static void test_apply_does_what_a_change_says(void **state)
     expect_unchanged();
 }
 
+/* --- rebalance --- */
+
+static enum error_code rebalance(uint32_t last_task, uint32_t *task)
+{
+    struct node_task_spec q = {.kind = NODE_TASK_REBALANCE, .last_task = last_task};
+    before = m;
+    return node_task_begin(&m, &q, NOW, task, NULL);
+}
+
+static void put_shard(shard_id shard, node_id a, node_id b)
+{
+    m.shards[shard] =
+        (struct map_shard){.n_replicas = 2, .n_holders = 2, .holders = {{0, a, 1}, {0, b, 2}}};
+}
+
+static void test_rebalance_runs_only_on_the_map_it_was_planned_with(void **state)
+{
+    (void)state;
+    uint32_t task;
+    first_map(8, 3, 1);
+    refuse(NODE_TASK_REBALANCE, 1, 0, "", ERR_INVALID, "takes no node");
+    uint32_t add = fresh(NODE_TASK_ADD, 4, 0, "tcp://10.0.0.1:4");
+    assert_int_equal(rebalance(add, &task), ERR_CONFLICT); /* the add is running */
+    expect_unchanged();
+    settle_all();
+    refuse(NODE_TASK_REBALANCE, 0, 0, "", ERR_CONFLICT, "plan again");
+    assert_int_equal(rebalance(add, &task), ERR_OK);
+    assert_int_equal(state_of(task), NODE_TASK_DONE);
+    assert_int_equal(cluster_map_task(&m, task)->n_shards, 0);
+    assert_int_equal(rebalance(add, &task), ERR_OK); /* a retry */
+    assert_int_equal(task, add + 1);
+    expect_unchanged();
+    again(NODE_TASK_ADD, 4, 0, "", add);
+}
+
+static void test_rebalance_chains_leadership_transfers_and_can_be_cancelled(void **state)
+{
+    (void)state;
+    uint32_t task;
+    first_map(4, 4, 2);
+    put_shard(0, 1, 2); /* node 1 leads two shards, node 3 none, and they share no shard */
+    put_shard(1, 1, 4);
+    put_shard(2, 2, 3);
+    put_shard(3, 4, 3);
+    assert_int_equal(rebalance(0, &task), ERR_OK);
+    assert_int_equal(cluster_map_task(&m, task)->n_shards, 2);
+    expect_wanted(0, 2, 1, 0);
+    expect_wanted(2, 3, 2, 0);
+    cancel(task);
+    settle_all();
+    assert_int_equal(state_of(task), NODE_TASK_CANCELLED);
+    expect_wanted(0, 1, 2, 0);
+    expect_wanted(2, 2, 3, 0);
+}
+
+static void test_rebalance_restores_replicas_in_the_largest_map(void **state)
+{
+    (void)state;
+    uint32_t task;
+    first_map(CLUSTER_SHARDS_MAX, CLUSTER_NODES_MAX, 3);
+    for (shard_id i = 0; i < m.n_shards; i++)
+        put_shard(i, 1, 2);
+    assert_int_equal(rebalance(0, &task), ERR_OK);
+    for (size_t i = 0; i < m.n_nodes; i++) {
+        assert_int_equal(load_of(m.nodes[i].id), 12);
+        assert_int_equal(firsts_of(m.nodes[i].id), 4);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -332,6 +401,9 @@ int main(void)
         cmocka_unit_test(test_epochs_and_ids_that_are_used_up_are_refused),
         cmocka_unit_test(test_times_are_never_the_not_yet_of_a_task),
         cmocka_unit_test(test_apply_does_what_a_change_says),
+        cmocka_unit_test(test_rebalance_runs_only_on_the_map_it_was_planned_with),
+        cmocka_unit_test(test_rebalance_chains_leadership_transfers_and_can_be_cancelled),
+        cmocka_unit_test(test_rebalance_restores_replicas_in_the_largest_map),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

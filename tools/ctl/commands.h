@@ -29,6 +29,7 @@ int run_check(const struct options *o);
 int run_fix(const struct options *o);
 int run_leader(const struct options *o);
 int run_node(const struct options *o);
+int run_rebalance(const struct options *o);
 int run_schema(const struct options *o);
 int run_config(const struct options *o);
 int run_keygen(const struct options *o);

@@ -1,6 +1,6 @@
 /* export: members and chosen fields, page by page, in bounded memory. The next page is asked for
  * before this one is written. A file is there when it is whole; standard output ends with a page
- * whenever it stops, and the token of the next one is told. */
+ * whenever it stops, and the cursor of the next one is told. */
 #include "export.h"
 
 #include "commands.h"

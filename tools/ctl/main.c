@@ -50,6 +50,12 @@ static const char NODE_HELP[] =
     "  --wait             until the task has ended, with its progress on standard error; the exit\n"
     "                     status says whether it did what was asked for\n";
 
+static const char REBALANCE_HELP[] =
+    "Also restores missing replicas. Shows the plan, asks, then begins a node task.\n\n"
+    "  --simulate         only show the plan\n"
+    "  --yes              do not ask for confirmation\n"
+    "  --wait             wait until the task ends\n";
+
 static const char SCHEMA_HELP[] =
     "  schema show    the one that the cluster goes by, as sections of a cluster file\n"
     "  schema diff    what the cluster file (-c FILE) would change, and what it would do\n"
@@ -60,8 +66,8 @@ static const char SCHEMA_HELP[] =
 
 static const char WATCH_HELP[] =
     "  --from WHERE       now (default): what comes; start: everybody in it, then what comes;\n"
-    "                     or a token that an earlier watch gave\n"
-    "  --token-file FILE  the token is written there after each batch that was printed; a watch\n"
+    "                     or a cursor that an earlier watch gave\n"
+    "  --cursor-file FILE  the cursor is written there after each batch that was printed; a watch\n"
     "                     without --from goes on from it\n"
     "  --ids NS,NS,...    also prints each member's identities of these namespaces\n"
     "  --once             ends when nothing more is there\n"
@@ -165,6 +171,8 @@ static const struct command COMMANDS[] = {
      run_leader},
     {"node", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_WAIT,
      "Nodes: list, add, drain, remove, replace, tasks, task, cancel", NODE_HELP, run_node},
+    {"rebalance", "", 0, TAKES_ROUTER | TAKES_SIMULATE | TAKES_YES | TAKES_WAIT,
+     "Even out replicas and leaders across the nodes", REBALANCE_HELP, run_rebalance},
     {"schema", "VERB", 1, TAKES_ROUTER | TAKES_YES | TAKES_CONVERT,
      "Identities, traits, events and limits of the running cluster: show, diff, apply", SCHEMA_HELP,
      run_schema},

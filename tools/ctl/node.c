@@ -16,7 +16,7 @@ enum { LOOKS = 5, LOOK_MS = 400 }; /* for a node that a link is being made to */
 enum caution { CAUTION_NONE, CAUTION_WARN, CAUTION_REFUSE };
 
 /* What was asked for. */
-struct wish {
+struct node_args {
     const struct options *o;
     uint16_t node, other;
     const char *endpoint; /* NULL: none was given, nor is any known */
@@ -57,7 +57,7 @@ static bool is_in_map(struct session *s, uint16_t node)
 
 /* The endpoint of a node that comes in: as it was given, else as the map has it, which needs no
  * word, else as the cluster file has it. False: none is known. */
-static bool find_endpoint(struct session *s, struct wish *w, uint16_t node)
+static bool find_endpoint(struct session *s, struct node_args *w, uint16_t node)
 {
     const char *named = endpoint_in_file(s, node);
     if (!w->endpoint) {
@@ -71,7 +71,7 @@ static bool find_endpoint(struct session *s, struct wish *w, uint16_t node)
     return true;
 }
 
-static int endpoint_is_missing(const struct wish *w, uint16_t node)
+static int endpoint_is_missing(const struct node_args *w, uint16_t node)
 {
     complain("node %s: expected the endpoint of node %u, which neither the cluster nor %s names",
              w->o->args[0], node, w->o->config);
@@ -79,7 +79,7 @@ static int endpoint_is_missing(const struct wish *w, uint16_t node)
 }
 
 /* True: the node may go. Where it keeps its data until that is elsewhere, a warning is enough. */
-static bool may_go(const struct wish *w, enum caution caution)
+static bool may_go(const struct node_args *w, enum caution caution)
 {
     static struct cluster_status v; /* large */
     struct guard g;
@@ -125,95 +125,91 @@ static void warn_if_away(struct session *s, uint16_t node)
 
 /* --- tasks --- */
 
-static void print_task(const struct options *o, const struct oneid_map *m,
-                       const struct oneid_task *t)
+/* `outer`: the open JSON object that gets the task; NULL: the task is the whole output. */
+static void print_task(const struct options *o, const struct oneid_map *m, uint32_t task,
+                       struct emit *outer)
 {
-    struct emit e;
-    if (!o->json) {
-        node_show_task(t);
-        return;
-    }
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    node_emit_task(&e, t);
-    emit_unsigned(&e, "map_epoch", m->epoch);
-    emit_end(&e);
-}
-
-/* As it is now, after a wait, even an interrupted one. */
-static void print_again(struct session *s, const struct options *o, uint32_t task)
-{
-    struct oneid_result *r = oneid_wait(oneid_nodes(s->client, true, 0));
-    const struct oneid_map *m = oneid_result_map(r);
     const struct oneid_task *t = m ? task_find(m, task) : NULL;
-    if (t)
-        print_task(o, m, t);
-    oneid_result_free(r);
+    struct emit own, *e = outer ? outer : &own;
+    if (t && !o->json)
+        node_show_task(t);
+    if (!t || !o->json)
+        return;
+    emit_init(&own, stdout);
+    emit_object(e, outer ? "task" : NULL);
+    node_emit_task(e, t);
+    emit_unsigned(e, "map_epoch", m->epoch);
+    emit_end(e);
 }
 
-/* Tells what a call that begins or ends a task gave, and waits for it where that was asked for. */
-static int follow(struct session *s, const struct options *o, const struct oneid_result *r,
-                  uint16_t newcomer, bool cancelled)
+/* Prints the task that the call began or cancelled, and obeys --wait. */
+static int submit(struct session *s, const struct options *o, struct oneid_call *call,
+                  uint16_t new_node, bool cancelled, struct emit *outer)
 {
+    struct oneid_result *r = session_wait(call);
     const struct oneid_map *m = oneid_result_map(r);
-    const struct oneid_task *t = m ? task_find(m, oneid_result_task(r)) : NULL;
+    uint32_t task = oneid_result_task(r);
     int rc = result_check(r);
-    if (rc != EXIT_OK)
+    if (rc == EXIT_OK && (!m || !task_find(m, task))) {
+        complain("the router's answer names no task: see oneidctl node tasks");
+        rc = EXIT_PROBLEM;
+    }
+    if (rc != EXIT_OK) {
+        oneid_result_free(r);
         return rc;
-    if (!t) {
-        complain("the router does not say which task that is");
-        return EXIT_PROBLEM;
     }
     bool prints_later = o->json && o->wait; /* one value on standard output */
     if (!prints_later)
-        print_task(o, m, t);
+        print_task(o, m, task, outer);
     (void)fflush(stdout);
-    if (newcomer)
-        warn_if_away(s, newcomer);
+    if (new_node)
+        warn_if_away(s, new_node);
     if (o->wait)
-        rc = node_wait(s, m, oneid_result_task(r), cancelled);
-    if (prints_later)
-        print_again(s, o, oneid_result_task(r));
-    return rc;
-}
-
-static int submit(struct session *s, const struct options *o, struct oneid_call *call,
-                  uint16_t newcomer, bool cancelled)
-{
-    struct oneid_result *r = session_wait(call);
-    int rc = follow(s, o, r, newcomer, cancelled);
+        rc = node_wait(s, m, task, cancelled);
     oneid_result_free(r);
+    if (prints_later) { /* also after Ctrl-C */
+        r = oneid_wait(oneid_nodes(s->client, true, 0));
+        print_task(o, oneid_result_map(r), task, outer);
+        oneid_result_free(r);
+    }
     return rc;
 }
 
-static int run_add(struct session *s, struct wish *w)
+int node_submit(struct session *s, const struct options *o, struct oneid_call *call, struct emit *e)
+{
+    interrupt_watch(s->client);
+    return submit(s, o, call, 0, false, e);
+}
+
+static int run_add(struct session *s, struct node_args *w)
 {
     if (!find_endpoint(s, w, w->node))
         return endpoint_is_missing(w, w->node);
-    return submit(s, w->o, oneid_node_add(s->client, w->node, w->endpoint, 0), w->node, false);
+    return submit(s, w->o, oneid_node_add(s->client, w->node, w->endpoint, 0), w->node, false,
+                  NULL);
 }
 
-static int run_drain(struct session *s, struct wish *w)
+static int run_drain(struct session *s, struct node_args *w)
 {
-    return submit(s, w->o, oneid_node_drain(s->client, w->node, 0), 0, false);
+    return submit(s, w->o, oneid_node_drain(s->client, w->node, 0), 0, false, NULL);
 }
 
-static int run_remove(struct session *s, struct wish *w)
+static int run_remove(struct session *s, struct node_args *w)
 {
-    return submit(s, w->o, oneid_node_remove(s->client, w->node, 0), 0, false);
+    return submit(s, w->o, oneid_node_remove(s->client, w->node, 0), 0, false, NULL);
 }
 
-static int run_replace(struct session *s, struct wish *w)
+static int run_replace(struct session *s, struct node_args *w)
 {
     if (!find_endpoint(s, w, w->other))
         return endpoint_is_missing(w, w->other);
     return submit(s, w->o, oneid_node_replace(s->client, w->node, w->other, w->endpoint, 0),
-                  w->other, false);
+                  w->other, false, NULL);
 }
 
 static int run_cancel(struct session *s, const struct options *o, uint32_t task)
 {
-    return submit(s, o, oneid_node_cancel(s->client, task, 0), 0, true);
+    return submit(s, o, oneid_node_cancel(s->client, task, 0), 0, true, NULL);
 }
 
 /* --- what there is --- */
@@ -310,7 +306,7 @@ static const struct verb {
     /* One of these: what there is; a task by its id; a node, and perhaps another one. */
     int (*show)(struct session *s, const struct options *o);
     int (*task)(struct session *s, const struct options *o, uint32_t task);
-    int (*node)(struct session *s, struct wish *w);
+    int (*node)(struct session *s, struct node_args *w);
     size_t at_endpoint; /* the word that is one; 0: none is */
     enum caution caution;
 } VERBS[] = {
@@ -334,7 +330,7 @@ static const struct verb *find_verb(const char *name)
 }
 
 /* The words behind the verb. False: not what it takes, which has been told. */
-static bool take_words(const struct options *o, const struct verb *v, struct wish *w,
+static bool take_words(const struct options *o, const struct verb *v, struct node_args *w,
                        uint32_t *task)
 {
     if (v->task) {
@@ -354,7 +350,7 @@ static bool take_words(const struct options *o, const struct verb *v, struct wis
 static int run_verb(const struct options *o, const struct verb *v)
 {
     struct session s;
-    struct wish w = {.o = o};
+    struct node_args w = {.o = o};
     uint32_t task = 0;
     if (!take_words(o, v, &w, &task))
         return EXIT_USAGE;

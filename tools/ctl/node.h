@@ -6,6 +6,12 @@
 
 #include <json/emit.h>
 
+/* --- node.c --- */
+/* Waits for a call that begins a task, prints the task, and obeys --wait. With --json the task goes
+ * into the open object `e`, under the key "task". Ctrl-C ends the wait, not the task. */
+int node_submit(struct session *s, const struct options *o, struct oneid_call *call,
+                struct emit *e);
+
 /* --- node_show.c --- */
 /* "replace node 3 by node 5" */
 void task_describe(const struct oneid_task *t, char *out, size_t size);

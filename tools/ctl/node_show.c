@@ -8,7 +8,8 @@
 static const char *const KINDS[] = {[ONEID_TASK_ADD] = "add",
                                     [ONEID_TASK_DRAIN] = "drain",
                                     [ONEID_TASK_REMOVE] = "remove",
-                                    [ONEID_TASK_REPLACE] = "replace"};
+                                    [ONEID_TASK_REPLACE] = "replace",
+                                    [ONEID_TASK_REBALANCE] = "rebalance"};
 static const char *const STATES[] = {[ONEID_TASK_RUNNING] = "running",
                                      [ONEID_TASK_DONE] = "done",
                                      [ONEID_TASK_CANCELLING] = "cancelling",
@@ -35,6 +36,8 @@ void task_describe(const struct oneid_task *t, char *out, size_t size)
 {
     if (t->kind == ONEID_TASK_REPLACE)
         (void)snprintf(out, size, "replace node %u by node %u", t->node, t->other);
+    else if (t->kind == ONEID_TASK_REBALANCE)
+        (void)snprintf(out, size, "%s", KINDS[t->kind]);
     else
         (void)snprintf(out, size, "%s node %u", KINDS[t->kind], t->node);
 }
@@ -68,7 +71,8 @@ void node_emit_task(struct emit *e, const struct oneid_task *t)
     emit_unsigned(e, "task", t->id);
     emit_string(e, "kind", KINDS[t->kind]);
     emit_string(e, "state", STATES[t->state]);
-    emit_unsigned(e, "node", t->node);
+    if (t->node)
+        emit_unsigned(e, "node", t->node);
     if (t->other)
         emit_unsigned(e, "other", t->other);
     emit_unsigned(e, "shards", t->n_shards);

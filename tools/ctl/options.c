@@ -12,101 +12,68 @@ enum {
     IN_FLIGHT_MAX = 65536
 };
 
-enum option_id {
-    OPTION_CONFIG,
-    OPTION_ROUTER,
-    OPTION_DEADLINE,
-    OPTION_JSON,
-    OPTION_HELP,
-    OPTION_VERSION,
-    OPTION_LIMIT,
-    OPTION_CURSOR,
-    OPTION_BY,
-    OPTION_REJECTS,
-    OPTION_IN_FLIGHT,
-    OPTION_EXPLAIN,
-    OPTION_COUNTS,
-    OPTION_FIELDS,
-    OPTION_IDS,
-    OPTION_FORMAT,
-    OPTION_OUT,
-    OPTION_FROM,
-    OPTION_TOKEN_FILE,
-    OPTION_ONCE,
-    OPTION_STOP,
-    OPTION_KEY,
-    OPTION_SERVER_KEY,
-    OPTION_NAME,
-    OPTION_ROLES,
-    OPTION_MASK,
-    OPTION_WRITE,
-    OPTION_WATCH,
-    OPTION_RATE,
-    OPTION_RAW,
-    OPTION_ALL,
-    OPTION_STALE,
-    OPTION_WAIT,
-    OPTION_YES,
-    OPTION_CONVERT,
-    OPTION_PREVIEW,
-    OPTION_FORCE,
-    OPTION_FOREVER,
-    OPTION_DOT,
-    OPTION_TO,
-    OPTION_QUICK,
-    OPTION_KEYS
+enum option_type {
+    OPTION_FLAG,
+    OPTION_TEXT,
+    OPTION_TEXT_ONCE, /* a second --mask must not silently replace the first */
+    OPTION_NUMBER,
+    OPTION_ROUTER
 };
 
 struct option {
-    const char *name, *short_name; /* without, with one dash; the latter may be NULL */
-    enum option_id id;
-    bool has_value;
+    const char *name; /* without dashes */
+    enum option_type type;
+    size_t field;   /* offset in struct options */
     unsigned takes; /* 0: every command takes it */
+    uint32_t max;   /* of a number */
 };
 
+#define AT(field) offsetof(struct options, field)
+
 static const struct option OPTIONS[] = {
-    {"config", "-c", OPTION_CONFIG, true, 0},
-    {"router", NULL, OPTION_ROUTER, true, TAKES_ROUTER},
-    {"deadline", NULL, OPTION_DEADLINE, true, TAKES_ROUTER},
-    {"json", NULL, OPTION_JSON, false, 0},
-    {"help", "-h", OPTION_HELP, false, 0},
-    {"version", NULL, OPTION_VERSION, false, 0},
-    {"limit", NULL, OPTION_LIMIT, true, TAKES_LIMIT},
-    {"cursor", NULL, OPTION_CURSOR, true, TAKES_CURSOR},
-    {"by", NULL, OPTION_BY, true, TAKES_BY},
-    {"rejects", NULL, OPTION_REJECTS, true, TAKES_REJECTS},
-    {"in-flight", NULL, OPTION_IN_FLIGHT, true, TAKES_IN_FLIGHT},
-    {"explain", NULL, OPTION_EXPLAIN, false, TAKES_EXPLAIN},
-    {"counts", NULL, OPTION_COUNTS, false, TAKES_COUNTS},
-    {"fields", NULL, OPTION_FIELDS, true, TAKES_FIELDS},
-    {"ids", NULL, OPTION_IDS, true, TAKES_IDS},
-    {"format", NULL, OPTION_FORMAT, true, TAKES_EXPORT},
-    {"raw", NULL, OPTION_RAW, false, TAKES_EXPORT},
-    {"out", NULL, OPTION_OUT, true, TAKES_OUT},
-    {"from", NULL, OPTION_FROM, true, TAKES_WATCH},
-    {"token-file", NULL, OPTION_TOKEN_FILE, true, TAKES_WATCH},
-    {"once", NULL, OPTION_ONCE, false, TAKES_WATCH},
-    {"stop", NULL, OPTION_STOP, false, TAKES_WATCH},
-    {"key", NULL, OPTION_KEY, true, TAKES_ROUTER},
-    {"server-key", NULL, OPTION_SERVER_KEY, true, TAKES_ROUTER},
-    {"name", NULL, OPTION_NAME, true, TAKES_KEYGEN},
-    {"roles", NULL, OPTION_ROLES, true, TAKES_KEYGEN},
-    {"mask", NULL, OPTION_MASK, true, TAKES_KEYGEN},
-    {"write", NULL, OPTION_WRITE, true, TAKES_KEYGEN},
-    {"watch", NULL, OPTION_WATCH, true, TAKES_KEYGEN},
-    {"rate", NULL, OPTION_RATE, true, TAKES_KEYGEN},
-    {"all", NULL, OPTION_ALL, false, TAKES_KEYGEN},
-    {"stale", NULL, OPTION_STALE, false, TAKES_STALE},
-    {"wait", NULL, OPTION_WAIT, false, TAKES_WAIT},
-    {"yes", NULL, OPTION_YES, false, TAKES_YES},
-    {"convert", NULL, OPTION_CONVERT, false, TAKES_CONVERT},
-    {"preview", NULL, OPTION_PREVIEW, false, TAKES_PREVIEW},
-    {"force", NULL, OPTION_FORCE, false, TAKES_FORCE},
-    {"forever", NULL, OPTION_FOREVER, false, TAKES_FOREVER},
-    {"dot", NULL, OPTION_DOT, false, TAKES_DOT},
-    {"to", NULL, OPTION_TO, true, TAKES_TO},
-    {"quick", NULL, OPTION_QUICK, false, TAKES_QUICK},
-    {"keys", NULL, OPTION_KEYS, false, TAKES_KEYS},
+    {"config", OPTION_TEXT, AT(config), 0, 0},
+    {"router", OPTION_ROUTER, AT(routers), TAKES_ROUTER, 0},
+    {"deadline", OPTION_NUMBER, AT(deadline_ms), TAKES_ROUTER, DEADLINE_MAX_MS},
+    {"json", OPTION_FLAG, AT(json), 0, 0},
+    {"help", OPTION_FLAG, AT(help), 0, 0},
+    {"version", OPTION_FLAG, AT(version), 0, 0},
+    {"limit", OPTION_NUMBER, AT(limit), TAKES_LIMIT, LIMIT_MAX},
+    {"cursor", OPTION_TEXT, AT(cursor), TAKES_CURSOR, 0},
+    {"by", OPTION_TEXT, AT(by), TAKES_BY, 0},
+    {"rejects", OPTION_TEXT, AT(rejects), TAKES_REJECTS, 0},
+    {"in-flight", OPTION_NUMBER, AT(in_flight), TAKES_IN_FLIGHT, IN_FLIGHT_MAX},
+    {"explain", OPTION_FLAG, AT(explain), TAKES_EXPLAIN, 0},
+    {"counts", OPTION_FLAG, AT(counts), TAKES_COUNTS, 0},
+    {"fields", OPTION_TEXT, AT(fields), TAKES_FIELDS, 0},
+    {"ids", OPTION_TEXT, AT(ids), TAKES_IDS, 0},
+    {"format", OPTION_TEXT, AT(format), TAKES_EXPORT, 0},
+    {"raw", OPTION_FLAG, AT(raw), TAKES_EXPORT, 0},
+    {"out", OPTION_TEXT, AT(out), TAKES_OUT, 0},
+    {"from", OPTION_TEXT, AT(from), TAKES_WATCH, 0},
+    {"cursor-file", OPTION_TEXT, AT(cursor_file), TAKES_WATCH, 0},
+    {"once", OPTION_FLAG, AT(once), TAKES_WATCH, 0},
+    {"stop", OPTION_FLAG, AT(stop), TAKES_WATCH, 0},
+    {"key", OPTION_TEXT, AT(key), TAKES_ROUTER, 0},
+    {"server-key", OPTION_TEXT, AT(server_key), TAKES_ROUTER, 0},
+    {"name", OPTION_TEXT, AT(name), TAKES_KEYGEN, 0},
+    {"roles", OPTION_TEXT, AT(roles), TAKES_KEYGEN, 0},
+    {"mask", OPTION_TEXT_ONCE, AT(mask), TAKES_KEYGEN, 0},
+    {"write", OPTION_TEXT_ONCE, AT(write), TAKES_KEYGEN, 0},
+    {"watch", OPTION_TEXT_ONCE, AT(watch), TAKES_KEYGEN, 0},
+    {"rate", OPTION_TEXT_ONCE, AT(rate), TAKES_KEYGEN, 0},
+    {"all", OPTION_FLAG, AT(all), TAKES_KEYGEN, 0},
+    {"stale", OPTION_FLAG, AT(stale), TAKES_STALE, 0},
+    {"wait", OPTION_FLAG, AT(wait), TAKES_WAIT, 0},
+    {"yes", OPTION_FLAG, AT(yes), TAKES_YES, 0},
+    {"convert", OPTION_FLAG, AT(convert), TAKES_CONVERT, 0},
+    {"preview", OPTION_FLAG, AT(preview), TAKES_PREVIEW, 0},
+    {"force", OPTION_FLAG, AT(force), TAKES_FORCE, 0},
+    {"forever", OPTION_FLAG, AT(forever), TAKES_FOREVER, 0},
+    {"dot", OPTION_FLAG, AT(dot), TAKES_DOT, 0},
+    {"to", OPTION_TEXT, AT(to), TAKES_TO, 0},
+    {"quick", OPTION_FLAG, AT(quick), TAKES_QUICK, 0},
+    {"keys", OPTION_FLAG, AT(keys), TAKES_KEYS, 0},
+    {"simulate", OPTION_FLAG, AT(simulate), TAKES_SIMULATE, 0},
 };
 
 struct parser {
@@ -122,11 +89,10 @@ struct parser {
 static const struct option *find_option(const char *arg, const char **value)
 {
     *value = NULL;
+    arg = strcmp(arg, "-c") == 0 ? "--config" : strcmp(arg, "-h") == 0 ? "--help" : arg;
     for (size_t i = 0; i < sizeof OPTIONS / sizeof OPTIONS[0]; i++) {
         const struct option *o = &OPTIONS[i];
         size_t len = strlen(o->name);
-        if (o->short_name && strcmp(arg, o->short_name) == 0)
-            return o;
         if (strncmp(arg, "--", 2) != 0 || strncmp(arg + 2, o->name, len) != 0)
             continue;
         if (arg[2 + len] == '=')
@@ -161,143 +127,24 @@ static bool add_router(struct parser *p, const char *endpoint)
     return true;
 }
 
-/* A second --mask must not silently replace the first. */
-static bool set_once(struct parser *p, const struct option *o, const char *value, const char **out)
+static bool apply(struct parser *p, const struct option *o, const char *value)
 {
-    if (*out) {
+    void *field = (char *)p->out + o->field;
+    p->used |= o->takes;
+    p->out->has_deadline |= field == &p->out->deadline_ms;
+    if (o->type == OPTION_ROUTER)
+        return add_router(p, value);
+    if (o->type == OPTION_NUMBER)
+        return parse_number(p, o->name, value, o->max, field);
+    if (o->type == OPTION_TEXT_ONCE && *(const char **)field) {
         (void)error_set(p->err, ERR_USAGE, "--%s is given twice; give it once", o->name);
         return false;
     }
-    *out = value;
+    if (o->type == OPTION_FLAG)
+        *(bool *)field = true;
+    else
+        *(const char **)field = value;
     return true;
-}
-
-static bool apply(struct parser *p, const struct option *o, const char *value)
-{
-    struct options *out = p->out;
-    p->used |= o->takes;
-    switch (o->id) {
-    case OPTION_CONFIG:
-        out->config = value;
-        return true;
-    case OPTION_ROUTER:
-        return add_router(p, value);
-    case OPTION_DEADLINE:
-        out->has_deadline = true;
-        return parse_number(p, o->name, value, DEADLINE_MAX_MS, &out->deadline_ms);
-    case OPTION_JSON:
-        out->json = true;
-        return true;
-    case OPTION_HELP:
-        out->help = true;
-        return true;
-    case OPTION_VERSION:
-        out->version = true;
-        return true;
-    case OPTION_LIMIT:
-        return parse_number(p, o->name, value, LIMIT_MAX, &out->limit);
-    case OPTION_CURSOR:
-        out->cursor = value;
-        return true;
-    case OPTION_BY:
-        out->by = value;
-        return true;
-    case OPTION_REJECTS:
-        out->rejects = value;
-        return true;
-    case OPTION_IN_FLIGHT:
-        return parse_number(p, o->name, value, IN_FLIGHT_MAX, &out->in_flight);
-    case OPTION_EXPLAIN:
-        out->explain = true;
-        return true;
-    case OPTION_COUNTS:
-        out->counts = true;
-        return true;
-    case OPTION_FIELDS:
-        out->fields = value;
-        return true;
-    case OPTION_IDS:
-        out->ids = value;
-        return true;
-    case OPTION_FORMAT:
-        out->format = value;
-        return true;
-    case OPTION_OUT:
-        out->out = value;
-        return true;
-    case OPTION_FROM:
-        out->from = value;
-        return true;
-    case OPTION_TOKEN_FILE:
-        out->token_file = value;
-        return true;
-    case OPTION_ONCE:
-        out->once = true;
-        return true;
-    case OPTION_STOP:
-        out->stop = true;
-        return true;
-    case OPTION_KEY:
-        out->key = value;
-        return true;
-    case OPTION_SERVER_KEY:
-        out->server_key = value;
-        return true;
-    case OPTION_NAME:
-        out->name = value;
-        return true;
-    case OPTION_ROLES:
-        out->roles = value;
-        return true;
-    case OPTION_MASK:
-        return set_once(p, o, value, &out->mask);
-    case OPTION_WRITE:
-        return set_once(p, o, value, &out->write);
-    case OPTION_WATCH:
-        return set_once(p, o, value, &out->watch);
-    case OPTION_RATE:
-        return set_once(p, o, value, &out->rate);
-    case OPTION_RAW:
-        out->raw = true;
-        return true;
-    case OPTION_ALL:
-        out->all = true;
-        return true;
-    case OPTION_STALE:
-        out->stale = true;
-        return true;
-    case OPTION_QUICK:
-        out->quick = true;
-        return true;
-    case OPTION_KEYS:
-        out->keys = true;
-        return true;
-    case OPTION_YES:
-        out->yes = true;
-        return true;
-    case OPTION_CONVERT:
-        out->convert = true;
-        return true;
-    case OPTION_PREVIEW:
-        out->preview = true;
-        return true;
-    case OPTION_FORCE:
-        out->force = true;
-        return true;
-    case OPTION_FOREVER:
-        out->forever = true;
-        return true;
-    case OPTION_DOT:
-        out->dot = true;
-        return true;
-    case OPTION_TO:
-        out->to = value;
-        return true;
-    case OPTION_WAIT:
-        out->wait = true;
-        return true;
-    }
-    return false;
 }
 
 static bool take_option(struct parser *p, const char *arg)
@@ -308,13 +155,14 @@ static bool take_option(struct parser *p, const char *arg)
         (void)error_set(p->err, ERR_USAGE, "unknown option %.60s", arg);
         return false;
     }
-    if (!o->has_value && value) {
+    bool has_value = o->type != OPTION_FLAG;
+    if (!has_value && value) {
         (void)error_set(p->err, ERR_USAGE, "--%s takes no value", o->name);
         return false;
     }
-    if (o->has_value && !value)
+    if (has_value && !value)
         value = p->at < p->argc ? p->argv[p->at++] : NULL;
-    if (o->has_value && !value) {
+    if (has_value && !value) {
         (void)error_set(p->err, ERR_USAGE, "--%s: a value is missing", o->name);
         return false;
     }
@@ -337,7 +185,7 @@ static bool take_word(struct parser *p, const char *arg)
             out->command = c;
     }
     if (!out->command)
-        (void)error_set(p->err, ERR_USAGE, "unknown command %.60s", arg);
+        usage_unknown_command(p->commands, arg, p->err);
     return out->command != NULL;
 }
 

@@ -24,7 +24,7 @@ enum {
     TAKES_EXPLAIN = 1 << 7,
     TAKES_COUNTS = 1 << 8,
     TAKES_EXPORT = 1 << 9,  /* --format, --raw */
-    TAKES_WATCH = 1 << 10,  /* --from, --token-file, --once, --stop */
+    TAKES_WATCH = 1 << 10,  /* --from, --cursor-file, --once, --stop */
     TAKES_OUT = 1 << 11,    /* --out: of export and keygen */
     TAKES_KEYGEN = 1 << 12, /* --name, --roles, --all, --mask, --write, --watch, --rate */
     TAKES_STALE = 1 << 13,
@@ -39,7 +39,8 @@ enum {
     TAKES_TO = 1 << 22,
     TAKES_DOT = 1 << 23,
     TAKES_FIELDS = 1 << 24,
-    TAKES_IDS = 1 << 25
+    TAKES_IDS = 1 << 25,
+    TAKES_SIMULATE = 1 << 26
 };
 
 struct options;
@@ -67,7 +68,7 @@ struct options {
     size_t n_args;
     const char *cursor, *by, *rejects; /* NULL: not given */
     const char *fields, *ids, *format, *out;
-    const char *from, *token_file;
+    const char *from, *cursor_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */
     const char *name, *roles;     /* keygen */
     const char *mask, *write, *watch, *rate;
@@ -76,7 +77,7 @@ struct options {
     bool explain, counts, once, stop;
     bool stale;
     bool quick; /* of check: not the books */
-    bool wait;
+    bool wait, simulate;
     bool convert; /* of schema: traits may change their policy */
     bool yes;     /* does not ask */
     bool preview, force, forever, dot;
@@ -94,5 +95,7 @@ enum error_code options_parse(int argc, char **argv, const struct command *comma
 /* --- usage.c --- */
 void usage_print(const struct command *commands);
 void usage_print_command(const struct command *c);
+/* Sets ERR_USAGE. The text names our command for another system's verb or for a near miss. */
+void usage_unknown_command(const struct command *commands, const char *word, struct error *err);
 
 #endif

@@ -21,7 +21,7 @@ static void print_change(const struct options *o, const char *done, const struct
         emit_object(&e, NULL);
         emit_bool(&e, "ok", true);
         emit_unsigned(&e, "catalogue", c->version);
-        emit_array(&e, "carrying");
+        emit_array(&e, "pending");
         for (size_t i = 0; i < c->n_pending; i++)
             emit_unsigned(&e, NULL, c->pending[i]);
         emit_end(&e);

@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-enum { WAIT_MS = 5000, RETRY_MS = 500, LIMIT = 5000, TOKEN_FILE_MAX = 4 << 20 };
+enum { WAIT_MS = 5000, RETRY_MS = 500, LIMIT = 5000, CURSOR_FILE_MAX = 4 << 20 };
 enum {
     LIMIT_WITH_IDS = 200
 }; /* each costs a look-up; a reader's key has 200 a second by default */
@@ -24,37 +24,37 @@ struct watch {
     const struct options *o;
     struct session session;
     const struct namespaces *ids;
-    char *token;  /* to go on from; owned */
+    char *cursor; /* to go on from; owned */
     bool at_end;  /* --once has got an empty batch */
-    bool moved;   /* the token is one that the cluster gave */
+    bool moved;   /* the cursor is one that the cluster gave */
     bool away;    /* the cluster does not answer, and that was said */
     bool partial; /* not every shard does, and that was said */
 };
 
-/* --- the token --- */
+/* --- the cursor --- */
 
-static bool set_token(struct watch *w, const char *token)
+static bool set_cursor(struct watch *w, const char *cursor)
 {
-    char *copy = strdup(token);
+    char *copy = strdup(cursor);
     if (!copy) {
         complain("out of memory");
         return false;
     }
-    free(w->token);
-    w->token = copy;
+    free(w->cursor);
+    w->cursor = copy;
     return true;
 }
 
 /* What the file holds, up to its first line end; NULL: it is not there, or cannot be read (*bad).
  */
-static char *read_token_file(const char *path, bool *bad)
+static char *read_cursor_file(const char *path, bool *bad)
 {
     FILE *f = fopen(path, "re");
     *bad = !f && errno != ENOENT;
     if (!f)
         return NULL;
-    char *text = calloc(1, TOKEN_FILE_MAX + 1);
-    size_t n = text ? fread(text, 1, TOKEN_FILE_MAX, f) : 0;
+    char *text = calloc(1, CURSOR_FILE_MAX + 1);
+    size_t n = text ? fread(text, 1, CURSOR_FILE_MAX, f) : 0;
     *bad = !text || ferror(f) || n == 0;
     (void)fclose(f);
     if (text)
@@ -66,26 +66,26 @@ static char *read_token_file(const char *path, bool *bad)
     return text;
 }
 
-static int choose_token(struct watch *w)
+static int choose_cursor(struct watch *w)
 {
     const struct options *o = w->o;
     bool bad = false;
-    char *stored = !o->from && o->token_file ? read_token_file(o->token_file, &bad) : NULL;
+    char *stored = !o->from && o->cursor_file ? read_cursor_file(o->cursor_file, &bad) : NULL;
     if (bad) {
-        complain("%s: no token can be read there", o->token_file);
+        complain("%s: no cursor can be read there", o->cursor_file);
         return EXIT_PROBLEM;
     }
-    bool ok = set_token(w, stored ? stored : o->from ? o->from : "now");
+    bool ok = set_cursor(w, stored ? stored : o->from ? o->from : "now");
     free(stored);
     return ok ? EXIT_OK : EXIT_PROBLEM;
 }
 
-static bool write_token_file(const char *path, const char *token)
+static bool write_cursor_file(const char *path, const char *cursor)
 {
     struct whole_file f;
     if (whole_file_open(&f, path, S_IRUSR | S_IWUSR, NULL) != ERR_OK)
         return false;
-    (void)fprintf(f.out, "%s\n", token);
+    (void)fprintf(f.out, "%s\n", cursor);
     return whole_file_keep(&f, NULL) == ERR_OK;
 }
 
@@ -149,30 +149,30 @@ static void print_transition(const struct watch *w, const struct oneid_transitio
     emit_end(&e);
 }
 
-static void print_token(const char *token)
+static void print_cursor(const char *cursor)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_string(&e, "token", token);
+    emit_string(&e, "cursor", cursor);
     emit_end(&e);
 }
 
-/* First everything is out, then the token moves: nothing may be lost in between. */
+/* First everything is out, then the cursor moves: nothing may be lost in between. */
 static int take_batch(struct watch *w, const struct oneid_transitions *batch, const char *cursor)
 {
     const struct options *o = w->o;
     for (size_t i = 0; i < batch->n_transitions; i++)
         print_transition(w, batch->transitions[i]);
     if (o->json && (batch->n_transitions > 0 || !w->moved))
-        print_token(cursor);
+        print_cursor(cursor);
     if (fflush(stdout) != 0 || ferror(stdout))
         return EXIT_PROBLEM; /* main says so */
-    if (!set_token(w, cursor))
+    if (!set_cursor(w, cursor))
         return EXIT_PROBLEM;
     w->moved = true;
-    if (o->token_file && !write_token_file(o->token_file, w->token)) {
-        complain("%s: the token cannot be written", o->token_file);
+    if (o->cursor_file && !write_cursor_file(o->cursor_file, w->cursor)) {
+        complain("%s: the cursor cannot be written", o->cursor_file);
         return EXIT_PROBLEM;
     }
     return EXIT_OK;
@@ -225,15 +225,15 @@ static int follow(struct watch *w)
     int rc = EXIT_OK;
     while (rc == EXIT_OK && !w->at_end && !interrupted()) {
         struct oneid_result *r =
-            session_wait(oneid_watch(w->session.client, w->o->args[0], w->token, &options, 0));
+            session_wait(oneid_watch(w->session.client, w->o->args[0], w->cursor, &options, 0));
         rc = take_result(w, r);
         oneid_result_free(r);
     }
     if (rc == EXIT_OK && w->o->once && w->partial)
         rc = EXIT_PROBLEM;
-    if (w->moved && !w->o->json && !w->o->token_file) {
+    if (w->moved && !w->o->json && !w->o->cursor_file) {
         (void)fflush(stdout);
-        (void)fprintf(stderr, "go on with --from %s\n", w->token);
+        (void)fprintf(stderr, "go on with --from %s\n", w->cursor);
     }
     return rc;
 }
@@ -253,7 +253,7 @@ int run_watch(const struct options *o)
     struct arena names = {0};
     int rc = namespaces_parse(&ids, o->ids, &names);
     if (rc == EXIT_OK)
-        rc = choose_token(&w);
+        rc = choose_cursor(&w);
     if (rc == EXIT_OK)
         rc = session_open_interruptible(&w.session, o);
     if (rc == EXIT_OK)
@@ -262,6 +262,6 @@ int run_watch(const struct options *o)
         rc = o->stop ? stop(&w) : follow(&w);
     session_close(&w.session);
     arena_close(&names);
-    free(w.token);
+    free(w.cursor);
     return rc;
 }

@@ -194,10 +194,11 @@ struct oneid_placement {
 };
 
 enum oneid_task_kind {
-    ONEID_TASK_ADD = 1, /* `node` comes in and gets its share of replicas */
-    ONEID_TASK_DRAIN,   /* the replicas of `node` go to others; it stays, empty */
-    ONEID_TASK_REMOVE,  /* likewise, and it is struck off */
-    ONEID_TASK_REPLACE  /* `other` takes the place of `node`, which is struck off */
+    ONEID_TASK_ADD = 1,  /* `node` comes in and gets its share of replicas */
+    ONEID_TASK_DRAIN,    /* the replicas of `node` go to others; it stays, empty */
+    ONEID_TASK_REMOVE,   /* likewise, and it is struck off */
+    ONEID_TASK_REPLACE,  /* `other` takes the place of `node`, which is struck off */
+    ONEID_TASK_REBALANCE /* evens out replicas and leaders; `node` is 0 */
 };
 
 enum oneid_task_state {
@@ -249,6 +250,11 @@ ONEID_CALL struct oneid_call *oneid_node_cancel(struct oneid_client *c, uint32_t
                                                 uint32_t deadline_ms);
 /* The task's id. */
 ONEID_API uint32_t oneid_result_task(const struct oneid_result *r);
+/* Begins a node task that restores missing replicas and evens out replicas and leaders. `last_task`
+ * is the id of the newest task in the map that the caller saw; 0: it had none. A repeated call
+ * names the same task. ONEID_ERR_CONFLICT: a task is running, or another one has begun since. */
+ONEID_CALL struct oneid_call *oneid_rebalance(struct oneid_client *c, uint32_t last_task,
+                                              uint32_t deadline_ms);
 
 #ifdef __cplusplus
 }

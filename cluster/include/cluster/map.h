@@ -51,12 +51,11 @@ struct map_shard {
 };
 
 enum node_task_kind {
-    NODE_TASK_ADD = 1,    /* `node` comes in and gets its share of replicas */
-    NODE_TASK_DRAIN = 2,  /* the replicas of `node` go to others; it stays, empty */
-    NODE_TASK_REMOVE = 3, /* likewise, and it is struck off; where nobody else is free, its shards
-                            go on with fewer */
-    NODE_TASK_REPLACE =
-        4, /* `other` takes the place of `node` in each shard, which is struck off */
+    NODE_TASK_ADD = 1,       /* `node` joins and gets its share of replicas */
+    NODE_TASK_DRAIN = 2,     /* the replicas of `node` move to other nodes; it stays, empty */
+    NODE_TASK_REMOVE = 3,    /* like DRAIN, then `node` leaves the map */
+    NODE_TASK_REPLACE = 4,   /* `other` takes over each replica of `node`, which leaves the map */
+    NODE_TASK_REBALANCE = 5, /* evens out replicas and leaders; `node` is 0 */
     NODE_TASK_KINDS
 };
 enum node_task_state {

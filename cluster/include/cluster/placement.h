@@ -34,6 +34,7 @@ struct node_task_spec {
     enum node_task_kind kind;
     node_id node, other;
     struct bytes listen;
+    uint32_t last_task; /* REBALANCE: `last_task` of the map that the caller planned with */
 };
 
 /* Begins a task and sets its id. The same request again is the same task, as long as nothing has

@@ -1,7 +1,7 @@
 /* A change of the map that is being made: on a copy, so that one that fails changes nothing.
  * Shared by the files of placement; private to cluster/. */
-#ifndef CLUSTER_PLACEMENT_PLAN_H
-#define CLUSTER_PLACEMENT_PLAN_H
+#ifndef CLUSTER_PLACEMENT_INTERNAL_H
+#define CLUSTER_PLACEMENT_INTERNAL_H
 
 #include <cluster/placement.h>
 
@@ -26,6 +26,8 @@ enum error_code plan_want(struct plan *p, shard_id shard, const node_id *nodes, 
 /* What the shard wants now; `out` has room for CLUSTER_REPLICAS_MAX. */
 size_t plan_wanted(const struct plan *p, shard_id shard, node_id *out);
 size_t plan_nodes_in(const struct plan *p);
+bool plan_is_among(const node_id *nodes, size_t n, node_id node);
+bool node_task_is_running(const struct node_task *t);
 
 /* Strikes off the nodes that are LEAVING and hold nothing. */
 void plan_strike_off(struct cluster_map *m);
@@ -37,5 +39,6 @@ enum error_code plan_add(struct plan *p, const struct node_task_spec *q, struct 
 enum error_code plan_drain(struct plan *p, const struct node_task_spec *q, struct error *err);
 enum error_code plan_remove(struct plan *p, const struct node_task_spec *q, struct error *err);
 enum error_code plan_replace(struct plan *p, const struct node_task_spec *q, struct error *err);
+enum error_code plan_rebalance(struct plan *p, struct error *err);
 
 #endif

@@ -1,8 +1,8 @@
 /* The sections of the cluster file, each read into its part of the config. Every function takes a
  * node that may be absent, leaves mistakes in the document (config_node.h), and fills the config
  * with usable values in any case. Strings and arrays live in the document's arena. */
-#ifndef CLUSTER_CONFIG_SECTIONS_H
-#define CLUSTER_CONFIG_SECTIONS_H
+#ifndef CLUSTER_CONFIG_INTERNAL_H
+#define CLUSTER_CONFIG_INTERNAL_H
 
 #include "config_node.h"
 
