@@ -1,15 +1,15 @@
 # The cluster on this machine: one file for every process, the same everywhere.
 # Unknown keys, wrong types and contradictions are refused with file:line:column.
 
-cluster: retail-demo       # its name, a-z 0-9 -; data of another name is refused
+cluster: retail-demo       # a-z 0-9 -; data from a cluster of another name is refused
 data: ./data               # one folder per node beneath it; relative to the folder of this file
-shards: 6                  # 1 to 1024; fixed at the first start, so take some per future node
+shards: 6                  # 1 to 1024; fixed at the first start, so allow several per future node
 replicas: 3                # copies of each shard, on as many nodes: 1, 3 or 5; fixed at the first start
 
 # Processes that hold data. `id` is 1 to 65535 and stays with the data; `listen` is where routers
-# reach the node, so it must be an address that they can connect to. `metrics`, which may be left out
+# reach the node, so it must be an address that they can connect to. `metrics` is optional
 # (for routers, too): a port for Prometheus (/metrics) and health checks (/healthz); on loopback, or
-# "address:port" to be reached from elsewhere. It is not encrypted, and shows figures only.
+# "address:port" to be reached from elsewhere. It is not encrypted, and serves only metrics.
 nodes:
   - {id: 1, listen: "tcp://127.0.0.1:7101"}   # , metrics: 9101
   - {id: 2, listen: "tcp://127.0.0.1:7102"}
@@ -19,36 +19,36 @@ nodes:
 routers:
   - {id: 1, listen: "tcp://127.0.0.1:7001"}
 
-# Who may talk to whom. `keys` is the folder of the secret keys of the processes that run here
-# (node-1.key, router-1.key, and admin.key for people), `allowed` (left out: the file of that name in
-# the folder) lists the public keys of everybody with their roles, and is the same everywhere.
-# `oneidctl keygen --all` makes what is missing. See docs/security.md.
-# `security: none` instead is plain text that anybody may talk: on loopback addresses only.
+# Authentication. `keys` is the folder with the secret keys of the processes that run here
+# (node-1.key, router-1.key, and admin.key for people). `allowed` (default: the file of that name in
+# the folder) lists all public keys with their roles, and is the same everywhere.
+# `oneidctl keygen --all` creates missing keys. See docs/security.md.
+# `security: none` means no encryption and no authentication, on loopback addresses only.
 security:
   keys: ./keys
 
-# From here to `levels`, and what `limits` says of it: what an event does. The file makes only the first
-# one; `oneidctl schema apply` changes it on the running cluster (docs/operations.md).
+# The schema: from here to `levels`, plus some of `limits`. The file sets only the first
+# version; `oneidctl schema apply` changes it on the running cluster (docs/operations.md).
 
 timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA name); fixed at the first start
 
-# May be left out. A part of an event that does not fit what is declared below is left out, counted and
-# listed by `oneidctl ignored`; `strict: true` refuses the whole event for it. An event that says it is
-# older than `earliest` is refused: a time in seconds would be of 1970.
+# Optional. A part of an event that does not fit the schema is ignored, counted and
+# listed by `oneidctl ignored`; `strict: true` refuses the whole event instead. An event
+# older than `earliest` is refused: this catches times in seconds, which land in 1970.
 strict: false
 earliest: 2000-01-01
 
-# Keys that people are known by, strongest first: accounts before what changes hands, such as phones
-# and devices, because what an event brings lies under the strongest key that it names. For each:
+# Identity namespaces, strongest first. Put accounts before keys that change owners, such as phones
+# and devices, because an event's data is stored under its strongest identity. For each:
 #   name       a-z 0-9 _, a letter first
-#   limit      how many of it one person may hold, 1 to 100000; 1: two of them are two people. One more
-#              is refused, and belongs to whoever is met under it next
-#   over_limit refuse (default), or newest: one more frees the one linked longest ago (docs/people.md)
-#   priority   1 is strongest; left out: the place in this list
-#   normalize  none (default), lower, phone, or email: how writings of the same value become one
-#   country    phone only: whose numbers come without a calling code, such as US; default CN
-#   block      values that are nobody, besides the usual (null, unknown, 0000, 138****5678, ...);
-#              * stands for any characters, ? for one, \* and \? for themselves
+#   limit      maximum per person, 1 to 100000; with 1, two values mean two people. An extra value
+#              is refused, and goes to the next person seen with it
+#   over_limit refuse (default), or newest: an extra value frees the oldest link (docs/people.md)
+#   priority   1 is strongest; default: the position in this list
+#   normalize  none (default), lower, phone, or email: how spellings of the same value become one
+#   country    phone only: the country of numbers without a calling code, such as US; default CN
+#   block      values to ignore, besides the built-in ones (null, unknown, 0000, 138****5678, ...);
+#              * matches any characters, ? for one, \* and \? for themselves
 #   bridges    false: it belongs to a person but never joins two (a shared device); default true
 identities:
   - {name: member,   limit: 1}
@@ -62,16 +62,16 @@ identities:
      block: ["13800000000", "13888888888", "400*"]}
   - {name: device,   limit: 10, bridges: false}
 
-# What is known about a person. For each:
-#   type     enum (few values, can be broken down by), string, date, number, counter (is added to),
+# Traits of a person. For each:
+#   type     enum (few values; for breakdowns), string, date, number, counter (a sum),
 #            set (of strings)
-#   merge    how one value is made of what came under several identities:
+#   merge    how values from several identities combine:
 #            latest (default) or first by time of the event, min, max, sum,
 #            union (set, its only one), source_priority; a counter is always a sum
 #   sources  source_priority only: best first; others come after all of them
 # A counter may have (docs/points.md):
 #   min      0: a negative number in "counters" is a "spend", refused where the balance is too small
-#   expires  points last so many `months`, and then until the end that `at` names: day (default),
+#   expires  points last `months` months, and then until the end of the period `at`: day (default),
 #            month_end or year_end
 #   ledger   true: each change is kept for `oneidctl points`; such an event writes one more row
 traits:
@@ -84,14 +84,14 @@ traits:
   - {name: growth,     type: counter}
   - {name: interests,  type: set}
 
-# Marks that are set and removed; not declared one by one.
+# Tags are set and removed by events; they need no declaration.
 tags:
   max_per_profile: 200     # 1 to 10000
 
 # Behaviour. For each:
-#   fields     up to 8, each number or enum: can be summed, or chosen by in count(... where ...)
+#   fields     up to 8, each number or enum: can be summed, or filtered on in count(... where ...)
 #   metrics    count and sum(field), kept per day and answered at once
-#   keep_days  how long a window can be, 1 to 3660
+#   keep_days  the longest window, 1 to 3660
 events:
   order:
     fields: {amount: number, category: enum}
@@ -102,8 +102,8 @@ events:
     metrics: [count]
     keep_days: 90
 
-# Sources that number their own events, each day anew, such as tills with receipt numbers ("till-*":
-# all whose names begin so). Everywhere else a message_id names one event, whichever source sends it.
+# Sources that number their own events and restart daily, such as tills with receipt numbers ("till-*":
+# a prefix match). Everywhere else a message_id names one event, whichever source sends it.
 # Let them send `ts`: without it, the same file imported on the next day is taken for new receipts.
 # own_message_ids: ["till-*"]
 
@@ -112,22 +112,22 @@ levels:
   by: growth
   steps: {silver: 1000, gold: 5000, black: 20000}
 
-# May be left out, whole or in part; these are the defaults.
+# All optional; these are the defaults.
 limits:
-  dedup_hours: 72          # a message_id counts once for a person within so many hours of its receipt
-  dedup_min: 4096          # ... and for good while the person has no more messages than this
-  dedup_max: 1000000       # ids kept of one person; where this cuts the hours short, that is counted
-  memtable_mb: 64          # a shard writes a checkpoint when so much has changed
-  checkpoint_seconds: 60   # ... or when its oldest change is so old
-  log_keep_mb: 64          # of a replicated shard's log, kept for replicas that were away for a while
-  log_join_mb: 1024        # ... and so much more of it while one is being given the state
+  dedup_hours: 72          # a message_id counts once per person within this time after its receipt
+  dedup_min: 4096          # ... and forever while the person has no more messages than this
+  dedup_max: 1000000       # maximum ids kept per person; ids dropped early are counted
+  memtable_mb: 64          # a shard writes a checkpoint when this much has changed
+  checkpoint_seconds: 60   # ... or when its oldest change is this old
+  log_keep_mb: 64          # log kept per replicated shard, for lagging replicas
+  log_join_mb: 1024        # extra log kept while a snapshot is being sent
   redirect_days: 400       # how long a One-ID that was merged away still leads to its person
   # map_gb: 256            # largest size of a shard's state (address space); at most 65536 / shards
   router_cache_mb: 256     # memory of a router for known identities
-  deadline_ms: 10000       # of a request that names none
-  # loops: 2               # threads of a node that run shards; left out: its share of the cores
-  # query_threads: 4       # of a node, for segment questions; left out: one a core, at most 4
-  watch_events: 1000000    # enter and exit events of watched segments that each shard keeps
-  watch_idle_days: 7       # a watch that nobody asks for ends after so many days
-  election_ms: 700         # of silence, up to twice as long, until another replica would lead
-  scrub_seconds: 43200     # an erased person has left all files of a running node within this time
+  deadline_ms: 10000       # default deadline of a request
+  # loops: 2               # threads of a node that run shards; default: its share of the cores
+  # query_threads: 4       # of a node, for segment queries; default: one per core, at most 4
+  watch_events: 1000000    # transitions (enter, exit) of watched segments that each shard keeps
+  watch_idle_days: 7       # a watch that nobody polls ends after this time
+  election_ms: 700         # election timeout, randomised up to twice this value
+  scrub_seconds: 43200     # an erased person is gone from all files of a running node within this time

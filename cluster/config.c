@@ -5,14 +5,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* What cluster_config_close gets is the first member of this. */
+/* cluster_config_close receives a pointer to the first member. */
 struct loaded {
     struct cluster_config config;
-    struct arena arena; /* all that the config points to */
+    struct arena arena; /* owns everything that the config points to */
 };
 
-/* Those of the schema decide what a command does when it is applied, or how an event is prepared
- * for it: they travel in the log, and the text that does is put together from them. */
+/* Schema sections decide how commands are applied and events are prepared. They are joined into the
+ * schema text, which is replicated through the log. */
 static const struct section {
     struct config_key key;
     void (*read)(struct config_node n, struct cluster_config *c);
@@ -34,7 +34,7 @@ static const struct section {
     {{"events", false}, config_read_events, true},
     {{"own_message_ids", false}, config_read_own_message_ids, true},
     {{"levels", false}, config_read_levels, true},
-    {{"limits", false}, config_read_limits, true}, /* some of them: config_put_limits */
+    {{"limits", false}, config_read_limits, true}, /* only some limits: config_put_limits */
 };
 enum { N_SECTIONS = sizeof SECTIONS / sizeof *SECTIONS };
 
@@ -54,7 +54,7 @@ static void read_sections(struct config_doc *d, bool only_schema, struct cluster
     }
 }
 
-/* Of sections without a mistake. */
+/* Call only for valid sections. */
 static enum error_code write_schema(struct config_doc *d, struct loaded *l, struct error *err)
 {
     struct buf text = {0};
@@ -67,7 +67,7 @@ static enum error_code write_schema(struct config_doc *d, struct loaded *l, stru
         else if (SECTIONS[i].is_of_schema)
             config_put_section(key, config_get(root, key), &text);
     }
-    if (text.len > CONFIG_FILE_MAX) /* by anchors that stand for much */
+    if (text.len > CONFIG_FILE_MAX) /* anchors can expand a small file */
         rc = error_set(err, ERR_CONFIG, "%s: identities, traits and events take more than 1 MiB",
                        l->config.path);
     else
@@ -103,7 +103,7 @@ static enum error_code put_cwd(struct buf *b, struct error *err)
 {
     char cwd[4096];
     if (!getcwd(cwd, sizeof cwd))
-        return error_set_sys(err, ERR_IO, errno, "cannot tell the working folder");
+        return error_set_sys(err, ERR_IO, errno, "cannot determine the working folder");
     buf_put(b, cwd, strlen(cwd));
     buf_put_u8(b, '/');
     return ERR_OK;
@@ -193,7 +193,7 @@ enum error_code config_parse_schema(struct bytes text, struct cluster_config **o
     return parse_new("schema", text, true, out, err);
 }
 
-/* Reads up to one byte more than a file may have, so that a larger one shows. */
+/* Reads one byte more than the limit, to detect a file that is too large. */
 static enum error_code read_file(const char *path, struct buf *out, struct error *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);

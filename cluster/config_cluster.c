@@ -24,7 +24,7 @@ void config_read_name(struct config_node n, struct cluster_config *c)
         config_fail(n, "expected a cluster name of a-z, 0-9 and -");
 }
 
-/* As it stands in the file; made absolute when all has been read. */
+/* Kept as written; made absolute after the whole file is read. */
 void config_read_data(struct config_node n, struct cluster_config *c)
 {
     c->data = config_text(n, DATA_MAX);
@@ -48,7 +48,7 @@ void config_read_replicas(struct config_node n, struct cluster_config *c)
 void config_read_timezone(struct config_node n, struct cluster_config *c)
 {
     c->timezone = config_text(n, TIMEZONE_MAX);
-    /* A schema of the log has no name, and must read the same on every system. */
+    /* A schema from the log has no cluster name, and must parse the same on every system. */
     if (c->name && c->timezone[0] != '\0' && !clock_has_timezone(c->timezone)) {
         char shown[CONFIG_SHOW_MAX];
         config_fail(n,
@@ -74,7 +74,7 @@ void config_read_earliest(struct config_node n, struct cluster_config *c)
     c->earliest_ms = (int64_t)day * MSEC_PER_DAY;
 }
 
-/* Keys, or the words "none". The list of allowed keys is usually beside the keys. */
+/* Either keys or the word "none". The list of allowed keys defaults to the keys' folder. */
 void config_read_security(struct config_node n, struct cluster_config *c)
 {
     static const struct config_key KEYS[] = {{"keys", true}, {"allowed", false}};
@@ -101,7 +101,7 @@ void config_read_security(struct config_node n, struct cluster_config *c)
     c->security.allowed = allowed;
 }
 
-/* "tcp://host:port" that others can connect to and nobody else listens on; "" with a mistake. */
+/* Reads a unique "tcp://host:port" that others can connect to; "" on error. */
 static const char *read_listen(struct config_node n, const struct cluster_config *c)
 {
     char shown[CONFIG_SHOW_MAX];
@@ -130,7 +130,7 @@ static const char *read_listen(struct config_node n, const struct cluster_config
     return s;
 }
 
-/* "address:port" of IPv4; a port alone is on loopback. "" where there is none or a mistake. */
+/* Reads an IPv4 "address:port"; a bare port means loopback. "" if absent or invalid. */
 static const char *read_metrics(struct config_node n)
 {
     char shown[CONFIG_SHOW_MAX];
@@ -200,12 +200,12 @@ void config_read_routers(struct config_node n, struct cluster_config *c)
     }
 }
 
-/* Where a limit goes, its bounds, and its value when the file does not say. */
+/* A limit's field, bounds and default. */
 struct limit {
     const char *key;
     size_t offset; /* of a uint32_t in struct cluster_config */
     uint32_t min, max, fallback;
-    bool is_of_schema; /* it decides what a command does when it is applied */
+    bool is_of_schema; /* affects how commands are applied */
 };
 
 #define ROW(field, min, max, fallback, is_of_schema)                                               \

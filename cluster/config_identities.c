@@ -9,8 +9,8 @@
 
 enum { IDENTITY_LIMIT_MAX = 100000, PRIORITY_MAX = 1000000, TAGS_MAX = 10000, TAGS_DEFAULT = 200 };
 
-/* Every value of the namespace is compared with all patterns: these bound what the worst one costs
- * to about half a million steps. */
+/* Every value of the namespace is compared with all patterns. These limits bound the worst case to
+ * about half a million steps. */
 enum { WILD_MAX = 32, WILD_LEN_MAX = 64 };
 
 static const struct config_key NAMESPACE_KEYS[] = {
@@ -58,7 +58,7 @@ static void read_block_value(struct config_node n, struct schema_namespace *ns, 
     buf_free(&pattern);
 }
 
-/* Of phone numbers: as they are written in the country, 400*, or with its code, +86400*. */
+/* Phone patterns may be national (400*) or include the calling code (+86400*). */
 static void read_block_pattern(struct config_node n, struct schema_namespace *ns, struct bytes text)
 {
     char pattern[WILD_LEN_MAX + 8] = "";
@@ -101,7 +101,7 @@ static void read_block(struct config_node n, struct schema_namespace *ns)
     arena_close(&scratch);
 }
 
-/* Whose numbers have no calling code; NULL where the namespace has no phone numbers. */
+/* The country of numbers without a calling code; NULL if the namespace has no phone numbers. */
 static const struct phone_plan *read_country(struct config_node n, enum normalize how)
 {
     if (how != NORMALIZE_PHONE) {
@@ -141,7 +141,7 @@ static struct schema_namespace read_namespace(struct config_node n, size_t place
     return ns;
 }
 
-/* A mistake at the i-th namespace when one before it has the same priority. */
+/* Reports an error if an earlier namespace has the same priority as the i-th. */
 static void refuse_equal_priority(struct config_node list, const struct schema *s, size_t i)
 {
     struct config_node item = config_item(list, i), at = config_get(item, "priority");

@@ -1,6 +1,6 @@
-/* The sections of the cluster file, each read into its part of the config. Every function takes a
- * node that may be absent, leaves mistakes in the document (config_node.h), and fills the config
- * with usable values in any case. Strings and arrays live in the document's arena. */
+/* Readers for the sections of the cluster file. Each accepts an absent node, records errors in the
+ * document (config_node.h), and always fills the config with usable values. Strings and arrays live
+ * in the document's arena. */
 #ifndef CLUSTER_CONFIG_INTERNAL_H
 #define CLUSTER_CONFIG_INTERNAL_H
 
@@ -17,14 +17,14 @@ enum {
     CONFIG_SOURCES_MAX = 64,
 };
 
-/* A list of different sources; `*out` lives in the document. */
+/* A list of distinct sources; `*out` lives in the document. */
 void config_read_sources(struct config_node n, struct bytes **out, size_t *n_out);
 
 void config_read_name(struct config_node n, struct cluster_config *c);
 void config_read_data(struct config_node n, struct cluster_config *c);
 void config_read_shards(struct config_node n, struct cluster_config *c);
 void config_read_replicas(struct config_node n, struct cluster_config *c);
-/* Before nodes and routers, wherever the section stands: it says which addresses they may have. */
+/* Call before reading nodes and routers: this section restricts their addresses. */
 void config_read_security(struct config_node n, struct cluster_config *c);
 void config_read_nodes(struct config_node n, struct cluster_config *c);
 void config_read_routers(struct config_node n, struct cluster_config *c);
@@ -37,20 +37,20 @@ void config_read_traits(struct config_node n, struct cluster_config *c);
 void config_read_tags(struct config_node n, struct cluster_config *c);
 void config_read_events(struct config_node n, struct cluster_config *c);
 void config_read_own_message_ids(struct config_node n, struct cluster_config *c);
-/* After the traits, wherever the section stands in the file. */
+/* Call after reading the traits. */
 void config_read_levels(struct config_node n, struct cluster_config *c);
 
-/* Appends the limits that belong to the schema, with their values also where the file leaves them
- * out: another release may have other defaults. */
+/* Appends the schema's limits, including those left at their defaults, because another release may
+ * have other defaults. */
 void config_put_limits(const struct cluster_config *c, struct buf *out);
-/* Appends a section that was read without a mistake; nothing where there is none. */
+/* Appends a valid section; nothing if it is absent. */
 void config_put_section(const char *key, struct config_node n, struct buf *out);
 
-/* A text as `schema_text` has it; freed with cluster_config_close. ERR_CONFIG, ERR_NOMEM. */
+/* Parses a `schema_text`. Free with cluster_config_close. ERR_CONFIG, ERR_NOMEM. */
 enum error_code config_parse_schema(struct bytes text, struct cluster_config **out,
                                     struct error *err);
 
-/* The names of one kind that were declared so far; refuses what cannot be told apart by name_id. */
+/* The names of one kind declared so far. Refuses two names with the same name_id. */
 struct config_names {
     enum name_kind kind;
     size_t n, cap;
@@ -60,8 +60,8 @@ struct config_names {
 
 /* Room for `cap` names. */
 struct config_names config_names_of(struct config_doc *d, enum name_kind kind, size_t cap);
-/* Declares the name that was read at `at` and returns its id. A name that is there already is a
- * mistake unless it `may_repeat`. */
+/* Declares the name read at `at` and returns its id. A duplicate is an error unless
+ * `may_repeat`. */
 name_id config_names_add(struct config_names *s, struct config_node at, const char *name,
                          bool may_repeat);
 

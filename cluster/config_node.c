@@ -8,9 +8,8 @@
 #include <string.h>
 #include <yaml.h>
 
-/* libyaml's document API and not libcyaml: libcyaml binds a mapping to a struct with fixed keys, so
- * it cannot express mappings whose keys the user chooses (events.fields, levels.steps), and what it
- * loads has no positions any more, which a mistake in meaning needs as much as one in form. */
+/* Uses libyaml's document API, not libcyaml. libcyaml cannot express mappings with user-chosen keys
+ * (events.fields, levels.steps), and it drops the positions that semantic errors need. */
 
 enum {
     PATH_SHOWN_MAX = 100,
@@ -24,8 +23,8 @@ struct config_doc {
     const char *path;
     struct arena *arena;
     yaml_document_t yaml;
-    struct error first; /* code ERR_OK: no mistake so far */
-    yaml_mark_t rank;   /* where `first` stands in the file */
+    struct error first; /* code ERR_OK: no error so far */
+    yaml_mark_t rank;   /* file position of `first` */
 };
 
 static bool mark_before(yaml_mark_t a, yaml_mark_t b)
@@ -33,7 +32,7 @@ static bool mark_before(yaml_mark_t a, yaml_mark_t b)
     return a.line != b.line ? a.line < b.line : a.column < b.column;
 }
 
-/* Writes "path:line:column: text" to `err`; of a long path the end, which tells more. */
+/* Writes "path:line:column: text" to `err`. A long path is cut at the front. */
 static enum error_code set_mistake(struct error *err, const char *path, yaml_mark_t at,
                                    const char *text)
 {
@@ -43,7 +42,7 @@ static enum error_code set_mistake(struct error *err, const char *path, yaml_mar
                      cut ? path + len - PATH_SHOWN_MAX : path, at.line + 1, at.column + 1, text);
 }
 
-/* Keeps the mistake if it ranks before the one that is there. */
+/* Keeps the error if it comes before the stored one. */
 __attribute__((format(printf, 4, 0))) static void
 record(struct config_doc *d, yaml_mark_t rank, yaml_mark_t at, const char *fmt, va_list args)
 {
@@ -55,7 +54,7 @@ record(struct config_doc *d, yaml_mark_t rank, yaml_mark_t at, const char *fmt, 
     d->rank = rank;
 }
 
-/* The position of a byte, for mistakes below the level of YAML. Columns count characters. */
+/* The position of a byte, for encoding errors. Columns count characters. */
 static yaml_mark_t mark_of_offset(struct bytes text, size_t offset)
 {
     yaml_mark_t m = {.index = offset};
@@ -86,7 +85,7 @@ static enum error_code syntax_mistake(const yaml_parser_t *p, const char *path, 
     return set_mistake(err, path, p->problem_mark, msg);
 }
 
-/* A tag ("!!int", "!secret") asks for a meaning that nothing here gives it. */
+/* YAML tags ("!!int", "!secret") are not supported. */
 static enum error_code refuse_tags(struct config_doc *d, struct error *err)
 {
     for (const yaml_node_t *n = d->yaml.nodes.start; n < d->yaml.nodes.top; n++) {
@@ -99,7 +98,7 @@ static enum error_code refuse_tags(struct config_doc *d, struct error *err)
     return ERR_OK;
 }
 
-/* Initialises the parser on the text; false when memory is out. */
+/* Initialises the parser on the text; false when out of memory. */
 static bool start_parser(yaml_parser_t *p, struct bytes text)
 {
     if (!yaml_parser_initialize(p))
@@ -110,7 +109,7 @@ static bool start_parser(yaml_parser_t *p, struct bytes text)
     return true;
 }
 
-/* What an event adds to the depth of nesting. */
+/* The change in nesting depth that a YAML event causes. */
 static int depth_step(const yaml_event_t *e)
 {
     if (e->type == YAML_SEQUENCE_START_EVENT || e->type == YAML_MAPPING_START_EVENT)
@@ -125,8 +124,8 @@ static bool has_anchor(const yaml_event_t *e)
            (e->type == YAML_MAPPING_START_EVENT && e->data.mapping_start.anchor);
 }
 
-/* Walks the events of the whole text: is it YAML, not nested deeply, with few anchors? libyaml
- * takes time in the square of the depth and of the number of anchors, minutes for a bad file. */
+/* Checks syntax, nesting depth and the number of anchors. libyaml is quadratic in both, so a bad
+ * file could take minutes. */
 static enum error_code check_shape(yaml_parser_t *p, const char *path, struct bytes text,
                                    struct error *err)
 {
@@ -168,7 +167,8 @@ static enum error_code load_only(struct config_doc *d, yaml_parser_t *p, struct 
     return refuse_tags(d, err);
 }
 
-/* Two passes: the first refuses what would make the second, which builds the document, slow. */
+/* Two passes: the first refuses input that would make the second, which builds the document,
+ * slow. */
 static enum error_code parse(struct config_doc *d, struct bytes text, struct error *err)
 {
     yaml_parser_t p;
@@ -190,7 +190,7 @@ enum error_code config_doc_open(const char *path, struct bytes text, struct aren
 {
     if (text.len > CONFIG_FILE_MAX)
         return set_mistake(err, path, (yaml_mark_t){0}, "the file is larger than 1 MiB");
-    /* Columns count from behind the mark that some editors begin a file with. */
+    /* Columns do not count a byte order mark. */
     if (text.len >= 3 && memcmp(text.data, "\xEF\xBB\xBF", 3) == 0)
         text = bytes_of(text.data + 3, text.len - 3);
     struct config_doc *d = calloc(1, sizeof *d);
@@ -261,7 +261,7 @@ void config_fail(struct config_node n, const char *fmt, ...)
     va_end(args);
 }
 
-/* A mistake that is known at the end of the node only: what is wrong inside comes before it. */
+/* Records an error at the end of the node, so that errors inside the node come first. */
 __attribute__((format(printf, 2, 3))) static void fail_at_end(struct config_node n, const char *fmt,
                                                               ...)
 {
@@ -366,7 +366,7 @@ struct config_node config_get(struct config_node map, const char *key)
 }
 
 /* "a, b, c" for a message, as far as it fits. */
-/* "a, b, c"; what has no room ends it with "..." instead of half a word. */
+/* "a, b, c"; a list that does not fit ends with "..." instead of half a word. */
 static void join(char *out, size_t size, const char *const *words, size_t n)
 {
     static const char MORE[] = ", ...";
@@ -390,7 +390,7 @@ static void join_keys(char *out, size_t size, const struct config_key *keys, siz
     join(out, size, words, n);
 }
 
-/* Which of `keys` the pair's key is, n_keys with a mistake when it is none. */
+/* The index of the pair's key in `keys`; n_keys, with an error, if it is unknown. */
 static size_t known_key(struct config_node key, const struct config_key *keys, size_t n_keys)
 {
     for (size_t i = 0; i < n_keys; i++) {
@@ -432,7 +432,7 @@ bool config_map(struct config_node n, const struct config_key *keys, size_t n_ke
     return true;
 }
 
-/* Is the count within the bounds? Otherwise a mistake at the node. */
+/* Records an error at the node unless the count is within the bounds. */
 static bool check_count(struct config_node n, const char *what, size_t min, size_t max)
 {
     size_t count = config_count(n);
@@ -443,7 +443,7 @@ static bool check_count(struct config_node n, const char *what, size_t min, size
     return false;
 }
 
-/* A mistake when the i-th key equals one before it. */
+/* Records an error if the i-th key repeats an earlier one. */
 static void refuse_repeated_key(struct config_node map, size_t i)
 {
     struct config_node key = config_pair_key(map, i);
@@ -501,8 +501,8 @@ bool config_is_list(struct config_node n)
     return node_of_type(n, YAML_SEQUENCE_NODE) != NULL;
 }
 
-/* A scalar of min to max bytes that is not "nothing"; NULL with a mistake when it is anything else,
- * NULL without one when it is absent. */
+/* A non-null scalar of min to max bytes. Returns NULL if the node is absent, and NULL with an error
+ * for anything else. */
 static const yaml_node_t *text_node(struct config_node n, size_t min, size_t max)
 {
     char shown[CONFIG_SHOW_MAX];
@@ -592,7 +592,7 @@ static bool parse_int(const yaml_node_t *y, int64_t *out)
     return true;
 }
 
-/* Why '6' is not a number, for a message. */
+/* Explains in a message why a quoted '6' is not a number. */
 static const char *quotes(const yaml_node_t *y)
 {
     bool quoted = y->type == YAML_SCALAR_NODE && y->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;

@@ -1,12 +1,10 @@
-/* The cluster file as typed nodes with positions: what every section reader stands on.
+/* The cluster file as typed nodes with positions, for the section readers.
  *
- * A reader asks for what it expects and always gets a usable value: the given fallback where the
- * file has nothing, or a mistake. Mistakes are collected in the document, which keeps the one that
- * stands first in the file, so that readers need not stop and the order they ask in is free. A
- * check that compares several values belongs behind `config_doc_ok`, or it reports what only
- * follows from an earlier mistake.
+ * A reader always gets a usable value: the fallback if the node is absent or invalid. The document
+ * keeps the error that comes first in the file, so readers need not stop and may read in any order.
+ * Guard a check that compares several values with `config_doc_ok`, or it reports follow-on errors.
  *
- * Strings live in the arena the document was opened with; nodes die with the document. */
+ * Strings live in the document's arena; nodes are valid until the document is closed. */
 #ifndef CLUSTER_CONFIG_NODE_H
 #define CLUSTER_CONFIG_NODE_H
 
@@ -20,7 +18,7 @@
 
 struct config_doc;
 
-/* Copied freely; `index` 0 is a node that is not there, which every function takes. */
+/* A value type. `index` 0 is an absent node, which every function accepts. */
 struct config_node {
     struct config_doc *doc;
     int index;
@@ -39,17 +37,16 @@ enum error_code config_doc_open(const char *path, struct bytes text, struct aren
                                 struct config_doc **out, struct error *err);
 void config_doc_close(struct config_doc *d);
 struct config_node config_doc_root(struct config_doc *d);
-/* No mistake so far. */
+/* True if there is no error so far. */
 bool config_doc_ok(const struct config_doc *d);
-/* The mistake that stands first in the file, as cluster_config_open reports it. */
+/* The first error in the file, as cluster_config_open reports it. */
 enum error_code config_doc_result(const struct config_doc *d, struct error *err);
-/* `n` zeroed items in the document's arena; NULL and ERR_NOMEM as the result when memory is out. */
+/* `n` zeroed items in the document's arena. Out of memory: NULL, and the result is ERR_NOMEM. */
 void *config_doc_alloc(struct config_doc *d, size_t n, size_t size);
 
-/* Records a mistake at the node; it says what was expected. */
+/* Records an error at the node. The text should say what was expected. */
 void config_fail(struct config_node n, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* What the file has there, cut short and on one line, for a message; `out` holds CONFIG_SHOW_MAX.
- */
+/* The node's text for a message, shortened to one line; `out` holds CONFIG_SHOW_MAX bytes. */
 const char *config_show(struct config_node n, char *out);
 bool config_exists(struct config_node n);
 
@@ -58,7 +55,7 @@ bool config_exists(struct config_node n);
 bool config_map(struct config_node n, const struct config_key *keys, size_t n_keys);
 /* The value of a key, absent where there is none. */
 struct config_node config_get(struct config_node map, const char *key);
-/* A mapping with keys of its own choosing, min to max of them, none twice; `what` names one. */
+/* A mapping with min to max user-chosen keys, none twice; `what` names one. */
 bool config_free_map(struct config_node n, const char *what, size_t min, size_t max);
 /* A list of min to max items; `what` names one. */
 bool config_list(struct config_node n, const char *what, size_t min, size_t max);
@@ -68,8 +65,8 @@ struct config_node config_item(struct config_node list, size_t i);
 struct config_node config_pair_key(struct config_node map, size_t i);
 struct config_node config_pair_value(struct config_node map, size_t i);
 
-/* The text of a scalar as it is, and whether it stands without quotes; false: it is none. Borrows
- * from the document. */
+/* A scalar's raw text, borrowed from the document, and whether it is unquoted. False: not a
+ * scalar. */
 bool config_scalar(struct config_node n, struct bytes *text, bool *is_plain);
 bool config_is_list(struct config_node n);
 
@@ -81,7 +78,7 @@ const char *config_text_or_empty(struct config_node n, size_t max);
 const char *config_name(struct config_node n);
 int64_t config_int(struct config_node n, int64_t min, int64_t max, int64_t fallback);
 bool config_bool(struct config_node n, bool fallback);
-/* The place of the string in `words`, which lists what is allowed. */
+/* The index of the string in `words`, the allowed values. */
 size_t config_choice(struct config_node n, const char *const *words, size_t n_words,
                      size_t fallback);
 

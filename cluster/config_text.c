@@ -1,5 +1,5 @@
-/* Writes sections of a cluster file in one fixed form: comments, anchors and layout are gone, keys
- * stand in a fixed order. The same parser reads it again and gets the same. */
+/* Writes sections of a cluster file in canonical form: no comments, anchors or layout, and keys in
+ * a fixed order. Parsing the output gives the same values. */
 #include "config_internal.h"
 
 #include <stdio.h>
@@ -10,8 +10,7 @@ enum { DEPTH_MAX = 16 };
 
 /* --- scalars --- */
 
-/* Lower-case names mean the same with and without quotes, but for the words that YAML or a reader
- * takes for something else. */
+/* Lower-case names need no quotes, except for words that YAML or a reader treats specially. */
 static bool is_bare_name(struct bytes text)
 {
     static const char *const WORDS[] = {"true", "false", "null"};
@@ -27,7 +26,7 @@ static bool is_bare_name(struct bytes text)
     return text.len > 0;
 }
 
-/* May it stand without quotes wherever it did so before? */
+/* True if a scalar that was unquoted can stay unquoted. */
 static bool is_bare(struct bytes text)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -50,7 +49,7 @@ static uint32_t code_at(struct bytes text, size_t at, size_t *len)
     return code;
 }
 
-/* What YAML does not take between quotes, or takes for the end of a line. */
+/* Characters that YAML forbids between quotes or treats as a line break. */
 static bool must_be_escaped(uint32_t code)
 {
     return code < 0x20 || (code >= 0x7F && code < 0xA0) || code == 0x2028 || code == 0x2029 ||
@@ -91,7 +90,7 @@ struct pair {
     struct config_node value;
 };
 
-/* `name` first, for the reader's sake. */
+/* `name` comes first, for readability. */
 static int compare_pairs(const void *a, const void *b)
 {
     const struct pair *x = a, *y = b;

@@ -24,7 +24,7 @@ static const char *const MERGE_WORDS[] = {
 };
 enum { N_MERGES = sizeof MERGE_WORDS / sizeof *MERGE_WORDS };
 
-/* What each type may be merged by, as a text for messages, and what it is merged by unless told. */
+/* The merge policies of each type: those allowed, their text for messages, and the default. */
 struct type_rule {
     unsigned allowed; /* bit per enum trait_merge */
     const char *list;
@@ -48,7 +48,7 @@ static const struct type_rule RULES[] = {
 };
 #undef BIT
 
-/* Words of the segment language: a trait of such a name could not be asked for. */
+/* Keywords of the segment language: a trait with such a name could not be queried. */
 static bool is_segment_word(const char *name)
 {
     static const char *const WORDS[] = {"and",  "or",      "not", "in",      "between", "exists",
@@ -82,7 +82,7 @@ void config_read_own_message_ids(struct config_node n, struct cluster_config *c)
     config_read_sources(n, &c->schema.own_message_ids, &c->schema.n_own_message_ids);
 }
 
-/* Whether type, merge and sources go together. */
+/* Checks that type, merge and sources are compatible. */
 static void check_merge(struct config_node n, const struct schema_trait *t)
 {
     struct config_node sources = config_get(n, "sources");

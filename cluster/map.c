@@ -14,7 +14,7 @@
  *   | varint n_nodes, × (varint id, u8 state, varint length, endpoint)
  *   | varint last task | varint n_tasks, × (varint id, u8 kind, u8 state, varint node,
  *                 varint other, varint shards, varint began, varint ended)
- *   | u32 check sum of all before it */
+ *   | u32 checksum of all before it */
 enum { MAP_VERSION = 3 };
 #define MAP_MAGIC UINT32_C(0x504D494F) /* "OIMP" */
 
@@ -182,7 +182,7 @@ void cluster_map_encode(const struct cluster_map *m, struct buf *out)
     buf_put_u32(out, hash_checksum(bytes_of(out->data + start, out->len - start)));
 }
 
-/* Checks magic, version and check sum; leaves the reader on the body. */
+/* Checks magic, version and checksum; leaves the reader on the body. */
 static enum error_code open_envelope(struct bytes b, struct reader *body, struct error *err)
 {
     const size_t sum_size = sizeof(uint32_t);
@@ -196,7 +196,7 @@ static enum error_code open_envelope(struct bytes b, struct reader *body, struct
                          MAP_VERSION);
     struct reader sum = reader_of(bytes_of(b.data + b.len - sum_size, sum_size));
     if (reader_u32(&sum) != hash_checksum(bytes_of(b.data, b.len - sum_size)))
-        return error_set(err, ERR_CORRUPT, "check sum of the cluster map does not hold");
+        return error_set(err, ERR_CORRUPT, "checksum of the cluster map does not match");
     r.end -= sum_size;
     *body = r;
     return ERR_OK;
@@ -309,7 +309,7 @@ static enum error_code read_tasks(struct reader *r, struct cluster_map *out, str
     return ok ? ERR_OK : error_set(err, ERR_CORRUPT, "cluster map: bad tasks");
 }
 
-/* What a shard says of epochs, tasks and nodes must be there. */
+/* The epochs, tasks and nodes that a shard refers to must exist. */
 static bool shard_fits(const struct cluster_map *m, const struct map_shard *s)
 {
     if (s->changed > m->epoch || s->task > m->last_task)
@@ -326,7 +326,7 @@ static enum error_code check_shards(const struct cluster_map *m, struct error *e
     for (size_t i = 0; i < m->n_shards; i++) {
         if (!shard_fits(m, &m->shards[i]))
             return error_set(err, ERR_CORRUPT,
-                             "cluster map: shard %zu is of an epoch, task or node that is not", i);
+                             "cluster map: shard %zu refers to an unknown epoch, task or node", i);
     }
     return ERR_OK;
 }

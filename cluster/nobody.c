@@ -23,7 +23,7 @@ static const char *const WORDS[WORD_MAX + 1] = {
     [13] = "optional(nil)",
     [16] = "9774d56d682e549c",
     [17] = "not_authenticated 02:00:00:00:00:00",
-    /* MD5, SHA-1 and SHA-256 of the empty text */
+    /* MD5, SHA-1 and SHA-256 of the empty string */
     [32] = "d41d8cd98f00b204e9800998ecf8427e",
     [40] = "da39a3ee5e6b4b0d3255bfef95601890afd80709",
     [64] = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
@@ -50,7 +50,7 @@ static bool begins_with(struct bytes v, const char *text)
     return v.len >= len && memcmp(v.data, text, len) == 0;
 }
 
-/* [object Object], [object Promise]; {{customer.id}}, ${id} and <%= id %> that nobody filled in. */
+/* [object Object], [object Promise]; unexpanded templates: {{customer.id}}, ${id}, <%= id %>. */
 static bool is_code(struct bytes v)
 {
     static const char *const HEADS[] = {"[object ", "{{", "${", "<%", "{%"};
@@ -78,8 +78,8 @@ static bool is_masked(struct bytes v)
     return false;
 }
 
-/* One character again and again, separators aside: any number of zeros, as in the advertising id of
- * a person who allows none; xxxx; 1111111111; ffffffff-ffff-... */
+/* One repeated character, ignoring separators: any number of zeros (the advertising id after an
+ * opt-out); xxxx; 1111111111; ffffffff-ffff-... */
 static bool is_filler(struct bytes v)
 {
     uint8_t same = 0;
@@ -120,7 +120,7 @@ static bool is_crossed_out(struct bytes v)
     return crosses >= CROSSES_MIN;
 }
 
-/* ＮＵＬＬ, “null” and \"null\" as they are meant, in `out`; other values as they are. */
+/* Writes the plain form of ＮＵＬＬ, “null” and \"null\" to `out`; other values are unchanged. */
 static struct bytes as_ascii(struct bytes v, uint8_t out[WORD_MAX])
 {
     size_t n = 0;

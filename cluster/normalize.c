@@ -88,9 +88,9 @@ static enum identity_verdict to_lower(struct bytes v, struct arena *arena, struc
     return IDENTITY_OK;
 }
 
-/* Copies an address to `to`, which has room for v.len bytes: visible characters in lower case, the
- * full-width ones in ASCII, the dot of Chinese keyboards as a dot. 0: there is something between
- * them that no address has. */
+/* Copies an email address to `to`, which holds v.len bytes. Letters become lower case; full-width
+ * characters and the Chinese dot become ASCII. Returns 0 if the address contains an invalid
+ * character. */
 static size_t copy_address(struct bytes v, uint8_t *to)
 {
     enum { CHINESE_DOT = 0x3002 };
@@ -198,12 +198,12 @@ enum identity_verdict schema_normalize(const struct schema_namespace *ns, struct
     struct bytes v = without_fraction(plain_trim(raw)), result;
     if (v.len == 0)
         return IDENTITY_EMPTY;
-    /* No normalisation makes a value longer, but for a phone number, which is short. */
+    /* Normalisation lengthens only phone numbers, which are short. */
     if (v.len > IDENTITY_VALUE_MAX)
         return IDENTITY_TOO_LONG;
     if (is_rounded(v))
         return IDENTITY_ROUNDED;
-    /* Before the form is judged, so that "null" counts as blocked in a phone column too. */
+    /* Comes before the format check, so that "null" counts as blocked in a phone column too. */
     if (nobody_is(v))
         return IDENTITY_BLOCKED;
     enum identity_verdict verdict = apply(ns, v, arena, &result);

@@ -46,7 +46,7 @@ static size_t char_len(struct bytes text, size_t at)
     return end - at;
 }
 
-/* Takes what stands at *p and is no `*`, and its match at *v; false: it does not match. */
+/* Consumes one element other than `*` at *p, and its match at *v. False: no match. */
 static bool step(struct bytes pattern, size_t *p, struct bytes value, size_t *v)
 {
     if (*p == pattern.len)
@@ -64,7 +64,7 @@ static bool step(struct bytes pattern, size_t *p, struct bytes value, size_t *v)
     return true;
 }
 
-/* Only the last `*` needs to be tried again: what matched before it could not match earlier. */
+/* Backtracks only to the last `*`: the part before it already has its earliest match. */
 bool pattern_matches(struct bytes pattern, struct bytes value)
 {
     size_t p = 0, v = 0, behind_star = 0, from = 0;

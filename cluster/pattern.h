@@ -1,18 +1,18 @@
-/* Patterns of values: `*` stands for any characters, also none, `?` for one, and `\` takes the
- * meaning from the `*`, `?` or `\` behind it. Letters are compared in lower case (ASCII). */
+/* Glob patterns: `*` matches zero or more characters, `?` matches one, and `\` escapes `*`, `?` or
+ * `\`. ASCII letters are compared in lower case. */
 #ifndef CLUSTER_PATTERN_H
 #define CLUSTER_PATTERN_H
 
 #include <base/bytes.h>
 
-/* Does it have a `*` or `?` that stands for others? */
+/* True if the pattern has an unescaped `*` or `?`. */
 bool pattern_is_wild(struct bytes pattern);
-/* Writes the one value that a pattern without them matches to `out`, which has room for
- * pattern.len bytes; returns its length. */
+/* Writes the only value that a pattern without wildcards matches to `out`, which holds pattern.len
+ * bytes. Returns its length. */
 size_t pattern_literal(struct bytes pattern, uint8_t *out);
 /* `pattern` is in lower case. Takes at most value.len * pattern.len steps. */
 bool pattern_matches(struct bytes pattern, struct bytes value);
-/* Appends a value as the pattern that only it matches. */
+/* Appends the value as an escaped pattern. */
 void pattern_put_literal(struct buf *out, struct bytes value);
 
 #endif

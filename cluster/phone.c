@@ -5,7 +5,7 @@
 #include <string.h>
 
 enum {
-    E164_MAX = 15,              /* digits, the calling code among them */
+    E164_MAX = 15,              /* digits, including the calling code */
     NATIONAL_MIN = 4,           /* of other countries, whose plans may have changed since */
     WRITTEN_MAX = E164_MAX + 6, /* 00 in front, and a trunk prefix that was kept */
     EXTENSION_MAX = 7
@@ -22,7 +22,7 @@ const struct phone_plan *phone_plan_of(const char *region)
     return NULL;
 }
 
-/* --- what is written --- */
+/* --- scanning --- */
 
 struct written {
     bool plus;
@@ -35,7 +35,7 @@ static bool is_digit(uint32_t c)
     return c >= '0' && c <= '9';
 }
 
-/* Steps over `word` (lower case), if the text goes on with it. */
+/* Skips `word` (lower case) if it comes next. */
 static bool take_word(const uint8_t **p, const uint8_t *end, const char *word)
 {
     size_t len = strlen(word);
@@ -76,7 +76,7 @@ static bool is_separator(uint32_t c)
     return c < 0x80 && memchr(" -().'/\"", (int)c, 9) != NULL; /* with the NUL: invisible marks */
 }
 
-/* False: it has anything else than one number. */
+/* False: the text is not exactly one number. */
 static bool read_number(struct bytes text, struct written *w)
 {
     const uint8_t *p = text.data, *end = p + text.len;
@@ -96,11 +96,11 @@ static bool read_number(struct bytes text, struct written *w)
     return w->n > 0;
 }
 
-/* --- what is meant --- */
+/* --- numbering plans --- */
 
 struct number {
     const struct phone_plan *plan;
-    struct bytes digits; /* behind the calling code */
+    struct bytes digits; /* after the calling code */
 };
 
 static bool is_possible(uint16_t lengths, size_t n)
@@ -113,8 +113,8 @@ static struct bytes cut(struct bytes d, size_t n)
     return bytes_of(d.data + n, d.len - n);
 }
 
-/* The plan whose code the digits begin with, and how long that is; NULL: there is none. No code is
- * the beginning of another one. */
+/* The plan whose calling code begins the digits, and the code's length; NULL if there is none. No
+ * code is a prefix of another. */
 static const struct phone_plan *plan_of_digits(struct bytes d, size_t *code_len)
 {
     uint16_t code = 0;
@@ -134,9 +134,8 @@ static const struct phone_plan *plan_of_digits(struct bytes d, size_t *code_len)
     return NULL;
 }
 
-/* Without the prefix that is dialled inside the country only, also where it was kept behind the
- * calling code, as in +44 (0)20 7946 0958. No number begins with a 0 that is such a prefix; one may
- * begin with an 8 or a 1 that is. */
+/* Strips the trunk prefix, also after a calling code, as in +44 (0)20 7946 0958. A trunk prefix 0
+ * never begins a number; a trunk prefix 8 or 1 may. */
 static struct bytes without_trunk(const struct phone_plan *p, struct bytes d)
 {
     size_t n = strlen(p->trunk);
@@ -160,7 +159,7 @@ static bool read_international(const struct phone_plan *home, struct bytes d, st
     return out->digits.len >= NATIONAL_MIN && code_len + out->digits.len <= E164_MAX;
 }
 
-/* Without the plan's own code, if they begin with it. */
+/* Strips the plan's calling code if the digits begin with it. */
 static struct bytes without_code(const struct phone_plan *p, struct bytes d)
 {
     unsigned code = 0;
@@ -172,9 +171,8 @@ static struct bytes without_code(const struct phone_plan *p, struct bytes d)
     return d;
 }
 
-/* Digits as they are dialled or kept in `home`: with its trunk prefix, with its calling code and no
- * +, or bare. Where more than one is possible, mobile numbers go first, and a lost + is likelier
- * than a lost prefix. */
+/* Parses digits as written in `home`: with its trunk prefix, with its calling code but no +, or
+ * bare. If several readings fit, mobile numbers win, and a lost + wins over a lost prefix. */
 static bool read_national(const struct phone_plan *home, struct bytes d, struct number *out)
 {
     *out = (struct number){home, without_trunk(home, d)};
@@ -189,7 +187,7 @@ static bool read_national(const struct phone_plan *home, struct bytes d, struct 
     return bare;
 }
 
-/* The same digit again and again, or 1234567890. */
+/* One repeated digit, or 1234567890. */
 static bool is_made_up(struct bytes d)
 {
     size_t same = 1, rising = 1;

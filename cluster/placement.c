@@ -51,7 +51,7 @@ static enum error_code check_form(const struct cluster_map *m, const struct node
     if (q->kind == NODE_TASK_REPLACE)
         return check_listen(m, q->other, q->listen, err);
     if (q->listen.len > 0)
-        return error_set(err, ERR_INVALID, "an endpoint is only for a node that comes in");
+        return error_set(err, ERR_INVALID, "only a joining node takes an endpoint");
     return ERR_OK;
 }
 
@@ -66,8 +66,8 @@ static bool is_gone(const struct cluster_map *m, node_id id)
     return !cluster_map_node(m, id) || is_in_state(m, id, MAP_NODE_LEAVING);
 }
 
-/* Are the nodes still as the task made them? */
-static bool stands(const struct cluster_map *m, const struct node_task *t)
+/* True if the nodes are still in the states that the task gave them. */
+static bool is_in_effect(const struct cluster_map *m, const struct node_task *t)
 {
     if (t->state != NODE_TASK_RUNNING && t->state != NODE_TASK_DONE)
         return false;
@@ -87,9 +87,9 @@ static bool stands(const struct cluster_map *m, const struct node_task *t)
     return false;
 }
 
-/* The task of the same request, unless its effect is gone or one of its nodes was the subject of a
- * later one. 0: none. */
-static uint32_t task_of(const struct cluster_map *m, const struct node_task_spec *q)
+/* The id of an earlier task for the same request. 0 if there is none, its effect is gone, or a
+ * later task concerned one of its nodes. */
+static uint32_t find_same_task(const struct cluster_map *m, const struct node_task_spec *q)
 {
     if (q->kind == NODE_TASK_REBALANCE) {
         const struct node_task *t = cluster_map_task(m, q->last_task + 1);
@@ -98,14 +98,14 @@ static uint32_t task_of(const struct cluster_map *m, const struct node_task_spec
     for (size_t i = m->n_tasks; i-- > 0;) {
         const struct node_task *t = &m->tasks[i];
         if (t->kind == q->kind && t->node == q->node && t->other == q->other)
-            return stands(m, t) ? t->id : 0;
+            return is_in_effect(m, t) ? t->id : 0;
         if (t->node && (t->node == q->node || t->node == q->other))
             return 0;
     }
     return 0;
 }
 
-static enum error_code leaves_already(node_id id, struct error *err)
+static enum error_code refuse_leaving(node_id id, struct error *err)
 {
     return error_set(err, ERR_CONFLICT,
                      "node %u is leaving the cluster: wait until it is gone, or cancel that", id);
@@ -128,7 +128,7 @@ static enum error_code check_rebalance(const struct cluster_map *m, const struct
     return ERR_OK;
 }
 
-/* May the task begin on nodes in this state? */
+/* Checks that the state of the map allows the task. */
 static enum error_code check_states(const struct cluster_map *m, const struct node_task_spec *q,
                                     struct error *err)
 {
@@ -140,9 +140,9 @@ static enum error_code check_states(const struct cluster_map *m, const struct no
     if (!node && q->kind != NODE_TASK_ADD)
         return error_set(err, ERR_NOT_FOUND, "the cluster has no node %u", q->node);
     if (is_in_state(m, q->node, MAP_NODE_LEAVING))
-        return leaves_already(q->node, err);
+        return refuse_leaving(q->node, err);
     if (is_in_state(m, q->other, MAP_NODE_LEAVING))
-        return leaves_already(q->other, err);
+        return refuse_leaving(q->other, err);
     if (q->kind == NODE_TASK_REPLACE && node->state == MAP_NODE_DRAINED)
         return error_set(err, ERR_CONFLICT,
                          "node %u is drained, there is nothing to take over: remove it", q->node);
@@ -151,7 +151,7 @@ static enum error_code check_states(const struct cluster_map *m, const struct no
 
 /* --- tasks --- */
 
-/* Forgets the oldest that has ended where there is no room for one more. */
+/* If the table is full, forgets the oldest task that has ended. */
 static enum error_code make_room(struct cluster_map *m, struct error *err)
 {
     size_t at = 0;
@@ -167,8 +167,8 @@ static enum error_code make_room(struct cluster_map *m, struct error *err)
     return ERR_OK;
 }
 
-static enum error_code note_task(struct plan *p, const struct node_task_spec *q, msec_t now_ms,
-                                 struct error *err)
+static enum error_code record_task(struct plan *p, const struct node_task_spec *q, msec_t now_ms,
+                                   struct error *err)
 {
     bool is_done = p->n_changed == 0;
     plan_end_tasks(p->m, now_ms);
@@ -222,7 +222,7 @@ enum error_code node_task_begin(struct cluster_map *m, const struct node_task_sp
     enum error_code rc = check_form(m, q, err);
     if (rc != ERR_OK)
         return rc;
-    uint32_t same = task_of(m, q);
+    uint32_t same = find_same_task(m, q);
     if (same) {
         *task = same;
         return ERR_OK;
@@ -232,9 +232,9 @@ enum error_code node_task_begin(struct cluster_map *m, const struct node_task_sp
     next = *m;
     plan_open(&p, &next, m->last_task + 1);
     if ((rc = make_changes(&p, q, err)) != ERR_OK ||
-        (rc = note_task(&p, q, time_of(now_ms), err)) != ERR_OK)
+        (rc = record_task(&p, q, time_of(now_ms), err)) != ERR_OK)
         return rc;
-    plan_strike_off(&next);
+    plan_remove_departed(&next);
     *m = next;
     *task = p.task;
     return ERR_OK;
@@ -242,7 +242,7 @@ enum error_code node_task_begin(struct cluster_map *m, const struct node_task_sp
 
 /* --- cancelling --- */
 
-/* On which nodes the shard was when it was last settled, in the order of their places. */
+/* The shard's nodes when it was last settled, in their order. */
 static size_t settled_on(const struct map_shard *s, node_id *out)
 {
     size_t n = 0;
@@ -255,33 +255,33 @@ static size_t settled_on(const struct map_shard *s, node_id *out)
     return n;
 }
 
-/* Another node that has the shard, for one that takes no replicas any more: the one that was wanted
- * last before the task, if any; rather not the one that comes with the task. 0: none. */
-static node_id stand_in(const struct plan *p, const struct map_shard *s, const node_id *nodes,
-                        size_t n, node_id comer)
+/* Finds another holder to replace a node that no longer takes replicas. Prefers the most recently
+ * wanted holder, and avoids the node that the task added. 0: none. */
+static node_id substitute(const struct plan *p, const struct map_shard *s, const node_id *nodes,
+                          size_t n, node_id new_node)
 {
     node_id last = 0;
     for (size_t i = 0; i < s->n_holders; i++) {
         node_id node = s->holders[(s->n_replicas + i) % s->n_holders].node;
         if (plan_is_among(nodes, n, node) || !is_in_state(p->m, node, MAP_NODE_IN))
             continue;
-        if (node != comer)
+        if (node != new_node)
             return node;
         last = node;
     }
     return last;
 }
 
-/* The shard is to be where it was. A node that was drained or is leaving since gets nothing back:
- * another one that has the shard stands in for it, or nobody. */
-static enum error_code restore(struct plan *p, shard_id shard, node_id comer, struct error *err)
+/* Restores the shard's last settled placement. A node that is now drained or leaving gets nothing
+ * back; another holder replaces it if possible. */
+static enum error_code restore(struct plan *p, shard_id shard, node_id new_node, struct error *err)
 {
     const struct map_shard *s = &p->m->shards[shard];
     node_id nodes[CLUSTER_REPLICAS_MAX], was[CLUSTER_REPLICAS_MAX];
     size_t n = 0, n_was = settled_on(s, was);
     for (size_t i = 0; i < n_was; i++) {
         if (!is_in_state(p->m, was[i], MAP_NODE_IN))
-            was[i] = stand_in(p, s, was, n_was, comer);
+            was[i] = substitute(p, s, was, n_was, new_node);
         if (was[i])
             nodes[n++] = was[i];
     }
@@ -290,12 +290,12 @@ static enum error_code restore(struct plan *p, shard_id shard, node_id comer, st
     return plan_want(p, shard, nodes, n, err);
 }
 
-static enum error_code restore_shards(struct plan *p, node_id comer, struct error *err)
+static enum error_code restore_shards(struct plan *p, node_id new_node, struct error *err)
 {
     for (shard_id i = 0; i < p->m->n_shards; i++) {
         if (!p->m->shards[i].is_moving || p->m->shards[i].task != p->task)
             continue;
-        enum error_code rc = restore(p, i, comer, err);
+        enum error_code rc = restore(p, i, new_node, err);
         if (rc != ERR_OK)
             return rc;
     }
@@ -313,13 +313,13 @@ static enum error_code undo(struct cluster_map *m, const struct node_task *t, st
 {
     struct plan p;
     plan_open(&p, m, t->id);
-    node_id comer = t->kind == NODE_TASK_ADD ? t->node : t->other;
+    node_id new_node = t->kind == NODE_TASK_ADD ? t->node : t->other;
     if (t->kind != NODE_TASK_ADD)
         set_state(&p, t->node, MAP_NODE_IN);
-    enum error_code rc = restore_shards(&p, comer, err);
+    enum error_code rc = restore_shards(&p, new_node, err);
     if (rc != ERR_OK)
         return rc;
-    int at = plan_node(&p, comer);
+    int at = plan_node(&p, new_node);
     if (at >= 0 && m->nodes[at].state == MAP_NODE_IN && p.load[at] == 0)
         m->nodes[at].state = MAP_NODE_DRAINED;
     return ERR_OK;
@@ -365,11 +365,11 @@ bool placement_settle(struct cluster_map *m, shard_id shard, uint64_t changed, m
     for (uint8_t i = 0; i < s->n_replicas; i++)
         s->holders[i].settled = (uint8_t)(i + 1);
     plan_end_tasks(m, time_of(now_ms));
-    plan_strike_off(m);
+    plan_remove_departed(m);
     return true;
 }
 
-/* --- changes as they travel --- */
+/* --- map changes --- */
 
 enum error_code map_change_apply(struct cluster_map *m, const struct map_change *c, msec_t now_ms,
                                  uint32_t *task, struct error *err)
@@ -388,5 +388,5 @@ enum error_code map_change_apply(struct cluster_map *m, const struct map_change 
     case MAP_CHANGE_READ:
         return ERR_OK;
     }
-    return error_set(err, ERR_INVALID, "no such change of the cluster map");
+    return error_set(err, ERR_INVALID, "unknown map change");
 }

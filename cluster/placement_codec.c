@@ -43,7 +43,7 @@ void map_change_encode(const struct map_change *c, struct buf *out)
     }
 }
 
-/* A number of at most `max`; more is the same as an end that comes too early. */
+/* Reads a number; one above `max` fails the reader. */
 static uint64_t number_up_to(struct reader *r, uint64_t max)
 {
     uint64_t v = reader_varint(r);

@@ -1,8 +1,8 @@
 #include "placement_internal.h"
 
-/* --- a node that comes --- */
+/* --- add --- */
 
-/* Shards with fewer replicas than they should have get one. */
+/* Gives the node a replica of each shard that has too few. */
 static enum error_code fill(struct plan *p, node_id node, struct error *err)
 {
     node_id nodes[CLUSTER_REPLICAS_MAX];
@@ -88,7 +88,7 @@ static enum error_code make_leader(struct plan *p, shard_id shard, node_id node,
     return plan_want(p, shard, nodes, n, err);
 }
 
-/* Until the node has its share of all replicas, or nobody can give it more. */
+/* Moves replicas to the node until it has its share, or no node can give more. */
 static enum error_code level(struct plan *p, int to, size_t share, struct error *err)
 {
     size_t total = 0, n_in = plan_nodes_in(p);
@@ -105,7 +105,8 @@ static enum error_code level(struct plan *p, int to, size_t share, struct error 
     return ERR_OK;
 }
 
-/* The shard of this change whose leader leads most, where that is more than `to` will lead; -1. */
+/* Among the shards that `to` gets in this plan, finds the one with the busiest leader. -1 if a
+ * transfer would not improve the balance. */
 static int lead_to_take(const struct plan *p, int to)
 {
     int best = -1, most = p->first[to] + 1;
@@ -122,7 +123,7 @@ static int lead_to_take(const struct plan *p, int to)
     return best;
 }
 
-/* First places in what it has got, until it has its share of those. */
+/* Makes the node lead shards that it gets in this plan, up to its share. */
 static enum error_code lead(struct plan *p, int to, size_t share, struct error *err)
 {
     while (p->first[to] < share) {
@@ -148,7 +149,7 @@ enum error_code plan_add(struct plan *p, const struct node_task_spec *q, struct 
     return lead(p, at, share, err);
 }
 
-/* --- a node that goes --- */
+/* --- drain, remove --- */
 
 /* The least loaded node that may take the shard, the lowest id among equals. 0: none. */
 static node_id taker_of(const struct plan *p, shard_id shard)
@@ -191,8 +192,8 @@ static enum error_code leave_shard(struct plan *p, shard_id shard, node_id node,
     return plan_want(p, shard, nodes, n, err);
 }
 
-/* Takes over the shards too that another task moves away from the node: this one is done when the
- * node is empty. */
+/* Also takes over shards that another task is moving off the node, so that the node is empty when
+ * this task is done. */
 static enum error_code leave(struct plan *p, node_id node, bool may_shrink, struct error *err)
 {
     for (shard_id i = 0; i < p->m->n_shards; i++) {
@@ -217,7 +218,7 @@ enum error_code plan_remove(struct plan *p, const struct node_task_spec *q, stru
     return leave(p, q->node, true, err);
 }
 
-/* --- one for another --- */
+/* --- replace --- */
 
 static enum error_code replace_in(struct plan *p, shard_id shard, const struct node_task_spec *q,
                                   struct error *err)

@@ -92,14 +92,14 @@ static bool holds_anything(const struct cluster_map *m, node_id id)
     return false;
 }
 
-void plan_strike_off(struct cluster_map *m)
+void plan_remove_departed(struct cluster_map *m)
 {
     size_t n = 0;
     for (size_t i = 0; i < m->n_nodes; i++) {
         if (m->nodes[i].state != MAP_NODE_LEAVING || holds_anything(m, m->nodes[i].id))
             m->nodes[n++] = m->nodes[i];
     }
-    /* Nothing behind the end, so that equal maps are equal bytes. */
+    /* Zeroes the unused entries, so that equal maps have equal bytes. */
     memset(&m->nodes[n], 0, (m->n_nodes - n) * sizeof m->nodes[0]);
     m->n_nodes = (uint16_t)n;
 }
@@ -123,9 +123,9 @@ bool plan_is_among(const node_id *nodes, size_t n, node_id node)
     return false;
 }
 
-/* Those that are wanted, then all others that hold the shard: they are to be given up. */
-static enum error_code line_up(const struct plan *p, shard_id shard, const node_id *nodes, size_t n,
-                               struct map_shard *out, struct error *err)
+/* Lists the wanted nodes first, then the other holders, which must give the shard up. */
+static enum error_code list_holders(const struct plan *p, shard_id shard, const node_id *nodes,
+                                    size_t n, struct map_shard *out, struct error *err)
 {
     const struct map_shard *s = &p->m->shards[shard];
     *out = (struct map_shard){.n_replicas = (uint8_t)n, .n_holders = (uint8_t)n};
@@ -140,8 +140,8 @@ static enum error_code line_up(const struct plan *p, shard_id shard, const node_
             continue;
         if (out->n_holders == MAP_HOLDERS_MAX)
             return error_set(err, ERR_CONFLICT,
-                             "shard %u is on its way between %d nodes, which is the most: wait "
-                             "until it is settled, or cancel task %u",
+                             "shard %u is moving between %d nodes, which is the most: wait until "
+                             "it is settled, or cancel task %u",
                              shard, MAP_HOLDERS_MAX, s->task);
         out->holders[out->n_holders++] = s->holders[i];
     }
@@ -152,7 +152,7 @@ enum error_code plan_want(struct plan *p, shard_id shard, const node_id *nodes, 
                           struct error *err)
 {
     struct map_shard *s = &p->m->shards[shard], next;
-    enum error_code rc = line_up(p, shard, nodes, n, &next, err);
+    enum error_code rc = list_holders(p, shard, nodes, n, &next, err);
     if (rc != ERR_OK)
         return rc;
     next.is_moving = true;

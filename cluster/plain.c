@@ -1,6 +1,6 @@
 #include "plain.h"
 
-/* A run of characters that stand for `as` (0: for nothing), or for ASCII from `as` on. */
+/* A range of characters that map to `as` (0: dropped), or to ASCII starting at `as`. */
 struct run {
     uint32_t from, to;
     uint8_t as;

@@ -1,18 +1,18 @@
-/* Texts as people type, copy and export them: full-width letters, spaces of many kinds, marks that
- * nobody sees. All texts here are well-formed UTF-8. */
+/* Cleans up typed, pasted and exported text: full-width letters, unusual spaces, invisible marks.
+ * All input is valid UTF-8. */
 #ifndef CLUSTER_PLAIN_H
 #define CLUSTER_PLAIN_H
 
 #include <base/bytes.h>
 
-/* Without the white space, the invisible marks (such as U+FEFF, U+200B and the directions U+202A
- * to U+202E) and the control characters around it. */
+/* Trims white space, control characters and invisible marks (such as U+FEFF, U+200B and U+202A to
+ * U+202E). */
 struct bytes plain_trim(struct bytes text);
 
-/* The character at *p < end, which moves behind it: ' ' for white space of any kind, 0 for what
- * cannot be seen, '-' for dashes, ASCII for full-width forms and for the digits of other scripts;
- * others as they are. */
-uint32_t plain_next_other(const uint8_t **p, const uint8_t *end); /* not for callers */
+/* Reads the character at *p < end and advances *p. Returns ' ' for any white space, 0 for invisible
+ * characters, '-' for dashes, and ASCII for full-width forms and the digits of other scripts. Other
+ * characters are unchanged. */
+uint32_t plain_next_other(const uint8_t **p, const uint8_t *end); /* private */
 static inline uint32_t plain_next(const uint8_t **p, const uint8_t *end)
 {
     if (**p > ' ' && **p < 0x7F)

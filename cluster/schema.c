@@ -50,7 +50,7 @@ bool schema_seal(struct schema *s, struct arena *arena)
     return s->namespace_index && s->trait_index && s->event_index;
 }
 
-/* The place of `id` in its array, or `n`. */
+/* The index of `id` in its array, or `n`. */
 static size_t index_find(const struct schema_entry *t, size_t n, name_id id)
 {
     size_t lo = 0, hi = n;
@@ -64,7 +64,7 @@ static size_t index_find(const struct schema_entry *t, size_t n, name_id id)
     return lo < n && t[lo].id == id ? t[lo].at : n;
 }
 
-/* Names are short: a call of strlen and one of memcmp cost more than the bytes. */
+/* Names are short, so a loop is faster than strlen and memcmp. */
 static bool name_is(const char *declared, struct bytes name)
 {
     for (size_t i = 0; i < name.len; i++) {

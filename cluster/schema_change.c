@@ -24,7 +24,7 @@ say(const struct comparing *c, enum schema_effect effect, const char *fmt, ...)
     c->cb(c->ctx, &(struct schema_change){.effect = effect, .text = text});
 }
 
-/* Who has it is asked for by `before`, the name, `behind`. */
+/* `before`, the name and `behind` form the segment expression that finds its holders. */
 static void say_removed(const struct comparing *c, const char *kind, const char *name,
                         const char *before, const char *behind)
 {
@@ -173,8 +173,8 @@ static void compare_trait(const struct comparing *c, const struct schema_trait *
     else if (was->type != now->type)
         say(c, SCHEMA_CONVERTS, "trait %s: 'type' changes. Stored values stay.", now->name);
     else if (!is_same_list(was->sources, was->n_sources, now->sources, now->n_sources))
-        say(c, SCHEMA_CHANGES, "trait %s: its sources rank otherwise, also for what is stored.",
-            now->name);
+        say(c, SCHEMA_CHANGES,
+            "trait %s: the ranking of its sources changes, also for stored values.", now->name);
     if (!is_other_type)
         compare_counter(c, was, now);
 }
@@ -222,14 +222,15 @@ static void compare_event(const struct comparing *c, const struct schema_event *
         const struct schema_field *old = field_of(was, now->fields[i].id);
         if (old && old->type != now->fields[i].type)
             say(c, SCHEMA_REFUSED,
-                "event %s: the type of field %s cannot change: what is stored of it would mean "
+                "event %s: the type of field %s cannot change: its stored values would mean "
                 "something else. Declare a field of another name.",
                 now->name, now->fields[i].name);
     }
     for (size_t i = 0; i < was->n_fields; i++) {
         if (!field_of(now, was->fields[i].id))
             say(c, SCHEMA_CHANGES,
-                "event %s: field %s goes. Its stored values are hidden until it is declared again.",
+                "event %s: field %s is removed. Its stored values are hidden until it is declared "
+                "again.",
                 now->name, was->fields[i].name);
     }
     if (now->keep_days > was->keep_days)
@@ -237,10 +238,10 @@ static void compare_event(const struct comparing *c, const struct schema_event *
             "event %s: kept for %u days, not %u. Days beyond the old limit may be incomplete.",
             now->name, now->keep_days, was->keep_days);
     if (now->keep_days < was->keep_days)
-        say(c, SCHEMA_CHANGES, "event %s: kept for %u days, not %u. Older days are let go.",
+        say(c, SCHEMA_CHANGES, "event %s: kept for %u days, not %u. Older days are deleted.",
             now->name, now->keep_days, was->keep_days);
     if (!has_same_fields(was, now) || was->counted != now->counted)
-        say(c, SCHEMA_CHANGES, "event %s: it has other fields or metrics.", now->name);
+        say(c, SCHEMA_CHANGES, "event %s: its fields or metrics change.", now->name);
 }
 
 static void compare_events(const struct comparing *c, const struct schema *was,
@@ -288,7 +289,7 @@ static void compare_intake(const struct comparing *c, const struct cluster_confi
         say(c, SCHEMA_CHANGES, "strict: a field that does not fit %s.",
             now->is_strict ? "refuses its event" : "is left out");
     if (was->earliest_ms != now->earliest_ms)
-        say(c, SCHEMA_CHANGES, "earliest: events are refused before another day.");
+        say(c, SCHEMA_CHANGES, "earliest: the oldest accepted event date changes.");
     if (!is_same_list(a->own_message_ids, a->n_own_message_ids, b->own_message_ids,
                       b->n_own_message_ids))
         say(c, SCHEMA_CHANGES,
@@ -306,7 +307,7 @@ void schema_compare(const struct cluster_config *was, const struct cluster_confi
     compare_traits(&c, &was->schema, &now->schema);
     compare_events(&c, &was->schema, &now->schema);
     if (!has_same_levels(&was->schema, &now->schema))
-        say(&c, SCHEMA_CHANGES, "The levels are others: everybody's is looked up by the new ones.");
+        say(&c, SCHEMA_CHANGES, "The levels change: each person's level follows the new steps.");
     compare_number(&c, "tags.max_per_profile", was->schema.tags_max, now->schema.tags_max);
     compare_number(&c, "limits.dedup_hours", was->dedup_hours, now->dedup_hours);
     compare_number(&c, "limits.dedup_min", was->dedup_min, now->dedup_min);

@@ -75,7 +75,7 @@ class ReplacedTest(DamageTest):
             named = [f for f in found if f"node-{node}/shard-0/data.mdb: page " in f]
             self.assertTrue(named, found)
             self.wait_replaced(node)
-        self.assertIn("ok: nothing is left to mend", self.cluster.ctl("fix").stdout)
+        self.assertIn("ok: nothing is left to fix", self.cluster.ctl("fix").stdout)
         self.assert_all_are_there()
 
     def test_a_replica_that_differs_is_named_and_replaced_by_fix(self):

@@ -54,7 +54,7 @@ class SchemaTest(ClusterTest):
         self.restart_all()
         self.assertEqual(self.phones(), [5] * 10)
         self.assertGreaterEqual(self.cluster.count("true"), people)
-        self.assertIn("has the schema that the cluster goes by", self.cluster.ctl("schema", "diff").stdout)
+        self.assertIn("matches the schema in force", self.cluster.ctl("schema", "diff").stdout)
 
     def test_what_would_mean_something_else_is_refused(self):
         self.cluster.events([{"message_id": "a", "ts": T0, "source": "tmall", "ids": {"member": "a"},
@@ -70,7 +70,7 @@ class SchemaTest(ClusterTest):
         self.edit("traits:\n", "traits:\n  - {name: city, type: enum, merge: latest}\n  - {name: shoe, type: number}\n")
         self.edit("sources: [crm, tmall]", "sources: [tmall, crm]")
         self.assertEqual(self.cluster.json("get", "member:a")["traits"]["birth"], "1980-01-01")
-        self.assertIn("rank otherwise", self.apply())
+        self.assertIn("ranking of its sources", self.apply())
         self.assertEqual(self.cluster.json("get", "member:a")["traits"]["birth"], "1990-01-01")
         self.assertEqual(self.cluster.count("birth < 1985-01-01"), 0)
         self.assertEqual(self.cluster.count("birth >= 1985-01-01 and city = \"上海\""), 1)

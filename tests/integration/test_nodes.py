@@ -272,11 +272,14 @@ class NodesTest(unittest.TestCase):
 
     def test_rebalance_moves_leaders_and_reports_misplaced_ones(self):
         self.open(nodes=4)
-        self.node("remove", "2", "--wait")  # the taker of its shard now leads two
-        self.node("remove", "4", "--wait")  # two nodes are left: node 1 leads one shard, node 3 leads three
 
         def plan(*args):
             return json.loads(self.cluster.ctl("rebalance", "--json", *args).stdout)
+        self.cluster.terminate("node-2")
+        self.cluster.wait(lambda: [(m["shard"], m["wanted"]) for m in plan("--simulate")["misplaced_leaders"]] == [(1, 2)],
+                          "another node leads shard 1")
+        self.node("remove", "2", "--wait")
+        self.node("remove", "4", "--wait")  # of the two nodes that are left, one leads three shards
         done = plan("--yes", "--wait")
         self.assertEqual([sorted(m["before"]) == sorted(m["after"]) for m in done["moves"]], [True])
         self.cluster.wait(lambda: not plan("--simulate")["misplaced_leaders"], "the leaders are where the map wants them")

@@ -327,7 +327,7 @@ static void test_disks_and_checkpoints(void **state)
     struct finding damaged = found(w, NULL, 1, FINDING_REPLICA_DAMAGED);
     assert_true(damaged.node == 3 && damaged.shard == 1);
     assert_non_null(strstr(damaged.what, "page 7"));
-    assert_non_null(strstr(damaged.mend, "by itself"));
+    assert_non_null(strstr(damaged.mend, "automatically"));
     w->replicas[2][0].wanted_voters = 1;
     assert_non_null(strstr(found(w, NULL, 1, FINDING_REPLICA_DAMAGED).mend, "backup"));
     w->replicas[2][0].wanted_voters = NODES;

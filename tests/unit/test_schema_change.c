@@ -116,7 +116,7 @@ static void test_schema_changes_are_said(void **state)
         {"traits: [{name: growth, type: counter}]\n", SCHEMA_REMOVES, "trait city goes.",
          "exists(city)", false},
         {"events: {order: {fields: {amount: enum, kind: enum}, metrics: [count], keep_days: 9}}\n",
-         SCHEMA_CHANGES, "other fields", "", true},
+         SCHEMA_CHANGES, "fields or metrics change", "", true},
         {"events: {order: {fields: {amount: number, kind: enum}, metrics: [count], keep_days: "
          "19}}\n",
          SCHEMA_CHANGES, "kept for 19 days", "", true},

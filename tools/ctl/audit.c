@@ -1,4 +1,4 @@
-/* refused: what was not taken, and why. */
+/* refused: lists refused identities and tags, with the reasons. */
 #include "commands.h"
 #include "session.h"
 #include "shared_keys.h"
@@ -88,7 +88,7 @@ static void print_refused(const struct options *o, const struct oneid_result *r,
 
 /* --- by identity --- */
 
-/* Takes in all pages; EXIT_OK, or the problem has been told. */
+/* Reads all pages. Returns EXIT_OK, or reports the problem. */
 static int add_up(const struct session *s, struct shared_keys *keys)
 {
     char cursor[128] = "";
@@ -181,7 +181,7 @@ int run_refused(const struct options *o)
 {
     struct session s;
     if (o->keys && o->cursor) {
-        complain("--keys adds up all of them: it goes without --cursor");
+        complain("--keys reads all pages, so it cannot be used with --cursor");
         return EXIT_USAGE;
     }
     int rc = session_open(&s, o);

@@ -32,10 +32,10 @@ static int check_change(const struct options *o, const struct oneid_result *r)
     const struct oneid_outcome *outcome = oneid_result_outcome(r);
     enum oneid_code code = oneid_result_code(r);
     if (outcome && outcome->n_refused > 0 && !o->force)
-        complain("reason: %s; 'oneidctl link A B --force' passes over it",
+        complain("reason: %s; 'oneidctl link A B --force' overrides it",
                  outcome->refused[0]->reason);
     if (code == ONEID_ERR_TIMEOUT || code == ONEID_ERR_UNAVAILABLE)
-        complain("the change may have been made: look before you repeat it");
+        complain("the change may have been made: check before you retry");
     return rc;
 }
 
@@ -59,7 +59,7 @@ static void tell_done(const struct options *o, const struct oneid_change *change
         (void)printf("\nFreed. The next event that names it gets it.\n");
 }
 
-/* A script's log must not get the data that is being erased. */
+/* Erased data must not end up in a script's log. */
 static bool is_shown(const struct options *o, const struct oneid_change *change)
 {
     if (o->preview)
@@ -98,7 +98,7 @@ static int offer(struct session *s, const struct options *o, const struct oneid_
     return rc;
 }
 
-/* An erase that is repeated gives the receipt again. */
+/* A repeated erase returns the receipt again. */
 static int repeat_receipt(struct session *s, const struct options *o,
                           const struct oneid_change *change, const struct oneid_result *not_found)
 {

@@ -1,4 +1,4 @@
-/* check: is the cluster as it should be, and do the shards' books balance? */
+/* check: reports the cluster's health and checks each shard's rows for consistency. */
 #include "commands.h"
 #include "health.h"
 #include "session.h"
@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { AGAIN_MS = 700, LOOKS_MAX = 5 }; /* what is gone by then was passing by */
+enum { AGAIN_MS = 700, LOOKS_MAX = 5 }; /* findings that are gone by then were transient */
 
 static void wait_ms(long ms)
 {
@@ -65,7 +65,7 @@ static const struct oneid_findings *findings_of(const struct oneid_result *books
     return books ? oneid_result_findings(books) : NULL;
 }
 
-bool books_balance(const struct oneid_result *books)
+bool is_consistent(const struct oneid_result *books)
 {
     const struct oneid_findings *f = findings_of(books);
     return f && f->n_findings == 0 && !oneid_result_is_partial(books);
@@ -87,13 +87,13 @@ void books_show(const struct oneid_result *books)
         (void)printf("books: %s\n", f->findings[i]);
 }
 
-/* `quick`: the books were not asked for. */
+/* `quick`: the row check was skipped. */
 static void emit_all(const struct findings *f, const struct oneid_result *books, bool quick)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_bool(&e, "ok", f->n == 0 && (quick || books_balance(books)));
+    emit_bool(&e, "ok", f->n == 0 && (quick || is_consistent(books)));
     emit_array(&e, "cluster");
     for (size_t i = 0; i < f->n; i++)
         finding_emit(&e, &f->list[i]);
@@ -114,10 +114,10 @@ static void show_all(const struct findings *f, const struct oneid_result *books)
 {
     health_show(f);
     if (f->n == 0)
-        (void)printf("ok: routers, nodes and shards are as they should be\n");
+        (void)printf("ok: routers, nodes and shards are healthy\n");
     books_show(books);
-    if (books_balance(books))
-        (void)printf("ok: the books of all shards balance\n");
+    if (is_consistent(books))
+        (void)printf("ok: the data of all shards is consistent\n");
 }
 
 static int check_quickly(const struct options *o)
@@ -149,7 +149,7 @@ static bool is_unanswered(const struct oneid_result *r)
     return code == ONEID_ERR_TIMEOUT || code == ONEID_ERR_UNAVAILABLE || oneid_result_is_partial(r);
 }
 
-/* One unanswered question after a progress report does not throw away minutes of work. */
+/* One timeout after a progress report must not discard minutes of work. */
 struct oneid_result *books_look(struct oneid_client *c)
 {
     bool shows = isatty(STDERR_FILENO) == 1, may_fail = false;
@@ -185,7 +185,7 @@ int run_check(const struct options *o)
         else
             show_all(&f, books);
         rc = result_check(books);
-        if (f.n > 0 || !books_balance(books))
+        if (f.n > 0 || !is_consistent(books))
             rc = EXIT_PROBLEM;
         oneid_result_free(books);
     }

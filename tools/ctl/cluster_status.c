@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-enum { PROBE_MS = 3000 }; /* for each router, where there are several */
+enum { PROBE_MS = 3000 }; /* per router, if there are several */
 
 /* False: the router was not asked, because of a local problem that has been reported. */
 static bool probe(struct cluster_status *v, const struct options *o, struct router_state *r,

@@ -1,4 +1,4 @@
-/* What each router says of itself and of the nodes. */
+/* Each router's status, with the node statuses that it collected. */
 #ifndef CTL_CLUSTER_STATUS_H
 #define CTL_CLUSTER_STATUS_H
 
@@ -25,19 +25,19 @@ struct cluster_status {
     size_t n_routers, n_answers;
 };
 
-/* Asks one router after the other; with `stats` also how each shard answers through it.
- * EXIT_PROBLEM: the cluster file or the keys cannot be used, which has been reported. */
+/* Asks each router in turn; with `stats` also for each shard's stats. EXIT_PROBLEM: the cluster
+ * file or the keys are unusable, and that was reported. */
 int cluster_status_open(struct cluster_status *v, const struct options *o, bool stats);
 void cluster_status_close(struct cluster_status *v);
 
-/* What the node said last, through whichever router; NULL: nobody heard from it. */
+/* The node's latest status from any router; NULL if no router reached it. */
 const struct oneid_node *cluster_status_node(const struct cluster_status *v, uint16_t node);
 /* The replica that leads by the newest term, and its node; NULL: none does. */
 const struct oneid_replica *cluster_status_leader(const struct cluster_status *v, uint16_t shard,
                                                   uint16_t *node);
-/* The newest cluster map that a router has; NULL: nobody showed one. */
+/* The newest cluster map of any router; NULL if there is none. */
 const struct oneid_map *cluster_status_map(const struct cluster_status *v);
-/* Of the cluster's nodes, as a router names them; NULL: none answers. */
+/* One router's list of nodes; NULL if no router answers. */
 const struct oneid_reports *cluster_status_any(const struct cluster_status *v);
 const struct oneid_replica *cluster_status_replica(const struct oneid_node *n, uint16_t shard);
 

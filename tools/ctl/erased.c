@@ -53,7 +53,7 @@ static void receipt_show(uint64_t person, const struct oneid_receipt *r)
         (void)printf("%-10s node %u: %s\n", i ? "" : "files", r->nodes[i]->node,
                      state_of(r->nodes[i]));
     if (r->n_nodes == 0)
-        (void)printf("%-10s are written anew; see 'oneidctl erased %016" PRIx64 "'\n", "files",
+        (void)printf("%-10s are being rewritten; see 'oneidctl erased %016" PRIx64 "'\n", "files",
                      person);
 }
 

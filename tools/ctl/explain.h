@@ -1,4 +1,4 @@
-/* count --explain: how an answer came about. */
+/* count --explain: shows how the query ran. */
 #ifndef CTL_EXPLAIN_H
 #define CTL_EXPLAIN_H
 

@@ -1,6 +1,6 @@
-/* export: members and chosen fields, page by page, in bounded memory. The next page is asked for
- * before this one is written. A file is there when it is whole; standard output ends with a page
- * whenever it stops, and the cursor of the next one is told. */
+/* export: members and chosen fields, page by page, in bounded memory. The next page is requested
+ * before the current one is written. A file appears only when it is complete. Standard output
+ * always ends on a page boundary, and the cursor of the next page is reported. */
 #include "export.h"
 
 #include "commands.h"
@@ -25,13 +25,13 @@ struct export
     struct export_plan plan;
     struct export_ids ids;
     struct whole_file file; /* with --out */
-    FILE *out;              /* its, or standard output */
-    struct buf last;        /* the cursor behind what was written, with its NUL */
+    FILE *out;              /* the file's stream, or standard output */
+    struct buf last;        /* the cursor after the written rows, with its NUL */
     const char *cursor;     /* in `last`; NULL: nothing was written yet */
     bool at_end, failed, shows;
-    bool is_lost; /* the cluster does not keep the listing any more */
+    bool is_lost; /* the cluster has dropped the listing */
     unsigned begun;
-    uint64_t uncertain; /* people who may be missing or twice */
+    uint64_t uncertain; /* people who may be missing or duplicated */
     uint64_t written;
     msec_t began_ms, shown_ms;
 };
@@ -54,7 +54,8 @@ static int make_plan(struct export *x)
         return EXIT_USAGE;
     }
     if (o->out && o->cursor) {
-        complain("--cursor goes on with what standard output got: it goes without --out");
+        complain(
+            "--cursor continues an export to standard output, so it cannot be used with --out");
         return EXIT_USAGE;
     }
     p->csv = o->format && strcmp(o->format, "csv") == 0;
@@ -82,7 +83,7 @@ static int open_file(struct export *x)
     return EXIT_OK;
 }
 
-/* A page is in when the system has taken all of it. */
+/* A page counts as written once it is flushed. */
 static bool settle(struct export *x)
 {
     if (fflush(x->out) == 0 && !ferror(x->out))
@@ -126,7 +127,7 @@ static void write_page(struct export *x, const struct oneid_rows *page, const ch
     show_progress(x, x->at_end);
 }
 
-/* NULL: the page cannot be taken. */
+/* NULL: the page is unusable. */
 static const struct oneid_rows *check_page(struct export *x, const struct oneid_result *r)
 {
     const struct oneid_rows *page = oneid_result_rows(r);
@@ -197,7 +198,7 @@ static int conclude(struct export *x)
     return EXIT_PROBLEM;
 }
 
-/* A file can be begun anew when a shard has another leader, which does not know the listing. */
+/* A file export can restart after a failover; the new leader does not know the listing. */
 static bool begin_again(struct export *x)
 {
     if (!x->is_lost || !x->o->out || interrupted() || ++x->begun == BEGUN_MAX)
@@ -212,7 +213,7 @@ static bool begin_again(struct export *x)
     return true;
 }
 
-/* Of the whole cluster until now; -1: not known. A stale export does not wait for leaders. */
+/* The cluster's total so far; -1: unknown. A stale export does not wait for leaders. */
 static int64_t count_merges(const struct export *x)
 {
     if (x->o->stale)

@@ -11,7 +11,7 @@
 
 enum { EXPORT_FIELDS_MAX = 64, EXPORT_PAGE = 10000 };
 
-/* What is exported of each member. */
+/* The exported fields. */
 struct export_plan {
     const char *fields[EXPORT_FIELDS_MAX]; /* without one_id */
     size_t n_fields;
@@ -30,13 +30,13 @@ struct export_id_list {
 struct export_ids {
     struct arena arena;
     struct export_id_list *lists; /* n_rows * n_namespaces */
-    size_t open;                  /* questions without an answer */
-    enum oneid_code code;         /* the first thing that went wrong */
+    size_t open;                  /* requests in flight */
+    enum oneid_code code;         /* the first error */
     char text[240];
 };
 
 /* --- export_ids.c --- */
-/* Asks for all members of the page, many at a time; what it gives lives until the next page. */
+/* Fetches the identities of all members of the page concurrently. They live until the next page. */
 bool export_ids_load(struct export_ids *ids, struct oneid_client *client,
                      const struct export_plan *plan, const struct oneid_rows *page);
 void export_ids_close(struct export_ids *ids);

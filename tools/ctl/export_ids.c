@@ -1,12 +1,12 @@
-/* The identities of a page's members: they are not in the segment index, so each profile is asked
- * for by its One-ID. */
+/* Fetches the identities of a page's members. The segment index does not have them, so each profile
+ * is read by its One-ID. */
 #include "export.h"
 #include "interrupt.h"
 #include "person.h"
 
 #include <string.h>
 
-/* One question. */
+/* One request. */
 struct asking {
     struct export_ids *ids;
     const struct export_plan *plan;
@@ -50,7 +50,7 @@ static void take_namespace(struct asking *a, const struct oneid_profile *p, size
     }
 }
 
-/* A member that is gone by now has no identities left to show. */
+/* A member that was deleted meanwhile has no identities. */
 static void on_profile(void *ctx, const struct oneid_result *r)
 {
     struct asking *a = ctx;

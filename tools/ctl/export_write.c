@@ -55,8 +55,7 @@ static void put_cell(FILE *out, const struct export_plan *plan, struct oneid_str
     (void)fputc('"', out);
 }
 
-/* Elements with `;` between them; one that has such a sign, or a backslash, gets a backslash before
- * it. */
+/* Joins the elements with `;`. A `;` or backslash in an element is escaped with a backslash. */
 static void put_list(FILE *out, const struct export_plan *plan, const struct oneid_str *list,
                      size_t n)
 {

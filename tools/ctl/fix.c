@@ -1,4 +1,4 @@
-/* fix, leader: what a command can do about findings. */
+/* fix, leader: commands that resolve findings. */
 #include "commands.h"
 #include "health.h"
 #include "session.h"
@@ -9,7 +9,7 @@
 
 /* --- leader --- */
 
-/* A whole number up to `max`; -1: not one. */
+/* Parses a whole number up to `max`; -1 on error. */
 static long number_of(const char *text, long max)
 {
     char *end;
@@ -31,7 +31,7 @@ int run_leader(const struct options *o)
             session_wait(oneid_lead(s.client, (uint16_t)shard, (uint16_t)node, 0));
         rc = result_check(r);
         if (rc == EXIT_OK && !o->json)
-            (void)printf("shard %ld is being handed to node %ld\n", shard, node);
+            (void)printf("leadership of shard %ld is moving to node %ld\n", shard, node);
         oneid_result_free(r);
     }
     session_close(&s);
@@ -40,7 +40,7 @@ int run_leader(const struct options *o)
 
 /* --- fix --- */
 
-/* True: it was asked for; whether it helped, the next look says. */
+/* True: the remedy was requested. The next check shows whether it helped. */
 static bool act(struct session *s, const struct finding *f)
 {
     uint16_t shard = (uint16_t)(f->shard - 1);
@@ -50,7 +50,7 @@ static bool act(struct session *s, const struct finding *f)
     else if (f->fix == FIX_RESYNC)
         r = session_wait(oneid_resync(s->client, shard, f->node, 0));
     else
-        r = session_wait(oneid_refresh(s->client, 0)); /* carries the saved segments along */
+        r = session_wait(oneid_refresh(s->client, 0)); /* also syncs the saved segments */
     bool done = oneid_result_code(r) == ONEID_OK;
     if (!done)
         complain("%s: %s", finding_name(f->kind), oneid_result_text(r));
@@ -65,7 +65,7 @@ static size_t act_on_all(const struct options *o, const struct findings *f)
     if (session_open(&s, o) == EXIT_OK) {
         for (size_t i = 0; i < f->n; i++) {
             if (f->list[i].fix == FIX_RESYNC && restarts++ > 0)
-                continue; /* two nodes at once would take the majorities of all shards */
+                continue; /* restarting two nodes at once would cost every majority */
             if (f->list[i].fix == FIX_NONE || !act(&s, &f->list[i]))
                 continue;
             n++;
@@ -77,7 +77,7 @@ static size_t act_on_all(const struct options *o, const struct findings *f)
     return n;
 }
 
-/* NULL: not asked for, or nobody can be asked. */
+/* NULL: skipped, or no router answers. */
 static struct oneid_result *look_at_copies(const struct options *o)
 {
     struct session s = {0};
@@ -113,12 +113,12 @@ int run_fix(const struct options *o)
     if (n > 0)
         rc = health_look(o, &left);
     const struct findings *now = n > 0 ? &left : &f;
-    bool is_well = now->n == 0 && (o->quick || books_balance(books));
+    bool is_well = now->n == 0 && (o->quick || is_consistent(books));
     if (rc == EXIT_OK && o->json)
         emit_left(n, now, books, is_well);
     if (rc == EXIT_OK && !o->json) {
         if (is_well)
-            (void)printf("ok: nothing is left to mend\n");
+            (void)printf("ok: nothing is left to fix\n");
         health_show(now);
         books_show(books);
     }

@@ -175,7 +175,7 @@ static void graph_emit(uint64_t person, const struct oneid_graph *g)
     emit_end(&e);
 }
 
-/* Inside a quoted string of the DOT language. */
+/* Escapes text for a quoted DOT string. */
 static void dot_text(struct oneid_str s)
 {
     struct buf quoted = {0};

@@ -8,7 +8,7 @@ enum { SILENT_MAX = 16 };
 
 /* A shard's replicas, as one of them reports them. */
 struct group {
-    const struct oneid_replica *by; /* NULL: nobody answers for it */
+    const struct oneid_replica *by; /* NULL: no replica answers */
     bool is_led;
 };
 
@@ -60,9 +60,9 @@ static bool answers_for(const struct cluster_status *v, uint16_t node, uint16_t 
     return cluster_status_replica(cluster_status_node(v, node), shard) != NULL;
 }
 
-/* Would the shard go on? */
-static bool would_go_on(const struct cluster_status *v, uint16_t node, uint16_t shard,
-                        struct silent *silent)
+/* True if the shard stays available without the node. */
+static bool stays_available(const struct cluster_status *v, uint16_t node, uint16_t shard,
+                            struct silent *silent)
 {
     struct group g = group_of(v, shard);
     size_t n_remain = 0, n_answer = 0;
@@ -79,7 +79,7 @@ static bool would_go_on(const struct cluster_status *v, uint16_t node, uint16_t 
     if (n_remain > 0)
         return 2 * n_answer > n_remain;
     if (g.is_led && answers_for(v, node, shard))
-        return true; /* its data goes elsewhere first */
+        return true; /* its data moves first */
     add_silent(silent, node);
     return false;
 }
@@ -99,8 +99,8 @@ static size_t n_named(const struct guard *g)
     return g->n_shards < most ? g->n_shards : most;
 }
 
-static void tell(const struct cluster_status *v, uint16_t node, const struct silent *silent,
-                 struct guard *g)
+static void describe(const struct cluster_status *v, uint16_t node, const struct silent *silent,
+                     struct guard *g)
 {
     put(g->what, sizeof g->what, "shard%s", g->n_shards == 1 ? "" : "s");
     for (size_t i = 0; i < n_named(g); i++)
@@ -132,13 +132,13 @@ bool guard_removal(const struct cluster_status *v, uint16_t node, struct guard *
     *out = (struct guard){.n_shards = 0};
     for (size_t i = 0; m && i < m->n_shards; i++) {
         uint16_t shard = m->shards[i]->shard;
-        if (!holds(m->shards[i], node) || would_go_on(v, node, shard, &silent))
+        if (!holds(m->shards[i], node) || stays_available(v, node, shard, &silent))
             continue;
         size_t at = out->n_shards++;
         if (at < n_named(out))
             out->shards[at] = shard;
     }
     if (out->n_shards > 0)
-        tell(v, node, &silent, out);
+        describe(v, node, &silent, out);
     return out->n_shards == 0;
 }

@@ -1,10 +1,10 @@
-/* May a node be taken out of the cluster? A function of what was heard: it asks nobody. */
+/* Decides whether a node may leave the cluster. A pure function of the cluster status. */
 #ifndef CTL_GUARD_H
 #define CTL_GUARD_H
 
 #include "cluster_status.h"
 
-/* Shards that the node holds and that could not go on without it. */
+/* The node's shards that would be unavailable without it. */
 struct guard {
     size_t n_shards;
     uint16_t shards[8]; /* the first ones */
@@ -12,8 +12,8 @@ struct guard {
     char help[300];
 };
 
-/* A shard goes on as long as a majority of the voters that remain answers. Where nobody remains,
- * the node has to be there until its data is elsewhere. True: none is in danger. */
+/* A shard stays available if a majority of the remaining voters answers. If no voter remains, the
+ * node must be up until its data has moved. True: no shard is at risk. */
 bool guard_removal(const struct cluster_status *v, uint16_t node, struct guard *out);
 
 #endif

@@ -80,7 +80,7 @@ void finding_says(struct finding *f, const char *fmt, ...)
     va_end(args);
 }
 
-void finding_mend(struct finding *f, const char *fmt, ...)
+void finding_remedy(struct finding *f, const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
@@ -104,9 +104,9 @@ static void check_routers(struct look *l)
         struct finding *f = finding_add(l, FINDING_ROUTER_AWAY);
         f->router = (uint16_t)(i + 1);
         finding_says(f, "router %s does not answer: %.120s", r->endpoint, r->text);
-        finding_mend(f,
-                     "start it: oneid-router -c FILE -r ID; if it runs, see its log (map_refused, "
-                     "refused_messages)");
+        finding_remedy(
+            f, "start it: oneid-router -c FILE -r ID; if it runs, see its log (map_refused, "
+               "refused_messages)");
     }
 }
 
@@ -120,10 +120,10 @@ static void say_away(const struct look *l, struct finding *f, const struct oneid
     f->node = named->node;
     finding_says(f, "node %u does not answer: %.80s%s%.80s", named->node, named->text,
                  endpoint[0] ? ", at " : "", endpoint);
-    finding_mend(f,
-                 "start it: oneid-node -c FILE -n %u; if it runs, see its log; if it is lost for "
-                 "good: oneidctl node replace %u NEW ENDPOINT, or oneidctl node remove %u",
-                 named->node, named->node, named->node);
+    finding_remedy(f,
+                   "start it: oneid-node -c FILE -n %u; if it runs, see its log; if it is lost "
+                   "permanently: oneidctl node replace %u NEW ENDPOINT, or oneidctl node remove %u",
+                   named->node, named->node, named->node);
 }
 
 static void check_nodes(struct look *l)
@@ -139,12 +139,12 @@ static void check_nodes(struct look *l)
             f = finding_add(l, FINDING_NODE_STOPPING);
             f->node = n->node;
             finding_says(f, "node %u is shutting down", n->node);
-            finding_mend(f, "start it again when it has ended: oneid-node -c FILE -n %u", n->node);
+            finding_remedy(f, "restart it once it has stopped: oneid-node -c FILE -n %u", n->node);
         }
     }
 }
 
-/* A node that one router hears and another does not. */
+/* Finds a node that only some routers reach. */
 static void check_links(struct look *l)
 {
     for (size_t i = 0; i < l->v->n_routers; i++) {
@@ -158,9 +158,8 @@ static void check_links(struct look *l)
             f->router = (uint16_t)(i + 1);
             finding_says(f, "router %s does not reach node %u, which others reach: %.80s",
                          r->endpoint, n->node, n->text);
-            finding_mend(
-                f, "look at the network between the two, and whether the router's cluster file "
-                   "has the node's address");
+            finding_remedy(f, "check the network between the two, and the node's address in the "
+                              "router's cluster file");
         }
     }
 }
@@ -187,7 +186,7 @@ static void check_served(struct look *l, uint16_t shard)
             f->router = (uint16_t)(i + 1);
             finding_says(f, "shard %u has a leader but does not answer through router %s", shard,
                          r->endpoint);
-            finding_mend(f, "look at the network between the router and the leader's node");
+            finding_remedy(f, "check the network between the router and the leader's node");
         }
     }
 }
@@ -205,17 +204,16 @@ static void no_leader(struct look *l, uint16_t shard)
     f->shard = mark_of_shard(shard);
     finding_says(f, "shard %u has no leader: it serves nothing", shard);
     if (n_here == 0)
-        finding_mend(f, "start the nodes that hold it: none of them answers");
+        finding_remedy(f, "start the nodes that hold it: none of them answers");
     else if (2 * n_here <= n_wanted)
-        finding_mend(f, "start its nodes: %zu of %zu replicas answer, a majority is needed", n_here,
-                     n_wanted);
+        finding_remedy(f, "start its nodes: %zu of %zu replicas answer, a majority is needed",
+                       n_here, n_wanted);
     else
-        finding_mend(
-            f, "an election takes about 2 s; if it stays, the nodes do not reach each other: see "
-               "`role` in their logs");
+        finding_remedy(f, "an election takes about 2 s; if this persists, the nodes do not reach "
+                          "each other: see `role` in their logs");
 }
 
-/* A task changes its replicas: they come and go. What holds that up is found by itself. */
+/* True while a node task changes the shard's replicas. A blocked task is a separate finding. */
 static bool is_moving(const struct look *l, uint16_t shard)
 {
     return l->map && shard < l->map->n_shards && l->map->shards[shard]->moving;
@@ -230,8 +228,7 @@ static void check_voters(struct look *l, const struct oneid_replica *leader)
     f->shard = mark_of_shard(leader->shard);
     finding_says(f, "shard %u has %zu voters, %u are wanted", leader->shard, n,
                  leader->wanted_voters);
-    finding_mend(f,
-                 "the leader takes missing ones in by itself once their nodes answer: start them");
+    finding_remedy(f, "the leader adds the missing voters once their nodes answer: start them");
 }
 
 static void check_lag(struct look *l, const struct oneid_replica *leader,
@@ -248,7 +245,7 @@ static void check_lag(struct look *l, const struct oneid_replica *leader,
     if (is_standby && is_moving(l, leader->shard))
         return;
     if (!cluster_status_node(l->v, m->node) || (!is_standby && lag <= HEALTH_LAG_ENTRIES))
-        return; /* that it is away is said already */
+        return; /* already reported as down */
     struct finding *f = finding_add(l, is_standby ? FINDING_STANDBY : FINDING_REPLICA_LAGS);
     f->shard = mark_of_shard(leader->shard);
     f->node = m->node;
@@ -257,15 +254,16 @@ static void check_lag(struct look *l, const struct oneid_replica *leader,
     const struct oneid_replica *r =
         cluster_status_replica(cluster_status_node(l->v, m->node), leader->shard);
     if (r && r->is_fetching)
-        finding_mend(f, "it gets another replica's state: look again; see state_needed in its log");
+        finding_remedy(f,
+                       "it gets another replica's state: check again; see state_needed in its log");
     else if (moves)
-        finding_mend(f, "it is catching up: look again");
+        finding_remedy(f, "it is catching up: check again");
     else
-        finding_mend(f, "see the log of node %u (disk_full, state_needed) and the network to it",
-                     m->node);
+        finding_remedy(f, "see the log of node %u (disk_full, state_needed) and the network to it",
+                       m->node);
 }
 
-/* Finds replicas that their node has lost, because its folder was made anew. */
+/* Finds replicas that were lost when their node's data folder was recreated. */
 static void check_folders(struct look *l, const struct oneid_replica *leader)
 {
     for (size_t i = 0; i < leader->n_peers; i++) {
@@ -277,15 +275,14 @@ static void check_folders(struct look *l, const struct oneid_replica *leader)
         const struct oneid_replica *r = cluster_status_replica(n, leader->shard);
         bool is_here = !n || (!r && is_moving(l, leader->shard)) || (r && r->folder == m->folder);
         if (!is_double && is_here)
-            continue; /* that it is away is said already */
+            continue; /* already reported as down */
         struct finding *f = finding_add(l, FINDING_REPLICA_LOST);
         f->shard = mark_of_shard(leader->shard);
         f->node = m->node;
         finding_says(f, "shard %u has a replica in a folder that node %u does not have%s",
                      leader->shard, m->node, r ? " any more" : "");
-        finding_mend(
-            f, "the leader replaces it by the node's present folder by itself; if it stays, start "
-               "the shard's other nodes");
+        finding_remedy(f, "the leader replaces it with the node's current folder automatically; if "
+                          "this persists, start the shard's other nodes");
     }
 }
 
@@ -300,7 +297,7 @@ static void check_place(struct look *l, const struct oneid_replica *leader, uint
     f->fix = FIX_LEADER;
     finding_says(f, "shard %u is led by node %u for %" PRId64 " s, the map wants node %u",
                  leader->shard, node, leader->led_ms / 1000, leader->wanted);
-    finding_mend(f, "oneidctl leader %u %u", leader->shard, leader->wanted);
+    finding_remedy(f, "oneidctl leader %u %u", leader->shard, leader->wanted);
 }
 
 static void check_merges(struct look *l, const struct oneid_replica *leader)
@@ -311,7 +308,7 @@ static void check_merges(struct look *l, const struct oneid_replica *leader)
     f->shard = mark_of_shard(leader->shard);
     finding_says(f, "shard %u has %" PRIu64 " merges that are older than a minute", leader->shard,
                  leader->stuck);
-    finding_mend(
+    finding_remedy(
         f, "a router finishes them: start one; if one runs, the other shard of the merge does "
            "not answer");
 }
@@ -327,7 +324,7 @@ static void check_catalogue(struct look *l, const struct oneid_replica *leader)
     f->fix = FIX_CATALOGUE;
     finding_says(f, "shard %u has version %" PRIu64 " of the saved segments, shard 0 has %" PRIu64,
                  leader->shard, leader->catalogue, authority->catalogue);
-    finding_mend(f, "oneidctl segment refresh");
+    finding_remedy(f, "oneidctl segment refresh");
 }
 
 static void check_shard(struct look *l, uint16_t shard)
@@ -348,7 +345,7 @@ static void check_shard(struct look *l, uint16_t shard)
     check_catalogue(l, leader);
 }
 
-/* All that anybody knows of. */
+/* Covers every shard that any process knows. */
 static void check_shards(struct look *l)
 {
     uint32_t n = l->v->config ? l->v->config->n_shards : 0;
@@ -373,39 +370,42 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
         f = finding_add(l, FINDING_THREAD_STUCK);
         finding_says(f, "shard %u on node %u has said nothing for %" PRId64 " s", r->shard, n->node,
                      r->said_ms / 1000);
-        finding_mend(f, "see the log and the disk of node %u; restart it if it stays", n->node);
+        finding_remedy(f, "see the log and the disk of node %u; restart it if this persists",
+                       n->node);
     } else if (r->damage[0]) {
         f = finding_add(l, FINDING_REPLICA_DAMAGED);
         finding_says(f, "shard %u on node %u serves nothing, its state is damaged: %.150s",
                      r->shard, n->node, r->damage);
         if (r->wanted_voters > 1)
-            finding_mend(f,
-                         "it gets another replica's by itself: look again; if it stays, see "
-                         "state_not_fetched in the log of node %u. Then look at its disk (dmesg)",
-                         n->node);
+            finding_remedy(
+                f,
+                "it fetches another replica's state automatically: check again; if this persists, "
+                "see state_not_fetched in the log of node %u. Then check its disk (dmesg)",
+                n->node);
         else
-            finding_mend(f,
-                         "no other node has a copy: stop node %u and restore its folder from a "
-                         "backup",
-                         n->node);
+            finding_remedy(f,
+                           "no other node has a copy: stop node %u and restore its folder from a "
+                           "backup",
+                           n->node);
     } else if (r->checkpoint_fails) {
         f = finding_add(l, FINDING_DISK_FULL);
         finding_says(f, "node %u cannot write the checkpoint of shard %u: its disk is full",
                      n->node, r->shard);
-        finding_mend(f, "free space on node %u: it goes on by itself", n->node);
+        finding_remedy(f, "free space on node %u: it resumes automatically", n->node);
     } else if (r->dirty_ms > limit_ms || r->memtable_bytes > 4 * r->memtable_limit) {
         f = finding_add(l, FINDING_CHECKPOINT_BEHIND);
         finding_says(f,
                      "shard %u on node %u has changes of %" PRId64 " s and %" PRIu64
                      " MiB in no checkpoint",
                      r->shard, n->node, r->dirty_ms / 1000, r->memtable_bytes >> 20);
-        finding_mend(f, "the disk of node %u is too slow for what is written, or its log says why",
-                     n->node);
+        finding_remedy(f, "the disk of node %u is too slow for the write load, or its log says why",
+                       n->node);
     } else if (r->is_scrub_late) {
         f = finding_add(l, FINDING_SCRUB_LATE);
         finding_says(f, "the files of shard %u on node %u may still hold erased people", r->shard,
                      n->node);
-        finding_mend(f, "see scrub_postponed in the log of node %u, and free space there", n->node);
+        finding_remedy(f, "see scrub_postponed in the log of node %u, and free space there",
+                       n->node);
     } else {
         return;
     }
@@ -420,13 +420,13 @@ static void check_disk(struct look *l, const struct oneid_node *n)
         f = finding_add(l, FINDING_DISK_FULL);
         finding_says(f, "node %u cannot write its log: its disk is full, it refuses writes",
                      n->node);
-        finding_mend(f, "free space on node %u: it goes on by itself", n->node);
+        finding_remedy(f, "free space on node %u: it resumes automatically", n->node);
     } else if (n->disk_total && n->disk_free < n->disk_total / 100 * HEALTH_DISK_PERCENT &&
                n->disk_free >> 20 < HEALTH_DISK_MIB) {
         f = finding_add(l, FINDING_DISK_NEARLY_FULL);
         finding_says(f, "node %u has %" PRIu64 " MiB of its disk left, less than %d %%", n->node,
                      n->disk_free >> 20, HEALTH_DISK_PERCENT);
-        finding_mend(f, "free space on node %u", n->node);
+        finding_remedy(f, "free space on node %u", n->node);
     } else {
         return;
     }
@@ -447,9 +447,9 @@ static void check_insides(struct look *l)
 
 /* --- agreement --- */
 
-/* One process: what it says that all should say alike. */
+/* One process's values that all processes should agree on. */
 struct process {
-    uint16_t node, router; /* one of them; router: place + 1 */
+    uint16_t node, router; /* one is set; router: index + 1 */
     char name[160];
     int64_t clock_ms; /* its wall clock minus this machine's */
     uint64_t schema, map_epoch, map;
@@ -504,7 +504,7 @@ static struct finding *add_about(struct look *l, enum finding_kind kind, const s
     return f;
 }
 
-/* Against the median of all, so that one that is off stands alone. */
+/* Compares with the median, so that only the wrong clock is reported. */
 static void check_clocks(struct look *l, struct process *list, size_t n)
 {
     qsort(list, n, sizeof *list, by_clock);
@@ -517,12 +517,12 @@ static void check_clocks(struct look *l, struct process *list, size_t n)
         finding_says(f, "the clock of %s is %" PRId64 ".%" PRId64 " s %s of the others'",
                      list[i].name, (off < 0 ? -off : off) / 1000,
                      (off < 0 ? -off : off) % 1000 / 100, off < 0 ? "behind" : "ahead");
-        finding_mend(f, "set it there (chrony or another NTP client)");
+        finding_remedy(f, "set it there (chrony or another NTP client)");
     }
 }
 
-/* What the processes go by is in the cluster's log, and reaches them one by one: so the file is as
- * wanted when one of them has its schema. 0: the process has none yet. */
+/* The schema in force reaches the processes one by one through the log. So the file is current if
+ * any process has its schema. 0: the process has no schema yet. */
 static void check_schema(struct look *l, const struct process *list, size_t n)
 {
     const struct cluster_config *file = l->v->config;
@@ -535,9 +535,10 @@ static void check_schema(struct look *l, const struct process *list, size_t n)
     if (!is_known)
         return;
     struct finding *f = finding_add(l, FINDING_SCHEMA_DIFFERS);
-    finding_says(f, "%s has another schema than the one that the cluster goes by", file->path);
-    finding_mend(f, "'oneidctl schema diff' shows the difference, 'oneidctl schema apply' changes "
-                    "the cluster");
+    finding_says(f, "%s differs from the schema in force", file->path);
+    finding_remedy(f,
+                   "'oneidctl schema diff' shows the difference, 'oneidctl schema apply' changes "
+                   "the cluster");
 }
 
 static uint64_t newest_epoch(const struct process *list, size_t n)
@@ -548,7 +549,7 @@ static uint64_t newest_epoch(const struct process *list, size_t n)
     return newest;
 }
 
-/* Of the look before this one: every process should have that by now. 0: there was none. */
+/* The newest epoch of the previous check, which every process should have by now; 0: none. */
 static uint64_t epoch_before(const struct look *l)
 {
     const struct oneid_map *m = l->before ? cluster_status_map(l->before) : NULL;
@@ -566,8 +567,8 @@ static void check_maps(struct look *l, const struct process *list, size_t n)
         finding_says(f,
                      "%s has the cluster map of epoch %" PRIu64 ", there is one of epoch %" PRIu64,
                      list[i].name, list[i].map_epoch, newest);
-        finding_mend(f, "nodes and routers tell each other of newer maps by themselves; if it "
-                        "stays, look at the network between it and the others, and at its log");
+        finding_remedy(f, "nodes and routers exchange newer maps automatically; if this persists, "
+                          "check its log and its network");
     }
     for (size_t i = 0; i < n; i++) {
         if (list[i].map_epoch != newest)
@@ -579,8 +580,9 @@ static void check_maps(struct look *l, const struct process *list, size_t n)
         struct finding *f = add_about(l, FINDING_MAP_DIFFERS, &list[i]);
         finding_says(f, "%s has another cluster map of epoch %" PRIu64 " than %s", list[i].name,
                      newest, first->name);
-        finding_mend(f, "the cluster files that they were founded with name other nodes or shards: "
-                        "give both the same, and restart the one that is wrong");
+        finding_remedy(f,
+                       "the cluster files that they were founded with name other nodes or shards: "
+                       "give both the same, and restart the one that is wrong");
     }
 }
 
@@ -607,7 +609,7 @@ void health_check(const struct cluster_status *v, const struct cluster_status *b
                      .out = out};
     check_routers(&l);
     if (!l.any)
-        return; /* nobody says anything of the rest */
+        return; /* no data for the other checks */
     check_nodes(&l);
     check_links(&l);
     check_shards(&l);

@@ -1,5 +1,4 @@
-/* The ways in which a cluster is not as it should be, each with what mends it. A function of what
- * was heard: it asks nobody. */
+/* Health findings, each with its remedy. A pure function of the cluster status. */
 #ifndef CTL_HEALTH_H
 #define CTL_HEALTH_H
 
@@ -7,7 +6,7 @@
 
 #include <json/emit.h>
 
-/* Name and what can be done about it by itself. */
+/* Each finding's name and automatic remedy. */
 #define FINDING_LIST(X)                                                                            \
     X(ROUTER_AWAY, "router_away")                                                                  \
     X(NODE_AWAY, "node_away")                                                                      \
@@ -46,22 +45,21 @@ enum finding_kind {
 const char *finding_name(enum finding_kind kind);
 
 enum {
-    HEALTH_LAG_ENTRIES = 1000,    /* a replica may be so far behind while writes come in */
-    HEALTH_ELSEWHERE_MS = 30000,  /* a leader may be elsewhere for so long */
-    HEALTH_SAID_MS = 5000,        /* a shard reports at least so often */
-    HEALTH_CLOCK_MS = 2000,       /* a clock may be off by so much */
-    HEALTH_DISK_PERCENT = 5,      /* so much of a disk should be free ... */
-    HEALTH_DISK_MIB = 10240,      /* ... unless it is more than this */
-    HEALTH_CHECKPOINT_PERIODS = 3 /* checkpoint_seconds; a change may be so old without one */
+    HEALTH_LAG_ENTRIES = 1000,    /* allowed replica lag during writes */
+    HEALTH_ELSEWHERE_MS = 30000,  /* allowed time with a misplaced leader */
+    HEALTH_SAID_MS = 5000,        /* longest gap between a shard's reports */
+    HEALTH_CLOCK_MS = 2000,       /* allowed clock skew */
+    HEALTH_DISK_PERCENT = 5,      /* minimum free share of a disk ... */
+    HEALTH_DISK_MIB = 10240,      /* ... unless this much is free */
+    HEALTH_CHECKPOINT_PERIODS = 3 /* allowed age of a change, in checkpoint_seconds */
 };
 
-/* What can be done about a finding without a person. */
+/* The remedies that `fix` can apply. */
 enum finding_fix { FIX_NONE, FIX_LEADER, FIX_CATALOGUE, FIX_RESYNC };
 
 struct finding {
     enum finding_kind kind;
-    uint16_t shard, node,
-        router; /* `router` and `shard`: place + 1 and number + 1; 0: not about one */
+    uint16_t shard, node, router; /* `router`: index + 1; `shard`: number + 1; 0: not applicable */
     enum finding_fix fix;
     char what[256];
     char mend[256];
@@ -73,26 +71,26 @@ struct findings {
 };
 void findings_close(struct findings *f);
 
-/* Appends. `before`: the same question somewhat earlier, for what stands still; may be NULL. */
+/* Appends findings. `before`: an earlier status, used to detect stalls; may be NULL. */
 void health_check(const struct cluster_status *v, const struct cluster_status *before,
                   struct findings *out);
-/* `f`: of the look before; becomes what there is to tell: what `again` has, too, since what passes
- * by itself is no finding. False: one thing has followed another (a node that is started again is
- * away, then behind, then no voter yet), `f` becomes `again`, and it takes another look. */
+/* Keeps in `f` the earlier findings that `again` also has; transient ones are dropped. False: the
+ * findings have changed (a restarted node is down, then behind, then not yet a voter). `f` then
+ * becomes `again`, and the caller must check once more. */
 bool findings_confirm(struct findings *f, struct findings *again);
 
-/* Looks again where there is something. The exit status: EXIT_PROBLEM when nothing can be asked. */
+/* Checks, and rechecks if there are findings. EXIT_PROBLEM: the cluster cannot be asked. */
 int health_look(const struct options *o, struct findings *out);
 void finding_emit(struct emit *e, const struct finding *f);
-/* For people. */
+/* Prints the findings as text. */
 void health_show(const struct findings *f);
 
-/* Has the books of all shards and all copies of them looked at; shows how far that is on a
- * terminal. The caller frees it. Damaged copies are replaced on the way, and named. */
+/* Runs the row check on all shards and replicas, with progress on a terminal. Damaged replicas are
+ * replaced and reported. The caller frees the result. */
 struct oneid_result *books_look(struct oneid_client *c);
 void books_emit(struct emit *e, const struct oneid_result *books);
 void books_show(const struct oneid_result *books);
-/* All was looked at, and nothing found. */
-bool books_balance(const struct oneid_result *books);
+/* True if the check is complete and found nothing. */
+bool is_consistent(const struct oneid_result *books);
 
 #endif

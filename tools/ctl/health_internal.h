@@ -1,10 +1,10 @@
-/* What the parts of health share. */
+/* Shared by the health*.c files. */
 #ifndef HEALTH_INTERNAL_H
 #define HEALTH_INTERNAL_H
 
 #include "health.h"
 
-/* What is being looked at. */
+/* The input and output of one health check. */
 struct look {
     const struct cluster_status *v, *before;
     const struct oneid_reports *any; /* names the nodes */
@@ -14,7 +14,7 @@ struct look {
 
 struct finding *finding_add(struct look *l, enum finding_kind kind);
 void finding_says(struct finding *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-void finding_mend(struct finding *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void finding_remedy(struct finding *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* --- health_replicas.c --- */
 void health_check_replicas(struct look *l);

@@ -1,4 +1,4 @@
-/* What the cluster map says that should not stay so. */
+/* Health findings about the cluster map. */
 #include "health_internal.h"
 
 #include "node.h"
@@ -7,7 +7,7 @@
 
 /* --- tasks --- */
 
-static bool goes_on(const struct oneid_task *t)
+static bool is_running(const struct oneid_task *t)
 {
     return t->left > 0 && (t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING);
 }
@@ -21,12 +21,11 @@ static void task_waits(struct look *l, const struct oneid_task *t, uint16_t node
     finding_says(f, "task %u (%s) waits with %zu of its shards for node %u, which does not answer",
                  t->id, what, n_shards, node);
     if (t->state == ONEID_TASK_RUNNING)
-        finding_mend(f,
-                     "start it: oneid-node -c FILE -n %u; or take the task back: oneidctl node "
-                     "cancel %u",
-                     node, t->id);
+        finding_remedy(
+            f, "start it: oneid-node -c FILE -n %u; or cancel the task: oneidctl node cancel %u",
+            node, t->id);
     else
-        finding_mend(f, "start it: oneid-node -c FILE -n %u", node);
+        finding_remedy(f, "start it: oneid-node -c FILE -n %u", node);
 }
 
 /* Shards that the task still moves and that want this node. */
@@ -77,7 +76,7 @@ static void check_replicas(struct look *l)
                  "%zu shards (shard %zu is the first) have fewer than %u replicas: there are too "
                  "few nodes",
                  n, first, l->map->n_replicas);
-    finding_mend(f, "oneidctl node add ID ENDPOINT");
+    finding_remedy(f, "oneidctl node add ID ENDPOINT");
 }
 
 /* --- the cluster file --- */
@@ -111,8 +110,8 @@ static void check_file(struct look *l)
         f->node = n->node;
         finding_says(f, "the cluster has node %u at %.100s, which this cluster file does not name",
                      n->node, n->endpoint);
-        finding_mend(f, "write it there, under nodes: {id: %u, listen: %.100s}", n->node,
-                     n->endpoint);
+        finding_remedy(f, "write it there, under nodes: {id: %u, listen: %.100s}", n->node,
+                       n->endpoint);
     }
     for (size_t i = 0; c && i < c->n_nodes; i++) {
         if (is_in_map(l->map, c->nodes[i].id))
@@ -121,8 +120,8 @@ static void check_file(struct look *l)
         f->node = c->nodes[i].id;
         finding_says(f, "the cluster file names node %u, which the cluster does not have",
                      c->nodes[i].id);
-        finding_mend(f, "oneidctl node add %u %.100s; or take it out of the file", c->nodes[i].id,
-                     c->nodes[i].listen);
+        finding_remedy(f, "oneidctl node add %u %.100s; or take it out of the file", c->nodes[i].id,
+                       c->nodes[i].listen);
     }
 }
 
@@ -131,7 +130,7 @@ void health_check_map(struct look *l)
     if (!l->map)
         return;
     for (size_t i = 0; i < l->map->n_tasks; i++) {
-        if (goes_on(l->map->tasks[i]))
+        if (is_running(l->map->tasks[i]))
             check_task(l, l->map->tasks[i]);
     }
     check_replicas(l);

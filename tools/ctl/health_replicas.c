@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-/* At the newest entry that both have a mark of. 0: there is none, or they were the same. */
+/* Compares at the newest log index that both have marked. 0: no common mark, or equal digests. */
 static uint64_t differ_at(const struct oneid_replica *a, const struct oneid_replica *b,
                           bool *are_same)
 {
@@ -21,12 +21,13 @@ static uint64_t differ_at(const struct oneid_replica *a, const struct oneid_repl
     return *are_same ? 0 : newest;
 }
 
-/* It is the odd one when it is unlike more others than it is like. Of two, either may be. */
+/* A replica has diverged if it differs from more replicas than it matches. Of two, either may
+ * have. */
 static void check_replica(struct look *l, uint16_t node, const struct oneid_replica *r)
 {
     size_t like = 0, unlike = 0;
     uint64_t at = 0;
-    const struct oneid_replica *first = NULL; /* that it is unlike */
+    const struct oneid_replica *first = NULL; /* replicas that differ from it */
     bool others_agree = true;
     for (size_t i = 0; i < l->any->n_nodes; i++) {
         uint16_t other = l->any->nodes[i]->node;
@@ -54,10 +55,11 @@ static void check_replica(struct look *l, uint16_t node, const struct oneid_repl
                  at, node, r->shard);
     if (others_agree && like == 0 && unlike >= 2) {
         f->fix = FIX_RESYNC;
-        finding_mend(f, "oneidctl fix: the node starts again and fetches the state of the others");
+        finding_remedy(f,
+                       "oneidctl fix: the node starts again and fetches the state of the others");
     } else {
-        finding_mend(f, "start the shard's other nodes and check again; if several differ, see "
-                        "docs/operations.md");
+        finding_remedy(f, "start the shard's other nodes and check again; if several differ, see "
+                          "docs/operations.md");
     }
 }
 

@@ -1,4 +1,4 @@
-/* ignored: what producers send that the cluster has no place for. */
+/* ignored: lists event fields that do not fit the schema. */
 #include "commands.h"
 #include "session.h"
 #include "show.h"
@@ -18,7 +18,7 @@ static bool is_same(struct oneid_str a, struct oneid_str b)
     return bytes_equal(bytes_of_str_of(a), bytes_of_str_of(b));
 }
 
-/* Routers count for themselves. */
+/* Each router has its own counts. */
 static void add(struct list *l, const struct oneid_ignored *row)
 {
     size_t at = 0;

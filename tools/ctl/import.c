@@ -1,4 +1,4 @@
-/* import: events from JSON lines, many in flight, each counted once whatever happens. */
+/* import: sends events from JSON lines, many in flight, each counted exactly once. */
 #include "commands.h"
 #include "lines.h"
 #include "progress.h"
@@ -26,7 +26,7 @@ struct pending {
     struct import *import;
     uint64_t line;
     size_t n_ids;
-    struct buf text; /* kept while the line may still be refused and somebody wants it */
+    struct buf text; /* kept for the rejects file until the answer arrives */
     struct pending *next;
 };
 
@@ -43,7 +43,7 @@ struct import {
     size_t n_pending, pending_ids;
     uint64_t sent, accepted, duplicates, refused_links, ignored;
     uint64_t short_spends; /* among the rejected lines */
-    uint64_t open_line;    /* of the lines that failed the first; 0: none did */
+    uint64_t open_line;    /* the first failed line; 0: none */
     bool failed;
     char why[320]; /* room for a code and an error's message */
 };
@@ -56,7 +56,7 @@ static void refuse(struct import *m, uint64_t line, const struct complaint *c, s
     rejects_add(&m->rejects, line, c, text);
 }
 
-/* The line was not settled; the first reason is the one to tell. */
+/* The line's outcome is unknown. Only the first reason is reported. */
 static void fail(struct import *m, uint64_t line, enum oneid_code code, const char *text)
 {
     if (m->open_line == 0 || line < m->open_line)
@@ -81,7 +81,8 @@ static void settle(struct import *m, const struct pending *p, const struct oneid
         m->accepted += !out->duplicate;
         m->duplicates += out->duplicate;
         m->ignored += out->duplicate ? 0 : out->ignored;
-        m->refused_links += out->duplicate ? 0 : out->n_refused; /* said again, refused once */
+        m->refused_links +=
+            out->duplicate ? 0 : out->n_refused; /* a duplicate of a refused event */
     } else if (out && code == ONEID_ERR_SHORT) {
         struct complaint c = {.counter = out->counter, .balance = out->balance};
         (void)snprintf(c.reason, sizeof c.reason, "%s = %" PRId64 ": %s", out->counter,
@@ -111,7 +112,7 @@ static void on_answer(void *ctx, const struct oneid_result *r)
 
 /* --- lines in --- */
 
-/* Each identity may be a merge: a thousand events of 64 would not be done within their deadline. */
+/* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. */
 static bool has_too_many_ids(const struct import *m)
 {
     return m->pending_ids > 4 * (size_t)m->options->in_flight;
@@ -187,7 +188,7 @@ static void take_long_line(struct import *m)
     refuse(m, m->lines.number, &c, bytes_of(NULL, 0));
 }
 
-/* While nothing comes in, answers are still taken and what is late is sent again. */
+/* While the input is idle, keeps reading answers and retrying. */
 static void wait_for_input(struct import *m)
 {
     struct oneid_client *client = m->session.client;
@@ -269,7 +270,7 @@ static void print_summary(const struct import *m)
                      m->ignored, seconds, rate);
 }
 
-/* What was in flight is cancelled first: only then the first open line is known. */
+/* Cancels in-flight events first: only then is the first unsettled line known. */
 static int conclude(struct import *m)
 {
     struct error err;

@@ -1,4 +1,4 @@
-/* Ctrl-C: what is under way at the cluster is cancelled, and the command ends in order. */
+/* Ctrl-C cancels in-flight requests, and the command ends cleanly. */
 #ifndef CTL_INTERRUPT_H
 #define CTL_INTERRUPT_H
 
@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-/* From now on SIGINT and SIGTERM cancel the calls of this client; NULL: of none. */
+/* From now on SIGINT and SIGTERM cancel this client's calls; NULL: no client. */
 void interrupt_watch(struct oneid_client *client);
 bool interrupted(void);
 /* Returns `call`, cancelled if the signal came before it started. */

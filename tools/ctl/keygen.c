@@ -170,7 +170,7 @@ static int make_named(const struct options *o)
 
 /* --- --all --- */
 
-/* The line of a key file that is there already. */
+/* Makes the line for an existing key file. */
 static bool line_of_file(const char *path, const char *name, const char *roles,
                          char line[LINE_SIZE], struct error *err)
 {
@@ -182,8 +182,7 @@ static bool line_of_file(const char *path, const char *name, const char *roles,
     return true;
 }
 
-/* A key that is missing is made, but not where the list has one of that name: then it is on another
- * machine. */
+/* Creates a missing key, unless the list has that name: the key is then on another machine. */
 static bool complete(const struct cluster_config *c, const struct trust_list *t, const char *name,
                      const char *roles, struct error *err)
 {

@@ -27,7 +27,7 @@ static void move_on(struct lines *l, size_t to)
     l->searched = to;
 }
 
-/* The line that ends at `end`; what ends it is `after` bytes long. */
+/* Returns the line that ends at `end`; its terminator has `after` bytes. */
 static enum lines_status give_line(struct lines *l, size_t end, size_t after, struct bytes *text)
 {
     size_t start = l->start;

@@ -16,18 +16,18 @@ struct lines {
     int fd;
     size_t max; /* longest line, in bytes */
     uint8_t *data;
-    size_t cap, start, end; /* what is read and not yet given out */
+    size_t cap, start, end; /* read but not yet returned */
     size_t searched;        /* no line end before this */
     bool at_end, skipping;
-    uint64_t number; /* of the line that was given out last, from 1 */
-    uint64_t taken;  /* bytes given out, or skipped */
+    uint64_t number; /* of the last line returned, from 1 */
+    uint64_t taken;  /* bytes returned or skipped */
 };
 
 /* `fd` stays the caller's. */
 enum error_code lines_open(struct lines *l, int fd, size_t max, struct error *err);
 void lines_close(struct lines *l);
 enum lines_status lines_next(struct lines *l, struct bytes *text);
-/* A byte order mark begins files, which may have been joined: any line can have one. */
+/* Files may have been concatenated, so any line can begin with a byte order mark. */
 struct bytes lines_without_mark(struct bytes line);
 /* Reads once, waiting if there is nothing. */
 enum error_code lines_fill(struct lines *l, struct error *err);

@@ -6,13 +6,13 @@
 
 /* The text without spaces and tabs at its ends. */
 struct bytes names_trim(struct bytes text);
-/* Takes the next name off `*list`, which becomes NULL after the last one. A comma within
- * parentheses or quotes belongs to the name. The name lives in `arena`; NULL: it is empty, or
- * memory is out. */
+/* Removes the next name from `*list`, which becomes NULL after the last one. A comma inside
+ * parentheses or quotes belongs to the name. The name lives in `arena`; NULL: empty, or out of
+ * memory. */
 const char *names_next(const char **list, struct arena *arena);
 
-/* Takes all names but "one_id", which every output has anyway. `list` may be NULL. False: a name is
- * empty, there are more than `max`, or memory is out. */
+/* Takes all names except "one_id", which every output has. `list` may be NULL. False: an empty
+ * name, more than `max` names, or out of memory. */
 bool names_split(struct arena *arena, const char *list, const char **out, size_t max, size_t *n);
 
 #endif

@@ -1,4 +1,4 @@
-/* node: the cluster's nodes, and the tasks by which they come, go and are replaced. */
+/* node: lists the cluster's nodes, and begins and cancels node tasks. */
 #include "node.h"
 
 #include "commands.h"
@@ -10,19 +10,19 @@
 #include <string.h>
 #include <time.h>
 
-enum { LOOKS = 5, LOOK_MS = 400 }; /* for a node that a link is being made to */
+enum { POLLS = 5, POLL_MS = 400 }; /* the router may still be connecting to the node */
 
-/* What to look at before: the node's shards have to go on without it. */
+/* How to react if the node's shards would lose their majority without it. */
 enum caution { CAUTION_NONE, CAUTION_WARN, CAUTION_REFUSE };
 
-/* What was asked for. */
+/* The arguments of a verb. */
 struct node_args {
     const struct options *o;
     uint16_t node, other;
-    const char *endpoint; /* NULL: none was given, nor is any known */
+    const char *endpoint; /* NULL: neither given nor known */
 };
 
-/* A whole number from 1; 0: not one, which has been told. */
+/* Parses a whole number from 1. Reports an error and returns 0 otherwise. */
 static uint32_t number_of(const struct options *o, const char *text, uint32_t max, const char *of)
 {
     char *end;
@@ -33,7 +33,7 @@ static uint32_t number_of(const struct options *o, const char *text, uint32_t ma
     return 0;
 }
 
-/* --- what to look at before and after --- */
+/* --- checks before and after --- */
 
 static const char *endpoint_in_file(const struct session *s, uint16_t node)
 {
@@ -55,8 +55,8 @@ static bool is_in_map(struct session *s, uint16_t node)
     return there;
 }
 
-/* The endpoint of a node that comes in: as it was given, else as the map has it, which needs no
- * word, else as the cluster file has it. False: none is known. */
+/* Finds a joining node's endpoint: from the command line, else from the map (nothing is sent then),
+ * else from the cluster file. False: unknown. */
 static bool find_endpoint(struct session *s, struct node_args *w, uint16_t node)
 {
     const char *named = endpoint_in_file(s, node);
@@ -66,7 +66,7 @@ static bool find_endpoint(struct session *s, struct node_args *w, uint16_t node)
         return is_known || named;
     }
     if (named && strcmp(named, w->endpoint) != 0)
-        complain("note: %s has another address for node %u, %s: who has that file uses it",
+        complain("note: %s has another address for node %u, %s: processes with that file use it",
                  w->o->config, node, named);
     return true;
 }
@@ -78,8 +78,8 @@ static int endpoint_is_missing(const struct node_args *w, uint16_t node)
     return EXIT_USAGE;
 }
 
-/* True: the node may go. Where it keeps its data until that is elsewhere, a warning is enough. */
-static bool may_go(const struct node_args *w, enum caution caution)
+/* True if the node may leave. A task that keeps the data until it has moved only gets a warning. */
+static bool may_leave(const struct node_args *w, enum caution caution)
 {
     static struct cluster_status v; /* large */
     struct guard g;
@@ -91,8 +91,9 @@ static bool may_go(const struct node_args *w, enum caution caution)
         ok = false;
     } else if (ok && !guard_removal(&v, w->node, &g)) {
         complain("%s%s", warns ? "note: " : "", g.what);
-        complain("%s%s",
-                 warns ? "the task waits until they can go on: " : "nothing was done: ", g.help);
+        complain(
+            "%s%s",
+            warns ? "the task waits until they have a majority: " : "nothing was done: ", g.help);
         ok = warns;
     }
     cluster_status_close(&v);
@@ -110,10 +111,10 @@ static bool answers(struct session *s, uint16_t node)
     return there;
 }
 
-static void warn_if_away(struct session *s, uint16_t node)
+static void warn_if_down(struct session *s, uint16_t node)
 {
-    struct timespec rest = {.tv_sec = 0, .tv_nsec = LOOK_MS * 1000000L};
-    for (int i = 0; i < LOOKS && !interrupted(); i++) {
+    struct timespec rest = {.tv_sec = 0, .tv_nsec = POLL_MS * 1000000L};
+    for (int i = 0; i < POLLS && !interrupted(); i++) {
         if (answers(s, node))
             return;
         (void)nanosleep(&rest, NULL);
@@ -163,7 +164,7 @@ static int submit(struct session *s, const struct options *o, struct oneid_call 
         print_task(o, m, task, outer);
     (void)fflush(stdout);
     if (new_node)
-        warn_if_away(s, new_node);
+        warn_if_down(s, new_node);
     if (o->wait)
         rc = node_wait(s, m, task, cancelled);
     oneid_result_free(r);
@@ -212,7 +213,7 @@ static int run_cancel(struct session *s, const struct options *o, uint32_t task)
     return submit(s, o, oneid_node_cancel(s->client, task, 0), 0, true, NULL);
 }
 
-/* --- what there is --- */
+/* --- listings --- */
 
 static int run_nodes(struct session *s, const struct options *o)
 {
@@ -302,12 +303,12 @@ static int run_task(struct session *s, const struct options *o, uint32_t task)
 
 static const struct verb {
     const char *name, *args;
-    size_t least, most; /* words behind it */
-    /* One of these: what there is; a task by its id; a node, and perhaps another one. */
+    size_t least, most; /* number of arguments */
+    /* Exactly one is set: the verb takes no argument, a task id, or node ids. */
     int (*show)(struct session *s, const struct options *o);
     int (*task)(struct session *s, const struct options *o, uint32_t task);
     int (*node)(struct session *s, struct node_args *w);
-    size_t at_endpoint; /* the word that is one; 0: none is */
+    size_t at_endpoint; /* index of the endpoint argument; 0: none */
     enum caution caution;
 } VERBS[] = {
     {"list", "", 0, 0, run_nodes, NULL, NULL, 0, CAUTION_NONE},
@@ -329,7 +330,7 @@ static const struct verb *find_verb(const char *name)
     return NULL;
 }
 
-/* The words behind the verb. False: not what it takes, which has been told. */
+/* Parses the verb's arguments. False: they are invalid, and that was reported. */
 static bool take_words(const struct options *o, const struct verb *v, struct node_args *w,
                        uint32_t *task)
 {
@@ -354,7 +355,7 @@ static int run_verb(const struct options *o, const struct verb *v)
     uint32_t task = 0;
     if (!take_words(o, v, &w, &task))
         return EXIT_USAGE;
-    if (!may_go(&w, v->caution))
+    if (!may_leave(&w, v->caution))
         return EXIT_PROBLEM;
     int rc = session_open_interruptible(&s, o);
     if (rc == EXIT_OK)

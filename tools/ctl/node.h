@@ -1,4 +1,4 @@
-/* The parts of `node`: what is shown, and the wait for a task. */
+/* Shows, submits and waits for node tasks. */
 #ifndef CTL_NODE_H
 #define CTL_NODE_H
 
@@ -22,18 +22,18 @@ const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id);
 const char *node_state_name(enum oneid_node_state state);
 
 void node_show_task(const struct oneid_task *t);
-/* The fields of an object that is open. */
+/* Writes the fields into an open object. */
 void node_emit_task(struct emit *e, const struct oneid_task *t);
-/* With the shards that it still moves. */
+/* Shows the task and its moving shards. */
 void node_show_moves(const struct oneid_map *m, const struct oneid_task *t);
 void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct oneid_task *t);
-/* `status` says who answers; it may be NULL. */
+/* `status` says which nodes answer; it may be NULL. */
 void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *status);
 void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct oneid_reports *status);
 
 /* --- node_wait.c --- */
-/* Until the task has ended: EXIT_OK when it ended as wanted: done, or with `cancelled`, cancelled.
- * `m` is a map that has the task. */
+/* Waits until the task ends. EXIT_OK if it is done or, with `cancelled`, cancelled. `m` must
+ * contain the task. */
 int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool cancelled);
 
 #endif

@@ -44,8 +44,8 @@ void task_describe(const struct oneid_task *t, char *out, size_t size)
 
 void task_state(const struct oneid_task *t, char *out, size_t size)
 {
-    bool goes_on = t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
-    if (goes_on)
+    bool is_running = t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
+    if (is_running)
         (void)snprintf(out, size, "%s, %u of %u shards left", STATES[t->state], t->left,
                        t->n_shards);
     else
@@ -142,7 +142,7 @@ void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct one
 
 /* --- nodes --- */
 
-static const struct oneid_node *heard_of(const struct oneid_reports *status, uint16_t node)
+static const struct oneid_node *status_of(const struct oneid_reports *status, uint16_t node)
 {
     for (size_t i = 0; status && i < status->n_nodes; i++) {
         if (status->nodes[i]->node == node)
@@ -155,7 +155,7 @@ void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *stat
 {
     for (size_t i = 0; i < m->n_nodes; i++) {
         const struct oneid_map_node *n = m->nodes[i];
-        const struct oneid_node *heard = heard_of(status, n->node);
+        const struct oneid_node *heard = status_of(status, n->node);
         (void)printf("node %-4u %-28s %-8s %u replicas, leads %u", n->node, n->endpoint,
                      node_state_name(n->state), n->replicas, n->leads);
         if (n->leaving)
@@ -171,7 +171,7 @@ void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct one
     emit_array(e, "nodes");
     for (size_t i = 0; i < m->n_nodes; i++) {
         const struct oneid_map_node *n = m->nodes[i];
-        const struct oneid_node *heard = heard_of(status, n->node);
+        const struct oneid_node *heard = status_of(status, n->node);
         emit_object(e, NULL);
         emit_unsigned(e, "node", n->node);
         emit_string(e, "state", node_state_name(n->state));

@@ -4,24 +4,24 @@
 #include <stdio.h>
 #include <time.h>
 
-enum { LOOK_MS = 500 };
+enum { POLL_MS = 500 };
 
 static void rest(void)
 {
-    struct timespec t = {.tv_sec = 0, .tv_nsec = LOOK_MS * 1000000L};
+    struct timespec t = {.tv_sec = 0, .tv_nsec = POLL_MS * 1000000L};
     (void)nanosleep(&t, NULL);
 }
 
-/* What was told last; a line comes where it changes. */
-struct told {
+/* The last progress printed; a new line is printed when it changes. */
+struct wait_state {
     uint32_t task;
-    uint64_t epoch; /* of the newest map that was seen: a router may have an older one */
+    uint64_t epoch; /* newest seen; a router may have an older map */
     enum oneid_task_state state;
     uint32_t left;
     bool any, silent;
 };
 
-static void tell(struct told *t, const struct oneid_task *task)
+static void print_progress(struct wait_state *t, const struct oneid_task *task)
 {
     char what[64], state[64];
     if (t->any && t->state == task->state && t->left == task->left)
@@ -39,19 +39,19 @@ static bool has_ended(const struct oneid_task *t)
     return t->state == ONEID_TASK_DONE || t->state == ONEID_TASK_CANCELLED;
 }
 
-/* True: it is over, and `*rc` says how. */
-static bool look(struct told *t, const struct oneid_map *m, bool cancelled, int *rc)
+/* True if the wait is over; `*rc` is then the exit status. */
+static bool is_over(struct wait_state *t, const struct oneid_map *m, bool cancelled, int *rc)
 {
     if (m->epoch < t->epoch)
         return false;
     t->epoch = m->epoch;
     const struct oneid_task *task = task_find(m, t->task);
     if (!task) {
-        complain("task %u is not remembered: the newest 32 are", t->task);
+        complain("task %u is no longer in the map, which keeps the newest 32", t->task);
         *rc = EXIT_PROBLEM;
         return true;
     }
-    tell(t, task);
+    print_progress(t, task);
     if (!has_ended(task))
         return false;
     bool as_wanted = task->state == (cancelled ? ONEID_TASK_CANCELLED : ONEID_TASK_DONE);
@@ -61,33 +61,33 @@ static bool look(struct told *t, const struct oneid_map *m, bool cancelled, int 
     return true;
 }
 
-/* False: asking again will not help. Routers that are away for a while are told of once. */
-static bool may_pass(struct told *t, const struct oneid_result *r)
+/* False: a retry will not help. Reports an outage once. */
+static bool may_retry(struct wait_state *t, const struct oneid_result *r)
 {
     if (!t->silent)
-        complain("it is not known how far task %u is: %s", t->task, oneid_result_text(r));
+        complain("cannot get the progress of task %u: %s", t->task, oneid_result_text(r));
     t->silent = true;
     return oneid_is_retryable(oneid_result_code(r));
 }
 
 int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool cancelled)
 {
-    struct told t = {.task = task, .epoch = m->epoch};
+    struct wait_state t = {.task = task, .epoch = m->epoch};
     int rc = EXIT_PROBLEM;
-    bool over = look(&t, m, cancelled, &rc);
+    bool over = is_over(&t, m, cancelled, &rc);
     while (!over && !interrupted()) {
         rest();
         struct oneid_result *r = session_wait(oneid_nodes(s->client, true, 0));
         const struct oneid_map *now = oneid_result_map(r);
         if (now) {
             t.silent = false;
-            over = look(&t, now, cancelled, &rc);
-        } else if (!interrupted() && !may_pass(&t, r)) {
+            over = is_over(&t, now, cancelled, &rc);
+        } else if (!interrupted() && !may_retry(&t, r)) {
             over = true;
         }
         oneid_result_free(r);
     }
     if (!over)
-        complain("task %u goes on: oneidctl node task %u --wait", task, task);
+        complain("task %u is still running: oneidctl node task %u --wait", task, task);
     return rc;
 }

@@ -85,7 +85,7 @@ struct parser {
     struct error *err;
 };
 
-/* The option that the argument is, and its value where that stands behind a `=`. */
+/* Finds the option for an argument. Sets `value` for the form --name=value. */
 static const struct option *find_option(const char *arg, const char **value)
 {
     *value = NULL;
@@ -189,7 +189,7 @@ static bool take_word(struct parser *p, const char *arg)
     return out->command != NULL;
 }
 
-/* True once everything is taken. */
+/* Parses all arguments; false on error. */
 static bool take_all(struct parser *p)
 {
     bool only_words = false;

@@ -19,7 +19,7 @@ enum {
     TAKES_BY = 1 << 2,
     TAKES_REJECTS = 1 << 3,
     TAKES_IN_FLIGHT = 1 << 4,
-    TAKES_ROUTER = 1 << 5, /* and --deadline: what asks a router */
+    TAKES_ROUTER = 1 << 5, /* and --deadline, --key, --server-key */
     TAKES_MORE = 1 << 6,   /* more words than n_args */
     TAKES_EXPLAIN = 1 << 7,
     TAKES_COUNTS = 1 << 8,
@@ -51,11 +51,11 @@ struct command {
     size_t n_args;
     unsigned takes;
     const char *summary; /* one line */
-    const char *help;    /* what the options are for; may be NULL */
+    const char *help;    /* describes the options; may be NULL */
     int (*run)(const struct options *o);
 };
 
-/* What was asked for; strings borrow from argv. */
+/* The parsed command line; strings borrow from argv. */
 struct options {
     const struct command *command; /* NULL: none was named (--help or --version) */
     const char *config;            /* the cluster file */
@@ -76,7 +76,7 @@ struct options {
     bool raw; /* of export: CSV cells are not escaped */
     bool explain, counts, once, stop;
     bool stale;
-    bool quick; /* of check: not the books */
+    bool quick; /* of check: skip the row check */
     bool wait, simulate;
     bool convert; /* of schema: traits may change their policy */
     bool yes;     /* does not ask */
@@ -87,7 +87,7 @@ struct options {
     uint32_t in_flight;
 };
 
-/* ERR_USAGE with what is wrong. After --help or --version nothing else is checked. `commands` ends
+/* ERR_USAGE says what is wrong. After --help or --version nothing else is checked. `commands` ends
  * with a NULL name. */
 enum error_code options_parse(int argc, char **argv, const struct command *commands,
                               struct options *out, struct error *err);

@@ -29,8 +29,7 @@ static int by_identity(const void *a, const void *b)
     return order ? order : compare_strs(x->value, y->value);
 }
 
-/* A sorted copy, freed by the caller; memory that is out ends the process, as it does in a buffer.
- */
+/* Returns a sorted copy that the caller frees. Aborts when out of memory. */
 static void *sorted(const void *from, size_t n, size_t size, int (*by)(const void *, const void *))
 {
     void *to = calloc(n ? n : 1, size);

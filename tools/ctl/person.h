@@ -17,7 +17,7 @@ struct person_key {
 };
 
 /* --- person.c --- */
-/* ns:value. False: the problem has been told. */
+/* Parses ns:value. False: the problem has been reported. */
 bool person_parse_identity(const char *text, struct person_key *out);
 /* The same, or a One-ID. */
 bool person_parse_key(const char *text, struct person_key *out);

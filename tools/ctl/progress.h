@@ -1,4 +1,4 @@
-/* How far an import is: one line on a terminal that writes over itself. */
+/* An import's progress, as one terminal line that is overwritten. */
 #ifndef CTL_PROGRESS_H
 #define CTL_PROGRESS_H
 
@@ -17,7 +17,7 @@ struct progress {
 
 void progress_init(struct progress *p, uint64_t total_bytes);
 void progress_update(struct progress *p, uint64_t bytes, uint64_t events);
-/* The terminal's line is free again for others. */
+/* Clears the line for other output. */
 void progress_clear(struct progress *p);
 
 /* The line itself, for `elapsed_ms` since the start. */

@@ -1,4 +1,4 @@
-/* Where refused lines go: to a file of their own, or in short to standard error. */
+/* Writes refused lines to a file, or a summary of them to standard error. */
 #ifndef CTL_REJECTS_H
 #define CTL_REJECTS_H
 
@@ -14,13 +14,13 @@ struct rejects {
     uint64_t n;
 };
 
-/* The file is there when it is kept, readable by its owner only: it holds personal data. */
+/* The file appears only when it is kept. It holds personal data, so its mode is 0600. */
 enum error_code rejects_open(struct rejects *r, const char *path, struct error *err);
-/* `text` is the line; empty: not to be kept. */
+/* `text` is the line; empty if it must not be stored. */
 void rejects_add(struct rejects *r, uint64_t line, const struct complaint *c, struct bytes text);
 /* ERR_IO: something could not be written. */
 enum error_code rejects_keep(struct rejects *r, struct error *err);
-/* The file is as it was before, unless it was kept. */
+/* Leaves an existing file unchanged, unless the new one was kept. */
 void rejects_drop(struct rejects *r);
 
 #endif

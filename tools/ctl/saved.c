@@ -12,7 +12,7 @@ enum { OVERLAP_MAX = 8, NAME_WIDTH = 24 };
 
 /* --- define, drop --- */
 
-/* The change is made; says who does not have it yet. */
+/* Reports a completed change and the shards that are still pending. */
 static void print_change(const struct options *o, const char *done, const struct oneid_catalogue *c)
 {
     if (o->json) {
@@ -30,7 +30,7 @@ static void print_change(const struct options *o, const char *done, const struct
     }
     (void)printf("%s (version %" PRIu64 ")", done, c->version);
     for (size_t i = 0; i < c->n_pending; i++)
-        (void)printf("%s%u", i ? ", " : "; still being carried to shards ", c->pending[i]);
+        (void)printf("%s%u", i ? ", " : "; still syncing to shards ", c->pending[i]);
     (void)printf("\n");
 }
 
@@ -197,7 +197,7 @@ static int refresh(struct session *s, const struct options *o)
 
 /* --- overlap --- */
 
-/* What was asked for: a name of a saved segment wins over an expression of the same text. */
+/* A saved segment's name wins over an expression with the same text. */
 struct overlap {
     const char *given[OVERLAP_MAX];
     struct buf texts[OVERLAP_MAX];
@@ -321,7 +321,7 @@ static int overlap(struct session *s, const struct options *o)
 
 static const struct verb {
     const char *name;
-    size_t least, most; /* words behind it */
+    size_t least, most; /* number of arguments */
     int (*run)(struct session *s, const struct options *o);
 } VERBS[] = {
     {"define", 2, 2, define}, {"show", 1, 1, show},       {"list", 0, 0, list},

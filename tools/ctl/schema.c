@@ -1,4 +1,4 @@
-/* schema: what the cluster goes by, and its changes on the running cluster. */
+/* schema: shows, compares and changes the running cluster's schema. */
 #include "commands.h"
 #include "session.h"
 #include "show.h"
@@ -13,7 +13,7 @@
 
 enum { TELL_MS = 2000 };
 
-/* --- what would change --- */
+/* --- the diff --- */
 
 struct comparison {
     struct session *session;
@@ -21,7 +21,7 @@ struct comparison {
     const struct cluster_config *file; /* of -c */
     bool may_convert;
     size_t n_changes, n_refused;
-    int rc; /* of the questions that it took */
+    int rc; /* own the query results */
 };
 
 static void refuse(struct comparison *c, const char *why, const char *text)
@@ -30,7 +30,7 @@ static void refuse(struct comparison *c, const char *why, const char *text)
     c->n_refused++;
 }
 
-/* What goes may go only while nobody has any of it. */
+/* A name may be removed only while no profile uses it. */
 static void look_for_holders(struct comparison *c, const struct schema_change *change)
 {
     struct oneid_result *r = session_wait(oneid_count(c->session->client, change->held_by, 0));
@@ -93,12 +93,12 @@ static void print_lines_of_one(struct bytes text, struct bytes other, char sign)
     }
 }
 
-/* Lines first, which have everything; then what they will do. */
+/* Prints the changed lines, then their effects. */
 static int compare(struct comparison *c)
 {
     struct bytes was = schema_version_text(c->running), now = c->file->schema_text;
     if (bytes_equal(was, now)) {
-        (void)printf("%s has the schema that the cluster goes by (version %u)\n", c->file->path,
+        (void)printf("%s matches the schema in force (version %u)\n", c->file->path,
                      c->running->number);
         return EXIT_OK;
     }
@@ -110,9 +110,8 @@ static int compare(struct comparison *c)
         (void)printf("Nothing changes but the way it is written.\n");
     if (c->n_refused == 0 &&
         schema_changes_index(schema_version_schema(c->running), &c->file->schema))
-        (void)printf(
-            "The segment index is made again from the profiles: each shard stands still "
-            "for it, some seconds for a million people. Listings and watches must begin again.\n");
+        (void)printf("The segment index is rebuilt from the profiles: each shard pauses for some "
+                     "seconds per million people. Listings and watches must restart.\n");
     return c->rc;
 }
 
@@ -163,8 +162,8 @@ static int run_diff(struct session *s, const struct options *o)
     return rc == EXIT_OK && c.n_refused > 0 ? EXIT_PROBLEM : rc;
 }
 
-/* A router that is asked for the schema has the newest from then on. The others would hear of it
- * within a second. */
+/* Asking a router for the schema makes it load the newest. Otherwise it would learn of it within a
+ * second. */
 static void tell_routers(const struct session *s, const struct options *o)
 {
     struct options one = *o;

@@ -1,4 +1,4 @@
-/* count, list, breakdown: questions in the segment language. */
+/* count, list, breakdown: queries in the segment language. */
 #include "commands.h"
 #include "explain.h"
 #include "names.h"
@@ -12,7 +12,7 @@
 
 enum { LIST_DEFAULT = 100, PAGE_MAX = 10000 };
 
-/* An empty text goes to no router. */
+/* An empty expression is refused locally. */
 static int open_for(struct session *s, const struct options *o)
 {
     if (o->args[0][0] != '\0')
@@ -123,7 +123,7 @@ static void print_groups(const struct options *o, const struct oneid_result *r,
     }
 }
 
-/* `second` NULL: by one. */
+/* `second` is NULL for a breakdown by one trait. */
 static int break_down(const struct options *o, const char *first, const char *second)
 {
     struct session s;
@@ -158,17 +158,17 @@ int run_breakdown(const struct options *o)
 
 /* --- list --- */
 
-/* One answer put together from as many pages as the limit needs. */
+/* One answer, assembled from as many pages as the limit needs. */
 struct listing {
     const struct options *o;
     struct emit emit;
     uint32_t left;
-    char *cursor; /* where to go on; NULL: from the start */
+    char *cursor; /* next page; NULL: the first */
     bool begun, at_end, partial;
-    uint64_t uncertain; /* people who may be missing or twice */
+    uint64_t uncertain; /* people who may be missing or duplicated */
 };
 
-/* With the first page, so that a wrong expression prints nothing. */
+/* Printed with the first page, so that an invalid expression prints nothing. */
 static void begin_listing(struct listing *l)
 {
     if (!l->begun && l->o->json) {

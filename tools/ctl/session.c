@@ -34,7 +34,8 @@ bool is_agreed(const struct options *o, const char *question)
         return true;
     (void)fflush(stdout);
     if (isatty(STDIN_FILENO) != 1) {
-        complain("%s: nobody is there to ask: --yes is needed", o->command->name);
+        complain("%s: cannot ask for confirmation without a terminal: --yes is needed",
+                 o->command->name);
         return false;
     }
     (void)fprintf(stderr, "\n%s [y/N] ", question);
@@ -76,7 +77,7 @@ struct cluster_config *session_config(const struct options *o)
     return NULL;
 }
 
-/* So that every router has had its turn before the deadline. */
+/* Short enough to try every router before the deadline. */
 static uint32_t retry_of(uint32_t deadline_ms, size_t n_routers)
 {
     uint32_t ms = deadline_ms / (uint32_t)(n_routers + 1);
@@ -85,7 +86,7 @@ static uint32_t retry_of(uint32_t deadline_ms, size_t n_routers)
     return ms < RETRY_MIN_MS ? RETRY_MIN_MS : ms;
 }
 
-/* Keys of routers that the cluster file does not name: the one of --server-key for all. */
+/* Routers outside the cluster file all use the key from --server-key. */
 static enum error_code keys_of_options(struct session *s, const struct options *o, size_t n_routers,
                                        struct error *err)
 {
@@ -99,7 +100,7 @@ static enum error_code keys_of_options(struct session *s, const struct options *
     return client_keys_for(key, o->server_key, n_routers, &s->keys, err);
 }
 
-/* Those of the cluster file, in its order: --router may name some of them. */
+/* Uses the cluster file's router keys, in file order; --router may select some. */
 static enum error_code keys_of_routers(struct session *s, const struct options *o,
                                        const char *const *routers, size_t n_routers,
                                        struct error *err)
@@ -137,7 +138,7 @@ int session_open(struct session *s, const struct options *o)
 {
     *s = (struct session){0};
     if (o->n_routers && !o->server_key && access(o->config, R_OK) == 0 &&
-        !(s->config = session_config(o))) /* it says whether and how routers are reached */
+        !(s->config = session_config(o))) /* it holds the security settings */
         return EXIT_PROBLEM;
     if (o->n_routers)
         return session_open_at(s, o, o->routers, o->n_routers, o->in_flight);

@@ -1,4 +1,4 @@
-/* A connection to the cluster for one command, and how problems are told. */
+/* A connection to the cluster for one command, and error reporting. */
 #ifndef CTL_SESSION_H
 #define CTL_SESSION_H
 
@@ -15,27 +15,27 @@ struct session {
     struct client_keys keys;
 };
 
-/* EXIT_OK, or what main shall return: the problem has been told. */
+/* Returns EXIT_OK, or reports the problem and returns the exit status. */
 int session_open(struct session *s, const struct options *o);
-/* The same with these routers, and so many requests in flight (0: as the client likes it). */
+/* The same with these routers and this limit of in-flight requests (0: the default). */
 int session_open_at(struct session *s, const struct options *o, const char *const *routers,
                     size_t n_routers, uint32_t in_flight);
-/* Ctrl-C gives up what is under way at the cluster, until the session is closed. */
+/* Until the session is closed, Ctrl-C cancels in-flight requests. */
 int session_open_interruptible(struct session *s, const struct options *o);
 void session_close(struct session *s);
 /* As oneid_wait, but a Ctrl-C that came before the call cancels it too. */
 struct oneid_result *session_wait(struct oneid_call *call);
 
-/* The cluster file; NULL: the problem has been told. */
+/* Reads the cluster file. Reports the problem and returns NULL on failure. */
 struct cluster_config *session_config(const struct options *o);
 
-/* --yes, or a yes on the terminal. Tells where nobody can be asked. */
+/* True after --yes, or a yes on the terminal. Without a terminal, reports that --yes is needed. */
 bool is_agreed(const struct options *o, const char *question);
 
 /* One line to standard error, "oneidctl: ...". */
 void complain(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void complain_code(enum oneid_code code, const char *text);
-/* Tells what is wrong with the result, and that it does not cover all shards. EXIT_OK: nothing. */
+/* Reports a failed or partial result. EXIT_OK: the result is complete. */
 int result_check(const struct oneid_result *r);
 /* All 0 if the result has none. */
 struct oneid_totals result_totals(const struct oneid_result *r);

@@ -35,7 +35,7 @@ static bool is_key(const struct shared_key *k, struct bytes ns, struct bytes val
     return bytes_equal(k->ns, ns) && bytes_equal(k->value, value) && strcmp(k->reason, reason) == 0;
 }
 
-/* Where the key is, or the free place where it would go. The table is never full. */
+/* The key's slot, or the free slot for it. The table is never full. */
 static uint32_t *place_of(const struct shared_keys *k, struct bytes ns, struct bytes value,
                           const char *reason)
 {

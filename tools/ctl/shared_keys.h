@@ -16,16 +16,17 @@ struct shared_keys {
     struct arena arena; /* texts of `list` */
     struct shared_key *list;
     size_t n, cap;
-    uint32_t *table; /* by hash: place in `list` and 1; 0: free */
+    uint32_t *table; /* by hash: index in `list` + 1; 0: free */
     size_t table_cap;
-    struct shared_naming *namings; /* who was refused which */
+    struct shared_naming *namings; /* (person, identity) pairs seen */
     size_t n_namings, cap_namings;
 };
 
-/* Copies. Memory that is out ends the process. */
+/* Copies its arguments. Aborts when out of memory. */
 void shared_keys_add(struct shared_keys *k, struct bytes ns, struct bytes value, const char *reason,
                      uint64_t one_id, uint64_t times);
-/* After the last one: `list` is by falling number of people, then of times, then by text. */
+/* Call after the last add. Sorts `list` by people, then by count (both descending), then by
+ * text. */
 void shared_keys_sort(struct shared_keys *k);
 void shared_keys_close(struct shared_keys *k);
 

@@ -1,5 +1,5 @@
-/* Values for people to read. What came from outside is shown without its control characters, which
- * a terminal would obey. */
+/* Prints values as text. Control characters in external data are left out, because a terminal would
+ * obey them. */
 #ifndef CTL_SHOW_H
 #define CTL_SHOW_H
 

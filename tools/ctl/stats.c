@@ -1,4 +1,4 @@
-/* stats: how much there is. */
+/* stats: counts and sizes of the cluster and its shards. */
 #include "commands.h"
 #include "session.h"
 #include "show.h"
@@ -118,7 +118,7 @@ static void show_stats(const struct oneid_figures *f)
     show_counts("all", &sum);
     show_index(f, &sum);
     if (sum.dedup_cut)
-        (void)printf("message ids let go inside their window: %" PRIu64 "\n", sum.dedup_cut);
+        (void)printf("message ids dropped inside their window: %" PRIu64 "\n", sum.dedup_cut);
     if (sum.counted_apart)
         (void)printf("messages that count for two people who turned out to be one: %" PRIu64 "\n",
                      sum.counted_apart);

@@ -10,8 +10,7 @@
 
 enum { MINUTE_MS = 60000 };
 
-/* Of all routers, the stats that reached most shards: what one router does not reach, another may.
- */
+/* The stats of the router that reached the most shards. */
 static const struct oneid_figures *best_stats(const struct cluster_status *v)
 {
     const struct oneid_figures *first = NULL;
@@ -55,7 +54,7 @@ static const struct oneid_map_node *place_of(const struct cluster_status *v, uin
     return NULL;
 }
 
-static bool goes_on(const struct oneid_task *t)
+static bool is_running(const struct oneid_task *t)
 {
     return t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
 }
@@ -150,13 +149,13 @@ static void emit_shard(struct emit *e, const struct cluster_status *v, const str
     emit_end(e);
 }
 
-/* Those that go on. */
+/* Only running tasks. */
 static void emit_tasks(struct emit *e, const struct cluster_status *v)
 {
     const struct oneid_map *m = cluster_status_map(v);
     emit_array(e, "tasks");
     for (size_t i = 0; m && i < m->n_tasks; i++) {
-        if (!goes_on(m->tasks[i]))
+        if (!is_running(m->tasks[i]))
             continue;
         emit_object(e, NULL);
         node_emit_task(e, m->tasks[i]);
@@ -246,7 +245,7 @@ static void show_tasks(const struct cluster_status *v)
 {
     const struct oneid_map *m = cluster_status_map(v);
     for (size_t i = 0; m && i < m->n_tasks; i++) {
-        if (goes_on(m->tasks[i]))
+        if (is_running(m->tasks[i]))
             node_show_task(m->tasks[i]);
     }
 }

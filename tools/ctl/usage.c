@@ -4,14 +4,14 @@
 #include <string.h>
 
 static const char COMMON[] = "  -c, --config FILE  the cluster file (default: cluster.yml)\n"
-                             "  --json             answer in JSON\n"
-                             "  -h, --help         this text; with a command, about that command\n";
+                             "  --json             print JSON\n"
+                             "  -h, --help         show this text, or a command's help\n";
 static const char ASKING[] =
-    "  --router ENDPOINT  ask this router, \"tcp://host:port\", instead of those of the file;\n"
+    "  --router ENDPOINT  ask this router, \"tcp://host:port\", not the cluster file's;\n"
     "                     may be given several times\n"
     "  --key FILE         our key (default: $ONEID_KEY, else admin.key of the keys' folder)\n"
     "  --server-key KEY   with --router: its public key, or its .pub file\n"
-    "  --deadline MS      give up after so long (default: 10000)\n";
+    "  --deadline MS      timeout in milliseconds (default: 10000)\n";
 
 void usage_print(const struct command *commands)
 {

@@ -1,4 +1,4 @@
-/* watch: who comes into a saved segment and who leaves it, as it happens. */
+/* watch: prints a saved segment's transitions as they happen. */
 #include "commands.h"
 #include "interrupt.h"
 #include "namespaces.h"
@@ -24,11 +24,11 @@ struct watch {
     const struct options *o;
     struct session session;
     const struct namespaces *ids;
-    char *cursor; /* to go on from; owned */
+    char *cursor; /* where to resume; owned */
     bool at_end;  /* --once has got an empty batch */
-    bool moved;   /* the cursor is one that the cluster gave */
-    bool away;    /* the cluster does not answer, and that was said */
-    bool partial; /* not every shard does, and that was said */
+    bool moved;   /* the cursor came from the cluster */
+    bool away;    /* an outage has been reported */
+    bool partial; /* a partial answer has been reported */
 };
 
 /* --- the cursor --- */
@@ -45,8 +45,7 @@ static bool set_cursor(struct watch *w, const char *cursor)
     return true;
 }
 
-/* What the file holds, up to its first line end; NULL: it is not there, or cannot be read (*bad).
- */
+/* Returns the file's first line. NULL: the file is missing, or unreadable (*bad). */
 static char *read_cursor_file(const char *path, bool *bad)
 {
     FILE *f = fopen(path, "re");
@@ -72,7 +71,7 @@ static int choose_cursor(struct watch *w)
     bool bad = false;
     char *stored = !o->from && o->cursor_file ? read_cursor_file(o->cursor_file, &bad) : NULL;
     if (bad) {
-        complain("%s: no cursor can be read there", o->cursor_file);
+        complain("%s: cannot read a cursor from this file", o->cursor_file);
         return EXIT_PROBLEM;
     }
     bool ok = set_cursor(w, stored ? stored : o->from ? o->from : "now");
@@ -158,7 +157,7 @@ static void print_cursor(const char *cursor)
     emit_end(&e);
 }
 
-/* First everything is out, then the cursor moves: nothing may be lost in between. */
+/* Flushes the output before the cursor advances, so that no transition is lost. */
 static int take_batch(struct watch *w, const struct oneid_transitions *batch, const char *cursor)
 {
     const struct options *o = w->o;
@@ -167,7 +166,7 @@ static int take_batch(struct watch *w, const struct oneid_transitions *batch, co
     if (o->json && (batch->n_transitions > 0 || !w->moved))
         print_cursor(cursor);
     if (fflush(stdout) != 0 || ferror(stdout))
-        return EXIT_PROBLEM; /* main says so */
+        return EXIT_PROBLEM; /* main reports it */
     if (!set_cursor(w, cursor))
         return EXIT_PROBLEM;
     w->moved = true;
@@ -193,7 +192,7 @@ static void rest(void)
     (void)nanosleep(&ts, NULL); /* a signal ends it */
 }
 
-/* EXIT_OK: go on. */
+/* EXIT_OK: continue. */
 static int take_result(struct watch *w, const struct oneid_result *r)
 {
     const struct oneid_transitions *batch = oneid_result_transitions(r);

@@ -37,7 +37,7 @@ static void put_escaped(struct emit *e, uint8_t c)
         (void)fputc(c, e->out);
 }
 
-/* Length of the character that begins here; 0: it is not one. */
+/* The length of the UTF-8 character that begins here; 0 if it is invalid. */
 static size_t char_len(struct bytes b)
 {
     for (size_t n = 1; n <= 4 && n <= b.len; n++) {
@@ -66,7 +66,7 @@ static bool is_plain(uint8_t c)
     return c >= 0x20 && c != 0x7F && c != '"' && c != '\\';
 }
 
-/* What needs no escape in one piece each. */
+/* Writes each run that needs no escaping in one call. */
 static void put_runs(struct emit *e, struct bytes b)
 {
     for (size_t i = 0; i < b.len;) {
@@ -91,7 +91,7 @@ static void put_text(struct emit *e, struct bytes b)
     (void)fputc('"', e->out);
 }
 
-/* What comes before a value: the comma, and the key. */
+/* Writes the comma and the key that precede a value. */
 static void begin(struct emit *e, const char *key)
 {
     if (e->depth == 0)

@@ -14,15 +14,15 @@ enum { NUMBER_TEXT_MAX = 24, KEY_SHOWN_MAX = 40, IGNORED_MAX = 32, REASON_MAX = 
 
 struct event_line {
     struct bytes line;
-    json_t *root; /* what the event borrows from; never released: it lives in the arena */
+    json_t *root; /* the event borrows from it; lives in the arena */
     struct arena arena;
     struct oneid_event event;
     struct oneid_str ignored[IGNORED_MAX]; /* of the event */
     struct complaint *complaint;
 };
 
-/* The parser takes its memory from the arena of the line it works on, which makes it a fifth
- * faster. Its allocator is set for the whole process: this file is the only one that uses it. */
+/* The parser allocates from the current line's arena, which makes it a fifth faster. Its allocator
+ * is process-wide, so no other file may use the parser. */
 static _Thread_local struct arena *parsing;
 
 static void *parser_alloc(size_t size)
@@ -58,8 +58,8 @@ __attribute__((format(printf, 2, 3))) static bool refuse(struct event_line *l, c
     return false;
 }
 
-/* The rest of the event counts. Only the first IGNORED_MAX are told: one line may have thousands.
- */
+/* The rest of the event still counts. Only the first IGNORED_MAX parts are reported: one line may
+ * have thousands. */
 __attribute__((format(printf, 2, 3))) static void leave_out(struct event_line *l, const char *fmt,
                                                             ...)
 {
@@ -74,7 +74,7 @@ __attribute__((format(printf, 2, 3))) static void leave_out(struct event_line *l
     l->ignored[l->event.n_ignored++] = (struct oneid_str){text, strlen(text)};
 }
 
-/* A key of the input as it may stand in a message: short, printable. */
+/* Makes an input key short and printable, for a message. */
 struct shown {
     char text[KEY_SHOWN_MAX + 1];
 };
@@ -106,7 +106,7 @@ static struct oneid_str str_of(const json_t *v)
     return (struct oneid_str){json_string_value(v), json_string_length(v)};
 }
 
-/* Is there a number such as 1.39e10? The parser gives its value only. */
+/* Looks for a number such as 1.39e10 in the text; the parser keeps only its value. */
 static bool has_exponent(struct bytes line)
 {
     bool in_text = false;
@@ -123,8 +123,7 @@ static bool has_exponent(struct bytes line)
     return false;
 }
 
-/* 13900050001.0 is a whole number; 1.39E+10 has perhaps lost digits, which the cluster shall see.
- */
+/* 13900050001.0 is a whole number. 1.39E+10 may have lost digits, and the cluster must see that. */
 static int real_text(const struct event_line *l, double v, char *out)
 {
     bool exact = fabs(v) < 1e15 && !has_exponent(l->line);
@@ -198,7 +197,7 @@ static bool read_ids(struct event_line *l, json_t *object)
 
 /* --- texts and values --- */
 
-/* Elements that are no texts are left out. False: memory is out. */
+/* Skips elements that are not strings. False: out of memory. */
 static bool read_texts(struct event_line *l, const char *what, json_t *v,
                        const struct oneid_str **out, size_t *n_out)
 {
@@ -217,7 +216,7 @@ static bool read_texts(struct event_line *l, const char *what, json_t *v,
     return to != NULL;
 }
 
-/* Adds a value to the list, unless it is none that an event can have. False: memory is out. */
+/* Adds a value to the list if an event can hold its type. False: out of memory. */
 static bool add_value(struct event_line *l, const char *what, const char *name, json_t *v,
                       struct oneid_value *list, size_t *n)
 {
@@ -256,7 +255,7 @@ static bool add_value(struct event_line *l, const char *what, const char *name, 
     return true;
 }
 
-/* An object of names and values. `skipped`: a value that is none of them, or NULL. */
+/* Reads an object of names and values. `skipped`: a value to skip, or NULL. */
 static bool read_values(struct event_line *l, const char *what, json_t *object,
                         const json_t *skipped, const struct oneid_value **out, size_t *n)
 {
@@ -287,7 +286,7 @@ static bool read_counters(struct event_line *l, const char *key, json_t *v)
     return read_values(l, key, v, NULL, &e->counters, &e->n_counters);
 }
 
-/* No part of a spend is left out: the event would count without its price. */
+/* An invalid spend refuses the event; otherwise the event would count without its price. */
 static bool read_spends(struct event_line *l, json_t *v)
 {
     struct oneid_event *e = &l->event;
@@ -325,7 +324,7 @@ static bool is_nothing(const json_t *v)
     return json_is_null(v) || (json_is_string(v) && json_string_length(v) == 0);
 }
 
-/* A name alone is one without fields. */
+/* A bare name is an event without fields. */
 static bool read_behaviour(struct event_line *l, json_t *v)
 {
     const json_t *name = json_is_string(v) ? v : json_object_get(v, "name");
@@ -339,7 +338,7 @@ static bool read_behaviour(struct event_line *l, json_t *v)
 
 /* --- the line --- */
 
-/* The cluster looks at it: it knows its zone, and what is too old. */
+/* The cluster validates the time: it knows the time zone and the earliest date. */
 static bool read_time(struct event_line *l, const json_t *v)
 {
     double real = json_real_value(v); /* 0 unless it is one */
@@ -387,7 +386,7 @@ static bool read_key(struct event_line *l, const char *key, json_t *v)
     return true;
 }
 
-/* The parser's own message quotes what it stumbled over, which may be personal data. */
+/* The parser's own message quotes the input, which may be personal data. */
 static const char *syntax_text(const json_error_t *e)
 {
     switch (json_error_code(e)) {
@@ -398,9 +397,9 @@ static const char *syntax_text(const json_error_t *e)
     case json_error_end_of_input_expected:
         return "something follows the JSON object";
     case json_error_duplicate_key:
-        return "a key stands twice in an object";
+        return "a key appears twice in an object";
     case json_error_numeric_overflow:
-        return "a number is too great";
+        return "a number is too large";
     case json_error_null_character:
     case json_error_null_byte_in_key:
         return "a text contains a NUL";
@@ -445,8 +444,8 @@ static bool is_between(int unit, int least, int most)
     return unit >= least && unit <= most;
 }
 
-/* Programs that cut texts by UTF-16 units leave half an emoji behind ("\ud83d"), and some write
- * \u0000: neither is a character. U+FFFD stands there instead, in a copy. NULL: there was none. */
+/* Programs that cut text by UTF-16 units leave half an emoji ("\ud83d"), and some write \u0000.
+ * Returns a copy with U+FFFD in their place; NULL if there are none. */
 static uint8_t *replace_no_characters(struct event_line *l, struct bytes line)
 {
     static const uint8_t REPLACEMENT[] = {'f', 'f', 'f', 'd'};
@@ -472,7 +471,7 @@ static uint8_t *replace_no_characters(struct event_line *l, struct bytes line)
     return any ? copy : NULL;
 }
 
-/* A copy of the line with quotes around the number that ends at `end`; empty: memory is out. */
+/* A copy of the line with quotes around the number that ends at `end`; empty when out of memory. */
 static struct bytes quote_number(struct event_line *l, struct bytes line, size_t end)
 {
     size_t start = end;
@@ -514,7 +513,7 @@ static bool parse(struct event_line *l, struct bytes line)
     if (!l->root) {
         if (line.len > 0 && memchr(line.data, 0, line.len))
             return refuse(l, "not JSON: it has NUL bytes, as UTF-16 does; save the file as UTF-8");
-        if (!bytes_is_utf8(line)) /* the parser may have stumbled over something else before */
+        if (!bytes_is_utf8(line)) /* the parser may have failed earlier, on something else */
             return refuse(l, "not UTF-8");
         l->complaint->column = e.column > 0 ? (size_t)e.column : 0;
         return refuse(l, "%s", syntax_text(&e));

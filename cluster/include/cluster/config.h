@@ -1,4 +1,4 @@
-/* `cluster.yml` to an immutable struct. */
+/* Parses `cluster.yml` into an immutable struct. */
 #ifndef CLUSTER_CONFIG_H
 #define CLUSTER_CONFIG_H
 
@@ -23,7 +23,7 @@ struct cluster_node {
 struct cluster_router {
     uint16_t id;
     const char *listen;
-    const char *metrics; /* as of a node */
+    const char *metrics; /* as for a node */
 };
 
 /* Section `security:`. Paths are relative to the file's folder; made absolute. */
@@ -43,40 +43,39 @@ struct cluster_config {
     size_t n_nodes;
     struct cluster_router *routers;
     size_t n_routers;
-    /* Optional section `limits:`; the defaults stand in cluster.yml. Those marked (schema) decide
-     * what a command does: they are part of the schema, and the log's count, not the file's. */
+    /* Optional section `limits:`; cluster.yml lists the defaults. Limits marked (schema) affect how
+     * commands are applied, so their values come from the log, not from the file. */
     uint32_t dedup_hours;        /* (schema) 72: window of a message_id by receipt time */
-    uint32_t dedup_min;          /* (schema) 4096: of each person at least so many ids are kept */
-    uint32_t dedup_max;          /* (schema) 1000000: ... and at most so many */
+    uint32_t dedup_min;          /* (schema) 4096: ids kept per person, at least */
+    uint32_t dedup_max;          /* (schema) 1000000: ... and at most */
     uint32_t memtable_mb;        /* 64: a replica checkpoints when its memtable holds this much */
     uint32_t checkpoint_seconds; /* 60: ... or when its oldest change is this old */
-    uint32_t log_keep_mb;        /* 64: of a replicated shard's log, kept below a checkpoint for
-                                    replicas that were away; who lacks more gets the state */
-    uint32_t log_join_mb;        /* 1024: ... and so much more while one is being given the state */
-    uint32_t scrub_seconds;      /* 43200: from an erase until a replica's files are clean */
+    uint32_t log_keep_mb; /* 64: log kept below a checkpoint for lagging replicas; a replica further
+                             behind gets a snapshot */
+    uint32_t log_join_mb; /* 1024: extra log kept while a snapshot is being sent */
+    uint32_t scrub_seconds;   /* 43200: from an erase until a replica's files are clean */
     uint32_t redirect_days;   /* (schema) 400: how long a merged One-ID still leads to its person */
     uint32_t map_gb;          /* 256, at most 65536 / shards: largest size of one LMDB file */
     uint32_t router_cache_mb; /* 256: the identity cache of a router */
-    uint32_t deadline_ms;     /* 10000: of a request that names none */
+    uint32_t deadline_ms;     /* 10000: default for requests */
     uint32_t loops;           /* of a node; 0: its share of the machine's cores */
-    uint32_t query_threads;   /* of a node; 0: as many as it has cores, at most 4 */
-    uint32_t watch_events;    /* 1000000: of watched segments, kept by each shard */
-    uint32_t watch_idle_days; /* (schema) 7: a watch that nobody asks for ends after so long */
-    uint32_t election_ms;     /* 700: of silence, at least, until another replica would lead */
+    uint32_t query_threads;   /* of a node; 0: one per core, at most 4 */
+    uint32_t watch_events;    /* 1000000: transitions kept by each shard */
+    uint32_t watch_idle_days; /* (schema) 7: an unpolled watch ends after this time */
+    uint32_t election_ms;     /* 700: minimum election timeout */
     bool is_strict;           /* (schema) `strict:` a field that does not fit refuses its event */
-    int64_t earliest_ms;      /* (schema) `earliest:` events cannot be older; since 1970 UTC */
+    int64_t earliest_ms;      /* (schema) `earliest:` minimum event time, since 1970 UTC */
     struct cluster_security security;
     struct schema schema;
-    /* The sections that belong to the schema, in the form that cluster/schema_version.h says. */
+    /* The schema's sections, in the form that cluster/schema_version.h describes. */
     struct bytes schema_text;
 };
 
-/* Reads and checks the file. On a mistake: ERR_CONFIG and a message that begins with
- * "file:line:column: " and says what was expected; the first mistake in file order is reported.
- * The result is freed with cluster_config_close. */
+/* Reads and checks the file. ERR_CONFIG reports the first error in file order, as
+ * "file:line:column: " and what was expected. Free the result with cluster_config_close. */
 enum error_code cluster_config_open(const char *path, struct cluster_config **out,
                                     struct error *err);
-/* The same from memory; `path` is only named in messages and for relative folders. */
+/* The same from memory; `path` is used only for messages and relative folders. */
 enum error_code cluster_config_parse(const char *path, struct bytes text,
                                      struct cluster_config **out, struct error *err);
 void cluster_config_close(struct cluster_config *c);

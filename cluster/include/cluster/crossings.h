@@ -1,10 +1,10 @@
-/* What a shard says of merges with other shards, so that who reads several shards one after the
- * other can tell whether a merge lay between two readings.
+/* A shard's summary of its cross-shard merges. A reader of several shards uses it to detect a merge
+ * between two readings.
  *
- * A person whose profile leaves one shard for another is nowhere for a moment. Read before it left
- * and after it arrived, it is there twice. Each shard adds the profile to `open` and `sum` when it
- * leaves and takes it off when it arrives or comes back: over all shards both are 0 when no merge
- * lay between the readings. */
+ * A profile that moves between shards is briefly on neither. A reader that sees it before it leaves
+ * and after it arrives counts it twice. Each shard adds the profile to `open` and `sum` when it
+ * leaves, and subtracts it when it arrives or returns. Both total 0 over all shards if no merge
+ * fell between the readings. */
 #ifndef CLUSTER_CROSSINGS_H
 #define CLUSTER_CROSSINGS_H
 
@@ -12,9 +12,9 @@
 #include <cluster/slot.h>
 
 struct crossings {
-    uint64_t begun; /* profiles that ever left; never falls */
-    int64_t open;   /* that left, less those that came back and those that arrived from elsewhere */
-    uint64_t sum;   /* of the same ones' hashes */
+    uint64_t begun; /* profiles that ever left; never decreases */
+    int64_t open;   /* profiles that left, minus those that returned or arrived */
+    uint64_t sum;   /* the same sum over their hashes */
 };
 
 static inline void crossings_leave(struct crossings *c, one_id profile)
@@ -24,7 +24,7 @@ static inline void crossings_leave(struct crossings *c, one_id profile)
     c->sum += hash_u64(profile);
 }
 
-/* It came back, or arrived from another shard. */
+/* The profile returned, or arrived from another shard. */
 static inline void crossings_arrive(struct crossings *c, one_id profile)
 {
     c->open--;

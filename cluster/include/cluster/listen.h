@@ -4,7 +4,8 @@
 
 #include <stdbool.h>
 
-/* NULL for "tcp://host:port" that others can connect to; else what was expected, in words. */
+/* NULL for a "tcp://host:port" that others can connect to; otherwise a text saying what was
+ * expected. */
 const char *listen_mistake(const char *s);
 /* 1 to 65535 without leading zeros, up to the end of the text. */
 bool listen_is_port(const char *s);

@@ -1,10 +1,10 @@
-/* The cluster map: which shard owns a slot, which nodes there are, which of them hold a shard, and
- * the tasks that change that, under one epoch.
+/* The cluster map: the shard of each slot, the nodes, the holders of each shard, and the node
+ * tasks, all under one epoch.
  *
- * Made evenly at the first start. Later changes (placement.h) are commands in the log of shard 0,
- * whose state keeps the map; nodes tell each other of a newer epoch, and routers ask nodes. A map
- * is only ever replaced by one of a later epoch. A value: copy freely, but it is large (200 KB).
- */
+ * The first start creates an even map. Later map changes (placement.h) are commands in the log of
+ * shard 0, whose state stores the map. Nodes tell each other about newer epochs, and routers ask
+ * nodes. Only a map with a later epoch replaces another. A value type: copy freely, but it is large
+ * (200 KB). */
 #ifndef CLUSTER_MAP_H
 #define CLUSTER_MAP_H
 
@@ -14,7 +14,7 @@
 #include <cluster/config.h>
 
 enum {
-    MAP_HOLDERS_MAX = 16,  /* of one shard, those that come and go counted */
+    MAP_HOLDERS_MAX = 16,  /* per shard, including joining and leaving replicas */
     NODE_TASKS_MAX = 32,   /* the newest ones are remembered */
     MAP_ENDPOINT_MAX = 128 /* with the NUL */
 };
@@ -22,8 +22,8 @@ enum {
 /* A node's part in the map. */
 enum map_node_state {
     MAP_NODE_IN = 0,
-    MAP_NODE_DRAINED = 1, /* gets no replicas; those that it has are on their way elsewhere */
-    MAP_NODE_LEAVING = 2  /* the same, and then it is struck off */
+    MAP_NODE_DRAINED = 1, /* gets no replicas; its replicas move elsewhere */
+    MAP_NODE_LEAVING = 2  /* like DRAINED, then removed from the map */
 };
 struct map_node {
     node_id id;
@@ -31,22 +31,22 @@ struct map_node {
     char listen[MAP_ENDPOINT_MAX]; /* as in the cluster file */
 };
 
-/* A node that holds a shard, or is to. `since` makes the replica's id (membership/members.h):
- * whoever gives a shard up and gets it back is another replica, which does not know what the first
- * one promised. */
+/* A node that holds a shard or will hold it. `since` is part of the replica's id
+ * (membership/members.h). A node that gives a shard up and gets it back is a new replica, with no
+ * memory of the old one's promises. */
 struct map_replica {
-    uint32_t since; /* the epoch that gave it the shard; 0: it founded it */
+    uint32_t since; /* the epoch that assigned the shard; 0: a founder */
     node_id node;
-    uint8_t settled; /* 1 + its place when the shard was last settled; 0: it had none */
+    uint8_t settled; /* 1 + its index when the shard last settled; 0: none */
 };
 
 struct map_shard {
-    uint8_t n_replicas; /* that are wanted: the first of `holders`. From 1 */
-    uint8_t n_holders;  /* behind those: what is still to be given up, none once it is settled */
-    bool is_moving;     /* its group has not yet been seen to be as wanted */
-    uint32_t task;      /* that changed it last; 0: none ever did */
-    uint64_t changed;   /* the epoch of that; 0: likewise */
-    /* The first one is where its leader should be. */
+    uint8_t n_replicas; /* wanted replicas: the first of `holders`; at least 1 */
+    uint8_t n_holders;  /* also counts replicas that must go; none once settled */
+    bool is_moving;     /* its Raft group does not match the map yet */
+    uint32_t task;      /* the task that last changed it; 0: none */
+    uint64_t changed;   /* the epoch of that change; 0: none */
+    /* The first holder should lead. */
     struct map_replica holders[MAP_HOLDERS_MAX];
 };
 
@@ -61,7 +61,7 @@ enum node_task_kind {
 enum node_task_state {
     NODE_TASK_RUNNING = 1,
     NODE_TASK_DONE = 2,
-    NODE_TASK_CANCELLING = 3, /* what it moved is on its way back */
+    NODE_TASK_CANCELLING = 3, /* its unsettled moves are being reverted */
     NODE_TASK_CANCELLED = 4
 };
 struct node_task {
@@ -69,16 +69,16 @@ struct node_task {
     enum node_task_kind kind;
     enum node_task_state state;
     node_id node, other;       /* other: REPLACE, else 0 */
-    uint16_t n_shards;         /* that it changed; see cluster_map_task_left */
+    uint16_t n_shards;         /* shards changed; see cluster_map_task_left */
     msec_t began_ms, ended_ms; /* wall clock; ended 0: not yet */
 };
 
 struct cluster_map {
-    uint64_t epoch;      /* from 1; rises with every change. 0: nothing is known */
+    uint64_t epoch;      /* from 1; rises with every change. 0: no map yet */
     uint64_t cluster_id; /* XXH3-64 of the cluster's name */
     uint16_t n_shards;
-    uint8_t n_replicas; /* that each shard should have */
-    uint32_t last_task; /* the newest id that was given; 0: none */
+    uint8_t n_replicas; /* wanted per shard */
+    uint32_t last_task; /* the newest task id; 0: none */
     uint16_t n_nodes, n_tasks;
     shard_id shard_of_slot[SLOT_COUNT]; /* never changes */
     struct map_shard shards[CLUSTER_SHARDS_MAX];
@@ -92,18 +92,17 @@ void cluster_map_init(struct cluster_map *m, const struct cluster_config *c);
 /* NULL: there is none. */
 const struct map_node *cluster_map_node(const struct cluster_map *m, node_id id);
 const struct node_task *cluster_map_task(const struct cluster_map *m, uint32_t id);
-/* The place of a node among those that the shard wants; -1: it is none of them. */
+/* The node's index among the shard's wanted replicas; -1 if it is not wanted. */
 int cluster_map_place(const struct cluster_map *m, shard_id shard, node_id node);
-/* What holds the shard on that node, wanted or still to be given up; NULL: nothing. */
+/* The shard's replica on that node, wanted or not; NULL if there is none. */
 const struct map_replica *cluster_map_holder(const struct cluster_map *m, shard_id shard,
                                              node_id node);
-/* How many shards of a task are not yet as it wants them. */
+/* The number of the task's shards that are not settled yet. */
 size_t cluster_map_task_left(const struct cluster_map *m, uint32_t task);
-/* Of the whole map; nodes of one epoch have the same. */
+/* A hash of the whole map; equal on all nodes at the same epoch. */
 uint64_t cluster_map_digest(const struct cluster_map *m);
-/* Portable form (run-length coded, versioned, check-summed), appended to `out`, and back.
- * Decoding: ERR_CORRUPT, or ERR_MISMATCH for another version of the form; `out` is then undefined.
- */
+/* Appends the portable form (run-length coded, versioned, with a checksum) to `out`, or decodes it.
+ * Decoding fails with ERR_CORRUPT, or ERR_MISMATCH for another version; `out` is then undefined. */
 void cluster_map_encode(const struct cluster_map *m, struct buf *out);
 enum error_code cluster_map_decode(struct bytes b, struct cluster_map *out, struct error *err);
 

@@ -1,9 +1,8 @@
-/* The schema of a cluster: what identities, traits, tags, events and levels there are.
+/* The schema of a cluster: its identities, traits, tags, events and levels.
  *
- * Immutable after loading; shared by any number of threads. Inside the system a name travels as its
- * 32-bit name_id, which is a hash of kind and name and so the same in every process and file; two
- * names of one kind with the same id are refused when the cluster file is read.
- */
+ * Immutable after loading; shared by any number of threads. Internally a name is its 32-bit
+ * name_id, a hash of kind and name that is the same in every process and file. The cluster file is
+ * refused if two names of one kind have the same id. */
 #ifndef CLUSTER_SCHEMA_H
 #define CLUSTER_SCHEMA_H
 
@@ -21,11 +20,11 @@ typedef uint32_t name_id; /* never 0 */
 #define NAMESPACE_FORMER_NAME "former"
 #define NAMESPACE_DIGEST UINT32_C(0xFFFFFFFF) /* cluster/slot.h */
 
-/* What a name names; part of its hash. */
+/* The kind of a name; part of its hash. */
 enum name_kind { NAME_NAMESPACE = 1, NAME_TRAIT, NAME_EVENT, NAME_FIELD, NAME_LEVEL, NAME_SOURCE };
 
-/* The low 32 bits of XXH3-64 over the kind's byte and the name, 0 turned into 1. Of a name longer
- * than NAME_MAX_LEN, which nothing declared has, the first NAME_MAX_LEN bytes count. */
+/* The low 32 bits of XXH3-64 over the kind's byte and the name; 0 becomes 1. Only the first
+ * NAME_MAX_LEN bytes count; no declared name is longer. */
 name_id name_id_of(enum name_kind kind, struct bytes name);
 
 enum {
@@ -35,14 +34,13 @@ enum {
     STRING_VALUE_MAX = 1024, /* bytes of a string or enum value */
     SOURCE_MAX_LEN = 64,
     MESSAGE_ID_MAX = 128,
-    EVENT_MAX_SIZE = 32 * 1024, /* bytes of one event as it comes in */
+    EVENT_MAX_SIZE = 32 * 1024, /* bytes of one incoming event */
     EVENT_FIELDS_MAX = 8,
     EVENT_IDENTITIES_MAX = 64,
 };
 
-/* How writings of the same value become one. Before that, in every namespace, white space and
- * invisible marks around the value go, and a whole number loses its ".0". Doing it twice gives the
- * same as doing it once. */
+/* How different spellings of a value become one. Every namespace first trims white space and
+ * invisible marks, and drops the ".0" of a whole number. Normalisation is idempotent. */
 enum normalize {
     NORMALIZE_NONE,
     NORMALIZE_LOWER, /* ASCII letters to lower case */
@@ -57,11 +55,11 @@ struct schema_namespace {
     const char *name;
     name_id id;
     uint32_t priority; /* 1 is strongest: the order in the file, or `priority:` */
-    uint32_t limit;    /* most identities of it in one profile */
+    uint32_t limit;    /* maximum per profile */
     enum normalize normalize;
-    const struct phone_plan *country; /* NORMALIZE_PHONE: of numbers without one. NULL: China */
+    const struct phone_plan *country; /* NORMALIZE_PHONE: the default country. NULL: China */
     bool bridges;                     /* may it cause a merge? */
-    bool keeps_newest;                /* one beyond the limit frees the one linked longest ago */
+    bool keeps_newest;                /* exceeding the limit frees the oldest link */
     struct bytes *block; /* patterns of normalised values that are never an identity, lower case */
     size_t n_block;
 };
@@ -95,7 +93,7 @@ struct schema_trait {
     name_id id;
     enum trait_type type;
     enum trait_merge merge;
-    struct bytes *sources; /* MERGE_SOURCE_PRIORITY: best first; others rank behind all of them */
+    struct bytes *sources; /* MERGE_SOURCE_PRIORITY: best first; unlisted sources rank last */
     size_t n_sources;
     /* Counters only (docs/points.md). */
     struct schema_expiry expires;
@@ -129,7 +127,7 @@ struct schema_level {
 /* One row of a look-up table, sorted by id. */
 struct schema_entry {
     name_id id;
-    uint32_t at; /* place in the array it indexes */
+    uint32_t at; /* position in the indexed array */
 };
 
 struct schema {
@@ -143,15 +141,15 @@ struct schema {
     struct schema_level *levels;         /* by rising `at_least` */
     size_t n_levels;
     uint32_t tags_max; /* tags a profile may hold */
-    /* Sources that number their own events; one that ends in * stands for all that begin so. */
+    /* Sources that number their own events; a trailing * matches any suffix. */
     struct bytes *own_message_ids;
     size_t n_own_message_ids;
     /* Filled by schema_seal; while NULL, look-ups scan. */
     const struct schema_entry *namespace_index, *trait_index, *event_index;
 };
 
-/* Builds the look-up tables in `arena`, which must live as long as the schema. False: out of
- * memory. cluster_config_open has done it; only a schema made by hand needs it. */
+/* Builds the look-up tables in `arena`, which must outlive the schema. False: out of memory. Only
+ * hand-made schemas need this; cluster_config_open calls it. */
 bool schema_seal(struct schema *s, struct arena *arena);
 
 /* Look-ups; NULL where there is no such name. Logarithmic or better. */
@@ -163,11 +161,12 @@ const struct schema_event *schema_event_by_name(const struct schema *s, struct b
 const struct schema_event *schema_event_by_id(const struct schema *s, name_id id);
 const struct schema_field *schema_field_by_name(const struct schema_event *e, struct bytes name);
 
-/* Does the source number its own events, each day anew? Then a message_id of it is unique within
- * the source and the day; others are unique within the person, whatever the source. */
+/* True if the source numbers its own events and restarts each day. Its message_ids are unique per
+ * source and day. Other message_ids are unique per person, across sources. */
 bool schema_source_numbers_events(const struct schema *s, struct bytes source);
 
-/* A rounded number, or a program's word for a missing value: different events would share it. */
+/* Detects a rounded number or a placeholder for a missing value, which different events would
+ * share. */
 bool schema_is_junk_message_id(struct bytes id);
 
 /* Why a value is not an identity. */
@@ -180,12 +179,12 @@ enum identity_verdict {
     IDENTITY_ROUNDED, /* 1.39E+10 */
     IDENTITY_BAD_FORM
 };
-/* "is empty", "has more than 256 bytes": behind the name of the value in an error. */
+/* "is empty", "has more than 256 bytes": follows the value's name in an error text. */
 const char *identity_verdict_text(enum identity_verdict v);
 
-/* Normalises `raw`; the result lives in `arena` (or borrows from `raw`); `out` is set only with
- * IDENTITY_OK. An arena that has no room for the result makes it IDENTITY_TOO_LONG. Blocked are the
- * namespace's own `block` patterns and what is nobody's in every namespace (docs/client.md). */
+/* Normalises `raw`. `out` is set only with IDENTITY_OK; it lives in `arena` or borrows from `raw`.
+ * A full arena gives IDENTITY_TOO_LONG. The namespace's `block` patterns and the common placeholder
+ * values are blocked (docs/client.md). */
 enum identity_verdict schema_normalize(const struct schema_namespace *ns, struct bytes raw,
                                        struct arena *arena, struct bytes *out);
 

@@ -27,10 +27,10 @@ static inline bool identity_equal(struct identity a, struct identity b)
 uint64_t identity_hash(struct identity i);
 slot_id slot_of_identity(struct identity i);
 
-/* A digest is a 64-bit hash in place of the value. Records that outlive their hold on an
- * identity keep its digest, so that an erase need not find them. It has no slot. */
+/* A digest is a 64-bit hash that replaces the value. Records that no longer own an identity keep
+ * only its digest, so that an erase need not find them. A digest has no slot. */
 enum { IDENTITY_DIGEST_SIZE = 8 };
-/* Of an identity in either form. */
+/* Accepts an identity or a digest. */
 uint64_t identity_digest(struct identity i);
 /* Borrows `room`. */
 struct identity identity_of_digest(uint64_t digest, uint8_t room[IDENTITY_DIGEST_SIZE]);
@@ -58,7 +58,7 @@ static inline uint64_t one_id_lamport(one_id p)
 /* 2024-01-01 UTC in ms: the hybrid time starts here, so that 40 bits last until 2058. */
 #define ONE_ID_EPOCH_MS INT64_C(1704067200000)
 
-/* 16 lower-case hex digits; `out` holds 17 bytes. Reading takes either case and nothing else. */
+/* 16 lower-case hex digits; `out` holds 17 bytes. Parsing accepts either case. */
 void one_id_format(one_id p, char *out);
 bool one_id_parse(struct bytes text, one_id *out);
 

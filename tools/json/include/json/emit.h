@@ -11,7 +11,7 @@ enum { EMIT_DEPTH_MAX = 16 };
 struct emit {
     FILE *out;
     unsigned depth;
-    bool more[EMIT_DEPTH_MAX]; /* something stands before the next element of this level */
+    bool more[EMIT_DEPTH_MAX]; /* the next element of this level needs a comma */
     bool is_array[EMIT_DEPTH_MAX];
 };
 
@@ -19,7 +19,7 @@ void emit_init(struct emit *e, FILE *out);
 /* `key` is NULL at the top and in an array. */
 void emit_object(struct emit *e, const char *key);
 void emit_array(struct emit *e, const char *key);
-/* Ends the innermost of the two; after the outermost comes a line end. */
+/* Closes the innermost object or array. A newline follows the outermost. */
 void emit_end(struct emit *e);
 /* Bytes that are not UTF-8 come out as U+FFFD. */
 void emit_text(struct emit *e, const char *key, struct bytes text);

@@ -1,9 +1,8 @@
-/* One line of JSON to one event (docs/cli.md, "The lines of an import").
+/* Parses one line of JSON into one event (docs/cli.md).
  *
- * Unknown keys and values of a type that no event has are left out and named in the event's
- * `ignored`, for the cluster to count, or to refuse where its file says `strict: true`. Whether the
- * other names and values fit is for the router to say. One owner, one thread.
- */
+ * Unknown keys and values of unsupported types are skipped and listed in the event's `ignored`. The
+ * cluster counts them, or refuses the event with `strict: true`. The router validates all other
+ * names and values. One owner, one thread. */
 #ifndef JSON_EVENT_LINE_H
 #define JSON_EVENT_LINE_H
 
@@ -13,7 +12,7 @@
 struct complaint {
     size_t column;       /* characters from 1; 0: of the line as a whole */
     char reason[200];    /* names keys, never values */
-    const char *counter; /* not NULL: a spend from it was refused, at this balance */
+    const char *counter; /* if set: the counter that refused a spend, and its balance */
     int64_t balance;
 };
 
