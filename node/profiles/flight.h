@@ -1,5 +1,5 @@
-/* The merges in flight of a shard: MERGING profiles and since when. A small open-addressing table,
- * kept in RAM beside the 'm' rows so that asking for the old ones does not walk the state. */
+/* A shard's merges in flight: the MERGING profiles and their start times. This open-addressing
+ * table mirrors the 'm' rows in RAM, so that finding old merges needs no scan of the state. */
 #ifndef PROFILES_FLIGHT_H
 #define PROFILES_FLIGHT_H
 
@@ -12,8 +12,8 @@
 struct flight_entry {
     one_id profile; /* 0: free */
     msec_t began;
-    msec_t lent_until; /* paces the copies of its content for helpers (read.c); not stored */
-    uint32_t n_lent;
+    msec_t paced_until; /* paces the copies of its content for helpers (read.c); not stored */
+    uint32_t n_copies;
 };
 struct flight {
     struct flight_entry *slots;

@@ -1,22 +1,22 @@
 /* `over_limit: newest`: a person keeps the identities that were linked last, by the events' own
- * times. The new one comes in first; the event's commit frees the old one. */
+ * times. The new one is linked first; the event's commit frees the old one. */
 #include "part.h"
 
 #include <stdlib.h>
 
-/* Each trade rewrites the record and leaves a pointer in it. Beyond these bounds the limit refuses.
- */
-enum { TRADES_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
+/* Each displacement rewrites the record and leaves a pointer in it. Beyond these bounds the limit
+ * refuses new identities. */
+enum { DISPLACEMENTS_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
 
 struct aged {
     msec_t linked;
-    bool is_named; /* by the event at hand */
+    bool is_named; /* by the current event */
     size_t place;
 };
 
 bool newest_applies(const struct schema_namespace *ns, const struct record *r)
 {
-    return ns->keeps_newest && r->more_moved < TRADES_MAX && r->more.n < TABLE_ENTRIES_MAX;
+    return ns->keeps_newest && r->more_moved < DISPLACEMENTS_MAX && r->more.n < TABLE_ENTRIES_MAX;
 }
 
 static int oldest_first(const void *a, const void *b)

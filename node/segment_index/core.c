@@ -61,7 +61,7 @@ void core_close(struct core *c)
     *c = (struct core){0};
 }
 
-/* What both schemas know moves to its new place; the rest is closed with `from`. */
+/* Moves the columns that both schemas have; the others are closed with `from`. */
 static void move_columns(const struct core *from, struct core *to)
 {
     for (size_t i = 0; i < to->schema->n_namespaces; i++) {
@@ -90,19 +90,19 @@ static void move_columns(const struct core *from, struct core *to)
     }
 }
 
-void core_follow_schema(struct core *c, const struct schema *schema)
+void core_switch_schema(struct core *c, const struct schema *schema)
 {
     windows_set(&c->mem, &c->windows, NULL, 0); /* they point into the columns */
     struct core old = *c;
     open_columns(c, schema);
     move_columns(&old, c);
     close_columns(&old, &c->mem);
-    watches_follow_schema(c);
+    watches_switch_schema(c);
     if (c->today != 0)
         core_expire(c, c->today);
 }
 
-struct recency *core_reach_seen(struct core *c, uint32_t channel)
+struct recency *core_ensure_seen(struct core *c, uint32_t channel)
 {
     if (channel >= c->n_seen) {
         uint32_t n = c->channels.cap;
@@ -147,7 +147,7 @@ void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
 void core_set_today(struct core *c, int32_t day)
 {
     if (day != c->today)
-        watches_day_moved(c);
+        watches_day_changed(c);
     c->today = day;
     windows_set_today(&c->mem, &c->windows, day);
 }
@@ -163,7 +163,7 @@ void core_expire(struct core *c, int32_t today)
     }
 }
 
-/* The place of a field's sums, -1 where it has none. */
+/* The sum column of a field, or -1. */
 static int sum_column_of(const struct event_index *e, name_id field)
 {
     size_t k = 0;

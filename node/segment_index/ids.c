@@ -133,8 +133,8 @@ void ids_prefetch_member(const struct ids *ids, one_id member)
     }
 }
 
-/* Room for the member at `ordinal`. */
-static struct ids_chunk *reach(struct mem *m, struct ids *ids, uint32_t ordinal)
+/* Makes room for the member at `ordinal`. */
+static struct ids_chunk *ensure_position(struct mem *m, struct ids *ids, uint32_t ordinal)
 {
     uint32_t chunk = chunk_of(ordinal);
     if (chunk >= ids->n_chunks) {
@@ -186,7 +186,7 @@ static uint32_t take_ordinal(struct ids *ids)
     return ids->next++;
 }
 
-/* Writes the member down; `end` positions of the chunk have been given out so far. */
+/* Stores the member; `end` positions of the chunk are allocated so far. */
 static void place_member(struct ids_chunk *c, uint32_t low, uint32_t end, one_id member)
 {
     bool rises = low == 0 || c->members[low - 1] <= member;
@@ -203,7 +203,7 @@ uint32_t ids_add(struct mem *m, struct ids *ids, one_id member)
     struct ids_table *t = table_of(ids, hash);
     table_grow(m, ids, t);
     uint32_t ordinal = take_ordinal(ids);
-    struct ids_chunk *c = reach(m, ids, ordinal);
+    struct ids_chunk *c = ensure_position(m, ids, ordinal);
     uint32_t end = ids->next - (ordinal - low_of(ordinal));
     place_member(c, low_of(ordinal), end < CHUNK_SIZE ? end : CHUNK_SIZE, member);
     bit_set(c->live, low_of(ordinal));
@@ -306,7 +306,7 @@ bool ids_load_chunk(struct mem *m, struct ids *ids, uint32_t chunk, uint32_t n, 
 {
     if (n == 0 || n > CHUNK_SIZE || chunk != ids->n_chunks || low_of(ids->next) != 0)
         return false;
-    struct ids_chunk *c = reach(m, ids, (chunk << CHUNK_BITS) + n - 1);
+    struct ids_chunk *c = ensure_position(m, ids, (chunk << CHUNK_BITS) + n - 1);
     memcpy(c->members, members, n * sizeof *c->members);
     ids->next = (chunk << CHUNK_BITS) + n;
     uint32_t n_away = 0;
@@ -336,7 +336,7 @@ bool ids_load_chunk(struct mem *m, struct ids *ids, uint32_t chunk, uint32_t n, 
     return true;
 }
 
-/* False: the member is there. */
+/* False: the member is already present. */
 static bool table_insert_new(const struct ids *ids, struct ids_table *t, uint64_t hash,
                              uint32_t ordinal)
 {
@@ -367,7 +367,7 @@ static void size_tables(struct mem *m, struct ids *ids)
     }
 }
 
-/* Members on the way into the tables: their slots are fetched ahead, since each is elsewhere. */
+/* A queue of inserts whose slots are prefetched, because each would miss the cache. */
 struct pipe {
     struct {
         uint64_t hash;

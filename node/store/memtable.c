@@ -19,15 +19,15 @@ enum {
 
 _Static_assert(CHUNK_BYTES == UNIT_BYTES << UNIT_BITS, "a place names every unit of a chunk");
 
-/* Chunks are numbered from 1, so no record has this place, and a fresh table is all zeros: the
- * system gives it out page by page, at the first use, instead of at once. */
+/* Chunks are numbered from 1, so place 0 is unused and a new table is all zeros. The system can
+ * then allocate its pages lazily. */
 enum { PLACE_NONE = 0 };
 
 struct record {
     uint32_t value_len, value_cap;
     uint16_t key_len;
     uint8_t deleted;
-    uint8_t replaced; /* no slot leads here any more */
+    uint8_t replaced; /* no slot points here any more */
     uint8_t data[];   /* key, value */
 };
 
@@ -156,7 +156,7 @@ static void grow(struct memtable *m)
     m->mask = mask;
 }
 
-static uint8_t *usual_chunk(struct memtable *m)
+static uint8_t *standard_chunk(struct memtable *m)
 {
     if (m->pool && m->pool->n > 0)
         return m->pool->chunks[--m->pool->n];
@@ -177,7 +177,7 @@ static uint32_t chunk_add(struct memtable *m, size_t heap_bytes)
         m->cap_chunks = cap;
         m->n_chunks = m->n_chunks ? m->n_chunks : 1;
     }
-    uint8_t *data = must(heap_bytes ? malloc(size) : usual_chunk(m), size);
+    uint8_t *data = must(heap_bytes ? malloc(size) : standard_chunk(m), size);
     m->chunks[m->n_chunks] =
         (struct memtable_chunk){.data = data, .heap_bytes = (uint32_t)heap_bytes};
     return m->n_chunks++;
@@ -188,7 +188,7 @@ static size_t chunk_room(const struct memtable_chunk *c)
     return (c->heap_bytes ? c->heap_bytes : CHUNK_BYTES) - c->used;
 }
 
-/* Chunks double in size until a huge page pays. */
+/* Chunks double in size until a huge page is worthwhile. */
 static uint32_t chunk_add_next(struct memtable *m, size_t record_bytes)
 {
     size_t size = FIRST_CHUNK_BYTES + m->record_bytes + record_bytes;
@@ -307,7 +307,7 @@ static const struct record *next_record(const struct memtable *m, uint64_t *at)
     return NULL;
 }
 
-static struct memtable_record shown(const struct record *r)
+static struct memtable_record public_record(const struct record *r)
 {
     return (struct memtable_record){key_of(r), value_of(r), r->deleted};
 }
@@ -316,7 +316,7 @@ bool memtable_next(const struct memtable *m, uint64_t *at, struct memtable_recor
 {
     const struct record *r = next_record(m, at);
     if (r)
-        *out = shown(r);
+        *out = public_record(r);
     return r != NULL;
 }
 
@@ -348,8 +348,7 @@ static void sort_few(struct memtable_order *a, size_t n)
     }
 }
 
-/* Merge sort. New rows come in the order of their keys, kind by kind: what is in order already is
- * not touched, which qsort cannot know. */
+/* Merge sort. New rows of one kind arrive in key order, and unlike qsort this skips sorted runs. */
 static void sort(struct memtable_order *a, size_t n, struct memtable_order *spare)
 {
     enum { FEW = 12 };
@@ -405,7 +404,7 @@ struct memtable_order *memtable_sorted(const struct memtable *m)
 
 struct memtable_record memtable_at(const struct memtable_order *o)
 {
-    return shown(o->record);
+    return public_record(o->record);
 }
 
 uint64_t memtable_bytes(const struct memtable *m)

@@ -1,4 +1,4 @@
-"""The schema of a running cluster: what its log says counts, not what the processes' files say."""
+"""The schema of a running cluster comes from its log, not from the processes' files."""
 import json
 import unittest
 
@@ -43,7 +43,7 @@ class SchemaTest(ClusterTest):
         self.edit("{name: phone, limit: 3,", "{name: phone, limit: 5,")
         self.restart_all()  # the files say 5, the log says 3
         self.assertEqual(self.phones(), [3] * 10)
-        self.assertIn("other_schema", self.cluster.log("node-1"))
+        self.assertIn("schema_mismatch", self.cluster.log("node-1"))
         self.assertIn("a person may hold 5, not 3", self.apply())
         self.meet(5, 3)
         self.assertEqual(self.phones(), [5] * 10)
@@ -56,7 +56,7 @@ class SchemaTest(ClusterTest):
         self.assertGreaterEqual(self.cluster.count("true"), people)
         self.assertIn("matches the schema in force", self.cluster.ctl("schema", "diff").stdout)
 
-    def test_what_would_mean_something_else_is_refused(self):
+    def test_change_of_meaning_is_refused(self):
         self.cluster.events([{"message_id": "a", "ts": T0, "source": "tmall", "ids": {"member": "a"},
                               "traits": {"city": "上海", "birth": "1990-01-01"}},
                              {"message_id": "b", "ts": T0, "source": "crm", "ids": {"member": "a"}, "traits": {"birth": "1980-01-01"}}])

@@ -1,4 +1,5 @@
-"""Watched segments over real processes: what a consumer is told adds up to the list, whatever dies."""
+"""Watches over real processes: a consumer's transitions add up to the listing, whichever process
+dies."""
 import itertools
 import json
 import os
@@ -23,8 +24,8 @@ def tagged(person, tag, on=True):
 
 
 class Consumer:
-    """What a consumer has been told, with repeated positions taken out. Fails where a member enters twice
-    or leaves without having entered."""
+    """A consumer's transitions, without repeated positions. Fails if a member enters twice or exits
+    without having entered."""
 
     def __init__(self):
         self.members = set()
@@ -162,8 +163,8 @@ class WatchTest(ClusterTest):
         self.once("vips", "--from", "start")
         with open(self.cursor, encoding="ascii") as f:
             cursor = f.read().strip()
-        for name, words, text in (("nobody", [], "not found"), ("vips", ["--from", "xyz"], "token"),
-                                  ("vips", ["--from", cursor[:-2]], "token"),
+        for name, words, text in (("nobody", [], "not found"), ("vips", ["--from", "xyz"], "cursor"),
+                                  ("vips", ["--from", cursor[:-2]], "cursor"),
                                   ("others", ["--from", cursor], "another segment"),
                                   ("x" * 65, [], "64 bytes")):
             out = c.ctl("watch", name, "--once", *words, check=False)
@@ -182,7 +183,7 @@ class WatchTest(ClusterTest):
         c.events([tagged(i, "vip") for i in range(20)])
         out = c.ctl("watch", "vips", "--once", "--cursor-file", self.cursor, check=False)
         self.assertEqual(out.returncode, 1)
-        self.assertIn("not kept any more", out.stderr)
+        self.assertIn("no longer available", out.stderr)
         self.told.forget()
         self.once("vips", "--from", "start")
         self.check()
@@ -201,7 +202,7 @@ class BoundTest(unittest.TestCase):
             c.events([tagged(i, "vip", False) for i in range(1200)])
         out = c.ctl("watch", "vips", "--once", "--cursor-file", cursor, check=False)
         self.assertEqual(out.returncode, 1)
-        self.assertIn("not kept any more", out.stderr)
+        self.assertIn("no longer available", out.stderr)
         told.forget()
         watch_once(c, told, "vips", cursor, "--from", "start")
         self.assertEqual(told.members, listed(c, "segment(vips)"))
@@ -244,7 +245,7 @@ class CrashTest(unittest.TestCase):
             self.told.take(line)
             lines -= 1
             if lines == 0:
-                p.kill()  # what it had printed is read all the same: its cursor may cover it
+                p.kill()  # its output is still read, because its cursor may cover it
                 break
         for line in p.stdout:
             if line.endswith("\n"):

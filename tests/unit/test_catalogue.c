@@ -100,8 +100,8 @@ static void test_catalogue_refuses_what_is_no_segment(void **state)
         {"x", "nothing = 1", ERR_UNKNOWN_NAME, "column 1"},
         {"x", "tag(a) or segment(none)", ERR_UNKNOWN_NAME, "column 11: unknown saved segment"},
         {"x", "segment(x)", ERR_INVALID, "itself"},
-        {"base", "segment(top)", ERR_INVALID, "circle"},
-        {"base", "tag(a) and segment(middle)", ERR_INVALID, "column 12: this segment names"},
+        {"base", "segment(top)", ERR_INVALID, "cycle"},
+        {"base", "tag(a) and segment(middle)", ERR_INVALID, "column 12: this segment refers to"},
         {"", "true", ERR_INVALID, "1 to 64"},
         {"a\nb", "true", ERR_INVALID, "control"},
         {"\xff", "true", ERR_INVALID, "UTF-8"},
@@ -226,8 +226,8 @@ static void test_catalogue_portable_form_gives_the_same_again(void **state)
     catalogue_drop(c);
 }
 
-/* What another shard's schema took and this one's does not is kept, and nothing that leads to it
- * is answered. */
+/* A definition that fits another shard's schema but not this one's is kept; queries that depend on
+ * it are refused. */
 static void test_catalogue_keeps_what_does_not_fit(void **state)
 {
     (void)state;

@@ -15,7 +15,7 @@
 
 enum { NODES = 3, SHARDS = 3, MARKS = 2, AT = 1000000, LAST = 5000 };
 
-/* What two routers hear of three nodes with three shards: shard s is led by node s + 1. */
+/* Two routers' reports on three nodes with three shards: node s + 1 leads shard s. */
 struct world {
     struct oneid_peer peers[SHARDS][NODES];
     struct oneid_replica replicas[NODES][SHARDS];
@@ -323,7 +323,7 @@ static void test_disks_and_checkpoints(void **state)
     w->replicas[2][0].is_scrub_late = true;
     assert_int_equal(found(w, NULL, 1, FINDING_SCRUB_LATE).node, 3);
     w->replicas[2][0].is_scrub_late = false;
-    w->replicas[2][0].damage = "data.mdb: page 7: a row's check sum is wrong";
+    w->replicas[2][0].damage = "data.mdb: page 7: a row's checksum is wrong";
     struct finding damaged = found(w, NULL, 1, FINDING_REPLICA_DAMAGED);
     assert_true(damaged.node == 3 && damaged.shard == 1);
     assert_non_null(strstr(damaged.what, "page 7"));
@@ -356,7 +356,7 @@ static void test_merges_and_saved_segments(void **state)
 static void test_clocks_are_held_against_the_median(void **state)
 {
     struct world *w = *state;
-    /* This machine's clock is 10 s off, and that of router b by 5 s: what it heard shows that. */
+    /* This machine's clock is 10 s off, and router b's is 5 s off; its report shows that. */
     for (int r = 0; r < 2; r++)
         w->cluster_status.routers[r].heard_ms += 10000;
     w->self[1].wall_ms += 5000;
@@ -538,7 +538,8 @@ static void test_a_node_may_not_leave_when_another_one_is_away(void **state)
     w->peers[2][1].role = ONEID_SPARE; /* no voter of shard 2 */
     assert_false(guard_removal(&w->cluster_status, 3, &g));
     assert_int_equal(g.n_shards, 2);
-    assert_true(guard_removal(&w->cluster_status, 2, &g)); /* who is away is who leaves */
+    assert_true(guard_removal(&w->cluster_status, 2, &g)); /* the node that is down is the one that
+                                                            * leaves */
 }
 
 static void test_the_only_replica_has_to_be_there(void **state)
@@ -558,7 +559,7 @@ static void test_the_only_replica_has_to_be_there(void **state)
     assert_non_null(strstr(g.help, "start node 1"));
 }
 
-static void test_what_one_router_does_not_reach(void **state)
+static void test_shard_unreachable_from_one_router(void **state)
 {
     struct world *w = *state;
     w->shards[1][2].reachable = false;
@@ -566,7 +567,7 @@ static void test_what_one_router_does_not_reach(void **state)
     assert_true(f.shard == 3 && f.router == 2);
 }
 
-static void test_what_passes_by_is_no_finding(void **state)
+static void test_transient_problem_is_no_finding(void **state)
 {
     struct world *w = *state;
     struct findings first = {0}, again = {0};
@@ -641,8 +642,8 @@ int main(void)
         T(test_a_node_may_leave_while_a_majority_of_the_others_answers),
         T(test_a_node_may_not_leave_when_another_one_is_away),
         T(test_the_only_replica_has_to_be_there),
-        T(test_what_one_router_does_not_reach),
-        T(test_what_passes_by_is_no_finding),
+        T(test_shard_unreachable_from_one_router),
+        T(test_transient_problem_is_no_finding),
         T(test_all_that_was_found_has_passed),
         T(test_one_finding_that_follows_another_is_no_peace),
     };

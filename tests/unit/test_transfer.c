@@ -154,7 +154,7 @@ static void test_an_idle_copy_goes_after_a_minute(void **state)
     rig_close(&r);
 }
 
-/* What a fetch left behind when it died does not keep the next one of that node waiting. */
+/* The leftovers of a dead fetch do not delay that node's next fetch. */
 static void test_a_fetcher_that_restarts_needs_no_patience(void **state)
 {
     (void)state;
@@ -298,7 +298,7 @@ static void test_a_sender_whose_state_is_behind_says_so(void **state)
         rig_step(&r);
     assert_false(r.fetchers[0].done || r.fetchers[0].failed);
     assert_true(r.copies_made > 1);
-    assert_true(rig_files(&r) <= 1); /* what is too old is not kept */
+    assert_true(rig_files(&r) <= 1); /* copies that are too old are dropped */
     r.state[1] = 101;
     assert_true(rig_run(&r, r.now + MINUTE_MS));
     rig_check_done(&r, 0);
@@ -348,7 +348,7 @@ static void test_a_full_disk_is_waited_out_and_costs_nothing(void **state)
     rig_close(&r);
 }
 
-static void test_what_does_not_fit_is_refused(void **state)
+static void test_oversized_copy_is_refused(void **state)
 {
     (void)state;
     struct rig r;
@@ -396,7 +396,7 @@ static void test_a_wrong_whole_is_noticed(void **state)
     }
     assert_int_equal(out.n, 1);
     assert_int_equal(out.list[0].type, FETCH_FAILED);
-    assert_non_null(strstr(out.list[0].error->msg, "check sum"));
+    assert_non_null(strstr(out.list[0].error->msg, "checksum"));
     fetch_free(f.core);
 }
 
@@ -468,12 +468,12 @@ static void try_seed(uint64_t seed)
     msec_t calm = r.now + 20000 + (msec_t)rng_below(&g, 40000);
     while (r.now < calm && !rig_run(&r, r.now + 1000)) {
         r.state[rng_below(&g, RIG_SHARDS)]++;
-        for (size_t i = 0; i < n; i++) /* given up: the shard asks anew */
+        for (size_t i = 0; i < n; i++) /* after a failure, the shard retries */
             if (r.fetchers[i].failed)
                 rig_start_fetch(&r, i, r.fetchers[i].shard, r.fetchers[i].at_least);
     }
     r.faults = (struct rig_faults){0};
-    (void)rig_run(&r, r.now + 2 * MINUTE_MS); /* who was about to give up may do so */
+    (void)rig_run(&r, r.now + 2 * MINUTE_MS); /* lets pending timeouts expire */
     for (size_t i = 0; i < n; i++)
         if (r.fetchers[i].failed)
             rig_start_fetch(&r, i, r.fetchers[i].shard, r.fetchers[i].at_least);
@@ -522,7 +522,7 @@ int main(void)
         cmocka_unit_test(test_a_sender_whose_state_is_behind_says_so),
         cmocka_unit_test(test_a_sender_without_space_is_asked_again),
         cmocka_unit_test(test_a_full_disk_is_waited_out_and_costs_nothing),
-        cmocka_unit_test(test_what_does_not_fit_is_refused),
+        cmocka_unit_test(test_oversized_copy_is_refused),
         cmocka_unit_test(test_a_wrong_whole_is_noticed),
         cmocka_unit_test(test_an_older_copy_than_asked_for_is_refused),
         cmocka_unit_test(test_a_request_for_no_chunk_is_refused),

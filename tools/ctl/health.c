@@ -380,7 +380,7 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
             finding_remedy(
                 f,
                 "it fetches another replica's state automatically: check again; if this persists, "
-                "see state_not_fetched in the log of node %u. Then check its disk (dmesg)",
+                "see state_fetch_failed in the log of node %u. Then check its disk (dmesg)",
                 n->node);
         else
             finding_remedy(f,
