@@ -1,4 +1,4 @@
-#include "placement_plan.h"
+#include "placement_internal.h"
 
 /* --- loads --- */
 
@@ -92,14 +92,14 @@ static bool holds_anything(const struct cluster_map *m, node_id id)
     return false;
 }
 
-void plan_strike_off(struct cluster_map *m)
+void plan_remove_departed(struct cluster_map *m)
 {
     size_t n = 0;
     for (size_t i = 0; i < m->n_nodes; i++) {
         if (m->nodes[i].state != MAP_NODE_LEAVING || holds_anything(m, m->nodes[i].id))
             m->nodes[n++] = m->nodes[i];
     }
-    /* Nothing behind the end, so that equal maps are equal bytes. */
+    /* Zeroes the unused entries, so that equal maps have equal bytes. */
     memset(&m->nodes[n], 0, (m->n_nodes - n) * sizeof m->nodes[0]);
     m->n_nodes = (uint16_t)n;
 }
@@ -114,7 +114,7 @@ size_t plan_wanted(const struct plan *p, shard_id shard, node_id *out)
     return s->n_replicas;
 }
 
-static bool is_among(const node_id *nodes, size_t n, node_id node)
+bool plan_is_among(const node_id *nodes, size_t n, node_id node)
 {
     for (size_t i = 0; i < n; i++) {
         if (nodes[i] == node)
@@ -123,9 +123,9 @@ static bool is_among(const node_id *nodes, size_t n, node_id node)
     return false;
 }
 
-/* Those that are wanted, then all others that hold the shard: they are to be given up. */
-static enum error_code line_up(const struct plan *p, shard_id shard, const node_id *nodes, size_t n,
-                               struct map_shard *out, struct error *err)
+/* Lists the wanted nodes first, then the other holders, which must give the shard up. */
+static enum error_code list_holders(const struct plan *p, shard_id shard, const node_id *nodes,
+                                    size_t n, struct map_shard *out, struct error *err)
 {
     const struct map_shard *s = &p->m->shards[shard];
     *out = (struct map_shard){.n_replicas = (uint8_t)n, .n_holders = (uint8_t)n};
@@ -135,12 +135,13 @@ static enum error_code line_up(const struct plan *p, shard_id shard, const node_
             had ? *had : (struct map_replica){.node = nodes[i], .since = (uint32_t)p->m->epoch};
     }
     for (size_t i = 0; i < s->n_holders; i++) {
-        if (is_among(nodes, n, s->holders[i].node))
+        /* A replica that this same plan assigned does not exist yet. */
+        if (plan_is_among(nodes, n, s->holders[i].node) || s->holders[i].since == p->m->epoch)
             continue;
         if (out->n_holders == MAP_HOLDERS_MAX)
             return error_set(err, ERR_CONFLICT,
-                             "shard %u is on its way between %d nodes, which is the most: wait "
-                             "until it is settled, or cancel task %u",
+                             "shard %u is moving between %d nodes, which is the most: wait until "
+                             "it is settled, or cancel task %u",
                              shard, MAP_HOLDERS_MAX, s->task);
         out->holders[out->n_holders++] = s->holders[i];
     }
@@ -151,7 +152,7 @@ enum error_code plan_want(struct plan *p, shard_id shard, const node_id *nodes, 
                           struct error *err)
 {
     struct map_shard *s = &p->m->shards[shard], next;
-    enum error_code rc = line_up(p, shard, nodes, n, &next, err);
+    enum error_code rc = list_holders(p, shard, nodes, n, &next, err);
     if (rc != ERR_OK)
         return rc;
     next.is_moving = true;
@@ -166,12 +167,16 @@ enum error_code plan_want(struct plan *p, shard_id shard, const node_id *nodes, 
 
 /* --- tasks --- */
 
+bool node_task_is_running(const struct node_task *t)
+{
+    return t->state == NODE_TASK_RUNNING || t->state == NODE_TASK_CANCELLING;
+}
+
 void plan_end_tasks(struct cluster_map *m, msec_t now_ms)
 {
     for (size_t i = 0; i < m->n_tasks; i++) {
         struct node_task *t = &m->tasks[i];
-        bool goes_on = t->state == NODE_TASK_RUNNING || t->state == NODE_TASK_CANCELLING;
-        if (!goes_on || cluster_map_task_left(m, t->id) > 0)
+        if (!node_task_is_running(t) || cluster_map_task_left(m, t->id) > 0)
             continue;
         t->state = t->state == NODE_TASK_RUNNING ? NODE_TASK_DONE : NODE_TASK_CANCELLED;
         t->ended_ms = now_ms;

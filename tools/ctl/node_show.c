@@ -8,7 +8,8 @@
 static const char *const KINDS[] = {[ONEID_TASK_ADD] = "add",
                                     [ONEID_TASK_DRAIN] = "drain",
                                     [ONEID_TASK_REMOVE] = "remove",
-                                    [ONEID_TASK_REPLACE] = "replace"};
+                                    [ONEID_TASK_REPLACE] = "replace",
+                                    [ONEID_TASK_REBALANCE] = "rebalance"};
 static const char *const STATES[] = {[ONEID_TASK_RUNNING] = "running",
                                      [ONEID_TASK_DONE] = "done",
                                      [ONEID_TASK_CANCELLING] = "cancelling",
@@ -35,14 +36,16 @@ void task_describe(const struct oneid_task *t, char *out, size_t size)
 {
     if (t->kind == ONEID_TASK_REPLACE)
         (void)snprintf(out, size, "replace node %u by node %u", t->node, t->other);
+    else if (t->kind == ONEID_TASK_REBALANCE)
+        (void)snprintf(out, size, "%s", KINDS[t->kind]);
     else
         (void)snprintf(out, size, "%s node %u", KINDS[t->kind], t->node);
 }
 
 void task_state(const struct oneid_task *t, char *out, size_t size)
 {
-    bool goes_on = t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
-    if (goes_on)
+    bool is_running = t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
+    if (is_running)
         (void)snprintf(out, size, "%s, %u of %u shards left", STATES[t->state], t->left,
                        t->n_shards);
     else
@@ -68,7 +71,8 @@ void node_emit_task(struct emit *e, const struct oneid_task *t)
     emit_unsigned(e, "task", t->id);
     emit_string(e, "kind", KINDS[t->kind]);
     emit_string(e, "state", STATES[t->state]);
-    emit_unsigned(e, "node", t->node);
+    if (t->node)
+        emit_unsigned(e, "node", t->node);
     if (t->other)
         emit_unsigned(e, "other", t->other);
     emit_unsigned(e, "shards", t->n_shards);
@@ -138,7 +142,7 @@ void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct one
 
 /* --- nodes --- */
 
-static const struct oneid_node *heard_of(const struct oneid_reports *status, uint16_t node)
+static const struct oneid_node *status_of(const struct oneid_reports *status, uint16_t node)
 {
     for (size_t i = 0; status && i < status->n_nodes; i++) {
         if (status->nodes[i]->node == node)
@@ -151,7 +155,7 @@ void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *stat
 {
     for (size_t i = 0; i < m->n_nodes; i++) {
         const struct oneid_map_node *n = m->nodes[i];
-        const struct oneid_node *heard = heard_of(status, n->node);
+        const struct oneid_node *heard = status_of(status, n->node);
         (void)printf("node %-4u %-28s %-8s %u replicas, leads %u", n->node, n->endpoint,
                      node_state_name(n->state), n->replicas, n->leads);
         if (n->leaving)
@@ -167,7 +171,7 @@ void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct one
     emit_array(e, "nodes");
     for (size_t i = 0; i < m->n_nodes; i++) {
         const struct oneid_map_node *n = m->nodes[i];
-        const struct oneid_node *heard = heard_of(status, n->node);
+        const struct oneid_node *heard = status_of(status, n->node);
         emit_object(e, NULL);
         emit_unsigned(e, "node", n->node);
         emit_string(e, "state", node_state_name(n->state));

@@ -19,12 +19,12 @@ enum {
     TAKES_BY = 1 << 2,
     TAKES_REJECTS = 1 << 3,
     TAKES_IN_FLIGHT = 1 << 4,
-    TAKES_ROUTER = 1 << 5, /* and --deadline: what asks a router */
+    TAKES_ROUTER = 1 << 5, /* and --deadline, --key, --server-key */
     TAKES_MORE = 1 << 6,   /* more words than n_args */
     TAKES_EXPLAIN = 1 << 7,
     TAKES_COUNTS = 1 << 8,
     TAKES_EXPORT = 1 << 9,  /* --format, --raw */
-    TAKES_WATCH = 1 << 10,  /* --from, --token-file, --once, --stop */
+    TAKES_WATCH = 1 << 10,  /* --from, --cursor-file, --once, --stop */
     TAKES_OUT = 1 << 11,    /* --out: of export and keygen */
     TAKES_KEYGEN = 1 << 12, /* --name, --roles, --all, --mask, --write, --watch, --rate */
     TAKES_STALE = 1 << 13,
@@ -39,7 +39,8 @@ enum {
     TAKES_TO = 1 << 22,
     TAKES_DOT = 1 << 23,
     TAKES_FIELDS = 1 << 24,
-    TAKES_IDS = 1 << 25
+    TAKES_IDS = 1 << 25,
+    TAKES_SIMULATE = 1 << 26
 };
 
 struct options;
@@ -50,11 +51,11 @@ struct command {
     size_t n_args;
     unsigned takes;
     const char *summary; /* one line */
-    const char *help;    /* what the options are for; may be NULL */
+    const char *help;    /* describes the options; may be NULL */
     int (*run)(const struct options *o);
 };
 
-/* What was asked for; strings borrow from argv. */
+/* The parsed command line; strings borrow from argv. */
 struct options {
     const struct command *command; /* NULL: none was named (--help or --version) */
     const char *config;            /* the cluster file */
@@ -67,7 +68,7 @@ struct options {
     size_t n_args;
     const char *cursor, *by, *rejects; /* NULL: not given */
     const char *fields, *ids, *format, *out;
-    const char *from, *token_file;
+    const char *from, *cursor_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */
     const char *name, *roles;     /* keygen */
     const char *mask, *write, *watch, *rate;
@@ -75,8 +76,8 @@ struct options {
     bool raw; /* of export: CSV cells are not escaped */
     bool explain, counts, once, stop;
     bool stale;
-    bool quick; /* of check: not the books */
-    bool wait;
+    bool quick; /* of check: skip the row check */
+    bool wait, simulate;
     bool convert; /* of schema: traits may change their policy */
     bool yes;     /* does not ask */
     bool preview, force, forever, dot;
@@ -86,7 +87,7 @@ struct options {
     uint32_t in_flight;
 };
 
-/* ERR_USAGE with what is wrong. After --help or --version nothing else is checked. `commands` ends
+/* ERR_USAGE says what is wrong. After --help or --version nothing else is checked. `commands` ends
  * with a NULL name. */
 enum error_code options_parse(int argc, char **argv, const struct command *commands,
                               struct options *out, struct error *err);
@@ -94,5 +95,7 @@ enum error_code options_parse(int argc, char **argv, const struct command *comma
 /* --- usage.c --- */
 void usage_print(const struct command *commands);
 void usage_print_command(const struct command *c);
+/* Sets ERR_USAGE. The text names our command for another system's verb or for a near miss. */
+void usage_unknown_command(const struct command *commands, const char *word, struct error *err);
 
 #endif
