@@ -12,6 +12,7 @@ oneid_test(NAME test_curve SOURCES test_curve.c wire_proxy.c USES oneid_proto on
 oneid_test(NAME test_codec_oracle SOURCES test_codec_oracle.c wire_random.c USES oneid_wire_oracle oneid_proto oneid_cluster oneid_base)
 # proto/oneid.proto must be what the field lists say.
 add_executable(print_proto print_proto.c)
+set_target_properties(print_proto PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(print_proto PRIVATE oneid_warnings oneid_proto oneid_cluster oneid_base)
 target_include_directories(print_proto PRIVATE $<TARGET_PROPERTY:oneid_proto,SOURCE_DIR>)
 add_test(NAME test_proto_file

@@ -75,7 +75,7 @@ static void test_wild_messages(void **state)
     EACH_TYPE(type)
     {
         size_t accepted = 0;
-        for (size_t n = 0; n < 4 * ROUNDS; n++) {
+        for (size_t n = 0; n < (size_t)4 * ROUNDS; n++) {
             struct buf m = random_message(type, n, (unsigned)(n % 3) * 40 + 10, true);
             accepted += oracle_compare(type, buf_bytes(&m)) == ORACLE_ACCEPTED;
             buf_free(&m);
@@ -92,7 +92,7 @@ static void test_a_list_may_come_in_several_runs(void **state)
     {
         struct wire_random w = {.rng = rng_of_seed(1), .number = number_for};
         struct buf m = {0};
-        for (unsigned i = 0; i < 3 * type->n_fields; i++) {
+        for (size_t i = 0; i < 3 * (size_t)type->n_fields; i++) {
             if (type->fields[i % type->n_fields].label != PROTOBUF_C_LABEL_REPEATED)
                 continue;
             wire_random_field(&w, type, &type->fields[i % type->n_fields], &m);
