@@ -1,4 +1,3 @@
-foreach(part json ctl gen load)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
         add_subdirectory(${part})
     endif()

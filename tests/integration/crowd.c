@@ -2,7 +2,7 @@
  * all are connected they send at once, and process PID (0: none) is killed after the Nth has sent.
  * Prints the outcome and the balance of each line. */
 #include <base/descriptors.h>
-#include <json/event_line.h>
+#include <formats/event_line.h>
 #include <oneid/oneid.h>
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-#include <json/event_line.h>
+#include <formats/event_line.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@ add_library(oneid_ctl STATIC
     get_many.c names.c namespaces.c ping.c rebalance.c
     change.c erased.c graph.c preview.c show.c stats.c status.c cluster_status.c usage.c watch.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(oneid_ctl PRIVATE oneid_warnings PUBLIC oneid_client oneid_json oneid_cluster oneid_base)
+target_link_libraries(oneid_ctl PRIVATE oneid_warnings PUBLIC oneid_client oneid_formats oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)

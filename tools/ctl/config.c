@@ -1,7 +1,7 @@
 #include "commands.h"
 #include "session.h"
 
-#include <json/emit.h>
+#include <formats/emit.h>
 
 #include <stdio.h>
 

@@ -7,7 +7,7 @@
 #include "show.h"
 
 #include <cluster/schema.h>
-#include <json/event_line.h>
+#include <formats/event_line.h>
 
 #include <errno.h>
 #include <fcntl.h>

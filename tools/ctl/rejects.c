@@ -1,7 +1,7 @@
 #include "rejects.h"
 #include "show.h"
 
-#include <json/emit.h>
+#include <formats/emit.h>
 
 #include <inttypes.h>
 #include <sys/stat.h>

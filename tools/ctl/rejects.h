@@ -6,7 +6,7 @@
 
 #include <base/bytes.h>
 #include <base/error.h>
-#include <json/event_line.h>
+#include <formats/event_line.h>
 
 struct rejects {
     const char *path; /* NULL: standard error */

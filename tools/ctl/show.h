@@ -3,7 +3,7 @@
 #ifndef CTL_SHOW_H
 #define CTL_SHOW_H
 
-#include <json/emit.h>
+#include <formats/emit.h>
 #include <oneid/oneid.h>
 
 #include <stdio.h>

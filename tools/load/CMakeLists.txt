@@ -11,7 +11,7 @@ oneid_layer(load
             options.c output.c page.c population.c processes.c report_command.c result.c result_read.c
             result_text.c result_write.c run_command.c series.c skew.c view.c watermark.c
             workload.c
-    USES oneid_base oneid_client oneid_cluster oneid_gen oneid_json
+    USES oneid_base oneid_client oneid_cluster oneid_gen oneid_formats
     OWNS PkgConfig::JANSSON oneid_load_assets m)
 
 add_executable(oneid-load main.c)

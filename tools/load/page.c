@@ -3,7 +3,7 @@
 #include "report/assets.h"
 
 #include <errno.h>
-#include <json/emit.h>
+#include <formats/emit.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Writes one JSON value to a stream, piece by piece. Borrows what it is given for the call. */
-#ifndef JSON_EMIT_H
-#define JSON_EMIT_H
+#ifndef FORMATS_EMIT_H
+#define FORMATS_EMIT_H
 
 #include <base/bytes.h>
 

@@ -1,4 +1,4 @@
-#include <json/emit.h>
+#include <formats/emit.h>
 
 #include <assert.h>
 #include <inttypes.h>

@@ -3,8 +3,8 @@
  * Unknown keys and values of unsupported types are skipped and listed in the event's `ignored`. The
  * cluster counts them, or refuses the event with `strict: true`. The router validates all other
  * names and values. One owner, one thread. */
-#ifndef JSON_EVENT_LINE_H
-#define JSON_EVENT_LINE_H
+#ifndef FORMATS_EVENT_LINE_H
+#define FORMATS_EVENT_LINE_H
 
 #include <base/bytes.h>
 #include <oneid/oneid.h>

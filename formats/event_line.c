@@ -1,4 +1,4 @@
-#include <json/event_line.h>
+#include <formats/event_line.h>
 
 #include <base/arena.h>
 #include <cluster/schema.h>

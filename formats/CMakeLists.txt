@@ -1,0 +1,6 @@
+# Formats that the tools and the gateway read and write. Only this folder sees jansson.
+oneid_layer(formats
+    HEADERS include/formats/emit.h include/formats/event_line.h
+    SOURCES emit.c event_line.c
+    USES oneid_client
+    OWNS PkgConfig::JANSSON)
