@@ -127,7 +127,7 @@ limits:
   deadline_ms: 10000       # default deadline of a request
   # loops: 2               # threads of a node that run shards; default: its share of the cores
   # query_threads: 4       # of a node, for segment queries; default: one per core, at most 4
-  watch_events: 1000000    # transitions (enter, exit) of watched segments that each shard keeps
+  watch_transitions: 1000000   # enters and exits of watched segments that each shard keeps
   watch_idle_days: 7       # a watch that nobody polls ends after this time
   election_ms: 700         # election timeout, randomised up to twice this value
   scrub_seconds: 43200     # an erased person is gone from all files of a running node within this time

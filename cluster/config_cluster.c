@@ -228,7 +228,7 @@ static const struct limit LIMITS[] = {
     LIMIT(deadline_ms, 100, 600000, 10000),
     LIMIT(loops, 1, CLUSTER_LOOPS_MAX, 0),
     LIMIT(query_threads, 1, 256, 0),
-    LIMIT(watch_events, 1000, 100000000, 1000000),
+    LIMIT(watch_transitions, 1000, 100000000, 1000000),
     SCHEMA_LIMIT(watch_idle_days, 1, 3660, 7),
     LIMIT(election_ms, 200, 60000, 700),
     LIMIT(scrub_seconds, 1, 86400, 43200),

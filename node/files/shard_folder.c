@@ -40,7 +40,7 @@ enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_ch
         return rc;
     struct state_options o = {.slots = p->slots,
                               .shard = f->shard,
-                              .watch_events = p->config->watch_events,
+                              .watch_transitions = p->config->watch_transitions,
                               .log = p->log,
                               .on_schema = process_note_schema,
                               .ctx = p};

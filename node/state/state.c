@@ -137,7 +137,7 @@ static enum error_code new_index(struct state *s, struct error *err)
     s->index = index_new(machine_schema(s->machine));
     if (!s->index)
         return error_set(err, ERR_NOMEM, "index");
-    index_set_transitions_max(s->index, s->options.watch_events);
+    index_set_transitions_max(s->index, s->options.watch_transitions);
     return ERR_OK;
 }
 

@@ -192,7 +192,7 @@ class WatchTest(ClusterTest):
 
 class BoundTest(unittest.TestCase):
     def test_a_consumer_that_was_away_too_long_is_told_so(self):
-        c = Cluster(nodes=1, shards=2, limits="limits: {watch_events: 1000}\n").start()
+        c = Cluster(nodes=1, shards=2, limits="limits: {watch_transitions: 1000}\n").start()
         self.addCleanup(c.stop)
         cursor, told = os.path.join(c.folder, "cursor"), Consumer()
         c.ctl("segment", "define", "vips", "tag(vip)")

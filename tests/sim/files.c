@@ -76,7 +76,7 @@ void files_prepare(struct hosted *h, const struct opening *o)
 static struct state *open_state(struct hosted *h)
 {
     struct world *w = h->world;
-    struct state_options o = {.slots = &w->map, .shard = h->shard, .watch_events = 16};
+    struct state_options o = {.slots = &w->map, .shard = h->shard, .watch_transitions = 16};
     uint64_t applied = h->saved.applied;
     struct error err;
 

@@ -28,7 +28,7 @@ static void test_config_reads_every_section(void **state)
     assert_int_equal(c->dedup_hours, 24);
     assert_int_equal(c->dedup_min, 4096);
     assert_int_equal(c->deadline_ms, 10000);
-    assert_int_equal(c->watch_events, 1000000);
+    assert_int_equal(c->watch_transitions, 1000000);
     assert_int_equal(c->watch_idle_days, 7);
     assert_int_equal(c->election_ms, 700);
     assert_int_equal(c->log_keep_mb, 64);
@@ -311,7 +311,7 @@ static void test_config_default_file_states_the_default_limits(void **state)
     assert_int_equal(c->is_strict, d->is_strict);
     assert_int_equal(c->earliest_ms, d->earliest_ms);
     assert_int_equal(c->deadline_ms, d->deadline_ms);
-    assert_int_equal(c->watch_events, d->watch_events);
+    assert_int_equal(c->watch_transitions, d->watch_transitions);
     assert_int_equal(c->watch_idle_days, d->watch_idle_days);
     assert_int_equal(c->election_ms, d->election_ms);
     cluster_config_close(c);

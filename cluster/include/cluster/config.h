@@ -60,11 +60,11 @@ struct cluster_config {
     uint32_t deadline_ms;     /* 10000: default for requests */
     uint32_t loops;           /* of a node; 0: its share of the machine's cores */
     uint32_t query_threads;   /* of a node; 0: one per core, at most 4 */
-    uint32_t watch_events;    /* 1000000: transitions kept by each shard */
-    uint32_t watch_idle_days; /* (schema) 7: an unpolled watch ends after this time */
-    uint32_t election_ms;     /* 700: minimum election timeout */
-    bool is_strict;           /* (schema) `strict:` a field that does not fit refuses its event */
-    int64_t earliest_ms;      /* (schema) `earliest:` minimum event time, since 1970 UTC */
+    uint32_t watch_transitions; /* 1000000: transitions kept by each shard */
+    uint32_t watch_idle_days;   /* (schema) 7: an unpolled watch ends after this time */
+    uint32_t election_ms;       /* 700: minimum election timeout */
+    bool is_strict;             /* (schema) `strict:` a field that does not fit refuses its event */
+    int64_t earliest_ms;        /* (schema) `earliest:` minimum event time, since 1970 UTC */
     struct cluster_security security;
     struct schema schema;
     /* The schema's sections, in the form that cluster/schema_version.h describes. */

@@ -21,8 +21,8 @@ struct schema_version;
 struct state_options {
     const struct cluster_map *slots; /* kept */
     shard_id shard;
-    uint32_t watch_events; /* cluster/config.h */
-    struct log *log;       /* kept; may be NULL */
+    uint32_t watch_transitions; /* cluster/config.h */
+    struct log *log;            /* kept; may be NULL */
     /* Called with the first and each later schema, before the state uses it. May be NULL. */
     void (*on_schema)(void *ctx, const struct schema_version *v);
     void *ctx;
