@@ -431,7 +431,7 @@ static void next_page(struct gather *g, shard_id shard, const struct reply *r, m
     }
     bool is_page = have >= g->wanted || (g->type == REQUEST_EXPORT && have > 0);
     if (is_page) {
-        a->cursor = plan_token(g, next, position);
+        a->cursor = plan_cursor(g, next, position);
         finish(g, fx);
         return;
     }
@@ -590,7 +590,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
     }
     g->answer.partial = true;
     if (gather_is_paged(g)) /* the next page starts with the shard that is missing */
-        g->answer.cursor = plan_token(g, g->at, g->command.cursor);
+        g->answer.cursor = plan_cursor(g, g->at, g->command.cursor);
     finish(g, fx);
 }
 

@@ -1,4 +1,4 @@
-/* What the files of the gather core share. */
+/* Declarations shared by the files of the gather core. */
 #ifndef GATHER_INTERNAL_H
 #define GATHER_INTERNAL_H
 
@@ -54,8 +54,8 @@ struct gather {
     struct bytes name;
     shard_id at; /* paged: the shard whose turn it is; LEAD: the only one */
     uint32_t wanted;
-    struct bytes token; /* as it was given */
-    uint64_t digest;    /* of the expression's meaning */
+    struct bytes given_cursor; /* from the request */
+    uint64_t digest;           /* of the expression's meaning */
     struct catalogue *catalogue;
     const uint64_t *versions;
     struct response answer;
@@ -77,7 +77,7 @@ enum error_code plan_check(struct gather *g);
 /* Picks a new number for the next listing. */
 void plan_new_listing(struct gather *g);
 /* Writes the cursor for `position` of `shard` into g->cursor. */
-struct bytes plan_token(struct gather *g, shard_id shard, uint64_t position);
+struct bytes plan_cursor(struct gather *g, shard_id shard, uint64_t position);
 
 /* --- fold.c: adding up --- */
 bool fold_prepare(struct gather *g);

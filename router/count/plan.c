@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { PARSE_ARENA_MAX = 16 << 20, TOKEN_VERSION = 2 };
+enum { PARSE_ARENA_MAX = 16 << 20, CURSOR_VERSION = 2 };
 
 /* --- the cursor of a page: "2-<shard>-<position>-<listing>-<check>" in hex --- */
 
@@ -18,16 +18,16 @@ static bool has_listings(const struct gather *g)
 }
 
 /* Binds a cursor to its query and its own numbers. There is no secret: clients can forge it. */
-static uint32_t token_check(const struct gather *g, uint64_t shard, uint64_t position)
+static uint32_t cursor_check(const struct gather *g, uint64_t shard, uint64_t position)
 {
     uint64_t h = hash_u64(g->digest ^ hash_u64((uint64_t)g->type << 32 | shard));
     return (uint32_t)hash_u64(hash_u64(h ^ position) ^ g->listing);
 }
 
-struct bytes plan_token(struct gather *g, shard_id shard, uint64_t position)
+struct bytes plan_cursor(struct gather *g, shard_id shard, uint64_t position)
 {
-    (void)snprintf(g->cursor, sizeof g->cursor, "%d-%x-%" PRIx64 "-%" PRIx64 "-%08x", TOKEN_VERSION,
-                   shard, position, g->listing, token_check(g, shard, position));
+    (void)snprintf(g->cursor, sizeof g->cursor, "%d-%x-%" PRIx64 "-%" PRIx64 "-%08x",
+                   CURSOR_VERSION, shard, position, g->listing, cursor_check(g, shard, position));
     return bytes_of_str(g->cursor);
 }
 
@@ -45,25 +45,26 @@ static bool take_hex(const char **p, bool last, uint64_t *out)
     return true;
 }
 
-static enum error_code take_token(struct gather *g)
+static enum error_code take_cursor(struct gather *g)
 {
     char text[CURSOR_MAX];
     uint64_t version, shard, position, check;
     const char *p = text;
-    if (g->token.len == 0)
+    if (g->given_cursor.len == 0)
         return ERR_OK;
-    bool ok = g->token.len < sizeof text && !memchr(g->token.data, 'x', g->token.len);
+    bool ok = g->given_cursor.len < sizeof text &&
+              !memchr(g->given_cursor.data, 'x', g->given_cursor.len);
     if (ok) {
-        memcpy(text, g->token.data, g->token.len);
-        text[g->token.len] = '\0';
-        ok = take_hex(&p, false, &version) && version == TOKEN_VERSION &&
+        memcpy(text, g->given_cursor.data, g->given_cursor.len);
+        text[g->given_cursor.len] = '\0';
+        ok = take_hex(&p, false, &version) && version == CURSOR_VERSION &&
              take_hex(&p, false, &shard) && take_hex(&p, false, &position) &&
              take_hex(&p, false, &g->listing) && take_hex(&p, true, &check) && shard < g->n_shards;
         g->is_new = false;
     }
     if (!ok || (g->listing && !has_listings(g)))
         return error_set(&g->err, ERR_INVALID, "cursor: not from an earlier page");
-    if (check != token_check(g, shard, position))
+    if (check != cursor_check(g, shard, position))
         return error_set(&g->err, ERR_INVALID,
                          "cursor: of another query, or a saved segment in it has changed since");
     g->at = (shard_id)shard;
@@ -217,7 +218,7 @@ enum error_code plan_check(struct gather *g)
     g->command.limit = g->wanted;
     bool is_final = !g->names_segments || g->catalogue;
     if (rc == ERR_OK && gather_is_paged(g) && is_final)
-        rc = take_token(g);
+        rc = take_cursor(g);
     g->command.catalogue = g->names_segments && g->catalogue ? g->catalogue->version : 0;
     if (g->query)
         g->command.version =
@@ -274,7 +275,7 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     g->asked_ms = r->asked_ms;
     c->limit = g->wanted;
     c->today = s->today;
-    g->token = arena_copy(&g->arena, r->cursor);
+    g->given_cursor = arena_copy(&g->arena, r->cursor);
     copy_arguments(&g->arena, *r, c);
     g->name = c->name;
     if ((c->n_exprs && !c->exprs) || (c->n_fields && !c->fields))
