@@ -107,7 +107,7 @@ class AloneTest(DamageTest):
         found = [f for f in self.check()["cluster"] if f["finding"] == "replica_damaged"]
         self.assertEqual([(f["shard"], f["node"]) for f in found], [(1, 1)], found)
         self.assertIn("data.mdb: page ", found[0]["text"])
-        self.assertIn("backup", found[0]["mend"])
+        self.assertIn("backup", found[0]["remedy"])
 
     def one_is_reachable(self):
         out = self.cluster.ctl("stats", "--json", "--deadline", "2000", check=False).stdout

@@ -169,7 +169,7 @@ static struct finding found(const struct world *w, const struct cluster_status *
     for (size_t i = 0; i < f.n; i++) {
         if (i >= n || f.list[i].kind != kind)
             print_message("%s: %s\n", finding_name(f.list[i].kind), f.list[i].what);
-        assert_true(f.list[i].what[0] && f.list[i].mend[0]);
+        assert_true(f.list[i].what[0] && f.list[i].remedy[0]);
     }
     assert_int_equal(f.n, n);
     struct finding first = n ? f.list[0] : (struct finding){.kind = kind};
@@ -216,7 +216,7 @@ static void test_nodes_that_are_away_or_cut_off(void **state)
     f = found(w, NULL, 1, FINDING_NODE_AWAY);
     assert_int_equal(f.node, 2);
     assert_non_null(strstr(f.what, "node 2 does not answer: no connection, at tcp://b:1"));
-    assert_non_null(strstr(f.mend, "oneidctl node replace 2 NEW ENDPOINT"));
+    assert_non_null(strstr(f.remedy, "oneidctl node replace 2 NEW ENDPOINT"));
 }
 
 static void test_shards_without_a_leader_and_why(void **state)
@@ -225,7 +225,7 @@ static void test_shards_without_a_leader_and_why(void **state)
     w->replicas[2][2].is_leader = false;
     struct finding f = found(w, NULL, 1, FINDING_NO_LEADER);
     assert_int_equal(f.shard, 3);
-    assert_non_null(strstr(f.mend, "election"));
+    assert_non_null(strstr(f.remedy, "election"));
     for (int r = 0; r < 2; r++) {
         lose_node(w, r, 1);
         lose_node(w, r, 2);
@@ -235,7 +235,7 @@ static void test_shards_without_a_leader_and_why(void **state)
                  &all); /* two nodes; shards 1 and 2; shard 0 still claims to lead */
     assert_int_equal(all.n, 4);
     assert_int_equal(all.list[2].kind, FINDING_NO_LEADER);
-    assert_non_null(strstr(all.list[2].mend, "1 of 3"));
+    assert_non_null(strstr(all.list[2].remedy, "1 of 3"));
     findings_close(&all);
 }
 
@@ -301,7 +301,7 @@ static void test_leaders_that_are_elsewhere(void **state)
     w->replicas[0][1].led_ms++;
     struct finding f = found(w, NULL, 1, FINDING_LEADER_ELSEWHERE);
     assert_int_equal(f.fix, FIX_LEADER);
-    assert_string_equal(f.mend, "oneidctl leader 1 2");
+    assert_string_equal(f.remedy, "oneidctl leader 1 2");
 }
 
 static void test_disks_and_checkpoints(void **state)
@@ -327,9 +327,9 @@ static void test_disks_and_checkpoints(void **state)
     struct finding damaged = found(w, NULL, 1, FINDING_REPLICA_DAMAGED);
     assert_true(damaged.node == 3 && damaged.shard == 1);
     assert_non_null(strstr(damaged.what, "page 7"));
-    assert_non_null(strstr(damaged.mend, "automatically"));
+    assert_non_null(strstr(damaged.remedy, "automatically"));
     w->replicas[2][0].wanted_voters = 1;
-    assert_non_null(strstr(found(w, NULL, 1, FINDING_REPLICA_DAMAGED).mend, "backup"));
+    assert_non_null(strstr(found(w, NULL, 1, FINDING_REPLICA_DAMAGED).remedy, "backup"));
     w->replicas[2][0].wanted_voters = NODES;
     w->replicas[2][0].damage = "";
     w->replicas[2][0].dirty_ms = 180000;
@@ -384,7 +384,7 @@ static void test_a_cluster_file_that_was_not_applied(void **state)
     w->cluster_status.config = &w->config;
     struct finding f = found(w, NULL, 1, FINDING_SCHEMA_DIFFERS);
     assert_true(f.node == 0 && f.router == 0);
-    assert_non_null(strstr(f.mend, "oneidctl schema apply"));
+    assert_non_null(strstr(f.remedy, "oneidctl schema apply"));
     w->nodes[0][1].schema_digest = hash64(w->config.schema_text); /* the others will have it */
     (void)found(w, NULL, 0, FINDING_SCHEMA_DIFFERS);
 }
@@ -457,10 +457,10 @@ static void test_tasks_that_wait_for_a_node(void **state)
     struct finding f = found(w, NULL, 1, FINDING_TASK_WAITS);
     assert_int_equal(f.node, 4);
     assert_non_null(strstr(f.what, "task 7 (replace node 3 by node 4) waits with 1 of its shards"));
-    assert_non_null(strstr(f.mend, "oneidctl node cancel 7"));
+    assert_non_null(strstr(f.remedy, "oneidctl node cancel 7"));
     w->task.state = ONEID_TASK_CANCELLING;
     f = found(w, NULL, 1, FINDING_TASK_WAITS);
-    assert_null(strstr(f.mend, "cancel"));
+    assert_null(strstr(f.remedy, "cancel"));
     w->task.state = ONEID_TASK_DONE;
     w->task.left = 0;
     w->placements[1].moving = false;
@@ -486,7 +486,7 @@ static void test_shards_with_fewer_replicas_than_the_cluster_wants(void **state)
     w->placements[2].n_holders = 2;
     struct finding f = found(w, NULL, 1, FINDING_FEW_REPLICAS);
     assert_non_null(strstr(f.what, "2 shards (shard 1 is the first) have fewer than 3"));
-    assert_non_null(strstr(f.mend, "node add"));
+    assert_non_null(strstr(f.remedy, "node add"));
 }
 
 static void test_the_cluster_file_and_the_map_name_the_same_nodes(void **state)
@@ -502,11 +502,11 @@ static void test_the_cluster_file_and_the_map_name_the_same_nodes(void **state)
     w->config.n_nodes = NODES + 1;
     struct finding f = found(w, NULL, 1, FINDING_NODE_NOT_ADDED);
     assert_int_equal(f.node, 4);
-    assert_non_null(strstr(f.mend, "oneidctl node add 4 tcp://d:1"));
+    assert_non_null(strstr(f.remedy, "oneidctl node add 4 tcp://d:1"));
     w->config.n_nodes = NODES - 1;
     f = found(w, NULL, 1, FINDING_NODE_NOT_NAMED);
     assert_int_equal(f.node, 3);
-    assert_non_null(strstr(f.mend, "{id: 3, listen: tcp://c:1}"));
+    assert_non_null(strstr(f.remedy, "{id: 3, listen: tcp://c:1}"));
     w->map_nodes[2].state = ONEID_NODE_LEAVING; /* nobody needs to write it down any more */
     (void)found(w, NULL, 0, FINDING_NODE_NOT_NAMED);
 }

@@ -55,68 +55,68 @@ void finding_emit(struct emit *e, const struct finding *f)
     if (f->node)
         emit_unsigned(e, "node", f->node);
     emit_string(e, "text", f->what);
-    emit_string(e, "mend", f->mend);
+    emit_string(e, "remedy", f->remedy);
     emit_end(e);
 }
 
-/* `books` may be NULL. */
-static const struct oneid_findings *findings_of(const struct oneid_result *books)
+/* `data` may be NULL. */
+static const struct oneid_findings *findings_of(const struct oneid_result *data)
 {
-    return books ? oneid_result_findings(books) : NULL;
+    return data ? oneid_result_findings(data) : NULL;
 }
 
-bool is_consistent(const struct oneid_result *books)
+bool is_consistent(const struct oneid_result *data)
 {
-    const struct oneid_findings *f = findings_of(books);
-    return f && f->n_findings == 0 && !oneid_result_is_partial(books);
+    const struct oneid_findings *f = findings_of(data);
+    return f && f->n_findings == 0 && !oneid_result_is_partial(data);
 }
 
-void books_emit(struct emit *e, const struct oneid_result *books)
+void data_check_emit(struct emit *e, const struct oneid_result *data)
 {
     emit_array(e, "findings");
-    const struct oneid_findings *f = findings_of(books);
+    const struct oneid_findings *f = findings_of(data);
     for (size_t i = 0; f && i < f->n_findings; i++)
         emit_string(e, NULL, f->findings[i]);
     emit_end(e);
 }
 
-void books_show(const struct oneid_result *books)
+void data_check_show(const struct oneid_result *data)
 {
-    const struct oneid_findings *f = findings_of(books);
+    const struct oneid_findings *f = findings_of(data);
     for (size_t i = 0; f && i < f->n_findings; i++)
-        (void)printf("books: %s\n", f->findings[i]);
+        (void)printf("data: %s\n", f->findings[i]);
 }
 
 /* `quick`: the row check was skipped. */
-static void emit_all(const struct findings *f, const struct oneid_result *books, bool quick)
+static void emit_all(const struct findings *f, const struct oneid_result *data, bool quick)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_bool(&e, "ok", f->n == 0 && (quick || is_consistent(books)));
+    emit_bool(&e, "ok", f->n == 0 && (quick || is_consistent(data)));
     emit_array(&e, "cluster");
     for (size_t i = 0; i < f->n; i++)
         finding_emit(&e, &f->list[i]);
     emit_end(&e);
-    books_emit(&e, books);
-    emit_bool(&e, "partial", !quick && (!findings_of(books) || oneid_result_is_partial(books)));
+    data_check_emit(&e, data);
+    emit_bool(&e, "partial", !quick && (!findings_of(data) || oneid_result_is_partial(data)));
     emit_end(&e);
 }
 
 void health_show(const struct findings *f)
 {
     for (size_t i = 0; i < f->n; i++)
-        (void)printf("%s: %s\n    mend: %s\n", finding_name(f->list[i].kind), f->list[i].what,
-                     f->list[i].mend);
+        (void)printf("%s: %s\n    remedy: %s\n", finding_name(f->list[i].kind), f->list[i].what,
+                     f->list[i].remedy);
 }
 
-static void show_all(const struct findings *f, const struct oneid_result *books)
+static void show_all(const struct findings *f, const struct oneid_result *data)
 {
     health_show(f);
     if (f->n == 0)
         (void)printf("ok: routers, nodes and shards are healthy\n");
-    books_show(books);
-    if (is_consistent(books))
+    data_check_show(data);
+    if (is_consistent(data))
         (void)printf("ok: the data of all shards is consistent\n");
 }
 
@@ -133,7 +133,7 @@ static int check_quickly(const struct options *o)
     return rc;
 }
 
-/* --- the books --- */
+/* --- the data checks --- */
 
 static void show_progress(const struct oneid_findings *f)
 {
@@ -150,7 +150,7 @@ static bool is_unanswered(const struct oneid_result *r)
 }
 
 /* One timeout after a progress report must not discard minutes of work. */
-struct oneid_result *books_look(struct oneid_client *c)
+struct oneid_result *data_check_run(struct oneid_client *c)
 {
     bool shows = isatty(STDERR_FILENO) == 1, may_fail = false;
     msec_t began = clock_mono_ms();
@@ -179,15 +179,15 @@ int run_check(const struct options *o)
     if (rc == EXIT_OK)
         rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *books = books_look(s.client);
+        struct oneid_result *data = data_check_run(s.client);
         if (o->json)
-            emit_all(&f, books, false);
+            emit_all(&f, data, false);
         else
-            show_all(&f, books);
-        rc = result_check(books);
-        if (f.n > 0 || !is_consistent(books))
+            show_all(&f, data);
+        rc = result_check(data);
+        if (f.n > 0 || !is_consistent(data))
             rc = EXIT_PROBLEM;
-        oneid_result_free(books);
+        oneid_result_free(data);
     }
     session_close(&s);
     findings_close(&f);

@@ -81,14 +81,14 @@ static size_t act_on_all(const struct options *o, const struct findings *f)
 static struct oneid_result *look_at_copies(const struct options *o)
 {
     struct session s = {0};
-    struct oneid_result *books = NULL;
+    struct oneid_result *data = NULL;
     if (!o->quick && session_open(&s, o) == EXIT_OK)
-        books = books_look(s.client);
+        data = data_check_run(s.client);
     session_close(&s);
-    return books;
+    return data;
 }
 
-static void emit_left(size_t n_done, const struct findings *left, const struct oneid_result *books,
+static void emit_left(size_t n_done, const struct findings *left, const struct oneid_result *data,
                       bool is_well)
 {
     struct emit e;
@@ -100,31 +100,31 @@ static void emit_left(size_t n_done, const struct findings *left, const struct o
     for (size_t i = 0; i < left->n; i++)
         finding_emit(&e, &left->list[i]);
     emit_end(&e);
-    books_emit(&e, books);
+    data_check_emit(&e, data);
     emit_end(&e);
 }
 
 int run_fix(const struct options *o)
 {
     struct findings f = {0}, left = {0};
-    struct oneid_result *books = look_at_copies(o);
+    struct oneid_result *data = look_at_copies(o);
     int rc = health_look(o, &f);
     size_t n = rc == EXIT_OK && f.n > 0 ? act_on_all(o, &f) : 0;
     if (n > 0)
         rc = health_look(o, &left);
     const struct findings *now = n > 0 ? &left : &f;
-    bool is_well = now->n == 0 && (o->quick || is_consistent(books));
+    bool is_well = now->n == 0 && (o->quick || is_consistent(data));
     if (rc == EXIT_OK && o->json)
-        emit_left(n, now, books, is_well);
+        emit_left(n, now, data, is_well);
     if (rc == EXIT_OK && !o->json) {
         if (is_well)
             (void)printf("ok: nothing is left to fix\n");
         health_show(now);
-        books_show(books);
+        data_check_show(data);
     }
     if (!is_well)
         rc = EXIT_PROBLEM;
-    oneid_result_free(books);
+    oneid_result_free(data);
     findings_close(&f);
     findings_close(&left);
     return rc;

@@ -84,7 +84,7 @@ void finding_remedy(struct finding *f, const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(f->mend, sizeof f->mend, fmt, args);
+    (void)vsnprintf(f->remedy, sizeof f->remedy, fmt, args);
     va_end(args);
 }
 

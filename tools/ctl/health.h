@@ -62,7 +62,7 @@ struct finding {
     uint16_t shard, node, router; /* `router`: index + 1; `shard`: number + 1; 0: not applicable */
     enum finding_fix fix;
     char what[256];
-    char mend[256];
+    char remedy[256];
 };
 
 struct findings {
@@ -87,10 +87,10 @@ void health_show(const struct findings *f);
 
 /* Runs the row check on all shards and replicas, with progress on a terminal. Damaged replicas are
  * replaced and reported. The caller frees the result. */
-struct oneid_result *books_look(struct oneid_client *c);
-void books_emit(struct emit *e, const struct oneid_result *books);
-void books_show(const struct oneid_result *books);
+struct oneid_result *data_check_run(struct oneid_client *c);
+void data_check_emit(struct emit *e, const struct oneid_result *data);
+void data_check_show(const struct oneid_result *data);
 /* True if the check is complete and found nothing. */
-bool is_consistent(const struct oneid_result *books);
+bool is_consistent(const struct oneid_result *data);
 
 #endif

@@ -177,7 +177,7 @@ static int take_batch(struct watch *w, const struct oneid_transitions *batch, co
     return EXIT_OK;
 }
 
-/* --- following --- */
+/* --- streaming --- */
 
 static void note_partial(struct watch *w, bool partial)
 {
@@ -213,7 +213,7 @@ static int take_result(struct watch *w, const struct oneid_result *r)
     return EXIT_OK;
 }
 
-static int follow(struct watch *w)
+static int stream(struct watch *w)
 {
     const struct oneid_watch_options options = {.size = sizeof options,
                                                 .limit = w->ids->n ? LIMIT_WITH_IDS : LIMIT,
@@ -258,7 +258,7 @@ int run_watch(const struct options *o)
     if (rc == EXIT_OK)
         rc = namespaces_check(&ids, w.session.config);
     if (rc == EXIT_OK)
-        rc = o->stop ? stop(&w) : follow(&w);
+        rc = o->stop ? stop(&w) : stream(&w);
     session_close(&w.session);
     arena_close(&names);
     free(w.cursor);

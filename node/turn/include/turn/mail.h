@@ -55,7 +55,7 @@ enum mail_kind {
     MAIL_FIND_COPIES, /* of the state from before index `number`; flag: delete them → code: BUSY
                          while one may be on the disk */
     MAIL_CHECK, /* walk `number` of the shard's state, which may be closed meanwhile; flag: the
-                   books too, not the file alone; code: DISK_FULL if the last checkpoint is not the
+                   data too, not the file alone; code: DISK_FULL if the last checkpoint is not the
                    newest state → bytes: an encoded reply, empty if the walk was ended */
     MAIL_FETCH, /* a state that holds index `number`, from `node` → code, number: its index */
 
