@@ -1,5 +1,5 @@
 /* A message between router and node: the envelope, then its body as commands, replies or an error.
- * What is taken is written again and must be taken again, unchanged; and our codec and
+ * An accepted message is encoded again and must decode unchanged; and our codec and
  * protobuf-c must agree. */
 #include "wire_oracle.h"
 

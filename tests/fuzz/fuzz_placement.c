@@ -25,7 +25,7 @@ static void must_come_back(const struct cluster_map *m)
     buf_free(&two);
 }
 
-/* Whatever the map, each of these gives another one, or an error and the same one. */
+/* On any map, each change gives a new map, or an error and the unchanged map. */
 static void try_on(struct cluster_map *m)
 {
     uint32_t task;

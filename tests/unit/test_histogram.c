@@ -131,7 +131,7 @@ static void test_merge_is_recording_both(void **state)
     histogram_close(&both);
 }
 
-/* Whatever the two precisions: as if the values had been recorded in the coarser one. */
+/* For any two precisions, a merge equals recording the values in the coarser one. */
 static void test_merge_into_fewer_bits_is_recording_there(void **state)
 {
     (void)state;

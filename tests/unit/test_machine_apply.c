@@ -108,7 +108,7 @@ static void test_apply_says_what_other_shards_have(void **state)
     assert_int_equal(r.n_missing, 1);
     assert_int_equal(r.missing[0].index, 1);
     assert_int_equal(r.missing[0].hint, 0);
-    /* What is here waits for it, and the event is not counted. */
+    /* Local identities wait for the missing one, and the event is not counted. */
     struct profile_view *v = world_view(w, 0, ids[0]);
     assert_int_equal(v->id, r.profile);
     assert_int_equal(v->n_ids, 1);

@@ -545,7 +545,7 @@ static enum reply_status try_content(struct world *w, const struct pair *p, unsi
     assert_true(r.status == REPLY_ABSORBED || r.status == REPLY_REFUSED ||
                 (r.status == REPLY_ERROR && r.error == ERR_MALFORMED) ||
                 (r.status == REPLY_ERROR && r.error == ERR_INVALID));
-    /* Whatever was taken can be read. */
+    /* All accepted content can be read. */
     struct command get = {.type = COMMAND_GET, .profile = to};
     machine_read(w->machines[0], w->now, &get, &w->arena, &r);
     assert_int_equal(r.status, REPLY_HERE);

@@ -133,7 +133,7 @@ static void test_phone_refuses(void **state)
         expect("CN", &T[i]);
 }
 
-/* Whatever is taken is taken again as it is, in every country. */
+/* A normalised number normalises to itself, in every country. */
 static void test_phone_of_its_own_form_stays(void **state)
 {
     (void)state;

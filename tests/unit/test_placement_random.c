@@ -269,7 +269,7 @@ static void rebalance(void)
     MUST(change(&c, &same) == ERR_OK && same == task && t.m.epoch == t.before.epoch);
 }
 
-/* What moved for it wants what was settled, as far as those nodes take replicas. */
+/* The task's shards return to their settled nodes, if those still take replicas. */
 static void check_cancelled(uint32_t task)
 {
     for (shard_id i = 0; i < t.m.n_shards; i++) {

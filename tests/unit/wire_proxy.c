@@ -47,7 +47,7 @@ static bool write_all(int fd, const uint8_t *data, size_t len)
     return true;
 }
 
-/* What has come at one side goes to the other; false: the end. */
+/* Forwards received bytes to the other side. False: the connection has ended. */
 static bool pass(struct wire_proxy *p, int from, int to, bool to_server, size_t *passed)
 {
     static _Thread_local uint8_t chunk[CHUNK];
