@@ -33,7 +33,8 @@ enum result_part {
     PART_FIGURES = 1 << 18,
     PART_FINDINGS = 1 << 19,
     PART_REPORTS = 1 << 20,
-    PART_MAP = 1 << 21
+    PART_MAP = 1 << 21,
+    PART_BOOKMARKS = 1 << 22
 };
 
 /* An ingest's event, decoded on demand. */
@@ -92,6 +93,7 @@ struct oneid_result {
             struct oneid_figures figures;
             const struct oneid_findings *findings;
         } stats;
+        struct oneid_bookmarks bookmarks;
         struct oneid_reports reports;
         struct {
             const struct oneid_map *map;

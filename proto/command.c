@@ -1,6 +1,8 @@
 /* The table of commands, and the checks of commands and replies that involve several fields. */
 #include "codec.h"
 
+#include <proto/bookmark.h>
+
 #include <assert.h>
 
 /* --- the table --- */
@@ -192,6 +194,8 @@ static bool check_payload(struct decoder *d, const struct command *c)
         return check_content(d, c, COMMAND_MAP_MAX);
     case COMMAND_SCHEMA:
         return check_content(d, c, COMMAND_SCHEMA_MAX);
+    case COMMAND_BOOKMARK_SET:
+        return check_content(d, c, BOOKMARK_VALUE_MAX);
     case COMMAND_OVERLAP:
         for (size_t i = 0; i < c->n_exprs; i++) {
             if (c->exprs[i].len == 0 || c->exprs[i].len > COMMAND_TEXT_MAX)

@@ -1,4 +1,5 @@
 #include <cluster/placement.h>
+#include <proto/bookmark.h>
 #include <proto/facts.h>
 #include <proto/request.h>
 
@@ -257,6 +258,20 @@ static bool check_watch(struct checker *c, const struct request *r)
 {
     return check_name(c, r) &&
            (r->cursor.len <= WATCH_CURSOR_MAX || fail(c, ERR_TOO_LARGE, "cursor: more than 2 MiB"));
+}
+
+static bool check_bookmarks(struct checker *c, const struct request *r)
+{
+    return check_text(c, r->name, NAME_MAX_LEN, "name of a bookmark: more than 64 bytes");
+}
+
+static bool check_bookmark(struct checker *c, const struct request *r)
+{
+    if (r->name.len == 0)
+        return fail(c, ERR_INVALID, "missing name of a bookmark");
+    if (r->change.len > BOOKMARK_VALUE_MAX)
+        return fail(c, ERR_TOO_LARGE, "value of a bookmark: more than 40 KiB");
+    return check_bookmarks(c, r);
 }
 
 static bool check_node(struct checker *c, const struct request *r)

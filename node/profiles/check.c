@@ -268,6 +268,8 @@ static void walk_rows(struct checking *c)
                  {"G", visit_row, true},
                  {"M", visit_row, true},
                  {"S", visit_row, true},
+                 {"B", visit_row, true},
+                 {"b", visit_row, true},
                  {"d", visit_row, true},
                  {"g", visit_row, true},
                  {"m", visit_row, true},

@@ -383,6 +383,11 @@ void watch_start(struct machine *m, const struct command *c, struct arena *arena
 void watch_stop(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
 void watch_rows_segments_changed(struct machine *m);
 void watch_rows_day_moved(struct machine *m);
+/* bookmarks.c: named records with compare-and-set ('b' rows). */
+void bookmark_set(struct machine *m, const struct command *c, struct arena *arena,
+                  struct reply *out);
+void bookmarks_read(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+                    struct reply *out);
 /* map.c: the cluster map ('M' row). */
 enum error_code map_row_load(struct machine *m, struct error *err);
 void map_change(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);

@@ -57,7 +57,8 @@ static struct command *command_of(struct gather *g, shard_id shard, enum gather_
 {
     const struct part *p = &g->parts[shard];
     bool carries = g->phase == PHASE_CARRYING || p->state == PART_BEHIND;
-    *lane = carries || g->phase == PHASE_CHANGING  ? GATHER_WRITE
+    bool writes = carries || g->phase == PHASE_CHANGING || g->type == REQUEST_BOOKMARK_SET;
+    *lane = writes ? GATHER_WRITE
             : g->query && g->phase == PHASE_ASKING ? GATHER_QUERY
                                                    : GATHER_READ;
     if (carries)
@@ -147,7 +148,7 @@ static void ask_shards(struct gather *g, msec_t now, struct gather_effects *fx)
     g->phase = PHASE_ASKING;
     /* All shards begin a listing. While one serves a page, the later ones keep the listing
      * alive. */
-    bool is_alone = gather_is_of_replica(g) || (gather_is_paged(g) && !g->listing);
+    bool is_alone = gather_is_of_one_shard(g) || (gather_is_paged(g) && !g->listing);
     shard_id end = is_alone ? (shard_id)(g->at + 1) : g->n_shards;
     for (shard_id i = g->at; i < end; i++)
         ask(g, i, PART_ASKED, now, fx);
@@ -457,7 +458,7 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
         fail(g, rc, fx);
     else if (gather_is_paged(g))
         next_page(g, shard, r, now, fx);
-    else if (g->n_answered == g->n_shards || gather_is_of_replica(g))
+    else if (g->n_answered == g->n_shards || gather_is_of_one_shard(g))
         finish_counts(g, now, fx);
 }
 

@@ -96,4 +96,11 @@ static inline bool gather_is_of_replica(const struct gather *g)
     return g->type == REQUEST_LEAD || g->type == REQUEST_RESYNC;
 }
 
+/* Only shard `at` is asked. Bookmarks are at shard 0. */
+static inline bool gather_is_of_one_shard(const struct gather *g)
+{
+    return gather_is_of_replica(g) || g->type == REQUEST_BOOKMARKS ||
+           g->type == REQUEST_BOOKMARK_SET;
+}
+
 #endif

@@ -36,6 +36,7 @@ struct watch_batch {
     int32_t today;
     msec_t silent_ms, wait_until_ms, deadline_ms;
     bool stops; /* UNWATCH: nothing is read */
+    bool marks; /* from `mark`: the places become the beginnings of listings */
     bool waiting, done;
     bool is_costly; /* see watch_batch_is_costly */
     bool news;      /* transitions, or a new watcher's first place */
@@ -110,7 +111,7 @@ static void fill_read(const struct watch_batch *f, shard_id shard, msec_t wait_m
     *c = (struct command){.type = COMMAND_WATCH_READ,
                           .name = f->name,
                           .limit = f->limit,
-                          .version = place->from,
+                          .version = f->marks ? WATCH_NOW : place->from,
                           .cursor = place->log_index,
                           .profile = place->member,
                           .age_ms = (uint32_t)wait_ms,
@@ -209,10 +210,11 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
     f->stops = r->type == REQUEST_UNWATCH;
     bool now_on = f->stops || r->cursor.len == 0 || bytes_equal(r->cursor, bytes_of_str("now"));
     bool all = bytes_equal(r->cursor, bytes_of_str("start"));
-    if (!now_on && !all)
+    f->marks = bytes_equal(r->cursor, bytes_of_str("mark"));
+    if (!now_on && !all && !f->marks)
         return old_places(f, r->cursor, &mine);
     f->cursor = mine;
-    return new_places(f, all ? WATCH_ALL : WATCH_NOW);
+    return new_places(f, all || f->marks ? WATCH_ALL : WATCH_NOW);
 }
 
 struct watch_batch *watch_batch_new(const struct watch_batch_begin *b, msec_t now,
@@ -301,7 +303,9 @@ static void take_transitions(struct watch_batch *f, shard_id shard, const struct
     struct watch_position *place = &f->cursor.places[shard];
     f->news = f->news || r->n_rows > 0 || place->from != WATCH_AFTER;
     *place = (struct watch_position){(enum watch_from)r->version, r->cursor, r->profile};
-    if (r->n_rows == 0 && place->from == WATCH_LISTING) { /* a page of members that had left */
+    if (f->marks) {
+        *place = (struct watch_position){WATCH_LISTING, r->cursor, 0};
+    } else if (r->n_rows == 0 && place->from == WATCH_LISTING) { /* a page of members that had left */
         ask(f, shard, PART_READING, now, fx);
         return;
     }

@@ -39,6 +39,10 @@ static bool probe(struct cluster_status *v, const struct options *o, struct rout
         r->stats = oneid_result_figures(r->results[2]);
         r->serves = r->stats && !oneid_result_is_partial(r->results[2]);
     }
+    if (r->serves) {
+        r->results[3] = session_wait(oneid_bookmarks(s.client, NULL, 0));
+        r->bookmarks = oneid_result_bookmarks(r->results[3]);
+    }
     session_close(&s);
     return true;
 }
@@ -70,6 +74,7 @@ void cluster_status_close(struct cluster_status *v)
         oneid_result_free(v->routers[i].results[0]);
         oneid_result_free(v->routers[i].results[1]);
         oneid_result_free(v->routers[i].results[2]);
+        oneid_result_free(v->routers[i].results[3]);
     }
     cluster_config_close(v->config);
     *v = (struct cluster_status){0};

@@ -16,7 +16,8 @@ struct router_state {
     const struct oneid_reports *status; /* NULL: it does not answer */
     const struct oneid_figures *stats;  /* NULL: not asked for, or no answer */
     const struct oneid_map *map;        /* NULL: no answer */
-    struct oneid_result *results[3];    /* own the three above */
+    const struct oneid_bookmarks *bookmarks; /* NULL: not asked for, or no answer */
+    struct oneid_result *results[4];    /* own the four above */
 };
 
 struct cluster_status {

@@ -23,6 +23,7 @@ int run_breakdown(const struct options *o);
 int run_export(const struct options *o);
 int run_segment(const struct options *o);
 int run_watch(const struct options *o);
+int run_webhook(const struct options *o);
 int run_refused(const struct options *o);
 int run_ignored(const struct options *o);
 int run_check(const struct options *o);

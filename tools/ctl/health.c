@@ -615,6 +615,7 @@ void health_check(const struct cluster_status *v, const struct cluster_status *b
     check_shards(&l);
     check_insides(&l);
     health_check_map(&l);
+    health_check_webhooks(&l);
     health_check_replicas(&l);
     check_agreement(&l);
 }

@@ -35,6 +35,10 @@
     X(TASK_WAITS, "task_waits")                                                                    \
     X(FEW_REPLICAS, "few_replicas")                                                                \
     X(NODE_NOT_NAMED, "node_not_named")                                                            \
+    X(WEBHOOK_FAILS, "webhook_fails")                                                              \
+    X(WEBHOOK_UNATTENDED, "webhook_unattended")                                                    \
+    X(WEBHOOK_TOO_OLD, "webhook_too_old")                                                          \
+    X(WEBHOOK_REFUSED, "webhook_refused")                                                          \
     X(NODE_NOT_ADDED, "node_not_added")
 
 enum finding_kind {
@@ -78,6 +82,9 @@ void health_check(const struct cluster_status *v, const struct cluster_status *b
  * findings have changed (a restarted node is down, then behind, then not yet a voter). `f` then
  * becomes `again`, and the caller must check once more. */
 bool findings_confirm(struct findings *f, struct findings *again);
+
+/* Does a gateway deliver the webhook of this bookmark, or is one about to? Fills `s` if so. */
+bool webhook_is_attended(const struct oneid_bookmark *b, struct webhook_state *s);
 
 /* Checks, and rechecks if there are findings. EXIT_PROBLEM: the cluster cannot be asked. */
 int health_look(const struct options *o, struct findings *out);

@@ -23,4 +23,7 @@ void health_check_replicas(struct look *l);
 /* Nodes and tasks of the cluster map. */
 void health_check_map(struct look *l);
 
+/* --- health_webhooks.c --- */
+void health_check_webhooks(struct look *l);
+
 #endif

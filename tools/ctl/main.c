@@ -72,6 +72,12 @@ static const char WATCH_HELP[] =
     "  --once             exit when no more transitions are waiting\n"
     "  --stop             stop recording the segment's transitions\n";
 
+static const char WEBHOOK_HELP[] =
+    "  webhook list                   shows which gateway delivers each webhook, and its failure\n"
+    "  webhook restart NAME start|now drops its cursor: it sends all members again, or only\n"
+    "                                 new transitions; undelivered ones are lost\n\n"
+    "  --yes              do not ask for confirmation\n";
+
 static const char KEYGEN_HELP[] =
     "  --all              the missing keys of all nodes and routers of the cluster file, and\n"
     "                     admin.key; they are added to its list of allowed keys\n"
@@ -157,6 +163,8 @@ static const struct command COMMANDS[] = {
      "Saved segments: define, show, list, drop, refresh, overlap", SEGMENT_HELP, run_segment},
     {"watch", "NAME", 1, TAKES_ROUTER | TAKES_WATCH | TAKES_IDS,
      "Stream the members that enter and exit a saved segment", WATCH_HELP, run_watch},
+    {"webhook", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_YES,
+     "The gateways' webhooks: list, restart", WEBHOOK_HELP, run_webhook},
     {"refused", "", 0, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_KEYS,
      "List refused identities and tags, with reasons", REFUSED_HELP, run_refused},
     {"ignored", "", 0, TAKES_ROUTER,

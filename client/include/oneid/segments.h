@@ -181,7 +181,8 @@ struct oneid_watch_options {
 };
 
 /* Gets the next transitions, perhaps none. `cursor`: of the last batch that the application has
- * handled; "start": all present members enter first; NULL or "now": from now on. Store the result's
+ * handled; "start": all present members enter first; NULL or "now": from now on; "mark": an
+ * empty batch with a cursor that stands for "start" at this moment. Store the result's
  * cursor after handling its batch: then a crash can repeat transitions, but loses none. A partial
  * result lacks a shard whose transitions come later. `options` may be NULL. A deadline shortens the
  * wait; 0 is the client's default plus the wait.
@@ -196,6 +197,33 @@ ONEID_API const struct oneid_transitions *oneid_result_transitions(const struct 
 /* Role admin. Ends the recording for all watchers. */
 ONEID_CALL struct oneid_call *oneid_unwatch(struct oneid_client *c, const char *segment,
                                             uint32_t deadline_ms);
+
+/* --- bookmarks (docs/watch.md) --- */
+
+/* A small record in the cluster, for a consumer's cursor. Every unrestricted key can read it, and
+ * an erase does not reach it: keep personal data out. */
+struct oneid_bookmark {
+    const char *name;
+    struct oneid_str value;
+    uint32_t version; /* changes with each write; never 0 */
+    int64_t age_ms;   /* since the last write, by the cluster's clock */
+};
+
+struct oneid_bookmarks {
+    const struct oneid_bookmark *const *bookmarks; /* in the order of their creation */
+    size_t n_bookmarks;
+};
+
+/* Gets the bookmark of that name, if there is one. `name` NULL: all. */
+ONEID_CALL struct oneid_call *oneid_bookmarks(struct oneid_client *c, const char *name,
+                                              uint32_t deadline_ms);
+/* Role writer. Stores up to 40 KiB if the bookmark still has the version `replaces`; 0: if there is
+ * none. The result has the new bookmark. Repeating the last write succeeds and changes nothing.
+ * ONEID_ERR_CONFLICT: it has another version. ONEID_ERR_INVALID: 128 bookmarks are in use. */
+ONEID_CALL struct oneid_call *oneid_bookmark_set(struct oneid_client *c, const char *name,
+                                                 struct oneid_str value, uint32_t replaces,
+                                                 uint32_t deadline_ms);
+ONEID_API const struct oneid_bookmarks *oneid_result_bookmarks(const struct oneid_result *r);
 
 #ifdef __cplusplus
 }

@@ -140,6 +140,9 @@ struct skip {
  * WATCH_START  name. The segment is watched from here on, and was asked for on this day. → OK,
  *         ERROR (NOT_FOUND: no such segment; BUSY: this shard does not have it yet; or another reason)
  * WATCH_STOP   name. → OK
+ * BOOKMARK_SET name, content, version: the one that it replaces, 0: none. At shard 0.
+ *         → OK (rows: the bookmark, proto/bookmark.h), also for a retry; ERROR (CONFLICT, TOO_LARGE)
+ * BOOKMARKS    name, empty: all. At shard 0. → OK (rows)
  * MAP     content: a change of the cluster map (cluster/placement.h). At shard 0.
  *         → OK (content: the encoded map afterwards; version: the task that was begun or cancelled,
  *           else 0), ERROR (the reason; the map is unchanged; BUSY: there is none yet)

@@ -56,6 +56,7 @@ enum command_flag {
     X(MAP, 26, WRITE, map_change, , 0, 0, F(content), )                                            \
     X(SCHEMA, 27, WRITE, schema_set, IS(SLOW), 0, 0,                                               \
       F(content), F(catalogue) F(version) F(convert))                                              \
+    X(BOOKMARK_SET, 28, WRITE, bookmark_set, , 0, 0, F(name), F(content) F(version))               \
     X(LOCATE, 32, READ, read_locate, IS(AT_PROFILE) IS(AT_IDENTITY), 0, 1,                         \
       , F(profile) F(version) F(mandate) F(want_content) F(held))                                  \
     X(GET, 33, READ, on_get, IS(AT_PROFILE) IS(AT_IDENTITY), 0, EVENT_IDENTITIES_MAX,              \
@@ -68,6 +69,7 @@ enum command_flag {
     X(LEAD, 39, SHELL, on_lead, , 0, 0, F(other), )                                                \
     X(RESYNC, 40, SHELL, on_resync, , 0, 0, F(other), )                                            \
     X(PING, 41, READ, on_ping, , 0, 0, , )                                                         \
+    X(BOOKMARKS, 42, READ, bookmarks_read, , 0, 0, , F(name))                                      \
     X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
       F(expr), F(explain) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                \
     X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING), 0, 0,                                     \

@@ -92,22 +92,23 @@ struct request {
     struct bytes by;
     struct bytes cursor; /* LIST, REFUSED: as the last answer gave it; empty: from the start.
                             WATCH: likewise; empty or `now`: transitions from now on; `start`: the
-                            current members, then transitions */
+                            current members, then transitions; `mark`: only a cursor for `start` */
     uint32_t limit;
-    struct bytes name;   /* SEGMENT_DEFINE, SEGMENT_DROP, SEGMENTS, WATCH, UNWATCH */
+    struct bytes name;   /* of a saved segment or a bookmark */
     struct bytes *exprs; /* OVERLAP */
     size_t n_exprs;
     struct bytes by2;     /* BREAKDOWN: the second trait; empty: none */
     struct bytes *fields; /* EXPORT: names of traits, and level, tags, channels */
     size_t n_fields;
-    uint32_t replaces; /* SCHEMA_APPLY: the version that must be in force; 0: any */
+    uint32_t replaces; /* SCHEMA_APPLY: the version that must be in force; 0: any.
+ BOOKMARK_SET: likewise; 0: none */
     bool convert;      /* SCHEMA_APPLY: traits may change their policy */
     bool explain;      /* COUNT */
     uint32_t wait_ms;  /* WATCH: how long to wait for a transition */
     uint32_t shard;    /* LEAD */
     uint32_t node;     /* LEAD */
     /* NODE_TASK: a BEGIN or CANCEL of cluster/placement.h, encoded. SCHEMA_APPLY: the text
-     * (cluster/schema_version.h) */
+     * (cluster/schema_version.h). BOOKMARK_SET: the value */
     struct bytes change;
     /* Any replica may answer from its current state. NODES: the router answers from its own map. */
     bool stale_ok;
@@ -224,7 +225,7 @@ struct response {
     uint64_t catalogue; /* version of the saved segments; 0: not set */
     uint64_t *combos;   /* OVERLAP: as in a reply */
     size_t n_combos;
-    struct bytes rows; /* EXPORT: proto/rows.h */
+    struct bytes rows; /* EXPORT: proto/rows.h; BOOKMARKS, BOOKMARK_SET: proto/bookmark.h */
     uint32_t n_rows;
     struct bytes *fields; /* EXPORT: the columns */
     size_t n_fields;

@@ -73,7 +73,11 @@ enum request_flag {
       IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(forever))      \
     X(LINK, 28, "link", WRITER, SAGAS, 0, check_link,                                              \
       IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(ids) F(fingerprint) F(force))                     \
-    X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing, IS(OPEN) IS(ABOUT_CLUSTER), )
+    X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing, IS(OPEN) IS(ABOUT_CLUSTER), )\
+    X(BOOKMARKS, 30, "bookmarks", READER, GATHERS, COMMAND_BOOKMARKS, check_bookmarks,             \
+      IS(ABOUT_CLUSTER), F(name))                                                                  \
+    X(BOOKMARK_SET, 31, "bookmark_set", WRITER, GATHERS, COMMAND_BOOKMARK_SET, check_bookmark,     \
+      IS(ABOUT_CLUSTER), F(name) F(change) F(replaces))
 /* clang-format on */
 
 #endif

@@ -52,7 +52,7 @@ struct catalogue;
  * replicas with different rules diverge. A node with other rules cannot join, and a node does not
  * start on data written under other rules (files/node_folder.h). Settings from cluster.yml are in
  * the log and do not count as rules. */
-enum { MACHINE_RULES = 5 };
+enum { MACHINE_RULES = 6 };
 
 /* Reports a change to the segment index; called during machine_apply and machine_rebuild. */
 typedef void (*machine_emit_cb)(void *ctx, const struct index_op *op);

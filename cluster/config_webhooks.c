@@ -1,0 +1,66 @@
+/* The section `webhooks:`. */
+#include "config_internal.h"
+
+enum { URL_MAX = 2048, PATH_LEN_MAX = 4000 };
+
+/* The error does not show the URL, which may hold a token. */
+static const char *read_url(struct config_node n)
+{
+    const char *url = config_text(n, URL_MAX);
+    size_t scheme = strncmp(url, "https://", 8) == 0 ? 8 : strncmp(url, "http://", 7) == 0 ? 7 : 0;
+    bool is_valid = scheme > 0 && url[scheme] != '\0' && url[scheme] != '/';
+    for (const char *p = url; *p; p++)
+        is_valid = is_valid && *p > ' ' && *p <= '~';
+    if (*url && !is_valid)
+        config_fail(n, "expected a URL such as https://host/path, in ASCII and without spaces");
+    return url;
+}
+
+static void read_ids(struct config_node n, const struct cluster_config *c,
+                     struct cluster_webhook *w)
+{
+    if (!config_list(n, "namespace", 0, WEBHOOK_IDS_MAX))
+        return;
+    for (; w->n_ids < config_count(n) && w->n_ids < WEBHOOK_IDS_MAX; w->n_ids++) {
+        struct config_node item = config_item(n, w->n_ids);
+        const char *name = w->ids[w->n_ids] = config_name(item);
+        if (config_doc_ok(n.doc) && !schema_namespace_by_name(&c->schema, bytes_of_str(name)))
+            config_fail(item, "unknown namespace %s, expected one of identities", name);
+    }
+}
+
+static void read_webhook(struct config_node n, struct cluster_config *c)
+{
+    static const struct config_key KEYS[] = {
+        {"name", true},     {"segment", true}, {"url", true},       {"secret_file", true},
+        {"ca_file", false}, {"ids", false},    {"from", false},     {"parallel", false},
+        {"timeout_seconds", false}};
+    static const char *const FROM[] = {"now", "start"};
+    struct cluster_webhook *w = &c->webhooks[c->n_webhooks++];
+    config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
+    struct config_node name = config_get(n, "name"), ca = config_get(n, "ca_file");
+    w->name = config_name(name);
+    if (strlen(w->name) > WEBHOOK_NAME_MAX)
+        config_fail(name, "expected a name of at most %d characters", WEBHOOK_NAME_MAX);
+    for (const struct cluster_webhook *other = c->webhooks; other < w; other++) {
+        if (*w->name && strcmp(other->name, w->name) == 0)
+            config_fail(name, "webhook %s is declared twice", w->name);
+    }
+    w->segment = config_text(config_get(n, "segment"), NAME_MAX_LEN);
+    w->url = read_url(config_get(n, "url"));
+    w->secret_file = config_text(config_get(n, "secret_file"), PATH_LEN_MAX);
+    w->ca_file = config_exists(ca) ? config_text(ca, PATH_LEN_MAX) : NULL;
+    read_ids(config_get(n, "ids"), c, w);
+    w->from_start = config_choice(config_get(n, "from"), FROM, 2, 0) == 1;
+    w->parallel = (uint32_t)config_int(config_get(n, "parallel"), 1, WEBHOOK_PARALLEL_MAX, 8);
+    w->timeout_seconds = (uint32_t)config_int(config_get(n, "timeout_seconds"), 1, 120, 15);
+}
+
+void config_read_webhooks(struct config_node n, struct cluster_config *c)
+{
+    if (!config_list(n, "webhook", 0, CLUSTER_WEBHOOKS_MAX))
+        return;
+    c->webhooks = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *c->webhooks);
+    for (size_t i = 0; c->webhooks && i < config_count(n); i++)
+        read_webhook(config_item(n, i), c);
+}

@@ -1,0 +1,57 @@
+/* The section `webhooks:` of the cluster file, and the state that gateways keep for each webhook in
+ * a bookmark (docs/http-push.md). */
+#ifndef CLUSTER_WEBHOOKS_H
+#define CLUSTER_WEBHOOKS_H
+
+#include <base/bytes.h>
+#include <base/clock.h>
+
+#define WEBHOOK_PREFIX "webhook:" /* of its bookmark's name */
+
+enum {
+    CLUSTER_WEBHOOKS_MAX = 32,
+    WEBHOOK_NAME_MAX = 56,
+    WEBHOOK_BOOKMARK_SIZE = sizeof WEBHOOK_PREFIX + WEBHOOK_NAME_MAX,
+    WEBHOOK_IDS_MAX = 16,
+    WEBHOOK_PARALLEL_MAX = 32,
+    WEBHOOK_LEASE_MS = 10000 /* another gateway takes a bookmark that stays unchanged this long */
+};
+
+struct cluster_webhook {
+    const char *name, *segment, *url;
+    const char *secret_file; /* absolute */
+    const char *ca_file;     /* absolute; NULL: the system's authorities */
+    const char *ids[WEBHOOK_IDS_MAX]; /* namespaces */
+    size_t n_ids;
+    bool from_start; /* its first delivery begins with all members */
+    uint32_t parallel, timeout_seconds;
+};
+
+enum webhook_trouble {
+    WEBHOOK_WELL,
+    WEBHOOK_FAILS,   /* the receiver does not accept a transition */
+    WEBHOOK_TOO_OLD, /* the cursor */
+    WEBHOOK_REFUSED  /* the watch, for another reason */
+};
+
+struct webhook_state {
+    uint64_t run;     /* random, part of each webhook-id; a restart changes it */
+    uint64_t holder;  /* random, of the process that has the lease; 0: none */
+    uint16_t gateway; /* the holder's id */
+    enum webhook_trouble trouble;
+    msec_t trouble_ms;   /* when it began, since 1970 UTC */
+    char reason[160];    /* of the trouble; printable ASCII, without the URL */
+    struct bytes cursor; /* for oneid_watch; borrowed */
+};
+
+/* The state of a webhook that has delivered nothing and has no holder. */
+struct webhook_state webhook_state_new(uint64_t run, bool from_start);
+void webhook_state_put(const struct webhook_state *s, struct buf *out);
+/* False: `value` is not such a state. */
+bool webhook_state_take(struct bytes value, struct webhook_state *out);
+
+void webhook_bookmark_name(const char *webhook, char out[WEBHOOK_BOOKMARK_SIZE]);
+/* The webhook's name inside a bookmark's; NULL: the bookmark is of something else. */
+const char *webhook_of_bookmark(const char *bookmark);
+
+#endif

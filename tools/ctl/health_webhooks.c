@@ -1,0 +1,73 @@
+/* Findings about webhooks. Only a gateway that has the lease reports trouble, so a webhook that was
+ * taken out of the cluster file stops being a finding. */
+#include "health_internal.h"
+
+enum { RELEASED_MS = 3000, TAKEOVER_MS = 5000 }; /* for the next gateway to take the lease */
+
+bool webhook_is_attended(const struct oneid_bookmark *b, struct webhook_state *s)
+{
+    return webhook_state_take(bytes_of(b->value.data, b->value.len), s) &&
+           b->age_ms < (s->holder ? WEBHOOK_LEASE_MS + TAKEOVER_MS : RELEASED_MS);
+}
+
+static void add_trouble(struct look *l, const char *name, const struct webhook_state *s)
+{
+    struct finding *f;
+    switch (s->trouble) {
+    case WEBHOOK_WELL:
+        break;
+    case WEBHOOK_FAILS:
+        f = finding_add(l, FINDING_WEBHOOK_FAILS);
+        finding_says(f, "the receiver of webhook %s fails at gateway %u: %s", name, s->gateway,
+                     s->reason);
+        finding_remedy(f, "repair the receiver, or correct the webhook in the cluster file; "
+                          "delivery resumes by itself");
+        break;
+    case WEBHOOK_TOO_OLD:
+        f = finding_add(l, FINDING_WEBHOOK_TOO_OLD);
+        finding_says(f, "webhook %s has stopped, its cursor is too old: %s", name, s->reason);
+        finding_remedy(f, "empty the receiver's list, then: oneidctl webhook restart %s start",
+                       name);
+        break;
+    case WEBHOOK_REFUSED:
+        f = finding_add(l, FINDING_WEBHOOK_REFUSED);
+        finding_says(f, "webhook %s cannot watch its segment: %s", name, s->reason);
+        finding_remedy(f,
+                       "define the segment, or correct the webhook in the cluster file; after a "
+                       "change of its segment: oneidctl webhook restart %s start",
+                       name);
+        break;
+    }
+}
+
+static void check_attended(struct look *l, const struct oneid_bookmarks *all, const char *name)
+{
+    char bookmark[WEBHOOK_BOOKMARK_SIZE];
+    struct webhook_state s;
+    webhook_bookmark_name(name, bookmark);
+    for (size_t i = 0; i < all->n_bookmarks; i++) {
+        const struct oneid_bookmark *b = all->bookmarks[i];
+        if (strcmp(b->name, bookmark) == 0 && webhook_is_attended(b, &s))
+            return;
+    }
+    struct finding *f = finding_add(l, FINDING_WEBHOOK_UNATTENDED);
+    finding_says(f, "no gateway delivers webhook %s", name);
+    finding_remedy(f, "start a gateway with this cluster file; if one runs, its log says why");
+}
+
+void health_check_webhooks(struct look *l)
+{
+    const struct oneid_bookmarks *all = NULL;
+    for (size_t i = 0; i < l->v->n_routers && !all; i++)
+        all = l->v->routers[i].bookmarks;
+    if (!all)
+        return;
+    for (size_t i = 0; i < all->n_bookmarks; i++) {
+        const char *name = webhook_of_bookmark(all->bookmarks[i]->name);
+        struct webhook_state s;
+        if (name && webhook_is_attended(all->bookmarks[i], &s) && s.holder)
+            add_trouble(l, name, &s);
+    }
+    for (size_t i = 0; l->v->config && i < l->v->config->n_webhooks; i++)
+        check_attended(l, all, l->v->config->webhooks[i].name);
+}
