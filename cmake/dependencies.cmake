@@ -7,6 +7,7 @@ pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
+pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 # raft_step() appeared and changed ownership rules between releases; Debian 12's own 0.15 lacks
 # safety fixes. node/raft pins the exact release with a static assertion as well.
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22.1)

@@ -4,3 +4,5 @@ oneid_layer(formats
     SOURCES emit.c event_line.c
     USES oneid_client
     OWNS PkgConfig::JANSSON)
+target_sources(oneid_formats PRIVATE gzip.c PUBLIC FILE_SET HEADERS FILES include/formats/gzip.h)
+target_link_libraries(oneid_formats PRIVATE PkgConfig::ZLIB)

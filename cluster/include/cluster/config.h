@@ -3,6 +3,7 @@
 #define CLUSTER_CONFIG_H
 
 #include <base/error.h>
+#include <cluster/gateways.h>
 #include <cluster/schema.h>
 #include <cluster/slot.h>
 
@@ -43,6 +44,11 @@ struct cluster_config {
     size_t n_nodes;
     struct cluster_router *routers;
     size_t n_routers;
+    struct cluster_gateway *gateways;
+    size_t n_gateways;
+    struct cluster_source *sources;
+    size_t n_sources;
+    const char *sources_file; /* `sources: FILE`, made absolute; NULL: the list is in this file */
     /* Optional section `limits:`; cluster.yml lists the defaults. Limits marked (schema) affect how
      * commands are applied, so their values come from the log, not from the file. */
     uint32_t dedup_hours;        /* (schema) 72: window of a message_id by receipt time */

@@ -1,0 +1,40 @@
+/* The sections `gateways:` and `sources:` of the cluster file (docs/gateway.md). */
+#ifndef CLUSTER_GATEWAYS_H
+#define CLUSTER_GATEWAYS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum { CLUSTER_GATEWAYS_MAX = 256, CLUSTER_SOURCES_MAX = 1024 };
+
+struct cluster_gateway {
+    uint16_t id;
+    const char *listen;                  /* "http://host:port" or "https://host:port" */
+    const char *host;                    /* of `listen`: an IPv4 or IPv6 address, no brackets */
+    uint16_t port;                       /* of `listen` */
+    const char *certificate, *tls_key;   /* absolute paths of PEM files; NULL: plain HTTP */
+    const char *metrics;                 /* as for a node */
+    uint32_t connections;                /* open at once */
+    uint32_t connections_per_address;    /* of these, that have shown no valid key */
+    uint32_t body_kb, anonymous_body_kb; /* one body, unpacked: after and before a valid key */
+    uint32_t buffer_mb;                  /* all bodies and unsent answers */
+    uint32_t request_seconds;            /* for a request's head, and again for its body */
+    uint32_t idle_seconds;               /* between requests, or while a client reads nothing */
+    bool access_log;
+};
+
+enum source_right { SOURCE_WRITE = 1, SOURCE_READ = 2, SOURCE_EXPORT = 4, SOURCE_WATCH = 8 };
+enum { SOURCE_RIGHTS = 4, SOURCE_HASH_SIZE = 32, SOURCE_NAME_MAX = 64 };
+/* The word for bit number `i`. */
+extern const char *const SOURCE_RIGHT_NAMES[SOURCE_RIGHTS];
+
+/* An application with a key. A name may come twice, while its key is being changed. */
+struct cluster_source {
+    char name[SOURCE_NAME_MAX + 1];
+    uint8_t hash[SOURCE_HASH_SIZE]; /* SHA-256 of the key */
+    unsigned rights;                /* of enum source_right */
+    uint32_t rate;                  /* requests and events a second at each gateway; 0: no limit */
+};
+
+#endif

@@ -1,0 +1,33 @@
+/* The parts of the process that handlers and modules share. Everything runs on one thread. */
+#ifndef HTTP_GATEWAY_H
+#define HTTP_GATEWAY_H
+
+#include <base/logger.h>
+#include <cluster/config.h>
+#include <loop/loop.h>
+#include <oneid/oneid.h>
+
+struct gateway {
+    struct loop *loop;
+    struct oneid_client *client;         /* use oneid_then; the loop polls it */
+    const struct cluster_config *config; /* as at the start; lives as long as the process */
+    const struct cluster_gateway *self;
+    struct log *log;
+};
+
+/* State that outlives a request, or work in the background; a row of gateway/routes.c. A module
+ * that needs a tick starts a loop_timer. Any hook may be NULL. */
+struct module {
+    /* An error ends the process. `*state` is passed to the other hooks; see exchange_module. */
+    enum error_code (*start)(const struct gateway *g, void **state, struct error *err);
+    /* The cluster file has changed and is valid. `config` is borrowed for the call. */
+    void (*reload)(void *state, const struct cluster_config *config);
+    /* Appends Prometheus text (metrics/metrics.h). Runs on the loop's thread, once a second. */
+    void (*metrics)(void *state, struct buf *out);
+    /* The process is ending: start no more calls. Open calls end with ONEID_ERR_CANCELLED. */
+    void (*stop)(void *state);
+    /* After the last callback of liboneid. The loop still exists. */
+    void (*close)(void *state);
+};
+
+#endif
