@@ -34,6 +34,7 @@ static const struct section {
     {{"events", false}, config_read_events, true},
     {{"own_message_ids", false}, config_read_own_message_ids, true},
     {{"levels", false}, config_read_levels, true},
+    {{"webhooks", false}, config_read_webhooks, false},
     {{"limits", false}, config_read_limits, true}, /* only some limits: config_put_limits */
 };
 enum { N_SECTIONS = sizeof SECTIONS / sizeof *SECTIONS };
@@ -139,6 +140,11 @@ static enum error_code resolve_paths(struct loaded *l, struct error *err)
     enum error_code rc = resolve(l, &c->data, err);
     if (rc == ERR_OK && c->security.keys)
         rc = resolve(l, &c->security.keys, err);
+    for (size_t i = 0; rc == ERR_OK && i < c->n_webhooks; i++) {
+        rc = resolve(l, &c->webhooks[i].secret_file, err);
+        if (rc == ERR_OK && c->webhooks[i].ca_file)
+            rc = resolve(l, &c->webhooks[i].ca_file, err);
+    }
     if (rc == ERR_OK && c->security.allowed)
         rc = resolve(l, &c->security.allowed, err);
     return rc;

@@ -39,6 +39,8 @@ void config_read_events(struct config_node n, struct cluster_config *c);
 void config_read_own_message_ids(struct config_node n, struct cluster_config *c);
 /* Call after reading the traits. */
 void config_read_levels(struct config_node n, struct cluster_config *c);
+/* Call after reading the identities. */
+void config_read_webhooks(struct config_node n, struct cluster_config *c);
 
 /* Appends the schema's limits, including those left at their defaults, because another release may
  * have other defaults. */

@@ -16,6 +16,16 @@ static const char *read_url(struct config_node n)
     return url;
 }
 
+/* The schema is not sealed yet, so it cannot look names up. */
+static bool is_namespace(const struct schema *s, const char *name)
+{
+    for (size_t i = 0; i < s->n_namespaces; i++) {
+        if (strcmp(s->namespaces[i].name, name) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void read_ids(struct config_node n, const struct cluster_config *c,
                      struct cluster_webhook *w)
 {
@@ -24,7 +34,7 @@ static void read_ids(struct config_node n, const struct cluster_config *c,
     for (; w->n_ids < config_count(n) && w->n_ids < WEBHOOK_IDS_MAX; w->n_ids++) {
         struct config_node item = config_item(n, w->n_ids);
         const char *name = w->ids[w->n_ids] = config_name(item);
-        if (config_doc_ok(n.doc) && !schema_namespace_by_name(&c->schema, bytes_of_str(name)))
+        if (config_doc_ok(n.doc) && !is_namespace(&c->schema, name))
             config_fail(item, "unknown namespace %s, expected one of identities", name);
     }
 }

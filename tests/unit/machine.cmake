@@ -1,4 +1,4 @@
-foreach(subject apply bounds check damage map memory merge overflow part random schema segments watches)
+foreach(subject apply bookmarks bounds check damage map memory merge overflow part random schema segments watches)
     oneid_test(NAME test_machine_${subject} SOURCES test_machine_${subject}.c machine_rig.c
         USES oneid_profiles)
 endforeach()

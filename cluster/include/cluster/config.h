@@ -6,6 +6,7 @@
 #include <cluster/gateways.h>
 #include <cluster/schema.h>
 #include <cluster/slot.h>
+#include <cluster/webhooks.h>
 
 enum {
     CLUSTER_NODES_MAX = 256,
@@ -71,6 +72,8 @@ struct cluster_config {
     uint32_t election_ms;     /* 700: minimum election timeout */
     bool is_strict;           /* (schema) `strict:` a field that does not fit refuses its event */
     int64_t earliest_ms;      /* (schema) `earliest:` minimum event time, since 1970 UTC */
+    struct cluster_webhook *webhooks;
+    size_t n_webhooks;
     struct cluster_security security;
     struct schema schema;
     /* The schema's sections, in the form that cluster/schema_version.h describes. */

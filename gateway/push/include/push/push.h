@@ -1,0 +1,14 @@
+/* Pushes a saved segment's transitions to applications (docs/http-push.md). */
+#ifndef PUSH_PUSH_H
+#define PUSH_PUSH_H
+
+#include <http/exchange.h>
+
+/* GET or POST /v1/segments/{name}/watch: server-sent events. Needs STREAMS_MODULE. */
+void push_watch(struct exchange *x);
+extern const struct module STREAMS_MODULE;
+
+/* Delivers the `webhooks:` of the cluster file. */
+extern const struct module WEBHOOKS_MODULE;
+
+#endif

@@ -1,0 +1,189 @@
+#include "message.h"
+
+#include <formats/emit.h>
+
+#include <inttypes.h>
+#include <sodium.h>
+
+static void emit_time(struct emit *e, const char *key, msec_t ms)
+{
+    char text[64];
+    int year, month, day, of_day = (int)(ms % MSEC_PER_DAY);
+    clock_date_of_day((int32_t)(ms / MSEC_PER_DAY), &year, &month, &day);
+    (void)snprintf(text, sizeof text, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", year, month, day,
+                   of_day / 3600000, of_day / 60000 % 60, of_day / 1000 % 60, of_day % 1000);
+    emit_string(e, key, text);
+}
+
+static void emit_one_id(struct emit *e, const char *key, uint64_t one_id)
+{
+    char text[17];
+    oneid_format(one_id, text);
+    emit_string(e, key, text);
+}
+
+static void emit_value(struct emit *e, const char *key, const struct oneid_identity *id)
+{
+    emit_text(e, key, bytes_of(id->value.data, id->value.len));
+}
+
+/* --- server-sent events --- */
+
+void message_write_event(FILE *out, const struct oneid_transition *t, const char *const *namespaces,
+                         size_t n_namespaces)
+{
+    struct emit e;
+    (void)fputs("data: ", out);
+    emit_init(&e, out);
+    emit_object(&e, NULL);
+    emit_string(&e, "event", t->enter ? "enter" : "exit");
+    emit_one_id(&e, "one_id", t->one_id);
+    if (t->at_ms)
+        emit_time(&e, "time", t->at_ms);
+    emit_unsigned(&e, "shard", t->shard);
+    emit_unsigned(&e, "log_index", t->log_index);
+    if (n_namespaces > 0)
+        emit_object(&e, "ids");
+    for (size_t i = 0; i < n_namespaces; i++) {
+        emit_array(&e, namespaces[i]);
+        for (size_t k = 0; k < t->n_ids; k++) {
+            if (strcmp(t->ids[k].ns, namespaces[i]) == 0)
+                emit_value(&e, NULL, &t->ids[k]);
+        }
+        emit_end(&e);
+    }
+    if (n_namespaces > 0)
+        emit_end(&e);
+    emit_end(&e);
+    (void)fputc('\n', out);
+}
+
+enum { ID_VARIANT = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
+
+bool message_id_of_cursor(const char *cursor, struct buf *out)
+{
+    struct buf raw = {0};
+    size_t len = strlen(cursor);
+    uint8_t *to = buf_reserve(&raw, len + 1);
+    bool ok = sodium_hex2bin(to, len, cursor, len, NULL, &raw.len, NULL) == 0;
+    if (ok) {
+        size_t size = sodium_base64_encoded_len(raw.len, ID_VARIANT);
+        sodium_bin2base64((char *)buf_reserve(out, size), size, raw.data, raw.len, ID_VARIANT);
+        out->len += size;
+    }
+    buf_free(&raw);
+    return ok;
+}
+
+bool message_cursor_of_id(struct bytes id, struct buf *out)
+{
+    struct buf raw = {0};
+    uint8_t *to = buf_reserve(&raw, id.len + 1);
+    bool ok = id.len > 0 && sodium_base642bin(to, id.len, (const char *)id.data, id.len, "\r\n",
+                                              &raw.len, NULL, ID_VARIANT) == 0 && raw.len > 0;
+    if (ok) {
+        size_t size = 2 * raw.len + 1;
+        sodium_bin2hex((char *)buf_reserve(out, size), size, raw.data, raw.len);
+        out->len += size;
+    }
+    buf_free(&raw);
+    return ok;
+}
+
+/* --- webhooks --- */
+
+void message_webhook_id(uint64_t run, const struct oneid_transition *t,
+                        char out[MESSAGE_WEBHOOK_ID_SIZE])
+{
+    (void)snprintf(out, MESSAGE_WEBHOOK_ID_SIZE, "msg_%016" PRIx64 "_%x_%" PRIx64 "_%016" PRIx64,
+                   run, t->shard, t->log_index, t->one_id);
+}
+
+static void emit_context(struct emit *e, const char *segment, const struct oneid_transition *t)
+{
+    emit_object(e, "context");
+    emit_object(e, "personas");
+    emit_string(e, "computation_class", "audience");
+    emit_string(e, "computation_key", segment);
+    emit_end(e);
+    emit_array(e, "externalIds");
+    for (size_t i = 0; i < t->n_ids; i++) {
+        emit_object(e, NULL);
+        emit_value(e, "id", &t->ids[i]);
+        emit_string(e, "type", t->ids[i].ns);
+        emit_string(e, "collection", "users");
+        emit_string(e, "encoding", "none");
+        emit_end(e);
+    }
+    emit_end(e);
+    emit_end(e);
+}
+
+void message_write_track(FILE *out, const char *id, const char *segment,
+                         const struct oneid_transition *t, msec_t listed_ms)
+{
+    struct emit e;
+    emit_init(&e, out);
+    emit_object(&e, NULL);
+    emit_string(&e, "type", "track");
+    emit_string(&e, "event", t->enter ? "Audience Entered" : "Audience Exited");
+    emit_string(&e, "messageId", id);
+    emit_one_id(&e, "userId", t->one_id);
+    emit_time(&e, "timestamp", t->at_ms ? t->at_ms : listed_ms);
+    emit_object(&e, "properties");
+    emit_string(&e, "audience_key", segment);
+    emit_bool(&e, segment, t->enter);
+    emit_end(&e);
+    emit_context(&e, segment, t);
+    emit_end(&e);
+}
+
+bool secrets_parse(const char *text, struct secrets *out)
+{
+    static const char SPACE[] = " \t\r\n", PREFIX[] = "whsec_";
+    *out = (struct secrets){0};
+    for (text += strspn(text, SPACE); *text; text += strspn(text, SPACE)) {
+        if (strncmp(text, PREFIX, strlen(PREFIX)) == 0)
+            text += strlen(PREFIX);
+        size_t len = strcspn(text, SPACE);
+        if (out->n == SECRETS_MAX ||
+            sodium_base642bin(out->list[out->n].bytes, SECRET_BYTES_MAX, text, len, NULL,
+                              &out->list[out->n].len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
+            out->list[out->n].len < SECRET_BYTES_MIN)
+            return false;
+        out->n++;
+        text += len;
+    }
+    return out->n > 0;
+}
+
+void message_sign(const struct secrets *s, const char *id, int64_t seconds, struct bytes body,
+                  char out[MESSAGE_SIGNATURE_SIZE])
+{
+    char time[24];
+    size_t at = 0;
+    (void)snprintf(time, sizeof time, ".%" PRId64 ".", seconds);
+    out[0] = '\0';
+    for (size_t i = 0; i < s->n; i++) {
+        crypto_auth_hmacsha256_state h;
+        uint8_t mac[crypto_auth_hmacsha256_BYTES];
+        char text[sodium_base64_ENCODED_LEN(sizeof mac, sodium_base64_VARIANT_ORIGINAL)];
+        crypto_auth_hmacsha256_init(&h, s->list[i].bytes, s->list[i].len);
+        crypto_auth_hmacsha256_update(&h, (const uint8_t *)id, strlen(id));
+        crypto_auth_hmacsha256_update(&h, (const uint8_t *)time, strlen(time));
+        crypto_auth_hmacsha256_update(&h, body.data, body.len);
+        crypto_auth_hmacsha256_final(&h, mac);
+        sodium_bin2base64(text, sizeof text, mac, sizeof mac, sodium_base64_VARIANT_ORIGINAL);
+        at += (size_t)snprintf(out + at, MESSAGE_SIGNATURE_SIZE - at, "%sv1,%s", i ? " " : "", text);
+    }
+}
+
+msec_t message_retry_ms(unsigned failures, msec_t asked_ms, uint32_t random)
+{
+    msec_t ms = RETRY_FIRST_MS;
+    for (unsigned i = 1; i < failures && ms < RETRY_MAX_MS; i++)
+        ms *= 2;
+    ms = ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS;
+    ms -= random % (ms / 4);
+    return asked_ms <= ms ? ms : asked_ms < RETRY_MAX_MS ? asked_ms : RETRY_MAX_MS;
+}

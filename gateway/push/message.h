@@ -1,0 +1,51 @@
+/* The texts that streams and webhooks send. Pure functions; call sodium_init first. */
+#ifndef PUSH_MESSAGE_H
+#define PUSH_MESSAGE_H
+
+#include <base/bytes.h>
+#include <base/clock.h>
+#include <oneid/segments.h>
+
+#include <stdio.h>
+
+/* --- server-sent events --- */
+
+/* Writes one event with the identities of these namespaces. */
+void message_write_event(FILE *out, const struct oneid_transition *t, const char *const *namespaces,
+                         size_t n_namespaces);
+/* An event's id is the cursor in base64url, which is a third shorter than its hex digits. Both
+ * append a text and a NUL. False: the input has another form. */
+bool message_id_of_cursor(const char *cursor, struct buf *out);
+bool message_cursor_of_id(struct bytes id, struct buf *out);
+
+/* --- webhooks --- */
+
+enum { MESSAGE_WEBHOOK_ID_SIZE = 64 };
+/* The same for each delivery of a transition within one run. */
+void message_webhook_id(uint64_t run, const struct oneid_transition *t,
+                        char out[MESSAGE_WEBHOOK_ID_SIZE]);
+/* Writes Segment's track call. `listed_ms` is the time of a transition that has none. */
+void message_write_track(FILE *out, const char *id, const char *segment,
+                         const struct oneid_transition *t, msec_t listed_ms);
+
+enum { SECRETS_MAX = 4, SECRET_BYTES_MIN = 24, SECRET_BYTES_MAX = 64 };
+struct secrets {
+    struct {
+        uint8_t bytes[SECRET_BYTES_MAX];
+        size_t len;
+    } list[SECRETS_MAX];
+    size_t n;
+};
+/* Takes 1 to SECRETS_MAX words "whsec_BASE64"; the prefix may be missing. */
+bool secrets_parse(const char *text, struct secrets *out);
+
+enum { MESSAGE_SIGNATURE_SIZE = SECRETS_MAX * 48 };
+/* The value of webhook-signature (Standard Webhooks 1.0.0): one signature for each secret. */
+void message_sign(const struct secrets *s, const char *id, int64_t seconds, struct bytes body,
+                  char out[MESSAGE_SIGNATURE_SIZE]);
+
+enum { RETRY_FIRST_MS = 1000, RETRY_MAX_MS = 60000 };
+/* The pause after that many failures in a row, from 1. `asked_ms`: the receiver's Retry-After. */
+msec_t message_retry_ms(unsigned failures, msec_t asked_ms, uint32_t random);
+
+#endif

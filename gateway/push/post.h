@@ -1,0 +1,37 @@
+/* HTTP POSTs on the gateway's loop. Only this module sees libcurl. Connections are kept, redirects
+ * are not followed, and the body of an answer is dropped. */
+#ifndef PUSH_POST_H
+#define PUSH_POST_H
+
+#include <base/bytes.h>
+#include <loop/loop.h>
+
+struct poster;
+struct post;
+
+enum error_code poster_open(struct loop *loop, struct poster **out, struct error *err);
+/* Call it when no post is open. Accepts NULL. */
+void poster_close(struct poster *p);
+
+struct post_request {
+    const char *url;
+    const char *ca_file;        /* NULL: the system's authorities */
+    const char *const *headers; /* "name: value", up to a NULL */
+    struct bytes body;
+    uint32_t timeout_seconds;
+};
+
+struct post_outcome {
+    unsigned status;     /* 0: no answer */
+    const char *failure; /* then why; a static text */
+    msec_t retry_after_ms;
+};
+typedef void (*post_cb)(void *ctx, const struct post_outcome *outcome);
+
+/* Copies the request. `done` runs once, from the loop, and the post is gone then. NULL: libcurl
+ * refuses the request. */
+struct post *post_start(struct poster *p, const struct post_request *r, post_cb done, void *ctx);
+/* Its callback does not run. Accepts NULL. */
+void post_cancel(struct post *post);
+
+#endif

@@ -1,0 +1,159 @@
+/* The pure parts of gateway/push, and a webhook's settings and state. */
+#include "message.h"
+
+#include <cluster/config.h>
+#include <proto/bookmark.h>
+#include <watch/watch_cursor.h>
+
+#include <setjmp.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#define SECRET "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
+#define SIGNATURE "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
+
+/* The vector of the Standard Webhooks reference libraries. */
+static void test_signature_is_the_standard_one(void **state)
+{
+    (void)state;
+    struct secrets s;
+    char out[MESSAGE_SIGNATURE_SIZE];
+    struct bytes body = bytes_of_str("{\"test\": 2432232314}");
+    assert_true(secrets_parse(SECRET "\n", &s));
+    message_sign(&s, "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, body, out);
+    assert_string_equal(out, SIGNATURE);
+    assert_true(secrets_parse(SECRET "\r\n" SECRET " " SECRET "\n\n" SECRET, &s));
+    message_sign(&s, "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, body, out);
+    assert_string_equal(out, SIGNATURE " " SIGNATURE " " SIGNATURE " " SIGNATURE);
+}
+
+static void test_weak_or_malformed_secrets_are_refused(void **state)
+{
+    (void)state;
+    static const char *const BAD[] = {"", "\n", "whsec_", "whsec_c2hvcnQ=", SECRET "!",
+                                      SECRET " " SECRET " " SECRET " " SECRET " " SECRET};
+    struct secrets s;
+    for (size_t i = 0; i < sizeof BAD / sizeof *BAD; i++)
+        assert_false(secrets_parse(BAD[i], &s));
+}
+
+static void test_retries_double_up_to_the_cap(void **state)
+{
+    (void)state;
+    assert_int_equal(message_retry_ms(1, 0, 0), 1000);
+    assert_int_equal(message_retry_ms(4, 0, 0), 8000);
+    assert_int_equal(message_retry_ms(4, 0, 1999), 6001);
+    assert_int_equal(message_retry_ms(UINT32_MAX, 0, 0), RETRY_MAX_MS);
+    assert_int_equal(message_retry_ms(1, 30000, 5), 30000);
+    assert_int_equal(message_retry_ms(1, 3600000, 5), RETRY_MAX_MS);
+}
+
+static void test_an_identity_cannot_end_an_event(void **state)
+{
+    (void)state;
+    struct oneid_identity id = {"member", oneid_str_of("a\r\n\nid: x")};
+    struct oneid_transition t = {0xab, false, 1614265330007, 3, 44, &id, 1};
+    char *text = NULL;
+    size_t len;
+    FILE *out = open_memstream(&text, &len);
+    message_write_event(out, &t, (const char *[]){"member", "phone"}, 2);
+    assert_int_equal(fclose(out), 0);
+    assert_int_equal(strcspn(text, "\r\n"), len - 2);
+    assert_non_null(strstr(text, "2021-02-25T15:02:10.007Z"));
+    free(text);
+}
+
+static void put_cursor(enum watch_from from, uint64_t log_index, one_id member, struct buf *out)
+{
+    static struct watch_position places[CLUSTER_SHARDS_MAX];
+    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++)
+        places[i] = (struct watch_position){from, log_index, member};
+    watch_cursor_put(&(struct watch_cursor){1, 2, 3, 20000, CLUSTER_SHARDS_MAX, places}, out);
+}
+
+static void test_id_of_the_most_shards_fits_a_header_of_8_kib(void **state)
+{
+    (void)state;
+    struct buf cursor = {0}, id = {0}, back = {0};
+    put_cursor(WATCH_AFTER, 200000000, UINT64_MAX, &cursor);
+    buf_put_u8(&cursor, 0);
+    assert_true(message_id_of_cursor((const char *)cursor.data, &id));
+    assert_in_range(id.len, 1, 8000);
+    assert_true(message_cursor_of_id(bytes_of(id.data, id.len - 1), &back));
+    assert_true(bytes_equal(buf_bytes(&back), buf_bytes(&cursor)));
+    assert_false(message_cursor_of_id(bytes_of_str("not an id"), &back));
+    buf_free(&cursor);
+    buf_free(&id);
+    buf_free(&back);
+}
+
+static void test_the_largest_state_fits_a_bookmark(void **state)
+{
+    (void)state;
+    struct buf cursor = {0}, value = {0};
+    struct webhook_state s = {1, 2, 3, WEBHOOK_FAILS, INT64_MAX, "", {0}}, got;
+    put_cursor(WATCH_LISTING, UINT64_MAX, 5, &cursor);
+    s.cursor = buf_bytes(&cursor);
+    memset(s.reason, '\033', sizeof s.reason - 1);
+    webhook_state_put(&s, &value);
+    assert_in_range(value.len, cursor.len, BOOKMARK_VALUE_MAX);
+    assert_true(webhook_state_take(buf_bytes(&value), &got));
+    assert_true(got.run == 1 && got.holder == 2 && got.gateway == 3);
+    assert_true(bytes_equal(got.cursor, s.cursor));
+    assert_int_equal(strspn(got.reason, "?"), sizeof s.reason - 1);
+    assert_false(webhook_state_take(bytes_of(value.data, value.len - 1), &got));
+    buf_free(&cursor);
+    buf_free(&value);
+}
+
+static enum error_code parse(const char *webhooks, struct cluster_config **c, struct error *err)
+{
+    char text[1024];
+    (void)snprintf(text, sizeof text,
+                   "cluster: t\ndata: d\nshards: 1\nsecurity: none\ntimezone: UTC\n"
+                   "nodes: [{id: 1, listen: 'tcp://127.0.0.1:1'}]\n"
+                   "routers: [{id: 1, listen: 'tcp://127.0.0.1:2'}]\n"
+                   "identities: [{name: phone, limit: 1}]\nwebhooks: [%s]\n",
+                   webhooks);
+    return cluster_config_parse("/etc/oneid/cluster.yml", bytes_of_str(text), c, err);
+}
+
+#define HOOK "{name: a, segment: s, secret_file: k, url: "
+
+static void test_webhooks_of_the_cluster_file(void **state)
+{
+    (void)state;
+    static const char *const BAD[][2] = {
+        {HOOK "'file:///token'}", "expected a URL"},
+        {HOOK "'http://a/ token'}", "expected a URL"},
+        {HOOK "'http://a', ids: [mail]}", "unknown namespace mail"},
+        {HOOK "'http://a'}, " HOOK "'http://b'}", "declared twice"},
+        {"{name: a, segment: s, url: 'http://a'}", "secret_file"}};
+    struct cluster_config *c = NULL;
+    struct error err;
+    for (size_t i = 0; i < sizeof BAD / sizeof *BAD; i++) {
+        assert_int_equal(parse(BAD[i][0], &c, &err), ERR_CONFIG);
+        assert_non_null(strstr(err.msg, BAD[i][1]));
+        assert_null(strstr(err.msg, "token"));
+    }
+    assert_int_equal(parse(HOOK "'https://a/b', ids: [phone], from: start}", &c, &err), ERR_OK);
+    assert_string_equal(c->webhooks[0].secret_file, "/etc/oneid/k");
+    assert_true(c->webhooks[0].from_start && c->webhooks[0].n_ids == 1);
+    cluster_config_close(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_signature_is_the_standard_one),
+        cmocka_unit_test(test_weak_or_malformed_secrets_are_refused),
+        cmocka_unit_test(test_retries_double_up_to_the_cap),
+        cmocka_unit_test(test_an_identity_cannot_end_an_event),
+        cmocka_unit_test(test_id_of_the_most_shards_fits_a_header_of_8_kib),
+        cmocka_unit_test(test_the_largest_state_fits_a_bookmark),
+        cmocka_unit_test(test_webhooks_of_the_cluster_file)};
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}
