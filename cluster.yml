@@ -112,6 +112,10 @@ levels:
   by: growth
   steps: {silver: 1000, gold: 5000, black: 20000}
 
+# Gateways post the members who enter and exit a saved segment (docs/http-push.md).
+# webhooks:
+#   - {name: crm, segment: vips, url: "https://crm.example/vips", secret_file: crm.secret, ids: [phone], from: start}
+
 # All optional; these are the defaults.
 limits:
   dedup_hours: 72          # a message_id counts once per person within this time after its receipt

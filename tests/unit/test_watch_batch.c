@@ -452,11 +452,27 @@ static void test_starts_and_scans_are_costly(void **state)
     assert_true(watch_batch_is_costly(r->follow));
 }
 
+static void test_mark_gives_the_beginning_of_a_listing(void **state)
+{
+    struct rig *r = *state;
+    begin(r, "mark", 5000);
+    for (shard_id i = 0; i < SHARDS; i++) {
+        ok(r, i, 1);
+        assert_int_equal(r->fx.items[0].command->version, WATCH_NOW);
+    }
+    for (shard_id i = 0; i < SHARDS; i++)
+        events(r, i, 10U + i, 0, 2);
+    assert_non_null(answer(r));
+    struct watch_position p = place_of(r, 1);
+    assert_true(p.from == WATCH_LISTING && p.log_index == 11 && p.member == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_starts_and_scans_are_costly, setup, teardown),
         TEST(test_follow_from_now_starts_the_watch_and_gives_a_token),
+        TEST(test_mark_gives_the_beginning_of_a_listing),
         TEST(test_follow_goes_on_where_its_token_stands),
         TEST(test_follow_waits_where_nobody_has_anything),
         TEST(test_follow_ends_empty_when_the_wait_is_over),
