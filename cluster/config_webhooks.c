@@ -42,9 +42,9 @@ static void read_ids(struct config_node n, const struct cluster_config *c,
 static void read_webhook(struct config_node n, struct cluster_config *c)
 {
     static const struct config_key KEYS[] = {
-        {"name", true},     {"segment", true}, {"url", true},       {"secret_file", true},
-        {"ca_file", false}, {"ids", false},    {"from", false},     {"parallel", false},
-        {"timeout_seconds", false}};
+        {"name", true},        {"segment", true},   {"url", true},
+        {"secret_file", true}, {"ca_file", false},  {"ids", false},
+        {"from", false},       {"parallel", false}, {"timeout_seconds", false}};
     static const char *const FROM[] = {"now", "start"};
     struct cluster_webhook *w = &c->webhooks[c->n_webhooks++];
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);

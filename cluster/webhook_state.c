@@ -37,7 +37,8 @@ bool webhook_state_take(struct bytes value, struct webhook_state *out)
         return false;
     out->trouble = (enum webhook_trouble)trouble;
     for (size_t i = 0; i < reason.len; i++) /* any writer can set it, and terminals show it */
-        out->reason[i] = (char)(reason.data[i] >= ' ' && reason.data[i] <= '~' ? reason.data[i] : '?');
+        out->reason[i] =
+            (char)(reason.data[i] >= ' ' && reason.data[i] <= '~' ? reason.data[i] : '?');
     return true;
 }
 

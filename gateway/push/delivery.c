@@ -19,8 +19,13 @@ static struct post *post_body(struct lane *l, const char *id, struct bytes body)
     (void)snprintf(lines[0], sizeof lines[0], "webhook-id: %s", id);
     (void)snprintf(lines[1], sizeof lines[1], "webhook-timestamp: %" PRId64, seconds);
     (void)snprintf(lines[2], sizeof lines[2], "webhook-signature: %s", signature);
-    const char *const headers[] = {lines[0], lines[1], lines[2], "Content-Type: application/json",
-                                   "User-Agent: oneid-gateway", "Expect:", NULL};
+    const char *const headers[] = {lines[0],
+                                   lines[1],
+                                   lines[2],
+                                   "Content-Type: application/json",
+                                   "User-Agent: oneid-gateway",
+                                   "Expect:",
+                                   NULL};
     struct post_request r = {d->config->url, d->config->ca_file, headers, body,
                              d->config->timeout_seconds};
     return post_start(d->poster, &r, on_answer, l);

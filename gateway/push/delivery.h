@@ -24,7 +24,7 @@ struct delivery {
     struct poster *poster;
     const struct cluster_webhook *config;
     struct secrets secrets;
-    msec_t until_ms; /* by the loop's clock: no post begins after the lease */
+    msec_t until_ms;            /* by the loop's clock: no post begins after the lease */
     void (*on_done)(void *ctx); /* the whole batch was accepted, and is gone */
     /* A transition has failed several times in a row. `reason` NULL: none does any more. */
     void (*on_trouble)(void *ctx, const char *reason);

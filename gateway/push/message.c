@@ -79,8 +79,10 @@ bool message_cursor_of_id(struct bytes id, struct buf *out)
 {
     struct buf raw = {0};
     uint8_t *to = buf_reserve(&raw, id.len + 1);
-    bool ok = id.len > 0 && sodium_base642bin(to, id.len, (const char *)id.data, id.len, "\r\n",
-                                              &raw.len, NULL, ID_VARIANT) == 0 && raw.len > 0;
+    bool ok = id.len > 0 &&
+              sodium_base642bin(to, id.len, (const char *)id.data, id.len, "\r\n", &raw.len, NULL,
+                                ID_VARIANT) == 0 &&
+              raw.len > 0;
     if (ok) {
         size_t size = 2 * raw.len + 1;
         sodium_bin2hex((char *)buf_reserve(out, size), size, raw.data, raw.len);
@@ -174,7 +176,8 @@ void message_sign(const struct secrets *s, const char *id, int64_t seconds, stru
         crypto_auth_hmacsha256_update(&h, body.data, body.len);
         crypto_auth_hmacsha256_final(&h, mac);
         sodium_bin2base64(text, sizeof text, mac, sizeof mac, sodium_base64_VARIANT_ORIGINAL);
-        at += (size_t)snprintf(out + at, MESSAGE_SIGNATURE_SIZE - at, "%sv1,%s", i ? " " : "", text);
+        at +=
+            (size_t)snprintf(out + at, MESSAGE_SIGNATURE_SIZE - at, "%sv1,%s", i ? " " : "", text);
     }
 }
 

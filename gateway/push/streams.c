@@ -169,8 +169,8 @@ static bool take_namespaces(struct stream *s, const char *list)
         size_t len = strspn(p, "abcdefghijklmnopqrstuvwxyz0123456789_");
         if (len == 0 || len > NAME_MAX_LEN || (p[len] && p[len] != ',') ||
             s->n_namespaces == NAMESPACES_MAX) {
-            exchange_fail(s->x, 400, "invalid", "ids: expected 1 to %d namespaces, as in phone,member",
-                          NAMESPACES_MAX);
+            exchange_fail(s->x, 400, "invalid",
+                          "ids: expected 1 to %d namespaces, as in phone,member", NAMESPACES_MAX);
             return false;
         }
         s->namespaces[s->n_namespaces++] = memcpy(exchange_alloc(s->x, len + 1), p, len);

@@ -34,9 +34,9 @@ struct webhook {
     char bookmark[WEBHOOK_BOOKMARK_SIZE];
     uint64_t token; /* this process as a holder */
     bool is_holder, is_stopped;
-    bool is_asking;      /* a call about the bookmark is open */
-    uint32_t version;    /* of the bookmark, as last seen or written */
-    msec_t version_ms;   /* standby: when it was first seen; holder: when its write began */
+    bool is_asking;            /* a call about the bookmark is open */
+    uint32_t version;          /* of the bookmark, as last seen or written */
+    msec_t version_ms;         /* standby: when it was first seen; holder: when its write began */
     enum oneid_code complaint; /* the last logged error of such a call */
     bool has_bad_secret;
     struct webhook_state state;      /* without its cursor */
@@ -200,9 +200,9 @@ static struct oneid_call *write_state(struct webhook *w, uint64_t holder, uint32
     s.gateway = w->g->self->id;
     s.cursor = bytes_of_str(text_of(&w->cursor));
     webhook_state_put(&s, &value);
-    struct oneid_call *call = oneid_bookmark_set(
-        w->g->client, w->bookmark, (struct oneid_str){text_of(&value), value.len}, w->version,
-        deadline_ms);
+    struct oneid_call *call =
+        oneid_bookmark_set(w->g->client, w->bookmark,
+                           (struct oneid_str){text_of(&value), value.len}, w->version, deadline_ms);
     buf_free(&value);
     return call;
 }

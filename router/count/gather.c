@@ -58,7 +58,7 @@ static struct command *command_of(struct gather *g, shard_id shard, enum gather_
     const struct part *p = &g->parts[shard];
     bool carries = g->phase == PHASE_CARRYING || p->state == PART_BEHIND;
     bool writes = carries || g->phase == PHASE_CHANGING || g->type == REQUEST_BOOKMARK_SET;
-    *lane = writes ? GATHER_WRITE
+    *lane = writes                                 ? GATHER_WRITE
             : g->query && g->phase == PHASE_ASKING ? GATHER_QUERY
                                                    : GATHER_READ;
     if (carries)

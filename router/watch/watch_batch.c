@@ -305,7 +305,8 @@ static void take_transitions(struct watch_batch *f, shard_id shard, const struct
     *place = (struct watch_position){(enum watch_from)r->version, r->cursor, r->profile};
     if (f->marks) {
         *place = (struct watch_position){WATCH_LISTING, r->cursor, 0};
-    } else if (r->n_rows == 0 && place->from == WATCH_LISTING) { /* a page of members that had left */
+    } else if (r->n_rows == 0 &&
+               place->from == WATCH_LISTING) { /* a page of members that had left */
         ask(f, shard, PART_READING, now, fx);
         return;
     }

@@ -6,9 +6,9 @@ import http.client
 import http.server
 import json
 import os
+import re
 import shutil
 import signal
-import socket
 import ssl
 import subprocess
 import tempfile
@@ -121,4 +121,230 @@ class Stream:
 
 def flips(people):
     """Everybody enters and exits; the even ones enter again."""
-    return [[tagged(p, "vip", on) for p in people if on != "even" or p % 2 == 0] for on in (True, False, "even")]
+    return [[tagged(p, "vip", bool(on)) for p in people if on != "even" or p % 2 == 0] for on in (True, False, "even")]
+
+
+class PushTest(unittest.TestCase):
+    def start(self, webhooks=(), limits="", gateways=2, **options):
+        schema = SCHEMA + f"webhooks: {json.dumps(list(webhooks))}\n"
+        c = self.cluster = Cluster(**{"nodes": 1, "shards": 3, **options}, gateways=gateways, schema=schema,
+                                   limits=limits)
+        self.addCleanup(c.stop)
+        self.write_secrets(SECRET)
+        c.start()
+        c.ctl("segment", "define", "vips", "tag(vip)")
+        return c
+
+    def write_secrets(self, *secrets):
+        path = os.path.join(self.cluster.folder, "secret")
+        with open(path + ".new", "w", encoding="ascii") as f:
+            f.write("\n".join(secrets) + "\n")
+        os.replace(path + ".new", path)
+
+    def flip(self, people):
+        for events in flips(people):
+            self.cluster.events(events)
+
+    def vips(self):
+        return listed(self.cluster, "segment(vips)")
+
+
+class StreamTest(PushTest):
+    def open(self, path="vips/watch", gateway=1, key=KEY, **kw):
+        s = Stream(self.cluster.gateway_ports[gateway - 1], path, key, **kw)
+        self.addCleanup(s.close)
+        return s
+
+    def test_a_stream_resumes_at_another_gateway_and_outlasts_a_node(self):
+        c, told = self.start(), Members()
+        c.events([tagged(p, "vip") for p in range(500)])
+        path = "vips/watch?from=start&ids=phone"
+        first = self.open(path).read_until(lambda: told.members, told)
+        self.assertEqual(first.answer.getheader("Content-Type"), "text/event-stream")
+        self.assertRegex(first.events[0]["ids"]["phone"][0], r"13800000\d{3}$")
+        self.assertLess(len(told.members), 500)
+        c.kill("gateway-1")
+        self.flip(range(400, 600))
+        c.kill("node-1")
+        second = self.open(path, gateway=2, headers={"Last-Event-ID": first.id})
+        self.assertEqual(second.status, 200)
+        c.start_node(1)
+        c.wait_serving()
+        second.read_until(lambda: len(told.seen) == 500 + 100 + 200 + 100, told)
+        self.assertEqual((told.members, told.mistakes, told.repeats), (self.vips(), [], 0))
+        third = self.open(gateway=2, body=first.id)
+        third.read_until(lambda: len(third.events) == len(second.events))
+
+    def test_refusals_and_bounds(self):
+        c = self.start(gateways=1, limits="limits: {watch_events: 1000}", shards=1)
+        c.ctl("segment", "define", "other", "tag(other)")
+        old = self.open().read_until(lambda: True)
+        old.close()
+        for path, status in (("none/watch", 404), ("vips/watch?from=x%20y", 400), ("vips/watch?from=AAAA", 400),
+                             ("vips/watch?ids=phone,", 400), (f"other/watch?from={old.id}", 400),
+                             ("x" * 65 + "/watch", 400)):
+            self.assertEqual(self.open(path).status, status, path)
+        self.assertEqual(self.open(key="wrong").status, 401)
+        c.events([tagged(p, "vip") for p in range(1100)])
+        c.wait(lambda: self.status_of(f"vips/watch?from={old.id}") == 410, "the id is too old")
+        streams = []
+
+        def is_full():
+            streams.append(self.open("other/watch"))
+            return sum(s.status == 200 for s in streams) == 16
+
+        c.wait(is_full, "16 streams")
+        self.assertEqual(self.open().status, 429)
+        streams[-1].close()
+        c.wait(lambda: self.status_of("vips/watch") == 200, "a closed stream frees its place")
+        c.ctl("segment", "drop", "other")
+        next(s for s in streams if s.status == 200).answer.read()
+        self.open()  # the gateway stops with an open stream
+
+    def status_of(self, path):
+        s = self.open(path)
+        s.close()
+        return s.status
+
+
+class WebhookTest(PushTest):
+    def hook(self, tls=None, **settings):
+        self.receiver = Receiver(tls)
+        self.addCleanup(self.receiver.close)
+        return {"name": "crm", "segment": "vips", "url": self.receiver.url, "secret_file": "secret", "from": "start",
+                "ids": ["phone"], "timeout_seconds": 2, **settings}
+
+    def state(self):
+        out = self.cluster.ctl("webhook", "list", "--json", check=False)
+        return next(iter(json.loads(out.stdout)["webhooks"]), {}) if out.returncode == 0 else {}
+
+    def holder(self):
+        states = []
+        self.cluster.wait(lambda: states.append(self.state()) or states[-1].get("state") == "ok", "a gateway delivers")
+        return f"gateway-{states[-1]['gateway']}"
+
+    def findings(self):
+        found = self.cluster.json("check", "--quick", check=False)["cluster"]
+        return {f["finding"]: f for f in found if f["finding"].startswith("webhook")}
+
+    def wait_finding(self, *names):
+        found = []
+        self.cluster.wait(lambda: found.append(self.findings()) or tuple(found[-1]) == names, f"check finds {names}")
+        return found[-1]
+
+    def wait_delivered(self, transitions):
+        told = self.receiver.told
+        self.cluster.wait(lambda: len(told.seen) >= transitions, f"{transitions} transitions are delivered")
+        self.assertEqual((len(told.seen), told.members, told.mistakes), (transitions, self.vips(), []))
+
+    def wait_post(self):
+        n = len(self.receiver.posts)
+        self.cluster.wait(lambda: len(self.receiver.posts) > n, "another post")
+
+    def begin(self):
+        """The first member shows that the webhook has its cursor."""
+        self.cluster.events([tagged(9999, "vip")])
+        self.wait_delivered(1)
+
+    def test_nothing_is_lost_while_receiver_gateway_and_node_fail(self):
+        c, r = self.start([self.hook()], nodes=3, replicas=3), self.receiver
+        self.begin()
+        holder = self.holder()
+        r.mode = "lose"
+        self.flip(range(200))
+        self.wait_post()
+        c.kill(holder)
+        c.kill("node-1")
+        r.mode = 200
+        self.flip(range(200, 300))
+        self.wait_delivered(1 + 500 + 250)
+        self.assertGreater(r.told.repeats, 0)
+        self.assertNotEqual(self.holder(), holder)
+        for path, head, body in r.posts:
+            self.assertEqual(head["webhook-signature"], signature(SECRET, head, body))
+        track = json.loads(r.posts[0][2])
+        self.assertEqual((track["type"], track["properties"]), ("track", {"audience_key": "vips", "vips": True}))
+        self.assertEqual([(i["type"], i["id"][-11:]) for i in track["context"]["externalIds"]],
+                         [("phone", "13800009999")])
+
+    def test_check_reports_each_trouble_until_it_is_gone(self):
+        c, r = self.start([self.hook()], limits="limits: {watch_events: 1000}", gateways=1, shards=1), self.receiver
+        self.begin()
+        r.mode = 307
+        c.events([tagged(0, "vip")])
+        self.assertIn("it answers 307", self.wait_finding("webhook_fails")["webhook_fails"]["text"])
+        self.assertEqual({path for path, _, _ in r.posts}, {"/hook?token=hidden"})
+        self.assertEqual(len({head["webhook-id"] for _, head, _ in r.posts[1:]}), 1)
+        c.terminate("gateway-1")
+        self.wait_finding("webhook_unattended")
+        self.assertNotIn("hidden", c.log("gateway-1"))
+
+        with open(c.file, encoding="utf-8") as f:
+            text = f.read()
+        self.write_file(re.sub(r"webhooks: .*", "", text))
+        self.assertEqual(self.findings(), {})
+        self.write_file(text)
+
+        self.flip(range(1, 601))
+        r.mode = 200
+        c.start_gateway(1)
+        self.assertIn("webhook restart crm start", self.wait_finding("webhook_too_old")["webhook_too_old"]["mend"])
+        r.told.members.clear()
+        c.ctl("webhook", "restart", "crm", "start", "--yes")
+        self.wait_delivered(1 + 302)
+        self.wait_finding()
+        c.ctl("segment", "drop", "vips")
+        self.wait_finding("webhook_refused")
+
+    def write_file(self, text):
+        with open(self.cluster.file, "w", encoding="utf-8") as f:
+            f.write(text)
+
+    @unittest.skipUnless(LONG, "waits for a lease: tools/test all")
+    def test_a_frozen_gateway_gives_way(self):
+        c, r = self.start([self.hook()]), self.receiver
+        self.begin()
+        holder = self.holder()
+        r.mode = "hang"
+        self.flip(range(100))
+        self.assertIn("Timeout", self.wait_finding("webhook_fails")["webhook_fails"]["text"])
+        c.processes[holder].send_signal(signal.SIGSTOP)
+        try:
+            r.mode = 200
+            self.wait_delivered(1 + 250)
+        finally:
+            posts = len(r.posts)
+            c.processes[holder].send_signal(signal.SIGCONT)
+        c.wait(lambda: "webhook_lease_lost" in c.log(holder), "the old holder notices")
+        self.assertNotEqual(self.holder(), holder)
+        self.assertEqual(len(r.posts), posts)
+
+    @unittest.skipUnless(LONG and shutil.which("npm") and shutil.which("openssl"), "needs npm and openssl: tools/test all")
+    def test_the_reference_library_verifies_posts_over_tls_while_the_secret_changes(self):
+        folder = tempfile.TemporaryDirectory(prefix="oneid-push-")
+        self.addCleanup(folder.cleanup)
+        pem, key = f"{folder.name}/cert.pem", f"{folder.name}/key.pem"
+        for command in (f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=127.0.0.1 -addext "
+                        f"subjectAltName=IP:127.0.0.1 -out {pem} -keyout {key}",
+                        "npm install --prefix . --ignore-scripts standardwebhooks@1.4.1"):
+            subprocess.run(command.split(), cwd=folder.name, check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(pem, key)
+        hook = self.hook(tls, ca_file=pem)
+        distrusting = {k: v for k, v in hook.items() if k != "ca_file"} | {"name": "distrusting"}
+        c, r = self.start([hook, distrusting], gateways=1), self.receiver
+        self.begin()
+        self.assertRegex(self.wait_finding("webhook_fails")["webhook_fails"]["text"], "distrusting.*certificate")
+        other = "whsec_" + base64.b64encode(os.urandom(32)).decode()
+        self.write_secrets(other, SECRET)
+        people = iter(range(9999))
+        c.wait(lambda: c.events([tagged(next(people), "vip")]) and " " in r.posts[-1][1]["webhook-signature"],
+               "two signatures")
+        checks = [(SECRET, head, body.decode()) for _, head, body in r.posts]
+        checks.append((other, *checks[-1][1:]))
+        script = """const {Webhook} = require("standardwebhooks");
+            for (const [secret, head, body] of JSON.parse(require("fs").readFileSync(0))) {
+                new Webhook(secret).verify(body, head);
+                require("assert").throws(() => new Webhook(secret).verify(body + " ", head));
+            }"""
+        subprocess.run(["node", "-e", script], input=json.dumps(checks), text=True, cwd=folder.name, check=True)

@@ -33,8 +33,10 @@ static void test_signature_is_the_standard_one(void **state)
 static void test_weak_or_malformed_secrets_are_refused(void **state)
 {
     (void)state;
-    static const char *const BAD[] = {"", "\n", "whsec_", "whsec_c2hvcnQ=", SECRET "!",
-                                      SECRET " " SECRET " " SECRET " " SECRET " " SECRET};
+    static const char *const BAD[] = {
+        "",         "\n",
+        "whsec_",   "whsec_c2hvcnQ=",
+        SECRET "!", SECRET " " SECRET " " SECRET " " SECRET " " SECRET};
     struct secrets s;
     for (size_t i = 0; i < sizeof BAD / sizeof *BAD; i++)
         assert_false(secrets_parse(BAD[i], &s));

@@ -6,18 +6,19 @@
 
 #include <cluster/config.h>
 #include <oneid/admin.h>
+#include <oneid/segments.h>
 
 struct router_state {
     const char *endpoint;
     bool answers;
-    bool serves;                        /* `stats` has all shards */
-    char text[200];                     /* when it does not answer */
-    int64_t asked_ms, heard_ms;         /* this machine's wall clock */
-    const struct oneid_reports *status; /* NULL: it does not answer */
-    const struct oneid_figures *stats;  /* NULL: not asked for, or no answer */
-    const struct oneid_map *map;        /* NULL: no answer */
+    bool serves;                             /* `stats` has all shards */
+    char text[200];                          /* when it does not answer */
+    int64_t asked_ms, heard_ms;              /* this machine's wall clock */
+    const struct oneid_reports *status;      /* NULL: it does not answer */
+    const struct oneid_figures *stats;       /* NULL: not asked for, or no answer */
+    const struct oneid_map *map;             /* NULL: no answer */
     const struct oneid_bookmarks *bookmarks; /* NULL: not asked for, or no answer */
-    struct oneid_result *results[4];    /* own the four above */
+    struct oneid_result *results[4];         /* own the four above */
 };
 
 struct cluster_status {

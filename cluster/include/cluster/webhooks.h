@@ -19,8 +19,8 @@ enum {
 
 struct cluster_webhook {
     const char *name, *segment, *url;
-    const char *secret_file; /* absolute */
-    const char *ca_file;     /* absolute; NULL: the system's authorities */
+    const char *secret_file;          /* absolute */
+    const char *ca_file;              /* absolute; NULL: the system's authorities */
     const char *ids[WEBHOOK_IDS_MAX]; /* namespaces */
     size_t n_ids;
     bool from_start; /* its first delivery begins with all members */
