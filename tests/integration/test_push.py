@@ -19,6 +19,7 @@ from harness import LONG, SCHEMA, WAIT_S, Cluster
 from test_watch import listed, tagged
 
 SECRET = "whsec_" + base64.b64encode(b"the secret of the tests' webhook").decode()
+KEY = "k"
 os.environ["no_proxy"] = "127.0.0.1"
 
 
