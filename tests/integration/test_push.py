@@ -15,11 +15,10 @@ import tempfile
 import threading
 import unittest
 
-from harness import LONG, SCHEMA, WAIT_S, Cluster
+from harness import KEY, LONG, WAIT_S, Cluster
 from test_watch import listed, tagged
 
 SECRET = "whsec_" + base64.b64encode(b"the secret of the tests' webhook").decode()
-KEY = "k"
 os.environ["no_proxy"] = "127.0.0.1"
 
 
@@ -127,9 +126,8 @@ def flips(people):
 
 class PushTest(unittest.TestCase):
     def start(self, webhooks=(), limits="", gateways=2, **options):
-        schema = SCHEMA + f"webhooks: {json.dumps(list(webhooks))}\n"
-        c = self.cluster = Cluster(**{"nodes": 1, "shards": 3, **options}, gateways=gateways, schema=schema,
-                                   limits=limits)
+        c = self.cluster = Cluster(**{"nodes": 1, "shards": 3, **options}, gateways=gateways, limits=limits,
+                                   gateway_role="writer", sections=f"webhooks: {json.dumps(list(webhooks))}")
         self.addCleanup(c.stop)
         self.write_secrets(SECRET)
         c.start()
@@ -200,7 +198,16 @@ class StreamTest(PushTest):
         c.wait(lambda: self.status_of("vips/watch") == 200, "a closed stream frees its place")
         c.ctl("segment", "drop", "other")
         next(s for s in streams if s.status == 200).answer.read()
-        self.open()  # the gateway stops with an open stream
+
+    def test_a_stream_ends_with_its_permission(self):
+        c = self.start(gateways=1)
+        plain, named = self.open(), self.open("vips/watch?ids=phone")
+        c.set_sources({"test": (KEY, "watch")})
+        self.assertRaises((http.client.IncompleteRead, ConnectionError), named.answer.read)
+        self.assertEqual(self.open("vips/watch?ids=phone").status, 403)
+        c.events([tagged(1, "vip")])
+        plain.read_until(lambda: plain.events)
+        c.terminate("gateway-1")
 
     def status_of(self, path):
         s = self.open(path)
@@ -248,7 +255,7 @@ class WebhookTest(PushTest):
         self.wait_delivered(1)
 
     def test_nothing_is_lost_while_receiver_gateway_and_node_fail(self):
-        c, r = self.start([self.hook()], nodes=3, replicas=3), self.receiver
+        c, r = self.start([self.hook()], nodes=3, replicas=3, secure=True), self.receiver
         self.begin()
         holder = self.holder()
         r.mode = "lose"

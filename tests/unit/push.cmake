@@ -1,0 +1,2 @@
+oneid_test(NAME test_push SOURCES test_push.c USES oneid_gateway_push oneid_watch PkgConfig::SODIUM)
+target_include_directories(test_push PRIVATE $<TARGET_PROPERTY:oneid_gateway_push,SOURCE_DIR>)
