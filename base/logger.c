@@ -10,12 +10,16 @@
 #include <time.h>
 #include <unistd.h>
 
+enum { LINE_SIZE = 1024, BUFFER_SIZE = 32 * 1024 };
+
 struct log {
-    pthread_mutex_t mutex; /* guards fd, so that a line never goes to a closed file */
+    pthread_mutex_t mutex; /* guards the buffer, and fd against a reopening */
     int fd;
     enum log_level least;
     char who[32];
     char *path; /* NULL: standard error */
+    size_t n_buffered;
+    char buffer[BUFFER_SIZE];
 };
 
 static int open_file(const char *path)
@@ -62,6 +66,7 @@ void log_close(struct log *log)
 {
     if (!log)
         return;
+    log_flush(log);
     if (log->fd != STDERR_FILENO)
         (void)close(log->fd);
     (void)pthread_mutex_destroy(&log->mutex);
@@ -83,17 +88,23 @@ static size_t put_prefix(const struct log *log, enum log_level level, const char
     return n + (k > 0 ? (size_t)k : 0);
 }
 
-void log_event(struct log *log, enum log_level level, const char *event, const char *fmt, ...)
+static void write_buffer(struct log *log)
+{
+    ssize_t wrote = log->n_buffered ? write(log->fd, log->buffer, log->n_buffered) : 0;
+    (void)wrote; /* a log that cannot be written must not stop the store */
+    log->n_buffered = 0;
+}
+
+__attribute__((format(printf, 5, 0))) static void put_line(struct log *log, enum log_level level,
+                                                           bool may_wait, const char *event,
+                                                           const char *fmt, va_list ap)
 {
     if (!log || level < log->least)
         return;
-    char line[1024];
+    char line[LINE_SIZE];
     size_t n = put_prefix(log, level, event, line, sizeof line / 2);
     line[n++] = ' ';
-    va_list ap;
-    va_start(ap, fmt);
     int k = vsnprintf(line + n, sizeof line - n - 1, fmt, ap);
-    va_end(ap);
     if (k > 0)
         n += (size_t)k < sizeof line - n - 1 ? (size_t)k : sizeof line - n - 2;
     for (size_t i = 0; i < n; i++) {
@@ -102,7 +113,34 @@ void log_event(struct log *log, enum log_level level, const char *event, const c
     }
     line[n++] = '\n';
     (void)pthread_mutex_lock(&log->mutex);
-    ssize_t wrote = write(log->fd, line, n);
+    memcpy(log->buffer + log->n_buffered, line, n);
+    log->n_buffered += n;
+    if (!may_wait || log->n_buffered > BUFFER_SIZE - LINE_SIZE)
+        write_buffer(log);
     (void)pthread_mutex_unlock(&log->mutex);
-    (void)wrote; /* a log that cannot be written must not stop the store */
+}
+
+void log_event(struct log *log, enum log_level level, const char *event, const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    put_line(log, level, false, event, fmt, ap);
+    va_end(ap);
+}
+
+void log_event_buffered(struct log *log, const char *event, const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    put_line(log, LOG_LEVEL_INFO, true, event, fmt, ap);
+    va_end(ap);
+}
+
+void log_flush(struct log *log)
+{
+    if (!log)
+        return;
+    (void)pthread_mutex_lock(&log->mutex);
+    write_buffer(log);
+    (void)pthread_mutex_unlock(&log->mutex);
 }

@@ -9,3 +9,5 @@ oneid_layer(cluster
     USES oneid_base
     OWNS PkgConfig::YAML)
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_sources(oneid_cluster PRIVATE config_gateways.c source_key.c PUBLIC FILE_SET HEADERS FILES include/cluster/gateways.h)
+target_link_libraries(oneid_cluster PRIVATE PkgConfig::SODIUM) # SHA-256 of source keys

@@ -25,6 +25,8 @@ static const struct section {
     {{"security", true}, config_read_security, false},
     {{"nodes", true}, config_read_nodes, false},
     {{"routers", true}, config_read_routers, false},
+    {{"gateways", false}, config_read_gateways, false},
+    {{"sources", false}, config_read_gateway_sources, false},
     {{"timezone", true}, config_read_timezone, true},
     {{"strict", false}, config_read_strict, true},
     {{"earliest", false}, config_read_earliest, true},
@@ -141,6 +143,14 @@ static enum error_code resolve_paths(struct loaded *l, struct error *err)
         rc = resolve(l, &c->security.keys, err);
     if (rc == ERR_OK && c->security.allowed)
         rc = resolve(l, &c->security.allowed, err);
+    if (rc == ERR_OK && c->sources_file)
+        rc = resolve(l, &c->sources_file, err);
+    for (size_t i = 0; i < c->n_gateways; i++) {
+        if (rc == ERR_OK && c->gateways[i].certificate)
+            rc = resolve(l, &c->gateways[i].certificate, err);
+        if (rc == ERR_OK && c->gateways[i].tls_key)
+            rc = resolve(l, &c->gateways[i].tls_key, err);
+    }
     return rc;
 }
 
@@ -223,6 +233,37 @@ enum error_code cluster_config_open(const char *path, struct cluster_config **ou
     enum error_code rc = read_file(path, &text, err);
     if (!rc)
         rc = cluster_config_parse(path, buf_bytes(&text), out, err);
+    buf_free(&text);
+    return rc;
+}
+
+/* Removing the last source leaves such a file. One without any byte is taken for an accident. */
+static bool has_only_comments(struct bytes text)
+{
+    bool in_comment = false;
+    for (size_t i = 0; i < text.len; i++) {
+        in_comment = text.data[i] == '#' || (in_comment && text.data[i] != '\n');
+        if (!in_comment && text.data[i] > ' ')
+            return false;
+    }
+    return text.len > 0;
+}
+
+enum error_code cluster_config_read_sources(struct cluster_config *c, struct error *err)
+{
+    struct buf text = {0};
+    struct config_doc *d = NULL;
+    if (!c->sources_file)
+        return ERR_OK;
+    enum error_code rc = read_file(c->sources_file, &text, err);
+    if (rc == ERR_OK && !has_only_comments(buf_bytes(&text)))
+        rc = config_doc_open(c->sources_file, buf_bytes(&text), &((struct loaded *)c)->arena, &d,
+                             err);
+    if (rc == ERR_OK && d) {
+        config_read_source_list(config_doc_root(d), c);
+        rc = config_doc_result(d, err);
+        config_doc_close(d);
+    }
     buf_free(&text);
     return rc;
 }

@@ -130,8 +130,7 @@ static const char *read_listen(struct config_node n, const struct cluster_config
     return s;
 }
 
-/* Reads an IPv4 "address:port"; a bare port means loopback. "" if absent or invalid. */
-static const char *read_metrics(struct config_node n)
+const char *config_read_metrics(struct config_node n)
 {
     char shown[CONFIG_SHOW_MAX];
     if (!config_exists(n))
@@ -169,7 +168,7 @@ void config_read_nodes(struct config_node n, struct cluster_config *c)
         config_map(item, MEMBER_KEYS, N_MEMBER_KEYS);
         struct cluster_node node = {.id = (node_id)config_int(id, 1, UINT16_MAX, 0),
                                     .listen = read_listen(config_get(item, "listen"), c),
-                                    .metrics = read_metrics(config_get(item, "metrics"))};
+                                    .metrics = config_read_metrics(config_get(item, "metrics"))};
         for (size_t j = 0; j < c->n_nodes; j++) {
             if (node.id != 0 && c->nodes[j].id == node.id)
                 config_fail(id, "expected another id, node %u is there already", node.id);
@@ -191,7 +190,8 @@ void config_read_routers(struct config_node n, struct cluster_config *c)
         config_map(item, MEMBER_KEYS, N_MEMBER_KEYS);
         struct cluster_router router = {.id = (uint16_t)config_int(id, 1, UINT16_MAX, 0),
                                         .listen = read_listen(config_get(item, "listen"), c),
-                                        .metrics = read_metrics(config_get(item, "metrics"))};
+                                        .metrics =
+                                            config_read_metrics(config_get(item, "metrics"))};
         for (size_t j = 0; j < c->n_routers; j++) {
             if (router.id != 0 && c->routers[j].id == router.id)
                 config_fail(id, "expected another id, router %u is there already", router.id);

@@ -28,6 +28,12 @@ void config_read_replicas(struct config_node n, struct cluster_config *c);
 void config_read_security(struct config_node n, struct cluster_config *c);
 void config_read_nodes(struct config_node n, struct cluster_config *c);
 void config_read_routers(struct config_node n, struct cluster_config *c);
+/* An IPv4 "address:port"; a bare port means loopback. "" if absent or invalid. */
+const char *config_read_metrics(struct config_node n);
+void config_read_gateways(struct config_node n, struct cluster_config *c);
+/* A list, or the name of a file that holds one. */
+void config_read_gateway_sources(struct config_node n, struct cluster_config *c);
+void config_read_source_list(struct config_node n, struct cluster_config *c);
 void config_read_timezone(struct config_node n, struct cluster_config *c);
 void config_read_strict(struct config_node n, struct cluster_config *c);
 void config_read_earliest(struct config_node n, struct cluster_config *c);

@@ -3,8 +3,11 @@
 Waits for conditions, never for time. A process that exits with an unexpected status,
 or has a sanitizer report, fails the test that stops the cluster.
 """
+import collections
 import errno
 import glob
+import hashlib
+import http.client
 import json
 import os
 import re
@@ -49,6 +52,21 @@ events:
   purchase: {fields: {amount: number}, metrics: [count, sum(amount)], keep_days: 3660}
 levels: {by: growth, steps: {silver: 1000, gold: 5000, black: 20000}}
 """
+
+# The gateways' sources by default: name -> (key, permissions) or (key, permissions, rate).
+KEY = "key-of-the-tests"
+SOURCES = {"test": (KEY, "write, read, export, watch")}
+
+
+class Answer(collections.namedtuple("Answer", "status headers body")):
+    @property
+    def json(self):
+        return json.loads(self.body)
+
+
+def source_line(name, key, may, rate=None):
+    return (f'- {{name: {name}, key_sha256: "{hashlib.sha256(key.encode()).hexdigest()}", may: [{may}]'
+            f'{f", rate: {rate}" if rate else ""}}}\n')
 
 
 def free_ports(n):
@@ -104,7 +122,10 @@ def patient(text):
 
 class Cluster:
     def __init__(self, nodes=3, shards=6, routers=1, schema=SCHEMA, limits="", folder=None, name="test", replicas=1,
-                 metrics=False, host_of=lambda key: "127.0.0.1", secure=SECURE, timezone="Asia/Shanghai"):
+                 metrics=False, host_of=lambda key: "127.0.0.1", secure=SECURE, timezone="Asia/Shanghai",
+                 gateways=0, gateway_options="", gateway_role="admin", sources=None, sections=""):
+        """`gateway_options`: more keys for each gateway, such as "limits: {body_kb: 1}". `sections`: more
+        of the cluster file."""
         self.tmp = None if folder else tempfile.TemporaryDirectory(prefix="oneid-it-")
         self.folder = folder or self.tmp.name
         ports = free_ports(2 * (nodes + routers))
@@ -119,6 +140,16 @@ class Cluster:
         lines += [self._member("node", i + 1, e) for i, e in enumerate(node_ends)]
         lines += ["routers:"]
         lines += [self._member("router", i + 1, e) for i, e in enumerate(self.router_ends)]
+        self.gateway_ports = free_ports(gateways)
+        self.sources_file = os.path.join(self.folder, "sources.yml")
+        if gateways:
+            self.metrics_ports.update((f"gateway-{i + 1}", p) for i, p in enumerate(free_ports(gateways)))
+            self.set_sources(SOURCES if sources is None else sources)
+            scheme = "https" if "tls:" in gateway_options else "http"
+            lines += ["sources: ./sources.yml", "gateways:"]
+            lines += [self._member("gateway", i + 1, f"{scheme}://127.0.0.1:{p}")[:-1] + f", {gateway_options}}}"
+                      for i, p in enumerate(self.gateway_ports)]
+        lines += [sections] if sections else []
         lines += [f"timezone: {timezone}", patient(f"{schema}\n{limits}")]
         with open(self.file, "w", encoding="utf-8") as f:
             f.write("\n".join(lines))
@@ -127,6 +158,12 @@ class Cluster:
         self.is_damaged = False  # set by the test: nodes may restart on their own
         if secure:
             self.ctl("keygen", "--all")
+            if gateways:
+                with open(os.path.join(self.folder, "keys", "allowed"), "r+", encoding="ascii") as f:
+                    text = f.read().replace(" writer gateway-", f" {gateway_role} gateway-")
+                    f.seek(0)
+                    f.truncate()
+                    f.write(text)
 
     def _member(self, kind, number, endpoint):
         metrics = self.metrics_ports.get(f"{kind}-{number}")
@@ -156,12 +193,19 @@ class Cluster:
     def start_router(self, i):
         self._start(f"router-{i}", [f"{BIN}/oneid-router", "-c", self.file, "-r", str(i)])
 
+    def start_gateway(self, i):
+        self._start(f"gateway-{i}", [f"{BIN}/oneid-gateway", "-c", self.file, "-g", str(i)])
+
     def start(self):
         for i in range(len(self.node_ports)):
             self.start_node(i + 1)
         for i in range(len(self.router_ports)):
             self.start_router(i + 1)
         self.wait_serving()
+        for i in range(len(self.gateway_ports)):
+            self.start_gateway(i + 1)
+        for i in range(len(self.gateway_ports)):
+            self.wait_gateway(i + 1)
         return self
 
     def wait_serving(self):
@@ -235,6 +279,44 @@ class Cluster:
 
     def log_tails(self):
         return "\n".join(f"--- {k}\n{self.log(k)[-1500:]}" for k in self.logs)
+
+    # --- gateways ---
+
+    def set_sources(self, sources):
+        """Replaces the file; running gateways notice within a second."""
+        with open(self.sources_file + ".new", "w", encoding="ascii") as f:
+            f.write("# sources\n" + "".join(source_line(name, *rest) for name, rest in sources.items()))
+        os.replace(self.sources_file + ".new", self.sources_file)
+
+    def url(self, gateway=1):
+        return f"http://127.0.0.1:{self.gateway_ports[gateway - 1]}"
+
+    def http(self, method, path, body=None, key=KEY, headers=None, gateway=1, port=None):
+        """One request on a new connection. A dict or list is sent as JSON. Returns an Answer."""
+        if isinstance(body, (dict, list)):
+            body = json.dumps(body, ensure_ascii=False)
+        connection = http.client.HTTPConnection("127.0.0.1", port or self.gateway_ports[gateway - 1], timeout=WAIT_S)
+        try:
+            connection.request(method, path, body.encode() if isinstance(body, str) else body,
+                               {**({"Authorization": f"Bearer {key}"} if key else {}), **(headers or {})})
+            answer = connection.getresponse()
+            return Answer(answer.status, answer.headers, answer.read())
+        finally:
+            connection.close()
+
+    def gateway_metrics(self, gateway=1):
+        """{'name{labels}': value}, up to a second old."""
+        page = self.http("GET", "/metrics", key=None, port=self.metrics_ports[f"gateway-{gateway}"]).body.decode()
+        return {k: float(v) for k, v in (line.rsplit(" ", 1) for line in page.splitlines() if line[0] != "#")}
+
+    def wait_gateway(self, i):
+        def is_healthy():
+            try:
+                return self.http("GET", "/healthz", key=None, port=self.metrics_ports[f"gateway-{i}"]).status == 200
+            except (OSError, http.client.HTTPException):
+                return False
+
+        self.wait(is_healthy, f"gateway {i} is healthy")
 
     # --- queries ---
 

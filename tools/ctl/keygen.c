@@ -227,6 +227,10 @@ static bool complete_all(const struct cluster_config *c, struct error *err)
         (void)snprintf(name, sizeof name, "router-%u", c->routers[i].id);
         ok = complete(c, t, name, "node", err);
     }
+    for (size_t i = 0; i < c->n_gateways && ok; i++) {
+        (void)snprintf(name, sizeof name, "gateway-%u", c->gateways[i].id);
+        ok = complete(c, t, name, "writer", err);
+    }
     ok = ok && complete(c, t, "admin", "admin", err);
     trust_free(t);
     return ok;

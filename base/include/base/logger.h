@@ -24,5 +24,9 @@ void log_close(struct log *log);
  * `log` may be NULL: then nothing is written. */
 void log_event(struct log *log, enum log_level level, const char *event, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+/* For frequent lines, at level info. The line waits for log_flush, log_event or a full buffer. */
+void log_event_buffered(struct log *log, const char *event, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+void log_flush(struct log *log);
 
 #endif

@@ -84,6 +84,9 @@ enum error_code cluster_config_open(const char *path, struct cluster_config **ou
 /* The same from memory; `path` is used only for messages and relative folders. */
 enum error_code cluster_config_parse(const char *path, struct bytes text,
                                      struct cluster_config **out, struct error *err);
+/* Fills `sources` from `sources_file`, if there is one. Only gateways need that file. Call it once.
+ * ERR_CONFIG, ERR_IO. */
+enum error_code cluster_config_read_sources(struct cluster_config *c, struct error *err);
 void cluster_config_close(struct cluster_config *c);
 
 #endif

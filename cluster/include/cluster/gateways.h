@@ -2,9 +2,7 @@
 #ifndef CLUSTER_GATEWAYS_H
 #define CLUSTER_GATEWAYS_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include <base/bytes.h>
 
 enum { CLUSTER_GATEWAYS_MAX = 256, CLUSTER_SOURCES_MAX = 1024 };
 
@@ -36,5 +34,13 @@ struct cluster_source {
     unsigned rights;                /* of enum source_right */
     uint32_t rate;                  /* requests and events a second at each gateway; 0: no limit */
 };
+
+enum { SOURCE_KEY_SIZE = 41, SOURCE_HASH_TEXT_SIZE = 2 * SOURCE_HASH_SIZE + 1 }; /* with the NUL */
+
+bool source_name_is_valid(const char *name);
+/* A new key of 160 random bits, and its hash, both in hex. False: no random numbers. */
+bool source_key_make(char key[SOURCE_KEY_SIZE], char hash[SOURCE_HASH_TEXT_SIZE]);
+void source_key_hash(struct bytes key, uint8_t out[SOURCE_HASH_SIZE]);
+bool source_hash_parse(const char *text, uint8_t out[SOURCE_HASH_SIZE]);
 
 #endif

@@ -29,7 +29,8 @@ void loop_timer_start(struct loop *l, struct loop_timer *t, msec_t after_ms);
 /* Accepts a timer that is not running. */
 void loop_timer_stop(struct loop *l, struct loop_timer *t);
 
-enum { LOOP_READ = 1, LOOP_WRITE = 2, LOOP_ERROR = 4 };
+/* LOOP_HANGUP: the peer has closed its side. Watch for it alone; it is reported once. */
+enum { LOOP_READ = 1, LOOP_WRITE = 2, LOOP_ERROR = 4, LOOP_HANGUP = 8 };
 typedef void (*loop_ready_cb)(void *ctx, int fd, unsigned events);
 
 /* Level-triggered. Replaces an earlier watch of `fd`. False: the system refused. */

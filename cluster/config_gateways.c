@@ -1,0 +1,153 @@
+#include "config_internal.h"
+
+#include <cluster/listen.h>
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { LISTEN_MAX = 80, FILE_NAME_MAX = 1024 };
+
+/* Splits "ADDRESS:PORT" or "[ADDRESS]:PORT". False: it is neither. */
+static bool read_address(struct config_doc *d, const char *text, struct cluster_gateway *g,
+                         bool *is_loopback)
+{
+    const char *colon = strrchr(text, ':');
+    char *host = config_doc_alloc(d, LISTEN_MAX, 1);
+    if (!host || !colon || !listen_is_port(colon + 1))
+        return false;
+    size_t len = (size_t)(colon - text), brackets = len >= 2 && text[0] == '[' && colon[-1] == ']';
+    struct in6_addr address;
+    memcpy(host, text + brackets, len - 2 * brackets);
+    if (inet_pton(brackets ? AF_INET6 : AF_INET, host, &address) != 1)
+        return false;
+    g->host = host;
+    g->port = (uint16_t)strtoul(colon + 1, NULL, 10);
+    *is_loopback = brackets ? IN6_IS_ADDR_LOOPBACK(&address) : address.s6_addr[0] == 127;
+    return true;
+}
+
+static void read_listen(struct config_node item, struct cluster_gateway *g)
+{
+    static const struct config_key TLS_KEYS[] = {{"certificate", true}, {"key", true}};
+    struct config_node listen = config_get(item, "listen"), tls = config_get(item, "tls");
+    char shown[CONFIG_SHOW_MAX];
+    bool is_loopback = false, is_allowed = config_bool(config_get(item, "allow_plain_http"), false);
+    g->listen = config_text(listen, LISTEN_MAX);
+    if (config_map(tls, TLS_KEYS, 2)) {
+        g->certificate = config_text(config_get(tls, "certificate"), FILE_NAME_MAX);
+        g->tls_key = config_text(config_get(tls, "key"), FILE_NAME_MAX);
+    }
+    if (g->listen[0] == '\0')
+        return;
+    bool is_tls = strncmp(g->listen, "https://", 8) == 0;
+    if ((!is_tls && strncmp(g->listen, "http://", 7) != 0) ||
+        !read_address(item.doc, g->listen + 7 + is_tls, g, &is_loopback))
+        config_fail(listen,
+                    "expected \"http://address:port\" or \"https://address:port\" with an "
+                    "IP address, found %s",
+                    config_show(listen, shown));
+    else if (is_tls && !config_exists(tls))
+        config_fail(listen, "expected tls: {certificate: FILE, key: FILE} for https");
+    else if (!is_tls && config_exists(tls))
+        config_fail(listen, "expected \"https://address:port\", because the gateway has tls");
+    else if (!is_tls && !is_loopback && !is_allowed)
+        config_fail(listen, "plain HTTP shows keys and personal data to the network: expected "
+                            "https, or allow_plain_http: true behind a proxy that does TLS");
+}
+
+static uint32_t read_limit(struct config_node n, const char *key, int min, int max, int fallback)
+{
+    return (uint32_t)config_int(config_get(n, key), min, max, fallback);
+}
+
+static void read_limits(struct config_node n, struct cluster_gateway *g)
+{
+    static const struct config_key KEYS[] = {
+        {"connections", false}, {"connections_per_address", false},
+        {"body_kb", false},     {"anonymous_body_kb", false},
+        {"buffer_mb", false},   {"request_seconds", false},
+        {"idle_seconds", false}};
+    config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
+    g->connections = read_limit(n, "connections", 16, 500000, 4096);
+    g->connections_per_address = read_limit(n, "connections_per_address", 1, 500000, 512);
+    g->body_kb = read_limit(n, "body_kb", 1, 65536, 4096);
+    g->anonymous_body_kb = read_limit(n, "anonymous_body_kb", 1, 65536, 512);
+    g->buffer_mb = read_limit(n, "buffer_mb", 1, 65536, 256);
+    g->request_seconds = read_limit(n, "request_seconds", 1, 3600, 20);
+    g->idle_seconds = read_limit(n, "idle_seconds", 1, 3600, 75);
+}
+
+void config_read_gateways(struct config_node n, struct cluster_config *c)
+{
+    static const struct config_key KEYS[] = {
+        {"id", true},       {"listen", true},      {"tls", false},   {"allow_plain_http", false},
+        {"metrics", false}, {"access_log", false}, {"limits", false}};
+    if (!config_list(n, "gateway", 0, CLUSTER_GATEWAYS_MAX) ||
+        !(c->gateways = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *c->gateways)))
+        return;
+    for (size_t i = 0; i < config_count(n); i++) {
+        struct config_node item = config_item(n, i), id = config_get(item, "id");
+        struct cluster_gateway *g = &c->gateways[c->n_gateways++];
+        config_map(item, KEYS, sizeof KEYS / sizeof *KEYS);
+        g->id = (uint16_t)config_int(id, 1, UINT16_MAX, 0);
+        g->metrics = config_read_metrics(config_get(item, "metrics"));
+        g->access_log = config_bool(config_get(item, "access_log"), true);
+        read_listen(item, g);
+        read_limits(config_get(item, "limits"), g);
+        for (size_t j = 0; j < i; j++) {
+            if (g->id != 0 && c->gateways[j].id == g->id)
+                config_fail(id, "expected another id, gateway %u is there already", g->id);
+        }
+    }
+}
+
+/* Errors never quote the hash: it may be a key that was pasted by mistake. */
+static void read_source(struct config_node n, struct cluster_source *s)
+{
+    static const struct config_key KEYS[] = {
+        {"name", true}, {"key_sha256", true}, {"may", true}, {"rate", false}};
+    struct config_node name = config_get(n, "name"), hash = config_get(n, "key_sha256"),
+                       may = config_get(n, "may");
+    struct bytes text;
+    bool is_plain;
+    char digits[SOURCE_HASH_TEXT_SIZE] = "";
+    config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
+    (void)snprintf(s->name, sizeof s->name, "%s", config_text(name, SOURCE_NAME_MAX));
+    if (s->name[0] && !source_name_is_valid(s->name))
+        config_fail(name, "expected a name of a-z, 0-9, - and _");
+    if (config_scalar(hash, &text, &is_plain) && text.len == sizeof digits - 1)
+        memcpy(digits, text.data, text.len);
+    if (config_exists(hash) && !source_hash_parse(digits, s->hash))
+        config_fail(hash, "expected the key's SHA-256 as 64 hex digits; see oneidctl source-key");
+    if (config_list(may, "permission", 1, SOURCE_RIGHTS)) {
+        for (size_t i = 0; i < config_count(may); i++)
+            s->rights |=
+                1U << config_choice(config_item(may, i), SOURCE_RIGHT_NAMES, SOURCE_RIGHTS, 0);
+    }
+    s->rate = read_limit(n, "rate", 1, 100000000, 0);
+}
+
+void config_read_source_list(struct config_node n, struct cluster_config *c)
+{
+    if (!config_list(n, "source", 0, CLUSTER_SOURCES_MAX) ||
+        !(c->sources = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *c->sources)))
+        return;
+    for (size_t i = 0; i < config_count(n); i++) {
+        struct cluster_source *s = &c->sources[c->n_sources++];
+        read_source(config_item(n, i), s);
+        for (size_t j = 0; j < i && config_doc_ok(n.doc); j++) {
+            if (memcmp(c->sources[j].hash, s->hash, sizeof s->hash) == 0)
+                config_fail(config_item(n, i), "expected a key of its own, %s has the same",
+                            c->sources[j].name);
+        }
+    }
+}
+
+void config_read_gateway_sources(struct config_node n, struct cluster_config *c)
+{
+    if (config_exists(n) && config_count(n) == 0 && !config_is_list(n))
+        c->sources_file = config_text(n, FILE_NAME_MAX);
+    else
+        config_read_source_list(n, c);
+}

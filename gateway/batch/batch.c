@@ -1,0 +1,350 @@
+#include <batch/batch.h>
+
+#include <base/alloc.h>
+#include <metrics/metrics.h>
+
+#include <stdlib.h>
+
+enum {
+    IN_FLIGHT_MAX = 4096,
+    SOURCE_IN_FLIGHT_MAX = 1024,
+    QUANTUM = 128,        /* pulls from one batch before the next one has its turn */
+    PULLS_PER_TURN = 512, /* before the loop serves others */
+    PATIENCE_MS = 8000    /* without progress; SDKs give up after 10 s */
+};
+
+struct batch;
+
+/* One event in flight. */
+struct flight {
+    struct batch *batch;
+    size_t position;
+    struct flight *next_free;
+};
+
+/* The batches of one source. */
+struct lane {
+    const struct cluster_source *source;
+    struct batch *first, *last; /* those that can go on */
+    size_t n_batches, in_flight;
+    struct lane *next;
+};
+
+struct batches {
+    const struct gateway *gateway;
+    struct lane *lanes; /* the next in turn first */
+    struct loop_timer pump;
+    struct flight flights[IN_FLIGHT_MAX], *free;
+    bool is_stopped;
+    uint64_t accepted, duplicates, refused, failed;
+};
+
+struct batch {
+    struct batches *all;
+    struct lane *lane;
+    struct batch *next;
+    struct exchange *x;
+    batch_pull_cb pull;
+    batch_done_cb done;
+    void *ctx;
+    struct batch_item spend; /* waits for the events before it, which may earn its points */
+    size_t pulled, in_flight;
+    msec_t deadline;
+    bool is_queued, is_exhausted;
+    struct buf refusals;
+    struct batch_outcome outcome;
+};
+
+static msec_t now_of(const struct batches *all)
+{
+    return loop_now(all->gateway->loop);
+}
+
+static void pump_soon(struct batches *all)
+{
+    if (!all->pump.place && !all->is_stopped)
+        loop_timer_start(all->gateway->loop, &all->pump, 0);
+}
+
+static void enqueue(struct batch *b)
+{
+    struct lane *l = b->lane;
+    b->is_queued = true;
+    b->next = NULL;
+    *(l->first ? &l->last->next : &l->first) = b;
+    l->last = b;
+}
+
+static struct batch *dequeue(struct lane *l)
+{
+    struct batch *b = l->first;
+    l->first = b->next;
+    b->is_queued = false;
+    return b;
+}
+
+/* --- outcomes --- */
+
+static const char *keep(struct batch *b, const char *text)
+{
+    size_t size = strlen(text) + 1;
+    return memcpy(exchange_alloc(b->x, size), text, size);
+}
+
+static void fail(struct batch *b, enum oneid_code code, const char *text)
+{
+    if (b->outcome.failure != ONEID_OK)
+        return;
+    /* A key of the gateway that is wrong for a while must not make SDKs drop their events. */
+    b->outcome.failure = oneid_is_retryable(code) ? code : ONEID_ERR_UNAVAILABLE;
+    b->outcome.failure_text = keep(b, text);
+}
+
+static void refuse(struct batch *b, struct batch_refusal r)
+{
+    if (b->outcome.refused++ >= BATCH_REFUSALS_MAX)
+        return;
+    r.reason = keep(b, r.reason ? r.reason : "");
+    r.counter = r.counter ? keep(b, r.counter) : NULL;
+    buf_put(&b->refusals, &r, sizeof r);
+}
+
+static void note_error(struct batch *b, size_t position, enum oneid_code code, const char *text,
+                       const struct oneid_outcome *o)
+{
+    struct batch_refusal r = {.position = position, .code = "invalid", .reason = text};
+    if (code == ONEID_ERR_ERASED) {
+        r.code = "erased";
+    } else if (code == ONEID_ERR_SHORT) {
+        r.code = "short";
+        r.counter = o ? o->counter : NULL;
+        r.balance = o ? o->balance : 0;
+    } else if (code != ONEID_ERR_INVALID && code != ONEID_ERR_USAGE) {
+        fail(b, code, text);
+        return;
+    }
+    refuse(b, r);
+}
+
+static int by_position(const void *a, const void *b)
+{
+    const struct batch_refusal *x = a, *y = b;
+    return (x->position > y->position) - (x->position < y->position);
+}
+
+static void finish(struct batch *b)
+{
+    struct batch_outcome *o = &b->outcome;
+    if (b->refusals.len > 0) {
+        struct batch_refusal *list = exchange_alloc(b->x, b->refusals.len);
+        memcpy(list, b->refusals.data, b->refusals.len);
+        o->n_refusals = b->refusals.len / sizeof *list;
+        qsort(list, o->n_refusals, sizeof *list, by_position);
+        o->refusals = list;
+        buf_free(&b->refusals);
+    }
+    b->all->accepted += o->accepted;
+    b->all->duplicates += o->duplicates;
+    b->all->refused += o->refused;
+    b->all->failed += o->failure != ONEID_OK;
+    b->lane->n_batches--;
+    b->done(b->ctx, b->x, o);
+}
+
+/* Queues the batch again, lets it wait for its events, or finishes it. */
+static void move_on(struct batch *b)
+{
+    if (b->is_queued)
+        return;
+    if (b->all->is_stopped && !b->is_exhausted)
+        fail(b, ONEID_ERR_UNAVAILABLE, "the gateway is stopping");
+    if (b->is_exhausted || b->outcome.failure != ONEID_OK) {
+        if (b->in_flight == 0)
+            finish(b);
+    } else if (!b->spend.event || b->in_flight == 0) {
+        enqueue(b);
+    }
+}
+
+static void on_result(void *ctx, const struct oneid_result *r)
+{
+    struct flight *f = ctx;
+    struct batch *b = f->batch;
+    struct batches *all = b->all;
+    const struct oneid_outcome *o = oneid_result_outcome(r);
+    if (oneid_result_code(r) == ONEID_OK) {
+        ++*(o->duplicate ? &b->outcome.duplicates : &b->outcome.accepted);
+        b->outcome.ignored += o->ignored;
+    } else {
+        note_error(b, f->position, oneid_result_code(r), oneid_result_text(r), o);
+    }
+    f->next_free = all->free;
+    all->free = f;
+    b->in_flight--;
+    b->lane->in_flight--;
+    b->deadline = now_of(all) + PATIENCE_MS;
+    pump_soon(all);
+    move_on(b);
+}
+
+/* --- sending --- */
+
+static void send_event(struct batch *b, const struct batch_item *item)
+{
+    struct batches *all = b->all;
+    struct flight *f = all->free;
+    uint32_t left_ms = (uint32_t)(b->deadline - now_of(all));
+    enum oneid_code code =
+        oneid_then(oneid_ingest(all->gateway->client, item->event, left_ms), on_result, f);
+    if (code != ONEID_OK) {
+        note_error(b, item->position, code, oneid_error_text(), NULL);
+        return;
+    }
+    all->free = f->next_free;
+    *f = (struct flight){.batch = b, .position = item->position};
+    b->in_flight++;
+    b->lane->in_flight++;
+}
+
+static bool has_room(const struct batches *all, const struct lane *l)
+{
+    return all->free && l->in_flight < SOURCE_IN_FLIGHT_MAX;
+}
+
+/* False: the batch cannot go on now. */
+static bool step(struct batch *b)
+{
+    struct batch_item item = b->spend;
+    if (!item.event) {
+        b->is_exhausted = !b->pull(b->ctx, &item);
+        if (b->is_exhausted)
+            return false;
+        exchange_charge(b->x, b->pulled++ > 0); /* the request has paid for the first */
+    }
+    bool must_wait = item.event && item.event->n_spends > 0 && b->in_flight > 0;
+    b->spend = must_wait ? item : (struct batch_item){0};
+    if (!item.event)
+        refuse(b,
+               (struct batch_refusal){item.position, item.column, "invalid", item.reason, NULL, 0});
+    else if (!must_wait)
+        send_event(b, &item);
+    return !must_wait;
+}
+
+/* Gives the lane's first batch its turn. Returns its cost, at least 1. */
+static size_t serve(struct batches *all, struct lane *l)
+{
+    struct batch *b = dequeue(l);
+    size_t n = 1;
+    if (b->deadline <= now_of(all))
+        fail(b, ONEID_ERR_BUSY, "the cluster takes the source's events too slowly");
+    while (n <= QUANTUM && b->outcome.failure == ONEID_OK && has_room(all, l) && step(b))
+        n++;
+    move_on(b);
+    return n;
+}
+
+/* Finds the first lane that can go on, and moves it to the end. Frees unused lanes. */
+static struct lane *next_lane(struct batches *all)
+{
+    struct lane **at = &all->lanes, *found = NULL;
+    while (*at) {
+        struct lane *l = *at;
+        if (l->n_batches == 0) {
+            *at = l->next;
+            free(l);
+        } else if (!found && l->first && has_room(all, l)) {
+            *at = l->next;
+            found = l;
+            found->next = NULL;
+        } else {
+            at = &l->next;
+        }
+    }
+    *at = found;
+    return found;
+}
+
+static void pump(void *ctx)
+{
+    struct batches *all = ctx;
+    for (size_t n = 0; n < PULLS_PER_TURN;) {
+        struct lane *l = next_lane(all);
+        if (!l)
+            return;
+        n += serve(all, l);
+    }
+    pump_soon(all);
+}
+
+void batch_ingest(struct exchange *x, batch_pull_cb pull, batch_done_cb done, void *ctx)
+{
+    struct batches *all = exchange_module(x, &BATCH_MODULE);
+    struct lane **at = &all->lanes;
+    while (*at && (*at)->source != exchange_source(x))
+        at = &(*at)->next;
+    if (!*at) {
+        *at = zalloc_or_abort(sizeof **at);
+        (*at)->source = exchange_source(x);
+    }
+    struct batch *b = exchange_alloc(x, sizeof *b);
+    *b = (struct batch){.all = all,
+                        .lane = *at,
+                        .x = x,
+                        .pull = pull,
+                        .done = done,
+                        .ctx = ctx,
+                        .deadline = now_of(all) + PATIENCE_MS};
+    b->lane->n_batches++;
+    enqueue(b);
+    pump_soon(all);
+}
+
+/* --- the module --- */
+
+static enum error_code start(const struct gateway *g, void **state, struct error *err)
+{
+    struct batches *all = zalloc_or_abort(sizeof *all);
+    (void)err;
+    all->gateway = g;
+    all->pump = (struct loop_timer){.fire = pump, .ctx = all};
+    for (size_t i = 0; i < IN_FLIGHT_MAX; i++) {
+        all->flights[i].next_free = all->free;
+        all->free = &all->flights[i];
+    }
+    *state = all;
+    return ERR_OK;
+}
+
+static void put_metrics(void *state, struct buf *out)
+{
+    static const char EVENTS[] = "oneid_gateway_events_total",
+                      FAILED[] = "oneid_gateway_batches_failed_total";
+    const struct batches *all = state;
+    metrics_family(out, EVENTS, METRIC_COUNTER, "Events by outcome.");
+    metrics_value(out, EVENTS, "outcome=\"accepted\"", all->accepted);
+    metrics_value(out, EVENTS, "outcome=\"duplicate\"", all->duplicates);
+    metrics_value(out, EVENTS, "outcome=\"refused\"", all->refused);
+    metrics_family(out, FAILED, METRIC_COUNTER, "Batches that their clients must send again.");
+    metrics_value(out, FAILED, "", all->failed);
+}
+
+static void stop(void *state)
+{
+    struct batches *all = state;
+    all->is_stopped = true;
+    loop_timer_stop(all->gateway->loop, &all->pump);
+    for (struct lane *l = all->lanes; l; l = l->next) {
+        while (l->first)
+            move_on(dequeue(l));
+    }
+}
+
+static void close_all(void *state)
+{
+    (void)next_lane(state);
+    free(state);
+}
+
+const struct module BATCH_MODULE = {
+    .start = start, .metrics = put_metrics, .stop = stop, .close = close_all};

@@ -1,0 +1,35 @@
+/* The HTTP server of a gateway, for the code that runs the process. Handlers need exchange.h only.
+ */
+#ifndef HTTP_SERVER_H
+#define HTTP_SERVER_H
+
+#include <http/exchange.h>
+
+/* All that a gateway serves. */
+struct service {
+    const struct route *routes;
+    size_t n_routes;
+    const struct module *const *modules;
+    size_t n_modules;
+};
+
+struct server;
+
+/* Listens. Borrows its arguments; `states` has one entry for each module. */
+enum error_code server_open(const struct gateway *g, const struct service *service,
+                            void *const *states, struct server **out, struct error *err);
+/* Copies the list. Streams of a key that has lost its right are cut. */
+void server_set_sources(struct server *s, const struct cluster_source *sources, size_t n);
+/* Call it after each turn of the loop. True: there is more to do, so the loop must not sleep. */
+bool server_work(struct server *s);
+void server_metrics(const struct server *s, struct buf *out);
+
+/* Stops listening, and closes idle connections and streams. Other requests go on. */
+void server_drain(struct server *s);
+size_t server_connections(const struct server *s);
+/* Closes all connections. The handlers learn it in the loop's next turn. */
+void server_cut(struct server *s);
+/* Call it after server_cut, once all exchanges have ended. Accepts NULL. */
+void server_close(struct server *s);
+
+#endif

@@ -1,0 +1,203 @@
+/* Starts, drives and stops libmicrohttpd. */
+#include "shell.h"
+
+#include <base/alloc.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    CONNECTION_MEMORY = 32 * 1024, /* bounds a request's head */
+    SPARE_CONNECTIONS = 64,        /* for newcomers, until those that they displace are closed */
+    PEM_MAX = 256 * 1024
+};
+
+static enum error_code read_pem(const char *path, bool is_secret, struct buf *out,
+                                struct error *err)
+{
+    struct stat st;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n =
+        fd < 0 || fstat(fd, &st) != 0 ? -1 : read(fd, buf_reserve(out, PEM_MAX), PEM_MAX - 1);
+    int sys = errno;
+    if (fd >= 0)
+        (void)close(fd);
+    if (n < 0)
+        return error_set_sys(err, ERR_IO, sys, "%s", path);
+    out->data[n] = '\0';
+    if (is_secret && st.st_mode & S_IRWXO)
+        return error_set(err, ERR_CONFIG, "%s: every user may read it; run chmod o= on it", path);
+    return ERR_OK;
+}
+
+static enum error_code open_socket(const struct cluster_gateway *g, int *out, struct error *err)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+                                   .ai_socktype = SOCK_STREAM};
+    struct addrinfo *at = NULL;
+    char port[8];
+    int yes = 1;
+    (void)snprintf(port, sizeof port, "%u", g->port);
+    if (getaddrinfo(g->host, port, &hints, &at) != 0)
+        return error_set(err, ERR_CONFIG, "%s: not an address", g->listen);
+    int fd = socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    bool ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
+              bind(fd, at->ai_addr, at->ai_addrlen) == 0 && listen(fd, SOMAXCONN) == 0;
+    int sys = errno;
+    freeaddrinfo(at);
+    *out = fd;
+    if (ok)
+        return ERR_OK;
+    if (fd >= 0)
+        (void)close(fd);
+    return error_set_sys(err, ERR_IO, sys, "cannot listen on %s", g->listen);
+}
+
+static void on_ready(void *ctx, int fd, unsigned events)
+{
+    struct server *s = ctx;
+    (void)fd;
+    (void)events;
+    s->has_work = true;
+}
+
+/* libmicrohttpd logs nothing, because its messages quote URLs. */
+static enum error_code start_daemon(struct server *s, struct error *err)
+{
+    static char versions[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
+    const struct cluster_gateway *g = s->limits;
+    struct MHD_OptionItem tls[] = {{MHD_OPTION_HTTPS_MEM_CERT, 0, s->certificate.data},
+                                   {MHD_OPTION_HTTPS_MEM_KEY, 0, s->tls_key.data},
+                                   {MHD_OPTION_HTTPS_PRIORITIES, 0, versions},
+                                   {MHD_OPTION_END, 0, NULL}};
+    int fd = -1;
+    enum error_code rc = open_socket(g, &fd, err);
+    if (rc != ERR_OK)
+        return rc;
+    unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
+                     (g->certificate ? MHD_USE_TLS : 0U) |
+                     (strchr(g->host, ':') ? MHD_USE_IPv6 : 0U);
+    /* clang-format off */
+    s->daemon = MHD_start_daemon(flags, 0, NULL, NULL, request_on_data, s,
+        MHD_OPTION_LISTEN_SOCKET, fd,
+        MHD_OPTION_CONNECTION_LIMIT, (unsigned)(g->connections + SPARE_CONNECTIONS),
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_MEMORY,
+        MHD_OPTION_NOTIFY_CONNECTION, connection_on_change, s,
+        MHD_OPTION_URI_LOG_CALLBACK, request_on_target, s,
+        MHD_OPTION_NOTIFY_COMPLETED, request_on_end, s,
+        MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1,
+        MHD_OPTION_ARRAY, g->certificate ? tls : tls + 3,
+        MHD_OPTION_END);
+    /* clang-format on */
+    if (!s->daemon && g->certificate)
+        return error_set(err, ERR_CONFIG, "%s and %s: expected a PEM certificate and its key",
+                         g->certificate, g->tls_key);
+    if (!s->daemon)
+        return error_set(err, ERR_IO, "cannot serve HTTP on %s", g->listen);
+    s->daemon_fd = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    if (!loop_watch(s->gateway->loop, s->daemon_fd, LOOP_READ, on_ready, s))
+        return error_set_sys(err, ERR_IO, errno, "epoll");
+    return ERR_OK;
+}
+
+enum error_code server_open(const struct gateway *g, const struct service *service,
+                            void *const *states, struct server **out, struct error *err)
+{
+    struct server *s = zalloc_or_abort(sizeof *s);
+    s->gateway = g;
+    s->limits = g->self;
+    s->service = service;
+    s->states = states;
+    s->daemon_fd = -1;
+    s->has_work = true;
+    s->tallies = zalloc_or_abort((service->n_routes + 1) * sizeof *s->tallies);
+    enum error_code rc = ERR_OK;
+    if (getrandom(&s->seed, sizeof s->seed, 0) < 0)
+        rc = error_set_sys(err, ERR_IO, errno, "random numbers");
+    if (rc == ERR_OK && g->self->certificate)
+        rc = read_pem(g->self->certificate, false, &s->certificate, err);
+    if (rc == ERR_OK && g->self->certificate)
+        rc = read_pem(g->self->tls_key, true, &s->tls_key, err);
+    if (rc == ERR_OK)
+        rc = start_daemon(s, err);
+    if (rc != ERR_OK)
+        server_close(s);
+    *out = rc == ERR_OK ? s : NULL;
+    return rc;
+}
+
+static bool has_lost_right(const struct connection *c)
+{
+    const struct exchange *x = c->exchange;
+    return x && x->source && !x->refusal.status && x->route->needs & ~x->source->config.rights;
+}
+
+void server_set_sources(struct server *s, const struct cluster_source *sources, size_t n)
+{
+    sources_set(&s->sources, sources, n);
+    connections_cut_if(s, has_lost_right, CUT_REVOKED);
+}
+
+bool server_work(struct server *s)
+{
+    MHD_UNSIGNED_LONG_LONG due_ms;
+    if (!s->has_work)
+        return false;
+    size_t before = server_connections(s);
+    s->has_work = false;
+    (void)MHD_run(s->daemon);
+    /* After a close, libmicrohttpd needs a turn to listen again if it was at its limit. */
+    s->has_work |= server_connections(s) < before ||
+                   (MHD_get_timeout(s->daemon, &due_ms) == MHD_YES && due_ms == 0);
+    return s->has_work;
+}
+
+static bool can_go_at_once(const struct connection *c)
+{
+    return !c->exchange || (c->exchange->is_stream && c->exchange->stage != STAGE_ENDED);
+}
+
+void server_drain(struct server *s)
+{
+    s->is_draining = true;
+    MHD_socket fd = MHD_quiesce_daemon(s->daemon);
+    if (fd != MHD_INVALID_SOCKET)
+        (void)close(fd);
+    connections_cut_if(s, can_go_at_once, CUT_STOPPING);
+}
+
+size_t server_connections(const struct server *s)
+{
+    return s->n_connections + s->n_cut;
+}
+
+static bool always(const struct connection *c)
+{
+    (void)c;
+    return true;
+}
+
+void server_cut(struct server *s)
+{
+    connections_cut_if(s, always, CUT_STOPPING);
+    (void)server_work(s);
+}
+
+void server_close(struct server *s)
+{
+    if (!s)
+        return;
+    loop_unwatch(s->gateway->loop, s->daemon_fd);
+    if (s->daemon)
+        MHD_stop_daemon(s->daemon);
+    sources_close(&s->sources);
+    buf_free(&s->certificate);
+    buf_free(&s->tls_key);
+    free(s->tallies);
+    free(s);
+}

@@ -1,0 +1,155 @@
+/* The state that the files of the HTTP shell share.
+ *
+ * An exchange has two owners: its connection, until libmicrohttpd completes the request, and its
+ * handler, until it ends the exchange. The later one frees it. A connection is suspended while it
+ * waits for the handler. */
+#ifndef HTTP_SHELL_H
+#define HTTP_SHELL_H
+
+#include "sources.h"
+#include "target.h"
+
+#include <http/server.h>
+#include <metrics/metrics.h>
+
+#include <microhttpd.h>
+
+/* Addresses are hashed into a fixed number of groups, with a secret seed. */
+enum { ADDRESS_GROUPS = 4096 };
+
+/* Connections, the least recently active first. */
+struct queue {
+    struct connection *first, *last;
+    size_t n;
+};
+
+struct address {
+    struct queue strangers, known; /* before and after a valid key */
+    size_t held;                   /* bytes of exchanges without a source */
+};
+
+enum cut_reason {
+    CUT_SLOW,
+    CUT_IDLE,
+    CUT_CROWDED,
+    CUT_REVOKED,
+    CUT_STOPPING,
+    CUT_LEFT,
+    CUT_REASONS
+};
+
+struct connection {
+    struct server *server;
+    struct MHD_Connection *mhd;
+    int fd;
+    struct address *address;
+    struct queue *queue; /* NULL: it has been cut */
+    struct connection *previous, *next;
+    msec_t active_at;
+    struct loop_timer deadline;
+    struct buf target; /* of the request that is arriving, as it was sent */
+    struct exchange *exchange;
+    bool is_suspended, has_hung_up, has_served;
+};
+
+enum { STATUS_CLASSES = 6 }; /* no answer, then 1xx to 5xx */
+struct route_tally {
+    uint64_t answers[STATUS_CLASSES];
+    struct latency latency;
+};
+
+struct server {
+    const struct gateway *gateway;
+    const struct cluster_gateway *limits;
+    const struct service *service;
+    void *const *states;
+    struct MHD_Daemon *daemon;
+    int daemon_fd;
+    struct buf certificate, tls_key;
+    bool has_work, is_draining;
+    struct sources sources;
+    uint64_t seed;
+    size_t n_connections, n_cut; /* open; cut, but not closed yet */
+    size_t held, held_by_strangers;
+    uint64_t cuts[CUT_REASONS];
+    struct route_tally *tallies; /* by route; the last one is for requests without a route */
+    struct address addresses[ADDRESS_GROUPS];
+};
+
+/* The shell's own answer. It waits for the end of the body, or the client might not read it. */
+struct refusal {
+    unsigned status; /* 0: none */
+    const char *code, *text;
+};
+
+enum stage { STAGE_ARRIVING, STAGE_HANDLING, STAGE_ENDED };
+
+struct callback {
+    void (*run)(void *ctx);
+    void *ctx;
+};
+
+struct exchange {
+    struct server *server;
+    struct connection *connection; /* NULL: it has let go */
+    struct address *address;
+    struct arena arena;
+    enum stage stage;
+    usec_t began_us;
+    /* the request */
+    const struct route *route; /* NULL: none fits */
+    struct source *source;
+    const char *raw_query;
+    struct pairs headers, params, query;
+    struct buf body;
+    size_t received, held;
+    struct refusal refusal;
+    bool is_preflight;
+    /* the answer */
+    unsigned status, retry_seconds;
+    const char *type, *code;
+    struct buf out, out_headers; /* the latter: name, NUL, value, NUL, ... */
+    FILE *file;
+    size_t out_at, sent; /* `out` is sent up to out_at; all bytes sent */
+    bool is_stream, is_queued, is_aborted, is_gone;
+    struct callback gone, drained;
+    struct loop_timer notice; /* runs these two from the loop */
+};
+
+/* --- connection.c --- */
+void connection_on_change(void *server, struct MHD_Connection *mhd, void **state,
+                          enum MHD_ConnectionNotificationCode change);
+struct connection *connection_of(struct MHD_Connection *mhd);
+/* Notes activity, and sets the deadline; 0: none. */
+void connection_touch(struct connection *c, uint32_t seconds);
+void connection_trust(struct connection *c);
+void connection_suspend(struct connection *c);
+void connection_resume(struct connection *c);
+void connection_cut(struct connection *c, enum cut_reason reason);
+void connections_cut_if(struct server *s, bool (*test)(const struct connection *c),
+                        enum cut_reason reason);
+
+/* --- request.c: the callbacks of libmicrohttpd --- */
+void *request_on_target(void *server, const char *target, struct MHD_Connection *mhd);
+enum MHD_Result request_on_data(void *server, struct MHD_Connection *mhd, const char *path,
+                                const char *method, const char *version, const char *data,
+                                size_t *len, void **state);
+void request_on_end(void *server, struct MHD_Connection *mhd, void **state,
+                    enum MHD_RequestTerminationCode why);
+/* Books the exchange's buffers against the shares of memory. */
+void request_account(struct exchange *x);
+/* Its connection lets go of the exchange. */
+void request_detach(struct connection *c);
+void request_free(struct exchange *x);
+
+/* --- answer.c --- */
+/* Gives the answer to libmicrohttpd, or suspends the connection until there is one. */
+enum MHD_Result answer_queue(struct exchange *x);
+void answer_on_notice(void *exchange);
+void answer_mark_gone(struct exchange *x);
+
+/* --- tally.c --- */
+/* Counts and logs an exchange that is over. */
+void tally_exchange(const struct exchange *x);
+
+#endif

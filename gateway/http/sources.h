@@ -1,0 +1,33 @@
+/* The sources that a gateway knows, and what each one uses at the moment. */
+#ifndef HTTP_SOURCES_H
+#define HTTP_SOURCES_H
+
+#include <base/bytes.h>
+#include <base/clock.h>
+#include <cluster/gateways.h>
+
+/* One key. It lives until sources_close; a key that has left the list has no rights. */
+struct source {
+    struct cluster_source config;
+    int64_t credit; /* thousandths of a unit of its rate; a batch may overdraw it */
+    msec_t credited_at;
+    size_t held, open; /* bytes and exchanges */
+    uint64_t requests, throttled;
+};
+
+/* Zero it to start. */
+struct sources {
+    struct buf all; /* struct source *, by hash */
+};
+
+void sources_set(struct sources *s, const struct cluster_source *list, size_t n);
+void sources_close(struct sources *s);
+/* NULL: the key is not on the list. */
+struct source *sources_find(const struct sources *s, struct bytes key);
+void sources_metrics(const struct sources *s, struct buf *out);
+
+/* The seconds until the source's rate allows a request; 0: now. */
+unsigned source_wait_seconds(struct source *s, msec_t now);
+void source_charge(struct source *s, size_t units);
+
+#endif

@@ -1,0 +1,127 @@
+#include <lines/lines.h>
+
+#include <batch/batch.h>
+#include <formats/emit.h>
+#include <formats/event_line.h>
+
+enum { LINE_MAX_BYTES = 32 * 1024 };
+
+struct lines {
+    struct bytes rest;
+    size_t number; /* of the last line taken */
+    bool is_one;   /* the body is one object, spread over several lines */
+    struct event_line *reader;
+    struct complaint complaint;
+};
+
+static bool is_space(uint8_t c)
+{
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+static struct bytes skip(struct bytes b, size_t n)
+{
+    return bytes_of(b.data + n, b.len - n);
+}
+
+static struct bytes skip_space(struct bytes b)
+{
+    size_t n = 0;
+    while (n < b.len && is_space(b.data[n]))
+        n++;
+    return skip(b, n);
+}
+
+static struct bytes take_line(struct lines *l)
+{
+    const uint8_t *end = l->is_one ? NULL : memchr(l->rest.data, '\n', l->rest.len);
+    struct bytes line = bytes_of(l->rest.data, end ? (size_t)(end - l->rest.data) : l->rest.len);
+    l->rest = skip(l->rest, line.len + (end != NULL));
+    l->number++;
+    return line;
+}
+
+static bool pull(void *ctx, struct batch_item *item)
+{
+    struct lines *l = ctx;
+    struct bytes line;
+    do {
+        if (l->rest.len == 0)
+            return false;
+        line = take_line(l);
+    } while (skip_space(line).len == 0);
+    item->position = l->number;
+    if (line.len > LINE_MAX_BYTES) {
+        item->reason = "the line has more than 32 KiB";
+        return true;
+    }
+    item->event = event_line_read(l->reader, line, &l->complaint);
+    if (!item->event) {
+        item->reason = l->complaint.reason;
+        item->column = l->complaint.column;
+    }
+    return true;
+}
+
+static void emit_refusal(struct emit *e, const struct batch_refusal *r)
+{
+    emit_object(e, NULL);
+    emit_unsigned(e, "line", r->position);
+    if (r->column)
+        emit_unsigned(e, "column", r->column);
+    emit_string(e, "code", r->code);
+    emit_string(e, "reason", r->reason);
+    if (r->counter) {
+        emit_string(e, "counter", r->counter);
+        emit_integer(e, "balance", r->balance);
+    }
+    emit_end(e);
+}
+
+static void done(void *ctx, struct exchange *x, const struct batch_outcome *o)
+{
+    struct lines *l = ctx;
+    event_line_free(l->reader);
+    if (o->failure != ONEID_OK) {
+        exchange_fail_call(x, o->failure, o->failure_text);
+        return;
+    }
+    struct emit e;
+    emit_init(&e, exchange_out(x));
+    emit_object(&e, NULL);
+    emit_unsigned(&e, "accepted", o->accepted);
+    emit_unsigned(&e, "duplicates", o->duplicates);
+    emit_unsigned(&e, "refused", o->refused);
+    emit_unsigned(&e, "ignored", o->ignored);
+    emit_array(&e, "refusals");
+    for (size_t i = 0; i < o->n_refusals; i++)
+        emit_refusal(&e, &o->refusals[i]);
+    emit_end(&e);
+    emit_end(&e);
+    exchange_send(x, 200, EXCHANGE_JSON);
+}
+
+/* Pretty-printers put the first brace on a line of its own. */
+static bool is_pretty(struct bytes text)
+{
+    return text.len > 1 && text.data[0] == '{' && (text.data[1] == '\n' || text.data[1] == '\r');
+}
+
+void lines_post(struct exchange *x)
+{
+    struct bytes body = exchange_body(x);
+    if (body.len >= 3 && memcmp(body.data, "\xEF\xBB\xBF", 3) == 0)
+        body = skip(body, 3);
+    struct bytes text = skip_space(body);
+    if (text.len == 0 || text.data[0] == '[') {
+        exchange_fail(x, 400, "invalid", "expected one JSON object on each line, found %s",
+                      text.len ? "an array" : "an empty body");
+        return;
+    }
+    struct lines *l = exchange_alloc(x, sizeof *l);
+    *l = (struct lines){.rest = body, .is_one = is_pretty(text), .reader = event_line_new()};
+    if (l->reader)
+        batch_ingest(x, pull, done, l);
+    else
+        exchange_fail_call(x, ONEID_ERR_NOMEM, NULL);
+}

@@ -1,0 +1,1 @@
+oneid_layer(gateway_loop HEADERS include/loop/loop.h SOURCES loop.c USES oneid_base)

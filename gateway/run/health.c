@@ -1,0 +1,89 @@
+/* A gateway is healthy while a router answers it. One missing shard must not take all gateways out
+ * of a load balancer, so it asks for the router's own copy of the map. */
+#include "health.h"
+
+#include <base/alloc.h>
+#include <metrics/metrics.h>
+#include <oneid/admin.h>
+
+#include <stdlib.h>
+
+enum { GOOD_EVERY_MS = 1000, BAD_EVERY_MS = 100, DEADLINE_MS = 5000 };
+
+struct health {
+    const struct gateway *gateway;
+    struct loop_timer timer;
+    atomic_bool is_good;
+    bool is_known, is_stopped;
+    bool pings; /* a restricted key may not read the map */
+};
+
+static void on_answer(void *ctx, const struct oneid_result *r)
+{
+    struct health *h = ctx;
+    bool is_good = oneid_result_code(r) == ONEID_OK;
+    if (h->is_stopped)
+        return;
+    if (oneid_result_code(r) == ONEID_ERR_DENIED && !h->pings) {
+        h->pings = true;
+    } else if (!h->is_known || is_good != h->is_good) {
+        log_event(h->gateway->log, is_good ? LOG_LEVEL_INFO : LOG_LEVEL_WARN,
+                  is_good ? "cluster_reached" : "cluster_unreachable", "text=\"%s\"",
+                  oneid_result_text(r));
+        h->is_known = true;
+        h->is_good = is_good;
+    }
+    loop_timer_start(h->gateway->loop, &h->timer,
+                     is_good || h->pings ? GOOD_EVERY_MS : BAD_EVERY_MS);
+}
+
+static void ask(void *ctx)
+{
+    struct health *h = ctx;
+    struct oneid_client *c = h->gateway->client;
+    if (oneid_then(h->pings ? oneid_ping(c, DEADLINE_MS) : oneid_nodes(c, true, DEADLINE_MS),
+                   on_answer, h) != ONEID_OK)
+        loop_timer_start(h->gateway->loop, &h->timer, GOOD_EVERY_MS);
+}
+
+bool health_is_good(const void *state)
+{
+    return ((const struct health *)state)->is_good;
+}
+
+void health_get(struct exchange *x)
+{
+    if (!health_is_good(exchange_module(x, &HEALTH_MODULE))) {
+        exchange_fail(x, 503, "unavailable", "no router answers; see the gateway's log");
+        return;
+    }
+    exchange_write(x, bytes_of_str("{\"status\":\"ok\"}\n"));
+    exchange_send(x, 200, EXCHANGE_JSON);
+}
+
+static enum error_code start(const struct gateway *g, void **state, struct error *err)
+{
+    struct health *h = zalloc_or_abort(sizeof *h);
+    (void)err;
+    h->gateway = g;
+    h->timer = (struct loop_timer){.fire = ask, .ctx = h};
+    loop_timer_start(g->loop, &h->timer, 0);
+    *state = h;
+    return ERR_OK;
+}
+
+static void put_metrics(void *state, struct buf *out)
+{
+    metrics_family(out, "oneid_gateway_healthy", METRIC_GAUGE, "1: a router answers.");
+    metrics_value(out, "oneid_gateway_healthy", "", health_is_good(state));
+}
+
+static void stop(void *state)
+{
+    struct health *h = state;
+    h->is_stopped = true;
+    loop_timer_stop(h->gateway->loop, &h->timer);
+}
+
+const struct module HEALTH_MODULE = {
+    .start = start, .metrics = put_metrics, .stop = stop, .close = free};

@@ -1,0 +1,20 @@
+/* Notices changes of the cluster file and of its file of sources. */
+#ifndef RUN_RELOAD_H
+#define RUN_RELOAD_H
+
+#include <cluster/config.h>
+
+struct reload {
+    const char *path;
+    char *sources_file;    /* NULL: none */
+    uint64_t loaded, seen; /* digests of the files' times and sizes */
+};
+
+/* Reads both files. Free the result with cluster_config_close. */
+enum error_code reload_read(struct reload *r, struct cluster_config **out, struct error *err);
+/* True: the files have changed, but not since the last call. So a file is not read while an editor
+ * writes it. */
+bool reload_is_due(struct reload *r);
+void reload_close(struct reload *r);
+
+#endif

@@ -1,0 +1,290 @@
+#include "health.h"
+#include "reload.h"
+
+#include <base/alloc.h>
+#include <metrics/http.h>
+#include <metrics/metrics.h>
+
+#include <errno.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+enum {
+    TICK_MS = 250,
+    TICKS_PER_PAGE = 4,
+    DRAIN_MS = 10000,
+    CALLS_BESIDE_CONNECTIONS = 32768, /* batches and background modules */
+    PATH_SIZE = 4096
+};
+
+struct run {
+    struct gateway g;
+    const struct service *service;
+    void **states;
+    size_t n_started;
+    struct server *server;
+    struct reload reload;
+    bool is_list_stale;
+    struct loop_timer tick;
+    unsigned ticks;
+    int signals, client_fd;
+    msec_t stop_by; /* 0: it serves */
+    struct http_server *metrics;
+    pthread_mutex_t page_mutex; /* the metrics port has its own thread */
+    struct buf page;
+};
+
+/* --- metrics --- */
+
+static void write_page(struct run *r)
+{
+    static const char STALE[] = "oneid_gateway_sources_stale";
+    struct buf page = {0};
+    server_metrics(r->server, &page);
+    metrics_family(&page, STALE, METRIC_GAUGE, "1: the file is broken, and the old list applies.");
+    metrics_value(&page, STALE, "", r->is_list_stale);
+    for (size_t i = 0; i < r->n_started; i++) {
+        if (r->service->modules[i]->metrics)
+            r->service->modules[i]->metrics(r->states[i], &page);
+    }
+    (void)pthread_mutex_lock(&r->page_mutex);
+    buf_free(&r->page);
+    r->page = page;
+    (void)pthread_mutex_unlock(&r->page_mutex);
+}
+
+static void copy_page(void *ctx, struct buf *out)
+{
+    struct run *r = ctx;
+    (void)pthread_mutex_lock(&r->page_mutex);
+    buf_put(out, r->page.data, r->page.len);
+    (void)pthread_mutex_unlock(&r->page_mutex);
+}
+
+static bool is_serving(void *ctx, struct buf *out)
+{
+    static const char REASON[] = "no router answers";
+    const struct run *r = ctx;
+    for (size_t i = 0; i < r->n_started; i++) {
+        if (r->service->modules[i] == &HEALTH_MODULE && health_is_good(r->states[i]))
+            return true;
+    }
+    buf_put(out, REASON, sizeof REASON - 1);
+    return false;
+}
+
+/* --- while it serves --- */
+
+static void reload(struct run *r)
+{
+    struct cluster_config *c = NULL;
+    struct error err;
+    r->is_list_stale = reload_read(&r->reload, &c, &err) != ERR_OK;
+    if (r->is_list_stale) {
+        log_event(r->g.log, LOG_LEVEL_ERROR, "reload_failed", "text=\"%s\"", err.msg);
+        return;
+    }
+    server_set_sources(r->server, c->sources, c->n_sources);
+    for (size_t i = 0; i < r->n_started; i++) {
+        if (r->service->modules[i]->reload)
+            r->service->modules[i]->reload(r->states[i], c);
+    }
+    log_event(r->g.log, LOG_LEVEL_INFO, "reloaded", "sources=%zu", c->n_sources);
+    cluster_config_close(c);
+}
+
+static void on_tick(void *ctx)
+{
+    struct run *r = ctx;
+    if (reload_is_due(&r->reload))
+        reload(r);
+    if (r->metrics && ++r->ticks % TICKS_PER_PAGE == 0)
+        write_page(r);
+    log_flush(r->g.log);
+    loop_timer_start(r->g.loop, &r->tick, TICK_MS);
+}
+
+static void on_signal(void *ctx, int fd, unsigned events)
+{
+    struct run *r = ctx;
+    struct signalfd_siginfo info;
+    struct error err;
+    (void)events;
+    if (read(fd, &info, sizeof info) != (ssize_t)sizeof info)
+        return;
+    if (info.ssi_signo == SIGHUP) {
+        if (log_reopen(r->g.log, &err) != ERR_OK)
+            log_event(r->g.log, LOG_LEVEL_ERROR, "log_reopen_failed", "text=\"%s\"", err.msg);
+        else
+            log_event(r->g.log, LOG_LEVEL_INFO, "log_reopened", "signal=%d", SIGHUP);
+    } else if (!r->stop_by) {
+        r->stop_by = loop_now(r->g.loop) + DRAIN_MS;
+        server_drain(r->server);
+        log_event(r->g.log, LOG_LEVEL_INFO, "stopping", "signal=%u", info.ssi_signo);
+    }
+}
+
+static void on_client_ready(void *ctx, int fd, unsigned events)
+{
+    (void)fd;
+    (void)events;
+    (void)oneid_poll(ctx, 0);
+}
+
+static void serve(struct run *r)
+{
+    while (!r->stop_by || (server_connections(r->server) > 0 && loop_now(r->g.loop) < r->stop_by)) {
+        if (oneid_next_timeout_ms(r->g.client) == 0)
+            (void)oneid_poll(r->g.client, 0);
+        bool has_work = server_work(r->server);
+        loop_turn(r->g.loop, has_work ? 0 : oneid_next_timeout_ms(r->g.client));
+    }
+    server_cut(r->server);
+    loop_turn(r->g.loop, 0);
+}
+
+/* --- starting and stopping --- */
+
+static void on_client_log(void *ctx, enum oneid_log_level level, const char *line)
+{
+    log_event(ctx, level == ONEID_LOG_INFO ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, "client", "%s", line);
+}
+
+/* Gateways begin with different routers. */
+static enum error_code open_client(struct run *r, struct error *err)
+{
+    const struct cluster_config *c = r->g.config;
+    const char *routers[CLUSTER_ROUTERS_MAX], *server_keys[CLUSTER_ROUTERS_MAX];
+    char names[CLUSTER_ROUTERS_MAX][16], key_file[PATH_SIZE];
+    for (size_t i = 0; i < c->n_routers; i++) {
+        const struct cluster_router *router = &c->routers[(i + r->g.self->id - 1) % c->n_routers];
+        (void)snprintf(names[i], sizeof names[i], "router-%u", router->id);
+        routers[i] = router->listen;
+        server_keys[i] = names[i];
+    }
+    struct oneid_options o = {.size = sizeof o,
+                              .routers = routers,
+                              .n_routers = c->n_routers,
+                              .deadline_ms = c->deadline_ms,
+                              .max_in_flight = r->g.self->connections + CALLS_BESIDE_CONNECTIONS,
+                              .log = on_client_log,
+                              .log_ctx = r->g.log};
+    if (!c->security.plain) {
+        (void)snprintf(key_file, sizeof key_file, "%s/gateway-%u.key", c->security.keys,
+                       r->g.self->id);
+        o.key_file = key_file;
+        o.server_keys = server_keys;
+        o.trust_file = c->security.allowed;
+    }
+    if (oneid_open(&o, &r->g.client) != ONEID_OK || (r->client_fd = oneid_fd(r->g.client)) < 0)
+        return error_set(err, ERR_CONFIG, "%s", oneid_error_text());
+    if (!loop_watch(r->g.loop, r->client_fd, LOOP_READ, on_client_ready, r->g.client))
+        return error_set_sys(err, ERR_IO, errno, "epoll");
+    return ERR_OK;
+}
+
+static enum error_code watch_signals(struct run *r, struct error *err)
+{
+    sigset_t set;
+    (void)sigemptyset(&set);
+    (void)sigaddset(&set, SIGTERM);
+    (void)sigaddset(&set, SIGINT);
+    (void)sigaddset(&set, SIGHUP);
+    (void)pthread_sigmask(SIG_BLOCK, &set, NULL);
+    (void)signal(SIGPIPE, SIG_IGN);
+    r->signals = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+    if (!loop_watch(r->g.loop, r->signals, LOOP_READ, on_signal, r))
+        return error_set_sys(err, ERR_IO, errno, "signals");
+    return ERR_OK;
+}
+
+static enum error_code start_modules(struct run *r, struct error *err)
+{
+    for (; r->n_started < r->service->n_modules; r->n_started++) {
+        const struct module *m = r->service->modules[r->n_started];
+        enum error_code rc = m->start ? m->start(&r->g, &r->states[r->n_started], err) : ERR_OK;
+        if (rc != ERR_OK)
+            return rc;
+    }
+    return ERR_OK;
+}
+
+static enum error_code open_ports(struct run *r, struct error *err)
+{
+    const struct http_pages pages = {copy_page, is_serving, r};
+    struct cluster_config *c = NULL;
+    enum error_code rc = reload_read(&r->reload, &c, err);
+    if (rc != ERR_OK)
+        return rc;
+    rc = server_open(&r->g, r->service, r->states, &r->server, err);
+    if (rc == ERR_OK)
+        server_set_sources(r->server, c->sources, c->n_sources);
+    cluster_config_close(c);
+    if (rc != ERR_OK || !r->g.self->metrics[0])
+        return rc;
+    write_page(r);
+    return http_start(r->g.self->metrics, &pages, &r->metrics, err);
+}
+
+static enum error_code start(struct run *r, struct error *err)
+{
+    enum error_code rc = loop_open(&r->g.loop, err);
+    if (rc == ERR_OK)
+        rc = watch_signals(r, err);
+    if (rc == ERR_OK)
+        rc = open_client(r, err);
+    if (rc == ERR_OK)
+        rc = start_modules(r, err);
+    return rc == ERR_OK ? open_ports(r, err) : rc;
+}
+
+static void stop(struct run *r)
+{
+    http_stop(r->metrics);
+    for (size_t i = r->n_started; i-- > 0;) {
+        if (r->service->modules[i]->stop)
+            r->service->modules[i]->stop(r->states[i]);
+    }
+    (void)oneid_close(r->g.client);
+    for (size_t i = r->n_started; i-- > 0;) {
+        if (r->service->modules[i]->close)
+            r->service->modules[i]->close(r->states[i]);
+    }
+    server_close(r->server);
+    loop_close(r->g.loop);
+    if (r->signals >= 0)
+        (void)close(r->signals);
+    reload_close(&r->reload);
+    buf_free(&r->page);
+    free(r->states);
+}
+
+enum error_code run_gateway(const struct cluster_config *config, uint16_t id,
+                            const struct service *service, struct log *log, struct error *err)
+{
+    struct run r = {.g = {.config = config, .log = log},
+                    .service = service,
+                    .reload = {.path = config->path},
+                    .tick = {.fire = on_tick, .ctx = &r},
+                    .signals = -1,
+                    .page_mutex = PTHREAD_MUTEX_INITIALIZER};
+    for (size_t i = 0; i < config->n_gateways; i++) {
+        if (config->gateways[i].id == id)
+            r.g.self = &config->gateways[i];
+    }
+    if (!r.g.self)
+        return error_set(err, ERR_CONFIG, "%s has no gateway %u", config->path, id);
+    r.states = zalloc_or_abort(service->n_modules * sizeof(void *));
+    enum error_code rc = start(&r, err);
+    if (rc == ERR_OK) {
+        log_event(log, LOG_LEVEL_INFO, "serving", "pid=%ld listen=%s", (long)getpid(),
+                  r.g.self->listen);
+        loop_timer_start(r.g.loop, &r.tick, TICK_MS);
+        serve(&r);
+    }
+    stop(&r);
+    return rc;
+}
