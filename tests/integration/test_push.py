@@ -184,6 +184,7 @@ class StreamTest(PushTest):
                              ("x" * 65 + "/watch", 400)):
             self.assertEqual(self.open(path).status, status, path)
         self.assertEqual(self.open(key="wrong").status, 401)
+        self.assertEqual(c.http("HEAD", f"/v1/segments/vips/watch?key={KEY}", key=None).status, 200)
         c.events([tagged(p, "vip") for p in range(1100)])
         c.wait(lambda: self.status_of(f"vips/watch?from={old.id}") == 410, "the id is too old")
         streams = []
