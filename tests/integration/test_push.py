@@ -99,7 +99,8 @@ class Stream:
 
     def read_until(self, condition, told=None):
         """Reads whole batches."""
-        while not (self.id and condition()):
+        fields = {}
+        while not ("id" in fields and condition()):
             fields = {}
             while (line := self.answer.readline().decode()) != "\n":
                 assert line, "the stream has ended"
@@ -322,11 +323,11 @@ class WebhookTest(PushTest):
             r.mode = 200
             self.wait_delivered(1 + 250)
         finally:
-            posts = len(r.posts)
             c.processes[holder].send_signal(signal.SIGCONT)
         c.wait(lambda: "webhook_lease_lost" in c.log(holder), "the old holder notices")
         self.assertNotEqual(self.holder(), holder)
-        self.assertEqual(len(r.posts), posts)
+        self.flip(range(100, 200))
+        self.wait_delivered(1 + 500)
 
     @unittest.skipUnless(LONG and shutil.which("npm") and shutil.which("openssl"), "needs npm and openssl: tools/test all")
     def test_the_reference_library_verifies_posts_over_tls_while_the_secret_changes(self):
