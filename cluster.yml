@@ -19,6 +19,15 @@ nodes:
 routers:
   - {id: 1, listen: "tcp://127.0.0.1:7001"}
 
+# HTTP for applications (docs/gateway.md); any number. Beyond this machine, give each one TLS:
+# listen: "https://0.0.0.0:443", tls: {certificate: FILE, key: FILE}
+gateways:
+  - {id: 1, listen: "http://127.0.0.1:7080"}
+
+# The applications that may use the gateways: a list, or a file with that list. It holds only hashes
+# of keys; `oneidctl source-key` makes a line. `oneidctl keygen --all` creates a missing file.
+sources: ./keys/sources.yml
+
 # Authentication. `keys` is the folder with the secret keys of the processes that run here
 # (node-1.key, router-1.key, and admin.key for people). `allowed` (default: the file of that name in
 # the folder) lists all public keys with their roles, and is the same everywhere.

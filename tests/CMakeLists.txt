@@ -31,7 +31,7 @@ target_link_libraries(oneid_wire_oracle PUBLIC oneid_proto_generated oneid_base
                       PRIVATE oneid_warnings oneid_proto oneid_cluster)
 
 # Tests with several threads, the only ones that a thread sanitizer can say anything about: label `threads`.
-add_custom_target(threaded_tests DEPENDS oneidctl oneid-load oneid-node oneid-router)
+add_custom_target(threaded_tests DEPENDS oneidctl oneid-gateway oneid-load oneid-node oneid-router)
 
 # oneid_test(NAME test_x SOURCES test_x.c ... USES oneid_x ... [THREADS]): one cmocka program, one ctest.
 # Sources are named relative to the file that calls it.

@@ -34,7 +34,8 @@ class HardeningTest(unittest.TestCase):
     def test_no_program_dumps_its_memory(self):
         fifo = f"{self.cluster.folder}/fifo"
         os.mkfifo(fifo)
-        for program, *args in (("oneid-node", "-n", "1"), ("oneid-router", "-r", "1"), ("oneidctl", "stats"), ("oneid-load", "ingest")):
+        for program, *args in (("oneid-node", "-n", "1"), ("oneid-router", "-r", "1"), ("oneid-gateway", "-g", "1"),
+                               ("oneidctl", "stats"), ("oneid-load", "ingest")):
             # The program waits for its cluster file while we look at it.
             with self.subTest(program), subprocess.Popen([f"{BIN}/{program}", *args, "-c", fifo], stderr=subprocess.DEVNULL) as p:
                 with open(fifo, "wb"):

@@ -24,7 +24,7 @@ if(NOT ONEID_FUZZ AND NOT ONEID_COVERAGE)
         ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER} ${outsider_flags})
     set_tests_properties(test_install PROPERTIES TIMEOUT 120)
     add_test(NAME test_hardened COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_hardened.sh ${oneid_is_fortified}
-        $<TARGET_FILE:oneid-node> $<TARGET_FILE:oneid-router> $<TARGET_FILE:oneidctl> $<TARGET_FILE:oneid-load>
+        $<TARGET_FILE:oneid-node> $<TARGET_FILE:oneid-router> $<TARGET_FILE:oneid-gateway> $<TARGET_FILE:oneidctl> $<TARGET_FILE:oneid-load>
         $<TARGET_FILE:oneid>)
     set_tests_properties(test_hardened PROPERTIES TIMEOUT 60 LABELS release)
     add_test(NAME test_cluster_script COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_cluster_script.sh

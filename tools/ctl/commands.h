@@ -33,5 +33,6 @@ int run_rebalance(const struct options *o);
 int run_schema(const struct options *o);
 int run_config(const struct options *o);
 int run_keygen(const struct options *o);
+int run_source_key(const struct options *o);
 
 #endif

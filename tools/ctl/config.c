@@ -12,6 +12,8 @@ static void print_lines(const struct cluster_config *c)
         (void)printf("node %u %s\n", c->nodes[i].id, c->nodes[i].listen);
     for (size_t i = 0; i < c->n_routers; i++)
         (void)printf("router %u %s\n", c->routers[i].id, c->routers[i].listen);
+    for (size_t i = 0; i < c->n_gateways; i++)
+        (void)printf("gateway %u %s\n", c->gateways[i].id, c->gateways[i].listen);
 }
 
 static void emit_process(struct emit *e, unsigned id, const char *listen)
@@ -37,6 +39,10 @@ static void print_json(const struct cluster_config *c)
     emit_array(&e, "routers");
     for (size_t i = 0; i < c->n_routers; i++)
         emit_process(&e, c->routers[i].id, c->routers[i].listen);
+    emit_end(&e);
+    emit_array(&e, "gateways");
+    for (size_t i = 0; i < c->n_gateways; i++)
+        emit_process(&e, c->gateways[i].id, c->gateways[i].listen);
     emit_end(&e);
     emit_end(&e);
 }

@@ -168,6 +168,62 @@ static int make_named(const struct options *o)
     return rc;
 }
 
+/* --- sources of gateways --- */
+
+static bool make_source(const char *name, const char *may, char key[SOURCE_KEY_SIZE],
+                        char line[LINE_SIZE], struct error *err)
+{
+    char hash[SOURCE_HASH_TEXT_SIZE];
+    if (!source_key_make(key, hash))
+        return error_set(err, ERR_IO, "the system gives no random numbers") == ERR_OK;
+    (void)snprintf(line, LINE_SIZE, "- {name: %s, key_sha256: \"%s\", may: [%.100s]}\n", name, hash,
+                   may);
+    return true;
+}
+
+static bool are_rights(const char *list)
+{
+    for (;; list++) {
+        size_t len = strcspn(list, ","), i = 0;
+        while (i < SOURCE_RIGHTS &&
+               !bytes_equal(bytes_of(list, len), bytes_of_str(SOURCE_RIGHT_NAMES[i])))
+            i++;
+        list += len;
+        if (i == SOURCE_RIGHTS || *list == '\0')
+            return i < SOURCE_RIGHTS;
+    }
+}
+
+int run_source_key(const struct options *o)
+{
+    char key[SOURCE_KEY_SIZE], line[LINE_SIZE];
+    struct error err;
+    if (!source_name_is_valid(o->args[0]) || !are_rights(o->args[1])) {
+        complain("source-key: expected a name of a-z, 0-9, - and _, and then some of "
+                 "write,read,export,watch");
+        return EXIT_USAGE;
+    }
+    if (!make_source(o->args[0], o->args[1], key, line, &err))
+        return problem(&err);
+    (void)printf("key  %s\nline for the list of sources:\n%s", key, line);
+    return EXIT_OK;
+}
+
+/* Only a missing file is made, so a revoked source stays revoked. */
+static bool complete_sources(const struct cluster_config *c, struct error *err)
+{
+    char key[SOURCE_KEY_SIZE], line[LINE_SIZE], path[PATH_SIZE];
+    if (!c->sources_file || access(c->sources_file, F_OK) == 0)
+        return true;
+    (void)snprintf(path, sizeof path, "%s/source-local.key", c->security.keys);
+    if (!make_source("local", "write, read", key, line, err) || !append(path, key, O_TRUNC, err))
+        return false;
+    (void)printf("made    source local: %s\n", path);
+    return append(c->sources_file, "# The sources of the gateways; see docs/gateway.md.\n",
+                  O_APPEND, err) &&
+           append(c->sources_file, line, O_APPEND, err);
+}
+
 /* --- --all --- */
 
 /* Makes the line for an existing key file. */
@@ -231,7 +287,7 @@ static bool complete_all(const struct cluster_config *c, struct error *err)
         (void)snprintf(name, sizeof name, "gateway-%u", c->gateways[i].id);
         ok = complete(c, t, name, "writer", err);
     }
-    ok = ok && complete(c, t, "admin", "admin", err);
+    ok = ok && complete(c, t, "admin", "admin", err) && complete_sources(c, err);
     trust_free(t);
     return ok;
 }

@@ -73,7 +73,7 @@ static const char WATCH_HELP[] =
     "  --stop             stop recording the segment's transitions\n";
 
 static const char KEYGEN_HELP[] =
-    "  --all              the missing keys of all nodes and routers of the cluster file, and\n"
+    "  --all              the missing keys of all the processes of the cluster file, and\n"
     "                     admin.key; they are added to its list of allowed keys\n"
     "  --name NAME        one key pair, NAME.key (mode 0600), and NAME.pub;\n"
     "                     prints its line for the list of allowed keys\n"
@@ -177,6 +177,8 @@ static const struct command COMMANDS[] = {
      "The running cluster's schema: show, diff, apply", SCHEMA_HELP, run_schema},
     {"keygen", "", 0, TAKES_KEYGEN | TAKES_FIELDS | TAKES_OUT,
      "Generate keys for people, applications and processes", KEYGEN_HELP, run_keygen},
+    {"source-key", "NAME write,read,...", 2, 0,
+     "Generate a key for an application that uses a gateway", NULL, run_source_key},
     {"config", "", 0, 0, "Print the cluster file's processes and data folder, for scripts", NULL,
      run_config},
     {NULL, NULL, 0, 0, NULL, NULL, NULL},
