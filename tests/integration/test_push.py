@@ -272,6 +272,8 @@ class WebhookTest(PushTest):
         self.assertNotEqual(self.holder(), holder)
         for path, head, body in r.posts:
             self.assertEqual(head["webhook-signature"], signature(SECRET, head, body))
+        c.start_node(1)
+        c.wait(lambda: c.ctl("check", check=False).returncode == 0, "check finds nothing")
         track = json.loads(r.posts[0][2])
         self.assertEqual((track["type"], track["properties"]), ("track", {"audience_key": "vips", "vips": True}))
         self.assertEqual([(i["type"], i["id"][-11:]) for i in track["context"]["externalIds"]],
