@@ -11,15 +11,15 @@ static void test_config_refuses_mistakes_in_single_values(void **state)
         {"nodez: []\n",
          "t.yml:15:1: unknown key 'nodez', expected one of cluster, data, shards, "
          "replicas, security, nodes, "
-         "routers, timezone, strict, earliest, identities, traits, tags, events, own_message_ids, "
-         "levels, ..."},
+         "routers, gateways, sources, timezone, strict, earliest, identities, traits, tags, "
+         "events, ..."},
         {"cluster: again\ncluster: x\n",
          "t.yml:2:1: key 'cluster' is there twice, expected it once"},
         {"? [a]\n: b\n",
          "t.yml:15:3: unknown key a list, expected one of cluster, data, shards, "
          "replicas, security, nodes, "
-         "routers, timezone, strict, earliest, identities, traits, tags, events, own_message_ids, "
-         "levels, ..."},
+         "routers, gateways, sources, timezone, strict, earliest, identities, traits, tags, "
+         "events, ..."},
         {"cluster: Demo\n", "t.yml:1:10: expected a cluster name of a-z, 0-9 and -"},
         {"cluster: ''\n", "t.yml:1:10: expected text of 1 to 64 bytes, found 0"},
         {"cluster:\n", "t.yml:1:9: expected text, found nothing"},
