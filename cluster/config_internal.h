@@ -28,6 +28,12 @@ void config_read_replicas(struct config_node n, struct cluster_config *c);
 void config_read_security(struct config_node n, struct cluster_config *c);
 void config_read_nodes(struct config_node n, struct cluster_config *c);
 void config_read_routers(struct config_node n, struct cluster_config *c);
+/* An IPv4 "address:port"; a bare port means loopback. "" if absent or invalid. */
+const char *config_read_metrics(struct config_node n);
+void config_read_gateways(struct config_node n, struct cluster_config *c);
+/* A list, or the name of a file that holds one. */
+void config_read_gateway_sources(struct config_node n, struct cluster_config *c);
+void config_read_source_list(struct config_node n, struct cluster_config *c);
 void config_read_timezone(struct config_node n, struct cluster_config *c);
 void config_read_strict(struct config_node n, struct cluster_config *c);
 void config_read_earliest(struct config_node n, struct cluster_config *c);
@@ -39,6 +45,8 @@ void config_read_events(struct config_node n, struct cluster_config *c);
 void config_read_own_message_ids(struct config_node n, struct cluster_config *c);
 /* Call after reading the traits. */
 void config_read_levels(struct config_node n, struct cluster_config *c);
+/* Call after reading the identities. */
+void config_read_webhooks(struct config_node n, struct cluster_config *c);
 
 /* Appends the schema's limits, including those left at their defaults, because another release may
  * have other defaults. */

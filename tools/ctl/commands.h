@@ -23,6 +23,7 @@ int run_breakdown(const struct options *o);
 int run_export(const struct options *o);
 int run_segment(const struct options *o);
 int run_watch(const struct options *o);
+int run_webhook(const struct options *o);
 int run_refused(const struct options *o);
 int run_ignored(const struct options *o);
 int run_check(const struct options *o);
@@ -33,5 +34,6 @@ int run_rebalance(const struct options *o);
 int run_schema(const struct options *o);
 int run_config(const struct options *o);
 int run_keygen(const struct options *o);
+int run_source_key(const struct options *o);
 
 #endif

@@ -3,8 +3,10 @@
 #define CLUSTER_CONFIG_H
 
 #include <base/error.h>
+#include <cluster/gateways.h>
 #include <cluster/schema.h>
 #include <cluster/slot.h>
+#include <cluster/webhooks.h>
 
 enum {
     CLUSTER_NODES_MAX = 256,
@@ -43,6 +45,11 @@ struct cluster_config {
     size_t n_nodes;
     struct cluster_router *routers;
     size_t n_routers;
+    struct cluster_gateway *gateways;
+    size_t n_gateways;
+    struct cluster_source *sources;
+    size_t n_sources;
+    const char *sources_file; /* `sources: FILE`, made absolute; NULL: the list is in this file */
     /* Optional section `limits:`; cluster.yml lists the defaults. Limits marked (schema) affect how
      * commands are applied, so their values come from the log, not from the file. */
     uint32_t dedup_hours;        /* (schema) 72: window of a message_id by receipt time */
@@ -65,6 +72,8 @@ struct cluster_config {
     uint32_t election_ms;       /* 700: minimum election timeout */
     bool is_strict;             /* (schema) `strict:` a field that does not fit refuses its event */
     int64_t earliest_ms;        /* (schema) `earliest:` minimum event time, since 1970 UTC */
+    struct cluster_webhook *webhooks;
+    size_t n_webhooks;
     struct cluster_security security;
     struct schema schema;
     /* The schema's sections, in the form that cluster/schema_version.h describes. */
@@ -78,6 +87,9 @@ enum error_code cluster_config_open(const char *path, struct cluster_config **ou
 /* The same from memory; `path` is used only for messages and relative folders. */
 enum error_code cluster_config_parse(const char *path, struct bytes text,
                                      struct cluster_config **out, struct error *err);
+/* Fills `sources` from `sources_file`, if there is one. Only gateways need that file. Call it once.
+ * ERR_CONFIG, ERR_IO. */
+enum error_code cluster_config_read_sources(struct cluster_config *c, struct error *err);
 void cluster_config_close(struct cluster_config *c);
 
 #endif
