@@ -300,7 +300,7 @@ class WebhookTest(PushTest):
         self.flip(range(1, 601))
         r.mode = 200
         c.start_gateway(1)
-        self.assertIn("webhook restart crm start", self.wait_finding("webhook_too_old")["webhook_too_old"]["mend"])
+        self.assertIn("webhook restart crm start", self.wait_finding("webhook_too_old")["webhook_too_old"]["remedy"])
         r.told.members.clear()
         c.ctl("webhook", "restart", "crm", "start", "--yes")
         self.wait_delivered(1 + 302)
