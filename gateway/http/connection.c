@@ -6,6 +6,7 @@
 
 #include <netinet/in.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 static void dequeue(struct connection *c)
@@ -59,14 +60,20 @@ void connection_suspend(struct connection *c)
     MHD_suspend_connection(c->mhd);
 }
 
-void connection_resume(struct connection *c)
+static void resume(struct connection *c)
 {
     if (!c->is_suspended)
         return;
-    connection_touch(c, c->server->limits->idle_seconds);
     c->is_suspended = false;
     c->server->has_work = true;
     MHD_resume_connection(c->mhd);
+}
+
+void connection_resume(struct connection *c)
+{
+    if (c->is_suspended)
+        connection_touch(c, c->server->limits->idle_seconds);
+    resume(c);
 }
 
 /* libmicrohttpd sees the hang-up in its next turn, and closes the socket. */
@@ -129,6 +136,32 @@ static void on_hangup(void *ctx, int fd, unsigned events)
         connection_cut(c, CUT_LEFT);
 }
 
+static void on_handshake_data(void *ctx, int fd, unsigned events)
+{
+    struct connection *c = ctx;
+    (void)events;
+    (void)loop_watch(c->server->gateway->loop, fd, LOOP_HANGUP, on_hangup, c);
+    loop_timer_start(c->server->gateway->loop, &c->handshake, 1);
+    resume(c);
+}
+
+/* libmicrohttpd 0.9.75 spins while a TLS handshake waits for the client. So a connection is
+ * suspended between the packets that precede its first request. */
+static void pause_handshake(void *ctx)
+{
+    struct connection *c = ctx;
+    struct loop *loop = c->server->gateway->loop;
+    int unread = 0;
+    if (!c->queue || c->exchange || c->has_served || ioctl(c->fd, FIONREAD, &unread) != 0)
+        return;
+    if (unread > 0) {
+        loop_timer_start(loop, &c->handshake, 1);
+    } else if (loop_watch(loop, c->fd, LOOP_READ, on_handshake_data, c)) {
+        c->is_suspended = true;
+        MHD_suspend_connection(c->mhd);
+    }
+}
+
 /* One IPv6 subscriber has a whole /64. */
 static struct address *address_of(struct server *s, struct MHD_Connection *mhd)
 {
@@ -162,7 +195,8 @@ static struct connection *admit(struct server *s, struct MHD_Connection *mhd)
         .mhd = mhd,
         .fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
         .address = address_of(s, mhd),
-        .deadline = {.fire = on_deadline, .ctx = c}};
+        .deadline = {.fire = on_deadline, .ctx = c},
+        .handshake = {.fire = pause_handshake, .ctx = c}};
     if (c->address->strangers.n >= s->limits->connections_per_address)
         connection_cut(c->address->strangers.first, CUT_CROWDED);
     else if (s->n_connections >= s->limits->connections)
@@ -170,6 +204,8 @@ static struct connection *admit(struct server *s, struct MHD_Connection *mhd)
     s->n_connections++;
     enqueue(c, &c->address->strangers);
     connection_touch(c, s->limits->request_seconds);
+    if (s->limits->certificate)
+        loop_timer_start(s->gateway->loop, &c->handshake, 1);
     /* libmicrohttpd does not watch a suspended connection. */
     if (!loop_watch(s->gateway->loop, c->fd, LOOP_HANGUP, on_hangup, c))
         connection_cut(c, CUT_CROWDED);
@@ -187,6 +223,7 @@ static void forget(struct connection *c)
         s->n_cut--;
     }
     loop_timer_stop(s->gateway->loop, &c->deadline);
+    loop_timer_stop(s->gateway->loop, &c->handshake);
     loop_unwatch(s->gateway->loop, c->fd);
     buf_free(&c->target);
     free(c);

@@ -46,7 +46,7 @@ struct connection {
     struct queue *queue; /* NULL: it has been cut */
     struct connection *previous, *next;
     msec_t active_at;
-    struct loop_timer deadline;
+    struct loop_timer deadline, handshake;
     struct buf target; /* of the request that is arriving, as it was sent */
     struct exchange *exchange;
     bool is_suspended, has_hung_up, has_served;

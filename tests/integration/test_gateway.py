@@ -105,8 +105,15 @@ class GatewayTest(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout k -out c "
                        "-addext subjectAltName=IP:127.0.0.1".split(), cwd=folder, check=True, capture_output=True)
-        c = self.start(gateway_options=f"tls: {{certificate: {folder}/c, key: {folder}/k}}")
-        self.connect(b"\x16\x03\x01")
+        c = self.start(gateway_options=f"tls: {{certificate: {folder}/c, key: {folder}/k}}, limits: {{request_seconds: 3600}}")
+        self.connect(b"\x16\x03\x01")  # half a handshake must not keep the loop busy
+
+        def sleeps():
+            with open(f"/proc/{c.processes['gateway-1'].pid}/status", encoding="ascii") as f:
+                return int(next(line for line in f if line.startswith("voluntary_ctxt")).split()[1])
+
+        before = sleeps()
+        c.wait(lambda: sleeps() > before + 15, "the loop sleeps")
         tls = http.client.HTTPSConnection("127.0.0.1", c.gateway_ports[0], timeout=WAIT_S, context=ssl.create_default_context(cafile=f"{folder}/c"))
         self.addCleanup(tls.close)
         for counted in ("accepted", "duplicates"):
