@@ -337,7 +337,8 @@ static void test_config_refuses_what_is_not_one_yaml_document(void **state)
          "t.yml:1:1: the file is empty, expected a mapping that begins with 'cluster'"},
         {TEXT("- a\n"),
          "t.yml:1:1: expected a mapping, found a list; its keys are cluster, data, shards, "
-         "replicas, security, nodes, routers, timezone, strict, earliest, identities, traits, "
+         "replicas, security, nodes, routers, gateways, sources, timezone, strict, earliest, "
+         "identities, traits, "
          "tags, events, "
          "own_message_ids, levels, limits"},
         {TEXT("cluster: a\n---\ncluster: b\n"),
