@@ -9,3 +9,4 @@ oneid_layer(cluster
     USES oneid_base
     OWNS PkgConfig::YAML)
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_sources(oneid_cluster PRIVATE column_map.c PUBLIC FILE_SET HEADERS FILES include/cluster/column_map.h)

@@ -4,3 +4,6 @@ oneid_layer(formats
     SOURCES emit.c event_line.c
     USES oneid_client
     OWNS PkgConfig::JANSSON)
+target_sources(oneid_formats PRIVATE charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_names.c csv_time.c
+    PUBLIC FILE_SET HEADERS FILES include/formats/csv.h include/formats/csv_event.h)
+target_link_libraries(oneid_formats PUBLIC oneid_cluster)

@@ -1,10 +1,11 @@
-/* import: sends events from JSON lines, many in flight, each counted exactly once. */
+/* import: sends events from JSON lines or a table, many in flight, each counted exactly once. */
 #include "commands.h"
 #include "lines.h"
 #include "progress.h"
 #include "rejects.h"
 #include "session.h"
 #include "show.h"
+#include "table.h"
 
 #include <cluster/schema.h>
 #include <formats/event_line.h>
@@ -16,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,6 +29,9 @@ struct pending {
     uint64_t line;
     size_t n_ids;
     struct buf text; /* kept for the rejects file until the answer arrives */
+    /* The row's balances that are still to be opened (struct oneid_value); see on_profile. */
+    struct buf balances;
+    struct oneid_result *row; /* with balances: the answer to the row's event */
     struct pending *next;
 };
 
@@ -37,13 +42,17 @@ struct import {
     bool may_wait; /* a read can block: a pipe or a terminal */
     struct lines lines;
     struct event_line *reader;
+    bool is_table; /* then `table` is read, not `lines` */
+    struct table table;
+    uint64_t line; /* the last one read */
     struct rejects rejects;
     struct progress progress;
     struct pending *pool, *free_pending;
     size_t n_pending, pending_ids;
     uint64_t sent, accepted, duplicates, refused_links, ignored;
     uint64_t short_spends; /* among the rejected lines */
-    uint64_t open_line;    /* the first failed line; 0: none */
+    uint64_t balances_opened, balances_kept;
+    uint64_t open_line; /* the first failed line; 0: none */
     bool failed;
     char why[320]; /* room for a code and an error's message */
 };
@@ -99,18 +108,111 @@ static void settle(struct import *m, const struct pending *p, const struct oneid
     }
 }
 
-static void on_answer(void *ctx, const struct oneid_result *r)
+static void release(struct pending *p)
 {
-    struct pending *p = ctx;
     struct import *m = p->import;
-    settle(m, p, r);
+    oneid_result_free(p->row);
+    p->row = NULL;
     p->next = m->free_pending;
     m->free_pending = p;
     m->n_pending--;
     m->pending_ids -= p->n_ids;
 }
 
+/* --- balances ---
+ *
+ * A balance is a total, and counters only add. So it is added only if the person lacks the counter,
+ * and under one message id for all files: two rows or two imports of a person cannot both add. */
+
+static void follow(struct pending *p, struct oneid_call *call, oneid_cb cb)
+{
+    enum oneid_code rc = oneid_then(call, cb, p);
+    if (rc == ONEID_OK)
+        return;
+    fail(p->import, p->line, rc, oneid_error_text());
+    release(p);
+}
+
+static void open_next_balance(struct pending *p);
+
+static void on_balance(void *ctx, const struct oneid_result *r)
+{
+    struct pending *p = ctx;
+    const struct oneid_outcome *out = oneid_result_outcome(r);
+    if (out && oneid_result_code(r) == ONEID_OK) {
+        p->import->balances_opened += !out->duplicate;
+        p->import->balances_kept += out->duplicate;
+        open_next_balance(p);
+        return;
+    }
+    settle(p->import, p, r);
+    release(p);
+}
+
+static void open_next_balance(struct pending *p)
+{
+    const struct oneid_event *row = oneid_result_event(p->row);
+    struct oneid_value balance;
+    char id[MESSAGE_ID_MAX];
+    if (p->balances.len == 0 || !row) {
+        if (!row)
+            fail(p->import, p->line, ONEID_ERR_NOMEM, "");
+        release(p);
+        return;
+    }
+    p->balances.len -= sizeof balance;
+    memcpy(&balance, p->balances.data + p->balances.len, sizeof balance);
+    (void)snprintf(id, sizeof id, "opening-balance-%s", balance.name);
+    struct oneid_event e = {.size = sizeof e,
+                            .message_id = oneid_str_of(id),
+                            .source = row->source,
+                            .ids = row->ids,
+                            .n_ids = row->n_ids,
+                            .counters = &balance,
+                            .n_counters = 1};
+    follow(p, oneid_ingest(p->import->session.client, &e, 0), on_balance);
+}
+
+static void on_profile(void *ctx, const struct oneid_result *r)
+{
+    struct pending *p = ctx;
+    const struct oneid_profile *profile = oneid_result_profile(r);
+    struct oneid_value *balances = (void *)p->balances.data;
+    size_t n = 0;
+    if (!profile) {
+        fail(p->import, p->line, oneid_result_code(r), oneid_result_text(r));
+        release(p);
+        return;
+    }
+    for (size_t i = 0; i < p->balances.len / sizeof *balances; i++) {
+        if (oneid_profile_value(profile, balances[i].name))
+            p->import->balances_kept++;
+        else
+            balances[n++] = balances[i];
+    }
+    p->balances.len = n * sizeof *balances;
+    open_next_balance(p);
+}
+
+static void on_answer(void *ctx, const struct oneid_result *r)
+{
+    struct pending *p = ctx;
+    settle(p->import, p, r);
+    if (p->balances.len == 0 || oneid_result_code(r) != ONEID_OK) {
+        release(p);
+        return;
+    }
+    p->row = oneid_result_copy(r);
+    follow(p, oneid_get(p->import->session.client, NULL, oneid_result_one_id(r), 0), on_profile);
+}
+
 /* --- lines in --- */
+
+static void show_progress(struct import *m)
+{
+    progress_update(&m->progress, m->is_table ? m->table.taken : m->lines.taken,
+                    m->accepted + m->duplicates);
+}
 
 /* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. */
 static bool has_too_many_ids(const struct import *m)
@@ -126,17 +228,20 @@ static void make_room(struct import *m)
     size_t enough = m->options->in_flight - m->options->in_flight / 4;
     while ((m->n_pending >= enough || has_too_many_ids(m)) && m->n_pending > 0 && !m->failed) {
         (void)oneid_poll(m->session.client, -1);
-        progress_update(&m->progress, m->lines.taken, m->accepted + m->duplicates);
+        show_progress(m);
     }
 }
 
-static void submit(struct import *m, const struct oneid_event *e, struct bytes text)
+static void submit(struct import *m, const struct oneid_event *e, struct bytes balances,
+                   struct bytes text)
 {
     make_room(m);
     if (m->failed)
         return;
     struct pending *p = m->free_pending;
-    p->line = m->lines.number;
+    p->line = m->line;
+    buf_reset(&p->balances);
+    buf_put(&p->balances, balances.data, balances.len);
     buf_reset(&p->text);
     if (m->options->rejects)
         buf_put(&p->text, text.data, text.len);
@@ -170,13 +275,14 @@ static bool is_blank(struct bytes text)
 
 static void take_line(struct import *m, struct bytes text)
 {
+    m->line = m->lines.number;
     text = lines_without_mark(text);
     if (is_blank(text))
         return;
     struct complaint c;
     const struct oneid_event *e = event_line_read(m->reader, text, &c);
     if (e)
-        submit(m, e, text);
+        submit(m, e, bytes_of(NULL, 0), text);
     else
         refuse(m, m->lines.number, &c, text);
 }
@@ -206,11 +312,20 @@ static void fill(struct import *m)
 {
     struct error err;
     wait_for_input(m);
-    if (!m->failed && lines_fill(&m->lines, &err) != ERR_OK)
-        fail(m, m->lines.number + 1, ONEID_ERR_INTERNAL, err.msg);
+    if (!m->failed &&
+        (m->is_table ? table_fill(&m->table, &err) : lines_fill(&m->lines, &err)) != ERR_OK)
+        fail(m, m->line + 1, ONEID_ERR_INTERNAL, err.msg);
 }
 
-static void read_all(struct import *m)
+static void wait_for_answers(struct import *m)
+{
+    while (m->n_pending > 0 && !m->failed) {
+        (void)oneid_poll(m->session.client, -1);
+        show_progress(m);
+    }
+}
+
+static void read_lines(struct import *m)
 {
     struct bytes text;
     while (!m->failed) {
@@ -225,10 +340,38 @@ static void read_all(struct import *m)
             fill(m);
             break;
         case LINES_END:
-            while (m->n_pending > 0 && !m->failed) {
-                (void)oneid_poll(m->session.client, -1);
-                progress_update(&m->progress, m->lines.taken, m->accepted + m->duplicates);
-            }
+            m->line = m->lines.number;
+            wait_for_answers(m);
+            return;
+        }
+    }
+}
+
+static void read_table(struct import *m)
+{
+    struct csv_row row;
+    const struct csv_event *e;
+    struct complaint c;
+    while (!m->failed) {
+        enum csv_status status = table_next(&m->table, &row, &e, &c);
+        m->line = status <= CSV_REFUSED ? row.line : row.line - 1;
+        switch (status) {
+        case CSV_ROW:
+            submit(m, &e->event, bytes_of(e->balances, e->n_balances * sizeof *e->balances),
+                   row.text);
+            break;
+        case CSV_REFUSED:
+            refuse(m, row.line, &c, row.text);
+            break;
+        case CSV_WAIT:
+            fill(m);
+            break;
+        case CSV_FAILED:
+            wait_for_answers(m);
+            fail(m, row.line, ONEID_ERR_INVALID, c.reason);
+            return;
+        case CSV_END:
+            wait_for_answers(m);
             return;
         }
     }
@@ -241,7 +384,7 @@ static void emit_summary(const struct import *m, double seconds, double rate)
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_unsigned(&e, "lines", m->lines.number);
+    emit_unsigned(&e, "lines", m->line);
     emit_unsigned(&e, "sent", m->sent);
     emit_unsigned(&e, "accepted", m->accepted);
     emit_unsigned(&e, "duplicates", m->duplicates);
@@ -249,6 +392,10 @@ static void emit_summary(const struct import *m, double seconds, double rate)
     emit_unsigned(&e, "short", m->short_spends);
     emit_unsigned(&e, "refused_links", m->refused_links);
     emit_unsigned(&e, "ignored", m->ignored);
+    if (m->is_table) {
+        emit_unsigned(&e, "balances_opened", m->balances_opened);
+        emit_unsigned(&e, "balances_kept", m->balances_kept);
+    }
     emit_real(&e, "seconds", seconds);
     emit_real(&e, "rate", rate);
     emit_bool(&e, "complete", !m->failed);
@@ -268,6 +415,10 @@ static void print_summary(const struct import *m)
                      ", %.1f s, %.0f events/s\n",
                      m->sent, m->accepted, m->duplicates, m->rejects.n, m->refused_links,
                      m->ignored, seconds, rate);
+    if (!m->options->json && m->balances_opened + m->balances_kept > 0)
+        (void)printf("balances: %" PRIu64 " opened, %" PRIu64
+                     " not applied because the person has one already\n",
+                     m->balances_opened, m->balances_kept);
 }
 
 /* Cancels in-flight events first: only then is the first unsettled line known. */
@@ -321,7 +472,7 @@ static enum error_code open_input(struct import *m, struct error *err)
         return error_set(err, ERR_IO, "%s: a folder", path);
     m->may_wait = !S_ISREG(st.st_mode);
     progress_init(&m->progress, m->may_wait ? 0 : (uint64_t)st.st_size);
-    return lines_open(&m->lines, m->fd, EVENT_MAX_SIZE, err);
+    return m->is_table ? ERR_OK : lines_open(&m->lines, m->fd, EVENT_MAX_SIZE, err);
 }
 
 static int import_open(struct import *m)
@@ -332,18 +483,26 @@ static int import_open(struct import *m)
         rc = rejects_open(&m->rejects, m->options->rejects, &err);
     if (rc == ERR_OK && !open_pool(m))
         rc = error_set(&err, ERR_NOMEM, "out of memory");
-    if (rc == ERR_OK)
-        return session_open(&m->session, m->options);
-    complain("%s", err.msg);
-    return EXIT_PROBLEM;
+    if (rc != ERR_OK) {
+        complain("%s", err.msg);
+        return EXIT_PROBLEM;
+    }
+    int status = session_open(&m->session, m->options);
+    if (status == EXIT_OK && m->is_table)
+        status = table_open(&m->table, m->options, &m->session, m->fd);
+    m->progress.start_ms = clock_mono_ms(); /* after the question */
+    return status;
 }
 
 static void import_close(struct import *m)
 {
     session_close(&m->session);
     rejects_drop(&m->rejects);
-    for (size_t i = 0; m->pool && i < m->options->in_flight; i++)
+    for (size_t i = 0; m->pool && i < m->options->in_flight; i++) {
         buf_free(&m->pool[i].text);
+        buf_free(&m->pool[i].balances);
+    }
+    table_close(&m->table);
     free(m->pool);
     event_line_free(m->reader);
     lines_close(&m->lines);
@@ -351,12 +510,33 @@ static void import_close(struct import *m)
         (void)close(m->fd);
 }
 
+/* NULL: the options fit together. */
+static const char *find_misuse(const struct options *o)
+{
+    size_t len = strlen(o->args[0]);
+    const char *ending = o->args[0] + (len > 4 ? len - 4 : 0);
+    bool looks_like_table = strcasecmp(ending, ".csv") == 0 || strcasecmp(ending, ".tsv") == 0;
+    if (o->map && o->guess)
+        return "give --map or --guess, not both";
+    if (!o->map && !o->guess && (looks_like_table || o->encoding || o->preview))
+        return "a table needs --map FILE, or --guess to propose one";
+    if (o->out && !o->guess)
+        return "--out saves the mapping of --guess";
+    if (o->json && (o->preview || (o->guess && !o->yes)))
+        return "--json shows no preview: leave out --preview, and give --yes with --guess";
+    return NULL;
+}
+
 int run_import(const struct options *o)
 {
-    struct import m = {.options = o, .fd = -1};
+    struct import m = {.options = o, .fd = -1, .is_table = o->map || o->guess};
+    if (find_misuse(o)) {
+        complain("import: %s", find_misuse(o));
+        return EXIT_USAGE;
+    }
     int rc = import_open(&m);
-    if (rc == EXIT_OK) {
-        read_all(&m);
+    if (rc == EXIT_OK && !o->preview) {
+        (m.is_table ? read_table : read_lines)(&m);
         rc = conclude(&m);
     }
     import_close(&m);

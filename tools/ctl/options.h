@@ -40,6 +40,7 @@ enum {
     TAKES_DOT = 1 << 23,
     TAKES_FIELDS = 1 << 24,
     TAKES_IDS = 1 << 25,
+    TAKES_TABLE = 1 << 30, /* --map, --guess, --encoding */
     TAKES_SIMULATE = 1 << 26
 };
 
@@ -68,6 +69,8 @@ struct options {
     size_t n_args;
     const char *cursor, *by, *rejects; /* NULL: not given */
     const char *fields, *ids, *format, *out;
+    const char *map, *encoding; /* of import */
+    bool guess;
     const char *from, *cursor_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */
     const char *name, *roles;     /* keygen */

@@ -1,0 +1,170 @@
+#include <cluster/column_map.h>
+
+#include "config_node.h"
+
+static const char *const ROLES[] = {"skip",  "id",   "trait", "balance", "add",        "tag",
+                                    "field", "tags", "event", "time",    "message_id", "source"};
+enum { N_ROLES = sizeof ROLES / sizeof *ROLES };
+
+const char *column_role_name(enum column_role role)
+{
+    return ROLES[role];
+}
+
+const struct column *column_map_find(const struct column_map *m, enum column_role role)
+{
+    for (size_t i = 0; i < m->n_columns; i++) {
+        if (m->columns[i].role == role)
+            return &m->columns[i];
+    }
+    return NULL;
+}
+
+static bool read_role(struct config_node n, struct column *c)
+{
+    const char *text = config_text(n, COLUMN_NAME_MAX);
+    size_t len = strcspn(text, " ");
+    c->target = text + len + strspn(text + len, " ");
+    for (size_t i = 0; i < N_ROLES; i++) {
+        bool takes_target = i >= COLUMN_ID && i <= COLUMN_FIELD;
+        if (bytes_equal(bytes_of(text, len), bytes_of_str(ROLES[i])) &&
+            takes_target == (c->target[0] != '\0')) {
+            c->role = (enum column_role)i;
+            return true;
+        }
+    }
+    config_fail(n, "expected id, trait, balance, add, tag or field with a name, or tags, event, "
+                   "time, message_id, source or skip");
+    return false;
+}
+
+static void find_trait(struct config_node n, const struct schema *s, struct column *c)
+{
+    c->trait = schema_trait_by_name(s, bytes_of_str(c->target));
+    if (!c->trait)
+        config_fail(n, "the schema has no trait '%s'", c->target);
+    else if (c->role == COLUMN_TRAIT && c->trait->merge == MERGE_SUM)
+        config_fail(n, "'%s' is a sum: write 'balance' for a total, or 'add' for a change",
+                    c->target);
+    else if (c->role != COLUMN_TRAIT && c->trait->merge != MERGE_SUM)
+        config_fail(n, "'%s' is not a counter: write 'trait'", c->target);
+}
+
+static bool has_field(const struct column_map *m, const char *name)
+{
+    for (size_t i = 0; i < m->schema->n_events; i++) {
+        const struct schema_event *e = &m->schema->events[i];
+        bool may_occur = e == m->event || column_map_find(m, COLUMN_EVENT);
+        if (may_occur && schema_field_by_name(e, bytes_of_str(name)))
+            return true;
+    }
+    return false;
+}
+
+static bool may_repeat(const struct column *c)
+{
+    return c->role == COLUMN_SKIP || c->role == COLUMN_ID || c->role == COLUMN_TAGS;
+}
+
+static void check_column(struct config_node n, const struct column_map *m, struct column *c)
+{
+    if (c->role == COLUMN_ID) {
+        c->ns = schema_namespace_by_name(m->schema, bytes_of_str(c->target));
+        if (!c->ns)
+            config_fail(n, "the schema has no namespace '%s'", c->target);
+    }
+    if (c->role == COLUMN_TRAIT || c->role == COLUMN_BALANCE || c->role == COLUMN_ADD)
+        find_trait(n, m->schema, c);
+    if (c->role == COLUMN_TAG && strlen(c->target) > TAG_MAX_LEN)
+        config_fail(n, "a tag has at most %d bytes", TAG_MAX_LEN);
+    if (c->role == COLUMN_FIELD && !has_field(m, c->target))
+        config_fail(n, "'%s' is not a field of the event that 'event:' names", c->target);
+    for (const struct column *other = m->columns; other < c && !may_repeat(c); other++) {
+        if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
+            (c->trait && other->trait == c->trait))
+            config_fail(n, "an earlier column goes to the same place; skip one of them");
+    }
+}
+
+static void read_columns(struct config_node n, struct column_map *m)
+{
+    if (!config_free_map(n, "column", 1, COLUMNS_MAX))
+        return;
+    m->columns = config_doc_alloc(n.doc, config_count(n), sizeof *m->columns);
+    if (!m->columns)
+        return;
+    m->n_columns = config_count(n);
+    for (size_t i = 0; i < m->n_columns; i++) {
+        m->columns[i].name = config_text(config_pair_key(n, i), COLUMN_NAME_MAX);
+        if (!read_role(config_pair_value(n, i), &m->columns[i]))
+            return;
+    }
+    for (size_t i = 0; i < m->n_columns; i++)
+        check_column(config_pair_value(n, i), m, &m->columns[i]);
+    if (config_doc_ok(n.doc) && !column_map_find(m, COLUMN_ID))
+        config_fail(n, "no column is an identity; map one to 'id NAMESPACE'");
+}
+
+static void read_key(struct config_node n, struct column_map *m)
+{
+    if (!config_list(n, "column", 1, COLUMNS_MAX))
+        return;
+    m->key = config_doc_alloc(n.doc, config_count(n), sizeof *m->key);
+    for (; m->key && m->n_key < config_count(n); m->n_key++)
+        m->key[m->n_key] = config_text(config_item(n, m->n_key), COLUMN_NAME_MAX);
+}
+
+static struct notation read_notation(struct config_node root)
+{
+    static const char *const ORDERS[] = {"dmy", "mdy"}, *const MARKS[] = {".", ","};
+    static const enum date_order ORDER_OF[] = {DATES_DMY, DATES_MDY, DATES_UNKNOWN};
+    struct config_node serial = config_get(root, "serial_dates");
+    struct notation n = {.dates = ORDER_OF[config_choice(config_get(root, "dates"), ORDERS, 2, 2)],
+                         .decimal = ".,"[config_choice(config_get(root, "decimal"), MARKS, 2, 2)],
+                         .serial_dates = (int)config_int(serial, 1900, 1904, 0)};
+    if (n.serial_dates > 1900 && n.serial_dates < 1904)
+        config_fail(serial, "expected 1900 or 1904");
+    return n;
+}
+
+static void read_map(struct config_node root, struct column_map *m)
+{
+    static const struct config_key KEYS[] = {
+        {"columns", true},       {"event", false}, {"source", false},
+        {"key", false},          {"dates", false}, {"decimal", false},
+        {"serial_dates", false}, {"lists", false}, {"verbatim", false}};
+    if (!config_map(root, KEYS, sizeof KEYS / sizeof *KEYS))
+        return;
+    struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
+    m->event = schema_event_by_name(m->schema, bytes_of_str(config_name(event)));
+    if (config_exists(event) && !m->event) {
+        config_fail(event, "the schema has no such event");
+        return;
+    }
+    m->source = config_text(config_get(root, "source"), SOURCE_MAX_LEN);
+    m->lists = config_exists(lists) ? config_text_or_empty(lists, 16) : ";";
+    m->is_verbatim = config_bool(config_get(root, "verbatim"), false);
+    m->notation = read_notation(root);
+    read_key(config_get(root, "key"), m);
+    read_columns(config_get(root, "columns"), m);
+}
+
+enum error_code column_map_parse(const char *path, struct bytes text, const struct schema *schema,
+                                 struct column_map *out, struct error *err)
+{
+    struct config_doc *doc;
+    *out = (struct column_map){.schema = schema};
+    enum error_code rc = config_doc_open(path, text, &out->arena, &doc, err);
+    if (rc != ERR_OK)
+        return rc;
+    read_map(config_doc_root(doc), out);
+    rc = config_doc_result(doc, err);
+    config_doc_close(doc);
+    return rc;
+}
+
+void column_map_close(struct column_map *m)
+{
+    arena_close(&m->arena);
+    *m = (struct column_map){0};
+}

@@ -1,0 +1,66 @@
+/* The mapping file of `oneidctl import --map`: the meaning of a table's columns (docs/csv.md). */
+#ifndef CLUSTER_COLUMN_MAP_H
+#define CLUSTER_COLUMN_MAP_H
+
+#include <base/error.h>
+#include <cluster/schema.h>
+
+enum { COLUMNS_MAX = 1024, COLUMN_NAME_MAX = 200 };
+
+enum column_role {
+    COLUMN_SKIP,
+    COLUMN_ID,
+    COLUMN_TRAIT,
+    COLUMN_BALANCE, /* a counter's total */
+    COLUMN_ADD,     /* a counter's change */
+    COLUMN_TAG,     /* yes or no */
+    COLUMN_FIELD,
+    COLUMN_TAGS,
+    COLUMN_EVENT,
+    COLUMN_TIME,
+    COLUMN_MESSAGE_ID,
+    COLUMN_SOURCE
+};
+
+struct column {
+    const char *name; /* in the head line */
+    enum column_role role;
+    const char *target;                /* the word after the role; "" if it takes none */
+    const struct schema_namespace *ns; /* COLUMN_ID */
+    const struct schema_trait *trait;  /* COLUMN_TRAIT, COLUMN_BALANCE, COLUMN_ADD */
+};
+
+enum date_order { DATES_UNKNOWN, DATES_DMY, DATES_MDY };
+
+/* How the cells are written. Zero means unknown: ambiguous cells are then refused. */
+struct notation {
+    enum date_order dates;
+    int serial_dates; /* 1900 or 1904: the year in which a spreadsheet's day numbers begin */
+    char decimal;     /* '.' or ',' */
+};
+
+struct column_map {
+    struct arena arena;
+    const struct schema *schema;
+    struct column *columns;
+    size_t n_columns;
+    const char **key; /* the columns that tell rows apart; none: all */
+    size_t n_key;
+    const struct schema_event *event; /* of every row; may be NULL */
+    const char *source;               /* of every row; may be "" */
+    const char *lists;                /* each character separates the elements of a list */
+    struct notation notation;
+    bool is_verbatim; /* text keeps its spaces, and NULL or N/A are texts */
+};
+
+/* Keeps `schema`. ERR_CONFIG with `path`, line and column, or ERR_NOMEM. Close `out` in any case.
+ */
+enum error_code column_map_parse(const char *path, struct bytes text, const struct schema *schema,
+                                 struct column_map *out, struct error *err);
+void column_map_close(struct column_map *m);
+/* The first column of that role, or NULL. */
+const struct column *column_map_find(const struct column_map *m, enum column_role role);
+/* "id", "trait", ... */
+const char *column_role_name(enum column_role role);
+
+#endif

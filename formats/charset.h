@@ -1,0 +1,26 @@
+/* Turns a stream of text into UTF-8, and detects its encoding (docs/csv.md). */
+#ifndef FORMATS_CHARSET_H
+#define FORMATS_CHARSET_H
+
+#include <base/bytes.h>
+#include <base/error.h>
+
+#include <iconv.h>
+
+struct charset {
+    struct buf raw; /* not yet converted */
+    enum { CHARSET_UNDECIDED, CHARSET_UTF8, CHARSET_ICONV, CHARSET_UNKNOWN } state;
+    iconv_t converter;
+    size_t unit; /* bytes to skip after an invalid sequence */
+    bool has_begun;
+};
+
+/* `name`: a name that iconv knows, or NULL to detect it. ERR_USAGE. */
+enum error_code charset_init(struct charset *c, const char *name, struct error *err);
+void charset_close(struct charset *c);
+/* Appends the converted part of `in` to `out`; empty `in` is the end. An invalid sequence stays
+ * invalid. Detection holds back 64 KiB from the first byte that is not ASCII. If it fails, the
+ * state is CHARSET_UNKNOWN and the output ends before that byte. */
+void charset_convert(struct charset *c, struct bytes in, struct buf *out);
+
+#endif

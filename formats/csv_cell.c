@@ -1,0 +1,227 @@
+#include "csv_cell.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+bool csv_cell_take(struct bytes *text, const char *word)
+{
+    size_t len = strlen(word);
+    if (text->len < len || strncasecmp((const char *)text->data, word, len) != 0)
+        return false;
+    *text = bytes_of(text->data + len, text->len - len);
+    return true;
+}
+
+bool csv_cell_take_last(struct bytes *text, const char *word)
+{
+    size_t len = strlen(word);
+    if (text->len < len || strncasecmp((const char *)text->data + text->len - len, word, len) != 0)
+        return false;
+    text->len -= len;
+    return true;
+}
+
+static bool is_plain(uint8_t c)
+{
+    return c > ' ' && c < 0x7F;
+}
+
+struct bytes csv_cell_trim(struct bytes cell)
+{
+    static const char *const BLANKS[] = {" ",      "\t",     "\r",     "\n",     "\x1A",
+                                         "\u00A0", "\u3000", "\u202F", "\u200B", "\uFEFF"};
+    size_t len;
+    do {
+        len = cell.len;
+        if (len == 0 || (is_plain(cell.data[0]) && is_plain(cell.data[len - 1])))
+            break;
+        for (size_t i = 0; i < COUNT(BLANKS); i++) {
+            (void)csv_cell_take(&cell, BLANKS[i]);
+            (void)csv_cell_take_last(&cell, BLANKS[i]);
+        }
+    } while (cell.len < len);
+    return cell;
+}
+
+bool csv_cell_is_escaped(struct bytes cell)
+{
+    static const char *const STARTS[] = {"=",  "+", "-",  "@",  "\t", "\r",
+                                         "\n", "'", "＝", "＋", "－", "＠"};
+    if (!csv_cell_take(&cell, "'") || cell.len == 0)
+        return false;
+    if (isdigit(cell.data[0]))
+        return true;
+    while (csv_cell_take(&cell, " "))
+        continue;
+    for (size_t i = 0; i < COUNT(STARTS); i++) {
+        if (csv_cell_take(&cell, STARTS[i]))
+            return true;
+    }
+    return false;
+}
+
+struct bytes csv_cell_text(struct bytes cell, bool is_verbatim)
+{
+    if (!is_verbatim)
+        cell = csv_cell_trim(cell);
+    /* WeChat Pay's bills mark text with a backquote. */
+    if (csv_cell_is_escaped(cell) ||
+        (!is_verbatim && cell.len > 1 && cell.data[0] == '`' && isalnum(cell.data[1])))
+        return bytes_of(cell.data + 1, cell.len - 1);
+    struct bytes inner = cell;
+    if (!is_verbatim && csv_cell_take(&inner, "=\"") && csv_cell_take_last(&inner, "\""))
+        return inner;
+    return cell;
+}
+
+bool csv_cell_is_among(struct bytes text, const char *words)
+{
+    for (const char *end; text.len > 0 && (end = strchr(words, '|')); words = end + 1) {
+        if ((size_t)(end - words) == text.len &&
+            strncasecmp((const char *)text.data, words, text.len) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* "NA", "Nan" and "Null" are a country and names. */
+bool csv_cell_is_missing(struct bytes text)
+{
+    static const char *const EXACT[] = {"NULL", "null", "NaN", "nan", "NaT"};
+    for (size_t i = 0; i < COUNT(EXACT); i++) {
+        if (bytes_equal(text, bytes_of_str(EXACT[i])))
+            return true;
+    }
+    return text.len == 0 ||
+           csv_cell_is_among(text, "-|--|—|–|/|\\N|n/a|(null)|<na>|#n/a|#ref!|#value!|#div/0!|"
+                                   "#name?|#num!|#null!|");
+}
+
+/* --- numbers --- */
+
+enum { NUMBER_MAX = 48 };
+
+static const char NOT_A_NUMBER[] = "not a number such as 1234.5; correct the cell";
+
+static struct bytes without_currency(struct bytes t)
+{
+    static const char *const SIGNS[] = {"¥", "￥", "$", "€", "£", "元", "RMB", "CNY", "USD", "EUR"};
+    for (size_t i = 0; i < COUNT(SIGNS); i++) {
+        if (csv_cell_take(&t, SIGNS[i]) || csv_cell_take_last(&t, SIGNS[i]))
+            break;
+    }
+    return csv_cell_trim(t);
+}
+
+/* -5, (5) and 5- are negative. */
+static bool take_minus(struct bytes *t)
+{
+    struct bytes inner = *t;
+    if (csv_cell_take(&inner, "(") && csv_cell_take_last(&inner, ")")) {
+        *t = inner;
+        return true;
+    }
+    return !csv_cell_take(t, "+") && (csv_cell_take(t, "-") || csv_cell_take(t, "−") ||
+                                      csv_cell_take(t, "－") || csv_cell_take_last(t, "-"));
+}
+
+/* Writes ASCII, with a space for each mark that can only group digits. */
+static bool flatten(struct bytes t, char out[NUMBER_MAX])
+{
+    size_t n = 0;
+    for (; t.len > 0 && n < NUMBER_MAX - 1; n++) {
+        if (csv_cell_take(&t, "\u00A0") || csv_cell_take(&t, "\u202F") || csv_cell_take(&t, "'") ||
+            csv_cell_take(&t, "’") || csv_cell_take(&t, "\u2009")) {
+            out[n] = ' ';
+        } else if (t.len >= 3 && t.data[0] == 0xEF && t.data[1] == 0xBC) { /* full width */
+            out[n] = (char)(t.data[2] - 0x60);
+            t = bytes_of(t.data + 3, t.len - 3);
+        } else {
+            out[n] = (char)t.data[0];
+            t = bytes_of(t.data + 1, t.len - 1);
+        }
+    }
+    out[n] = '\0';
+    return t.len == 0;
+}
+
+static size_t digits_at(const char *s)
+{
+    return strspn(s, "0123456789");
+}
+
+/* Copies the whole part without its group marks. Groups have three digits; in India, all but the
+ * last have two. Returns the end of that part, or NULL. */
+static const char *ungroup(const char *s, char point, char *out)
+{
+    size_t len = digits_at(s), n = len;
+    char mark = s[len];
+    memcpy(out, s, len);
+    bool is_grouped = mark && mark != point && strchr("., ", mark);
+    if (is_grouped && (len == 0 || len > 3 || s[0] == '0'))
+        return NULL;
+    for (s += len; is_grouped && *s == mark; s += len, n += len) {
+        len = digits_at(++s);
+        if (len != 3 && !(len == 2 && mark == ',' && s[2] == ','))
+            return NULL;
+        memcpy(out + n, s, len);
+    }
+    out[n] = '\0';
+    return s;
+}
+
+/* Reads an unsigned number whose decimal mark is `point`. */
+static const char *parse_with(const char *s, char point, decimal_t *out)
+{
+    char plain[NUMBER_MAX + 2] = "0";
+    const char *rest = ungroup(s, point, plain + 1);
+    if (!rest)
+        return NOT_A_NUMBER;
+    size_t n = strlen(plain), decimals = *rest == point ? digits_at(++rest) : 0;
+    if (n == 1 && decimals == 0)
+        return NOT_A_NUMBER;
+    if (decimals > 0) {
+        plain[n++] = '.';
+        memcpy(plain + n, rest, decimals);
+        plain[n += decimals] = '\0';
+        rest += decimals;
+    }
+    if (*rest == '\0')
+        return decimal_parse(bytes_of(plain, n), out) ? NULL : "the number is beyond ±9e12";
+    char *end = NULL;
+    long exponent = *rest == 'e' || *rest == 'E' ? strtol(rest + 1, &end, 10) : 0;
+    if (!end || end == rest + 1 || *end || exponent < -30)
+        return NOT_A_NUMBER;
+    if (exponent > (long)decimals)
+        return "a spreadsheet has rounded the number; save the column with all its digits";
+    double v = strtod(plain, NULL);
+    for (; exponent != 0; exponent += exponent < 0 ? 1 : -1)
+        v = exponent < 0 ? v / 10 : v * 10;
+    return decimal_of_double(v, out) ? NULL : "the number is beyond ±9e12";
+}
+
+const char *csv_cell_number(struct bytes text, const struct notation *n, decimal_t *out)
+{
+    char flat[NUMBER_MAX];
+    text = csv_cell_trim(text);
+    bool is_negative = take_minus(&text);
+    text = without_currency(csv_cell_trim(text));
+    is_negative = is_negative || take_minus(&text);
+    if (!flatten(text, flat))
+        return NOT_A_NUMBER;
+    decimal_t point = 0, comma = 0;
+    const char *no_point = parse_with(flat, '.', &point), *no_comma = parse_with(flat, ',', &comma);
+    if (no_point && no_comma)
+        return no_point == NOT_A_NUMBER ? no_comma : no_point;
+    if (!n->decimal && !no_point && !no_comma && point != comma)
+        return "the mark may be decimal or group thousands; add decimal: \".\" or decimal: \",\" "
+               "to the mapping";
+    if ((n->decimal == '.' && no_point) || (n->decimal == ',' && no_comma))
+        return "its decimal mark is not the mapping's; correct the cell, or decimal:";
+    *out = n->decimal == ',' || no_point ? comma : point;
+    *out = is_negative ? -*out : *out;
+    return NULL;
+}

@@ -1,0 +1,30 @@
+/* The value of one cell, in the notations of spreadsheets (docs/csv.md). Input is valid UTF-8. */
+#ifndef FORMATS_CSV_CELL_H
+#define FORMATS_CSV_CELL_H
+
+#include <cluster/column_map.h>
+
+/* Removes white space and invisible marks at both ends. */
+struct bytes csv_cell_trim(struct bytes cell);
+/* True if an apostrophe keeps a spreadsheet from reading a formula or a number. */
+bool csv_cell_is_escaped(struct bytes cell);
+/* Removes that apostrophe. Unless verbatim, also trims the cell and unwraps ="007". */
+struct bytes csv_cell_text(struct bytes cell, bool is_verbatim);
+/* Is it one of `words`, each of which ends with '|'? Ignores the case of ASCII letters. */
+bool csv_cell_is_among(struct bytes text, const char *words);
+/* Empty, NULL, #N/A and the like. */
+bool csv_cell_is_missing(struct bytes text);
+/* Removes `word` from the front or the back. False: it is not there. */
+bool csv_cell_take(struct bytes *text, const char *word);
+bool csv_cell_take_last(struct bytes *text, const char *word);
+
+/* The parsers return NULL, or the reason and the remedy. */
+
+const char *csv_cell_number(struct bytes text, const struct notation *n, decimal_t *out);
+
+enum { CSV_TIME_MAX = 48 };
+/* Writes ISO 8601, or the digits of milliseconds since 1970. `is_date`: writes YYYY-MM-DD. */
+const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_date,
+                          char out[CSV_TIME_MAX]);
+
+#endif

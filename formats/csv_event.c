@@ -1,0 +1,407 @@
+#include <formats/csv_event.h>
+
+#include "csv_cell.h"
+
+#include <base/hash.h>
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A column of the file. */
+struct place {
+    struct bytes name;
+    const struct column *column; /* NULL: not mapped */
+    bool is_key;
+};
+
+struct csv_events {
+    const struct column_map *map;
+    struct place places[COLUMNS_MAX];
+    size_t n_places;
+
+    /* Of the current row. */
+    struct arena arena;
+    struct csv_event out;
+    const struct schema_event *behaviour;
+    struct oneid_identity ids[EVENT_IDENTITIES_MAX];
+    struct buf traits, counters, balances, fields; /* struct oneid_value */
+    struct buf tags_add, tags_remove;              /* struct oneid_str */
+};
+
+static const char NO_MEMORY[] = "out of memory";
+
+/* --- the head --- */
+
+/* Exports differ in the case of their names. */
+static bool is_named(struct bytes name, const char *wanted)
+{
+    return csv_cell_take(&name, wanted) && name.len == 0;
+}
+
+bool csv_is_mapped(const void *map, struct bytes name)
+{
+    const struct column_map *m = map;
+    for (size_t i = 0; i < m->n_columns; i++) {
+        if (is_named(name, m->columns[i].name))
+            return true;
+    }
+    return false;
+}
+
+static struct place *find_place(struct csv_events *e, const char *name, struct error *err)
+{
+    struct place *found = NULL;
+    size_t n = 0;
+    for (int is_exact = 1; is_exact >= 0 && n == 0; is_exact--) {
+        for (struct place *p = e->places; p < e->places + e->n_places; p++) {
+            if (is_exact ? bytes_equal(p->name, bytes_of_str(name)) : is_named(p->name, name)) {
+                found = p;
+                n++;
+            }
+        }
+    }
+    if (n == 1)
+        return found;
+    (void)error_set(err, ERR_CONFIG,
+                    n ? "the head line has the column '%s' twice; rename one"
+                      : "the head line has no column '%s'; correct the mapping, or --encoding",
+                    name);
+    return NULL;
+}
+
+static bool bind_columns(struct csv_events *e, struct error *err)
+{
+    const struct column_map *m = e->map;
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->role == COLUMN_SKIP)
+            continue;
+        struct place *p = find_place(e, c->name, err);
+        if (!p)
+            return false;
+        p->column = c;
+    }
+    for (size_t i = 0; i < m->n_key; i++) {
+        struct place *p = find_place(e, m->key[i], err);
+        if (!p)
+            return false;
+        p->is_key = true;
+    }
+    return true;
+}
+
+enum error_code csv_events_open(const struct column_map *map, const struct csv_row *head,
+                                struct csv_events **out, struct error *err)
+{
+    struct csv_events *e = calloc(1, sizeof *e);
+    *out = NULL;
+    if (!e)
+        return error_set(err, ERR_NOMEM, "reading a table");
+    e->map = map;
+    e->n_places = head->n_cells;
+    for (size_t i = 0; i < head->n_cells; i++)
+        e->places[i] = (struct place){.name = head->cells[i], .is_key = map->n_key == 0};
+    if (!bind_columns(e, err)) {
+        free(e);
+        return ERR_CONFIG;
+    }
+    *out = e;
+    return ERR_OK;
+}
+
+void csv_events_close(struct csv_events *e)
+{
+    if (!e)
+        return;
+    arena_close(&e->arena);
+    buf_free(&e->traits);
+    buf_free(&e->counters);
+    buf_free(&e->balances);
+    buf_free(&e->fields);
+    buf_free(&e->tags_add);
+    buf_free(&e->tags_remove);
+    free(e);
+}
+
+/* --- cells; these return NULL, or the reason and the remedy --- */
+
+static struct oneid_str str_of(struct bytes b)
+{
+    return (struct oneid_str){(const char *)b.data, b.len};
+}
+
+/* The length of the list separator at the front of `text`; 0: there is none. */
+static size_t separator_at(const char *separators, struct bytes text)
+{
+    for (size_t len; *separators; separators += len) {
+        for (len = 1; ((uint8_t)separators[len] & 0xC0) == 0x80;)
+            len++;
+        if (len <= text.len && memcmp(text.data, separators, len) == 0)
+            return csv_cell_take(&text, ";ext=") ? 0 : len; /* a phone's extension */
+    }
+    return 0;
+}
+
+/* A backslash escapes a separator and itself. Leaves out empty elements. */
+static const char *split(struct csv_events *e, struct bytes text, struct oneid_value *list)
+{
+    uint8_t *to = arena_alloc(&e->arena, text.len + 1), *start = to;
+    struct oneid_str *elements = arena_alloc(&e->arena, (text.len / 2 + 1) * sizeof *elements);
+    if (!to || !elements)
+        return NO_MEMORY;
+    list->type = ONEID_LIST;
+    list->list = elements;
+    for (size_t i = 0; i <= text.len;) {
+        size_t gap =
+            i < text.len ? separator_at(e->map->lists, bytes_of(text.data + i, text.len - i)) : 1;
+        if (gap == 0) {
+            if (text.data[i] == '\\' && i + 1 < text.len &&
+                (text.data[i + 1] == '\\' || text.data[i + 1] == ';' ||
+                 separator_at(e->map->lists, bytes_of(text.data + i + 1, text.len - i - 1))))
+                i++;
+            *to++ = text.data[i++];
+            continue;
+        }
+        struct bytes element = bytes_of(start, (size_t)(to - start));
+        element = e->map->is_verbatim ? element : csv_cell_trim(element);
+        if (element.len > 0)
+            elements[list->n_list++] = str_of(element);
+        start = to;
+        i += gap;
+    }
+    return NULL;
+}
+
+/* Undoes a number format: 17850.00, 17850,0 and 13,900,170,001 are whole numbers. */
+static struct bytes plain_digits(struct csv_events *e, struct bytes text)
+{
+    struct bytes whole = text;
+    (void)(csv_cell_take_last(&whole, ".0") || csv_cell_take_last(&whole, ".00") ||
+           csv_cell_take_last(&whole, ",0") || csv_cell_take_last(&whole, ",00"));
+    uint8_t *digits = e->map->is_verbatim ? NULL : arena_alloc(&e->arena, whole.len + 1);
+    uint8_t mark = e->map->notation.decimal == ',' ? '.' : ',';
+    bool is_grouped = whole.len > 4 && whole.len % 4 != 0 && whole.data[whole.len - 4] == mark;
+    size_t n = 0;
+    for (size_t i = 0; digits && i < whole.len; i++) {
+        bool is_mark = is_grouped && (whole.len - i) % 4 == 0;
+        if (is_mark ? whole.data[i] != mark : !isdigit(whole.data[i]))
+            return text;
+        if (!is_mark)
+            digits[n++] = whole.data[i];
+    }
+    return n > 0 ? bytes_of(digits, n) : text;
+}
+
+/* The cluster would count the row without a rounded identity, and the mended row once more. */
+static const char *read_ids(struct csv_events *e, const struct column *c, struct bytes text)
+{
+    struct oneid_value v = {0};
+    struct bytes unused;
+    const char *why = split(e, plain_digits(e, text), &v);
+    for (size_t i = 0; !why && i < v.n_list; i++) {
+        struct bytes value = bytes_of(v.list[i].data, v.list[i].len);
+        if (schema_normalize(c->ns, value, &e->arena, &unused) == IDENTITY_ROUNDED)
+            return "a spreadsheet has rounded the number; export the column again, as text";
+        if (e->out.event.n_ids == EVENT_IDENTITIES_MAX)
+            return "more than 64 identities; split the row";
+        e->ids[e->out.event.n_ids++] = (struct oneid_identity){c->ns->name, v.list[i]};
+    }
+    return why;
+}
+
+static const char *read_number(const struct csv_events *e, struct bytes text, struct oneid_value *v)
+{
+    decimal_t number;
+    const char *why = csv_cell_number(text, &e->map->notation, &number);
+    if (why)
+        return why;
+    v->type = number % DECIMAL_ONE == 0 ? ONEID_INTEGER : ONEID_REAL;
+    v->integer = number / DECIMAL_ONE;
+    v->real = (double)number / DECIMAL_ONE;
+    return NULL;
+}
+
+static const char *read_time(struct csv_events *e, struct bytes text, bool is_date,
+                             struct oneid_str *out)
+{
+    char *iso = arena_alloc(&e->arena, CSV_TIME_MAX);
+    const char *why = iso ? csv_cell_time(text, &e->map->notation, is_date, iso) : NO_MEMORY;
+    if (!why)
+        *out = oneid_str_of(iso);
+    return why;
+}
+
+static const char *read_trait(struct csv_events *e, const struct column *c, struct bytes text)
+{
+    struct oneid_value v = {.name = c->target, .type = ONEID_TEXT, .text = str_of(text)};
+    enum trait_type type = c->trait->type;
+    const char *why = NULL;
+    if (type == TRAIT_DATE && csv_cell_is_among(text, "0000-00-00|0000-00-00 00:00:00|"))
+        return NULL; /* MySQL's missing date */
+    if (type == TRAIT_DATE)
+        why = read_time(e, text, true, &v.text);
+    else if (type == TRAIT_SET)
+        why = split(e, text, &v);
+    else if (type == TRAIT_NUMBER || type == TRAIT_COUNTER)
+        why = read_number(e, text, &v);
+    if (!why && type == TRAIT_COUNTER && v.type != ONEID_INTEGER)
+        why = "a counter takes whole numbers; round the column";
+    buf_put(c->role == COLUMN_TRAIT ? &e->traits
+            : c->role == COLUMN_ADD ? &e->counters
+                                    : &e->balances,
+            &v, sizeof v);
+    return why;
+}
+
+/* In a file of several events, the cluster lists a field that this row's event lacks as ignored. */
+static const char *read_field(struct csv_events *e, const struct column *c, struct bytes text)
+{
+    struct oneid_value v = {.name = c->target, .type = ONEID_TEXT, .text = str_of(text)};
+    if (!e->behaviour)
+        return "the row has a field but no event; fill in the event";
+    const struct schema_field *f = schema_field_by_name(e->behaviour, bytes_of_str(c->target));
+    const char *why = f && f->type == FIELD_NUMBER ? read_number(e, text, &v) : NULL;
+    buf_put(&e->fields, &v, sizeof v);
+    return why;
+}
+
+static const char *read_tag(struct csv_events *e, const struct column *c, struct bytes text)
+{
+    struct oneid_str tag = oneid_str_of(c->target);
+    if (csv_cell_is_among(text, "1|1.0|y|yes|t|true|x|是|有|√|✓|"))
+        buf_put(&e->tags_add, &tag, sizeof tag);
+    else if (csv_cell_is_among(text, "0|0.0|n|no|f|false|否|无|×|"))
+        buf_put(&e->tags_remove, &tag, sizeof tag);
+    else
+        return "expected yes or no, true or false, 1 or 0, 是 or 否";
+    return NULL;
+}
+
+static const char *read_tags(struct csv_events *e, struct bytes text)
+{
+    struct oneid_value v = {0};
+    const char *why = split(e, text, &v);
+    buf_put(&e->tags_add, v.list, v.n_list * sizeof *v.list);
+    return why;
+}
+
+static const char *read_cell(struct csv_events *e, const struct column *c, struct bytes text)
+{
+    struct oneid_event *event = &e->out.event;
+    switch (c->role) {
+    case COLUMN_ID:
+        return read_ids(e, c, text);
+    case COLUMN_TRAIT:
+    case COLUMN_BALANCE:
+    case COLUMN_ADD:
+        return read_trait(e, c, text);
+    case COLUMN_TAG:
+        return read_tag(e, c, text);
+    case COLUMN_TAGS:
+        return read_tags(e, text);
+    case COLUMN_FIELD:
+        return read_field(e, c, text);
+    case COLUMN_TIME:
+        return read_time(e, text, false, &event->time);
+    case COLUMN_EVENT:
+        e->behaviour = schema_event_by_name(e->map->schema, text);
+        return e->behaviour ? NULL : "the schema has no such event; declare it, or remove the row";
+    case COLUMN_MESSAGE_ID:
+        event->message_id = str_of(plain_digits(e, text));
+        return NULL;
+    case COLUMN_SOURCE:
+        event->source = str_of(text);
+        return text.len <= SOURCE_MAX_LEN ? NULL : "a source has at most 64 bytes; shorten it";
+    case COLUMN_SKIP:
+        break;
+    }
+    return NULL;
+}
+
+/* --- the row --- */
+
+static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i,
+                       struct complaint *why)
+{
+    const struct place *p = &e->places[i];
+    struct bytes text = csv_cell_text(row->cells[i], e->map->is_verbatim);
+    const char *reason = NULL;
+    if (p->is_key && text.len > 0)
+        e->out.hash += hash64_seed(text, hash64(p->name));
+    if (!p->column)
+        return true;
+    if (e->map->is_verbatim ? text.len > 0 : !csv_cell_is_missing(text))
+        reason = read_cell(e, p->column, text);
+    else if (p->column->role == COLUMN_TIME)
+        reason = "the time is missing; fill it in";
+    if (!reason)
+        return true;
+    size_t len = p->name.len < 48 ? p->name.len : 48;
+    while (len < p->name.len && (p->name.data[len] & 0xC0) == 0x80) /* not within a character */
+        len--;
+    why->column = i + 1;
+    (void)snprintf(why->reason, sizeof why->reason, "%.*s: %s", (int)len,
+                   (const char *)p->name.data, reason);
+    return false;
+}
+
+static bool is_total(const struct csv_row *row)
+{
+    struct bytes first = {0};
+    for (size_t i = 0; i < row->n_cells && first.len == 0; i++)
+        first = csv_cell_trim(row->cells[i]);
+    (void)(csv_cell_take_last(&first, ":") || csv_cell_take_last(&first, "："));
+    return csv_cell_is_among(first, "total|totals|subtotal|grand total|sum|合计|总计|小计|汇总|");
+}
+
+static struct csv_event *refuse(struct complaint *why, const char *reason)
+{
+    (void)snprintf(why->reason, sizeof why->reason, "%s", reason);
+    return NULL;
+}
+
+static const void *items(struct buf *b, size_t size, size_t *n)
+{
+    *n = b->len / size;
+    return b->data;
+}
+
+static void finish(struct csv_events *e)
+{
+    struct oneid_event *to = &e->out.event;
+    to->traits = items(&e->traits, sizeof *to->traits, &to->n_traits);
+    to->counters = items(&e->counters, sizeof *to->counters, &to->n_counters);
+    to->fields = items(&e->fields, sizeof *to->fields, &to->n_fields);
+    to->tags_add = items(&e->tags_add, sizeof *to->tags_add, &to->n_tags_add);
+    to->tags_remove = items(&e->tags_remove, sizeof *to->tags_remove, &to->n_tags_remove);
+    e->out.balances = items(&e->balances, sizeof *e->out.balances, &e->out.n_balances);
+    to->name = e->behaviour ? e->behaviour->name : NULL;
+    e->out.hash = hash64_seed(bytes_of_str(to->name ? to->name : ""), e->out.hash);
+}
+
+struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *row,
+                                  struct complaint *why)
+{
+    arena_reset(&e->arena);
+    e->traits.len = e->counters.len = e->balances.len = e->fields.len = 0;
+    e->tags_add.len = e->tags_remove.len = 0;
+    e->behaviour = e->map->event;
+    e->out = (struct csv_event){.event = {.size = sizeof e->out.event,
+                                          .ids = e->ids,
+                                          .source = oneid_str_of(e->map->source)}};
+    *why = (struct complaint){0};
+    if (!e->map->is_verbatim && is_total(row))
+        return refuse(why, "a row of totals is not a person; remove it");
+    for (int pass = 0; pass < 2; pass++) { /* the event first: it decides the fields' types */
+        for (size_t i = 0; i < e->n_places; i++) {
+            const struct column *c = e->places[i].column;
+            bool is_event = c && c->role == COLUMN_EVENT;
+            if (is_event == (pass == 0) && !read_place(e, row, i, why))
+                return NULL;
+        }
+    }
+    if (e->out.event.n_ids == 0)
+        return refuse(why, "no identity: its id columns are empty");
+    finish(e);
+    return &e->out;
+}

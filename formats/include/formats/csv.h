@@ -1,0 +1,46 @@
+/* Reads a table as spreadsheets save it, piece by piece and in bounded memory (docs/csv.md). It
+ * detects the encoding, the separator and the head line. The JSON lines of an export are read as
+ * the same table as its CSV. One owner, one thread. */
+#ifndef FORMATS_CSV_H
+#define FORMATS_CSV_H
+
+#include <base/error.h>
+#include <formats/event_line.h>
+
+enum { CSV_ROW_MAX = 64 * 1024 }; /* bytes */
+
+enum csv_status {
+    CSV_ROW,
+    CSV_REFUSED, /* this row; the next one may be good */
+    CSV_WAIT,    /* for csv_feed */
+    CSV_END,
+    CSV_FAILED /* nothing more can be read */
+};
+
+struct csv_row {
+    uint64_t line;             /* where it begins, from 1 */
+    const struct bytes *cells; /* UTF-8, without their quotes; as many as the head has */
+    size_t n_cells;
+    struct bytes text; /* as written; empty if it is too long */
+};
+
+struct csv;
+/* `encoding`: a name that iconv knows, or NULL. ERR_USAGE, ERR_NOMEM. */
+enum error_code csv_open(const char *encoding, struct csv **out, struct error *err);
+void csv_close(struct csv *c);
+/* Copies the next piece of the input. An empty piece is the end. */
+void csv_feed(struct csv *c, struct bytes piece);
+
+typedef bool (*csv_name_cb)(const void *ctx, struct bytes name);
+/* Call this until it returns CSV_ROW or CSV_FAILED, and then csv_next. The head is the line with
+ * the most names that `is_known` accepts. Its cells are trimmed and live until csv_close. */
+enum csv_status csv_find_head(struct csv *c, csv_name_cb is_known, const void *ctx,
+                              struct csv_row *head, struct complaint *why);
+/* Skips empty rows and repeated heads. The row lives until the next call or csv_feed. */
+enum csv_status csv_next(struct csv *c, struct csv_row *row, struct complaint *why);
+/* Returns to the first row. Only if csv_feed was not called since the head was found. */
+void csv_rewind(struct csv *c);
+/* A hash of the text's beginning. Valid once the head is found. */
+uint64_t csv_fingerprint(const struct csv *c);
+
+#endif

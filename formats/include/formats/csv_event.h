@@ -1,0 +1,35 @@
+/* Turns the rows of a table into events, as a mapping says (docs/csv.md). One owner, one thread. */
+#ifndef FORMATS_CSV_EVENT_H
+#define FORMATS_CSV_EVENT_H
+
+#include <cluster/column_map.h>
+#include <formats/csv.h>
+
+struct csv_event {
+    struct oneid_event event;           /* message_id is empty unless the row has one */
+    const struct oneid_value *balances; /* totals of counters; not part of the event */
+    size_t n_balances;
+    uint64_t hash; /* of the key columns' text, in any order, and of the event's name */
+};
+
+struct csv_events;
+/* Keeps `map` and the head's cells. ERR_CONFIG: the head lacks a mapped column, or has it twice.
+ * ERR_NOMEM. */
+enum error_code csv_events_open(const struct column_map *map, const struct csv_row *head,
+                                struct csv_events **out, struct error *err);
+void csv_events_close(struct csv_events *e);
+/* The event borrows from the row and lives until the next call. NULL: refused; the complaint's
+ * column counts cells. */
+struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *row,
+                                  struct complaint *why);
+/* A csv_name_cb: does the struct column_map name this column? */
+bool csv_is_mapped(const void *map, struct bytes name);
+
+/* A csv_name_cb: does the guess know this name, given the struct schema? */
+bool csv_is_familiar(const void *schema, struct bytes name);
+/* Appends the text of a mapping file to `out`. Judges the rows that `csv` holds, up to 5,000, and
+ * rewinds it. The text has no values of cells. False: out of memory. */
+bool csv_guess(struct csv *csv, const struct csv_row *head, const struct schema *schema,
+               struct buf *out);
+
+#endif

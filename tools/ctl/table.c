@@ -1,0 +1,275 @@
+#include "table.h"
+
+#include "show.h"
+
+#include <base/clock.h>
+#include <base/hash.h>
+#include <base/whole_file.h>
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    READ_SIZE = 64 * 1024,
+    SAMPLE_BYTES = 1024 * 1024,
+    MAP_MAX = 1024 * 1024,
+    PREVIEW_ROWS = 10
+};
+
+static int report(const struct error *err)
+{
+    complain("%s", err->msg);
+    return err->code == ERR_USAGE ? EXIT_USAGE : EXIT_PROBLEM;
+}
+
+/* --- rows --- */
+
+enum error_code table_fill(struct table *t, struct error *err)
+{
+    uint8_t piece[READ_SIZE];
+    ssize_t n;
+    do
+        n = read(t->fd, piece, sizeof piece);
+    while (n < 0 && errno == EINTR);
+    if (n < 0)
+        return error_set_sys(err, ERR_IO, errno, "reading");
+    csv_feed(t->csv, bytes_of(piece, (size_t)n));
+    t->taken += (uint64_t)n;
+    t->at_end = n == 0;
+    return ERR_OK;
+}
+
+/* The id is the row's hash and its number among equal rows. A row without a time that only sets
+ * values may recur with news (a city that changes back), so its id is of this file and day. */
+static enum error_code name_event(struct table *t, struct csv_event *row, struct error *err)
+{
+    struct oneid_event *e = &row->event;
+    bool only_sets = !e->name && e->n_counters == 0 && e->time.len == 0;
+    uint64_t hash = only_sets ? row->hash ^ t->salt : row->hash, count;
+    enum error_code rc = tally_add(&t->tally, hash, &count, err);
+    if (rc != ERR_OK)
+        return rc;
+    (void)snprintf(t->message_id, sizeof t->message_id, "csv-%016" PRIx64 "-%" PRIu64, hash, count);
+    e->message_id = oneid_str_of(t->message_id);
+    return ERR_OK;
+}
+
+enum csv_status table_next(struct table *t, struct csv_row *row, const struct csv_event **event,
+                           struct complaint *why)
+{
+    struct error err;
+    enum csv_status status = csv_next(t->csv, row, why);
+    if (status != CSV_ROW)
+        return status;
+    struct csv_event *e = csv_events_read(t->events, row, why);
+    *event = e;
+    if (!e)
+        return CSV_REFUSED;
+    if (e->event.message_id.len > 0 || name_event(t, e, &err) == ERR_OK)
+        return CSV_ROW;
+    (void)snprintf(why->reason, sizeof why->reason, "%.190s", err.msg);
+    return CSV_FAILED;
+}
+
+/* --- the preview --- */
+
+static void show_part(const char *label, const char *name, struct oneid_str text)
+{
+    (void)printf("  %s%s", label, name);
+    show_text(stdout, text);
+}
+
+static void show_values(const char *label, const struct oneid_value *v, size_t n, const char *sign)
+{
+    for (size_t i = 0; i < n; i++) {
+        show_part(label, v[i].name, oneid_str_of(sign));
+        show_value(stdout, &v[i]);
+    }
+}
+
+static void show_ids(const struct table *t, const struct oneid_event *e)
+{
+    struct arena arena = {0};
+    for (const struct oneid_identity *id = e->ids; id < e->ids + e->n_ids; id++) {
+        struct bytes value = bytes_of_str_of(id->value);
+        enum identity_verdict verdict = schema_normalize(
+            schema_namespace_by_name(t->map.schema, bytes_of_str(id->ns)), value, &arena, &value);
+        show_part(id->ns, ":", (struct oneid_str){(const char *)value.data, value.len});
+        if (verdict != IDENTITY_OK)
+            (void)printf(" (not linked: it %s)", identity_verdict_text(verdict));
+    }
+    arena_close(&arena);
+}
+
+static void show_event(const struct table *t, const struct csv_event *row)
+{
+    const struct oneid_event *e = &row->event;
+    show_ids(t, e);
+    show_values("", e->traits, e->n_traits, "=");
+    show_values("balance ", row->balances, row->n_balances, "=");
+    show_values("", e->counters, e->n_counters, "+=");
+    for (size_t i = 0; i < e->n_tags_add; i++)
+        show_part("tag ", "+", e->tags_add[i]);
+    for (size_t i = 0; i < e->n_tags_remove; i++)
+        show_part("tag ", "-", e->tags_remove[i]);
+    if (e->name)
+        show_part("event ", "", oneid_str_of(e->name));
+    show_values(".", e->fields, e->n_fields, "=");
+    if (e->time.len)
+        show_part("at ", "", e->time);
+    if (e->source.len)
+        show_part("from ", "", e->source);
+    if (e->message_id.len)
+        show_part("message ", "", e->message_id);
+}
+
+/* As comments, so that the whole output is a mapping file. */
+static void preview(struct table *t)
+{
+    struct csv_row row;
+    struct complaint why;
+    (void)printf("# The first rows, as they would come in:\n");
+    for (int i = 0; i < PREVIEW_ROWS; i++) {
+        enum csv_status status = csv_next(t->csv, &row, &why);
+        if (status > CSV_REFUSED)
+            break;
+        const struct csv_event *e =
+            status == CSV_ROW ? csv_events_read(t->events, &row, &why) : NULL;
+        (void)printf("# line %" PRIu64 ":", row.line);
+        if (e)
+            show_event(t, e);
+        else
+            show_part("REFUSED: ", "", oneid_str_of(why.reason));
+        (void)printf("\n");
+    }
+    csv_rewind(t->csv);
+}
+
+/* --- opening --- */
+
+static int fetch_schema(struct table *t, struct session *s)
+{
+    struct error err;
+    struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
+    const struct oneid_schema *schema = oneid_result_schema(r);
+    int rc = EXIT_OK;
+    if (!schema) {
+        complain("the schema cannot be read: %s: %s", oneid_code_text(oneid_result_code(r)),
+                 oneid_result_text(r));
+        rc = EXIT_PROBLEM;
+    } else if (schema_version_open(schema->version, bytes_of_str(schema->text), &t->schema, &err)) {
+        rc = report(&err);
+    }
+    oneid_result_free(r);
+    return rc;
+}
+
+static enum error_code load_map(struct table *t, const char *path, struct error *err)
+{
+    struct buf text = {0};
+    FILE *f = fopen(path, "re");
+    if (!f)
+        return error_set_sys(err, ERR_IO, errno, "%s", path);
+    text.len = fread(buf_reserve(&text, MAP_MAX), 1, MAP_MAX, f);
+    enum error_code rc = ferror(f) || !feof(f)
+                             ? error_set(err, ERR_IO, "%s: not a file of less than 1 MiB", path)
+                             : column_map_parse(path, buf_bytes(&text),
+                                                schema_version_schema(t->schema), &t->map, err);
+    (void)fclose(f);
+    buf_free(&text);
+    return rc;
+}
+
+/* Reads at least `ahead` bytes first. */
+static enum error_code find_head(struct table *t, uint64_t ahead, csv_name_cb is_known,
+                                 const void *ctx, struct error *err)
+{
+    struct complaint why;
+    enum csv_status status = CSV_WAIT;
+    while (status == CSV_WAIT) {
+        if (table_fill(t, err) != ERR_OK)
+            return err->code;
+        if (t->taken >= ahead || t->at_end)
+            status = csv_find_head(t->csv, is_known, ctx, &t->head, &why);
+    }
+    if (status != CSV_ROW)
+        return error_set(err, ERR_INVALID, "line %" PRIu64 ": %s", t->head.line, why.reason);
+    t->salt = hash_u64(csv_fingerprint(t->csv) + (uint64_t)(clock_wall_ms() / MSEC_PER_DAY));
+    return ERR_OK;
+}
+
+static enum error_code save_map(const char *path, struct bytes text, struct error *err)
+{
+    struct whole_file file = {0};
+    if (access(path, F_OK) == 0)
+        return error_set(err, ERR_IO, "%s exists; use it with --map, or remove it", path);
+    enum error_code rc = whole_file_open(&file, path, S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH, err);
+    if (rc == ERR_OK) {
+        (void)fwrite(text.data, 1, text.len, file.out);
+        rc = whole_file_keep(&file, err);
+    }
+    whole_file_drop(&file);
+    return rc;
+}
+
+static enum error_code guess_map(struct table *t, const struct options *o, struct error *err)
+{
+    const struct schema *schema = schema_version_schema(t->schema);
+    struct buf text = {0};
+    enum error_code rc = find_head(t, SAMPLE_BYTES, csv_is_familiar, schema, err);
+    if (rc == ERR_OK && !csv_guess(t->csv, &t->head, schema, &text))
+        rc = error_set(err, ERR_NOMEM, "out of memory");
+    if (rc == ERR_OK && !o->json)
+        (void)fwrite(text.data, 1, text.len, stdout);
+    if (rc == ERR_OK && o->out)
+        rc = save_map(o->out, buf_bytes(&text), err);
+    if (rc == ERR_OK)
+        rc = column_map_parse("the guess", buf_bytes(&text), schema, &t->map, err);
+    buf_free(&text);
+    return rc;
+}
+
+static enum error_code read_map(struct table *t, const struct options *o, struct error *err)
+{
+    enum error_code rc = load_map(t, o->map, err);
+    return rc == ERR_OK ? find_head(t, 0, csv_is_mapped, &t->map, err) : rc;
+}
+
+static void tell_unmapped(const struct table *t)
+{
+    for (size_t i = 0; i < t->head.n_cells; i++) {
+        if (t->head.cells[i].len > 0 && !csv_is_mapped(&t->map, t->head.cells[i]))
+            complain("note: column %zu is not in the mapping, and is left out", i + 1);
+    }
+}
+
+int table_open(struct table *t, const struct options *o, struct session *s, int fd)
+{
+    struct error err;
+    t->fd = fd;
+    if (csv_open(o->encoding, &t->csv, &err) != ERR_OK)
+        return report(&err);
+    int rc = fetch_schema(t, s);
+    if (rc != EXIT_OK)
+        return rc;
+    if ((o->guess ? guess_map(t, o, &err) : read_map(t, o, &err)) != ERR_OK ||
+        csv_events_open(&t->map, &t->head, &t->events, &err) != ERR_OK)
+        return report(&err);
+    tell_unmapped(t);
+    if ((o->guess || o->preview) && !o->json)
+        preview(t);
+    return !o->guess || o->preview || is_agreed(o, "Import the file like this?") ? EXIT_OK
+                                                                                 : EXIT_PROBLEM;
+}
+
+void table_close(struct table *t)
+{
+    tally_close(&t->tally);
+    csv_events_close(t->events);
+    column_map_close(&t->map);
+    csv_close(t->csv);
+    schema_version_drop(t->schema);
+    *t = (struct table){0};
+}

@@ -1,0 +1,36 @@
+/* The input of `import --map` and `--guess`: a table, its mapping, and its rows as events. */
+#ifndef CTL_TABLE_H
+#define CTL_TABLE_H
+
+#include "session.h"
+#include "tally.h"
+
+#include <cluster/schema_version.h>
+#include <formats/csv_event.h>
+
+/* Zero it to start. */
+struct table {
+    int fd;
+    uint64_t taken; /* bytes read */
+    bool at_end;
+    struct schema_version *schema; /* of the running cluster */
+    struct csv *csv;
+    struct csv_row head;
+    struct column_map map;
+    struct csv_events *events;
+    struct tally tally;
+    uint64_t salt; /* of the message ids of rows that only set values */
+    char message_id[48];
+};
+
+/* Reads the head and loads or guesses the mapping. Shows a guess and a preview, and asks. Returns
+ * the exit status after reporting a problem. `fd` stays the caller's. */
+int table_open(struct table *t, const struct options *o, struct session *s, int fd);
+void table_close(struct table *t);
+/* Reads once, waiting if there is nothing. */
+enum error_code table_fill(struct table *t, struct error *err);
+/* With CSV_ROW, the event has a message id. It lives until the next call or table_fill. */
+enum csv_status table_next(struct table *t, struct csv_row *row, const struct csv_event **event,
+                           struct complaint *why);
+
+#endif

@@ -1,0 +1,79 @@
+#include "tally.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+enum { FIRST_CAP = 4096 };
+
+struct tally_slot {
+    uint64_t hash, count; /* count 0: free */
+};
+
+static struct tally_slot *find(const struct tally *t, uint64_t hash)
+{
+    size_t i = (size_t)hash & (t->cap - 1);
+    while (t->slots[i].count && t->slots[i].hash != hash)
+        i = (i + 1) & (t->cap - 1);
+    return &t->slots[i];
+}
+
+/* Allocates the blocks first: a full disk would otherwise be a signal. */
+static struct tally_slot *map_file(size_t size, struct error *err)
+{
+    char path[PATH_MAX];
+    const char *folder = getenv("TMPDIR"); /* NOLINT(concurrency-mt-unsafe): nothing sets it */
+    folder = folder && folder[0] ? folder : "/var/tmp";
+    (void)snprintf(path, sizeof path, "%s/oneidctl-XXXXXX", folder);
+    int fd = mkstemp(path), sys = errno;
+    void *p = MAP_FAILED;
+    if (fd >= 0) {
+        (void)unlink(path);
+        sys = posix_fallocate(fd, 0, (off_t)size);
+        if (sys == 0 &&
+            (p = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0)) == MAP_FAILED)
+            sys = errno;
+        (void)close(fd);
+    }
+    if (p != MAP_FAILED)
+        return p;
+    (void)error_set_sys(err, ERR_IO, sys, "a temporary file in %s (set TMPDIR)", folder);
+    return NULL;
+}
+
+static bool grow(struct tally *t, struct error *err)
+{
+    struct tally grown = {.cap = t->cap ? 2 * t->cap : FIRST_CAP, .used = t->used};
+    grown.slots = map_file(grown.cap * sizeof *grown.slots, err);
+    if (!grown.slots)
+        return false;
+    for (size_t i = 0; i < t->cap; i++) {
+        if (t->slots[i].count)
+            *find(&grown, t->slots[i].hash) = t->slots[i];
+    }
+    tally_close(t);
+    *t = grown;
+    return true;
+}
+
+enum error_code tally_add(struct tally *t, uint64_t hash, uint64_t *count, struct error *err)
+{
+    if (4 * t->used >= 3 * t->cap && !grow(t, err))
+        return err->code;
+    struct tally_slot *slot = find(t, hash);
+    t->used += slot->count == 0;
+    slot->hash = hash;
+    *count = ++slot->count;
+    return ERR_OK;
+}
+
+void tally_close(struct tally *t)
+{
+    if (t->slots)
+        (void)munmap(t->slots, t->cap * sizeof *t->slots);
+    *t = (struct tally){0};
+}
