@@ -1,0 +1,1 @@
+oneid_fuzz(NAME fuzz_csv CORPUS corpus/csv USES oneid_formats)

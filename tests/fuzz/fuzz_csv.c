@@ -1,0 +1,73 @@
+/* Fuzzes the table reader, the guess, and the rows under the guessed mapping. */
+#include <formats/csv_event.h>
+
+#include <cluster/schema_version.h>
+
+#include <stdlib.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+#define REQUIRE(what)                                                                              \
+    do {                                                                                           \
+        if (!(what))                                                                               \
+            abort();                                                                               \
+    } while (0)
+
+static const char SCHEMA[] =
+    "timezone: UTC\n"
+    "identities: [{name: member, limit: 1}, {name: phone, limit: 3, normalize: phone}]\n"
+    "traits: [{name: city, type: enum}, {name: birth, type: date}, {name: points, type: counter},\n"
+    "         {name: interests, type: set}]\n"
+    "events: {order: {fields: {amount: number}, metrics: [count], keep_days: 9}}\n";
+
+/* `events` may be NULL. */
+static void read_rows(struct csv *csv, const struct csv_row *head, struct csv_events *events)
+{
+    struct csv_row row;
+    struct complaint why;
+    enum csv_status status;
+    for (uint64_t line = 0; (status = csv_next(csv, &row, &why)) != CSV_END; line = row.line) {
+        REQUIRE(status <= CSV_REFUSED && row.line > line);
+        if (status == CSV_REFUSED)
+            continue;
+        REQUIRE(row.n_cells == head->n_cells);
+        const struct csv_event *e = events ? csv_events_read(events, &row, &why) : NULL;
+        REQUIRE(!events || (e ? e->event.n_ids > 0 : why.reason[0] && why.column <= row.n_cells));
+        for (size_t i = 0; i < row.n_cells; i++)
+            REQUIRE(bytes_is_utf8(row.cells[i]));
+    }
+}
+
+static void guess_and_read(struct csv *csv, const struct csv_row *head, const struct schema *schema)
+{
+    struct buf text = {0};
+    struct column_map map;
+    struct csv_events *events = NULL;
+    REQUIRE(csv_guess(csv, head, schema, &text));
+    if (column_map_parse("guess", buf_bytes(&text), schema, &map, NULL) == ERR_OK)
+        (void)csv_events_open(&map, head, &events, NULL);
+    read_rows(csv, head, events);
+    csv_events_close(events);
+    column_map_close(&map);
+    buf_free(&text);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static struct schema_version *version;
+    struct csv *csv;
+    struct csv_row head;
+    struct complaint why;
+    REQUIRE(version || schema_version_open(1, bytes_of_str(SCHEMA), &version, NULL) == ERR_OK);
+    const struct schema *schema = schema_version_schema(version);
+    REQUIRE(csv_open(NULL, &csv, NULL) == ERR_OK);
+    for (size_t at = 0; at < size; at += 7)
+        csv_feed(csv, bytes_of(data + at, size - at < 7 ? size - at : 7));
+    csv_feed(csv, bytes_of(NULL, 0));
+    enum csv_status status = csv_find_head(csv, csv_is_familiar, schema, &head, &why);
+    REQUIRE(status == CSV_ROW || status == CSV_FAILED);
+    if (status == CSV_ROW)
+        guess_and_read(csv, &head, schema);
+    csv_close(csv);
+    return 0;
+}
