@@ -179,17 +179,22 @@ static struct bytes plain_digits(struct csv_events *e, struct bytes text)
     (void)(csv_cell_take_last(&whole, ".0") || csv_cell_take_last(&whole, ".00") ||
            csv_cell_take_last(&whole, ",0") || csv_cell_take_last(&whole, ",00"));
     uint8_t *digits = e->map->is_verbatim ? NULL : arena_alloc(&e->arena, whole.len + 1);
-    uint8_t mark = e->map->notation.decimal == ',' ? '.' : ',';
-    bool is_grouped = whole.len > 4 && whole.len % 4 != 0 && whole.data[whole.len - 4] == mark;
-    size_t n = 0;
-    for (size_t i = 0; digits && i < whole.len; i++) {
-        bool is_mark = is_grouped && (whole.len - i) % 4 == 0;
-        if (is_mark ? whole.data[i] != mark : !isdigit(whole.data[i]))
+    const char *mark = e->map->notation.decimal == ',' ? "." : ",";
+    size_t n = 0, group = 0; /* digits in all, and since the last mark */
+    while (digits && whole.len > 0) {
+        if (isdigit(whole.data[0])) {
+            digits[n++] = whole.data[0];
+            whole = bytes_of(whole.data + 1, whole.len - 1);
+            group++;
+            continue;
+        }
+        bool ends_group = group == 3 || (group == n && n > 0 && n < 3);
+        if (!ends_group || !(csv_cell_take(&whole, mark) || csv_cell_take(&whole, "\u00A0") ||
+                             csv_cell_take(&whole, "\u202F")))
             return text;
-        if (!is_mark)
-            digits[n++] = whole.data[i];
+        group = 0;
     }
-    return n > 0 ? bytes_of(digits, n) : text;
+    return n > 0 && (group == n || group == 3) ? bytes_of(digits, n) : text;
 }
 
 /* The cluster would count the row without a rounded identity, and the mended row once more. */

@@ -258,7 +258,8 @@ static bool is_shared(struct guess *g, size_t i)
     struct spread rows = measure(g, i, i);
     if (!g->has_events)
         return is_spread(rows);
-    if (rows.shared > 0 && has_only_words(g, i))
+    bool is_dominant = rows.most >= 2 * (size_t)CROWD && 2 * rows.most > g->n_rows;
+    if (is_dominant || (rows.shared > 0 && has_only_words(g, i)))
         return true;
     for (size_t k = 0; k < g->n_columns; k++) {
         const struct schema_namespace *by = g->columns[k].column.ns;
@@ -312,6 +313,9 @@ static void check_column(struct guess *g, size_t i)
     enum column_role role = p->column.role;
     if (role == COLUMN_ID && p->column.ns->bridges && !g->is_export && is_shared(g, i))
         skip(p, "not an identity: several people seem to share its values");
+    else if (role == COLUMN_ID && g->event && strcmp(p->column.target, g->event->name) == 0 &&
+             measure(g, i, i).shared > 0)
+        p->note = "it repeats: each of its lines counts as an event";
     else if (role == COLUMN_MESSAGE_ID && measure(g, i, i).shared > 0)
         skip(p, "not a message id: its values repeat");
     else if (role == COLUMN_TIME && !g->has_events)

@@ -76,6 +76,9 @@ class CsvTest(unittest.TestCase):
             f"m{i % 6},{'retail' if i % 2 else 'trade'},13900170001,2024-01-02,5\n" for i in range(18)))
         for line in ("member: id member", "customer: skip", "phone: skip", "event: order"):
             self.assertIn(line, orders)
+        lines = self.guess("order,phone,date\n" + "".join(f"{100 + i // 2},13900170001,2024-01-02\n" for i in range(12)))
+        self.assertIn("phone: skip", lines)
+        self.assertIn("order: id order  # it repeats", lines)
 
     def test_equal_lines_both_count_and_a_second_import_does_not(self):
         line = "c1;31.01.2024 10:00;1.234,50;奶粉\n"
@@ -151,11 +154,10 @@ class CsvTest(unittest.TestCase):
                 self.assertEqual(people(cluster), before, form)
 
     def test_the_shared_member_lists(self):
-        cases = os.environ.get("ONEID_CASES", CASES)
-        if not os.path.isdir(cases):
+        if not os.path.isdir(CASES):
             self.skipTest("../shared/cases is not there")
         for name, cluster in (("17-members.csv", self.cluster), ("17b-members-gbk.csv", self.start())):
-            cluster.ctl("import", os.path.join(cases, name), "--guess", "--yes", *PATIENT)
+            cluster.ctl("import", os.path.join(CASES, name), "--guess", "--yes", *PATIENT)
             for i, email, city, points in ((1, "li.lei@example.com", "上海", 120), (2, "hanmeimei@example.com", "杭州", 80)):
                 p = cluster.json("get", f"member:c17-{i}")
                 self.assertEqual(p["identities"], {"member": [f"c17-{i}"], "phone": [f"+861390017000{i}"], "email": [email]})

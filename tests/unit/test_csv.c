@@ -189,6 +189,8 @@ static void test_cells_are_read_or_refused(void **state)
         {"id member", "", "=\"007\"", "007"},
         {"id member", "", "'007\t", "007"},
         {"id member", "", "13,900,170,001.00", "13900170001"},
+        {"id member", "", "17\u00A0850", "17850"},
+        {"id member", "", "1,23", "1,23"},
         {"id member", "", "1.10", "1.10"},
         {"id member", "", "1.39E+10", "!"},
         {"trait s", "", "'t Hooft", "'t Hooft"},
