@@ -5,6 +5,7 @@
 #include <ctype.h>
 
 /* The names in one row mean the same. They are in lower case, without punctuation. */
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): long rows continue */
 static const char *const SYNONYMS[] = {
     "member|memberid|memberno|membernumber|membershipid|membershipnumber|cardno|cardnumber|"
     "会员号|会员id|会员编号|会员编码|会员卡号|卡号|",
@@ -47,6 +48,7 @@ static const char *const SYNONYMS[] = {
     "messageid|eventid|消息id|事件id|",
     "source|channel|来源|渠道|",
 };
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
 
 struct folded {
     char text[COLUMN_NAME_MAX + 1];
