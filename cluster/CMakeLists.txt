@@ -11,3 +11,4 @@ oneid_layer(cluster
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_sources(oneid_cluster PRIVATE config_gateways.c source_key.c PUBLIC FILE_SET HEADERS FILES include/cluster/gateways.h)
 target_link_libraries(oneid_cluster PRIVATE PkgConfig::SODIUM) # SHA-256 of source keys
+target_sources(oneid_cluster PRIVATE column_map.c PUBLIC FILE_SET HEADERS FILES include/cluster/column_map.h)

@@ -6,3 +6,6 @@ oneid_layer(formats
     OWNS PkgConfig::JANSSON)
 target_sources(oneid_formats PRIVATE gzip.c PUBLIC FILE_SET HEADERS FILES include/formats/gzip.h)
 target_link_libraries(oneid_formats PRIVATE PkgConfig::ZLIB)
+target_sources(oneid_formats PRIVATE charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_names.c csv_time.c
+    PUBLIC FILE_SET HEADERS FILES include/formats/csv.h include/formats/csv_event.h)
+target_link_libraries(oneid_formats PUBLIC oneid_cluster)
