@@ -52,6 +52,7 @@ earliest: 2000-01-01
 #   bridges    false: it belongs to a person but never joins two (a shared device); default true
 identities:
   - {name: member,   limit: 1}
+  - {name: user,     limit: 1}    # the login id of the Segment and Sensors SDKs
   - {name: unionid,  limit: 5}
   - {name: openid,   limit: 20}
   - {name: tmall,    limit: 5}
@@ -60,6 +61,8 @@ identities:
   - {name: order,    limit: 1000}
   - {name: phone,    limit: 3, over_limit: newest, normalize: phone, country: CN,
      block: ["13800000000", "13888888888", "400*"]}
+  - {name: email,    limit: 5, normalize: email}
+  - {name: anon,     limit: 50}   # the anonymous ids of those SDKs
   - {name: device,   limit: 10, bridges: false}
 
 # Traits of a person. For each:
@@ -111,6 +114,14 @@ events:
 levels:
   by: growth
   steps: {silver: 1000, gold: 5000, black: 20000}
+
+# Optional, and not part of the schema: the names that Segment and Sensors SDKs send, where the
+# defaults do not fit (docs/http-events.md). "" leaves a name out without listing it.
+# mapping:
+#   identities: {userId: member, properties.order_id: order}
+#   traits: {hobbies: interests, "utm_*": ""}
+#   events: {"Checkout Done": order}
+#   fields: {order.paid: amount}
 
 # All optional; these are the defaults.
 limits:

@@ -8,4 +8,5 @@ oneid_layer(cluster
             schema_change.c schema_version.c slot.c
     USES oneid_base
     OWNS PkgConfig::YAML)
+target_sources(oneid_cluster PRIVATE mapping.c PUBLIC FILE_SET HEADERS FILES include/cluster/mapping.h)
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -25,6 +25,7 @@ static const struct section {
     {{"security", true}, config_read_security, false},
     {{"nodes", true}, config_read_nodes, false},
     {{"routers", true}, config_read_routers, false},
+    {{"mapping", false}, config_read_mapping, false},
     {{"timezone", true}, config_read_timezone, true},
     {{"strict", false}, config_read_strict, true},
     {{"earliest", false}, config_read_earliest, true},

@@ -37,6 +37,7 @@ void config_read_traits(struct config_node n, struct cluster_config *c);
 void config_read_tags(struct config_node n, struct cluster_config *c);
 void config_read_events(struct config_node n, struct cluster_config *c);
 void config_read_own_message_ids(struct config_node n, struct cluster_config *c);
+void config_read_mapping(struct config_node n, struct cluster_config *c);
 /* Call after reading the traits. */
 void config_read_levels(struct config_node n, struct cluster_config *c);
 

@@ -4,5 +4,7 @@ oneid_layer(formats
     SOURCES emit.c event_line.c
     USES oneid_client
     OWNS PkgConfig::JANSSON)
+target_sources(oneid_formats PRIVATE document.c sdk_batch.c sdk_event.c sdk_segment.c sdk_sensors.c
+    PUBLIC FILE_SET HEADERS FILES include/formats/sdk.h)
 target_sources(oneid_formats PRIVATE gzip.c PUBLIC FILE_SET HEADERS FILES include/formats/gzip.h)
 target_link_libraries(oneid_formats PRIVATE PkgConfig::ZLIB)

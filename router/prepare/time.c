@@ -1,7 +1,7 @@
-#include <prepare/iso_time.h>
 #include <prepare/prepare.h>
 
 #include <base/decimal.h>
+#include <base/iso_time.h>
 
 #include <inttypes.h>
 #include <stdio.h>

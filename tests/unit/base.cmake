@@ -5,3 +5,4 @@ oneid_test(NAME test_whole_file SOURCES test_whole_file.c USES oneid_base oneid_
 oneid_test(NAME test_metrics SOURCES test_metrics.c USES oneid_metrics)
 oneid_test(NAME test_http SOURCES test_http.c USES oneid_metrics THREADS)
 oneid_test(NAME test_restart SOURCES test_restart.c USES oneid_base Threads::Threads)
+oneid_test(NAME test_iso_time SOURCES test_iso_time.c USES oneid_base)

@@ -279,7 +279,7 @@ static void test_config_default_file_is_sound(void **state)
     assert_string_equal(c->name, "retail-demo");
     assert_int_equal(c->n_nodes, 3);
     assert_int_equal(c->n_shards, 6);
-    assert_int_equal(c->schema.n_namespaces, 9);
+    assert_int_equal(c->schema.n_namespaces, 12);
     assert_int_equal(c->schema.n_traits, 8);
     assert_int_equal(c->schema.n_events, 2);
     assert_int_equal(c->schema.n_levels, 3);
@@ -287,7 +287,7 @@ static void test_config_default_file_is_sound(void **state)
         schema_namespace_by_name(&c->schema, bytes_of_str("device"));
     assert_non_null(device);
     assert_false(device->bridges);
-    assert_int_equal(device->priority, 9);
+    assert_int_equal(device->priority, 12);
     cluster_config_close(c);
 }
 

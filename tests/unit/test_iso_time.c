@@ -1,4 +1,4 @@
-#include <prepare/iso_time.h>
+#include <base/iso_time.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,6 @@
 /* import: sends events from JSON lines, many in flight, each counted exactly once. */
 #include "commands.h"
+#include "import_calls.h"
 #include "lines.h"
 #include "progress.h"
 #include "rejects.h"
@@ -37,6 +38,7 @@ struct import {
     bool may_wait; /* a read can block: a pipe or a terminal */
     struct lines lines;
     struct event_line *reader;
+    struct import_calls calls;
     struct rejects rejects;
     struct progress progress;
     struct pending *pool, *free_pending;
@@ -175,8 +177,12 @@ static void take_line(struct import *m, struct bytes text)
         return;
     struct complaint c;
     const struct oneid_event *e = event_line_read(m->reader, text, &c);
+    if (!e && segment_is_call(text))
+        e = import_calls_read(&m->calls, &m->session, text, &c);
     if (e)
         submit(m, e, text);
+    else if (m->calls.failure != ONEID_OK)
+        fail(m, m->lines.number, m->calls.failure, c.reason);
     else
         refuse(m, m->lines.number, &c, text);
 }
@@ -346,6 +352,7 @@ static void import_close(struct import *m)
         buf_free(&m->pool[i].text);
     free(m->pool);
     event_line_free(m->reader);
+    import_calls_close(&m->calls);
     lines_close(&m->lines);
     if (m->fd > STDIN_FILENO)
         (void)close(m->fd);

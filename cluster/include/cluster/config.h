@@ -4,6 +4,7 @@
 
 #include <base/error.h>
 #include <cluster/gateways.h>
+#include <cluster/mapping.h>
 #include <cluster/schema.h>
 #include <cluster/slot.h>
 
@@ -73,6 +74,7 @@ struct cluster_config {
     int64_t earliest_ms;      /* (schema) `earliest:` minimum event time, since 1970 UTC */
     struct cluster_security security;
     struct schema schema;
+    struct mapping mapping;
     /* The schema's sections, in the form that cluster/schema_version.h describes. */
     struct bytes schema_text;
 };

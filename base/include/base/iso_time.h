@@ -1,6 +1,6 @@
 /* Parses timestamps. Any thread. */
-#ifndef PREPARE_ISO_TIME_H
-#define PREPARE_ISO_TIME_H
+#ifndef BASE_ISO_TIME_H
+#define BASE_ISO_TIME_H
 
 #include <base/bytes.h>
 #include <base/clock.h>

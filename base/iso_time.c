@@ -1,4 +1,4 @@
-#include <prepare/iso_time.h>
+#include <base/iso_time.h>
 
 #include <string.h>
 #include <time.h>

@@ -1,0 +1,100 @@
+#include <cluster/mapping.h>
+
+#include "config_internal.h"
+#include "pattern.h"
+
+enum { RULES_MAX = 1024, PATTERN_MAX = 200 };
+
+/* The first keys are in the order of enum mapping_kind. */
+static const struct config_key KEYS[] = {{"identities", false},
+                                         {"traits", false},
+                                         {"events", false},
+                                         {"fields", false},
+                                         {"anonymous_joins", false}};
+
+static struct mapping_rule read_rule(struct config_node key, struct config_node value)
+{
+    struct bytes from = bytes_of_str(config_text(key, PATTERN_MAX));
+    uint8_t *lower = config_doc_alloc(key.doc, from.len + 1, 1);
+    for (size_t i = 0; lower && i < from.len; i++)
+        lower[i] = from.data[i] >= 'A' && from.data[i] <= 'Z' ? from.data[i] | 0x20 : from.data[i];
+    bool is_left_out = config_text_or_empty(value, NAME_MAX_LEN)[0] == '\0';
+    return (struct mapping_rule){bytes_of(lower, lower ? from.len : 0),
+                                 is_left_out ? "" : config_name(value)};
+}
+
+static void read_rules(struct config_node n, struct mapping_rule **out, size_t *n_out)
+{
+    if (!config_free_map(n, "name", 0, RULES_MAX) ||
+        !(*out = config_doc_alloc(n.doc, config_count(n) + 1, sizeof **out)))
+        return;
+    *n_out = config_count(n);
+    for (size_t i = 0; i < *n_out; i++)
+        (*out)[i] = read_rule(config_pair_key(n, i), config_pair_value(n, i));
+}
+
+static void read_joins(struct config_node n, struct mapping *m)
+{
+    if (!config_list(n, "namespace", 0, CONFIG_NAMESPACES_MAX) ||
+        !(m->anonymous_joins = config_doc_alloc(n.doc, config_count(n) + 1, sizeof(char *))))
+        return;
+    m->n_anonymous_joins = config_count(n);
+    for (size_t i = 0; i < m->n_anonymous_joins; i++)
+        m->anonymous_joins[i] = config_name(config_item(n, i));
+}
+
+void config_read_mapping(struct config_node n, struct cluster_config *c)
+{
+    struct mapping *m = &c->mapping;
+    if (!config_map(n, KEYS, sizeof KEYS / sizeof *KEYS))
+        return;
+    for (size_t kind = 0; kind < MAPPING_KINDS; kind++)
+        read_rules(config_get(n, KEYS[kind].name), &m->rules[kind], &m->n_rules[kind]);
+    read_joins(config_get(n, "anonymous_joins"), m);
+}
+
+const char *mapping_find(const struct mapping *m, enum mapping_kind kind, const char *name)
+{
+    for (size_t i = 0; i < m->n_rules[kind]; i++) {
+        if (pattern_matches(m->rules[kind][i].from, bytes_of_str(name)))
+            return m->rules[kind][i].to;
+    }
+    return NULL;
+}
+
+static const char *copy_name(struct arena *arena, const char *name)
+{
+    return (const char *)arena_copy(arena, bytes_of(name, strlen(name) + 1)).data;
+}
+
+static struct mapping_rule *copy_rules(struct arena *arena, const struct mapping_rule *from,
+                                       size_t n)
+{
+    struct mapping_rule *to = arena_alloc(arena, (n + 1) * sizeof *to);
+    for (size_t i = 0; to && i < n; i++) {
+        to[i].from = arena_copy(arena, from[i].from);
+        to[i].to = copy_name(arena, from[i].to);
+        if (!to[i].from.data || !to[i].to)
+            return NULL;
+    }
+    return to;
+}
+
+bool mapping_copy(const struct mapping *m, struct arena *arena, struct mapping *out)
+{
+    *out = *m;
+    for (size_t kind = 0; kind < MAPPING_KINDS; kind++) {
+        out->rules[kind] = copy_rules(arena, m->rules[kind], m->n_rules[kind]);
+        if (!out->rules[kind])
+            return false;
+    }
+    if (!m->anonymous_joins)
+        return true;
+    out->anonymous_joins = arena_alloc(arena, (m->n_anonymous_joins + 1) * sizeof(char *));
+    for (size_t i = 0; out->anonymous_joins && i < m->n_anonymous_joins; i++) {
+        out->anonymous_joins[i] = copy_name(arena, m->anonymous_joins[i]);
+        if (!out->anonymous_joins[i])
+            return false;
+    }
+    return out->anonymous_joins != NULL;
+}

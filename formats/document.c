@@ -1,0 +1,229 @@
+#include "document.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { NUMBER_TEXT_MAX = 24, LONG_NUMBERS_MAX = 32 };
+
+/* The parser allocates from the document's arena, which makes it a fifth faster. Its allocator is
+ * process-wide; other users of the parser get malloc. */
+static _Thread_local struct arena *parsing;
+
+static void *parser_alloc(size_t size)
+{
+    return parsing ? arena_alloc(parsing, size) : malloc(size);
+}
+
+static void parser_free(void *p)
+{
+    if (!parsing)
+        free(p);
+}
+
+__attribute__((constructor)) static void set_allocator(void)
+{
+    json_set_alloc_funcs(parser_alloc, parser_free);
+}
+
+struct shown document_show(const char *key)
+{
+    struct shown s;
+    size_t n = 0;
+    for (; n < KEY_SHOWN_MAX && key[n]; n++) {
+        s.text[n] = key[n];
+        if ((uint8_t)key[n] < 0x20 || key[n] == 0x7F)
+            s.text[n] = '?';
+    }
+    while (key[n] && n > 0 && ((uint8_t)key[n] & 0xC0) == 0x80) /* not within a character */
+        n--;
+    s.text[n] = '\0';
+    return s;
+}
+
+/* Looks for a number such as 1.39e10 in the text; the parser keeps only its value. */
+static bool has_exponent(struct bytes line)
+{
+    bool in_text = false;
+    for (size_t i = 0; i < line.len; i++) {
+        uint8_t c = line.data[i];
+        if (in_text && c == '\\')
+            i++;
+        else if (c == '"')
+            in_text = !in_text;
+        else if (!in_text && (c == 'e' || c == 'E') &&
+                 line.data[i - 1] <= '9') /* not true, false */
+            return true;
+    }
+    return false;
+}
+
+/* 13900050001.0 is a whole number. 1.39E+10 may have lost digits, and the cluster must see that. */
+static int real_text(const struct document *d, double v, char *out)
+{
+    bool exact = fabs(v) < 1e15 && !has_exponent(d->text);
+    return snprintf(out, NUMBER_TEXT_MAX, exact ? "%.0f" : "%.2E", v);
+}
+
+bool document_word(const struct document *d, const json_t *v, struct oneid_str *out)
+{
+    if (json_is_string(v)) {
+        *out = document_str(v);
+        return true;
+    }
+    bool is_whole = json_is_number(v) && trunc(json_number_value(v)) == json_number_value(v);
+    char *text = is_whole ? arena_alloc(d->arena, NUMBER_TEXT_MAX) : NULL;
+    if (!text)
+        return false;
+    int n = json_is_real(v)
+                ? real_text(d, json_real_value(v), text)
+                : snprintf(text, NUMBER_TEXT_MAX, "%" PRId64, (int64_t)json_integer_value(v));
+    *out = (struct oneid_str){text, (size_t)n};
+    return true;
+}
+
+/* The parser's own message quotes the input, which may be personal data. */
+static const char *syntax_text(const json_error_t *e)
+{
+    switch (json_error_code(e)) {
+    case json_error_invalid_utf8:
+        return "not UTF-8";
+    case json_error_premature_end_of_input:
+        return "the JSON ends too early";
+    case json_error_end_of_input_expected:
+        return "something follows the JSON object";
+    case json_error_duplicate_key:
+        return "a key appears twice in an object";
+    case json_error_numeric_overflow:
+        return "a number is too large";
+    case json_error_null_character:
+    case json_error_null_byte_in_key:
+        return "a text contains a NUL";
+    case json_error_stack_overflow:
+        return "nested too deep";
+    case json_error_out_of_memory:
+        return "out of memory";
+    case json_error_unknown:
+    case json_error_cannot_open_file:
+    case json_error_invalid_argument:
+    case json_error_invalid_syntax:
+    case json_error_invalid_format:
+    case json_error_wrong_type:
+    case json_error_null_value:
+    case json_error_item_not_found:
+    case json_error_index_out_of_range:
+        break;
+    }
+    return "not JSON";
+}
+
+/* The code unit of an escape \uXXXX at `p`; -1: there is none. */
+static int escape_at(const uint8_t *p, const uint8_t *end)
+{
+    int unit = 0;
+    if (end - p < 6 || p[0] != '\\' || p[1] != 'u')
+        return -1;
+    for (int i = 2; i < 6; i++) {
+        int c = p[i] | 0x20; /* lower case */
+        int digit = c >= 'a' && c <= 'f'         ? c - 'a' + 10
+                    : p[i] >= '0' && p[i] <= '9' ? p[i] - '0'
+                                                 : -1;
+        if (digit < 0)
+            return -1;
+        unit = unit * 16 + digit;
+    }
+    return unit;
+}
+
+static bool is_between(int unit, int least, int most)
+{
+    return unit >= least && unit <= most;
+}
+
+/* Programs that cut text by UTF-16 units leave half an emoji ("\ud83d"), and some write \u0000.
+ * Returns a copy with U+FFFD in their place; NULL if there are none. */
+static uint8_t *replace_no_characters(struct arena *arena, struct bytes line)
+{
+    static const uint8_t REPLACEMENT[] = {'f', 'f', 'f', 'd'};
+    uint8_t *copy = arena_alloc(arena, line.len + 1);
+    bool any = false;
+    if (!copy)
+        return NULL;
+    memcpy(copy, line.data, line.len);
+    for (uint8_t *p = copy, *end = copy + line.len; p < end;) {
+        int unit = escape_at(p, end);
+        if (unit < 0) {
+            p += *p == '\\' && end - p > 1 ? 2 : 1;
+            continue;
+        }
+        bool is_pair = is_between(unit, 0xD800, 0xDBFF) && end - p >= 12 &&
+                       is_between(escape_at(p + 6, end), 0xDC00, 0xDFFF);
+        if (unit == 0 || (is_between(unit, 0xD800, 0xDFFF) && !is_pair)) {
+            memcpy(p + 2, REPLACEMENT, sizeof REPLACEMENT);
+            any = true;
+        }
+        p += is_pair ? 12 : 6;
+    }
+    return any ? copy : NULL;
+}
+
+/* A copy of the line with quotes around the number that ends at `end`; empty when out of memory. */
+static struct bytes quote_number(struct arena *arena, struct bytes line, size_t end)
+{
+    size_t start = end;
+    uint8_t *copy = arena_alloc(arena, line.len + 2);
+    if (!copy)
+        return bytes_of("", 0);
+    while (start > 0 && memchr("0123456789+-.eE", line.data[start - 1], 15))
+        start--;
+    memcpy(copy, line.data, start);
+    memcpy(copy + start + 1, line.data + start, end - start);
+    memcpy(copy + end + 2, line.data + end, line.len - end);
+    copy[start] = copy[end + 1] = '"';
+    return bytes_of(copy, line.len + 2);
+}
+
+/* Numbers beyond 64 bits, such as trade numbers of 28 digits, are read as texts. */
+static json_t *load(struct arena *arena, struct bytes line, size_t flags, json_error_t *e)
+{
+    for (int quoted = 0;; quoted++) {
+        struct arena_mark mark = arena_mark(arena);
+        parsing = arena;
+        json_t *root = json_loadb((const char *)line.data, line.len, flags, e);
+        parsing = NULL;
+        if (root)
+            return root;
+        arena_rewind(arena, mark);
+        if (json_error_code(e) != json_error_numeric_overflow || quoted == LONG_NUMBERS_MAX)
+            return NULL;
+        line = quote_number(arena, line, (size_t)e->position);
+    }
+}
+
+static bool refuse(struct complaint *complaint, const char *reason)
+{
+    (void)snprintf(complaint->reason, sizeof complaint->reason, "%s", reason);
+    return false;
+}
+
+bool document_parse(struct document *d, struct arena *arena, struct bytes text, size_t flags,
+                    struct complaint *complaint)
+{
+    json_error_t e;
+    *d = (struct document){.arena = arena, .text = text, .root = load(arena, text, flags, &e)};
+    const uint8_t *mended = d->root || text.len == 0 ? NULL : replace_no_characters(arena, text);
+    if (mended) {
+        d->root = load(arena, bytes_of(mended, text.len), flags, &e);
+        d->is_mended = true;
+    }
+    if (d->root)
+        return json_is_object(d->root) || refuse(complaint, "a JSON object is expected");
+    if (text.len > 0 && memchr(text.data, 0, text.len))
+        return refuse(complaint,
+                      "not JSON: it has NUL bytes, as UTF-16 does; save the file as UTF-8");
+    if (!bytes_is_utf8(text)) /* the parser may have failed earlier, on something else */
+        return refuse(complaint, "not UTF-8");
+    complaint->column = e.column > 0 ? (size_t)e.column : 0;
+    return refuse(complaint, syntax_text(&e));
+}

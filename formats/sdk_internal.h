@@ -1,0 +1,79 @@
+/* The parts that the Segment and the Sensors decoder share. */
+#ifndef FORMATS_SDK_INTERNAL_H
+#define FORMATS_SDK_INTERNAL_H
+
+#include "document.h"
+
+#include <formats/sdk.h>
+
+/* --- splitting JSON without parsing it (sdk_batch.c). Only quotes and brackets are checked. --- */
+
+/* The text between the brackets of an object (`open` is '{') or an array. False: it is none. */
+bool sdk_unwrap(struct bytes text, char open, struct bytes *inside);
+/* Takes the next member off an object's inside. The key has no quotes. False at the end, where
+ * `rest` is empty, or at a mistake. */
+bool sdk_next_member(struct bytes *rest, struct bytes *key, struct bytes *value);
+/* The inside of an array. False: `text` is not one array of whole values. */
+bool sdk_items_of(struct bytes text, struct bytes *items);
+/* Always false. */
+bool sdk_complain(struct complaint *complaint, const char *reason);
+
+/* --- building one event (sdk_event.c) --- */
+
+enum { SDK_IGNORED_MAX = 32 };
+
+/* Traits, counters or fields. Of several keys for one name, that with the lowest rank stays. */
+struct sdk_values {
+    struct oneid_value *values;
+    unsigned *ranks;
+    size_t n;
+};
+
+struct sdk_reader {
+    struct sdk_rules rules;
+    bool has_met_garbage;
+    /* The rest is of the current item. */
+    struct arena arena;
+    struct document doc;
+    struct complaint *complaint;
+    struct oneid_event event;
+    const struct schema_event *declared; /* of event.name */
+    const char *user, *anonymous;        /* the namespaces of login ids and of anonymous ids */
+    size_t room_bytes;                   /* left for identities and values */
+    bool is_out_of_memory;
+    struct sdk_values traits, counters, fields;
+    struct oneid_identity ids[EVENT_IDENTITIES_MAX];
+    const struct schema_namespace *namespaces[EVENT_IDENTITIES_MAX]; /* of `ids` */
+    struct oneid_str ignored[SDK_IGNORED_MAX];
+};
+
+/* The meaning of an object's members. */
+enum sdk_use { SDK_FIELDS, SDK_SET, SDK_SET_ONCE, SDK_INCREMENT, SDK_APPEND, SDK_UNSET };
+
+/* Parses the item into r->doc, and begins an empty event. False: refused. */
+bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *complaint);
+/* NULL: refused. */
+const struct oneid_event *sdk_finish(struct sdk_reader *r);
+
+/* Lists a part as left out. The text must hold no value. */
+void sdk_leave_out(struct sdk_reader *r, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+/* `name` is the SDK's name, for the mapping. `ns` applies if no rule matches; NULL: then the value
+ * is not an identity. Accepts a missing value. */
+void sdk_add_identity(struct sdk_reader *r, const char *name, const char *ns, const json_t *v);
+/* The namespace that the sender's own name for a kind of identity stands for. */
+const char *sdk_namespace_of(struct sdk_reader *r, const char *name);
+/* Names the event, before its fields are added. `is_listed`: report it if the schema lacks it. */
+void sdk_set_name(struct sdk_reader *r, const char *name, bool is_listed);
+/* Accepts a missing object. */
+void sdk_add_values(struct sdk_reader *r, enum sdk_use use, json_t *object);
+/* Both are by the sender's clock; `sent_ms` 0: unknown. */
+void sdk_set_time(struct sdk_reader *r, msec_t ts_ms, msec_t sent_ms);
+
+/* Hashes a value, whatever the order of its keys. Accepts a missing one. */
+uint64_t sdk_hash(json_t *v, uint64_t seed);
+/* Hashes an object without the keys of a list that ends with NULL. */
+uint64_t sdk_hash_without(json_t *object, const char *const *keys);
+void sdk_set_hashed_id(struct sdk_reader *r, uint64_t hash);
+
+#endif

@@ -1,0 +1,162 @@
+#include "sdk_internal.h"
+
+#include <base/iso_time.h>
+
+#include <stdio.h>
+
+static bool is(struct bytes text, const char *word)
+{
+    return bytes_equal(text, bytes_of_str(word));
+}
+
+/* False also for a time without a zone: only the cluster knows its default. */
+static bool parse_time(struct bytes text, msec_t *out)
+{
+    bool has_zone = false;
+    for (size_t i = sizeof "2026-12-15"; i < text.len; i++)
+        has_zone |= memchr("Zz+-", text.data[i], 4) != NULL;
+    return has_zone && iso_time_parse(text, out);
+}
+
+/* --- the request --- */
+
+static struct bytes unquote(struct bytes v)
+{
+    return v.len >= 2 && v.data[0] == '"' ? bytes_of(v.data + 1, v.len - 2) : bytes_of(NULL, 0);
+}
+
+bool segment_open(struct bytes body, const char *type, struct sdk_batch *out,
+                  struct complaint *complaint)
+{
+    struct bytes rest, key, value, list = {0};
+    *complaint = (struct complaint){0};
+    *out = (struct sdk_batch){.type = type, .rest = body};
+    if (!sdk_unwrap(body, '{', &rest))
+        return sdk_complain(complaint, "the body is not a JSON object");
+    while (sdk_next_member(&rest, &key, &value)) {
+        if (is(key, "batch"))
+            list = value;
+        else if (is(key, "writeKey"))
+            out->key = unquote(value);
+        else if (is(key, "sentAt") && !parse_time(unquote(value), &out->sent_ms))
+            out->sent_ms = 0;
+    }
+    if (rest.len > 0)
+        return sdk_complain(complaint, "the body is not JSON");
+    return type || sdk_items_of(list, &out->rest) ||
+           sdk_complain(complaint, "batch: a list of calls is expected");
+}
+
+bool segment_is_call(struct bytes line)
+{
+    struct bytes rest, key, value;
+    bool has_type = false;
+    if (!sdk_unwrap(line, '{', &rest))
+        return false;
+    while (sdk_next_member(&rest, &key, &value)) {
+        if (is(key, "ids") || is(key, "message_id"))
+            return false;
+        has_type |= is(key, "type");
+    }
+    return has_type;
+}
+
+/* --- one call --- */
+
+static void read_message_id(struct sdk_reader *r, json_t *call, const char *type)
+{
+    static const char *const PER_ATTEMPT[] = {"sentAt",   "receivedAt", "_metadata",
+                                              "writeKey", "type",       NULL};
+    struct oneid_str id;
+    json_t *given = json_object_get(call, "messageId");
+    if (!document_word(&r->doc, given, &id) || id.len == 0 ||
+        schema_is_junk_message_id(bytes_of(id.data, id.len)))
+        sdk_set_hashed_id(r, sdk_hash_without(call, PER_ATTEMPT) + (uint8_t)type[0]);
+    else if (id.len > MESSAGE_ID_MAX)
+        sdk_set_hashed_id(r, sdk_hash(given, 0));
+    else
+        r->event.message_id = id;
+}
+
+static struct bytes text_of(const json_t *v)
+{
+    return bytes_of(json_string_value(v), json_string_length(v));
+}
+
+static void read_time(struct sdk_reader *r, const json_t *call, msec_t sent_ms)
+{
+    const json_t *time = json_object_get(call, "timestamp");
+    const json_t *original = json_object_get(call, "originalTimestamp");
+    msec_t ms;
+    if (sent_ms == 0 && parse_time(text_of(json_object_get(call, "sentAt")), &ms))
+        sent_ms = ms;
+    if (!json_is_number(time) && json_string_length(time) == 0)
+        time = original;
+    else if (original) /* the application has chosen `timestamp`, or a server has corrected it */
+        sent_ms = 0;
+    if (parse_time(text_of(time), &ms))
+        sdk_set_time(r, ms, sent_ms);
+    else
+        (void)document_word(&r->doc, time, &r->event.time); /* the cluster reads or refuses it */
+}
+
+static void read_external_ids(struct sdk_reader *r, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *entry = json_array_get(list, i);
+        const char *type = json_string_value(json_object_get(entry, "type"));
+        const char *collection = json_string_value(json_object_get(entry, "collection"));
+        char name[2 * NAME_MAX_LEN];
+        if (!type || (collection && strcmp(collection, "users") != 0)) {
+            sdk_leave_out(r, "externalIds: a type, and the collection users are expected");
+            continue;
+        }
+        (void)snprintf(name, sizeof name, "externalIds.%s", type);
+        sdk_add_identity(r, name, sdk_namespace_of(r, type), json_object_get(entry, "id"));
+    }
+}
+
+static bool read_by_type(struct sdk_reader *r, const json_t *call, const char *type)
+{
+    bool is_track = strcmp(type, "track") == 0;
+    if (is_track || strcmp(type, "page") == 0 || strcmp(type, "screen") == 0) {
+        const char *name = is_track ? json_string_value(json_object_get(call, "event")) : type;
+        if (!name || !name[0])
+            return sdk_complain(r->complaint, "event: a track call needs the event's name");
+        sdk_set_name(r, name, true);
+        sdk_add_values(r, SDK_FIELDS, json_object_get(call, "properties"));
+    } else if (strcmp(type, "identify") == 0) {
+        sdk_add_values(r, SDK_SET, json_object_get(call, "traits"));
+    } else if (strcmp(type, "alias") == 0) {
+        sdk_add_identity(r, "previousId", r->anonymous, json_object_get(call, "previousId"));
+    } else if (strcmp(type, "group") == 0) { /* its traits, such as a phone, are a company's */
+        sdk_leave_out(r, "group: groups and their traits are not stored");
+    } else {
+        return sdk_complain(r->complaint,
+                            "type: identify, track, page, screen, group or alias is expected");
+    }
+    return true;
+}
+
+const struct oneid_event *segment_read(struct sdk_reader *r, const struct sdk_batch *b,
+                                       struct bytes item, struct complaint *complaint)
+{
+    if (!sdk_begin(r, item, complaint))
+        return NULL;
+    json_t *call = r->doc.root, *context = json_object_get(call, "context");
+    json_t *traits = json_object_get(context, "traits");
+    const char *type = json_string_value(json_object_get(call, "type"));
+    if (!type)
+        type = b->type ? b->type : "";
+    sdk_add_identity(r, "userId", r->user, json_object_get(call, "userId"));
+    sdk_add_identity(r, "anonymousId", r->anonymous, json_object_get(call, "anonymousId"));
+    read_external_ids(r, json_object_get(context, "externalIds"));
+    read_external_ids(r, json_object_get(context, "externalId")); /* RudderStack */
+    if (!read_by_type(r, call, type))
+        return NULL;
+    if (!json_equal(traits, json_object_get(call, "traits"))) /* RudderStack sends them twice */
+        sdk_add_values(r, SDK_SET, traits);
+    read_message_id(r, call, type);
+    read_time(r, call, b->sent_ms);
+    return sdk_finish(r);
+}

@@ -1,0 +1,235 @@
+#include "sdk_internal.h"
+
+#include <formats/gzip.h>
+
+#include <math.h>
+
+/* --- the request --- */
+
+static bool find_parameter(struct bytes form, const char *start, struct bytes *value)
+{
+    size_t n = strlen(start);
+    while (form.len > 0) {
+        const uint8_t *end = memchr(form.data, '&', form.len);
+        size_t len = end ? (size_t)(end - form.data) : form.len;
+        if (len >= n && memcmp(form.data, start, n) == 0) {
+            *value = bytes_of(form.data + n, len - n);
+            return true;
+        }
+        len += end != NULL;
+        form = bytes_of(form.data + len, form.len - len);
+    }
+    return false;
+}
+
+static int hex_digit(uint8_t c)
+{
+    if (c >= '0' && c <= '9')
+        return c - '0';
+    c |= 0x20;
+    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
+
+/* Of both alphabets. A space was a "+" that a proxy has decoded. */
+static int base64_digit(int c)
+{
+    if (c >= 'A' && c <= 'Z')
+        return c - 'A';
+    if (c >= 'a' && c <= 'z')
+        return c - 'a' + 26;
+    if (c >= '0' && c <= '9')
+        return c - '0' + 52;
+    if (c == '+' || c == '-' || c == ' ')
+        return 62;
+    return c == '/' || c == '_' ? 63 : -1;
+}
+
+/* Decodes percent-encoded base64. */
+static bool decode(struct bytes text, struct buf *out)
+{
+    unsigned bits = 0, n_bits = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        int c = text.data[i];
+        if (c == '%' && i + 2 < text.len) {
+            int high = hex_digit(text.data[i + 1]), low = hex_digit(text.data[i + 2]);
+            c = high < 0 || low < 0 ? 0 : high * 16 + low;
+            i += 2;
+        }
+        if (c == '=' || c == '\r' || c == '\n')
+            continue;
+        int digit = base64_digit(c);
+        if (digit < 0)
+            return false;
+        bits = (bits & 0xFF) << 6 | (unsigned)digit;
+        n_bits += 6;
+        if (n_bits >= 8) {
+            n_bits -= 8;
+            buf_put_u8(out, (uint8_t)(bits >> n_bits));
+        }
+    }
+    return true;
+}
+
+/* Replaces gzip data by its content. The magic number decides, because senders forget `gzip=1`. */
+static enum error_code unpack(struct buf *text, size_t max)
+{
+    if (!gzip_is_packed(buf_bytes(text)))
+        return text->len <= max ? ERR_OK : ERR_TOO_LARGE;
+    struct buf packed = *text;
+    *text = (struct buf){0};
+    enum error_code rc = gzip_unpack(buf_bytes(&packed), max, text);
+    buf_free(&packed);
+    return rc;
+}
+
+bool sensors_open(struct bytes form, size_t max, struct buf *text, struct sdk_batch *out,
+                  struct complaint *complaint)
+{
+    struct bytes data, inside;
+    *complaint = (struct complaint){0};
+    *out = (struct sdk_batch){0};
+    if (!find_parameter(form, "data_list=", &data) && !find_parameter(form, "data=", &data))
+        return sdk_complain(complaint, "the parameter data or data_list is expected");
+    if (!decode(data, text))
+        return sdk_complain(complaint, "data: base64 is expected");
+    enum error_code rc = unpack(text, max);
+    if (rc != ERR_OK)
+        return sdk_complain(complaint, rc == ERR_TOO_LARGE ? "data: too large; send smaller batches"
+                                                           : "data: the gzip stream is damaged");
+    if (sdk_items_of(buf_bytes(text), &out->rest))
+        return true;
+    struct sdk_batch probe = {.rest = buf_bytes(text)};
+    out->rest = probe.rest;
+    return (sdk_unwrap(out->rest, '{', &inside) && sdk_batch_next(&probe, &inside)) ||
+           sdk_complain(complaint, "data: JSON is expected; turn the SDK's encryption off");
+}
+
+/* --- one record --- */
+
+static bool starts_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+static const char *namespace_of(struct sdk_reader *r, const char *key)
+{
+    if (starts_with(key, "$identity_"))
+        key += strlen("$identity_");
+    const char *last = strrchr(key, '_');
+    if (last && starts_with(key, "mp_") && strcmp(last, "_openid") == 0) /* mp_APPID_openid */
+        return "openid";
+    return sdk_namespace_of(r, key);
+}
+
+/* Server SDKs and old ones send no `identities`. */
+static void read_distinct_id(struct sdk_reader *r, const json_t *record, bool is_signup)
+{
+    const json_t *id = json_object_get(record, "distinct_id");
+    const json_t *login = json_object_get(record, "login_id");
+    const json_t *flag = json_object_get(json_object_get(record, "properties"), "$is_login_id");
+    if (login && !json_is_null(login)) {
+        sdk_add_identity(r, "login_id", r->user, login);
+        return;
+    }
+    if (is_signup || json_is_true(flag))
+        sdk_add_identity(r, "login_id", r->user, id);
+    /* Also in a signup: later records name the user by this id, mostly without the flag. */
+    if (is_signup || !json_is_true(flag))
+        sdk_add_identity(r, "distinct_id", r->anonymous, id);
+}
+
+static void read_identities(struct sdk_reader *r, const json_t *record, bool is_signup)
+{
+    json_t *identities = json_object_get(record, "identities"), *v;
+    const char *key;
+    json_object_foreach(identities, key, v)
+    {
+        if (strcmp(key, "$identity_distinct_id") == 0)
+            sdk_add_identity(r, "distinct_id", r->anonymous, v);
+        else
+            sdk_add_identity(r, key, namespace_of(r, key), v);
+    }
+    if (json_object_size(identities) == 0)
+        read_distinct_id(r, record, is_signup);
+    sdk_add_identity(r, "anonymous_id", r->anonymous, json_object_get(record, "anonymous_id"));
+    if (is_signup)
+        sdk_add_identity(r, "original_id", r->anonymous, json_object_get(record, "original_id"));
+}
+
+/* The record must link nothing. It keeps one identity, so that the cluster lists it. */
+static void decline(struct sdk_reader *r, const char *type, const char *command)
+{
+    r->event.n_ids = r->event.n_ids > 0;
+    sdk_leave_out(r, "%s: not applied; use oneidctl %s", type, command);
+}
+
+static bool read_by_type(struct sdk_reader *r, const json_t *record, const char *type)
+{
+    static const char *const PROFILE[] = {[SDK_SET] = "profile_set",
+                                          [SDK_SET_ONCE] = "profile_set_once",
+                                          [SDK_INCREMENT] = "profile_increment",
+                                          [SDK_APPEND] = "profile_append",
+                                          [SDK_UNSET] = "profile_unset"};
+    json_t *properties = json_object_get(record, "properties");
+    const char *name = json_string_value(json_object_get(record, "event"));
+    bool is_track = strcmp(type, "track") == 0;
+    for (enum sdk_use use = SDK_SET; use <= SDK_UNSET; use++) {
+        if (strcmp(type, PROFILE[use]) == 0) {
+            sdk_add_values(r, use, properties);
+            return true;
+        }
+    }
+    if (is_track && (!name || !name[0]))
+        return sdk_complain(r->complaint, "event: a track record needs the event's name");
+    if (is_track || strcmp(type, "track_signup") == 0 || strcmp(type, "track_id_bind") == 0) {
+        sdk_set_name(r, name ? name : type, is_track);
+        sdk_add_values(r, SDK_FIELDS, properties);
+    } else if (strcmp(type, "track_id_unbind") == 0) {
+        decline(r, type, "free");
+    } else if (strcmp(type, "profile_delete") == 0) {
+        decline(r, type, "erase");
+    } else {
+        return sdk_complain(r->complaint, "type: a track or profile record is expected");
+    }
+    return true;
+}
+
+static void read_message_id(struct sdk_reader *r, json_t *record)
+{
+    static const char *const PER_ATTEMPT[] = {"_flush_time", NULL};
+    static const char *const PARTS[] = {"_track_id", "time", "distinct_id", "event", "type"};
+    const json_t *track_id = json_object_get(record, "_track_id");
+    uint64_t hash = 0;
+    if (!track_id || json_is_null(track_id)) {
+        hash = sdk_hash_without(record, PER_ATTEMPT);
+    } else {
+        for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS; i++)
+            hash = sdk_hash(json_object_get(record, PARTS[i]), hash);
+    }
+    sdk_set_hashed_id(r, hash);
+}
+
+/* 0: it is no time. */
+static msec_t ms_of(const json_t *v)
+{
+    double ms = json_number_value(v);
+    return fabs(ms) < 9e15 ? (msec_t)ms : 0;
+}
+
+const struct oneid_event *sensors_read(struct sdk_reader *r, struct bytes item,
+                                       struct complaint *complaint)
+{
+    if (!sdk_begin(r, item, complaint))
+        return NULL;
+    json_t *record = r->doc.root;
+    const json_t *time = json_object_get(record, "time");
+    const char *type = json_string_value(json_object_get(record, "type"));
+    type = type ? type : "";
+    read_identities(r, record, strcmp(type, "track_signup") == 0);
+    if (!read_by_type(r, record, type))
+        return NULL;
+    read_message_id(r, record);
+    sdk_set_time(r, ms_of(time), ms_of(json_object_get(record, "_flush_time")));
+    r->event.time = document_str(time); /* the cluster reads or refuses a text */
+    return sdk_finish(r);
+}
