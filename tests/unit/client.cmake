@@ -10,6 +10,7 @@ target_link_options(test_client_misuse PRIVATE LINKER:--wrap=malloc,--wrap=link_
 target_link_options(test_client_threads PRIVATE
     LINKER:--wrap=ppoll,--wrap=sem_wait,--wrap=eventfd_write,--wrap=endpoint_next_timeout_ms)
 oneid_test(NAME test_event_line SOURCES test_event_line.c USES oneid_formats)
+oneid_test(NAME test_sdk SOURCES test_sdk.c USES oneid_formats)
 oneid_test(NAME test_ctl SOURCES test_ctl.c USES oneid_ctl)
 oneid_test(NAME test_health SOURCES test_health.c USES oneid_ctl)
 oneid_test(NAME test_shared_keys SOURCES test_shared_keys.c USES oneid_ctl)

@@ -1,0 +1,400 @@
+#include <cluster/config.h>
+#include <formats/sdk.h>
+
+#include <inttypes.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#define NOON_MS INT64_C(1797336000000) /* 2026-12-15T12:00:00Z */
+
+static const char CLUSTER[] =
+    "cluster: t\ndata: d\nshards: 1\nsecurity: none\ntimezone: UTC\n"
+    "nodes: [{id: 1, listen: 'tcp://127.0.0.1:1'}]\n"
+    "routers: [{id: 1, listen: 'tcp://127.0.0.1:2'}]\n"
+    "identities: [{name: member, limit: 1}, {name: user, limit: 1}, {name: openid, limit: 9},\n"
+    "  {name: customer, limit: 5}, {name: phone, limit: 3, normalize: phone},\n"
+    "  {name: anon, limit: 9}, {name: device, limit: 9, bridges: false}]\n"
+    "traits: [{name: city, type: enum}, {name: birth, type: date}, {name: vip, type: enum},\n"
+    "  {name: origin, type: enum, merge: first}, {name: points, type: counter},\n"
+    "  {name: interests, type: set}]\n"
+    "events: {order: {fields: {amount: number}, metrics: [count], keep_days: 9}}\n"
+    "own_message_ids: [till]\n";
+
+struct world {
+    struct cluster_config *config;
+    struct sdk_reader *reader;
+    struct complaint complaint;
+    const struct oneid_event *event;
+    char text[8192];
+};
+
+static enum error_code configure(struct world *w, const char *mapping, const char *source)
+{
+    struct error err;
+    sdk_reader_free(w->reader);
+    cluster_config_close(w->config);
+    *w = (struct world){0};
+    (void)snprintf(w->text, sizeof w->text, "%s%s", CLUSTER, mapping);
+    enum error_code rc = cluster_config_parse("t.yml", bytes_of_str(w->text), &w->config, &err);
+    if (rc == ERR_OK)
+        w->reader = sdk_reader_new(
+            &(struct sdk_rules){&w->config->schema, &w->config->mapping, source, NOON_MS});
+    return rc;
+}
+
+static int setup(void **state)
+{
+    *state = calloc(1, sizeof(struct world));
+    return *state && configure(*state, "", "shop") == ERR_OK ? 0 : -1;
+}
+
+static int teardown(void **state)
+{
+    struct world *w = *state;
+    sdk_reader_free(w->reader);
+    cluster_config_close(w->config);
+    free(w);
+    return 0;
+}
+
+static void print_values(FILE *f, const char *mark, const struct oneid_value *v, size_t n)
+{
+    for (; n > 0; n--, v++) {
+        (void)fprintf(f, " %s%s=", mark, v->name);
+        if (v->type == ONEID_TEXT)
+            (void)fprintf(f, "%.*s", (int)v->text.len, v->text.data);
+        else if (v->type == ONEID_LIST)
+            (void)fprintf(f, "[%zu]", v->n_list);
+        else if (v->type == ONEID_NULL)
+            (void)fprintf(f, "null");
+        else
+            (void)fprintf(f, "%g", v->type == ONEID_REAL ? v->real : (double)v->integer);
+    }
+}
+
+/* The event in one line: identities, traits, +counters, name, .fields, (ignored parts). */
+static const char *describe(struct world *w, const struct oneid_event *e)
+{
+    w->event = e;
+    if (!e)
+        return w->complaint.reason;
+    FILE *f = fmemopen(w->text, sizeof w->text, "w");
+    assert_non_null(f);
+    for (size_t i = 0; i < e->n_ids; i++)
+        (void)fprintf(f, " %s:%s", e->ids[i].ns, e->ids[i].value.data);
+    print_values(f, "", e->traits, e->n_traits);
+    print_values(f, "+", e->counters, e->n_counters);
+    if (e->name)
+        (void)fprintf(f, " %s", e->name);
+    print_values(f, ".", e->fields, e->n_fields);
+    for (size_t i = 0; i < e->n_ignored; i++)
+        (void)fprintf(f, " (%s)", e->ignored[i].data);
+    assert_int_equal(fclose(f), 0);
+    return w->text + 1;
+}
+
+/* The tests write JSON with ' for ". */
+static struct bytes json(const char *text)
+{
+    static char out[4096];
+    size_t n = 0;
+    for (; text[n]; n++)
+        out[n] = (char)(text[n] == '\'' ? '"' : text[n]);
+    return bytes_of(out, n);
+}
+
+static const char *call(struct world *w, const char *text)
+{
+    return describe(w, segment_read(w->reader, &(struct sdk_batch){0}, json(text), &w->complaint));
+}
+
+static const char *record(struct world *w, const char *text)
+{
+    return describe(w, sensors_read(w->reader, json(text), &w->complaint));
+}
+
+static void test_default_names_follow_the_specifications(void **state)
+{
+    assert_string_equal(
+        call(*state, "{'type':'track','userId':7,'anonymousId':'a','event':'Order Completed',"
+                     "'context':{'traits':{'phone':'13900080001'}},"
+                     "'properties':{'revenue':90,'total':99.5,'value':1,'products':[{'n':1}]}}"),
+        "user:7 anon:a phone:13900080001 order .amount=99.5 "
+        "(event: 'order' has no field 'products')");
+    assert_string_equal(
+        call(*state,
+             "{'type':'identify','userId':'u','traits':{'address':{'city':'X'},'VIP':true,"
+             "'birthday':'1990-01-02T00:00:00.000Z','interests':['a',2],'member':'gold'},"
+             "'context':{'externalIds':[{'type':'member','id':'m','collection':'users'}]}}"),
+        "user:u member:m city=X vip=true birth=1990-01-02 interests=[2] "
+        "(traits: unknown trait 'member')");
+    assert_string_equal(call(*state, "{'type':'alias','userId':'u','previousId':'a'}"),
+                        "user:u anon:a");
+}
+
+static void test_undeclared_event_keeps_identities_and_traits(void **state)
+{
+    assert_string_equal(call(*state, "{'type':'track','userId':'u','anonymousId':'a','event':'Hi',"
+                                     "'properties':{'x':1},'context':{'traits':{'city':'X'}}}"),
+                        "user:u anon:a city=X (event: unknown event 'Hi')");
+}
+
+static void test_phones_of_others_are_not_identities(void **state)
+{
+    assert_string_equal(
+        call(*state, "{'type':'group','userId':'u','traits':{'phone':'13900080001','city':'X'}}"),
+        "user:u (group: groups and their traits are not stored)");
+    assert_string_equal(call(*state, "{'type':'track','userId':'u','event':'order',"
+                                     "'properties':{'phone':'13900080001'}}"),
+                        "user:u order (event: 'order' has no field 'phone')");
+}
+
+static void test_mapping_wins_over_defaults(void **state)
+{
+    assert_int_equal(configure(*state,
+                               "mapping:\n"
+                               "  identities: {userId: member, properties.card: customer,\n"
+                               "               traits.phone: ''}\n"
+                               "  traits: {town: city, 'utm_*': ''}\n"
+                               "  events: {'下单': order}\n"
+                               "  fields: {order.paid: amount}\n",
+                               "shop"),
+                     ERR_OK);
+    assert_string_equal(call(*state,
+                             "{'type':'track','userId':'u','event':'下单',"
+                             "'properties':{'amount':1,'Paid':2,'card':'c'},"
+                             "'context':{'traits':{'town':'X','UTM_a':1,'phone':'13900080001'}}}"),
+                        "member:u customer:c city=X order .amount=2");
+    assert_string_equal(
+        record(*state, "{'type':'profile_set','identities':{'$identity_login_id':'u'}}"),
+        "member:u");
+    assert_int_equal(configure(*state, "mapping: {traits: {a: Not A Name}}", NULL), ERR_CONFIG);
+    assert_int_equal(configure(*state, "mapping: {trait: {a: b}}", NULL), ERR_CONFIG);
+}
+
+static void test_anonymous_id_joins_only_a_login(void **state)
+{
+    static const char LEAD[] =
+        "{'type':'identify','userId':'null','anonymousId':'a','traits':{'phone':'13900080001'}}";
+    assert_string_equal(call(*state, LEAD),
+                        "user:null phone:13900080001 (ids: 'anon' is not linked to 'phone' without "
+                        "a login; see anonymous_joins)");
+    assert_string_equal(
+        call(*state, "{'type':'identify','anonymousId':'a','traits':{'phone':'none'}}"),
+        "anon:a phone:none");
+    assert_int_equal(configure(*state, "mapping: {anonymous_joins: [phone]}", NULL), ERR_OK);
+    assert_string_equal(call(*state, LEAD), "user:null anon:a phone:13900080001");
+    assert_int_equal(configure(*state, "mapping: {identities: {userId: customer}}", NULL), ERR_OK);
+    assert_non_null(strstr(call(*state, "{'type':'identify','userId':'u','anonymousId':'a'}"),
+                           "customer:u (ids: 'anon' is not linked"));
+}
+
+static bool have_one_id(struct world *w, const char *(*read)(struct world *, const char *),
+                        const char *a, const char *b)
+{
+    char first[MESSAGE_ID_MAX + 1];
+    read(w, a);
+    assert_non_null(w->event);
+    (void)snprintf(first, sizeof first, "%s", w->event->message_id.data);
+    read(w, b);
+    assert_non_null(w->event);
+    return strcmp(first, w->event->message_id.data) == 0;
+}
+
+static void test_content_stands_for_a_missing_message_id(void **state)
+{
+    static const char CALL[] = "{'type':'page','userId':'u','properties':{'a':[1,2],'b':2}}";
+    static const char RECORD[] = "{'type':'profile_set','distinct_id':'d','time':5}";
+    assert_true(have_one_id(*state, call, CALL,
+                            "{'sentAt':'2026-12-15T12:00:00Z','_metadata':{'retryCount':2},"
+                            "'properties':{'b':2,'a':[1,2]},'userId':'u','type':'page'}"));
+    assert_false(have_one_id(*state, call, CALL,
+                             "{'type':'page','userId':'u','properties':{'a':[2,1],'b':2}}"));
+    assert_false(have_one_id(*state, call, "{'type':'page','userId':'u','messageId':'null','n':1}",
+                             "{'type':'page','userId':'u','messageId':'null','n':2}"));
+    assert_true(have_one_id(*state, record, RECORD,
+                            "{'type':'profile_set','distinct_id':'d','time':5,'_flush_time':9}"));
+    assert_false(
+        have_one_id(*state, record, RECORD, "{'type':'profile_set','distinct_id':'d','time':6}"));
+    assert_false(have_one_id(
+        *state, record, "{'type':'track','event':'e','distinct_id':'d','_track_id':1,'time':5}",
+        "{'type':'track','event':'e','distinct_id':'d','_track_id':1,'time':6}"));
+}
+
+static int64_t ms_before_noon(struct world *w, const char *times)
+{
+    char text[300];
+    (void)snprintf(text, sizeof text, "{'type':'page','userId':'u',%s}", times);
+    call(w, text);
+    return NOON_MS - w->event->ts_ms;
+}
+
+static void test_wrong_clocks_are_corrected_but_delays_are_not(void **state)
+{
+    static const char SLOW[] = "'timestamp':'2020-01-01T00:00:00Z','sentAt':'2020-01-01T00:00:03Z'";
+    struct world *w = *state;
+    assert_int_equal(ms_before_noon(w, SLOW), 3000);
+    assert_int_equal(ms_before_noon(w, "'originalTimestamp':'2030-01-01T00:00:00Z',"
+                                       "'sentAt':'2030-01-01T08:00:02+08:00'"),
+                     2000);
+    assert_int_equal(
+        ms_before_noon(w, "'timestamp':'2026-12-15T11:58:00Z','sentAt':'2026-12-15T11:58:00Z'"),
+        120000);
+    record(w, "{'type':'profile_set','distinct_id':'d','time':1000,'_flush_time':5000}");
+    assert_int_equal(w->event->ts_ms, NOON_MS - 4000);
+    assert_int_equal(ms_before_noon(w, "'timestamp':'2026-12-15 10:00:00'"), NOON_MS);
+    assert_string_equal(w->event->time.data, "2026-12-15 10:00:00");
+    assert_int_equal(configure(w, "", "till"), ERR_OK);
+    assert_int_equal(NOON_MS - ms_before_noon(w, SLOW), INT64_C(1577836800000));
+}
+
+static void test_sensors_identities(void **state)
+{
+    assert_string_equal(
+        record(*state,
+               "{'type':'track','event':'PayOrder','anonymous_id':'a','identities':{"
+               "'$identity_login_id':'u','$identity_mp_wx12_openid':'o','$identity_idfv':'i',"
+               "'$identity_mobile':'13900080001','$identity_anonymous_id':'a','qq':'1'},"
+               "'properties':{'$os':'iOS','order_amount':5}}"),
+        "user:u openid:o device:i phone:13900080001 anon:a order .amount=5 "
+        "(ids: unknown namespace 'qq')");
+    assert_string_equal(record(*state, "{'type':'track_signup','event':'$SignUp',"
+                                       "'distinct_id':'u','original_id':'a'}"),
+                        "user:u anon:u anon:a");
+    assert_string_equal(record(*state, "{'type':'profile_set','distinct_id':'u',"
+                                       "'properties':{'$is_login_id':true}}"),
+                        "user:u");
+    assert_string_equal(
+        record(*state, "{'type':'track_id_unbind','identities':{'member':'m','user':'u'}}"),
+        "member:m (track_id_unbind: not applied; use oneidctl free)");
+}
+
+static void test_sensors_profile_operations_are_exact_or_listed(void **state)
+{
+    assert_string_equal(
+        record(*state, "{'type':'profile_set_once','distinct_id':'d',"
+                       "'properties':{'origin':'ad','city':'X'}}"),
+        "anon:d origin=ad (traits: profile_set_once needs merge: first for 'city')");
+    assert_string_equal(record(*state, "{'type':'profile_append','distinct_id':'d',"
+                                       "'properties':{'interests':['a'],'city':['X']}}"),
+                        "anon:d interests=[1] (traits: profile_append needs type: set for 'city')");
+    assert_string_equal(
+        record(*state, "{'type':'profile_increment','distinct_id':'d','properties':{'points':3}}"),
+        "anon:d +points=3");
+    assert_string_equal(
+        record(*state, "{'type':'profile_unset','distinct_id':'d','properties':{'city':true}}"),
+        "anon:d city=null");
+}
+
+static void test_broken_characters_do_not_lose_the_event(void **state)
+{
+    assert_non_null(strstr(
+        call(*state,
+             "{'type':'identify','userId':'u','traits':{'city':'a\\ud83d','vip':'\\u0000'}}"),
+        "user:u city=a\xEF\xBF\xBD vip=\xEF\xBF\xBD (half a character"));
+}
+
+static void test_batch_is_split_into_items(void **state)
+{
+    static const char *const BROKEN[] = {
+        "", "[]", "{'batch':[{]}", "{'batch':1}", "{'batch':[", "{'batch':['}", "{batch:[]}", "{}"};
+    struct world *w = *state;
+    struct sdk_batch b;
+    struct bytes item;
+    assert_true(segment_open(json(" {'batch' : [ {'a':'],\\''} , 1,{'b':[{},2]} ],'writeKey':'k',"
+                                  "'sentAt':'2026-12-15T12:00:00Z'}\n"),
+                             NULL, &b, &w->complaint));
+    assert_true(bytes_equal(b.key, bytes_of_str("k")));
+    assert_int_equal(b.sent_ms, NOON_MS);
+    assert_true(sdk_batch_next(&b, &item) && bytes_equal(item, bytes_of_str("{\"a\":\"],\\\"\"}")));
+    assert_true(sdk_batch_next(&b, &item) && bytes_equal(item, bytes_of_str("1")));
+    assert_true(sdk_batch_next(&b, &item) && bytes_equal(item, bytes_of_str("{\"b\":[{},2]}")));
+    assert_false(sdk_batch_next(&b, &item));
+    for (size_t i = 0; i < sizeof BROKEN / sizeof *BROKEN; i++)
+        assert_false(segment_open(json(BROKEN[i]), NULL, &b, &w->complaint));
+    assert_true(segment_is_call(json("{'type':'track','properties':{'ids':1}}")));
+    assert_false(segment_is_call(json("{'type':'track','ids':{}}")));
+}
+
+static size_t items_in_form(const char *form, size_t max)
+{
+    struct buf text = {0};
+    struct sdk_batch b;
+    struct complaint c;
+    struct bytes item;
+    size_t n = 0;
+    bool ok = sensors_open(bytes_of_str(form), max, &text, &b, &c);
+    while (ok && sdk_batch_next(&b, &item))
+        n++;
+    buf_free(&text);
+    return n;
+}
+
+static void test_sensors_forms(void **state)
+{
+    static const char PACKED[] =
+        "gzip=1&data_list=H4sIAAAAAAACA4uurtUBo1gA0ftssgoAAAA%3D"; /* [{},{},{}] */
+    (void)state;
+    assert_int_equal(items_in_form("project=p&data=e30%3D&ext=crc%3D1", 99), 1);
+    assert_int_equal(items_in_form("data_list=W3t9%0ALHt9XQ==", 99), 2);
+    assert_int_equal(items_in_form(PACKED, 10), 3);
+    assert_int_equal(items_in_form(PACKED, 9), 0);
+    assert_int_equal(items_in_form("data=e30%", 99), 0);
+    assert_int_equal(items_in_form("metadata=e30", 99), 0);
+}
+
+/* The sanitizers check the reads; an event that comes out must be one that can be sent. */
+static void test_damaged_items_are_refused_or_whole(void **state)
+{
+    static const char BYTES[] = "\"\\{}[],:.0e$A\xFF";
+    struct world *w = *state;
+    struct bytes good =
+        json("{'type':'track','event':'order','userId':'u','distinct_id':'d','time':1,"
+             "'timestamp':'2026-12-15T12:00:00Z','properties':{'a':{'b':[1]},"
+             "'total':12},'context':{'traits':{'birthday':'1990-01-02T00'}}}");
+    uint8_t *copy = malloc(good.len);
+    assert_non_null(copy);
+    for (size_t i = 0; i < good.len * sizeof BYTES; i++) {
+        struct bytes text = bytes_of(memcpy(copy, good.data, good.len), good.len), item;
+        struct sdk_batch b;
+        copy[i / sizeof BYTES] = (uint8_t)BYTES[i % sizeof BYTES];
+        const struct oneid_event *e = sensors_read(w->reader, text, &w->complaint);
+        assert_true(e ? e->n_ids > 0 && e->message_id.len > 0 : w->complaint.reason[0] != '\0');
+        if (!segment_open(text, "track", &b, &w->complaint))
+            continue;
+        assert_true(sdk_batch_next(&b, &item));
+        e = segment_read(w->reader, &b, item, &w->complaint);
+        assert_true(e ? e->n_ids > 0 && e->message_id.len > 0 : w->complaint.reason[0] != '\0');
+    }
+    free(copy);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_default_names_follow_the_specifications, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_undeclared_event_keeps_identities_and_traits, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_phones_of_others_are_not_identities, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_mapping_wins_over_defaults, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_anonymous_id_joins_only_a_login, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_content_stands_for_a_missing_message_id, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_wrong_clocks_are_corrected_but_delays_are_not, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_sensors_identities, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_sensors_profile_operations_are_exact_or_listed, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_broken_characters_do_not_lose_the_event, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_batch_is_split_into_items, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_sensors_forms, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_damaged_items_are_refused_or_whole, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
