@@ -1,5 +1,6 @@
 /* One JSON object, parsed into an arena, as applications really write it: numbers beyond 64 bits
- * become texts, and lone surrogates and NULs become U+FFFD. Never pass its values to json_decref. */
+ * become texts, and lone surrogates and NULs become U+FFFD. Never pass its values to json_decref.
+ */
 #ifndef FORMATS_DOCUMENT_H
 #define FORMATS_DOCUMENT_H
 

@@ -77,7 +77,8 @@ static void add_identity(struct event_line *l, const char *ns, const json_t *v,
     if (document_word(&l->doc, v, &id->value))
         l->event.n_ids++;
     else
-        leave_out(l, "ids.%s: a text, a whole number or a list of them is expected", document_show(ns).text);
+        leave_out(l, "ids.%s: a text, a whole number or a list of them is expected",
+                  document_show(ns).text);
 }
 
 static size_t elements_of(json_t *object)
@@ -228,7 +229,8 @@ static bool read_tags(struct event_line *l, json_t *v)
         else if (strcmp(key, "remove") == 0)
             ok = read_texts(l, "tags.remove", list, &e->tags_remove, &e->n_tags_remove);
         else
-            leave_out(l, "tags: unknown key '%s', add or remove is expected", document_show(key).text);
+            leave_out(l, "tags: unknown key '%s', add or remove is expected",
+                      document_show(key).text);
         if (!ok)
             return false;
     }
@@ -277,7 +279,8 @@ static bool read_key(struct event_line *l, const char *key, json_t *v)
 {
     struct oneid_event *e = &l->event;
     if (strcmp(key, "message_id") == 0)
-        return document_word(&l->doc, v, &e->message_id) || refuse(l, "message_id: a text is expected");
+        return document_word(&l->doc, v, &e->message_id) ||
+               refuse(l, "message_id: a text is expected");
     if (strcmp(key, "ids") == 0)
         return read_ids(l, v);
     if (strcmp(key, "ts") == 0)

@@ -42,7 +42,7 @@ static bool take_until(struct bytes *rest, uint8_t stop, struct bytes *out)
     return true;
 }
 
-bool sdk_unwrap(struct bytes text, char open, struct bytes *inside)
+bool sdk_unwrap(struct bytes text, uint8_t open, struct bytes *inside)
 {
     text = trim(text);
     if (text.len < 2 || text.data[0] != open || text.data[text.len - 1] != open + 2) /* } or ] */

@@ -9,7 +9,7 @@
 /* --- splitting JSON without parsing it (sdk_batch.c). Only quotes and brackets are checked. --- */
 
 /* The text between the brackets of an object (`open` is '{') or an array. False: it is none. */
-bool sdk_unwrap(struct bytes text, char open, struct bytes *inside);
+bool sdk_unwrap(struct bytes text, uint8_t open, struct bytes *inside);
 /* Takes the next member off an object's inside. The key has no quotes. False at the end, where
  * `rest` is empty, or at a mistake. */
 bool sdk_next_member(struct bytes *rest, struct bytes *key, struct bytes *value);

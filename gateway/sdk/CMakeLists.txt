@@ -1,0 +1,5 @@
+# The routes of the Segment, RudderStack and Sensors SDKs.
+oneid_layer(gateway_sdk
+    HEADERS include/sdk/sdk.h
+    SOURCES intake.c segment.c sensors.c
+    USES oneid_batch oneid_formats)

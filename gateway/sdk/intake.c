@@ -1,0 +1,155 @@
+#include "intake.h"
+
+#include <oneid/admin.h>
+#include <sdk/sdk.h>
+
+#include <stdlib.h>
+
+enum {
+    SCHEMA_FRESH_MS = 1000,
+    /* An older schema serves after this wait. Without one, a request waits as long as for a write.
+     */
+    REFRESH_DEADLINE_MS = 500,
+    FIRST_DEADLINE_MS = 5000
+};
+
+struct state {
+    const struct gateway *gateway;
+    struct mapping mapping; /* readers point here, and so follow a reload */
+    struct arena mapping_arena;
+    struct schema_version *schema; /* NULL: none has arrived yet */
+    msec_t checked_ms;
+    /* Requests that wait for the schema, in order. While there are any, one call is in flight. */
+    struct intake *first, *last;
+};
+
+static bool pull(void *ctx, struct batch_item *item)
+{
+    struct intake *in = ctx;
+    struct bytes text;
+    if (!sdk_batch_next(&in->batch, &text))
+        return false;
+    item->position = in->n_items++;
+    item->event = in->read(in, text);
+    item->reason = in->complaint.reason;
+    item->column = in->complaint.column;
+    return true;
+}
+
+static void on_done(void *ctx, struct exchange *x, const struct batch_outcome *outcome)
+{
+    struct intake *in = ctx;
+    bool has_garbage = sdk_reader_met_garbage(in->reader);
+    sdk_reader_free(in->reader);
+    schema_version_drop(in->schema);
+    if (outcome->failure != ONEID_OK)
+        exchange_fail_call(x, outcome->failure, outcome->failure_text);
+    else
+        in->answer(x, outcome, has_garbage);
+}
+
+static void ingest(struct state *s, struct intake *in)
+{
+    in->reader = sdk_reader_new(&(struct sdk_rules){.schema = schema_version_schema(s->schema),
+                                                    .mapping = &s->mapping,
+                                                    .source = exchange_source(in->exchange)->name,
+                                                    .received_ms = in->received_ms});
+    if (!in->reader) {
+        exchange_fail_call(in->exchange, ONEID_ERR_NOMEM, "out of memory");
+        return;
+    }
+    in->schema = schema_version_keep(s->schema);
+    batch_ingest(in->exchange, pull, on_done, in);
+}
+
+/* `why` explains a missing schema. */
+static void release_waiting(struct state *s, const char *why)
+{
+    struct intake *next = s->first;
+    s->first = s->last = NULL;
+    s->checked_ms = loop_now(s->gateway->loop);
+    while (next) {
+        struct intake *in = next;
+        next = in->next;
+        if (s->schema)
+            ingest(s, in);
+        else
+            exchange_fail(in->exchange, 503, "unavailable", "no schema from the cluster: %s", why);
+    }
+}
+
+static void on_schema(void *ctx, const struct oneid_result *r)
+{
+    struct state *s = ctx;
+    const struct oneid_schema *live = oneid_result_schema(r);
+    struct schema_version *fresh = NULL;
+    struct error err;
+    const char *why = oneid_result_text(r);
+    bool is_new = live && (!s->schema || s->schema->number != live->version);
+    if (is_new && schema_version_open(live->version, bytes_of_str(live->text), &fresh, &err))
+        why = err.msg;
+    if (fresh) {
+        schema_version_drop(s->schema);
+        s->schema = fresh;
+    }
+    release_waiting(s, why);
+}
+
+void intake_start(struct exchange *x, struct intake *in)
+{
+    struct state *s = exchange_module(x, &SDK_MODULE);
+    in->exchange = x;
+    in->received_ms = clock_wall_ms();
+    if (s->first) {
+        s->last = s->last->next = in;
+    } else if (s->schema && loop_now(s->gateway->loop) - s->checked_ms < SCHEMA_FRESH_MS) {
+        ingest(s, in);
+    } else {
+        uint32_t deadline_ms = s->schema ? REFRESH_DEADLINE_MS : FIRST_DEADLINE_MS;
+        s->first = s->last = in;
+        if (oneid_then(oneid_schema_get(s->gateway->client, deadline_ms), on_schema, s) != ONEID_OK)
+            release_waiting(s, oneid_error_text());
+    }
+}
+
+/* False: out of memory, and the old mapping stays. */
+static bool set_mapping(struct state *s, const struct mapping *mapping)
+{
+    struct arena arena = {0};
+    struct mapping copy;
+    if (!mapping_copy(mapping, &arena, &copy)) {
+        arena_close(&arena);
+        return false;
+    }
+    arena_close(&s->mapping_arena);
+    s->mapping_arena = arena;
+    s->mapping = copy;
+    return true;
+}
+
+static enum error_code start(const struct gateway *g, void **state, struct error *err)
+{
+    struct state *s = calloc(1, sizeof *s);
+    if (!s || !set_mapping(s, &g->config->mapping)) {
+        free(s);
+        return error_set(err, ERR_NOMEM, "mapping: out of memory");
+    }
+    s->gateway = g;
+    *state = s;
+    return ERR_OK;
+}
+
+static void reload(void *state, const struct cluster_config *config)
+{
+    (void)set_mapping(state, &config->mapping);
+}
+
+static void close_state(void *state)
+{
+    struct state *s = state;
+    schema_version_drop(s->schema);
+    arena_close(&s->mapping_arena);
+    free(s);
+}
+
+const struct module SDK_MODULE = {.start = start, .reload = reload, .close = close_state};

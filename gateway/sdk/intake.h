@@ -1,0 +1,30 @@
+/* Takes the items of an SDK's request through a current schema into the cluster. */
+#ifndef SDK_INTAKE_H
+#define SDK_INTAKE_H
+
+#include <batch/batch.h>
+#include <cluster/schema_version.h>
+#include <formats/sdk.h>
+
+/* It lives in the exchange's arena. The protocol fills the first three fields. */
+struct intake {
+    struct sdk_batch batch;
+    const struct oneid_event *(*read)(struct intake *in, struct bytes item);
+    /* Must end the exchange. `has_garbage`: an item was too large, or not JSON. */
+    void (*answer)(struct exchange *x, const struct batch_outcome *outcome, bool has_garbage);
+
+    struct sdk_reader *reader; /* for `read` */
+    struct complaint complaint;
+
+    struct exchange *exchange;
+    struct schema_version *schema;
+    msec_t received_ms;
+    size_t n_items;
+    struct intake *next; /* that waits for the schema */
+};
+
+/* The exchange must have a source. A failure ends it with exchange_fail_call; otherwise `answer`
+ * runs once all events are durable or refused. */
+void intake_start(struct exchange *x, struct intake *in);
+
+#endif
