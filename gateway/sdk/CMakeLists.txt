@@ -2,4 +2,4 @@
 oneid_layer(gateway_sdk
     HEADERS include/sdk/sdk.h
     SOURCES intake.c segment.c sensors.c
-    USES oneid_batch oneid_formats)
+    USES oneid_gateway_batch oneid_formats)

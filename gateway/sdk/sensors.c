@@ -47,7 +47,6 @@ static void answer(struct exchange *x, const struct batch_outcome *outcome, bool
 {
     struct emit e;
     (void)has_garbage;
-    exchange_add_header(x, "Cache-Control", "no-store");
     if (strstr(exchange_route(x)->path, ".gif")) {
         exchange_write(x, bytes_of(PIXEL, sizeof PIXEL));
         exchange_send(x, 200, "image/gif");

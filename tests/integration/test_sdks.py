@@ -1,7 +1,7 @@
 """The Segment and Sensors protocols: by hand, and through the real SDKs of tests/sdks."""
 import base64
+import concurrent.futures
 import gzip
-import http.client
 import http.server
 import json
 import os
@@ -13,14 +13,13 @@ import time
 import unittest
 import urllib.parse
 
-from harness import LONG, PATIENT, WAIT_S, SharedClusterTest
-from gateway import GatewayCluster
+from harness import KEY, LONG, PATIENT, WAIT_S, Cluster
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 CASES = os.path.join(ROOT, "../shared/cases")
 MODULES = os.path.join(ROOT, "build/sdks/node_modules")
-KEY = "@KEY@"
-SLOW_KEY = "@SLOW@"
+SLOW_KEY = "one-event-a-second"
+SOURCES = {"shop": (KEY, "write"), "slow": (SLOW_KEY, "write", 1)}
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 MINI_PROGRAM = {"Content-Type": "text/plain"}
 
@@ -44,20 +43,13 @@ class SdkTest(unittest.TestCase):
     options = {"nodes": 1, "shards": 2}
 
     def setUp(self):
-        self.cluster = @CLUSTER@
+        self.cluster = Cluster(schema=shipped_schema(), gateways=1, sources=SOURCES, **self.options).start()
         self.addCleanup(self.cluster.stop)
-        self.port = @PORT@
-        self.url = f"http://127.0.0.1:{self.port}"
+        self.port = self.cluster.gateway_ports[0]
+        self.url = self.cluster.url()
 
     def request(self, method, path, body=None, headers=None):
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_S)
-        try:
-            connection.request(method, path, body, headers or {})
-            answer = connection.getresponse()
-            answer.body = answer.read()
-            return answer
-        finally:
-            connection.close()
+        return self.cluster.http(method, path, body, key=None, headers=headers)
 
     def segment(self, path, body, key=KEY, **headers):
         headers["Authorization"] = "Basic " + base64.b64encode(f"{key}:".encode()).decode()
@@ -162,13 +154,16 @@ class ProtocolTest(SdkTest):
     def test_overload_and_outage_get_the_answer_that_keeps_the_events(self):
         record = [{"type": "profile_set", "distinct_id": "d"}]
 
-        def check(key, segment_status):
-            answer = self.segment("/v1/track", order("u", "m"), key=key)
+        def check(key, segment_status):  # side by side, since each may wait for a deadline
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                android = pool.submit(self.sensors, record, key)
+                mini_program = pool.submit(self.sensors, record, key, MINI_PROGRAM)
+                answer = self.segment("/v1/track", order("u", "m"), key=key)
             self.assertEqual(answer.status, segment_status)
             self.assertGreaterEqual(int(answer.headers["Retry-After"]), 1)
             self.assertEqual("X-RateLimit-Reset" in answer.headers, segment_status == 429)
-            self.assertEqual(self.sensors(record, key).status, 503)
-            self.assertRaises(ConnectionError, self.sensors, record, key, MINI_PROGRAM)
+            self.assertEqual(android.result().status, 503)
+            self.assertRaises(ConnectionError, mini_program.result)
 
         self.ok(self.sensors(record * 300, SLOW_KEY))  # minutes of that source's rate
         check(SLOW_KEY, 429)
