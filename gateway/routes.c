@@ -4,15 +4,47 @@
 #include <batch/batch.h>
 #include <lines/lines.h>
 #include <run/run.h>
+#include <sdk/sdk.h>
+
+#define SEGMENT(method, path, handle)                                                              \
+    {                                                                                              \
+        method, path, SOURCE_WRITE, handle, ROUTE_CORS | ROUTE_LATE_KEY, NULL, sdk_segment_refuse  \
+    }
+#define SENSORS(method, path)                                                                      \
+    {                                                                                              \
+        method, path, SOURCE_WRITE, sdk_sensors, ROUTE_CORS | ROUTE_LATE_KEY, "token",             \
+            sdk_sensors_refuse                                                                     \
+    }
 
 static const struct route ROUTES[] = {
     {"GET", "/healthz", 0, health_get, 0, NULL, NULL},
     {"POST", "/v1/events", SOURCE_WRITE, lines_post, ROUTE_CORS, NULL, NULL},
+    SEGMENT("POST", "/v1/batch", sdk_segment_batch),
+    SEGMENT("POST", "/v1/import", sdk_segment_batch),
+    SEGMENT("POST", "/v1/b", sdk_segment_batch),
+    SEGMENT("POST", "/v1/identify", sdk_segment_call),
+    SEGMENT("POST", "/v1/i", sdk_segment_call),
+    SEGMENT("POST", "/v1/track", sdk_segment_call),
+    SEGMENT("POST", "/v1/t", sdk_segment_call),
+    SEGMENT("POST", "/v1/page", sdk_segment_call),
+    SEGMENT("POST", "/v1/p", sdk_segment_call),
+    SEGMENT("POST", "/v1/screen", sdk_segment_call),
+    SEGMENT("POST", "/v1/s", sdk_segment_call),
+    SEGMENT("POST", "/v1/group", sdk_segment_call),
+    SEGMENT("POST", "/v1/g", sdk_segment_call),
+    SEGMENT("POST", "/v1/alias", sdk_segment_call),
+    SEGMENT("POST", "/v1/a", sdk_segment_call),
+    SEGMENT("GET", "/v1/projects/{key}/settings", sdk_segment_settings),
+    SENSORS("GET", "/sa"),
+    SENSORS("POST", "/sa"),
+    SENSORS("GET", "/sa.gif"),
+    SENSORS("POST", "/sa.gif"),
 };
 
 static const struct module *const MODULES[] = {
     &HEALTH_MODULE,
     &BATCH_MODULE,
+    &SDK_MODULE,
 };
 
 const struct service SERVICE = {ROUTES, sizeof ROUTES / sizeof *ROUTES, MODULES,
