@@ -19,6 +19,7 @@ struct state {
     struct arena mapping_arena;
     struct schema_version *schema; /* NULL: none has arrived yet */
     msec_t checked_ms;
+    bool is_stopped;
     /* Requests that wait for the schema, in order. While there are any, one call is in flight. */
     struct intake *first, *last;
 };
@@ -71,7 +72,9 @@ static void release_waiting(struct state *s, const char *why)
     while (next) {
         struct intake *in = next;
         next = in->next;
-        if (s->schema)
+        if (s->is_stopped)
+            exchange_fail(in->exchange, 503, "unavailable", "the gateway is stopping");
+        else if (s->schema)
             ingest(s, in);
         else
             exchange_fail(in->exchange, 503, "unavailable", "no schema from the cluster: %s", why);
@@ -144,6 +147,11 @@ static void reload(void *state, const struct cluster_config *config)
     (void)set_mapping(state, &config->mapping);
 }
 
+static void stop(void *state)
+{
+    ((struct state *)state)->is_stopped = true;
+}
+
 static void close_state(void *state)
 {
     struct state *s = state;
@@ -152,4 +160,5 @@ static void close_state(void *state)
     free(s);
 }
 
-const struct module SDK_MODULE = {.start = start, .reload = reload, .close = close_state};
+const struct module SDK_MODULE = {
+    .start = start, .reload = reload, .stop = stop, .close = close_state};
