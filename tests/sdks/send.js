@@ -3,6 +3,8 @@
 // Usage: NODE_PATH=build/sdks/node_modules node send.js PACKAGE URL KEY
 'use strict';
 
+globalThis.crypto ??= require('crypto').webcrypto; // Node 18, of Debian 12
+
 const ORDERS = 10;
 const CALLS = ORDERS + 2;
 const [name, url, key] = process.argv.slice(2);
