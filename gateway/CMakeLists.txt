@@ -9,3 +9,5 @@ target_link_libraries(oneid-gateway PRIVATE oneid_warnings oneid_gateway_run)
 # The layers that routes.c names.
 target_link_libraries(oneid-gateway PRIVATE oneid_gateway_batch oneid_gateway_lines)
 target_link_libraries(oneid-gateway PRIVATE oneid_gateway_push)
+add_subdirectory(sdk)
+target_link_libraries(oneid-gateway PRIVATE oneid_gateway_sdk)

@@ -1,5 +1,6 @@
 /* import: sends events from JSON lines or a table, many in flight, each counted exactly once. */
 #include "commands.h"
+#include "import_calls.h"
 #include "lines.h"
 #include "progress.h"
 #include "rejects.h"
@@ -45,6 +46,7 @@ struct import {
     bool is_table; /* then `table` is read, not `lines` */
     struct table table;
     uint64_t line; /* the last one read */
+    struct import_calls calls;
     struct rejects rejects;
     struct progress progress;
     struct pending *pool, *free_pending;
@@ -281,8 +283,12 @@ static void take_line(struct import *m, struct bytes text)
         return;
     struct complaint c;
     const struct oneid_event *e = event_line_read(m->reader, text, &c);
+    if (!e && segment_is_call(text))
+        e = import_calls_read(&m->calls, &m->session, text, &c);
     if (e)
         submit(m, e, bytes_of(NULL, 0), text);
+    else if (m->calls.failure != ONEID_OK)
+        fail(m, m->lines.number, m->calls.failure, c.reason);
     else
         refuse(m, m->lines.number, &c, text);
 }
@@ -505,6 +511,7 @@ static void import_close(struct import *m)
     table_close(&m->table);
     free(m->pool);
     event_line_free(m->reader);
+    import_calls_close(&m->calls);
     lines_close(&m->lines);
     if (m->fd > STDIN_FILENO)
         (void)close(m->fd);

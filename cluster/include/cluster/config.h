@@ -4,6 +4,7 @@
 
 #include <base/error.h>
 #include <cluster/gateways.h>
+#include <cluster/mapping.h>
 #include <cluster/schema.h>
 #include <cluster/slot.h>
 #include <cluster/webhooks.h>
@@ -76,6 +77,7 @@ struct cluster_config {
     size_t n_webhooks;
     struct cluster_security security;
     struct schema schema;
+    struct mapping mapping;
     /* The schema's sections, in the form that cluster/schema_version.h describes. */
     struct bytes schema_text;
 };
