@@ -4,3 +4,8 @@ oneid_layer(formats
     SOURCES emit.c event_line.c
     USES oneid_client
     OWNS PkgConfig::JANSSON)
+
+# Answers, and the queries that ask for them.
+target_sources(oneid_formats PRIVATE export.c names.c profile.c profile_api.c query.c segments.c value.c
+    PUBLIC FILE_SET HEADERS FILES include/formats/export.h include/formats/names.h include/formats/profile.h
+    include/formats/profile_api.h include/formats/query.h include/formats/segments.h include/formats/value.h)

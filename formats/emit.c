@@ -1,13 +1,32 @@
 #include <formats/emit.h>
 
 #include <assert.h>
-#include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 
-static void put(struct emit *e, const char *s)
+static inline void put_bytes(struct emit *e, const void *data, size_t len)
 {
-    (void)fputs(s, e->out);
+    if (e->out)
+        (void)fwrite(data, 1, len, e->out);
+    else
+        buf_put(e->buf, data, len);
+}
+
+static inline void put(struct emit *e, const char *s)
+{
+    put_bytes(e, s, strlen(s));
+}
+
+/* Avoids printf: a profile is mostly times and counts. */
+static void put_digits(struct emit *e, uint64_t v)
+{
+    char text[20];
+    size_t at = sizeof text;
+    do {
+        text[--at] = (char)('0' + v % 10);
+        v /= 10;
+    } while (v > 0);
+    put_bytes(e, text + at, sizeof text - at);
 }
 
 static void put_escaped(struct emit *e, uint8_t c)
@@ -31,10 +50,13 @@ static void put_escaped(struct emit *e, uint8_t c)
     default:
         break;
     }
-    if (c < 0x20 || c == 0x7F)
-        (void)fprintf(e->out, "\\u%04x", (unsigned)c);
-    else
-        (void)fputc(c, e->out);
+    if (c < 0x20 || c == 0x7F) {
+        char text[8];
+        (void)snprintf(text, sizeof text, "\\u%04x", (unsigned)c);
+        put(e, text);
+    } else {
+        put_bytes(e, &c, 1);
+    }
 }
 
 /* The length of the UTF-8 character that begins here; 0 if it is invalid. */
@@ -56,7 +78,7 @@ static void put_broken(struct emit *e, struct bytes b)
         else if (n == 1)
             put_escaped(e, b.data[0]);
         else
-            (void)fwrite(b.data, 1, n, e->out);
+            put_bytes(e, b.data, n);
         b = bytes_of(b.data + (n ? n : 1), b.len - (n ? n : 1));
     }
 }
@@ -74,7 +96,7 @@ static void put_runs(struct emit *e, struct bytes b)
         while (i < b.len && is_plain(b.data[i]))
             i++;
         if (i > from)
-            (void)fwrite(b.data + from, 1, i - from, e->out);
+            put_bytes(e, b.data + from, i - from);
         if (i < b.len)
             put_escaped(e, b.data[i++]);
     }
@@ -82,13 +104,13 @@ static void put_runs(struct emit *e, struct bytes b)
 
 static void put_text(struct emit *e, struct bytes b)
 {
-    (void)fputc('"', e->out);
+    put(e, "\"");
     if (bytes_is_utf8(b)) {
         put_runs(e, b);
     } else {
         put_broken(e, b);
     }
-    (void)fputc('"', e->out);
+    put(e, "\"");
 }
 
 /* Writes the comma and the key that precede a value. */
@@ -119,6 +141,11 @@ static void open_level(struct emit *e, const char *key, bool is_array)
 void emit_init(struct emit *e, FILE *out)
 {
     *e = (struct emit){.out = out};
+}
+
+void emit_init_buf(struct emit *e, struct buf *buf)
+{
+    *e = (struct emit){.buf = buf};
 }
 
 void emit_object(struct emit *e, const char *key)
@@ -153,13 +180,15 @@ void emit_string(struct emit *e, const char *key, const char *text)
 void emit_integer(struct emit *e, const char *key, int64_t v)
 {
     begin(e, key);
-    (void)fprintf(e->out, "%" PRId64, v);
+    if (v < 0)
+        put(e, "-");
+    put_digits(e, v < 0 ? 0 - (uint64_t)v : (uint64_t)v);
 }
 
 void emit_unsigned(struct emit *e, const char *key, uint64_t v)
 {
     begin(e, key);
-    (void)fprintf(e->out, "%" PRIu64, v);
+    put_digits(e, v);
 }
 
 void emit_real(struct emit *e, const char *key, double v)

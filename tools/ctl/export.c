@@ -5,8 +5,8 @@
 
 #include "commands.h"
 #include "interrupt.h"
-#include "names.h"
 
+#include <formats/names.h>
 #include <base/clock.h>
 #include <base/whole_file.h>
 
@@ -16,13 +16,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { BEGUN_MAX = 5, PROGRESS_MS = 500 };
+enum { EXPORT_PAGE = 10000, BEGUN_MAX = 5, PROGRESS_MS = 500 };
 
 struct export
 {
     const struct options *o;
     struct session session;
     struct export_plan plan;
+    struct arena names; /* of the plan */
+    struct buf text; /* of a page */
     struct export_ids ids;
     struct whole_file file; /* with --out */
     FILE *out;              /* the file's stream, or standard output */
@@ -60,11 +62,11 @@ static int make_plan(struct export *x)
     }
     p->csv = o->format && strcmp(o->format, "csv") == 0;
     p->is_raw = o->raw;
-    if (!names_split(&p->names, o->fields, p->fields, EXPORT_FIELDS_MAX, &p->n_fields)) {
-        complain("--fields: expected up to %d names with commas between them", EXPORT_FIELDS_MAX);
+    if (!names_split(&x->names, o->fields, p->fields.names, NAMES_MAX, &p->fields.n)) {
+        complain("--fields: expected up to %d names with commas between them", NAMES_MAX);
         return EXIT_USAGE;
     }
-    return namespaces_parse(&p->ids, o->ids, &p->names);
+    return namespaces_parse(&p->ids, o->ids, &x->names);
 }
 
 /* --- the file --- */
@@ -107,7 +109,7 @@ static void show_progress(struct export *x, bool last)
 
 static struct oneid_call *start_page(const struct export *x, const char *cursor)
 {
-    return oneid_export(x->session.client, x->o->args[0], x->plan.fields, x->plan.n_fields, cursor,
+    return oneid_export(x->session.client, x->o->args[0], x->plan.fields.names, x->plan.fields.n, cursor,
                         EXPORT_PAGE, 0);
 }
 
@@ -115,8 +117,11 @@ static void write_page(struct export *x, const struct oneid_rows *page, const ch
 {
     bool ids = x->plan.ids.n > 0;
     if (x->written == 0 && !(x->o->cursor && x->o->cursor[0]) && !x->cursor)
-        export_write_head(x->out, &x->plan);
-    export_write_page(x->out, &x->plan, page, ids ? &x->ids : NULL);
+        export_write_head(&x->text, &x->plan);
+    export_write_page(&x->text, &x->plan, page, ids ? x->ids.lists : NULL);
+    if (x->text.len > 0)
+        (void)fwrite(x->text.data, 1, x->text.len, x->out);
+    buf_reset(&x->text);
     if (!settle(x))
         return;
     x->written += page->n_rows;
@@ -268,7 +273,8 @@ int run_export(const struct options *o)
     session_close(&x.session);
     whole_file_drop(&x.file);
     export_ids_close(&x.ids);
-    arena_close(&x.plan.names);
+    arena_close(&x.names);
+    buf_free(&x.text);
     buf_free(&x.last);
     return rc;
 }

@@ -2,9 +2,8 @@
  * is read by its One-ID. */
 #include "export.h"
 #include "interrupt.h"
-#include "person.h"
 
-#include <string.h>
+#include <stdio.h>
 
 /* One request. */
 struct asking {
@@ -21,35 +20,6 @@ static void fail(struct export_ids *ids, enum oneid_code code, const char *text)
     (void)snprintf(ids->text, sizeof ids->text, "%s", text);
 }
 
-static struct oneid_str copy(struct export_ids *ids, struct oneid_str s)
-{
-    struct bytes b = arena_copy(&ids->arena, bytes_of(s.data, s.len));
-    if (s.len && !b.data)
-        fail(ids, ONEID_ERR_NOMEM, "out of memory");
-    return (struct oneid_str){(const char *)b.data, b.len};
-}
-
-static void take_namespace(struct asking *a, const struct oneid_profile *p, size_t k)
-{
-    struct export_id_list *list = &a->lists[k];
-    list->values = arena_alloc(&a->ids->arena, (p->n_ids + 1) * sizeof *list->values);
-    if (!list->values) {
-        fail(a->ids, ONEID_ERR_NOMEM, "out of memory");
-        return;
-    }
-    for (size_t i = 0; i < p->n_ids; i++) {
-        if (strcmp(p->ids[i].ns, a->plan->ids.names[k]) != 0)
-            continue;
-        struct oneid_str value = copy(a->ids, p->ids[i].value);
-        list->values[list->n++] = value;
-        if (person_is_current(p, &p->ids[i])) {
-            list->values[list->n - 1] = list->values[0];
-            list->values[0] = value;
-            list->has_current = true;
-        }
-    }
-}
-
 /* A member that was deleted meanwhile has no identities. */
 static void on_profile(void *ctx, const struct oneid_result *r)
 {
@@ -62,8 +32,8 @@ static void on_profile(void *ctx, const struct oneid_result *r)
         fail(a->ids, oneid_result_code(r), oneid_result_text(r));
         return;
     }
-    for (size_t k = 0; k < a->plan->ids.n; k++)
-        take_namespace(a, p, k);
+    if (!export_take_ids(a->lists, a->plan, p, &a->ids->arena))
+        fail(a->ids, ONEID_ERR_NOMEM, "out of memory");
 }
 
 bool export_ids_load(struct export_ids *ids, struct oneid_client *client,

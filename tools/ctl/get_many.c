@@ -4,9 +4,10 @@
 #include "get_many.h"
 
 #include "lines.h"
-#include "names.h"
 #include "person.h"
 #include "session.h"
+
+#include <formats/names.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -46,7 +47,7 @@ static void emit_answer(FILE *out, const struct lookup *l, const struct oneid_pr
     emit_unsigned(&e, "line", l->line);
     emit_text(&e, "key", l->key);
     if (p)
-        person_emit(&e, p);
+        profile_emit(&e, p, NULL);
     else
         emit_string(&e, "error", l->code == ONEID_ERR_NOT_FOUND ? "not_found" : "invalid");
     emit_end(&e);

@@ -6,6 +6,7 @@
 #include "show.h"
 
 #include <cluster/schema.h>
+#include <formats/profile.h>
 #include <oneid/people.h>
 
 /* Points into itself and borrows the text. */
@@ -21,10 +22,7 @@ struct person_key {
 bool person_parse_identity(const char *text, struct person_key *out);
 /* The same, or a One-ID. */
 bool person_parse_key(const char *text, struct person_key *out);
-/* Writes the profile's fields into a JSON object that is open. */
-void person_emit(struct emit *e, const struct oneid_profile *p);
 void person_show(FILE *out, const struct oneid_profile *p);
-bool person_is_current(const struct oneid_profile *p, const struct oneid_identity *id);
 
 /* --- graph.c --- */
 /* One line, with the node `from` first. */

@@ -149,7 +149,7 @@ static void emit_side(struct emit *e, const struct oneid_preview *p, bool of_lea
     if (!side)
         return;
     emit_object(e, of_leaver ? "leaves" : "stays");
-    person_emit(e, side);
+    profile_emit(e, side, NULL);
     emit_object(e, "segments");
     for (size_t i = 0; i < p->n_segments; i++) {
         enum move move = move_of(p->segments[i], of_leaver);

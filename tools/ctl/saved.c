@@ -3,6 +3,8 @@
 #include "session.h"
 #include "show.h"
 
+#include <formats/segments.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,14 +20,7 @@ static void print_change(const struct options *o, const char *done, const struct
     if (o->json) {
         struct emit e;
         emit_init(&e, stdout);
-        emit_object(&e, NULL);
-        emit_bool(&e, "ok", true);
-        emit_unsigned(&e, "catalogue", c->version);
-        emit_array(&e, "pending");
-        for (size_t i = 0; i < c->n_pending; i++)
-            emit_unsigned(&e, NULL, c->pending[i]);
-        emit_end(&e);
-        emit_end(&e);
+        segments_emit_change(&e, c);
         return;
     }
     (void)printf("%s (version %" PRIu64 ")", done, c->version);
@@ -57,47 +52,11 @@ static int drop(struct session *s, const struct options *o)
 
 /* --- show, list, refresh --- */
 
-/* The count of the segment in a refresh that followed the list. */
-static const struct oneid_group *count_of(const struct oneid_groups *counts, struct oneid_str name)
-{
-    for (size_t i = 0; counts && i < counts->n_groups; i++) {
-        if (bytes_equal(bytes_of_str_of(counts->groups[i]->value), bytes_of_str_of(name)))
-            return counts->groups[i];
-    }
-    return NULL;
-}
-
-static void emit_count(struct emit *e, const struct oneid_group *g)
-{
-    if (g && g->code == ONEID_OK)
-        emit_unsigned(e, "count", g->members);
-    else
-        emit_null(e, "count");
-}
-
 static void emit_segments(const struct oneid_catalogue *c, const struct oneid_result *counts)
 {
     struct emit e;
     emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_unsigned(&e, "catalogue", c->version);
-    emit_array(&e, "segments");
-    for (size_t i = 0; i < c->n_segments; i++) {
-        emit_object(&e, NULL);
-        emit_text(&e, "name", bytes_of_str_of(c->segments[i]->name));
-        emit_text(&e, "expr", bytes_of_str_of(c->segments[i]->expr));
-        if (!c->segments[i]->usable)
-            emit_bool(&e, "usable", false);
-        if (counts)
-            emit_count(&e, count_of(oneid_result_groups(counts), c->segments[i]->name));
-        emit_end(&e);
-    }
-    emit_end(&e);
-    if (counts) {
-        emit_bool(&e, "partial", oneid_result_is_partial(counts));
-        emit_unsigned(&e, "in_flight_merges", result_totals(counts).in_flight_merges);
-    }
-    emit_end(&e);
+    segments_emit_catalogue(&e, c, counts);
 }
 
 static void show_count(const struct oneid_group *g)
@@ -120,7 +79,7 @@ static void show_segments(const struct oneid_catalogue *c, const struct oneid_re
     for (size_t i = 0; i < c->n_segments; i++) {
         const struct oneid_segment *s = c->segments[i];
         if (counts)
-            show_count(count_of(oneid_result_groups(counts), s->name));
+            show_count(segments_find_count(oneid_result_groups(counts), s->name));
         show_padded(s->name);
         show_text(stdout, s->expr);
         (void)printf("%s\n", s->usable ? "" : "  (does not fit the cluster file any more)");
@@ -159,32 +118,15 @@ static int show(struct session *s, const struct options *o)
     return rc;
 }
 
-static void emit_refreshed(const struct oneid_result *r, const struct oneid_groups *counts)
-{
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_unsigned(&e, "catalogue", result_totals(r).catalogue);
-    emit_array(&e, "segments");
-    for (size_t i = 0; i < counts->n_groups; i++) {
-        emit_object(&e, NULL);
-        emit_text(&e, "name", bytes_of_str_of(counts->groups[i]->value));
-        emit_count(&e, counts->groups[i]);
-        emit_end(&e);
-    }
-    emit_end(&e);
-    emit_unsigned(&e, "population", result_totals(r).population);
-    emit_bool(&e, "partial", oneid_result_is_partial(r));
-    emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);
-    emit_end(&e);
-}
-
 static int refresh(struct session *s, const struct options *o)
 {
     struct oneid_result *r = session_wait(oneid_refresh(s->client, 0));
     const struct oneid_groups *counts = oneid_result_groups(r);
-    if (counts && o->json)
-        emit_refreshed(r, counts);
+    if (counts && o->json) {
+        struct emit e;
+        emit_init(&e, stdout);
+        segments_emit_refresh(&e, r);
+    }
     for (size_t i = 0; counts && !o->json && i < counts->n_groups; i++) {
         show_count(counts->groups[i]);
         show_text(stdout, counts->groups[i]->value);

@@ -1,9 +1,11 @@
 /* count, list, breakdown: queries in the segment language. */
 #include "commands.h"
 #include "explain.h"
-#include "names.h"
 #include "session.h"
 #include "show.h"
+
+#include <formats/names.h>
+#include <formats/segments.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -38,10 +40,7 @@ static void print_count(const struct options *o, const struct oneid_result *r)
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_unsigned(&e, "count", t.count);
-    emit_unsigned(&e, "in_flight_merges", t.in_flight_merges);
-    emit_bool(&e, "partial", oneid_result_is_partial(r));
-    emit_unsigned(&e, "population", t.population);
+    segments_emit_count(&e, r);
     if (o->stale)
         emit_unsigned(&e, "age_ms", oneid_result_age_ms(r));
     emit_end(&e);
@@ -68,35 +67,6 @@ int run_count(const struct options *o)
 
 /* --- breakdown --- */
 
-static void emit_group_value(struct emit *e, const char *key, struct oneid_str value, bool none)
-{
-    if (none)
-        emit_null(e, key);
-    else
-        emit_text(e, key, bytes_of_str_of(value));
-}
-
-static void emit_groups(const struct oneid_result *r, const struct oneid_groups *all, bool two)
-{
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_array(&e, "groups");
-    for (size_t i = 0; i < all->n_groups; i++) {
-        const struct oneid_group *g = all->groups[i];
-        emit_object(&e, NULL);
-        emit_group_value(&e, "value", g->value, g->none);
-        if (two)
-            emit_group_value(&e, "value2", g->value2, g->none2);
-        emit_unsigned(&e, "count", all->groups[i]->members);
-        emit_end(&e);
-    }
-    emit_end(&e);
-    emit_bool(&e, "partial", oneid_result_is_partial(r));
-    emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);
-    emit_end(&e);
-}
-
 static void show_group_value(struct oneid_str value, bool none)
 {
     if (none)
@@ -109,7 +79,9 @@ static void print_groups(const struct options *o, const struct oneid_result *r,
                          const struct oneid_groups *all, bool two)
 {
     if (o->json) {
-        emit_groups(r, all, two);
+        struct emit e;
+        emit_init(&e, stdout);
+        segments_emit_groups(&e, r, two);
         return;
     }
     for (size_t i = 0; i < all->n_groups; i++) {
@@ -173,8 +145,7 @@ static void begin_listing(struct listing *l)
 {
     if (!l->begun && l->o->json) {
         emit_init(&l->emit, stdout);
-        emit_object(&l->emit, NULL);
-        emit_array(&l->emit, "members");
+        segments_begin_list(&l->emit);
     }
     l->begun = true;
 }
@@ -233,13 +204,7 @@ static void end_listing(struct listing *l)
     if (!l->begun)
         return;
     if (l->o->json) {
-        emit_end(&l->emit);
-        emit_string(&l->emit, "cursor", cursor);
-        if (l->uncertain)
-            emit_unsigned(&l->emit, "in_flight_merges", l->uncertain);
-        if (l->partial)
-            emit_bool(&l->emit, "partial", true);
-        emit_end(&l->emit);
+        segments_end_list(&l->emit, cursor, l->uncertain, l->partial);
     } else if (cursor[0]) {
         (void)fflush(stdout);
         (void)fprintf(stderr, "more with --cursor %s\n", cursor);

@@ -56,12 +56,6 @@ int result_check(const struct oneid_result *r)
     return EXIT_PROBLEM;
 }
 
-struct oneid_totals result_totals(const struct oneid_result *r)
-{
-    const struct oneid_totals *t = oneid_result_totals(r);
-    return t ? *t : (struct oneid_totals){0};
-}
-
 struct oneid_result *session_wait(struct oneid_call *call)
 {
     return oneid_wait(interrupt_cover(call));

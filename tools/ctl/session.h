@@ -5,6 +5,7 @@
 #include "options.h"
 
 #include <cluster/config.h>
+#include <formats/segments.h>
 #include <oneid/admin.h>
 #include <oneid/segments.h>
 #include <proto/security.h>
@@ -37,7 +38,5 @@ void complain(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void complain_code(enum oneid_code code, const char *text);
 /* Reports a failed or partial result. EXIT_OK: the result is complete. */
 int result_check(const struct oneid_result *r);
-/* All 0 if the result has none. */
-struct oneid_totals result_totals(const struct oneid_result *r);
 
 #endif

@@ -23,7 +23,7 @@ enum {
 struct watch {
     const struct options *o;
     struct session session;
-    const struct namespaces *ids;
+    const struct names *ids;
     char *cursor; /* where to resume; owned */
     bool at_end;  /* --once has got an empty batch */
     bool moved;   /* the cursor came from the cluster */
@@ -104,7 +104,7 @@ static void print_time(int64_t ms)
     (void)printf("%s.%03dZ", text, (int)(ms % 1000));
 }
 
-static void emit_ids(struct emit *e, const struct namespaces *ids, const struct oneid_transition *v)
+static void emit_ids(struct emit *e, const struct names *ids, const struct oneid_transition *v)
 {
     emit_object(e, "ids");
     for (size_t i = 0; i < ids->n; i++) {
@@ -247,7 +247,7 @@ static int stop(struct watch *w)
 
 int run_watch(const struct options *o)
 {
-    struct namespaces ids;
+    struct names ids;
     struct watch w = {.o = o, .ids = &ids};
     struct arena names = {0};
     int rc = namespaces_parse(&ids, o->ids, &names);

@@ -1,4 +1,4 @@
-/* Writes one JSON value to a stream, piece by piece. Borrows what it is given for the call. */
+/* Writes one JSON value to a stream or a buffer, piece by piece. Borrows what it is given for the call. */
 #ifndef FORMATS_EMIT_H
 #define FORMATS_EMIT_H
 
@@ -9,13 +9,16 @@
 enum { EMIT_DEPTH_MAX = 16 };
 
 struct emit {
-    FILE *out;
+    FILE *out; /* NULL: to `buf` */
+    struct buf *buf;
     unsigned depth;
     bool more[EMIT_DEPTH_MAX]; /* the next element of this level needs a comma */
     bool is_array[EMIT_DEPTH_MAX];
 };
 
 void emit_init(struct emit *e, FILE *out);
+/* Appends to `buf`. */
+void emit_init_buf(struct emit *e, struct buf *buf);
 /* `key` is NULL at the top and in an array. */
 void emit_object(struct emit *e, const char *key);
 void emit_array(struct emit *e, const char *key);

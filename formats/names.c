@@ -1,6 +1,15 @@
-#include "names.h"
+#include <formats/names.h>
 
 #include <string.h>
+
+bool names_has(const struct names *list, const char *name)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        if (strcmp(list->names[i], name) == 0)
+            return true;
+    }
+    return false;
+}
 
 static bool is_blank(uint8_t c)
 {

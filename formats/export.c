@@ -1,11 +1,53 @@
-/* Rows as JSON lines, and as CSV by RFC 4180. */
-#include "export.h"
-#include "show.h"
+#include <formats/export.h>
+#include <formats/profile.h>
 
 #include <inttypes.h>
 #include <string.h>
 
+/* --- identities --- */
+
+static bool take_namespace(struct export_id_list *list, const char *ns,
+                           const struct oneid_profile *p, struct arena *arena)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < p->n_ids; i++)
+        n += strcmp(p->ids[i].ns, ns) == 0;
+    list->values = arena_alloc(arena, (n + 1) * sizeof *list->values);
+    if (!list->values)
+        return false;
+    for (size_t i = 0; i < p->n_ids; i++) {
+        if (strcmp(p->ids[i].ns, ns) != 0)
+            continue;
+        struct bytes copy = arena_copy(arena, bytes_of_str_of(p->ids[i].value));
+        if (p->ids[i].value.len && !copy.data)
+            return false;
+        struct oneid_str value = {(const char *)copy.data, copy.len};
+        list->values[list->n++] = value;
+        if (profile_is_current(p, &p->ids[i])) {
+            list->values[list->n - 1] = list->values[0];
+            list->values[0] = value;
+            list->has_current = true;
+        }
+    }
+    return true;
+}
+
+bool export_take_ids(struct export_id_list *lists, const struct export_plan *plan,
+                     const struct oneid_profile *p, struct arena *arena)
+{
+    for (size_t i = 0; i < plan->ids.n; i++) {
+        if (!take_namespace(&lists[i], plan->ids.names[i], p, arena))
+            return false;
+    }
+    return true;
+}
+
 /* --- CSV --- */
+
+static void put(struct buf *out, const char *text)
+{
+    buf_put(out, text, strlen(text));
+}
 
 /* Spreadsheets may trim spaces, and East Asian ones take the full-width signs. Text that begins
  * with an apostrophe gets another, so that a reader can always remove the first. */
@@ -35,28 +77,27 @@ static bool needs_quotes(struct oneid_str s)
     return false;
 }
 
-static void put_cell(FILE *out, const struct export_plan *plan, struct oneid_str s)
+static void put_cell(struct buf *out, const struct export_plan *plan, struct oneid_str s)
 {
     bool is_quoted = needs_quotes(s);
     if (is_quoted)
-        (void)fputc('"', out);
+        buf_put_u8(out, '"');
     if (!plan->is_raw && needs_apostrophe(s))
-        (void)fputc('\'', out);
+        buf_put_u8(out, '\'');
     if (!is_quoted) {
-        if (s.len)
-            (void)fwrite(s.data, 1, s.len, out);
+        buf_put(out, s.data, s.len);
         return;
     }
     for (size_t i = 0; i < s.len; i++) {
         if (s.data[i] == '"')
-            (void)fputc('"', out);
-        (void)fputc(s.data[i], out);
+            buf_put_u8(out, '"');
+        buf_put_u8(out, (uint8_t)s.data[i]);
     }
-    (void)fputc('"', out);
+    buf_put_u8(out, '"');
 }
 
 /* Joins the elements with `;`. A `;` or backslash in an element is escaped with a backslash. */
-static void put_list(FILE *out, const struct export_plan *plan, const struct oneid_str *list,
+static void put_list(struct buf *out, const struct export_plan *plan, const struct oneid_str *list,
                      size_t n)
 {
     struct buf text = {0};
@@ -73,47 +114,57 @@ static void put_list(FILE *out, const struct export_plan *plan, const struct one
     buf_free(&text);
 }
 
-static void put_csv_value(FILE *out, const struct export_plan *plan, const struct oneid_value *v)
+static void put_number(struct buf *out, const struct oneid_value *v)
+{
+    char text[32];
+    if (v->type == ONEID_INTEGER)
+        (void)snprintf(text, sizeof text, "%" PRId64, v->integer);
+    else
+        (void)snprintf(text, sizeof text, "%.15g", v->real);
+    put(out, text);
+}
+
+static void put_csv_value(struct buf *out, const struct export_plan *plan, const struct oneid_value *v)
 {
     if (v->type == ONEID_TEXT)
         put_cell(out, plan, v->text);
     else if (v->type == ONEID_LIST)
         put_list(out, plan, v->list, v->n_list);
     else if (v->type != ONEID_NULL)
-        show_value(out, v);
+        put_number(out, v);
 }
 
-static void write_csv_row(FILE *out, const struct export_plan *plan, const struct oneid_row *row,
+static void write_csv_row(struct buf *out, const struct export_plan *plan, const struct oneid_row *row,
                           const struct export_id_list *lists)
 {
     char id[17];
     oneid_format(row->one_id, id);
-    (void)fputs(id, out);
-    for (size_t i = 0; i < plan->n_fields; i++) {
-        (void)fputc(',', out);
+    put(out, id);
+    for (size_t i = 0; i < plan->fields.n; i++) {
+        buf_put_u8(out, ',');
         put_csv_value(out, plan, &row->values[i]);
     }
     for (size_t i = 0; i < plan->ids.n; i++) {
-        (void)fputc(',', out);
+        buf_put_u8(out, ',');
         put_list(out, plan, lists[i].values, lists[i].n);
     }
-    (void)fputs("\r\n", out);
+    put(out, "\r\n");
 }
 
-void export_write_head(FILE *out, const struct export_plan *plan)
+void export_write_head(struct buf *out, const struct export_plan *plan)
 {
     if (!plan->csv)
         return;
-    (void)fputs("one_id", out);
-    for (size_t i = 0; i < plan->n_fields; i++) {
-        (void)fputc(',', out);
-        put_cell(out, plan, oneid_str_of(plan->fields[i]));
+    put(out, "one_id");
+    for (size_t i = 0; i < plan->fields.n; i++) {
+        buf_put_u8(out, ',');
+        put_cell(out, plan, oneid_str_of(plan->fields.names[i]));
     }
     for (size_t i = 0; i < plan->ids.n; i++) {
-        (void)fputc(',', out);
+        buf_put_u8(out, ',');
         put_cell(out, plan, oneid_str_of(plan->ids.names[i]));
     }
-    (void)fputs("\r\n", out);
+    put(out, "\r\n");
 }
 
 /* --- JSON lines --- */
@@ -133,15 +184,15 @@ static void emit_current(struct emit *e, const struct export_plan *plan,
         emit_end(e);
 }
 
-static void write_json_row(FILE *out, const struct export_plan *plan, const struct oneid_row *row,
+static void write_json_row(struct buf *out, const struct export_plan *plan, const struct oneid_row *row,
                            const struct export_id_list *lists)
 {
     struct emit e;
-    emit_init(&e, out);
+    emit_init_buf(&e, out);
     emit_object(&e, NULL);
     emit_one_id(&e, "one_id", row->one_id);
-    for (size_t i = 0; i < plan->n_fields; i++)
-        emit_value(&e, plan->fields[i], &row->values[i]);
+    for (size_t i = 0; i < plan->fields.n; i++)
+        emit_value(&e, plan->fields.names[i], &row->values[i]);
     if (plan->ids.n)
         emit_object(&e, "ids");
     for (size_t i = 0; i < plan->ids.n; i++) {
@@ -156,16 +207,14 @@ static void write_json_row(FILE *out, const struct export_plan *plan, const stru
     emit_end(&e);
 }
 
-void export_write_page(FILE *out, const struct export_plan *plan, const struct oneid_rows *page,
-                       const struct export_ids *ids)
+void export_write_page(struct buf *out, const struct export_plan *plan, const struct oneid_rows *page,
+                       const struct export_id_list *all)
 {
-    flockfile(out); /* once, not for each piece */
     for (size_t i = 0; i < page->n_rows; i++) {
-        const struct export_id_list *lists = ids ? &ids->lists[i * plan->ids.n] : NULL;
+        const struct export_id_list *lists = all ? &all[i * plan->ids.n] : NULL;
         if (plan->csv)
             write_csv_row(out, plan, page->rows[i], lists);
         else
             write_json_row(out, plan, page->rows[i], lists);
     }
-    funlockfile(out);
 }

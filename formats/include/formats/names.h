@@ -1,8 +1,17 @@
-/* Lists of names in an option's value, such as "city, count(order, 30d)". */
-#ifndef CTL_NAMES_H
-#define CTL_NAMES_H
+/* Lists of names in an option or a URL, such as "city, count(order, 30d)". */
+#ifndef FORMATS_NAMES_H
+#define FORMATS_NAMES_H
 
 #include <base/arena.h>
+
+enum { NAMES_MAX = 64 };
+
+struct names {
+    const char *names[NAMES_MAX];
+    size_t n;
+};
+
+bool names_has(const struct names *list, const char *name);
 
 /* The text without spaces and tabs at its ends. */
 struct bytes names_trim(struct bytes text);

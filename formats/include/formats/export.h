@@ -1,0 +1,34 @@
+/* The rows of an export as JSON lines, or as CSV by RFC 4180 (docs/cli.md, "Exports"). */
+#ifndef FORMATS_EXPORT_H
+#define FORMATS_EXPORT_H
+
+#include <formats/names.h>
+#include <oneid/segments.h>
+
+enum { EXPORT_NAMESPACES_MAX = 16 };
+
+struct export_plan {
+    struct names fields; /* without one_id */
+    struct names ids;    /* namespaces */
+    bool csv;
+    bool is_raw; /* CSV: formulas are not escaped */
+};
+
+/* One member's identities in one namespace. */
+struct export_id_list {
+    struct oneid_str *values;
+    size_t n;
+    bool has_current; /* that is the first one */
+};
+
+/* Fills a row's zeroed lists, one for each namespace of the plan, with copies in `arena`. False:
+ * out of memory. */
+bool export_take_ids(struct export_id_list *lists, const struct export_plan *plan,
+                     const struct oneid_profile *p, struct arena *arena);
+
+/* These append to `out`. `lists` has those of all rows; NULL if the plan has no namespaces. */
+void export_write_head(struct buf *out, const struct export_plan *plan);
+void export_write_page(struct buf *out, const struct export_plan *plan,
+                       const struct oneid_rows *page, const struct export_id_list *lists);
+
+#endif

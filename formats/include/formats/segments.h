@@ -1,0 +1,29 @@
+/* Answers about segments as JSON (docs/cli.md, "JSON answers"), for oneidctl and the gateway. Each
+ * function writes a whole object from a successful result, unless its comment says otherwise. */
+#ifndef FORMATS_SEGMENTS_H
+#define FORMATS_SEGMENTS_H
+
+#include <formats/value.h>
+#include <oneid/segments.h>
+
+/* All zero if the result has none. */
+struct oneid_totals result_totals(const struct oneid_result *r);
+
+/* Writes the keys into an object that is open. */
+void segments_emit_count(struct emit *e, const struct oneid_result *r);
+/* `two`: the breakdown is by two traits. */
+void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two);
+/* The caller writes the members' One-IDs between these two. */
+void segments_begin_list(struct emit *e);
+void segments_end_list(struct emit *e, const char *cursor, uint64_t in_flight_merges, bool partial);
+
+/* Of a define or a drop. */
+void segments_emit_change(struct emit *e, const struct oneid_catalogue *c);
+/* `counts`: a refresh that followed the list, or NULL. */
+void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c,
+                             const struct oneid_result *counts);
+void segments_emit_refresh(struct emit *e, const struct oneid_result *r);
+/* The segment's group in a refresh; NULL: it has none, or `counts` is NULL. */
+const struct oneid_group *segments_find_count(const struct oneid_groups *counts, struct oneid_str name);
+
+#endif

@@ -1,0 +1,18 @@
+/* liboneid's values as JSON. */
+#ifndef FORMATS_VALUE_H
+#define FORMATS_VALUE_H
+
+#include <formats/emit.h>
+#include <oneid/oneid.h>
+
+static inline struct bytes bytes_of_str_of(struct oneid_str s)
+{
+    return bytes_of(s.data, s.len);
+}
+
+void emit_value(struct emit *e, const char *key, const struct oneid_value *v);
+/* "ns:value" */
+void emit_identity(struct emit *e, const char *key, const struct oneid_identity *id);
+void emit_one_id(struct emit *e, const char *key, uint64_t id);
+
+#endif

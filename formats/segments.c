@@ -1,0 +1,134 @@
+#include <formats/segments.h>
+
+struct oneid_totals result_totals(const struct oneid_result *r)
+{
+    const struct oneid_totals *t = oneid_result_totals(r);
+    return t ? *t : (struct oneid_totals){0};
+}
+
+void segments_emit_count(struct emit *e, const struct oneid_result *r)
+{
+    struct oneid_totals t = result_totals(r);
+    emit_unsigned(e, "count", t.count);
+    emit_unsigned(e, "in_flight_merges", t.in_flight_merges);
+    emit_bool(e, "partial", oneid_result_is_partial(r));
+    emit_unsigned(e, "population", t.population);
+}
+
+static void emit_group_value(struct emit *e, const char *key, struct oneid_str value, bool none)
+{
+    if (none)
+        emit_null(e, key);
+    else
+        emit_text(e, key, bytes_of_str_of(value));
+}
+
+void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two)
+{
+    const struct oneid_groups *all = oneid_result_groups(r);
+    emit_object(e, NULL);
+    emit_array(e, "groups");
+    for (size_t i = 0; i < all->n_groups; i++) {
+        const struct oneid_group *g = all->groups[i];
+        emit_object(e, NULL);
+        emit_group_value(e, "value", g->value, g->none);
+        if (two)
+            emit_group_value(e, "value2", g->value2, g->none2);
+        emit_unsigned(e, "count", all->groups[i]->members);
+        emit_end(e);
+    }
+    emit_end(e);
+    emit_bool(e, "partial", oneid_result_is_partial(r));
+    emit_unsigned(e, "in_flight_merges", result_totals(r).in_flight_merges);
+    emit_end(e);
+}
+
+void segments_begin_list(struct emit *e)
+{
+    emit_object(e, NULL);
+    emit_array(e, "members");
+}
+
+void segments_end_list(struct emit *e, const char *cursor, uint64_t in_flight_merges, bool partial)
+{
+    emit_end(e);
+    emit_string(e, "cursor", cursor);
+    if (in_flight_merges)
+        emit_unsigned(e, "in_flight_merges", in_flight_merges);
+    if (partial)
+        emit_bool(e, "partial", true);
+    emit_end(e);
+}
+
+/* --- saved segments --- */
+
+void segments_emit_change(struct emit *e, const struct oneid_catalogue *c)
+{
+        emit_object(e, NULL);
+        emit_bool(e, "ok", true);
+        emit_unsigned(e, "catalogue", c->version);
+        emit_array(e, "pending");
+        for (size_t i = 0; i < c->n_pending; i++)
+            emit_unsigned(e, NULL, c->pending[i]);
+        emit_end(e);
+        emit_end(e);
+}
+
+const struct oneid_group *segments_find_count(const struct oneid_groups *counts, struct oneid_str name)
+{
+    for (size_t i = 0; counts && i < counts->n_groups; i++) {
+        if (bytes_equal(bytes_of_str_of(counts->groups[i]->value), bytes_of_str_of(name)))
+            return counts->groups[i];
+    }
+    return NULL;
+}
+
+static void emit_count(struct emit *e, const struct oneid_group *g)
+{
+    if (g && g->code == ONEID_OK)
+        emit_unsigned(e, "count", g->members);
+    else
+        emit_null(e, "count");
+}
+
+void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c, const struct oneid_result *counts)
+{
+    emit_object(e, NULL);
+    emit_unsigned(e, "catalogue", c->version);
+    emit_array(e, "segments");
+    for (size_t i = 0; i < c->n_segments; i++) {
+        emit_object(e, NULL);
+        emit_text(e, "name", bytes_of_str_of(c->segments[i]->name));
+        emit_text(e, "expr", bytes_of_str_of(c->segments[i]->expr));
+        if (!c->segments[i]->usable)
+            emit_bool(e, "usable", false);
+        if (counts)
+            emit_count(e, segments_find_count(oneid_result_groups(counts), c->segments[i]->name));
+        emit_end(e);
+    }
+    emit_end(e);
+    if (counts) {
+        emit_bool(e, "partial", oneid_result_is_partial(counts));
+        emit_unsigned(e, "in_flight_merges", result_totals(counts).in_flight_merges);
+    }
+    emit_end(e);
+}
+
+void segments_emit_refresh(struct emit *e, const struct oneid_result *r)
+{
+    const struct oneid_groups *counts = oneid_result_groups(r);
+    emit_object(e, NULL);
+    emit_unsigned(e, "catalogue", result_totals(r).catalogue);
+    emit_array(e, "segments");
+    for (size_t i = 0; i < counts->n_groups; i++) {
+        emit_object(e, NULL);
+        emit_text(e, "name", bytes_of_str_of(counts->groups[i]->value));
+        emit_count(e, counts->groups[i]);
+        emit_end(e);
+    }
+    emit_end(e);
+    emit_unsigned(e, "population", result_totals(r).population);
+    emit_bool(e, "partial", oneid_result_is_partial(r));
+    emit_unsigned(e, "in_flight_merges", result_totals(r).in_flight_merges);
+    emit_end(e);
+}
