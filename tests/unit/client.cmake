@@ -13,6 +13,7 @@ oneid_test(NAME test_event_line SOURCES test_event_line.c USES oneid_formats)
 oneid_test(NAME test_ctl SOURCES test_ctl.c USES oneid_ctl)
 oneid_test(NAME test_health SOURCES test_health.c USES oneid_ctl)
 oneid_test(NAME test_shared_keys SOURCES test_shared_keys.c USES oneid_ctl)
+oneid_test(NAME test_query SOURCES test_query.c USES oneid_formats)
 
 # Outsiders build against what is installed.
 set(outsider_flags)

@@ -455,7 +455,7 @@ static const struct oneid_profile BUYER = {.metrics = METRICS, .n_metrics = 2};
 static void emit_buyer(struct emit *e)
 {
     emit_object(e, NULL);
-    person_emit(e, &BUYER);
+    profile_emit(e, &BUYER, NULL);
     emit_end(e);
 }
 

@@ -9,6 +9,7 @@ enum { NAMES_MAX = 64 };
 struct names {
     const char *names[NAMES_MAX];
     size_t n;
+    bool is_given; /* by a query; also with no name but "one_id" */
 };
 
 bool names_has(const struct names *list, const char *name);

@@ -1,0 +1,28 @@
+/* The parameters of a read over HTTP, from a JSON body or from a URL (docs/http.md). */
+#ifndef FORMATS_QUERY_H
+#define FORMATS_QUERY_H
+
+#include <base/error.h>
+#include <formats/names.h>
+
+enum { QUERY_LIMIT_MAX = 10000, QUERY_BODY_MAX = 128 * 1024 };
+
+/* Zero it, and set the first two fields. A parameter that was not given stays zero. */
+struct query {
+    const char *allowed; /* the names that the route takes, such as "expr, limit" */
+    struct arena *arena; /* holds the texts */
+    const char *key, *expr, *cursor, *format, *next, *class;
+    struct names fields, ids, by, include, exclude;
+    uint32_t limit; /* 1 to QUERY_LIMIT_MAX */
+    bool raw, counts;
+    unsigned given; /* private */
+};
+
+/* Both refuse a parameter that is not allowed, has a wrong value, or comes twice. The error's text
+ * repeats nothing of the input. A list is names with commas between them; in JSON also an array. */
+enum error_code query_take_text(struct query *q, const char *name, const char *text,
+                                struct error *err);
+/* An empty body has no parameters, and null is an absent one. */
+enum error_code query_take_json(struct query *q, struct bytes body, struct error *err);
+
+#endif

@@ -1,0 +1,169 @@
+#include <formats/profile_api.h>
+
+#include <stdlib.h>
+#include <time.h>
+
+/* Counts an element. True: it is on the page. */
+static bool page_takes(struct profile_api_page *page, const char *name)
+{
+    if ((page->include->is_given && !names_has(page->include, name)) || names_has(page->exclude, name))
+        return false;
+    size_t at = page->seen++;
+    return at >= page->skip && at - page->skip < page->limit;
+}
+
+/* Closes the elements and the answer. */
+static void page_end(struct emit *e, const struct profile_api_page *page)
+{
+    char next[24];
+    bool has_more = page->seen > page->skip + page->limit;
+    (void)snprintf(next, sizeof next, "%zu", page->skip + page->limit);
+    emit_end(e);
+    emit_object(e, "cursor");
+    emit_string(e, "url", has_more ? page->url : "");
+    emit_bool(e, "has_more", has_more);
+    emit_string(e, "next", has_more ? next : "");
+    emit_unsigned(e, "limit", page->limit);
+    emit_end(e);
+    emit_end(e);
+}
+
+/* ISO 8601; 0 is null. */
+static void emit_time(struct emit *e, const char *key, int64_t ms)
+{
+    time_t seconds = (time_t)(ms / 1000);
+    struct tm tm;
+    char text[48];
+    if (ms <= 0 || !gmtime_r(&seconds, &tm)) {
+        emit_null(e, key);
+        return;
+    }
+    size_t len = strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &tm);
+    (void)snprintf(text + len, sizeof text - len, ".%03dZ", (int)(ms % 1000));
+    emit_string(e, key, text);
+}
+
+static void emit_traits(struct emit *e, const struct oneid_value *v, size_t n, struct profile_api_page *page)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (page_takes(page, v[i].name))
+            emit_value(e, v[i].name, &v[i]);
+    }
+}
+
+void profile_api_traits(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+{
+    struct oneid_str *sorted = profile_sort_tags(p);
+    struct oneid_value level = {.name = "level", .type = ONEID_TEXT, .text = oneid_str_of(p->level)};
+    struct oneid_value tags = {.name = "tags", .type = ONEID_LIST, .list = sorted, .n_list = p->n_tags};
+    emit_object(e, NULL);
+    emit_object(e, "traits");
+    emit_traits(e, p->traits, p->n_traits, page);
+    emit_traits(e, p->counters, p->n_counters, page);
+    emit_traits(e, &level, p->level && !oneid_profile_value(p, "level"), page);
+    emit_traits(e, &tags, p->n_tags > 0 && !oneid_profile_value(p, "tags"), page);
+    page_end(e, page);
+    free(sorted);
+}
+
+void profile_api_audiences(struct emit *e, const struct oneid_preview *p, struct profile_api_page *page)
+{
+    emit_object(e, NULL);
+    emit_object(e, "traits");
+    for (size_t i = 0; i < p->n_segments; i++) {
+        if (p->segments[i]->now && page_takes(page, p->segments[i]->name.data))
+            emit_bool(e, p->segments[i]->name.data, true);
+    }
+    page_end(e, page);
+}
+
+void profile_api_external_ids(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+{
+    struct oneid_identity *ids = profile_sort_ids(p);
+    emit_object(e, NULL);
+    emit_array(e, "data");
+    for (size_t i = 0; i < p->n_ids; i++) {
+        if (!page_takes(page, ids[i].ns))
+            continue;
+        emit_object(e, NULL);
+        emit_text(e, "id", bytes_of_str_of(ids[i].value));
+        emit_string(e, "type", ids[i].ns);
+        emit_string(e, "collection", "users");
+        emit_string(e, "encoding", "none");
+        emit_end(e);
+    }
+    page_end(e, page);
+    free(ids);
+}
+
+static int by_newest(const void *a, const void *b)
+{
+    const struct oneid_metric *x = a, *y = b;
+    if (x->last_ms != y->last_ms)
+        return x->last_ms > y->last_ms ? -1 : 1;
+    return strcmp(x->event, y->event);
+}
+
+static void emit_last_event(struct emit *e, const struct oneid_metric *m)
+{
+    emit_object(e, NULL);
+    emit_string(e, "type", "track");
+    emit_string(e, "event", m->event);
+    emit_time(e, "timestamp", m->last_ms);
+    emit_object(e, "properties");
+    for (size_t i = 0; i < m->n_last_fields; i++)
+        emit_value(e, m->last_fields[i].name, &m->last_fields[i]);
+    emit_end(e);
+    emit_end(e);
+}
+
+void profile_api_events(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+{
+    struct buf room = {0};
+    struct oneid_metric *all = (void *)buf_reserve(&room, p->n_metrics * sizeof *all);
+    for (size_t i = 0; i < p->n_metrics; i++)
+        all[i] = *p->metrics[i];
+    qsort(all, p->n_metrics, sizeof *all, by_newest);
+    emit_object(e, NULL);
+    emit_array(e, "data");
+    for (size_t i = 0; i < p->n_metrics; i++) {
+        if (page_takes(page, all[i].event))
+            emit_last_event(e, &all[i]);
+    }
+    page_end(e, page);
+    buf_free(&room);
+}
+
+static void widen(int64_t span[2], int64_t first_ms, int64_t last_ms)
+{
+    if (span[0] == 0 || first_ms < span[0])
+        span[0] = first_ms;
+    if (last_ms > span[1])
+        span[1] = last_ms;
+}
+
+void profile_api_metadata(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+{
+    int64_t span[2] = {0, 0};
+    (void)page;
+    for (size_t i = 0; i < p->n_channels; i++)
+        widen(span, p->channels[i]->first_ms, p->channels[i]->last_ms);
+    for (size_t i = 0; i < p->n_metrics; i++)
+        widen(span, p->metrics[i]->first_ms, p->metrics[i]->last_ms);
+    emit_object(e, NULL);
+    emit_one_id(e, "segment_id", p->one_id);
+    emit_object(e, "metadata");
+    emit_time(e, "created_at", span[0]);
+    emit_time(e, "updated_at", span[1]);
+    emit_null(e, "expires_at");
+    emit_end(e);
+    emit_end(e);
+}
+
+void profile_api_links(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+{
+    (void)p;
+    emit_object(e, NULL);
+    emit_array(e, "data");
+    page_end(e, page);
+}

@@ -1,0 +1,159 @@
+#include <formats/query.h>
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum kind { TEXT, LIST, LIMIT, FLAG };
+
+static const char *const EXPECTED[] = {
+    [TEXT] = "a text",
+    [LIST] = "a list of up to 64 names",
+    [LIMIT] = "a whole number from 1 to 10000",
+    [FLAG] = "true or false",
+};
+
+#define ROW(name, kind) {#name, kind, offsetof(struct query, name)},
+static const struct parameter {
+    const char *name;
+    enum kind kind;
+    size_t offset;
+} PARAMETERS[] = {
+    /* clang-format off */
+    ROW(key, TEXT) ROW(expr, TEXT) ROW(cursor, TEXT) ROW(format, TEXT) ROW(next, TEXT)
+    ROW(class, TEXT) ROW(fields, LIST) ROW(ids, LIST) ROW(by, LIST) ROW(include, LIST)
+    ROW(exclude, LIST) ROW(limit, LIMIT) ROW(raw, FLAG) ROW(counts, FLAG)
+    /* clang-format on */
+};
+
+static bool is_allowed(const char *list, const char *name)
+{
+    while (*list) {
+        size_t len = strcspn(list, ",");
+        if (bytes_equal(bytes_of(list, len), bytes_of_str(name)))
+            return true;
+        list += len + strspn(list + len, ", ");
+    }
+    return false;
+}
+
+/* NULL: `err` is set. */
+static const struct parameter *claim(struct query *q, const char *name, struct error *err)
+{
+    for (unsigned i = 0; i < sizeof PARAMETERS / sizeof *PARAMETERS; i++) {
+        if (strcmp(PARAMETERS[i].name, name) != 0 || !is_allowed(q->allowed, name))
+            continue;
+        if (q->given & 1U << i) {
+            error_set(err, ERR_INVALID, "%s: given twice", name);
+            return NULL;
+        }
+        q->given |= 1U << i;
+        return &PARAMETERS[i];
+    }
+    error_set(err, ERR_INVALID, "unknown parameter: expected %s", *q->allowed ? q->allowed : "none");
+    return NULL;
+}
+
+static void *place_of(struct query *q, const struct parameter *p)
+{
+    return (char *)q + p->offset;
+}
+
+static bool set_list(struct query *q, struct names *list, const char *text)
+{
+    list->is_given = *text != '\0';
+    return !list->is_given || names_split(q->arena, text, list->names, NAMES_MAX, &list->n);
+}
+
+static bool set_limit(uint32_t *limit, const char *text)
+{
+    size_t digits = strspn(text, "0123456789");
+    if (text[digits] != '\0' || digits > 5)
+        return false;
+    *limit = (uint32_t)strtoul(text, NULL, 10);
+    return *limit >= 1 && *limit <= QUERY_LIMIT_MAX;
+}
+
+static bool set_text(struct query *q, const struct parameter *p, const char *text)
+{
+    void *place = place_of(q, p);
+    switch (p->kind) {
+    case TEXT:
+        *(const char **)place = (const char *)arena_copy(q->arena, bytes_of(text, strlen(text) + 1)).data;
+        return *(const char **)place != NULL;
+    case LIST:
+        return set_list(q, place, text);
+    case LIMIT:
+        return set_limit(place, text);
+    case FLAG:
+        break;
+    }
+    *(bool *)place = strcmp(text, "true") == 0;
+    return *(bool *)place || strcmp(text, "false") == 0;
+}
+
+static bool set_json(struct query *q, const struct parameter *p, const json_t *v)
+{
+    char number[32];
+    if (json_is_string(v))
+        return set_text(q, p, json_string_value(v));
+    if (json_is_boolean(v) && p->kind == FLAG)
+        return set_text(q, p, json_is_true(v) ? "true" : "false");
+    if (json_is_integer(v) && p->kind == LIMIT) {
+        (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, json_integer_value(v));
+        return set_text(q, p, number);
+    }
+    if (!json_is_array(v) || p->kind != LIST)
+        return json_is_null(v);
+    for (size_t i = 0; i < json_array_size(v); i++) {
+        const char *name = json_string_value(json_array_get(v, i));
+        if (!name || !*name || !set_text(q, p, name))
+            return false;
+    }
+    return true;
+}
+
+static enum error_code refuse(const struct parameter *p, struct error *err)
+{
+    return error_set(err, ERR_INVALID, "%s: expected %s", p->name, EXPECTED[p->kind]);
+}
+
+enum error_code query_take_text(struct query *q, const char *name, const char *text,
+                                struct error *err)
+{
+    const struct parameter *p = claim(q, name, err);
+    if (!p)
+        return ERR_INVALID;
+    return set_text(q, p, text) ? ERR_OK : refuse(p, err);
+}
+
+static enum error_code take_object(struct query *q, json_t *root, struct error *err)
+{
+    if (!json_is_object(root))
+        return error_set(err, ERR_INVALID, "the body is not a JSON object");
+    for (void *at = json_object_iter(root); at; at = json_object_iter_next(root, at)) {
+        const struct parameter *p = claim(q, json_object_iter_key(at), err);
+        if (!p)
+            return ERR_INVALID;
+        if (!set_json(q, p, json_object_iter_value(at)))
+            return refuse(p, err);
+    }
+    return ERR_OK;
+}
+
+enum error_code query_take_json(struct query *q, struct bytes body, struct error *err)
+{
+    json_error_t e;
+    if (body.len >= 3 && memcmp(body.data, "\xEF\xBB\xBF", 3) == 0)
+        body = bytes_of(body.data + 3, body.len - 3);
+    if (body.len == 0)
+        return ERR_OK;
+    if (body.len > QUERY_BODY_MAX)
+        return error_set(err, ERR_TOO_LARGE, "the body has more than %d bytes", QUERY_BODY_MAX);
+    json_t *root = json_loadb((const char *)body.data, body.len, JSON_REJECT_DUPLICATES, &e);
+    if (!root)
+        return error_set(err, ERR_INVALID, "the body is not JSON in UTF-8 with unique keys: line %d, column %d", e.line, e.column);
+    enum error_code rc = take_object(q, root, err);
+    json_decref(root);
+    return rc;
+}

@@ -1,0 +1,12 @@
+# Routes that read: profiles, segments, exports, and the description of all routes.
+set(description ${CMAKE_CURRENT_SOURCE_DIR}/../openapi.json)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${description})
+file(READ ${description} hex HEX)
+string(REGEX REPLACE "(..)" "0x\\1," numbers "${hex}")
+file(CONFIGURE OUTPUT generated/openapi.inc CONTENT "${numbers}\n")
+
+oneid_layer(reads
+    HEADERS include/reads/reads.h
+    SOURCES ask.c export.c openapi.c profiles.c segments.c
+    USES oneid_http oneid_formats)
+target_include_directories(oneid_reads PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

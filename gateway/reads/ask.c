@@ -1,0 +1,74 @@
+#include "ask.h"
+
+enum { ANSWER_GUESS = 2048 }; /* bytes; most answers need no second allocation */
+
+static enum error_code take_parameters(struct exchange *x, struct query *q, struct error *err)
+{
+    const char *name;
+    for (size_t i = 0; (name = exchange_query_name(x, i)) != NULL; i++) {
+        const char *text = exchange_query(x, name);
+        enum error_code rc = query_take_text(q, name, text ? text : "", err);
+        if (rc != ERR_OK)
+            return rc;
+    }
+    return query_take_json(q, exchange_body(x), err);
+}
+
+struct ask *ask_begin(struct exchange *x, const char *allowed)
+{
+    struct error err;
+    struct ask *a = exchange_alloc(x, sizeof *a);
+    a->x = x;
+    a->client = exchange_gateway(x)->client;
+    a->query.allowed = allowed;
+    a->query.arena = exchange_arena(x);
+    enum error_code rc = take_parameters(x, &a->query, &err);
+    if (rc == ERR_TOO_LARGE)
+        exchange_fail(x, 413, "too_large", "%s", err.msg);
+    else if (rc != ERR_OK)
+        exchange_fail(x, 400, "invalid", "%s", err.msg);
+    return rc == ERR_OK ? a : NULL;
+}
+
+bool ask_require(const struct ask *a, const char *name, const char *value)
+{
+    if (value && *value)
+        return true;
+    exchange_fail(a->x, 400, "invalid", "%s: missing", name);
+    return false;
+}
+
+static void on_result(void *ctx, const struct oneid_result *r)
+{
+    struct ask *a = ctx;
+    struct buf text = {0};
+    struct emit e;
+    if (oneid_result_code(r) != ONEID_OK) {
+        exchange_fail_call(a->x, oneid_result_code(r), oneid_result_text(r));
+        return;
+    }
+    (void)buf_reserve(&text, ANSWER_GUESS);
+    emit_init_buf(&e, &text);
+    a->write(&e, r, a);
+    exchange_write(a->x, buf_bytes(&text));
+    buf_free(&text);
+    exchange_add_header(a->x, "Cache-Control", "no-store");
+    exchange_send(a->x, 200, EXCHANGE_JSON);
+}
+
+static void on_gone(void *ctx)
+{
+    const struct ask *a = ctx;
+    (void)oneid_cancel(a->client, a->call);
+}
+
+void ask_call(struct ask *a, struct oneid_call *call, ask_write_cb write)
+{
+    a->write = write;
+    a->call = oneid_call_number(call);
+    enum oneid_code code = oneid_then(call, on_result, a);
+    if (code == ONEID_OK)
+        exchange_on_gone(a->x, on_gone, a);
+    else
+        exchange_fail_call(a->x, code, oneid_error_text());
+}

@@ -1,0 +1,30 @@
+/* A request that one call of liboneid answers. */
+#ifndef READS_ASK_H
+#define READS_ASK_H
+
+#include <formats/emit.h>
+#include <formats/query.h>
+#include <http/exchange.h>
+
+struct ask;
+/* Writes the answer from a successful result. */
+typedef void (*ask_write_cb)(struct emit *e, const struct oneid_result *r, const struct ask *a);
+
+/* Lives as long as the exchange. */
+struct ask {
+    struct exchange *x;
+    struct oneid_client *client;
+    struct query query;
+    const void *ctx; /* the handler's */
+    ask_write_cb write;
+    uint64_t call;
+};
+
+/* Reads the parameters of URL and body; `allowed` as in struct query. NULL: ENDS the exchange. */
+struct ask *ask_begin(struct exchange *x, const char *allowed);
+/* False: the parameter is absent or empty, which ENDS the exchange. */
+bool ask_require(const struct ask *a, const char *name, const char *value);
+/* Takes the call, and ENDS the exchange with its result. A client that leaves cancels it. */
+void ask_call(struct ask *a, struct oneid_call *call, ask_write_cb write);
+
+#endif

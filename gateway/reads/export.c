@@ -1,0 +1,275 @@
+/* A streamed export. It holds one page, and asks for the next when the client has taken it:
+ *
+ *     page -> [its members' profiles] -> write -> drained -> page -> ...
+ *
+ * The answer begins with the first page, so early errors have their status. A later one writes an
+ * error line and cuts the stream. */
+#include "ask.h"
+
+#include <formats/export.h>
+#include <formats/segments.h>
+#include <reads/reads.h>
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* Each member of a page with identities is one of the client's calls, which all requests share. */
+enum { PAGE_ROWS = 2000, PAGE_ROWS_WITH_IDS = 128, EXPORTS_PER_SOURCE = 4 };
+
+struct exports {
+    struct stream *first;
+};
+
+struct stream {
+    struct stream *next; /* of the module's */
+    char source[SOURCE_NAME_MAX + 1];
+    struct ask *ask;
+    struct export_plan plan;
+    struct oneid_result *page;    /* the latest; NULL: none yet */
+    struct arena arena;           /* of the page's identities */
+    struct export_id_list *lists; /* by row and namespace */
+    size_t open;                  /* calls in flight */
+    bool has_begun;
+    enum oneid_code code; /* the first error */
+    char text[240];
+};
+
+/* The read of one member's profile. */
+struct member {
+    struct stream *stream;
+    struct export_id_list *lists;
+};
+
+/* --- ending --- */
+
+/* Returns the exchange, which the caller must end. */
+static struct exchange *release(struct stream *s)
+{
+    struct exports *all = exchange_module(s->ask->x, &EXPORT_MODULE);
+    struct stream **at = &all->first;
+    while (*at != s)
+        at = &(*at)->next;
+    *at = s->next;
+    oneid_result_free(s->page);
+    arena_close(&s->arena);
+    return s->ask->x;
+}
+
+static void note_error(struct stream *s, enum oneid_code code, const char *text)
+{
+    if (s->code != ONEID_OK)
+        return;
+    s->code = code;
+    (void)snprintf(s->text, sizeof s->text, "%s", text);
+}
+
+static void end_failed(void *ctx)
+{
+    struct stream *s = ctx;
+    exchange_fail_call(release(s), s->code, s->text);
+}
+
+/* For clients that miss the cut, as behind an HTTP/1.0 proxy. The CSV line has an open quote. */
+static void write_error_line(const struct stream *s)
+{
+    struct exchange *x = s->ask->x;
+    struct emit e;
+    if (s->plan.csv) {
+        (void)fprintf(exchange_out(x), "\"ERROR: the export is incomplete: %s", oneid_code_text(s->code));
+        return;
+    }
+    emit_init(&e, exchange_out(x));
+    emit_object(&e, NULL);
+    emit_object(&e, "error");
+    emit_string(&e, "code", "incomplete");
+    emit_string(&e, "message", s->text);
+    emit_end(&e);
+    emit_end(&e);
+}
+
+/* True: the export is ending. No call may be open. */
+static bool stop_if_failed(struct stream *s)
+{
+    struct exchange *x = s->ask->x;
+    if (exchange_is_gone(x))
+        note_error(s, ONEID_ERR_CANCELLED, "the export was cancelled");
+    if (s->code == ONEID_OK)
+        return false;
+    if (s->has_begun && !exchange_is_gone(x)) {
+        write_error_line(s);
+        exchange_flush(x, end_failed, s);
+    } else {
+        end_failed(s);
+    }
+    return true;
+}
+
+/* Reads of profiles end soon by themselves. */
+static void on_gone(void *ctx)
+{
+    struct stream *s = ctx;
+    if (s->open > 0)
+        (void)oneid_cancel(s->ask->client, s->ask->call);
+    else
+        (void)stop_if_failed(s);
+}
+
+/* --- pages --- */
+
+static void ask_page(void *ctx);
+
+static void begin_answer(struct stream *s, struct buf *text)
+{
+    struct exchange *x = s->ask->x;
+    char number[24];
+    (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(s->page).in_flight_merges);
+    exchange_add_header(x, "Oneid-In-Flight-Merges", number);
+    exchange_add_header(x, "Cache-Control", "no-store");
+    exchange_add_header(x, "Content-Disposition", s->plan.csv ? "attachment; filename=members.csv" : "attachment; filename=members.jsonl");
+    exchange_stream(x, 200, s->plan.csv ? "text/csv; charset=utf-8" : "application/x-ndjson");
+    export_write_head(text, &s->plan);
+    s->has_begun = true;
+}
+
+/* Goes on once the page's last call has ended. */
+static void write_page(struct stream *s)
+{
+    struct buf text = {0};
+    if (s->open > 0 || stop_if_failed(s))
+        return;
+    if (!s->has_begun)
+        begin_answer(s, &text);
+    export_write_page(&text, &s->plan, oneid_result_rows(s->page), s->lists);
+    exchange_write(s->ask->x, buf_bytes(&text));
+    buf_free(&text);
+    if (*oneid_result_cursor(s->page))
+        exchange_flush(s->ask->x, ask_page, s);
+    else
+        exchange_end(release(s));
+}
+
+static void start_call(struct stream *s, struct oneid_call *call, oneid_cb cb, void *ctx)
+{
+    enum oneid_code code = oneid_then(call, cb, ctx);
+    if (code == ONEID_OK)
+        s->open++;
+    else
+        note_error(s, code, oneid_error_text());
+}
+
+/* A member that was erased meanwhile has no identities. */
+static void on_profile(void *ctx, const struct oneid_result *r)
+{
+    const struct member *m = ctx;
+    struct stream *s = m->stream;
+    const struct oneid_profile *p = oneid_result_profile(r);
+    s->open--;
+    if (p && !export_take_ids(m->lists, &s->plan, p, &s->arena))
+        note_error(s, ONEID_ERR_NOMEM, "out of memory");
+    else if (!p && oneid_result_code(r) != ONEID_ERR_NOT_FOUND)
+        note_error(s, oneid_result_code(r), oneid_result_text(r));
+    write_page(s);
+}
+
+static void ask_profiles(struct stream *s, const struct oneid_rows *page)
+{
+    size_t n = page->n_rows, width = s->plan.ids.n;
+    arena_reset(&s->arena);
+    s->lists = arena_zalloc(&s->arena, (n * width + 1) * sizeof *s->lists);
+    struct member *members = arena_alloc(&s->arena, (n + 1) * sizeof *members);
+    if (!s->lists || !members) {
+        note_error(s, ONEID_ERR_NOMEM, "out of memory");
+        return;
+    }
+    for (size_t i = 0; i < n && s->code == ONEID_OK; i++) {
+        members[i] = (struct member){s, &s->lists[i * width]};
+        start_call(s, oneid_get(s->ask->client, NULL, page->rows[i]->one_id, 0), on_profile, &members[i]);
+    }
+}
+
+/* The cursor of a partial page goes on with the missing shard, so only an empty one is an error. */
+static void on_page(void *ctx, const struct oneid_result *r)
+{
+    struct stream *s = ctx;
+    const struct oneid_rows *page = oneid_result_rows(r);
+    s->open--;
+    oneid_result_free(s->page);
+    s->page = oneid_result_copy(r);
+    if (!page)
+        note_error(s, oneid_result_code(r), oneid_result_text(r));
+    else if (oneid_result_is_partial(r) && page->n_rows == 0)
+        note_error(s, ONEID_ERR_UNAVAILABLE, "not every shard answered within the deadline");
+    else if (s->plan.ids.n > 0 && !exchange_is_gone(s->ask->x))
+        ask_profiles(s, page);
+    write_page(s);
+}
+
+static void ask_page(void *ctx)
+{
+    struct stream *s = ctx;
+    struct oneid_call *call = oneid_export(s->ask->client, s->ask->query.expr, s->plan.fields.names, s->plan.fields.n,
+                     s->page ? oneid_result_cursor(s->page) : NULL, s->plan.ids.n ? PAGE_ROWS_WITH_IDS : PAGE_ROWS, 0);
+    s->ask->call = oneid_call_number(call);
+    start_call(s, call, on_page, s);
+    if (s->open == 0)
+        (void)stop_if_failed(s);
+}
+
+/* --- the request --- */
+
+/* NULL: the parameters are valid. */
+static const char *find_mistake(const struct query *q, const struct schema *schema)
+{
+    if (q->format && strcmp(q->format, "csv") != 0 && strcmp(q->format, "jsonl") != 0 && strcmp(q->format, "ndjson") != 0)
+        return "format: expected jsonl, ndjson or csv";
+    if (q->ids.n > EXPORT_NAMESPACES_MAX)
+        return "ids: expected up to 16 namespaces";
+    for (size_t i = 0; i < q->ids.n; i++) {
+        if (!schema_namespace_by_name(schema, bytes_of_str(q->ids.names[i])))
+            return "ids: expected namespaces of the gateway's cluster file";
+    }
+    return NULL;
+}
+
+static bool has_room(const struct exports *all, const char *source)
+{
+    size_t n = 0;
+    for (const struct stream *s = all->first; s; s = s->next)
+        n += strcmp(s->source, source) == 0;
+    return n < EXPORTS_PER_SOURCE;
+}
+
+void reads_export(struct exchange *x)
+{
+    struct exports *all = exchange_module(x, &EXPORT_MODULE);
+    struct ask *a = ask_begin(x, "expr, fields, ids, format, raw");
+    if (!a || !ask_require(a, "expr", a->query.expr))
+        return;
+    const struct query *q = &a->query;
+    const char *mistake = find_mistake(q, &exchange_gateway(x)->config->schema);
+    if (mistake) {
+        exchange_fail(x, 400, "invalid", "%s", mistake);
+        return;
+    }
+    if (!has_room(all, exchange_source(x)->name)) {
+        exchange_fail(x, 429, "busy", "this source has %d exports running: let one end", EXPORTS_PER_SOURCE);
+        return;
+    }
+    struct stream *s = exchange_alloc(x, sizeof *s);
+    s->ask = a;
+    s->plan = (struct export_plan){q->fields, q->ids, q->format && strcmp(q->format, "csv") == 0, q->raw};
+    memcpy(s->source, exchange_source(x)->name, sizeof s->source);
+    s->next = all->first;
+    all->first = s;
+    exchange_on_gone(x, on_gone, s);
+    ask_page(s);
+}
+
+static enum error_code start_module(const struct gateway *g, void **state, struct error *err)
+{
+    (void)g;
+    *state = calloc(1, sizeof(struct exports));
+    return *state ? ERR_OK : error_set(err, ERR_NOMEM, "out of memory");
+}
+
+const struct module EXPORT_MODULE = {.start = start_module, .close = free};

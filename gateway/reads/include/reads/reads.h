@@ -1,0 +1,33 @@
+/* The handlers of the routes that read (docs/http.md). */
+#ifndef READS_READS_H
+#define READS_READS_H
+
+#include <http/exchange.h>
+
+/* --- profiles.c --- */
+/* Of the path's {key}, or without one of the body's. */
+void reads_profile(struct exchange *x);
+/* Segment's Profile API. */
+void reads_traits(struct exchange *x);
+void reads_external_ids(struct exchange *x);
+void reads_events(struct exchange *x);
+void reads_metadata(struct exchange *x);
+void reads_links(struct exchange *x);
+
+/* --- segments.c --- */
+void reads_count(struct exchange *x);
+void reads_list(struct exchange *x);
+void reads_breakdown(struct exchange *x);
+/* The saved segment {name}, or without one all. */
+void reads_saved(struct exchange *x);
+void reads_define(struct exchange *x);
+void reads_drop(struct exchange *x);
+
+/* --- export.c --- */
+void reads_export(struct exchange *x);
+extern const struct module EXPORT_MODULE;
+
+/* --- openapi.c --- */
+void reads_openapi(struct exchange *x);
+
+#endif

@@ -1,0 +1,105 @@
+/* Queries in the segment language, and saved segments. */
+#include "ask.h"
+
+#include <formats/segments.h>
+#include <reads/reads.h>
+
+enum { LIST_DEFAULT = 100 };
+
+/* --- queries --- */
+
+static struct ask *begin_with_expr(struct exchange *x, const char *allowed)
+{
+    struct ask *a = ask_begin(x, allowed);
+    return a && ask_require(a, "expr", a->query.expr) ? a : NULL;
+}
+
+static void write_count(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    (void)a;
+    emit_object(e, NULL);
+    segments_emit_count(e, r);
+    emit_end(e);
+}
+
+void reads_count(struct exchange *x)
+{
+    struct ask *a = begin_with_expr(x, "expr");
+    if (a)
+        ask_call(a, oneid_count(a->client, a->query.expr, 0), write_count);
+}
+
+static void write_list(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    const struct oneid_members *page = oneid_result_members(r);
+    (void)a;
+    segments_begin_list(e);
+    for (size_t i = 0; i < page->n_one_ids; i++)
+        emit_one_id(e, NULL, page->one_ids[i]);
+    segments_end_list(e, oneid_result_cursor(r), result_totals(r).in_flight_merges,
+                      oneid_result_is_partial(r));
+}
+
+void reads_list(struct exchange *x)
+{
+    struct ask *a = begin_with_expr(x, "expr, limit, cursor");
+    if (!a)
+        return;
+    const struct query *q = &a->query;
+    ask_call(a, oneid_list(a->client, q->expr, q->cursor, q->limit ? q->limit : LIST_DEFAULT, 0), write_list);
+}
+
+static void write_groups(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    segments_emit_groups(e, r, a->query.by.n == 2);
+}
+
+void reads_breakdown(struct exchange *x)
+{
+    struct ask *a = begin_with_expr(x, "expr, by");
+    if (!a)
+        return;
+    const struct names *by = &a->query.by;
+    if (by->n < 1 || by->n > 2)
+        exchange_fail(x, 400, "invalid", "by: expected one or two traits or fields");
+    else
+        ask_call(a, oneid_breakdown(a->client, a->query.expr, by->names[0], by->names[1], 0), write_groups);
+}
+
+/* --- saved segments --- */
+
+static void write_catalogue(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    if (a->query.counts)
+        segments_emit_refresh(e, r);
+    else
+        segments_emit_catalogue(e, oneid_result_catalogue(r), NULL);
+}
+
+void reads_saved(struct exchange *x)
+{
+    const char *name = exchange_param(x, "name");
+    struct ask *a = ask_begin(x, name ? "" : "counts");
+    if (a)
+        ask_call(a, a->query.counts ? oneid_refresh(a->client, 0) : oneid_segments(a->client, name, 0), write_catalogue);
+}
+
+static void write_change(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    (void)a;
+    segments_emit_change(e, oneid_result_catalogue(r));
+}
+
+void reads_define(struct exchange *x)
+{
+    struct ask *a = begin_with_expr(x, "expr");
+    if (a)
+        ask_call(a, oneid_segment_define(a->client, exchange_param(x, "name"), a->query.expr, 0), write_change);
+}
+
+void reads_drop(struct exchange *x)
+{
+    struct ask *a = ask_begin(x, "");
+    if (a)
+        ask_call(a, oneid_segment_drop(a->client, exchange_param(x, "name"), 0), write_change);
+}
