@@ -124,7 +124,8 @@ static void put_number(struct buf *out, const struct oneid_value *v)
     put(out, text);
 }
 
-static void put_csv_value(struct buf *out, const struct export_plan *plan, const struct oneid_value *v)
+static void put_csv_value(struct buf *out, const struct export_plan *plan,
+                          const struct oneid_value *v)
 {
     if (v->type == ONEID_TEXT)
         put_cell(out, plan, v->text);
@@ -134,8 +135,8 @@ static void put_csv_value(struct buf *out, const struct export_plan *plan, const
         put_number(out, v);
 }
 
-static void write_csv_row(struct buf *out, const struct export_plan *plan, const struct oneid_row *row,
-                          const struct export_id_list *lists)
+static void write_csv_row(struct buf *out, const struct export_plan *plan,
+                          const struct oneid_row *row, const struct export_id_list *lists)
 {
     char id[17];
     oneid_format(row->one_id, id);
@@ -184,8 +185,8 @@ static void emit_current(struct emit *e, const struct export_plan *plan,
         emit_end(e);
 }
 
-static void write_json_row(struct buf *out, const struct export_plan *plan, const struct oneid_row *row,
-                           const struct export_id_list *lists)
+static void write_json_row(struct buf *out, const struct export_plan *plan,
+                           const struct oneid_row *row, const struct export_id_list *lists)
 {
     struct emit e;
     emit_init_buf(&e, out);
@@ -207,8 +208,8 @@ static void write_json_row(struct buf *out, const struct export_plan *plan, cons
     emit_end(&e);
 }
 
-void export_write_page(struct buf *out, const struct export_plan *plan, const struct oneid_rows *page,
-                       const struct export_id_list *all)
+void export_write_page(struct buf *out, const struct export_plan *plan,
+                       const struct oneid_rows *page, const struct export_id_list *all)
 {
     for (size_t i = 0; i < page->n_rows; i++) {
         const struct export_id_list *lists = all ? &all[i * plan->ids.n] : NULL;

@@ -92,7 +92,8 @@ static void part_end(const struct part *part)
         emit_end(part->e);
 }
 
-static void emit_identities(struct emit *e, const struct oneid_profile *p, const struct names *fields)
+static void emit_identities(struct emit *e, const struct oneid_profile *p,
+                            const struct names *fields)
 {
     struct oneid_identity *ids = profile_sort_ids(p);
     struct part part = part_begin(e, "identities", fields);

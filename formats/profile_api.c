@@ -6,7 +6,8 @@
 /* Counts an element. True: it is on the page. */
 static bool page_takes(struct profile_api_page *page, const char *name)
 {
-    if ((page->include->is_given && !names_has(page->include, name)) || names_has(page->exclude, name))
+    if ((page->include->is_given && !names_has(page->include, name)) ||
+        names_has(page->exclude, name))
         return false;
     size_t at = page->seen++;
     return at >= page->skip && at - page->skip < page->limit;
@@ -43,7 +44,8 @@ static void emit_time(struct emit *e, const char *key, int64_t ms)
     emit_string(e, key, text);
 }
 
-static void emit_traits(struct emit *e, const struct oneid_value *v, size_t n, struct profile_api_page *page)
+static void emit_traits(struct emit *e, const struct oneid_value *v, size_t n,
+                        struct profile_api_page *page)
 {
     for (size_t i = 0; i < n; i++) {
         if (page_takes(page, v[i].name))
@@ -51,11 +53,14 @@ static void emit_traits(struct emit *e, const struct oneid_value *v, size_t n, s
     }
 }
 
-void profile_api_traits(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+void profile_api_traits(struct emit *e, const struct oneid_profile *p,
+                        struct profile_api_page *page)
 {
     struct oneid_str *sorted = profile_sort_tags(p);
-    struct oneid_value level = {.name = "level", .type = ONEID_TEXT, .text = oneid_str_of(p->level)};
-    struct oneid_value tags = {.name = "tags", .type = ONEID_LIST, .list = sorted, .n_list = p->n_tags};
+    struct oneid_value level = {
+        .name = "level", .type = ONEID_TEXT, .text = oneid_str_of(p->level)};
+    struct oneid_value tags = {
+        .name = "tags", .type = ONEID_LIST, .list = sorted, .n_list = p->n_tags};
     emit_object(e, NULL);
     emit_object(e, "traits");
     emit_traits(e, p->traits, p->n_traits, page);
@@ -66,7 +71,8 @@ void profile_api_traits(struct emit *e, const struct oneid_profile *p, struct pr
     free(sorted);
 }
 
-void profile_api_audiences(struct emit *e, const struct oneid_preview *p, struct profile_api_page *page)
+void profile_api_audiences(struct emit *e, const struct oneid_preview *p,
+                           struct profile_api_page *page)
 {
     emit_object(e, NULL);
     emit_object(e, "traits");
@@ -77,7 +83,8 @@ void profile_api_audiences(struct emit *e, const struct oneid_preview *p, struct
     page_end(e, page);
 }
 
-void profile_api_external_ids(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+void profile_api_external_ids(struct emit *e, const struct oneid_profile *p,
+                              struct profile_api_page *page)
 {
     struct oneid_identity *ids = profile_sort_ids(p);
     emit_object(e, NULL);
@@ -117,7 +124,8 @@ static void emit_last_event(struct emit *e, const struct oneid_metric *m)
     emit_end(e);
 }
 
-void profile_api_events(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+void profile_api_events(struct emit *e, const struct oneid_profile *p,
+                        struct profile_api_page *page)
 {
     struct buf room = {0};
     struct oneid_metric *all = (void *)buf_reserve(&room, p->n_metrics * sizeof *all);
@@ -142,7 +150,8 @@ static void widen(int64_t span[2], int64_t first_ms, int64_t last_ms)
         span[1] = last_ms;
 }
 
-void profile_api_metadata(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page)
+void profile_api_metadata(struct emit *e, const struct oneid_profile *p,
+                          struct profile_api_page *page)
 {
     int64_t span[2] = {0, 0};
     (void)page;

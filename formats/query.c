@@ -50,7 +50,8 @@ static const struct parameter *claim(struct query *q, const char *name, struct e
         q->given |= 1U << i;
         return &PARAMETERS[i];
     }
-    error_set(err, ERR_INVALID, "unknown parameter: expected %s", *q->allowed ? q->allowed : "none");
+    error_set(err, ERR_INVALID, "unknown parameter: expected %s",
+              *q->allowed ? q->allowed : "none");
     return NULL;
 }
 
@@ -79,7 +80,8 @@ static bool set_text(struct query *q, const struct parameter *p, const char *tex
     void *place = place_of(q, p);
     switch (p->kind) {
     case TEXT:
-        *(const char **)place = (const char *)arena_copy(q->arena, bytes_of(text, strlen(text) + 1)).data;
+        *(const char **)place =
+            (const char *)arena_copy(q->arena, bytes_of(text, strlen(text) + 1)).data;
         return *(const char **)place != NULL;
     case LIST:
         return set_list(q, place, text);
@@ -152,7 +154,9 @@ enum error_code query_take_json(struct query *q, struct bytes body, struct error
         return error_set(err, ERR_TOO_LARGE, "the body has more than %d bytes", QUERY_BODY_MAX);
     json_t *root = json_loadb((const char *)body.data, body.len, JSON_REJECT_DUPLICATES, &e);
     if (!root)
-        return error_set(err, ERR_INVALID, "the body is not JSON in UTF-8 with unique keys: line %d, column %d", e.line, e.column);
+        return error_set(err, ERR_INVALID,
+                         "the body is not JSON in UTF-8 with unique keys: line %d, column %d",
+                         e.line, e.column);
     enum error_code rc = take_object(q, root, err);
     json_decref(root);
     return rc;

@@ -64,17 +64,18 @@ void segments_end_list(struct emit *e, const char *cursor, uint64_t in_flight_me
 
 void segments_emit_change(struct emit *e, const struct oneid_catalogue *c)
 {
-        emit_object(e, NULL);
-        emit_bool(e, "ok", true);
-        emit_unsigned(e, "catalogue", c->version);
-        emit_array(e, "pending");
-        for (size_t i = 0; i < c->n_pending; i++)
-            emit_unsigned(e, NULL, c->pending[i]);
-        emit_end(e);
-        emit_end(e);
+    emit_object(e, NULL);
+    emit_bool(e, "ok", true);
+    emit_unsigned(e, "catalogue", c->version);
+    emit_array(e, "pending");
+    for (size_t i = 0; i < c->n_pending; i++)
+        emit_unsigned(e, NULL, c->pending[i]);
+    emit_end(e);
+    emit_end(e);
 }
 
-const struct oneid_group *segments_find_count(const struct oneid_groups *counts, struct oneid_str name)
+const struct oneid_group *segments_find_count(const struct oneid_groups *counts,
+                                              struct oneid_str name)
 {
     for (size_t i = 0; counts && i < counts->n_groups; i++) {
         if (bytes_equal(bytes_of_str_of(counts->groups[i]->value), bytes_of_str_of(name)))
@@ -91,7 +92,8 @@ static void emit_count(struct emit *e, const struct oneid_group *g)
         emit_null(e, "count");
 }
 
-void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c, const struct oneid_result *counts)
+void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c,
+                             const struct oneid_result *counts)
 {
     emit_object(e, NULL);
     emit_unsigned(e, "catalogue", c->version);

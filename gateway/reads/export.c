@@ -75,7 +75,8 @@ static void write_error_line(const struct stream *s)
     struct exchange *x = s->ask->x;
     struct emit e;
     if (s->plan.csv) {
-        (void)fprintf(exchange_out(x), "\"ERROR: the export is incomplete: %s", oneid_code_text(s->code));
+        (void)fprintf(exchange_out(x), "\"ERROR: the export is incomplete: %s",
+                      oneid_code_text(s->code));
         return;
     }
     emit_init(&e, exchange_out(x));
@@ -125,7 +126,9 @@ static void begin_answer(struct stream *s, struct buf *text)
     (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(s->page).in_flight_merges);
     exchange_add_header(x, "Oneid-In-Flight-Merges", number);
     exchange_add_header(x, "Cache-Control", "no-store");
-    exchange_add_header(x, "Content-Disposition", s->plan.csv ? "attachment; filename=members.csv" : "attachment; filename=members.jsonl");
+    exchange_add_header(x, "Content-Disposition",
+                        s->plan.csv ? "attachment; filename=members.csv"
+                                    : "attachment; filename=members.jsonl");
     exchange_stream(x, 200, s->plan.csv ? "text/csv; charset=utf-8" : "application/x-ndjson");
     export_write_head(text, &s->plan);
     s->has_begun = true;
@@ -183,7 +186,8 @@ static void ask_profiles(struct stream *s, const struct oneid_rows *page)
     }
     for (size_t i = 0; i < n && s->code == ONEID_OK; i++) {
         members[i] = (struct member){s, &s->lists[i * width]};
-        start_call(s, oneid_get(s->ask->client, NULL, page->rows[i]->one_id, 0), on_profile, &members[i]);
+        start_call(s, oneid_get(s->ask->client, NULL, page->rows[i]->one_id, 0), on_profile,
+                   &members[i]);
     }
 }
 
@@ -207,8 +211,10 @@ static void on_page(void *ctx, const struct oneid_result *r)
 static void ask_page(void *ctx)
 {
     struct stream *s = ctx;
-    struct oneid_call *call = oneid_export(s->ask->client, s->ask->query.expr, s->plan.fields.names, s->plan.fields.n,
-                     s->page ? oneid_result_cursor(s->page) : NULL, s->plan.ids.n ? PAGE_ROWS_WITH_IDS : PAGE_ROWS, 0);
+    struct oneid_call *call =
+        oneid_export(s->ask->client, s->ask->query.expr, s->plan.fields.names, s->plan.fields.n,
+                     s->page ? oneid_result_cursor(s->page) : NULL,
+                     s->plan.ids.n ? PAGE_ROWS_WITH_IDS : PAGE_ROWS, 0);
     s->ask->call = oneid_call_number(call);
     start_call(s, call, on_page, s);
     if (s->open == 0)
@@ -220,7 +226,8 @@ static void ask_page(void *ctx)
 /* NULL: the parameters are valid. */
 static const char *find_mistake(const struct query *q, const struct schema *schema)
 {
-    if (q->format && strcmp(q->format, "csv") != 0 && strcmp(q->format, "jsonl") != 0 && strcmp(q->format, "ndjson") != 0)
+    if (q->format && strcmp(q->format, "csv") != 0 && strcmp(q->format, "jsonl") != 0 &&
+        strcmp(q->format, "ndjson") != 0)
         return "format: expected jsonl, ndjson or csv";
     if (q->ids.n > EXPORT_NAMESPACES_MAX)
         return "ids: expected up to 16 namespaces";
@@ -252,12 +259,14 @@ void reads_export(struct exchange *x)
         return;
     }
     if (!has_room(all, exchange_source(x)->name)) {
-        exchange_fail(x, 429, "busy", "this source has %d exports running: let one end", EXPORTS_PER_SOURCE);
+        exchange_fail(x, 429, "busy", "this source has %d exports running: let one end",
+                      EXPORTS_PER_SOURCE);
         return;
     }
     struct stream *s = exchange_alloc(x, sizeof *s);
     s->ask = a;
-    s->plan = (struct export_plan){q->fields, q->ids, q->format && strcmp(q->format, "csv") == 0, q->raw};
+    s->plan =
+        (struct export_plan){q->fields, q->ids, q->format && strcmp(q->format, "csv") == 0, q->raw};
     memcpy(s->source, exchange_source(x)->name, sizeof s->source);
     s->next = all->first;
     all->first = s;

@@ -31,14 +31,18 @@ static bool find_person(const struct ask *a, struct person *out)
         return true;
     const char *colon = strchr(key, ':');
     if (!colon || colon == key) {
-        exchange_fail(a->x, 400, "invalid", "key: expected namespace:value, or a One-ID of 16 hex digits");
+        exchange_fail(a->x, 400, "invalid",
+                      "key: expected namespace:value, or a One-ID of 16 hex digits");
         return false;
     }
     if (in_path && !exchange_gateway(a->x)->self->identities_in_urls) {
-        exchange_fail(a->x, 403, "identity_in_url", "this gateway takes no identities in URLs: use POST /v1/profiles, or a One-ID");
+        exchange_fail(
+            a->x, 403, "identity_in_url",
+            "this gateway takes no identities in URLs: use POST /v1/profiles, or a One-ID");
         return false;
     }
-    out->id = (struct oneid_identity){copy_text(a->x, key, (size_t)(colon - key)), oneid_str_of(colon + 1)};
+    out->id = (struct oneid_identity){copy_text(a->x, key, (size_t)(colon - key)),
+                                      oneid_str_of(colon + 1)};
     return true;
 }
 
@@ -128,7 +132,11 @@ static void write_resource(struct emit *e, const struct oneid_result *r, const s
 /* The preview of an erase changes nothing, and has the saved segments that the person is in. */
 static struct oneid_call *start_audiences(const struct ask *a, const struct person *p)
 {
-    struct oneid_change change = {.size = sizeof change, .kind = ONEID_ERASE, .ids = &p->id, .n_ids = p->id.ns != NULL, .one_id = p->one_id};
+    struct oneid_change change = {.size = sizeof change,
+                                  .kind = ONEID_ERASE,
+                                  .ids = &p->id,
+                                  .n_ids = p->id.ns != NULL,
+                                  .one_id = p->one_id};
     return oneid_preview_change(a->client, &change, 0);
 }
 

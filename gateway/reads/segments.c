@@ -46,7 +46,8 @@ void reads_list(struct exchange *x)
     if (!a)
         return;
     const struct query *q = &a->query;
-    ask_call(a, oneid_list(a->client, q->expr, q->cursor, q->limit ? q->limit : LIST_DEFAULT, 0), write_list);
+    ask_call(a, oneid_list(a->client, q->expr, q->cursor, q->limit ? q->limit : LIST_DEFAULT, 0),
+             write_list);
 }
 
 static void write_groups(struct emit *e, const struct oneid_result *r, const struct ask *a)
@@ -63,7 +64,8 @@ void reads_breakdown(struct exchange *x)
     if (by->n < 1 || by->n > 2)
         exchange_fail(x, 400, "invalid", "by: expected one or two traits or fields");
     else
-        ask_call(a, oneid_breakdown(a->client, a->query.expr, by->names[0], by->names[1], 0), write_groups);
+        ask_call(a, oneid_breakdown(a->client, a->query.expr, by->names[0], by->names[1], 0),
+                 write_groups);
 }
 
 /* --- saved segments --- */
@@ -81,7 +83,9 @@ void reads_saved(struct exchange *x)
     const char *name = exchange_param(x, "name");
     struct ask *a = ask_begin(x, name ? "" : "counts");
     if (a)
-        ask_call(a, a->query.counts ? oneid_refresh(a->client, 0) : oneid_segments(a->client, name, 0), write_catalogue);
+        ask_call(a,
+                 a->query.counts ? oneid_refresh(a->client, 0) : oneid_segments(a->client, name, 0),
+                 write_catalogue);
 }
 
 static void write_change(struct emit *e, const struct oneid_result *r, const struct ask *a)
@@ -94,7 +98,8 @@ void reads_define(struct exchange *x)
 {
     struct ask *a = begin_with_expr(x, "expr");
     if (a)
-        ask_call(a, oneid_segment_define(a->client, exchange_param(x, "name"), a->query.expr, 0), write_change);
+        ask_call(a, oneid_segment_define(a->client, exchange_param(x, "name"), a->query.expr, 0),
+                 write_change);
 }
 
 void reads_drop(struct exchange *x)

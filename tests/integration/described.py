@@ -4,8 +4,6 @@ import json
 import re
 from collections import namedtuple
 
-import jsonschema
-
 from harness import WAIT_S
 
 Answer = namedtuple("Answer", "status headers body")
@@ -48,6 +46,7 @@ class Described:
         return node
 
     def validate(self, value, schema):
+        import jsonschema  # not at the top: every build imports the tests to list them
         jsonschema.Draft202012Validator({**schema, "components": self.description["components"]}).validate(value)
 
     def media_of(self, method, url, answer):

@@ -25,7 +25,7 @@ PEOPLE = [
     {"ts": TS, "ids": {"member": "m3"}},
 ]
 
-SETUP
+# SETUP
 
 
 class ReadsTest(unittest.TestCase):

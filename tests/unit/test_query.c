@@ -12,8 +12,9 @@ static void test_query_takes_lists_as_arrays_and_as_text(void **state)
     (void)state;
     struct arena arena = {0};
     struct query q = {.allowed = "expr, fields, ids, limit, raw, cursor", .arena = &arena};
-    const char *body = "\xEF\xBB\xBF{\"expr\":\"tag(a)\",\"fields\":[\"one_id\",\"count(order, 30d)\",\"city\"],"
-                       "\"limit\":10000,\"raw\":true,\"cursor\":null}";
+    const char *body =
+        "\xEF\xBB\xBF{\"expr\":\"tag(a)\",\"fields\":[\"one_id\",\"count(order, 30d)\",\"city\"],"
+        "\"limit\":10000,\"raw\":true,\"cursor\":null}";
     assert_int_equal(query_take_text(&q, "ids", "phone, member", NULL), ERR_OK);
     assert_int_equal(query_take_json(&q, bytes_of_str(body), NULL), ERR_OK);
     assert_string_equal(q.expr, "tag(a)");
@@ -29,10 +30,20 @@ static void test_query_takes_lists_as_arrays_and_as_text(void **state)
 
 static void test_query_refuses_without_repeating_the_input(void **state)
 {
-    static const char *const BODIES[] = {
-        "{\"1390\":1}", "{\"key\":1390}", "{\"key\":\"1390", "[\"1390\"]", "{\"expr\":\"1390\"}",
-        "{\"key\":\"1390\\u0000\"}", "{\"key\":\"1390\",\"key\":\"\"}", "{\"limit\":0}", "{\"limit\":-1}",
-        "{\"limit\":4294967297}", "{\"limit\":1.5}", "{\"fields\":[1390]}", "{\"fields\":\"a,,b\"}", "{\"fields\":[\"\"]}"};
+    static const char *const BODIES[] = {"{\"1390\":1}",
+                                         "{\"key\":1390}",
+                                         "{\"key\":\"1390",
+                                         "[\"1390\"]",
+                                         "{\"expr\":\"1390\"}",
+                                         "{\"key\":\"1390\\u0000\"}",
+                                         "{\"key\":\"1390\",\"key\":\"\"}",
+                                         "{\"limit\":0}",
+                                         "{\"limit\":-1}",
+                                         "{\"limit\":4294967297}",
+                                         "{\"limit\":1.5}",
+                                         "{\"fields\":[1390]}",
+                                         "{\"fields\":\"a,,b\"}",
+                                         "{\"fields\":[\"\"]}"};
     (void)state;
     for (size_t i = 0; i < sizeof BODIES / sizeof *BODIES; i++) {
         struct arena arena = {0};
@@ -57,7 +68,8 @@ static void test_emit_writes_extreme_values_to_a_buffer(void **state)
     emit_string(&e, NULL, "a\x01\"\xFF");
     emit_end(&e);
     buf_put_u8(&text, 0);
-    assert_string_equal(text.data, "[-9223372036854775808,18446744073709551615,0,\"a\\u0001\\\"\xEF\xBF\xBD\"]\n");
+    assert_string_equal(
+        text.data, "[-9223372036854775808,18446744073709551615,0,\"a\\u0001\\\"\xEF\xBF\xBD\"]\n");
     buf_free(&text);
 }
 

@@ -24,7 +24,7 @@ struct export
     struct session session;
     struct export_plan plan;
     struct arena names; /* of the plan */
-    struct buf text; /* of a page */
+    struct buf text;    /* of a page */
     struct export_ids ids;
     struct whole_file file; /* with --out */
     FILE *out;              /* the file's stream, or standard output */
@@ -109,8 +109,8 @@ static void show_progress(struct export *x, bool last)
 
 static struct oneid_call *start_page(const struct export *x, const char *cursor)
 {
-    return oneid_export(x->session.client, x->o->args[0], x->plan.fields.names, x->plan.fields.n, cursor,
-                        EXPORT_PAGE, 0);
+    return oneid_export(x->session.client, x->o->args[0], x->plan.fields.names, x->plan.fields.n,
+                        cursor, EXPORT_PAGE, 0);
 }
 
 static void write_page(struct export *x, const struct oneid_rows *page, const char *cursor)

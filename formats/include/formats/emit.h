@@ -1,4 +1,5 @@
-/* Writes one JSON value to a stream or a buffer, piece by piece. Borrows what it is given for the call. */
+/* Writes one JSON value to a stream or a buffer, piece by piece. Borrows what it is given for the
+ * call. */
 #ifndef FORMATS_EMIT_H
 #define FORMATS_EMIT_H
 

@@ -18,14 +18,20 @@ typedef void (*profile_api_cb)(struct emit *e, const struct oneid_profile *p,
                                struct profile_api_page *page);
 
 /* Traits and counters, then "level" and "tags". */
-void profile_api_traits(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page);
-void profile_api_external_ids(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page);
+void profile_api_traits(struct emit *e, const struct oneid_profile *p,
+                        struct profile_api_page *page);
+void profile_api_external_ids(struct emit *e, const struct oneid_profile *p,
+                              struct profile_api_page *page);
 /* The last event of each name, newest first. */
-void profile_api_events(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page);
-void profile_api_metadata(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page);
+void profile_api_events(struct emit *e, const struct oneid_profile *p,
+                        struct profile_api_page *page);
+void profile_api_metadata(struct emit *e, const struct oneid_profile *p,
+                          struct profile_api_page *page);
 /* Always empty: people belong to no accounts. */
-void profile_api_links(struct emit *e, const struct oneid_profile *p, struct profile_api_page *page);
+void profile_api_links(struct emit *e, const struct oneid_profile *p,
+                       struct profile_api_page *page);
 /* The saved segments that the person is in now, as traits of the value true. */
-void profile_api_audiences(struct emit *e, const struct oneid_preview *p, struct profile_api_page *page);
+void profile_api_audiences(struct emit *e, const struct oneid_preview *p,
+                           struct profile_api_page *page);
 
 #endif

@@ -39,9 +39,12 @@ struct run {
 
 static int connect_to(long port)
 {
-    struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr_in to = {.sin_family = AF_INET,
+                             .sin_port = htons((uint16_t)port),
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int on = 1, fd = socket(AF_INET, SOCK_STREAM, 0);
-    if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) || connect(fd, (struct sockaddr *)&to, sizeof to))
+    if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) ||
+        connect(fd, (struct sockaddr *)&to, sizeof to))
         die("cannot connect: errno %d", errno);
     return fd;
 }
@@ -53,7 +56,10 @@ static size_t make_get(struct run *r)
         return 0;
     const char *id = r->lines.line[r->next];
     r->next = (r->next + 1) % r->lines.n;
-    return (size_t)snprintf(r->request, HEAD_MAX, "GET /v1/profiles/%.256s HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer %.256s\r\n\r\n", id, r->key);
+    return (size_t)snprintf(
+        r->request, HEAD_MAX,
+        "GET /v1/profiles/%.256s HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer %.256s\r\n\r\n",
+        id, r->key);
 }
 
 static size_t make_post(struct run *r)
@@ -65,8 +71,12 @@ static size_t make_post(struct run *r)
         die("lines of more than %d bytes", PEER_LINE_MAX);
     if (body == 0)
         return 0;
-    char *at = r->request + snprintf(r->request, HEAD_MAX, "POST /v1/events HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer %.256s\r\n"
-                                     "Content-Type: application/x-ndjson\r\nContent-Length: %zu\r\n\r\n", r->key, body);
+    char *at =
+        r->request +
+        snprintf(r->request, HEAD_MAX,
+                 "POST /v1/events HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer %.256s\r\n"
+                 "Content-Type: application/x-ndjson\r\nContent-Length: %zu\r\n\r\n",
+                 r->key, body);
     for (; r->next < end; r->next++) {
         at = stpcpy(at, r->lines.line[r->next]);
         *at++ = '\n';
@@ -93,12 +103,14 @@ static const char *receive(struct connection *c)
         die("the connection has ended, or an answer is too long");
     c->len += (size_t)n;
     c->answer[c->len] = '\0';
-    const char *blank = strstr(c->answer, "\r\n\r\n"), *length = strstr(c->answer, "Content-Length: ");
+    const char *blank = strstr(c->answer, "\r\n\r\n"),
+               *length = strstr(c->answer, "Content-Length: ");
     if (!blank)
         return NULL;
     if (!length)
         die("an answer without Content-Length");
-    return c->len - (size_t)(blank + 4 - c->answer) >= strtoul(length + 16, NULL, 10) ? blank + 4 : NULL;
+    return c->len - (size_t)(blank + 4 - c->answer) >= strtoul(length + 16, NULL, 10) ? blank + 4
+                                                                                      : NULL;
 }
 
 static void take_answer(struct run *r, const struct connection *c, const char *body)
@@ -152,7 +164,8 @@ int main(int argc, char **argv)
 {
     if (argc != 7 || (strcmp(argv[1], "ingest") != 0 && strcmp(argv[1], "get") != 0))
         die("usage: bench_http ingest|get PORT KEY CONNECTIONS FILE BATCH|SECONDS");
-    size_t n = (size_t)number_of(argv[4], 1, "CONNECTIONS"), last = (size_t)number_of(argv[6], 1, "BATCH or SECONDS");
+    size_t n = (size_t)number_of(argv[4], 1, "CONNECTIONS"),
+           last = (size_t)number_of(argv[6], 1, "BATCH or SECONDS");
     struct run r = {.key = argv[3], .batch = argv[1][0] == 'i' ? last : 0};
     lines_read(&r.lines, argv[5]);
     if (n > CONNECTIONS_MAX || r.lines.n == 0)
