@@ -224,12 +224,13 @@ class RunTest(unittest.TestCase):
             self.assertTrue(any(n.startswith(b) for n in names), f"{b}: not among {names}")
 
     def test_every_suite_of_oneid_gives_rows(self):
-        suites = ("ingest", "get", "segments", "memory", "restart", "mixed", "import", "rejoin", "shared", "people", "threads", "index")
+        suites = ("ingest", "get", "segments", "memory", "restart", "mixed", "import", "rejoin", "shared", "people", "threads", "index",
+                  "gateway")
         names = self.run_bench("--no-peers", *[x for n in suites for x in ("--only", n)])
         self.expect(names, "ingest of JSON lines", "ingest from memory", "profile by identity, 1 in flight", "segment, ten terms",
                     "100 saved segments", "import of", "memory of the index", "disk", "restart to serving after kill -9",
                     "ingest beside 20 counts a second", "a node without its folder", "  ingest meanwhile", "300 members that name one phone", "  events of that person",
-                    "16 threads through one client: descriptors", "index alone")
+                    "16 threads through one client: descriptors", "index alone", "HTTP, events in batches", "HTTP, profile by identity")
 
     def test_single_gives_rows(self):
         names = self.run_bench("--only", "single", "--parts", "events", "floor")
@@ -243,7 +244,7 @@ class RunTest(unittest.TestCase):
 
     @unittest.skipUnless(os.environ.get("ONEID_TEST_LONG"), "in tools/test all only")
     def test_peers_that_are_installed_are_right(self):
-        names = self.run_bench("--only", "ingest", "--only", "segments")
+        names = self.run_bench("--only", "ingest", "--only", "segments", "--only", "gateway")
         self.expect(names, "ingest of JSON lines", "segment, by city")
 
 

@@ -1,4 +1,5 @@
 """Profiles, segments and exports over HTTP, the OpenAPI description, and the examples of docs/http.md."""
+import base64
 import csv
 import http.client
 import io
@@ -174,6 +175,44 @@ class PartialTest(unittest.TestCase):
         with api.open("POST", "/v1/export", {"expr": "tag(a)"}) as answer:
             if answer.status != 503:  # the living shard came first
                 self.assertRaises(http.client.IncompleteRead, answer.read)
+
+
+class DescriptionTest(unittest.TestCase):
+    def test_the_description_has_the_routes_of_the_table_and_their_answers(self):
+        cluster, api = start(self)
+        cluster.events(PEOPLE)
+        with open(f"{ROOT}/gateway/routes.c", encoding="utf-8") as f:
+            self.assertEqual(api.operations(), set(re.findall(r'"(GET|POST|PUT|PATCH|DELETE)",\s*"(/[^"]*)"', f.read())))
+        api.call("PUT", "/v1/segments/vips", {"expr": "tag(vip)"})
+        for method, path in sorted(api.operations(), key=lambda o: (o[0] == "DELETE", o)):
+            with self.subTest(method=method, path=path):
+                self.try_route(api, method, path)
+        self.assertEqual(api.succeeded, api.operations())
+
+    def try_route(self, api, method, path):
+        """One valid request, and one without a key where the route needs one."""
+        url = path.format(key=api.key if path.endswith("/settings") else "member:m1", space="s", name="vips")
+        operation = api.description["paths"][path][method.lower()]
+        call = {"type": "track", "event": "order", "userId": "u1", "groupId": "g", "previousId": "p", "messageId": path}
+        record = {"type": "track", "event": "order", "time": TS, "distinct_id": "u1", "identities": {"$identity_mobile": "13900001111"}}
+        form = urlencode({"data": base64.b64encode(json.dumps(record).encode())})
+        lines = b'{"message_id":"a","ids":{"member":"m4"},"x":1}\n{broken\n{"message_id":"b","ids":{"member":"m4"},"spend":{"points":9}}'
+        shared = {"Call": call, "Batch": {"batch": [call]}, "Form": form.encode()}
+        own = {"sendEvents": lines, "findProfile": {"key": "member:m1"}, "getProfileFields": {}, "resumeWatch": b"start",
+               "breakDown": {"expr": "true", "by": ["city"]}}
+        kind = operation.get("requestBody", {}).get("$ref", "").split("/")[-1]
+        body = own.get(operation["operationId"], shared.get(kind, {"expr": "tag(vip)"})) if "requestBody" in operation else None
+        if method == "GET":
+            url += {"/v1/export": "?expr=true", "/sa": f"?{form}", "/sa.gif": f"?{form}", "/v1/segments/{name}/watch": "?from=start&ids=phone"}.get(path, "")
+        if operation.get("security") != []:
+            api.call(method, url, body, key="", status=403 if path.startswith("/sa") else 401)
+        if not path.endswith("/watch"):
+            api.call(method, url, body)
+            return
+        with api.open(method, url, body) as answer:
+            _, media = api.media_of(method, url, answer)
+            line = next(line for line in answer if line.startswith(b'data: {"'))
+            api.validate(json.loads(line[6:]), media["x-data-schema"])
 
 
 class ExamplesTest(unittest.TestCase):

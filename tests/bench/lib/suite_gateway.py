@@ -66,7 +66,7 @@ class Gateway(OverHttp, Oneid):
         super().__init__(programs, folder, layout)
         self.name = f"oneid ({layout}, 1 gateway)"
 
-    GATEWAY_START
+    # GATEWAY_START
 
     def ingest(self, path):
         """Reads the number of applied events from the cluster, because a retried event is reported as a duplicate."""
