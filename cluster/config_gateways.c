@@ -80,9 +80,10 @@ static void read_limits(struct config_node n, struct cluster_gateway *g)
 
 void config_read_gateways(struct config_node n, struct cluster_config *c)
 {
-    static const struct config_key KEYS[] = {
-        {"id", true},       {"listen", true},      {"tls", false},   {"allow_plain_http", false},
-        {"metrics", false}, {"access_log", false}, {"limits", false}};
+    static const struct config_key KEYS[] = {{"id", true},       {"listen", true},
+                                             {"tls", false},     {"allow_plain_http", false},
+                                             {"metrics", false}, {"access_log", false},
+                                             {"limits", false},  {"identities_in_urls", false}};
     if (!config_list(n, "gateway", 0, CLUSTER_GATEWAYS_MAX) ||
         !(c->gateways = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *c->gateways)))
         return;
@@ -93,6 +94,7 @@ void config_read_gateways(struct config_node n, struct cluster_config *c)
         g->id = (uint16_t)config_int(id, 1, UINT16_MAX, 0);
         g->metrics = config_read_metrics(config_get(item, "metrics"));
         g->access_log = config_bool(config_get(item, "access_log"), true);
+        g->identities_in_urls = config_bool(config_get(item, "identities_in_urls"), true);
         read_listen(item, g);
         read_limits(config_get(item, "limits"), g);
         for (size_t j = 0; j < i; j++) {

@@ -2,7 +2,8 @@
 
 #include <sodium.h>
 
-const char *const SOURCE_RIGHT_NAMES[SOURCE_RIGHTS] = {"write", "read", "export", "watch"};
+const char *const SOURCE_RIGHT_NAMES[SOURCE_RIGHTS] = {"write", "read", "export", "watch",
+                                                       "define"};
 
 bool source_name_is_valid(const char *name)
 {

@@ -7,3 +7,6 @@ add_executable(oneid-gateway main.c routes.c)
 target_link_libraries(oneid-gateway PRIVATE oneid_warnings oneid_gateway_run)
 # The layers that routes.c names.
 target_link_libraries(oneid-gateway PRIVATE oneid_gateway_batch oneid_gateway_lines)
+
+add_subdirectory(reads)
+target_link_libraries(oneid-gateway PRIVATE oneid_gateway_reads)

@@ -3,15 +3,37 @@
 
 #include <batch/batch.h>
 #include <lines/lines.h>
+#include <reads/reads.h>
 #include <run/run.h>
+
+#define PROFILE_API "/v1/spaces/{space}/collections/users/profiles/{key}/"
 
 static const struct route ROUTES[] = {
     {"GET", "/healthz", 0, health_get, 0, NULL, NULL},
+    {"GET", "/v1/openapi.json", 0, reads_openapi, 0, NULL, NULL},
+    {"POST", "/v1/profiles", SOURCE_READ, reads_profile, 0, NULL, NULL},
+    {"GET", "/v1/profiles/{key}", SOURCE_READ, reads_profile, 0, NULL, NULL},
+    {"POST", "/v1/profiles/{key}", SOURCE_READ, reads_profile, 0, NULL, NULL},
+    {"GET", PROFILE_API "traits", SOURCE_READ, reads_traits, 0, NULL, NULL},
+    {"GET", PROFILE_API "external_ids", SOURCE_READ, reads_external_ids, 0, NULL, NULL},
+    {"GET", PROFILE_API "events", SOURCE_READ, reads_events, 0, NULL, NULL},
+    {"GET", PROFILE_API "metadata", SOURCE_READ, reads_metadata, 0, NULL, NULL},
+    {"GET", PROFILE_API "links", SOURCE_READ, reads_links, 0, NULL, NULL},
+    {"POST", "/v1/segments/count", SOURCE_READ, reads_count, 0, NULL, NULL},
+    {"POST", "/v1/segments/list", SOURCE_READ, reads_list, 0, NULL, NULL},
+    {"POST", "/v1/segments/breakdown", SOURCE_READ, reads_breakdown, 0, NULL, NULL},
+    {"GET", "/v1/segments", SOURCE_READ, reads_saved, 0, NULL, NULL},
+    {"GET", "/v1/segments/{name}", SOURCE_READ, reads_saved, 0, NULL, NULL},
+    {"PUT", "/v1/segments/{name}", SOURCE_DEFINE, reads_define, 0, NULL, NULL},
+    {"DELETE", "/v1/segments/{name}", SOURCE_DEFINE, reads_drop, 0, NULL, NULL},
+    {"GET", "/v1/export", SOURCE_EXPORT, reads_export, 0, NULL, NULL},
+    {"POST", "/v1/export", SOURCE_EXPORT, reads_export, 0, NULL, NULL},
     {"POST", "/v1/events", SOURCE_WRITE, lines_post, ROUTE_CORS, NULL, NULL},
 };
 
 static const struct module *const MODULES[] = {
     &HEALTH_MODULE,
+    &EXPORT_MODULE,
     &BATCH_MODULE,
 };
 

@@ -5,8 +5,8 @@ file(READ ${description} hex HEX)
 string(REGEX REPLACE "(..)" "0x\\1," numbers "${hex}")
 file(CONFIGURE OUTPUT generated/openapi.inc CONTENT "${numbers}\n")
 
-oneid_layer(reads
+oneid_layer(gateway_reads
     HEADERS include/reads/reads.h
     SOURCES ask.c export.c openapi.c profiles.c segments.c
-    USES oneid_http oneid_formats)
-target_include_directories(oneid_reads PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+    USES oneid_gateway_http oneid_formats)
+target_include_directories(oneid_gateway_reads PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

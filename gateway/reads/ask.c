@@ -52,7 +52,6 @@ static void on_result(void *ctx, const struct oneid_result *r)
     a->write(&e, r, a);
     exchange_write(a->x, buf_bytes(&text));
     buf_free(&text);
-    exchange_add_header(a->x, "Cache-Control", "no-store");
     exchange_send(a->x, 200, EXCHANGE_JSON);
 }
 

@@ -63,12 +63,6 @@ static void note_error(struct stream *s, enum oneid_code code, const char *text)
     (void)snprintf(s->text, sizeof s->text, "%s", text);
 }
 
-static void end_failed(void *ctx)
-{
-    struct stream *s = ctx;
-    exchange_fail_call(release(s), s->code, s->text);
-}
-
 /* For clients that miss the cut, as behind an HTTP/1.0 proxy. The CSV line has an open quote. */
 static void write_error_line(const struct stream *s)
 {
@@ -88,7 +82,7 @@ static void write_error_line(const struct stream *s)
     emit_end(&e);
 }
 
-/* True: the export is ending. No call may be open. */
+/* True: the export has ended. No call may be open. */
 static bool stop_if_failed(struct stream *s)
 {
     struct exchange *x = s->ask->x;
@@ -96,12 +90,9 @@ static bool stop_if_failed(struct stream *s)
         note_error(s, ONEID_ERR_CANCELLED, "the export was cancelled");
     if (s->code == ONEID_OK)
         return false;
-    if (s->has_begun && !exchange_is_gone(x)) {
+    if (s->has_begun)
         write_error_line(s);
-        exchange_flush(x, end_failed, s);
-    } else {
-        end_failed(s);
-    }
+    exchange_fail_call(release(s), s->code, s->text);
     return true;
 }
 
@@ -125,7 +116,6 @@ static void begin_answer(struct stream *s, struct buf *text)
     char number[24];
     (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(s->page).in_flight_merges);
     exchange_add_header(x, "Oneid-In-Flight-Merges", number);
-    exchange_add_header(x, "Cache-Control", "no-store");
     exchange_add_header(x, "Content-Disposition",
                         s->plan.csv ? "attachment; filename=members.csv"
                                     : "attachment; filename=members.jsonl");

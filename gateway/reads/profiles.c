@@ -85,7 +85,7 @@ static void put(struct buf *out, const char *text)
 }
 
 /* The next page names the person by One-ID, and keeps the other parameters. */
-static void put_next_url(struct buf *out, const struct exchange *x, uint64_t one_id, size_t next)
+static void put_next_url(struct buf *out, const struct exchange *x, one_id person, size_t next)
 {
     char text[32];
     const char *host = exchange_header(x, "Host");
@@ -95,7 +95,7 @@ static void put_next_url(struct buf *out, const struct exchange *x, uint64_t one
         put(out, host);
     }
     put(out, "/v1/spaces/-/collections/users/profiles/one_id:");
-    oneid_format(one_id, text);
+    oneid_format(person, text);
     put(out, text);
     put(out, strrchr(exchange_route(x)->path, '/'));
     (void)snprintf(text, sizeof text, "?next=%zu", next);

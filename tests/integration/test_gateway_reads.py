@@ -13,7 +13,7 @@ import unittest
 from urllib.parse import quote, urlencode
 
 from described import Described
-from harness import LONG, WAIT_S, Cluster
+from harness import BIN, LONG, WAIT_S, Cluster
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 TS = 1700000000123
@@ -25,8 +25,16 @@ PEOPLE = [
     {"ts": TS, "ids": {"member": "m2", "phone": "13900002222"}, "traits": {"city": "=HYPERLINK(\"x\",1)"}, "counters": {"points": -5}},
     {"ts": TS, "ids": {"member": "m3"}},
 ]
+KEYS = {"all": "key-of-all", "reader": "key-of-the-reader", "writer": "key-of-the-writer"}
+RIGHTS = {"all": "write, read, export, watch, define", "reader": "read", "writer": "write"}
 
-# SETUP
+
+def start(test, nodes=1, **options):
+    """A cluster with a gateway, and a client with all rights."""
+    cluster = Cluster(nodes=nodes, shards=2, gateways=1, sources={name: (KEYS[name], RIGHTS[name]) for name in KEYS}, **options)
+    test.addCleanup(cluster.stop)
+    cluster.start()
+    return cluster, Described(cluster.gateway_ports[0], KEYS["all"])
 
 
 class ReadsTest(unittest.TestCase):
@@ -123,7 +131,7 @@ class ReadsTest(unittest.TestCase):
 
 class PrivateUrlTest(unittest.TestCase):
     def test_identities_are_refused_in_urls_only(self):
-        cluster, api = start(self, identities_in_urls=False)
+        cluster, api = start(self, gateway_options="identities_in_urls: false")
         cluster.events(PEOPLE)
         for url in ("/v1/profiles/member:m1", f"{PROFILES}/member:m1/traits"):
             self.assertEqual(api.get(url, status=403)["error"]["code"], "identity_in_url")
@@ -181,8 +189,8 @@ class DescriptionTest(unittest.TestCase):
     def test_the_description_has_the_routes_of_the_table_and_their_answers(self):
         cluster, api = start(self)
         cluster.events(PEOPLE)
-        with open(f"{ROOT}/gateway/routes.c", encoding="utf-8") as f:
-            self.assertEqual(api.operations(), set(re.findall(r'"(GET|POST|PUT|PATCH|DELETE)",\s*"(/[^"]*)"', f.read())))
+        table = subprocess.run([f"{BIN}/oneid-gateway", "-R"], capture_output=True, text=True, check=True).stdout
+        self.assertEqual(api.operations(), {tuple(line.split()[:2]) for line in table.splitlines()})
         api.call("PUT", "/v1/segments/vips", {"expr": "tag(vip)"})
         for method, path in sorted(api.operations(), key=lambda o: (o[0] == "DELETE", o)):
             with self.subTest(method=method, path=path):

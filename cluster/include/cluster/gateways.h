@@ -20,10 +20,17 @@ struct cluster_gateway {
     uint32_t request_seconds;            /* for a request's head, and again for its body */
     uint32_t idle_seconds;               /* between requests, or while a client reads nothing */
     bool access_log;
+    bool identities_in_urls; /* false: a path may name a person only by One-ID */
 };
 
-enum source_right { SOURCE_WRITE = 1, SOURCE_READ = 2, SOURCE_EXPORT = 4, SOURCE_WATCH = 8 };
-enum { SOURCE_RIGHTS = 4, SOURCE_HASH_SIZE = 32, SOURCE_NAME_MAX = 64 };
+enum source_right {
+    SOURCE_WRITE = 1,
+    SOURCE_READ = 2,
+    SOURCE_EXPORT = 4,
+    SOURCE_WATCH = 8,
+    SOURCE_DEFINE = 16
+};
+enum { SOURCE_RIGHTS = 5, SOURCE_HASH_SIZE = 32, SOURCE_NAME_MAX = 64 };
 /* The word for bit number `i`. */
 extern const char *const SOURCE_RIGHT_NAMES[SOURCE_RIGHTS];
 

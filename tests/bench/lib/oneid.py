@@ -54,14 +54,14 @@ class Oneid(System):
 
     # --- the cluster ---
 
-    def configure(self):
+    def configure(self, **options):
         """Writes the cluster file and the keys into a fresh folder."""
         self.fresh_folder()
         with open(f"{HERE}/../schema.yml", encoding="utf-8") as f:
             schema = f.read()
         self.cluster = harness(self.programs).Cluster(nodes=self.layout.nodes, shards=self.layout.shards, schema=schema, limits=self.layout.limits,
                                                       folder=self.folder, name="bench", replicas=self.layout.replicas,
-                                                      secure=self.layout.keys)
+                                                      secure=self.layout.keys, **options)
 
     def start(self, variant=None):
         self.configure()

@@ -27,7 +27,7 @@ EVENTS_TARGET, PROFILES_TARGET = 25000, 15000
 
 def canonical(profile):
     """The line of lib/truth.py for a profile's JSON."""
-    ids = sorted(f"{ns}:{value.removeprefix('+86')}" for ns, values in profile["identities"].items() for value in values)
+    ids = sorted(f"{ns}:{value}" for ns, values in profile["identities"].items() for value in values)
     traits = [profile["traits"].get(name) or "" for name in ("city", "gender", "birth_year")]
     tags = ",".join(map(str, sorted(int(tag[1:]) for tag in profile["tags"])))
     order = profile["metrics"].get("order", {"count": 0, "sums": {"amount": 0}})
@@ -66,7 +66,9 @@ class Gateway(OverHttp, Oneid):
         super().__init__(programs, folder, layout)
         self.name = f"oneid ({layout}, 1 gateway)"
 
-    # GATEWAY_START
+    def configure(self):
+        super().configure(gateways=1, sources={"bench": (self.key, "write, read")})
+        self.http_port = self.cluster.gateway_ports[0]
 
     def ingest(self, path):
         """Reads the number of applied events from the cluster, because a retried event is reported as a duplicate."""
