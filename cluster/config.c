@@ -25,6 +25,7 @@ static const struct section {
     {{"security", true}, config_read_security, false},
     {{"nodes", true}, config_read_nodes, false},
     {{"routers", true}, config_read_routers, false},
+    {{"mapping", false}, config_read_mapping, false},
     {{"gateways", false}, config_read_gateways, false},
     {{"sources", false}, config_read_gateway_sources, false},
     {{"timezone", true}, config_read_timezone, true},

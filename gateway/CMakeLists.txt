@@ -10,3 +10,5 @@ target_link_libraries(oneid-gateway PRIVATE oneid_gateway_batch oneid_gateway_li
 
 add_subdirectory(reads)
 target_link_libraries(oneid-gateway PRIVATE oneid_gateway_reads)
+add_subdirectory(sdk)
+target_link_libraries(oneid-gateway PRIVATE oneid_gateway_sdk)
