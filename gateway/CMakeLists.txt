@@ -1,6 +1,7 @@
 foreach(part loop http batch lines)
     add_subdirectory(${part})
 endforeach()
+add_subdirectory(push)
 add_subdirectory(run)
 
 add_executable(oneid-gateway main.c routes.c)
@@ -12,3 +13,4 @@ add_subdirectory(reads)
 target_link_libraries(oneid-gateway PRIVATE oneid_gateway_reads)
 add_subdirectory(sdk)
 target_link_libraries(oneid-gateway PRIVATE oneid_gateway_sdk)
+target_link_libraries(oneid-gateway PRIVATE oneid_gateway_push)

@@ -4,6 +4,7 @@
 #include <batch/batch.h>
 #include <lines/lines.h>
 #include <reads/reads.h>
+#include <push/push.h>
 #include <run/run.h>
 #include <sdk/sdk.h>
 
@@ -60,6 +61,8 @@ static const struct route ROUTES[] = {
     SENSORS("POST", "/sa"),
     SENSORS("GET", "/sa.gif"),
     SENSORS("POST", "/sa.gif"),
+    {"GET", "/v1/segments/{name}/watch", SOURCE_WATCH, push_watch, ROUTE_CORS, "key", NULL},
+    {"POST", "/v1/segments/{name}/watch", SOURCE_WATCH, push_watch, ROUTE_CORS, "key", NULL},
 };
 
 static const struct module *const MODULES[] = {
@@ -67,6 +70,8 @@ static const struct module *const MODULES[] = {
     &EXPORT_MODULE,
     &BATCH_MODULE,
     &SDK_MODULE,
+    &STREAMS_MODULE,
+    &WEBHOOKS_MODULE,
 };
 
 const struct service SERVICE = {ROUTES, sizeof ROUTES / sizeof *ROUTES, MODULES,
