@@ -537,14 +537,26 @@ void sdk_set_hashed_id(struct sdk_reader *r, uint64_t hash)
 /* --- the event --- */
 
 /* The mapping's choice, or else the first of the two that the schema has. */
-static const char *choose_namespace(const struct sdk_reader *r, const char *name, const char *first,
-                                    const char *second)
+static const char *choose_namespace(const struct sdk_rules *rules, const char *name,
+                                    const char *first, const char *second)
 {
-    const char *to = mapping_find(r->rules.mapping, MAPPING_IDENTITIES, name);
+    const char *to = mapping_find(rules->mapping, MAPPING_IDENTITIES, name);
     if (to)
         return to;
-    return find(r, MAPPING_IDENTITIES, first) || !find(r, MAPPING_IDENTITIES, second) ? first
-                                                                                      : second;
+    return schema_namespace_by_name(rules->schema, bytes_of_str(first)) ||
+                   !schema_namespace_by_name(rules->schema, bytes_of_str(second))
+               ? first
+               : second;
+}
+
+const char *sdk_user_namespace(const struct sdk_rules *rules)
+{
+    return choose_namespace(rules, "userId", "user", "customer");
+}
+
+const char *sdk_anonymous_namespace(const struct sdk_rules *rules)
+{
+    return choose_namespace(rules, "anonymousId", "anon", "device");
 }
 
 bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *complaint)
@@ -560,8 +572,8 @@ bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *compla
     r->traits = r->counters = r->fields = (struct sdk_values){0};
     r->room_bytes = ROOM_BYTES;
     r->is_out_of_memory = false;
-    r->user = choose_namespace(r, "userId", "user", "customer");
-    r->anonymous = choose_namespace(r, "anonymousId", "anon", "device");
+    r->user = sdk_user_namespace(&r->rules);
+    r->anonymous = sdk_anonymous_namespace(&r->rules);
     bool ok = item.len <= SDK_ITEM_MAX ? document_parse(&r->doc, &r->arena, item, 0, complaint)
                                        : sdk_complain(complaint, "an event of more than 128 KiB");
     r->has_met_garbage |= !ok;

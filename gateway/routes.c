@@ -66,12 +66,7 @@ static const struct route ROUTES[] = {
 };
 
 static const struct module *const MODULES[] = {
-    &HEALTH_MODULE,
-    &EXPORT_MODULE,
-    &BATCH_MODULE,
-    &SDK_MODULE,
-    &STREAMS_MODULE,
-    &WEBHOOKS_MODULE,
+    &HEALTH_MODULE, &EXPORT_MODULE, &BATCH_MODULE, &SDK_MODULE, &STREAMS_MODULE, &WEBHOOKS_MODULE,
 };
 
 const struct service SERVICE = {ROUTES, sizeof ROUTES / sizeof *ROUTES, MODULES,

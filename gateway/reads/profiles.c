@@ -2,6 +2,7 @@
 #include "ask.h"
 
 #include <formats/profile_api.h>
+#include <formats/sdk.h>
 #include <reads/reads.h>
 
 #include <stdlib.h>
@@ -140,6 +141,17 @@ static struct oneid_call *start_audiences(const struct ask *a, const struct pers
     return oneid_preview_change(a->client, &change, 0);
 }
 
+/* Segment's two types name the namespaces that its events use, unless the schema has them. */
+static const char *namespace_of_type(const struct cluster_config *c, const char *type)
+{
+    struct sdk_rules rules = {.schema = &c->schema, .mapping = &c->mapping};
+    if (!type || schema_namespace_by_name(&c->schema, bytes_of_str(type)))
+        return type;
+    if (strcmp(type, "user_id") == 0)
+        return sdk_user_namespace(&rules);
+    return strcmp(type, "anonymous_id") == 0 ? sdk_anonymous_namespace(&rules) : type;
+}
+
 static void get_resource(struct exchange *x, const struct resource *resource)
 {
     struct person person;
@@ -148,6 +160,7 @@ static void get_resource(struct exchange *x, const struct resource *resource)
         return;
     const struct query *q = &a->query;
     a->ctx = resource;
+    person.id.ns = namespace_of_type(exchange_gateway(x)->config, person.id.ns);
     if (q->next && (q->next[strspn(q->next, "0123456789")] || strlen(q->next) > NEXT_DIGITS_MAX))
         exchange_fail(x, 400, "invalid", "next: expected the cursor of the page before");
     else if (q->class && strcmp(q->class, "audience") != 0)

@@ -82,6 +82,9 @@ class ReadsTest(unittest.TestCase):
         self.assertEqual(api.get(f"{person}/metadata")["metadata"],
                          {"created_at": "2023-11-14T22:13:20.123Z", "updated_at": "2023-11-14T22:13:21.123Z", "expires_at": None})
         self.assertEqual(api.get(f"{PROFILES}/member:m9/traits", status=404)["error"]["code"], "not_found")
+        api.post("/v1/identify", {"userId": "u7", "anonymousId": "a7", "traits": {"city": "武汉"}})
+        for key in ("user_id:u7", "anonymous_id:a7"):
+            self.assertEqual(api.get(f"{PROFILES}/{key}/traits")["traits"], {"city": "武汉"})
         api.get(f"{person}/traits?next=-1", status=400)
 
         self.cluster.ctl("segment", "define", "vips", "tag(vip)")
@@ -179,7 +182,7 @@ class PartialTest(unittest.TestCase):
         cluster.kill("node-2")
         self.assertTrue(api.post("/v1/segments/count", {"expr": "tag(a)"})["partial"])
         self.assertTrue(api.post("/v1/segments/breakdown", {"expr": "tag(a)", "by": "city"})["partial"])
-        self.assertTrue(api.post("/v1/segments/list", {"expr": "tag(a)"})["partial"])
+        api.post("/v1/segments/list", {"expr": "tag(a)"}, status=503)
         with api.open("POST", "/v1/export", {"expr": "tag(a)"}) as answer:
             if answer.status != 503:  # the living shard came first
                 self.assertRaises(http.client.IncompleteRead, answer.read)

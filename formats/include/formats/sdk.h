@@ -32,6 +32,10 @@ struct sdk_rules {
     msec_t received_ms; /* when the request came; 0: the sender's clock is not corrected */
 };
 
+/* The namespaces of `userId` and `anonymousId`; "": the mapping leaves it out. */
+const char *sdk_user_namespace(const struct sdk_rules *rules);
+const char *sdk_anonymous_namespace(const struct sdk_rules *rules);
+
 struct sdk_reader;
 /* NULL: no memory. */
 struct sdk_reader *sdk_reader_new(const struct sdk_rules *rules);
