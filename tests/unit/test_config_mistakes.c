@@ -11,15 +11,15 @@ static void test_config_refuses_mistakes_in_single_values(void **state)
         {"nodez: []\n",
          "t.yml:15:1: unknown key 'nodez', expected one of cluster, data, shards, "
          "replicas, security, nodes, "
-         "routers, timezone, strict, earliest, identities, traits, tags, events, own_message_ids, "
-         "levels, ..."},
+         "routers, gateways, sources, timezone, strict, earliest, identities, traits, tags, "
+         "events, ..."},
         {"cluster: again\ncluster: x\n",
          "t.yml:2:1: key 'cluster' is there twice, expected it once"},
         {"? [a]\n: b\n",
          "t.yml:15:3: unknown key a list, expected one of cluster, data, shards, "
          "replicas, security, nodes, "
-         "routers, timezone, strict, earliest, identities, traits, tags, events, own_message_ids, "
-         "levels, ..."},
+         "routers, gateways, sources, timezone, strict, earliest, identities, traits, tags, "
+         "events, ..."},
         {"cluster: Demo\n", "t.yml:1:10: expected a cluster name of a-z, 0-9 and -"},
         {"cluster: ''\n", "t.yml:1:10: expected text of 1 to 64 bytes, found 0"},
         {"cluster:\n", "t.yml:1:9: expected text, found nothing"},
@@ -337,7 +337,8 @@ static void test_config_refuses_what_is_not_one_yaml_document(void **state)
          "t.yml:1:1: the file is empty, expected a mapping that begins with 'cluster'"},
         {TEXT("- a\n"),
          "t.yml:1:1: expected a mapping, found a list; its keys are cluster, data, shards, "
-         "replicas, security, nodes, routers, timezone, strict, earliest, identities, traits, "
+         "replicas, security, nodes, routers, gateways, sources, timezone, strict, earliest, "
+         "identities, traits, "
          "tags, events, "
          "own_message_ids, levels, webhooks, limits"},
         {TEXT("cluster: a\n---\ncluster: b\n"),
