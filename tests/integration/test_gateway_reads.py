@@ -146,12 +146,12 @@ class PrivateUrlTest(unittest.TestCase):
 class LargeExportTest(unittest.TestCase):
     """An export that is larger than all buffers between the gateway and a client that does not read."""
 
-    MEMBERS = 16000
+    MEMBERS = 12000
     QUERY = {"expr": "has(member)", "fields": ["city", "country"]}
 
     def test_it_waits_for_its_client_and_a_failure_shows(self):
         cluster, api = start(self, nodes=2)
-        cluster.events([{"ids": {"member": f"m{i}"}, "traits": {"city": "c" * 500, "country": "d" * 500}} for i in range(self.MEMBERS)])
+        cluster.events([{"ids": {"member": f"m{i}"}, "traits": {"city": "c" * 900, "country": "d" * 900}} for i in range(self.MEMBERS)])
         rows = api.post("/v1/export", {"expr": "has(member)", "ids": ["member"]})
         self.assertEqual(sorted(r["ids"]["member"][0] for r in rows), sorted(f"m{i}" for i in range(self.MEMBERS)))
 
