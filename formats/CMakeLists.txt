@@ -1,13 +1,11 @@
-# Formats that the tools and the gateway read and write. Only this folder sees jansson.
+# Formats that the tools and the gateway read and write. Only this folder sees jansson and zlib.
 oneid_layer(formats
-    HEADERS include/formats/emit.h include/formats/event_line.h
-    SOURCES emit.c event_line.c
-    USES oneid_client
-    OWNS PkgConfig::JANSSON)
-target_sources(oneid_formats PRIVATE document.c sdk_batch.c sdk_event.c sdk_segment.c sdk_sensors.c
-    PUBLIC FILE_SET HEADERS FILES include/formats/sdk.h)
-target_sources(oneid_formats PRIVATE gzip.c PUBLIC FILE_SET HEADERS FILES include/formats/gzip.h)
-target_link_libraries(oneid_formats PRIVATE PkgConfig::ZLIB)
-target_sources(oneid_formats PRIVATE charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_names.c csv_time.c
-    PUBLIC FILE_SET HEADERS FILES include/formats/csv.h include/formats/csv_event.h)
-target_link_libraries(oneid_formats PUBLIC oneid_cluster)
+    HEADERS include/formats/csv.h include/formats/csv_event.h include/formats/emit.h include/formats/event_line.h
+            include/formats/export.h include/formats/gzip.h include/formats/names.h include/formats/profile.h
+            include/formats/profile_api.h include/formats/query.h include/formats/sdk.h include/formats/segments.h
+            include/formats/value.h
+    SOURCES charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_names.c csv_time.c document.c emit.c event_line.c
+            export.c gzip.c names.c profile.c profile_api.c query.c sdk_batch.c sdk_event.c sdk_segment.c
+            sdk_sensors.c segments.c value.c
+    USES oneid_client oneid_cluster
+    OWNS PkgConfig::JANSSON PkgConfig::ZLIB)
