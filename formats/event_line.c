@@ -344,18 +344,17 @@ bool event_line_read_export(struct event_line *l, struct bytes line,
     json_t *v;
     arena_reset(&l->arena);
     l->event = (struct oneid_event){.size = sizeof l->event};
-    l->line = line;
     l->complaint = complaint;
     *complaint = (struct complaint){0};
-    if (!parse(l, line))
+    if (!document_parse(&l->doc, &l->arena, line, JSON_REJECT_DUPLICATES, complaint))
         return false;
-    json_t *ids = json_object_get(l->root, "ids");
+    json_t *ids = json_object_get(l->doc.root, "ids");
     struct oneid_value *to =
-        array(l, json_object_size(l->root) + json_object_size(ids), sizeof *to);
+        array(l, json_object_size(l->doc.root) + json_object_size(ids), sizeof *to);
     bool ok = to != NULL;
     *values = to;
     *n = 0;
-    json_object_foreach(l->root, name, v)
+    json_object_foreach(l->doc.root, name, v)
     {
         ok = ok && (json_is_object(v) || add_value(l, "export", name, v, to, n));
     }
