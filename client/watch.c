@@ -136,10 +136,11 @@ static struct oneid_result *read_more(struct oneid_call *call)
 static struct oneid_result *on_profile(struct oneid_call *call, struct oneid_result *r)
 {
     struct lookup *l = call->state;
-    if (r->code == ONEID_OK)
-        add_identities(&call->kept->memory, l, call->tag, r->profile);
-    else if (r->code != ONEID_ERR_NOT_FOUND && r->code != ONEID_ERR_ERASED)
+    if (r->code != ONEID_OK && r->code != ONEID_ERR_NOT_FOUND && r->code != ONEID_ERR_ERASED)
         return r;
+    /* The One-ID of a merge's loser leads to the winner, who may still be a member. */
+    if (r->code == ONEID_OK && r->profile->one_id == l->by_member[call->tag]->one_id)
+        add_identities(&call->kept->memory, l, call->tag, r->profile);
     oneid_result_free(r);
     l->open--;
     return read_more(call);

@@ -138,6 +138,18 @@ class WatchTest(ClusterTest):
         self.check()
         self.assertEqual(len(self.told.members), 50)
 
+    def test_the_loser_of_a_merge_exits_without_the_identities_of_the_winner(self):
+        c = self.cluster
+        c.ctl("segment", "define", "vips", "tag(vip)")
+        c.events([tagged(i, "vip") for i in range(1, 21)] +
+                 [event(ids={"openid": f"o{i}"}, tags=["vip"]) for i in range(1, 21)])
+        self.once("vips", "--from", "start")
+        c.events([event(ids={"phone": f"138{i:08d}", "openid": f"o{i}"}) for i in range(1, 21)])
+        c.wait(lambda: c.stats()["merging"] == 0, "no merge in flight")
+        out = self.once("vips", "--ids", "phone,openid").stdout
+        told = [(e["event"], e["ids"]) for e in map(json.loads, out.splitlines()) if "cursor" not in e]
+        self.assertEqual(told, [("exit", {"phone": [], "openid": []})] * 20)
+
     def test_a_long_poll_brings_news_at_once_and_ctrl_c_ends_it(self):
         c = self.cluster
         c.ctl("segment", "define", "vips", "tag(vip)")
