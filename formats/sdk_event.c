@@ -559,6 +559,58 @@ const char *sdk_anonymous_namespace(const struct sdk_rules *rules)
     return choose_namespace(rules, "anonymousId", "anon", "device");
 }
 
+/* The length of NaN, Infinity or -Infinity at `at`; 0: none is there. */
+static size_t non_finite_len(struct bytes text, size_t at)
+{
+    static const char *const WORDS[] = {"NaN", "Infinity", "-Infinity"};
+    for (size_t i = 0; i < sizeof WORDS / sizeof *WORDS; i++) {
+        size_t n = strlen(WORDS[i]);
+        if (text.len - at >= n && memcmp(text.data + at, WORDS[i], n) == 0)
+            return n;
+    }
+    return 0;
+}
+
+/* Python writes NaN and Infinity, which are not JSON. Returns a copy with null in their place, as
+ * JavaScript writes them; empty if there are none. */
+static struct bytes null_for_non_finite(struct sdk_reader *r, struct bytes item)
+{
+    static const uint8_t NULL_TEXT[] = {'n', 'u', 'l', 'l'};
+    uint8_t *copy = allocate(r, item.len + item.len / 3, 1);
+    size_t n = 0;
+    bool in_text = false, any = false;
+    for (size_t i = 0; copy && i < item.len;) {
+        size_t len = in_text ? 0 : non_finite_len(item, i);
+        if (len > 0) {
+            memcpy(copy + n, NULL_TEXT, sizeof NULL_TEXT);
+            n += sizeof NULL_TEXT;
+            i += len;
+            any = true;
+            continue;
+        }
+        if (item.data[i] == '"')
+            in_text = !in_text;
+        else if (item.data[i] == '\\' && i + 1 < item.len)
+            copy[n++] = item.data[i++];
+        copy[n++] = item.data[i++];
+    }
+    return bytes_of(copy, any ? n : 0);
+}
+
+static bool parse(struct sdk_reader *r, struct bytes item)
+{
+    if (item.len > SDK_ITEM_MAX)
+        return sdk_complain(r->complaint, "an event of more than 128 KiB");
+    if (document_parse(&r->doc, &r->arena, item, 0, r->complaint))
+        return true;
+    struct bytes mended = null_for_non_finite(r, item);
+    if (mended.len == 0)
+        return false;
+    *r->complaint = (struct complaint){0};
+    sdk_leave_out(r, "NaN and Infinity are not JSON; they count as null");
+    return document_parse(&r->doc, &r->arena, mended, 0, r->complaint);
+}
+
 bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *complaint)
 {
     arena_reset(&r->arena);
@@ -574,8 +626,7 @@ bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *compla
     r->is_out_of_memory = false;
     r->user = sdk_user_namespace(&r->rules);
     r->anonymous = sdk_anonymous_namespace(&r->rules);
-    bool ok = item.len <= SDK_ITEM_MAX ? document_parse(&r->doc, &r->arena, item, 0, complaint)
-                                       : sdk_complain(complaint, "an event of more than 128 KiB");
+    bool ok = parse(r, item);
     r->has_met_garbage |= !ok;
     if (ok && r->doc.is_mended)
         sdk_leave_out(r, DOCUMENT_MENDED);

@@ -127,14 +127,11 @@ static void read_distinct_id(struct sdk_reader *r, const json_t *record, bool is
     const json_t *id = json_object_get(record, "distinct_id");
     const json_t *login = json_object_get(record, "login_id");
     const json_t *flag = json_object_get(json_object_get(record, "properties"), "$is_login_id");
-    if (login && !json_is_null(login)) {
+    if (login && !json_is_null(login))
         sdk_add_identity(r, "login_id", r->user, login);
-        return;
-    }
-    if (is_signup || json_is_true(flag))
+    else if (is_signup || json_is_true(flag))
         sdk_add_identity(r, "login_id", r->user, id);
-    /* Also in a signup: later records name the user by this id, mostly without the flag. */
-    if (is_signup || !json_is_true(flag))
+    else
         sdk_add_identity(r, "distinct_id", r->anonymous, id);
 }
 
@@ -151,6 +148,9 @@ static void read_identities(struct sdk_reader *r, const json_t *record, bool is_
     }
     if (json_object_size(identities) == 0)
         read_distinct_id(r, record, is_signup);
+    /* Server SDKs go on to name the user by this id, mostly without $is_login_id. */
+    if (is_signup)
+        sdk_add_identity(r, "distinct_id", r->anonymous, json_object_get(record, "distinct_id"));
     sdk_add_identity(r, "anonymous_id", r->anonymous, json_object_get(record, "anonymous_id"));
     if (is_signup)
         sdk_add_identity(r, "original_id", r->anonymous, json_object_get(record, "original_id"));

@@ -298,6 +298,22 @@ static void test_broken_characters_do_not_lose_the_event(void **state)
         "user:u city=a\xEF\xBF\xBD vip=\xEF\xBF\xBD (half a character"));
 }
 
+static void test_a_nan_from_python_does_not_lose_the_event(void **state)
+{
+    assert_string_equal(
+        call(*state, "{'type':'track','userId':'a\\'NaN','event':'order','properties':"
+                     "{'total':NaN,'revenue':5,'$a':[Infinity,-Infinity,NaN]}}"),
+        "user:a\"NaN order .amount=5 (NaN and Infinity are not JSON; they count as null)");
+    assert_string_equal(call(*state, "{'type':'identify','userId':NaNa}"), "not JSON");
+}
+
+static void test_a_signup_with_identities_names_its_distinct_id(void **state)
+{
+    assert_string_equal(record(*state, "{'type':'track_signup','distinct_id':'u','identities':"
+                                       "{'$identity_login_id':'u','$identity_cookie_id':'a'}}"),
+                        "user:u anon:a anon:u");
+}
+
 static void test_batch_is_split_into_items(void **state)
 {
     static const char *const BROKEN[] = {
@@ -391,6 +407,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_sensors_profile_operations_are_exact_or_listed, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_broken_characters_do_not_lose_the_event, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_nan_from_python_does_not_lose_the_event, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_signup_with_identities_names_its_distinct_id, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_batch_is_split_into_items, setup, teardown),
         cmocka_unit_test_setup_teardown(test_sensors_forms, setup, teardown),
