@@ -25,7 +25,6 @@ static const struct section {
     {{"security", true}, config_read_security, false},
     {{"nodes", true}, config_read_nodes, false},
     {{"routers", true}, config_read_routers, false},
-    {{"mapping", false}, config_read_mapping, false},
     {{"gateways", false}, config_read_gateways, false},
     {{"sources", false}, config_read_gateway_sources, false},
     {{"timezone", true}, config_read_timezone, true},
@@ -37,6 +36,7 @@ static const struct section {
     {{"events", false}, config_read_events, true},
     {{"own_message_ids", false}, config_read_own_message_ids, true},
     {{"levels", false}, config_read_levels, true},
+    {{"mapping", false}, config_read_mapping, false},
     {{"webhooks", false}, config_read_webhooks, false},
     {{"limits", false}, config_read_limits, true}, /* only some limits: config_put_limits */
 };

@@ -405,14 +405,13 @@ static size_t known_key(struct config_node key, const struct config_key *keys, s
 
 bool config_map(struct config_node n, const struct config_key *keys, size_t n_keys)
 {
-    char text[TEXT_MAX];
     if (!config_exists(n))
         return false;
     if (!node_of_type(n, YAML_MAPPING_NODE)) {
-        char shown[CONFIG_SHOW_MAX];
-        join_keys(text, sizeof text, keys, n_keys);
+        char shown[CONFIG_SHOW_MAX], list[LIST_SHOWN_MAX];
+        join_keys(list, sizeof list, keys, n_keys);
         config_fail(n, "expected a mapping, found %s; its keys are %s", config_show(n, shown),
-                    text);
+                    list);
         return false;
     }
     bool seen[CONFIG_KEYS_MAX] = {false};

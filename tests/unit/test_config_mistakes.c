@@ -338,9 +338,7 @@ static void test_config_refuses_what_is_not_one_yaml_document(void **state)
         {TEXT("- a\n"),
          "t.yml:1:1: expected a mapping, found a list; its keys are cluster, data, shards, "
          "replicas, security, nodes, routers, gateways, sources, timezone, strict, earliest, "
-         "identities, traits, "
-         "tags, events, "
-         "own_message_ids, levels, webhooks, limits"},
+         "identities, traits, tags, events, ..."},
         {TEXT("cluster: a\n---\ncluster: b\n"),
          "t.yml:2:1: a second document begins, expected only one"},
         {TEXT("cluster: a\n---\n"), "t.yml:2:1: a second document begins, expected only one"},

@@ -157,7 +157,7 @@ struct oneid_transition {
     uint16_t shard;
     uint64_t log_index;
     /* The person's identities in the requested namespaces, at the time of the call. Those of
-     * oneid_profile.current come first. An erased person has none. */
+     * oneid_profile.current come first. A One-ID that was erased or merged away has none. */
     const struct oneid_identity *ids;
     size_t n_ids;
 };
