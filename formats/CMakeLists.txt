@@ -1,4 +1,4 @@
-# Formats that the tools and the gateway read and write. Only this folder sees jansson and zlib.
+# Formats that the tools and the gateway read and write. The gateway sees jansson and zlib only through it.
 oneid_layer(formats
     HEADERS include/formats/csv.h include/formats/csv_event.h include/formats/emit.h include/formats/event_line.h
             include/formats/export.h include/formats/gzip.h include/formats/names.h include/formats/profile.h

@@ -1,9 +1,9 @@
-# Alert rules for Prometheus. The scrape jobs are called oneid-node and oneid-router (docs/monitoring.md).
+# Alert rules for Prometheus. The scrape jobs are called oneid-node, oneid-router and oneid-gateway (docs/monitoring.md).
 groups:
   - name: oneid
     rules:
       - alert: OneidProcessDown
-        expr: up{job=~"oneid-node|oneid-router"} == 0
+        expr: up{job=~"oneid-node|oneid-router|oneid-gateway"} == 0
         for: 30s
         labels: {severity: critical}
         annotations:

@@ -1,7 +1,9 @@
 """/metrics and /healthz of real processes, and the dashboard and alert rules that are made of them."""
+import base64
 import json
 import os
 import re
+import tempfile
 import unittest
 import urllib.error
 import urllib.request
@@ -128,10 +130,20 @@ class MetricsTest(unittest.TestCase):
         self.cluster.start_node(3)
         self.cluster.wait_serving()
 
+    def names_of_a_gateway(self):
+        """It has a webhook, because some figures exist only then."""
+        secret = self.enterContext(tempfile.NamedTemporaryFile(buffering=0))
+        secret.write(b"whsec_" + base64.b64encode(bytes(32)))
+        hook = {"name": "crm", "segment": "undefined", "url": "http://127.0.0.1:1/", "secret_file": secret.name}
+        c = Cluster(nodes=1, shards=1, gateways=1, sections=f"webhooks: {json.dumps([hook])}").start()
+        self.addCleanup(c.stop)
+        return set(scrape(c.http("GET", "/metrics", key=None, port=c.metrics_ports["gateway-1"]).body.decode())[0])
+
     def test_dashboard_and_alerts_ask_for_figures_that_exist(self):
         there = set()
         for key in ("node-1", "router-1"):
             there |= set(self.figures(key)[0])
+        there |= self.names_of_a_gateway()
         with open(os.path.join(DOCS, "grafana.json"), encoding="utf-8") as f:
             dashboard = json.load(f)
         exprs = [t["expr"] for p in dashboard["panels"] for t in p.get("targets", [])]
