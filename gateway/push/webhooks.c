@@ -169,8 +169,9 @@ static void complain(struct webhook *w, enum oneid_code code, const char *text)
     w->complaint = code;
 }
 
-/* After a timeout the write may have counted. Then the next one conflicts, and the standby finds
- * its own token in the bookmark. */
+/* After a timeout the write may have counted. If the next one differs, it conflicts, and the
+ * standby finds its own token in the bookmark. An equal one succeeds without a new version. Other
+ * gateways cannot see that, so the lease counts from the first. */
 static void on_saved(void *ctx, const struct oneid_result *r)
 {
     struct webhook *w = ctx;
@@ -187,6 +188,7 @@ static void on_saved(void *ctx, const struct oneid_result *r)
     w->is_holder = true;
     w->complaint = ONEID_OK;
     w->version = b->bookmarks[0]->version;
+    w->version_ms -= b->bookmarks[0]->age_ms;
     w->saved = w->saving;
     w->delivery.until_ms = w->version_ms + WEBHOOK_LEASE_MS - LEASE_MARGIN_MS;
     advance(w);
