@@ -94,6 +94,18 @@ void exchange_abort(struct exchange *x)
     end(x);
 }
 
+void exchange_write_error(struct exchange *x, const char *code, const char *text)
+{
+    struct emit e;
+    emit_init(&e, exchange_out(x));
+    emit_object(&e, NULL);
+    emit_object(&e, "error");
+    emit_string(&e, "code", code);
+    emit_string(&e, "message", text);
+    emit_end(&e);
+    emit_end(&e);
+}
+
 void exchange_fail(struct exchange *x, unsigned status, const char *code, const char *fmt, ...)
 {
     char text[1024];
@@ -112,14 +124,7 @@ void exchange_fail(struct exchange *x, unsigned status, const char *code, const 
         x->route->refuse(x, status, code, text);
         return;
     }
-    struct emit e;
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
-    emit_object(&e, "error");
-    emit_string(&e, "code", code);
-    emit_string(&e, "message", text);
-    emit_end(&e);
-    emit_end(&e);
+    exchange_write_error(x, code, text);
     exchange_send(x, status, EXCHANGE_JSON);
 }
 

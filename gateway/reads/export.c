@@ -67,19 +67,12 @@ static void note_error(struct stream *s, enum oneid_code code, const char *text)
 static void write_error_line(const struct stream *s)
 {
     struct exchange *x = s->ask->x;
-    struct emit e;
     if (s->plan.csv) {
         (void)fprintf(exchange_out(x), "\"ERROR: the export is incomplete: %s",
                       oneid_code_text(s->code));
         return;
     }
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
-    emit_object(&e, "error");
-    emit_string(&e, "code", "incomplete");
-    emit_string(&e, "message", s->text);
-    emit_end(&e);
-    emit_end(&e);
+    exchange_write_error(x, "incomplete", s->text);
 }
 
 /* True: the export has ended. No call may be open. */

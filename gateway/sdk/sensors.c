@@ -26,19 +26,12 @@ static bool is_mini_program(const struct exchange *x)
 /* Android keeps its events only on 403, 404 and 5xx. Mini-programs take any answer for success. */
 void sdk_sensors_refuse(struct exchange *x, unsigned status, const char *code, const char *text)
 {
-    struct emit e;
     bool is_temporary = status == 408 || status == 429 || status >= 500;
     if (is_temporary && is_mini_program(x)) {
         exchange_abort(x);
         return;
     }
-    emit_init(&e, exchange_out(x));
-    emit_object(&e, NULL);
-    emit_object(&e, "error");
-    emit_string(&e, "code", code);
-    emit_string(&e, "message", text);
-    emit_end(&e);
-    emit_end(&e);
+    exchange_write_error(x, code, text);
     exchange_send(x, is_temporary ? 503 : status == 401 ? 403 : status, EXCHANGE_JSON);
 }
 

@@ -81,6 +81,8 @@ void exchange_add_header(struct exchange *x, const char *name, const char *value
  * formats/emit.h. */
 void exchange_write(struct exchange *x, struct bytes data);
 FILE *exchange_out(struct exchange *x);
+/* Appends the JSON of exchange_fail, and a line feed. */
+void exchange_write_error(struct exchange *x, const char *code, const char *text);
 
 #define EXCHANGE_JSON "application/json"
 /* ENDS. Sends the body that has been written. `type` is static; NULL: none. */
