@@ -69,7 +69,8 @@ static void test_emit_writes_extreme_values_to_a_buffer(void **state)
     emit_end(&e);
     buf_put_u8(&text, 0);
     assert_string_equal(
-        text.data, "[-9223372036854775808,18446744073709551615,0,\"a\\u0001\\\"\xEF\xBF\xBD\"]\n");
+        (const char *)text.data,
+        "[-9223372036854775808,18446744073709551615,0,\"a\\u0001\\\"\xEF\xBF\xBD\"]\n");
     buf_free(&text);
 }
 
