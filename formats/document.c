@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { NUMBER_TEXT_MAX = 24, LONG_NUMBERS_MAX = 32 };
+enum { NUMBER_TEXT_MAX = 24, LONG_NUMBERS_MAX = 32, PARSED_AGAIN_MAX = 256 * 1024 };
 
 /* The parser allocates from the document's arena, which makes it a fifth faster. Its allocator is
  * process-wide; other users of the parser get malloc. */
@@ -60,13 +60,16 @@ static bool has_exponent(struct bytes line)
 }
 
 /* 13900050001.0 is a whole number. 1.39E+10 may have lost digits, and the cluster must see that. */
-static int real_text(const struct document *d, double v, char *out)
+static int real_text(struct document *d, double v, char *out)
 {
-    bool exact = fabs(v) < 1e15 && !has_exponent(d->text);
+    if (!d->is_searched)
+        d->has_exponent = has_exponent(d->text);
+    d->is_searched = true;
+    bool exact = fabs(v) < 1e15 && !d->has_exponent;
     return snprintf(out, NUMBER_TEXT_MAX, exact ? "%.0f" : "%.2E", v);
 }
 
-bool document_word(const struct document *d, const json_t *v, struct oneid_str *out)
+bool document_word(struct document *d, const json_t *v, struct oneid_str *out)
 {
     if (json_is_string(v)) {
         *out = document_str(v);
@@ -184,7 +187,8 @@ static struct bytes quote_number(struct arena *arena, struct bytes line, size_t 
     return bytes_of(copy, line.len + 2);
 }
 
-/* Numbers beyond 64 bits, such as trade numbers of 28 digits, are read as texts. */
+/* Numbers beyond 64 bits, such as trade numbers of 28 digits, are read as texts. Each one costs
+ * another parse, so a long line may have fewer. */
 static json_t *load(struct arena *arena, struct bytes line, size_t flags, json_error_t *e)
 {
     for (int quoted = 0;; quoted++) {
@@ -195,7 +199,8 @@ static json_t *load(struct arena *arena, struct bytes line, size_t flags, json_e
         if (root)
             return root;
         arena_rewind(arena, mark);
-        if (json_error_code(e) != json_error_numeric_overflow || quoted == LONG_NUMBERS_MAX)
+        if (json_error_code(e) != json_error_numeric_overflow || quoted == LONG_NUMBERS_MAX ||
+            (size_t)quoted * line.len > PARSED_AGAIN_MAX)
             return NULL;
         line = quote_number(arena, line, (size_t)e->position);
     }

@@ -15,14 +15,15 @@ struct document {
     struct arena *arena;
     struct bytes text; /* borrowed */
     json_t *root;
-    bool is_mended; /* a character has been replaced */
+    bool is_mended;                 /* a character has been replaced */
+    bool is_searched, has_exponent; /* `text` is searched once for a number such as 1e9 */
 };
 
 /* `flags` are jansson's. False: the complaint says why. */
 bool document_parse(struct document *d, struct arena *arena, struct bytes text, size_t flags,
                     struct complaint *complaint);
 /* Reads a text, or a whole number as its digits. False: it is neither. */
-bool document_word(const struct document *d, const json_t *v, struct oneid_str *out);
+bool document_word(struct document *d, const json_t *v, struct oneid_str *out);
 
 /* Empty unless `v` is a text. */
 static inline struct oneid_str document_str(const json_t *v)

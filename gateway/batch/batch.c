@@ -10,7 +10,10 @@ enum {
     SOURCE_IN_FLIGHT_MAX = 1024,
     QUANTUM = 128,        /* pulls from one batch before the next one has its turn */
     PULLS_PER_TURN = 512, /* before the loop serves others */
-    PATIENCE_MS = 8000    /* without progress; SDKs give up after 10 s */
+    TURN_US = 5000,       /* likewise: a large item costs as much as thousands of small ones */
+    /* Of a source's batches. Each holds a parsed item, which may take 80 times its text. */
+    SOURCE_READING_MAX = 16,
+    PATIENCE_MS = 8000 /* without progress; SDKs give up after 10 s */
 };
 
 struct batch;
@@ -22,11 +25,16 @@ struct flight {
     struct flight *next_free;
 };
 
+struct batch_queue {
+    struct batch *first, *last;
+};
+
 /* The batches of one source. */
 struct lane {
     const struct cluster_source *source;
-    struct batch *first, *last; /* those that can go on */
-    size_t n_batches, in_flight;
+    struct batch_queue ready;   /* those that can go on */
+    struct batch_queue waiting; /* for a place among the reading ones */
+    size_t n_batches, n_reading, in_flight;
     struct lane *next;
 };
 
@@ -50,7 +58,7 @@ struct batch {
     struct batch_item spend; /* waits for the events before it, which may earn its points */
     size_t pulled, in_flight;
     msec_t deadline;
-    bool is_queued, is_exhausted;
+    bool is_queued, is_reading, is_exhausted;
     struct buf refusals;
     struct batch_outcome outcome;
 };
@@ -66,21 +74,37 @@ static void pump_soon(struct batches *all)
         loop_timer_start(all->gateway->loop, &all->pump, 0);
 }
 
-static void enqueue(struct batch *b)
+static void enqueue(struct batch_queue *q, struct batch *b)
 {
-    struct lane *l = b->lane;
     b->is_queued = true;
     b->next = NULL;
-    *(l->first ? &l->last->next : &l->first) = b;
-    l->last = b;
+    *(q->first ? &q->last->next : &q->first) = b;
+    q->last = b;
 }
 
-static struct batch *dequeue(struct lane *l)
+static struct batch *dequeue(struct batch_queue *q)
 {
-    struct batch *b = l->first;
-    l->first = b->next;
+    struct batch *b = q->first;
+    q->first = b->next;
     b->is_queued = false;
     return b;
+}
+
+static void admit_waiting(struct lane *l)
+{
+    while (l->waiting.first && l->n_reading < SOURCE_READING_MAX) {
+        struct batch *b = dequeue(&l->waiting);
+        b->is_reading = true;
+        l->n_reading++;
+        enqueue(&l->ready, b);
+    }
+}
+
+static void end_reading(struct batch *b)
+{
+    b->lane->n_reading -= b->is_reading;
+    b->is_reading = false;
+    admit_waiting(b->lane);
 }
 
 /* --- outcomes --- */
@@ -117,7 +141,8 @@ static void note_error(struct batch *b, size_t position, enum oneid_code code, c
         r.code = "erased";
     } else if (code == ONEID_ERR_SHORT) {
         r.code = "short";
-        r.counter = o ? o->counter : NULL;
+        /* A write key may be public, and a refused spend is free. */
+        r.counter = o && b->lane->source->rights & SOURCE_READ ? o->counter : NULL;
         r.balance = o ? o->balance : 0;
     } else if (code != ONEID_ERR_INVALID && code != ONEID_ERR_USAGE) {
         fail(b, code, text);
@@ -147,6 +172,7 @@ static void finish(struct batch *b)
     b->all->duplicates += o->duplicates;
     b->all->refused += o->refused;
     b->all->failed += o->failure != ONEID_OK;
+    end_reading(b);
     b->lane->n_batches--;
     b->done(b->ctx, b->x, o);
 }
@@ -162,7 +188,7 @@ static void move_on(struct batch *b)
         if (b->in_flight == 0)
             finish(b);
     } else if (!b->spend.event || b->in_flight == 0) {
-        enqueue(b);
+        enqueue(&b->lane->ready, b);
     }
 }
 
@@ -217,8 +243,10 @@ static bool step(struct batch *b)
     struct batch_item item = b->spend;
     if (!item.event) {
         b->is_exhausted = !b->pull(b->ctx, &item);
-        if (b->is_exhausted)
+        if (b->is_exhausted) {
+            end_reading(b);
             return false;
+        }
         exchange_charge(b->x, b->pulled++ > 0); /* the request has paid for the first */
     }
     bool must_wait = item.event && item.event->n_spends > 0 && b->in_flight > 0;
@@ -232,13 +260,14 @@ static bool step(struct batch *b)
 }
 
 /* Gives the lane's first batch its turn. Returns its cost, at least 1. */
-static size_t serve(struct batches *all, struct lane *l)
+static size_t serve(struct batches *all, struct lane *l, usec_t until_us)
 {
-    struct batch *b = dequeue(l);
+    struct batch *b = dequeue(&l->ready);
     size_t n = 1;
     if (b->deadline <= now_of(all))
         fail(b, ONEID_ERR_BUSY, "the cluster takes the source's events too slowly");
-    while (n <= QUANTUM && b->outcome.failure == ONEID_OK && has_room(all, l) && step(b))
+    while (n <= QUANTUM && b->outcome.failure == ONEID_OK && has_room(all, l) && step(b) &&
+           clock_mono_us() < until_us)
         n++;
     move_on(b);
     return n;
@@ -253,7 +282,7 @@ static struct lane *next_lane(struct batches *all)
         if (l->n_batches == 0) {
             *at = l->next;
             free(l);
-        } else if (!found && l->first && has_room(all, l)) {
+        } else if (!found && l->ready.first && has_room(all, l)) {
             *at = l->next;
             found = l;
             found->next = NULL;
@@ -268,11 +297,12 @@ static struct lane *next_lane(struct batches *all)
 static void pump(void *ctx)
 {
     struct batches *all = ctx;
-    for (size_t n = 0; n < PULLS_PER_TURN;) {
+    usec_t until_us = clock_mono_us() + TURN_US;
+    for (size_t n = 0; n < PULLS_PER_TURN && (n == 0 || clock_mono_us() < until_us);) {
         struct lane *l = next_lane(all);
         if (!l)
             return;
-        n += serve(all, l);
+        n += serve(all, l, until_us);
     }
     pump_soon(all);
 }
@@ -296,7 +326,8 @@ void batch_ingest(struct exchange *x, batch_pull_cb pull, batch_done_cb done, vo
                         .ctx = ctx,
                         .deadline = now_of(all) + PATIENCE_MS};
     b->lane->n_batches++;
-    enqueue(b);
+    enqueue(&b->lane->waiting, b);
+    admit_waiting(b->lane);
     pump_soon(all);
 }
 
@@ -335,8 +366,8 @@ static void stop(void *state)
     all->is_stopped = true;
     loop_timer_stop(all->gateway->loop, &all->pump);
     for (struct lane *l = all->lanes; l; l = l->next) {
-        while (l->first)
-            move_on(dequeue(l));
+        while (l->ready.first || l->waiting.first)
+            move_on(dequeue(l->ready.first ? &l->ready : &l->waiting));
     }
 }
 

@@ -277,6 +277,13 @@ static bool read_body(struct exchange *x, const char *data, size_t len)
     return x->received <= dropped_max(x);
 }
 
+void exchange_replace_body(struct exchange *x, struct buf body)
+{
+    buf_free(&x->body);
+    x->body = body;
+    request_account(x);
+}
+
 /* The content decides: senders mislabel gzip, and proxies unpack it and keep the label. */
 static void unpack(struct exchange *x)
 {
@@ -292,9 +299,7 @@ static void unpack(struct exchange *x)
     if (!x->source && x->body.len * STRANGER_RATIO < max)
         max = x->body.len * STRANGER_RATIO;
     enum error_code rc = gzip_unpack(buf_bytes(&x->body), max, &plain);
-    buf_free(&x->body);
-    x->body = plain;
-    request_account(x);
+    exchange_replace_body(x, plain);
     if (rc == ERR_TOO_LARGE)
         refuse_size(x);
     else if (rc != ERR_OK)
@@ -314,6 +319,9 @@ static void answer_preflight(struct exchange *x)
 static void handle(struct exchange *x)
 {
     x->stage = STAGE_HANDLING;
+    /* The end of a chunked body may come long after its data, and others have unpacked since. */
+    if (!x->refusal.status && (x->source || x->body.len > 0))
+        check_memory(x);
     if (!x->refusal.status && x->body.len > 0)
         unpack(x);
     if (x->body.data)

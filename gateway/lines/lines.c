@@ -46,8 +46,11 @@ static bool pull(void *ctx, struct batch_item *item)
     struct lines *l = ctx;
     struct bytes line;
     do {
-        if (l->rest.len == 0)
+        if (l->rest.len == 0) {
+            event_line_free(l->reader);
+            l->reader = NULL;
             return false;
+        }
         line = take_line(l);
     } while (skip_space(line).len == 0);
     item->position = l->number;

@@ -28,8 +28,12 @@ static bool pull(void *ctx, struct batch_item *item)
 {
     struct intake *in = ctx;
     struct bytes text;
-    if (!sdk_batch_next(&in->batch, &text))
+    if (!sdk_batch_next(&in->batch, &text)) {
+        in->has_garbage = sdk_reader_met_garbage(in->reader);
+        sdk_reader_free(in->reader);
+        in->reader = NULL;
         return false;
+    }
     item->position = in->n_items++;
     item->event = in->read(in, text);
     item->reason = in->complaint.reason;
@@ -40,13 +44,12 @@ static bool pull(void *ctx, struct batch_item *item)
 static void on_done(void *ctx, struct exchange *x, const struct batch_outcome *outcome)
 {
     struct intake *in = ctx;
-    bool has_garbage = sdk_reader_met_garbage(in->reader);
     sdk_reader_free(in->reader);
     schema_version_drop(in->schema);
     if (outcome->failure != ONEID_OK)
         exchange_fail_call(x, outcome->failure, outcome->failure_text);
     else
-        in->answer(x, outcome, has_garbage);
+        in->answer(x, outcome, in->has_garbage);
 }
 
 static void ingest(struct state *s, struct intake *in)

@@ -20,6 +20,7 @@ struct intake {
     struct schema_version *schema;
     msec_t received_ms;
     size_t n_items;
+    bool has_garbage;
     struct intake *next; /* that waits for the schema */
 };
 

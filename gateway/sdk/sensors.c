@@ -82,9 +82,7 @@ void sdk_sensors(struct exchange *x)
         exchange_fail(x, 400, "invalid", "%s", in->complaint.reason);
         return;
     }
-    struct bytes items = in->batch.rest;
-    in->batch.rest.data = memcpy(exchange_alloc(x, items.len + 1), items.data, items.len);
-    buf_free(&text);
+    exchange_replace_body(x, text);
     in->read = read_record;
     in->answer = answer;
     intake_start(x, in);

@@ -15,11 +15,16 @@ import time
 import urllib.parse
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../integration"))
-from harness import BIN, KEY, Cluster  # noqa: E402
+from harness import BIN, KEY, SCHEMA, Cluster  # noqa: E402
 
 BOMB = gzip.compress(bytes(20 << 20))
 TOKENS = [b"\0", b"\r\n", b"%00", b"%", b"%2F", b"\xff", b'"', b"\\ud800", b"[" * 3000, b"-1", b"9" * 30, b"1e999", b"null",
           b"a" * 40000, b"&a" * 3000, b"Content-Length: 5\r\n", b"Expect: 100-continue\r\n"]
+VALUES = [None, True, "", "x" * 5000, "\0", "\ud83d", "中" * 90, "(" * 3000, -1, 2**63 - 1, -2**63, 10**30, 1e300, 13900050001.0,
+          [], [[]], [1.0] * 300, ["a", None], {}, {"a": {"b": {"c": {"d": 1}}}}, "9999-99-99T99:99:99+99:99", "0000-01-01T00:00:00Z"]
+NAMES = ["", "$x", "k" * 300, "birth", "city", "phone", "points", "tags", "spend", "cursor", "originalTimestamp", "login_id"]
+SENSORS_TYPES = ["track", "track_signup", "track_id_bind", "track_id_unbind", "profile_set", "profile_set_once",
+                 "profile_increment", "profile_append", "profile_unset", "profile_delete"]
 GROWTH_KB = 64 << 10
 
 
@@ -30,27 +35,74 @@ def mutate(r, data):
     return data
 
 
-def body_for(r, path):
-    who, number = f"p{r.randrange(50)}", r.randrange(10**9)
-    call = {"type": r.choice(["track", "identify", "alias"]), "userId": who, "messageId": f"m{number}", "event": "order",
-            "traits": {"city": "a"}, "properties": {"amount": 1.5}, "writeKey": KEY}
-    if path.startswith("/sa"):
-        data = mutate(r, json.dumps([{**call, "distinct_id": who, "time": int(time.time() * 1000)}]).encode())
-        return urllib.parse.urlencode({"data_list": base64.b64encode(gzip.compress(data)), "gzip": 1})
-    if path == "/v1/events":
-        return (json.dumps({"message_id": f"m{number}", "ids": {"member": who}, "traits": {"city": "a"}}) + "\n") * r.randint(1, 9)
-    if re.search("segments|export|profiles", path):
-        return json.dumps(r.choice([{"expr": 'city = "a"'}, {"expr": "true", "by": "city"}, {"id": f"member:{who}"}]))
-    return json.dumps(r.choice([call, {"batch": [call] * 3, "writeKey": KEY}]))
+def twist(r, value):
+    """Replaces a few values, and the JSON stays valid."""
+    if r.random() < 0.03:
+        return r.choice(VALUES)
+    if isinstance(value, dict):
+        return {r.choice(NAMES) if r.random() < 0.02 else k: twist(r, v) for k, v in value.items()}
+    return [twist(r, v) for v in value] if isinstance(value, list) else value
+
+
+def event_for(r, pattern):
+    who, number, now = f"p{r.randrange(50)}", r.randrange(10**9), time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    traits = {"city": r.choice("ab"), "birth": "1990-01-02", "points": 1}
+    fields = {"amount": 1.5, "category": "c"}
+    if pattern == "/v1/events":
+        return {"message_id": f"m{number}", "ids": {"member": who, "device": [who]}, "ts": now,
+                **r.choice([{"traits": traits}, {"event": "order", "fields": fields}, {"counters": {"points": 2}}, {"spend": {"points": 3}}])}
+    if pattern.startswith("/sa"):
+        return {"type": r.choice(SENSORS_TYPES), "distinct_id": who, "original_id": who, "_track_id": number, "event": "PayOrder",
+                "identities": r.choice([{}, {"$identity_login_id": who, "$identity_mp_a_openid": who}]),
+                "time": int(time.time() * 1000), "_flush_time": int(time.time() * 1000), "properties": {**traits, **fields}}
+    return {"type": r.choice(["track", "identify", "alias", "page", "screen", "group"]), "userId": who, "anonymousId": who,
+            "previousId": who, "messageId": f"m{number}", "event": "Order Completed", "timestamp": now, "sentAt": now, "writeKey": KEY,
+            "traits": {**traits, "address": {"city": "a"}, "phone": f"139000500{who[1:]:0>2}"}, "properties": fields,
+            "context": {"traits": traits, "externalIds": [{"type": "member", "id": who, "collection": "users"}]}}
+
+
+def parameters_for(r, method, pattern):
+    expr = r.choice(["true", 'city = "a"', "count(order, 30d) >= 1 and not points > 3"])
+    by_end = {"profiles": {"key": "member:p1", "fields": "city,points"}, "{key}": {"fields": "city"}, "count": {"expr": expr},
+              "list": {"expr": expr, "limit": 3}, "breakdown": {"expr": expr, "by": "city,country"}, "segments": {"counts": "true"},
+              "traits": r.choice([{"include": "city", "limit": 1, "next": "1"}, {"class": "audience"}]),
+              "external_ids": {"limit": 1}, "events": {"exclude": "purchase"}, "links": {"limit": 1},
+              "export": {"expr": expr, "fields": "city,birth", "ids": "member,phone", "format": r.choice(["csv", "jsonl"])},
+              "watch": {"from": r.choice(["now", "start"]), "ids": "member"}, "{name}": {"expr": expr} if method == "PUT" else {}}
+    return by_end.get(pattern.rsplit("/", 1)[1], {})
+
+
+def content_for(r, method, pattern):
+    """The query and the body; both are valid before they are twisted and mutated."""
+    def text(value):
+        return mutate(r, json.dumps(twist(r, value)).encode())
+
+    events = [event_for(r, pattern) for _ in range(r.randint(1, 5))]
+    if pattern == "/v1/events":
+        return "", b"\n".join(map(text, events))
+    if pattern.startswith("/sa"):
+        name, data = r.choice([("data", text(events[0])), ("data_list", mutate(r, gzip.compress(text(events))))])
+        form, key = urllib.parse.urlencode({name: base64.b64encode(data)}), f"{r.choice(['token', 'project'])}={KEY}"
+        return (f"{key}&{form}", b"") if method == "GET" else (key, mutate(r, form.encode()))
+    if re.fullmatch("/v1/(b|batch|import)", pattern):
+        return "", text({"batch": events, "writeKey": KEY, "sentAt": "2020-01-01T00:00:00Z"})
+    if method == "POST" and not re.search("segments|export|profiles", pattern):
+        return "", text(events[0])
+    parameters = parameters_for(r, method, pattern)
+    if method in ("POST", "PUT") and not pattern.endswith("watch"):
+        return "", text(parameters)
+    return urllib.parse.urlencode({k: twist(r, v) for k, v in parameters.items()}, errors="replace"), b""
 
 
 def request_for(r, method, pattern):
-    path = re.sub(r"{\w+}", lambda _: r.choice(["member:p1", "all", KEY]), pattern)
-    path += r.choice(["", "", f"?token={KEY}", f"?project={KEY}", "?expr=true&fields=city", "?limit=3"])
-    body = mutate(r, body_for(r, pattern).encode()) if method != "GET" else b""
+    names = {"key": KEY if "projects" in pattern else f"member:p{r.randrange(50)}", "space": "s",
+             "name": "other" if method in ("PUT", "DELETE") else r.choice(["all", "all", "other"])}
+    query, body = content_for(r, method, pattern)
+    path = f"{pattern.format(**names)}?{query}"
     body = r.choices([body, mutate(r, gzip.compress(body)), BOMB], [30, 8, 1])[0]
     head = f"{r.choice([method] * 18 + ['HEAD', 'OPTIONS'])} {path} HTTP/1.1\r\nHost: x\r\nOrigin: http://a\r\nConnection: close\r\n"
     head += f"Authorization: Bearer {KEY}\r\n" if r.random() < 0.85 else ""
+    head += r.choice([""] * 8 + ["X-Strict-Mode: 1\r\n", "Last-Event-ID: AAAA\r\n", "Content-Type: text/plain\r\n"])
     if r.random() < 0.2:
         head, body = head + "Transfer-Encoding: chunked\r\n\r\n", mutate(r, b"%x\r\n%s\r\n0\r\n\r\n" % (len(body), body))
     else:
@@ -87,11 +139,17 @@ def run(seconds, seed):
     os.environ["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=16"
     r, statuses = random.Random(seed), collections.Counter()
     routes = [line.split()[:2] for line in subprocess.check_output([f"{BIN}/oneid-gateway", "-R"], text=True).splitlines()]
-    c = Cluster(nodes=1, shards=2, gateways=1, gateway_options="access_log: false, limits: {request_seconds: 2, idle_seconds: 2}").start()
+    c = Cluster(nodes=1, shards=2, gateways=1, sources={"test": (KEY, "write, read, export, watch, define")},
+                schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0"),
+                gateway_options="access_log: false, limits: {request_seconds: 2, idle_seconds: 2}").start()
     try:
         c.ctl("segment", "define", "all", "true")
         peaks = [attack(r, c, routes, seconds / 2, statuses) for _ in range(2)]
         print(f"answers {dict(statuses)}, peak KiB after each half {peaks}")
+        metrics = c.gateway_metrics()
+        unserved = [route for route in map(" ".join, routes) if not metrics.get(f'oneid_gateway_requests_total{{route="{route}",status="2xx"}}')]
+        print({k: v for k, v in metrics.items() if "events_total" in k}, f"routes without a success: {unserved}")
+        assert seconds < 60 or not unserved
         assert statuses["200"] and not statuses["500"] and peaks[1] - peaks[0] < GROWTH_KB
     finally:
         c.stop()

@@ -22,7 +22,7 @@ struct batch_refusal {
     size_t position, column;
     const char *code; /* "invalid", "erased" or "short" */
     const char *reason;
-    const char *counter; /* "short": the counter and its balance; otherwise NULL */
+    const char *counter; /* "short": the counter and its balance, if the source may read */
     int64_t balance;
 };
 
@@ -38,7 +38,7 @@ struct batch_outcome {
     size_t n_refusals;
 };
 
-/* Fills the zeroed item. False: there are no more. */
+/* Fills the zeroed item. False: there are no more, and it has freed the last item's memory. */
 typedef bool (*batch_pull_cb)(void *ctx, struct batch_item *item);
 /* Must end the exchange. */
 typedef void (*batch_done_cb)(void *ctx, struct exchange *x, const struct batch_outcome *outcome);

@@ -60,6 +60,9 @@ const char *exchange_header(const struct exchange *x, const char *name);
 const char *exchange_raw_query(const struct exchange *x);
 /* Unpacked if it was gzip. A NUL follows it. */
 struct bytes exchange_body(const struct exchange *x);
+/* Takes a body that the handler has decoded, so that it counts against `buffer_mb`. Its bytes stay
+ * where they are until the exchange ends, and no NUL follows them. */
+void exchange_replace_body(struct exchange *x, struct buf body);
 /* The bound for a body, also for one that the handler unpacks. Lower until there is a source. */
 size_t exchange_body_max(const struct exchange *x);
 /* "http" or "https". */
