@@ -82,7 +82,7 @@ class HostileTest(unittest.TestCase):
     def test_sources_take_turns(self):
         """The event that is sent last sets the trait, and that must be one of the greedy source."""
         c = self.start()
-        many = [("a", "".join(line(f"m{i}-{j}", traits={"city": "a"}) for j in range(100))) for i in range(20)]
+        many = [("a", "".join(line(f"m{i}-{j}", traits={"city": "a"}) for j in range(3))) for i in range(100)]
         heavy = [("a", "".join(line(f"h{j}", "bo", traits={"city": "a"}, junk=[{}] * 10000) for j in range(40)))]
         for greedy, member in ((many, "ann"), (heavy, "bo")):
             modest = [(key, line(f"{key}-{member}", member, traits={"city": "b"})) for key in "bc"]
