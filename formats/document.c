@@ -106,7 +106,7 @@ static const char *syntax_text(const json_error_t *e)
     case json_error_stack_overflow:
         return "nested too deep";
     case json_error_out_of_memory:
-        return "out of memory";
+        return COMPLAINT_NO_MEMORY;
     case json_error_unknown:
     case json_error_cannot_open_file:
     case json_error_invalid_argument:

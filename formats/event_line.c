@@ -61,7 +61,7 @@ static void *array(struct event_line *l, size_t n, size_t size)
 {
     void *p = arena_alloc(&l->arena, (n ? n : 1) * size);
     if (!p)
-        (void)refuse(l, "out of memory");
+        (void)refuse(l, COMPLAINT_NO_MEMORY);
     return p;
 }
 

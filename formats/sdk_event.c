@@ -639,7 +639,7 @@ const struct oneid_event *sdk_finish(struct sdk_reader *r)
     guard_anonymous(r);
     if (r->is_out_of_memory || e->n_ids == 0) {
         (void)sdk_complain(r->complaint, r->is_out_of_memory
-                                             ? "out of memory"
+                                             ? COMPLAINT_NO_MEMORY
                                              : "no identity: a user id or an anonymous id is "
                                                "expected, in a namespace of the schema");
         return NULL;

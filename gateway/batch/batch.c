@@ -1,6 +1,7 @@
 #include <batch/batch.h>
 
 #include <base/alloc.h>
+#include <formats/event_line.h>
 #include <metrics/metrics.h>
 
 #include <stdlib.h>
@@ -251,7 +252,9 @@ static bool step(struct batch *b)
     }
     bool must_wait = item.event && item.event->n_spends > 0 && b->in_flight > 0;
     b->spend = must_wait ? item : (struct batch_item){0};
-    if (!item.event)
+    if (!item.event && item.reason && strcmp(item.reason, COMPLAINT_NO_MEMORY) == 0)
+        fail(b, ONEID_ERR_NOMEM, item.reason);
+    else if (!item.event)
         refuse(b,
                (struct batch_refusal){item.position, item.column, "invalid", item.reason, NULL, 0});
     else if (!must_wait)

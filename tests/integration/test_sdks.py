@@ -300,7 +300,7 @@ class RealSdkTest(SdkTest):
             is_ready.clear()
             may_go_on.clear()
             page = f"http://127.0.0.1:{shop.server_port}/?gateway={self.url}&key={KEY}&user={user}{more}"
-            browser = subprocess.Popen(["chromium", "--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server",
+            browser = subprocess.Popen(["chromium", "--headless", *["--no-sandbox"] * (os.geteuid() == 0), "--disable-gpu", "--no-proxy-server",
                                         "--disable-background-networking", "--remote-debugging-port=0",
                                         f"--user-data-dir={c.folder}/{user}", page],
                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)

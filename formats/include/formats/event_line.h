@@ -9,6 +9,9 @@
 #include <base/bytes.h>
 #include <oneid/oneid.h>
 
+/* The only reason that is not the input's fault. */
+#define COMPLAINT_NO_MEMORY "out of memory"
+
 struct complaint {
     size_t column;       /* characters, or a table's cells, from 1; 0: of the line as a whole */
     char reason[200];    /* names keys, never values */
