@@ -10,3 +10,4 @@ oneid_layer(proto
     USES oneid_base oneid_cluster
     OWNS PkgConfig::SODIUM Threads::Threads)
 set_source_files_properties(net/server.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # accept4
+target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

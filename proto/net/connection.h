@@ -3,7 +3,7 @@
 #ifndef PROTO_NET_CONNECTION_H
 #define PROTO_NET_CONNECTION_H
 
-#include "../zmtp/zmtp.h"
+#include "zmtp/zmtp.h"
 #include "wait.h"
 
 enum {

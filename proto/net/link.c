@@ -1,6 +1,6 @@
 /* Links: one connection to a server, made again whenever it fails. */
-#include "../keyring.h"
-#include "../zmtp/z85.h"
+#include "keyring.h"
+#include "zmtp/z85.h"
 #include "address.h"
 #include "connection.h"
 #include "net.h"

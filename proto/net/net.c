@@ -1,6 +1,6 @@
 #include "net.h"
 
-#include "../keyring.h"
+#include "keyring.h"
 
 #include <assert.h>
 #include <stdlib.h>
