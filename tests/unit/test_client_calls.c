@@ -199,14 +199,14 @@ static size_t serve_profiles(struct rig *g)
                                      {bytes_of_str("phone"), bytes_of_str("new")}};
     struct named_identity current = named("phone", "new");
     struct buf view = {0};
-    profile_encode(
-        &(struct profile_view){
-            .id = 1, .ids = ids, .n_ids = 3, .current = &current, .n_current = 1},
-        &view);
+    struct profile_view person = {.ids = ids, .n_ids = 3, .current = &current, .n_current = 1};
     const struct request *q = rig_expect(g, REQUEST_PROFILE);
     assert_in_range(g->message.n, 1, 64);
     for (uint32_t i = 0; i < g->message.n; i++) {
         assert_false(q[i].stale_ok);
+        person.id = q[i].profile;
+        buf_reset(&view);
+        profile_encode(&person, &view);
         rig_answer(g,
                    (struct response){.item = i,
                                      .code = q[i].profile == ERASED_MEMBER ? ERR_NOT_FOUND : ERR_OK,
