@@ -21,7 +21,7 @@ PEERS = {"reader": ("reader", "hostile-reader"), "writer": ("writer", "hostile-w
 IDENTITIES = re.compile(r"zqmut|zqonce|zqledger|\bp\d+-[0-3]\b")
 SAMPLE = re.compile(r"^(\w+)(?:\{[^}]*\})? (\S+)$", re.M)
 # Small enough that a shard's memtable and log stop growing early in the run.
-LIMITS = "limits: {checkpoint_seconds: 5, memtable_mb: 4, log_keep_mb: 1}"
+LIMITS = "limits: {checkpoint_seconds: 5, memtable_mb: 4, log_keep_mb: 1, router_cache_mb: 1}"  # a filling cache would look like a leak
 ATTACK_PAUSE_S = 2  # leaves CPU time for the other peers
 SAMPLES_A_SECOND, STATE_EVERY = 1, 5
 
