@@ -1,4 +1,4 @@
-# External libraries. Each has one owner folder (docs/architecture.md); nothing else links it.
+# External libraries. Each has one owner folder (docs/internals/architecture.md); nothing else links it.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)

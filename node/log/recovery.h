@@ -1,4 +1,4 @@
-/* Reads a log back, and tells a torn end from damage (docs/file-formats.md, "The log").
+/* Reads a log back, and tells a torn end from damage (docs/internals/file-formats.md, "The log").
  *
  * A frame is written only after the one before it is synced. So an invalid frame is damage if
  * anything later proves its sync: a valid header behind it, the next segment's base, or the

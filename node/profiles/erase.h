@@ -2,7 +2,7 @@
  *
  * An ERASING record holds them and has a notice. Any router sends the notice to the shards
  * (FORGET), which replace each index entry with a barrier. The router then finishes the record
- * (DONE). See docs/protocol.md, "Free and erase". */
+ * (DONE). See docs/internals/protocol.md, "Free and erase". */
 #ifndef PROFILES_ERASE_H
 #define PROFILES_ERASE_H
 

@@ -1,5 +1,5 @@
 /* The merge protocol: CLAIM, FREEZE, ABSORB, DONE, ABORT, and merges inside one shard. The order of
- * the tests in ABSORB is the protocol's; docs/protocol.md says what each one is for. */
+ * the tests in ABSORB is the protocol's; docs/internals/protocol.md says what each one is for. */
 #include "points.h"
 #include "erase.h"
 

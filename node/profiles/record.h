@@ -2,7 +2,8 @@
  * Codec only; the rules are in other files.
  *
  * A decoded record borrows its texts from the bytes it was decoded from; its arrays live in an
- * arena. Empty sections are not written, so rare features cost nothing (docs/file-formats.md). */
+ * arena. Empty sections are not written, so rare features cost nothing
+ * (docs/internals/file-formats.md). */
 #ifndef PROFILES_RECORD_H
 #define PROFILES_RECORD_H
 

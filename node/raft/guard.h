@@ -1,5 +1,5 @@
-/* Guards that protect the group from the engine's known defects (docs/raft.md, "Defects and
- * guards"). All messages to the engine go through guard_receive. */
+/* Guards that protect the group from the engine's known defects (docs/internals/raft.md, "Defects
+ * and guards"). All messages to the engine go through guard_receive. */
 #ifndef RAFT_GUARD_H
 #define RAFT_GUARD_H
 

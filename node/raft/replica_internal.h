@@ -18,7 +18,7 @@
 #include <raft.h>
 
 _Static_assert(RAFT_VERSION_NUMBER == 2201,
-               "later releases of libraft change who owns memory; see docs/raft.md");
+               "later releases of libraft change who owns memory; see docs/internals/raft.md");
 
 /* A WRITE that is not durable yet. It owns the data that the effect borrows. */
 struct pending_write {

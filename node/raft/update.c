@@ -131,7 +131,7 @@ static void cap_writes(struct replica *r, uint64_t index)
     }
 }
 
-/* updates, one function each, in the order of docs/raft.md */
+/* updates, one function each, in the order of docs/internals/raft.md */
 
 static bool cache_entries(struct replica *r, const struct raft_entry *batch, unsigned n,
                           struct entry_block *block)

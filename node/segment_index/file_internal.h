@@ -1,6 +1,6 @@
-/* The saved index: a header, then parts, all little-endian; docs/segment-index.md has the layout.
- * Each part header has the part's sequence number (`place`), its length and the XXH3-64 of its
- * bytes, seeded with kind and place. */
+/* The saved index: a header, then parts, all little-endian; docs/internals/segment-index.md has the
+ * layout. Each part header has the part's sequence number (`place`), its length and the XXH3-64 of
+ * its bytes, seeded with kind and place. */
 #ifndef SEGMENT_INDEX_FILE_INTERNAL_H
 #define SEGMENT_INDEX_FILE_INTERNAL_H
 

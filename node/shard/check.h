@@ -1,4 +1,5 @@
-/* The command CHECK, which a client repeats until there is an answer (docs/wire.md, "Check").
+/* The command CHECK, which a client repeats until there is an answer (docs/internals/wire.md,
+ * "Check").
  *
  *   NONE ── asked ──▶ WAITING ── a checkpoint has the state ──▶ WALKING ──▶ NONE, with findings
  *

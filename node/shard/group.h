@@ -1,8 +1,8 @@
 /* A replica in its Raft group: steps it, turns its effects into mail, and collects its results for
  * the other parts of the shard.
  *
- * Two savings are decided here (docs/raft.md, "Thrifty leaders" and "Quiet shards"). Both only
- * delay messages or stop the replica's clock, and Raft's safety depends on neither. */
+ * Two savings are decided here (docs/internals/raft.md, "Thrifty leaders" and "Quiet shards"). Both
+ * only delay messages or stop the replica's clock, and Raft's safety depends on neither. */
 #ifndef SHARD_GROUP_H
 #define SHARD_GROUP_H
 

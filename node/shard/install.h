@@ -1,5 +1,5 @@
-/* Fetches another replica's state, again and again until one is on the disk (docs/raft.md,
- * "Snapshots"). Any replica's state will do that holds a given log index.
+/* Fetches another replica's state, again and again until one is on the disk
+ * (docs/internals/raft.md, "Snapshots"). Any replica's state will do that holds a given log index.
  *
  *   NONE ─▶ FETCHING ─▶ FETCHED       The shard puts it in place.
  *            ▲    ▼

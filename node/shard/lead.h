@@ -1,5 +1,5 @@
 /* A leader's decisions about its group: configuration changes and leadership transfers
- * (docs/raft.md). */
+ * (docs/internals/raft.md). */
 #ifndef SHARD_LEAD_H
 #define SHARD_LEAD_H
 

@@ -149,7 +149,8 @@ static void begin_open(struct shard *s)
     move(s, SHARD_OPENING);
 }
 
-/* Vote and log stay as they are: for its group the replica is only away (docs/raft.md). */
+/* Vote and log stay as they are: for its group the replica is only away (docs/internals/raft.md).
+ */
 static void lose_state(struct shard *s, const struct opening *o)
 {
     memcpy(s->check.damage, o->damage, sizeof s->check.damage);

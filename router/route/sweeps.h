@@ -1,5 +1,5 @@
-/* Decides when each shard is swept (docs/protocol.md, Sweeps). All sweeps of a round leave in one
- * turn. A round visits:
+/* Decides when each shard is swept (docs/internals/protocol.md, Sweeps). All sweeps of a round
+ * leave in one turn. A round visits:
  *
  * - shard 0, which has the newest catalogue;
  * - shards whose last sweep found rows or an old catalogue;

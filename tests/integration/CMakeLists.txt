@@ -1,5 +1,5 @@
 # Real processes. Each case of each test_*.py is a test of its own, and tools/test runs it once: under the address
-# sanitizer unless a list below says otherwise (docs/testing.md). The lists are patterns of FILE.CLASS.METHOD.
+# sanitizer unless a list below says otherwise (docs/internals/testing.md). The lists are patterns of FILE.CLASS.METHOD.
 
 # Too large for a sanitizer, with a preloaded clock, under valgrind, or with no use for one.
 set(never_sanitized "^test_(stall|retail|generated|days|figures|abi)\\.|StarvationTest|ValgrindTest|the_wheel")

@@ -153,7 +153,7 @@ class ModelTest(ClusterTest):
         self.assertEqual(c.json("check", check=False)["findings"], [])
 
     def test_tangled_identities_one_event_at_a_time(self):
-        """Under kills each event has one link: of several, helpers may finish a later one first (docs/protocol.md)."""
+        """Under kills each event has one link: of several, helpers may finish a later one first (docs/internals/protocol.md)."""
         self.cluster.finish([self.send(tangled(self.rng, range(1000), 4), 1)])
         self.kill_during([self.send(tangled(self.rng, range(1000, 2000), 2), 1)], 1000)
         self.compare()

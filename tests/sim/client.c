@@ -426,8 +426,8 @@ static void check_view(struct world *w, const struct read_op *d, uint32_t read,
     }
 }
 
-/* With wrong clocks, a tombstone may be dropped before another that leads to it (docs/protocol.md,
- * limits). */
+/* With wrong clocks, a tombstone may be dropped before another that leads to it
+ * (docs/internals/protocol.md, limits). */
 static bool may_be_lost(struct world *w, one_id profile)
 {
     const struct ghost *g = ghost_find(w, profile);

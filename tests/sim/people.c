@@ -1,5 +1,5 @@
 /* A model of unlinks, frees, erases and spends, driven by the committed commands. Numbers in
- * brackets are the invariants of docs/protocol.md.
+ * brackets are the invariants of docs/internals/protocol.md.
  *
  * A *life* is an identity from the creation of its index entry until it is erased. When the
  * identity is freed, the life continues as a former identity, and the next owner begins a new life.

@@ -5,9 +5,9 @@
  * A shard is a group of 1, 3 or 5 replicas, each at a node of its own; nodes have replicas of
  * several shards. Beside them each shard has a *model*: a machine of its own that applies an entry
  * when the first replica does. Every replica must reach the model's state and answers at each
- * index. The model is what the committed log says, so the invariants of docs/protocol.md are
- * checked on it (shadowed by `struct ghost`) after every command, and the properties of Raft after
- * every effect (tests/support/group_check.h). The history of the clients' requests must be
+ * index. The model is what the committed log says, so the invariants of docs/internals/protocol.md
+ * are checked on it (shadowed by `struct ghost`) after every command, and the properties of Raft
+ * after every effect (tests/support/group_check.h). The history of the clients' requests must be
  * linearizable.
  *
  * The seed decides everything; a run stops at the first thing that is wrong.

@@ -1,7 +1,7 @@
-/* A simulated replica: the core of node/raft in a shell that follows the contract of docs/raft.md,
- * with a fake disk. The surrounding world owns the clock, the network and the state machine, and is
- * called through hooks. Each WRITE is one log transaction. SENDs are held until their write is
- * durable. A crash loses the in-flight writes, except for a prefix.
+/* A simulated replica: the core of node/raft in a shell that follows the contract of
+ * docs/internals/raft.md, with a fake disk. The surrounding world owns the clock, the network and
+ * the state machine, and is called through hooks. Each WRITE is one log transaction. SENDs are held
+ * until their write is durable. A crash loses the in-flight writes, except for a prefix.
  *
  * The world keeps `env.now` up to date, and delivers scheduled events with fake_replica_event. */
 #ifndef FAKE_REPLICA_H

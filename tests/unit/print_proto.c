@@ -42,10 +42,11 @@ static void print_field(const char *label, const char *type, const char *name, i
 int main(void)
 {
     static const char *const BATCHES[] = {"Command", "Reply", "Request", "Response"};
-    printf("// Generated from fields_internal.h: build/asan/tests/unit/print_proto > "
-           "proto/oneid.proto\n"
-           "// The structs in include/proto/ say what each field means. See docs/wire.md.\n"
-           "syntax = \"proto3\";\npackage wire;\n");
+    printf(
+        "// Generated from fields_internal.h: build/asan/tests/unit/print_proto > "
+        "proto/oneid.proto\n"
+        "// The structs in include/proto/ say what each field means. See docs/internals/wire.md.\n"
+        "syntax = \"proto3\";\npackage wire;\n");
 #define X(number, kind, name, member, ...)                                                         \
     print_field(TYPE_##kind(__VA_ARGS__), #name, number, FIRST(__VA_ARGS__, 0));
 #define M(message, name)                                                                           \

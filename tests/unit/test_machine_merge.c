@@ -1,5 +1,5 @@
 /* The merge protocol between shards. The table "what goes wrong when a guard is missing" of
- * docs/protocol.md names the guards; each that concerns merges has its test here. */
+ * docs/internals/protocol.md names the guards; each that concerns merges has its test here. */
 #include "machine_rig.h"
 
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-/* Commands from routers to shards, and their replies: docs/protocol.md in plain structs.
+/* Commands from routers to shards, and their replies: docs/internals/protocol.md in plain structs.
  *
  * A command acts at one slot and is one atomic step of the log; a batch is applied in order, and
  * atomically if it fits in one log entry. All pointers borrow: a decoded struct points into the

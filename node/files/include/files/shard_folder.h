@@ -1,4 +1,4 @@
-/* The folder of one replica (docs/file-formats.md): its paths, and the state in it. */
+/* The folder of one replica (docs/internals/file-formats.md): its paths, and the state in it. */
 #ifndef FILES_SHARD_FOLDER_H
 #define FILES_SHARD_FOLDER_H
 

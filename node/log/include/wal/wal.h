@@ -1,5 +1,5 @@
 /* The synced log of a node: the Raft logs, terms and votes of all its shards, in segment files that
- * are allocated ahead and deleted whole (docs/file-formats.md, "The log").
+ * are allocated ahead and deleted whole (docs/internals/file-formats.md, "The log").
  *
  * All changes between wal_begin and wal_commit are one transaction: one write and one sync. Reads
  * see the open transaction. Threads: one at a time, any one; other threads read by asking the

@@ -1,10 +1,11 @@
-/* The machine of a shard: the deterministic commands of docs/protocol.md on its state.
+/* The machine of a shard: the deterministic commands of docs/internals/protocol.md on its state.
  *
  * No I/O, no clock, no random numbers: the same commands with the same times on the same state give
  * the same state and replies. It runs on a store (which may be in RAM only) and reports changes to
  * the segment index. One thread: the shard's.
  *
- * Store layout (keys; docs/file-formats.md has the values). Parts sort right after their row:
+ * Store layout (keys; docs/internals/file-formats.md has the values). Parts sort right after their
+ * row:
  *
  *   'P' be64 one_id                  profile record: state, epoch, identities {ns, value, version,
  *                                    handle, never-link tags}, edges with evidence, moved, absorbed

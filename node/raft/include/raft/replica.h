@@ -1,6 +1,6 @@
 /* A shard replica: Raft as a core. It has no clock, socket, disk, thread or log; events go in,
  * effects come out, and a shell performs them. The engine beneath is libraft's raft_step(), which
- * is never used bare: guard.c answers its known defects (docs/raft.md).
+ * is never used bare: guard.c answers its known defects (docs/internals/raft.md).
  *
  * Use: replica_open, replica_restore for each stored log entry in order, replica_start, then events
  * one at a time. Each event fills a list of effects that the shell performs in order before the

@@ -1,7 +1,7 @@
 /* The segment index of one shard replica: members by tag, trait value, number and event metric.
  *
  * It lives in RAM and is derived from the profiles' views. Each member has a dense 32-bit ordinal;
- * a chunk is 2^16 ordinals (see docs/segment-index.md).
+ * a chunk is 2^16 ordinals (see docs/internals/segment-index.md).
  *
  * Threads: one writer (the state's owner) and any number of query threads. A query sees the index
  * at one point of the shard's log. While queries run, the writer's changes collect in a pending

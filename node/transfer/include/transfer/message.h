@@ -1,6 +1,6 @@
 /* The messages that move a copy of a shard's state between nodes: the bodies of MESSAGE_FETCH and
- * MESSAGE_FETCH_REPLY (docs/wire.md). The envelope names the shard. Its request id is a random
- * number that identifies the fetch in all requests and answers.
+ * MESSAGE_FETCH_REPLY (docs/internals/wire.md). The envelope names the shard. Its request id is a
+ * random number that identifies the fetch in all requests and answers.
  *
  * A copy is a file of `size` bytes, in chunks of `chunk_bytes` (the last may be shorter). Each
  * chunk has a checksum, and the copy's checksum covers these. */

@@ -3,7 +3,7 @@
  *
  * The body: u16 sending node, then items. An item: u16 shard, u8 type, and for
  *   1 Raft message: u64 sending replica, u64 receiving replica, varint length, bytes
- *   2 beat:         u64 token (docs/raft.md, "Quiet shards") */
+ *   2 beat:         u64 token (docs/internals/raft.md, "Quiet shards") */
 #ifndef TURN_BUNDLE_H
 #define TURN_BUNDLE_H
 

@@ -1,4 +1,4 @@
-/* The router's sagas: how one request becomes commands to shards (docs/protocol.md).
+/* The router's sagas: how one request becomes commands to shards (docs/internals/protocol.md).
  *
  * A core: no clock, socket, thread, log or random source. saga_step() takes one event and appends
  * effects, which the shell performs in order and without deciding anything. The router may die at
