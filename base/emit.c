@@ -1,4 +1,4 @@
-#include <formats/emit.h>
+#include <base/emit.h>
 
 #include <assert.h>
 #include <math.h>

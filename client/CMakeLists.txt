@@ -8,7 +8,7 @@ oneid_layer(client
     SOURCES wakeup.c bookmark.c builder.c call.c catalogue.c change.c client.c code.c transport.c driver.c event.c
         figures.c flight.c graph.c input.c nodes.c options.c points.c profile.c query.c receipt.c
         result.c status.c value.c watch.c why.c
-    USES oneid_base oneid_cluster oneid_proto)
+    USES oneid_base oneid_cluster oneid_proto oneid_net)
 set_source_files_properties(driver.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
 
 set(soversion ${PROJECT_VERSION_MAJOR})
@@ -17,7 +17,7 @@ if(soversion EQUAL 0) # until 1.0, a minor version may break the interface
 endif()
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/oneid.map)
 add_library(oneid SHARED $<TARGET_OBJECTS:oneid_client>)
-target_link_libraries(oneid PRIVATE oneid_flags oneid_proto oneid_cluster oneid_base)
+target_link_libraries(oneid PRIVATE oneid_flags oneid_net oneid_proto oneid_cluster oneid_base)
 target_include_directories(oneid INTERFACE
     $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)

@@ -1,9 +1,9 @@
 #include "transport.h"
 
 #include <base/rng.h>
-#include <proto/endpoint.h>
+#include <net/endpoint.h>
+#include <net/security.h>
 #include <proto/envelope.h>
-#include <proto/security.h>
 
 #include <assert.h>
 #include <stdio.h>

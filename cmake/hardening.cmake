@@ -1,4 +1,4 @@
-# Exploit mitigations for all programs and liboneid. tests/unit/test_hardened.sh checks the result.
+# Exploit mitigations for all programs and liboneid. tests/unit/tools/test_hardened.sh checks the result.
 include(CheckPIESupported)
 check_pie_supported(LANGUAGES C) # without this call CMake does not pass -pie to the linker
 target_compile_options(oneid_flags INTERFACE -fstack-protector-strong -fstack-clash-protection)

@@ -4,7 +4,7 @@
 #include <base/core_dump.h>
 #include <base/descriptors.h>
 #include <base/pages.h>
-#include <run/run.h>
+#include <shell/run.h>
 
 #include <stdlib.h>
 #include <unistd.h>

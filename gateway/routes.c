@@ -1,12 +1,12 @@
 /* All that the gateway serves. http/exchange.h explains a route, http/gateway.h a module. */
 #include "routes.h"
 
-#include <batch/batch.h>
-#include <lines/lines.h>
-#include <reads/reads.h>
+#include <ingest/batch.h>
+#include <ingest/lines.h>
+#include <ingest/sdk.h>
 #include <push/push.h>
-#include <run/run.h>
-#include <sdk/sdk.h>
+#include <reads/reads.h>
+#include <shell/run.h>
 
 #define SEGMENT(method, path, handle)                                                              \
     {                                                                                              \

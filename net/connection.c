@@ -1,6 +1,6 @@
 #include "connection.h"
 
-#include <proto/endpoint.h>
+#include <net/endpoint.h>
 
 #include <errno.h>
 #include <netinet/in.h>

@@ -1,9 +1,9 @@
 /* Links: one connection to a server, made again whenever it fails. */
-#include "keyring.h"
-#include "zmtp/z85.h"
 #include "address.h"
 #include "connection.h"
+#include "keys/keyring.h"
 #include "net.h"
+#include "zmtp/z85.h"
 
 #include <proto/envelope.h>
 

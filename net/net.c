@@ -1,6 +1,6 @@
 #include "net.h"
 
-#include "keyring.h"
+#include "keys/keyring.h"
 
 #include <assert.h>
 #include <stdlib.h>

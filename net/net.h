@@ -1,8 +1,8 @@
-/* The state that the endpoints of a process share. Private to proto/. */
+/* The state that the endpoints of a process share. Private to net/. */
 #ifndef PROTO_NET_NET_H
 #define PROTO_NET_NET_H
 
-#include <proto/endpoint.h>
+#include <net/endpoint.h>
 
 #include <pthread.h>
 

@@ -3,10 +3,10 @@
  * A connection is a stranger until its handshake has succeeded. endpoint_wait drives strangers,
  * within fixed budgets. After that the connection has an id, and only server_recv reads from it.
  * At a bounded server it also has an account, and is parked while that forbids reading. */
-#include "keyring.h"
 #include "account.h"
 #include "address.h"
 #include "connection.h"
+#include "keys/keyring.h"
 #include "net.h"
 #include "tarpit.h"
 

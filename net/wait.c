@@ -1,6 +1,6 @@
 #include "wait.h"
 
-#include <proto/endpoint.h>
+#include <net/endpoint.h>
 
 #include <limits.h>
 #include <poll.h>

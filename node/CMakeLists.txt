@@ -1,7 +1,6 @@
-foreach(part disk store log segment_index profiles raft membership transfer state turn shard core
-        process files query copies host)
+foreach(part store log segment_index profiles raft state core shell)
     add_subdirectory(${part})
 endforeach()
 
 add_executable(oneid-node main.c)
-target_link_libraries(oneid-node PRIVATE oneid_warnings oneid_host Threads::Threads)
+target_link_libraries(oneid-node PRIVATE oneid_warnings oneid_node_shell Threads::Threads)

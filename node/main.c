@@ -1,6 +1,6 @@
 /* oneid-node: one process of a cluster file's `nodes`. */
-#include <host/host.h>
 #include <segment_index/index.h>
+#include <shell/host.h>
 
 #include <base/clock.h>
 #include <base/core_dump.h>

@@ -1,6 +1,6 @@
 /* One field list for each message. The lists generate the encoders, the decoders and their bounds
- * checks (codec.c), and oneid.proto (tests/unit/print_proto.c). The public structs say what each
- * field means.
+ * checks (codec.c), and oneid.proto (tests/unit/proto/print_proto.c). The public structs say what
+ * each field means.
  *
  * FIELD(X, number, kind, name, max[, message]). Rows are in the order of their numbers, and a
  * number is never reused. A decoder refuses a value, a length or an element count above `max`.

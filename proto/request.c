@@ -1,7 +1,7 @@
 /* The table of requests, and the codecs of requests and responses. */
 #include "codec.h"
 
-#include <proto/trust.h>
+#include <proto/role.h>
 
 #include <assert.h>
 

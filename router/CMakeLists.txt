@@ -1,6 +1,6 @@
-foreach(part merge prepare permit count admin watch route serve)
+foreach(part merge prepare permit count admin watch core shell)
     add_subdirectory(${part})
 endforeach()
 
 add_executable(oneid-router main.c)
-target_link_libraries(oneid-router PRIVATE oneid_warnings oneid_serve Threads::Threads)
+target_link_libraries(oneid-router PRIVATE oneid_warnings oneid_router_shell Threads::Threads)

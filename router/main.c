@@ -1,5 +1,5 @@
 /* oneid-router: one process of a cluster file's `routers`. */
-#include <serve/serve.h>
+#include <shell/serve.h>
 
 #include <base/clock.h>
 #include <base/core_dump.h>

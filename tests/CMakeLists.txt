@@ -25,7 +25,7 @@ add_custom_command(
 add_library(oneid_proto_generated STATIC ${generated}/oneid.pb-c.c ${generated}/oneid.pb-c.h)
 target_include_directories(oneid_proto_generated SYSTEM PUBLIC ${generated})
 target_link_libraries(oneid_proto_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
-add_library(oneid_wire_oracle STATIC unit/wire_oracle.c)
+add_library(oneid_wire_oracle STATIC unit/proto/wire_oracle.c)
 target_include_directories(oneid_wire_oracle PUBLIC unit PRIVATE ${PROJECT_SOURCE_DIR}/proto)
 target_link_libraries(oneid_wire_oracle PUBLIC oneid_proto_generated oneid_base
                       PRIVATE oneid_warnings oneid_proto oneid_cluster)

@@ -1,7 +1,7 @@
 /* The answer of an exchange, whole or streamed. */
 #include "shell.h"
 
-#include <formats/emit.h>
+#include <base/emit.h>
 
 #include <assert.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include <loop/loop.h>
+#include <http/loop.h>
 
 #include <base/alloc.h>
 #include <base/bytes.h>

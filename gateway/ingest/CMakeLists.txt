@@ -1,5 +1,5 @@
-# The routes of the Segment, RudderStack and Sensors SDKs.
-oneid_layer(gateway_sdk
-    HEADERS include/sdk/sdk.h
-    SOURCES intake.c segment.c sensors.c
-    USES oneid_gateway_batch oneid_formats)
+# The routes that take events: JSON lines, and the Segment, RudderStack and Sensors SDKs.
+oneid_layer(gateway_ingest
+    HEADERS include/ingest/batch.h include/ingest/lines.h include/ingest/sdk.h
+    SOURCES batch.c intake.c lines.c segment.c sensors.c
+    USES oneid_gateway_http oneid_formats)

@@ -1,4 +1,4 @@
-#include <batch/batch.h>
+#include <ingest/batch.h>
 
 #include <base/alloc.h>
 #include <formats/event_line.h>

@@ -1,7 +1,7 @@
 #include "intake.h"
 
+#include <ingest/sdk.h>
 #include <oneid/admin.h>
-#include <sdk/sdk.h>
 
 #include <stdlib.h>
 

@@ -2,9 +2,9 @@
 #ifndef SDK_INTAKE_H
 #define SDK_INTAKE_H
 
-#include <batch/batch.h>
 #include <cluster/schema_version.h>
 #include <formats/sdk.h>
+#include <ingest/batch.h>
 
 /* It lives in the exchange's arena. The protocol fills the first three fields. */
 struct intake {

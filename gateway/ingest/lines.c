@@ -1,8 +1,8 @@
-#include <lines/lines.h>
+#include <ingest/lines.h>
 
-#include <batch/batch.h>
-#include <formats/emit.h>
+#include <base/emit.h>
 #include <formats/event_line.h>
+#include <ingest/batch.h>
 
 enum { LINE_MAX_BYTES = 32 * 1024 };
 

@@ -1,7 +1,7 @@
 #include "intake.h"
 
-#include <formats/emit.h>
-#include <sdk/sdk.h>
+#include <base/emit.h>
+#include <ingest/sdk.h>
 
 #include <inttypes.h>
 

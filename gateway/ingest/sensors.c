@@ -1,7 +1,7 @@
 #include "intake.h"
 
-#include <formats/emit.h>
-#include <sdk/sdk.h>
+#include <base/emit.h>
+#include <ingest/sdk.h>
 
 /* One transparent pixel. */
 static const uint8_t PIXEL[] = {

@@ -1,6 +1,6 @@
 #include "message.h"
 
-#include <formats/emit.h>
+#include <base/emit.h>
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -4,7 +4,7 @@
 #define PUSH_POST_H
 
 #include <base/bytes.h>
-#include <loop/loop.h>
+#include <http/loop.h>
 
 struct poster;
 struct post;

@@ -2,7 +2,7 @@
 #ifndef READS_ASK_H
 #define READS_ASK_H
 
-#include <formats/emit.h>
+#include <base/emit.h>
 #include <formats/query.h>
 #include <http/exchange.h>
 

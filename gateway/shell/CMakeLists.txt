@@ -1,2 +1,5 @@
-oneid_layer(gateway_run HEADERS include/run/run.h SOURCES health.c reload.c run.c
-    USES oneid_gateway_http OWNS Threads::Threads)
+oneid_layer(gateway_shell
+    HEADERS include/shell/run.h
+    SOURCES health.c reload.c run.c
+    USES oneid_gateway_http
+    OWNS Threads::Threads)

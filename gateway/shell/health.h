@@ -1,7 +1,7 @@
 #ifndef RUN_HEALTH_H
 #define RUN_HEALTH_H
 
-#include <run/run.h>
+#include <shell/run.h>
 
 /* `state` is that of HEALTH_MODULE. Any thread. */
 bool health_is_good(const void *state);

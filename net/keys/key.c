@@ -1,4 +1,4 @@
-#include <proto/key.h>
+#include <net/key.h>
 
 #include "key_access.h"
 #include "zmtp/z85.h"

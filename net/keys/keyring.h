@@ -1,11 +1,11 @@
-/* The keys of a process, as servers and links use them (security.c). Private to proto/. */
+/* The keys of a process, as servers and links use them (security.c). Private to net/. */
 #ifndef PROTO_KEYRING_H
 #define PROTO_KEYRING_H
 
 #include "zmtp/curvezmq.h"
 
 #include <base/clock.h>
-#include <proto/security.h>
+#include <net/security.h>
 
 #include <pthread.h>
 

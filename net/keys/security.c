@@ -2,7 +2,7 @@
  * keys and messages, routers about requests. */
 #include "key_access.h"
 #include "keyring.h"
-#include "net/net.h"
+#include "net.h"
 #include "zmtp/z85.h"
 
 #include <assert.h>

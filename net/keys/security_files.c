@@ -1,6 +1,6 @@
 /* Finds the key files of processes, tools and servers from the cluster file. */
 #include "keyring.h"
-#include "net/net.h"
+#include "net.h"
 
 #include <errno.h>
 #include <stdio.h>

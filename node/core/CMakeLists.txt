@@ -1,1 +1,18 @@
-oneid_layer(core HEADERS include/core/node.h SOURCES front.c loop.c node.c peers.c USES oneid_turn oneid_shard)
+# The node as a core: it decides, and has no clock, socket or thread.
+oneid_layer(node_core
+    HEADERS include/core/node.h
+            include/core/membership/clocks.h include/core/membership/hello.h include/core/membership/members.h
+            include/core/membership/meta.h
+            include/core/transfer/fetch.h include/core/transfer/message.h include/core/transfer/serve.h
+            include/core/turn/board.h include/core/turn/bundle.h include/core/turn/mail.h include/core/turn/pace.h
+            include/core/turn/turn.h
+    SOURCES front.c loop.c node.c peers.c
+            membership/clocks.c membership/hello.c membership/members.c membership/meta.c
+            shard/applier.c shard/check.c shard/check_peers.c shard/checkpoint.c shard/duties.c shard/group.c
+            shard/install.c shard/lead.c shard/reads.c shard/report.c shard/roster.c shard/scrub.c shard/shard.c
+            shard/writes.c
+            transfer/fetch.c transfer/message.c transfer/serve.c
+            turn/board.c turn/bundle.c turn/mail.c turn/pace.c turn/turn.c
+    USES oneid_base oneid_metrics oneid_cluster oneid_proto oneid_state oneid_raft oneid_wal
+    OWNS Threads::Threads)
+target_include_directories(oneid_node_core PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -2,7 +2,7 @@
 #ifndef CORE_LOOP_H
 #define CORE_LOOP_H
 
-#include <shard/shard.h>
+#include "shard/shard.h"
 
 /* Times are monotonic. */
 struct loop {

@@ -3,7 +3,7 @@
 #include "front.h"
 
 #include <base/alloc.h>
-#include <membership/hello.h>
+#include <core/membership/hello.h>
 
 #include <stdlib.h>
 

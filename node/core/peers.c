@@ -1,7 +1,7 @@
 #include "peers.h"
 
 #include <base/hash.h>
-#include <membership/hello.h>
+#include <core/membership/hello.h>
 
 enum { HELLO_MS = 1000, HELLO_AT_START_MS = 100, COMPLAIN_MS = 5000 };
 

@@ -5,8 +5,8 @@
 #ifndef CORE_PEERS_H
 #define CORE_PEERS_H
 
-#include <membership/clocks.h>
-#include <turn/turn.h>
+#include <core/membership/clocks.h>
+#include <core/turn/turn.h>
 
 /* Times are monotonic, but for `wall_ms`. */
 struct peers {

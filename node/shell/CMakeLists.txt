@@ -1,4 +1,13 @@
-oneid_layer(host HEADERS include/host/host.h
-    SOURCES check_job.c checkpoint_queue.c exporter.c file_jobs.c host.c log_scrub.c log_writer.c
-            loop.c node_status.c sockets.c state_jobs.c workers.c
-    USES oneid_copies oneid_core oneid_files oneid_segment_index oneid_process oneid_query)
+# The node's shell: sockets, threads and files. It performs the core's effects.
+oneid_layer(node_shell
+    HEADERS include/shell/host.h
+    SOURCES check_job.c checkpoint_queue.c exporter.c file_jobs.c host.c log_scrub.c log_writer.c loop.c node_status.c
+            sockets.c state_jobs.c workers.c
+            files/damage.c files/install.c files/node_folder.c files/opening.c files/record.c files/remains.c
+            files/shard_folder.c files/shared_log.c
+            query/query.c query/query_pool.c query/query_threads.c query/watch_thread.c
+            threads/mailbox.c threads/pool.c threads/process.c threads/state_slot.c threads/thread.c
+            transfer/copy_files.c transfer/receiving.c transfer/transfer_job.c transfer/transfer_thread.c
+    USES oneid_node_core oneid_net Threads::Threads)
+target_include_directories(oneid_node_shell PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+set_source_files_properties(threads/thread.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # CPU_COUNT

@@ -1,6 +1,6 @@
 #include "check_job.h"
 
-#include <files/damage.h>
+#include "files/damage.h"
 
 #include <stdio.h>
 

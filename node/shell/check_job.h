@@ -2,7 +2,7 @@
 #ifndef HOST_CHECK_JOB_H
 #define HOST_CHECK_JOB_H
 
-#include <process/process.h>
+#include "threads/process.h"
 
 /* On a worker. Takes a CHECK, and gives it back to the loop. A damaged file restarts the process.
  */

@@ -2,7 +2,7 @@
 
 #include "node_status.h"
 
-#include <proto/security.h>
+#include <net/security.h>
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 #include "file_jobs.h"
 
-#include <files/damage.h>
-#include <files/install.h>
-#include <files/opening.h>
+#include "files/damage.h"
+#include "files/install.h"
+#include "files/opening.h"
 
 static void open_replica(const struct shard_folder *f, struct shared_log *log, struct mail *m)
 {

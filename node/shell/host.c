@@ -1,12 +1,12 @@
-#include <host/host.h>
+#include <shell/host.h>
 
 #include "exporter.h"
 #include "loop.h"
 
-#include <files/node_folder.h>
-#include <files/remains.h>
+#include "files/node_folder.h"
+#include "files/remains.h"
 #include <metrics/http.h>
-#include <proto/security.h>
+#include <net/security.h>
 
 #include <signal.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "log_scrub.h"
 
-#include <files/record.h>
+#include "files/record.h"
 
 enum { RETRY_MS = 10000 };
 

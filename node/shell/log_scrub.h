@@ -4,8 +4,8 @@
 #ifndef HOST_LOG_SCRUB_H
 #define HOST_LOG_SCRUB_H
 
-#include <files/shared_log.h>
-#include <process/process.h>
+#include "files/shared_log.h"
+#include "threads/process.h"
 
 struct log_scrub {
     /* The owner sets these two and zeroes the rest. */

@@ -2,11 +2,11 @@
 
 #include "log_scrub.h"
 
-#include <files/install.h>
-#include <files/node_folder.h>
-#include <files/remains.h>
-#include <membership/meta.h>
-#include <process/thread.h>
+#include "files/install.h"
+#include "files/node_folder.h"
+#include "files/remains.h"
+#include "threads/thread.h"
+#include <core/membership/meta.h>
 
 #include <poll.h>
 #include <stdlib.h>

@@ -6,9 +6,9 @@
 #ifndef HOST_LOG_WRITER_H
 #define HOST_LOG_WRITER_H
 
-#include <files/shared_log.h>
-#include <process/pool.h>
-#include <process/process.h>
+#include "files/shared_log.h"
+#include "threads/pool.h"
+#include "threads/process.h"
 
 struct log_writer;
 

@@ -1,6 +1,6 @@
 #include "loop.h"
 
-#include <files/damage.h>
+#include "files/damage.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -6,8 +6,8 @@
 #include "sockets.h"
 #include "workers.h"
 
+#include "threads/thread.h"
 #include <core/node.h>
-#include <process/thread.h>
 
 #include <semaphore.h>
 

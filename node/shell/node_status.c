@@ -1,6 +1,6 @@
 #include "node_status.h"
 
-#include <files/remains.h>
+#include "files/remains.h"
 
 #include <stdlib.h>
 #include <sys/statvfs.h>

@@ -2,8 +2,8 @@
 #ifndef HOST_NODE_STATUS_H
 #define HOST_NODE_STATUS_H
 
-#include <files/shared_log.h>
-#include <process/process.h>
+#include "files/shared_log.h"
+#include "threads/process.h"
 
 /* On a worker. Takes the request. */
 void node_status_answer(struct process *p, struct shared_log *log, struct mail *request);

@@ -1,7 +1,7 @@
 #include "sockets.h"
 
 #include <core/node.h>
-#include <proto/security.h>
+#include <net/security.h>
 
 #include <assert.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef HOST_SOCKETS_H
 #define HOST_SOCKETS_H
 
-#include <process/process.h>
+#include "threads/process.h"
 
 struct sockets;
 

@@ -2,8 +2,8 @@
 
 #include "log_scrub.h"
 
-#include <copies/copy_files.h>
-#include <files/damage.h>
+#include "files/damage.h"
+#include "transfer/copy_files.h"
 
 enum { REWRITE_STEP_BYTES = 16 << 20 };
 

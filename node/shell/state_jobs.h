@@ -3,7 +3,7 @@
 #ifndef HOST_STATE_JOBS_H
 #define HOST_STATE_JOBS_H
 
-#include <process/process.h>
+#include "threads/process.h"
 
 void state_jobs_apply(struct process *p, struct mail *m);
 /* The caller posts this one. */

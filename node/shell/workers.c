@@ -5,8 +5,8 @@
 #include "node_status.h"
 #include "state_jobs.h"
 
+#include "threads/thread.h"
 #include <base/trickle.h>
-#include <process/thread.h>
 
 #include <assert.h>
 

@@ -5,11 +5,11 @@
 
 #include "checkpoint_queue.h"
 
-#include <copies/transfer_thread.h>
-#include <files/shared_log.h>
-#include <process/pool.h>
-#include <query/query_threads.h>
-#include <query/watch_thread.h>
+#include "files/shared_log.h"
+#include "query/query_threads.h"
+#include "query/watch_thread.h"
+#include "threads/pool.h"
+#include "transfer/transfer_thread.h"
 
 struct workers {
     struct process *process;

@@ -2,9 +2,9 @@
 
 #include "memtable.h"
 
+#include "lmdb/rewrite.h"
 #include <base/hash.h>
 #include <base/restart.h>
-#include <disk/rewrite.h>
 
 #include <assert.h>
 #include <pthread.h>

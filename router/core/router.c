@@ -1,4 +1,4 @@
-#include <route/router.h>
+#include <core/router.h>
 
 #include "map_requests.h"
 #include "watch_batches.h"

@@ -2,7 +2,7 @@
 #ifndef ROUTE_TURN_H
 #define ROUTE_TURN_H
 
-#include <route/router.h>
+#include <core/router.h>
 
 struct turn {
     struct router_options o;

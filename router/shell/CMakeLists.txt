@@ -1,2 +1,5 @@
-oneid_layer(serve HEADERS include/serve/serve.h SOURCES audit_file.c exporter.c serve.c
-    USES oneid_base oneid_metrics oneid_cluster oneid_proto oneid_route OWNS Threads::Threads)
+oneid_layer(router_shell
+    HEADERS include/shell/serve.h
+    SOURCES audit_file.c exporter.c serve.c
+    USES oneid_base oneid_metrics oneid_cluster oneid_proto oneid_net oneid_router_core
+    OWNS Threads::Threads)

@@ -4,7 +4,7 @@
 #define SERVE_AUDIT_FILE_H
 
 #include <base/logger.h>
-#include <route/ports.h>
+#include <core/ports.h>
 
 struct audit_file;
 

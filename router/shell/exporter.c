@@ -1,6 +1,6 @@
 #include "exporter.h"
 
-#include <proto/security.h>
+#include <net/security.h>
 
 #include <stdio.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 #ifndef SERVE_EXPORTER_H
 #define SERVE_EXPORTER_H
 
+#include <core/figures.h>
 #include <metrics/http.h>
-#include <proto/endpoint.h>
-#include <route/figures.h>
+#include <net/endpoint.h>
 
 /* Constant while the port is open. */
 struct exporter {

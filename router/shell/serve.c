@@ -1,11 +1,11 @@
-#include <serve/serve.h>
+#include <shell/serve.h>
 
 #include "audit_file.h"
 #include "exporter.h"
 
 #include <base/hash.h>
-#include <proto/security.h>
-#include <route/router.h>
+#include <core/router.h>
+#include <net/security.h>
 
 #include <assert.h>
 #include <stdio.h>

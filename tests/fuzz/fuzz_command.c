@@ -1,7 +1,7 @@
 /* A message between router and node: the envelope, then its body as commands, replies or an error.
  * An accepted message is encoded again and must decode unchanged; and our codec and
  * protobuf-c must agree. */
-#include "wire_oracle.h"
+#include "proto/wire_oracle.h"
 
 #include <oneid.pb-c.h>
 #include <proto/command.h>

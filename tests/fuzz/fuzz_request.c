@@ -1,7 +1,7 @@
 /* A message between client and router: the envelope, then its body as requests or responses, and
  * each view in them as a profile. What is taken is written again and must be taken again,
  * unchanged; and our codec and protobuf-c must agree. */
-#include "wire_oracle.h"
+#include "proto/wire_oracle.h"
 
 #include <oneid.pb-c.h>
 #include <proto/envelope.h>

@@ -1,7 +1,7 @@
 /* State transfer messages. Accepted input is within bounds, survives a round trip, and cannot
  * corrupt either side. */
-#include <transfer/fetch.h>
-#include <transfer/serve.h>
+#include <core/transfer/fetch.h>
+#include <core/transfer/serve.h>
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* Any bytes at any point of a ZMTP connection. The first byte chooses side and mechanism. The
  * second says how much of a valid handshake comes first, in steps of four bytes. */
-#include "zmtp_pair.h"
+#include "net/zmtp_pair.h"
 
 #include <stdlib.h>
 

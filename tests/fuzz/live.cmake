@@ -1,9 +1,9 @@
 # The fuzzer for running clusters (see run_live): a malicious peer with valid keys.
 if(ZMQ_FOUND AND NOT ONEID_FUZZ)
     add_executable(oneid-fuzz-hostile live/hostile.c live/messages.c live/spoil.c live/forge.c
-                   ${PROJECT_SOURCE_DIR}/tests/unit/wire_random.c ${PROJECT_SOURCE_DIR}/tests/unit/libzmq_tsan.c)
+                   ${PROJECT_SOURCE_DIR}/tests/unit/proto/wire_random.c ${PROJECT_SOURCE_DIR}/tests/unit/net/libzmq_tsan.c)
     target_include_directories(oneid-fuzz-hostile PRIVATE ${PROJECT_SOURCE_DIR}/tests/unit ${PROJECT_SOURCE_DIR}/node/raft)
-    target_link_libraries(oneid-fuzz-hostile PRIVATE oneid_warnings oneid_membership oneid_turn oneid_raft oneid_transfer oneid_proto
+    target_link_libraries(oneid-fuzz-hostile PRIVATE oneid_warnings oneid_node_core oneid_raft oneid_net oneid_proto
                           oneid_proto_generated oneid_cluster oneid_base PkgConfig::RAFT PkgConfig::ZMQ)
 endif()
 

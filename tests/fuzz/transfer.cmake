@@ -1,1 +1,1 @@
-oneid_fuzz(NAME fuzz_transfer CORPUS corpus/transfer USES oneid_transfer)
+oneid_fuzz(NAME fuzz_transfer CORPUS corpus/transfer USES oneid_node_core)

@@ -22,10 +22,11 @@ target_link_libraries(oneid-test-digest PRIVATE oneid_warnings oneid_store oneid
 add_executable(oneid-test-crowd crowd.c)
 target_link_libraries(oneid-test-crowd PRIVATE oneid_warnings oneid_client oneid_formats)
 add_executable(oneid-test-other-rules other_rules.c ${PROJECT_SOURCE_DIR}/node/main.c)
-target_include_directories(oneid-test-other-rules PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(oneid-test-other-rules PRIVATE oneid_warnings oneid_host)
+target_include_directories(oneid-test-other-rules PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/node/core
+    ${PROJECT_SOURCE_DIR}/node/shell)
+target_link_libraries(oneid-test-other-rules PRIVATE oneid_warnings oneid_node_shell)
 add_executable(oneid-test-failing-sync failing_sync.c ${PROJECT_SOURCE_DIR}/router/main.c)
-target_link_libraries(oneid-test-failing-sync PRIVATE oneid_warnings oneid_serve Threads::Threads)
+target_link_libraries(oneid-test-failing-sync PRIVATE oneid_warnings oneid_router_shell Threads::Threads)
 target_link_options(oneid-test-failing-sync PRIVATE LINKER:--wrap=fsync)
 
 add_custom_target(examples)
@@ -50,7 +51,7 @@ add_library(oneid-test-grown SHARED ${client_sources} ${grown_headers})
 set_source_files_properties(${PROJECT_SOURCE_DIR}/client/driver.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
 target_include_directories(oneid-test-grown PRIVATE ${grown})
 target_compile_options(oneid-test-grown PRIVATE "-D_Static_assert(...)=") # they name today's last fields
-target_link_libraries(oneid-test-grown PRIVATE oneid_flags oneid_proto oneid_cluster oneid_base)
+target_link_libraries(oneid-test-grown PRIVATE oneid_flags oneid_net oneid_proto oneid_cluster oneid_base)
 target_link_options(oneid-test-grown PRIVATE LINKER:--version-script=${PROJECT_SOURCE_DIR}/client/oneid.map)
 set_target_properties(oneid-test-grown PROPERTIES OUTPUT_NAME oneid SOVERSION ${soversion}
     LIBRARY_OUTPUT_DIRECTORY ${grown} EXPORT_COMPILE_COMMANDS OFF)

@@ -3,4 +3,4 @@
 
 #define MACHINE_RULES (MACHINE_RULES + 1)
 #include <node/core/peers.c>
-#include <node/files/node_folder.c>
+#include <node/shell/files/node_folder.c>

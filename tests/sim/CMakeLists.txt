@@ -2,10 +2,10 @@
 add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c hosts.c jobs.c files.c spy.c
     groups.c upkeep.c node_lies.c unguard.c lies.c routers.c calls.c client.c count.c history.c
     ghost.c check.c schema.c operator.c people.c sights.c)
-target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/profiles ${PROJECT_SOURCE_DIR}/node/shard
+target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/profiles ${PROJECT_SOURCE_DIR}/node/core/shard
     ${PROJECT_SOURCE_DIR}/node/raft)
 target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica
-    oneid_core oneid_raft oneid_route oneid_count oneid_segment_index oneid_profiles oneid_store oneid_proto
+    oneid_node_core oneid_raft oneid_router_core oneid_count oneid_segment_index oneid_profiles oneid_store oneid_proto
     oneid_cluster oneid_base PkgConfig::RAFT)
 # See wrap.h.
 foreach(name replica_start replica_tick replica_submit replica_persisted replica_receive
@@ -17,8 +17,9 @@ foreach(name replica_start replica_tick replica_submit replica_persisted replica
 endforeach()
 # Link-time optimisation bypasses --wrap, so the wrappers and their callers are built without it.
 if(ONEID_LTO)
-    get_target_property(callers oneid_shard SOURCES)
-    list(TRANSFORM callers PREPEND node/shard/)
+    get_target_property(callers oneid_node_core SOURCES)
+    list(FILTER callers INCLUDE REGEX "^shard/")
+    list(TRANSFORM callers PREPEND node/core/)
     list(APPEND callers node/state/state.c node/profiles/schema.c segment/catalogue.c)
     list(TRANSFORM callers PREPEND ${PROJECT_SOURCE_DIR}/)
     target_sources(sim PRIVATE ${callers})

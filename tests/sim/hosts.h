@@ -1,4 +1,4 @@
-/* The simulated shell of the real node core, the counterpart of node/host: processes, loops and
+/* The simulated shell of the real node core, the counterpart of node/shell: processes, loops and
  * links. Nodes are numbered from 0; the node id is one more. */
 #ifndef SIM_HOSTS_H
 #define SIM_HOSTS_H

@@ -1,4 +1,4 @@
-/* The simulated shell of the real router core: the counterpart of router/serve. */
+/* The simulated shell of the real router core: the counterpart of router/shell. */
 #include "sim.h"
 
 #include <assert.h>

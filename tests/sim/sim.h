@@ -37,14 +37,14 @@
 #include <base/rng.h>
 #include <cluster/config.h>
 #include <cluster/map.h>
-#include <count/gather.h>
-#include <segment_index/index.h>
-#include <profiles/machine.h>
 #include <core/node.h>
-#include <state/state.h>
+#include <core/router.h>
+#include <count/gather.h>
+#include <profiles/machine.h>
 #include <proto/command.h>
 #include <proto/envelope.h>
-#include <route/router.h>
+#include <segment_index/index.h>
+#include <state/state.h>
 #include <store/store.h>
 
 #include <stdio.h>

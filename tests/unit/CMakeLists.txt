@@ -1,5 +1,5 @@
-# One list per folder of the project, so that a folder and its tests change together.
-file(GLOB unit_lists CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cmake)
-foreach(list ${unit_lists})
-    include(${list})
+# One folder for each top folder of the project. A rig of another folder is "FOLDER/x_rig.h".
+include_directories(${CMAKE_CURRENT_SOURCE_DIR})
+foreach(part base cluster proto net segment node router client formats gateway tools docs)
+    add_subdirectory(${part})
 endforeach()

@@ -1,10 +1,16 @@
-# oneidctl: one file per group of commands, and what they share. main.c only wires.
+# oneidctl: one folder for each group of commands; the files on top are shared. main.c only wires.
 add_library(oneid_ctl STATIC
-    audit.c change.c check.c cluster_status.c config.c erased.c explain.c export.c export_ids.c fix.c get_many.c
-    graph.c guard.c health.c health_map.c health_replicas.c health_webhooks.c ignored.c import.c import_calls.c
-    interrupt.c keygen.c lines.c namespaces.c node.c node_show.c node_wait.c options.c person.c ping.c points.c
-    preview.c progress.c rebalance.c rejects.c saved.c schema.c segment.c session.c shared_keys.c show.c stats.c
-    status.c table.c tally.c usage.c watch.c webhook.c)
+    interrupt.c lines.c options.c session.c show.c usage.c
+    admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
+    admin/rebalance.c admin/schema.c
+    health/check.c health/cluster_status.c health/fix.c health/health.c health/health_map.c
+    health/health_replicas.c health/health_webhooks.c health/ping.c health/stats.c health/status.c
+    import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c import/table.c
+    import/tally.c
+    people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
+    people/points.c people/preview.c people/shared_keys.c
+    segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
+    segments/segment.c segments/watch.c segments/webhook.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(oneid_ctl PRIVATE oneid_warnings PUBLIC oneid_client oneid_formats oneid_cluster oneid_base)
 

@@ -6,9 +6,9 @@
 
 #include <cluster/config.h>
 #include <formats/segments.h>
+#include <net/security.h>
 #include <oneid/admin.h>
 #include <oneid/segments.h>
-#include <proto/security.h>
 
 struct session {
     struct cluster_config *config; /* NULL: --router was given */

@@ -1,6 +1,6 @@
 #include <base/clock.h>
 #include <load/commands.h>
-#include <proto/security.h>
+#include <net/security.h>
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 
 #include "report/assets.h"
 
+#include <base/emit.h>
 #include <errno.h>
-#include <formats/emit.h>
 #include <stdlib.h>
 #include <string.h>
 

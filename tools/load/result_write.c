@@ -1,7 +1,7 @@
 #include <load/result_json.h>
 
+#include <base/emit.h>
 #include <errno.h>
-#include <formats/emit.h>
 #include <string.h>
 
 static void put_latency(struct emit *e, const struct histogram *h)

@@ -2,7 +2,7 @@
 #ifndef FORMATS_VALUE_H
 #define FORMATS_VALUE_H
 
-#include <formats/emit.h>
+#include <base/emit.h>
 #include <oneid/oneid.h>
 
 static inline struct bytes bytes_of_str_of(struct oneid_str s)

@@ -7,14 +7,9 @@
 
 #include <base/bytes.h>
 #include <base/error.h>
+#include <proto/role.h>
 
-enum {
-    KEY_LEN = 40,
-    KEY_SIZE = KEY_LEN + 1,
-    KEY_NAME_MAX = 64,     /* bytes of a key's name, without the NUL */
-    FINGERPRINT_SIZE = 21, /* 20 hex digits and a NUL */
-    KEY_FILE_MAX = 4096
-};
+enum { KEY_LEN = 40, KEY_SIZE = KEY_LEN + 1, KEY_FILE_MAX = 4096 };
 
 struct key_pair {
     char name[KEY_NAME_MAX + 1];

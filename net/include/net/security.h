@@ -10,9 +10,9 @@
 #include <base/clock.h>
 #include <base/logger.h>
 #include <cluster/config.h>
+#include <net/endpoint.h>
+#include <net/trust.h>
 #include <proto/budget.h>
-#include <proto/endpoint.h>
-#include <proto/trust.h>
 
 #include <stdatomic.h>
 

@@ -10,26 +10,10 @@
 #ifndef PROTO_TRUST_H
 #define PROTO_TRUST_H
 
-#include <proto/grant.h>
-#include <proto/key.h>
+#include <net/key.h>
+#include <proto/role.h>
 
-enum {
-    ROLE_READER = 1 << 0, /* asks: profiles, segments, counts, lists, watches */
-    ROLE_WRITER = 1 << 1, /* sends events; a reader as well */
-    ROLE_ADMIN = 1 << 2,  /* defines and drops segments, exports, operates; a writer as well */
-    ROLE_NODE = 1 << 3,   /* nodes and routers, among themselves */
-    ROLE_ALL = ROLE_READER | ROLE_WRITER | ROLE_ADMIN | ROLE_NODE
-};
 enum { TRUST_FILE_MAX = 1 << 20, TRUST_KEYS_MAX = 4096 };
-/* The default rate of a key whose only role is reader. */
-enum { READER_REQUESTS_PER_SECOND = 200 };
-
-/* The limits of one key. */
-struct key_limits {
-    uint32_t requests_per_second; /* 0: any number; a burst of one second's is allowed */
-    uint32_t in_flight;           /* requests without an answer; 0: the role's default */
-    uint32_t message_kb;          /* size of one message; 0: the role's default */
-};
 
 struct trusted {
     char key[KEY_SIZE];
@@ -38,12 +22,6 @@ struct trusted {
     unsigned roles; /* with those that they include */
     struct key_limits limits;
     struct grant *grant; /* NULL: unrestricted. The list holds it */
-};
-
-/* The terms on which a router serves a key. */
-struct key_terms {
-    struct grant *grant;          /* NULL: unrestricted */
-    uint32_t requests_per_second; /* 0: any number */
 };
 
 struct trust_list {
@@ -63,10 +41,5 @@ const struct trusted *trust_find(const struct trust_list *t, const char *key);
  * bytes. Returns their number. */
 size_t trust_server_keys(const struct trust_list *t, const char *name, char (*out)[KEY_SIZE],
                          size_t max);
-
-/* "reader", "writer", ... of a single bit. */
-const char *role_name(unsigned role);
-/* Bits of "reader,node", with what they include; 0: not a list of roles. */
-unsigned roles_of(struct bytes text);
 
 #endif

@@ -1,4 +1,4 @@
-#include <membership/clocks.h>
+#include <core/membership/clocks.h>
 
 #include <base/decimal.h>
 

@@ -1,4 +1,4 @@
-#include <membership/hello.h>
+#include <core/membership/hello.h>
 
 /* varint rules | varint length, members | varint epoch | zigzag wall_ms | varint n | n × (varint
  * shard, varint changed) */

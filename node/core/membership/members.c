@@ -1,4 +1,4 @@
-#include <membership/members.h>
+#include <core/membership/members.h>
 
 #include <base/hash.h>
 

@@ -1,4 +1,4 @@
-#include <membership/meta.h>
+#include <core/membership/meta.h>
 
 #include <base/hash.h>
 

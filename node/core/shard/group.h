@@ -6,7 +6,7 @@
 #ifndef SHARD_GROUP_H
 #define SHARD_GROUP_H
 
-#include <turn/turn.h>
+#include <core/turn/turn.h>
 
 struct group_peer {
     uint64_t replica;

@@ -3,7 +3,7 @@
 #ifndef SHARD_ROSTER_H
 #define SHARD_ROSTER_H
 
-#include <membership/members.h>
+#include <core/membership/members.h>
 #include <raft/replica.h>
 
 struct roster_change {

@@ -1,4 +1,4 @@
-#include <shard/shard.h>
+#include "shard.h"
 
 #include "check.h"
 #include "duties.h"

@@ -6,7 +6,7 @@
 #ifndef SHARD_SHARD_H
 #define SHARD_SHARD_H
 
-#include <turn/turn.h>
+#include <core/turn/turn.h>
 
 struct shard;
 

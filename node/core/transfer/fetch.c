@@ -1,4 +1,4 @@
-#include <transfer/fetch.h>
+#include <core/transfer/fetch.h>
 
 #include <assert.h>
 #include <stdlib.h>

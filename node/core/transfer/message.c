@@ -1,4 +1,4 @@
-#include <transfer/message.h>
+#include <core/transfer/message.h>
 
 #include <base/hash.h>
 

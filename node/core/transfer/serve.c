@@ -1,4 +1,4 @@
-#include <transfer/serve.h>
+#include <core/transfer/serve.h>
 
 #include <base/rng.h>
 

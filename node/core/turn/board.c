@@ -1,4 +1,4 @@
-#include <turn/board.h>
+#include <core/turn/board.h>
 
 #include <base/alloc.h>
 

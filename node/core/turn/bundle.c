@@ -1,4 +1,4 @@
-#include <turn/bundle.h>
+#include <core/turn/bundle.h>
 
 #include <base/alloc.h>
 

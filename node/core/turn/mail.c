@@ -1,4 +1,4 @@
-#include <turn/mail.h>
+#include <core/turn/mail.h>
 
 #include <base/alloc.h>
 

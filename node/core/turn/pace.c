@@ -1,4 +1,4 @@
-#include <turn/pace.h>
+#include <core/turn/pace.h>
 
 bool pace_is_urgent(const struct pace *p, msec_t since, msec_t now)
 {

@@ -1,4 +1,4 @@
-#include <turn/turn.h>
+#include <core/turn/turn.h>
 
 #include <base/alloc.h>
 #include <base/hash.h>

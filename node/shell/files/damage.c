@@ -1,4 +1,4 @@
-#include <files/damage.h>
+#include "damage.h"
 
 #include <base/restart.h>
 

@@ -5,7 +5,7 @@
 #ifndef FILES_DAMAGE_H
 #define FILES_DAMAGE_H
 
-#include <files/shard_folder.h>
+#include "shard_folder.h"
 
 /* Durable. On a full disk there may be no note; the damage is then found again. */
 void damage_note(const struct shard_folder *f, const char *why);

@@ -1,7 +1,7 @@
-#include <files/install.h>
+#include "install.h"
 
-#include <files/damage.h>
-#include <files/record.h>
+#include "damage.h"
+#include "record.h"
 
 #include <unistd.h>
 

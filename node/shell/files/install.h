@@ -7,8 +7,8 @@
 #ifndef FILES_INSTALL_H
 #define FILES_INSTALL_H
 
-#include <files/shard_folder.h>
-#include <files/shared_log.h>
+#include "shard_folder.h"
+#include "shared_log.h"
 
 /* In a transaction: the log begins after w->snapshot, and the state goes up to `applied`. */
 enum error_code install_put_log(struct wal *wal, shard_id shard, const struct replica_write *w,

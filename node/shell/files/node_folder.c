@@ -1,6 +1,6 @@
-#include <files/node_folder.h>
+#include "node_folder.h"
 
-#include <membership/meta.h>
+#include <core/membership/meta.h>
 
 #include <errno.h>
 #include <fcntl.h>

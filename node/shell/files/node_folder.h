@@ -3,8 +3,8 @@
 #ifndef FILES_NODE_FOLDER_H
 #define FILES_NODE_FOLDER_H
 
-#include <files/shared_log.h>
-#include <process/process.h>
+#include "shared_log.h"
+#include "threads/process.h"
 
 /* Makes the folder and locks it. The caller closes `*fd` unless it is -1, also after an error. */
 enum error_code node_folder_lock(const char *folder, int *fd, struct error *err);

@@ -1,9 +1,9 @@
-#include <files/opening.h>
+#include "opening.h"
 
-#include <files/damage.h>
-#include <files/install.h>
-#include <files/record.h>
-#include <files/remains.h>
+#include "damage.h"
+#include "install.h"
+#include "record.h"
+#include "remains.h"
 
 #include <stdio.h>
 #include <stdlib.h>

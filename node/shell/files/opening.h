@@ -2,8 +2,8 @@
 #ifndef FILES_OPENING_H
 #define FILES_OPENING_H
 
-#include <files/shard_folder.h>
-#include <files/shared_log.h>
+#include "shard_folder.h"
+#include "shared_log.h"
 
 /* Performs `o` (turn/mail.h). May take minutes, but holds the log only briefly at a time.
  * The shard's slot owns `*state`. ERR_OK with NULL: the state is lost, see `o->damage`.

@@ -1,4 +1,4 @@
-#include <files/record.h>
+#include "record.h"
 
 #include <assert.h>
 #include <stdio.h>

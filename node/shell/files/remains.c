@@ -1,6 +1,6 @@
-#include <files/remains.h>
+#include "remains.h"
 
-#include <files/record.h>
+#include "record.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
 #ifndef FILES_REMAINS_H
 #define FILES_REMAINS_H
 
-#include <files/shard_folder.h>
-#include <files/shared_log.h>
+#include "shard_folder.h"
+#include "shared_log.h"
 
 /* The log's holder, in a transaction: drops a bounded part. `*done`: it was the last one. */
 enum error_code remains_forget(struct shared_log *log, shard_id shard, bool *done,

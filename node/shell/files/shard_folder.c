@@ -1,4 +1,4 @@
-#include <files/shard_folder.h>
+#include "shard_folder.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 #ifndef FILES_SHARD_FOLDER_H
 #define FILES_SHARD_FOLDER_H
 
-#include <process/process.h>
+#include "threads/process.h"
 
 struct shard_folder {
     struct process *process;

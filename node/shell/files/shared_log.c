@@ -1,4 +1,4 @@
-#include <files/shared_log.h>
+#include "shared_log.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef QUERY_QUERY_POOL_H
 #define QUERY_QUERY_POOL_H
 
-#include <turn/mail.h>
+#include <core/turn/mail.h>
 
 #include <pthread.h>
 #include <stdatomic.h>

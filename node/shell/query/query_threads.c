@@ -1,9 +1,9 @@
-#include <query/query_threads.h>
+#include "query_threads.h"
 
 #include "query.h"
 #include "query_pool.h"
 
-#include <process/thread.h>
+#include "threads/thread.h"
 
 #include <stdlib.h>
 

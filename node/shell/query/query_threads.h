@@ -2,7 +2,7 @@
 #ifndef QUERY_QUERY_THREADS_H
 #define QUERY_QUERY_THREADS_H
 
-#include <process/process.h>
+#include "threads/process.h"
 
 struct query_threads;
 

@@ -1,9 +1,9 @@
-#include <query/watch_thread.h>
+#include "watch_thread.h"
 
+#include "threads/thread.h"
 #include <base/clock.h>
-#include <segment_index/watch.h>
-#include <process/thread.h>
 #include <proto/watch.h>
+#include <segment_index/watch.h>
 
 #include <stdlib.h>
 

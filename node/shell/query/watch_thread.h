@@ -3,7 +3,7 @@
 #ifndef QUERY_WATCH_THREAD_H
 #define QUERY_WATCH_THREAD_H
 
-#include <process/process.h>
+#include "threads/process.h"
 
 struct watch_thread;
 

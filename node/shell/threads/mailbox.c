@@ -1,4 +1,4 @@
-#include <process/mailbox.h>
+#include "mailbox.h"
 
 enum error_code mailbox_open(struct mailbox *b, struct net *net, const char *name,
                              struct error *err)

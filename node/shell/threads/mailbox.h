@@ -2,7 +2,8 @@
 #ifndef PROCESS_MAILBOX_H
 #define PROCESS_MAILBOX_H
 
-#include <turn/mail.h>
+#include <core/turn/mail.h>
+#include <net/endpoint.h>
 
 struct mailbox {
     struct inbox *inbox; /* the receiver may pass it to endpoint_wait */

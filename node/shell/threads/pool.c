@@ -1,6 +1,6 @@
-#include <process/pool.h>
+#include "pool.h"
 
-#include <process/thread.h>
+#include "thread.h"
 
 #include <stdlib.h>
 #include <sys/resource.h>

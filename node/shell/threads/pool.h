@@ -2,7 +2,7 @@
 #ifndef PROCESS_POOL_H
 #define PROCESS_POOL_H
 
-#include <turn/mail.h>
+#include <core/turn/mail.h>
 
 enum { POOL_THREADS_MAX = 16 };
 

@@ -1,7 +1,7 @@
-#include <process/process.h>
+#include "process.h"
 
 #include <base/hash.h>
-#include <proto/security.h>
+#include <net/security.h>
 #include <segment/catalogue.h>
 
 #include <stdio.h>

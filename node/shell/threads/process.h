@@ -3,9 +3,9 @@
 #ifndef PROCESS_PROCESS_H
 #define PROCESS_PROCESS_H
 
-#include <process/mailbox.h>
-#include <process/state_slot.h>
-#include <turn/board.h>
+#include "mailbox.h"
+#include "state_slot.h"
+#include <core/turn/board.h>
 
 struct process_metrics {
     struct latency query, log_write, checkpoint;

@@ -1,4 +1,4 @@
-#include <process/state_slot.h>
+#include "state_slot.h"
 
 #include <assert.h>
 

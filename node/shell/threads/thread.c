@@ -1,4 +1,4 @@
-#include <process/thread.h>
+#include "thread.h"
 
 #include <sched.h>
 #include <sys/prctl.h>

@@ -1,4 +1,4 @@
-#include <copies/copy_files.h>
+#include "copy_files.h"
 
 #include <dirent.h>
 #include <errno.h>

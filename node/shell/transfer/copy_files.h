@@ -3,8 +3,8 @@
 #ifndef COPIES_COPY_FILES_H
 #define COPIES_COPY_FILES_H
 
-#include <process/process.h>
-#include <transfer/serve.h>
+#include "threads/process.h"
+#include <core/transfer/serve.h>
 
 enum { TRANSFER_PATH_MAX = 800 };
 

@@ -5,8 +5,8 @@
 
 #include "transfer_job.h"
 
-#include <files/shard_folder.h>
-#include <transfer/fetch.h>
+#include "files/shard_folder.h"
+#include <core/transfer/fetch.h>
 
 struct receiving {
     struct transfer_jobs *jobs;

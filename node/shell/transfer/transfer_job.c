@@ -1,6 +1,6 @@
 #include "transfer_job.h"
 
-#include <files/damage.h>
+#include "files/damage.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,8 +2,8 @@
 #ifndef COPIES_TRANSFER_JOB_H
 #define COPIES_TRANSFER_JOB_H
 
-#include <copies/copy_files.h>
-#include <process/thread.h>
+#include "copy_files.h"
+#include "threads/thread.h"
 
 /* The running jobs. They belong to the transfer thread. */
 struct transfer_jobs {

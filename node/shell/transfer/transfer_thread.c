@@ -1,4 +1,4 @@
-#include <copies/transfer_thread.h>
+#include "transfer_thread.h"
 
 #include "receiving.h"
 

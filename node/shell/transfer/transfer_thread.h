@@ -1,9 +1,9 @@
 /* Serves copies of this node's states to other nodes, and fetches theirs: the shell around
- * node/transfer. */
+ * node/core/transfer. */
 #ifndef COPIES_TRANSFER_THREAD_H
 #define COPIES_TRANSFER_THREAD_H
 
-#include <process/process.h>
+#include "threads/process.h"
 
 struct transfer_thread;
 

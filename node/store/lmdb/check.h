@@ -4,7 +4,7 @@
 #ifndef DISK_CHECK_H
 #define DISK_CHECK_H
 
-#include <disk/disk.h>
+#include "disk.h"
 
 #include <stdbool.h>
 #include <stdint.h>

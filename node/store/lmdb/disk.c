@@ -1,4 +1,4 @@
-#include <disk/disk.h>
+#include "disk.h"
 
 #include "check.h"
 #include "commit.h"

@@ -2,7 +2,7 @@
 #ifndef DISK_INTERNAL_H
 #define DISK_INTERNAL_H
 
-#include <disk/disk.h>
+#include "disk.h"
 
 #define DISK_DATA_NAME "data.mdb"
 #define DISK_REWRITE_NAME "rewrite.mdb"

@@ -1,6 +1,6 @@
 #include "pages.h"
 
-#include <disk/disk.h>
+#include "disk.h"
 
 #include <errno.h>
 #include <fcntl.h>

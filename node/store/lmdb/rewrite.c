@@ -1,4 +1,4 @@
-#include <disk/rewrite.h>
+#include "rewrite.h"
 
 #include "disk_internal.h"
 

@@ -9,7 +9,7 @@
 #ifndef DISK_REWRITE_H
 #define DISK_REWRITE_H
 
-#include <disk/disk.h>
+#include "disk.h"
 
 /* Zeroed: no rewrite is in progress. */
 struct rewrite {

@@ -3,7 +3,7 @@
 #ifndef PROTO_BUDGET_H
 #define PROTO_BUDGET_H
 
-#include <proto/trust.h>
+#include <proto/role.h>
 
 enum { CLIENT_MESSAGE_MAX = 16 << 20 };
 

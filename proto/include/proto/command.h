@@ -168,7 +168,7 @@ struct skip {
  * STATS   → OK, stats
  * REFUSED cursor, limit → OK, refused rows, cursor
  * CHECK   age_ms: how long ago it was first asked for. Answered by the shard's shell, with a walk of
- *         the machine's beside it (node/shard/check.c).
+ *         the machine's beside it (node/core/shard/check.c).
  *         → BUSY (other: which walk it is, for this process; cursor: rows looked at, of population
  *         rows): ask again; OK (counts: findings as text rows; cursor: the log index up to which it
  *         looked; population: rows)

@@ -5,9 +5,9 @@
  * The place says where the handler runs:
  *   WRITE  through the log, in the state machine   node/profiles/machine.c
  *   READ   at the leader, in the state machine     node/profiles/machine.c
- *   SHELL  at the leader, outside the machine      node/shard/shard.c
- *   QUERY  on a query thread                       node/query/query.c
- *   WATCH  on the watch thread, which has one job  node/query/watch_thread.c
+ *   SHELL  at the leader, outside the machine      node/core/shard/shard.c
+ *   QUERY  on a query thread                       node/shell/query/query.c
+ *   WATCH  on the watch thread, which has one job  node/shell/query/watch_thread.c
  *
  * The decoder refuses a command that lacks a required field, and drops the fields that its row does
  * not name. Rows are in the order of their numbers, and a number is never reused. */

@@ -49,11 +49,11 @@ enum message_type {
                              NOT_LEADER, `items` is the node that leads, 0: not known */
     MESSAGE_CANCEL, /* → router or node: cancels the message with this request id; to a router, the
                        body lists the cancelled items as u32. No answer */
-    MESSAGE_SHARD_WATCH,  /* router → node: reads of watched segments, answered on a transition */
-    MESSAGE_PEER,         /* node → node: the Raft messages and beats of a turn. No answer */
-    MESSAGE_HELLO,        /* node → node: which folder it has (membership/members.h) */
-    MESSAGE_HELLO_REPLY,  /* the answer: the same about the receiver */
-    MESSAGE_FETCH,        /* node → node: asks about a copy of a shard's state (node/transfer) */
+    MESSAGE_SHARD_WATCH, /* router → node: reads of watched segments, answered on a transition */
+    MESSAGE_PEER,        /* node → node: the Raft messages and beats of a turn. No answer */
+    MESSAGE_HELLO,       /* node → node: which folder it has (membership/members.h) */
+    MESSAGE_HELLO_REPLY, /* the answer: the same about the receiver */
+    MESSAGE_FETCH, /* node → node: asks about a copy of a shard's state (node/core/transfer) */
     MESSAGE_FETCH_REPLY,  /* its answer */
     MESSAGE_STATUS,       /* router → node: asks for its status; empty body */
     MESSAGE_STATUS_REPLY, /* the answer: a StatusNode (proto/status.h) */

@@ -4,8 +4,8 @@
  *
  * role       the role that a key needs (trust.h). EXPORT needs ADMIN because it returns all data of
  *            all members; UNWATCH, because it also ends the watches of others. A forced LINK needs
- *            ADMIN as well (router/route/gate.c).
- * task kind  the router's handler (router/route/router.c)
+ *            ADMIN as well (router/core/gate.c).
+ * task kind  the router's handler (router/core/router.c)
  * command    GATHERS only: the command that the shards get
  * check      validates the fields (proto/request_check.c)
  * fields     the decoder drops all others, except deadline_ms. With F(stale_ok), any replica may

@@ -12,9 +12,9 @@
 #include <base/arena.h>
 #include <base/rng.h>
 #include <cluster/slot.h>
-#include <membership/hello.h>
+#include <core/membership/hello.h>
+#include <net/key.h>
 #include <proto/envelope.h>
-#include <proto/key.h>
 
 #include <stdio.h>
 

@@ -1,10 +1,10 @@
 /* Valid client, router and node messages about the fuzzer's own persons. */
 #include "hostile.h"
 
+#include <core/transfer/message.h>
+#include <oneid.pb-c.h>
 #include <proto/command.h>
 #include <proto/request.h>
-#include <oneid.pb-c.h>
-#include <transfer/message.h>
 #include <wire_random.h>
 
 #include <base/clock.h>

@@ -1,10 +1,10 @@
 /* Corrupts messages, and decides which ones a key makes legitimate. */
 #include "hostile.h"
 
+#include <core/transfer/message.h>
+#include <core/turn/bundle.h>
 #include <proto/command.h>
 #include <proto/request.h>
-#include <turn/bundle.h>
-#include <transfer/message.h>
 
 #include <string.h>
 

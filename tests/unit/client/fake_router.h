@@ -3,7 +3,7 @@
 #define TESTS_FAKE_ROUTER_H
 
 #include <base/arena.h>
-#include <proto/endpoint.h>
+#include <net/endpoint.h>
 #include <proto/request.h>
 
 enum { FAKE_WAIT_MS = 20000 }; /* gives up on what never comes */

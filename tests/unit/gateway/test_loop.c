@@ -1,4 +1,4 @@
-#include <loop/loop.h>
+#include <http/loop.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "net/account.h"
+#include "account.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* CURVE at the endpoints: peers are accepted or refused, and refusals are noticed. */
 #include "wire_proxy.h"
 
+#include <net/security.h>
 #include <proto/envelope.h>
-#include <proto/security.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include <proto/endpoint.h>
+#include <net/endpoint.h>
 #include <proto/envelope.h>
 
 #include <arpa/inet.h>

@@ -1,4 +1,4 @@
-#include "net/tarpit.h"
+#include "tarpit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

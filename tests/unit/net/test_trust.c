@@ -1,4 +1,4 @@
-#include <proto/trust.h>
+#include <net/trust.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

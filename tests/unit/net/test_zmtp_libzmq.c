@@ -1,7 +1,7 @@
 /* libzmq is the reference: it talks to our servers and links, with NULL and with CURVE. */
 #include "zmtp/z85.h"
 
-#include <proto/security.h>
+#include <net/security.h>
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_PROCESS_RIG_H
 #define TESTS_PROCESS_RIG_H
 
-#include <process/process.h>
+#include "threads/process.h"
 
 struct process_rig {
     struct cluster_map slots; /* the test fills it first */

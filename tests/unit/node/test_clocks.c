@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include <membership/clocks.h>
+#include <core/membership/clocks.h>
 
 static const node_id nodes[] = {1, 2, 3, 4, 5};
 static const msec_t NOW = INT64_C(1800000000000), DAY = MSEC_PER_DAY;

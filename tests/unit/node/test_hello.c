@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include <membership/hello.h>
+#include <core/membership/hello.h>
 
 #include <string.h>
 

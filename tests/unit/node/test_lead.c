@@ -1,5 +1,5 @@
 /* When a shard's leader hands over. The clock and the replica are the test's. */
-#include "lead.h"
+#include "shard/lead.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

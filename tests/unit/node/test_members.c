@@ -1,7 +1,7 @@
 /* Nodes of a new cluster greet each other through a network that loses, doubles and delays, while
  * folders are lost and processes start again: those that found a shard do so with the same voters.
  */
-#include <membership/members.h>
+#include <core/membership/members.h>
 
 #include <base/rng.h>
 

@@ -1,5 +1,5 @@
 /* When the shards of a node scrub. */
-#include <turn/pace.h>
+#include <core/turn/pace.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The queue in front of the query threads. */
-#include "query_pool.h"
+#include "query/query_pool.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

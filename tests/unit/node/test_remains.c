@@ -5,8 +5,8 @@
 #include "process_rig.h"
 #include "wal_rig.h"
 
-#include <files/record.h>
-#include <files/remains.h>
+#include "files/record.h"
+#include "files/remains.h"
 #include <tempdir.h>
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
-#include "roster.h"
+#include "shard/roster.h"
 
-#include <membership/members.h>
+#include <core/membership/members.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -8,8 +8,8 @@
 
 #include "process_rig.h"
 
-#include <files/install.h>
-#include <files/opening.h>
+#include "files/install.h"
+#include "files/opening.h"
 
 #include <retail_yaml.h>
 #include <tempdir.h>

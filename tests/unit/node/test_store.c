@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include <disk/disk.h>
+#include "lmdb/disk.h"
 #include <store/store.h>
 
 #include <base/rng.h>

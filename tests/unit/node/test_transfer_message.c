@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include <transfer/message.h>
+#include <core/transfer/message.h>
 
 #include <base/rng.h>
 

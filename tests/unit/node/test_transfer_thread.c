@@ -8,9 +8,9 @@
 
 #include "process_rig.h"
 
-#include <copies/copy_files.h>
-#include <copies/transfer_thread.h>
-#include <files/shard_folder.h>
+#include "files/shard_folder.h"
+#include "transfer/copy_files.h"
+#include "transfer/transfer_thread.h"
 
 #include <tempdir.h>
 

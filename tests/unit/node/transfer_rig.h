@@ -3,8 +3,8 @@
 #ifndef TESTS_TRANSFER_RIG_H
 #define TESTS_TRANSFER_RIG_H
 
-#include <transfer/fetch.h>
-#include <transfer/serve.h>
+#include <core/transfer/fetch.h>
+#include <core/transfer/serve.h>
 
 #include <base/rng.h>
 

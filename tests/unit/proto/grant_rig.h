@@ -5,7 +5,7 @@
 #include "retail_yaml.h"
 
 #include <cluster/config.h>
-#include <proto/trust.h>
+#include <net/trust.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

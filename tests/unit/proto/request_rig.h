@@ -4,9 +4,9 @@
 
 #include <base/rng.h>
 #include <cluster/placement.h>
+#include <proto/role.h>
 #include <proto/envelope.h>
 #include <proto/request.h>
-#include <proto/trust.h>
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* The gate with its callers, audit lines and redaction. */
 #include "gate.h"
-#include "grant_rig.h"
+#include "proto/grant_rig.h"
 
 static const struct router_client WHO = {.key = 3, .roles = ROLE_ALL};
 

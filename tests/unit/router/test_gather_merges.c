@@ -1,7 +1,7 @@
 /* Counts and listings over several shards while people merge between them, against the truth. The
  * gather core asks real machines and indexes; its questions and the steps of the merges are done in
  * a random order. */
-#include "machine_rig.h"
+#include "node/machine_rig.h"
 
 #include <base/rng.h>
 #include <count/gather.h>

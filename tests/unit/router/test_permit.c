@@ -1,4 +1,4 @@
-#include "grant_rig.h"
+#include "proto/grant_rig.h"
 
 #include <count/gather.h>
 #include <permit/permit.h>

@@ -1,6 +1,6 @@
 /* The router core with a thousand shards at one node, which answers reads and nothing else.
  * tests/sim runs it with real shards. */
-#include <route/router.h>
+#include <core/router.h>
 
 #include <base/hash.h>
 #include <cluster/map.h>

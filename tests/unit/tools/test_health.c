@@ -1,6 +1,6 @@
 /* Each way in which a cluster is not as it should be is found, and a healthy one has none. */
-#include "guard.h"
-#include "health.h"
+#include "admin/guard.h"
+#include "health/health.h"
 
 #include <base/hash.h>
 

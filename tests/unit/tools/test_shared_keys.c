@@ -1,4 +1,4 @@
-#include "shared_keys.h"
+#include "people/shared_keys.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

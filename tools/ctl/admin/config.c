@@ -1,7 +1,7 @@
 #include "commands.h"
 #include "session.h"
 
-#include <formats/emit.h>
+#include <base/emit.h>
 
 #include <stdio.h>
 

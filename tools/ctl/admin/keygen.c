@@ -2,7 +2,7 @@
 #include "commands.h"
 #include "session.h"
 
-#include <proto/trust.h>
+#include <net/trust.h>
 
 #include <errno.h>
 #include <fcntl.h>

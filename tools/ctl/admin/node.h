@@ -4,7 +4,7 @@
 
 #include "session.h"
 
-#include <formats/emit.h>
+#include <base/emit.h>
 
 /* --- node.c --- */
 /* Waits for a call that begins a task, prints the task, and obeys --wait. With --json the task goes

@@ -1,6 +1,6 @@
 /* rebalance: runs the cluster's planner on a copy of the map, shows the plan, then begins it. */
-#include "cluster_status.h"
 #include "commands.h"
+#include "health/cluster_status.h"
 #include "node.h"
 
 #include <cluster/placement.h>

@@ -4,7 +4,7 @@
 
 #include "cluster_status.h"
 
-#include <formats/emit.h>
+#include <base/emit.h>
 
 /* Each finding's name and automatic remedy. */
 #define FINDING_LIST(X)                                                                            \

@@ -1,7 +1,7 @@
 /* Health findings about the cluster map. */
 #include "health_internal.h"
 
-#include "node.h"
+#include "admin/node.h"
 
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
 /* status: routers, nodes, and each shard's replicas. */
+#include "admin/node.h"
+#include "cluster_status.h"
 #include "commands.h"
-#include "node.h"
 #include "session.h"
 #include "show.h"
-#include "cluster_status.h"
 
 #include <inttypes.h>
 #include <stdio.h>

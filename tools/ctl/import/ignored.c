@@ -1,8 +1,8 @@
 /* ignored: lists event fields that do not fit the schema. */
 #include "commands.h"
+#include "health/cluster_status.h"
 #include "session.h"
 #include "show.h"
-#include "cluster_status.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "rejects.h"
 #include "show.h"
 
-#include <formats/emit.h>
+#include <base/emit.h>
 
 #include <inttypes.h>
 #include <sys/stat.h>

@@ -1,6 +1,6 @@
 /* webhook: shows and restarts the gateways' webhooks. */
 #include "commands.h"
-#include "health.h"
+#include "health/health.h"
 #include "session.h"
 
 #include <base/hash.h>

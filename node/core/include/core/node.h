@@ -1,5 +1,5 @@
 /* A node as a core: events go in, effects come out (turn/mail.h). It has no clock, socket or
- * thread, and writes no file. node/host is its shell in production, tests/sim in the simulation.
+ * thread, and writes no file. node/shell is its shell in production, tests/sim in the simulation.
  *
  * Shard s belongs to loop s % n_loops. Loop 0 also has the front, which founds or joins the
  * cluster, sends hellos to the other nodes, keeps the map, and dispatches incoming messages to the
@@ -7,7 +7,7 @@
 #ifndef CORE_NODE_H
 #define CORE_NODE_H
 
-#include <turn/turn.h>
+#include <core/turn/turn.h>
 
 struct node;
 

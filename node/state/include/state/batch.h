@@ -8,8 +8,8 @@
 #include <base/arena.h>
 #include <base/clock.h>
 #include <proto/command.h>
-#include <proto/endpoint.h>
 #include <proto/envelope.h>
+#include <proto/frame.h>
 
 struct batch_request {
     struct peer peer;

@@ -9,7 +9,7 @@
 #include <base/clock.h>
 #include <cluster/config.h>
 #include <proto/budget.h>
-#include <proto/trust.h>
+#include <proto/role.h>
 
 #define ROUTER_NO_KEY UINT32_MAX /* of all clients on a plain net */
 
@@ -17,7 +17,7 @@
 struct router_client {
     uint64_t connection;
     uint32_t key;   /* the shell's number of its key */
-    unsigned roles; /* proto/trust.h */
+    unsigned roles; /* proto/role.h */
 };
 
 struct router_key_name {
@@ -41,7 +41,7 @@ struct router_ports {
     enum error_code (*open_link)(void *ctx, node_id node, const char *listen, struct error *err);
     void (*close_link)(void *ctx, node_id node);
 
-    /* The allowed keys and their limits, as in proto/security.h. */
+    /* The allowed keys and their limits, as in net/security.h. */
     struct budget (*budget_of)(void *ctx, const struct router_client *c);
     void (*note_excess)(void *ctx, const struct router_client *c, enum excess excess);
     /* The shell delivers no message of a paused key. */

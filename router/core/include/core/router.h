@@ -23,8 +23,8 @@
 #define ROUTE_ROUTER_H
 
 #include <base/logger.h>
-#include <route/figures.h>
-#include <route/ports.h>
+#include <core/figures.h>
+#include <core/ports.h>
 
 struct router;
 

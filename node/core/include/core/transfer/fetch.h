@@ -15,7 +15,7 @@
 #ifndef TRANSFER_FETCH_H
 #define TRANSFER_FETCH_H
 
-#include <transfer/message.h>
+#include <core/transfer/message.h>
 
 #include <base/clock.h>
 

@@ -9,7 +9,7 @@
 #ifndef TRANSFER_SERVE_H
 #define TRANSFER_SERVE_H
 
-#include <transfer/message.h>
+#include <core/transfer/message.h>
 
 #include <base/clock.h>
 

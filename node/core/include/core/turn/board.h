@@ -4,10 +4,10 @@
 #define TURN_BOARD_H
 
 #include <base/logger.h>
-#include <membership/members.h>
+#include <core/membership/members.h>
+#include <core/turn/mail.h>
+#include <core/turn/pace.h>
 #include <metrics/metrics.h>
-#include <turn/mail.h>
-#include <turn/pace.h>
 
 #include <pthread.h>
 #include <stdatomic.h>

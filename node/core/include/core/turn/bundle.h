@@ -7,7 +7,7 @@
 #ifndef TURN_BUNDLE_H
 #define TURN_BUNDLE_H
 
-#include <turn/mail.h>
+#include <core/turn/mail.h>
 
 enum bundle_type { BUNDLE_RAFT = 1, BUNDLE_BEAT };
 

@@ -7,8 +7,8 @@
 #define TURN_MAIL_H
 
 #include <cluster/map.h>
-#include <proto/endpoint.h>
 #include <proto/envelope.h>
+#include <proto/frame.h>
 #include <raft/replica.h>
 #include <state/state.h>
 

@@ -6,8 +6,8 @@
 #ifndef TURN_TURN_H
 #define TURN_TURN_H
 
-#include <turn/board.h>
-#include <turn/bundle.h>
+#include <core/turn/board.h>
+#include <core/turn/bundle.h>
 
 #define TURN_NEVER INT64_MAX
 

@@ -6,4 +6,6 @@ oneid_test(NAME test_metrics SOURCES test_metrics.c USES oneid_metrics)
 oneid_test(NAME test_http SOURCES test_http.c USES oneid_metrics THREADS)
 oneid_test(NAME test_restart SOURCES test_restart.c USES oneid_base Threads::Threads)
 oneid_test(NAME test_iso_time SOURCES test_iso_time.c USES oneid_base)
-oneid_test(NAME test_loop SOURCES test_loop.c USES oneid_gateway_loop)
+
+oneid_test(NAME test_trickle SOURCES test_trickle.c USES oneid_store)
+target_link_options(test_trickle PRIVATE LINKER:--wrap=sync_file_range)

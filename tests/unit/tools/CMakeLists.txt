@@ -1,3 +1,7 @@
+oneid_test(NAME test_ctl SOURCES test_ctl.c USES oneid_ctl)
+oneid_test(NAME test_health SOURCES test_health.c USES oneid_ctl)
+oneid_test(NAME test_shared_keys SOURCES test_shared_keys.c USES oneid_ctl)
+
 oneid_test(NAME test_gen SOURCES test_gen.c USES oneid_gen PkgConfig::JANSSON)
 oneid_test(NAME test_histogram SOURCES test_histogram.c USES oneid_load)
 oneid_test(NAME test_load SOURCES test_load.c USES oneid_load oneid_segment)
@@ -10,3 +14,13 @@ oneid_test(NAME test_result SOURCES test_result.c load_rig.c USES oneid_load)
 oneid_test(NAME test_page SOURCES test_page.c load_rig.c USES oneid_load PkgConfig::JANSSON)
 oneid_test(NAME test_processes SOURCES test_processes.c load_rig.c USES oneid_load)
 oneid_test(NAME test_workload SOURCES test_workload.c USES oneid_load)
+
+if(NOT ONEID_FUZZ AND NOT ONEID_COVERAGE)
+    add_test(NAME test_hardened COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_hardened.sh ${oneid_is_fortified}
+        $<TARGET_FILE:oneid-node> $<TARGET_FILE:oneid-router> $<TARGET_FILE:oneid-gateway> $<TARGET_FILE:oneidctl> $<TARGET_FILE:oneid-load>
+        $<TARGET_FILE:oneid>)
+    set_tests_properties(test_hardened PROPERTIES TIMEOUT 60 LABELS release)
+    add_test(NAME test_cluster_script COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_cluster_script.sh
+        ${CMAKE_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+    set_tests_properties(test_cluster_script PROPERTIES TIMEOUT 300 LABELS integration)
+endif()

@@ -1,22 +1,29 @@
+oneid_test(NAME test_saga_ingest SOURCES test_saga_ingest.c USES oneid_merge)
+oneid_test(NAME test_saga_read SOURCES test_saga_read.c USES oneid_merge)
+oneid_test(NAME test_saga_sweep SOURCES test_saga_sweep.c USES oneid_merge)
+
 oneid_test(NAME test_prepare SOURCES test_prepare.c USES oneid_prepare)
 oneid_test(NAME test_permit SOURCES test_permit.c USES oneid_permit oneid_count)
-oneid_test(NAME test_audit_file SOURCES test_audit_file.c USES oneid_serve Threads::Threads THREADS)
-target_include_directories(test_audit_file PRIVATE $<TARGET_PROPERTY:oneid_serve,SOURCE_DIR>)
+oneid_test(NAME test_audit_file SOURCES test_audit_file.c USES oneid_router_shell Threads::Threads THREADS)
+target_include_directories(test_audit_file PRIVATE $<TARGET_PROPERTY:oneid_router_shell,SOURCE_DIR>)
 target_link_options(test_audit_file PRIVATE LINKER:--wrap=fsync)
 oneid_test(NAME test_gather SOURCES test_gather.c USES oneid_count)
-oneid_test(NAME test_gather_merges SOURCES test_gather_merges.c machine_rig.c
+oneid_test(NAME test_gather_merges SOURCES test_gather_merges.c ../node/machine_rig.c
     USES oneid_count oneid_profiles)
 oneid_test(NAME test_gather_segments SOURCES test_gather_segments.c USES oneid_count)
 oneid_test(NAME test_status_poll SOURCES test_status_poll.c USES oneid_admin)
 oneid_test(NAME test_watch_batch SOURCES test_watch_batch.c USES oneid_watch)
 oneid_test(NAME test_map_request SOURCES test_map_request.c USES oneid_admin)
 foreach(module timers firsts gate idcache ignored known router shards)
-    oneid_test(NAME test_${module} SOURCES test_${module}.c USES oneid_route)
-    target_include_directories(test_${module} PRIVATE $<TARGET_PROPERTY:oneid_route,SOURCE_DIR>)
+    oneid_test(NAME test_${module} SOURCES test_${module}.c USES oneid_router_core)
+    target_include_directories(test_${module} PRIVATE $<TARGET_PROPERTY:oneid_router_core,SOURCE_DIR>)
+endforeach()
+foreach(test test_gate test_permit)
+    target_link_libraries(${test} PRIVATE oneid_net) # grant_rig.h parses allowed keys
 endforeach()
 
-# base/ and proto/ have clocks and sockets beside their pure parts, so the linker alone would allow them.
-add_test(NAME router_has_no_io COMMAND ${CMAKE_NM} --undefined-only $<TARGET_FILE:oneid_route>
+# base/ has clocks and files beside its pure parts, so the linker alone would allow them.
+add_test(NAME router_has_no_io COMMAND ${CMAKE_NM} --undefined-only $<TARGET_FILE:oneid_router_core>
     $<TARGET_FILE:oneid_merge> $<TARGET_FILE:oneid_count> $<TARGET_FILE:oneid_watch> $<TARGET_FILE:oneid_prepare>
     $<TARGET_FILE:oneid_permit> $<TARGET_FILE:oneid_admin>)
 set(io_symbols

@@ -9,12 +9,6 @@ oneid_test(NAME test_client_threads SOURCES test_client_threads.c ${client_rig} 
 target_link_options(test_client_misuse PRIVATE LINKER:--wrap=malloc,--wrap=link_recv,--wrap=clock_wall_ms)
 target_link_options(test_client_threads PRIVATE
     LINKER:--wrap=ppoll,--wrap=sem_wait,--wrap=eventfd_write,--wrap=endpoint_next_timeout_ms)
-oneid_test(NAME test_event_line SOURCES test_event_line.c USES oneid_formats)
-oneid_test(NAME test_sdk SOURCES test_sdk.c USES oneid_formats)
-oneid_test(NAME test_ctl SOURCES test_ctl.c USES oneid_ctl)
-oneid_test(NAME test_health SOURCES test_health.c USES oneid_ctl)
-oneid_test(NAME test_shared_keys SOURCES test_shared_keys.c USES oneid_ctl)
-oneid_test(NAME test_query SOURCES test_query.c USES oneid_formats)
 
 # Outsiders build against what is installed.
 set(outsider_flags)
@@ -25,11 +19,4 @@ if(NOT ONEID_FUZZ AND NOT ONEID_COVERAGE)
     add_test(NAME test_install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_install.sh
         ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER} ${outsider_flags})
     set_tests_properties(test_install PROPERTIES TIMEOUT 120)
-    add_test(NAME test_hardened COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_hardened.sh ${oneid_is_fortified}
-        $<TARGET_FILE:oneid-node> $<TARGET_FILE:oneid-router> $<TARGET_FILE:oneid-gateway> $<TARGET_FILE:oneidctl> $<TARGET_FILE:oneid-load>
-        $<TARGET_FILE:oneid>)
-    set_tests_properties(test_hardened PROPERTIES TIMEOUT 60 LABELS release)
-    add_test(NAME test_cluster_script COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_cluster_script.sh
-        ${CMAKE_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-    set_tests_properties(test_cluster_script PROPERTIES TIMEOUT 300 LABELS integration)
 endif()

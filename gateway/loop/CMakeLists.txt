@@ -1,1 +1,0 @@
-oneid_layer(gateway_loop HEADERS include/loop/loop.h SOURCES loop.c USES oneid_base)

@@ -1,1 +1,0 @@
-oneid_layer(membership HEADERS include/membership/meta.h include/membership/hello.h include/membership/members.h include/membership/clocks.h SOURCES members.c clocks.c hello.c meta.c USES oneid_base oneid_cluster oneid_wal)

@@ -1,0 +1,5 @@
+oneid_test(NAME test_event_line SOURCES test_event_line.c USES oneid_formats)
+oneid_test(NAME test_sdk SOURCES test_sdk.c USES oneid_formats)
+oneid_test(NAME test_query SOURCES test_query.c USES oneid_formats)
+
+oneid_test(NAME test_csv SOURCES test_csv.c USES oneid_formats)

@@ -1,0 +1,105 @@
+oneid_test(NAME test_memtable SOURCES test_memtable.c USES oneid_store)
+target_include_directories(test_memtable PRIVATE $<TARGET_PROPERTY:oneid_store,SOURCE_DIR>)
+oneid_test(NAME test_store SOURCES test_store.c USES oneid_store PkgConfig::LMDB THREADS)
+target_include_directories(test_store PRIVATE $<TARGET_PROPERTY:oneid_store,SOURCE_DIR>)
+oneid_test(NAME test_store_copy SOURCES test_store_copy.c USES oneid_store Threads::Threads THREADS)
+oneid_test(NAME test_store_view SOURCES test_store_view.c USES oneid_store Threads::Threads THREADS)
+oneid_test(NAME test_store_damage SOURCES test_store_damage.c USES oneid_store)
+oneid_test(NAME test_wal SOURCES test_wal.c wal_model.c USES oneid_wal THREADS)
+oneid_test(NAME test_wal_damage SOURCES test_wal_damage.c USES oneid_wal)
+target_include_directories(test_wal_damage PRIVATE $<TARGET_PROPERTY:oneid_wal,SOURCE_DIR>)
+oneid_test(NAME test_wal_crash SOURCES test_wal_crash.c wal_model.c USES oneid_wal)
+foreach(call pwrite fsync fdatasync posix_fallocate renameat unlinkat)
+    target_link_options(test_wal_crash PRIVATE LINKER:--wrap=${call})
+endforeach()
+oneid_test(NAME test_wal_forget SOURCES test_wal_forget.c USES oneid_wal)
+oneid_test(NAME test_store_random_damage SOURCES test_store_random_damage.c USES oneid_store Threads::Threads THREADS)
+oneid_test(NAME test_rewrite SOURCES test_rewrite.c USES oneid_store)
+
+oneid_test(NAME test_index SOURCES test_index.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
+oneid_test(NAME test_index_containers SOURCES test_index_containers.c USES oneid_segment_index)
+target_include_directories(test_index_containers PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_random SOURCES test_index_random.c index_model.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_random PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_save SOURCES test_index_save.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+oneid_test(NAME test_index_scrub SOURCES test_index_scrub.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+oneid_test(NAME test_index_threads SOURCES test_index_threads.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster Threads::Threads THREADS)
+oneid_test(NAME test_index_watch SOURCES test_index_watch.c index_model.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster Threads::Threads THREADS)
+target_include_directories(test_index_watch PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_journal SOURCES test_index_journal.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_journal PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_answers SOURCES test_index_answers.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+oneid_test(NAME test_recency SOURCES test_recency.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_recency PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_days SOURCES test_index_days.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+oneid_test(NAME test_index_bounds SOURCES test_index_bounds.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_bounds PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_listing SOURCES test_index_listing.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+
+foreach(subject apply bookmarks bounds check damage map memory merge overflow part random schema segments watches)
+    oneid_test(NAME test_machine_${subject} SOURCES test_machine_${subject}.c machine_rig.c
+        USES oneid_profiles)
+endforeach()
+set_property(TEST test_machine_map APPEND PROPERTY LABELS threads)
+add_dependencies(threaded_tests test_machine_map)
+oneid_test(NAME test_last_fields SOURCES test_last_fields.c machine_rig.c USES oneid_profiles oneid_prepare)
+oneid_test(NAME test_points SOURCES test_points.c machine_rig.c USES oneid_profiles oneid_prepare)
+
+oneid_test(NAME test_replica SOURCES test_replica.c USES oneid_raft)
+# These look inside the core: the guards' switches are not part of its contract.
+oneid_test(NAME test_replica_sim
+    SOURCES test_replica_sim.c replica_sim.c replica_sim_node.c replica_sim_check.c
+    USES oneid_fake_replica oneid_raft PkgConfig::RAFT)
+target_include_directories(test_replica_sim PRIVATE ${PROJECT_SOURCE_DIR}/node/raft)
+foreach(subject guard followers lost)
+    oneid_test(NAME test_replica_${subject} SOURCES test_replica_${subject}.c replica_rig.c
+        USES oneid_raft PkgConfig::RAFT)
+    target_include_directories(test_replica_${subject} PRIVATE ${PROJECT_SOURCE_DIR}/node/raft)
+endforeach()
+
+oneid_test(NAME test_batch SOURCES test_batch.c USES oneid_state)
+oneid_test(NAME test_pace SOURCES test_pace.c USES oneid_node_core)
+foreach(name roster lead)
+    oneid_test(NAME test_${name} SOURCES test_${name}.c USES oneid_node_core)
+    target_include_directories(test_${name} PRIVATE $<TARGET_PROPERTY:oneid_node_core,SOURCE_DIR>)
+endforeach()
+target_link_options(test_lead PRIVATE -Wl,--wrap=replica_get_status -Wl,--wrap=replica_members
+    -Wl,--wrap=replica_transfer)
+foreach(name node node_check node_scrub)
+    oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_node_core)
+endforeach()
+target_link_options(test_node_scrub PRIVATE -Wl,--wrap=machine_erasures -Wl,--wrap=store_has_readers)
+target_link_options(test_node PRIVATE -Wl,--wrap=index_publish -Wl,--wrap=store_active_bytes)
+target_include_directories(test_node PRIVATE ${PROJECT_SOURCE_DIR}/node/raft)
+target_link_libraries(test_node PRIVATE PkgConfig::RAFT)
+target_sources(test_node PRIVATE snapshot_message.c)
+
+oneid_test(NAME test_transfer_message SOURCES test_transfer_message.c USES oneid_node_core)
+oneid_test(NAME test_transfer SOURCES test_transfer.c transfer_rig.c USES oneid_node_core)
+oneid_test(NAME test_transfer_thread SOURCES test_transfer_thread.c process_rig.c
+    USES oneid_node_shell THREADS)
+oneid_test(NAME test_shard_install SOURCES test_shard_install.c process_rig.c USES oneid_node_shell THREADS)
+
+oneid_test(NAME test_query_pool SOURCES test_query_pool.c USES oneid_node_shell THREADS)
+target_include_directories(test_query_pool PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+oneid_test(NAME test_members SOURCES test_members.c USES oneid_node_core)
+oneid_test(NAME test_hello SOURCES test_hello.c USES oneid_node_core)
+oneid_test(NAME test_clocks SOURCES test_clocks.c USES oneid_node_core)
+oneid_test(NAME test_remains SOURCES test_remains.c process_rig.c USES oneid_node_shell THREADS)
+target_include_directories(test_remains PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+oneid_test(NAME test_workers SOURCES test_workers.c process_rig.c USES oneid_node_shell THREADS)
+target_include_directories(test_workers PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+target_link_options(test_workers PRIVATE -Wl,--wrap=state_jobs_checkpoint)
+foreach(test test_transfer_thread test_shard_install)
+    target_include_directories(${test} PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+endforeach()
