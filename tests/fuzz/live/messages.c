@@ -5,7 +5,7 @@
 #include <oneid.pb-c.h>
 #include <proto/command.h>
 #include <proto/request.h>
-#include <wire_random.h>
+#include "proto/wire_random.h"
 
 #include <base/clock.h>
 
