@@ -19,6 +19,12 @@ nodes:
 routers:
   - {id: 1, listen: "tcp://127.0.0.1:7001"}
 
+# Optional. libzmq carries the traffic between routers and nodes and among nodes. `builtin` selects
+# our own carrier, which is cheaper and unaudited. The wire is the same, so processes may differ.
+# transport: libzmq
+# Optional, and advised beyond loopback: the only addresses that nodes accept connections from.
+# cluster_network: ["10.0.0.0/24"]
+
 # HTTP for applications (docs/gateway.md); any number. Beyond this machine, give each one TLS:
 # listen: "https://0.0.0.0:443", tls: {certificate: FILE, key: FILE}
 gateways:

@@ -36,6 +36,8 @@ static const struct section {
     {{"events", false}, config_read_events, true},
     {{"own_message_ids", false}, config_read_own_message_ids, true},
     {{"levels", false}, config_read_levels, true},
+    {{"transport", false}, config_read_transport, false},
+    {{"cluster_network", false}, config_read_cluster_network, false},
     {{"mapping", false}, config_read_mapping, false},
     {{"webhooks", false}, config_read_webhooks, false},
     {{"limits", false}, config_read_limits, true}, /* only some limits: config_put_limits */

@@ -28,6 +28,8 @@ void config_read_replicas(struct config_node n, struct cluster_config *c);
 void config_read_security(struct config_node n, struct cluster_config *c);
 void config_read_nodes(struct config_node n, struct cluster_config *c);
 void config_read_routers(struct config_node n, struct cluster_config *c);
+void config_read_transport(struct config_node n, struct cluster_config *c);
+void config_read_cluster_network(struct config_node n, struct cluster_config *c);
 /* An IPv4 "address:port"; a bare port means loopback. "" if absent or invalid. */
 const char *config_read_metrics(struct config_node n);
 void config_read_gateways(struct config_node n, struct cluster_config *c);

@@ -13,11 +13,7 @@
 enum {
     READ_MIN = 16 << 10,
     READ_MAX = 256 << 10,
-    KEPT_MAX = 8 << 20, /* a larger buffer is freed as soon as it is empty */
-    /* A machine that vanished is noticed after at most 25 s of silence. */
-    KEEPALIVE_IDLE_S = 10,
-    KEEPALIVE_EVERY_S = 5,
-    KEEPALIVE_COUNT = 3
+    KEPT_MAX = 8 << 20 /* a larger buffer is freed as soon as it is empty */
 };
 
 /* --- queues --- */

@@ -3,14 +3,8 @@
 #ifndef PROTO_NET_CONNECTION_H
 #define PROTO_NET_CONNECTION_H
 
+#include "carrier.h"
 #include "zmtp/zmtp.h"
-#include "wait.h"
-
-enum {
-    HANDSHAKE_MS = 5000,
-    UNACKNOWLEDGED_MS = 15000, /* TCP gives up on bytes that the peer does not accept */
-    TRIM_MS = 2000             /* between calls of connection_trim */
-};
 
 struct byte_queue {
     struct buf buf;

@@ -1,23 +1,17 @@
 /* Links: one connection to a server, made again whenever it fails. */
 #include "address.h"
-#include "connection.h"
+#include "carrier.h"
 #include "keys/keyring.h"
 #include "net.h"
-#include "zmtp/z85.h"
-
-#include <proto/envelope.h>
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 enum {
     RETRY_MS = 50, /* between attempts; doubles with each failure */
     LOOKUP_POLL_MS = 2,
     LOOKUP_EVERY_MS = 1000,
-    RELOAD_EVERY_MS = 500,
-    STEPS_PER_CALL = 32
+    RELOAD_EVERY_MS = 500
 };
 
 struct policy {
@@ -31,20 +25,21 @@ static const struct policy QUEUED = {true, HANDSHAKE_MS, HANDSHAKE_MS, 1000, UNA
  * partition would stay useless for as long again. */
 static const struct policy UNQUEUED = {false, 500, 2000, 200, 2000};
 
-/* DOWN -> CONNECTING -> HANDSHAKING -> UP, and from each of them back to DOWN. */
-enum link_state { DOWN, CONNECTING, HANDSHAKING, UP };
+/* DOWN -> TRYING -> UP, and from each of them back to DOWN. */
+enum link_state { DOWN, TRYING, UP };
 
 struct link {
     struct source source;
     const struct policy *policy;
+    struct net *net;
     struct security *security; /* NULL: plain text */
     char *endpoint;
     struct address address;
     enum link_state state;
-    struct connection connection;
-    struct buf backlog; /* messages that wait for a connection, each after its length */
-    struct frame next;  /* received, but not taken yet */
-    msec_t due_ms;      /* the next attempt (DOWN), the next trim (UP), else the attempt's end */
+    struct channel *channel; /* NULL: DOWN */
+    struct buf backlog;      /* messages that wait for a connection, each after its length */
+    struct frame next;       /* received, but not taken yet */
+    msec_t due_ms; /* the next attempt (DOWN), the next trim (UP), else the attempt's end */
     msec_t tried_ms, retry_ms; /* the start of the last attempt, and the time to the next */
     msec_t next_lookup_ms, next_reload_ms;
     char key[KEY_SIZE];  /* the server's key in this attempt */
@@ -54,13 +49,20 @@ struct link {
     enum link_trouble trouble;
 };
 
+static void close_channel(struct link *l)
+{
+    if (l->channel)
+        l->channel->ops->close(l->channel);
+    l->channel = NULL;
+}
+
 static void disconnect(struct link *l)
 {
     if (l->state == UP) {
         l->endings++;
         l->source.has_news = true;
     }
-    connection_close(&l->connection);
+    close_channel(l);
     l->state = DOWN;
     l->due_ms = l->tried_ms + l->retry_ms;
     msec_t longest = l->policy->retry_max_ms;
@@ -115,22 +117,11 @@ static void disconnect_if_revoked(struct link *l)
 
 /* --- connecting --- */
 
-static void on_event(void *connection, uint32_t events)
-{
-    connection_note(connection, events);
-}
-
 static bool dial(struct link *l)
 {
-    const struct sockaddr_in *to = &l->address.ip;
-    int fd = connection_socket(l->policy->unacknowledged_ms);
-    if (fd < 0)
-        return false;
-    if (connect(fd, (const struct sockaddr *)to, sizeof *to) != 0 && errno != EINPROGRESS) {
-        (void)close(fd);
-        return false;
-    }
-    return connection_init(&l->connection, fd, &l->source, on_event, &l->connection);
+    struct dial d = {&l->source, l->address.ip, l->key, l->policy->unacknowledged_ms};
+    l->channel = l->net->carrier->dial(l->net, &d);
+    return l->channel != NULL;
 }
 
 /* An attempt uses the last known address while the name is looked up for the next one. */
@@ -145,34 +136,9 @@ static void start_attempt(struct link *l, msec_t now)
     if (!l->address.is_known) {
         l->due_ms = l->address.lookup ? now + LOOKUP_POLL_MS : l->next_lookup_ms;
     } else if (choose_key(l) && dial(l)) {
-        l->state = CONNECTING;
+        l->state = TRYING;
         l->due_ms = now + l->policy->connect_ms;
     } else {
-        disconnect(l);
-    }
-}
-
-static void start_handshake(struct link *l)
-{
-    uint8_t key[CURVE_KEY] = {0};
-    struct zmtp_options o = {.max_message = MESSAGE_SIZE_MAX, .server_key = key};
-    if (l->security) {
-        o.own = &l->security->own;
-        (void)z85_decode_key(bytes_of_str(l->key), key);
-    }
-    connection_begin(&l->connection, &o);
-    connection_flush(&l->connection);
-    l->state = HANDSHAKING;
-    l->due_ms = l->tried_ms + l->policy->handshake_ms;
-}
-
-static void drive_connect(struct link *l, msec_t now)
-{
-    const struct connection *c = &l->connection;
-    if (c->is_writable && !c->is_ending) {
-        start_handshake(l);
-    } else if (c->is_ending || now >= l->due_ms) {
-        l->trouble = LINK_NO_TROUBLE;
         disconnect(l);
     }
 }
@@ -185,34 +151,37 @@ static void come_up(struct link *l, msec_t now)
     l->retry_ms = RETRY_MS;
     l->due_ms = now + TRIM_MS;
     for (struct reader r = reader_of(buf_bytes(&l->backlog)); reader_left(&r) > 0;)
-        zmtp_send(&l->connection.zmtp, reader_bytes(&r), &l->connection.out.buf);
+        (void)l->channel->ops->send(l->channel, reader_bytes(&r));
     buf_free(&l->backlog);
 }
 
-static void fail_handshake(struct link *l, enum zmtp_event last)
+static void fail_handshake(struct link *l, bool is_refused)
 {
     if (l->security)
-        l->trouble = last == ZMTP_REFUSED ? LINK_KEY_REFUSED : LINK_NO_HANDSHAKE;
-    if (last == ZMTP_REFUSED)
+        l->trouble = is_refused ? LINK_KEY_REFUSED : LINK_NO_HANDSHAKE;
+    if (is_refused)
         buf_free(&l->backlog);
     else
         l->key_turn++;
     disconnect(l);
 }
 
-static void drive_handshake(struct link *l, msec_t now)
+static void drive_attempt(struct link *l, msec_t now)
 {
-    struct connection *c = &l->connection;
-    struct frame none = {0};
-    enum zmtp_event event = ZMTP_NEEDS_INPUT;
-    while (connection_has_input(c) && !connection_is_over(c) && c->zmtp.state != ZMTP_OPEN)
-        event = connection_step(c, &none);
-    if (c->zmtp.state == ZMTP_OPEN)
+    l->channel->ops->advance(l->channel);
+    enum channel_state state = l->channel->state;
+    if (state != CHANNEL_CONNECTING)
+        l->due_ms = l->tried_ms + l->policy->handshake_ms;
+    if (state == CHANNEL_OPEN) {
         come_up(l, now);
-    else if (now >= l->due_ms)
+    } else if (state == CHANNEL_ENDED || (state == CHANNEL_CONNECTING && now >= l->due_ms)) {
+        l->trouble = LINK_NO_TROUBLE;
+        disconnect(l);
+    } else if (now >= l->due_ms) {
         disconnect(l); /* says nothing about keys: the owner itself may have been idle */
-    else if (connection_is_over(c))
-        fail_handshake(l, event);
+    } else if (state == CHANNEL_REFUSED || state == CHANNEL_NO_HANDSHAKE) {
+        fail_handshake(l, state == CHANNEL_REFUSED);
+    }
 }
 
 /* --- traffic --- */
@@ -220,14 +189,11 @@ static void drive_handshake(struct link *l, msec_t now)
 /* Reads ahead by one message, so that a wait already notices the end of the connection. */
 static void read_next(struct link *l)
 {
-    struct connection *c = &l->connection;
-    for (int i = 0; i < STEPS_PER_CALL; i++) {
-        if (l->state != UP || l->next.full || !connection_has_input(c))
-            return;
-        (void)connection_step(c, &l->next);
-        if (connection_is_over(c))
-            disconnect(l);
-    }
+    if (l->state != UP || l->next.full)
+        return;
+    l->channel->ops->recv(l->channel, &l->next);
+    if (l->channel->state == CHANNEL_ENDED)
+        disconnect(l);
 }
 
 bool link_recv(struct link *l, struct frame *f)
@@ -241,7 +207,7 @@ bool link_send_bytes(struct link *l, struct bytes message)
 {
     disconnect_if_revoked(l);
     if (l->state == UP)
-        return connection_send(&l->connection, message);
+        return l->channel->ops->send(l->channel, message);
     if (!l->policy->queues || l->backlog.len >= SEND_QUEUE_BYTES)
         return false;
     buf_put_bytes(&l->backlog, message);
@@ -258,7 +224,8 @@ bool link_send(struct link *l, struct frame *f)
 
 void link_flush(struct link *l)
 {
-    connection_flush(&l->connection);
+    if (l->state == UP)
+        l->channel->ops->flush(l->channel);
 }
 
 /* --- the link as a source --- */
@@ -268,26 +235,30 @@ static void flush(void *link)
     link_flush(link);
 }
 
+static bool has_buffers(const struct channel *c)
+{
+    return c->ops->has_buffers && c->ops->has_buffers(c);
+}
+
 static msec_t due_ms(const void *link)
 {
     const struct link *l = link;
-    return l->state == UP && !connection_has_buffers(&l->connection) ? NEVER_MS : l->due_ms;
+    return l->state == UP && !has_buffers(l->channel) ? NEVER_MS : l->due_ms;
 }
 
 static void drive(void *link, msec_t now)
 {
     struct link *l = link;
     disconnect_if_revoked(l);
-    if (l->state == CONNECTING)
-        drive_connect(l, now);
-    if (l->state == HANDSHAKING)
-        drive_handshake(l, now);
+    if (l->state == TRYING)
+        drive_attempt(l, now);
     read_next(l);
     link_flush(l);
     if (l->state == DOWN && now >= l->due_ms)
         start_attempt(l, now);
     if (l->state == UP && now >= l->due_ms) {
-        connection_trim(&l->connection);
+        if (has_buffers(l->channel))
+            l->channel->ops->trim(l->channel);
         l->due_ms = now + TRIM_MS;
     }
 }
@@ -296,7 +267,7 @@ static bool is_ready(void *link, bool will_sleep)
 {
     const struct link *l = link;
     (void)will_sleep;
-    return l->next.full || (l->state == UP && connection_has_input(&l->connection));
+    return l->next.full || (l->state == UP && l->channel->ops->has_input(l->channel));
 }
 
 static const struct source_ops OPS = {flush, due_ms, drive, is_ready};
@@ -321,7 +292,7 @@ static enum error_code open_link(struct net *n, const char *endpoint, const stru
     struct link *l = malloc(sizeof *l);
     if (!l)
         return error_set(err, ERR_NOMEM, "link to %s", endpoint);
-    *l = (struct link){.policy = policy, .security = n->security, .retry_ms = RETRY_MS};
+    *l = (struct link){.policy = policy, .net = n, .security = n->security, .retry_ms = RETRY_MS};
     enum error_code rc = init(l, endpoint, err);
     if (rc == ERR_OK)
         *out = l;
@@ -343,7 +314,7 @@ enum error_code link_open_unqueued(struct net *n, const char *endpoint, struct l
 
 void link_reset(struct link *l)
 {
-    connection_close(&l->connection);
+    close_channel(l);
     buf_free(&l->backlog);
     frame_close(&l->next);
     l->state = DOWN;

@@ -1,22 +1,20 @@
-/* Servers: a listening socket and its connections.
+/* The servers of our own carrier: a listening socket and its connections.
  *
  * A connection is a stranger until its handshake has succeeded. endpoint_wait drives strangers,
  * within fixed budgets. After that the connection has an id, and only server_recv reads from it.
  * At a bounded server it also has an account, and is parked while that forbids reading. */
 #include "account.h"
-#include "address.h"
 #include "connection.h"
 #include "keys/keyring.h"
 #include "net.h"
 #include "tarpit.h"
 
 #include <base/alloc.h>
-#include <proto/envelope.h>
 
 #include <arpa/inet.h>
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
@@ -24,8 +22,6 @@
 #include <unistd.h>
 
 enum {
-    BACKLOG = 1024,
-    LINGER_MS = 200,
     ACCEPT_PAUSE_MS = 50, /* after the process has run out of descriptors or memory */
     PARKED_MS = 10,       /* between two looks at parked connections */
     READER_SOCKET_BYTES = 128 << 10,
@@ -38,7 +34,7 @@ enum {
 
 struct client {
     struct connection connection;
-    struct server *server;
+    struct listener *listener;
     uint64_t id;      /* 0: a stranger */
     uint32_t key;     /* its number (keyring.h) */
     bool was_revoked; /* at the last sweep */
@@ -56,14 +52,10 @@ struct ending {
     uint32_t key;
 };
 
-struct server {
-    struct source source;
-    struct net *net;
-    struct watcher listener;
+struct listener {
+    struct server server;
+    struct watcher socket;
     msec_t accept_ms, trim_ms, unpark_ms; /* when each is due */
-    size_t max_message;
-    unsigned required; /* role */
-    char endpoint[sizeof "tcp://:65535" + INET_ADDRSTRLEN];
 
     struct ring strangers; /* oldest first */
     size_t n_strangers;
@@ -80,15 +72,13 @@ struct server {
     uint64_t turn_bytes, turn_idle_steps;  /* spent in this turn */
     struct ending closed[TURN_IDLE_STEPS]; /* a circular buffer */
     uint64_t n_closed, n_closed_taken;
-    struct sender sender; /* of the last message */
-    uint64_t dropped;
 };
 
 /* --- accounts --- */
 
 static void note_excess(const struct client *c, enum excess excess)
 {
-    security_note_excess(c->server->net, c->key, excess);
+    security_note_excess(c->listener->server.net, c->key, excess);
 }
 
 static void book(struct client *c)
@@ -101,25 +91,25 @@ static void book(struct client *c)
                  (struct holding){connection_unread(k), unsent, k->in.buf.cap + k->out.buf.cap});
 }
 
-static struct account *account_for(struct server *s, struct client *c)
+static struct account *account_for(struct listener *s, struct client *c)
 {
     if (c->key == SENDER_NO_KEY)
         return &c->own;
     if (!s->accounts[c->key]) {
         s->accounts[c->key] = zalloc_or_abort(sizeof(struct account));
-        s->accounts[c->key]->budget = security_budget(s->net, c->key);
+        s->accounts[c->key]->budget = security_budget(s->server.net, c->key);
     }
     return s->accounts[c->key];
 }
 
-static void renew_budget(struct server *s, struct client *c)
+static void renew_budget(struct listener *s, struct client *c)
 {
-    c->account->budget = security_budget(s->net, c->key);
+    c->account->budget = security_budget(s->server.net, c->key);
     size_t max = account_max_message(c->account);
-    c->connection.zmtp.max_message = max < s->max_message ? max : s->max_message;
+    c->connection.zmtp.max_message = max < s->server.max_message ? max : s->server.max_message;
 }
 
-static bool has_room(const struct server *s, const struct client *c, const struct account *a)
+static bool has_room(const struct listener *s, const struct client *c, const struct account *a)
 {
     size_t siblings = 0;
     for (size_t i = 0; s->n_clients >= SERVER_ADDRESS_CONNECTIONS_MAX && i < s->n_clients; i++)
@@ -128,7 +118,7 @@ static bool has_room(const struct server *s, const struct client *c, const struc
            (a->connections == 0 || a->connections < a->budget.connections);
 }
 
-static void join_account(struct server *s, struct client *c)
+static void join_account(struct listener *s, struct client *c)
 {
     c->account = account_for(s, c);
     c->account->connections++;
@@ -137,7 +127,7 @@ static void join_account(struct server *s, struct client *c)
         connection_bound_socket(&c->connection, READER_SOCKET_BYTES);
 }
 
-static void leave_account(struct server *s, struct client *c)
+static void leave_account(struct listener *s, struct client *c)
 {
     account_charge_waste(c->account, c->held.input + c->held.unsent, s->now);
     account_book(c->account, &c->held, (struct holding){0});
@@ -145,7 +135,7 @@ static void leave_account(struct server *s, struct client *c)
     c->account->connections--;
 }
 
-static bool may_read(const struct server *s, struct client *c)
+static bool may_read(const struct listener *s, struct client *c)
 {
     return !c->account || account_may_read(c->account, c->id, &c->held, s->now);
 }
@@ -154,7 +144,7 @@ static bool may_read(const struct server *s, struct client *c)
 
 static void schedule(struct client *c)
 {
-    struct server *s = c->server;
+    struct listener *s = c->listener;
     if (c->account)
         book(c);
     if (connection_has_input(&c->connection))
@@ -172,7 +162,7 @@ static void on_client_event(void *client, uint32_t events)
 
 static void free_client(struct client *c)
 {
-    struct security *security = c->server->net->security;
+    struct security *security = c->listener->server.net->security;
     if (security)
         (void)atomic_fetch_add_explicit(&security->counters.ended, 1, memory_order_relaxed);
     ring_remove(&c->in_input);
@@ -183,7 +173,7 @@ static void free_client(struct client *c)
 }
 
 /* The index of the first client with at least this id. */
-static size_t index_of(const struct server *s, uint64_t id)
+static size_t index_of(const struct listener *s, uint64_t id)
 {
     size_t low = 0, high = s->n_clients;
     while (low < high) {
@@ -196,13 +186,13 @@ static size_t index_of(const struct server *s, uint64_t id)
     return low;
 }
 
-static struct client *find_client(const struct server *s, uint64_t id)
+static struct client *find_client(const struct listener *s, uint64_t id)
 {
     size_t i = index_of(s, id);
     return i < s->n_clients && s->clients[i]->id == id ? s->clients[i] : NULL;
 }
 
-static bool add_client(struct server *s, struct client *c)
+static bool add_client(struct listener *s, struct client *c)
 {
     if (s->n_clients == s->cap_clients) {
         size_t cap = s->cap_clients ? 2 * s->cap_clients : 16;
@@ -212,14 +202,14 @@ static bool add_client(struct server *s, struct client *c)
         s->clients = more;
         s->cap_clients = cap;
     }
-    c->id = atomic_fetch_add(&s->net->last_peer, 1) + 1;
+    c->id = atomic_fetch_add(&s->server.net->last_peer, 1) + 1;
     s->clients[s->n_clients++] = c;
     if (s->is_bounded)
         join_account(s, c);
     return true;
 }
 
-static void end_client(struct server *s, struct client *c)
+static void end_client(struct listener *s, struct client *c)
 {
     size_t i = index_of(s, c->id);
     s->n_clients--;
@@ -232,19 +222,20 @@ static void end_client(struct server *s, struct client *c)
     free_client(c);
 }
 
-bool server_take_closed(struct server *s, struct peer *closed)
+static bool take_closed(struct server *server, struct peer *closed)
 {
+    struct listener *s = (struct listener *)server;
     if (s->n_closed_taken == s->n_closed)
         return false;
     struct ending ending = s->closed[s->n_closed_taken++ % TURN_IDLE_STEPS];
     closed->id = ending.id;
-    s->sender.key = ending.key;
+    s->server.sender.key = ending.key;
     return true;
 }
 
 /* --- strangers --- */
 
-static void join_strangers(struct server *s, struct client *c)
+static void join_strangers(struct listener *s, struct client *c)
 {
     for (struct client *o = ring_next(&s->strangers); o; o = ring_next(&o->in_strangers)) {
         bool is_sibling = o->address.s_addr == c->address.s_addr;
@@ -255,7 +246,7 @@ static void join_strangers(struct server *s, struct client *c)
     s->n_strangers++;
 }
 
-static void leave_strangers(struct server *s, struct client *c)
+static void leave_strangers(struct listener *s, struct client *c)
 {
     ring_remove(&c->in_strangers);
     s->n_strangers--;
@@ -263,17 +254,17 @@ static void leave_strangers(struct server *s, struct client *c)
         o->siblings -= o->address.s_addr == c->address.s_addr;
 }
 
-static void end_stranger(struct server *s, struct client *c, const char *why)
+static void end_stranger(struct listener *s, struct client *c, const char *why)
 {
-    if (s->net->security)
-        security_note(s->net->security, REFUSED_HANDSHAKE, "", "", why);
+    if (s->server.net->security)
+        security_note(s->server.net->security, REFUSED_HANDSHAKE, "", "", why);
     tarpit_note_failure(&s->tarpit, c->address.s_addr, s->now);
     leave_strangers(s, c);
     free_client(c);
 }
 
 /* Ends the oldest handshake of the address that has the most. */
-static void evict_stranger(struct server *s)
+static void evict_stranger(struct listener *s)
 {
     struct client *victim = ring_next(&s->strangers);
     for (struct client *o = victim; o; o = ring_next(&o->in_strangers)) {
@@ -293,16 +284,17 @@ static bool is_reserved(int fd)
 }
 
 /* Takes the socket. */
-static void add_stranger(struct server *s, int fd, struct in_addr address, msec_t now)
+static void add_stranger(struct listener *s, int fd, struct in_addr address, msec_t now)
 {
-    struct client *c = is_reserved(fd) ? NULL : malloc(sizeof *c);
+    bool is_welcome = !is_reserved(fd) && (s->is_bounded || net_accepts(s->server.net, address));
+    struct client *c = is_welcome ? malloc(sizeof *c) : NULL;
     if (!c) {
         (void)close(fd);
         return;
     }
     *c = (struct client){
-        .server = s, .key = SENDER_NO_KEY, .address = address, .deadline_ms = now + HANDSHAKE_MS};
-    if (!connection_init(&c->connection, fd, &s->source, on_client_event, c)) {
+        .listener = s, .key = SENDER_NO_KEY, .address = address, .deadline_ms = now + HANDSHAKE_MS};
+    if (!connection_init(&c->connection, fd, &s->server.source, on_client_event, c)) {
         free(c);
         return;
     }
@@ -312,8 +304,8 @@ static void add_stranger(struct server *s, int fd, struct in_addr address, msec_
     ring_init(&c->in_output, c);
     ring_init(&c->in_parked, c);
     struct zmtp_options o = {.is_server = true,
-                             .max_message = s->max_message,
-                             .own = s->net->security ? &s->net->security->own : NULL};
+                             .max_message = s->server.max_message,
+                             .own = s->server.net->security ? &s->server.net->security->own : NULL};
     connection_begin(&c->connection, &o);
     schedule(c);
     join_strangers(s, c);
@@ -323,19 +315,19 @@ static void add_stranger(struct server *s, int fd, struct in_addr address, msec_
 
 static void on_listener_event(void *server, uint32_t events)
 {
-    struct server *s = server;
+    struct listener *s = server;
     (void)events;
     if (s->accept_ms == NEVER_MS)
         s->accept_ms = 0;
 }
 
-static void accept_some(struct server *s, msec_t now)
+static void accept_some(struct listener *s, msec_t now)
 {
     for (int i = 0; i < TURN_ACCEPTS && now >= s->accept_ms; i++) {
         struct sockaddr_in from = {0};
         socklen_t size = sizeof from;
         int fd =
-            accept4(s->listener.fd, (struct sockaddr *)&from, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+            accept4(s->socket.fd, (struct sockaddr *)&from, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0)
             add_stranger(s, fd, from.sin_addr, now);
         else if (errno == EAGAIN)
@@ -345,17 +337,18 @@ static void accept_some(struct server *s, msec_t now)
     }
 }
 
-static void check_key(struct server *s, struct client *c)
+static void check_key(struct listener *s, struct client *c)
 {
     char address[INET_ADDRSTRLEN] = "";
     struct zmtp *z = &c->connection.zmtp;
     (void)inet_ntop(AF_INET, &c->address, address, sizeof address);
-    if (!security_admit(s->net->security, z->curve.peer, s->required, address, &c->key))
+    if (!security_admit(s->server.net->security, z->curve.peer, s->server.required, address,
+                        &c->key))
         zmtp_judge(z, false, &c->connection.out.buf);
 }
 
 /* The stranger is authenticated. A key that connects too often waits here, also for a refusal. */
-static void let_in(struct server *s, struct client *c)
+static void let_in(struct listener *s, struct client *c)
 {
     struct account *a = s->is_bounded ? account_for(s, c) : NULL;
     if (a && !c->connection.is_ending && !account_pay_connect(a, s->now)) {
@@ -376,7 +369,7 @@ static void let_in(struct server *s, struct client *c)
     }
 }
 
-static void step_stranger(struct server *s, struct client *c)
+static void step_stranger(struct listener *s, struct client *c)
 {
     const struct zmtp *z = &c->connection.zmtp;
     struct frame none = {0};
@@ -396,7 +389,7 @@ static void step_stranger(struct server *s, struct client *c)
     }
 }
 
-static void drive_strangers(struct server *s, msec_t now)
+static void drive_strangers(struct listener *s, msec_t now)
 {
     struct client *c;
     for (int i = 0; i < TURN_HANDSHAKE_STEPS && (c = ring_pop(&s->stranger_input)); i++)
@@ -407,7 +400,7 @@ static void drive_strangers(struct server *s, msec_t now)
 
 /* --- parking --- */
 
-static void unpark(struct server *s)
+static void unpark(struct listener *s)
 {
     for (struct client *c = ring_next(&s->parked), *next; c; c = next) {
         next = ring_next(&c->in_parked);
@@ -421,22 +414,18 @@ static void unpark(struct server *s)
     s->unpark_ms = s->now + PARKED_MS;
 }
 
-static struct account *find_account(const struct server *s, uint32_t key, const struct peer *peer)
+static struct account *find_account(const struct listener *s, uint32_t key, const struct peer *peer)
 {
+    assert(s->is_bounded);
     if (key != SENDER_NO_KEY)
         return s->accounts[key];
     struct client *c = find_client(s, peer->id);
     return c ? c->account : NULL;
 }
 
-void server_bound(struct server *s)
+void server_pause(struct server *server, uint32_t key, const struct peer *peer, bool is_paused)
 {
-    s->is_bounded = true;
-    s->accounts = zalloc_or_abort(KEYS_MAX * sizeof(struct account *));
-}
-
-void server_pause(struct server *s, uint32_t key, const struct peer *peer, bool is_paused)
-{
+    struct listener *s = (struct listener *)server;
     struct account *a = find_account(s, key, peer);
     if (a)
         a->is_paused = is_paused;
@@ -444,35 +433,28 @@ void server_pause(struct server *s, uint32_t key, const struct peer *peer, bool 
         s->unpark_ms = 0;
 }
 
-bool server_is_congested(const struct server *s, uint32_t key, const struct peer *peer)
+bool server_is_congested(const struct server *server, uint32_t key, const struct peer *peer)
 {
-    const struct account *a = find_account(s, key, peer);
+    const struct account *a = find_account((const struct listener *)server, key, peer);
     return a && account_is_congested(a);
 }
 
 /* --- sending --- */
 
-bool server_send_bytes(struct server *s, const struct peer *to, struct bytes message)
+static bool send_message(struct server *server, const struct peer *to, struct bytes message)
 {
+    struct listener *s = (struct listener *)server;
     struct client *c = find_client(s, to->id);
     if (!c || (c->account && !account_may_send(c->account)) ||
-        !connection_send(&c->connection, message)) {
-        s->dropped++;
+        !connection_send(&c->connection, message))
         return false;
-    }
     schedule(c);
     return true;
 }
 
-bool server_send(struct server *s, const struct peer *to, struct frame *f)
+static void flush(void *server)
 {
-    bool is_queued = server_send_bytes(s, to, frame_bytes(f));
-    frame_close(f);
-    return is_queued;
-}
-
-void server_flush(struct server *s)
-{
+    struct listener *s = server;
     for (struct client *c; (c = ring_pop(&s->output));) {
         connection_flush(&c->connection);
         schedule(c); /* a failed write becomes input */
@@ -483,39 +465,8 @@ void server_flush(struct server *s)
 
 /* --- receiving --- */
 
-static void deny(struct client *c, struct bytes request, const char *text)
-{
-    struct envelope asked = {.request_id = 0};
-    struct buf out = {0};
-    (void)envelope_decode(request, &asked, NULL);
-    struct envelope e = {.type = MESSAGE_ERROR, .request_id = asked.request_id};
-    size_t head = envelope_begin(&out);
-    wire_error_encode(ERR_DENIED, text, &out);
-    envelope_finish(&out, head, &e);
-    (void)connection_send(&c->connection, buf_bytes(&out));
-    buf_free(&out);
-    c->server->dropped++;
-}
-
-/* The list of keys may have changed since the handshake. */
-static bool admit(struct server *s, struct client *c, struct bytes message)
-{
-    struct security *security = s->net->security;
-    if (!security)
-        return true;
-    if (!security_identify(security, c->key, &s->sender)) {
-        deny(c, message, "the key is not allowed any more");
-        return false;
-    }
-    if ((s->sender.roles & s->required) == s->required)
-        return true;
-    security_note_role(security, &s->sender, s->required);
-    deny(c, message, "the key's role does not allow this");
-    return false;
-}
-
 /* `bytes`: the size of the frame, if the step has finished one. */
-static void charge_step(struct server *s, struct client *c, enum zmtp_event event, bool is_useful,
+static void charge_step(struct listener *s, struct client *c, enum zmtp_event event, bool is_useful,
                         size_t bytes)
 {
     if (event == ZMTP_NEEDS_INPUT)
@@ -531,15 +482,16 @@ static void charge_step(struct server *s, struct client *c, enum zmtp_event even
 }
 
 /* True: `f` holds a message for the owner. */
-static bool step_client(struct server *s, struct client *c, struct frame *f)
+static bool step_client(struct listener *s, struct client *c, struct frame *f)
 {
     struct connection *k = &c->connection;
     uint64_t before = k->bytes_read;
     enum zmtp_event event = connection_step(k, f);
     size_t read = (size_t)(k->bytes_read - before);
-    bool has_message = event == ZMTP_MESSAGE && admit(s, c, frame_bytes(f));
+    bool has_message = event == ZMTP_MESSAGE &&
+                       server_admit(&s->server, &(struct peer){c->id}, c->key, frame_bytes(f));
     s->turn_bytes += read;
-    s->dropped += event == ZMTP_VIOLATION;
+    s->server.dropped += event == ZMTP_VIOLATION;
     if (c->account)
         charge_step(s, c, event, has_message, c->held.input + read - connection_unread(k));
     if (connection_is_over(k))
@@ -549,7 +501,7 @@ static bool step_client(struct server *s, struct client *c, struct frame *f)
     return has_message;
 }
 
-static void park(struct server *s, struct client *c)
+static void park(struct listener *s, struct client *c)
 {
     if (c->connection.is_ending)
         end_client(s, c);
@@ -557,8 +509,9 @@ static void park(struct server *s, struct client *c)
         ring_append(&s->parked, &c->in_parked);
 }
 
-bool server_recv(struct server *s, struct peer *from, struct frame *f)
+static bool receive(struct server *server, struct peer *from, struct frame *f)
 {
+    struct listener *s = (struct listener *)server;
     while (s->turn_bytes < TURN_BYTES && s->turn_idle_steps < TURN_IDLE_STEPS) {
         struct client *c = ring_pop(&s->input);
         if (!c)
@@ -576,38 +529,11 @@ bool server_recv(struct server *s, struct peer *from, struct frame *f)
     return false;
 }
 
-void server_require(struct server *s, unsigned role)
-{
-    s->required = role;
-}
-
-struct sender server_sender(const struct server *s)
-{
-    return s->sender;
-}
-
-bool server_heard_node(const struct server *s, unsigned node)
-{
-    struct security *security = s->net->security;
-    if (!security)
-        return true;
-    unsigned named = security_node_of(security, &s->sender);
-    bool heard = named != 0 && (node == 0 || node == named);
-    if (!heard)
-        security_note_role(security, &s->sender, ROLE_NODE);
-    return heard;
-}
-
 /* --- the server as a source --- */
-
-static void flush(void *server)
-{
-    server_flush(server);
-}
 
 static msec_t due_ms(const void *server)
 {
-    const struct server *s = server;
+    const struct listener *s = server;
     const struct client *oldest = ring_next(&s->strangers);
     msec_t due = ring_next(&s->stranger_input) ? 0 : s->accept_ms;
     if (oldest && oldest->deadline_ms < due)
@@ -619,9 +545,10 @@ static msec_t due_ms(const void *server)
 
 /* Waits for one more sweep, so that an active client first gets ERR_DENIED. The hang-up is an
  * event, after which server_recv ends the connection as usual. */
-static void hang_up_if_revoked(struct server *s, struct client *c)
+static void hang_up_if_revoked(struct listener *s, struct client *c)
 {
-    bool is_revoked = !security_allows(s->net, &(struct sender){.key = c->key}, s->required);
+    bool is_revoked =
+        !security_allows(s->server.net, &(struct sender){.key = c->key}, s->server.required);
     if (is_revoked && c->was_revoked)
         (void)shutdown(c->connection.watcher.fd, SHUT_RDWR);
     c->was_revoked = is_revoked;
@@ -629,14 +556,14 @@ static void hang_up_if_revoked(struct server *s, struct client *c)
 
 static void drive(void *server, msec_t now)
 {
-    struct server *s = server;
+    struct listener *s = server;
     s->turn_bytes = s->turn_idle_steps = 0;
     s->now = now;
     if (now >= s->unpark_ms)
         unpark(s);
     drive_strangers(s, now);
     accept_some(s, now);
-    server_flush(s);
+    flush(s);
     if (now < s->trim_ms)
         return;
     for (size_t i = 0; i < s->n_clients; i++) {
@@ -653,7 +580,7 @@ static void drive(void *server, msec_t now)
 
 static bool is_ready(void *server, bool will_sleep)
 {
-    const struct server *s = server;
+    const struct listener *s = server;
     (void)will_sleep;
     return ring_next(&s->input) != NULL;
 }
@@ -663,59 +590,17 @@ static const struct source_ops OPS = {flush, due_ms, drive, is_ready};
 /* --- opening and closing --- */
 
 /* False: see errno. */
-static bool listen_at(struct server *s, struct sockaddr_in at)
+static bool listen_at(struct listener *s, struct sockaddr_in at)
 {
-    char host[INET_ADDRSTRLEN] = "";
     socklen_t size = sizeof at;
     int fd = connection_socket(UNACKNOWLEDGED_MS);
-    s->listener =
+    s->socket =
         (struct watcher){.fd = fd, .events = EPOLLIN, .on_event = on_listener_event, .ctx = s};
     if (fd < 0 || bind(fd, (struct sockaddr *)&at, size) != 0 || listen(fd, BACKLOG) != 0 ||
         getsockname(fd, (struct sockaddr *)&at, &size) != 0)
         return false;
-    (void)inet_ntop(AF_INET, &at.sin_addr, host, sizeof host);
-    (void)snprintf(s->endpoint, sizeof s->endpoint, "tcp://%s:%u", host, ntohs(at.sin_port));
-    return source_init(&s->source, &OPS) && watcher_start(&s->listener, &s->source);
-}
-
-static struct server *server_new(struct net *n, size_t max_message)
-{
-    struct server *s = calloc(1, sizeof *s);
-    if (!s)
-        return NULL;
-    s->net = n;
-    s->max_message = max_message;
-    s->accept_ms = NEVER_MS;
-    s->sender = (struct sender){n->security ? 0 : ROLE_ALL, SENDER_NO_KEY};
-    ring_init(&s->strangers, NULL);
-    ring_init(&s->stranger_input, NULL);
-    ring_init(&s->input, NULL);
-    ring_init(&s->output, NULL);
-    ring_init(&s->parked, NULL);
-    return s;
-}
-
-enum error_code server_open(struct net *n, const char *endpoint, int64_t max_message,
-                            struct server **out, struct error *err)
-{
-    struct address at;
-    *out = NULL;
-    if (n->security && !n->security->serves)
-        return error_set(err, ERR_IO, "cannot listen at %s: no list of allowed keys", endpoint);
-    if (!address_init(&at, endpoint) || !address_resolve(&at))
-        return error_set(err, ERR_IO,
-                         "cannot listen at %s: expected tcp://HOST:PORT with a known host",
-                         endpoint);
-    struct server *s = server_new(n, (size_t)max_message);
-    if (!s)
-        return error_set(err, ERR_NOMEM, "server at %s", endpoint);
-    if (!listen_at(s, at.ip)) {
-        enum error_code rc = error_set_sys(err, ERR_IO, errno, "cannot listen at %s", endpoint);
-        server_close(s);
-        return rc;
-    }
-    *out = s;
-    return ERR_OK;
+    endpoint_format(&at, s->server.endpoint);
+    return source_init(&s->server.source, &OPS) && watcher_start(&s->socket, &s->server.source);
 }
 
 static void linger(struct connection *c, msec_t end_ms)
@@ -730,14 +615,13 @@ static void linger(struct connection *c, msec_t end_ms)
     }
 }
 
-void server_close(struct server *s)
+static void close_listener(struct server *server)
 {
-    if (!s)
-        return;
-    watcher_stop(&s->listener);
-    if (s->listener.fd >= 0)
-        (void)close(s->listener.fd);
-    server_flush(s);
+    struct listener *s = (struct listener *)server;
+    watcher_stop(&s->socket);
+    if (s->socket.fd >= 0)
+        (void)close(s->socket.fd);
+    flush(s);
     msec_t end_ms = clock_mono_ms() + LINGER_MS;
     for (size_t i = 0; i < s->n_clients; i++) {
         linger(&s->clients[i]->connection, end_ms);
@@ -745,7 +629,7 @@ void server_close(struct server *s)
     }
     for (struct client *c; (c = ring_pop(&s->strangers));)
         free_client(c);
-    source_close(&s->source);
+    source_close(&s->server.source);
     for (size_t i = 0; s->accounts && i < KEYS_MAX; i++)
         free(s->accounts[i]);
     free(s->accounts);
@@ -753,12 +637,35 @@ void server_close(struct server *s)
     free(s);
 }
 
-uint64_t server_dropped(const struct server *s)
+static const struct server_ops SERVER_OPS = {receive, take_closed, send_message, close_listener};
+
+struct server *listener_open(struct net *n, const struct sockaddr_in *at, size_t max_message)
 {
-    return s->dropped;
+    struct listener *s = calloc(1, sizeof *s);
+    if (!s)
+        return NULL;
+    server_init(&s->server, &SERVER_OPS, n, max_message);
+    s->accept_ms = NEVER_MS;
+    ring_init(&s->strangers, NULL);
+    ring_init(&s->stranger_input, NULL);
+    ring_init(&s->input, NULL);
+    ring_init(&s->output, NULL);
+    ring_init(&s->parked, NULL);
+    if (listen_at(s, *at))
+        return &s->server;
+    int sys = errno;
+    close_listener(&s->server);
+    errno = sys;
+    return NULL;
 }
 
-const char *server_endpoint(const struct server *s)
+struct server *listener_open_bounded(struct net *n, const struct sockaddr_in *at,
+                                     size_t max_message)
 {
-    return s->endpoint;
+    struct listener *s = (struct listener *)listener_open(n, at, max_message);
+    if (!s)
+        return NULL;
+    s->is_bounded = true;
+    s->accounts = zalloc_or_abort(KEYS_MAX * sizeof(struct account *));
+    return &s->server;
 }

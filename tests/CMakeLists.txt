@@ -1,9 +1,5 @@
 # Benchmarks and fault runs need no cmocka, and run where only tools/quickstart has installed packages.
 pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
-# The reference for our ZMTP. No program but a test links it.
-if(CMOCKA_FOUND)
-    pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq)
-endif()
 
 # The compiler does not know that cmocka's assertions do not return. Linked behind the warnings.
 add_library(oneid_test_relaxed INTERFACE)

@@ -1,11 +1,13 @@
 #include <shell/host.h>
 
 #include "exporter.h"
-#include "loop.h"
-
 #include "files/node_folder.h"
 #include "files/remains.h"
+#include "loop.h"
+
+#include <cluster/listen.h>
 #include <metrics/http.h>
+#include <net/libzmq.h>
 #include <net/security.h>
 
 #include <signal.h>
@@ -55,12 +57,26 @@ static uint16_t count_loops(const struct cluster_config *c, const struct cluster
     return (uint16_t)(n < 1 ? 1 : n > most ? most : n);
 }
 
+static void warn_if_exposed(const struct process *p, const char *listen)
+{
+    const struct cluster_config *c = p->config;
+    if (c->transport == TRANSPORT_LIBZMQ && c->n_subnets == 0 && !listen_is_loopback(listen))
+        log_event(p->log, LOG_LEVEL_WARN, "port_exposed",
+                  "text=\"any host that reaches %s can make this node hold memory without a key: "
+                  "list the subnets of the nodes and routers as cluster_network in %s\"",
+                  listen, c->path);
+}
+
 static enum error_code open_network(struct host *h, const char *listen, struct error *err)
 {
     struct process *p = &h->process;
     char name[16];
     (void)snprintf(name, sizeof name, "node-%u", p->node);
     enum error_code rc = net_secure_process(p->net, p->config, name, p->log, err);
+    if (rc == ERR_OK && p->config->transport == TRANSPORT_LIBZMQ)
+        rc = net_use_libzmq(p->net, err);
+    net_accept_only(p->net, p->config->subnets, p->config->n_subnets);
+    warn_if_exposed(p, listen);
     return rc == ERR_OK ? sockets_open(p, listen, &h->sockets, err) : rc;
 }
 

@@ -6,6 +6,7 @@
 #include "files/node_folder.h"
 #include "files/remains.h"
 #include "threads/thread.h"
+
 #include <core/membership/meta.h>
 
 #include <poll.h>

@@ -7,6 +7,7 @@
 #include "workers.h"
 
 #include "threads/thread.h"
+
 #include <core/node.h>
 
 #include <semaphore.h>

@@ -6,6 +6,7 @@
 #include "state_jobs.h"
 
 #include "threads/thread.h"
+
 #include <base/trickle.h>
 
 #include <assert.h>

@@ -3,6 +3,7 @@
 #include "memtable.h"
 
 #include "lmdb/rewrite.h"
+
 #include <base/hash.h>
 #include <base/restart.h>
 

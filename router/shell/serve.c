@@ -5,6 +5,7 @@
 
 #include <base/hash.h>
 #include <core/router.h>
+#include <net/libzmq.h>
 #include <net/security.h>
 
 #include <assert.h>
@@ -256,10 +257,10 @@ static enum error_code open_sockets(struct serve *s, const char *listen, struct 
     enum error_code rc = net_open(&s->net, err);
     if (rc == ERR_OK)
         rc = net_secure_process(s->net, s->config, name, log, err);
+    if (rc == ERR_OK && s->config->transport == TRANSPORT_LIBZMQ)
+        rc = net_use_libzmq(s->net, err);
     if (rc == ERR_OK)
-        rc = server_open(s->net, listen, CLIENT_MESSAGE_MAX, &s->server, err);
-    if (rc == ERR_OK)
-        server_bound(s->server);
+        rc = server_open_bounded(s->net, listen, CLIENT_MESSAGE_MAX, &s->server, err);
     if (rc == ERR_OK)
         rc = inbox_open(s->net, "stop", &s->stop_inbox, err);
     if (rc == ERR_OK)

@@ -1,5 +1,5 @@
 # The fuzzer for running clusters (see run_live): a malicious peer with valid keys.
-if(ZMQ_FOUND AND NOT ONEID_FUZZ)
+if(CMOCKA_FOUND AND NOT ONEID_FUZZ)
     add_executable(oneid-fuzz-hostile live/hostile.c live/messages.c live/spoil.c live/forge.c
                    ${PROJECT_SOURCE_DIR}/tests/unit/proto/wire_random.c ${PROJECT_SOURCE_DIR}/tests/unit/net/libzmq_tsan.c)
     target_include_directories(oneid-fuzz-hostile PRIVATE ${PROJECT_SOURCE_DIR}/tests/unit ${PROJECT_SOURCE_DIR}/node/raft)
@@ -8,7 +8,7 @@ if(ZMQ_FOUND AND NOT ONEID_FUZZ)
 endif()
 
 # A short run in every preset; by hand: run_live --minutes 5
-if(ZMQ_FOUND AND NOT ONEID_FUZZ)
+if(CMOCKA_FOUND AND NOT ONEID_FUZZ)
     find_package(Python3 REQUIRED COMPONENTS Interpreter)
     add_test(NAME test_live_judge COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/live/test_judge.py)
     set_tests_properties(test_live_judge PROPERTIES TIMEOUT 60 LABELS fuzz ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")

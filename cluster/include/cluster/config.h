@@ -7,6 +7,7 @@
 #include <cluster/mapping.h>
 #include <cluster/schema.h>
 #include <cluster/slot.h>
+#include <cluster/subnet.h>
 #include <cluster/webhooks.h>
 
 enum {
@@ -14,6 +15,7 @@ enum {
     CLUSTER_SHARDS_MAX = 1024,
     CLUSTER_LOOPS_MAX = 16,
     CLUSTER_ROUTERS_MAX = 256,
+    CLUSTER_SUBNETS_MAX = 512,
     CLUSTER_REPLICAS_MAX = 7
 };
 
@@ -36,6 +38,9 @@ struct cluster_security {
     const char *allowed; /* file of the public keys that are trusted, and what they may do */
 };
 
+/* The carrier between routers and nodes and among nodes. */
+enum cluster_transport { TRANSPORT_LIBZMQ, TRANSPORT_BUILTIN };
+
 struct cluster_config {
     const char *path; /* where it was read from */
     const char *name; /* `cluster:` */
@@ -46,6 +51,9 @@ struct cluster_config {
     size_t n_nodes;
     struct cluster_router *routers;
     size_t n_routers;
+    enum cluster_transport transport;
+    struct subnet *subnets; /* `cluster_network:` the addresses that nodes accept */
+    size_t n_subnets;       /* 0: any */
     struct cluster_gateway *gateways;
     size_t n_gateways;
     struct cluster_source *sources;

@@ -1,8 +1,9 @@
 /* Servers (ZeroMQ ROUTER), links (DEALER), and mailboxes between the threads of one process.
  *
- * All I/O runs on the owner's thread. A turn is: endpoint_wait, receive, send. Sending only appends
- * to a buffer, and receiving only reads sockets that endpoint_wait found readable, so nothing
- * connects or arrives unless the owner calls endpoint_wait (a timeout of 0 is enough).
+ * A turn is: endpoint_wait, receive, send. Sending only queues, and receiving only reads what
+ * endpoint_wait found, so nothing connects or arrives unless the owner calls endpoint_wait (a
+ * timeout of 0 is enough). Our own carrier does all I/O on the owner's thread; net/libzmq.h lists
+ * what differs with libzmq.
  *
  * A forked child may only close the servers and links that it inherits; they do no I/O there.
  * Closing a link there frees only memory: the child may have reused the descriptors' numbers.
@@ -11,6 +12,7 @@
 #ifndef PROTO_ENDPOINT_H
 #define PROTO_ENDPOINT_H
 
+#include <cluster/subnet.h>
 #include <proto/frame.h>
 
 /* The keys and the mailboxes of a process. */
@@ -18,6 +20,9 @@ struct net;
 enum error_code net_open(struct net **out, struct error *err);
 /* Close its servers, links and mailboxes first. */
 void net_close(struct net *n);
+/* Unbounded servers accept connections from these subnets only; none: from any address. Keeps the
+ * list. Call it before the first server. */
+void net_accept_only(struct net *n, const struct subnet *subnets, size_t n_subnets);
 
 /* A connection accepts no further message while this many bytes wait to be written. */
 enum { SEND_QUEUE_BYTES = 64 << 20 };
@@ -39,14 +44,15 @@ struct server;
  * that sends more is disconnected. */
 enum error_code server_open(struct net *n, const char *endpoint, int64_t max_message,
                             struct server **out, struct error *err);
+/* The same, for clients: holds each key to its budget (budget.h); on a plain net, each connection.
+ * Always uses our own carrier. */
+enum error_code server_open_bounded(struct net *n, const char *endpoint, int64_t max_message,
+                                    struct server **out, struct error *err);
 /* Waits up to 200 ms for pending bytes to leave. */
 void server_close(struct server *s);
 /* The handshake refuses keys without this role (trust.h). A connected key that loses the role gets
  * ERR_DENIED for each message, and loses its connection after 2 to 4 s. */
 void server_require(struct server *s, unsigned role);
-/* Holds each key to its budget (budget.h); on a plain net, each connection. Call it before the
- * first endpoint_wait. */
-void server_bound(struct server *s);
 /* These two apply to all connections of `key` at a bounded server; on a plain net, to `peer`.
  * A paused key is not read, and its connections that hang up lose their unread messages. */
 void server_pause(struct server *s, uint32_t key, const struct peer *peer, bool is_paused);

@@ -1,6 +1,7 @@
 #include "watch_thread.h"
 
 #include "threads/thread.h"
+
 #include <base/clock.h>
 #include <proto/watch.h>
 #include <segment_index/watch.h>

@@ -4,6 +4,7 @@
 #define COPIES_COPY_FILES_H
 
 #include "threads/process.h"
+
 #include <core/transfer/serve.h>
 
 enum { TRANSFER_PATH_MAX = 800 };

@@ -6,6 +6,7 @@
 #include "transfer_job.h"
 
 #include "files/shard_folder.h"
+
 #include <core/transfer/fetch.h>
 
 struct receiving {

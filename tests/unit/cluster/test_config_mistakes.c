@@ -54,6 +54,32 @@ static void test_config_refuses_mistakes_in_single_values(void **state)
     EXPECT_MISTAKES(M);
 }
 
+static void test_config_refuses_mistakes_in_the_network(void **state)
+{
+    (void)state;
+#define NO_SUBNET(text)                                                                            \
+    {                                                                                              \
+        "cluster_network: [" text "]\n",                                                           \
+            "t.yml:15:19: expected an IPv4 subnet such as \"10.0.0.0/24\", found '" text "'"       \
+    }
+    static const struct mistake M[] = {
+        {"transport: tcp\n", "t.yml:15:12: expected one of libzmq, builtin; found 'tcp'"},
+        {"cluster_network: []\n",
+         "t.yml:15:18: expected 1 to 512 entries, one for each subnet; found 0"},
+        {"cluster_network: 127.0.0.0/8\n",
+         "t.yml:15:18: expected a list, one item for each subnet; found '127.0.0.0/8'"},
+        NO_SUBNET("127.0.0.0/33"),
+        NO_SUBNET("127.0.0.0/"),
+        NO_SUBNET("127.0.0/8"),
+        NO_SUBNET("127.0.0.0/8x"),
+        NO_SUBNET("node-1.retail.example"),
+        {"cluster_network: [10.0.0.0/8]\n", "t.yml:15:18: expected the subnets of all nodes and "
+                                            "routers, but none holds node 1 (127.0.0.1)"},
+    };
+    EXPECT_MISTAKES(M);
+    cluster_config_close(parse_sound(file_with("cluster_network: [10.1.2.3, 0.0.0.0/0]\n")));
+}
+
 static void test_config_refuses_mistakes_in_nodes_and_routers(void **state)
 {
     (void)state;
@@ -456,6 +482,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_config_refuses_mistakes_in_single_values),
+        cmocka_unit_test(test_config_refuses_mistakes_in_the_network),
         cmocka_unit_test(test_config_refuses_mistakes_in_nodes_and_routers),
         cmocka_unit_test(test_config_plain_text_is_for_loopback_only),
         cmocka_unit_test(test_config_refuses_mistakes_in_identities),

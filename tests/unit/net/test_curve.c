@@ -1,4 +1,5 @@
 /* CURVE at the endpoints: peers are accepted or refused, and refusals are noticed. */
+#include "carrier_rig.h"
 #include "wire_proxy.h"
 
 #include <net/security.h>
@@ -19,6 +20,8 @@
 
 enum { PATIENCE_MS = 30000, TURN_MS = 10, MESSAGE_MAX = 100000 };
 enum { SERVER, SERVER_NEW, READER, WRITER, STRANGER, KEYS };
+
+static bool server_uses_libzmq, link_uses_libzmq;
 
 struct fixture {
     char *dir;
@@ -67,7 +70,7 @@ static void open_server(struct fixture *f, int key, const char *endpoint)
 {
     struct error err = {0};
     struct security_options o = {.own = &f->keys[key], .allowed = f->allowed, .serves = true};
-    assert_int_equal(net_open(&f->net, NULL), ERR_OK);
+    f->net = open_net(server_uses_libzmq);
     if (net_secure(f->net, &o, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     if (server_open(f->net, endpoint, MESSAGE_MAX, &f->server, &err) != ERR_OK)
@@ -96,7 +99,7 @@ static struct caller open_caller(const struct fixture *f, int key, int port,
     (void)snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%d", port);
     struct known_server server = {.endpoint = endpoint, .keys = server_keys};
     struct security_options o = {.own = &f->keys[key], .servers = &server, .n_servers = 1};
-    assert_int_equal(net_open(&c.net, NULL), ERR_OK);
+    c.net = open_net(link_uses_libzmq);
     if (server_keys && net_secure(c.net, &o, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     if (link_open(c.net, endpoint, &c.link, &err) != ERR_OK)
@@ -238,7 +241,7 @@ static void test_curve_plain_text_is_not_heard(void **state)
 static void test_curve_a_plain_server_hears_nothing(void **state)
 {
     struct fixture *f = *state, plain = *f;
-    assert_int_equal(net_open(&plain.net, NULL), ERR_OK);
+    plain.net = open_net(server_uses_libzmq);
     assert_int_equal(server_open(plain.net, "tcp://127.0.0.1:*", MESSAGE_MAX, &plain.server, NULL),
                      ERR_OK);
     plain.port = atoi(strrchr(server_endpoint(plain.server), ':') + 1);
@@ -442,7 +445,7 @@ static void test_curve_a_node_that_came_later_is_known_by_its_name(void **state)
     struct caller c = {NULL, NULL};
     struct error err = {0};
     struct security_options o = {.own = &f->keys[READER], .allowed = f->allowed};
-    assert_int_equal(net_open(&c.net, NULL), ERR_OK);
+    c.net = open_net(link_uses_libzmq);
     assert_int_equal(net_know_node(c.net, f->endpoint, 1, &err), ERR_OK); /* plain: nothing */
     assert_int_equal(net_secure(c.net, &o, &err), ERR_OK);
     assert_int_equal(net_know_node(c.net, f->endpoint, 2, &err), ERR_OK); /* it has no key */
@@ -475,7 +478,7 @@ static struct caller connect_and_revoke_server(struct fixture *f)
     struct security_options o = {.own = &f->keys[READER], .allowed = own.allowed};
     (void)snprintf(own.allowed, sizeof own.allowed, "%s/trusted", f->dir);
     ALLOW(&own, READER);
-    assert_int_equal(net_open(&c.net, NULL), ERR_OK);
+    c.net = open_net(link_uses_libzmq);
     assert_int_equal(net_secure(c.net, &o, NULL), ERR_OK);
     assert_int_equal(net_know_node(c.net, f->endpoint, 1, NULL), ERR_OK);
     assert_int_equal(link_open(c.net, f->endpoint, &c.link, NULL), ERR_OK);
@@ -594,13 +597,19 @@ static void test_curve_bytes_said_again_are_not_heard(void **state)
 
 /* --- limits --- */
 
+static void bound_server(struct fixture *f)
+{
+    server_close(f->server);
+    assert_int_equal(server_open_bounded(f->net, f->endpoint, MESSAGE_MAX, &f->server, NULL), 0);
+}
+
 static void test_curve_a_key_has_a_bounded_number_of_connections(void **state)
 {
     struct fixture *f = *state;
     uint32_t n = budget_of(ROLE_READER, (struct key_limits){0}).connections;
     struct caller *all = calloc(n + 1, sizeof *all);
     assert_non_null(all);
-    server_bound(f->server);
+    bound_server(f);
     for (uint32_t i = 0; i <= n; i++) {
         struct frame none = {0};
         all[i] = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
@@ -623,7 +632,7 @@ static void test_curve_a_paused_key_is_not_read(void **state)
     struct fixture *f = *state;
     struct caller ann = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
     struct caller shop = open_caller(f, WRITER, f->port, f->keys[SERVER].public_key);
-    server_bound(f->server);
+    bound_server(f);
     exchange(f, &ann, "hello");
     uint32_t key = server_sender(f->server).key;
     server_pause(f->server, key, &(struct peer){0}, true);
@@ -637,8 +646,17 @@ static void test_curve_a_paused_key_is_not_read(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
 #define CURVE_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+    const struct CMUnitTest builtin[] = {
+        CURVE_TEST(test_curve_a_damaged_list_changes_nothing),
+        CURVE_TEST(test_curve_a_list_is_needed_to_begin),
+        CURVE_TEST(test_curve_a_silent_revoked_key_loses_its_connection),
+        CURVE_TEST(test_curve_an_unreadable_list_is_read_again),
+        CURVE_TEST(test_curve_a_forked_child_does_not_reuse_a_nonce),
+        CURVE_TEST(test_curve_a_key_has_a_bounded_number_of_connections),
+        CURVE_TEST(test_curve_a_paused_key_is_not_read),
+    };
+    const struct CMUnitTest all[] = {
         CURVE_TEST(test_curve_an_allowed_key_is_heard_and_known),
         CURVE_TEST(test_curve_an_unknown_key_is_refused_until_it_is_listed),
         CURVE_TEST(test_curve_plain_text_is_not_heard),
@@ -647,20 +665,22 @@ int main(void)
         CURVE_TEST(test_curve_a_role_that_is_missing_is_told_so),
         CURVE_TEST(test_curve_the_handshake_checks_the_role),
         CURVE_TEST(test_curve_a_revoked_key_is_refused_although_connected),
-        CURVE_TEST(test_curve_a_damaged_list_changes_nothing),
-        CURVE_TEST(test_curve_a_list_is_needed_to_begin),
         CURVE_TEST(test_curve_a_server_changes_its_key),
         CURVE_TEST(test_curve_a_lost_server_is_noticed),
         CURVE_TEST(test_curve_a_refused_link_is_not_lost),
         CURVE_TEST(test_curve_a_node_that_came_later_is_known_by_its_name),
-        CURVE_TEST(test_curve_a_silent_revoked_key_loses_its_connection),
         CURVE_TEST(test_curve_a_client_leaves_a_revoked_server),
-        CURVE_TEST(test_curve_an_unreadable_list_is_read_again),
-        CURVE_TEST(test_curve_a_forked_child_does_not_reuse_a_nonce),
         CURVE_TEST(test_curve_changed_bytes_are_never_heard),
         CURVE_TEST(test_curve_bytes_said_again_are_not_heard),
-        CURVE_TEST(test_curve_a_key_has_a_bounded_number_of_connections),
-        CURVE_TEST(test_curve_a_paused_key_is_not_read),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    static const char *const PAIRS[] = {"builtin to builtin", "builtin to libzmq",
+                                        "libzmq to builtin", "libzmq to libzmq"};
+    int failed = cmocka_run_group_tests(builtin, NULL, NULL);
+    for (int i = 0; i < 4; i++) {
+        link_uses_libzmq = i & 2;
+        server_uses_libzmq = i & 1;
+        print_message("%s\n", PAIRS[i]);
+        failed += cmocka_run_group_tests_name(PAIRS[i], all, NULL, NULL);
+    }
+    return failed;
 }

@@ -1,4 +1,5 @@
-#include <net/endpoint.h>
+#include "carrier_rig.h"
+
 #include <proto/envelope.h>
 
 #include <arpa/inet.h>
@@ -20,6 +21,8 @@
 #include <cmocka.h>
 
 enum { PATIENCE_MS = 20000, SMALL = 1000 };
+
+static bool uses_libzmq;
 
 /* The linker routes three system calls through these counters. */
 static struct calls {
@@ -70,7 +73,7 @@ struct fixture {
 static int setup(void **state)
 {
     struct fixture *f = calloc(1, sizeof *f);
-    assert_int_equal(net_open(&f->net, NULL), ERR_OK);
+    f->net = open_net(uses_libzmq);
     assert_int_equal(server_open(f->net, "tcp://127.0.0.1:*", SMALL, &f->server, NULL), ERR_OK);
     f->link = connect_link(f->net, f->server);
     *state = f;
@@ -306,12 +309,13 @@ static struct peer await_closed(struct server *s)
 
 static void test_endpoint_sender_of_too_much_is_cut_off(void **state)
 {
-    static const uint8_t big[SMALL + 1];
+    static const uint8_t big[2 * SMALL];
+    size_t size = uses_libzmq ? sizeof big : SMALL + 1; /* libzmq leaves room for CURVE */
     struct fixture *f = *state;
     struct peer peer = peer_of_link(f->server, f->link);
-    assert_true(link_send_bytes(f->link, bytes_of(big, sizeof big)));
+    assert_true(link_send_bytes(f->link, bytes_of(big, size)));
     assert_int_equal(await_closed(f->server).id, peer.id);
-    assert_int_equal(server_dropped(f->server), 1);
+    assert_int_equal(server_dropped(f->server), !uses_libzmq);
 }
 
 static void test_endpoint_answer_to_a_gone_peer_reaches_nobody(void **state)
@@ -322,6 +326,8 @@ static void test_endpoint_answer_to_a_gone_peer_reaches_nobody(void **state)
     (void)peer_of_link(f->server, f->link);
     send_text(f->link, "bye");
     link_flush(f->link);
+    if (uses_libzmq) /* it may not have written yet */
+        assert_int_equal(endpoint_wait(&(struct waitable){.server = f->server}, 1, PATIENCE_MS), 1);
     link_reset(f->link); /* the message and the end arrive with one event */
     assert_true(server_await(f->server, &gone, &got));
     assert_int_equal(await_closed(f->server).id, gone.id);
@@ -406,7 +412,8 @@ static void test_endpoint_an_address_has_a_bounded_number_of_connections(void **
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
     if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){DESCRIPTORS, usual.rlim_max}) != 0)
         skip();
-    server_bound(f->server);
+    server_close(f->server);
+    assert_int_equal(server_open_bounded(f->net, "tcp://127.0.0.1:*", SMALL, &f->server, NULL), 0);
     for (int i = 0; i <= N; i++) {
         struct frame heard = {0};
         fds[i] = dial_and_speak(f->server, i < N ? 3 : 2);
@@ -492,6 +499,39 @@ static void test_endpoint_links_outlive_their_server(void **state)
     await_state(unqueued, true);
     assert_int_equal(link_endings(unqueued), 1);
     link_close(unqueued);
+}
+
+static void test_endpoint_last_answers_of_a_closing_server_arrive(void **state)
+{
+    enum { N = 20 };
+    struct fixture *f = *state;
+    struct frame got = {0};
+    struct peer peer = peer_of_link(f->server, f->link);
+    for (int i = 0; i < N; i++)
+        assert_true(server_send_bytes(f->server, &peer, bytes_of_str("last")));
+    server_close(f->server);
+    f->server = NULL;
+    for (int i = 0; i < N; i++)
+        assert_true(link_await(f->link, &got));
+    frame_close(&got);
+    await_state(f->link, false);
+}
+
+static void test_endpoint_send_queues_are_bounded_in_bytes(void **state)
+{
+    static uint8_t large[1 << 20];
+    struct fixture *f = *state;
+    struct frame got = {0};
+    struct peer peer = peer_of_link(f->server, f->link);
+    for (int round = 0; round < 2; round++) {
+        size_t n = 0;
+        while (server_send_bytes(f->server, &peer, bytes_of(large, sizeof large)))
+            assert_true(++n <= SEND_QUEUE_BYTES / sizeof large);
+        assert_int_equal(n, SEND_QUEUE_BYTES / sizeof large);
+        while (n-- > 0)
+            assert_true(link_await(f->link, &got));
+    }
+    frame_close(&got);
 }
 
 static void test_endpoint_forked_child_closes_without_harm(void **state)
@@ -663,6 +703,7 @@ static void test_wait_ends_on_a_signal(void **state)
     struct sigaction sa = {.sa_handler = on_alarm}, before;
     assert_int_equal(sigaction(SIGALRM, &sa, &before), 0);
     struct waitable w = {.link = f->link, .ready = true};
+    rung = 0;
     (void)alarm(1);
     while (!rung)
         assert_int_equal(endpoint_wait(&w, 1, -1), 0);
@@ -672,35 +713,39 @@ static void test_wait_ends_on_a_signal(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_endpoint_request_and_answer),
-        cmocka_unit_test(test_endpoint_turn_costs_one_write_one_wait_one_read),
-        cmocka_unit_test(test_endpoint_wait_shows_what_was_left),
-        cmocka_unit_test(test_endpoint_server_alternates_between_connections),
-        cmocka_unit_test(test_endpoint_server_that_does_not_read_still_replies),
-        cmocka_unit_test(test_endpoint_port_in_use),
-        cmocka_unit_test(test_endpoint_malformed_names),
-        cmocka_unit_test(test_endpoint_link_finds_a_host_by_name),
-        cmocka_unit_test(test_endpoint_sender_of_too_much_is_cut_off),
-        cmocka_unit_test(test_endpoint_answer_to_a_gone_peer_reaches_nobody),
-        cmocka_unit_test(test_endpoint_garbage_and_silence_end_a_connection),
-        cmocka_unit_test(test_endpoint_busiest_address_loses_its_oldest_handshake),
-        cmocka_unit_test(test_endpoint_an_address_has_a_bounded_number_of_connections),
-        cmocka_unit_test(test_endpoint_server_pauses_without_descriptors),
-        cmocka_unit_test(test_endpoint_server_leaves_descriptors_for_files),
-        cmocka_unit_test(test_endpoint_full_queue_keeps_the_frame),
-        cmocka_unit_test(test_endpoint_links_outlive_their_server),
-        cmocka_unit_test(test_endpoint_forked_child_closes_without_harm),
-        cmocka_unit_test(test_frame_takes_a_buffer_with_slack),
-        cmocka_unit_test(test_frame_of_nothing),
-        cmocka_unit_test(test_inbox_from_many_threads),
-        cmocka_unit_test(test_inbox_closed_leaves_the_message),
-        cmocka_unit_test(test_wait_says_which),
-        cmocka_unit_test(test_wait_ends_on_a_signal),
+#define ENDPOINT_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+    const struct CMUnitTest builtin[] = {
+        ENDPOINT_TEST(test_endpoint_turn_costs_one_write_one_wait_one_read),
+        ENDPOINT_TEST(test_endpoint_server_alternates_between_connections),
+        ENDPOINT_TEST(test_endpoint_server_that_does_not_read_still_replies),
+        ENDPOINT_TEST(test_endpoint_busiest_address_loses_its_oldest_handshake),
+        ENDPOINT_TEST(test_endpoint_an_address_has_a_bounded_number_of_connections),
+        ENDPOINT_TEST(test_endpoint_server_pauses_without_descriptors),
+        ENDPOINT_TEST(test_endpoint_server_leaves_descriptors_for_files),
+        ENDPOINT_TEST(test_endpoint_forked_child_closes_without_harm),
+        ENDPOINT_TEST(test_frame_takes_a_buffer_with_slack),
+        ENDPOINT_TEST(test_frame_of_nothing),
+        ENDPOINT_TEST(test_inbox_from_many_threads),
+        ENDPOINT_TEST(test_inbox_closed_leaves_the_message),
     };
-    for (size_t i = 0; i < sizeof tests / sizeof tests[0]; i++) {
-        tests[i].setup_func = setup;
-        tests[i].teardown_func = teardown;
-    }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest both[] = {
+        ENDPOINT_TEST(test_endpoint_request_and_answer),
+        ENDPOINT_TEST(test_endpoint_wait_shows_what_was_left),
+        ENDPOINT_TEST(test_endpoint_port_in_use),
+        ENDPOINT_TEST(test_endpoint_malformed_names),
+        ENDPOINT_TEST(test_endpoint_link_finds_a_host_by_name),
+        ENDPOINT_TEST(test_endpoint_sender_of_too_much_is_cut_off),
+        ENDPOINT_TEST(test_endpoint_answer_to_a_gone_peer_reaches_nobody),
+        ENDPOINT_TEST(test_endpoint_garbage_and_silence_end_a_connection),
+        ENDPOINT_TEST(test_endpoint_full_queue_keeps_the_frame),
+        ENDPOINT_TEST(test_endpoint_links_outlive_their_server),
+        ENDPOINT_TEST(test_wait_says_which),
+        ENDPOINT_TEST(test_wait_ends_on_a_signal),
+        ENDPOINT_TEST(test_endpoint_last_answers_of_a_closing_server_arrive),
+        ENDPOINT_TEST(test_endpoint_send_queues_are_bounded_in_bytes),
+    };
+    int failed = cmocka_run_group_tests(builtin, NULL, NULL);
+    failed += cmocka_run_group_tests_name("both: builtin", both, NULL, NULL);
+    uses_libzmq = true;
+    return failed + cmocka_run_group_tests_name("both: libzmq", both, NULL, NULL);
 }

@@ -1,0 +1,156 @@
+/* Servers: the part that is the same for both carriers. */
+#include "address.h"
+#include "carrier.h"
+#include "keys/keyring.h"
+#include "net.h"
+
+#include <proto/envelope.h>
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdio.h>
+
+void endpoint_format(const struct sockaddr_in *at, char out[ENDPOINT_SIZE])
+{
+    char host[INET_ADDRSTRLEN] = "";
+    (void)inet_ntop(AF_INET, &at->sin_addr, host, sizeof host);
+    (void)snprintf(out, ENDPOINT_SIZE, "tcp://%s:%u", host, ntohs(at->sin_port));
+}
+
+/* --- opening and closing --- */
+
+void server_init(struct server *s, const struct server_ops *ops, struct net *n, size_t max_message)
+{
+    *s = (struct server){.ops = ops,
+                         .net = n,
+                         .max_message = max_message,
+                         .sender = {n->security ? 0 : ROLE_ALL, SENDER_NO_KEY}};
+}
+
+static enum error_code open_server(struct net *n, listen_cb listen_at, const char *endpoint,
+                                   int64_t max_message, struct server **out, struct error *err)
+{
+    struct address at;
+    *out = NULL;
+    if (n->security && !n->security->serves)
+        return error_set(err, ERR_IO, "cannot listen at %s: no list of allowed keys", endpoint);
+    if (!address_init(&at, endpoint) || !address_resolve(&at))
+        return error_set(err, ERR_IO,
+                         "cannot listen at %s: expected tcp://HOST:PORT with a known host",
+                         endpoint);
+    *out = listen_at(n, &at.ip, (size_t)max_message);
+    return *out ? ERR_OK : error_set_sys(err, ERR_IO, errno, "cannot listen at %s", endpoint);
+}
+
+enum error_code server_open(struct net *n, const char *endpoint, int64_t max_message,
+                            struct server **out, struct error *err)
+{
+    return open_server(n, n->carrier->listen, endpoint, max_message, out, err);
+}
+
+enum error_code server_open_bounded(struct net *n, const char *endpoint, int64_t max_message,
+                                    struct server **out, struct error *err)
+{
+    return open_server(n, listener_open_bounded, endpoint, max_message, out, err);
+}
+
+void server_close(struct server *s)
+{
+    if (s)
+        s->ops->close(s);
+}
+
+/* --- sending --- */
+
+bool server_send_bytes(struct server *s, const struct peer *to, struct bytes message)
+{
+    bool is_queued = s->ops->send(s, to, message);
+    s->dropped += !is_queued;
+    return is_queued;
+}
+
+bool server_send(struct server *s, const struct peer *to, struct frame *f)
+{
+    bool is_queued = server_send_bytes(s, to, frame_bytes(f));
+    frame_close(f);
+    return is_queued;
+}
+
+void server_flush(struct server *s)
+{
+    s->source.ops->flush(s);
+}
+
+/* --- receiving --- */
+
+static void deny(struct server *s, const struct peer *from, struct bytes request, const char *text)
+{
+    struct envelope asked = {.request_id = 0};
+    struct buf out = {0};
+    (void)envelope_decode(request, &asked, NULL);
+    struct envelope e = {.type = MESSAGE_ERROR, .request_id = asked.request_id};
+    size_t head = envelope_begin(&out);
+    wire_error_encode(ERR_DENIED, text, &out);
+    envelope_finish(&out, head, &e);
+    (void)s->ops->send(s, from, buf_bytes(&out));
+    buf_free(&out);
+    s->dropped++;
+}
+
+bool server_admit(struct server *s, const struct peer *from, uint32_t key, struct bytes message)
+{
+    struct security *security = s->net->security;
+    if (!security)
+        return true;
+    if (!security_identify(security, key, &s->sender)) {
+        deny(s, from, message, "the key is not allowed any more");
+        return false;
+    }
+    if ((s->sender.roles & s->required) == s->required)
+        return true;
+    security_note_role(security, &s->sender, s->required);
+    deny(s, from, message, "the key's role does not allow this");
+    return false;
+}
+
+bool server_recv(struct server *s, struct peer *from, struct frame *f)
+{
+    return s->ops->recv(s, from, f);
+}
+
+bool server_take_closed(struct server *s, struct peer *closed)
+{
+    return s->ops->take_closed(s, closed);
+}
+
+void server_require(struct server *s, unsigned role)
+{
+    s->required = role;
+}
+
+struct sender server_sender(const struct server *s)
+{
+    return s->sender;
+}
+
+bool server_heard_node(const struct server *s, unsigned node)
+{
+    struct security *security = s->net->security;
+    if (!security)
+        return true;
+    unsigned named = security_node_of(security, &s->sender);
+    bool heard = named != 0 && (node == 0 || node == named);
+    if (!heard)
+        security_note_role(security, &s->sender, ROLE_NODE);
+    return heard;
+}
+
+uint64_t server_dropped(const struct server *s)
+{
+    return s->dropped;
+}
+
+const char *server_endpoint(const struct server *s)
+{
+    return s->endpoint;
+}

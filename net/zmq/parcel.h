@@ -1,0 +1,27 @@
+/* Outgoing messages. They wait for the end of the turn, so that libzmq's thread wakes once for all
+ * of them. Their bytes count against their connection until libzmq frees them. */
+#ifndef NET_ZMQ_PARCEL_H
+#define NET_ZMQ_PARCEL_H
+
+#include "sock.h"
+
+/* The unsent bytes of one connection. It lives until its owner and all its parcels are done. */
+struct unsent;
+struct unsent *unsent_open(void);
+void unsent_close(struct unsent *u);
+
+/* Zero-initialised is empty. */
+struct parcels {
+    struct parcel *first, *last;
+};
+
+enum { ROUTE_SIZE = 5 }; /* of the routing ids that libzmq makes */
+
+/* `route` is NULL for a DEALER. False: the connection has SEND_QUEUE_BYTES unsent. */
+bool parcels_put(struct parcels *list, struct unsent *u, const uint8_t *route,
+                 struct bytes message);
+/* Empties the list. Returns the number of parcels whose connection was gone. */
+size_t parcels_send(struct parcels *list, struct sock *s);
+void parcels_drop(struct parcels *list);
+
+#endif

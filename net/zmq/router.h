@@ -1,0 +1,9 @@
+/* The servers of libzmq: a ROUTER socket, with its ZAP handler on the owner's thread. */
+#ifndef NET_ZMQ_ROUTER_H
+#define NET_ZMQ_ROUTER_H
+
+#include "carrier.h"
+
+struct server *rsock_open(struct net *n, const struct sockaddr_in *at, size_t max_message);
+
+#endif
