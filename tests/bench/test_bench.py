@@ -232,6 +232,9 @@ class RunTest(unittest.TestCase):
                     "ingest beside 20 counts a second", "a node without its folder", "  ingest meanwhile", "300 members that name one phone", "  events of that person",
                     "16 threads through one client: descriptors", "index alone", "HTTP, events in batches", "HTTP, profile by identity")
 
+    def test_carriers_gives_rows(self):
+        self.assertIn("events in bulk, CPU of the servers: libzmq to builtin", self.run_bench("--only", "carriers"))
+
     def test_single_gives_rows(self):
         names = self.run_bench("--only", "single", "--parts", "events", "floor")
         self.expect(names, "100 events/s one by one")

@@ -26,6 +26,8 @@ LONG = bool(os.environ.get("ONEID_TEST_LONG"))  # tools/test all
 PATIENT = ("--deadline", "60000")
 # ONEID_TEST_SECURITY=keys: all tests with encryption.
 SECURE = os.environ.get("ONEID_TEST_SECURITY") == "keys"
+# The transport of all clusters: libzmq, builtin, or mixed (builtin for the processes with even ids).
+TRANSPORT = os.environ.get("ONEID_TEST_TRANSPORT", "libzmq")
 
 IDENTITIES = """identities:
   - {name: member, limit: 1}
@@ -123,7 +125,7 @@ def patient(text):
 class Cluster:
     def __init__(self, nodes=3, shards=6, routers=1, schema=SCHEMA, limits="", folder=None, name="test", replicas=1,
                  metrics=False, host_of=lambda key: "127.0.0.1", secure=SECURE, timezone="Asia/Shanghai",
-                 gateways=0, gateway_options="", gateway_role="admin", sources=None, sections=""):
+                 gateways=0, gateway_options="", gateway_role="admin", sources=None, sections="", transport=TRANSPORT):
         """`gateway_options`: more keys for each gateway, such as "limits: {body_kb: 1}". `sections`: more
         of the cluster file."""
         self.tmp = None if folder else tempfile.TemporaryDirectory(prefix="oneid-it-")
@@ -153,6 +155,7 @@ class Cluster:
         lines += [f"timezone: {timezone}", patient(f"{schema}\n{limits}")]
         with open(self.file, "w", encoding="utf-8") as f:
             f.write("\n".join(lines))
+        self.transports = {k: "builtin" for k in keys if transport == "builtin" or transport == "mixed" and k[-1] in "02468"}
         self.processes = {}
         self.logs = {}
         self.is_damaged = False  # set by the test: nodes may restart on their own
@@ -187,11 +190,20 @@ class Cluster:
             signal.pthread_sigmask(signal.SIG_SETMASK, mask)
         self.logs[key] = log
 
+    def file_of(self, key):
+        """The cluster file, or a copy of it if the process has a transport of its own."""
+        if key not in self.transports:
+            return self.file
+        path = os.path.join(self.folder, f"{key}.yml")
+        with open(self.file, encoding="utf-8") as shared, open(path, "w", encoding="utf-8") as own:
+            own.write(f"{shared.read()}\ntransport: {self.transports[key]}\n")
+        return path
+
     def start_node(self, i):
-        self._start(f"node-{i}", [f"{BIN}/oneid-node", "-c", self.file, "-n", str(i)])
+        self._start(f"node-{i}", [f"{BIN}/oneid-node", "-c", self.file_of(f"node-{i}"), "-n", str(i)])
 
     def start_router(self, i):
-        self._start(f"router-{i}", [f"{BIN}/oneid-router", "-c", self.file, "-r", str(i)])
+        self._start(f"router-{i}", [f"{BIN}/oneid-router", "-c", self.file_of(f"router-{i}"), "-r", str(i)])
 
     def start_gateway(self, i):
         self._start(f"gateway-{i}", [f"{BIN}/oneid-gateway", "-c", self.file, "-g", str(i)])

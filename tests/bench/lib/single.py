@@ -66,12 +66,12 @@ def running(system, population):
 class Shipped(Oneid):
     """The repository's cluster.yml on free ports."""
 
-    def __init__(self, programs, folder, shards=6, replicas=3):
+    def __init__(self, programs, folder, shards=6, replicas=3, **options):
         super().__init__(programs, folder, Layout(3, shards, replicas, keys=True))
-        self.population, self.expected = None, {}
+        self.population, self.expected, self.options = None, {}, options
 
     def configure(self):
-        super().configure()
+        super().configure(**self.options)
         with open(CLUSTER_FILE, encoding="utf-8") as f:
             text = f.read()
         ports = iter(self.cluster.node_ports + self.cluster.router_ports)
