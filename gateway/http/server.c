@@ -105,8 +105,8 @@ static enum error_code start_daemon(struct server *s, struct error *err)
     return ERR_OK;
 }
 
-enum error_code server_open(const struct gateway *g, const struct service *service,
-                            void *const *states, struct server **out, struct error *err)
+enum error_code http_open(const struct gateway *g, const struct service *service,
+                          void *const *states, struct server **out, struct error *err)
 {
     struct server *s = zalloc_or_abort(sizeof *s);
     s->gateway = g;
@@ -126,7 +126,7 @@ enum error_code server_open(const struct gateway *g, const struct service *servi
     if (rc == ERR_OK)
         rc = start_daemon(s, err);
     if (rc != ERR_OK)
-        server_close(s);
+        http_close(s);
     *out = rc == ERR_OK ? s : NULL;
     return rc;
 }
@@ -188,7 +188,7 @@ void server_cut(struct server *s)
     (void)server_work(s);
 }
 
-void server_close(struct server *s)
+void http_close(struct server *s)
 {
     if (!s)
         return;

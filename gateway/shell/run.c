@@ -219,7 +219,7 @@ static enum error_code open_ports(struct run *r, struct error *err)
     enum error_code rc = reload_read(&r->reload, &c, err);
     if (rc != ERR_OK)
         return rc;
-    rc = server_open(&r->g, r->service, r->states, &r->server, err);
+    rc = http_open(&r->g, r->service, r->states, &r->server, err);
     if (rc == ERR_OK)
         server_set_sources(r->server, c->sources, c->n_sources);
     cluster_config_close(c);
@@ -253,7 +253,7 @@ static void stop(struct run *r)
         if (r->service->modules[i]->close)
             r->service->modules[i]->close(r->states[i]);
     }
-    server_close(r->server);
+    http_close(r->server);
     loop_close(r->g.loop);
     if (r->signals >= 0)
         (void)close(r->signals);

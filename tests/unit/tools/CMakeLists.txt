@@ -24,3 +24,8 @@ if(NOT ONEID_FUZZ AND NOT ONEID_COVERAGE)
         ${CMAKE_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
     set_tests_properties(test_cluster_script PROPERTIES TIMEOUT 300 LABELS integration)
 endif()
+
+if(CMAKE_GENERATOR STREQUAL Ninja)
+    add_test(NAME test_duplicate_symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_duplicate_symbols.sh
+        ${CMAKE_BINARY_DIR} ${CMAKE_NM} oneid-node oneid-router oneid-gateway oneidctl oneid-load)
+endif()

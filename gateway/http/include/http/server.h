@@ -16,8 +16,8 @@ struct service {
 struct server;
 
 /* Listens. Borrows its arguments; `states` has one entry for each module. */
-enum error_code server_open(const struct gateway *g, const struct service *service,
-                            void *const *states, struct server **out, struct error *err);
+enum error_code http_open(const struct gateway *g, const struct service *service,
+                          void *const *states, struct server **out, struct error *err);
 /* Copies the list. Streams of a key that has lost its right are cut. */
 void server_set_sources(struct server *s, const struct cluster_source *sources, size_t n);
 /* Call it after each turn of the loop. True: there is more to do, so the loop must not sleep. */
@@ -30,6 +30,6 @@ size_t server_connections(const struct server *s);
 /* Closes all connections. The handlers learn it in the loop's next turn. */
 void server_cut(struct server *s);
 /* Call it after server_cut, once all exchanges have ended. Accepts NULL. */
-void server_close(struct server *s);
+void http_close(struct server *s);
 
 #endif
