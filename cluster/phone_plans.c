@@ -2,7 +2,10 @@
  * prefix, and the possible lengths of mobile numbers and of those and fixed lines together (without
  * those that need no area code). One row for all regions with the same code, the main one first.
  * Changed by hand: the lengths of China, where shorter numbers are those of services, and the
- * prefix of Belarus. */
+ * prefix of Belarus.
+ *
+ * That metadata (resources/PhoneNumberMetadata.xml in https://github.com/google/libphonenumber) is
+ * the work of The Libphonenumber Authors, who publish it under the Apache License, Version 2.0. */
 #include "phone.h"
 
 const struct phone_plan PHONE_PLANS[] = {
