@@ -1,4 +1,4 @@
-# External libraries. Each has one owner folder (docs/internals/architecture.md); nothing else links it.
+# External libraries. A folder links those that it uses privately (OWNS in layer.cmake); most have one such folder.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
