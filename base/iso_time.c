@@ -1,5 +1,6 @@
 #include <base/iso_time.h>
 
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -110,4 +111,39 @@ bool iso_time_parse(struct bytes text, msec_t *wall_ms)
         return false;
     *wall_ms = (msec_t)day * MSEC_PER_DAY + ms_of_day - offset;
     return true;
+}
+
+/* The calendar repeats every 400 years, which keeps any `day` within clock_date_of_day's range. */
+static size_t put_date(struct iso_text *out, int64_t day)
+{
+    enum { DAYS_PER_400_YEARS = 146097 };
+    int year, month, mday;
+    clock_date_of_day((int32_t)(day % DAYS_PER_400_YEARS), &year, &month, &mday);
+    year += (int)(day / DAYS_PER_400_YEARS) * 400;
+    return (size_t)snprintf(out->text, sizeof out->text, "%04d-%02d-%02d", year, month, mday);
+}
+
+struct iso_text iso_time_date(int32_t day)
+{
+    struct iso_text out;
+    (void)put_date(&out, day);
+    return out;
+}
+
+struct iso_text iso_time_stamp(msec_t wall_ms, enum iso_precision precision)
+{
+    struct iso_text out;
+    int64_t day = wall_ms / MSEC_PER_DAY;
+    int ms = (int)(wall_ms % MSEC_PER_DAY);
+    if (ms < 0) {
+        day--;
+        ms += MSEC_PER_DAY;
+    }
+    size_t n = put_date(&out, day);
+    n += (size_t)snprintf(out.text + n, sizeof out.text - n, "T%02d:%02d:%02d", ms / 3600000,
+                          ms / 60000 % 60, ms / 1000 % 60);
+    if (precision == ISO_MILLISECONDS)
+        n += (size_t)snprintf(out.text + n, sizeof out.text - n, ".%03d", ms % 1000);
+    (void)snprintf(out.text + n, sizeof out.text - n, "Z");
+    return out;
 }

@@ -1,3 +1,4 @@
+#include <base/iso_time.h>
 #include <base/logger.h>
 
 #include <errno.h>
@@ -7,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { LINE_SIZE = 1024, BUFFER_SIZE = 32 * 1024 };
@@ -78,14 +78,10 @@ static size_t put_prefix(const struct log *log, enum log_level level, const char
                          size_t cap)
 {
     static const char *const LEVELS[] = {"debug", "info", "warn", "error"};
-    struct timespec ts;
-    struct tm tm;
-    (void)clock_gettime(CLOCK_REALTIME, &ts);
-    (void)gmtime_r(&ts.tv_sec, &tm);
-    size_t n = strftime(line, cap, "%Y-%m-%dT%H:%M:%S", &tm);
-    int k = snprintf(line + n, cap - n, ".%03ldZ %s %s %s", ts.tv_nsec / 1000000, LEVELS[level],
-                     log->who, event);
-    return n + (k > 0 ? (size_t)k : 0);
+    int n =
+        snprintf(line, cap, "%s %s %s %s", iso_time_stamp(clock_wall_ms(), ISO_MILLISECONDS).text,
+                 LEVELS[level], log->who, event);
+    return n > 0 ? (size_t)n : 0;
 }
 
 static void write_buffer(struct log *log)

@@ -2,6 +2,7 @@
 #include "csv_cell.h"
 
 #include <base/clock.h>
+#include <base/iso_time.h>
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -217,7 +218,8 @@ static bool is_real_day(const struct moment *m)
 
 static void write_moment(const struct moment *m, bool is_date, char out[CSV_TIME_MAX])
 {
-    int n = snprintf(out, CSV_TIME_MAX, "%04d-%02d-%02d", m->year, m->month, m->day);
+    int n = snprintf(out, CSV_TIME_MAX, "%s",
+                     iso_time_date(clock_day_of_date(m->year, m->month, m->day)).text);
     int zone = m->zone_minutes < 0 ? -m->zone_minutes : m->zone_minutes;
     if (is_date)
         return;

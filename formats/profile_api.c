@@ -1,7 +1,7 @@
+#include <base/iso_time.h>
 #include <formats/profile_api.h>
 
 #include <stdlib.h>
-#include <time.h>
 
 /* Counts an element. True: it is on the page. */
 static bool page_takes(struct profile_api_page *page, const char *name)
@@ -32,16 +32,10 @@ static void page_end(struct emit *e, const struct profile_api_page *page)
 /* ISO 8601; 0 is null. */
 static void emit_time(struct emit *e, const char *key, int64_t ms)
 {
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm tm;
-    char text[48];
-    if (ms <= 0 || !gmtime_r(&seconds, &tm)) {
+    if (ms <= 0)
         emit_null(e, key);
-        return;
-    }
-    size_t len = strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &tm);
-    (void)snprintf(text + len, sizeof text - len, ".%03dZ", (int)(ms % 1000));
-    emit_string(e, key, text);
+    else
+        emit_string(e, key, iso_time_stamp(ms, ISO_MILLISECONDS).text);
 }
 
 static void emit_traits(struct emit *e, const struct oneid_value *v, size_t n,

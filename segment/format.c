@@ -2,6 +2,7 @@
 
 #include <base/clock.h>
 #include <base/decimal.h>
+#include <base/iso_time.h>
 #include <segment/expr.h>
 
 #include <inttypes.h>
@@ -42,7 +43,6 @@ static void put_call(struct buf *out, const char *function, struct bytes name)
 static void put_amount(struct buf *out, enum unit unit, int64_t v)
 {
     char text[64];
-    int year, month, mday;
     switch (unit) {
     case UNIT_WHOLE:
         snprintf(text, sizeof text, "%" PRId64, v);
@@ -51,8 +51,7 @@ static void put_amount(struct buf *out, enum unit unit, int64_t v)
         decimal_format(v, text);
         break;
     case UNIT_DAY:
-        clock_date_of_day((int32_t)v, &year, &month, &mday);
-        snprintf(text, sizeof text, "%04d-%02d-%02d", year, month, mday);
+        snprintf(text, sizeof text, "%s", iso_time_date((int32_t)v).text);
         break;
     case UNIT_DAYS_AGO:
         snprintf(text, sizeof text, "%" PRId64 "d ago", -v);

@@ -1,18 +1,14 @@
 #include "message.h"
 
 #include <base/emit.h>
+#include <base/iso_time.h>
 
 #include <inttypes.h>
 #include <sodium.h>
 
 static void emit_time(struct emit *e, const char *key, msec_t ms)
 {
-    char text[64];
-    int year, month, day, of_day = (int)(ms % MSEC_PER_DAY);
-    clock_date_of_day((int32_t)(ms / MSEC_PER_DAY), &year, &month, &day);
-    (void)snprintf(text, sizeof text, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", year, month, day,
-                   of_day / 3600000, of_day / 60000 % 60, of_day / 1000 % 60, of_day % 1000);
-    emit_string(e, key, text);
+    emit_string(e, key, iso_time_stamp(ms, ISO_MILLISECONDS).text);
 }
 
 static void emit_one_id(struct emit *e, const char *key, uint64_t one_id)

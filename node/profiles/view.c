@@ -2,6 +2,7 @@
 #include "points.h"
 #include "machine_internal.h"
 
+#include <base/iso_time.h>
 #include <proto/request.h>
 
 #include <stdio.h>
@@ -58,13 +59,9 @@ static double real_of(int64_t millionths)
 
 static struct bytes text_of_day(struct shaping *s, int64_t day)
 {
-    char text[40];
-    int y, mo, d;
     if (day < INT32_MIN || day > INT32_MAX)
         return bytes_of(NULL, 0);
-    clock_date_of_day((int32_t)day, &y, &mo, &d);
-    int n = snprintf(text, sizeof text, "%04d-%02d-%02d", y, mo, d);
-    return arena_copy(s->arena, bytes_of(text, (size_t)n));
+    return arena_copy(s->arena, bytes_of_str(iso_time_date((int32_t)day).text));
 }
 
 /* False if the fact is not a value of the trait's type. */

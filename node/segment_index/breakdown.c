@@ -7,6 +7,8 @@
 #include "session.h"
 #include "tally.h"
 
+#include <base/iso_time.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -321,11 +323,9 @@ static void set_orders(const struct breakdown *b, struct sortable *rows, size_t 
 
 static size_t format_date(int64_t day, char *out, size_t size)
 {
-    int year, month, mday;
     if (day < INT32_MIN / 2 || day > INT32_MAX / 2)
         return (size_t)snprintf(out, size, "%lld", (long long)day);
-    clock_date_of_day((int32_t)day, &year, &month, &mday);
-    return (size_t)snprintf(out, size, "%04d-%02d-%02d", year, month, mday);
+    return (size_t)snprintf(out, size, "%s", iso_time_date((int32_t)day).text);
 }
 
 static bool format_value(const struct breakdown *b, const struct dimension *d, int64_t v,

@@ -25,11 +25,7 @@ static struct moment_text show(msec_t ms)
                        1970 + ms / 1000 / 31556952);
         return s;
     }
-    msec_t day = ms / MSEC_PER_DAY - (ms % MSEC_PER_DAY < 0), left = ms - day * MSEC_PER_DAY;
-    int year, month, mday;
-    clock_date_of_day((int32_t)day, &year, &month, &mday);
-    (void)snprintf(s.text, sizeof s.text, "%04d-%02d-%02dT%02d:%02d:%02dZ", year, month, mday,
-                   (int)(left / 3600000), (int)(left / 60000 % 60), (int)(left / 1000 % 60));
+    (void)snprintf(s.text, sizeof s.text, "%s", iso_time_stamp(ms, ISO_SECONDS).text);
     return s;
 }
 

@@ -1,3 +1,4 @@
+#include <base/iso_time.h>
 #include <gen/line.h>
 
 #include <stdio.h>
@@ -61,10 +62,8 @@ static void put_ids(struct buf *out, const struct gen_event *e)
 
 static void put_birth(struct buf *out, int32_t day)
 {
-    int year, month, mday;
     char text[48];
-    clock_date_of_day(day, &year, &month, &mday);
-    snprintf(text, sizeof text, "\"%04d-%02d-%02d\"", year, month, mday);
+    snprintf(text, sizeof text, "\"%s\"", iso_time_date(day).text);
     put_text(out, text);
 }
 

@@ -1,4 +1,5 @@
 #include <base/hash.h>
+#include <base/iso_time.h>
 #include <gen/model.h>
 
 #include <stdio.h>
@@ -6,10 +7,7 @@
 
 static void view_birth(int32_t day, struct gen_view *out)
 {
-    int year, month, mday;
-    clock_date_of_day(day, &year, &month, &mday);
-    snprintf(out->birth_text, sizeof out->birth_text, "%04u-%02u-%02u", (unsigned)year % 10000,
-             (unsigned)month % 100, (unsigned)mday % 100);
+    snprintf(out->birth_text, sizeof out->birth_text, "%.10s", iso_time_date(day).text);
     out->birth = bytes_of_str(out->birth_text);
 }
 

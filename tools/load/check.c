@@ -1,4 +1,5 @@
 /* check: compares a cluster's answers with the expected ones. */
+#include <base/iso_time.h>
 #include <load/commands.h>
 #include <load/event.h>
 #include <load/expected.h>
@@ -207,14 +208,12 @@ static void check_all(struct check *c, const struct expected *e)
 
 static enum error_code check_day(const struct expected *e, struct error *err)
 {
-    int year, month, day;
     if (clock_day_of_ms(clock_wall_ms()) == e->today)
         return ERR_OK;
-    clock_date_of_day(e->today, &year, &month, &day);
     return error_set(err, ERR_INVALID,
-                     "the expected answers are those of %04d-%02d-%02d: windows end today, so "
+                     "the expected answers are those of %s: windows end today, so "
                      "generate them again",
-                     year, month, day);
+                     iso_time_date(e->today).text);
 }
 
 static int print_result(struct check *c)

@@ -1,3 +1,4 @@
+#include <base/iso_time.h>
 #include <load/event.h>
 
 #include <stdio.h>
@@ -11,10 +12,7 @@ static struct oneid_value *add_trait(struct load_event *out, const char *name, e
 
 static void fill_birth(int32_t day, struct load_event *out)
 {
-    int year, month, mday;
-    clock_date_of_day(day, &year, &month, &mday);
-    snprintf(out->birth, sizeof out->birth, "%04u-%02u-%02u", (unsigned)year % 10000,
-             (unsigned)month % 100, (unsigned)mday % 100);
+    snprintf(out->birth, sizeof out->birth, "%.10s", iso_time_date(day).text);
     add_trait(out, "birth", ONEID_TEXT)->text = oneid_str_of(out->birth);
 }
 

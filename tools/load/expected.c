@@ -1,3 +1,4 @@
+#include <base/iso_time.h>
 #include <load/expected.h>
 
 #include <base/whole_file.h>
@@ -24,14 +25,12 @@ static json_t *segments_of(const struct gen_model *m)
 static json_t *expected_json(const struct gen_model *m, const char *timezone)
 {
     const struct gen_options *o = &m->gen->options;
-    int year, month, day;
-    char today[48], digest[24];
-    clock_date_of_day(m->today, &year, &month, &day);
-    snprintf(today, sizeof today, "%04d-%02d-%02d", year, month, day);
+    struct iso_text today = iso_time_date(m->today);
+    char digest[24];
     snprintf(digest, sizeof digest, "%016llx", (unsigned long long)gen_model_digest(m));
     return json_pack(
         "{s:i, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:o}",
-        "format", EXPECTED_FORMAT, "today", today, "timezone", timezone, "persons",
+        "format", EXPECTED_FORMAT, "today", today.text, "timezone", timezone, "persons",
         (json_int_t)o->persons, "lines", (json_int_t)o->events, "seed", (json_int_t)o->seed,
         "profiles", (json_int_t)m->gen->n_profiles, "identities", (json_int_t)m->n_identities,
         "devices", (json_int_t)m->n_devices, "events", (json_int_t)m->n_events, "orders",

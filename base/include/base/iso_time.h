@@ -1,4 +1,4 @@
-/* Parses timestamps. Any thread. */
+/* Parses and writes dates and timestamps. Any thread. */
 #ifndef BASE_ISO_TIME_H
 #define BASE_ISO_TIME_H
 
@@ -11,5 +11,19 @@
  * fraction after `.` or `,`), optionally a zone (Z, +08:00, +0800, +08). The default zone is that
  * of clock_set_timezone; the default time is midnight. False: invalid text. */
 bool iso_time_parse(struct bytes text, msec_t *wall_ms);
+
+/* Large enough for any argument. The `text` of a result lives to the end of the caller's statement.
+ */
+struct iso_text {
+    char text[32];
+};
+
+enum iso_precision { ISO_SECONDS, ISO_MILLISECONDS };
+
+/* Writes a day number as "2026-12-15". */
+struct iso_text iso_time_date(int32_t day);
+/* Writes an instant in UTC, as "2026-12-15T12:00:00Z" or "2026-12-15T12:00:00.000Z". Rounds down.
+ */
+struct iso_text iso_time_stamp(msec_t wall_ms, enum iso_precision precision);
 
 #endif

@@ -1,5 +1,6 @@
 #include "query.h"
 
+#include <base/iso_time.h>
 #include <proto/rows.h>
 
 #include <stdio.h>
@@ -154,11 +155,7 @@ static enum error_code find_field(struct query_run *r, struct bytes name, struct
 
 static void put_date(struct buf *out, int64_t day)
 {
-    int year, month, mday;
-    char text[40];
-    clock_date_of_day((int32_t)day, &year, &month, &mday);
-    int n = snprintf(text, sizeof text, "%04d-%02d-%02d", year, month, mday);
-    rows_put_text(out, bytes_of(text, (size_t)n));
+    rows_put_text(out, bytes_of_str(iso_time_date((int32_t)day).text));
 }
 
 static void put_trait(struct buf *out, enum trait_type type, const struct index_cell *c)

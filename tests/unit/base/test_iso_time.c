@@ -51,8 +51,46 @@ static void test_times_of_all_forms(void **state)
     }
 }
 
+static void test_dates_are_written(void **state)
+{
+    (void)state;
+    assert_string_equal(iso_time_date(0).text, "1970-01-01");
+    assert_string_equal(iso_time_date(INT32_MAX).text, "5881580-07-11");
+    assert_string_equal(iso_time_date(INT32_MIN).text, "-5877641-06-23");
+    for (int32_t day = clock_day_of_date(1, 1, 1); day <= clock_day_of_date(9999, 12, 31);
+         day += 97) {
+        int32_t read;
+        assert_int_equal(clock_parse_date(iso_time_date(day).text, &read), 0);
+        assert_int_equal(read, day);
+    }
+}
+
+static void test_timestamps_are_written_in_utc(void **state)
+{
+    static const struct {
+        msec_t wall_ms;
+        enum iso_precision precision;
+        const char *text;
+    } cases[] = {{INT64_C(1797339723004), ISO_MILLISECONDS, "2026-12-15T13:02:03.004Z"},
+                 {INT64_C(1797339723999), ISO_SECONDS, "2026-12-15T13:02:03Z"},
+                 {0, ISO_MILLISECONDS, "1970-01-01T00:00:00.000Z"},
+                 {-1, ISO_MILLISECONDS, "1969-12-31T23:59:59.999Z"},
+                 {-1, ISO_SECONDS, "1969-12-31T23:59:59Z"},
+                 {INT64_MAX, ISO_MILLISECONDS, "292278994-08-17T07:12:55.807Z"},
+                 {INT64_MIN, ISO_MILLISECONDS, "-292275055-05-16T16:47:04.192Z"}};
+    (void)state;
+    assert_int_equal(clock_set_timezone("Asia/Shanghai"), 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_string_equal(iso_time_stamp(cases[i].wall_ms, cases[i].precision).text,
+                            cases[i].text);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_times_of_all_forms)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_times_of_all_forms),
+        cmocka_unit_test(test_dates_are_written),
+        cmocka_unit_test(test_timestamps_are_written_in_utc),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

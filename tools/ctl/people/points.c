@@ -4,6 +4,7 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/iso_time.h>
 #include <base/wide.h>
 
 #include <inttypes.h>
@@ -11,15 +12,9 @@
 
 enum { SOURCE_WIDTH = 12 };
 
-struct date_text {
-    char text[40];
-};
-
-static struct date_text text_of(struct oneid_date d)
+static struct iso_text text_of(struct oneid_date d)
 {
-    struct date_text t;
-    (void)snprintf(t.text, sizeof t.text, "%04d-%02d-%02d", d.year, d.month, d.day);
-    return t;
+    return iso_time_date(clock_day_of_date(d.year, d.month, d.day));
 }
 
 /* --- JSON --- */

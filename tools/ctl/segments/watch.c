@@ -5,6 +5,7 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/iso_time.h>
 #include <base/whole_file.h>
 
 #include <errno.h>
@@ -92,16 +93,7 @@ static bool write_cursor_file(const char *path, const char *cursor)
 
 static void print_time(int64_t ms)
 {
-    time_t s = (time_t)(ms / 1000);
-    struct tm tm;
-    char text[32];
-    if (ms == 0) {
-        (void)printf("%-24s", "-");
-        return;
-    }
-    (void)gmtime_r(&s, &tm);
-    (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &tm);
-    (void)printf("%s.%03dZ", text, (int)(ms % 1000));
+    (void)printf("%-24s", ms == 0 ? "-" : iso_time_stamp(ms, ISO_MILLISECONDS).text);
 }
 
 static void emit_ids(struct emit *e, const struct names *ids, const struct oneid_transition *v)
