@@ -31,26 +31,12 @@ static void put_digits(struct emit *e, uint64_t v)
 
 static void put_escaped(struct emit *e, uint8_t c)
 {
-    switch (c) {
-    case '"':
-        put(e, "\\\"");
-        return;
-    case '\\':
-        put(e, "\\\\");
-        return;
-    case '\n':
-        put(e, "\\n");
-        return;
-    case '\t':
-        put(e, "\\t");
-        return;
-    case '\r':
-        put(e, "\\r");
-        return;
-    default:
-        break;
-    }
-    if (c < 0x20 || c == 0x7F) {
+    bool is_numeric = e->has_numeric_escapes;
+    if (c == '"' || c == '\\') {
+        put(e, c == '"' ? "\\\"" : "\\\\");
+    } else if (!is_numeric && (c == '\n' || c == '\t' || c == '\r')) {
+        put(e, c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\r");
+    } else if (c < 0x20 || (c == 0x7F && !is_numeric)) {
         char text[8];
         (void)snprintf(text, sizeof text, "\\u%04x", (unsigned)c);
         put(e, text);

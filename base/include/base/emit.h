@@ -1,7 +1,7 @@
 /* Writes one JSON value to a stream or a buffer, piece by piece. Borrows what it is given for the
  * call. */
-#ifndef FORMATS_EMIT_H
-#define FORMATS_EMIT_H
+#ifndef BASE_EMIT_H
+#define BASE_EMIT_H
 
 #include <base/bytes.h>
 
@@ -15,6 +15,8 @@ struct emit {
     unsigned depth;
     bool more[EMIT_DEPTH_MAX]; /* the next element of this level needs a comma */
     bool is_array[EMIT_DEPTH_MAX];
+    /* Set it after emit_init: bytes below 0x20 become \u00XX, never \n, and DEL is not escaped. */
+    bool has_numeric_escapes;
 };
 
 void emit_init(struct emit *e, FILE *out);

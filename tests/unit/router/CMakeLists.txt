@@ -14,11 +14,11 @@ oneid_test(NAME test_gather_segments SOURCES test_gather_segments.c USES oneid_c
 oneid_test(NAME test_status_poll SOURCES test_status_poll.c USES oneid_admin)
 oneid_test(NAME test_watch_batch SOURCES test_watch_batch.c USES oneid_watch)
 oneid_test(NAME test_map_request SOURCES test_map_request.c USES oneid_admin)
-foreach(module timers firsts gate idcache ignored known router shards)
+foreach(module audit timers firsts gate idcache ignored known router shards)
     oneid_test(NAME test_${module} SOURCES test_${module}.c USES oneid_router_core)
     target_include_directories(test_${module} PRIVATE $<TARGET_PROPERTY:oneid_router_core,SOURCE_DIR>)
 endforeach()
-foreach(test test_gate test_permit)
+foreach(test test_audit test_gate test_permit)
     target_link_libraries(${test} PRIVATE oneid_net) # grant_rig.h parses allowed keys
 endforeach()
 
@@ -29,5 +29,5 @@ add_test(NAME router_has_no_io COMMAND ${CMAKE_NM} --undefined-only $<TARGET_FIL
 set(io_symbols
     " U (net|server|endpoint|frame|inbox|outbox|security|http|whole_file|pthread|epoll|zmq)_"
     " U (clock_(wall|mono|gettime|set_timezone)|link_(open|send|recv|flush)|log_(re)?open)"
-    " U (f?open(64)?|read|write|socket|poll|time|gettimeofday|nanosleep|rand|random|getrandom|getenv)\n")
+    " U (f?open(64)?|read|write|socket|poll|time|gettimeofday|nanosleep|rand|random|getrandom|getenv|emit_init)\n")
 set_tests_properties(router_has_no_io PROPERTIES FAIL_REGULAR_EXPRESSION "${io_symbols}")
