@@ -29,3 +29,6 @@ if(CMAKE_GENERATOR STREQUAL Ninja)
     add_test(NAME test_duplicate_symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_duplicate_symbols.sh
         ${CMAKE_BINARY_DIR} ${CMAKE_NM} oneid-node oneid-router oneid-gateway oneidctl oneid-load)
 endif()
+
+add_test(NAME test_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py)
+set_tests_properties(test_lint PROPERTIES TIMEOUT 600 LABELS release)
