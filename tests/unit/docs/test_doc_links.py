@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Every relative link in README.md and docs/*.md leads to a file, and every anchor to a heading."""
+"""Every relative link and image in the READMEs and under docs/ leads to a file, and every anchor to a heading."""
 import pathlib
 import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+# [text](target) and ![text](target), each with an optional title; and the src or href of an HTML tag.
+LINK = re.compile(r"""\]\(([^)\s]+)(?: "[^"]*")?\)|<(?:img|a)\b[^>]*\b(?:src|href)="([^"]+)""")
 
 
 def prose(page):
@@ -16,10 +18,15 @@ def anchors(page):
     return {re.sub(r"[^\w\- ]", "", h.lower()).replace(" ", "-") for h in re.findall(r"^#+ (.+)", prose(page), re.M)}
 
 
+def relative_links(page):
+    links = (markdown or html for markdown, html in LINK.findall(prose(page)))
+    return [link for link in links if not re.match(r"\w+:", link)]
+
+
 def main():
     checked = broken = 0
-    for page in [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))]:
-        for link in re.findall(r"\]\((?!\w+:)([^)\s]+)\)", prose(page)):
+    for page in [ROOT / "README.md", ROOT / "README.zh-CN.md", *sorted(ROOT.glob("docs/**/*.md"))]:
+        for link in relative_links(page):
             path, _, anchor = link.partition("#")
             target = page.parent / path if path else page
             checked += 1
