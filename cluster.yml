@@ -43,7 +43,7 @@ security:
   keys: ./keys
 
 # The schema: from here to `levels`, plus some of `limits`. The file sets only the first
-# version; `oneidctl schema apply` changes it on the running cluster (docs/operations.md).
+# version; `oneidctl schema apply` changes it on the running cluster (docs/configuration.md).
 
 timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA name); fixed at the first start
 

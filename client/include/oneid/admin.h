@@ -1,4 +1,4 @@
-/* liboneid: inspecting and administering a cluster (docs/operations.md). oneid.h has the rules for
+/* liboneid: inspecting and administering a cluster (docs/nodes.md). oneid.h has the rules for
  * calls and results. Changes need the role admin; the rest needs an unrestricted reader. */
 #ifndef ONEID_ADMIN_H
 #define ONEID_ADMIN_H

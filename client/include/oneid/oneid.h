@@ -236,7 +236,7 @@ struct oneid_event {
     struct oneid_str message_id; /* 1 to 128 bytes; it counts once for a person */
     /* Since 1970 UTC. 0: oneid_ingest stamps the event, later than the client's last stamp. So of
      * two such events the later call wins, whatever is retried. Wrong clocks can break this:
-     * see "Which order is kept" in docs/client.md. */
+     * see "Order" in docs/events.md. */
     int64_t ts_ms;
     uint32_t order;          /* leave it 0: the part of a stamp that is finer than ts_ms */
     struct oneid_str time;   /* ISO 8601, in place of ts_ms; the default zone is the cluster's */
@@ -262,7 +262,7 @@ struct oneid_event {
     size_t n_ignored;
 };
 
-/* An identity that was not linked. docs/client.md lists the reasons. */
+/* An identity that was not linked. docs/events.md lists the reasons. */
 struct oneid_refusal {
     const char *ns, *reason;
 };

@@ -184,7 +184,7 @@ const char *identity_verdict_text(enum identity_verdict v);
 
 /* Normalises `raw`. `out` is set only with IDENTITY_OK; it lives in `arena` or borrows from `raw`.
  * A full arena gives IDENTITY_TOO_LONG. The namespace's `block` patterns and the common placeholder
- * values are blocked (docs/client.md). */
+ * values are blocked (docs/events.md). */
 enum identity_verdict schema_normalize(const struct schema_namespace *ns, struct bytes raw,
                                        struct arena *arena, struct bytes *out);
 

@@ -1,4 +1,4 @@
-/* The resources that one key may hold at a router (docs/security.md, "Bounds of a key"). They
+/* The resources that one key may hold at a router (docs/limits.md, "Bounds of a key"). They
  * follow from its role and its line in the allowed-keys file. */
 #ifndef PROTO_BUDGET_H
 #define PROTO_BUDGET_H
