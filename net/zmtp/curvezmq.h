@@ -19,6 +19,7 @@ enum {
     CURVE_KEY = 32,
     CURVE_LONG_NONCE = 16,
     CURVE_MESSAGE_OVERHEAD = 33, /* name, nonce, authenticator and flags, in bytes */
+    CURVE_FLAG_MORE = 1,
     CURVE_FLAG_COMMAND = 2
 };
 

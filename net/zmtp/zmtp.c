@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <strings.h>
 
-enum { FLAG_LONG = 2, FLAG_COMMAND = 4, HEADER_MAX = 9, PING_CONTEXT_MAX = 16 };
+enum { FLAG_MORE = 1, FLAG_LONG = 2, FLAG_COMMAND = 4, HEADER_MAX = 9, PING_CONTEXT_MAX = 16 };
 /* Offsets in the greeting. */
 enum {
     AT_SIGNATURE_END = 9,
@@ -48,15 +48,22 @@ static size_t frame_limit(const struct zmtp *z)
     return z->max_message + (is_curve(z) ? CURVE_MESSAGE_OVERHEAD : 0);
 }
 
-/* Rejects the MORE flag and an excessive size before the body has arrived. */
-static enum zmtp_event take_frame(const struct zmtp *z, struct reader *r, bool *is_command,
+static bool takes_delimiter(const struct zmtp *z)
+{
+    return z->is_server && z->state == ZMTP_OPEN && !z->has_delimiter;
+}
+
+/* Rejects an excessive size, and the MORE flag on anything but a plain delimiter, before the body
+ * has arrived. `*kind`: FLAG_COMMAND, FLAG_MORE or 0. */
+static enum zmtp_event take_frame(const struct zmtp *z, struct reader *r, unsigned *kind,
                                   struct bytes *body)
 {
     uint8_t flags = reader_u8(r);
     uint64_t size = flags & FLAG_LONG ? reader_be64(r) : reader_u8(r);
-    if (flags & ~(FLAG_LONG | FLAG_COMMAND) || size > frame_limit(z))
+    *kind = flags & ~(unsigned)FLAG_LONG;
+    bool is_delimiter = *kind == FLAG_MORE && size == 0 && !is_curve(z) && takes_delimiter(z);
+    if ((*kind != 0 && *kind != FLAG_COMMAND && !is_delimiter) || size > frame_limit(z))
         return ZMTP_VIOLATION;
-    *is_command = flags & FLAG_COMMAND;
     *body = reader_take(r, (size_t)size);
     return r->ok ? ZMTP_PROGRESS : ZMTP_NEEDS_INPUT;
 }
@@ -79,6 +86,13 @@ static struct bytes own_metadata(const struct zmtp *z)
                         : LITERAL("\13Socket-Type\0\0\0\6DEALER");
 }
 
+static bool is_partner(const struct zmtp *z, struct bytes socket_type)
+{
+    if (!z->is_server)
+        return bytes_equal(socket_type, LITERAL("ROUTER"));
+    return bytes_equal(socket_type, LITERAL("DEALER")) || bytes_equal(socket_type, LITERAL("REQ"));
+}
+
 /* Checks the socket type. Ignores all other properties, including the routing id. */
 static bool is_good_metadata(const struct zmtp *z, struct bytes metadata)
 {
@@ -93,7 +107,7 @@ static bool is_good_metadata(const struct zmtp *z, struct bytes metadata)
         struct bytes value = reader_take(&r, len);
         if (name.len == sizeof TYPE - 1 &&
             strncasecmp((const char *)name.data, TYPE, name.len) == 0)
-            has_type = bytes_equal(value, bytes_of_str(z->is_server ? "DEALER" : "ROUTER"));
+            has_type = is_partner(z, value);
     }
     return r.ok && has_type;
 }
@@ -204,20 +218,25 @@ void zmtp_judge(struct zmtp *z, bool is_allowed, struct buf *out)
 
 /* --- traffic --- */
 
-static void put_traffic(struct zmtp *z, bool is_command, struct bytes body, struct buf *out)
+_Static_assert((int)FLAG_MORE == CURVE_FLAG_MORE, "put_traffic passes it on");
+
+/* `kind` as in take_frame. */
+static void put_traffic(struct zmtp *z, uint8_t kind, struct bytes body, struct buf *out)
 {
     assert(z->state == ZMTP_OPEN);
     if (!is_curve(z)) {
-        put_frame(out, is_command ? FLAG_COMMAND : 0, body);
+        put_frame(out, kind, body);
         return;
     }
     put_header(out, 0, CURVE_MESSAGE_OVERHEAD + body.len);
-    curve_put_message(&z->curve, is_command ? CURVE_FLAG_COMMAND : 0, body, out);
+    curve_put_message(&z->curve, kind == FLAG_COMMAND ? CURVE_FLAG_COMMAND : kind, body, out);
 }
 
 void zmtp_send(struct zmtp *z, struct bytes message, struct buf *out)
 {
-    put_traffic(z, false, message, out);
+    if (z->sends_delimiter)
+        put_traffic(z, FLAG_MORE, LITERAL(""), out);
+    put_traffic(z, 0, message, out);
 }
 
 /* Answers PING and ignores all other commands. */
@@ -230,17 +249,34 @@ static enum zmtp_event on_command(struct zmtp *z, struct bytes command, struct b
     if (command.len < TTL || command.len > TTL + PING_CONTEXT_MAX)
         return ZMTP_VIOLATION;
     memcpy(pong + NAME, command.data + TTL, command.len - TTL);
-    put_traffic(z, true, bytes_of(pong, NAME + command.len - TTL), out);
+    put_traffic(z, FLAG_COMMAND, bytes_of(pong, NAME + command.len - TTL), out);
     return ZMTP_PROGRESS;
+}
+
+static enum zmtp_event on_delimiter(struct zmtp *z)
+{
+    z->has_delimiter = true;
+    return ZMTP_PROGRESS;
+}
+
+static enum zmtp_event on_message(struct zmtp *z)
+{
+    z->sends_delimiter = z->has_delimiter;
+    z->has_delimiter = false;
+    return ZMTP_MESSAGE;
 }
 
 static enum zmtp_event on_encrypted(struct zmtp *z, struct bytes body, struct buf *out,
                                     struct frame *message)
 {
     uint8_t flags;
-    if (!curve_open_message(&z->curve, body, &flags, message) || flags & ~CURVE_FLAG_COMMAND)
+    if (!curve_open_message(&z->curve, body, &flags, message))
         return ZMTP_VIOLATION;
-    return flags ? on_command(z, message->bytes, out) : ZMTP_MESSAGE;
+    if (flags == CURVE_FLAG_MORE && message->bytes.len == 0 && takes_delimiter(z))
+        return on_delimiter(z);
+    if (flags == CURVE_FLAG_COMMAND)
+        return on_command(z, message->bytes, out);
+    return flags == 0 ? on_message(z) : ZMTP_VIOLATION;
 }
 
 /* --- steps --- */
@@ -256,24 +292,27 @@ static enum zmtp_event step_greeting(struct zmtp *z, struct reader *r, struct bu
 static enum zmtp_event step_frame(struct zmtp *z, struct reader *r, struct buf *out,
                                   struct frame *message)
 {
-    bool is_command = false;
+    unsigned kind = 0;
     struct bytes body = {0};
-    enum zmtp_event event = take_frame(z, r, &is_command, &body);
+    enum zmtp_event event = take_frame(z, r, &kind, &body);
     if (event != ZMTP_PROGRESS)
         return event;
     if (z->state != ZMTP_OPEN) {
         if (!z->is_server && strip_name(&body, "ERROR"))
             return ZMTP_REFUSED;
-        return is_command ? advance_handshake(z, body, out) : ZMTP_VIOLATION;
+        return kind == FLAG_COMMAND ? advance_handshake(z, body, out) : ZMTP_VIOLATION;
     }
     if (is_curve(z))
         return on_encrypted(z, body, out, message); /* only the flags inside the box count */
-    if (is_command)
+    if (kind == FLAG_COMMAND)
         return on_command(z, body, out);
-    return frame_copy(message, body) == ERR_OK ? ZMTP_MESSAGE : ZMTP_VIOLATION;
+    if (kind == FLAG_MORE)
+        return on_delimiter(z);
+    return frame_copy(message, body) == ERR_OK ? on_message(z) : ZMTP_VIOLATION;
 }
 
-enum zmtp_event zmtp_step(struct zmtp *z, struct bytes *in, struct buf *out, struct frame *message)
+static enum zmtp_event step(struct zmtp *z, struct bytes *in, struct buf *out,
+                            struct frame *message)
 {
     assert(z->state != ZMTP_CLOSED && z->state != ZMTP_VERDICT);
     struct reader r = reader_of(*in);
@@ -286,6 +325,14 @@ enum zmtp_event zmtp_step(struct zmtp *z, struct bytes *in, struct buf *out, str
     else if (event != ZMTP_NEEDS_INPUT)
         *in = bytes_of(r.p, reader_left(&r));
     return event;
+}
+
+/* A delimiter shares the step of its message: servers charge a key for steps without a message. */
+enum zmtp_event zmtp_step(struct zmtp *z, struct bytes *in, struct buf *out, struct frame *message)
+{
+    bool had_delimiter = z->has_delimiter;
+    enum zmtp_event event = step(z, in, out, message);
+    return z->has_delimiter && !had_delimiter ? step(z, in, out, message) : event;
 }
 
 void zmtp_init(struct zmtp *z, const struct zmtp_options *o, const struct curve_entropy *entropy,

@@ -1,6 +1,9 @@
 /* One end of a ZMTP 3.0/3.1 connection (ZeroMQ RFC 23, 37, 25): a DEALER client or a ROUTER server,
  * with the NULL or the CURVE mechanism, and messages of one part.
  *
+ * A server also takes REQ clients, and an empty delimiter frame in front of a message. If the last
+ * message that it received had one, it puts one in front of the messages that it sends.
+ *
  * A core: it has no socket, clock or source of randomness. Functions append the bytes for the peer
  * to `out`. */
 #ifndef PROTO_ZMTP_ZMTP_H
@@ -30,6 +33,8 @@ enum zmtp_state {
 struct zmtp {
     enum zmtp_state state;
     bool is_server;
+    bool has_delimiter; /* a delimiter has arrived, and its message has not */
+    bool sends_delimiter;
     size_t max_message; /* in bytes */
     struct curve curve; /* unused where curve.own is NULL */
 };
@@ -55,8 +60,8 @@ void zmtp_init(struct zmtp *z, const struct zmtp_options *o, const struct curve_
                struct buf *out);
 /* Wipes all secrets. */
 void zmtp_close(struct zmtp *z);
-/* Removes at most one greeting or frame from the front of `in`. `message` is full only after
- * ZMTP_MESSAGE. */
+/* Removes at most one greeting or frame from the front of `in`, and a delimiter in front of that
+ * frame, also with ZMTP_NEEDS_INPUT. `message` is full only after ZMTP_MESSAGE. */
 enum zmtp_event zmtp_step(struct zmtp *z, struct bytes *in, struct buf *out, struct frame *message);
 /* Opens the connection, or sends ERROR and closes it. */
 void zmtp_judge(struct zmtp *z, bool is_allowed, struct buf *out);

@@ -238,8 +238,11 @@ static void hear_all(struct hostile *h, struct target *t)
 {
     zmq_msg_t m;
     (void)zmq_msg_init(&m);
-    while (zmq_msg_recv(&m, t->socket, ZMQ_DONTWAIT) >= 0)
-        hear(h, t, bytes_of(zmq_msg_data(&m), zmq_msg_size(&m)));
+    while (zmq_msg_recv(&m, t->socket, ZMQ_DONTWAIT) >= 0) {
+        bool is_delimiter = zmq_msg_size(&m) == 0 && zmq_msg_more(&m); /* say_parts may send one */
+        if (!is_delimiter)
+            hear(h, t, bytes_of(zmq_msg_data(&m), zmq_msg_size(&m)));
+    }
     (void)zmq_msg_close(&m);
 }
 

@@ -217,7 +217,13 @@ static void test_zmtp_rejects_bad_frames_early(void **state)
         {LITERAL("\4\34\5READY\13socket-type\0\0\0\6DEALER"), false, false},
         {LITERAL("\2\0\0\0\0\0\0\3\xe8"), true, false}, /* the longest message */
         {LITERAL("\2\0\0\0\0\0\0\3\xe9"), true, true},
-        {LITERAL("\1"), true, true}, /* MORE */
+        {LITERAL("\4\31\5READY\13Socket-Type\0\0\0\3REQ"), false, false},
+        {LITERAL("\1\0"), false, true}, /* a delimiter */
+        {LITERAL("\1\0"), true, false},
+        {LITERAL("\1\1"), true, true},     /* any other part with MORE */
+        {LITERAL("\1\0\1\0"), true, true}, /* a second delimiter */
+        {LITERAL("\5\0"), true, true},
+        {LITERAL("\1\0\2\0\0\0\0\0\0\3\xe9"), true, true},
         {LITERAL("\4\5\4PING"), true, true}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -246,6 +252,59 @@ static void test_zmtp_answers_ping(void **state)
     pair_close(pair);
 }
 
+/* Appends a frame with the MORE flag to the end's output. */
+static void say_more(struct pair_end *e, struct bytes part)
+{
+    bool is_curve = e->zmtp.curve.own != NULL;
+    buf_put_u8(&e->out, !is_curve);
+    buf_put_u8(&e->out, (uint8_t)(part.len + (is_curve ? CURVE_MESSAGE_OVERHEAD : 0)));
+    if (is_curve)
+        curve_put_message(&e->zmtp.curve, CURVE_FLAG_MORE, part, &e->out);
+    else
+        buf_put(&e->out, part.data, part.len);
+}
+
+/* A server charges a key for each step that makes progress without a message. */
+static void test_zmtp_delimiter_needs_no_step_of_its_own(void **state)
+{
+    (void)state;
+    for (size_t variant = 0; variant < 200; variant++) {
+        struct pair_end pair[2], *client = &pair[PAIR_CLIENT], *server = &pair[PAIR_SERVER];
+        struct frame message = {0};
+        open_pair(pair, variant % 2);
+        buf_reset(&client->out);
+        say_more(client, LITERAL(""));
+        say(client, "text");
+        struct bytes in = bytes_of(client->out.data, variant / 2 % client->out.len);
+        size_t missing = client->out.len - in.len;
+        assert_int_equal(zmtp_step(&server->zmtp, &in, &server->out, &message), ZMTP_NEEDS_INPUT);
+        in.len += missing;
+        assert_int_equal(zmtp_step(&server->zmtp, &in, &server->out, &message), ZMTP_MESSAGE);
+        assert_true(in.len == 0 && bytes_equal(message.bytes, LITERAL("text")));
+        frame_close(&message);
+        pair_close(pair);
+    }
+}
+
+static void test_zmtp_takes_one_empty_delimiter_and_only_at_a_server(void **state)
+{
+    enum { TWO_DELIMITERS, NOT_EMPTY, TO_THE_CLIENT, CASES };
+    (void)state;
+    for (int variant = 0; variant < 2 * CASES; variant++) {
+        struct pair_end pair[2];
+        int how = variant / 2, from = how == TO_THE_CLIENT ? PAIR_SERVER : PAIR_CLIENT;
+        open_pair(pair, variant % 2);
+        say_more(&pair[from], bytes_of_str(how == NOT_EMPTY ? "x" : ""));
+        if (how == TWO_DELIMITERS)
+            say_more(&pair[from], LITERAL(""));
+        say(&pair[from], "text");
+        pair_run(pair);
+        assert_int_equal(pair[!from].last, ZMTP_VIOLATION);
+        assert_true(has_heard(&pair[!from], ""));
+        pair_close(pair);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +317,8 @@ int main(void)
         cmocka_unit_test(test_zmtp_curve_wipes_transient_secrets),
         cmocka_unit_test(test_zmtp_refusal_reaches_the_client),
         cmocka_unit_test(test_zmtp_rejects_bad_frames_early),
+        cmocka_unit_test(test_zmtp_delimiter_needs_no_step_of_its_own),
+        cmocka_unit_test(test_zmtp_takes_one_empty_delimiter_and_only_at_a_server),
         cmocka_unit_test(test_zmtp_answers_ping),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -86,11 +86,11 @@ static void secure(struct world *w)
     set_text(w, ZMQ_CURVE_SECRETKEY, w->theirs.secret_key);
 }
 
-static void connect_their_dealer(struct world *w)
+static void connect_their_client(struct world *w, int type)
 {
     char longest_id[256] = "";
     memset(longest_id, 'x', sizeof longest_id - 1);
-    open_socket(w, ZMQ_DEALER);
+    open_socket(w, type);
     set_text(w, ZMQ_ROUTING_ID, longest_id);
     if (w->is_curve) {
         secure(w);
@@ -157,9 +157,18 @@ static void expect_echoes(struct world *w, struct bytes id)
 static void test_libzmq_dealer_talks_to_our_server(void **state)
 {
     struct world *w = *state;
-    connect_their_dealer(w);
+    connect_their_client(w, ZMQ_DEALER);
     expect_echoes(w, bytes_of(NULL, 0));
     assert_int_equal(w->peer.id, 1); /* one connection, and its routing id was ignored */
+}
+
+/* A REQ socket sends a delimiter, and takes only answers that have one. */
+static void test_libzmq_req_talks_to_our_server(void **state)
+{
+    struct world *w = *state;
+    connect_their_client(w, ZMQ_REQ);
+    expect_echoes(w, bytes_of(NULL, 0));
+    assert_int_equal(w->peer.id, 1);
 }
 
 static void test_libzmq_router_talks_to_our_link(void **state)
@@ -178,7 +187,7 @@ static void test_libzmq_multipart_message_ends_the_connection(void **state)
 {
     struct world *w = *state;
     struct peer closed;
-    connect_their_dealer(w);
+    connect_their_client(w, ZMQ_DEALER);
     assert_int_equal(zmq_send(w->socket, "a", 1, ZMQ_SNDMORE), 1);
     assert_int_equal(zmq_send(w->socket, "b", 1, 0), 1);
     while (!server_take_closed(w->end.server, &closed))
@@ -213,6 +222,7 @@ int main(void)
     }
     const struct CMUnitTest tests[] = {
         BOTH(test_libzmq_dealer_talks_to_our_server),
+        BOTH(test_libzmq_req_talks_to_our_server),
         BOTH(test_libzmq_router_talks_to_our_link),
         BOTH(test_libzmq_multipart_message_ends_the_connection),
         cmocka_unit_test(test_libzmq_agrees_on_keys),
