@@ -1,7 +1,7 @@
 #include <core/membership/hello.h>
 
 /* varint rules | varint length, members | varint epoch | zigzag wall_ms | varint n | n × (varint
- * shard, varint changed) */
+ * shard, varint changed) | what a later release adds */
 
 void hello_encode(const struct hello *g, struct buf *out)
 {
@@ -33,6 +33,6 @@ enum error_code hello_decode(struct bytes b, struct hello *out, struct error *er
             return error_set(err, ERR_MALFORMED, "not a hello of a node");
         out->settled[out->n_settled++] = (struct hello_settled){(shard_id)shard, changed};
     }
-    bool ok = r.ok && n <= CLUSTER_SHARDS_MAX && reader_left(&r) == 0;
+    bool ok = r.ok && n <= CLUSTER_SHARDS_MAX;
     return ok ? ERR_OK : error_set(err, ERR_MALFORMED, "not a hello of a node");
 }

@@ -123,7 +123,7 @@ static enum error_code read_hello(const struct members *m, struct bytes b, struc
         h->list[h->n].founder = founder;
         h->list[h->n].folder = folder;
     }
-    return reader_left(&r) == 0 ? ERR_OK : error_set(err, ERR_MALFORMED, "not a hello of a node");
+    return ERR_OK; /* further bytes are those of a later release */
 }
 
 static folder_id founder_in(const struct member_list *h, node_id node)

@@ -33,8 +33,9 @@ static void test_a_hello_comes_back_as_it_was(void **state)
                     back.settled[i].changed == g.settled[i].changed);
     for (size_t len = 0; len < b.len; len++)
         assert_int_equal(hello_decode(bytes_of(b.data, len), &back, &err), ERR_MALFORMED);
-    buf_put_u8(&b, 0);
-    assert_int_equal(hello_decode(buf_bytes(&b), &back, &err), ERR_MALFORMED);
+    buf_put(&b, "of a later release", 18);
+    assert_int_equal(hello_decode(buf_bytes(&b), &back, &err), ERR_OK);
+    assert_int_equal(back.n_settled, g.n_settled);
     buf_free(&b);
 }
 

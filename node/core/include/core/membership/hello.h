@@ -21,7 +21,7 @@ struct hello {
 
 /* Appended. */
 void hello_encode(const struct hello *g, struct buf *out);
-/* `members` borrows. ERR_MALFORMED. */
+/* `members` borrows. Ignores further bytes. ERR_MALFORMED. */
 enum error_code hello_decode(struct bytes b, struct hello *out, struct error *err);
 
 #endif
