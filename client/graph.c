@@ -5,7 +5,7 @@
 
 #include <proto/graph.h>
 
-static const struct oneid_graph *graph_of(struct builder *b, const struct graph *g)
+static const struct oneid_graph *graph_of(struct builder *b, const Oneid__V1__Graph *g)
 {
     struct oneid_graph *to = builder_array(b, 1, sizeof *to);
     struct oneid_graph_node *nodes = builder_array(b, g->n_nodes, sizeof *nodes);
@@ -14,28 +14,29 @@ static const struct oneid_graph *graph_of(struct builder *b, const struct graph 
     if (!to)
         return NULL;
     for (size_t i = 0; nodes && i < g->n_nodes; i++) {
-        const struct graph_node *n = &g->nodes[i];
-        struct oneid_identity id = builder_identity(b, n->id.ns, n->id.value);
+        const Oneid__V1__GraphNode *n = g->nodes[i];
+        struct oneid_identity id =
+            builder_identity(b, bytes_of_binary(n->ns), bytes_of_binary(n->value));
         nodes[i] = (struct oneid_graph_node){id, n->has_data, n->is_founder, n->leaves};
     }
     for (size_t i = 0; edges && i < g->n_edges; i++) {
-        const struct graph_edge *e = &g->edges[i];
+        const Oneid__V1__GraphEdge *e = g->edges[i];
         edges[i] = (struct oneid_edge){.a = e->a,
                                        .b = e->b,
-                                       .message_id = builder_str(b, e->message_id),
-                                       .source = builder_str(b, e->source),
+                                       .message_id = builder_str(b, bytes_of_binary(e->message_id)),
+                                       .source = builder_str(b, bytes_of_binary(e->source)),
                                        .ts_ms = e->ts,
                                        .by_operator = e->by_operator};
     }
     for (size_t i = 0; sides && i < g->n_separations; i++) {
-        const struct graph_separation *s = &g->separations[i];
+        const Oneid__V1__GraphSeparation *s = g->separations[i];
         sides[i] =
             (struct oneid_separation){.node = s->node,
                                       .number = s->number,
                                       .at_ms = ONE_ID_EPOCH_MS + (int64_t)one_id_lamport(s->number),
                                       .has_left = s->has_left,
                                       .is_free = s->is_free,
-                                      .by = builder_str(b, s->by)};
+                                      .by = builder_str(b, bytes_of_binary(s->by))};
     }
     *to = (struct oneid_graph){.nodes = POINTERS_TO(b, nodes, g->n_nodes),
                                .n_nodes = g->n_nodes,
@@ -47,21 +48,21 @@ static const struct oneid_graph *graph_of(struct builder *b, const struct graph 
     return to;
 }
 
-static enum error_code add_preview(struct oneid_result *out, const struct graph *g,
+static enum error_code add_preview(struct oneid_result *out, const Oneid__V1__Graph *g,
                                    struct arena *scratch)
 {
     struct builder *b = &out->memory;
     struct oneid_segment_change *segments = builder_array(b, g->n_segments, sizeof *segments);
     struct oneid_profile *stays, *leaves;
-    enum error_code rc = profile_unpack(b, g->stays, scratch, &stays);
+    enum error_code rc = profile_unpack(b, bytes_of_binary(g->stays), scratch, &stays);
     if (rc == ERR_OK)
-        rc = profile_unpack(b, g->leaves, scratch, &leaves);
+        rc = profile_unpack(b, bytes_of_binary(g->leaves), scratch, &leaves);
     if (rc != ERR_OK)
         return rc;
     for (size_t i = 0; segments && i < g->n_segments; i++) {
-        const struct graph_segment *s = &g->segments[i];
-        segments[i] =
-            (struct oneid_segment_change){builder_str(b, s->name), s->now, s->stays, s->leaves};
+        const Oneid__V1__GraphSegment *s = g->segments[i];
+        segments[i] = (struct oneid_segment_change){builder_str(b, bytes_of_binary(s->name)),
+                                                    s->now, s->stays, s->leaves};
     }
     if (stays && leaves)
         leaves->one_id = 0;
@@ -86,19 +87,18 @@ static enum error_code read_graph(struct oneid_result *out, const struct respons
 {
     struct builder *b = &out->memory;
     bool wants_preview = out->parts & PART_PREVIEW;
-    struct graph g;
     struct error err;
     if (wants_preview ? !is_preview(r->aspect) : r->aspect != ASPECT_GRAPH)
         return ERR_MALFORMED;
-    enum error_code rc = graph_decode(r->view, scratch, &g, &err);
-    if (rc != ERR_OK)
-        return rc;
-    out->person.graph = graph_of(b, &g);
-    if (g.obstacle.len == 0)
-        return wants_preview ? add_preview(out, &g, scratch) : ERR_OK;
+    const Oneid__V1__Graph *g = graph_decode(r->view, scratch, &err);
+    if (!g)
+        return err.code;
+    out->person.graph = graph_of(b, g);
+    if (g->obstacle.len == 0)
+        return wants_preview ? add_preview(out, g, scratch) : ERR_OK;
     out->parts = PART_GRAPH;
     out->code = ONEID_ERR_CONFLICT;
-    out->text = builder_text(b, g.obstacle);
+    out->text = builder_text(b, bytes_of_binary(g->obstacle));
     return ERR_OK;
 }
 

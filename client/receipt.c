@@ -9,21 +9,20 @@ static enum error_code read_receipt(struct oneid_result *out, const struct respo
                                     struct arena *scratch)
 {
     struct builder *b = &out->memory;
-    struct receipt from;
     struct error err;
     if (r->aspect != ASPECT_RECEIPT || r->view.len == 0)
         return ERR_MALFORMED;
-    enum error_code rc = receipt_decode(r->view, scratch, &from, &err);
-    if (rc != ERR_OK)
-        return rc;
-    struct oneid_receipt to = {.at_ms = from.at,
-                               .by = builder_str(b, from.by),
-                               .forever = from.forever,
-                               .identities = from.identities,
-                               .messages = from.messages,
+    const Oneid__V1__Receipt *from = receipt_decode(r->view, scratch, &err);
+    if (!from)
+        return err.code;
+    struct oneid_receipt to = {.at_ms = from->at,
+                               .by = builder_str(b, bytes_of_binary(from->by)),
+                               .forever = from->forever,
+                               .identities = from->identities,
+                               .messages = from->messages,
                                .marks =
-                                   builder_copy(b, from.marks, from.n_marks, sizeof *from.marks),
-                               .n_marks = from.n_marks};
+                                   builder_copy(b, from->marks, from->n_marks, sizeof *from->marks),
+                               .n_marks = from->n_marks};
     out->receipt = builder_copy(b, &to, 1, sizeof to);
     return ERR_OK;
 }

@@ -4,33 +4,47 @@
 
 #include <proto/status.h>
 
-static const struct oneid_peer *const *peers_of(struct builder *b, const struct status_replica *r)
+_Static_assert((int)ONEID_STANDBY == ONEID__V1__STATUS_ROLE__STATUS_STANDBY &&
+                   (int)ONEID_VOTER == ONEID__V1__STATUS_ROLE__STATUS_VOTER &&
+                   (int)ONEID_SPARE == ONEID__V1__STATUS_ROLE__STATUS_SPARE,
+               "role_of casts roles");
+
+/* Applications index their tables by role, so they never get a role of a later release. */
+static enum oneid_role role_of(const Oneid__V1__StatusMember *m)
+{
+    return (unsigned)m->role <= ONEID_SPARE ? (enum oneid_role)m->role : ONEID_SPARE;
+}
+
+static const struct oneid_peer *const *peers_of(struct builder *b,
+                                                const Oneid__V1__StatusReplica *r)
 {
     struct oneid_peer *to = builder_array(b, r->n_members, sizeof *to);
-    for (size_t i = 0; to && i < r->n_members; i++)
-        to[i] = (struct oneid_peer){r->members[i].node, r->members[i].folder,
-                                    (enum oneid_role)r->members[i].role, r->members[i].match};
+    for (size_t i = 0; to && i < r->n_members; i++) {
+        const Oneid__V1__StatusMember *m = r->members[i];
+        to[i] = (struct oneid_peer){(uint16_t)m->node, m->folder, role_of(m), m->match};
+    }
     return POINTERS_TO(b, to, r->n_members);
 }
 
-static const struct oneid_mark *const *marks_of(struct builder *b, const struct status_replica *r)
+static const struct oneid_mark *const *marks_of(struct builder *b,
+                                                const Oneid__V1__StatusReplica *r)
 {
-    struct oneid_mark *to = builder_array(b, STATUS_MARKS, sizeof *to);
-    for (size_t i = 0; to && i < STATUS_MARKS; i++)
-        to[i] = (struct oneid_mark){r->marks[i].index, r->marks[i].digest};
-    return POINTERS_TO(b, to, STATUS_MARKS);
+    struct oneid_mark *to = builder_array(b, r->n_marks, sizeof *to);
+    for (size_t i = 0; to && i < r->n_marks; i++)
+        to[i] = (struct oneid_mark){r->marks[i]->index, r->marks[i]->digest};
+    return POINTERS_TO(b, to, r->n_marks);
 }
 
-static struct oneid_replica replica_of(struct builder *b, const struct status_replica *r)
+static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__StatusReplica *r)
 {
-    return (struct oneid_replica){.shard = r->shard,
+    return (struct oneid_replica){.shard = (uint16_t)r->shard,
                                   .folder = r->folder,
                                   .said_ms = r->said_ms,
                                   .is_leader = r->is_leader,
                                   .is_changing = r->is_changing,
                                   .is_fetching = r->is_fetching,
-                                  .leader = r->leader,
-                                  .wanted = r->wanted,
+                                  .leader = (uint16_t)r->leader,
+                                  .wanted = (uint16_t)r->wanted,
                                   .wanted_voters = r->wanted_voters,
                                   .term = r->term,
                                   .commit = r->commit,
@@ -52,18 +66,18 @@ static struct oneid_replica replica_of(struct builder *b, const struct status_re
                                   .merging = r->merging,
                                   .stuck = r->stuck,
                                   .marks = marks_of(b, r),
-                                  .n_marks = STATUS_MARKS,
+                                  .n_marks = r->n_marks,
                                   .erasures = r->erasures,
                                   .scrubbed = r->scrubbed,
                                   .is_scrub_late = r->is_scrub_late,
-                                  .damage = builder_text(b, r->damage)};
+                                  .damage = builder_text(b, bytes_of_binary(r->damage))};
 }
 
-static void fill_node(struct builder *b, const struct status_node *n, struct oneid_node *to)
+static void fill_node(struct builder *b, const Oneid__V1__StatusNode *n, struct oneid_node *to)
 {
     struct oneid_replica *replicas = builder_array(b, n->n_replicas, sizeof *replicas);
     for (size_t i = 0; replicas && i < n->n_replicas; i++)
-        replicas[i] = replica_of(b, &n->replicas[i]);
+        replicas[i] = replica_of(b, n->replicas[i]);
     to->wall_ms = n->wall_ms;
     to->up_ms = n->up_ms;
     to->folder = n->folder;
@@ -86,16 +100,14 @@ static struct oneid_node node_of(struct builder *b, const struct node_answer *fr
                                  struct arena *scratch)
 {
     struct oneid_node to = {.node = from->node, .heard_ms = from->heard_ms, .text = ""};
-    struct status_node *status = NULL;
     struct error err;
     if (!from->answers) {
         to.text = builder_text(b, from->text);
         return to;
     }
-    enum error_code rc = status_node_decode(from->status, scratch, &status, &err);
-    b->failed |= rc == ERR_NOMEM;
-    to.answers = rc == ERR_OK;
-    if (to.answers && status)
+    const Oneid__V1__StatusNode *status = status_node_decode(from->status, scratch, &err);
+    to.answers = status != NULL;
+    if (status)
         fill_node(b, status, &to);
     else
         to.text = "its answer cannot be read: it is of another version";
@@ -103,20 +115,22 @@ static struct oneid_node node_of(struct builder *b, const struct node_answer *fr
 }
 
 static const struct oneid_ignored *const *ignored_of(struct builder *b,
-                                                     const struct status_router *r)
+                                                     const Oneid__V1__StatusRouter *r)
 {
     struct oneid_ignored *to = builder_array(b, r->n_ignored, sizeof *to);
     for (size_t i = 0; to && i < r->n_ignored; i++) {
-        const struct status_ignored *from = &r->ignored[i];
-        to[i] = (struct oneid_ignored){builder_str(b, from->source), builder_str(b, from->what),
-                                       from->count, from->last_ms};
+        const Oneid__V1__StatusIgnored *from = r->ignored[i];
+        to[i] = (struct oneid_ignored){builder_str(b, bytes_of_binary(from->source)),
+                                       builder_str(b, bytes_of_binary(from->what)), from->count,
+                                       from->last_ms};
     }
     return POINTERS_TO(b, to, r->n_ignored);
 }
 
-static const struct oneid_router *router_of(struct builder *b, const struct status_router *status)
+static const struct oneid_router *router_of(struct builder *b,
+                                            const Oneid__V1__StatusRouter *status)
 {
-    struct oneid_router to = {.router = status->router,
+    struct oneid_router to = {.router = (uint16_t)status->router,
                               .wall_ms = status->wall_ms,
                               .up_ms = status->up_ms,
                               .map_epoch = status->map_epoch,
@@ -135,11 +149,10 @@ static enum error_code read_reports(struct oneid_result *out, const struct respo
                                     struct arena *scratch)
 {
     struct builder *b = &out->memory;
-    struct status_router *router;
     struct error err;
-    enum error_code rc = status_router_decode(r->router, scratch, &router, &err);
-    if (rc != ERR_OK)
-        return rc;
+    const Oneid__V1__StatusRouter *router = status_router_decode(r->router, scratch, &err);
+    if (!router)
+        return err.code;
     struct oneid_node *nodes = builder_array(b, r->n_nodes, sizeof *nodes);
     for (size_t i = 0; nodes && i < r->n_nodes; i++)
         nodes[i] = node_of(b, &r->nodes[i], scratch);

@@ -1,10 +1,31 @@
 # The messages and their codecs. No sockets: those are in net/.
+include(GNUInstallDirs)
+
+set(contract oneid/v1/envelope.proto oneid/v1/client.proto oneid/v1/status.proto oneid/v1/cluster.proto)
+install(FILES ${contract} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/oneid/v1)
+
+# protobuf-c's code for the contract. It compiles without our warnings.
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+file(MAKE_DIRECTORY ${generated})
+list(TRANSFORM contract REPLACE "(.+)\\.proto" ${generated}/\\1.pb-c.c OUTPUT_VARIABLE generated_sources)
+list(TRANSFORM contract REPLACE "(.+)\\.proto" ${generated}/\\1.pb-c.h OUTPUT_VARIABLE generated_headers)
+add_custom_command(
+    OUTPUT ${generated_sources} ${generated_headers}
+    COMMAND ${PROTOC_C} --proto_path=. --c_out=${generated} ${contract}
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+    DEPENDS ${contract}
+    VERBATIM)
+add_library(oneid_proto_generated STATIC ${generated_sources} ${generated_headers})
+target_include_directories(oneid_proto_generated SYSTEM PUBLIC ${generated})
+target_link_libraries(oneid_proto_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
+
 oneid_layer(proto
     HEADERS include/proto/bookmark.h include/proto/budget.h include/proto/command.h include/proto/command_list.h
-            include/proto/envelope.h include/proto/facts.h include/proto/frame.h include/proto/grant.h
-            include/proto/graph.h include/proto/points.h include/proto/request.h include/proto/request_list.h
-            include/proto/role.h include/proto/rows.h include/proto/status.h include/proto/watch.h
-    SOURCES bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c frame.c grant.c pb.c points.c
-            reports.c request.c request_check.c role.c rows.c watch.c
-    USES oneid_base oneid_cluster)
+            include/proto/envelope.h include/proto/facts.h include/proto/frame.h include/proto/generated.h
+            include/proto/grant.h include/proto/graph.h include/proto/points.h include/proto/request.h
+            include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/status.h
+            include/proto/watch.h
+    SOURCES bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c frame.c generated.c grant.c graph.c
+            pb.c points.c request.c request_check.c role.c rows.c status.c watch.c
+    USES oneid_base oneid_cluster oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -15,6 +15,7 @@
 #define PUT_U64(n, f, max) PUT_IF(m->f, pb_put_varint, n, (uint64_t)m->f)
 #define PUT_I64 PUT_U64
 #define PUT_BOOL PUT_U32
+#define PUT_ENUM(n, f, max, tag) PUT_IF(m->f, pb_put_varint, n, (uint64_t)(int32_t)m->f)
 #define PUT_CODE PUT_U32
 #define PUT_S64(n, f, max) PUT_IF(m->f, pb_put_varint, n, zigzag_of(m->f))
 #define PUT_S32 PUT_S64
@@ -27,7 +28,7 @@
 #define PUT_U32S(n, f, max) PUT_IF(m->n_##f, pb_put_packed, n, PB_U32S, m->f, m->n_##f)
 #define PUT_U64S(n, f, max) PUT_IF(m->n_##f, pb_put_packed, n, PB_U64S, m->f, m->n_##f)
 #define PUT_FIXED64S(n, f, max) PUT_IF(m->n_##f, pb_put_packed, n, PB_FIXED64S, m->f, m->n_##f)
-#define PUT_U64ARRAY(n, f, max) p = pb_put_packed(w, p, n, PB_U64S, m->f, LENGTH_OF(m->f));
+#define PUT_COUNTS(n, f, max) p = pb_put_packed(w, p, n, PB_U64S, m->f, LENGTH_OF(m->f));
 #define PUT_STRINGS(n, f, max)                                                                     \
     for (size_t i = 0; i < m->n_##f; i++)                                                          \
         p = pb_put_bytes(w, p, n, m->f[i]);
@@ -38,7 +39,6 @@
         p = pb_close(w, codec_put_##message(w, p, &(rows)[i]), nest);                              \
     }
 #define PUT_LIST(n, f, max, message) PUT_MESSAGES(n, m->f, m->n_##f, message)
-#define PUT_ARRAY(n, f, max, message) PUT_MESSAGES(n, m->f, LENGTH_OF(m->f), message)
 #define PUT_POINTER(n, f, max, message) PUT_MESSAGES(n, m->f, m->f ? 1U : 0U, message)
 #define PUT_INLINE(n, f, max, message)                                                             \
     PUT_MESSAGES(n, &m->f, has_##message(&m->f) ? 1U : 0U, message)
@@ -153,6 +153,7 @@ PB_INLINE double double_of(uint64_t bits)
     _Static_assert(sizeof m->f >= 4 || (uint64_t)(max) >> 8 * (sizeof m->f % 4) == 0,              \
                    "the member is too narrow for its bound");                                      \
     BOUND((uint32_t)v, max, #name " is out of range")
+#define TAKE_ENUM(n, name, f, max, tag) TAKE_U32(n, name, f, max)
 #define TAKE_U64(n, name, f, max) TAKE_VARINT(n, f, v) UNBOUNDED(max)
 #define TAKE_I64 TAKE_U64
 #define TAKE_BOOL(n, name, f, max) TAKE_VARINT(n, f, v != 0) UNBOUNDED(max)
@@ -193,12 +194,6 @@ PB_INLINE double double_of(uint64_t bits)
         }                                                                                          \
     }
 #define TAKE_STRINGS(n, name, f, max) TAKE_LIST(n, name, f, max, bytes)
-/* A message has at most one fixed-size array, which `filled` counts. Extra elements are skipped. */
-#define TAKE_ARRAY(n, name, f, max, message)                                                       \
-    case PB_TAG(n, PB_BYTES):                                                                      \
-        NEED(pb_read_nested(&r, &content))                                                         \
-        if (filled < LENGTH_OF(m->f))                                                              \
-        NEED(codec_take_##message(d, content, &m->f[filled++]))
 /* Protobuf would merge a message that occurs twice. No encoder writes that, so it is refused. */
 #define TAKE_ONE(n, message, target)                                                               \
     NEED_BIT(n)                                                                                    \
@@ -220,11 +215,12 @@ PB_INLINE double double_of(uint64_t bits)
     case PB_TAG(n, PB_BYTES):                                                                      \
     case PB_TAG(n, type):                                                                          \
         NEED(m->f || (m->f = numbers_array(d, r, tag, kind)))                                      \
-        NEED(r.p = pb_read_packed(r, tag, kind, m->f, &m->n_##f, max))
+        NEED(r.p = pb_read_packed(r, tag, kind, m->f, &m->n_##f, SIZE_MAX)) UNBOUNDED(max)
 #define TAKE_U32S(n, name, f, max) TAKE_PACKED(n, f, max, PB_VARINT, PB_U32S)
 #define TAKE_U64S(n, name, f, max) TAKE_PACKED(n, f, max, PB_VARINT, PB_U64S)
 #define TAKE_FIXED64S(n, name, f, max) TAKE_PACKED(n, f, max, PB_FIXED64, PB_FIXED64S)
-#define TAKE_U64ARRAY(n, name, f, max)                                                             \
+/* A message has at most one such array, whose elements `filled` counts. */
+#define TAKE_COUNTS(n, name, f, max)                                                               \
     case PB_TAG(n, PB_BYTES):                                                                      \
     case PB_TAG(n, PB_VARINT):                                                                     \
         NEED(r.p = pb_read_packed(r, tag, PB_U64S, m->f, &filled, LENGTH_OF(m->f)))
@@ -272,6 +268,21 @@ static void *fail_batch(struct decoder *d, const char *text)
     return NULL;
 }
 
+/* In a batch of answers, first skips the fields of a later release. */
+static bool has_item(const struct decoder *d, struct reader *r)
+{
+    while (d->is_answer && reader_left(r) > 0 && *r->p != PB_TAG(BATCH_FIELD, PB_BYTES)) {
+        struct pb_reader rest = {r->p, r->end};
+        uint32_t tag;
+        bool is_unknown = pb_read_short(&rest, &tag) && tag >> 3 != BATCH_FIELD;
+        const uint8_t *end = is_unknown ? pb_skip(rest, tag) : NULL;
+        if (!end)
+            break;
+        r->p = end;
+    }
+    return reader_left(r) > 0;
+}
+
 void *codec_decode_batch(struct decoder *d, struct bytes body, uint32_t items, size_t size,
                          codec_item_cb take, size_t *n_out)
 {
@@ -285,7 +296,7 @@ void *codec_decode_batch(struct decoder *d, struct bytes body, uint32_t items, s
     if (items && !rows)
         return NULL;
     struct reader r = reader_of(body);
-    for (d->index = 0; reader_left(&r) > 0; d->index++) {
+    for (d->index = 0; has_item(d, &r); d->index++) {
         struct bytes item;
         if (d->index == items)
             return fail_batch(d, "more items than announced");

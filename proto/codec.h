@@ -12,6 +12,7 @@ struct decoder {
     const char *what;     /* the message's name in error texts: "command 3: missing message_id" */
     size_t index;         /* of the item, from 0 */
     bool is_batch;        /* error texts name the index */
+    bool is_answer;       /* the batch may have unknown fields beside its items */
     enum error_code code; /* the first error */
     uint64_t present;     /* FIELD_BIT of each field in the last command or request */
 };
@@ -74,6 +75,7 @@ PB_INLINE bool codec_next_item(struct reader *r, struct bytes *item)
 #define CODEC_DROP_LIST(member) m->n_##member = 0;
 #define CODEC_DROP_STRINGS CODEC_DROP_LIST
 #define CODEC_DROP_U32(member)
+#define CODEC_DROP_ENUM(member)
 #define CODEC_DROP_U64(member)
 #define CODEC_DROP_S32(member)
 #define CODEC_DROP_S64(member)

@@ -88,7 +88,7 @@ const char *refusal_text(enum refusal r)
 #define X(name, wire, text) [wire] = (text),
     static const char *const TEXTS[REFUSAL_END] = {REFUSAL_LIST(X)};
 #undef X
-    return (unsigned)r < REFUSAL_END ? TEXTS[r] : "unknown reason";
+    return refusal_is_other(r) ? "a reason of a later release" : TEXTS[r];
 }
 
 const char *refusal_name(enum refusal r)
@@ -96,7 +96,7 @@ const char *refusal_name(enum refusal r)
 #define X(name, wire, text) [wire] = #name,
     static const char *const NAMES[REFUSAL_END] = {REFUSAL_LIST(X)};
 #undef X
-    return (unsigned)r < REFUSAL_END ? NAMES[r] : "UNKNOWN";
+    return refusal_is_other(r) ? "OTHER" : NAMES[r];
 }
 
 const char *reply_status_name(enum reply_status s)
@@ -132,6 +132,7 @@ static bool check_identities(struct decoder *d, const struct identity *ids, size
 }
 
 #define IS_SET_U32(f) m->f
+#define IS_SET_ENUM(f) m->f
 #define IS_SET_U64(f) m->f
 #define IS_SET_S32(f) m->f
 #define IS_SET_S64(f) m->f
@@ -174,6 +175,15 @@ static bool check_row(struct decoder *d, const struct command *c, const struct r
 static bool check_content(struct decoder *d, const struct command *c, size_t max)
 {
     return c->content.len <= max || decoder_fail(d, "content is too long");
+}
+
+static bool check_skips(struct decoder *d, const struct command *c)
+{
+    for (size_t i = 0; i < c->n_skips; i++) {
+        if ((unsigned)c->skips[i].reason >= REFUSAL_END)
+            return decoder_fail(d, "reason is out of range");
+    }
+    return true;
 }
 
 /* The rules that a row cannot express. */
@@ -220,6 +230,8 @@ static bool take_command(struct decoder *d, struct pb_reader item, void *out)
     const struct row *row = row_of(c->type);
     if (!row->name)
         return decoder_fail(d, "unknown type");
+    if (!check_skips(d, c))
+        return false;
     if (d->present & ~row->fields)
         keep_fields(c, row->fields);
     return check_identities(d, c->ids, c->n_ids) && check_row(d, c, row) && check_payload(d, c);
@@ -248,6 +260,16 @@ static bool check_holders(struct decoder *d, const struct holder *holders, size_
             return false;
     }
     return true;
+}
+
+static void drop_unknown_sweeps(struct reply *r)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < r->n_sweeps; i++) {
+        if ((unsigned)r->sweeps[i].kind <= SWEEP_TOMBSTONE)
+            r->sweeps[kept++] = r->sweeps[i];
+    }
+    r->n_sweeps = kept;
 }
 
 static bool check_sweeps(struct decoder *d, const struct sweep_row *rows, size_t n)
@@ -280,22 +302,29 @@ static bool check_status(struct decoder *d, const struct reply *r)
     case REPLY_ERROR:
         return r->error != ERR_OK || decoder_fail(d, "missing error");
     default:
-        return (r->status > 0 && r->status < REPLY_STATUS_END) || decoder_fail(d, "unknown status");
+        return r->status != 0 || decoder_fail(d, "missing status");
     }
 }
 
 static bool take_reply(struct decoder *d, struct pb_reader item, void *out)
 {
     struct reply *r = out;
-    return codec_take_reply(d, item, r) && check_identities(d, r->ids, r->n_ids) &&
-           check_holders(d, r->holders, r->n_holders) && check_sweeps(d, r->sweeps, r->n_sweeps) &&
-           check_status(d, r);
+    if (!codec_take_reply(d, item, r))
+        return false;
+    if ((unsigned)r->status >= REPLY_STATUS_END)
+        *r = (struct reply){
+            .status = REPLY_ERROR,
+            .error = ERR_INTERNAL,
+            .text = bytes_of_str("a node's reply has an unknown status; upgrade the router")};
+    drop_unknown_sweeps(r);
+    return check_identities(d, r->ids, r->n_ids) && check_holders(d, r->holders, r->n_holders) &&
+           check_sweeps(d, r->sweeps, r->n_sweeps) && check_status(d, r);
 }
 
 enum error_code reply_decode(struct bytes body, uint32_t items, struct arena *arena,
                              struct reply **out, size_t *n_out, struct error *err)
 {
-    struct decoder d = {.arena = arena, .err = err, .what = "reply"};
+    struct decoder d = {.arena = arena, .err = err, .what = "reply", .is_answer = true};
     *out = codec_decode_batch(&d, body, items, sizeof **out, take_reply, n_out);
     return d.code;
 }

@@ -54,13 +54,26 @@ void envelope_finish(struct buf *out, size_t offset, const struct envelope *e)
     fill_header(out->data + offset, e, out->len - offset - ENVELOPE_SIZE);
 }
 
+/* An answer may have the flags of a later release; a question may not. */
 static unsigned flags_of_type(enum message_type type)
 {
-    if (type == MESSAGE_SHARD_REPLY || type == MESSAGE_SHARD_QUERY)
+    switch ((int)type) {
+    case MESSAGE_CLIENT_REPLY:
+    case MESSAGE_SHARD_REPLY:
+    case MESSAGE_MAP_REPLY:
+    case MESSAGE_ERROR:
+    case MESSAGE_HELLO_REPLY:
+    case MESSAGE_FETCH_REPLY:
+    case MESSAGE_STATUS_REPLY:
+    case MESSAGE_SHARD_QUERY:
         return UINT16_MAX;
-    if (type == MESSAGE_SHARD_READ)
+    case MESSAGE_SHARD_READ:
         return ENVELOPE_STALE_OK;
-    return type == MESSAGE_MAP_REQUEST ? ENVELOPE_MAP_SUBSCRIBE : 0;
+    case MESSAGE_MAP_REQUEST:
+        return ENVELOPE_MAP_SUBSCRIBE;
+    default:
+        return 0;
+    }
 }
 
 enum error_code envelope_decode(struct bytes frame, struct envelope *out, struct error *err)

@@ -1,25 +1,25 @@
-/* One field list for each message. The lists generate the encoders, the decoders and their bounds
- * checks (codec.c), and oneid.proto (tests/unit/proto/print_proto.c). The public structs say what
- * each field means.
+/* One field list for each message that events and look-ups pay for, and for the messages inside
+ * them. The lists generate the encoders, the decoders and their bounds checks (codec.c).
+ * test_contract compares them with the files in oneid/v1/.
  *
- * FIELD(X, number, kind, name, max[, message]). Rows are in the order of their numbers, and a
- * number is never reused. A decoder refuses a value, a length or an element count above `max`.
+ * FIELD(X, number, kind, name, max[, message or enum]). Rows are in the order of their numbers, and
+ * a number is never reused. A decoder refuses a value, a length or an element count above `max`.
+ * An enum that answers contain has no bound here, because a later release may add values.
  *
  * U32 U64 I64      varint                     BYTES    struct bytes
  * S32 S64          zigzag varint              STRINGS  array of struct bytes, counted by n_<name>
  * FIXED32 FIXED64  little-endian              LIST     array of messages, counted by n_<name>
- * BOOL DOUBLE                                 ARRAY    fixed-size array of messages
+ * BOOL DOUBLE ENUM                            COUNTS   packed fixed-size array, indexed by an enum
  * CODE             enum error_code            POINTER  a message; NULL: absent
  * U32S U64S        packed, n_<name> varints   INLINE   a message inside the struct
- * FIXED64S         packed, n_<name> words     U64ARRAY packed fixed-size array
+ * FIXED64S         packed, n_<name> words
  */
 #ifndef PROTO_FIELDS_INTERNAL_H
 #define PROTO_FIELDS_INTERNAL_H
 
 #include <proto/envelope.h>
 #include <proto/facts.h>
-#include <proto/graph.h>
-#include <proto/status.h>
+#include <proto/request.h>
 
 #define ANY UINT64_MAX
 #define FIELD(X, number, kind, name, ...) X(number, kind, name, name, __VA_ARGS__)
@@ -27,7 +27,7 @@
 #define FIELD_AT(X, number, kind, name, member, ...) X(number, kind, name, member, __VA_ARGS__)
 
 /* clang-format off */
-/* M(struct tag, name in oneid.proto). A message comes after the messages that it contains. */
+/* M(struct tag, name in oneid.v1). A message comes after the messages that it contains. */
 #define MESSAGE_LIST(M)                                                                            \
     M(identity, Identity)                                                                          \
     M(skip, Skip)                                                                                  \
@@ -49,23 +49,11 @@
     M(profile_channel, ProfileChannel)                                                             \
     M(profile_event, ProfileEvent)                                                                 \
     M(profile_view, Profile)                                                                       \
-    M(graph_node, GraphNode)                                                                       \
-    M(graph_edge, GraphEdge)                                                                       \
-    M(graph_separation, GraphSeparation)                                                           \
-    M(graph_segment, GraphSegment)                                                                 \
-    M(graph, Graph)                                                                                \
-    M(receipt, Receipt)                                                                            \
     M(named_refusal, NamedRefusal)                                                                 \
     M(refused_line, RefusedLine)                                                                   \
     M(shard_status, ShardStatus)                                                                   \
     M(segment_row, SegmentRow)                                                                     \
     M(explain_shard, ExplainShard)                                                                 \
-    M(status_member, StatusMember)                                                                 \
-    M(status_mark, StatusMark)                                                                     \
-    M(status_replica, StatusReplica)                                                               \
-    M(status_node, StatusNode)                                                                     \
-    M(status_ignored, StatusIgnored)                                                               \
-    M(status_router, StatusRouter)                                                                 \
     M(node_answer, NodeAnswer)                                                                     \
     M(response, Response)
 
@@ -76,10 +64,10 @@
 #define FIELDS_skip(X)                                                                             \
     FIELD_AT(X, 1, FIXED32, ns, id.ns, ANY)                                                        \
     FIELD_AT(X, 2, BYTES, value, id.value, IDENTITY_VALUE_MAX)                                     \
-    FIELD(X, 3, U32, reason, REFUSAL_END - 1)
+    FIELD(X, 3, ENUM, reason, ANY, refusal)
 
 #define FIELDS_command(X)                                                                          \
-    FIELD(X, 1, U32, type, ANY)                                                                    \
+    FIELD(X, 1, ENUM, type, ANY, command_type)                                                     \
     FIELD(X, 2, FIXED64, profile, ANY)                                                             \
     FIELD(X, 3, FIXED64, other, ANY)                                                               \
     FIELD(X, 4, U32, epoch, ANY)                                                                   \
@@ -110,11 +98,11 @@
     FIELD(X, 29, U32, gate, ANY)                                                                   \
     FIELD(X, 30, BYTES, held, ANY)                                                                 \
     FIELD(X, 31, BOOL, convert, ANY)                                                               \
-    FIELD(X, 32, U32, aspect, ASPECT_END - 1)                                                      \
-    FIELD(X, 33, U32, mandate, MANDATE_END - 1)                                                    \
+    FIELD(X, 32, ENUM, aspect, ASPECT_END - 1, aspect)                                             \
+    FIELD(X, 33, ENUM, mandate, MANDATE_END - 1, mandate)                                          \
     FIELD(X, 34, BOOL, forever, ANY)                                                               \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
-    FIELD(X, 51, U32, spend_step, ANY)                                                             \
+    FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
     FIELD(X, 60, S64, day, ANY)
 
 #define FIELDS_missing(X)                                                                          \
@@ -127,7 +115,7 @@
     FIELD(X, 3, U32, version, ANY)
 
 #define FIELDS_sweep_row(X)                                                                        \
-    FIELD(X, 1, U32, kind, SWEEP_TOMBSTONE)                                                        \
+    FIELD(X, 1, ENUM, kind, ANY, sweep_kind)                                                       \
     FIELD(X, 2, FIXED64, profile, ANY)                                                             \
     FIELD(X, 3, LIST, ids, ANY, holder)                                                            \
     FIELD(X, 4, FIXED64S, absorbed, ANY)
@@ -137,12 +125,12 @@
     FIELD(X, 2, S64, at, ANY)                                                                      \
     FIELD(X, 3, FIXED64, profile, ANY)                                                             \
     FIELD_AT(X, 4, FIXED32, ns, id.ns, ANY)                                                        \
-    FIELD_AT(X, 5, BYTES, value, id.value, IDENTITY_VALUE_MAX)                                     \
+    FIELD_AT(X, 5, BYTES, value, id.value, ANY)                                                    \
     FIELD_AT(X, 6, FIXED32, with_ns, with.ns, ANY)                                                 \
-    FIELD_AT(X, 7, BYTES, with_value, with.value, IDENTITY_VALUE_MAX)                              \
-    FIELD(X, 8, U32, reason, REFUSAL_END - 1)                                                      \
-    FIELD(X, 9, BYTES, message_id, MESSAGE_ID_MAX)                                                 \
-    FIELD(X, 10, BYTES, source, SOURCE_MAX_LEN)                                                    \
+    FIELD_AT(X, 7, BYTES, with_value, with.value, ANY)                                             \
+    FIELD(X, 8, ENUM, reason, ANY, refusal)                                                        \
+    FIELD(X, 9, BYTES, message_id, ANY)                                                            \
+    FIELD(X, 10, BYTES, source, ANY)                                                               \
     FIELD(X, 11, U64, times, ANY)
 
 #define FIELDS_count_row(X)                                                                        \
@@ -180,7 +168,7 @@
     FIELD(X, 7, U64, merging, ANY)                                                                 \
     FIELD(X, 8, U64, tombstones, ANY)                                                              \
     FIELD(X, 9, U64, dedup_cut, ANY)                                                               \
-    FIELD(X, 10, U64ARRAY, refused_by, ANY)                                                        \
+    FIELD(X, 10, COUNTS, refused_by, ANY)                                                          \
     FIELD(X, 11, U64, applied, ANY)                                                                \
     FIELD(X, 12, U64, disk_bytes, ANY)                                                             \
     FIELD(X, 13, U64, memtable_bytes, ANY)                                                         \
@@ -193,7 +181,7 @@
     FIELD(X, 20, INLINE, crossings, ANY, crossings)
 
 #define FIELDS_reply(X)                                                                            \
-    FIELD(X, 1, U32, status, ANY)                                                                  \
+    FIELD(X, 1, ENUM, status, ANY, reply_status)                                                   \
     FIELD(X, 2, CODE, error, ANY)                                                                  \
     FIELD(X, 3, BYTES, text, ANY)                                                                  \
     FIELD(X, 4, FIXED64, profile, ANY)                                                             \
@@ -201,7 +189,7 @@
     FIELD(X, 6, U32, epoch, ANY)                                                                   \
     FIELD(X, 7, U32, version, ANY)                                                                 \
     FIELD(X, 8, LIST, ids, EVENT_IDENTITIES_MAX, identity)                                         \
-    FIELD(X, 9, U32, reason, REFUSAL_END - 1)                                                      \
+    FIELD(X, 9, ENUM, reason, ANY, refusal)                                                        \
     FIELD(X, 10, LIST, missing, EVENT_IDENTITIES_MAX, missing)                                     \
     FIELD(X, 11, LIST, refused, ANY, skip)                                                         \
     FIELD(X, 12, LIST, holders, ANY, holder)                                                       \
@@ -233,7 +221,7 @@
 
 #define FIELDS_named_value(X)                                                                      \
     FIELD(X, 1, BYTES, name, ANY)                                                                  \
-    FIELD(X, 2, U32, type, VALUE_LIST)                                                             \
+    FIELD(X, 2, ENUM, type, ANY, value_type)                                                       \
     FIELD(X, 3, S64, integer, ANY)                                                                 \
     FIELD(X, 4, DOUBLE, real, ANY)                                                                 \
     FIELD(X, 5, BYTES, text, ANY)                                                                  \
@@ -256,7 +244,7 @@
     FIELD(X, 50, LIST, spends, ANY, named_value)
 
 #define FIELDS_request(X)                                                                          \
-    FIELD(X, 1, U32, type, ANY)                                                                    \
+    FIELD(X, 1, ENUM, type, ANY, request_type)                                                     \
     FIELD(X, 2, U32, deadline_ms, ANY)                                                             \
     FIELD(X, 3, POINTER, event, ANY, event_message)                                                \
     FIELD_AT(X, 4, BYTES, ns, id.ns, ANY)                                                          \
@@ -279,7 +267,7 @@
     FIELD(X, 21, U32, asked_ms, ANY)                                                               \
     FIELD(X, 22, BOOL, convert, ANY)                                                               \
     FIELD(X, 23, U32, replaces, ANY)                                                               \
-    FIELD(X, 24, U32, aspect, ANY)                                                                 \
+    FIELD(X, 24, ENUM, aspect, ANY, aspect)                                                        \
     FIELD(X, 25, U32, epoch, ANY)                                                                  \
     FIELD(X, 26, FIXED64, fingerprint, ANY)                                                        \
     FIELD(X, 27, LIST, ids, ANY, named_identity)                                                   \
@@ -314,57 +302,9 @@
     FIELD(X, 8, BYTES, level, ANY)                                                                 \
     FIELD(X, 9, LIST, current, ANY, named_identity)
 
-#define FIELDS_graph_node(X)                                                                       \
-    FIELD_AT(X, 1, BYTES, ns, id.ns, ANY)                                                          \
-    FIELD_AT(X, 2, BYTES, value, id.value, ANY)                                                    \
-    FIELD(X, 3, BOOL, has_data, ANY)                                                               \
-    FIELD(X, 4, BOOL, is_founder, ANY)                                                             \
-    FIELD(X, 5, BOOL, leaves, ANY)
-
-#define FIELDS_graph_edge(X)                                                                       \
-    FIELD(X, 1, U32, a, ANY)                                                                       \
-    FIELD(X, 2, U32, b, ANY)                                                                       \
-    FIELD(X, 3, BYTES, message_id, ANY)                                                            \
-    FIELD(X, 4, BYTES, source, ANY)                                                                \
-    FIELD(X, 5, S64, ts, ANY)                                                                      \
-    FIELD(X, 6, BOOL, by_operator, ANY)
-
-#define FIELDS_graph_separation(X)                                                                 \
-    FIELD(X, 1, U32, node, ANY)                                                                    \
-    FIELD(X, 2, FIXED64, number, ANY)                                                              \
-    FIELD(X, 3, BOOL, has_left, ANY)                                                               \
-    FIELD(X, 4, BOOL, is_free, ANY)                                                                \
-    FIELD(X, 5, BYTES, by, ANY)
-
-#define FIELDS_graph_segment(X)                                                                    \
-    FIELD(X, 1, BYTES, name, ANY)                                                                  \
-    FIELD(X, 2, BOOL, now, ANY)                                                                    \
-    FIELD(X, 3, BOOL, stays, ANY)                                                                  \
-    FIELD(X, 4, BOOL, leaves, ANY)
-
-#define FIELDS_graph(X)                                                                            \
-    FIELD(X, 1, LIST, nodes, ANY, graph_node)                                                      \
-    FIELD(X, 2, LIST, edges, ANY, graph_edge)                                                      \
-    FIELD(X, 3, LIST, separations, ANY, graph_separation)                                          \
-    FIELD(X, 4, U32, asked, ANY)                                                                   \
-    FIELD(X, 5, BYTES, obstacle, ANY)                                                              \
-    FIELD(X, 6, U32, epoch, ANY)                                                                   \
-    FIELD(X, 7, FIXED64, fingerprint, ANY)                                                         \
-    FIELD(X, 8, BYTES, stays, ANY)                                                                 \
-    FIELD(X, 9, BYTES, leaves, ANY)                                                                \
-    FIELD(X, 10, LIST, segments, ANY, graph_segment)
-
-#define FIELDS_receipt(X)                                                                          \
-    FIELD(X, 1, S64, at, ANY)                                                                      \
-    FIELD(X, 2, BYTES, by, ANY)                                                                    \
-    FIELD(X, 3, BOOL, forever, ANY)                                                                \
-    FIELD(X, 4, U64, identities, ANY)                                                              \
-    FIELD(X, 5, U64, messages, ANY)                                                                \
-    FIELD(X, 6, U64S, marks, ANY)
-
 #define FIELDS_named_refusal(X)                                                                    \
     FIELD(X, 1, BYTES, ns, ANY)                                                                    \
-    FIELD(X, 2, U32, reason, REFUSAL_END - 1)
+    FIELD(X, 2, ENUM, reason, ANY, refusal)
 
 #define FIELDS_refused_line(X)                                                                     \
     FIELD(X, 1, U64, number, ANY)                                                                  \
@@ -375,7 +315,7 @@
     FIELD_AT(X, 6, BYTES, value, id.value, ANY)                                                    \
     FIELD_AT(X, 7, BYTES, with_ns, with.ns, ANY)                                                   \
     FIELD_AT(X, 8, BYTES, with_value, with.value, ANY)                                             \
-    FIELD(X, 9, U32, reason, REFUSAL_END - 1)                                                      \
+    FIELD(X, 9, ENUM, reason, ANY, refusal)                                                        \
     FIELD(X, 10, BYTES, message_id, ANY)                                                           \
     FIELD(X, 11, BYTES, source, ANY)                                                               \
     FIELD(X, 12, U64, times, ANY)
@@ -397,87 +337,6 @@
     FIELD(X, 3, U64, count, ANY)                                                                   \
     FIELD(X, 4, U64, in_flight, ANY)                                                               \
     FIELD(X, 5, LIST, rows, ANY, explain_row)
-
-#define FIELDS_status_member(X)                                                                    \
-    FIELD(X, 1, U32, node, UINT16_MAX)                                                             \
-    FIELD(X, 2, FIXED64, folder, ANY)                                                              \
-    FIELD(X, 3, U32, role, STATUS_SPARE)                                                           \
-    FIELD(X, 4, U64, match, ANY)
-
-#define FIELDS_status_mark(X)                                                                      \
-    FIELD(X, 1, U64, index, ANY)                                                                   \
-    FIELD(X, 2, FIXED64, digest, ANY)
-
-#define FIELDS_status_replica(X)                                                                   \
-    FIELD(X, 1, U32, shard, UINT16_MAX)                                                            \
-    FIELD(X, 2, I64, said_ms, ANY)                                                                 \
-    FIELD(X, 3, BOOL, is_leader, ANY)                                                              \
-    FIELD(X, 4, BOOL, is_changing, ANY)                                                            \
-    FIELD(X, 5, U32, leader, UINT16_MAX)                                                           \
-    FIELD(X, 6, U32, wanted, UINT16_MAX)                                                           \
-    FIELD(X, 7, U64, term, ANY)                                                                    \
-    FIELD(X, 8, U64, commit, ANY)                                                                  \
-    FIELD(X, 9, U64, applied, ANY)                                                                 \
-    FIELD(X, 10, U64, first, ANY)                                                                  \
-    FIELD(X, 11, U64, last, ANY)                                                                   \
-    FIELD(X, 12, U64, snapshot, ANY)                                                               \
-    FIELD(X, 13, I64, led_ms, ANY)                                                                 \
-    FIELD(X, 14, LIST, members, ANY, status_member)                                                \
-    FIELD(X, 15, U64, memtable_bytes, ANY)                                                         \
-    FIELD(X, 16, U64, memtable_limit, ANY)                                                         \
-    FIELD(X, 17, U64, disk_bytes, ANY)                                                             \
-    FIELD(X, 18, U64, index_bytes, ANY)                                                            \
-    FIELD(X, 19, U64, index_members, ANY)                                                          \
-    FIELD(X, 20, U64, catalogue, ANY)                                                              \
-    FIELD(X, 21, I64, dirty_ms, ANY)                                                               \
-    FIELD(X, 22, BOOL, checkpoint_fails, ANY)                                                      \
-    FIELD(X, 23, U64, merging, ANY)                                                                \
-    FIELD(X, 24, U64, stuck, ANY)                                                                  \
-    FIELD(X, 25, U32, wanted_voters, ANY)                                                          \
-    FIELD(X, 26, BOOL, is_fetching, ANY)                                                           \
-    FIELD(X, 27, FIXED64, folder, ANY)                                                             \
-    FIELD(X, 28, BYTES, damage, ANY)                                                               \
-    FIELD(X, 29, ARRAY, marks, ANY, status_mark)                                                   \
-    FIELD(X, 70, U64, erasures, ANY)                                                               \
-    FIELD(X, 71, U64, scrubbed, ANY)                                                               \
-    FIELD(X, 72, BOOL, is_scrub_late, ANY)
-
-#define FIELDS_status_node(X)                                                                      \
-    FIELD(X, 1, U32, node, UINT16_MAX)                                                             \
-    FIELD(X, 2, FIXED64, folder, ANY)                                                              \
-    FIELD(X, 3, I64, wall_ms, ANY)                                                                 \
-    FIELD(X, 4, I64, up_ms, ANY)                                                                   \
-    FIELD(X, 5, U64, map_epoch, ANY)                                                               \
-    FIELD(X, 6, FIXED64, map_digest, ANY)                                                          \
-    FIELD(X, 7, FIXED64, schema_digest, ANY)                                                       \
-    FIELD(X, 8, BOOL, disk_full, ANY)                                                              \
-    FIELD(X, 9, BOOL, is_stopping, ANY)                                                            \
-    FIELD(X, 10, U64, disk_free, ANY)                                                              \
-    FIELD(X, 11, U64, disk_total, ANY)                                                             \
-    FIELD(X, 12, U64, log_bytes, ANY)                                                              \
-    FIELD(X, 13, U64, refused, ANY)                                                                \
-    FIELD(X, 14, U32, checkpoint_seconds, ANY)                                                     \
-    FIELD(X, 15, LIST, replicas, ANY, status_replica)                                              \
-    FIELD(X, 70, BOOL, has_remains, ANY)
-
-#define FIELDS_status_ignored(X)                                                                   \
-    FIELD(X, 1, BYTES, source, ANY)                                                                \
-    FIELD(X, 2, BYTES, what, ANY)                                                                  \
-    FIELD(X, 3, U64, count, ANY)                                                                   \
-    FIELD(X, 4, I64, last_ms, ANY)
-
-#define FIELDS_status_router(X)                                                                    \
-    FIELD(X, 1, U32, router, UINT16_MAX)                                                           \
-    FIELD(X, 2, I64, wall_ms, ANY)                                                                 \
-    FIELD(X, 3, I64, up_ms, ANY)                                                                   \
-    FIELD(X, 4, U64, map_epoch, ANY)                                                               \
-    FIELD(X, 5, FIXED64, map_digest, ANY)                                                          \
-    FIELD(X, 6, FIXED64, schema_digest, ANY)                                                       \
-    FIELD(X, 7, U64, catalogue, ANY)                                                               \
-    FIELD(X, 8, U64, refused, ANY)                                                                 \
-    FIELD(X, 9, U64, in_flight, ANY)                                                               \
-    FIELD(X, 10, LIST, ignored, ANY, status_ignored)                                               \
-    FIELD(X, 11, U64, ignored_others, ANY)
 
 #define FIELDS_node_answer(X)                                                                      \
     FIELD(X, 1, U32, node, UINT16_MAX)                                                             \
@@ -504,7 +363,7 @@
     FIELD(X, 15, LIST, shards, ANY, shard_status)                                                  \
     FIELD(X, 16, U64, map_epoch, ANY)                                                              \
     FIELD(X, 17, STRINGS, findings, ANY)                                                           \
-    FIELD(X, 18, U32, item, BATCH_ITEMS_MAX - 1)                                                   \
+    FIELD(X, 18, U32, item, ANY)                                                                   \
     FIELD(X, 19, LIST, segments, ANY, segment_row)                                                 \
     FIELD(X, 20, U64, catalogue, ANY)                                                              \
     FIELD(X, 21, U64S, combos, ANY)                                                                \
@@ -515,7 +374,7 @@
     FIELD(X, 26, U32S, pending, ANY)                                                               \
     FIELD(X, 27, STRINGS, fields, ANY)                                                             \
     FIELD(X, 28, U32, ignored, ANY)                                                                \
-    FIELD(X, 29, U32, aspect, ANY)                                                                 \
+    FIELD(X, 29, ENUM, aspect, ANY, aspect)                                                        \
     FIELD(X, 40, BYTES, events, ANY)                                                               \
     FIELD(X, 41, U32, n_events, ANY)                                                               \
     FIELD(X, 42, LIST, nodes, ANY, node_answer)                                                    \

@@ -1,5 +1,7 @@
 #include "pb.h"
 
+#include <assert.h>
+
 /* --- writing --- */
 
 uint8_t *pb_grow(struct pb_writer *w, const uint8_t *p, size_t n)
@@ -98,13 +100,16 @@ const uint8_t *pb_read_packed(struct pb_reader r, uint32_t tag, enum pb_packed k
         return NULL;
     while (in.p != in.end) {
         uint64_t v;
-        if (*n == max ||
-            !(kind == PB_FIXED64S ? pb_read_fixed(&in, 8, &v) : pb_read_varint(&in, &v)))
+        if (!(kind == PB_FIXED64S ? pb_read_fixed(&in, 8, &v) : pb_read_varint(&in, &v)))
             return NULL;
-        if (kind == PB_U32S)
+        if (*n == max) {
+            assert(kind == PB_U64S);
+            ((uint64_t *)values)[0] += v;
+        } else if (kind == PB_U32S) {
             ((uint32_t *)values)[(*n)++] = (uint32_t)v;
-        else
+        } else {
             ((uint64_t *)values)[(*n)++] = v;
+        }
     }
     return end;
 }

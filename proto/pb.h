@@ -212,7 +212,8 @@ PB_INLINE size_t pb_count_run(struct pb_reader r, uint32_t tag)
     return 0;
 }
 /* Appends one occurrence of a numeric field, packed or not, to `values`, which has room for `max`
- * elements. Returns the end of the field. NULL: malformed, or too many elements. */
+ * elements. Only counts (PB_U64S) may have more: those are added to element 0, which means "other".
+ * Returns the end of the field. NULL: malformed. */
 const uint8_t *pb_read_packed(struct pb_reader r, uint32_t tag, enum pb_packed kind, void *values,
                               size_t *n, size_t max);
 

@@ -1,4 +1,4 @@
-/* The table of requests, and the codecs of requests and responses. */
+/* The table of requests, and the codecs of requests, responses and profiles. */
 #include "codec.h"
 
 #include <proto/role.h>
@@ -84,6 +84,9 @@ static bool take_request(struct decoder *d, struct pb_reader item, void *out)
     const struct row *row = row_of(r->type);
     if (row == ROWS)
         return decoder_fail(d, "unknown type");
+    /* Dropping this field would empty the bookmark and report success. */
+    if (r->type == REQUEST_BOOKMARK_SET && r->id.value.len > 0 && r->change.len == 0)
+        return decoder_fail(d, "the value of a bookmark is in `value`; put it in `change`");
     if (d->present & ~row->fields)
         request_drop_foreign_fields(r);
     return r->type != REQUEST_INGEST || r->event || decoder_fail(d, "missing event");
@@ -131,7 +134,25 @@ static bool take_response(struct decoder *d, struct pb_reader item, void *out)
 enum error_code response_decode(struct bytes body, uint32_t items, struct arena *arena,
                                 struct response **out, size_t *n_out, struct error *err)
 {
-    struct decoder d = {.arena = arena, .err = err, .what = "response"};
+    struct decoder d = {.arena = arena, .err = err, .what = "response", .is_answer = true};
     *out = codec_decode_batch(&d, body, items, sizeof **out, take_response, n_out);
+    return d.code;
+}
+
+/* --- profiles --- */
+
+void profile_encode(const struct profile_view *v, struct buf *out)
+{
+    CODEC_ENCODE(profile_view, v, out);
+}
+
+enum error_code profile_decode(struct bytes b, struct arena *arena, struct profile_view **out,
+                               struct error *err)
+{
+    struct decoder d = {.arena = arena, .err = err, .what = "profile"};
+    struct profile_view *v = decoder_array(&d, 1, sizeof *v);
+    bool ok = v && codec_take_profile_view(&d, pb_reader_of(b), v) &&
+              (v->id || decoder_fail(&d, "missing One-ID"));
+    *out = ok ? v : NULL;
     return d.code;
 }

@@ -3,6 +3,8 @@
 #include <proto/facts.h>
 #include <proto/request.h>
 
+#include <math.h>
+
 enum {
     WATCH_CURSOR_MAX = 2 << 20, /* enough for the largest number of shards */
     CHANGE_MAX = 1024,
@@ -63,12 +65,37 @@ static void count_list(struct checker *c, const struct bytes *list, size_t n)
         count_part(c, list[i].len);
 }
 
-static void count_values(struct checker *c, const struct named_value *values, size_t n)
+/* NULL: none. A client that forgets the type would otherwise remove the trait, and one that picks
+ * the wrong field would store a zero. */
+static const char *mistake_of_value(const struct named_value *v)
+{
+    if (!value_type_is_known(v->type))
+        return "has an unknown type; use a ValueType of client.proto";
+    unsigned filled = (unsigned)(v->integer != 0) << VALUE_INTEGER |
+                      (unsigned)(fpclassify(v->real) != FP_ZERO) << VALUE_REAL |
+                      (unsigned)(v->text.len > 0) << VALUE_TEXT |
+                      (unsigned)(v->n_list > 0) << VALUE_LIST;
+    if (filled == 0 || filled >> v->type & 1)
+        return NULL;
+    return v->type == VALUE_NULL
+               ? "has a value but no type; set its type"
+               : "has its value in the field of another type; set the field that its type names";
+}
+
+static bool check_values(struct checker *c, const char *where, const struct named_value *values,
+                         size_t n)
 {
     for (size_t i = 0; i < n; i++) {
+        const char *mistake = mistake_of_value(&values[i]);
+        if (mistake) {
+            if (c->code == ERR_OK)
+                c->code = error_set(c->err, ERR_INVALID, "%s[%zu] %s", where, i, mistake);
+            return false;
+        }
         count_part(c, values[i].name.len + values[i].text.len);
         count_list(c, values[i].list, values[i].n_list);
     }
+    return true;
 }
 
 static bool check_time(struct checker *c, const struct event_message *e)
@@ -99,10 +126,11 @@ static bool check_event(struct checker *c, const struct event_message *e)
         if (e->ignored[i].len > IGNORED_TEXT_MAX)
             return fail(c, ERR_TOO_LARGE, "ignored: a text has more than 1024 bytes");
     }
-    count_values(c, e->traits, e->n_traits);
-    count_values(c, e->counters, e->n_counters);
-    count_values(c, e->spends, e->n_spends);
-    count_values(c, e->fields, e->n_fields);
+    if (!check_values(c, "traits", e->traits, e->n_traits) ||
+        !check_values(c, "counters", e->counters, e->n_counters) ||
+        !check_values(c, "spends", e->spends, e->n_spends) ||
+        !check_values(c, "fields", e->fields, e->n_fields))
+        return false;
     count_list(c, e->tags_add, e->n_tags_add);
     count_list(c, e->tags_remove, e->n_tags_remove);
     c->bytes += e->event.len + e->time.len;
@@ -192,7 +220,7 @@ static bool check_id_count(struct checker *c, size_t n, size_t least, size_t mos
 static bool check_profile(struct checker *c, const struct request *r)
 {
     bool parts = r->aspect == ASPECT_UNLINK || r->aspect == ASPECT_FREE;
-    if (r->aspect >= ASPECT_END)
+    if ((unsigned)r->aspect >= ASPECT_END)
         return fail(c, ERR_INVALID, "unknown aspect");
     if (r->id.ns.len == 0 && (r->profile == 0 || parts))
         return fail(c, ERR_INVALID, parts ? "missing identity" : "missing identity or One-ID");

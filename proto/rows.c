@@ -2,8 +2,6 @@
 
 #include <base/decimal.h>
 
-enum { ROW_NONE, ROW_INTEGER, ROW_DECIMAL, ROW_TEXT, ROW_LIST };
-
 void rows_put_member(struct buf *out, one_id member)
 {
     buf_put_u64(out, member);
@@ -76,7 +74,8 @@ bool rows_take_value(struct reader *r, struct arena *arena, struct named_value *
     case ROW_LIST:
         return take_list(r, arena, out);
     default:
-        r->ok = false;
-        return false;
+        out->type = VALUE_NULL;
+        (void)reader_bytes(r);
+        return r->ok;
     }
 }

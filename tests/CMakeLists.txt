@@ -8,19 +8,7 @@ target_compile_options(oneid_test_relaxed INTERFACE -Wno-null-dereference)
 # Fakes and helpers that tests of several folders share.
 add_subdirectory(support)
 
-# protobuf-c judges our codec in tests and fuzzers. Its generated code compiles without our warnings.
-pkg_check_modules(PROTOBUF_C REQUIRED IMPORTED_TARGET libprotobuf-c)
-find_program(PROTOC_C protoc-c REQUIRED)
-set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
-file(MAKE_DIRECTORY ${generated})
-add_custom_command(
-    OUTPUT ${generated}/oneid.pb-c.c ${generated}/oneid.pb-c.h
-    COMMAND ${PROTOC_C} --proto_path=${PROJECT_SOURCE_DIR}/proto --c_out=${generated} oneid.proto
-    DEPENDS ${PROJECT_SOURCE_DIR}/proto/oneid.proto
-    VERBATIM)
-add_library(oneid_proto_generated STATIC ${generated}/oneid.pb-c.c ${generated}/oneid.pb-c.h)
-target_include_directories(oneid_proto_generated SYSTEM PUBLIC ${generated})
-target_link_libraries(oneid_proto_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
+# protobuf-c judges our codec in tests and fuzzers.
 add_library(oneid_wire_oracle STATIC unit/proto/wire_oracle.c)
 target_include_directories(oneid_wire_oracle PUBLIC unit PRIVATE ${PROJECT_SOURCE_DIR}/proto)
 target_link_libraries(oneid_wire_oracle PUBLIC oneid_proto_generated oneid_base

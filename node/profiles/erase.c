@@ -104,10 +104,10 @@ static void begin(struct machine *m, struct profile *p, const struct notice *n,
     profile_save(m, p);
 }
 
-static void put_receipt(struct machine *m, one_id id, const struct receipt *r)
+static void put_receipt(struct machine *m, one_id id, const Oneid__V1__Receipt *r)
 {
     buf_reset(&m->row);
-    receipt_encode(r, &m->row);
+    generated_pack(&r->base, &m->row);
     store_put(m->o.store, receipt_key(m, id), buf_bytes(&m->row));
 }
 
@@ -116,11 +116,12 @@ void erase_person(struct machine *m, struct profile *p, const struct command *c)
     struct notice n = {
         .cause = CAUSE_ERASED, .owner = p->id, .until = c->forever ? INT64_MAX : m->clock};
     overflow_fetch_ids(m, &p->rec);
-    struct receipt r = {.at = m->clock,
-                        .by = c->source,
-                        .forever = c->forever,
-                        .identities = p->rec.n_ids - record_count(&p->rec, NAMESPACE_FORMER),
-                        .messages = memory_count(&p->memory)};
+    Oneid__V1__Receipt r = {GENERATED(receipt),
+                            .at = m->clock,
+                            .by = binary_of_bytes(c->source),
+                            .forever = c->forever,
+                            .identities = p->rec.n_ids - record_count(&p->rec, NAMESPACE_FORMER),
+                            .messages = memory_count(&p->memory)};
     put_receipt(m, p->id, &r);
     begin(m, p, &n, &p->memory);
 }
@@ -260,21 +261,22 @@ static bool sign_receipt(struct machine *m, one_id id, struct bytes marks)
 {
     struct reader in = reader_of(marks);
     struct bytes row;
-    struct receipt r;
     struct error err;
-    if (!store_get(m->o.store, receipt_key(m, id), &row) ||
-        receipt_decode(row, &m->scratch, &r, &err) != ERR_OK) {
+    Oneid__V1__Receipt *r = store_get(m->o.store, receipt_key(m, id), &row)
+                                ? receipt_decode(row, &m->scratch, &err)
+                                : NULL;
+    if (!r) {
         machine_damaged(m, "receipt");
         return false;
     }
-    r.n_marks = m->o.map->n_shards;
-    r.marks = arena_must(&m->scratch, r.n_marks * sizeof *r.marks);
-    for (size_t i = 0; i < r.n_marks; i++)
-        r.marks[i] = reader_varint(&in);
+    r->n_marks = m->o.map->n_shards;
+    r->marks = arena_must(&m->scratch, r->n_marks * sizeof *r->marks);
+    for (size_t i = 0; i < r->n_marks; i++)
+        r->marks[i] = reader_varint(&in);
     if (!in.ok)
         return false;
-    r.marks[m->o.shard] = m->erasures; /* the notice is deleted only now */
-    put_receipt(m, id, &r);
+    r->marks[m->o.shard] = m->erasures; /* the notice is deleted only now */
+    put_receipt(m, id, r);
     return true;
 }
 

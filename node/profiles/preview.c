@@ -4,7 +4,12 @@
 
 #include <proto/graph.h>
 
-static void shape_nodes(struct machine *m, const struct profile *p, struct graph *g)
+static void *keep(struct machine *m, const void *part, size_t size)
+{
+    return memcpy(arena_must(&m->scratch, size), part, size);
+}
+
+static void shape_nodes(struct machine *m, const struct profile *p, Oneid__V1__Graph *g)
 {
     const struct record *r = &p->rec;
     size_t n_tags = 0;
@@ -14,29 +19,36 @@ static void shape_nodes(struct machine *m, const struct profile *p, struct graph
     g->separations = arena_must(&m->scratch, n_tags * sizeof *g->separations);
     for (uint32_t i = 0; i < r->n_ids; i++) {
         const struct record_id *id = &r->ids[i];
-        g->nodes[g->n_nodes++] = (struct graph_node){
-            .id = {bytes_of_str(view_namespace(m, id->id.ns)), id->id.value},
-            .has_data = part_has_data(m, id),
+        Oneid__V1__GraphNode node = {
+            GENERATED(graph_node),
+            .ns = binary_of_bytes(bytes_of_str(view_namespace(m, id->id.ns))),
+            .value = binary_of_bytes(id->id.value), .has_data = part_has_data(m, id),
             .is_founder = i == 0 && slot_of_identity(id->id) == slot_of_one_id(p->id)};
+        g->nodes[g->n_nodes++] = keep(m, &node, sizeof node);
         for (size_t k = 0; k < id->n_tags; k++) {
             const struct never_link *t = &id->tags[k];
-            g->separations[g->n_separations++] =
-                (struct graph_separation){i, t->number, t->has_left, t->is_free, t->by};
+            Oneid__V1__GraphSeparation side = {
+                GENERATED(graph_separation), .node = i,
+                .number = t->number,         .has_left = t->has_left,
+                .is_free = t->is_free,       .by = binary_of_bytes(t->by)};
+            g->separations[g->n_separations++] = keep(m, &side, sizeof side);
         }
     }
 }
 
-static void shape_edges(struct machine *m, const struct record *r, struct graph *g)
+static void shape_edges(struct machine *m, const struct record *r, Oneid__V1__Graph *g)
 {
     g->edges = arena_must(&m->scratch, r->n_edges * sizeof *g->edges);
     for (size_t i = 0; i < r->n_edges; i++) {
         const struct record_edge *e = &r->edges[i];
-        g->edges[g->n_edges++] = (struct graph_edge){.a = e->a,
-                                                     .b = e->b,
-                                                     .message_id = e->by.message_id,
-                                                     .source = e->by.source,
-                                                     .ts = e->by.ts,
-                                                     .by_operator = e->by.mandate != MANDATE_EVENT};
+        Oneid__V1__GraphEdge edge = {GENERATED(graph_edge),
+                                     .a = e->a,
+                                     .b = e->b,
+                                     .message_id = binary_of_bytes(e->by.message_id),
+                                     .source = binary_of_bytes(e->by.source),
+                                     .ts = e->by.ts,
+                                     .by_operator = e->by.mandate != MANDATE_EVENT};
+        g->edges[g->n_edges++] = keep(m, &edge, sizeof edge);
     }
 }
 
@@ -103,17 +115,18 @@ static bool is_in(const struct index_answer *a)
     return a->err.code == ERR_OK && a->count.members > 0;
 }
 
-static bool shape_segments(struct machine *m, struct profile people[3], struct graph *g)
+static bool shape_segments(struct machine *m, struct profile people[3], Oneid__V1__Graph *g)
 {
     struct catalogue *cat = m->catalogue;
     struct index_query *queries = arena_must(&m->scratch, cat->n * sizeof *queries);
+    struct bytes *names = arena_must(&m->scratch, cat->n * sizeof *names);
     const struct index_answer *in[3] = {NULL};
     size_t n = 0;
     g->segments = arena_must(&m->scratch, cat->n * sizeof *g->segments);
     for (size_t i = 0; i < cat->n; i++) {
         if (cat->entries[i].code != ERR_OK)
             continue;
-        g->segments[n].name = segment_name(cat->entries[i].segment);
+        names[n] = segment_name(cat->entries[i].segment);
         queries[n++] = (struct index_query){.expr = segment_expr(cat->entries[i].segment),
                                             .today = m->today,
                                             .segment = catalogue_expr,
@@ -125,31 +138,35 @@ static bool shape_segments(struct machine *m, struct profile people[3], struct g
             return false;
     }
     for (size_t i = 0; i < n; i++) {
-        struct graph_segment s = {g->segments[i].name, is_in(&in[0][i]), is_in(&in[1][i]),
-                                  is_in(&in[2][i])};
+        Oneid__V1__GraphSegment s = {GENERATED(graph_segment), .name = binary_of_bytes(names[i]),
+                                     .now = is_in(&in[0][i]), .stays = is_in(&in[1][i]),
+                                     .leaves = is_in(&in[2][i])};
         if (s.now || s.stays || s.leaves)
-            g->segments[g->n_segments++] = s;
+            g->segments[g->n_segments++] = keep(m, &s, sizeof s);
     }
     return true;
 }
 
-static bool pack_person(struct machine *m, struct profile *p, struct bytes *out)
+static bool pack_person(struct machine *m, struct profile *p, ProtobufCBinaryData *out)
 {
-    return p->rec.n_ids == 0 || view_pack(m, p, &m->scratch, out);
+    struct bytes packed = {0};
+    bool ok = p->rec.n_ids == 0 || view_pack(m, p, &m->scratch, &packed);
+    *out = binary_of_bytes(packed);
+    return ok;
 }
 
 static bool shape_preview(struct machine *m, const struct profile *p, const struct command *c,
-                          struct graph *g)
+                          Oneid__V1__Graph *g)
 {
     struct parting plan = part_plan(m, &p->rec, c->aspect, c);
     struct profile people[3] = {*p}, *stays = &people[1], *leaves = &people[2];
-    g->obstacle = bytes_of_str(plan.obstacle);
+    g->obstacle = binary_of_bytes(bytes_of_str(plan.obstacle));
     if (plan.obstacle)
         return true;
     g->epoch = p->rec.epoch;
     g->fingerprint = plan.fingerprint;
     for (size_t i = 0; i < g->n_nodes; i++)
-        g->nodes[i].leaves = plan.leaves[i];
+        g->nodes[i]->leaves = plan.leaves[i];
     if (c->aspect == ASPECT_ERASE)
         return pack_person(m, &people[0], &g->leaves) && shape_segments(m, people, g);
     if (c->aspect == ASPECT_FREE) {
@@ -169,13 +186,13 @@ bool preview_pack(struct machine *m, struct profile *p, const struct command *c,
 {
     overflow_fetch_all(m, &p->rec);
     ptrdiff_t asked = c->n_ids > 0 ? record_find(&p->rec, c->ids[0]) : 0;
-    struct graph g = {.asked = asked > 0 ? (uint32_t)asked : 0};
+    Oneid__V1__Graph g = {GENERATED(graph), .asked = asked > 0 ? (uint32_t)asked : 0};
     shape_nodes(m, p, &g);
     shape_edges(m, &p->rec, &g);
     if (c->aspect != ASPECT_GRAPH && !shape_preview(m, p, c, &g))
         return false;
     struct buf packed = {0};
-    graph_encode(&g, &packed);
+    generated_pack(&g.base, &packed);
     *out = arena_copy(arena, buf_bytes(&packed));
     buf_free(&packed);
     return out->data != NULL;

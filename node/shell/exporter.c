@@ -68,7 +68,7 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
 
 /* The values of one shard. */
 struct sample {
-    struct status_replica st;
+    Oneid__V1__StatusReplica st;
     struct shard_report report; /* `st` points into it */
     const struct shard_metrics *f;
     uint64_t voters;
@@ -104,9 +104,9 @@ static void show_lags(const struct sample *shots, size_t n, node_id self, struct
     char labels[64];
     metrics_family(out, LAG, METRIC_GAUGE, "Log entries that another replica lacks, at the leader");
     for (size_t i = 0; i < n; i++) {
-        const struct status_replica *st = &shots[i].st;
+        const Oneid__V1__StatusReplica *st = &shots[i].st;
         for (size_t k = 0; st->is_leader && k < st->n_members; k++) {
-            const struct status_member *m = &shots[i].report.members[k];
+            const Oneid__V1__StatusMember *m = &shots[i].report.members[k];
             if (m->node == self)
                 continue;
             (void)snprintf(labels, sizeof labels, "%s,peer=\"%u\"", shots[i].labels, m->node);
@@ -148,7 +148,7 @@ static bool take(struct board *b, shard_id shard, msec_t now, struct sample *x)
     x->f = &b->shards[shard].metrics;
     x->voters = 0;
     for (size_t i = 0; x->st.is_leader && i < x->st.n_members; i++)
-        x->voters += x->report.members[i].role == STATUS_VOTER;
+        x->voters += x->report.members[i].role == ONEID__V1__STATUS_ROLE__STATUS_VOTER;
     (void)snprintf(x->labels, sizeof x->labels, "shard=\"%u\"", shard);
     return true;
 }

@@ -19,29 +19,30 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
 {
     size_t n = p->slots->n_shards;
     const struct cluster_map *map = board_hold_map(p->board);
-    struct status_replica *replicas = calloc(n + 1, sizeof *replicas);
+    Oneid__V1__StatusReplica **replicas = calloc(n + 1, sizeof *replicas);
     struct shard_report *reports = calloc(n + 1, sizeof *reports);
     msec_t now = clock_mono_ms();
-    struct status_node node = {.node = p->node,
-                               .folder = p->board->folder,
-                               .wall_ms = clock_wall_ms(),
-                               .up_ms = now - p->started_ms,
-                               .map_epoch = map ? map->epoch : 0,
-                               .map_digest = map ? cluster_map_digest(map) : 0,
-                               .schema_digest = atomic_load(&p->schema_digest),
-                               .disk_full = atomic_load(&p->board->disk_full),
-                               .is_stopping = atomic_load(&p->is_stopping),
-                               .log_bytes = atomic_load(&p->metrics.log_bytes),
-                               .refused = atomic_load(&p->board->refused),
-                               .checkpoint_seconds = p->config->checkpoint_seconds,
-                               .replicas = replicas};
+    Oneid__V1__StatusNode node = {GENERATED(status_node),
+                                  .node = p->node,
+                                  .folder = p->board->folder,
+                                  .wall_ms = clock_wall_ms(),
+                                  .up_ms = now - p->started_ms,
+                                  .map_epoch = map ? map->epoch : 0,
+                                  .map_digest = map ? cluster_map_digest(map) : 0,
+                                  .schema_digest = atomic_load(&p->schema_digest),
+                                  .disk_full = atomic_load(&p->board->disk_full),
+                                  .is_stopping = atomic_load(&p->is_stopping),
+                                  .log_bytes = atomic_load(&p->metrics.log_bytes),
+                                  .refused = atomic_load(&p->board->refused),
+                                  .checkpoint_seconds = p->config->checkpoint_seconds,
+                                  .replicas = replicas};
     node_status_disk(p, &node.disk_free, &node.disk_total);
     for (size_t i = 0; replicas && reports && i < n; i++) {
         if (board_read_report(p->board, (shard_id)i, now, &reports[i]))
-            replicas[node.n_replicas++] = reports[i].status;
+            replicas[node.n_replicas++] = &reports[i].status;
     }
     node.has_remains = remains_exist(p, log, &node);
-    status_node_encode(&node, out);
+    generated_pack(&node.base, out);
     board_release_map(map);
     free(replicas);
     free(reports);

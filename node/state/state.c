@@ -260,7 +260,7 @@ static void mark(struct state *s)
     static const unsigned BITS[STATUS_MARKS] = {0, 6, 10, 14};
     for (size_t i = 0; i < STATUS_MARKS; i++) {
         if (s->applied % (UINT64_C(1) << BITS[i]) == 0)
-            s->marks[i] = (struct status_mark){s->applied, machine_digest(s->machine)};
+            s->marks[i] = (struct state_mark){s->applied, machine_digest(s->machine)};
     }
 }
 

@@ -56,14 +56,15 @@ void ignored_note(struct ignored *g, struct bytes source, struct bytes what, mse
     row->last_ms = now_ms;
 }
 
-size_t ignored_list(const struct ignored *g, struct status_ignored out[IGNORED_ROWS])
+size_t ignored_list(const struct ignored *g, Oneid__V1__StatusIgnored out[IGNORED_ROWS])
 {
     for (size_t i = 0; i < g->n; i++) {
         const struct ignored_row *row = &g->rows[i];
-        out[i] = (struct status_ignored){.source = bytes_of(row->source, row->source_len),
-                                         .what = bytes_of(row->what, row->what_len),
-                                         .count = row->count,
-                                         .last_ms = row->last_ms};
+        out[i] = (Oneid__V1__StatusIgnored){
+            GENERATED(status_ignored),
+            .source = binary_of_bytes(bytes_of(row->source, row->source_len)),
+            .what = binary_of_bytes(bytes_of(row->what, row->what_len)), .count = row->count,
+            .last_ms = row->last_ms};
     }
     return g->n;
 }

@@ -27,6 +27,6 @@ struct ignored {
 
 void ignored_note(struct ignored *g, struct bytes source, struct bytes what, msec_t now_ms);
 /* Borrows from `g`. */
-size_t ignored_list(const struct ignored *g, struct status_ignored out[IGNORED_ROWS]);
+size_t ignored_list(const struct ignored *g, Oneid__V1__StatusIgnored out[IGNORED_ROWS]);
 
 #endif

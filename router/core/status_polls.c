@@ -29,21 +29,24 @@ static struct task *task_of(const struct status_polls *s, uint64_t request_id)
 static void put_self(const struct status_polls *s, struct buf *out)
 {
     const struct catalogue *c = s->schemas->catalogue;
-    struct status_ignored ignored[IGNORED_ROWS];
-    struct status_router self = {.router = s->turn->o.id,
-                                 .wall_ms = s->turn->wall_ms,
-                                 .up_ms = s->turn->now - s->opened_ms,
-                                 .map_epoch = s->map_cache->map.epoch,
-                                 .map_digest = hash64(buf_bytes(&s->map_cache->encoded)),
-                                 .schema_digest =
-                                     c && c->schema ? hash64(schema_version_text(c->schema)) : 0,
-                                 .catalogue = schemas_version(s->schemas),
-                                 .refused = metric_read(&s->turn->figures.refused),
-                                 .in_flight = s->tasks->n_used,
-                                 .ignored = ignored,
-                                 .n_ignored = ignored_list(s->ignored, ignored),
-                                 .ignored_others = s->ignored->others};
-    status_router_encode(&self, out);
+    Oneid__V1__StatusIgnored rows[IGNORED_ROWS], *ignored[IGNORED_ROWS];
+    Oneid__V1__StatusRouter self = {GENERATED(status_router),
+                                    .router = s->turn->o.id,
+                                    .wall_ms = s->turn->wall_ms,
+                                    .up_ms = s->turn->now - s->opened_ms,
+                                    .map_epoch = s->map_cache->map.epoch,
+                                    .map_digest = hash64(buf_bytes(&s->map_cache->encoded)),
+                                    .schema_digest =
+                                        c && c->schema ? hash64(schema_version_text(c->schema)) : 0,
+                                    .catalogue = schemas_version(s->schemas),
+                                    .refused = metric_read(&s->turn->figures.refused),
+                                    .in_flight = s->tasks->n_used,
+                                    .ignored = ignored,
+                                    .n_ignored = ignored_list(s->ignored, rows),
+                                    .ignored_others = s->ignored->others};
+    for (size_t i = 0; i < self.n_ignored; i++)
+        ignored[i] = &rows[i];
+    generated_pack(&self.base, out);
 }
 
 static void finish(struct status_polls *s, struct task *t)

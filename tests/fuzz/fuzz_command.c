@@ -3,7 +3,7 @@
  * protobuf-c must agree. */
 #include "proto/wire_oracle.h"
 
-#include <oneid.pb-c.h>
+#include <oneid/v1/cluster.pb-c.h>
 #include <proto/command.h>
 #include <proto/envelope.h>
 
@@ -23,7 +23,7 @@ static void try_commands(const struct envelope *e, struct arena *arena)
     size_t n, m;
     struct buf one = {0}, two = {0};
     enum error_code code = command_decode(e->body, e->items, arena, &c, &n, NULL);
-    oracle_compare_batch(&wire__command__descriptor, e->body);
+    oracle_compare_batch(&oneid__v1__command__descriptor, e->body);
     if (code != ERR_OK)
         return;
     for (size_t i = 0; i < n; i++)
@@ -43,7 +43,7 @@ static void try_replies(const struct envelope *e, struct arena *arena)
     size_t n, m;
     struct buf one = {0}, two = {0};
     enum error_code code = reply_decode(e->body, e->items, arena, &r, &n, NULL);
-    oracle_compare_batch(&wire__reply__descriptor, e->body);
+    oracle_compare_batch(&oneid__v1__reply__descriptor, e->body);
     if (code != ERR_OK)
         return;
     for (size_t i = 0; i < n; i++)

@@ -3,9 +3,10 @@
  * unchanged; and our codec and protobuf-c must agree. */
 #include "proto/wire_oracle.h"
 
-#include <oneid.pb-c.h>
+#include <oneid/v1/cluster.pb-c.h>
 #include <proto/envelope.h>
 #include <proto/graph.h>
+#include <proto/request.h>
 
 #include <stdlib.h>
 
@@ -24,7 +25,7 @@ static void try_requests(const struct envelope *e, struct arena *arena)
     struct buf one = {0}, two = {0};
     struct error err;
     enum error_code code = request_decode(e->body, e->items, arena, &r, &n, NULL);
-    oracle_compare_batch(&wire__request__descriptor, e->body);
+    oracle_compare_batch(&oneid__v1__request__descriptor, e->body);
     if (code != ERR_OK)
         return;
     for (size_t i = 0; i < n; i++) {
@@ -47,7 +48,7 @@ static void try_profile(struct bytes view, struct arena *arena)
     enum error_code code = profile_decode(view, arena, &v, NULL);
     if (code == ERR_TOO_LARGE)
         return; /* the arena is full of others */
-    (void)oracle_compare(&wire__profile__descriptor, view);
+    (void)oracle_compare(&oneid__v1__profile__descriptor, view);
     if (code != ERR_OK)
         return;
     profile_encode(v, &one);
@@ -62,13 +63,11 @@ static void try_profile(struct bytes view, struct arena *arena)
 
 static void try_graph(struct bytes view, struct arena *arena)
 {
-    struct graph g;
-    struct receipt receipt;
-    (void)receipt_decode(view, arena, &receipt, NULL);
-    if (graph_decode(view, arena, &g, NULL) != ERR_OK)
-        return;
-    for (size_t i = 0; i < g.n_edges; i++)
-        again(g.edges[i].a < g.n_nodes && g.edges[i].b < g.n_nodes);
+    struct error err;
+    (void)receipt_decode(view, arena, &err);
+    const Oneid__V1__Graph *g = graph_decode(view, arena, &err);
+    for (size_t i = 0; g && i < g->n_edges; i++)
+        again(g->edges[i]->a < g->n_nodes && g->edges[i]->b < g->n_nodes);
 }
 
 static void try_responses(const struct envelope *e, struct arena *arena)
@@ -77,7 +76,7 @@ static void try_responses(const struct envelope *e, struct arena *arena)
     size_t n;
     struct buf one = {0};
     enum error_code code = response_decode(e->body, e->items, arena, &r, &n, NULL);
-    oracle_compare_batch(&wire__response__descriptor, e->body);
+    oracle_compare_batch(&oneid__v1__response__descriptor, e->body);
     if (code != ERR_OK)
         return;
     for (size_t i = 0; i < n; i++) {

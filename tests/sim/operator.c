@@ -47,16 +47,16 @@ static void look_first(struct world *w, const struct ghost *g, struct command *c
 {
     struct command get = *c;
     struct reply r;
-    struct graph graph;
     struct error err;
 
     get.type = COMMAND_GET;
     get.aspect = (uint8_t)(ASPECT_UNLINK + (c->type - COMMAND_UNLINK));
     machine_read(w->shards[g->shard].machine, world_wall(w), &get, &w->scratch, &r);
-    if (graph_decode(r.content, &w->scratch, &graph, &err) != ERR_OK || graph.obstacle.len > 0)
+    const Oneid__V1__Graph *graph = graph_decode(r.content, &w->scratch, &err);
+    if (!graph || graph->obstacle.len > 0)
         world_fail(w, "there is no preview of a change that can be made");
-    c->epoch = graph.epoch;
-    c->cursor = world_chance(w, 500) ? graph.fingerprint : 0;
+    c->epoch = graph->epoch;
+    c->cursor = world_chance(w, 500) ? graph->fingerprint : 0;
 }
 
 static void choose(struct world *w, struct change *ch)

@@ -66,6 +66,7 @@ ONEID_API const struct oneid_findings *oneid_result_findings(const struct oneid_
 
 /* --- status --- */
 
+/* A role of a later server is reported as ONEID_SPARE. */
 enum oneid_role { ONEID_STANDBY, ONEID_VOTER, ONEID_SPARE };
 
 /* A replica of a shard, as its peers know it. `folder` tells the replicas of one node apart: a new

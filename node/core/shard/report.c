@@ -37,12 +37,12 @@ static void describe_state(struct report *r, struct state *s)
 {
     static const struct command ask = {.type = COMMAND_STATS};
     struct shard_metrics *f = &group_board(r->group)->metrics;
-    struct status_replica *out = &r->status;
+    Oneid__V1__StatusReplica *out = &r->status;
     out->applied = s->applied;
     out->catalogue = s->catalogue->version;
     out->merging = machine_in_flight(s->machine);
     out->erasures = machine_erasures(s->machine);
-    memcpy(out->marks, s->marks, sizeof out->marks);
+    memcpy(r->marks, s->marks, sizeof r->marks);
     count_stuck(r, s);
     const struct shard_stats *stats = read_own(r->group->turn, s, &ask).stats;
     if (!stats)
@@ -59,8 +59,13 @@ static void describe_state(struct report *r, struct state *s)
     metric_set(&f->identities, stats->identities);
 }
 
-static void describe_group(const struct group *g, struct status_replica *out,
-                           struct status_member *members)
+_Static_assert((int)REPLICA_STANDBY == ONEID__V1__STATUS_ROLE__STATUS_STANDBY &&
+                   (int)REPLICA_VOTER == ONEID__V1__STATUS_ROLE__STATUS_VOTER &&
+                   (int)REPLICA_SPARE == ONEID__V1__STATUS_ROLE__STATUS_SPARE,
+               "describe_group casts roles");
+
+static void describe_group(const struct group *g, Oneid__V1__StatusReplica *out,
+                           Oneid__V1__StatusMember *members)
 {
     struct replica_member list[GROUP_MEMBERS_MAX];
     struct replica_status st;
@@ -77,10 +82,10 @@ static void describe_group(const struct group *g, struct status_replica *out,
     out->snapshot = st.snapshot;
     out->n_members = replica_members(g->replica, list, GROUP_MEMBERS_MAX);
     for (size_t i = 0; i < out->n_members; i++)
-        members[i] = (struct status_member){.node = node_of_replica(list[i].id),
-                                            .folder = folder_of_replica(list[i].id),
-                                            .role = (enum status_role)list[i].role,
-                                            .match = list[i].match};
+        members[i] = (Oneid__V1__StatusMember){
+            GENERATED(status_member), .node = node_of_replica(list[i].id),
+            .folder = folder_of_replica(list[i].id), .role = (Oneid__V1__StatusRole)list[i].role,
+            .match = list[i].match};
 }
 
 static void describe_work(struct report *r)
@@ -101,9 +106,15 @@ static void describe_work(struct report *r)
     metric_set(&f->unscrubbed_s, (uint64_t)scrub_age_ms(r->scrub) / 1000);
 }
 
-static void put(struct report *r, struct shard_report *out)
+static void put(struct report *r, const struct state_mark *marks, struct shard_report *out)
 {
     const struct group *g = r->group;
+    for (size_t i = 0; i < STATUS_MARKS; i++)
+        out->marks[i] = (Oneid__V1__StatusMark){GENERATED(status_mark), .index = marks[i].index,
+                                                .digest = marks[i].digest};
+    out->status.n_marks = STATUS_MARKS;
+    out->status.base =
+        (ProtobufCMessage)PROTOBUF_C_MESSAGE_INIT(&oneid__v1__status_replica__descriptor);
     out->status.shard = g->shard;
     out->status.folder = folder_of_replica(g->id);
     out->status.wanted = group_place(g)->holders[0].node;
@@ -135,12 +146,13 @@ void report_step(struct report *r)
     describe_work(r);
     out.status = r->status;
     memset(out.damage, 0, sizeof out.damage);
-    put(r, &out);
+    put(r, r->marks, &out);
 }
 
 void report_lost(struct report *r, const char *damage)
 {
+    static const struct state_mark NO_MARKS[STATUS_MARKS];
     struct shard_report out = {.status.is_fetching = !group_is_alone(r->group)};
     (void)snprintf(out.damage, sizeof out.damage, "%s", damage);
-    put(r, &out);
+    put(r, NO_MARKS, &out);
 }

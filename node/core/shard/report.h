@@ -13,8 +13,10 @@ struct report {
     const struct checkpoint *checkpoint;
     const struct scrub *scrub;
     msec_t reported_ms;
-    msec_t swept_ms;              /* for stuck merges */
-    struct status_replica status; /* the last one: its values stay while the state is lent */
+    msec_t swept_ms; /* for stuck merges */
+    /* Of the last report: the values stay while the state is lent. */
+    Oneid__V1__StatusReplica status;
+    struct state_mark marks[STATUS_MARKS];
 };
 
 /* Reports a few times a second while the shard is stepped, and every two seconds otherwise. */

@@ -129,8 +129,13 @@ bool board_read_report(struct board *b, shard_id shard, msec_t now, struct shard
     copy_report(out, &b->shards[shard].report);
     unlock(b);
     out->status.said_ms = now > reported_ms ? now - reported_ms : 0;
-    out->status.members = out->members;
-    out->status.damage = bytes_of_str(out->damage);
+    for (size_t i = 0; i < out->status.n_marks; i++)
+        out->mark_list[i] = &out->marks[i];
+    for (size_t i = 0; i < out->status.n_members; i++)
+        out->member_list[i] = &out->members[i];
+    out->status.marks = out->mark_list;
+    out->status.members = out->member_list;
+    out->status.damage = binary_of_bytes(bytes_of_str(out->damage));
     return reported_ms != 0;
 }
 

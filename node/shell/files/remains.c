@@ -92,23 +92,23 @@ enum error_code remains_clean(struct process *p, struct shared_log *log,
     return rc;
 }
 
-static bool is_reported(const struct status_node *status, unsigned long shard)
+static bool is_reported(const Oneid__V1__StatusNode *status, unsigned long shard)
 {
     for (size_t i = 0; i < status->n_replicas; i++)
-        if (status->replicas[i].shard == shard)
+        if (status->replicas[i]->shard == shard)
             return true;
     return false;
 }
 
 /* The name of an unfinished copy does not tell its shard. */
-static bool is_unreported_name(const struct status_node *status, const char *name)
+static bool is_unreported_name(const Oneid__V1__StatusNode *status, const char *name)
 {
     if (strncmp(name, "shard-", strlen("shard-")) == 0)
         return !is_reported(status, strtoul(name + strlen("shard-"), NULL, 10));
     return strncmp(name, "making-", strlen("making-")) == 0;
 }
 
-static bool has_unreported_files(const struct status_node *status, const char *folder)
+static bool has_unreported_files(const Oneid__V1__StatusNode *status, const char *folder)
 {
     bool has = false;
     DIR *dir = opendir(folder);
@@ -121,7 +121,7 @@ static bool has_unreported_files(const struct status_node *status, const char *f
 }
 
 /* The shards come first: once one is absent, the log's flag and the folders show its remains. */
-bool remains_exist(struct process *p, struct shared_log *log, const struct status_node *status)
+bool remains_exist(struct process *p, struct shared_log *log, const Oneid__V1__StatusNode *status)
 {
     char copies[PATH_BYTES];
     for (size_t i = 0; i < p->slots->n_shards; i++) {

@@ -16,6 +16,6 @@ enum error_code remains_renew(const struct shard_folder *f, struct shared_log *l
 enum error_code remains_clean(struct process *p, struct shared_log *log,
                               const struct cluster_map *map, struct error *err);
 /* May the disk hold data of a shard that `status` does not list? Any thread. */
-bool remains_exist(struct process *p, struct shared_log *log, const struct status_node *status);
+bool remains_exist(struct process *p, struct shared_log *log, const Oneid__V1__StatusNode *status);
 
 #endif

@@ -63,6 +63,12 @@ enum refusal {
 #define X(...) 1 + /* NOLINT(bugprone-macro-parentheses) */
 enum { REFUSAL_END = REFUSAL_LIST(X) 0 };
 #undef X
+/* An answer may hold any number: a later release has more reasons. Nodes refuse those in a command,
+ * so a router passes them on as REFUSAL_NONE. Both are shown as "other". */
+static inline bool refusal_is_other(enum refusal r)
+{
+    return r == REFUSAL_NONE || (unsigned)r >= REFUSAL_END;
+}
 const char *refusal_text(enum refusal r);
 const char *refusal_name(enum refusal r);
 
@@ -159,7 +165,7 @@ struct skip {
  *         ids[0] may be a digest; HERE then has the identity in holders. Without ids, GOTO and MERGING
  *         name in holders the digest to go on with. GOTO with reason FREED: `other` has freed it.
  *         With profile 0: the index entry of ids[0] at its slot → KNOWN (profile, version), ABSENT.
- * GET     as LOCATE, but the answer carries the packed profile (oneid.proto Profile) in `content`;
+ * GET     as LOCATE, but the answer carries the packed profile (oneid.v1.Profile) in `content`;
  *         with profile 0 it starts at the index entry and goes on as far as this shard can.
  *         MERGING carries the snapshot as well. aspect: what is packed; more ids: as in UNLINK.
  *         limit: ERR_BUSY for a profile that is estimated at more bytes; 0: any size.
@@ -334,7 +340,7 @@ struct shard_stats {
     uint64_t tombstones;
     uint64_t dedup_cut;      /* message ids dropped inside their window */
     uint64_t counted_apart;  /* messages that count for two people who turned out to be one */
-    uint64_t refused_by[11]; /* by enum refusal */
+    uint64_t refused_by[11]; /* by enum refusal; 0: other reasons */
     uint64_t applied, disk_bytes, memtable_bytes, index_bytes, index_members;
     struct bytes kernels; /* the instruction set that its node's queries run with */
     uint64_t catalogue;
@@ -399,6 +405,7 @@ void command_encode(const struct command *c, struct buf *out); /* appends one it
 enum error_code command_decode(struct bytes body, uint32_t items, struct arena *arena,
                                struct command **out, size_t *n_out, struct error *err);
 void reply_encode(const struct reply *r, struct buf *out); /* appends one item */
+/* A reply with an unknown status becomes ERR_INTERNAL. Sweep rows of unknown kinds are dropped. */
 enum error_code reply_decode(struct bytes body, uint32_t items, struct arena *arena,
                              struct reply **out, size_t *n_out, struct error *err);
 

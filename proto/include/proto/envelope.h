@@ -4,7 +4,7 @@
  *   4  u16 shard          6  u16 flags       8  u64 epoch of the sender's cluster map (0: none);
  *                                           of CLIENT_REQUEST: the client's clock in ms
  *   16 u64 request id     24 u32 items in the body   28 u32 length of the body in bytes
- *   32 body: a protobuf message (oneid.proto)
+ *   32 body: see MessageType in oneid/v1/envelope.proto
  *
  * A node's front routes requests by the envelope alone.
  */
@@ -56,7 +56,7 @@ enum message_type {
     MESSAGE_FETCH, /* node → node: asks about a copy of a shard's state (node/core/transfer) */
     MESSAGE_FETCH_REPLY,  /* its answer */
     MESSAGE_STATUS,       /* router → node: asks for its status; empty body */
-    MESSAGE_STATUS_REPLY, /* the answer: a StatusNode (proto/status.h) */
+    MESSAGE_STATUS_REPLY, /* the answer: a StatusNode (oneid/v1/status.proto) */
     MESSAGE_TYPE_END
 };
 

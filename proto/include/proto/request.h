@@ -39,6 +39,11 @@ struct named_identity {
     struct bytes ns, value;
 };
 enum value_type { VALUE_NULL, VALUE_INTEGER, VALUE_REAL, VALUE_TEXT, VALUE_LIST };
+/* A profile of a later release may have other types. */
+static inline bool value_type_is_known(enum value_type type)
+{
+    return (unsigned)type <= VALUE_LIST;
+}
 struct named_value {
     struct bytes name;
     enum value_type type;
@@ -252,9 +257,10 @@ void request_drop_foreign_fields(struct request *r);
 
 /* Decoding checks only the form, so that one invalid event does not fail its batch. This validates
  * one request: required fields, sizes, UTF-8. It refuses an event only if that is meaningless or
- * too large. The router checks traits, tags and fields, and leaves out the invalid ones
- * (prepare/prepare.h). Clients call it before they send, routers on each request they receive. The
- * error text contains no input. ERR_INVALID, ERR_TOO_LARGE, ERR_NO_IDENTITY. */
+ * too large, or if a value is not in the field of its type. The router checks traits, tags and
+ * fields, and leaves out the invalid ones (prepare/prepare.h). Clients call it before they send,
+ * routers on each request they receive. The error text contains no input. ERR_INVALID,
+ * ERR_TOO_LARGE, ERR_NO_IDENTITY. */
 enum error_code request_check(const struct request *r, struct error *err);
 
 void request_encode(const struct request *r, struct buf *out); /* appends one item to the body */

@@ -3,12 +3,14 @@
  *
  *   row    u64 One-ID, then a value for each field
  *   value  u8 kind; INTEGER and DECIMAL (millionths): zigzag; TEXT: varint length, bytes;
- *          LIST: varint n, n texts
+ *          LIST: varint n, n texts; any later kind: like TEXT, and read as no value
  */
 #ifndef PROTO_ROWS_H
 #define PROTO_ROWS_H
 
 #include <proto/request.h>
+
+enum row_kind { ROW_NONE, ROW_INTEGER, ROW_DECIMAL, ROW_TEXT, ROW_LIST };
 
 void rows_put_member(struct buf *out, one_id member);
 void rows_put_none(struct buf *out);

@@ -5,7 +5,7 @@ import functools
 import itertools
 import struct
 
-# --- messages: docs/internals/wire.md, proto/oneid.proto ---
+# --- messages: docs/internals/wire.md, proto/oneid/v1/ ---
 
 CLIENT_REQUEST, CLIENT_REPLY, CANCEL = 1, 2, 10
 INGEST, PROFILE, COUNT, LIST, STATS, WATCH = 1, 3, 4, 5, 7, 17

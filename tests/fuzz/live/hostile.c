@@ -190,9 +190,9 @@ static void hear_error(struct hostile *h, const struct target *t, const struct e
 
 static void hear_status(struct hostile *h, struct target *t, const struct envelope *e)
 {
-    struct status_node *n;
     struct error err;
-    if (status_node_decode(e->body, &h->arena, &n, &err) == ERR_OK)
+    const Oneid__V1__StatusNode *n = status_node_decode(e->body, &h->arena, &err);
+    if (n)
         t->replica_folder = n->folder;
     else
         h->unreadable++;

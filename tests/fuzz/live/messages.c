@@ -2,7 +2,7 @@
 #include "hostile.h"
 
 #include <core/transfer/message.h>
-#include <oneid.pb-c.h>
+#include <oneid/v1/cluster.pb-c.h>
 #include <proto/command.h>
 #include <proto/request.h>
 #include "proto/wire_random.h"
@@ -283,8 +283,8 @@ void message_make_wild(struct hostile *h, const struct target *to, struct buf *o
     size_t offset = envelope_begin(out);
     for (uint32_t i = 0; i < e.items; i++) {
         struct buf item = {0};
-        wire_random_message(&w, is_node ? &wire__command__descriptor : &wire__request__descriptor,
-                            &item);
+        wire_random_message(
+            &w, is_node ? &oneid__v1__command__descriptor : &oneid__v1__request__descriptor, &item);
         buf_put_u8(out, 1 << 3 | 2);
         buf_put_bytes(out, buf_bytes(&item));
         buf_free(&item);

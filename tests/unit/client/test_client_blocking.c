@@ -138,15 +138,22 @@ static struct response status_answer(void)
         {.node = 1, .answers = true, .heard_ms = 77},
         {.node = 2, .text = {(const uint8_t *)"gone", 4}},
         {.node = 3, .answers = true, .status = {(const uint8_t *)"?", 1}}};
-    struct status_member member = {3, 9, STATUS_STANDBY, 12};
-    struct status_replica replica = {
-        .shard = 7, .is_leader = true, .last = 20, .members = &member, .n_members = 1};
-    struct status_node node = {.node = 1, .wall_ms = 70, .replicas = &replica, .n_replicas = 1};
-    struct status_router router = {.router = 5, .in_flight = 6};
+    Oneid__V1__StatusMember member = {GENERATED(status_member), .node = 3, .folder = 9,
+                                      .match = 12};
+    Oneid__V1__StatusReplica replica = {GENERATED(status_replica),
+                                        .shard = 7,
+                                        .is_leader = true,
+                                        .last = 20,
+                                        .members = (Oneid__V1__StatusMember *[]){&member},
+                                        .n_members = 1};
+    Oneid__V1__StatusNode node = {GENERATED(status_node), .node = 1, .wall_ms = 70,
+                                  .replicas = (Oneid__V1__StatusReplica *[]){&replica},
+                                  .n_replicas = 1};
+    Oneid__V1__StatusRouter router = {GENERATED(status_router), .router = 5, .in_flight = 6};
     struct buf b = {0};
-    status_node_encode(&node, &b);
+    generated_pack(&node.base, &b);
     size_t len = b.len;
-    status_router_encode(&router, &b);
+    generated_pack(&router.base, &b);
     assert_true(b.len <= sizeof room);
     memcpy(room, b.data, b.len);
     nodes[0].status = bytes_of(room, len);

@@ -21,23 +21,30 @@ static struct named_identity named(const char *ns, const char *value)
     return (struct named_identity){bytes_of_str(ns), bytes_of_str(value)};
 }
 
+static Oneid__V1__GraphNode node_of(const char *ns, const char *value)
+{
+    return (Oneid__V1__GraphNode){GENERATED(graph_node), .ns = binary_of_bytes(bytes_of_str(ns)),
+                                  .value = binary_of_bytes(bytes_of_str(value))};
+}
+
 /* Answers with a person who has PHONE and EMAIL. */
 static void serve_graph(struct rig *g, enum aspect aspect, one_id person, const char *obstacle)
 {
     const struct request *q = rig_expect(g, REQUEST_PROFILE);
-    struct graph_node nodes[] = {{.id = named("phone", "138")}, {.id = named("email", "a@b")}};
-    struct graph_edge edge = {.a = 0, .b = 1};
-    struct graph graph = {.nodes = nodes,
-                          .n_nodes = 2,
-                          .edges = &edge,
-                          .n_edges = 1,
-                          .asked = bytes_equal(q->id.value, nodes[1].id.value),
-                          .obstacle = bytes_of_str(obstacle),
-                          .epoch = 3,
-                          .fingerprint = 99};
+    Oneid__V1__GraphNode phone = node_of("phone", "138"), email = node_of("email", "a@b");
+    Oneid__V1__GraphEdge edge = {GENERATED(graph_edge), .a = 0, .b = 1};
+    Oneid__V1__Graph graph = {GENERATED(graph),
+                              .nodes = (Oneid__V1__GraphNode *[]){&phone, &email},
+                              .n_nodes = 2,
+                              .edges = (Oneid__V1__GraphEdge *[]){&edge},
+                              .n_edges = 1,
+                              .asked = bytes_equal(q->id.value, bytes_of_binary(email.value)),
+                              .obstacle = binary_of_bytes(bytes_of_str(obstacle)),
+                              .epoch = 3,
+                              .fingerprint = 99};
     struct buf view = {0};
     assert_int_equal(q->aspect, aspect);
-    graph_encode(&graph, &view);
+    generated_pack(&graph.base, &view);
     rig_answer(g, (struct response){.profile = person, .aspect = aspect, .view = buf_bytes(&view)});
     buf_free(&view);
 }
@@ -160,8 +167,10 @@ static void test_receipt_gets_the_progress_of_the_nodes(void **state)
     uint64_t mark = 5;
     struct node_answer silent = {.node = 2};
     struct buf view = {0}, router = {0};
-    receipt_encode(&(struct receipt){.at = 1, .marks = &mark, .n_marks = 1}, &view);
-    status_router_encode(&(struct status_router){.router = 1}, &router);
+    generated_pack(
+        &(Oneid__V1__Receipt){GENERATED(receipt), .at = 1, .marks = &mark, .n_marks = 1}.base,
+        &view);
+    generated_pack(&(Oneid__V1__StatusRouter){GENERATED(status_router), .router = 1}.base, &router);
     rig_start(g, oneid_erased(g->client, NULL, 7, 0));
     rig_serve(g, REQUEST_PROFILE,
               (struct response){.aspect = ASPECT_RECEIPT, .view = buf_bytes(&view)});

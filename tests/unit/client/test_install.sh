@@ -11,9 +11,9 @@ trap 'rm -rf "$prefix"' EXIT
 cmake --install "$build" --prefix "$prefix/first" >/dev/null
 mv "$prefix/first" "$prefix/usr"
 
-# Nothing but the client is installed, and nothing but its API shows.
+# Nothing but the client and the contract is installed, and nothing but its API shows.
 find "$prefix/usr" -type f -o -type l | sed "s|$prefix/usr/||" | sort >"$prefix/files"
-if grep -vE '^(include/oneid/(oneid|segments|people|admin)\.h|lib.*/(liboneid\.so(\.[0-9.]+)?|cmake/oneid/oneid[A-Za-z-]*\.cmake|pkgconfig/oneid\.pc))$' "$prefix/files"; then
+if grep -vE '^(include/oneid/((oneid|segments|people|admin)\.h|v1/[a-z]+\.proto)|lib.*/(liboneid\.so(\.[0-9.]+)?|cmake/oneid/oneid[A-Za-z-]*\.cmake|pkgconfig/oneid\.pc))$' "$prefix/files"; then
     echo "installed, but not of the client" >&2
     exit 1
 fi
@@ -36,6 +36,10 @@ if ! diff "$prefix/symbols" "$prefix/declared"; then
     echo "the headers and the library differ: see client/oneid.map" >&2
     exit 1
 fi
+
+# The contract is complete, and compiles where it is installed.
+diff -r "$source/proto/oneid/v1" "$prefix/usr/include/oneid/v1"
+protoc-c -I"$(pkg-config --variable=includedir oneid)" --c_out="$prefix" oneid/v1/{envelope,client,status,cluster}.proto
 
 # CMake
 cmake -S "$source/client/example" -B "$prefix/build" -G Ninja -DCMAKE_PREFIX_PATH="$prefix/usr" \

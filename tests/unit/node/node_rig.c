@@ -226,7 +226,7 @@ struct rig_answer rig_answer(void)
     return (struct rig_answer){.age_ms = e.flags, .reply = *reply};
 }
 
-struct status_replica rig_status(node_id node, shard_id shard)
+Oneid__V1__StatusReplica rig_status(node_id node, shard_id shard)
 {
     static struct shard_report report;
     assert_true(board_read_report(node_board(rig.nodes[node].core), shard, rig.now, &report));

@@ -60,6 +60,6 @@ struct rig_answer {
 };
 struct rig_answer rig_answer(void);
 
-struct status_replica rig_status(node_id node, shard_id shard);
+Oneid__V1__StatusReplica rig_status(node_id node, shard_id shard);
 
 #endif

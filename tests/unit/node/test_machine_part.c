@@ -123,10 +123,11 @@ static void test_a_change_of_another_person_than_was_shown_is_refused_for_good(v
     struct couple c = make_couple(w);
     struct command get = change_of(COMMAND_GET, c.p, c.ids, 2),
                    unlink = change_of(COMMAND_UNLINK, c.p, c.ids, 2);
-    struct graph g;
+    struct error err;
     get.aspect = ASPECT_UNLINK;
-    assert_int_equal(graph_decode(world_run(w, &get).content, &w->arena, &g, NULL), ERR_OK);
-    unlink.cursor = g.fingerprint;
+    const Oneid__V1__Graph *g = graph_decode(world_run(w, &get).content, &w->arena, &err);
+    assert_non_null(g);
+    unlink.cursor = g->fingerprint;
     apply_two(w, 5, c.ids[B], c.ids[OTHER]);
     assert_int_equal(world_run(w, &unlink).status, REPLY_STALE);
     apply_two(w, 6, c.ids[A], c.ids[OTHER]); /* now B alone would leave again */

@@ -321,7 +321,7 @@ static void test_names_cover_every_value(void **state)
         assert_string_not_equal(reply_status_name((enum reply_status)s), "UNKNOWN");
     assert_string_equal(refusal_name(REFUSAL_NEVER_LINK), "NEVER_LINK");
     assert_string_equal(refusal_text(REFUSAL_BLOCKED), "blocked value");
-    assert_string_equal(refusal_name((enum refusal)40), "UNKNOWN");
+    assert_string_equal(refusal_name((enum refusal)40), "OTHER");
     assert_false(command_is_read(COMMAND_DROP));
     assert_true(command_is_read(COMMAND_LOCATE) && command_is_read(COMMAND_CHECK));
     assert_false(command_is_read(COMMAND_COUNT));

@@ -119,7 +119,8 @@ static void test_envelope_flags_belong_to_types(void **state)
     } CASES[] = {{MESSAGE_MAP_REQUEST, 0, ERR_OK},
                  {MESSAGE_MAP_REQUEST, ENVELOPE_MAP_SUBSCRIBE, ERR_OK},
                  {MESSAGE_MAP_REQUEST, ENVELOPE_STALE_OK, ERR_MALFORMED},
-                 {MESSAGE_MAP_REPLY, ENVELOPE_MAP_SUBSCRIBE, ERR_MALFORMED},
+                 {MESSAGE_MAP_REPLY, UINT16_MAX, ERR_OK}, /* an answer of a later release */
+                 {MESSAGE_CLIENT_REQUEST, 1, ERR_MALFORMED},
                  {MESSAGE_SHARD_READ, ENVELOPE_STALE_OK, ERR_OK},
                  {MESSAGE_SHARD_READ, ENVELOPE_MAP_SUBSCRIBE, ERR_MALFORMED}};
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {

@@ -176,11 +176,9 @@ static void test_reply_required_fields(void **state)
     struct missing far = {EVENT_IDENTITIES_MAX, 0};
     refuse_reply(f, (struct reply){.status = REPLY_OK, .missing = &far, .n_missing = 1},
                  "index is out of range");
-    refuse_reply(f, (struct reply){.status = REPLY_OK, .reason = (enum refusal)50},
-                 "reason is out of range");
-    struct sweep_row row = {.kind = (enum sweep_kind)3, .profile = 1};
+    struct sweep_row row = {.profile = 1};
     refuse_reply(f, (struct reply){.status = REPLY_OK, .sweeps = &row, .n_sweeps = 1},
-                 "kind is out of range");
+                 "a sweep row without kind or profile");
 }
 
 int main(void)

@@ -118,6 +118,34 @@ static void test_check_of_an_event(void **state)
 }
 
 /* Traits, tags and fields that fit nowhere are left out by the router, one by one. */
+static void test_check_wants_a_value_in_the_field_of_its_type(void **state)
+{
+    (void)state;
+    struct bytes text = B("x");
+    const struct named_value filled[] = {[VALUE_NULL] = {.name = B("n")},
+                                         [VALUE_INTEGER] = {.integer = -1},
+                                         [VALUE_REAL] = {.real = 0.5},
+                                         [VALUE_TEXT] = {.text = text},
+                                         [VALUE_LIST] = {.list = &text, .n_list = 1}};
+    struct named_value v;
+    struct event_message e = sample_event;
+    struct request r = {.type = REQUEST_INGEST, .event = &e};
+    e.fields = &v;
+    e.n_fields = 1;
+    for (unsigned field = 0; field <= VALUE_LIST; field++) {
+        for (unsigned type = 0; type <= VALUE_LIST + 1; type++) {
+            bool is_valid = type == field || (field == VALUE_NULL && type <= VALUE_LIST);
+            v = filled[field];
+            v.type = (enum value_type)type;
+            assert_int_equal(request_check(&r, NULL), is_valid ? ERR_OK : ERR_INVALID);
+        }
+    }
+    v = (struct named_value){.type = VALUE_INTEGER, .integer = 5, .real = 5};
+    assert_int_equal(request_check(&r, NULL), ERR_OK);
+    v.type = VALUE_NULL;
+    expect_verdict(&e, ERR_INVALID, "fields[0] has a value but no type; set its type");
+}
+
 static void test_check_lets_values_pass(void **state)
 {
     (void)state;
@@ -168,6 +196,7 @@ int main(void)
         cmocka_unit_test(test_check_takes_the_samples),
         cmocka_unit_test(test_check_of_a_change_of_the_map),
         cmocka_unit_test(test_check_of_an_event),
+        cmocka_unit_test(test_check_wants_a_value_in_the_field_of_its_type),
         cmocka_unit_test(test_check_lets_values_pass),
         cmocka_unit_test(test_check_of_questions),
     };

@@ -425,7 +425,6 @@ static void test_request_malformed(void **state)
         {"request 0: unknown type", B("\x0A\2\x08\x7F")},
         {"request 0: missing event", B("\x0A\2\x08\1")},
         {"request 0: not a message", B("\x0A\2\x08\x80")},
-        {"request 0: type is out of range", B("\x0A\x08\x08\1\x1A\4\x2A\2\x10\x05")},
         {"request batch: not a batch", B("\x0A\5\x08\1")},
         {"request batch: not a batch", B("\x12\0")},
     };
@@ -452,21 +451,6 @@ static void test_response_unknown_code_is_internal(void **state)
     response_encode(&sent, &body);
     assert_int_equal(response_decode(buf_bytes(&body), 1, &arena, &got, &n, NULL), ERR_OK);
     assert_int_equal(got->code, ERR_INTERNAL);
-    buf_free(&body);
-    arena_close(&arena);
-}
-
-static void test_response_item_out_of_range(void **state)
-{
-    (void)state;
-    struct arena arena = {0};
-    struct response sent = {.item = BATCH_ITEMS_MAX}, *got;
-    struct buf body = {0};
-    struct error err;
-    size_t n;
-    response_encode(&sent, &body);
-    assert_int_equal(response_decode(buf_bytes(&body), 1, &arena, &got, &n, &err), ERR_MALFORMED);
-    assert_string_equal(err.msg, "response 0: item is out of range");
     buf_free(&body);
     arena_close(&arena);
 }
@@ -592,7 +576,6 @@ int main(void)
         cmocka_unit_test(test_profile_round_trip),
         cmocka_unit_test(test_request_malformed),
         cmocka_unit_test(test_response_unknown_code_is_internal),
-        cmocka_unit_test(test_response_item_out_of_range),
         cmocka_unit_test(test_profile_without_one_id_is_malformed),
         cmocka_unit_test(test_request_truncated),
         cmocka_unit_test(test_request_mutated_never_crashes),

@@ -2,7 +2,7 @@
 
 #include "codec.h"
 
-#include <oneid.pb-c.h>
+#include <oneid/v1/cluster.pb-c.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,8 +17,8 @@ static void require(bool holds, const char *name, const char *what)
     abort();
 }
 
-#define wire__event_message__descriptor wire__event__descriptor
-#define wire__profile_view__descriptor wire__profile__descriptor
+#define oneid__v1__event_message__descriptor oneid__v1__event__descriptor
+#define oneid__v1__profile_view__descriptor oneid__v1__profile__descriptor
 
 #define M(message, name)                                                                           \
     static bool rewrite_##message(struct decoder *d, struct bytes in, struct buf *out)             \
@@ -36,7 +36,7 @@ static const struct {
     const ProtobufCMessageDescriptor *type;
     bool (*rewrite)(struct decoder *d, struct bytes in, struct buf *out);
 } MESSAGES[] = {
-#define M(message, name) {&wire__##message##__descriptor, rewrite_##message},
+#define M(message, name) {&oneid__v1__##message##__descriptor, rewrite_##message},
     MESSAGE_LIST(M)
 #undef M
 };
@@ -57,6 +57,7 @@ static size_t size_of(const ProtobufCFieldDescriptor *f)
     case PROTOBUF_C_TYPE_SINT32:
     case PROTOBUF_C_TYPE_FIXED32:
     case PROTOBUF_C_TYPE_BOOL:
+    case PROTOBUF_C_TYPE_ENUM:
         return 4;
     default:
         return 8;
@@ -101,13 +102,12 @@ static void compare_messages(const ProtobufCMessageDescriptor *type, const void 
         size_t n_sent, n_ours;
         (void)element_of(sent, f, 0, &n_sent);
         (void)element_of(ours, f, 0, &n_ours);
-        bool is_fixed =
-            strcmp(f->name, "refused_by") == 0 ||
-            (type == &wire__status_replica__descriptor && strcmp(f->name, "marks") == 0);
+        bool is_fixed = strcmp(f->name, "refused_by") == 0;
+        bool has_surplus = is_fixed && n_sent > n_ours; /* it went into element 0 */
         size_t n = f->label == PROTOBUF_C_LABEL_REPEATED ? n_ours : 1;
         require(f->label != PROTOBUF_C_LABEL_REPEATED || is_fixed || n_sent == n_ours, f->name,
                 "another count");
-        for (size_t i = 0; i < n; i++)
+        for (size_t i = has_surplus; i < n; i++)
             require(is_same(f, element_of(sent, f, i, &n_sent), element_of(ours, f, i, &n_ours)),
                     f->name, "another value");
     }

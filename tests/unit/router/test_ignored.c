@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 static struct ignored list;
-static struct status_ignored rows[IGNORED_ROWS];
+static Oneid__V1__StatusIgnored rows[IGNORED_ROWS];
 
 static int setup(void **state)
 {
@@ -30,8 +30,8 @@ static void test_parts_are_counted_by_source_and_name(void **state)
     note("tmall", "unknown key 'a'", 6);
     note("crm", "unknown key 'a'", 7);
     assert_int_equal(ignored_list(&list, rows), 2);
-    assert_true(bytes_equal(rows[0].source, bytes_of_str("crm")));
-    assert_true(bytes_equal(rows[0].what, bytes_of_str("unknown key 'a'")));
+    assert_true(bytes_equal(bytes_of_binary(rows[0].source), bytes_of_str("crm")));
+    assert_true(bytes_equal(bytes_of_binary(rows[0].what), bytes_of_str("unknown key 'a'")));
     assert_int_equal(rows[0].count, 2);
     assert_int_equal(rows[0].last_ms, 7);
     assert_int_equal(rows[1].count, 1);
@@ -66,7 +66,7 @@ static void test_long_names_are_cut_between_characters(void **state)
     note("", what, 1);
     assert_int_equal(ignored_list(&list, rows), 1);
     assert_int_equal(rows[0].what.len, IGNORED_WHAT_MAX / 3 * 3);
-    assert_true(bytes_is_utf8(rows[0].what));
+    assert_true(bytes_is_utf8(bytes_of_binary(rows[0].what)));
 }
 
 int main(void)

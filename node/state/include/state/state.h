@@ -28,6 +28,12 @@ struct state_options {
     void *ctx;
 };
 
+/* The digest of the state at a log index. */
+struct state_mark {
+    uint64_t index; /* 0: none yet */
+    uint64_t digest;
+};
+
 struct state {
     struct state_options options;
     struct store *store;
@@ -36,7 +42,7 @@ struct state {
     uint64_t applied;      /* log index */
     uint64_t index_loaded; /* the segment index was loaded with all entries up to this one */
     uint64_t erased_at;    /* the state at this log index includes all machine_erasures */
-    struct status_mark marks[STATUS_MARKS];
+    struct state_mark marks[STATUS_MARKS];
     bool is_published;         /* by the last state_apply_all */
     int32_t index_today;       /* the day last given to the index; 0: none */
     uint64_t watch_generation; /* of the watches last given to the index; 0: none */

@@ -29,9 +29,12 @@ enum shard_phase {
 enum { GROUP_MEMBERS_MAX = 64 };
 
 struct shard_report {
-    struct status_replica status; /* board_read_report points it at the two below */
+    Oneid__V1__StatusReplica status; /* board_read_report points it at the rest */
     char damage[DAMAGE_BYTES];
-    struct status_member members[GROUP_MEMBERS_MAX];
+    Oneid__V1__StatusMark marks[STATUS_MARKS];
+    Oneid__V1__StatusMember members[GROUP_MEMBERS_MAX];
+    Oneid__V1__StatusMark *mark_list[STATUS_MARKS];
+    Oneid__V1__StatusMember *member_list[GROUP_MEMBERS_MAX];
 };
 
 /* Why a shard did not take a message of commands or reads. */

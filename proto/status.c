@@ -1,0 +1,36 @@
+#include <proto/status.h>
+
+static bool has_valid_ids(const Oneid__V1__StatusReplica *r)
+{
+    for (size_t i = 0; i < r->n_members; i++) {
+        if (r->members[i]->node > UINT16_MAX)
+            return false;
+    }
+    return r->shard <= UINT16_MAX && r->leader <= UINT16_MAX && r->wanted <= UINT16_MAX;
+}
+
+Oneid__V1__StatusNode *status_node_decode(struct bytes in, struct arena *arena, struct error *err)
+{
+    Oneid__V1__StatusNode *n =
+        generated_unpack(&oneid__v1__status_node__descriptor, in, arena, err);
+    if (!n)
+        return NULL;
+    bool is_valid = n->node > 0 && n->node <= UINT16_MAX;
+    for (size_t i = 0; is_valid && i < n->n_replicas; i++)
+        is_valid = has_valid_ids(n->replicas[i]);
+    if (is_valid)
+        return n;
+    (void)error_set(err, ERR_MALFORMED, "StatusNode: a node or shard is out of range");
+    return NULL;
+}
+
+Oneid__V1__StatusRouter *status_router_decode(struct bytes in, struct arena *arena,
+                                              struct error *err)
+{
+    Oneid__V1__StatusRouter *r =
+        generated_unpack(&oneid__v1__status_router__descriptor, in, arena, err);
+    if (!r || r->router <= UINT16_MAX)
+        return r;
+    (void)error_set(err, ERR_MALFORMED, "StatusRouter: router is out of range");
+    return NULL;
+}
