@@ -162,6 +162,15 @@ static enum error_code read_combos(struct oneid_result *out, const struct respon
 
 static const struct result_type COMBOS = {PART_TOTALS | PART_COMBOS, read_combos};
 
+/* Drops surplus elements. The tag is the number of expressions. */
+static struct oneid_result *on_overlap(struct oneid_call *call, struct oneid_result *r)
+{
+    size_t n = (size_t)1 << call->tag;
+    if (r->code == ONEID_OK && r->query.combos.n_combos > n)
+        r->query.combos.n_combos = n;
+    return r;
+}
+
 struct oneid_call *oneid_overlap(struct oneid_client *c, const char *const *exprs, size_t n,
                                  uint32_t deadline_ms)
 {
@@ -169,7 +178,9 @@ struct oneid_call *oneid_overlap(struct oneid_client *c, const char *const *expr
     struct step s = {.request = {.type = REQUEST_OVERLAP,
                                  .exprs = input_texts(&in, "exprs", exprs, n),
                                  .n_exprs = n},
-                     .type = &COMBOS};
+                     .type = &COMBOS,
+                     .then = on_overlap,
+                     .tag = n};
     return client_start(c, &in, &s, deadline_ms);
 }
 

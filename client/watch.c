@@ -49,7 +49,7 @@ static enum error_code read_transitions(struct oneid_result *out, const struct r
     out->watch.elements = to;
     out->watch.transitions =
         (struct oneid_transitions){POINTERS_TO(b, to, r->n_events), r->n_events};
-    return rows.ok && reader_left(&rows) == 0 ? ERR_OK : ERR_MALFORMED;
+    return ERR_OK;
 }
 
 static const struct result_type TRANSITIONS = {PART_TRANSITIONS, read_transitions};

@@ -541,7 +541,7 @@ static void take_replies(struct shards *s, struct sent *b, const struct envelope
     size_t n;
     struct error err;
     enum error_code rc = reply_decode(e->body, e->items, arena, &replies, &n, &err);
-    if (rc == ERR_OK && n != b->n)
+    if (rc == ERR_OK && n < b->n)
         rc = error_set(&err, ERR_MALFORMED, "%zu replies to %zu commands", n, b->n);
     if (rc != ERR_OK) {
         metric_bump(&s->turn->figures.refused, 1);
@@ -549,6 +549,7 @@ static void take_replies(struct shards *s, struct sent *b, const struct envelope
                   b->shard, err.msg);
         return;
     }
+    n = b->n; /* surplus replies answer nothing */
     struct sent batch = settle(s, b);
     for (size_t i = 0; i < n; i++)
         replies[i].age_ms = e->flags;

@@ -168,10 +168,11 @@ static void add_count(struct gather *g, shard_id shard, const struct reply *r)
 static enum error_code add_combos(struct gather *g, const struct reply *r)
 {
     struct response *a = &g->answer;
-    if (r->n_combos != (size_t)1 << g->command.n_exprs)
+    size_t n = (size_t)1 << g->command.n_exprs;
+    if (r->n_combos < n)
         return error_set(&g->err, ERR_INTERNAL, "a shard counted other combinations");
-    a->n_combos = r->n_combos;
-    for (size_t i = 0; i < r->n_combos; i++)
+    a->n_combos = n;
+    for (size_t i = 0; i < n; i++)
         a->combos[i] += r->combos[i];
     return ERR_OK;
 }

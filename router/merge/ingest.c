@@ -27,6 +27,15 @@ static void fill_identities(struct saga *s, struct command *c)
     g->n_sent = (uint32_t)c->n_ids;
 }
 
+enum { SKIP_OTHER = REFUSAL_END }; /* in `skip`: a reason of a later release */
+
+void ingest_skip(struct ingest *g, uint32_t i, enum refusal reason)
+{
+    if (reason == REFUSAL_NONE)
+        reason = REFUSAL_LIMIT;
+    g->skip[i] = refusal_is_other(reason) ? SKIP_OTHER : (uint8_t)reason;
+}
+
 static void fill_skips(struct saga *s, struct command *c)
 {
     const struct ingest *g = &s->u.ingest;
@@ -39,7 +48,8 @@ static void fill_skips(struct saga *s, struct command *c)
         c->skips[c->n_skips++] = g->in.skips[i];
     for (uint32_t i = 0; i < g->in.n_ids; i++) {
         if (!is_id_sent(g, i))
-            c->skips[c->n_skips++] = (struct skip){g->in.ids[i], (enum refusal)g->skip[i]};
+            c->skips[c->n_skips++] = (struct skip){
+                g->in.ids[i], g->skip[i] == SKIP_OTHER ? REFUSAL_NONE : (enum refusal)g->skip[i]};
     }
 }
 
@@ -155,7 +165,7 @@ static void skip_identity(struct ingest *g, struct identity id, enum refusal rea
 {
     for (uint32_t i = 1; i < g->in.n_ids; i++) {
         if (identity_equal(g->in.ids[i], id))
-            g->skip[i] = (uint8_t)(reason == REFUSAL_NONE ? REFUSAL_LIMIT : reason);
+            ingest_skip(g, i, reason);
     }
 }
 

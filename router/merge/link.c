@@ -180,7 +180,7 @@ static void on_refused(struct saga *s, struct link *l, enum refusal reason)
 {
     struct ingest *g = &s->u.ingest;
 
-    g->skip[l->id] = (uint8_t)(reason == REFUSAL_NONE ? REFUSAL_LIMIT : reason);
+    ingest_skip(g, l->id, reason);
     l->state = LINK_SKIPPED;
     if (l->holder && !(g->in.hints && g->in.hints[l->id] == l->holder))
         saga_learn(s, g->in.ids[l->id], l->holder);
@@ -372,7 +372,7 @@ void link_on_frozen_self(struct saga *s, const struct reply *r)
         add_self(s, r);
         g->self = SELF_FROZEN;
     } else if (r->status == REPLY_REFUSED) { /* APPLY continues without the link */
-        g->skip[g->links[g->lower].id] = (uint8_t)r->reason;
+        ingest_skip(g, g->links[g->lower].id, r->reason);
     } else if (r->status == REPLY_HERE && r->epoch != g->epoch && ++g->freezes < HOPS_MAX) {
         g->epoch = r->epoch;
         g->self = SELF_OTHER_EPOCH;
@@ -408,7 +408,7 @@ void link_on_absorb(struct saga *s, struct loser *l, const struct reply *r)
     if (r->status == REPLY_ABSORBED) {
         closing_add(s, l->profile, l->winner, l->epoch, r);
     } else if (r->status == REPLY_REFUSED) {
-        s->u.ingest.skip[l->id] = (uint8_t)(r->reason == REFUSAL_NONE ? REFUSAL_LIMIT : r->reason);
+        ingest_skip(&s->u.ingest, l->id, r->reason);
     }
 }
 

@@ -274,6 +274,8 @@ void ingest_on_reply(struct saga *s, const struct call *c, const struct reply *r
 /* All calls of the round are answered. */
 void ingest_settle(struct saga *s);
 void ingest_after_help(struct saga *s);
+/* Leaves identity `i` of the event unlinked, for a reason that a shard has given. */
+void ingest_skip(struct ingest *g, uint32_t i, enum refusal reason);
 /* A shard refused to link this pair. If it is one of the event's links, skips it. */
 void ingest_on_refusal(struct saga *s, const struct identity pair[2], enum refusal reason);
 void ingest_apply(struct saga *s);

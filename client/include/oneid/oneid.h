@@ -262,7 +262,8 @@ struct oneid_event {
     size_t n_ignored;
 };
 
-/* An identity that was not linked. docs/events.md lists the reasons. */
+/* An identity that was not linked. docs/events.md lists the reasons. A reason of a later server is
+ * "other". */
 struct oneid_refusal {
     const char *ns, *reason;
 };

@@ -254,6 +254,26 @@ static void test_ingest_refusal_comes_before_the_merge(void **state)
     assert_int_equal(c->n_skips, 2);
 }
 
+/* The next shard may be as old as this router, and would refuse a command with that number. */
+static void test_ingest_passes_an_unknown_reason_on_as_other(void **state)
+{
+    struct rig *g = *state;
+    struct missing list[] = {{.index = 2, .hint = P}};
+    struct skip later = {rig_id("b"), (enum refusal)256};
+    struct reply missing = missing_at(Q, 0, list, 1);
+
+    missing.refused = &later;
+    missing.n_refused = 1;
+    rig_ingest(g, 3, (const char *[]){"a", "b", "c"}, NULL, 0);
+    rig_reply(g, g->sent[0].call, missing);
+    rig_reply(
+        g, g->sent[0].call,
+        (struct reply){.status = REPLY_REFUSED, .profile = P, .reason = (enum refusal)REFUSAL_END});
+    const struct command *c = rig_only(g, COMMAND_APPLY);
+    assert_true(c->n_ids == 1 && c->n_skips == 2);
+    assert_true(c->skips[0].reason == REFUSAL_NONE && c->skips[1].reason == REFUSAL_NONE);
+}
+
 /* An attempt names the gate that it began with, whoever's it is. */
 static void test_ingest_attempts_name_the_gate(void **state)
 {
@@ -509,6 +529,7 @@ int main(void)
         T(test_ingest_older_holder_takes_the_profile),
         T(test_ingest_refused_link_is_skipped_and_aborted),
         T(test_ingest_refusal_comes_before_the_merge),
+        T(test_ingest_passes_an_unknown_reason_on_as_other),
         T(test_ingest_attempts_name_the_gate),
         T(test_ingest_goes_first_where_room_is_tight),
         T(test_ingest_shared_key_known_elsewhere_is_left_there),

@@ -515,6 +515,15 @@ static void test_only_the_asked_node_may_answer(void **state)
     assert_int_equal(rig.n_told, 0);
 }
 
+static void test_surplus_replies_are_ignored(void **state)
+{
+    (void)state;
+    ask_and_turn(LANE_WRITE, 1);
+    rig.sent[0].items += 2;
+    answer(0);
+    assert_int_equal(rig.n_told, 1);
+}
+
 int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -543,6 +552,7 @@ int main(void)
         IN_RIG(test_a_timer_runs_only_while_an_answer_is_owed),
         IN_RIG(test_a_forgotten_batch_does_not_answer_its_successor),
         IN_RIG(test_only_the_asked_node_may_answer),
+        IN_RIG(test_surplus_replies_are_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
