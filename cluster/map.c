@@ -264,7 +264,7 @@ static enum error_code read_nodes(struct reader *r, struct cluster_map *out, str
         uint8_t state = reader_u8(r);
         struct bytes listen = reader_bytes(r);
         if (!r->ok || id < 1 || id > UINT16_MAX || (i > 0 && id <= out->nodes[i - 1].id) ||
-            state > MAP_NODE_LEAVING || listen.len >= MAP_ENDPOINT_MAX)
+            listen.len >= MAP_ENDPOINT_MAX)
             return error_set(err, ERR_CORRUPT, "cluster map: node %zu is damaged", i);
         if (listen.len)
             memcpy(of->listen, listen.data, listen.len);
@@ -291,9 +291,8 @@ static bool read_task(struct reader *r, struct node_task *t)
                             .began_ms = (msec_t)began,
                             .ended_ms = (msec_t)ended};
     return r->ok && id >= 1 && id <= UINT32_MAX && kind >= NODE_TASK_ADD &&
-           kind < NODE_TASK_KINDS && state >= NODE_TASK_RUNNING && state <= NODE_TASK_CANCELLED &&
-           node <= UINT16_MAX && other <= UINT16_MAX && shards <= CLUSTER_SHARDS_MAX &&
-           began <= INT64_MAX && ended <= INT64_MAX;
+           state >= NODE_TASK_RUNNING && node <= UINT16_MAX && other <= UINT16_MAX &&
+           shards <= CLUSTER_SHARDS_MAX && began <= INT64_MAX && ended <= INT64_MAX;
 }
 
 static enum error_code read_tasks(struct reader *r, struct cluster_map *out, struct error *err)
@@ -331,7 +330,8 @@ static enum error_code check_shards(const struct cluster_map *m, struct error *e
     return ERR_OK;
 }
 
-enum error_code cluster_map_decode(struct bytes b, struct cluster_map *out, struct error *err)
+enum error_code cluster_map_decode_to_show(struct bytes b, struct cluster_map *out,
+                                           struct error *err)
 {
     struct reader r = reader_of(b);
     enum error_code rc = open_envelope(b, &r, err);
@@ -348,4 +348,18 @@ enum error_code cluster_map_decode(struct bytes b, struct cluster_map *out, stru
     if (reader_left(&r) != 0)
         return error_set(err, ERR_CORRUPT, "cluster map with %zu bytes too many", reader_left(&r));
     return check_shards(out, err);
+}
+
+enum error_code cluster_map_decode(struct bytes b, struct cluster_map *out, struct error *err)
+{
+    enum error_code rc = cluster_map_decode_to_show(b, out, err);
+    for (size_t i = 0; rc == ERR_OK && i < out->n_nodes; i++) {
+        if (out->nodes[i].state > MAP_NODE_LEAVING)
+            rc = error_set(err, ERR_CORRUPT, "cluster map: node %zu is damaged", i);
+    }
+    for (size_t i = 0; rc == ERR_OK && i < out->n_tasks; i++) {
+        if (out->tasks[i].kind >= NODE_TASK_KINDS || out->tasks[i].state > NODE_TASK_CANCELLED)
+            rc = error_set(err, ERR_CORRUPT, "cluster map: bad tasks");
+    }
+    return rc;
 }

@@ -165,6 +165,7 @@ ONEID_CALL struct oneid_call *oneid_resync(struct oneid_client *c, uint16_t shar
 
 /* --- the cluster map and node tasks --- */
 
+/* A later release may send values that the three enums of the map do not name. */
 enum oneid_node_state {
     ONEID_NODE_IN,
     ONEID_NODE_DRAINED, /* gets no replicas; its present ones are moving to other nodes */

@@ -105,5 +105,9 @@ uint64_t cluster_map_digest(const struct cluster_map *m);
  * Decoding fails with ERR_CORRUPT, or ERR_MISMATCH for another version; `out` is then undefined. */
 void cluster_map_encode(const struct cluster_map *m, struct buf *out);
 enum error_code cluster_map_decode(struct bytes b, struct cluster_map *out, struct error *err);
+/* For clients, which do not act on the map: also accepts the node states, task kinds and task
+ * states of later releases. */
+enum error_code cluster_map_decode_to_show(struct bytes b, struct cluster_map *out,
+                                           struct error *err);
 
 #endif

@@ -175,6 +175,24 @@ static void test_map_encode_appends(void **state)
     buf_free(&b);
 }
 
+static void test_map_of_a_later_release_can_be_shown_but_not_acted_on(void **state)
+{
+    (void)state;
+    for (int grown = 0; grown < 3; grown++) {
+        struct cluster_map m = first_map(6, 3), back;
+        m.nodes[0].state = grown == 0 ? MAP_NODE_LEAVING + 1 : MAP_NODE_IN;
+        m.last_task = m.n_tasks = 1;
+        m.tasks[0] = (struct node_task){.id = 1,
+                                        .kind = NODE_TASK_REBALANCE + (grown == 1),
+                                        .state = NODE_TASK_CANCELLED + (grown == 2)};
+        struct buf b = encoded(&m);
+        assert_int_equal(cluster_map_decode(buf_bytes(&b), &back, NULL), ERR_CORRUPT);
+        assert_int_equal(cluster_map_decode_to_show(buf_bytes(&b), &back, NULL), ERR_OK);
+        assert_int_equal(cluster_map_digest(&back), cluster_map_digest(&m));
+        buf_free(&b);
+    }
+}
+
 static void test_map_refuses_every_corrupted_byte(void **state)
 {
     (void)state;
@@ -401,6 +419,7 @@ int main(void)
         cmocka_unit_test(test_map_refuses_every_corrupted_byte),
         cmocka_unit_test(test_map_refuses_truncated_and_longer_forms),
         cmocka_unit_test(test_map_takes_a_sound_body),
+        cmocka_unit_test(test_map_of_a_later_release_can_be_shown_but_not_acted_on),
         cmocka_unit_test(test_map_refuses_contradictions_under_a_sound_check_sum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

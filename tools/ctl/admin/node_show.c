@@ -15,10 +15,14 @@ static const char *const STATES[] = {[ONEID_TASK_RUNNING] = "running",
                                      [ONEID_TASK_CANCELLING] = "cancelling",
                                      [ONEID_TASK_CANCELLED] = "cancelled"};
 
+/* A later release may have more values. */
+#define NAME_OF(names, value)                                                                      \
+    ((size_t)(value) < sizeof(names) / sizeof *(names) ? (names)[value] : "other")
+
 const char *node_state_name(enum oneid_node_state state)
 {
     static const char *const NAMES[] = {"in", "drained", "leaving"};
-    return NAMES[state];
+    return NAME_OF(NAMES, state);
 }
 
 const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id)
@@ -37,19 +41,19 @@ void task_describe(const struct oneid_task *t, char *out, size_t size)
     if (t->kind == ONEID_TASK_REPLACE)
         (void)snprintf(out, size, "replace node %u by node %u", t->node, t->other);
     else if (t->kind == ONEID_TASK_REBALANCE)
-        (void)snprintf(out, size, "%s", KINDS[t->kind]);
+        (void)snprintf(out, size, "%s", NAME_OF(KINDS, t->kind));
     else
-        (void)snprintf(out, size, "%s node %u", KINDS[t->kind], t->node);
+        (void)snprintf(out, size, "%s node %u", NAME_OF(KINDS, t->kind), t->node);
 }
 
 void task_state(const struct oneid_task *t, char *out, size_t size)
 {
     bool is_running = t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
     if (is_running)
-        (void)snprintf(out, size, "%s, %u of %u shards left", STATES[t->state], t->left,
+        (void)snprintf(out, size, "%s, %u of %u shards left", NAME_OF(STATES, t->state), t->left,
                        t->n_shards);
     else
-        (void)snprintf(out, size, "%s, %u shards", STATES[t->state], t->n_shards);
+        (void)snprintf(out, size, "%s, %u shards", NAME_OF(STATES, t->state), t->n_shards);
 }
 
 void node_show_task(const struct oneid_task *t)
@@ -69,8 +73,8 @@ void node_show_task(const struct oneid_task *t)
 void node_emit_task(struct emit *e, const struct oneid_task *t)
 {
     emit_unsigned(e, "task", t->id);
-    emit_string(e, "kind", KINDS[t->kind]);
-    emit_string(e, "state", STATES[t->state]);
+    emit_string(e, "kind", NAME_OF(KINDS, t->kind));
+    emit_string(e, "state", NAME_OF(STATES, t->state));
     if (t->node)
         emit_unsigned(e, "node", t->node);
     if (t->other)
