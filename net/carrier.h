@@ -11,6 +11,7 @@
 
 enum {
     HANDSHAKE_MS = 5000,
+    INNER_HANDSHAKE_MS = 2000, /* between routers and nodes and among nodes */
     UNACKNOWLEDGED_MS = 15000, /* TCP gives up on bytes that the peer does not accept */
     LINGER_MS = 200,           /* a closing server waits for its pending bytes */
     TRIM_MS = 2000,            /* between two trims of a connection's buffers */

@@ -23,7 +23,7 @@ struct policy {
 static const struct policy QUEUED = {true, HANDSHAKE_MS, HANDSHAKE_MS, 1000, UNACKNOWLEDGED_MS};
 /* Links inside the cluster give up early: TCP backs off, so a connection that outlives a network
  * partition would stay useless for as long again. */
-static const struct policy UNQUEUED = {false, 500, 2000, 200, 2000};
+static const struct policy UNQUEUED = {false, 500, INNER_HANDSHAKE_MS, 200, 2000};
 
 /* DOWN -> TRYING -> UP, and from each of them back to DOWN. */
 enum link_state { DOWN, TRYING, UP };

@@ -73,7 +73,7 @@ bool sock_set_tcp(struct sock *s, size_t max_message, int unacknowledged_ms)
 {
     const int options[][2] = {{ZMQ_SNDHWM, 0}, /* it counts messages; parcel.h counts bytes */
                               {ZMQ_RCVHWM, RECEIVED_MAX},
-                              {ZMQ_HANDSHAKE_IVL, HANDSHAKE_MS},
+                              {ZMQ_HANDSHAKE_IVL, INNER_HANDSHAKE_MS},
                               {ZMQ_TCP_MAXRT, unacknowledged_ms},
                               {ZMQ_TCP_KEEPALIVE, 1},
                               {ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_IDLE_S},

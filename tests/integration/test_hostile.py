@@ -108,8 +108,24 @@ class EdgeTest(HostileTest):
         self.assert_memory_is_bounded(ROUTER, self.mallory.many_parts, more_mb=32)
 
     def test_connections_without_a_key_get_no_memory(self):
-        for name in (NODE, ROUTER):
-            self.assert_memory_is_bounded(name, self.mallory.without_key, more_mb=16)
+        self.assert_memory_is_bounded(ROUTER, self.mallory.without_key, more_mb=16)
+
+    def restart_node(self, line):
+        self.cluster.terminate(NODE)
+        with open(self.cluster.file, "a", encoding="utf-8") as f:
+            f.write(f"\n{line}\n")
+        self.cluster.transports.clear()
+        self.cluster.start_node(1)
+        self.cluster.wait_serving()
+
+    def test_connections_without_a_key_get_no_memory_at_a_builtin_node(self):
+        self.restart_node("transport: builtin")
+        self.assert_memory_is_bounded(NODE, self.mallory.without_key, more_mb=16)
+
+    def test_connections_from_outside_the_cluster_network_get_no_memory_at_a_node(self):
+        self.restart_node("cluster_network: [127.0.0.1]")
+        self.mallory.address = "127.0.0.2"
+        self.assert_memory_is_bounded(NODE, self.mallory.without_key, more_mb=16)
 
     def test_a_large_cancel_does_not_stall_the_router(self):
         attack = self.in_background(self.mallory.large_cancel, ROUTER)

@@ -215,7 +215,11 @@ class Siege:
         rss, n = self.rss[key], len(self.rss[key])
         kind = key.split("-")[0]
         of = lambda name: int(max(figures.get(name, [0])))
-        return {"rss_middle_kb": median(rss[int(n * 0.45):int(n * 0.55) + 1]), "rss_end_kb": median(rss[int(n * 0.9):]),
+        middle, end = median(rss[int(n * 0.45):int(n * 0.55) + 1]), median(rss[int(n * 0.9):])
+        if kind == "node" and key not in self.cluster.transports:
+            # libzmq holds a stranger's unfinished handshake for seconds. A leak raises the floor between those peaks.
+            middle, end = min(rss[int(n * 0.4):int(n * 0.6) + 1]), min(rss[int(n * 0.8):])
+        return {"rss_middle_kb": middle, "rss_end_kb": end,
                 "rss_kb": rss[::max(1, n // 20)], "state_middle_kb": state[len(state) // 2], "state_end_kb": state[-1], "rss_most_kb": max(rss), "rss_after_kb": rss_kb(self.pids[key]), "fds_start": self.fds_start[key],
                 "fds_end": open_files(self.pids[key]), "health": health, "term": of("oneid_shard_term"),
                 "refused": of(f"oneid_{kind}_refused_messages_total"),
