@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdatomic.h>
+#include <stddef.h>
 #include <stdlib.h>
 
 struct unsent {
@@ -38,13 +39,17 @@ void unsent_close(struct unsent *u)
         release(u, 1);
 }
 
-/* Runs on any thread. */
-static void on_free(void *data, void *parcel)
+static void parcel_free(struct parcel *p)
 {
-    struct parcel *p = parcel;
-    (void)data;
     release(p->unsent, sizeof *p + p->len);
     free(p);
+}
+
+/* Runs on any thread. The load shows a thread sanitizer the order that libzmq's queue gives. */
+static void on_free(void *data, void *unsent)
+{
+    (void)atomic_load(&((struct unsent *)unsent)->held);
+    parcel_free((struct parcel *)((char *)data - offsetof(struct parcel, data)));
 }
 
 bool parcels_put(struct parcels *list, struct unsent *u, const uint8_t *route, struct bytes message)
@@ -80,8 +85,8 @@ static bool send_part(struct sock *s, zmq_msg_t *part, int flags)
 static bool send_parcel(struct parcel *p, struct sock *s)
 {
     zmq_msg_t route, body;
-    if (zmq_msg_init_data(&body, p->data, p->len, on_free, p) != 0) {
-        on_free(NULL, p);
+    if (zmq_msg_init_data(&body, p->data, p->len, on_free, p->unsent) != 0) {
+        parcel_free(p);
         return false;
     }
     if (p->has_route) {
@@ -92,6 +97,7 @@ static bool send_parcel(struct parcel *p, struct sock *s)
             return false;
         }
     }
+    (void)atomic_fetch_add(&p->unsent->held, 0); /* pairs with the load in on_free */
     return send_part(s, &body, 0);
 }
 
@@ -117,5 +123,5 @@ size_t parcels_send(struct parcels *list, struct sock *s)
 void parcels_drop(struct parcels *list)
 {
     for (struct parcel *p; (p = pop(list));)
-        on_free(NULL, p);
+        parcel_free(p);
 }
