@@ -17,7 +17,8 @@ from test_crash import schema_of_default_cluster  # noqa: E402
 
 # oneid-load needs the default schema, and the ledger needs its second counter.
 SCHEMA = schema_of_default_cluster().replace("\ntraits:\n", "\ntraits:\n  - {name: qty, type: counter}\n")
-CLUSTER = {"metrics": True, "schema": SCHEMA}
+# The attackers come from other addresses. libzmq cannot bound strangers at node ports, so only this list keeps them out.
+CLUSTER = {"metrics": True, "schema": SCHEMA, "sections": "cluster_network: [127.0.0.1]"}
 READERS = ("hostile-1", "hostile-2", "hostile-3")
 IDLE = ("chrt", "--idle", "0")
 MIX, RATE, WARMUP_S = "update=4,get=5,count=1", 1000, 2
