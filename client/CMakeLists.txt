@@ -11,10 +11,7 @@ oneid_layer(client
     USES oneid_base oneid_cluster oneid_proto oneid_net)
 set_source_files_properties(driver.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
 
-set(soversion ${PROJECT_VERSION_MAJOR})
-if(soversion EQUAL 0) # until 1.0, a minor version may break the interface
-    set(soversion 0.${PROJECT_VERSION_MINOR})
-endif()
+set(soversion 0.2) # for good: later releases only add to this interface
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/oneid.map)
 add_library(oneid SHARED $<TARGET_OBJECTS:oneid_client>)
 target_link_libraries(oneid PRIVATE oneid_flags oneid_net oneid_proto oneid_cluster oneid_base)
@@ -33,7 +30,7 @@ install(EXPORT oneid NAMESPACE oneid:: FILE oneidTargets.cmake
 configure_package_config_file(oneidConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/oneidConfig.cmake
     INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/oneidConfigVersion.cmake
-    COMPATIBILITY SameMinorVersion)
+    COMPATIBILITY AnyNewerVersion)
 # oneid.pc names folders relative to itself, so it holds under any prefix.
 file(RELATIVE_PATH pc_to_includes ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})
 configure_file(oneid.pc.in ${CMAKE_CURRENT_BINARY_DIR}/oneid.pc @ONLY)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares two versions of liboneid's interface with abigail.
 
-    abi.py renew        writes client/oneid.abi, unless that would break programs of the same soname
+    abi.py renew        writes client/oneid.abi, unless that would break existing programs
     abi.py grow FOLDER  writes headers in which each growable struct has one more field
 
 The baseline holds declarations, not abigail's XML. Both sides are compiled when they are compared, so the verdict
@@ -24,11 +24,9 @@ def declarations(include=INCLUDE):
     """The soname's version in a comment, then one line for each declaration."""
     headers = sorted(include.glob("oneid/*.h"), key=lambda h: (h.name != "oneid.h", h.name))
     text = re.sub(r"#include .*", "", "".join(h.read_text("utf-8") for h in headers))
-    major, minor = re.findall(r"#define ONEID_VERSION_M\w+ (\d+)", text)
     text = subprocess.check_output(["gcc", "-E", "-P", "-undef", "-xc", "-"], input=text, encoding="utf-8")
     lines = re.findall(r"\S(?:[^;{]|\{.*?\})*;", " ".join(text.split()).replace("* ", "*").replace("( ", "("))
-    version = f"0.{minor}" if major == "0" else major
-    return "\n".join([f"/* liboneid.so.{version}; written by tests/integration/abi.py renew */", *lines, ""])
+    return "\n".join(["/* liboneid.so.0.2; written by tests/integration/abi.py renew */", *lines, ""])
 
 
 def grown(text):
@@ -75,8 +73,8 @@ def breaks(old_text, new_text):
 
 def renew():
     old, new = BASELINE.read_text(), declarations()
-    if old.partition(";")[0] == new.partition(";")[0] and (report := breaks(old, new)):
-        sys.exit(f"{report}This change breaks existing programs. Undo it, or raise the version.")
+    if report := breaks(old, new):
+        sys.exit(f"{report}This change breaks existing programs. Add a new function or field instead.")
     BASELINE.write_text(new)
 
 

@@ -32,11 +32,8 @@ def first_commit():
     if not (abi.ROOT / ".git").exists() or git("rev-parse", "--is-shallow-repository") == "true":
         raise unittest.SkipTest("the first headers are unknown: this is no git clone with its whole history")
     header = abi.INCLUDE / "oneid/oneid.h"
-    version = re.search(r"#define ONEID_VERSION_MAJOR .*\n.*MINOR .*\n", header.read_text("utf-8"))[0]
-    commits = git("log", "--reverse", "--format=%H", "-S", version, "--", header).split()
-    if not commits:
-        raise unittest.SkipTest("no commit has this ONEID_VERSION_MINOR yet")
-    return commits[0]
+    version = "#define ONEID_VERSION_MAJOR 0\n#define ONEID_VERSION_MINOR 2\n"  # the first with this soname
+    return git("log", "--reverse", "--format=%H", "-S", version, "--", header).split()[0]
 
 
 class VersionsTest(ClusterTest):

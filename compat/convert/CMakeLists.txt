@@ -1,0 +1,1 @@
+# oneid-convert

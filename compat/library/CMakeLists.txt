@@ -1,0 +1,1 @@
+# liboneid.so.0
