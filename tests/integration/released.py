@@ -1,0 +1,35 @@
+"""The sources and programs of earlier releases, from git's history.
+
+They are kept in build/released, or in the folder that ONEID_RELEASED names.
+"""
+import fcntl
+import os
+import pathlib
+import subprocess
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+COMMITS = {"0.1": "4aba13f", "0.2": "965eb69d"}
+PROGRAMS = {"0.1": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid"],
+            "0.2": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway"]}
+
+
+def run(*command, **options):
+    done = subprocess.run(command, capture_output=True, **options)
+    if done.returncode:
+        raise AssertionError(f"{command} ended with {done.returncode}:\n{(done.stdout + done.stderr)[-4000:].decode()}")
+    return done.stdout
+
+
+def built(release):
+    """The release's tree, with its programs in build/bin and its library in build/client. Fails without the history."""
+    folder = pathlib.Path(os.environ.get("ONEID_RELEASED", ROOT / "build/released")) / release
+    folder.mkdir(parents=True, exist_ok=True)
+    with open(folder / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (folder / "done").exists():
+            run("tar", "x", "-C", folder, input=run("git", "-C", ROOT, "archive", COMMITS[release]))
+            run("cmake", "-G", "Ninja", "-S", folder, "-B", folder / "build", "-DBUILD_TESTING=OFF",
+                "-DCMAKE_C_FLAGS=-O1")
+            run("cmake", "--build", folder / "build", "--target", *PROGRAMS[release])
+            (folder / "done").touch()
+    return folder
