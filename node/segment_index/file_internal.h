@@ -37,6 +37,10 @@ enum column_family { COLUMN_TRAIT, COLUMN_LAST, COLUMN_FIRST };
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
                "the file holds arrays as they lie in RAM");
 
+/* Replaces a file durably, and trickles (base/trickle.h) until `*is_urgent`. */
+enum error_code file_replace(const char *path, struct bytes content, const atomic_bool *is_urgent,
+                             struct error *err);
+
 /* A digest of the schema properties that the file depends on. */
 uint64_t file_schema_digest(const struct schema *s);
 static inline uint64_t file_part_seed(uint32_t kind, uint32_t place)

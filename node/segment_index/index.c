@@ -1,4 +1,5 @@
 #include "index_internal.h"
+#include "watch_keep.h"
 
 #include <cluster/schema_change.h>
 
@@ -44,6 +45,10 @@ enum index_switch_result index_switch_schema(struct index *ix, const struct sche
         return INDEX_SWITCHED;
     }
     uint64_t transitions_max = ix->core.watches.transitions_max;
+    if (ix->kept.len == 0) { /* else the entry has changed the schema before */
+        watch_keep_put(&ix->core, KEEP_ALL, &ix->kept);
+        ix->kept_from = 0;
+    }
     holds_clear(&ix->holds); /* members get new ordinals */
     core_close(&ix->core);
     core_init(&ix->core, schema);
@@ -62,6 +67,7 @@ void index_free(struct index *ix)
     holds_close(&ix->holds);
     buf_free(&ix->pending);
     buf_free(&ix->pending_members);
+    buf_free(&ix->kept);
     free(ix);
 }
 
@@ -246,6 +252,10 @@ void index_end_entry(struct index *ix, uint64_t log_index, msec_t time_ms)
 {
     ix->applied = log_index;
     if (writer_enter(ix)) {
+        if (ix->kept.cap > 0) {
+            watch_keep_take(&ix->core, buf_bytes(&ix->kept), ix->kept_from);
+            buf_free(&ix->kept);
+        }
         core_end_entry(&ix->core, log_index, time_ms);
         return;
     }

@@ -22,6 +22,8 @@ struct index {
     struct buf pending;
     struct buf pending_members; /* 8 bytes per change in `pending`, for prefetching */
     uint64_t applied;
+    struct buf kept;    /* watches from before a rebuild (watch_keep.h), until the entry ends */
+    uint64_t kept_from; /* the log index that their journals must reach */
 };
 
 #endif

@@ -431,25 +431,40 @@ static enum error_code save_locked(struct saver *s, uint64_t cluster_id, uint16_
     return s->code;
 }
 
-static enum error_code save_file(struct index *ix, const char *temporary, uint64_t cluster_id,
-                                 uint16_t shard, uint64_t store_index, const atomic_bool *is_urgent,
-                                 struct error *err)
+static enum error_code create_temporary(const char *path, char *temporary, int *fd,
+                                        struct error *err)
 {
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
-    if (fd < 0)
-        return error_set_sys(err, ERR_IO, errno, "creating the index file");
-    struct saver s = {.core = &ix->core, .fd = fd, .err = err};
-    enum error_code code = gate_read(&ix->gate, 0, NULL);
-    if (code == ERR_OK) {
-        code = save_locked(&s, cluster_id, shard, store_index);
-        gate_read_end(&ix->gate);
-    }
-    buf_free(&s.part);
+    int n = snprintf(temporary, PATH_MAX, "%s.tmp", path);
+    if (n < 0 || n >= PATH_MAX)
+        return error_set(err, ERR_INVALID, "the index file's path is too long");
+    *fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    return *fd < 0 ? error_set_sys(err, ERR_IO, errno, "creating the index file") : ERR_OK;
+}
+
+/* Puts the written file in place, or removes it if the saver has failed. */
+static enum error_code finish_file(struct saver *s, const char *temporary, const char *path,
+                                   const atomic_bool *is_urgent)
+{
+    enum error_code code = s->code == ERR_OK ? sync_file(s->fd, is_urgent, s->err) : s->code;
+    if (close(s->fd) != 0 && code == ERR_OK)
+        code = error_set_sys(s->err, ERR_IO, errno, "closing the index file");
     if (code == ERR_OK)
-        code = sync_file(fd, is_urgent, err);
-    if (close(fd) != 0 && code == ERR_OK)
-        code = error_set_sys(err, ERR_IO, errno, "closing the index file");
+        code = replace_file(temporary, path, is_urgent, s->err);
+    if (code != ERR_OK)
+        (void)unlink(temporary);
     return code;
+}
+
+enum error_code file_replace(const char *path, struct bytes content, const atomic_bool *is_urgent,
+                             struct error *err)
+{
+    char temporary[PATH_MAX];
+    struct saver s = {.err = err};
+    enum error_code code = create_temporary(path, temporary, &s.fd, err);
+    if (code != ERR_OK)
+        return code;
+    write_all(&s, content.data, content.len);
+    return finish_file(&s, temporary, path, is_urgent);
 }
 
 enum error_code index_save_trickling(struct index *ix, const char *path, uint64_t cluster_id,
@@ -457,15 +472,17 @@ enum error_code index_save_trickling(struct index *ix, const char *path, uint64_
                                      const atomic_bool *is_urgent, struct error *err)
 {
     char temporary[PATH_MAX];
-    int n = snprintf(temporary, sizeof temporary, "%s.tmp", path);
-    if (n < 0 || (size_t)n >= sizeof temporary)
-        return error_set(err, ERR_INVALID, "the index file's path is too long");
-    enum error_code code = save_file(ix, temporary, cluster_id, shard, store_index, is_urgent, err);
-    if (code == ERR_OK)
-        code = replace_file(temporary, path, is_urgent, err);
+    struct saver s = {.core = &ix->core, .err = err};
+    enum error_code code = create_temporary(path, temporary, &s.fd, err);
     if (code != ERR_OK)
-        (void)unlink(temporary);
-    return code;
+        return code;
+    s.code = gate_read(&ix->gate, 0, NULL);
+    if (s.code == ERR_OK) {
+        s.code = save_locked(&s, cluster_id, shard, store_index);
+        gate_read_end(&ix->gate);
+    }
+    buf_free(&s.part);
+    return finish_file(&s, temporary, path, is_urgent);
 }
 
 enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,

@@ -220,6 +220,11 @@ void watches_note(struct core *c, const struct index_op *op)
     dirty_of(c, op->member)->facets |= facets_of_op(op);
 }
 
+void watches_note_member(struct core *c, one_id member, uint32_t slot)
+{
+    dirty_of(c, member)->was |= UINT64_C(1) << slot;
+}
+
 void watches_note_removal(struct core *c, one_id member, uint32_t ordinal)
 {
     struct watch_dirty *d = dirty_of(c, member);

@@ -21,6 +21,9 @@ struct watch {
     uint64_t **chunks;  /* live or away members, by ordinal; NULL: none in the chunk */
     uint32_t n_chunks;
     struct journal journal;
+    /* A journal from before a rebuild has all transitions up to this log index, which the replay
+     * may have yet to reach. */
+    uint64_t known_until;
 };
 
 /* A member that the entry touched. */
@@ -55,6 +58,8 @@ void watches_day_changed(struct core *c);
 /* Records a change; call it only if n > 0. Record a removal while the member is still live. */
 void watches_note(struct core *c, const struct index_op *op);
 void watches_note_removal(struct core *c, one_id member, uint32_t ordinal);
+/* Records that a member was in a watch before the index was refilled. */
+void watches_note_member(struct core *c, one_id member, uint32_t slot);
 /* Evaluates, compares, and puts the differences into the journals. */
 void watches_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 /* NULL: there is none. */

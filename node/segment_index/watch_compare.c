@@ -45,7 +45,7 @@ static void push_transitions(struct comparison *k)
 {
     if (k->n_found > 1)
         qsort(k->found, k->n_found, sizeof *k->found, by_member);
-    for (size_t i = 0; i < k->n_found; i++)
+    for (size_t i = 0; i < k->n_found && k->log_index > k->watch->known_until; i++)
         watch_push(k->core, k->watch, &k->found[i]);
     (void)mem_resize(&k->core->mem, k->found, k->cap_found * sizeof *k->found, 0);
 }
@@ -110,8 +110,11 @@ static void compare_all(struct comparison *k)
         put_back_removed(k);
     for (uint32_t chunk = 0; chunk < k->core->ids.n_chunks; chunk++)
         compare_chunk(k, chunk);
-    if (k->watch->fresh)
+    if (k->watch->fresh) {
+        k->core->watches.n_transitions -= k->watch->journal.n;
         journal_begin(&k->core->mem, &k->watch->journal, k->log_index);
+        k->watch->known_until = 0;
+    }
 }
 
 /* --- the members that the entry touched --- */

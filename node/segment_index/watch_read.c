@@ -227,6 +227,8 @@ static enum error_code resolve_place(struct reading *r)
         *p = (struct index_watch_place){INDEX_WATCH_AFTER, applied, UINT64_MAX};
     if (p->from == INDEX_WATCH_ALL)
         *p = (struct index_watch_place){INDEX_WATCH_LISTING, applied, 0};
+    if (r->watch->known_until > applied)
+        return error_set(r->err, ERR_BUSY, "the shard is replaying its log");
     if (p->log_index > applied)
         return error_set(r->err, ERR_BUSY, "the shard is at log entry %llu, the position at %llu",
                          (unsigned long long)applied, (unsigned long long)p->log_index);

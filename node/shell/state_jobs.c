@@ -13,9 +13,20 @@ void state_jobs_apply(struct process *p, struct mail *m)
     process_post(p, m);
 }
 
+/* Only a rebuild of the index reads this file. */
+static void save_journals(struct process *p, const struct mail *m)
+{
+    struct error err;
+    struct shard_folder f = shard_folder_of(p, m->shard);
+    if (index_save_journals(m->state->index, shard_folder_file(&f, "journals").text,
+                            p->slots->cluster_id, m->shard, store_urgency(m->state->store),
+                            &err) != ERR_OK)
+        log_event(p->log, LOG_LEVEL_WARN, "journals_save_failed", "shard=%u text=\"%s\"", m->shard,
+                  err.msg);
+}
+
 /* Saves the index first; it holds all changes of the frozen memtable. An index file that is ahead
- * of the state is valid. One that is behind must be rebuilt from the profiles, which loses the
- * transitions of watched segments. */
+ * of the state is valid. One that is behind must be rebuilt from the profiles. */
 static bool save_index(struct process *p, const struct mail *m)
 {
     struct error err;
@@ -47,6 +58,7 @@ static enum error_code write_checkpoint(struct process *p, const struct mail *m)
 void state_jobs_checkpoint(struct process *p, struct mail *m)
 {
     usec_t began = clock_mono_us();
+    save_journals(p, m);
     m->flag = save_index(p, m);
     m->code = write_checkpoint(p, m);
     if (m->code == ERR_OK)

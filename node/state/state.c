@@ -152,12 +152,25 @@ static enum error_code load_index(struct state *s, const char *path, struct erro
     return s->index_loaded < s->applied ? error_set(err, ERR_MISMATCH, "older than the state") : rc;
 }
 
+static void load_journals(struct state *s)
+{
+    const struct state_options *o = &s->options;
+    struct error err;
+    if (o->journals_path &&
+        index_load_journals(s->index, o->journals_path, o->slots->cluster_id, o->shard, s->applied,
+                            &err) != ERR_OK &&
+        err.code != ERR_NOT_FOUND)
+        log_event(o->log, LOG_LEVEL_WARN, "journals_lost", "shard=%u why=\"%s\"", o->shard,
+                  err.msg);
+}
+
 static enum error_code open_index(struct state *s, const char *path, struct error *err)
 {
     struct error why;
     if (load_index(s, path, &why) != ERR_OK) {
         if (new_index(s, err) != ERR_OK)
             return ERR_NOMEM;
+        load_journals(s);
         fill_index(s, why.msg);
         end_index_entry(s, 0);
     }
@@ -183,6 +196,7 @@ enum error_code state_open(const struct state_options *o, struct store *store,
         notify_schema(s, s->catalogue->schema);
         rc = open_index(s, index_path, err);
     }
+    s->options.journals_path = NULL;
     *out = rc == ERR_OK ? s : NULL;
     if (rc != ERR_OK)
         state_close(s);

@@ -24,6 +24,7 @@ static enum error_code replace_file(const struct shard_folder *f, struct error *
 {
     struct store_options o = shard_folder_store(f);
     (void)unlink(shard_folder_file(f, "index").text); /* the old state may have been wrong */
+    (void)unlink(shard_folder_file(f, "journals").text);
     return store_install(&o, shard_folder_file(f, FETCHED).text, err);
 }
 

@@ -38,7 +38,9 @@ enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_ch
     enum error_code rc = store_open(&so, &store, err);
     if (rc != ERR_OK)
         return rc;
+    struct shard_path journals = shard_folder_file(f, "journals");
     struct state_options o = {.slots = p->slots,
+                              .journals_path = journals.text,
                               .shard = f->shard,
                               .watch_transitions = p->config->watch_transitions,
                               .log = p->log,

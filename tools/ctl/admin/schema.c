@@ -111,7 +111,7 @@ static int compare(struct comparison *c)
     if (c->n_refused == 0 &&
         schema_changes_index(schema_version_schema(c->running), &c->file->schema))
         (void)printf("The segment index is rebuilt from the profiles: each shard pauses for some "
-                     "seconds per million people. Listings and watches must restart.\n");
+                     "seconds per million people. Listings must restart.\n");
     return c->rc;
 }
 

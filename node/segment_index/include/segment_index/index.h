@@ -43,7 +43,7 @@ void index_free(struct index *ix);
  * must register windows again. */
 enum index_switch_result {
     INDEX_SWITCHED,
-    INDEX_EMPTIED, /* members, watches and listings were dropped: refill, then publish */
+    INDEX_EMPTIED, /* refill it, set the watches again (they keep their journals), then publish */
     INDEX_IN_USE   /* queries are running: retry */
 };
 enum index_switch_result index_switch_schema(struct index *ix, const struct schema *schema);

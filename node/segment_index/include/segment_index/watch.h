@@ -6,8 +6,8 @@
  *
  * A transition's position is (log index, One-ID): an entry gives at most one per member, in
  * ascending One-ID order. So every replica gives the same transitions at the same positions, also
- * after a restart. Journals are bounded and saved with the index; a position before a journal's
- * start gets ERR_TOO_OLD. The user guide is docs/watch.md. */
+ * after a restart. Journals are bounded, and outlive a rebuild of the index; a position before a
+ * journal's start gets ERR_TOO_OLD. The user guide is docs/watch.md. */
 #ifndef SEGMENT_INDEX_WATCH_H
 #define SEGMENT_INDEX_WATCH_H
 
@@ -35,7 +35,19 @@ void index_set_transitions_max(struct index *ix, uint64_t n);
  * index_publish and in calls that apply directly. */
 uint64_t index_watch_pushed(const struct index *ix);
 
+/* For an empty index that is about to be filled from the state at `store_index`. The watches of the
+ * next index_end_entry get their saved journals, if those reach that far. ERR_NOT_FOUND,
+ * ERR_CORRUPT, ERR_MISMATCH, ERR_IO: their journals start anew. */
+enum error_code index_load_journals(struct index *ix, const char *path, uint64_t cluster_id,
+                                    uint16_t shard, uint64_t store_index, struct error *err);
+
 /* --- readers: any thread --- */
+
+/* Saves the journals in a file of their own, like index_save_trickling. Without watches it removes
+ * the file. */
+enum error_code index_save_journals(struct index *ix, const char *path, uint64_t cluster_id,
+                                    uint16_t shard, const atomic_bool *is_urgent,
+                                    struct error *err);
 
 enum index_watch_from {
     INDEX_WATCH_NOW,     /* future transitions */

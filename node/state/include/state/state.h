@@ -22,6 +22,7 @@ struct state_options {
     const struct cluster_map *slots; /* kept */
     shard_id shard;
     uint32_t watch_transitions; /* cluster/config.h */
+    const char *journals_path;  /* of the watches, read for a rebuild in state_open; may be NULL */
     struct log *log;            /* kept; may be NULL */
     /* Called with the first and each later schema, before the state uses it. May be NULL. */
     void (*on_schema)(void *ctx, const struct schema_version *v);
@@ -67,7 +68,7 @@ struct committed {
 void committed_free(struct committed *e);
 
 /* Takes the store, also on failure. Loads the segment index from `index_path`, or rebuilds it if
- * the file is missing, old or damaged. May take long. ERR_CORRUPT, ERR_NOMEM. */
+ * the file is missing, old or damaged. May take long. ERR_CORRUPT, ERR_MISMATCH, ERR_NOMEM. */
 enum error_code state_open(const struct state_options *o, struct store *store,
                            const char *index_path, struct state **out, struct error *err);
 /* No other thread may use it any more. Accepts NULL. */

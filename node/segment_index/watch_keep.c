@@ -1,0 +1,105 @@
+#include "watch_keep.h"
+
+enum { TRANSITION_BYTES = 24 };
+
+static void put_chunk(const struct ids_chunk *c, const uint64_t *words, enum kept_members which,
+                      struct buf *out)
+{
+    if (!words || (which == KEEP_AWAY && !c->away))
+        return;
+    for (uint32_t i = 0; i < CHUNK_WORDS; i++) {
+        uint64_t bits = which == KEEP_AWAY ? words[i] & c->away[i] : words[i];
+        for (; bits; bits &= bits - 1)
+            buf_put_u64(out, c->members[i * 64 + (uint32_t)__builtin_ctzll(bits)]);
+    }
+}
+
+static void put_members(const struct core *c, uint32_t slot, enum kept_members which,
+                        struct buf *out)
+{
+    const struct watches *ws = &c->watches;
+    const struct watch *w = ws->slots[slot];
+    for (uint32_t i = 0; i < w->n_chunks; i++)
+        put_chunk(&c->ids.chunks[i], w->chunks[i], which, out);
+    for (uint32_t i = 0; i < ws->n_dirty; i++) {
+        if (ws->dirty[i].was >> slot & 1)
+            buf_put_u64(out, ws->dirty[i].member);
+    }
+    buf_put_u64(out, 0);
+}
+
+void watch_keep_put(const struct core *c, enum kept_members which, struct buf *out)
+{
+    for (uint32_t slot = 0; slot < INDEX_WATCHES_MAX; slot++) {
+        const struct watch *w = c->watches.slots[slot];
+        if (!w || w->fresh || !w->expr)
+            continue;
+        buf_put_bytes(out, w->name);
+        buf_put_u64(out, w->known_until > c->applied ? w->known_until : c->applied);
+        buf_put_u64(out, w->journal.begin_index);
+        buf_put_u64(out, w->journal.begin_member);
+        buf_put_varint(out, w->journal.n);
+        for (uint32_t i = 0; i < w->journal.n; i++) {
+            const struct journal_transition *e = journal_at(&w->journal, i);
+            buf_put_u64(out, e->log_index);
+            buf_put_u64(out, e->member);
+            buf_put_u64(out, e->stamp);
+        }
+        put_members(c, slot, which, out);
+    }
+}
+
+struct kept_watch {
+    struct bytes name;
+    uint64_t until, begin_index;
+    one_id begin_member;
+    struct reader transitions, members;
+};
+
+static bool next_watch(struct reader *r, struct kept_watch *out)
+{
+    out->name = reader_bytes(r);
+    out->until = reader_u64(r);
+    out->begin_index = reader_u64(r);
+    out->begin_member = reader_u64(r);
+    uint64_t n = reader_varint(r);
+    if (n > reader_left(r) / TRANSITION_BYTES)
+        return false;
+    out->transitions = reader_of(reader_take(r, (size_t)n * TRANSITION_BYTES));
+    out->members = *r;
+    while (reader_u64(r) != 0)
+        continue;
+    return r->ok;
+}
+
+/* The comparison at the end of the entry treats the members like ones that the entry removed: it
+ * finds them again, or has them exit. */
+static void restore(struct core *c, uint32_t slot, struct kept_watch *k)
+{
+    struct watch *w = c->watches.slots[slot];
+    w->fresh = false;
+    w->journal.begin_index = k->begin_index;
+    w->journal.begin_member = k->begin_member;
+    while (reader_left(&k->transitions) > 0) {
+        struct journal_transition e = {.log_index = reader_u64(&k->transitions)};
+        e.member = reader_u64(&k->transitions);
+        e.stamp = reader_u64(&k->transitions);
+        watch_push(c, w, &e);
+    }
+    w->known_until = k->until;
+    for (one_id member; (member = reader_u64(&k->members)) != 0;)
+        watches_note_member(c, member, slot);
+}
+
+void watch_keep_take(struct core *c, struct bytes kept, uint64_t at_least)
+{
+    struct reader r = reader_of(kept);
+    struct kept_watch k;
+    while (reader_left(&r) > 0 && next_watch(&r, &k)) {
+        for (uint32_t slot = 0; slot < INDEX_WATCHES_MAX && k.until >= at_least; slot++) {
+            const struct watch *w = c->watches.slots[slot];
+            if (w && w->fresh && w->expr && bytes_equal(w->name, k.name))
+                restore(c, slot, &k);
+        }
+    }
+}
