@@ -1,4 +1,4 @@
-/* Saved segments (segments.h) and the schema (admin.h), which share one catalogue. */
+/* Saved segments (segments.h), schema and rules (admin.h), which share one catalogue. */
 #include "client.h"
 
 static const struct oneid_segment *const *segments_of(struct builder *b, const struct response *r)
@@ -87,4 +87,10 @@ struct oneid_call *oneid_schema_apply(struct oneid_client *c, const char *text, 
 const struct oneid_schema *oneid_result_schema(const struct oneid_result *r)
 {
     return result_has(r, PART_SCHEMA) ? &r->saved.schema : NULL;
+}
+
+struct oneid_call *oneid_upgrade(struct oneid_client *c, uint32_t rules, uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_UPGRADE, .rules = rules}, .type = &CATALOGUE};
+    return client_start(c, NULL, &s, deadline_ms);
 }

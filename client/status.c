@@ -2,6 +2,7 @@
 
 #include "client.h"
 
+#include <cluster/rules.h>
 #include <proto/status.h>
 
 _Static_assert((int)ONEID_STANDBY == ONEID__V1__STATUS_ROLE__STATUS_STANDBY &&
@@ -33,6 +34,15 @@ static const struct oneid_mark *const *marks_of(struct builder *b,
     for (size_t i = 0; to && i < r->n_marks; i++)
         to[i] = (struct oneid_mark){r->marks[i]->index, r->marks[i]->digest};
     return POINTERS_TO(b, to, r->n_marks);
+}
+
+static const struct oneid_release *release_of(struct builder *b, const Oneid__V1__Release *r)
+{
+    struct oneid_release to = {"", RULES_OLDEST, RULES_OLDEST};
+    if (r)
+        to = (struct oneid_release){builder_text(b, bytes_of_binary(r->name)), r->oldest_rules,
+                                    r->newest_rules};
+    return builder_copy(b, &to, 1, sizeof to);
 }
 
 static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__StatusReplica *r)
@@ -76,8 +86,12 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
 static void fill_node(struct builder *b, const Oneid__V1__StatusNode *n, struct oneid_node *to)
 {
     struct oneid_replica *replicas = builder_array(b, n->n_replicas, sizeof *replicas);
-    for (size_t i = 0; replicas && i < n->n_replicas; i++)
+    for (size_t i = 0; replicas && i < n->n_replicas; i++) {
         replicas[i] = replica_of(b, n->replicas[i]);
+        replicas[i].rules = n->release ? n->replicas[i]->rules : RULES_OLDEST;
+    }
+    to->release = release_of(b, n->release);
+    to->rules = n->release ? n->rules : RULES_OLDEST;
     to->wall_ms = n->wall_ms;
     to->up_ms = n->up_ms;
     to->folder = n->folder;
@@ -141,7 +155,9 @@ static const struct oneid_router *router_of(struct builder *b,
                               .in_flight = status->in_flight,
                               .ignored = ignored_of(b, status),
                               .n_ignored = status->n_ignored,
-                              .ignored_others = status->ignored_others};
+                              .ignored_others = status->ignored_others,
+                              .release = release_of(b, status->release),
+                              .rules = status->release ? status->rules : RULES_OLDEST};
     return builder_copy(b, &to, 1, sizeof to);
 }
 

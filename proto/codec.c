@@ -245,7 +245,7 @@ PB_INLINE double double_of(uint64_t bits)
             NEED(pb_read_short(&r, &tag))                                                          \
             switch (tag) {                                                                         \
                 FIELDS_##message(TAKE) default                                                     \
-                    : NEED(FIELDS_##message(IS_NOT)(r.p = pb_skip(r, tag)))                        \
+                    : NEED(FIELDS_##message(IS_NOT)(r.p = pb_skip(r, tag))) d->has_unknown = true; \
             }                                                                                      \
         }                                                                                          \
         (void)content, (void)v, (void)once, (void)filled;                                          \

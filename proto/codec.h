@@ -13,6 +13,7 @@ struct decoder {
     size_t index;         /* of the item, from 0 */
     bool is_batch;        /* error texts name the index */
     bool is_answer;       /* the batch may have unknown fields beside its items */
+    bool has_unknown;     /* a field was skipped */
     enum error_code code; /* the first error */
     uint64_t present;     /* FIELD_BIT of each field in the last command or request */
 };

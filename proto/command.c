@@ -245,6 +245,17 @@ enum error_code command_decode(struct bytes body, uint32_t items, struct arena *
     return d.code;
 }
 
+enum error_code command_decode_for_log(struct bytes body, uint32_t items, struct arena *arena,
+                                       struct command **out, size_t *n_out, struct error *err)
+{
+    struct decoder d = {.arena = arena, .err = err, .what = "command"};
+    *out = codec_decode_batch(&d, body, items, sizeof **out, take_command, n_out);
+    if (d.code != ERR_OK || !d.has_unknown)
+        return d.code;
+    return error_set(err, ERR_MISMATCH,
+                     "a command has a field of a later release: upgrade this node");
+}
+
 /* --- replies --- */
 
 void reply_encode(const struct reply *r, struct buf *out)

@@ -101,6 +101,7 @@
     FIELD(X, 32, ENUM, aspect, ASPECT_END - 1, aspect)                                             \
     FIELD(X, 33, ENUM, mandate, MANDATE_END - 1, mandate)                                          \
     FIELD(X, 34, BOOL, forever, ANY)                                                               \
+    FIELD(X, 35, U32, rules, ANY) \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
     FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
     FIELD(X, 60, S64, day, ANY)
@@ -272,7 +273,8 @@
     FIELD(X, 26, FIXED64, fingerprint, ANY)                                                        \
     FIELD(X, 27, LIST, ids, ANY, named_identity)                                                   \
     FIELD(X, 28, BOOL, force, ANY)                                                                 \
-    FIELD(X, 29, BOOL, forever, ANY)
+    FIELD(X, 29, BOOL, forever, ANY) \
+    FIELD(X, 30, U32, rules, ANY)
 
 #define FIELDS_profile_identity(X)                                                                 \
     FIELD(X, 1, BYTES, ns, ANY)                                                                    \

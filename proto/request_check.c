@@ -308,6 +308,11 @@ static bool check_node(struct checker *c, const struct request *r)
            fail(c, ERR_INVALID, "node: expected 1 to 65535");
 }
 
+static bool check_rules(struct checker *c, const struct request *r)
+{
+    return r->rules > 0 || fail(c, ERR_INVALID, "missing rules");
+}
+
 static bool check_nothing(struct checker *c, const struct request *r)
 {
     (void)c;

@@ -1,5 +1,14 @@
 #include <proto/status.h>
 
+#include <base/release.h>
+#include <cluster/rules.h>
+
+Oneid__V1__Release status_own_release(void)
+{
+    return (Oneid__V1__Release){GENERATED(release), .name = binary_of_bytes(bytes_of_str(RELEASE)),
+                                .oldest_rules = RULES_OLDEST, .newest_rules = RULES_NEWEST};
+}
+
 static bool has_valid_ids(const Oneid__V1__StatusReplica *r)
 {
     for (size_t i = 0; i < r->n_members; i++) {

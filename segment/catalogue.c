@@ -4,7 +4,8 @@
 
 #include <stdlib.h>
 
-enum { FORMAT_VERSION = 2 };
+/* The second has the rules in front; they decide the layout of the rest. */
+enum { FORMAT_OF_OLDEST_RULES = 2, FORMAT_WITH_RULES = 3 };
 
 struct catalogue *catalogue_new(void)
 {
@@ -12,6 +13,7 @@ struct catalogue *catalogue_new(void)
     if (!c)
         return NULL;
     c->version = 1;
+    c->rules = RULES_OLDEST;
     c->refs = 1;
     return c;
 }
@@ -329,6 +331,7 @@ static struct catalogue *copy_with(const struct catalogue *c, struct segment *s,
     }
     bool found;
     size_t at = place_of(c, name, &found);
+    next->rules = c->rules;
     for (size_t i = 0; i < c->n; i++) {
         if (i == at && s)
             add_entry(next, s);
@@ -453,7 +456,21 @@ enum error_code catalogue_take_schema(struct catalogue *c, struct schema_version
         catalogue_drop(next);
         return rc;
     }
+    next->rules = c->rules;
     *out = next;
+    return ERR_OK;
+}
+
+enum error_code catalogue_take_rules(struct catalogue *c, uint32_t rules, struct catalogue **out,
+                                     struct error *err)
+{
+    enum error_code rc = rules_check(rules, "the command", err);
+    if (rc != ERR_OK)
+        return rc;
+    *out = copy_with(c, NULL, bytes_of_str(""));
+    if (!*out)
+        return nomem(err);
+    (*out)->rules = rules;
     return ERR_OK;
 }
 
@@ -529,7 +546,9 @@ enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
 
 void catalogue_encode(const struct catalogue *c, struct buf *out)
 {
-    buf_put_u8(out, FORMAT_VERSION);
+    buf_put_u8(out, c->rules == RULES_OLDEST ? FORMAT_OF_OLDEST_RULES : FORMAT_WITH_RULES);
+    if (c->rules != RULES_OLDEST)
+        buf_put_varint(out, c->rules);
     buf_put_varint(out, c->version);
     buf_put_varint(out, c->schema ? c->schema->number : 0);
     if (c->schema)
@@ -591,12 +610,17 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
     struct reader r = reader_of(in);
     struct schema_version *own = NULL;
     uint8_t form = reader_u8(&r);
+    uint64_t rules = form == FORMAT_WITH_RULES ? reader_varint(&r) : RULES_OLDEST;
     uint64_t version = reader_varint(&r);
-    if (!r.ok || form != FORMAT_VERSION)
+    if (!r.ok || (form != FORMAT_OF_OLDEST_RULES && form != FORMAT_WITH_RULES))
         return error_set(err, ERR_MALFORMED, "saved segments: unknown format, or truncated");
-    enum error_code rc = take_schema(&r, base, &own, err);
+    enum error_code rc = rules_check(rules, "the cluster", err);
+    if (rc == ERR_OK)
+        rc = take_schema(&r, base, &own, err);
     if (rc == ERR_OK)
         rc = take_rows(&r, version, own, schema, base, out, err);
+    if (rc == ERR_OK)
+        (*out)->rules = (uint32_t)rules;
     schema_version_drop(own);
     return rc;
 }

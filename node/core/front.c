@@ -21,6 +21,7 @@ void front_init(struct front *f, struct loop *loop, const struct members *member
 void front_close(struct front *f)
 {
     mails_free(&f->ended);
+    peers_close(&f->peers);
 }
 
 /* --- the map --- */
@@ -187,6 +188,8 @@ static void take_request(struct front *f, struct mail *m)
         answer_map_request(f, m);
     } else if (type == MESSAGE_STATUS) {
         turn_forward(t, MAIL_STATUS, m);
+    } else if (type == MESSAGE_RECORD_RULES) {
+        peers_record_rules(&f->peers, m);
     } else if (type == MESSAGE_CANCEL) {
         give_to_shard(f, MAIL_CANCEL, m);
     } else {
@@ -239,7 +242,7 @@ void front_take(struct front *f, struct mail *m)
         f->turn->board->saved_epoch = m->number;
         mail_free(m);
     } else if (m->kind == MAIL_SAVE_MEMBERS) {
-        peers_saved(&f->peers);
+        peers_saved(&f->peers, m);
         mail_free(m);
     } else {
         loop_take(f->loop, m);

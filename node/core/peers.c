@@ -2,6 +2,9 @@
 
 #include <base/hash.h>
 #include <core/membership/hello.h>
+#include <oneid/v1/cluster.pb-c.h>
+
+#include <stdio.h>
 
 enum { HELLO_MS = 1000, HELLO_AT_START_MS = 100, COMPLAIN_MS = 5000 };
 
@@ -11,6 +14,12 @@ void peers_init(struct peers *p, struct turn *t, const struct members *members)
         .turn = t, .members = *members, .is_forming = members->state == MEMBERS_FORMING};
     clocks_init(&p->clocks);
     board_put_members(t->board, members);
+    t->board->rules = members->rules;
+}
+
+void peers_close(struct peers *p)
+{
+    mails_free(&p->recording);
 }
 
 /* A node that forgot what it said could agree to two groups of founders. */
@@ -91,7 +100,8 @@ static struct buf hello_message(const struct peers *p)
     struct buf hello = {0}, message = {0};
     struct hello g;
     members_put_hello(&p->members, &hello);
-    g.rules = MACHINE_RULES;
+    g.rules = p->members.rules;
+    g.newest_rules = members_self(&p->members)->newest_rules;
     g.members = buf_bytes(&hello);
     g.epoch = p->turn->epoch;
     g.wall_ms = p->wall_ms;
@@ -123,18 +133,35 @@ static void send_hellos(struct peers *p)
         turn_tick_at(t, t->now + (t->map && p->clocks.is_agreed ? HELLO_MS : HELLO_AT_START_MS));
 }
 
-static enum error_code check_rules(struct peers *p, const struct hello *g, struct error *err)
+static enum error_code compare_rules(struct peers *p, node_id node, const struct hello *g,
+                                     struct error *err)
 {
-    if (g->rules == MACHINE_RULES)
+    if (g->newest_rules < p->members.rules)
+        return error_set(err, ERR_MISMATCH,
+                         "node %u supports rules up to %u, and the cluster has %u: start it with "
+                         "the new release",
+                         node, g->newest_rules, p->members.rules);
+    char who[16];
+    (void)snprintf(who, sizeof who, "node %u", node);
+    return rules_check(g->rules, who, err);
+}
+
+/* A node whose release is too old counts as unknown, so that no group adds it. */
+static enum error_code check_rules(struct peers *p, node_id node, const struct hello *g,
+                                   struct error *err)
+{
+    if (compare_rules(p, node, g, err) == ERR_OK)
         return ERR_OK;
-    (void)error_set(err, ERR_MISMATCH,
-                    "node %u uses rules %u, this node uses rules %d: all nodes of a cluster need "
-                    "releases with the same rules",
-                    members_hello_node(g->members), g->rules, MACHINE_RULES);
-    if (p->members.state == MEMBERS_FORMING)
+    struct member *sender = members_find(&p->members, node);
+    bool is_forming = p->members.state == MEMBERS_FORMING;
+    if (is_forming && g->rules > p->members.rules)
         turn_fatal(p->turn, 0, "start_failed", err, false);
     else
         log_event(p->turn->board->log, LOG_LEVEL_WARN, "rules_mismatch", "text=\"%s\"", err->msg);
+    if (!is_forming && sender && sender != members_self(&p->members)) {
+        sender->folder = 0;
+        board_put_members(p->turn->board, &p->members);
+    }
     return ERR_MISMATCH;
 }
 
@@ -142,6 +169,8 @@ static void learn(struct peers *p, node_id from, const struct hello *g)
 {
     struct turn *t = p->turn;
     struct buf request = {0};
+    members_find(&p->members, from)->newest_rules = g->newest_rules;
+    members_raise_rules(&p->members, g->rules);
     board_put_members(t->board, &p->members);
     clocks_hear(&p->clocks, from, g->wall_ms, t->now);
     if (!p->clocks.is_agreed)
@@ -182,7 +211,7 @@ static enum error_code take_hello(struct peers *p, const struct mail *m, struct 
         return rc;
     if (members_hello_node(g.members) != m->node)
         return error_set(err, ERR_DENIED, "a node may only send its own hello");
-    rc = check_rules(p, &g, err);
+    rc = check_rules(p, m->node, &g, err);
     if (rc == ERR_OK)
         rc = take_members(p, m, g.members, err);
     if (rc == ERR_OK && members_find(&p->members, m->node))
@@ -205,6 +234,25 @@ void peers_hear(struct peers *p, const struct mail *m)
     struct envelope e = {
         .type = MESSAGE_HELLO_REPLY, .epoch = t->epoch, .request_id = m->envelope.request_id};
     turn_forward(t, MAIL_ANSWER, mail_answer(&m->peer, &e, &message));
+}
+
+/* --- newer rules --- */
+
+void peers_record_rules(struct peers *p, struct mail *request)
+{
+    struct turn *t = p->turn;
+    struct error err;
+    arena_reset(&t->scratch);
+    const Oneid__V1__RecordRules *asked = generated_unpack(
+        &oneid__v1__record_rules__descriptor, request->envelope.body, &t->scratch, &err);
+    if (!asked || rules_check(asked->rules, "the request", &err) != ERR_OK) {
+        turn_refuse(t, request, err.code, err.msg);
+    } else if (t->board->disk_full) {
+        turn_refuse(t, request, ERR_DISK_FULL, "the node's disk is full");
+    } else {
+        members_raise_rules(&p->members, asked->rules);
+        mails_push(&p->recording, request);
+    }
 }
 
 /* --- founding --- */
@@ -232,6 +280,8 @@ static void form(struct peers *p)
     struct turn *t = p->turn;
     if (members_form(&p->members) != MEMBERS_FORMING) {
         p->is_forming = false;
+        if (p->members.state == MEMBERS_FOUNDER) /* a new cluster needs no upgrade */
+            members_raise_rules(&p->members, members_common_rules(&p->members));
         board_put_members(t->board, &p->members);
         log_event(t->board->log, LOG_LEVEL_INFO, "formed", "as=%s folder=%llx",
                   p->members.state == MEMBERS_FOUNDER ? "founder" : "joiner",
@@ -243,8 +293,13 @@ static void form(struct peers *p)
     }
 }
 
-void peers_saved(struct peers *p)
+void peers_saved(struct peers *p, const struct mail *save)
 {
+    if (save->number > p->turn->board->rules) {
+        log_event(p->turn->board->log, LOG_LEVEL_INFO, "rules_recorded", "rules=%llu",
+                  (unsigned long long)save->number);
+        p->turn->board->rules = (uint32_t)save->number;
+    }
     p->n_saving--;
     p->hello_ms = 0;
 }
@@ -255,10 +310,14 @@ msec_t peers_step(struct peers *p)
     if (p->is_forming)
         form(p);
     if (p->members.is_unsaved) {
-        members_encode(&p->members, &turn_emit(t, MAIL_SAVE_MEMBERS, 0)->bytes);
+        struct mail *save = turn_emit(t, MAIL_SAVE_MEMBERS, 0);
+        members_encode(&p->members, &save->bytes);
+        save->number = p->members.rules;
         p->members.is_unsaved = false;
         p->n_saving++;
     }
+    for (struct mail *m; may_speak(p) && (m = mails_pop(&p->recording));)
+        turn_forward(t, MAIL_STATUS, m);
     if (t->now >= p->hello_ms || p->epoch != t->epoch)
         send_hellos(p);
     return p->hello_ms;

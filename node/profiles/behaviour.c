@@ -28,7 +28,8 @@ static struct bytes row_key(struct machine *m, uint64_t handle, int16_t bucket)
 
 bool behaviour_row_get(struct machine *m, uint64_t handle, int16_t bucket, struct bytes *row)
 {
-    return store_get(m->o.store, row_key(m, handle, bucket), row);
+    return store_get(m->o.store, row_key(m, handle, bucket), row) &&
+           machine_knows_row(m, *row, BEHAVIOUR_VERSION, "behaviour");
 }
 
 void behaviour_row_put(struct machine *m, uint64_t handle, int16_t bucket, struct bytes row)

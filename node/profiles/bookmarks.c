@@ -32,7 +32,8 @@ static struct stored get_row(struct machine *m, struct bytes name)
     s.version = reader_u32(&r);
     s.written_ms = reader_zigzag(&r);
     s.value = reader_take(&r, reader_left(&r));
-    if (!r.ok || form != ROW_VERSION || s.version == 0)
+    if (!machine_knows_row(m, row, ROW_VERSION, "bookmark") || !r.ok || form != ROW_VERSION ||
+        s.version == 0)
         machine_damaged(m, "bookmark");
     return s;
 }

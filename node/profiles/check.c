@@ -273,6 +273,7 @@ static void walk_rows(struct checking *c)
                  {"d", visit_row, true},
                  {"g", visit_row, true},
                  {"m", visit_row, true},
+                 {"r", visit_row, true},
                  {"s", visit_row, true},
                  {"t", visit_row, true},
                  {"w", visit_row, true}};

@@ -49,7 +49,7 @@ static bool take_state(struct machine *m, struct bytes value)
 {
     struct shard_stats *s = &m->counters;
     struct reader r = reader_of(value);
-    if (reader_u8(&r) != STATE_VERSION)
+    if (!machine_knows_row(m, value, STATE_VERSION, "counters") || reader_u8(&r) != STATE_VERSION)
         return false;
     m->clock = reader_zigzag(&r);
     m->last_lamport = reader_varint(&r);
@@ -97,13 +97,18 @@ static bool load_flight(void *ctx, struct bytes key, struct bytes value)
 static enum error_code load(struct machine *m, struct error *err)
 {
     struct bytes value;
+    uint32_t rules;
+    enum error_code rc = rules_row_load(m, &rules, err); /* first: they decide all other formats */
+    if (rc != ERR_OK)
+        return rc;
     m->next_handle = m->next_refused = 1;
     if (store_get(m->o.store, bytes_of_str("S"), &value) && !take_state(m, value))
         return error_set(err, ERR_CORRUPT, "the machine's counters are damaged");
     store_scan(m->o.store, bytes_of_str("m"), load_flight, m);
-    enum error_code rc = segments_load(m, err);
+    rc = segments_load(m, err);
     if (rc != ERR_OK)
         return rc;
+    m->catalogue->rules = rules;
     rc = map_row_load(m, err);
     if (rc != ERR_OK)
         return rc;
@@ -125,6 +130,8 @@ enum error_code machine_open(const struct machine_options *o, struct machine **o
     schema_adopt(m);
     arena_init(&m->scratch, 0);
     enum error_code code = load(m, err);
+    if (m->error.code == ERR_MISMATCH)
+        code = machine_error(m, err);
     if (code != ERR_OK) {
         machine_close(m);
         return code;
@@ -233,10 +240,17 @@ static bool is_complete(const struct command *c)
            c->message_id.len <= MESSAGE_ID_MAX && c->source.len <= SOURCE_MAX_LEN;
 }
 
+static void fail_for_state(const struct machine *m, struct reply *out)
+{
+    reply_fail(out, m->error.code,
+               m->error.code == ERR_MISMATCH ? "the shard's state is of a later release"
+                                             : "the shard's state is damaged");
+}
+
 static bool may_run(struct machine *m, const struct command *c, struct reply *out)
 {
     if (m->error.code != ERR_OK) {
-        reply_fail(out, m->error.code, "the shard's state is damaged");
+        fail_for_state(m, out);
         return false;
     }
     if (!is_complete(c)) {
@@ -304,7 +318,7 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
         return;
     dispatch(m, c, arena, out);
     if (m->error.code != ERR_OK)
-        reply_fail(out, m->error.code, "the shard's state is damaged");
+        fail_for_state(m, out);
 }
 
 void machine_prefetch(struct machine *m, const struct command *c, enum store_hint hint)
@@ -403,7 +417,7 @@ void machine_read(struct machine *m, msec_t now_ms, const struct command *c, str
     else
         reply_fail(out, ERR_INVALID, "the command does not read the state");
     if (m->error.code != ERR_OK)
-        reply_fail(out, m->error.code, "the shard's state is damaged");
+        fail_for_state(m, out);
 }
 
 struct catalogue *machine_catalogue(const struct machine *m)

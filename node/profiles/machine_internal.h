@@ -368,6 +368,14 @@ void segments_answer(const struct machine *m, enum reply_status status, struct a
 /* May the command change the catalogue? If not, fills the reply. */
 bool segments_may_change(const struct machine *m, const struct command *c, struct arena *arena,
                          struct reply *out);
+/* rules.c: the active rules ('r' row). */
+enum error_code rules_row_load(struct machine *m, uint32_t *out, struct error *err);
+void rules_row_put(struct machine *m);
+void rules_switch(struct machine *m, const struct command *c, struct arena *arena,
+                  struct reply *out);
+/* For a row that begins with its version. False: that is above `newest`; the machine remembers
+ * ERR_MISMATCH, and a machine_damaged that follows changes nothing. */
+bool machine_knows_row(struct machine *m, struct bytes row, uint8_t newest, const char *what);
 /* schema.c: the schema of the log ('s' row). */
 enum error_code schema_row_load(struct machine *m, struct schema_version **out, struct error *err);
 /* Switches the machine to the catalogue's schema. */

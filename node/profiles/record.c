@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { RECORD_VERSION = 3, FLAG_BORN_MERGING = 1, FLAG_TOO_LARGE = 2 };
+enum { FLAG_BORN_MERGING = 1, FLAG_TOO_LARGE = 2 };
 enum { TAG_HAS_LEFT = 1, TAG_IS_FREE = 2 };
 
 enum section {

@@ -13,6 +13,8 @@
 #include <base/clock.h>
 #include <cluster/slot.h>
 
+enum { RECORD_VERSION = 3 };
+
 /* One side of an unlink or a free. No merge brings both sides together, unless an operator asks. */
 struct never_link {
     one_id number; /* of the record that the change made */

@@ -29,6 +29,8 @@ enum error_code schema_row_load(struct machine *m, struct schema_version **out, 
     *out = NULL;
     if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
         return ERR_OK;
+    if (!machine_knows_row(m, value, ROW_VERSION, "schema"))
+        return ERR_MISMATCH;
     struct reader r = reader_of(value);
     uint8_t form = reader_u8(&r);
     uint64_t number = reader_varint(&r);
@@ -112,11 +114,16 @@ void schema_set(struct machine *m, const struct command *c, struct arena *arena,
         segments_answer(m, REPLY_OK, arena, out);
         return;
     }
-    enum error_code rc = take(m, c, &next, &err);
+    bool has_rules = is_first && c->rules != 0;
+    enum error_code rc = has_rules ? rules_check(c->rules, "the command", &err) : ERR_OK;
+    if (rc == ERR_OK)
+        rc = take(m, c, &next, &err);
     if (rc != ERR_OK) {
         reply_fail_copy(out, rc, err.msg, arena);
         return;
     }
+    if (has_rules && c->rules > next->rules)
+        next->rules = c->rules;
     if (next != m->catalogue)
         segments_adopt(m, next);
     else

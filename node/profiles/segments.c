@@ -1,4 +1,4 @@
-/* State that all shards agree on: the day, and the catalogue (saved segments and schema).
+/* State that all shards agree on: the day, and the catalogue (segments, schema and rules).
  *
  * Shard 0 is the authority: it checks and numbers changes. Other shards accept only whole, newer
  * catalogues, so any router may send them, repeatedly and in any order. */
@@ -42,6 +42,8 @@ void segments_adopt(struct machine *m, struct catalogue *next)
     }
     m->catalogue = next;
     put_version(m);
+    if (next->rules != was->rules)
+        rules_row_put(m);
     if (next->schema != was->schema) {
         schema_row_put(m);
         schema_adopt(m);
@@ -76,6 +78,8 @@ static enum error_code load_catalogue(struct machine *m, struct bytes head, stru
 {
     struct reader r = reader_of(head);
     struct schema_version *schema = NULL;
+    if (!machine_knows_row(m, head, ROW_VERSION, "saved segments"))
+        return ERR_MISMATCH;
     enum error_code rc = schema_row_load(m, &schema, err);
     if (rc != ERR_OK)
         return rc;
@@ -194,7 +198,7 @@ void segments_sync(struct machine *m, const struct command *c, struct arena *are
         reply_fail(out, rc, "the catalogue that was sent cannot be read");
         return;
     }
-    if (next->version > m->catalogue->version)
+    if (next->version > m->catalogue->version && next->rules >= m->catalogue->rules)
         segments_adopt(m, next);
     else
         catalogue_drop(next);

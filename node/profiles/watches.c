@@ -61,8 +61,8 @@ static bool load_row(void *ctx, struct bytes key, struct bytes value)
     struct reader r = reader_of(value);
     uint8_t form = reader_u8(&r);
     int64_t asked = reader_zigzag(&r);
-    if (!r.ok || form != ROW_VERSION || key.len < 2 || key.len - 1 > NAME_MAX_LEN ||
-        m->watches.n == INDEX_WATCHES_MAX) {
+    if (!machine_knows_row(m, value, ROW_VERSION, "watch") || !r.ok || form != ROW_VERSION ||
+        key.len < 2 || key.len - 1 > NAME_MAX_LEN || m->watches.n == INDEX_WATCHES_MAX) {
         machine_damaged(m, "watch");
         return false;
     }

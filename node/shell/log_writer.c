@@ -99,7 +99,7 @@ static enum error_code put_job(struct wal *wal, const struct mail *m, struct err
     if (m->kind == MAIL_SAVE_MAP)
         return meta_put_map(wal, buf_bytes(&m->bytes), err);
     if (m->kind == MAIL_SAVE_MEMBERS)
-        return node_folder_put_members(wal, buf_bytes(&m->bytes), err);
+        return node_folder_put_members(wal, buf_bytes(&m->bytes), (uint32_t)m->number, err);
     if (m->kind == MAIL_INSTALL)
         return install_put_log(wal, m->shard, &m->write, m->number, err);
     return ERR_OK;

@@ -22,7 +22,10 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
     Oneid__V1__StatusReplica **replicas = calloc(n + 1, sizeof *replicas);
     struct shard_report *reports = calloc(n + 1, sizeof *reports);
     msec_t now = clock_mono_ms();
+    Oneid__V1__Release release = status_own_release();
     Oneid__V1__StatusNode node = {GENERATED(status_node),
+                                  .release = &release,
+                                  .rules = atomic_load(&p->board->rules),
                                   .node = p->node,
                                   .folder = p->board->folder,
                                   .wall_ms = clock_wall_ms(),

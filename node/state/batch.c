@@ -75,7 +75,10 @@ static enum error_code decode(struct arena *arena, const struct envelope *e,
     struct bytes body = arena_copy(arena, e->body);
     if (e->body.len && !body.data)
         return error_set(err, ERR_NOMEM, "request");
-    enum error_code rc = command_decode(body, e->items, arena, &q->commands, &q->n, err);
+    enum error_code rc =
+        e->type == MESSAGE_SHARD_WRITE
+            ? command_decode_for_log(body, e->items, arena, &q->commands, &q->n, err)
+            : command_decode(body, e->items, arena, &q->commands, &q->n, err);
     for (size_t i = 0; rc == ERR_OK && i < q->n; i++) {
         enum command_type type = q->commands[i].type;
         if (e->type == MESSAGE_SHARD_READ ? !command_is_read(type) : !command_is_write(type))

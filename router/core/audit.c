@@ -44,6 +44,8 @@ static const char *subject_name(enum request_type type)
 {
     if (request_changes_person(type))
         return type == REQUEST_LINK ? "message" : "person";
+    if (type == REQUEST_UPGRADE)
+        return "rules";
     return type == REQUEST_NODE_TASK ? "task" : "segment";
 }
 

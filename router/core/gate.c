@@ -62,6 +62,10 @@ static char *subject_of(const struct request *q)
         describe_node_task(q, what, sizeof what);
         return strdup(what);
     }
+    if (q->type == REQUEST_UPGRADE) {
+        (void)snprintf(what, sizeof what, "%" PRIu32, q->rules);
+        return strdup(what);
+    }
     if (q->type == REQUEST_LINK)
         (void)snprintf(what, sizeof what, "link-%016" PRIx64 "%s", q->fingerprint,
                        q->force ? " forced" : "");

@@ -1,5 +1,7 @@
 #include "gathers.h"
 
+enum { MISMATCH_LOG_MS = 10000 };
+
 void gathers_close(struct gathers *g)
 {
     gather_effects_free(&g->effects);
@@ -11,6 +13,11 @@ static void finish(struct gathers *g, struct task *t, const struct response *ans
     usec_t took_us = g->turn->now_us - t->began_us;
     if (resp.code != ERR_OK || took_us >= (usec_t)(GATHER_RESEND_MS - 1) * 1000)
         shards_cancel(g->shards, task_ref(t, 0)); /* other parts and resent copies may still run */
+    if (resp.code == ERR_MISMATCH && !t->client && g->turn->now >= g->mismatch_ms) {
+        log_event(g->turn->o.log, LOG_LEVEL_ERROR, "rules_mismatch", "text=\"%.*s\"",
+                  (int)resp.text.len, (const char *)resp.text.data);
+        g->mismatch_ms = g->turn->now + MISMATCH_LOG_MS;
+    }
     if (resp.n_explain)
         resp.nanos = (uint64_t)took_us * 1000;
     tasks_end(g->tasks, t, &resp);

@@ -15,6 +15,7 @@ struct gathers {
     struct map_cache *map_cache;
     struct schemas *schemas;
     struct gather_effects effects; /* of one step */
+    msec_t mismatch_ms;            /* the next log line about a catalogue of a later release */
 };
 
 extern const struct task_kind GATHERS_KIND;

@@ -248,6 +248,7 @@ static void wire_kinds(struct router *r)
                                             .tasks = &r->tasks,
                                             .nodes = &r->nodes,
                                             .map_cache = &r->map_cache,
+                                            .gathers = &r->gathers,
                                             .schemas = &r->schemas,
                                             .ignored = &r->ignored,
                                             .opened_ms = r->turn.now};

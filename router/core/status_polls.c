@@ -2,11 +2,22 @@
 
 #include <base/hash.h>
 #include <admin/status_poll.h>
+#include <admin/upgrade.h>
+#include <oneid/v1/cluster.pb-c.h>
 #include <proto/status.h>
+
+#include <stdlib.h>
 
 /* Request ids of their own: the task, and which use of it. */
 static const uint64_t STATUS_POLL_BIT = UINT64_C(1) << 63;
 enum { GENERATION_AT = 24 };
+
+/* The state of a task. */
+struct polling {
+    struct status_poll *poll;
+    uint32_t rules;    /* of an upgrade; 0: a client asks for the statuses */
+    bool is_recording; /* this poll tells the nodes to record them */
+};
 
 static uint64_t id_of(const struct task *t)
 {
@@ -30,7 +41,10 @@ static void put_self(const struct status_polls *s, struct buf *out)
 {
     const struct catalogue *c = s->schemas->catalogue;
     Oneid__V1__StatusIgnored rows[IGNORED_ROWS], *ignored[IGNORED_ROWS];
+    Oneid__V1__Release release = status_own_release();
     Oneid__V1__StatusRouter self = {GENERATED(status_router),
+                                    .release = &release,
+                                    .rules = c && c->schema ? c->rules : 0,
                                     .router = s->turn->o.id,
                                     .wall_ms = s->turn->wall_ms,
                                     .up_ms = s->turn->now - s->opened_ms,
@@ -54,40 +68,92 @@ static void finish(struct status_polls *s, struct task *t)
     struct buf self = {0};
     struct response resp = {.map_epoch = s->map_cache->map.epoch};
     put_self(s, &self);
-    status_poll_answer(t->state, &resp);
+    status_poll_answer(((struct polling *)t->state)->poll, &resp);
     resp.router = buf_bytes(&self);
     tasks_end(s->tasks, t, &resp);
     buf_free(&self);
 }
 
+static void put_question(const struct task *t, struct buf *out)
+{
+    const struct polling *p = t->state;
+    Oneid__V1__RecordRules record = {GENERATED(record_rules), .rules = p->rules};
+    struct envelope e = {.type = p->is_recording ? MESSAGE_RECORD_RULES : MESSAGE_STATUS,
+                         .request_id = id_of(t)};
+    size_t at = envelope_begin(out);
+    if (p->is_recording)
+        generated_pack(&record.base, out);
+    envelope_finish(out, at, &e);
+}
+
+static void ask_nodes(struct status_polls *s, struct task *t)
+{
+    struct polling *p = t->state;
+    struct buf question = {0};
+    node_id nodes[CLUSTER_NODES_MAX] = {0};
+    size_t n = s->map_cache->map.n_nodes;
+    for (size_t i = 0; i < n; i++)
+        nodes[i] = s->map_cache->map.nodes[i].id;
+    status_poll_free(p->poll);
+    p->poll = status_poll_new(nodes, n, s->turn->now, t->deadline_ms);
+    if (!p->poll) {
+        tasks_fail(s->tasks, t, ERR_NOMEM, NULL);
+        return;
+    }
+    put_question(t, &question);
+    for (size_t i = 0; i < n; i++) {
+        if (!nodes_send(s->nodes, nodes[i], buf_bytes(&question)))
+            status_poll_fail(p->poll, nodes[i], bytes_of_str("no connection"), 0);
+    }
+    buf_free(&question);
+    bool is_done = status_poll_is_done(p->poll, s->turn->now);
+    tasks_wake_at(s->tasks, t, is_done ? s->turn->now : status_poll_wake_ms(p->poll));
+}
+
+static void go_on_upgrading(struct status_polls *s, struct task *t)
+{
+    struct polling *p = t->state;
+    struct request upgrade = {.type = REQUEST_UPGRADE, .rules = p->rules};
+    struct response heard = {0};
+    struct error err;
+    status_poll_answer(p->poll, &heard);
+    switch (upgrade_next(heard.nodes, heard.n_nodes, p->rules, p->is_recording, &err)) {
+    case UPGRADE_REFUSE:
+        tasks_fail(s->tasks, t, err.code, err.msg);
+        break;
+    case UPGRADE_RECORD:
+        p->is_recording = true;
+        ask_nodes(s, t);
+        break;
+    case UPGRADE_SWITCH:
+        tasks_hand_over(t, &GATHERS_KIND, s->gathers, &upgrade);
+        break;
+    }
+}
+
 static void on_tick(void *owner, struct task *t)
 {
     struct status_polls *s = owner;
-    if (status_poll_is_done(t->state, s->turn->now))
-        finish(s, t);
+    const struct polling *p = t->state;
+    if (!status_poll_is_done(p->poll, s->turn->now))
+        tasks_wake_at(s->tasks, t, status_poll_wake_ms(p->poll));
+    else if (p->rules)
+        go_on_upgrading(s, t);
     else
-        tasks_wake_at(s->tasks, t, status_poll_wake_ms(t->state));
+        finish(s, t);
 }
 
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct status_polls *s = owner;
-    node_id nodes[CLUSTER_NODES_MAX] = {0};
-    size_t n = s->map_cache->map.n_nodes;
-    (void)q;
-    for (size_t i = 0; i < n; i++)
-        nodes[i] = s->map_cache->map.nodes[i].id;
-    t->state = status_poll_new(nodes, n, s->turn->now, t->deadline_ms);
-    if (!t->state) {
+    struct polling *p = calloc(1, sizeof *p);
+    t->state = p;
+    if (!p) {
         tasks_fail(s->tasks, t, ERR_NOMEM, NULL);
         return;
     }
-    struct envelope e = {.type = MESSAGE_STATUS, .request_id = id_of(t)};
-    for (size_t i = 0; i < n; i++) {
-        if (!nodes_send_empty(s->nodes, nodes[i], &e))
-            status_poll_fail(t->state, nodes[i], bytes_of_str("no connection"), 0);
-    }
-    on_tick(s, t);
+    p->rules = q->type == REQUEST_UPGRADE ? q->rules : 0;
+    ask_nodes(s, t);
 }
 
 void status_polls_on_answer(struct status_polls *s, node_id node, const struct envelope *e)
@@ -96,11 +162,12 @@ void status_polls_on_answer(struct status_polls *s, node_id node, const struct e
     struct error err;
     if (!t)
         return; /* it was not waited for */
+    const struct polling *p = t->state;
     if (e->type == MESSAGE_STATUS_REPLY) {
-        status_poll_take(t->state, node, e->body, s->turn->wall_ms);
+        status_poll_take(p->poll, node, e->body, s->turn->wall_ms);
     } else {
         (void)wire_error_decode(e->body, &err);
-        status_poll_fail(t->state, node, bytes_of_str(err.msg), s->turn->wall_ms);
+        status_poll_fail(p->poll, node, bytes_of_str(err.msg), s->turn->wall_ms);
     }
     on_tick(s, t);
 }
@@ -113,7 +180,10 @@ static void on_cancel(void *owner, struct task *t)
 
 static void on_free(void *state)
 {
-    status_poll_free(state);
+    struct polling *p = state;
+    if (p)
+        status_poll_free(p->poll);
+    free(p);
 }
 
 const struct task_kind STATUS_POLLS_KIND = {on_start, NULL, on_tick, on_cancel, on_free};

@@ -1,7 +1,9 @@
-/* Tasks that ask every node for its status: runs admin/status_poll.h. */
+/* Tasks that ask every node for its status: runs admin/status_poll.h. An upgrade is one or two
+ * such polls (admin/upgrade.h), and then a gather. */
 #ifndef ROUTE_STATUS_POLLS_H
 #define ROUTE_STATUS_POLLS_H
 
+#include "gathers.h"
 #include "ignored.h"
 #include "map_cache.h"
 #include "schemas.h"
@@ -12,6 +14,7 @@ struct status_polls {
     struct tasks *tasks;
     struct nodes *nodes;
     struct map_cache *map_cache;
+    struct gathers *gathers;
     const struct schemas *schemas;
     const struct ignored *ignored;
     msec_t opened_ms; /* when the router began */

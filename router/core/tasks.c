@@ -49,6 +49,18 @@ struct task *tasks_take(struct tasks *ts, const struct task_kind *kind, void *ow
     return t;
 }
 
+void tasks_hand_over(struct task *t, const struct task_kind *kind, void *owner,
+                     const struct request *q)
+{
+    assert(!t->kind->cancel == !kind->cancel);
+    if (t->kind->free)
+        t->kind->free(t->state);
+    t->state = NULL;
+    t->kind = kind;
+    t->owner = owner;
+    kind->start(owner, t, q);
+}
+
 struct task *tasks_find(const struct tasks *ts, struct ref ref)
 {
     if (ref.task >= ts->turn->o.limits.tasks)

@@ -62,6 +62,10 @@ void tasks_close(struct tasks *ts);
 /* A task without a client, with its deadline in `time_ms`. NULL: the table is full. */
 struct task *tasks_take(struct tasks *ts, const struct task_kind *kind, void *owner,
                         msec_t time_ms);
+/* Frees the task's state, and starts another kind on it with this request. Both kinds can be
+ * cancelled, or neither. */
+void tasks_hand_over(struct task *t, const struct task_kind *kind, void *owner,
+                     const struct request *q);
 /* NULL: it has ended. */
 struct task *tasks_find(const struct tasks *ts, struct ref ref);
 void tasks_wake_at(struct tasks *ts, const struct task *t, msec_t wake_ms);

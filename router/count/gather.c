@@ -252,6 +252,8 @@ static void carry(struct gather *g, msec_t now, struct gather_effects *fx)
 /* Does the catalogue already have the requested change? */
 static bool is_reached(const struct gather *g)
 {
+    if (g->type == REQUEST_UPGRADE)
+        return g->catalogue->rules >= g->command.rules;
     if (g->type == REQUEST_SCHEMA_APPLY)
         return g->catalogue->schema &&
                bytes_equal(schema_version_text(g->catalogue->schema), g->command.content);
@@ -296,6 +298,7 @@ static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx
     case REQUEST_SEGMENT_DEFINE:
     case REQUEST_SEGMENT_DROP:
     case REQUEST_SCHEMA_APPLY:
+    case REQUEST_UPGRADE:
         change(g, now, fx);
         return;
     case REQUEST_SCHEMA:
@@ -325,7 +328,7 @@ static bool learn(struct gather *g, const struct reply *r, struct gather_effects
         return true;
     enum error_code rc = catalogue_decode(r->content, g->schema, g->catalogue, &next, &g->err);
     if (rc != ERR_OK) {
-        fail(g, rc == ERR_NOMEM ? rc : ERR_INTERNAL, fx);
+        fail(g, rc == ERR_NOMEM || rc == ERR_MISMATCH ? rc : ERR_INTERNAL, fx);
         return false;
     }
     catalogue_drop(g->catalogue);

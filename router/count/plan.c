@@ -254,6 +254,7 @@ static void copy_arguments(struct arena *a, struct request r, struct command *c)
     c->content = arena_copy(a, r.change);
     c->version = r.replaces;
     c->convert = r.convert;
+    c->rules = r.rules;
     c->other = r.node;
 }
 

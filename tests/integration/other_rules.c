@@ -1,6 +1,7 @@
-/* Linked before the node's libraries, this makes a node with the next release's rules. */
-#include <profiles/machine.h>
+/* Linked before the node's libraries, this makes a node that founds with the next release's rules.
+ */
+#include <cluster/rules.h>
 
-#define MACHINE_RULES (MACHINE_RULES + 1)
-#include <node/core/peers.c>
-#include <node/shell/files/node_folder.c>
+#define RULES_NEWEST (RULES_NEWEST + 1)
+#include <cluster/rules.c>
+#include <node/core/membership/members.c>

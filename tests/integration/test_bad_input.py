@@ -221,20 +221,23 @@ class StartTest(unittest.TestCase):
         self.assertFalse([n for n in os.listdir(os.path.join(self.cluster.folder, "data", "node-2")) if n.startswith("shard")])
 
     def test_a_release_of_other_rules_neither_joins_nor_takes_a_folder_over(self):
-        def other_release(node):
-            out = subprocess.run([f"{BIN}/oneid-test-other-rules", "-c", self.cluster.file, "-n", node],
+        c = self.cluster
+
+        def this_release(node):
+            out = subprocess.run([f"{BIN}/oneid-node", "-c", c.file, "-n", node],
                                  capture_output=True, text=True, timeout=120)
             self.assertEqual(out.returncode, 1)
             return out.stderr
 
-        self.cluster.start()
+        c.command = lambda key, args: [f"{BIN}/oneid-test-other-rules", *args[1:]]
+        c.start_node(1)
+        c.wait(lambda: "rules_recorded" in c.log("node-1"), "the later release has founded")
         text = self.with_node_2(free_ports(1)[0])
-        with open(self.cluster.file, "w", encoding="utf-8") as f:
+        with open(c.file, "w", encoding="utf-8") as f:
             f.write(text)
-        self.assertIn("node 1 uses rules", other_release("2"))
-        self.assertEqual(self.cluster.count("true"), 0)
-        self.cluster.terminate("node-1")
-        self.assertIn("was written by rules", other_release("1"))
+        self.assertRegex(this_release("2"), "node 1 has rules .* install a later release")
+        c.terminate("node-1")
+        self.assertRegex(this_release("1"), "node-1 has rules .* install a later release")
 
     def test_nodes_with_other_files_do_not_found_a_cluster(self):
         """They would deal the shards in two ways, and lead some twice."""

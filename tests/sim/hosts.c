@@ -249,6 +249,8 @@ void hosts_start(struct sim_node *n)
     members_init(&members, &w->map, n->id, n->folder);
     if (n->members.len > 0 && members_decode(&members, buf_bytes(&n->members), NULL) != ERR_OK)
         abort();
+    if (n->members.len > 0)
+        members.rules = n->rules;
     struct node_options o = {.config =
                                  w->mutation == MUTATION_BRIDGE_ALL ? w->schemas[0] : w->config,
                              .slots = &w->map,

@@ -56,6 +56,8 @@ static void write_record(struct sim_node *n, const struct mail *m)
 {
     struct buf *value = m->kind == MAIL_SAVE_MAP ? &n->map : &n->members;
 
+    if (m->kind == MAIL_SAVE_MEMBERS)
+        n->rules = (uint32_t)m->number;
     if (m->kind == MAIL_WRITE) {
         write_replica(&n->hosted[m->shard], &m->write);
     } else if (value->len == 0 || m->kind != MAIL_SAVE_MAP ||

@@ -339,6 +339,7 @@ struct sim_node {
     /* The disk. */
     folder_id folder; /* proposed while `members` is empty */
     struct buf members, map;
+    uint32_t rules; /* recorded with the members */
     struct hosted hosted[SHARDS_MAX];
     uint32_t slow_ms;
     msec_t full_until, hangs_until;

@@ -84,6 +84,12 @@ struct oneid_mark {
     uint64_t digest;
 };
 
+/* The program that a process runs, and the rules that it supports (docs/upgrades.md). */
+struct oneid_release {
+    const char *name; /* such as "0.3.0"; "": a release before 0.3 */
+    uint32_t oldest_rules, newest_rules;
+};
+
 /* A replica's own report. */
 struct oneid_replica {
     uint16_t shard;
@@ -109,6 +115,7 @@ struct oneid_replica {
     uint64_t scrubbed; /* the greatest `erasures` of which its files and the node's log are clean */
     bool
         is_scrub_late; /* its last scrub failed, or it has waited for longer than `scrub_seconds` */
+    uint32_t rules;    /* the active ones; 0: it has no state */
 };
 
 /* A node's report to the router. */
@@ -126,6 +133,8 @@ struct oneid_node {
     uint32_t checkpoint_seconds;
     const struct oneid_replica *const *replicas;
     size_t n_replicas;
+    const struct oneid_release *release;
+    uint32_t rules; /* that its folder has recorded; only programs that support them open it */
 };
 
 /* Parts of events that were left out; names, never values. */
@@ -142,6 +151,8 @@ struct oneid_router {
     const struct oneid_ignored *const *ignored; /* since it was started */
     size_t n_ignored;
     uint64_t ignored_others; /* beyond the 256 latest kinds */
+    const struct oneid_release *release;
+    uint32_t rules; /* the active ones, as far as it knows; 0: it does not know yet */
 };
 
 struct oneid_reports {
@@ -162,6 +173,13 @@ ONEID_CALL struct oneid_call *oneid_lead(struct oneid_client *c, uint16_t shard,
  * ONEID_ERR_CONFLICT: the other voters that answer are no majority. */
 ONEID_CALL struct oneid_call *oneid_resync(struct oneid_client *c, uint16_t shard, uint16_t node,
                                            uint32_t deadline_ms);
+
+/* Switches the cluster to newer rules, for good. Check first that every router supports them; the
+ * router checks the nodes. ONEID_ERR_CONFLICT: one is silent or too old. A repeated call goes on
+ * where the last one stopped. `pending` of oneid_result_catalogue (segments.h) has the shards that
+ * have yet to switch; routers see to them. */
+ONEID_CALL struct oneid_call *oneid_upgrade(struct oneid_client *c, uint32_t rules,
+                                            uint32_t deadline_ms);
 
 /* --- the cluster map and node tasks --- */
 

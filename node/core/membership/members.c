@@ -31,10 +31,13 @@ struct member *members_add(struct members *m, node_id node)
 
 void members_init(struct members *m, const struct cluster_map *map, node_id self, folder_id folder)
 {
-    *m = (struct members){
-        .cluster_id = map->cluster_id, .digest = cluster_map_digest(map), .self = self};
+    *m = (struct members){.cluster_id = map->cluster_id,
+                          .digest = cluster_map_digest(map),
+                          .self = self,
+                          .rules = RULES_OLDEST};
     struct member *own = members_add(m, self);
     own->folder = own->founder = folder;
+    own->newest_rules = RULES_NEWEST;
     for (size_t i = 0; i < map->n_nodes; i++)
         (void)members_add(m, map->nodes[i].id);
     m->is_unsaved = true;
@@ -281,6 +284,22 @@ bool members_waits_for(const struct members *m, const struct member *of)
 {
     return m->state == MEMBERS_FORMING && of->node != m->self && !of->agrees && !of->is_founded &&
            !of->is_joiner;
+}
+
+void members_raise_rules(struct members *m, uint32_t rules)
+{
+    if (rules <= m->rules)
+        return;
+    m->rules = rules;
+    m->is_unsaved = true;
+}
+
+uint32_t members_common_rules(const struct members *m)
+{
+    uint32_t common = UINT32_MAX;
+    for (size_t i = 0; i < m->n; i++)
+        common = m->list[i].newest_rules < common ? m->list[i].newest_rules : common;
+    return common;
 }
 
 void members_encode(const struct members *m, struct buf *out)

@@ -40,6 +40,7 @@ static void describe_state(struct report *r, struct state *s)
     Oneid__V1__StatusReplica *out = &r->status;
     out->applied = s->applied;
     out->catalogue = s->catalogue->version;
+    out->rules = machine_rules(s->machine);
     out->merging = machine_in_flight(s->machine);
     out->erasures = machine_erasures(s->machine);
     memcpy(r->marks, s->marks, sizeof r->marks);
@@ -124,11 +125,13 @@ static void put(struct report *r, const struct state_mark *marks, struct shard_r
     turn_due_at_tick(g->turn, g->turn->now + IDLE_MS);
 }
 
-/* A client that has its erase acknowledged asks next whether the files are clean. */
+/* A client that has its erase acknowledged asks next whether the files are clean. Likewise
+ * after an upgrade. */
 static bool has_news(const struct report *r, const struct state *s)
 {
     return r->reported_ms == 0 || r->status.leader != group_leader(r->group) ||
-           (s && r->status.erasures != machine_erasures(s->machine));
+           (s && (r->status.erasures != machine_erasures(s->machine) ||
+                  r->status.rules != machine_rules(s->machine)));
 }
 
 void report_step(struct report *r)

@@ -77,47 +77,28 @@ static enum error_code new_folder(folder_id *out, struct error *err)
     return ERR_OK;
 }
 
-static enum error_code put(struct shared_log *log, const char *name, struct bytes value,
-                           struct error *err)
-{
-    enum error_code rc = wal_begin(log->wal, err);
-    if (rc == ERR_OK)
-        rc = wal_put_meta(log->wal, name, value, err);
-    return shared_log_finish(log, rc, err);
-}
-
 static enum error_code store(struct shared_log *log, struct members *m, struct error *err)
 {
     struct buf b = {0};
-    if (!m->is_unsaved)
-        return ERR_OK;
     members_encode(m, &b);
-    enum error_code rc = put(log, MEMBERS_NAME, buf_bytes(&b), err);
-    m->is_unsaved = m->is_unsaved && rc != ERR_OK;
+    enum error_code rc = wal_begin(log->wal, err);
+    if (rc == ERR_OK)
+        rc = node_folder_put_members(log->wal, buf_bytes(&b), m->rules, err);
+    rc = shared_log_finish(log, rc, err);
+    m->is_unsaved = rc != ERR_OK;
     buf_free(&b);
     return rc;
 }
 
-/* All replicas must apply the entries in the log by the same rules. */
-static enum error_code check_stored_rules(const struct process *p, struct shared_log *log,
-                                          struct error *err)
+static enum error_code load_rules(const struct process *p, struct shared_log *log, uint32_t *rules,
+                                  struct error *err)
 {
     struct buf b = {0};
     enum error_code rc = wal_get_meta(log->wal, RULES_NAME, &b, err);
-    if (rc == ERR_NOT_FOUND) {
-        buf_put_u32(&b, MACHINE_RULES);
-        rc = put(log, RULES_NAME, buf_bytes(&b), err);
-    } else if (rc == ERR_OK) {
-        struct reader r = reader_of(buf_bytes(&b));
-        uint32_t rules = reader_u32(&r);
-        if (rules != MACHINE_RULES)
-            rc = error_set(err, ERR_MISMATCH,
-                           "%s was written by rules %u, this release uses rules %d: start the "
-                           "release that wrote it",
-                           p->folder, rules, MACHINE_RULES);
-    }
+    struct reader r = reader_of(buf_bytes(&b));
+    *rules = rc == ERR_OK ? reader_u32(&r) : RULES_OLDEST;
     buf_free(&b);
-    return rc;
+    return rc == ERR_OK || rc == ERR_NOT_FOUND ? rules_check(*rules, p->folder, err) : rc;
 }
 
 enum error_code node_folder_load_members(const struct process *p, struct shared_log *log,
@@ -125,12 +106,14 @@ enum error_code node_folder_load_members(const struct process *p, struct shared_
 {
     struct buf b = {0};
     folder_id folder = 0;
-    enum error_code rc = check_stored_rules(p, log, err);
+    uint32_t rules;
+    enum error_code rc = load_rules(p, log, &rules, err);
     if (rc == ERR_OK)
         rc = new_folder(&folder, err);
     if (rc != ERR_OK)
         return rc;
     members_init(out, p->slots, p->node, folder);
+    out->rules = rules;
     rc = wal_get_meta(log->wal, MEMBERS_NAME, &b, err);
     if (rc == ERR_NOT_FOUND)
         rc = store(log, out, err);
@@ -140,7 +123,11 @@ enum error_code node_folder_load_members(const struct process *p, struct shared_
     return rc;
 }
 
-enum error_code node_folder_put_members(struct wal *wal, struct bytes encoded, struct error *err)
+enum error_code node_folder_put_members(struct wal *wal, struct bytes encoded, uint32_t rules,
+                                        struct error *err)
 {
-    return wal_put_meta(wal, MEMBERS_NAME, encoded, err);
+    uint8_t number[4];
+    bytes_store_u32(number, rules);
+    enum error_code rc = wal_put_meta(wal, RULES_NAME, bytes_of(number, sizeof number), err);
+    return rc == ERR_OK ? wal_put_meta(wal, MEMBERS_NAME, encoded, err) : rc;
 }

@@ -137,6 +137,9 @@ struct skip {
  * SCHEMA  content: the text of a schema (cluster/schema_version.h), catalogue = the version that the
  *         asker saw; 0: the first one, of a cluster file; convert: traits may change their
  *         policy; version: of the schema that it replaces, 0: any. At shard 0. → as SEGMENT_DEFINE
+ *         rules: those of a new cluster, with its first schema.
+ * RULES   rules, catalogue = the version that the asker saw. At shard 0, once every node has
+ *         recorded them. Older rules change nothing. → as SEGMENT_DEFINE
  * SEGMENT_DEFINE  name, expr, catalogue = the version that the asker saw. At shard 0.
  *         → OK (catalogue, content: the whole of it afterwards), STALE (the same: it has changed
  *         since, look and ask again), ERROR (why it is invalid)
@@ -223,6 +226,7 @@ struct command {
     bool forever;
     uint8_t aspect;  /* enum aspect */
     uint8_t mandate; /* enum mandate */
+    uint32_t rules;  /* cluster/rules.h */
     uint64_t scope;  /* within which message_id is unique; 0: within the person */
     uint32_t gate;   /* of the profile that will absorb the other */
     /* How many identities of each namespace a profile holds: n times u32 namespace, u32 number, u32
@@ -404,6 +408,10 @@ bool command_has_target(const struct command *c);
 void command_encode(const struct command *c, struct buf *out); /* appends one item to the body */
 enum error_code command_decode(struct bytes body, uint32_t items, struct arena *arena,
                                struct command **out, size_t *n_out, struct error *err);
+/* The same for a leader, which also refuses unknown fields with ERR_MISMATCH. It logs commands as
+ * they came, and a replica of a later release would act on such a field. */
+enum error_code command_decode_for_log(struct bytes body, uint32_t items, struct arena *arena,
+                                       struct command **out, size_t *n_out, struct error *err);
 void reply_encode(const struct reply *r, struct buf *out); /* appends one item */
 /* A reply with an unknown status becomes ERR_INTERNAL. Sweep rows of unknown kinds are dropped. */
 enum error_code reply_decode(struct bytes body, uint32_t items, struct arena *arena,

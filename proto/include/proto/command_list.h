@@ -55,8 +55,9 @@ enum command_flag {
     X(WATCH_STOP, 25, WRITE, watch_stop, , 0, 0, F(name), )                                        \
     X(MAP, 26, WRITE, map_change, , 0, 0, F(content), )                                            \
     X(SCHEMA, 27, WRITE, schema_set, IS(SLOW), 0, 0,                                               \
-      F(content), F(catalogue) F(version) F(convert))                                              \
+      F(content), F(catalogue) F(version) F(convert) F(rules))                                     \
     X(BOOKMARK_SET, 28, WRITE, bookmark_set, , 0, 0, F(name), F(content) F(version))               \
+    X(RULES, 29, WRITE, rules_switch, IS(SLOW), 0, 0, F(rules) F(catalogue), )                     \
     X(LOCATE, 32, READ, read_locate, IS(AT_PROFILE) IS(AT_IDENTITY), 0, 1,                         \
       , F(profile) F(version) F(mandate) F(want_content) F(held))                                  \
     X(GET, 33, READ, on_get, IS(AT_PROFILE) IS(AT_IDENTITY), 0, EVENT_IDENTITIES_MAX,              \

@@ -57,6 +57,7 @@ enum message_type {
     MESSAGE_FETCH_REPLY,  /* its answer */
     MESSAGE_STATUS,       /* router → node: asks for its status; empty body */
     MESSAGE_STATUS_REPLY, /* the answer: a StatusNode (oneid/v1/status.proto) */
+    MESSAGE_RECORD_RULES, /* router → node: a RecordRules; answered like STATUS, when durable */
     MESSAGE_TYPE_END
 };
 

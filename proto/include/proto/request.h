@@ -110,6 +110,7 @@ struct request {
     bool convert;      /* SCHEMA_APPLY: traits may change their policy */
     bool explain;      /* COUNT */
     uint32_t wait_ms;  /* WATCH: how long to wait for a transition */
+    uint32_t rules;    /* UPGRADE */
     uint32_t shard;    /* LEAD */
     uint32_t node;     /* LEAD */
     /* NODE_TASK: a BEGIN or CANCEL of cluster/placement.h, encoded. SCHEMA_APPLY: the text

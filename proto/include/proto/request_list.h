@@ -6,7 +6,7 @@
  *            all members; UNWATCH, because it also ends the watches of others. A forced LINK needs
  *            ADMIN as well (router/core/gate.c).
  * task kind  the router's handler (router/core/router.c)
- * command    GATHERS only: the command that the shards get
+ * command    the command that the shards get from a gather
  * check      validates the fields (proto/request_check.c)
  * fields     the decoder drops all others, except deadline_ms. With F(stale_ok), any replica may
  *            answer.
@@ -77,7 +77,9 @@ enum request_flag {
     X(BOOKMARKS, 30, "bookmarks", READER, GATHERS, COMMAND_BOOKMARKS, check_bookmarks,             \
       IS(ABOUT_CLUSTER), F(name))                                                                  \
     X(BOOKMARK_SET, 31, "bookmark_set", WRITER, GATHERS, COMMAND_BOOKMARK_SET, check_bookmark,     \
-      IS(ABOUT_CLUSTER), F(name) F(change) F(replaces))
+      IS(ABOUT_CLUSTER), F(name) F(change) F(replaces))                                            \
+    X(UPGRADE, 32, "upgrade", ADMIN, STATUS_POLLS, COMMAND_RULES, check_rules,                     \
+      IS(AUDITED) IS(ON_CATALOGUE), F(rules))
 /* clang-format on */
 
 #endif

@@ -11,6 +11,9 @@ enum {
     STATUS_STUCK_MS = 60000 /* the age of a stuck merge */
 };
 
+/* This program's. */
+Oneid__V1__Release status_own_release(void);
+
 /* As generated_unpack. Each id of a node, router or shard then fits into 16 bits. */
 Oneid__V1__StatusNode *status_node_decode(struct bytes in, struct arena *arena, struct error *err);
 Oneid__V1__StatusRouter *status_router_decode(struct bytes in, struct arena *arena,

@@ -1,5 +1,5 @@
-/* The catalogue: a cluster's saved segments and the schema they are parsed with, under one
- * increasing version.
+/* The catalogue: a cluster's saved segments, the schema they are parsed with, and its active rules,
+ * under one increasing version.
  *
  * A catalogue is immutable and reference-counted. A change creates a new catalogue that shares the
  * unchanged segments, so a query keeps the one it started with. Any thread may read, keep and drop.
@@ -9,6 +9,7 @@
 #ifndef SEGMENT_CATALOGUE_H
 #define SEGMENT_CATALOGUE_H
 
+#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <segment/expr.h>
 
@@ -32,6 +33,7 @@ struct catalogue_entry {
 
 struct catalogue {
     uint64_t version;                /* the initial, empty catalogue has 1 */
+    uint32_t rules;                  /* cluster/rules.h */
     struct schema_version *schema;   /* NULL: the log has none yet */
     struct catalogue_entry *entries; /* sorted by name */
     size_t n;
@@ -83,10 +85,15 @@ enum error_code catalogue_remove(struct catalogue *c, struct bytes name, struct 
 enum error_code catalogue_take_schema(struct catalogue *c, struct schema_version *schema,
                                       struct catalogue **out, struct error *err);
 
+/* Switches to newer rules. ERR_MISMATCH: this release does not support them. */
+enum error_code catalogue_take_rules(struct catalogue *c, uint32_t rules, struct catalogue **out,
+                                     struct error *err);
+
 /* --- encoding --- */
 
 void catalogue_encode(const struct catalogue *c, struct buf *out);
-/* Shares unchanged segments with `base` (may be NULL). ERR_MALFORMED, ERR_TOO_LARGE, ERR_NOMEM. */
+/* Shares unchanged segments with `base` (may be NULL). ERR_MALFORMED, ERR_TOO_LARGE, ERR_NOMEM;
+ * ERR_MISMATCH: it has rules that this release does not support. */
 enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
                                  const struct catalogue *base, struct catalogue **out,
                                  struct error *err);
@@ -96,7 +103,8 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
 struct catalogue_row {
     struct bytes name, text;
 };
-/* Rows in any order; keeps `own`, which may be NULL. The same errors as catalogue_decode. */
+/* Rows in any order; keeps `own`, which may be NULL. The rules are RULES_OLDEST. The same errors as
+ * catalogue_decode. */
 enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
                                   const struct catalogue_row *rows, size_t n,
                                   const struct schema *schema, const struct catalogue *base,

@@ -52,10 +52,28 @@ static void test_a_spare_batch_gives_large_memory_back(void **state)
     batch_free(b);
 }
 
+static void test_a_field_of_a_later_release_is_not_logged(void **state)
+{
+    (void)state;
+    static const uint8_t DAY[] = {0x0A, 5, 0x08, COMMAND_DAY, 0xF8, 0x07, 1}; /* field 127 is 1 */
+    static const uint8_t STATS[] = {0x0A, 5, 0x08, COMMAND_STATS, 0xF8, 0x07, 1};
+    struct batch *spare = NULL, *b = batch_take(&spare);
+    struct envelope e = {.type = MESSAGE_SHARD_WRITE, .items = 1, .body = {DAY, sizeof DAY}};
+    struct error err;
+    batch_begin_entry(b, 1234);
+    size_t empty = b->entry.len;
+    assert_int_equal(batch_add(b, NULL, &e, &err), ERR_MISMATCH);
+    assert_int_equal(b->entry.len, empty);
+    e = (struct envelope){.type = MESSAGE_SHARD_READ, .items = 1, .body = {STATS, sizeof STATS}};
+    assert_int_equal(batch_add(b, NULL, &e, &err), ERR_OK);
+    batch_free(b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_own_command_borrows_nothing),
+        cmocka_unit_test(test_a_field_of_a_later_release_is_not_logged),
         cmocka_unit_test(test_a_spare_batch_gives_large_memory_back)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@ oneid_test(NAME test_gather_merges SOURCES test_gather_merges.c ../node/machine_
     USES oneid_count oneid_profiles)
 oneid_test(NAME test_gather_segments SOURCES test_gather_segments.c USES oneid_count)
 oneid_test(NAME test_status_poll SOURCES test_status_poll.c USES oneid_admin)
+oneid_test(NAME test_upgrade SOURCES test_upgrade.c USES oneid_admin)
 oneid_test(NAME test_watch_batch SOURCES test_watch_batch.c USES oneid_watch)
 oneid_test(NAME test_map_request SOURCES test_map_request.c USES oneid_admin)
 foreach(module audit timers firsts gate idcache ignored known router shards)

@@ -26,6 +26,7 @@
  *   'y' be64 digest                  the newest such row that names an identity
  *   'G' name, 'g'                    saved segments; the version of these and the schema
  *   's'                              the schema, under its number
+ *   'r'                              the active rules
  *   'd'                              the day of the shard's log
  *   'w' name                         a watched segment, and when it was last requested
  *   'M'                              the cluster map; at shard 0 only
@@ -48,13 +49,6 @@
 struct machine;
 struct catalogue;
 
-/* The version of the rules in this code: how events find people, and what is merged, refused, kept
- * and dropped. Raise it whenever the same log would give a different state or reply, because
- * replicas with different rules diverge. A node with other rules cannot join, and a node does not
- * start on data written under other rules (files/node_folder.h). Settings from cluster.yml are in
- * the log and do not count as rules. */
-enum { MACHINE_RULES = 6 };
-
 /* Reports a change to the segment index; called during machine_apply and machine_rebuild. */
 typedef void (*machine_emit_cb)(void *ctx, const struct index_op *op);
 
@@ -73,6 +67,7 @@ struct machine_options {
     void *emit_ctx;
 };
 
+/* ERR_CORRUPT, ERR_NOMEM; ERR_MISMATCH: a later release wrote the state. */
 enum error_code machine_open(const struct machine_options *o, struct machine **out,
                              struct error *err);
 void machine_close(struct machine *m);
@@ -103,8 +98,9 @@ struct machine_walk {
 bool machine_check(struct machine *m, const struct machine_walk *walk, struct arena *arena,
                    struct reply *out);
 
-/* The first row that did not decode, or ERR_OK. Sticky, like store_error: from then on every
- * command gives REPLY_ERROR. The store's own read failures show in store_error. */
+/* The first row that did not decode (ERR_CORRUPT) or is of a later release (ERR_MISMATCH). Sticky,
+ * like store_error: from then on every command gives REPLY_ERROR. The store's own read failures
+ * show in store_error. */
 enum error_code machine_error(const struct machine *m, struct error *err);
 
 /* The current schema; never NULL. Lives as long as the current catalogue, or as the schema in the
@@ -113,6 +109,9 @@ const struct schema *machine_schema(const struct machine *m);
 /* The saved segments as this shard has them; lives until the next machine_apply, or as long as the
  * caller keeps it (segment/catalogue.h). */
 struct catalogue *machine_catalogue(const struct machine *m);
+/* The active rules (cluster/rules.h). Code that makes the same log give another state or reply must
+ * depend on them, or replicas of different releases diverge. */
+uint32_t machine_rules(const struct machine *m);
 /* The latest time of an entry that was applied: a log's time never goes back. */
 msec_t machine_clock(const struct machine *m);
 /* The log's current day; 0 before the first DAY. */

@@ -23,7 +23,7 @@
  *   FETCHING ──> ASKING ──> done         (queries that need no catalogue start at ASKING)
  *       │          │  └───> SETTLING ──> done   (counts with a merge in between)
  *       │  ^───────┘ a shard is ahead
- *       └──> CHANGING ──> CARRYING ──> done    (SEGMENT_DEFINE, SEGMENT_DROP)
+ *       └──> CHANGING ──> CARRYING ──> done    (changes of the catalogue)
  */
 #ifndef COUNT_GATHER_H
 #define COUNT_GATHER_H

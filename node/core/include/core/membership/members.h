@@ -16,6 +16,7 @@
 #define MEMBERSHIP_MEMBERS_H
 
 #include <cluster/map.h>
+#include <cluster/rules.h>
 
 /* 48 bits, never 0: seconds since 2020, then 16 random bits. A newer folder has a larger one,
  * unless a clock was wrong. */
@@ -41,12 +42,13 @@ enum members_state {
 
 struct member {
     node_id node;
-    folder_id folder;  /* the newest one known; 0: none yet */
-    folder_id founder; /* the folder with which it founded its shards, if known; 0: none */
-    bool agrees;       /* FORMING: agrees with this node's current list of founders */
-    bool is_founded;   /* FORMING: has founded, and this folder is among its founders */
-    bool is_joiner;    /* FORMING: has joined: there is a cluster already */
-    bool differs;      /* FORMING: has another first map, so another cluster file */
+    folder_id folder;      /* the newest one known; 0: none yet */
+    folder_id founder;     /* the folder with which it founded its shards, if known; 0: none */
+    uint32_t newest_rules; /* that its release supports; 0: not heard */
+    bool agrees;           /* FORMING: agrees with this node's current list of founders */
+    bool is_founded;       /* FORMING: has founded, and this folder is among its founders */
+    bool is_joiner;        /* FORMING: has joined: there is a cluster already */
+    bool differs;          /* FORMING: has another first map, so another cluster file */
 };
 
 struct members {
@@ -54,6 +56,7 @@ struct members {
     uint64_t digest; /* of the map that this node would found from */
     node_id self;
     enum members_state state;
+    uint32_t rules;  /* that the folder records: no log or state of this node has newer ones */
     bool is_unsaved; /* must be stored before the next hello: a node that forgot its hello could
                         agree to two groups of founders */
     size_t n;
@@ -82,11 +85,16 @@ enum error_code members_hear(struct members *m, struct bytes hello, bool is_curr
 /* Leaves FORMING if the hellos so far allow it, and returns the state. A single node needs no
  * hellos. */
 enum members_state members_form(struct members *m);
+/* Records rules, if they are newer than the folder's. */
+void members_raise_rules(struct members *m, uint32_t rules);
+/* The newest rules that all nodes support; 0: one was not heard. */
+uint32_t members_common_rules(const struct members *m);
 /* FORMING: is this node's agreement still missing? */
 bool members_waits_for(const struct members *m, const struct member *of);
 
-/* Encodes this node's folder, state and founders for the log (see is_unsaved). Decoding needs an
- * initialised struct, and replaces its folder. ERR_CORRUPT. */
+/* Encodes this node's folder, state and founders for the log (see is_unsaved); the rules have a
+ * record of their own. Decoding needs an initialised struct, and replaces its folder. ERR_CORRUPT.
+ */
 void members_encode(const struct members *m, struct buf *out);
 enum error_code members_decode(struct members *m, struct bytes b, struct error *err);
 

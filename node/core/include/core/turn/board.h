@@ -80,6 +80,7 @@ struct board {
     _Atomic uint64_t refused;     /* malformed or foreign messages */
     _Atomic uint64_t epoch;       /* of `map` */
     _Atomic uint64_t saved_epoch; /* of the map in the log */
+    _Atomic uint32_t rules;       /* that the folder has recorded, durably */
     _Atomic msec_t time_ahead;    /* the cluster's time minus the monotonic clock */
 
     pthread_mutex_t lock; /* of the rest */

@@ -38,7 +38,7 @@ enum mail_kind {
      * their record; these wait while the disk is full (board.disk_full) and come back in order. */
     MAIL_WRITE,        /* write, which borrows from the replica */
     MAIL_SAVE_MAP,     /* bytes: cluster_map_encode; number: its epoch */
-    MAIL_SAVE_MEMBERS, /* bytes: members_encode */
+    MAIL_SAVE_MEMBERS, /* bytes: members_encode; number: the rules to record */
     MAIL_LOAD,         /* at most `n` entries from index `number` on → entries, n */
     MAIL_SCRUB_LOG,    /* replaces all segments, then records `number` erasures → code */
     MAIL_OPEN,         /* opening → code, state, opening */

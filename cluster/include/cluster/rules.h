@@ -1,0 +1,22 @@
+/* Rules: the version of all that the processes of a cluster must agree on. That is how a log entry
+ * is applied, and the formats of rows, commands and files. A release supports a range of rules, and
+ * the log says which are active (docs/internals/rules.md).
+ *
+ *   6  release 0.2
+ *   7  the catalogue names the active rules */
+#ifndef CLUSTER_RULES_H
+#define CLUSTER_RULES_H
+
+#include <base/error.h>
+
+#include <stdint.h>
+
+enum { RULES_OLDEST = 6, RULES_NEWEST = 7 };
+
+/* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
+enum error_code rules_check(uint64_t rules, const char *who, struct error *err);
+/* For a feature that needs the switch. ERR_CONFLICT, with what to do, if `active` is too old. */
+enum error_code rules_require(uint32_t active, uint32_t needed, const char *feature,
+                              struct error *err);
+
+#endif
