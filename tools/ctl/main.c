@@ -49,6 +49,11 @@ static const char NODE_HELP[] =
     "  --wait             wait until the task ends, with progress on standard error; the exit\n"
     "                     status says whether it succeeded\n";
 
+static const char UPGRADE_HELP[] =
+    "The last step of an upgrade, once every router and node runs the new release. Afterwards\n"
+    "older releases refuse the cluster's data. Needs an admin key.\n\n"
+    "  --yes              do not ask for confirmation\n";
+
 static const char REBALANCE_HELP[] =
     "Also restores missing replicas. Shows the plan, asks, then begins a node task.\n\n"
     "  --simulate         only show the plan\n"
@@ -191,6 +196,9 @@ static const struct command COMMANDS[] = {
      "Even out replicas and leaders across the nodes", REBALANCE_HELP, run_rebalance},
     {"schema", "VERB", 1, TAKES_ROUTER | TAKES_YES | TAKES_CONVERT,
      "The running cluster's schema: show, diff, apply", SCHEMA_HELP, run_schema},
+    {"upgrade", "", 0, TAKES_ROUTER | TAKES_YES,
+     "Switch the cluster to the newest rules that all its processes support", UPGRADE_HELP,
+     run_upgrade},
     {"keygen", "", 0, TAKES_KEYGEN | TAKES_FIELDS | TAKES_OUT,
      "Generate keys for people, applications and processes", KEYGEN_HELP, run_keygen},
     {"source-key", "NAME write,read,...", 2, 0,

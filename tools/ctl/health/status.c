@@ -2,6 +2,7 @@
 #include "admin/node.h"
 #include "cluster_status.h"
 #include "commands.h"
+#include "releases.h"
 #include "session.h"
 #include "show.h"
 
@@ -68,6 +69,8 @@ static void emit_routers(struct emit *e, const struct cluster_status *v)
         emit_object(e, NULL);
         emit_string(e, "endpoint", v->routers[i].endpoint);
         emit_bool(e, "answers", v->routers[i].answers);
+        if (v->routers[i].status)
+            releases_emit(e, v->routers[i].status->router->release);
         emit_end(e);
     }
     emit_end(e);
@@ -95,6 +98,8 @@ static void emit_nodes(struct emit *e, const struct cluster_status *v)
             emit_bool(e, "disk_full", n->disk_full);
             emit_bool(e, "stopping", n->is_stopping);
             emit_bool(e, "remains", n->has_remains);
+            releases_emit(e, n->release);
+            emit_unsigned(e, "rules", n->rules);
         } else {
             emit_string(e, "text", any->nodes[i]->text);
         }
@@ -119,6 +124,7 @@ static void emit_replicas(struct emit *e, const struct cluster_status *v,
         emit_unsigned(e, "lag", lag_of(leader, m));
         if (r) {
             emit_unsigned(e, "applied", r->applied);
+            emit_unsigned(e, "rules", r->rules);
             emit_unsigned(e, "erasures", r->erasures);
             emit_unsigned(e, "scrubbed", r->scrubbed);
             emit_bool(e, "fetching", r->is_fetching);
@@ -178,6 +184,7 @@ static void emit_status(const struct cluster_status *v)
         emit_shard(&e, v, stats->shards[i]);
     emit_end(&e);
     emit_tasks(&e, v);
+    emit_unsigned(&e, "rules", releases_of(v).active);
     emit_unsigned(&e, "map_epoch", stats ? stats->map_epoch : 0);
     emit_unsigned(&e, "in_flight_merges", stats ? stats->in_flight_merges : 0);
     emit_end(&e);
@@ -200,7 +207,7 @@ static void show_node(const struct cluster_status *v, const struct oneid_node *n
         (void)printf(", disk %.0f %% free", 100 * (double)n->disk_free / (double)n->disk_total);
     if (place && place->state != ONEID_NODE_IN)
         (void)printf(", %s", node_state_name(place->state));
-    (void)printf("%s%s\n", n->disk_full ? ", DISK FULL" : "",
+    (void)printf(", release %s%s%s\n", releases_name(n->release), n->disk_full ? ", DISK FULL" : "",
                  n->is_stopping ? ", shutting down" : "");
 }
 
@@ -250,13 +257,34 @@ static void show_tasks(const struct cluster_status *v)
     }
 }
 
+static void show_router(const struct router_state *r)
+{
+    if (r->status)
+        (void)printf("router  %s  answers, release %s\n", r->endpoint,
+                     releases_name(r->status->router->release));
+    else
+        (void)printf("router  %s  does not answer\n", r->endpoint);
+}
+
+static void show_rules(const struct cluster_status *v)
+{
+    struct releases all = releases_of(v);
+    if (all.active == 0)
+        return;
+    (void)printf("rules   %u", all.active);
+    if (all.recorded > all.active)
+        (void)printf("; a switch to %u has begun: 'oneidctl upgrade' finishes it", all.recorded);
+    else if (all.common > all.active)
+        (void)printf("; all processes support %u: see 'oneidctl upgrade'", all.common);
+    (void)printf("\n");
+}
+
 static void show_status(const struct cluster_status *v)
 {
     const struct oneid_reports *any = cluster_status_any(v);
     const struct oneid_figures *stats = best_stats(v);
     for (size_t i = 0; i < v->n_routers; i++)
-        (void)printf("router  %s  %s\n", v->routers[i].endpoint,
-                     v->routers[i].answers ? "answers" : "does not answer");
+        show_router(&v->routers[i]);
     for (size_t i = 0; any && i < any->n_nodes; i++)
         show_node(v, any->nodes[i]);
     show_tasks(v);
@@ -266,6 +294,7 @@ static void show_status(const struct cluster_status *v)
         show_shard(v, stats->shards[i]);
     (void)printf("map     epoch %" PRIu64 ", %" PRIu64 " merges in flight\n", stats->map_epoch,
                  stats->in_flight_merges);
+    show_rules(v);
 }
 
 static int judge(const struct cluster_status *v)

@@ -1,0 +1,215 @@
+"""Rules and releases of running processes. The long tests replace release 0.2 one process at a time, under load."""
+import glob
+import json
+import os
+import random
+import subprocess
+import sys
+import time
+import unittest
+
+import released
+from harness import BIN, Cluster, ClusterTest
+from test_push import SECRET, Receiver
+from test_watch import Consumer, listed, tagged, watch_once
+
+sys.path.insert(0, str(released.ROOT / "tests/fault"))
+from world import Ledger  # noqa: E402
+
+
+def active_rules(cluster):
+    """Those of all replicas; None stands for a replica that does not report."""
+    status = json.loads(cluster.ctl("status", "--json", check=False).stdout)
+    return {r.get("rules") for s in status["shards"] for r in s["replicas"] or [{}]}
+
+
+class Watcher:
+    """Follows the segment `vips` with one cursor, whatever happens to the cluster."""
+
+    def __init__(self, cluster):
+        self.cluster, self.told, self.people = cluster, Consumer(), 0
+        self.cursor = os.path.join(cluster.folder, "cursor")
+        cluster.ctl("segment", "define", "vips", "tag(vip)")
+        self.change()
+        watch_once(cluster, self.told, "vips", self.cursor, "--from", "start")
+
+    def change(self):
+        """Twenty enter, and five exit."""
+        first, self.people = self.people, self.people + 20
+        self.cluster.events([tagged(p, "vip") for p in range(first, self.people)]
+                            + [tagged(p, "vip", on=False) for p in range(max(0, first - 5), first)])
+
+    def catch_up(self):
+        def has_all():
+            watch_once(self.cluster, self.told, "vips", self.cursor)
+            return self.told.members == listed(self.cluster, "segment(vips)")
+
+        self.cluster.wait(has_all, "the watch has all transitions")
+
+
+class NewClusterTest(ClusterTest):
+    options = {"nodes": 3, "shards": 2, "replicas": 3}
+
+    def test_a_new_cluster_needs_no_upgrade(self):
+        c = self.cluster
+        release = subprocess.check_output([f"{BIN}/oneid-node", "--version"], text=True).split()[1]
+        c.events([tagged(p, "vip") for p in range(20)])
+        c.wait(lambda: active_rules(c) == {7}, "all replicas have rules 7")
+        status = c.json("status")
+        self.assertEqual([(p["release"], p["oldest_rules"], p["newest_rules"])
+                          for p in status["routers"] + status["nodes"]], [(release, 6, 7)] * 4)
+        self.assertEqual(c.ctl("status").stdout.count(f"release {release}"), 4)
+        self.assertIn("nothing to do", c.ctl("upgrade").stdout)
+        self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 7, "rules": 7, "pending": []})
+
+
+class RebuildTest(ClusterTest):
+    options = {"nodes": 1, "shards": 2}
+
+    def test_a_cursor_outlives_the_index_file(self):
+        c = self.cluster
+        watcher = Watcher(c)
+        watcher.change()
+        c.terminate("node-1")
+        c.start_node(1)
+        c.wait_serving()
+        watcher.change()  # only in the log
+        c.kill("node-1")
+        for path in glob.glob(f"{c.folder}/data/node-1/shard-*/index"):
+            os.remove(path)
+        c.start_node(1)
+        c.wait_serving()
+        self.assertEqual(c.log("node-1").count("index_rebuild"), 2)
+        watcher.catch_up()
+        self.assertEqual((watcher.told.events, watcher.told.repeated), (70, 0))
+
+    def test_a_cursor_outlives_a_schema_that_rebuilds_the_index(self):
+        c = self.cluster
+        watcher = Watcher(c)
+        watcher.change()
+        with open(c.file, "r+", encoding="utf-8") as f:
+            text = f.read().replace("keep_days: 400", "keep_days: 800")
+            f.seek(0)
+            f.write(text)
+        c.ctl("schema", "apply", "--yes")
+        watcher.change()
+        watcher.catch_up()
+        self.assertEqual(c.log("node-1").count("index_rebuild"), 2)
+        self.assertEqual((watcher.told.events, watcher.told.repeated), (70, 0))
+
+
+class MixedCluster(Cluster):
+    """The processes in `old` run release 0.2."""
+
+    def __init__(self, **options):
+        self.old_bin = released.built("0.2") / "build/bin"
+        self.old = set()
+        super().__init__(nodes=3, shards=4, replicas=3, routers=2, secure=True, **options)
+        self.keys = ["node-1", "node-2", "node-3", "router-1", "router-2"]
+        self.keys += [f"gateway-{i + 1}" for i in range(len(self.gateway_ports))]
+        self.old = set(self.keys)
+
+    def command(self, key, args):
+        return [self.old_bin / os.path.basename(args[0]), *args[1:]] if key in self.old else args
+
+    def start_key(self, key):
+        kind, number = key.split("-")
+        getattr(self, f"start_{kind}")(int(number))
+
+    def wait_well(self):
+        self.wait(lambda: self.ctl("check", "--quick", check=False).returncode == 0, "check finds nothing")
+
+    def replace(self, key, is_old):
+        self.terminate(key)
+        (self.old.add if is_old else self.old.discard)(key)
+        self.start_key(key)
+        self.wait_well()
+
+    def run_old(self, program, *args):
+        return subprocess.run([self.old_bin / program, *args], capture_output=True, text=True, timeout=120)
+
+
+class RollingLongTest(unittest.TestCase):
+    def start(self, **options):
+        self.seed = int(os.environ.get("ONEID_MODEL_SEED", 1))
+        self.rng = random.Random(self.seed)
+        c = self.cluster = MixedCluster(**options)
+        self.addCleanup(c.stop)
+        with open(os.path.join(c.folder, "secret"), "w", encoding="ascii") as f:
+            f.write(SECRET + "\n")
+        c.start()
+        self.watcher = Watcher(c)
+        self.ledger = Ledger(c, 300, 64, self.seed)
+        self.addCleanup(self.ledger.close)
+        return c
+
+    def assert_no_errors(self, when):
+        lap = self.ledger.ask("lap")
+        self.assertEqual((lap["client_errors"], lap["stale"]), (0, 0), f"{when}: {lap}, seed {self.seed}")
+
+    def replace_all(self, is_old):
+        for key in self.rng.sample(self.cluster.keys, len(self.cluster.keys)):
+            self.watcher.change()
+            self.cluster.replace(key, is_old)
+            self.cluster.ctl("segment", "define", f"s{self.watcher.people}", "points > 1")
+            self.assert_no_errors(key)
+            self.watcher.catch_up()
+
+    def assert_whole(self):
+        c = self.cluster
+        self.watcher.change()
+        self.watcher.catch_up()
+        c.wait(lambda: active_rules(c) == {7}, "all replicas have rules 7")
+        self.assertIn("nothing to do", c.ctl("upgrade").stdout)
+        end = self.ledger.ask("end")
+        self.assertGreater(end["persons"], 0)
+        self.assertEqual([end[k] for k in ("client_errors", "stale", "lost", "double", "unread")], [0] * 5, end)
+        c.wait_well()
+        c.ctl("check")  # also compares the replicas' digests
+
+    def test_forward_back_forward_and_switch(self):
+        receiver = Receiver()
+        self.addCleanup(receiver.close)
+        hook = {"name": "crm", "segment": "vips", "url": receiver.url, "secret_file": "secret", "from": "start"}
+        c = self.start(gateways=1, sections=f"webhooks: {json.dumps([hook])}")
+        c.replace("node-1", is_old=False)
+        early = c.ctl("upgrade", "--yes", check=False)
+        self.assertEqual(early.returncode, 1)
+        self.assertIn("node 2 runs release 0.2 or older", early.stderr)
+        self.assertNotIn("node 1 ", early.stderr)
+        self.replace_all(is_old=False)
+        self.replace_all(is_old=True)
+        self.assertEqual(active_rules(c), {6})
+        self.replace_all(is_old=False)
+        self.assertIn("all processes support 7", c.ctl("status").stdout)
+        self.assertEqual(c.json("upgrade", "--yes")["switched"], True)
+        self.assertEqual(c.run_old("oneidctl", "count", "-c", c.file, "segment(vips)").returncode, 0)
+        c.terminate("node-2")
+        refused = c.run_old("oneid-node", "-c", c.file, "-n", "2")
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("was written by rules 7", refused.stderr)
+        c.start_node(2)
+        self.assert_whole()
+        c.wait(lambda: receiver.told.members == self.watcher.told.members, "the webhook has all transitions")
+        self.assertEqual(receiver.told.mistakes, [])
+
+    def kill_during_the_switch(self, victim):
+        """Kills a process as soon as any node has recorded the rules."""
+        c = self.start()
+        for key in c.keys:
+            c.replace(key, is_old=False)
+        upgrade = subprocess.Popen([f"{BIN}/oneidctl", "upgrade", "-c", c.file, "--yes"],
+                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        while upgrade.poll() is None and not any("rules_recorded" in c.log(f"node-{i}") for i in (1, 2, 3)):
+            time.sleep(0.0005)
+        c.kill(victim)
+        upgrade.wait()
+        c.start_key(victim)
+        c.wait(lambda: c.ctl("upgrade", "--yes", check=False).returncode == 0, "the switch is finished")
+        self.assert_whole()
+
+    def test_a_node_is_killed_during_the_switch(self):
+        self.kill_during_the_switch("node-1")  # it leads shard 0
+
+    def test_the_router_is_killed_during_the_switch(self):
+        self.kill_during_the_switch("router-1")

@@ -1,0 +1,58 @@
+#include "releases.h"
+
+#include <cluster/rules.h>
+
+/* NULL: the process does not answer. */
+static void add_process(struct releases *all, const struct oneid_release *r)
+{
+    uint32_t newest = r ? r->newest_rules : 0;
+    all->common = newest < all->common ? newest : all->common;
+    all->newest = newest > all->newest ? newest : all->newest;
+}
+
+/* A shard has switched once any replica has applied that entry. */
+static void add_replicas(const struct oneid_node *n, uint32_t *of_shard)
+{
+    for (size_t i = 0; i < n->n_replicas; i++) {
+        const struct oneid_replica *r = n->replicas[i];
+        if (r->shard < CLUSTER_SHARDS_MAX && r->rules > of_shard[r->shard])
+            of_shard[r->shard] = r->rules;
+    }
+}
+
+struct releases releases_of(const struct cluster_status *v)
+{
+    const struct oneid_reports *any = cluster_status_any(v);
+    struct releases all = {.common = UINT32_MAX, .newest = RULES_NEWEST};
+    uint32_t of_shard[CLUSTER_SHARDS_MAX] = {0};
+    for (size_t i = 0; i < v->n_routers; i++)
+        add_process(&all, v->routers[i].status ? v->routers[i].status->router->release : NULL);
+    for (size_t i = 0; any && i < any->n_nodes; i++) {
+        const struct oneid_node *n = cluster_status_node(v, any->nodes[i]->node);
+        add_process(&all, n ? n->release : NULL);
+        if (!n)
+            continue;
+        add_replicas(n, of_shard);
+        all.recorded = n->rules > all.recorded ? n->rules : all.recorded;
+    }
+    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++) {
+        if (of_shard[i] && (!all.active || of_shard[i] < all.active))
+            all.active = of_shard[i];
+    }
+    return all;
+}
+
+const char *releases_name(const struct oneid_release *r)
+{
+    return r->name[0] ? r->name : "0.2 or older";
+}
+
+void releases_emit(struct emit *e, const struct oneid_release *r)
+{
+    if (r->name[0])
+        emit_string(e, "release", r->name);
+    else
+        emit_null(e, "release");
+    emit_unsigned(e, "oldest_rules", r->oldest_rules);
+    emit_unsigned(e, "newest_rules", r->newest_rules);
+}

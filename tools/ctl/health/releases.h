@@ -1,0 +1,23 @@
+/* The releases that a cluster's processes run, and its active rules. Pure functions of the status.
+ */
+#ifndef CTL_RELEASES_H
+#define CTL_RELEASES_H
+
+#include "cluster_status.h"
+
+#include <base/emit.h>
+
+struct releases {
+    uint32_t active;   /* of the shard that is furthest behind; 0: no shard has reported */
+    uint32_t recorded; /* the newest in any node's folder; above `active` during a switch */
+    uint32_t common;   /* the newest that all processes support; 0: one does not answer */
+    uint32_t newest;   /* the newest that any supports, this program too */
+};
+
+struct releases releases_of(const struct cluster_status *v);
+/* "0.3.0", or "0.2 or older". */
+const char *releases_name(const struct oneid_release *r);
+/* Adds the keys `release` (null before 0.3), `oldest_rules` and `newest_rules`. */
+void releases_emit(struct emit *e, const struct oneid_release *r);
+
+#endif
