@@ -38,6 +38,10 @@ static bool take_step(struct oneid_call *call, const struct step *s, msec_t now)
     if (r.type == REQUEST_LINK)
         r.fingerprint = rng_u64(&t->rng);
     r.stale_ok |= t->stale_ok && !s->needs_leader && request_may_be_stale(r.type);
+    if (t->gateway && (r.type == REQUEST_NODES || r.type == REQUEST_PING)) {
+        r.gateway = t->gateway;
+        r.release = bytes_of_str(oneid_version());
+    }
     struct exchange *x =
         transport_start(t->transport, &r, s->delay_ms, call->deadline_ms - s->reserve_ms, now);
     if (!x)
@@ -186,6 +190,7 @@ enum error_code calls_init(struct calls *t, const struct oneid_options *o, call_
 {
     t->max = o->max_in_flight;
     t->stale_ok = o->stale_ok;
+    t->gateway = (uint16_t)o->gateway;
     t->on_end = on_end;
     t->rng = rng_of_seed((uint64_t)clock_mono_us() ^ (uint64_t)getpid() << 32);
     STAILQ_INIT(&t->free_places);

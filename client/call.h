@@ -65,6 +65,7 @@ struct calls {
     int64_t last_stamp;           /* in moments (proto/facts.h) */
     int64_t clock_peak;           /* the highest wall time since a step back, in moments */
     bool stale_ok;
+    uint16_t gateway;
     struct rng rng;
     struct arena scratch; /* for reading one answer */
     call_end_cb on_end;

@@ -10,7 +10,7 @@ enum {
     ROUTERS_MAX = 256
 };
 
-ASSERT_ENDS_WITH(struct oneid_options, log_ctx);
+ASSERT_ENDS_WITH(struct oneid_options, gateway);
 
 static enum error_code check_options(const struct oneid_options *o, struct error *err)
 {

@@ -141,6 +141,16 @@ static const struct oneid_ignored *const *ignored_of(struct builder *b,
     return POINTERS_TO(b, to, r->n_ignored);
 }
 
+static const struct oneid_gateway *const *gateways_of(struct builder *b,
+                                                      const Oneid__V1__StatusRouter *r)
+{
+    struct oneid_gateway *to = builder_array(b, r->n_gateways, sizeof *to);
+    for (size_t i = 0; to && i < r->n_gateways; i++)
+        to[i] = (struct oneid_gateway){(uint16_t)r->gateways[i]->gateway,
+                                       builder_text(b, bytes_of_binary(r->gateways[i]->release))};
+    return POINTERS_TO(b, to, r->n_gateways);
+}
+
 static const struct oneid_router *router_of(struct builder *b,
                                             const Oneid__V1__StatusRouter *status)
 {
@@ -156,6 +166,8 @@ static const struct oneid_router *router_of(struct builder *b,
                               .ignored = ignored_of(b, status),
                               .n_ignored = status->n_ignored,
                               .ignored_others = status->ignored_others,
+                              .gateways = gateways_of(b, status),
+                              .n_gateways = status->n_gateways,
                               .release = release_of(b, status->release),
                               .rules = status->release ? status->rules : RULES_OLDEST};
     return builder_copy(b, &to, 1, sizeof to);

@@ -274,7 +274,9 @@
     FIELD(X, 27, LIST, ids, ANY, named_identity)                                                   \
     FIELD(X, 28, BOOL, force, ANY)                                                                 \
     FIELD(X, 29, BOOL, forever, ANY) \
-    FIELD(X, 30, U32, rules, ANY)
+    FIELD(X, 30, U32, rules, ANY) \
+    FIELD(X, 31, U32, gateway, ANY) \
+    FIELD(X, 32, BYTES, release, ANY)
 
 #define FIELDS_profile_identity(X)                                                                 \
     FIELD(X, 1, BYTES, ns, ANY)                                                                    \

@@ -171,7 +171,8 @@ static enum error_code open_client(struct run *r, struct error *err)
                               .deadline_ms = c->deadline_ms,
                               .max_in_flight = r->g.self->connections + CALLS_BESIDE_CONNECTIONS,
                               .log = on_client_log,
-                              .log_ctx = r->g.log};
+                              .log_ctx = r->g.log,
+                              .gateway = r->g.self->id};
     if (!c->security.plain) {
         (void)snprintf(key_file, sizeof key_file, "%s/gateway-%u.key", c->security.keys,
                        r->g.self->id);

@@ -26,6 +26,7 @@ struct router {
     struct schemas schemas;
     struct gate gate;
     struct ignored ignored;
+    struct gateways gateways;
     struct answers answers;
     struct tasks tasks;
     struct gathers gathers;
@@ -71,6 +72,8 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
     if (request_check(q, err) != ERR_OK ||
         gate_check(&r->gate, &c->from, q, &subject, err) != ERR_OK)
         return NULL;
+    if (q->gateway)
+        gateways_note(&r->gateways, q->gateway, q->release, r->turn.now);
     struct task *t = take_task(r, q, time_ms);
     assert(t); /* the intake has seen a free place */
     t->subject = subject;
@@ -251,6 +254,7 @@ static void wire_kinds(struct router *r)
                                             .gathers = &r->gathers,
                                             .schemas = &r->schemas,
                                             .ignored = &r->ignored,
+                                            .gateways = &r->gateways,
                                             .opened_ms = r->turn.now};
     r->sagas = (struct sagas){.turn = &r->turn,
                               .tasks = &r->tasks,

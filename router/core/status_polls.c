@@ -41,6 +41,7 @@ static void put_self(const struct status_polls *s, struct buf *out)
 {
     const struct catalogue *c = s->schemas->catalogue;
     Oneid__V1__StatusIgnored rows[IGNORED_ROWS], *ignored[IGNORED_ROWS];
+    Oneid__V1__StatusGateway heard[CLUSTER_GATEWAYS_MAX], *gateways[CLUSTER_GATEWAYS_MAX];
     Oneid__V1__Release release = status_own_release();
     Oneid__V1__StatusRouter self = {GENERATED(status_router),
                                     .release = &release,
@@ -55,11 +56,15 @@ static void put_self(const struct status_polls *s, struct buf *out)
                                     .catalogue = schemas_version(s->schemas),
                                     .refused = metric_read(&s->turn->figures.refused),
                                     .in_flight = s->tasks->n_used,
+                                    .gateways = gateways,
+                                    .n_gateways = gateways_list(s->gateways, s->turn->now, heard),
                                     .ignored = ignored,
                                     .n_ignored = ignored_list(s->ignored, rows),
                                     .ignored_others = s->ignored->others};
     for (size_t i = 0; i < self.n_ignored; i++)
         ignored[i] = &rows[i];
+    for (size_t i = 0; i < self.n_gateways; i++)
+        gateways[i] = &heard[i];
     generated_pack(&self.base, out);
 }
 

@@ -3,6 +3,7 @@
 #ifndef ROUTE_STATUS_POLLS_H
 #define ROUTE_STATUS_POLLS_H
 
+#include "gateways.h"
 #include "gathers.h"
 #include "ignored.h"
 #include "map_cache.h"
@@ -17,6 +18,7 @@ struct status_polls {
     struct gathers *gathers;
     const struct schemas *schemas;
     const struct ignored *ignored;
+    const struct gateways *gateways;
     msec_t opened_ms; /* when the router began */
 };
 

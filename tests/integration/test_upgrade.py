@@ -48,7 +48,7 @@ class Watcher:
 
 
 class NewClusterTest(ClusterTest):
-    options = {"nodes": 3, "shards": 2, "replicas": 3}
+    options = {"nodes": 3, "shards": 2, "replicas": 3, "gateways": 2}
 
     def test_a_new_cluster_needs_no_upgrade(self):
         c = self.cluster
@@ -58,7 +58,10 @@ class NewClusterTest(ClusterTest):
         status = c.json("status")
         self.assertEqual([(p["release"], p["oldest_rules"], p["newest_rules"])
                           for p in status["routers"] + status["nodes"]], [(release, 6, 7)] * 4)
-        self.assertEqual(c.ctl("status").stdout.count(f"release {release}"), 4)
+        self.assertEqual(c.ctl("status").stdout.count(f"release {release}"), 6)
+        c.kill("gateway-2")
+        gateways = [{"gateway": 1, "release": release}, {"gateway": 2, "release": None}]
+        c.wait(lambda: c.json("status")["gateways"] == gateways, "the router misses gateway 2")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
         self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 7, "rules": 7, "pending": []})
 
@@ -204,6 +207,8 @@ class RollingLongTest(unittest.TestCase):
             time.sleep(0.0005)
         c.kill(victim)
         upgrade.wait()
+        if "rules_recorded" in c.log(victim):
+            self.assertIn("was written by rules 7", c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
         c.start_key(victim)
         c.wait(lambda: c.ctl("upgrade", "--yes", check=False).returncode == 0, "the switch is finished")
         self.assert_whole()

@@ -144,6 +144,12 @@ struct oneid_ignored {
     int64_t last_ms;
 };
 
+/* A gateway that has asked this router within the last five seconds. Release 0.2 is not listed. */
+struct oneid_gateway {
+    uint16_t gateway;
+    const char *release;
+};
+
 struct oneid_router {
     uint16_t router;
     int64_t wall_ms, up_ms;
@@ -153,6 +159,8 @@ struct oneid_router {
     uint64_t ignored_others; /* beyond the 256 latest kinds */
     const struct oneid_release *release;
     uint32_t rules; /* the active ones, as far as it knows; 0: it does not know yet */
+    const struct oneid_gateway *const *gateways;
+    size_t n_gateways;
 };
 
 struct oneid_reports {

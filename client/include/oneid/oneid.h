@@ -150,6 +150,7 @@ struct oneid_options {
     const char *trust_file;
     oneid_log_cb log; /* reports connections and fail-overs */
     void *log_ctx;
+    uint64_t gateway; /* only for oneid-gateway: its id, under which `status` shows its release */
 };
 
 /* Copies the options. Does not connect: see oneid_ping. On an error `*out` is NULL. */

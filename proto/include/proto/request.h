@@ -105,14 +105,16 @@ struct request {
     struct bytes by2;     /* BREAKDOWN: the second trait; empty: none */
     struct bytes *fields; /* EXPORT: names of traits, and level, tags, channels */
     size_t n_fields;
-    uint32_t replaces; /* SCHEMA_APPLY: the version that must be in force; 0: any.
- BOOKMARK_SET: likewise; 0: none */
-    bool convert;      /* SCHEMA_APPLY: traits may change their policy */
-    bool explain;      /* COUNT */
-    uint32_t wait_ms;  /* WATCH: how long to wait for a transition */
-    uint32_t rules;    /* UPGRADE */
-    uint32_t shard;    /* LEAD */
-    uint32_t node;     /* LEAD */
+    uint32_t replaces;    /* SCHEMA_APPLY: the version that must be in force; 0: any.
+    BOOKMARK_SET: likewise; 0: none */
+    bool convert;         /* SCHEMA_APPLY: traits may change their policy */
+    bool explain;         /* COUNT */
+    uint32_t wait_ms;     /* WATCH: how long to wait for a transition */
+    uint32_t rules;       /* UPGRADE */
+    uint32_t gateway;     /* NODES, PING: the sender, if it is one */
+    struct bytes release; /* of that gateway */
+    uint32_t shard;       /* LEAD */
+    uint32_t node;        /* LEAD */
     /* NODE_TASK: a BEGIN or CANCEL of cluster/placement.h, encoded. SCHEMA_APPLY: the text
      * (cluster/schema_version.h). BOOKMARK_SET: the value */
     struct bytes change;

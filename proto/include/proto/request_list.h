@@ -57,7 +57,8 @@ enum request_flag {
       IS(OPEN), F(name) F(cursor) F(limit) F(wait_ms))                                             \
     X(UNWATCH, 18, "unwatch", ADMIN, WATCH_BATCHES, 0, check_name, IS(AUDITED), F(name))           \
     X(LEAD, 19, "lead", ADMIN, GATHERS, COMMAND_LEAD, check_node, IS(AUDITED), F(shard) F(node))   \
-    X(NODES, 20, "nodes", READER, MAP_REQUESTS, 0, check_nothing, IS(ABOUT_CLUSTER), F(stale_ok))  \
+    X(NODES, 20, "nodes", READER, MAP_REQUESTS, 0, check_nothing,                                  \
+      IS(ABOUT_CLUSTER), F(stale_ok) F(gateway) F(release))                                        \
     X(NODE_TASK, 21, "node_task", ADMIN, MAP_REQUESTS, 0, check_change, IS(AUDITED), F(change))    \
     X(SCHEMA, 22, "schema", READER, GATHERS, COMMAND_SEGMENTS, check_nothing,                      \
       IS(ABOUT_CLUSTER) IS(ON_CATALOGUE), )                                                        \
@@ -73,7 +74,8 @@ enum request_flag {
       IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(forever))      \
     X(LINK, 28, "link", WRITER, SAGAS, 0, check_link,                                              \
       IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(ids) F(fingerprint) F(force))                     \
-    X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing, IS(OPEN) IS(ABOUT_CLUSTER), )\
+    X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing,                              \
+      IS(OPEN) IS(ABOUT_CLUSTER), F(gateway) F(release))                                           \
     X(BOOKMARKS, 30, "bookmarks", READER, GATHERS, COMMAND_BOOKMARKS, check_bookmarks,             \
       IS(ABOUT_CLUSTER), F(name))                                                                  \
     X(BOOKMARK_SET, 31, "bookmark_set", WRITER, GATHERS, COMMAND_BOOKMARK_SET, check_bookmark,     \

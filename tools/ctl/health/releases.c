@@ -42,6 +42,18 @@ struct releases releases_of(const struct cluster_status *v)
     return all;
 }
 
+const char *releases_of_gateway(const struct cluster_status *v, uint16_t gateway)
+{
+    for (size_t i = 0; i < v->n_routers; i++) {
+        const struct oneid_router *r = v->routers[i].status ? v->routers[i].status->router : NULL;
+        for (size_t k = 0; r && k < r->n_gateways; k++) {
+            if (r->gateways[k]->gateway == gateway)
+                return r->gateways[k]->release;
+        }
+    }
+    return NULL;
+}
+
 const char *releases_name(const struct oneid_release *r)
 {
     return r->name[0] ? r->name : "0.2 or older";

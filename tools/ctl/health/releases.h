@@ -15,6 +15,8 @@ struct releases {
 };
 
 struct releases releases_of(const struct cluster_status *v);
+/* NULL: no router has heard of this gateway lately. */
+const char *releases_of_gateway(const struct cluster_status *v, uint16_t gateway);
 /* "0.3.0", or "0.2 or older". */
 const char *releases_name(const struct oneid_release *r);
 /* Adds the keys `release` (null before 0.3), `oldest_rules` and `newest_rules`. */

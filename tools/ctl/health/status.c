@@ -76,6 +76,22 @@ static void emit_routers(struct emit *e, const struct cluster_status *v)
     emit_end(e);
 }
 
+static void emit_gateways(struct emit *e, const struct cluster_status *v)
+{
+    emit_array(e, "gateways");
+    for (size_t i = 0; v->config && i < v->config->n_gateways; i++) {
+        const char *release = releases_of_gateway(v, v->config->gateways[i].id);
+        emit_object(e, NULL);
+        emit_unsigned(e, "gateway", v->config->gateways[i].id);
+        if (release)
+            emit_string(e, "release", release);
+        else
+            emit_null(e, "release");
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
 static void emit_nodes(struct emit *e, const struct cluster_status *v)
 {
     const struct oneid_reports *any = cluster_status_any(v);
@@ -178,6 +194,7 @@ static void emit_status(const struct cluster_status *v)
     emit_object(&e, NULL);
     emit_bool(&e, "ok", all_serve(v));
     emit_routers(&e, v);
+    emit_gateways(&e, v);
     emit_nodes(&e, v);
     emit_array(&e, "shards");
     for (size_t i = 0; stats && i < stats->n_shards; i++)
@@ -266,6 +283,14 @@ static void show_router(const struct router_state *r)
         (void)printf("router  %s  does not answer\n", r->endpoint);
 }
 
+static void show_gateway(const struct cluster_status *v, const struct cluster_gateway *g)
+{
+    const char *release = releases_of_gateway(v, g->id);
+    (void)printf("gateway %s  %s%s\n", g->listen,
+                 release ? "release " : "has not reported: down, or release 0.2",
+                 release ? release : "");
+}
+
 static void show_rules(const struct cluster_status *v)
 {
     struct releases all = releases_of(v);
@@ -285,6 +310,8 @@ static void show_status(const struct cluster_status *v)
     const struct oneid_figures *stats = best_stats(v);
     for (size_t i = 0; i < v->n_routers; i++)
         show_router(&v->routers[i]);
+    for (size_t i = 0; v->config && i < v->config->n_gateways; i++)
+        show_gateway(v, &v->config->gateways[i]);
     for (size_t i = 0; any && i < any->n_nodes; i++)
         show_node(v, any->nodes[i]);
     show_tasks(v);
