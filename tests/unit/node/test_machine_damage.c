@@ -120,7 +120,9 @@ static void run_damaged(struct world *w, const struct rows *rows, size_t at, str
             store_put(mo.store, rows->items[i].key, value);
     }
     enum error_code code = machine_open(&mo, &m, &err);
-    assert_true(code == ERR_OK || code == ERR_CORRUPT);
+    bool has_later_version = value.len > 0 && value.data[0] > rows->items[at].value.data[0];
+    assert_true(code == ERR_OK || code == ERR_CORRUPT ||
+                (code == ERR_MISMATCH && has_later_version));
     if (code == ERR_OK) {
         use(w, m, p);
         machine_close(m);

@@ -94,6 +94,7 @@ static inline struct command full_command(const struct fixture *f, enum command_
         .n_fields = 2,
         .explain = true,
         .scope = 8,
+        .rules = 7,
     };
 }
 

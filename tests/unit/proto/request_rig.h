@@ -82,6 +82,7 @@ static inline struct request full_request(enum request_type t)
         .node = UINT16_MAX,
         .change = B("\1\3\5"), /* the end of task 5 */
         .asked_ms = UINT32_MAX,
+        .rules = 7,
     };
 }
 

@@ -41,6 +41,7 @@ static void assert_command(const struct command *a, const struct command *b)
     assert_texts(a->fields, a->n_fields, b->fields, b->n_fields);
     assert_int_equal(a->explain, b->explain);
     assert_true(a->scope == b->scope);
+    assert_int_equal(a->rules, b->rules);
 }
 
 /* A full command without the fields that its row does not name. */
