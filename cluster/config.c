@@ -171,6 +171,7 @@ static enum error_code parse(struct loaded *l, struct bytes text, bool only_sche
     if (rc)
         return rc;
     read_sections(d, only_schema, &l->config);
+    l->config.warning = config_doc_warning(d);
     rc = config_doc_result(d, err);
     if (rc == ERR_OK)
         rc = write_schema(d, l, err);

@@ -247,19 +247,33 @@ static void fit_maps(struct config_node map_gb, struct cluster_config *c)
         return;
     c->map_gb = (uint32_t)(ALL_MAPS_GB / c->n_shards);
     if (config_exists(map_gb))
-        config_fail(map_gb, "expected at most %u, because %u shards share 64 TiB of address space",
+        config_warn(map_gb,
+                    "map_gb is lowered to %u, because %u shards share 64 TiB of address space",
                     c->map_gb, (unsigned)c->n_shards);
+}
+
+/* Release 0.1's name of watch_transitions. */
+static const char WATCH_EVENTS[] = "watch_events";
+
+static struct config_node find_limit(struct config_node limits, const struct limit *l)
+{
+    struct config_node value = config_get(limits, l->key), old = config_get(limits, WATCH_EVENTS);
+    if (l->offset != offsetof(struct cluster_config, watch_transitions) || !config_exists(old))
+        return value;
+    if (config_exists(value))
+        config_fail(old, "expected only %s: %s is its older name", l->key, WATCH_EVENTS);
+    return old;
 }
 
 void config_read_limits(struct config_node n, struct cluster_config *c)
 {
-    struct config_key keys[N_LIMITS];
+    struct config_key keys[N_LIMITS + 1] = {[N_LIMITS] = {WATCH_EVENTS, false}};
     for (size_t i = 0; i < N_LIMITS; i++)
         keys[i] = (struct config_key){LIMITS[i].key, false};
-    config_map(n, keys, N_LIMITS);
+    config_map(n, keys, N_LIMITS + 1);
     for (size_t i = 0; i < N_LIMITS; i++) {
         const struct limit *l = &LIMITS[i];
-        uint32_t v = (uint32_t)config_int(config_get(n, l->key), l->min, l->max, l->fallback);
+        uint32_t v = (uint32_t)config_int(find_limit(n, l), l->min, l->max, l->fallback);
         memcpy((uint8_t *)c + l->offset, &v, sizeof v);
     }
     if (config_doc_ok(n.doc))

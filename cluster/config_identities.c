@@ -39,23 +39,36 @@ static void add_pattern(struct config_node n, struct schema_namespace *ns, struc
     ns->block[ns->n_block++] = bytes_of(copy, pattern.len);
 }
 
-/* Adds nothing for a value that is refused as an identity anyway. */
-static void read_block_value(struct config_node n, struct schema_namespace *ns, struct bytes text,
+/* Adds nothing for a value that is refused as an identity anyway. False: it has the wrong form. */
+static bool read_block_value(struct config_node n, struct schema_namespace *ns, struct bytes text,
                              struct arena *scratch)
 {
     uint8_t literal[IDENTITY_VALUE_MAX];
     struct bytes v;
     size_t len = pattern_literal(text, literal);
     enum identity_verdict verdict = schema_normalize(ns, bytes_of(literal, len), scratch, &v);
-    if (verdict == IDENTITY_BAD_FORM)
-        config_fail(n, "expected a value that 'normalize: %s' accepts; others are refused anyway",
-                    NORMALIZE_WORDS[ns->normalize]);
     if (verdict != IDENTITY_OK)
-        return;
+        return verdict != IDENTITY_BAD_FORM;
     struct buf pattern = {0};
     pattern_put_literal(&pattern, v);
     add_pattern(n, ns, buf_bytes(&pattern));
     buf_free(&pattern);
+    return true;
+}
+
+/* Release 0.1 took service numbers such as 10086 for phones, so a cluster file may block them. They
+ * are left out of the schema's text, because release 0.2 refuses a schema that has them. */
+static bool forgive_block_value(struct config_node n, const struct schema_namespace *ns,
+                                bool is_file)
+{
+    bool is_forgiven = is_file && ns->normalize == NORMALIZE_PHONE;
+    if (is_forgiven)
+        config_warn(
+            n, "this blocked value has no effect: it is no phone number, so it is refused anyway");
+    else
+        config_fail(n, "expected a value that 'normalize: %s' accepts; others are refused anyway",
+                    NORMALIZE_WORDS[ns->normalize]);
+    return is_forgiven;
 }
 
 /* Phone patterns may be national (400*) or include the calling code (+86400*). */
@@ -80,8 +93,9 @@ static void read_block_pattern(struct config_node n, struct schema_namespace *ns
     add_pattern(n, ns, bytes_of(pattern, code + text.len));
 }
 
-static void read_block(struct config_node n, struct schema_namespace *ns)
+static void read_block(struct config_node owner, struct schema_namespace *ns, bool is_file)
 {
+    struct config_node n = config_get(owner, "block");
     if (!config_list(n, "blocked value", 0, CONFIG_BLOCK_MAX) ||
         !(ns->block = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *ns->block)))
         return;
@@ -91,12 +105,15 @@ static void read_block(struct config_node n, struct schema_namespace *ns)
     for (size_t i = 0; i < config_count(n); i++) {
         struct config_node item = config_item(n, i);
         struct bytes text = bytes_of_str(config_text_or_empty(item, IDENTITY_VALUE_MAX));
-        if (!pattern_is_wild(text))
-            read_block_value(item, ns, text, &scratch);
-        else if (++n_wild <= WILD_MAX)
+        if (!pattern_is_wild(text)) {
+            if (!read_block_value(item, ns, text, &scratch) &&
+                forgive_block_value(item, ns, is_file))
+                n = config_drop_item(owner, "block", i--);
+        } else if (++n_wild <= WILD_MAX) {
             read_block_pattern(item, ns, text);
-        else
+        } else {
             config_fail(item, "expected at most %d patterns with * or ?", WILD_MAX);
+        }
     }
     arena_close(&scratch);
 }
@@ -119,7 +136,7 @@ static const struct phone_plan *read_country(struct config_node n, enum normaliz
 }
 
 static struct schema_namespace read_namespace(struct config_node n, size_t place,
-                                              struct config_names *names)
+                                              struct config_names *names, bool is_file)
 {
     struct config_node name = config_get(n, "name");
     config_map(n, NAMESPACE_KEYS, N_NAMESPACE_KEYS);
@@ -137,7 +154,7 @@ static struct schema_namespace read_namespace(struct config_node n, size_t place
     if (ns.id >= NAMESPACE_FORMER || strcmp(ns.name, NAMESPACE_FORMER_NAME) == 0)
         config_fail(name, "expected another name than '%s': it is reserved", ns.name);
     ns.country = read_country(config_get(n, "country"), ns.normalize);
-    read_block(config_get(n, "block"), &ns);
+    read_block(n, &ns, is_file);
     return ns;
 }
 
@@ -168,8 +185,9 @@ void config_read_identities(struct config_node n, struct cluster_config *c)
         !(s->namespaces = config_doc_alloc(n.doc, config_count(n), sizeof *s->namespaces)))
         return;
     struct config_names names = config_names_of(n.doc, NAME_NAMESPACE, config_count(n));
+    bool is_file = c->name != NULL; /* a schema from the log has no cluster name */
     for (size_t i = 0; i < config_count(n); i++)
-        s->namespaces[s->n_namespaces++] = read_namespace(config_item(n, i), i, &names);
+        s->namespaces[s->n_namespaces++] = read_namespace(config_item(n, i), i, &names, is_file);
     if (!config_doc_ok(n.doc))
         return;
     for (size_t i = 1; i < s->n_namespaces; i++)

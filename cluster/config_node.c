@@ -25,6 +25,7 @@ struct config_doc {
     yaml_document_t yaml;
     struct error first; /* code ERR_OK: no error so far */
     yaml_mark_t rank;   /* file position of `first` */
+    const char *warning;
 };
 
 static bool mark_before(yaml_mark_t a, yaml_mark_t b)
@@ -223,6 +224,11 @@ struct config_node config_doc_root(struct config_doc *d)
 bool config_doc_ok(const struct config_doc *d)
 {
     return d->first.code == ERR_OK;
+}
+
+const char *config_doc_warning(const struct config_doc *d)
+{
+    return d->warning;
 }
 
 enum error_code config_doc_result(const struct config_doc *d, struct error *err)
@@ -641,4 +647,39 @@ size_t config_choice(struct config_node n, const char *const *words, size_t n_wo
     join(list, sizeof list, words, n_words);
     config_fail(n, "expected one of %s; found %s", list, config_show(n, shown));
     return fallback;
+}
+
+void config_warn(struct config_node n, const char *fmt, ...)
+{
+    const yaml_node_t *y = node_of(n);
+    struct error *warning =
+        y && !n.doc->warning ? config_doc_alloc(n.doc, 1, sizeof *warning) : NULL;
+    if (!warning)
+        return;
+    char text[TEXT_MAX];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    (void)set_mistake(warning, n.doc->path, y->start_mark, text);
+    n.doc->warning = warning->msg;
+}
+
+struct config_node config_drop_item(struct config_node map, const char *key, size_t i)
+{
+    yaml_document_t *yaml = &map.doc->yaml;
+    struct config_node list = config_get(map, key);
+    int copy = yaml_document_add_sequence(yaml, NULL, YAML_ANY_SEQUENCE_STYLE);
+    bool ok = copy != 0;
+    for (size_t k = 0; ok && k < config_count(list); k++)
+        ok = k == i || yaml_document_append_sequence_item(yaml, copy, config_item(list, k).index);
+    if (!ok) {
+        (void)error_set(&map.doc->first, ERR_NOMEM, "%s: out of memory", map.doc->path);
+        return (struct config_node){map.doc, 0};
+    }
+    for (size_t k = 0; k < config_count(map); k++) {
+        if (scalar_is(config_pair_key(map, k), key))
+            yaml_document_get_node(yaml, map.index)->data.mapping.pairs.start[k].value = copy;
+    }
+    return (struct config_node){map.doc, copy};
 }

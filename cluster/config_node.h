@@ -41,11 +41,15 @@ struct config_node config_doc_root(struct config_doc *d);
 bool config_doc_ok(const struct config_doc *d);
 /* The first error in the file, as cluster_config_open reports it. */
 enum error_code config_doc_result(const struct config_doc *d, struct error *err);
+/* The text of config_warn with its position, in the document's arena; NULL: there is none. */
+const char *config_doc_warning(const struct config_doc *d);
 /* `n` zeroed items in the document's arena. Out of memory: NULL, and the result is ERR_NOMEM. */
 void *config_doc_alloc(struct config_doc *d, size_t n, size_t size);
 
 /* Records an error at the node. The text should say what was expected. */
 void config_fail(struct config_node n, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Records a value that is accepted but does not apply as written. Only the first is kept. */
+void config_warn(struct config_node n, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The node's text for a message, shortened to one line; `out` holds CONFIG_SHOW_MAX bytes. */
 const char *config_show(struct config_node n, char *out);
 bool config_exists(struct config_node n);
@@ -64,6 +68,9 @@ size_t config_count(struct config_node n);
 struct config_node config_item(struct config_node list, size_t i);
 struct config_node config_pair_key(struct config_node map, size_t i);
 struct config_node config_pair_value(struct config_node map, size_t i);
+/* Gives `key` a copy of its list without the i-th item, and returns the copy. An alias of the list
+ * elsewhere keeps the item. */
+struct config_node config_drop_item(struct config_node map, const char *key, size_t i);
 
 /* A scalar's raw text, borrowed from the document, and whether it is unquoted. False: not a
  * scalar. */

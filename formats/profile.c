@@ -154,9 +154,10 @@ static void emit_channels(struct emit *e, const struct oneid_profile *p)
     emit_end(e);
 }
 
-static void emit_metrics(struct emit *e, const struct oneid_profile *p, const struct names *fields)
+static void emit_metrics(struct emit *e, const char *key, const struct oneid_profile *p,
+                         const struct names *fields)
 {
-    struct part part = part_begin(e, "metrics", fields);
+    struct part part = part_begin(e, key, fields);
     for (size_t i = 0; i < p->n_metrics; i++) {
         const struct oneid_metric *m = p->metrics[i];
         if (!part_takes(&part, m->event))
@@ -184,11 +185,16 @@ void profile_emit(struct emit *e, const struct oneid_profile *p, const struct na
     emit_values(e, "counters", p->counters, p->n_counters, fields);
     if (is_wanted(fields, "channels"))
         emit_channels(e, p);
-    emit_metrics(e, p, fields);
+    emit_metrics(e, "metrics", p, fields);
     if (!is_wanted(fields, "level"))
         return;
     if (p->level)
         emit_string(e, "level", p->level);
     else
         emit_null(e, "level");
+}
+
+void profile_emit_old_keys(struct emit *e, const struct oneid_profile *p)
+{
+    emit_metrics(e, "events", p, NULL);
 }

@@ -62,15 +62,32 @@ void segments_end_list(struct emit *e, const char *cursor, uint64_t in_flight_me
 
 /* --- saved segments --- */
 
-void segments_emit_change(struct emit *e, const struct oneid_catalogue *c)
+static void emit_pending(struct emit *e, const char *key, const struct oneid_catalogue *c)
+{
+    emit_array(e, key);
+    for (size_t i = 0; i < c->n_pending; i++)
+        emit_unsigned(e, NULL, c->pending[i]);
+    emit_end(e);
+}
+
+static void begin_change(struct emit *e, const struct oneid_catalogue *c)
 {
     emit_object(e, NULL);
     emit_bool(e, "ok", true);
     emit_unsigned(e, "catalogue", c->version);
-    emit_array(e, "pending");
-    for (size_t i = 0; i < c->n_pending; i++)
-        emit_unsigned(e, NULL, c->pending[i]);
+    emit_pending(e, "pending", c);
+}
+
+void segments_emit_change(struct emit *e, const struct oneid_catalogue *c)
+{
+    begin_change(e, c);
     emit_end(e);
+}
+
+void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_catalogue *c)
+{
+    begin_change(e, c);
+    emit_pending(e, "carrying", c);
     emit_end(e);
 }
 

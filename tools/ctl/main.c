@@ -20,7 +20,7 @@ static const char EXPORT_HELP[] =
     "  --format FORMAT    jsonl (default) or csv\n"
     "  --raw              csv: no ' before text that a spreadsheet would run as a formula\n"
     "  --out FILE         write to FILE, not standard output; mode 0600, it holds personal data\n"
-    "  --cursor C         continue where an interrupted export ended\n";
+    "  --cursor C         continue where an interrupted export ended; with --out, append to FILE\n";
 
 static const char SEGMENT_HELP[] =
     "  segment define NAME EXPR   saves the expression under the name, or replaces it\n"
@@ -73,6 +73,7 @@ static const char WATCH_HELP[] =
     "                     or a cursor from an earlier watch\n"
     "  --cursor-file FILE save the cursor there after each printed batch; a watch\n"
     "                     without --from resumes from it\n"
+    "  --token-file FILE  an older name of --cursor-file\n"
     "  --ids NS,NS,...    also print each member's identities of these namespaces\n"
     "  --once             exit when no more transitions are waiting\n"
     "  --stop             stop recording the segment's transitions\n";

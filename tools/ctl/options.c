@@ -54,6 +54,7 @@ static const struct option OPTIONS[] = {
     {"out", OPTION_TEXT, AT(out), TAKES_OUT, 0},
     {"from", OPTION_TEXT, AT(from), TAKES_WATCH, 0},
     {"cursor-file", OPTION_TEXT, AT(cursor_file), TAKES_WATCH, 0},
+    {"token-file", OPTION_TEXT, AT(cursor_file), TAKES_WATCH, 0}, /* release 0.1's name */
     {"once", OPTION_FLAG, AT(once), TAKES_WATCH, 0},
     {"stop", OPTION_FLAG, AT(stop), TAKES_WATCH, 0},
     {"key", OPTION_TEXT, AT(key), TAKES_ROUTER, 0},

@@ -88,6 +88,8 @@ struct cluster_config {
     struct mapping mapping;
     /* The schema's sections, in the form that cluster/schema_version.h describes. */
     struct bytes schema_text;
+    /* "file:line:column: text" on the first value that does not apply as written; NULL: none. */
+    const char *warning;
 };
 
 /* Reads and checks the file. ERR_CONFIG reports the first error in file order, as

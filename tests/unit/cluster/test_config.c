@@ -383,10 +383,44 @@ static void test_config_maps_fit_the_address_space(void **state)
     (void)state;
     struct cluster_config *c = parse_sound(file_with("shards: 6\n"));
     assert_int_equal(c->map_gb, 256);
+    assert_null(c->warning);
     cluster_config_close(c);
-    expect_mistake(bytes_of_str(file_with("limits: {map_gb: 16384}\n")),
-                   "t.yml:13:18: expected at most 10922, because 6 shards share 64 "
-                   "TiB of address space");
+    c = parse_sound(file_with("limits: {map_gb: 16384}\n"));
+    assert_int_equal(c->map_gb, 10922);
+    assert_non_null(strstr(c->warning, ":13:18: map_gb is lowered to 10922, because 6 shards"));
+    cluster_config_close(c);
+}
+
+static void test_config_takes_the_old_name_of_watch_transitions(void **state)
+{
+    (void)state;
+    struct cluster_config *c = parse_sound(file_with("limits: {watch_events: 5000}\n"));
+    assert_int_equal(c->watch_transitions, 5000);
+    cluster_config_close(c);
+    expect_mistake(bytes_of_str(file_with("limits: {watch_events: 5}\n")),
+                   "t.yml:13:24: expected a whole number from 1000 to 100000000, found '5'");
+    expect_mistake(
+        bytes_of_str(file_with("limits: {watch_events: 5000, watch_transitions: 6000}\n")),
+        "t.yml:13:24: expected only watch_transitions: watch_events is its older name");
+}
+
+static void test_config_leaves_blocked_service_numbers_out_of_the_schema(void **state)
+{
+    (void)state;
+    struct cluster_config *with =
+        parse_sound(file_with("identities: [{name: a, limit: 1, normalize: phone, block: &b "
+                              "[\"10086\", \"95588\", \"13900010001\"]},"
+                              " {name: b, limit: 1, block: *b}]\n"));
+    struct cluster_config *without = parse_sound(
+        file_with("identities: [{name: a, limit: 1, normalize: phone, block: [\"13900010001\"]},"
+                  " {name: b, limit: 1, block: [\"10086\", \"95588\", \"13900010001\"]}]\n"));
+    assert_true(bytes_equal(with->schema_text, without->schema_text));
+    assert_int_equal(with->schema.namespaces[0].n_block, 1);
+    assert_int_equal(with->schema.namespaces[1].n_block, 3);
+    assert_non_null(strstr(with->warning, ":8:63: this blocked value has no effect"));
+    assert_null(without->warning);
+    cluster_config_close(with);
+    cluster_config_close(without);
 }
 
 int main(void)
@@ -405,6 +439,8 @@ int main(void)
         cmocka_unit_test(test_config_open_reads_the_file),
         cmocka_unit_test(test_config_data_is_relative_to_the_folder_of_the_file),
         cmocka_unit_test(test_config_maps_fit_the_address_space),
+        cmocka_unit_test(test_config_takes_the_old_name_of_watch_transitions),
+        cmocka_unit_test(test_config_leaves_blocked_service_numbers_out_of_the_schema),
         cmocka_unit_test(test_config_close_takes_nothing),
         cmocka_unit_test(test_config_default_file_is_sound),
         cmocka_unit_test(test_config_default_file_states_the_default_limits),

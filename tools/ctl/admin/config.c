@@ -52,6 +52,8 @@ int run_config(const struct options *o)
     struct cluster_config *c = session_config(o);
     if (!c)
         return EXIT_PROBLEM;
+    if (c->warning)
+        complain("warning: %s", c->warning);
     if (o->json)
         print_json(c);
     else

@@ -46,10 +46,12 @@ static void emit_answer(FILE *out, const struct lookup *l, const struct oneid_pr
     emit_object(&e, NULL);
     emit_unsigned(&e, "line", l->line);
     emit_text(&e, "key", l->key);
-    if (p)
+    if (p) {
         profile_emit(&e, p, NULL);
-    else
+        profile_emit_old_keys(&e, p);
+    } else {
         emit_string(&e, "error", l->code == ONEID_ERR_NOT_FOUND ? "not_found" : "invalid");
+    }
     emit_end(&e);
 }
 

@@ -93,6 +93,7 @@ static void print_profile(const struct options *o, const struct oneid_profile *p
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     profile_emit(&e, p, NULL);
+    profile_emit_old_keys(&e, p);
     emit_end(&e);
 }
 

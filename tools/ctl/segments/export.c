@@ -1,6 +1,7 @@
 /* export: members and chosen fields, page by page, in bounded memory. The next page is requested
- * before the current one is written. A file appears only when it is complete. Standard output
- * always ends on a page boundary, and the cursor of the next page is reported. */
+ * before the current one is written. A new file appears only when it is complete. Standard output,
+ * or a file that --cursor continues, always ends on a page boundary, and the cursor of the next
+ * page is reported. */
 #include "export.h"
 
 #include "commands.h"
@@ -10,6 +11,8 @@
 #include <base/clock.h>
 #include <base/whole_file.h>
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +29,10 @@ struct export
     struct arena names; /* of the plan */
     struct buf text;    /* of a page */
     struct export_ids ids;
-    struct whole_file file; /* with --out */
+    bool replaces;          /* --out without --cursor */
+    struct whole_file file; /* if it replaces */
+    FILE *appended;         /* --out with --cursor; unbuffered */
+    off_t settled_bytes;    /* of whole pages in `appended`; -1: it is no regular file */
     FILE *out;              /* the file's stream, or standard output */
     struct buf last;        /* the cursor after the written rows, with its NUL */
     const char *cursor;     /* in `last`; NULL: nothing was written yet */
@@ -55,11 +61,6 @@ static int make_plan(struct export *x)
         complain("--format: expected jsonl or csv");
         return EXIT_USAGE;
     }
-    if (o->out && o->cursor) {
-        complain(
-            "--cursor continues an export to standard output, so it cannot be used with --out");
-        return EXIT_USAGE;
-    }
     p->csv = o->format && strcmp(o->format, "csv") == 0;
     p->is_raw = o->raw;
     if (!names_split(&x->names, o->fields, p->fields.names, NAMES_MAX, &p->fields.n)) {
@@ -71,26 +72,51 @@ static int make_plan(struct export *x)
 
 /* --- the file --- */
 
+static enum error_code open_to_append(struct export *x, struct error *err)
+{
+    struct stat st;
+    int fd = open(x->o->out, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    if (fd >= 0 && fstat(fd, &st) == 0 &&
+        (!S_ISREG(st.st_mode) || fchmod(fd, S_IRUSR | S_IWUSR) == 0) &&
+        (x->appended = fdopen(fd, "a"))) {
+        (void)setvbuf(x->appended, NULL, _IONBF, 0);
+        x->settled_bytes = S_ISREG(st.st_mode) ? st.st_size : -1;
+        return ERR_OK;
+    }
+    enum error_code rc = error_set_sys(err, ERR_IO, errno, "%s", x->o->out);
+    if (fd >= 0)
+        (void)close(fd);
+    return rc;
+}
+
 static int open_file(struct export *x)
 {
     struct error err;
     x->out = stdout;
     if (!x->o->out)
         return EXIT_OK;
-    if (whole_file_open(&x->file, x->o->out, S_IRUSR | S_IWUSR, &err) != ERR_OK) {
+    enum error_code rc = x->replaces ? whole_file_open(&x->file, x->o->out, S_IRUSR | S_IWUSR, &err)
+                                     : open_to_append(x, &err);
+    if (rc != ERR_OK) {
         complain("%s", err.msg);
         return EXIT_PROBLEM;
     }
-    x->out = x->file.out;
+    x->out = x->replaces ? x->file.out : x->appended;
     return EXIT_OK;
 }
 
 /* A page counts as written once it is flushed. */
 static bool settle(struct export *x)
 {
-    if (fflush(x->out) == 0 && !ferror(x->out))
+    bool can_cut = x->appended && x->settled_bytes >= 0;
+    if (fflush(x->out) == 0 && !ferror(x->out)) {
+        if (can_cut)
+            x->settled_bytes = lseek(fileno(x->out), 0, SEEK_END);
         return true;
+    }
     fail(x, "the output cannot be written");
+    if (can_cut && ftruncate(fileno(x->out), x->settled_bytes) != 0)
+        complain("%s ends within a page", x->o->out);
     return false;
 }
 
@@ -180,7 +206,7 @@ static void run_pages(struct export *x)
 static int keep_file(struct export *x)
 {
     struct error err;
-    if (!x->o->out || whole_file_keep(&x->file, &err) == ERR_OK)
+    if (!x->replaces || whole_file_keep(&x->file, &err) == ERR_OK)
         return EXIT_OK;
     complain("%s", err.msg);
     return EXIT_PROBLEM;
@@ -196,7 +222,7 @@ static int conclude(struct export *x)
         return keep_file(x);
     if (interrupted())
         complain("interrupted after %" PRIu64 " members", x->written);
-    if (x->o->out)
+    if (x->replaces)
         complain("%s was not written", x->o->out);
     else if (x->cursor && !x->is_lost)
         complain("go on with --cursor %s", x->cursor);
@@ -206,7 +232,7 @@ static int conclude(struct export *x)
 /* A file export can restart after a failover; the new leader does not know the listing. */
 static bool begin_again(struct export *x)
 {
-    if (!x->is_lost || !x->o->out || interrupted() || ++x->begun == BEGUN_MAX)
+    if (!x->is_lost || !x->replaces || interrupted() || ++x->begun == BEGUN_MAX)
         return false;
     whole_file_drop(&x->file);
     if (open_file(x) != EXIT_OK)
@@ -262,7 +288,7 @@ static int run(struct export *x)
 
 int run_export(const struct options *o)
 {
-    struct export x = {.o = o};
+    struct export x = {.o = o, .replaces = o->out && !o->cursor};
     int rc = make_plan(&x);
     if (rc == EXIT_OK && o->args[0][0] == '\0') {
         complain_code(ONEID_ERR_SYNTAX, "column 1: an expression is expected");
@@ -272,6 +298,10 @@ int run_export(const struct options *o)
         rc = run(&x);
     session_close(&x.session);
     whole_file_drop(&x.file);
+    if (x.appended && fclose(x.appended) != 0) {
+        complain("%s cannot be written", o->out);
+        rc = EXIT_PROBLEM;
+    }
     export_ids_close(&x.ids);
     arena_close(&x.names);
     buf_free(&x.text);

@@ -20,7 +20,7 @@ static void print_change(const struct options *o, const char *done, const struct
     if (o->json) {
         struct emit e;
         emit_init(&e, stdout);
-        segments_emit_change(&e, c);
+        segments_emit_change_with_old_keys(&e, c);
         return;
     }
     (void)printf("%s (version %" PRIu64 ")", done, c->version);

@@ -146,6 +146,7 @@ static void print_cursor(const char *cursor)
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_string(&e, "cursor", cursor);
+    emit_string(&e, "token", cursor); /* release 0.1's key */
     emit_end(&e);
 }
 
