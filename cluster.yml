@@ -142,7 +142,7 @@ levels:
 #   events: {"Checkout Done": order}
 #   fields: {order.paid: amount}
 
-# All optional; these are the defaults.
+# All optional. Each value is the default, unless its comment names one.
 limits:
   dedup_hours: 72          # a message_id counts once per person within this time after its receipt
   dedup_min: 4096          # ... and forever while the person has no more messages than this

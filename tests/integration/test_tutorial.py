@@ -47,14 +47,13 @@ class TutorialTest(unittest.TestCase):
         top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="oneid-it-")))
         (top / "build/release").mkdir(parents=True)
         (top / "build/release/bin").symlink_to(os.path.abspath(BIN))
-        (top / "tools").symlink_to(ROOT / "tools")
         self.addCleanup(self.stop_cluster, top / "build/tutorial/cluster.yml")
         return top
 
     def stop_cluster(self, file):
         """The last step removes the file, so it exists only after a failure."""
         if file.exists():
-            subprocess.run([ROOT / "tools/cluster", "down", "-c", file, "--bin", BIN], check=False)
+            subprocess.run([f"{BIN}/oneidctl", "down", "-c", file], check=False)
 
     def test_the_commands_print_what_the_page_shows(self):
         page = with_free_ports((ROOT / "docs/tutorial.md").read_text(encoding="utf-8"))

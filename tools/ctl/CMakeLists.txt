@@ -1,12 +1,21 @@
 # oneidctl: one folder for each group of commands; the files on top are shared. main.c only wires.
+
+# `oneidctl init` edits a copy of the shipped cluster file.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cluster.yml)
+file(READ ${PROJECT_SOURCE_DIR}/cluster.yml bytes HEX)
+string(REGEX REPLACE "(..)" "0x\\1,\n" bytes "${bytes}")
+file(CONFIGURE OUTPUT shipped.c
+    CONTENT "#include \"local/shipped.h\"\nconst unsigned char SHIPPED_CLUSTER_FILE[] = {\n${bytes}0};\n")
+
 add_library(oneid_ctl STATIC
-    interrupt.c lines.c options.c session.c show.c usage.c
+    complete.c interrupt.c lines.c options.c session.c show.c usage.c
     admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
     admin/rebalance.c admin/schema.c admin/upgrade.c
     health/check.c health/cluster_status.c health/fix.c health/health.c health/health_map.c
     health/health_replicas.c health/health_webhooks.c health/ping.c health/releases.c health/stats.c health/status.c
     import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c import/table.c
     import/tally.c
+    local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
     people/points.c people/preview.c people/shared_keys.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c

@@ -4,6 +4,10 @@
 
 #include "options.h"
 
+int run_init(const struct options *o);
+int run_up(const struct options *o);
+int run_down(const struct options *o);
+int run_ps(const struct options *o);
 int run_ping(const struct options *o);
 int run_status(const struct options *o);
 int run_stats(const struct options *o);

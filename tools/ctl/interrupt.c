@@ -15,14 +15,18 @@ static void on_signal(int sig)
     (void)signal(sig, SIG_DFL);
 }
 
-void interrupt_watch(struct oneid_client *client)
+void interrupt_catch(void)
 {
     struct sigaction action = {.sa_handler = on_signal};
-    watched = client;
-    if (!client)
-        return;
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
+}
+
+void interrupt_watch(struct oneid_client *client)
+{
+    watched = client;
+    if (client)
+        interrupt_catch();
 }
 
 bool interrupted(void)

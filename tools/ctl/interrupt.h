@@ -6,6 +6,8 @@
 
 #include <stdbool.h>
 
+/* From now on the first SIGINT or SIGTERM only makes `interrupted` true. */
+void interrupt_catch(void);
 /* From now on SIGINT and SIGTERM cancel this client's calls; NULL: no client. */
 void interrupt_watch(struct oneid_client *client);
 bool interrupted(void);

@@ -6,6 +6,24 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
+
+static const char INIT_HELP[] =
+    "The file (-c FILE) has an example schema, small nodes, a router and a gateway, all on\n"
+    "loopback. The keys go into the folder keys beside it. Nothing is overwritten.\n\n"
+    "  --port N           the gateway's port; the router and the nodes take the next ones\n"
+    "                     (default: 7080, 7001, and 7101 onwards)\n"
+    "  --nodes N          the number of nodes (default: 1); from 3 on, each shard has 3 replicas\n";
+
+static const char UP_HELP[] =
+    "Starts the processes whose addresses belong to this machine, unless they run already.\n"
+    "On a single machine it also makes missing keys, and waits until every shard answers.\n"
+    "Logs and pid files are in the data folder: node-1.log, node-1.pid, ...\n"
+    "After a failure or Ctrl-C it stops the processes that it has started.\n\n"
+    "  --deadline MS      the time that the start may take (default: 120000)\n";
+
+static const char DOWN_HELP[] = "Stops gateways, then routers, then nodes. Kills a process that "
+                                "takes more than 30 seconds.\n\n";
 
 static const char PAGE_HELP[] = "  --limit N          at most N members (default: 100)\n"
                                 "  --cursor C         continue where an earlier answer ended\n";
@@ -79,9 +97,9 @@ static const char WATCH_HELP[] =
     "  --stop             stop recording the segment's transitions\n";
 
 static const char WEBHOOK_HELP[] =
-    "  webhook list                   shows which gateway delivers each webhook, and its failure\n"
-    "  webhook restart NAME start|now drops its cursor: it sends all members again, or only\n"
-    "                                 new transitions; undelivered ones are lost\n\n"
+    "  webhook list                    shows which gateway delivers each webhook, and its failure\n"
+    "  webhook restart NAME start|now  drops its cursor: it sends all members again, or only\n"
+    "                                  new transitions; undelivered ones are lost\n\n"
     "  --yes              do not ask for confirmation\n";
 
 static const char KEYGEN_HELP[] =
@@ -120,6 +138,11 @@ static const char LINK_HELP[] =
     "                     an unknown B\n" CHANGE_HELP;
 
 static const struct command COMMANDS[] = {
+    {"init", "", 0, TAKES_INIT, "Write a cluster file and its keys into this folder", INIT_HELP,
+     run_init},
+    {"up", "", 0, TAKES_DEADLINE, "Start the processes of this machine", UP_HELP, run_up},
+    {"down", "", 0, 0, "Stop the processes that up started", DOWN_HELP, run_down},
+    {"ps", "", 0, 0, "Show which processes of up are running", NULL, run_ps},
     {"ping", "", 0, TAKES_ROUTER, "Check that every shard answers within a second, or --deadline",
      NULL, run_ping},
     {"status", "", 0, TAKES_ROUTER, "Show the status of routers, nodes and shards", NULL,
@@ -230,6 +253,10 @@ int main(int argc, char **argv)
     struct options o;
     struct error err;
     (void)signal(SIGPIPE, SIG_IGN);
+    if (argc > 1 && strcmp(argv[1], "--complete") == 0) { /* for the scripts in tools/manual */
+        complete_print(COMMANDS, argc - 2, argv + 2);
+        return EXIT_OK;
+    }
     if (options_parse(argc, argv, COMMANDS, &o, &err) != ERR_OK) {
         (void)fprintf(stderr, "oneidctl: %s\nTry: oneidctl %s%s--help\n", err.msg,
                       o.command ? o.command->name : "", o.command ? " " : "");

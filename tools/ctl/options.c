@@ -1,5 +1,7 @@
 #include "options.h"
 
+#include <cluster/config.h>
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +26,7 @@ struct option {
     const char *name; /* without dashes */
     enum option_type type;
     size_t field;   /* offset in struct options */
-    unsigned takes; /* 0: every command takes it */
+    unsigned takes; /* a command needs one of these bits; 0: every command takes it */
     uint32_t max;   /* of a number */
 };
 
@@ -33,7 +35,7 @@ struct option {
 static const struct option OPTIONS[] = {
     {"config", OPTION_TEXT, AT(config), 0, 0},
     {"router", OPTION_ROUTER, AT(routers), TAKES_ROUTER, 0},
-    {"deadline", OPTION_NUMBER, AT(deadline_ms), TAKES_ROUTER, DEADLINE_MAX_MS},
+    {"deadline", OPTION_NUMBER, AT(deadline_ms), TAKES_ROUTER | TAKES_DEADLINE, DEADLINE_MAX_MS},
     {"json", OPTION_FLAG, AT(json), 0, 0},
     {"help", OPTION_FLAG, AT(help), 0, 0},
     {"version", OPTION_FLAG, AT(version), 0, 0},
@@ -78,14 +80,17 @@ static const struct option OPTIONS[] = {
     {"quick", OPTION_FLAG, AT(quick), TAKES_QUICK, 0},
     {"keys", OPTION_FLAG, AT(keys), TAKES_KEYS, 0},
     {"simulate", OPTION_FLAG, AT(simulate), TAKES_SIMULATE, 0},
+    {"port", OPTION_NUMBER, AT(port), TAKES_INIT, UINT16_MAX},
+    {"nodes", OPTION_NUMBER, AT(nodes), TAKES_INIT, CLUSTER_NODES_MAX},
 };
+enum { N_OPTIONS = sizeof OPTIONS / sizeof *OPTIONS };
 
 struct parser {
     int argc, at;
     char **argv;
     const struct command *commands;
     struct options *out;
-    unsigned used; /* TAKES_* of the options that were given */
+    bool is_given[N_OPTIONS];
     struct error *err;
 };
 
@@ -94,7 +99,7 @@ static const struct option *find_option(const char *arg, const char **value)
 {
     *value = NULL;
     arg = strcmp(arg, "-c") == 0 ? "--config" : strcmp(arg, "-h") == 0 ? "--help" : arg;
-    for (size_t i = 0; i < sizeof OPTIONS / sizeof OPTIONS[0]; i++) {
+    for (size_t i = 0; i < N_OPTIONS; i++) {
         const struct option *o = &OPTIONS[i];
         size_t len = strlen(o->name);
         if (strncmp(arg, "--", 2) != 0 || strncmp(arg + 2, o->name, len) != 0)
@@ -105,6 +110,27 @@ static const struct option *find_option(const char *arg, const char **value)
             return o;
     }
     return NULL;
+}
+
+static bool is_taken(const struct option *o, unsigned takes)
+{
+    return o->takes == 0 || (o->takes & takes) != 0;
+}
+
+const char *options_name(const struct command *c, size_t i)
+{
+    for (const struct option *o = OPTIONS; o < OPTIONS + N_OPTIONS; o++) {
+        if (is_taken(o, c ? c->takes : TAKES_ROUTER) && i-- == 0)
+            return o->name;
+    }
+    return NULL;
+}
+
+bool options_needs_value(const char *arg)
+{
+    const char *value;
+    const struct option *o = find_option(arg, &value);
+    return o && o->type != OPTION_FLAG && !value;
 }
 
 static bool parse_number(struct parser *p, const char *name, const char *text, uint32_t max,
@@ -134,7 +160,7 @@ static bool add_router(struct parser *p, const char *endpoint)
 static bool apply(struct parser *p, const struct option *o, const char *value)
 {
     void *field = (char *)p->out + o->field;
-    p->used |= o->takes;
+    p->is_given[o - OPTIONS] = true;
     p->out->has_deadline |= field == &p->out->deadline_ms;
     if (o->type == OPTION_ROUTER)
         return add_router(p, value);
@@ -218,8 +244,8 @@ static enum error_code check(const struct parser *p)
         return ERR_OK;
     if (!c)
         return error_set(p->err, ERR_USAGE, "a command is missing");
-    for (size_t i = 0; i < sizeof OPTIONS / sizeof OPTIONS[0]; i++) {
-        if (OPTIONS[i].takes & p->used & ~c->takes)
+    for (size_t i = 0; i < N_OPTIONS; i++) {
+        if (p->is_given[i] && !is_taken(&OPTIONS[i], c->takes))
             return error_set(p->err, ERR_USAGE, "%s takes no --%s", c->name, OPTIONS[i].name);
     }
     if (o->n_args < c->n_args)

@@ -40,7 +40,9 @@ enum {
     TAKES_DOT = 1 << 23,
     TAKES_FIELDS = 1 << 24,
     TAKES_IDS = 1 << 25,
-    TAKES_TABLE = 1 << 30, /* --map, --guess, --encoding */
+    TAKES_INIT = 1 << 27,     /* --port, --nodes */
+    TAKES_DEADLINE = 1 << 28, /* without the other options of TAKES_ROUTER */
+    TAKES_TABLE = 1 << 30,    /* --map, --guess, --encoding */
     TAKES_SIMULATE = 1 << 26
 };
 
@@ -88,12 +90,23 @@ struct options {
     bool keys;      /* of refused: by identity */
     uint32_t limit; /* 0: not given */
     uint32_t in_flight;
+    uint32_t port, nodes; /* of init; 0: not given */
 };
 
 /* ERR_USAGE says what is wrong. After --help or --version nothing else is checked. `commands` ends
  * with a NULL name. */
 enum error_code options_parse(int argc, char **argv, const struct command *commands,
                               struct options *out, struct error *err);
+
+/* The i-th option that the command takes, without dashes; NULL: it has no more. `c` NULL: those
+ * that `oneidctl --help` lists. */
+const char *options_name(const struct command *c, size_t i);
+/* True if the argument is an option whose value is the next argument. */
+bool options_needs_value(const char *arg);
+
+/* --- complete.c --- */
+/* Prints the words that may complete the last of `words`, one a line. */
+void complete_print(const struct command *commands, int n_words, char **words);
 
 /* --- usage.c --- */
 void usage_print(const struct command *commands);

@@ -20,7 +20,7 @@ void usage_print(const struct command *commands)
         int len = printf("  %s %s", c->name, c->args);
         (void)printf("%*s  %s\n", len < 22 ? 22 - len : 0, "", c->summary);
     }
-    (void)printf("\n%s%s  --version\n\n"
+    (void)printf("\n%s%s  --version          show the release\n\n"
                  "exit: 0 done, 1 problem, 2 wrong usage\n",
                  COMMON, ASKING);
 }

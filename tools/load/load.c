@@ -1,4 +1,5 @@
 #include <base/clock.h>
+#include <base/release.h>
 #include <load/commands.h>
 #include <net/security.h>
 
@@ -106,6 +107,10 @@ int load_main(int argc, char **argv)
 {
     struct load_options o;
     struct error err = {0};
+    if (argc > 1 && strcmp(argv[1], "--version") == 0) {
+        puts("oneid-load " RELEASE);
+        return 0;
+    }
     if (load_options_parse(argc, argv, &o, &err)) {
         if (err.msg[0])
             return load_fail(&err);

@@ -10,6 +10,7 @@
 
 const char load_usage[] =
     "usage: oneid-load COMMAND [options]\n"
+    "       oneid-load --version\n"
     "\n"
     "  gen      write events as JSON lines, and the expected answers\n"
     "  run      put a mix of requests on a cluster and measure\n"

@@ -81,6 +81,7 @@ sed -i 's/shards: 2/shards: 3/' "$folder/cluster.yml"
 if cluster up >"$folder/out" 2>&1; then failed "up with other shards"; fi
 grep -q "last lines of .*node-[17].log" "$folder/out" || failed "the log is shown"
 grep -q "shards" "$folder/out" || failed "the log says what is wrong"
+[ -z "$(find "$folder/data" -name '*.pid')" ] || failed "a failed start leaves nothing"
 
 # Wrong usage
 rc=0

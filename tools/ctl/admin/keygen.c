@@ -1,4 +1,6 @@
 /* keygen: key pairs, and their lines in the list of allowed keys. */
+#include "keygen.h"
+
 #include "commands.h"
 #include "session.h"
 
@@ -14,8 +16,7 @@
 
 enum { PATH_SIZE = 2048, TERMS_SIZE = 16384, LINE_SIZE = TERMS_SIZE + 256 };
 
-/* mkdir -p, 0700. */
-static bool make_folder(const char *path, struct error *err)
+bool keygen_make_folder(const char *path, struct error *err)
 {
     char part[PATH_SIZE];
     size_t n = strlen(path);
@@ -72,7 +73,7 @@ static bool make_one(const char *folder, const char *name, const char *roles, co
 {
     char path[PATH_SIZE];
     struct key_pair pair;
-    if (key_pair_make(name, &pair, err) != ERR_OK || !make_folder(folder, err))
+    if (key_pair_make(name, &pair, err) != ERR_OK || !keygen_make_folder(folder, err))
         return false;
     (void)snprintf(line, LINE_SIZE, "%s %s %s%s\n", pair.public_key, roles, name, terms);
     (void)snprintf(path, sizeof path, "%s/%s.key", folder, name);
@@ -274,7 +275,7 @@ static bool complete_all(const struct cluster_config *c, struct error *err)
     bool there = access(c->security.allowed, F_OK) == 0;
     if (there && trust_read(c->security.allowed, &t, err) != ERR_OK)
         return false;
-    bool ok = make_folder(c->security.keys, err);
+    bool ok = keygen_make_folder(c->security.keys, err);
     for (size_t i = 0; i < c->n_nodes && ok; i++) {
         (void)snprintf(name, sizeof name, "node-%u", c->nodes[i].id);
         ok = complete(c, t, name, "node", err);
@@ -292,17 +293,25 @@ static bool complete_all(const struct cluster_config *c, struct error *err)
     return ok;
 }
 
-static int make_all(const struct options *o)
+bool keygen_complete(const struct cluster_config *c)
 {
     struct error err;
+    if (c->security.plain || complete_all(c, &err))
+        return true;
+    complain("%s", err.msg);
+    return false;
+}
+
+static int make_all(const struct options *o)
+{
     struct cluster_config *c = session_config(o);
     if (!c)
         return EXIT_PROBLEM;
     int rc = EXIT_OK;
     if (c->security.plain)
         (void)printf("%s says security: none, so that no key is needed\n", c->path);
-    else if (!complete_all(c, &err))
-        rc = problem(&err);
+    else if (!keygen_complete(c))
+        rc = EXIT_PROBLEM;
     cluster_config_close(c);
     return rc;
 }

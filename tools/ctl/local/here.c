@@ -1,0 +1,115 @@
+#include "here.h"
+
+#include "session.h"
+
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static bool is_own(const struct sockaddr *address, const struct ifaddrs *own)
+{
+    const struct in_addr *v4 = &((const struct sockaddr_in *)address)->sin_addr;
+    const struct in6_addr *v6 = &((const struct sockaddr_in6 *)address)->sin6_addr;
+    bool is_v4 = address->sa_family == AF_INET;
+    if (is_v4 ? v4->s_addr == INADDR_ANY || ntohl(v4->s_addr) >> 24 == 127
+              : IN6_IS_ADDR_UNSPECIFIED(v6))
+        return true;
+    for (; own; own = own->ifa_next) {
+        const struct sockaddr *a = own->ifa_addr;
+        if (a && a->sa_family == address->sa_family &&
+            (is_v4 ? ((const struct sockaddr_in *)a)->sin_addr.s_addr == v4->s_addr
+                   : IN6_ARE_ADDR_EQUAL(&((const struct sockaddr_in6 *)a)->sin6_addr, v6)))
+            return true;
+    }
+    return false;
+}
+
+/* A name that does not resolve belongs to a machine that is not up yet. */
+static bool listens_here(const struct process *p, const struct ifaddrs *own)
+{
+    char host[256];
+    const char *from = strstr(p->listen, "://") + 3, *to = strrchr(from, ':');
+    int brackets = from[0] == '[';
+    (void)snprintf(host, sizeof host, "%.*s", (int)(to - from) - 2 * brackets, from + brackets);
+    struct addrinfo hints = {.ai_family = brackets ? AF_INET6 : AF_INET}, *found;
+    if (getaddrinfo(host, NULL, &hints, &found) != 0)
+        return false;
+    bool is_here = is_own(found->ai_addr, own);
+    freeaddrinfo(found);
+    return is_here;
+}
+
+static bool has_key(const struct cluster_config *c, const struct process *p)
+{
+    char path[PATH_MAX];
+    if (c->security.plain)
+        return true;
+    (void)snprintf(path, sizeof path, "%s/%s.key", c->security.keys, p->name);
+    return access(path, F_OK) == 0;
+}
+
+static bool fits_every_machine(const char *listen)
+{
+    return strstr(listen, "://0.0.0.0:") || strstr(listen, "://127.") ||
+           strstr(listen, "://[::]:") || strstr(listen, "://[::1]:");
+}
+
+/* If the address fits every machine, the gateway's key decides. If the keys of
+ * several gateways with one address are here, the id of a node or router of this machine does. */
+static bool is_our_gateway(const struct cluster_config *c, const struct processes *here,
+                           const struct process *g)
+{
+    bool has_rival = false, has_namesake = false;
+    for (const struct process *p = here->list; p < here->list + here->n; p++) {
+        if (p->kind != PROCESS_GATEWAY)
+            has_namesake |= p->id == g->id;
+        else if (p != g && strcmp(p->listen, g->listen) == 0)
+            has_rival |= has_key(c, p);
+    }
+    return has_key(c, g) && (!has_rival || has_namesake);
+}
+
+static void keep_our_gateways(const struct cluster_config *c, struct processes *here)
+{
+    bool keeps[CLUSTER_NODES_MAX + CLUSTER_ROUTERS_MAX + CLUSTER_GATEWAYS_MAX];
+    size_t n = here->n;
+    for (size_t i = 0; i < n; i++) {
+        const struct process *p = &here->list[i];
+        keeps[i] = p->kind != PROCESS_GATEWAY || !fits_every_machine(p->listen) ||
+                   is_our_gateway(c, here, p);
+    }
+    here->n = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (keeps[i])
+            here->list[here->n++] = here->list[i];
+    }
+}
+
+bool here_find(const struct cluster_config *c, struct processes *out, bool *is_spread)
+{
+    struct ifaddrs *own;
+    processes_of_file(out, c);
+    if (getifaddrs(&own) != 0) {
+        complain("the system does not tell the addresses of this machine");
+        return false;
+    }
+    size_t n = out->n;
+    out->n = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (listens_here(&out->list[i], own))
+            out->list[out->n++] = out->list[i];
+    }
+    freeifaddrs(own);
+    *is_spread = out->n < n;
+    if (*is_spread)
+        keep_our_gateways(c, out);
+    if (out->n == 0)
+        complain("%s has no process for this machine: check its `listen` addresses", c->path);
+    bool ok = out->n > 0;
+    for (size_t i = 0; ok && i < out->n; i++)
+        ok = process_read_pid(&out->list[i]);
+    return ok;
+}

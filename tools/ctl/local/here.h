@@ -1,0 +1,11 @@
+/* Which processes of a cluster file belong to this machine? */
+#ifndef CTL_LOCAL_HERE_H
+#define CTL_LOCAL_HERE_H
+
+#include "processes.h"
+
+/* Lists them, with the pids of their pid files. `is_spread`: the file also names other machines.
+ * False: there is none, or another problem; it was reported. Close `out` in any case. */
+bool here_find(const struct cluster_config *c, struct processes *out, bool *is_spread);
+
+#endif

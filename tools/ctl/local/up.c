@@ -1,0 +1,324 @@
+/* up, down, ps: the processes of this machine. */
+#include "admin/keygen.h"
+#include "commands.h"
+#include "here.h"
+#include "interrupt.h"
+#include "session.h"
+
+#include <base/clock.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { SERVING_MS = 120000, PING_MS = 1000, LOG_LINES = 15, LINE_SIZE = 1100 };
+
+struct start {
+    const struct options *o;
+    const struct cluster_config *config;
+    struct processes here;
+    bool is_spread;    /* other machines have processes too */
+    msec_t end_ms;     /* monotonic */
+    char awaited[300]; /* what is still missing, for the message at the deadline */
+};
+
+/* One up or down at a time. The lock lasts until the descriptor is closed; -1: reported. */
+static int lock_folder(const char *folder)
+{
+    struct error err;
+    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
+        return fd;
+    if (fd >= 0 && errno == EWOULDBLOCK) {
+        complain("waiting for another up or down in %s", folder);
+        if (flock(fd, LOCK_EX) == 0)
+            return fd;
+    }
+    (void)error_set_sys(&err, ERR_IO, errno, "%s", folder);
+    complain("%s", err.msg);
+    if (fd >= 0)
+        (void)close(fd);
+    return -1;
+}
+
+/* --- logs --- */
+
+/* Positioned at the first line of this start. NULL: it cannot be read. */
+static FILE *open_log(const struct process *p)
+{
+    char path[PATH_MAX];
+    process_path(p, "log", path);
+    FILE *log = fopen(path, "re");
+    if (log)
+        (void)fseeko(log, p->log_from, SEEK_SET);
+    return log;
+}
+
+static bool has_logged(const struct process *p, const char *text)
+{
+    char line[LINE_SIZE];
+    bool found = false;
+    FILE *log = open_log(p);
+    if (!log)
+        return false;
+    while (!found && fgets(line, sizeof line, log))
+        found = strstr(line, text) != NULL;
+    (void)fclose(log);
+    return found;
+}
+
+static void show_log(const struct process *p, const char *what)
+{
+    char path[PATH_MAX], lines[LOG_LINES + 1][LINE_SIZE];
+    size_t n = 0;
+    process_path(p, "log", path);
+    complain("%s %s; the last lines of %s:", p->name, what, path);
+    FILE *log = open_log(p);
+    if (!log)
+        return;
+    while (fgets(lines[n % (LOG_LINES + 1)], LINE_SIZE, log))
+        n++;
+    (void)fclose(log);
+    for (size_t i = n > LOG_LINES ? n - LOG_LINES : 0; i < n; i++)
+        (void)fputs(lines[i % (LOG_LINES + 1)], stderr);
+}
+
+/* --- up --- */
+
+/* False: it is no use to wait any longer, and the reason was reported. */
+static bool may_wait(struct start *s)
+{
+    if (interrupted()) {
+        complain("interrupted");
+        return false;
+    }
+    for (struct process *p = s->here.list; p < s->here.list + s->here.n; p++) {
+        if (p->is_child && process_look(p) == PROCESS_GONE) {
+            show_log(p, "has exited");
+            return false;
+        }
+    }
+    if (clock_mono_ms() >= s->end_ms) {
+        complain("%s; --deadline MS allows more time", s->awaited);
+        return false;
+    }
+    processes_rest();
+    return true;
+}
+
+static bool start_missing(struct start *s)
+{
+    for (struct process *p = s->here.list; p < s->here.list + s->here.n; p++) {
+        (void)snprintf(s->awaited, sizeof s->awaited, "an earlier %s is still exiting", p->name);
+        while (process_look(p) == PROCESS_ENDING) {
+            if (!may_wait(s))
+                return false;
+        }
+        if (process_look(p) == PROCESS_RUNS)
+            continue;
+        if (!process_start(p, s->config->path))
+            return false;
+        (void)printf("started %s, pid %ld\n", p->name, (long)p->pid);
+        (void)fflush(stdout);
+    }
+    return true;
+}
+
+/* The log decides, because another program could answer on the port. A new node serves only after
+ * it has met all other nodes. */
+static bool wait_for_process(struct start *s, const struct process *p)
+{
+    (void)snprintf(s->awaited, sizeof s->awaited, "%s does not serve in time: see %s/%s.log",
+                   p->name, p->data, p->name);
+    while (!has_logged(p, " serving pid=")) {
+        if (has_logged(p, " cluster_file_differs ")) {
+            show_log(p, "cannot join the other nodes");
+            return false;
+        }
+        if (s->is_spread && has_logged(p, " waiting_for_node "))
+            return true;
+        if (!may_wait(s))
+            return false;
+    }
+    return true;
+}
+
+static bool wait_for_router(struct start *s, const struct process *p)
+{
+    struct options o = *s->o;
+    struct session session;
+    o.routers[0] = p->listen;
+    o.n_routers = 1;
+    o.deadline_ms = PING_MS;
+    bool ok = session_open(&session, &o) == EXIT_OK, is_done = false;
+    while (ok && !is_done) {
+        struct oneid_result *r = oneid_wait(oneid_ping(session.client, PING_MS));
+        bool is_denied = oneid_result_code(r) == ONEID_ERR_DENIED; /* no reason to stop a cluster */
+        if (is_denied)
+            complain("note: the shards were not asked: %s", oneid_result_text(r));
+        is_done = is_denied || oneid_result_code(r) == ONEID_OK;
+        (void)snprintf(s->awaited, sizeof s->awaited, "the shards do not answer through %s: %s",
+                       p->name, oneid_result_text(r));
+        oneid_result_free(r);
+        ok = is_done || may_wait(s);
+    }
+    session_close(&session);
+    return ok;
+}
+
+/* An operator may keep the admin key elsewhere. */
+static bool has_client_key(const struct cluster_config *c)
+{
+    char path[PATH_MAX];
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets the environment */
+    if (c->security.plain || getenv("ONEID_KEY"))
+        return true;
+    (void)snprintf(path, sizeof path, "%s/admin.key", c->security.keys);
+    return access(path, F_OK) == 0;
+}
+
+static bool wait_until_serving(struct start *s)
+{
+    bool ok = true, asks = !s->is_spread && has_client_key(s->config);
+    for (const struct process *p = s->here.list; ok && p < s->here.list + s->here.n; p++)
+        ok = !p->is_child || wait_for_process(s, p);
+    for (const struct process *p = s->here.list; ok && p < s->here.list + s->here.n; p++)
+        ok = !asks || p->kind != PROCESS_ROUTER || wait_for_router(s, p);
+    s->end_ms = INT64_MAX;
+    return ok && may_wait(s); /* one may have exited after its line in the log */
+}
+
+/* Processes that ran before this command go on. */
+static void undo(struct processes *here)
+{
+    size_t n = here->n;
+    here->n = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (here->list[i].is_child)
+            here->list[here->n++] = here->list[i];
+    }
+    if (here->n > 0 && processes_stop(here))
+        complain("the processes that were just started are stopped again");
+}
+
+/* Keys that one of several machines made for itself would be unknown to the others. */
+static int start_all(struct start *s)
+{
+    if (!here_find(s->config, &s->here, &s->is_spread) ||
+        (!s->is_spread && !keygen_complete(s->config)))
+        return EXIT_PROBLEM;
+    s->end_ms = clock_mono_ms() + (s->o->has_deadline ? s->o->deadline_ms : SERVING_MS);
+    interrupt_catch();
+    if (!start_missing(s) || !wait_until_serving(s)) {
+        undo(&s->here);
+        return EXIT_PROBLEM;
+    }
+    (void)printf("logs and pid files: %s\n%s\n", s->config->data,
+                 s->is_spread ? "running; the cluster serves once its other machines are up too: "
+                                "see oneidctl status"
+                              : "serving");
+    return EXIT_OK;
+}
+
+int run_up(const struct options *o)
+{
+    struct error err;
+    struct cluster_config *c = session_config(o);
+    if (!c)
+        return EXIT_PROBLEM;
+    if (c->warning)
+        complain("warning: %s", c->warning);
+    (void)umask(S_IRWXG | S_IRWXO); /* only the owner may read logs, keys and data */
+    struct start s = {.o = o, .config = c};
+    int lock = -1, rc = EXIT_PROBLEM;
+    if (!keygen_make_folder(c->data, &err))
+        complain("%s", err.msg);
+    else if ((lock = lock_folder(c->data)) >= 0)
+        rc = start_all(&s);
+    if (lock >= 0)
+        (void)close(lock);
+    processes_close(&s.here);
+    cluster_config_close(c);
+    return rc;
+}
+
+/* --- down --- */
+
+static bool stop_all(const struct cluster_config *c)
+{
+    struct processes all;
+    bool ok = true, any = false;
+    processes_of_folder(&all, c);
+    for (struct process *p = all.list; ok && p < all.list + all.n; p++) {
+        ok = process_read_pid(p);
+        any |= process_look(p) != PROCESS_GONE;
+    }
+    if (ok && !any)
+        complain("note: no process that up started was running");
+    ok = ok && processes_stop(&all);
+    processes_close(&all);
+    return ok;
+}
+
+int run_down(const struct options *o)
+{
+    struct cluster_config *c = session_config(o);
+    if (!c)
+        return EXIT_PROBLEM;
+    bool is_new = access(c->data, F_OK) != 0 && errno == ENOENT;
+    int lock = is_new ? -1 : lock_folder(c->data);
+    bool ok = (is_new || lock >= 0) && stop_all(c);
+    if (ok)
+        (void)printf("down\n");
+    if (lock >= 0)
+        (void)close(lock);
+    cluster_config_close(c);
+    return ok ? EXIT_OK : EXIT_PROBLEM;
+}
+
+/* --- ps --- */
+
+static void show_running(const struct process *p)
+{
+    char path[PATH_MAX], text[128] = "", *resident;
+    struct stat st;
+    process_path(p, "pid", path);
+    long long up_s = stat(path, &st) == 0 ? time(NULL) - st.st_mtime : 0;
+    (void)snprintf(path, sizeof path, "/proc/%ld/statm", (long)p->pid);
+    FILE *pages = fopen(path, "re");
+    if (pages && !fgets(text, sizeof text, pages))
+        text[0] = '\0';
+    if (pages)
+        (void)fclose(pages);
+    (void)strtoll(text, &resident, 10);
+    (void)printf("%-10s pid %-8ld up %lld:%02lld:%02lld, %lld MiB\n", p->name, (long)p->pid,
+                 up_s / 3600, up_s / 60 % 60, up_s % 60,
+                 strtoll(resident, NULL, 10) * sysconf(_SC_PAGESIZE) >> 20);
+}
+
+int run_ps(const struct options *o)
+{
+    struct processes here;
+    bool is_spread;
+    struct cluster_config *c = session_config(o);
+    if (!c)
+        return EXIT_PROBLEM;
+    bool is_known = here_find(c, &here, &is_spread), all_run = is_known;
+    for (struct process *p = here.list; is_known && p < here.list + here.n; p++) {
+        bool runs = process_look(p) == PROCESS_RUNS;
+        if (runs)
+            show_running(p);
+        else
+            (void)printf("%-10s does not run\n", p->name);
+        all_run &= runs;
+    }
+    processes_close(&here);
+    cluster_config_close(c);
+    return all_run ? EXIT_OK : EXIT_PROBLEM;
+}
