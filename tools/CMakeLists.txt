@@ -1,4 +1,4 @@
-foreach(part ctl gen load)
+foreach(part ctl gen load manual)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
         add_subdirectory(${part})
     endif()
