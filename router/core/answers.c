@@ -1,5 +1,7 @@
 #include "answers.h"
 
+#include "old_library.h"
+
 #include <stdlib.h>
 
 enum {
@@ -14,6 +16,7 @@ struct client_message *answers_expect(const struct router_client *from, const st
         *c = (struct client_message){.from = *from,
                                      .request_id = e->request_id,
                                      .client_ms = e->epoch <= INT64_MAX ? (msec_t)e->epoch : 0,
+                                     .is_of_old_library = old_library_has_sent(e),
                                      .open = e->items};
     return c;
 }
@@ -73,7 +76,10 @@ size_t answers_add(struct answers *a, struct client_message *c, enum request_typ
         (void)envelope_begin(&c->out);
     }
     size_t before = c->out.len;
-    response_encode(resp, &c->out);
+    if (c->is_of_old_library)
+        old_library_encode(resp, &c->out);
+    else
+        response_encode(resp, &c->out);
     size_t size = c->out.len - before;
     c->n_out++;
     c->open--;

@@ -14,6 +14,7 @@ struct client_message {
     uint32_t open;    /* requests without an answer */
     struct buf out;   /* answers of this turn, behind room for the envelope */
     uint32_t n_out;
+    bool is_of_old_library;
     bool is_gone;  /* its connection has closed */
     bool is_dirty; /* it got answers in this turn */
     struct client_message *next_dirty;
