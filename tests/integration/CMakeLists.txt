@@ -29,6 +29,10 @@ add_executable(oneid-test-failing-sync failing_sync.c ${PROJECT_SOURCE_DIR}/rout
 target_link_libraries(oneid-test-failing-sync PRIVATE oneid_warnings oneid_router_shell Threads::Threads)
 target_link_options(oneid-test-failing-sync PRIVATE LINKER:--wrap=fsync)
 
+# Only for the linter: test_old_library.py builds these against an installed tree.
+add_library(oneid-test-old-programs OBJECT EXCLUDE_FROM_ALL old_library/calls.c old_library/example.c)
+target_link_libraries(oneid-test-old-programs PRIVATE oneid_warnings oneid-0.1)
+
 add_custom_target(examples)
 foreach(program ingest lookup watch)
     add_executable(oneid-example-${program} ${PROJECT_SOURCE_DIR}/client/example/${program}.c)
