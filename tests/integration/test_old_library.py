@@ -122,6 +122,12 @@ class InstalledTest(Case):
                          {"clock": today, "neither": today, "as 0.1": {"reasons": [0], "refused_by": [1] + [0] * 7}})
         self.assertIn("value_limit", cluster.ctl("refused").stdout)
 
+    def test_a_program_with_keys_is_served(self):
+        cluster = self.start(nodes=1, secure=True)
+        keys = (f"{cluster.folder}/keys/admin.key", f"{cluster.folder}/keys/allowed")
+        self.assertEqual(run(self.build("calls"), cluster.router_ends[0], "later", *keys,
+                             LD_LIBRARY_PATH=self.libraries), LATER)
+
     def configure(self, version, *options):
         """Returns the build folder of 0.1's example, and the version that CMake has found."""
         source = pathlib.Path(tempfile.mkdtemp(dir=self.folder))

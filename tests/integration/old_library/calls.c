@@ -2,7 +2,7 @@
  * depend on time. One-IDs are printed as numbers in the order of their first appearance.
  *
  *     calls ROUTER all FREE_ENDPOINT    needs an empty cluster of two nodes and two shards
- *     calls ROUTER later                meets what only later releases can answer
+ *     calls ROUTER later [KEY TRUST]    meets what only later releases can answer
  */
 #include <oneid/oneid.h>
 
@@ -520,6 +520,12 @@ int main(int argc, char **argv)
     SAY(oneid_open(&options, &c, text, sizeof text));
     puts(text);
     options.n_routers = 1;
+    const char *server_keys[] = {"router-1"};
+    if (argc == 5) {
+        options.key_file = argv[3];
+        options.trust_file = argv[4];
+        options.server_keys = server_keys;
+    }
     if (oneid_open(&options, &c, text, sizeof text) != ONEID_OK)
         return EXIT_FAILURE;
     if (!is_all) {
