@@ -1,0 +1,103 @@
+"""Reads the files of stopped nodes without any code of oneid, and names the kinds of rows in them."""
+import ctypes
+import hashlib
+import re
+import struct
+
+MDB_RDONLY, MDB_NOLOCK, MDB_NEXT, MDB_NOTFOUND = 0x20000, 0x400000, 8, -30798
+CHECKSUM_BYTES, INDEX_HEADER_BYTES = 4, 48
+
+
+class Value(ctypes.Structure):
+    _fields_ = [("size", ctypes.c_size_t), ("data", ctypes.c_void_p)]
+
+    def __bytes__(self):
+        return ctypes.string_at(self.data, self.size)
+
+
+def read(shard):
+    """{key: value} of the last checkpoint in the folder `shard`."""
+    lmdb, at = ctypes.CDLL("liblmdb.so.0"), ctypes.byref
+    env, txn, cursor, state = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_uint()
+    code = (lmdb.mdb_env_create(at(env)) or lmdb.mdb_env_set_maxdbs(env, 4)
+            or lmdb.mdb_env_open(env, bytes(shard), MDB_RDONLY | MDB_NOLOCK, 0o600)
+            or lmdb.mdb_txn_begin(env, None, MDB_RDONLY, at(txn)) or lmdb.mdb_dbi_open(txn, b"state", 0, at(state))
+            or lmdb.mdb_cursor_open(txn, state, at(cursor)))
+    assert code == 0, f"{shard}: LMDB error {code}"
+    key, value, rows = Value(), Value(), {}
+    while (code := lmdb.mdb_cursor_get(cursor, at(key), at(value), MDB_NEXT)) == 0:
+        rows[bytes(key)] = bytes(value)[CHECKSUM_BYTES:]
+    assert code == MDB_NOTFOUND, f"{shard}: LMDB error {code}"
+    lmdb.mdb_cursor_close(cursor)
+    lmdb.mdb_txn_abort(txn)
+    lmdb.mdb_env_close(env)
+    return rows
+
+
+def of_node(node):
+    """{"shard-0": rows, ...}"""
+    return {shard.name: read(shard) for shard in sorted(node.glob("shard-*"))}
+
+
+def digests(node):
+    return {name: hashlib.sha256(repr(sorted(rows.items())).encode()).hexdigest()[:16]
+            for name, rows in of_node(node).items()}
+
+
+def after_varint(value, at):
+    while value[at] & 0x80:
+        at += 1
+    return at + 1
+
+
+def kinds_in_record(value):
+    yield f"state {value[1]}"
+    at = 3
+    for _ in range(2 if value[0] == 1 else 3):  # epoch, gate (not in version 1), time
+        at = after_varint(value, at)
+    while at < len(value):
+        kind, size = struct.unpack_from("<BI", value, at)
+        yield f"section {kind}"
+        at += 5 + size
+
+
+def kinds_in_table(value):
+    at = 0
+    while at < len(value):
+        size = value[at + 8]
+        assert size < 0x80, "the story has no longer entries"
+        yield "table of message ids" if size == 4 else f"table entry {value[at + 9]:c}"
+        at += 9 + size
+
+
+def kinds(rows):
+    """Takes (key, value) pairs."""
+    found = set()
+    for key, value in rows:
+        kind = (key[:1] + key[9:10] if key[0] in b"PFD" else key[:1]).decode()
+        found.add(f"row {kind}")
+        if kind == "P":
+            found.update(kinds_in_record(value))
+        elif kind == "Dr":
+            found.update(kinds_in_table(value))
+    return found
+
+
+def kinds_in_index(path):
+    data, at = path.read_bytes(), INDEX_HEADER_BYTES
+    while at < len(data):
+        kind, _, size, _ = struct.unpack_from("<IIQQ", data, at)
+        yield f"index part {kind}"
+        at += 24 + size
+
+
+def documented_kinds(tree):
+    """All kinds that the manual of a release lists. So a new kind of row cannot be left out of its folders."""
+    formats, index = (next(tree.glob(f"docs/**/{name}.md")).read_text() for name in ("file-formats", "segment-index"))
+    keys, record = (formats.split(f"\n## {title}\n")[1].split("\n## ")[0] for title in ("Keys", "Profile record"))
+    found = {"row " + "".join(re.findall(r"`(\w)`", cell)) for cell in re.findall(r"^\| (`.*?) \|", keys, re.M)}
+    found |= {f"state {n}" for n in re.findall(r"\d+", re.search(r"u8 state \((.*?)\)", record)[1])}
+    found |= {f"section {n}" for n in re.findall(r"^\| (\d+) \|", record, re.M)}
+    found |= {f"table entry {letter}" for letter in re.findall(r"u8 `(\w)`", record)}
+    found |= {"table of message ids"} if "row Dr" in found else set()
+    return found | {f"index part {n}" for n in re.findall(r"^\| (\d+) [A-Z]+\b", index, re.M)}
