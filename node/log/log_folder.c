@@ -175,9 +175,8 @@ static enum error_code open_manifest(struct log_folder *f, struct error *err)
 {
     if (has_file(f, "data.mdb"))
         return error_set(err, ERR_MISMATCH,
-                         "%s/data.mdb: is a log of an older format: use the program that wrote it, "
-                         "or load the data again",
-                         f->path);
+                         "log/data.mdb: is a log of an older format (release 0.1): stop all nodes "
+                         "and run 'oneid-convert -c cluster.yml'");
     f->manifest_fd = openat(f->fd, MANIFEST, O_RDWR | O_CLOEXEC);
     if (f->manifest_fd >= 0)
         return read_manifest(f, err);

@@ -160,7 +160,7 @@ static enum error_code stamp_check(const struct disk *d, struct bytes record, st
     if (s->version < o->oldest)
         return error_set(err, ERR_MISMATCH,
                          "%s: format %u is older than this program's oldest (%u): use the "
-                         "program that wrote it, or load the data again",
+                         "program that wrote it, or oneid-convert for release 0.1",
                          d->file, s->version, o->oldest);
     s->cluster_id = reader_u64(&r);
     s->owner = reader_u16(&r);
