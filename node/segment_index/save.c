@@ -426,6 +426,8 @@ static enum error_code save_locked(struct saver *s, uint64_t cluster_id, uint16_
 {
     if (s->core->applied < store_index)
         return error_set(s->err, ERR_INVALID, "the index is behind the checkpoint");
+    if (watches_are_ahead(s->core))
+        return error_set(s->err, ERR_BUSY, "the replay has not reached the end of the journals");
     save_header(s, cluster_id, shard, store_index);
     save_parts(s);
     return s->code;

@@ -101,6 +101,14 @@ struct watch *watches_find(const struct core *c, struct bytes name)
     return NULL;
 }
 
+bool watches_are_ahead(const struct core *c)
+{
+    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++)
+        if (c->watches.slots[i] && c->watches.slots[i]->known_until > c->applied)
+            return true;
+    return false;
+}
+
 static bool is_listed(const struct watch *w, const struct index_watch *list, size_t n)
 {
     for (size_t i = 0; i < n; i++)

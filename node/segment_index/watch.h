@@ -62,6 +62,8 @@ void watches_note_removal(struct core *c, one_id member, uint32_t ordinal);
 void watches_note_member(struct core *c, one_id member, uint32_t slot);
 /* Evaluates, compares, and puts the differences into the journals. */
 void watches_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
+/* True: a journal is known beyond the applied entry, which the index file cannot say. */
+bool watches_are_ahead(const struct core *c);
 /* NULL: there is none. */
 struct watch *watches_find(const struct core *c, struct bytes name);
 /* Creates a watch without members or transitions in an empty slot, and parses its text. */

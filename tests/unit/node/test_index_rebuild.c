@@ -178,6 +178,7 @@ static void test_unusable_journals_end_the_cursors(void **state)
     assert_int_equal(index_load_journals(r->ix, path, 1, 3, 12, &r->err), ERR_MISMATCH);
     assert_int_equal(rebuild(r, &older, path), ERR_OK);
     assert_int_equal(read_all(r, &none), ERR_BUSY);
+    assert_int_equal(index_save(r->ix, path, 1, 2, 0, &r->err), ERR_BUSY);
     play(r, &older, 13);
     assert_int_equal(rebuild(r, &older, path), ERR_OK); /* they lack entry 13 */
     assert_int_equal(read_all(r, &none), ERR_TOO_OLD);
