@@ -4,14 +4,16 @@
 #include <base/core_dump.h>
 #include <base/descriptors.h>
 #include <base/pages.h>
+#include <base/release.h>
 #include <shell/run.h>
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 static const char USAGE[] =
     "usage: oneid-gateway -c FILE -g ID [-l LOGFILE]\n"
-    "       oneid-gateway -R\n"
+    "       oneid-gateway -R | --version\n"
     "  -c FILE     the cluster file (cluster.yml)\n"
     "  -g ID       which of its gateways this is\n"
     "  -l LOGFILE  append log lines to it (default: standard error); SIGHUP opens it again\n"
@@ -78,6 +80,8 @@ static int run(const struct options *o, const struct cluster_config *config)
 int main(int argc, char **argv)
 {
     core_dump_disable();
+    if (argc == 2 && strcmp(argv[1], "--version") == 0)
+        return puts("oneid-gateway " RELEASE) < 0;
     struct options o = {0};
     if (!parse_options(argc, argv, &o)) {
         (void)fputs(USAGE, stderr);

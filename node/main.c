@@ -5,7 +5,9 @@
 #include <base/clock.h>
 #include <base/core_dump.h>
 #include <base/descriptors.h>
+#include <base/notify.h>
 #include <base/pages.h>
+#include <base/release.h>
 #include <base/restart.h>
 
 #include <signal.h>
@@ -16,12 +18,15 @@
 
 static const char USAGE[] =
     "usage: oneid-node -c FILE -n ID [-l LOGFILE]\n"
+    "       oneid-node --version\n"
     "  -c FILE     the cluster file (cluster.yml)\n"
     "  -n ID       which of its nodes this is\n"
     "  -l LOGFILE  append log lines to it (default: standard error); SIGHUP opens it again\n"
     "environment: ONEID_KERNELS=auto|avx512|avx2|plain, how segments are counted\n"
     "SIGTERM and SIGINT drain, checkpoint and end.\n"
     "exit: 0 ended as told, 1 problem, 2 usage\n";
+
+enum { REPORT_EVERY_NS = 200 * 1000 * 1000 };
 
 struct options {
     const char *config, *log;
@@ -47,11 +52,13 @@ static bool parse_options(int argc, char **argv, struct options *o)
 }
 
 /* Waits for a stop signal. All threads block these signals, so only this call receives them. */
-static void wait_for_end(const sigset_t *set, struct log *log)
+static void wait_for_end(const sigset_t *set, struct host *host, struct log *log)
 {
+    const struct timespec pause = {.tv_nsec = REPORT_EVERY_NS};
     for (;;) {
-        int sig = 0;
-        if (sigwait(set, &sig) != 0)
+        host_report(host);
+        int sig = notify_is_wanted() ? sigtimedwait(set, NULL, &pause) : sigwaitinfo(set, NULL);
+        if (sig < 0)
             continue;
         if (sig != SIGHUP) {
             log_event(log, LOG_LEVEL_INFO, "stopping", "signal=%d", sig);
@@ -106,7 +113,8 @@ static int run(const struct options *o, const struct cluster_config *config, con
     if (rc != ERR_OK)
         return start_failed(o, log, &err);
     log_event(log, LOG_LEVEL_INFO, "serving", "pid=%ld", (long)getpid());
-    wait_for_end(set, log);
+    wait_for_end(set, host, log);
+    notify_send(log, false, "stopping");
     host_close(host);
     log_event(log, LOG_LEVEL_INFO, "stopped", "pid=%ld", (long)getpid());
     log_close(log);
@@ -116,6 +124,8 @@ static int run(const struct options *o, const struct cluster_config *config, con
 int main(int argc, char **argv)
 {
     core_dump_disable();
+    if (argc == 2 && strcmp(argv[1], "--version") == 0)
+        return puts("oneid-node " RELEASE) < 0;
     struct options o = {0};
     o.restarts = restart_prepare(argv);
     if (!parse_options(argc, argv, &o)) {

@@ -4,16 +4,20 @@
 #include <base/clock.h>
 #include <base/core_dump.h>
 #include <base/descriptors.h>
+#include <base/notify.h>
 #include <base/pages.h>
+#include <base/release.h>
 
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 static const char USAGE[] =
     "usage: oneid-router -c FILE -r ID [-l LOGFILE]\n"
+    "       oneid-router --version\n"
     "  -c FILE     the cluster file (cluster.yml)\n"
     "  -r ID       which of its routers this is\n"
     "  -l LOGFILE  append log lines to it (default: standard error); SIGHUP opens it again\n"
@@ -92,6 +96,7 @@ static int run(const struct options *o, const struct cluster_config *config, str
         return 1;
     }
     log_event(w->log, LOG_LEVEL_INFO, "serving", "pid=%ld", (long)getpid());
+    notify_send(w->log, true, "listening");
     serve_run(w->serve);
     (void)pthread_join(thread, NULL);
     serve_close(w->serve);
@@ -103,6 +108,8 @@ static int run(const struct options *o, const struct cluster_config *config, str
 int main(int argc, char **argv)
 {
     core_dump_disable();
+    if (argc == 2 && strcmp(argv[1], "--version") == 0)
+        return puts("oneid-router " RELEASE) < 0;
     struct options o = {0};
     if (!parse_options(argc, argv, &o)) {
         (void)fputs(USAGE, stderr);

@@ -2,6 +2,7 @@
 #include "reload.h"
 
 #include <base/alloc.h>
+#include <base/notify.h>
 #include <metrics/http.h>
 #include <metrics/metrics.h>
 
@@ -283,6 +284,7 @@ enum error_code run_gateway(const struct cluster_config *config, uint16_t id,
     if (rc == ERR_OK) {
         log_event(log, LOG_LEVEL_INFO, "serving", "pid=%ld listen=%s", (long)getpid(),
                   r.g.self->listen);
+        notify_send(log, true, "listening");
         loop_timer_start(r.g.loop, &r.tick, TICK_MS);
         serve(&r);
     }

@@ -4,6 +4,7 @@
 #include "files/node_folder.h"
 #include "files/remains.h"
 #include "loop.h"
+#include "readiness.h"
 
 #include <cluster/listen.h>
 #include <metrics/http.h>
@@ -29,6 +30,7 @@ struct host {
     struct log_writer *log_writer;
     struct loop loops[CLUSTER_LOOPS_MAX];
     struct http_server *http; /* NULL: the cluster file has no port for it */
+    struct readiness readiness;
 };
 
 static const struct cluster_node *find_node(const struct cluster_config *c, node_id id)
@@ -131,13 +133,14 @@ static enum error_code start_threads(struct host *h, struct error *err)
     return rc;
 }
 
-static enum error_code wait_until_ready(struct process *p, struct error *err)
+static enum error_code wait_until_ready(struct host *h, struct error *err)
 {
     sigset_t ending;
     (void)sigemptyset(&ending);
     (void)sigaddset(&ending, SIGTERM);
     (void)sigaddset(&ending, SIGINT);
-    while (!atomic_load(&p->is_ready)) {
+    while (!atomic_load(&h->process.is_ready)) {
+        host_report(h);
         if (sigtimedwait(&ending, NULL, &(struct timespec){.tv_nsec = READY_LOOK_NS}) > 0)
             return error_set(err, ERR_SHUTDOWN,
                              "stopped while waiting for the other nodes or opening shards");
@@ -159,7 +162,7 @@ static enum error_code start(struct host *h, const struct cluster_node *self, st
     if (rc == ERR_OK)
         rc = start_threads(h, err);
     if (rc == ERR_OK)
-        rc = wait_until_ready(p, err);
+        rc = wait_until_ready(h, err);
     if (rc == ERR_OK && self->metrics[0])
         rc = http_start(self->metrics, &pages, &h->http, err);
     return rc;
@@ -187,6 +190,11 @@ enum error_code host_open(const struct cluster_config *config, node_id id, struc
     else
         host_close(h);
     return rc;
+}
+
+void host_report(struct host *h)
+{
+    readiness_report(&h->readiness, &h->process);
 }
 
 /* Loop 0 ends last, because it sends the last answers of all others. */

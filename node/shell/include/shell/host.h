@@ -19,6 +19,8 @@ struct host;
  * threads have started logs `start_failed` and ends the process with status 1. */
 enum error_code host_open(const struct cluster_config *config, node_id id, struct log *log,
                           struct host **out, struct error *err);
+/* Tells the service manager, if there is one, whether the node serves. Call it repeatedly. */
+void host_report(struct host *h);
 /* Drains, checkpoints and ends all threads. */
 void host_close(struct host *h);
 
