@@ -1,6 +1,5 @@
 # oneid_client is what our own tools link; liboneid is the same code with the layers below it inside,
 # showing nothing but oneid_*. Only liboneid is installed.
-include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 oneid_layer(client
@@ -14,6 +13,7 @@ set_source_files_properties(driver.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 set(soversion 0.2) # for good: later releases only add to this interface
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/oneid.map)
 add_library(oneid SHARED $<TARGET_OBJECTS:oneid_client>)
+add_library(oneid::oneid ALIAS oneid) # the installed name, for FetchContent
 target_link_libraries(oneid PRIVATE oneid_flags oneid_net oneid_proto oneid_cluster oneid_base)
 target_include_directories(oneid INTERFACE
     $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
@@ -23,10 +23,11 @@ set_target_properties(oneid PROPERTIES
     VERSION ${PROJECT_VERSION} SOVERSION ${soversion}
     LINKER_LANGUAGE C LINK_DEPENDS ${exports})
 
-install(TARGETS oneid EXPORT oneid LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR})
-install(DIRECTORY include/oneid DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} FILES_MATCHING PATTERN *.h)
+install(TARGETS oneid EXPORT oneid LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
+    COMPONENT library NAMELINK_COMPONENT headers)
+install(DIRECTORY include/oneid DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT headers FILES_MATCHING PATTERN *.h)
 install(EXPORT oneid NAMESPACE oneid:: FILE oneidTargets.cmake
-    DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)
+    DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid COMPONENT headers)
 configure_package_config_file(oneidConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/oneidConfig.cmake
     INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/oneidConfigVersion.cmake
@@ -35,5 +36,5 @@ write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/oneidConfigVersion.
 file(RELATIVE_PATH pc_to_includes ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})
 configure_file(oneid.pc.in ${CMAKE_CURRENT_BINARY_DIR}/oneid.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/oneidConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/oneidConfigVersion.cmake
-    DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/oneid.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+    DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/oneid COMPONENT headers)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/oneid.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT headers)

@@ -8,5 +8,3 @@ oneid_layer(net
     OWNS PkgConfig::SODIUM Threads::Threads)
 target_include_directories(oneid_net PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 set_source_files_properties(listener.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # accept4
-
-add_subdirectory(zmq)
