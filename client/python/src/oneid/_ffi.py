@@ -133,7 +133,12 @@ void oneid_result_free(struct oneid_result *r);
 
 ffi = cffi.FFI()
 ffi.cdef(DECLARATIONS)
-_library = ffi.dlopen("liboneid.so.0.2")
+try:
+    _library = ffi.dlopen("liboneid.so.0.2")
+except OSError as error:
+    raise OSError("the Python package oneid needs the C library liboneid.so.0.2, which cannot be loaded. Install the "
+                  "package liboneid0.2, or run `cmake --install` and `ldconfig`, or put the library's folder into "
+                  "LD_LIBRARY_PATH") from error
 
 # cffi resolves names on first use, under a lock that a forked child could inherit locked. So resolve them all now.
 lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library)})
