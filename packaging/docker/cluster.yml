@@ -1,0 +1,29 @@
+# The cluster of compose.yml. The hosts are its services. docs/configuration.md explains each key.
+cluster: compose
+data: /var/lib/oneid
+shards: 6
+replicas: 3
+security: {keys: ./keys}
+sources: ./keys/sources.yml
+nodes:
+  - {id: 1, listen: "tcp://node-1:7101"}
+  - {id: 2, listen: "tcp://node-2:7101"}
+  - {id: 3, listen: "tcp://node-3:7101"}
+routers:
+  - {id: 1, listen: "tcp://router-1:7001"}
+gateways:
+  - {id: 1, listen: "http://0.0.0.0:7080", allow_plain_http: true}   # published on loopback only
+
+timezone: Asia/Shanghai
+strict: false
+identities:
+  - {name: member, limit: 1}
+  - {name: openid, limit: 20}
+  - {name: phone, limit: 3, normalize: phone, country: CN}
+  - {name: email, limit: 5, normalize: email}
+traits:
+  - {name: name, type: string}
+  - {name: city, type: enum}
+  - {name: points, type: counter}
+events:
+  order: {fields: {amount: number}, metrics: [count, sum(amount)], keep_days: 400}
