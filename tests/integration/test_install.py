@@ -62,10 +62,10 @@ class InstallTest(FolderTest):
         self.assertCountEqual([file for part in parts.values() for file in part], files_of(self.install("all")))
         lib = setting("CMAKE_INSTALL_LIBDIR")
         expected = {
-            "servers": [*(f"bin/{name}" for name in SERVERS), "share/oneid/monitoring/alerts.yml",
-                        "share/oneid/monitoring/grafana.json"],
-            "tools": ["bin/oneidctl", "bin/oneid-load"],
-            "library": [f"{lib}/liboneid.so.0.2"],
+            "servers": [*(f"bin/{name}" for name in SERVERS), "bin/oneid-convert", "share/man/man1/oneid-node.1",
+                        "share/oneid/monitoring/alerts.yml", "share/oneid/monitoring/grafana.json"],
+            "tools": ["bin/oneidctl", "bin/oneid-load", "share/bash-completion/completions/oneidctl"],
+            "library": [f"{lib}/liboneid.so.0.2", f"{lib}/liboneid.so.0"],
             "headers": [f"{lib}/liboneid.so", f"{lib}/pkgconfig/oneid.pc", f"{lib}/cmake/oneid/oneidConfig.cmake",
                         "include/oneid/oneid.h", "include/oneid/v1/client.proto"]}
         for name, files in expected.items():
