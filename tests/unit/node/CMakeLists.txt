@@ -77,7 +77,7 @@ foreach(name roster lead)
 endforeach()
 target_link_options(test_lead PRIVATE -Wl,--wrap=replica_get_status -Wl,--wrap=replica_members
     -Wl,--wrap=replica_transfer)
-foreach(name node node_check node_scrub)
+foreach(name node node_check node_rules node_scrub)
     oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_node_core)
 endforeach()
 target_link_options(test_node_scrub PRIVATE -Wl,--wrap=machine_erasures -Wl,--wrap=store_has_readers)

@@ -34,7 +34,7 @@ static void do_job(struct rig_node *n, struct mail *m)
     }
     m->code = n->results[m->kind];
     m->flag = true;
-    if (m->kind == MAIL_OPEN)
+    if (m->kind == MAIL_OPEN && m->code == ERR_OK)
         open_replica(n, m);
     else if (m->kind == MAIL_APPLY)
         m->code = state_apply_all(m->state, m->committed, m->error);
@@ -139,6 +139,11 @@ void rig_release(node_id node)
 
 void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops)
 {
+    rig_open_with_rules(n_shards, n_replicas, n_loops, RULES_NEWEST);
+}
+
+void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules)
+{
     char text[600];
     struct error err;
     struct members members;
@@ -159,6 +164,7 @@ void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops)
     rig.now = 1000;
     for (node_id id = 1; id <= RIG_NODES; id++) {
         members_init(&members, &rig.slots, id, 7);
+        members.list[0].newest_rules = rules;
         rig.nodes[id].core =
             node_open(&(struct node_options){.config = rig.config,
                                              .slots = &rig.slots,

@@ -41,6 +41,8 @@ extern struct rig {
 
 /* Runs until all shards are quiet and led where the map says. */
 void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops);
+/* The same with founders that announce these rules as their newest. */
+void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules);
 int rig_close(void **state);
 /* 0: until nothing happens any more at the present time. */
 void rig_run(msec_t ms);

@@ -369,6 +369,34 @@ static void test_a_link_follows_a_node_that_came_back_at_another_endpoint(void *
     assert_int_equal(hear_of_node_4(9, "tcp://127.0.0.1:7204"), 1);
 }
 
+static void give_map(node_id node, const struct cluster_map *map)
+{
+    struct mail *m = mail_new(MAIL_MAP);
+    cluster_map_encode(map, &m->bytes);
+    mails_push(&rig.nodes[node].events[0], m);
+    rig_run(0);
+}
+
+/* A failed opening may have left files. */
+static void test_a_shard_that_never_opened_loses_its_files(void **state)
+{
+    (void)state;
+    static struct cluster_map map;
+    struct rig_node *n = &rig.nodes[2];
+    rig_open(1, 1, 1);
+    n->is_cut_off = true;
+    n->results[MAIL_OPEN] = ERR_DISK_FULL;
+    map = rig.slots;
+    map.epoch = 2;
+    map.shards[0].holders[0].node = 2;
+    give_map(2, &map);
+    assert_int_equal(n->counts.made[MAIL_OPEN], 1);
+    map = rig.slots;
+    map.epoch = 3;
+    give_map(2, &map);
+    assert_int_equal(n->counts.made[MAIL_REMOVE], 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -396,6 +424,7 @@ int main(void)
                                   rig_close),
         cmocka_unit_test_teardown(test_a_link_follows_a_node_that_came_back_at_another_endpoint,
                                   rig_close),
+        cmocka_unit_test_teardown(test_a_shard_that_never_opened_loses_its_files, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
