@@ -21,6 +21,8 @@ add_executable(oneid-test-digest digest.c)
 target_link_libraries(oneid-test-digest PRIVATE oneid_warnings oneid_store oneid_cluster)
 add_executable(oneid-test-crowd crowd.c)
 target_link_libraries(oneid-test-crowd PRIVATE oneid_warnings oneid_client oneid_formats)
+add_library(oneid-test-probe OBJECT ../releases/probe.c) # for the linter; test_releases.py builds frozen copies
+target_link_libraries(oneid-test-probe PRIVATE oneid_warnings oneid)
 add_executable(oneid-test-other-rules other_rules.c ${PROJECT_SOURCE_DIR}/node/main.c)
 target_include_directories(oneid-test-other-rules PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/node/core
     ${PROJECT_SOURCE_DIR}/node/shell)

@@ -71,9 +71,9 @@ def kinds_in_table(value):
 
 
 def kinds(rows):
-    """Takes (key, value) pairs."""
+    """Takes tuples that begin with key and value."""
     found = set()
-    for key, value in rows:
+    for key, value, *_ in rows:
         kind = (key[:1] + key[9:10] if key[0] in b"PFD" else key[:1]).decode()
         found.add(f"row {kind}")
         if kind == "P":

@@ -1,0 +1,205 @@
+"""Puts a recorded question to a cluster, and compares the answer with a recorded one.
+
+A question is a JSON object. One key of ASKERS says what kind it is. {router}, {folder} and {port} in its arguments
+stand for those of the cluster. `varies` lists the keys of the answer whose values differ from run to run.
+"""
+import contextlib
+import http.client
+import json
+import os
+import re
+import shutil
+import subprocess
+
+from harness import KEY, PATIENT, WAIT_S, free_ports
+from outsider import BUILD, PYTHON, setting
+
+# The keys of these objects are a person's data, so an added one is a difference too.
+DATA = {"identities", "ids", "current", "traits", "counters", "channels", "metrics", "events", "sums", "last_fields"}
+
+
+def parsed(text):
+    """JSON, or else a list of lines, each JSON or text."""
+    def value(line):
+        return json.loads(line) if line[:1] == "{" else line
+
+    try:
+        return json.loads(text) if text[:1] == "{" else text.splitlines()
+    except json.JSONDecodeError:
+        return [value(line) for line in text.splitlines()]
+
+
+def filled(c, args, port=0):
+    places = {"{router}": c.router_ends[0], "{folder}": c.folder, "{port}": str(port)}
+    return [re.sub("|".join(places), lambda found: places[found[0]], arg) for arg in args]
+
+
+def by_member(transitions):
+    """Only the transitions of one member have an order."""
+    return sorted(transitions, key=lambda t: t["one_id"])
+
+
+def ask_ctl(c, q):
+    deadline = () if q["ctl"][0] == "config" else PATIENT
+    done = c.ctl(*filled(c, q["ctl"]), *deadline, data=q.get("input", ""), check=False)
+    out = parsed(done.stdout)
+    if q["ctl"][0] == "watch" and "--once" in q["ctl"]:  # the number of batches varies
+        lines = [json.loads(line) for line in done.stdout.splitlines()]
+        out = by_member(line for line in lines if "event" in line) + lines[-1:]
+    return {"status": done.returncode, "out": out}
+
+
+def ask_file(c, q):
+    path = c.path / q["file"]
+    return parsed(path.read_text()) if path.exists() else None
+
+
+def ask_http(c, q):
+    answer = c.http(*q["http"], q.get("body"), key=q.get("key", KEY), headers=q.get("headers"))
+    return {"status": answer.status, "type": answer.headers["Content-Type"],
+            "body": parsed(answer.body.decode(errors="backslashreplace"))}
+
+
+def ask_stream(c, q):
+    """The first `count` transitions of server-sent events."""
+    transitions = []
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", c.gateway_ports[0], timeout=WAIT_S)) as connection:
+        connection.request(*q["stream"], q.get("body"), {"Authorization": f"Bearer {KEY}", **q.get("headers", {})})
+        answer = connection.getresponse()
+        for _, line in zip(range(3 * q["count"] + 12), answer):  # an idle stream has lines too
+            if line.startswith(b'data: {"'):
+                transitions.append(json.loads(line[6:]))
+            if len(transitions) == q["count"]:
+                break
+        return {"status": answer.status, "type": answer.headers["Content-Type"], "data": by_member(transitions)}
+
+
+def ask_posts(c, q):
+    c.wait(lambda: len(c.receiver.posts) >= q["posts"], "the webhook's posts")
+    return [post for _, post in sorted(c.receiver.posts.items())]
+
+
+def ask_metrics(c, q):
+    """The type of each metric, and the names of its labels."""
+    page = c.metrics_page(q["metrics"])
+    found = dict(re.findall(r"^# TYPE (\w+) (\w+)", page, re.M))
+    for name, labels in re.findall(r"^(\w+)\{(.*)\} ", page, re.M):
+        found.update((f"{name}{{{label}}}", "label") for label in re.findall(r'(\w+)="', labels))
+    return found
+
+
+def unpack_client(c, archive):
+    """A release's headers, examples and Python package, and probe.c as it was then."""
+    shutil.unpack_archive(archive, c.folder)
+
+
+def with_library(c):
+    """Begins a command that runs with the frozen Python package and the library under test."""
+    return ["env", f"LD_LIBRARY_PATH={BUILD}/client", f"PYTHONPATH={c.folder}/client/python/src"]
+
+
+def program(c, source, *args):
+    """The command for a frozen source file. C is compiled with the frozen headers."""
+    client = c.path / "client"
+    command = [PYTHON, "-B", str(client / source)]
+    if source.endswith(".c"):
+        command = [str((client / source).with_suffix(""))]
+        if not os.path.exists(command[0]):
+            subprocess.run([setting("CMAKE_C_COMPILER"), f"-I{client}/include", client / source, f"-L{BUILD}/client",
+                            "-loneid", "-lmicrohttpd", "-o", command[0]], check=True)
+    return [*with_library(c), *c.command("client", [*command, *args])]
+
+
+def ask_program(c, q):
+    done = subprocess.run(program(c, *filled(c, q["program"])), input=q.get("input", ""), stdout=subprocess.PIPE,
+                          text=True, timeout=WAIT_S)
+    return {"status": done.returncode, "out": done.stdout.splitlines()}
+
+
+@contextlib.contextmanager
+def running(c, args, has_printed):
+    """Runs a program that does not end by itself, until `has_printed` accepts its lines."""
+    out = c.path / "program.out"
+    with out.open("w") as file, subprocess.Popen(program(c, *args), stdout=file, stderr=file) as process:
+        try:
+            c.wait(lambda: process.poll() is not None or has_printed(out.read_text().split("\n")[:-1]), args[0])
+            yield out.read_text().splitlines()
+        finally:
+            process.kill()
+
+
+def ask_follower(c, q):
+    (c.path / "follower.cursor").write_text(q["cursor"])
+    with running(c, filled(c, q["follower"]), lambda lines: len(lines) >= q["count"]) as lines:
+        return sorted(lines)
+
+
+def ask_service(c, q):
+    port, = free_ports(1)
+    with running(c, filled(c, q["service"], port), bool):
+        answers = [c.http("GET", path, key=None, port=port) for path in q["paths"]]
+    return [{"status": answer.status, "body": answer.body.decode()} for answer in answers]
+
+
+ASKERS = {"ctl": ask_ctl, "file": ask_file, "http": ask_http, "stream": ask_stream, "posts": ask_posts,
+          "metrics": ask_metrics, "program": ask_program, "follower": ask_follower, "service": ask_service}
+
+
+def masked(value, varies):
+    """Keeps only the type of the values that vary."""
+    if isinstance(value, list):
+        return [masked(item, varies) for item in value]
+    if not isinstance(value, dict):
+        return value
+    names = {int: "number", float: "number", str: "text", list: "list", dict: "object", bool: "bool"}
+    return {key: f"<any {names[type(item)]}>" if key in varies and item is not None else masked(item, varies)
+            for key, item in value.items()}
+
+
+def ask(c, question):
+    kind, = ASKERS.keys() & question.keys()
+    return masked(ASKERS[kind](c, question), question.get("varies", ()))
+
+
+def differences(recorded, answer, path=""):
+    """Yields a line for each missing key and each changed value. Added keys pass."""
+    if isinstance(recorded, dict) and isinstance(answer, dict):
+        for key, value in recorded.items():
+            if key in answer:
+                yield from differences(value, answer[key], f"{path}.{key}")
+            else:
+                yield f"{path}.{key} is missing"
+        if path.rpartition(".")[2] in DATA:
+            yield from (f"{path}.{key} is new" for key in answer if key not in recorded)
+    elif isinstance(recorded, list) and isinstance(answer, list) and len(recorded) == len(answer):
+        for i, pair in enumerate(zip(recorded, answer)):
+            yield from differences(*pair, f"{path}[{i}]")
+    elif recorded != answer or isinstance(recorded, bool) != isinstance(answer, bool):
+        yield f"{path} was {recorded!r:.300}, and is {answer!r:.300}"
+
+
+def name_of(question):
+    kind, = ASKERS.keys() & question.keys()
+    what = question[kind]
+    return " ".join(what) if isinstance(what, list) else f"{kind} {what}"
+
+
+def check(c, steps):
+    """Asks the question of each step again. Returns all differences."""
+    return [f"{name_of(step['ask']):.120}: {line}" for step in steps
+            for line in differences(step["answer"], ask(c, step["ask"]))]
+
+
+def save(path, steps):
+    """A line for each question, and for each item of a long answer."""
+    def text(value, indent):
+        line = json.dumps(value, ensure_ascii=False)
+        if len(line) < 600 or not isinstance(value, (list, dict)):
+            return line
+        if isinstance(value, list):
+            return "[" + ",".join(f"\n{indent}{text(item, indent + ' ')}" for item in value) + "]"
+        return "{" + ",".join(f"\n{indent}{json.dumps(key, ensure_ascii=False)}: {text(item, indent + ' ')}"
+                              for key, item in value.items()) + "}"
+
+    path.write_text("[" + ",\n".join(f'\n{{"ask": {text(step["ask"], "  ")},\n "answer": {text(step["answer"], "  ")}}}'
+                                     for step in steps) + "\n]\n")

@@ -1,0 +1,130 @@
+"""A cluster whose wall clock begins at a chosen time, on a frozen folder or a new one."""
+import datetime
+import http.server
+import json
+import pathlib
+import re
+import shutil
+import threading
+import time
+
+from harness import KEY, Cluster, with_clock, write_clock
+
+HERE = pathlib.Path(__file__).resolve().parent
+FROZEN_AT = int(datetime.datetime.fromisoformat("2026-06-15T10:00:00+08:00").timestamp())
+OPENED_AT = FROZEN_AT + 3600
+YEARS_LATER = FROZEN_AT + 5 * 365 * 86400
+NODES, SHARDS = (1, 2, 3), 4
+
+
+class Receiver(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.server.posts[self.headers["webhook-id"]] = {
+            "headers": {name.lower(): True for name in self.headers if name.lower().startswith("webhook-")},
+            "body": json.loads(self.rfile.read(int(self.headers["Content-Length"])))}
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *args):
+        pass
+
+
+class PinnedCluster(Cluster):
+    """Use it in a `with`. Its webhook posts to `receiver`."""
+
+    def __init__(self, at, gateways=0, **options):
+        super().__init__(nodes=len(NODES), shards=SHARDS, replicas=3, metrics=True, secure=False, gateways=gateways,
+                         sources={"test": (KEY, "write, read, export, watch, define")}, transport="libzmq", **options)
+        self.path = pathlib.Path(self.folder)
+        write_clock(f"{self.folder}/clock", at - int(time.time()))
+        (self.path / "hook.secret").write_text("whsec_" + "test" * 11 + "\n")
+        self.receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
+        self.receiver.posts = {}
+        threading.Thread(target=self.receiver.serve_forever, args=(0.05,), daemon=True).start()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *error):
+        try:
+            gone = [key for key, process in self.processes.items() if process.poll() is not None]
+            assert not gone, f"{gone} exited\n{self.log_tails()}"
+        finally:
+            for key in list(self.processes):  # the folder is thrown away, so a clean stop would only cost time
+                self.kill(key)
+            self.receiver.shutdown()
+            self.receiver.server_close()
+            self.stop()
+
+    def command(self, key, args):
+        return ["env", "no_proxy=127.0.0.1", *with_clock(args, f"{self.folder}/clock")]
+
+    def use(self, text):
+        """Writes a cluster file: `text` with this cluster's ports."""
+        if not self.gateway_ports:
+            text = re.sub(r"^(gateways|sources|webhooks):.*\n(  - .*\n)*", "", text, flags=re.M)
+        for before, ports in ((r'listen: "tcp://127\.0\.0\.1:', self.node_ports + self.router_ports),
+                              (r'listen: "http://127\.0\.0\.1:', self.gateway_ports),
+                              (r'url: "http://127\.0\.0\.1:', [self.receiver.server_port]),
+                              (r'", metrics: ', self.metrics_ports.values())):
+            left = iter(ports)
+            text = re.sub(rf"({before})\d+", lambda found: f"{found[1]}{next(left)}", text)
+        pathlib.Path(self.file).write_text(text)
+
+    def thaw(self, archive):
+        shutil.unpack_archive(archive, self.folder)
+        self.use(pathlib.Path(self.file).read_text())
+
+    def use_shipped(self, file):
+        self.use(file.read_text())
+        self.ctl("keygen", "--all")
+        self.metrics_ports = {"gateway-1": port for port in self.gateway_ports}  # /healthz is there too
+
+    def node_folder(self, i):
+        return self.path / f"data/node-{i}"
+
+    def metrics_page(self, key):
+        return self.http("GET", "/metrics", key=None, port=self.metrics_ports[key]).body.decode()
+
+    def has_applied_all(self):
+        """Each shard has a leader, and all its replicas have applied the same log to its end."""
+        try:
+            pages = "".join(self.metrics_page(f"node-{i}") for i in NODES)
+        except OSError:
+            return False
+        for shard in range(SHARDS):
+            def gauges(name):
+                return re.findall(rf'^oneid_shard_{name}{{shard="{shard}"}} (\d+)', pages, re.M)
+
+            ends = gauges("applied_index") + gauges("last_index")
+            if len(ends) != 2 * len(NODES) or len(set(ends)) != 1 or gauges("has_leader") != ["1"] * len(NODES):
+                return False
+        return True
+
+    def replay(self):
+        """Lets the nodes apply their logs and write checkpoints. Without a router, nothing else changes."""
+        for i in NODES:
+            self.start_node(i)
+        self.wait(self.has_applied_all, "the logs are applied")
+        self.terminate(*self.processes)
+
+    def has_wanted_leaders(self):
+        status = json.loads(self.ctl("status", "--json", check=False).stdout)
+        away = [shard for shard in status["shards"] if shard["leader"] != shard["wanted"]]
+        for shard in away:
+            self.ctl("leader", str(shard["shard"]), str(shard["wanted"]), check=False)
+        return status["ok"] and not away
+
+    def serve(self):
+        """Starts all processes. Returns when the leaders stay where they are, and no merge is open."""
+        self.start()
+        self.wait(self.has_wanted_leaders, "the wanted leaders lead")
+        self.wait(lambda: self.stats()["merging"] == 0, "no merge is open")
+
+    def wait_expired(self):
+        """Years later, sweeps drop all tombstones."""
+        self.wait(lambda: self.stats()["tombstones"] == 0, "the tombstones are dropped")
+
+    def halt(self):
+        for kind in ("gateway", "router", "node"):
+            self.terminate(*(key for key in self.processes if key.startswith(kind)))
