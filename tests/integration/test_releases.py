@@ -1,0 +1,182 @@
+"""Today's programs open the frozen folders of each release, and answer as that release did.
+
+tests/releases/freeze describes the files. The clocks are pinned, so the date of the run does not matter.
+"""
+import json
+import re
+import subprocess
+import sys
+import unittest
+
+from harness import BIN, PATIENT, SCHEMA, WAIT_S, Cluster, faketime_library
+from outsider import PYTHON
+from released import COMMITS, ROOT
+
+sys.path.append(str(ROOT / "tests/releases"))
+import answers  # noqa: E402
+import rows  # noqa: E402
+from pinned import HERE, NODES, OPENED_AT, YEARS_LATER, PinnedCluster  # noqa: E402
+
+needs_clock = unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
+
+
+class ComparisonTest(unittest.TestCase):
+    def test_only_added_keys_pass(self):
+        recorded = {"count": 1, "cursor": "<any text>", "list": [{"ok": True}], "traits": {"city": "Wuhan"}}
+
+        def found(answer):
+            return list(answers.differences(recorded, answers.masked(answer, ["cursor"])))
+
+        answer = recorded | {"cursor": "01ab"}
+        self.assertEqual(found(answer | {"new": 1, "list": [{"ok": True, "new": 1}]}), [])
+        for change in ({"count": 2}, {"count": "1"}, {"cursor": 7}, {"cursor": None}, {"list": []}, {"list": [{}]},
+                       {"list": [{"ok": 1}]}, {"list": [{"ok": True}] * 2}, {"traits": {"city": "Wuhan", "name": "x"}}):
+            self.assertEqual(len(found(answer | change)), 1, change)
+
+
+class EachRelease:
+    release = None
+    gateways = 1
+
+    def file(self, name):
+        return HERE / self.release / name
+
+    def recorded(self, name):
+        return json.loads(self.file(f"{name}.json").read_text("utf-8"))
+
+    def thaw(self, name, at=OPENED_AT, gateways=0):
+        c = self.enterContext(PinnedCluster(at, gateways))
+        c.thaw(self.file(f"{name}.tar.xz"))
+        answers.unpack_client(c, self.file("client.tar.xz"))
+        return c
+
+    def open(self, c):
+        c.serve()
+
+    def expect(self, c, name):
+        if differences := answers.check(c, self.recorded(name)):
+            self.fail("\n".join([f"the answers differ from {self.file(name)}.json:", *differences]))
+
+    def test_the_stopped_folder_answers_before_and_after_an_upgrade(self):
+        c = self.thaw("stopped", gateways=self.gateways)
+        self.open(c)
+        self.expect(c, "stopped")
+        c.ctl("upgrade", "--yes", *PATIENT)
+        c.halt()
+        c.serve()
+        self.expect(c, "restarted")
+
+    def test_the_stopped_folder_opens_years_later(self):
+        c = self.thaw("stopped", YEARS_LATER)
+        self.open(c)
+        c.wait_expired()
+        self.expect(c, "later")
+
+    def test_the_shipped_cluster_file_starts(self):
+        c = self.enterContext(PinnedCluster(OPENED_AT, self.gateways))
+        c.use_shipped(self.file("cluster.yml"))
+        c.serve()
+        self.expect(c, "shipped")
+
+
+class EachReleaseAfter01(EachRelease):
+    def test_the_killed_folder_ends_its_merges_and_has_all_acknowledged_events(self):
+        c = self.thaw("killed")
+        c.serve()
+        self.expect(c, "killed")
+
+    def test_the_killed_log_leads_to_the_recorded_rows(self):
+        c = self.thaw("killed")
+        self.assertTrue(any(rows.digests(c.node_folder(i)) != self.recorded("digests") for i in NODES))
+        c.replay()
+        for i in NODES:
+            self.assertEqual(rows.digests(c.node_folder(i)), self.recorded("digests"), f"node {i}")
+
+    def test_the_python_package_passes_its_tests(self):
+        c = Cluster(nodes=1, shards=2, secure=False, schema=SCHEMA.replace(
+            "points, type: counter}", "points, type: counter, min: 0}\n  - {name: likes, type: set}"))
+        self.addCleanup(c.stop)
+        answers.unpack_client(c.start(), self.file("client.tar.xz"))
+        done = subprocess.run([*answers.with_library(c), f"ONEID_ROUTER={c.router_ends[0]}", PYTHON, "-B",
+                               f"{c.folder}/client/python/tests/test_oneid.py", "ClientTest"],
+                              capture_output=True, text=True, timeout=WAIT_S)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+
+for name in COMMITS.keys() - {"0.1"}:
+    case = f"Release{name.replace('.', '')}Test"
+    globals()[case] = needs_clock(type(case, (EachReleaseAfter01, unittest.TestCase), {"release": name}))
+
+
+# All intended differences from release 0.1 (docs/upgrade-from-0.1.md), as changes of the recorded answers' text.
+CHANGED_SINCE_01 = [
+    (r'(?<=[":])(139\d{8})"', r'+86\1"'),  # phones are in E.164
+    (r'"02162345679"', '"+862162345679"'),
+    (r'"14155552672"', '"+8614155552672"'),  # 0.1 dropped its plus, and it looks Chinese
+    (r'"10001\.0"', '"10001"'),  # a spreadsheet's spelling of a number
+    (r',(13\d{9})"', r",'+86\1" + '"'),  # CSV escapes text that a spreadsheet would run ...
+    (r",(\w+(;\w+)+)(?=,)", r',\\"\1\\"'),  # ... and quotes lists
+    (r'(?<="catalogue": )\d+', lambda version: str(int(version[0]) + 1)),  # the schema has joined the catalogue
+]
+# These find nobody: the first is now another number, the others are no identities.
+UNKNOWN_SINCE_01 = ["phone:+1 415 555 2672", "phone:95588", "tmall:test"]
+
+
+class AnyOrder:
+    def __init__(self, items):
+        self.items = sorted(items)
+
+    def __eq__(self, other):
+        return self.items == sorted(other)
+
+    def __repr__(self):
+        return repr(self.items)
+
+
+@needs_clock
+class Release01Test(EachRelease, unittest.TestCase):
+    release = "0.1"
+    gateways = 0
+
+    def recorded(self, name):
+        steps = super().recorded(name)
+        for step in steps:
+            text = json.dumps(step["answer"], ensure_ascii=False)
+            for old, new in CHANGED_SINCE_01:
+                text = re.sub(old, new, text)
+            if name == "restarted":  # importing again has linked the number with its plus
+                text = text.replace('"+8614155552672"', '"+8614155552672", "+14155552672"')
+            answer, args = json.loads(text), step["ask"].get("ctl", [])
+            if args[:1] == ["get"] and args[1] in UNKNOWN_SINCE_01:
+                answer = {"status": 1, "out": []}
+            elif args[:2] == ["export", "true"]:  # beyond 16 identities, a person's are in a hash table
+                wide, = (person["ids"] for person in answer["out"] if person["ids"]["order"])
+                wide["order"] = AnyOrder(wide["order"])
+            elif args[:2] == ["watch", "vips"] and name == "stopped":  # the journals are not converted
+                self.lost, answer = answer["out"][:-1], {"status": 1, "out": []}
+            elif args[:2] == ["watch", "vips"]:  # so go on from a cursor of the converted cluster
+                args[args.index("--from") + 1] = self.cursor
+                answer["out"] = [t for t in answer["out"] if t.get("one_id") not in {x["one_id"] for x in self.lost}]
+            step["answer"] = answer
+        return steps
+
+    def convert(self, c):
+        return subprocess.run(c.command("client", [f"{BIN}/oneid-convert", "-c", c.file]), capture_output=True,
+                              text=True, timeout=WAIT_S)
+
+    def open(self, c):
+        done = self.convert(c)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        c.serve()
+        self.cursor = c.json("watch", "vips", "--once", *PATIENT)["token"]
+
+    def test_the_killed_folder_is_refused_and_stays_as_it_is(self):
+        def contents():
+            return {path: path.is_file() and path.read_bytes() for path in c.path.rglob("*")}
+
+        c = self.thaw("killed")
+        before = contents()
+        done = self.convert(c)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, r"start release 0\.1")
+        self.assertTrue(contents() == before, "a file has changed")
