@@ -6,7 +6,7 @@
 #include <sys/resource.h>
 
 /* Linux ignores RLIMIT_CORE when core_pattern names a pipe or a socket, but it obeys this filter
- * (core(5)). PR_SET_DUMPABLE would also hide /proc/PID/exe, which tools/cluster reads. */
+ * (core(5)). PR_SET_DUMPABLE would also hide /proc/PID/exe, which oneidctl reads. */
 static void exclude_all_memory(void)
 {
     FILE *filter = fopen("/proc/self/coredump_filter", "w");
