@@ -30,7 +30,7 @@ static void test_founders_begin_with_the_newest_rules(void **state)
 {
     (void)state;
     rig_open(1, 3, 1);
-    for (node_id node = 1; node <= RIG_NODES; node++) {
+    for (node_id node = 1; node <= (node_id)RIG_NODES; node++) {
         assert_int_equal(recorded(node), RULES_NEWEST);
         assert_int_equal(rig_status(node, 0).rules, RULES_NEWEST);
     }
@@ -54,7 +54,7 @@ static void test_a_node_answers_when_its_record_is_durable(void **state)
     rig_release(1);
     assert_int_equal(rig.nodes[1].counts.made[MAIL_STATUS], 1);
     rig_run(3000);
-    for (node_id node = 1; node <= RIG_NODES; node++) {
+    for (node_id node = 1; node <= (node_id)RIG_NODES; node++) {
         assert_int_equal(recorded(node), RULES_NEWEST);
         assert_int_equal(rig_status(node, 0).rules, RULES_OLDEST); /* no log has them yet */
     }
