@@ -22,7 +22,7 @@ static const char USAGE[] =
     "  -c FILE     the cluster file (cluster.yml)\n"
     "  -n ID       which of its nodes this is\n"
     "  -l LOGFILE  append log lines to it (default: standard error); SIGHUP opens it again\n"
-    "environment: ONEID_KERNELS=auto|avx512|avx2|plain, how segments are counted\n"
+    "environment: ONEID_KERNELS=auto|avx512|avx2|plain, how segments are counted.\n"
     "SIGTERM and SIGINT drain, checkpoint and end.\n"
     "exit: 0 ended as told, 1 problem, 2 usage\n";
 

@@ -101,7 +101,6 @@ static struct buf hello_message(const struct peers *p)
     struct hello g;
     members_put_hello(&p->members, &hello);
     g.rules = p->members.rules;
-    g.newest_rules = members_self(&p->members)->newest_rules;
     g.members = buf_bytes(&hello);
     g.epoch = p->turn->epoch;
     g.wall_ms = p->wall_ms;
@@ -112,10 +111,24 @@ static struct buf hello_message(const struct peers *p)
     return message;
 }
 
+/* A hello's `items` are the newest rules that its sender supports. Release 0.2 refuses a longer
+ * body, but ignores that field, and sends 0. */
+static uint32_t hello_items(const struct peers *p)
+{
+    return members_self(&p->members)->newest_rules;
+}
+
+static uint32_t newest_rules_of(const struct mail *m, const struct hello *g)
+{
+    return m->envelope.items > g->rules ? m->envelope.items : g->rules;
+}
+
 /* The request id is the time, so a reply shows when it was asked for. */
 static void send_to(struct peers *p, node_id node, enum message_type type, struct buf message)
 {
-    struct envelope e = {.type = type, .request_id = (uint64_t)p->turn->now};
+    struct envelope e = {.type = type,
+                         .request_id = (uint64_t)p->turn->now,
+                         .items = type == MESSAGE_HELLO ? hello_items(p) : 0};
     turn_forward(p->turn, MAIL_SEND, mail_to_node(node, &e, &message));
 }
 
@@ -133,26 +146,26 @@ static void send_hellos(struct peers *p)
         turn_tick_at(t, t->now + (t->map && p->clocks.is_agreed ? HELLO_MS : HELLO_AT_START_MS));
 }
 
-static enum error_code compare_rules(struct peers *p, node_id node, const struct hello *g,
+static enum error_code compare_rules(struct peers *p, const struct mail *m, const struct hello *g,
                                      struct error *err)
 {
-    if (g->newest_rules < p->members.rules)
+    if (newest_rules_of(m, g) < p->members.rules)
         return error_set(err, ERR_MISMATCH,
                          "node %u supports rules up to %u, and the cluster has %u: start it with "
                          "the new release",
-                         node, g->newest_rules, p->members.rules);
+                         m->node, newest_rules_of(m, g), p->members.rules);
     char who[16];
-    (void)snprintf(who, sizeof who, "node %u", node);
+    (void)snprintf(who, sizeof who, "node %u", m->node);
     return rules_check(g->rules, who, err);
 }
 
 /* A node whose release is too old counts as unknown, so that no group adds it. */
-static enum error_code check_rules(struct peers *p, node_id node, const struct hello *g,
+static enum error_code check_rules(struct peers *p, const struct mail *m, const struct hello *g,
                                    struct error *err)
 {
-    if (compare_rules(p, node, g, err) == ERR_OK)
+    if (compare_rules(p, m, g, err) == ERR_OK)
         return ERR_OK;
-    struct member *sender = members_find(&p->members, node);
+    struct member *sender = members_find(&p->members, m->node);
     bool is_forming = p->members.state == MEMBERS_FORMING;
     if (is_forming && g->rules > p->members.rules)
         turn_fatal(p->turn, 0, "start_failed", err, false);
@@ -165,11 +178,12 @@ static enum error_code check_rules(struct peers *p, node_id node, const struct h
     return ERR_MISMATCH;
 }
 
-static void learn(struct peers *p, node_id from, const struct hello *g)
+static void learn(struct peers *p, const struct mail *m, const struct hello *g)
 {
     struct turn *t = p->turn;
+    node_id from = m->node;
     struct buf request = {0};
-    members_find(&p->members, from)->newest_rules = g->newest_rules;
+    members_find(&p->members, from)->newest_rules = newest_rules_of(m, g);
     members_raise_rules(&p->members, g->rules);
     board_put_members(t->board, &p->members);
     clocks_hear(&p->clocks, from, g->wall_ms, t->now);
@@ -211,11 +225,11 @@ static enum error_code take_hello(struct peers *p, const struct mail *m, struct 
         return rc;
     if (members_hello_node(g.members) != m->node)
         return error_set(err, ERR_DENIED, "a node may only send its own hello");
-    rc = check_rules(p, m->node, &g, err);
+    rc = check_rules(p, m, &g, err);
     if (rc == ERR_OK)
         rc = take_members(p, m, g.members, err);
     if (rc == ERR_OK && members_find(&p->members, m->node))
-        learn(p, m->node, &g);
+        learn(p, m, &g);
     return rc;
 }
 
@@ -231,8 +245,10 @@ void peers_hear(struct peers *p, const struct mail *m)
     if (m->envelope.type != MESSAGE_HELLO || !may_speak(p))
         return;
     struct buf message = hello_message(p);
-    struct envelope e = {
-        .type = MESSAGE_HELLO_REPLY, .epoch = t->epoch, .request_id = m->envelope.request_id};
+    struct envelope e = {.type = MESSAGE_HELLO_REPLY,
+                         .epoch = t->epoch,
+                         .request_id = m->envelope.request_id,
+                         .items = hello_items(p)};
     turn_forward(t, MAIL_ANSWER, mail_answer(&m->peer, &e, &message));
 }
 

@@ -16,8 +16,7 @@ static void test_a_hello_comes_back_as_it_was(void **state)
     (void)state;
     struct buf b = {0};
     struct error err;
-    g = (struct hello){.rules = 6,
-                       .newest_rules = UINT32_MAX,
+    g = (struct hello){.rules = UINT32_MAX,
                        .members = bytes_of_str("hello"),
                        .epoch = UINT64_MAX,
                        .wall_ms = INT64_MIN};
@@ -32,12 +31,8 @@ static void test_a_hello_comes_back_as_it_was(void **state)
     for (size_t i = 0; i < g.n_settled; i++)
         assert_true(back.settled[i].shard == g.settled[i].shard &&
                     back.settled[i].changed == g.settled[i].changed);
-    assert_int_equal(back.newest_rules, UINT32_MAX);
-    size_t len = 0;
-    while (hello_decode(bytes_of(b.data, len), &back, &err) == ERR_MALFORMED)
-        len++;
-    assert_int_equal(len + 1 + b.data[len], b.len); /* the hello of release 0.2 ends there */
-    assert_int_equal(back.newest_rules, 6);
+    for (size_t len = 0; len < b.len; len++)
+        assert_int_equal(hello_decode(bytes_of(b.data, len), &back, &err), ERR_MALFORMED);
     buf_put(&b, "of a later release", 18);
     assert_int_equal(hello_decode(buf_bytes(&b), &back, &err), ERR_OK);
     assert_int_equal(back.n_settled, g.n_settled);

@@ -72,8 +72,7 @@ static void test_a_node_with_too_old_a_release_counts_as_unknown(void **state)
     rig.nodes[3].is_cut_off = true;
     members_init(&members, &rig.slots, 3, 7);
     members_put_hello(&members, &list);
-    hello = (struct hello){
-        .rules = RULES_OLDEST, .newest_rules = RULES_OLDEST, .members = buf_bytes(&list)};
+    hello = (struct hello){.rules = RULES_OLDEST, .members = buf_bytes(&list)};
     (void)envelope_begin(&m->bytes);
     hello_encode(&hello, &m->bytes);
     buf_free(&list);

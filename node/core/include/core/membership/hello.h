@@ -11,11 +11,10 @@ struct hello_settled {
     uint64_t changed; /* map_shard.changed of the map that its group matches */
 };
 struct hello {
-    uint32_t rules;        /* that the sender's folder records (cluster/rules.h) */
-    uint32_t newest_rules; /* that its release supports */
-    struct bytes members;  /* members.h */
-    uint64_t epoch;        /* of the map; 0: the node has none yet */
-    msec_t wall_ms;        /* its clock */
+    uint32_t rules;       /* MACHINE_RULES of the sender (profiles/machine.h) */
+    struct bytes members; /* members.h */
+    uint64_t epoch;       /* of the map; 0: the node has none yet */
+    msec_t wall_ms;       /* its clock */
     size_t n_settled;
     struct hello_settled settled[CLUSTER_SHARDS_MAX];
 };
