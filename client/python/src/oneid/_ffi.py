@@ -41,6 +41,7 @@ struct oneid_options {
     const char *trust_file;
     oneid_log_cb log;
     void *log_ctx;
+    uint64_t gateway;
 };
 struct oneid_event {
     size_t size;
