@@ -5,3 +5,5 @@ install(TARGETS oneid-node oneid-router oneid-gateway)
 install(FILES docs/monitoring/alerts.yml docs/monitoring/grafana.json
     DESTINATION ${CMAKE_INSTALL_DATADIR}/oneid/monitoring)
 install(TARGETS oneidctl oneid-load COMPONENT tools)
+install(FILES README.md README.zh-CN.md TYPE DOC COMPONENT tools)
+install(DIRECTORY docs TYPE DOC COMPONENT tools)

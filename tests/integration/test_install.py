@@ -64,7 +64,8 @@ class InstallTest(FolderTest):
         expected = {
             "servers": [*(f"bin/{name}" for name in SERVERS), "bin/oneid-convert", "share/man/man1/oneid-node.1",
                         "share/oneid/monitoring/alerts.yml", "share/oneid/monitoring/grafana.json"],
-            "tools": ["bin/oneidctl", "bin/oneid-load", "share/bash-completion/completions/oneidctl"],
+            "tools": ["bin/oneidctl", "bin/oneid-load", "share/doc/oneid/docs/upgrades.md",
+                      "share/bash-completion/completions/oneidctl"],
             "library": [f"{lib}/liboneid.so.0.2", f"{lib}/liboneid.so.0"],
             "headers": [f"{lib}/liboneid.so", f"{lib}/pkgconfig/oneid.pc", f"{lib}/cmake/oneid/oneidConfig.cmake",
                         "include/oneid/oneid.h", "include/oneid/v1/client.proto"]}
