@@ -30,6 +30,6 @@ def built(release):
             run("tar", "x", "-C", folder, input=run("git", "-C", ROOT, "archive", COMMITS[release]))
             run("cmake", "-G", "Ninja", "-S", folder, "-B", folder / "build", "-DBUILD_TESTING=OFF",
                 "-DCMAKE_C_FLAGS=-O1")
-            run("cmake", "--build", folder / "build", "--target", *PROGRAMS[release])
+            run("cmake", "--build", folder / "build", "--target", *PROGRAMS.get(release, PROGRAMS["0.2"]))
             (folder / "done").touch()
     return folder

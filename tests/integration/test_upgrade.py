@@ -3,6 +3,7 @@ import glob
 import json
 import os
 import random
+import shutil
 import subprocess
 import sys
 import time
@@ -180,6 +181,10 @@ class RollingLongTest(unittest.TestCase):
         self.assertEqual(early.returncode, 1)
         self.assertIn("node 2 runs release 0.2 or older", early.stderr)
         self.assertNotIn("node 1 ", early.stderr)
+        c.kill("node-1")
+        shutil.rmtree(f"{c.folder}/data/node-1")
+        c.start_node(1)
+        c.wait_well()  # the old leaders have added the new folder
         self.replace_all(is_old=False)
         self.replace_all(is_old=True)
         self.assertEqual(active_rules(c), {6})
@@ -193,6 +198,11 @@ class RollingLongTest(unittest.TestCase):
         self.assertIn("was written by rules 7", refused.stderr)
         c.start_node(2)
         self.assert_whole()
+        c.terminate("router-2")
+        c.old.add("router-2")
+        c.start_router(2)
+        c.wait(lambda: "release_too_old" in c.ctl("check", "--quick", "--json", check=False).stdout, "it is found")
+        self.assertIn("runs release 0.2 or older", c.ctl("upgrade", check=False).stderr)
         c.wait(lambda: receiver.told.members == self.watcher.told.members, "the webhook has all transitions")
         self.assertEqual(receiver.told.mistakes, [])
 

@@ -68,6 +68,8 @@ struct cluster_config *session_config(const struct options *o)
     if (cluster_config_open(o->config, &config, &err) == ERR_OK)
         return config;
     complain("%s", err.msg);
+    if (access(o->config, F_OK) != 0)
+        complain("name the cluster file with -c FILE, or write a new one with `oneidctl init`");
     return NULL;
 }
 

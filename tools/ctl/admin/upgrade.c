@@ -28,7 +28,8 @@ static int refuse(const struct cluster_status *v, const struct releases *all)
         (void)snprintf(process, sizeof process, "node %u", any->nodes[i]->node);
         complain_of(process, n ? n->release : NULL, all->newest);
     }
-    complain("the cluster cannot switch to rules %u yet; nothing was changed", all->newest);
+    if (all->active < all->newest)
+        complain("the cluster cannot switch to rules %u yet; nothing was changed", all->newest);
     return EXIT_PROBLEM;
 }
 
@@ -96,7 +97,7 @@ int run_upgrade(const struct options *o)
     if (rc != EXIT_OK)
         return rc;
     struct releases all = releases_of(&v);
-    if (all.active >= all.newest)
+    if (all.active >= all.newest && (!all.common || all.common >= all.active))
         show_outcome(o, all.active, all.active, NULL);
     else
         rc = all.common > all.active && all.common >= all.recorded ? switch_rules(o, &all)

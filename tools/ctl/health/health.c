@@ -1,4 +1,5 @@
 #include "health_internal.h"
+#include "releases.h"
 
 #include <base/clock.h>
 #include <base/hash.h>
@@ -107,6 +108,23 @@ static void check_routers(struct look *l)
         finding_remedy(
             f, "start it: oneid-router -c FILE -r ID; if it runs, see its log (map_refused, "
                "refused_messages)");
+    }
+}
+
+/* A node with too old a release does not start, but such a router does. */
+static void check_router_releases(struct look *l)
+{
+    uint32_t rules = releases_of(l->v).recorded;
+    for (size_t i = 0; i < l->v->n_routers; i++) {
+        const struct router_state *r = &l->v->routers[i];
+        const struct oneid_release *release = r->status ? r->status->router->release : NULL;
+        if (!release || release->newest_rules >= rules)
+            continue;
+        struct finding *f = finding_add(l, FINDING_RELEASE_TOO_OLD);
+        f->router = (uint16_t)(i + 1);
+        finding_says(f, "router %s runs release %.40s, which lacks the cluster's rules %u",
+                     r->endpoint, releases_name(release), rules);
+        finding_remedy(f, "restart it with the new release");
     }
 }
 
@@ -610,6 +628,7 @@ void health_check(const struct cluster_status *v, const struct cluster_status *b
     check_routers(&l);
     if (!l.any)
         return; /* no data for the other checks */
+    check_router_releases(&l);
     check_nodes(&l);
     check_links(&l);
     check_shards(&l);

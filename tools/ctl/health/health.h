@@ -39,7 +39,8 @@
     X(WEBHOOK_UNATTENDED, "webhook_unattended")                                                    \
     X(WEBHOOK_TOO_OLD, "webhook_too_old")                                                          \
     X(WEBHOOK_REFUSED, "webhook_refused")                                                          \
-    X(NODE_NOT_ADDED, "node_not_added")
+    X(NODE_NOT_ADDED, "node_not_added")                                                            \
+    X(RELEASE_TOO_OLD, "release_too_old")
 
 enum finding_kind {
 #define X(name, text) FINDING_##name,

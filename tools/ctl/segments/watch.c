@@ -197,8 +197,12 @@ static int take_result(struct watch *w, const struct oneid_result *r)
     }
     if (interrupted())
         return EXIT_OK;
-    if (w->o->once || !oneid_is_retryable(oneid_result_code(r)))
-        return result_check(r);
+    if (w->o->once || !oneid_is_retryable(oneid_result_code(r))) {
+        int rc = result_check(r);
+        if (oneid_result_code(r) == ONEID_ERR_TOO_OLD)
+            complain("remove the cursor file, and begin again with --from start");
+        return rc;
+    }
     if (!w->away)
         complain("the cluster does not answer, going on: %s", oneid_result_text(r));
     w->away = true;
