@@ -274,7 +274,8 @@ class TwoMachinesTest(FolderTest):
             timezone: UTC
             identities: [{name: member, limit: 1}]
             """)
-        self.assertIn("node-1.key", self.run_command(*first, "oneidctl", "up", status=1).stderr)
+        # The process that exits first is the one reported.
+        self.assertRegex(self.run_command(*first, "oneidctl", "up", status=1).stderr, r"(node|router|gateway)-1\.key")
         self.assertFalse((self.folder / "keys").exists())
         self.ctl("keygen", "--all")
         # The first machine has all keys, and the second only its own.
