@@ -1,5 +1,6 @@
 #include "state_jobs.h"
 
+#include "index_jobs.h"
 #include "log_scrub.h"
 
 #include "files/damage.h"
@@ -11,33 +12,6 @@ void state_jobs_apply(struct process *p, struct mail *m)
 {
     m->code = state_apply_all(m->state, m->committed, m->error);
     process_post(p, m);
-}
-
-/* Only a rebuild of the index reads this file. */
-static void save_journals(struct process *p, const struct mail *m)
-{
-    struct error err;
-    struct shard_folder f = shard_folder_of(p, m->shard);
-    if (index_save_journals(m->state->index, shard_folder_file(&f, "journals").text,
-                            p->slots->cluster_id, m->shard, store_urgency(m->state->store),
-                            &err) != ERR_OK)
-        log_event(p->log, LOG_LEVEL_WARN, "journals_save_failed", "shard=%u text=\"%s\"", m->shard,
-                  err.msg);
-}
-
-/* Saves the index first; it holds all changes of the frozen memtable. An index file that is ahead
- * of the state is valid. One that is behind must be rebuilt from the profiles. */
-static bool save_index(struct process *p, const struct mail *m)
-{
-    struct error err;
-    struct shard_folder f = shard_folder_of(p, m->shard);
-    enum error_code rc = index_save_trickling(m->state->index, shard_folder_file(&f, "index").text,
-                                              p->slots->cluster_id, m->shard, 0,
-                                              store_urgency(m->state->store), &err);
-    if (rc != ERR_OK) /* it can be made again from the profiles */
-        log_event(p->log, LOG_LEVEL_WARN, "index_save_failed", "shard=%u text=\"%s\"", m->shard,
-                  err.msg);
-    return rc == ERR_OK;
 }
 
 static enum error_code write_checkpoint(struct process *p, const struct mail *m)
@@ -58,8 +32,7 @@ static enum error_code write_checkpoint(struct process *p, const struct mail *m)
 void state_jobs_checkpoint(struct process *p, struct mail *m)
 {
     usec_t began = clock_mono_us();
-    save_journals(p, m);
-    m->flag = save_index(p, m);
+    m->flag = index_jobs_save(p, m);
     m->code = write_checkpoint(p, m);
     if (m->code == ERR_OK)
         latency_add(&p->metrics.checkpoint, clock_mono_us() - began);

@@ -312,6 +312,12 @@ enum error_code state_apply_all(struct state *s, struct committed *list, struct 
     return rc;
 }
 
+void state_freeze(struct state *s, bool is_whole)
+{
+    s->saves_whole_index = is_whole;
+    store_freeze(s->store, s->applied);
+}
+
 void state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
                 struct reply *out)
 {

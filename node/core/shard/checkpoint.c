@@ -106,7 +106,8 @@ void checkpoint_begin(struct checkpoint *c)
     struct applier *a = c->applier;
     if (c->phase != CHECKPOINT_IDLE || c->is_last || !a->is_published || !is_due(c))
         return;
-    store_freeze(a->state->store, a->state->applied);
+    state_freeze(a->state, c->wants_whole_index);
+    c->wants_whole_index = false;
     a->dirty_since = 0;
     a->log_bytes = a->memtable_bytes = 0;
     c->begun++;

@@ -19,11 +19,12 @@ enum checkpoint_phase {
 struct checkpoint {
     struct applier *applier;
     enum checkpoint_phase phase;
-    uint64_t begun, done; /* so many */
-    uint64_t wanted;      /* one begins as long as `begun` is less */
-    bool is_index_saved;  /* by the last one */
-    bool is_last;         /* the node stops: no other one begins */
-    msec_t retry_ms;      /* monotonic; FAILED */
+    uint64_t begun, done;   /* so many */
+    uint64_t wanted;        /* one begins as long as `begun` is less */
+    bool wants_whole_index; /* of the next one, see state_freeze */
+    bool is_index_saved;    /* by the last one */
+    bool is_last;           /* the node stops: no other one begins */
+    msec_t retry_ms;        /* monotonic; FAILED */
 };
 
 /* Asks for a checkpoint of the present state. Returns the value that `done` has after it. */

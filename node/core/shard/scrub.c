@@ -113,6 +113,7 @@ static void clean_index(struct scrub *k)
         scrub_abandon(k);
     } else if (done == INDEX_SCRUB_DONE) {
         move(k, SCRUB_CHECKPOINT);
+        k->checkpoint->wants_whole_index = true;
         k->awaited = checkpoint_ask(k->checkpoint);
     } else {
         k->again_ms = t->now + 1;

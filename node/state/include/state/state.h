@@ -45,6 +45,7 @@ struct state {
     uint64_t erased_at;    /* the state at this log index includes all machine_erasures */
     struct state_mark marks[STATUS_MARKS];
     bool is_published;         /* by the last state_apply_all */
+    bool saves_whole_index;    /* see state_freeze */
     int32_t index_today;       /* the day last given to the index; 0: none */
     uint64_t watch_generation; /* of the watches last given to the index; 0: none */
     pthread_mutex_t catalogue_lock;
@@ -81,6 +82,9 @@ enum error_code state_apply(struct state *s, struct committed *e, struct arena *
                             struct error *err);
 /* For workers: applies a list, which may be empty, and tries index_publish once. */
 enum error_code state_apply_all(struct state *s, struct committed *list, struct error *err);
+/* Begins a checkpoint of the present state; the index must be published. `is_whole`: the index is
+ * to be saved in one piece, so that its files keep no byte of earlier checkpoints. */
+void state_freeze(struct state *s, bool is_whole);
 /* The reply lives in `arena`. Check state_error before sending it. */
 void state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
                 struct reply *out);

@@ -1,0 +1,36 @@
+#include "index_jobs.h"
+
+#include "files/shard_folder.h"
+
+/* Only a rebuild of the index reads this file. */
+static void save_journals(struct process *p, const struct mail *m)
+{
+    struct error err;
+    struct shard_folder f = shard_folder_of(p, m->shard);
+    if (index_save_journals(m->state->index, shard_folder_file(&f, "journals").text,
+                            p->slots->cluster_id, m->shard, store_urgency(m->state->store),
+                            &err) != ERR_OK)
+        log_event(p->log, LOG_LEVEL_WARN, "journals_save_failed", "shard=%u text=\"%s\"", m->shard,
+                  err.msg);
+}
+
+/* Saves the index first; it holds all changes of the frozen memtable. An index file that is ahead
+ * of the state is valid. One that is behind must be rebuilt from the profiles. */
+static bool save_index(struct process *p, const struct mail *m)
+{
+    struct error err;
+    struct shard_folder f = shard_folder_of(p, m->shard);
+    enum error_code rc = index_save_trickling(m->state->index, shard_folder_file(&f, "index").text,
+                                              p->slots->cluster_id, m->shard, 0,
+                                              store_urgency(m->state->store), &err);
+    if (rc != ERR_OK) /* it can be made again from the profiles */
+        log_event(p->log, LOG_LEVEL_WARN, "index_save_failed", "shard=%u text=\"%s\"", m->shard,
+                  err.msg);
+    return rc == ERR_OK;
+}
+
+bool index_jobs_save(struct process *p, const struct mail *m)
+{
+    save_journals(p, m);
+    return save_index(p, m);
+}
