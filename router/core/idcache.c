@@ -6,16 +6,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WAYS = 4, BYTES_MIN = 64, PUTS_AHEAD = 8 };
+enum { WAYS = 4, BYTES_MIN = 64, PUTS_AHEAD = 8, FIRST_SETS = 1 << 12, SPLITS_A_PUT = 8 };
 
 struct entry {
     uint64_t key; /* never 0 in an entry that is used */
     one_id profile;
 };
 
+/* Linear hashing. The table has address space for `max_sets`, and only the first `n_sets` take
+ * memory. A key whose set does not exist yet lies in the set from which that one will be split. */
 struct idcache {
     struct entry *entries;
-    size_t n_sets; /* a power of two */
+    size_t max_sets, mask; /* max_sets and mask + 1 are powers of two */
+    size_t n_sets;         /* more than half of mask + 1 */
     size_t used;
     struct entry puts[PUTS_AHEAD]; /* announced and not in their sets yet */
     size_t n_puts, n_put;          /* ever; puts[n % PUTS_AHEAD] */
@@ -29,7 +32,9 @@ struct idcache *idcache_new(size_t bytes)
     struct idcache *c = calloc(1, sizeof *c);
     if (!c)
         return NULL;
-    c->n_sets = size / (WAYS * sizeof(struct entry));
+    c->max_sets = size / (WAYS * sizeof(struct entry));
+    c->n_sets = c->max_sets < FIRST_SETS ? c->max_sets : FIRST_SETS;
+    c->mask = c->n_sets - 1;
     c->entries = size >= PAGES_UNIT ? pages_alloc(size, true) : calloc(1, size);
     if (!c->entries) {
         free(c);
@@ -42,7 +47,7 @@ void idcache_free(struct idcache *c)
 {
     if (!c)
         return;
-    size_t size = c->n_sets * WAYS * sizeof(struct entry);
+    size_t size = c->max_sets * WAYS * sizeof(struct entry);
     if (size >= PAGES_UNIT)
         pages_free(c->entries, size);
     else
@@ -59,7 +64,33 @@ static uint64_t key_of(struct identity i)
 
 static struct entry *set_of(const struct idcache *c, uint64_t key)
 {
-    return &c->entries[(key & (c->n_sets - 1)) * WAYS];
+    size_t i = key & c->mask;
+    return &c->entries[(i < c->n_sets ? i : i & c->mask >> 1) * WAYS];
+}
+
+/* Both sets keep the order of use. */
+static void split_next(struct idcache *c)
+{
+    size_t number = c->n_sets++, n_kept = 0;
+    struct entry *from = &c->entries[(number & c->mask >> 1) * WAYS];
+    struct entry *to = &c->entries[number * WAYS];
+    for (size_t w = 0; w < WAYS && from[w].key != 0; w++) {
+        struct entry e = from[w];
+        from[w] = (struct entry){0};
+        if ((e.key & c->mask) == number)
+            *to++ = e;
+        else
+            from[n_kept++] = e;
+    }
+}
+
+/* A table that is a quarter full has pushed out one entry in 200. It then doubles, in steps. */
+static void grow(struct idcache *c)
+{
+    if (c->n_sets > c->mask && c->used > c->n_sets)
+        c->mask = 2 * c->mask + 1;
+    for (size_t i = 0; i < SPLITS_A_PUT && c->n_sets <= c->mask; i++)
+        split_next(c);
 }
 
 /* Moves set[i] to the front; those before it step back by one. */
@@ -79,6 +110,8 @@ static void put(struct idcache *c, struct entry e)
     if (set[w].key == 0)
         c->used++;
     make_first(set, w, e);
+    if (c->n_sets < c->max_sets)
+        grow(c);
 }
 
 static void put_all(struct idcache *c)
@@ -142,4 +175,9 @@ size_t idcache_count(struct idcache *c)
 {
     put_all(c);
     return c->used;
+}
+
+size_t idcache_bytes(const struct idcache *c)
+{
+    return c->n_sets * WAYS * sizeof(struct entry);
 }

@@ -1,4 +1,4 @@
-/* The identity cache of a router: identity → One-ID in a fixed amount of memory.
+/* The identity cache of a router: identity → One-ID in a table that grows up to a limit.
  *
  * 16 bytes an entry: the identity's 64-bit hash and the One-ID, in sets of four (one cache line)
  * with the most recently used first. It is a hint and may be wrong (a merge elsewhere, two
@@ -10,7 +10,7 @@
 
 struct idcache;
 
-/* `bytes` is rounded down to a power of two of at least 64. NULL when memory runs out. */
+/* The limit `bytes` is rounded down to a power of two of at least 64. NULL when memory runs out. */
 struct idcache *idcache_new(size_t bytes);
 void idcache_free(struct idcache *c);
 /* 0: not known. */
@@ -24,5 +24,7 @@ void idcache_put(struct idcache *c, struct identity i, one_id profile);
 void idcache_drop(struct idcache *c, struct identity i, one_id profile);
 /* Entries in use. */
 size_t idcache_count(struct idcache *c);
+/* The part of the table that takes memory. */
+size_t idcache_bytes(const struct idcache *c);
 
 #endif
