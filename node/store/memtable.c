@@ -42,29 +42,6 @@ static void *must(void *p, size_t size)
     return p;
 }
 
-void chunk_pool_close(struct chunk_pool *p)
-{
-    for (size_t i = 0; i < p->n; i++)
-        pages_free(p->chunks[i], CHUNK_BYTES);
-    free(p->chunks);
-    *p = (struct chunk_pool){0};
-}
-
-static void pool_give(struct chunk_pool *p, uint8_t *chunk)
-{
-    if (p->n == p->cap) {
-        size_t cap = p->cap ? 2 * p->cap : 64;
-        uint8_t **chunks = realloc(p->chunks, cap * sizeof *chunks);
-        if (!chunks) {
-            pages_free(chunk, CHUNK_BYTES);
-            return;
-        }
-        p->chunks = chunks;
-        p->cap = cap;
-    }
-    p->chunks[p->n++] = chunk;
-}
-
 static struct memtable_slot *slots_new(uint64_t n)
 {
     size_t size = n * sizeof(struct memtable_slot);
@@ -85,12 +62,12 @@ static bool is_crowded(uint64_t count, uint64_t slots)
     return count > slots / 3 * 2;
 }
 
-void memtable_init(struct memtable *m, uint64_t expected, struct chunk_pool *pool)
+void memtable_init(struct memtable *m, uint64_t expected)
 {
     uint64_t n = SLOTS_MIN;
     while (is_crowded(expected, n))
         n *= 2;
-    *m = (struct memtable){.mask = n - 1, .pool = pool};
+    *m = (struct memtable){.mask = n - 1};
     m->slots = slots_new(n);
 }
 
@@ -99,8 +76,6 @@ void memtable_close(struct memtable *m)
     for (uint32_t i = 1; i < m->n_chunks; i++) {
         if (m->chunks[i].heap_bytes)
             free(m->chunks[i].data);
-        else if (m->pool)
-            pool_give(m->pool, m->chunks[i].data);
         else
             pages_free(m->chunks[i].data, CHUNK_BYTES);
     }
@@ -156,13 +131,6 @@ static void grow(struct memtable *m)
     m->mask = mask;
 }
 
-static uint8_t *standard_chunk(struct memtable *m)
-{
-    if (m->pool && m->pool->n > 0)
-        return m->pool->chunks[--m->pool->n];
-    return pages_alloc(CHUNK_BYTES, true);
-}
-
 /* Adds an empty chunk and returns its number. */
 static uint32_t chunk_add(struct memtable *m, size_t heap_bytes)
 {
@@ -177,7 +145,7 @@ static uint32_t chunk_add(struct memtable *m, size_t heap_bytes)
         m->cap_chunks = cap;
         m->n_chunks = m->n_chunks ? m->n_chunks : 1;
     }
-    uint8_t *data = must(heap_bytes ? malloc(size) : standard_chunk(m), size);
+    uint8_t *data = must(heap_bytes ? malloc(size) : pages_alloc(size, true), size);
     m->chunks[m->n_chunks] =
         (struct memtable_chunk){.data = data, .heap_bytes = (uint32_t)heap_bytes};
     return m->n_chunks++;
@@ -188,10 +156,10 @@ static size_t chunk_room(const struct memtable_chunk *c)
     return (c->heap_bytes ? c->heap_bytes : CHUNK_BYTES) - c->used;
 }
 
-/* Chunks double in size until a huge page is worthwhile. */
+/* Chunks grow with the table until a huge page is worthwhile, so little of them is unused. */
 static uint32_t chunk_add_next(struct memtable *m, size_t record_bytes)
 {
-    size_t size = FIRST_CHUNK_BYTES + m->record_bytes + record_bytes;
+    size_t size = FIRST_CHUNK_BYTES + m->record_bytes / 4 + record_bytes;
     return chunk_add(m, size < CHUNK_BYTES / 2 ? size : 0);
 }
 

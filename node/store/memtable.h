@@ -18,15 +18,6 @@
 
 enum { MEMTABLE_VALUE_MAX = 1 << 30 };
 
-/* Empty chunks for reuse, so that closing a large memtable does not stall the owner while memory is
- * returned to the system. A zeroed pool is empty. */
-struct chunk_pool {
-    uint8_t **chunks;
-    size_t n, cap;
-};
-
-void chunk_pool_close(struct chunk_pool *p);
-
 struct memtable_slot {
     uint32_t hash;
     uint32_t place; /* chunk number << 17 | offset in 16-byte units; 0: empty */
@@ -42,9 +33,8 @@ struct memtable {
         uint32_t heap_bytes; /* its size if from malloc; 0: a standard 2 MiB chunk */
     } * chunks;              /* from number 1 on */
     uint32_t n_chunks, cap_chunks;
-    uint32_t open_chunk;     /* where the next record goes; 0: none yet */
-    uint64_t record_bytes;   /* of all records, replaced ones included */
-    struct chunk_pool *pool; /* borrowed; may be NULL */
+    uint32_t open_chunk;   /* where the next record goes; 0: none yet */
+    uint64_t record_bytes; /* of all records, replaced ones included */
 };
 
 enum memtable_answer { MEMTABLE_UNKNOWN, MEMTABLE_PRESENT, MEMTABLE_DELETED };
@@ -56,8 +46,8 @@ struct memtable_record {
 };
 
 /* `expected` keys: the table's first size (0: small). */
-void memtable_init(struct memtable *m, uint64_t expected, struct chunk_pool *pool);
-/* Returns the chunks to the pool and frees the rest. Accepts a zeroed struct. */
+void memtable_init(struct memtable *m, uint64_t expected);
+/* Accepts a zeroed struct. */
 void memtable_close(struct memtable *m);
 
 /* `hash` is hash64(key) everywhere. `*value` stays where it is until the same key is written. */

@@ -24,7 +24,6 @@ struct store {
     MDB_cursor *cursor; /* of look-ups in `read`; NULL: none yet */
     struct memtable active, frozen;
     struct memtable base; /* stands in for the file if there is none */
-    struct chunk_pool pool;
     bool has_frozen, frozen_is_written;
     bool frozen_is_tainted; /* frozen after a read had failed: must not be written */
     atomic_bool is_urgent;  /* the checkpoint must write at full speed */
@@ -46,8 +45,8 @@ static struct store *store_new(void)
         free(s);
         return NULL;
     }
-    memtable_init(&s->active, 0, &s->pool);
-    memtable_init(&s->base, 0, NULL);
+    memtable_init(&s->active, 0);
+    memtable_init(&s->base, 0);
     return s;
 }
 
@@ -138,7 +137,6 @@ void store_close(struct store *s)
     memtable_close(&s->active);
     memtable_close(&s->frozen);
     memtable_close(&s->base);
-    chunk_pool_close(&s->pool);
     assert(s->n_readers == 0);
     (void)pthread_mutex_destroy(&s->file_lock);
     rewrite_cancel(&s->rewrite);
@@ -437,7 +435,7 @@ void store_freeze(struct store *s, uint64_t applied_index)
     s->has_frozen = true;
     atomic_store_explicit(&s->is_urgent, false, memory_order_relaxed);
     /* Presizes the table for as many keys as last time: each growth step would stall the owner. */
-    memtable_init(&s->active, expected, &s->pool);
+    memtable_init(&s->active, expected);
 }
 
 atomic_bool *store_urgency(struct store *s)
@@ -558,7 +556,6 @@ void store_release_frozen(struct store *s)
     }
     s->durable_index = s->frozen_index;
     s->has_frozen = false;
-    chunk_pool_close(&s->pool);
     memtable_close(&s->frozen);
 }
 

@@ -33,7 +33,7 @@ static void test_memtable_answers_unknown_present_deleted(void **state)
     (void)state;
     struct memtable m;
     struct bytes v;
-    memtable_init(&m, 0, NULL);
+    memtable_init(&m, 0);
     assert_int_equal(memtable_bytes(&m), 0);
     assert_int_equal(get(&m, b("a"), &v), MEMTABLE_UNKNOWN);
     put(&m, b("a"), b("1"));
@@ -55,7 +55,7 @@ static void test_memtable_keeps_keys_with_equal_hash_apart(void **state)
 {
     (void)state;
     struct memtable m;
-    memtable_init(&m, 0, NULL);
+    memtable_init(&m, 0);
     char key[16];
     for (int i = 0; i < 3000; i++) {
         (void)snprintf(key, sizeof key, "k%d", i);
@@ -76,7 +76,7 @@ static void test_memtable_values_stay_in_place_while_others_come(void **state)
     (void)state;
     enum { N = 20000 };
     struct memtable m;
-    memtable_init(&m, 0, NULL);
+    memtable_init(&m, 0);
     struct bytes *seen = calloc(N, sizeof *seen);
     char key[16];
     for (int i = 0; i < N; i++) {
@@ -99,7 +99,7 @@ static void test_memtable_growing_value_seldom_takes_new_room(void **state)
 {
     (void)state;
     struct memtable m;
-    memtable_init(&m, 0, NULL);
+    memtable_init(&m, 0);
     uint8_t value[1000];
     memset(value, 'x', sizeof value);
     struct bytes v;
@@ -123,7 +123,7 @@ static void test_memtable_takes_a_value_that_lies_in_itself(void **state)
 {
     (void)state;
     struct memtable m;
-    memtable_init(&m, 0, NULL);
+    memtable_init(&m, 0);
     struct bytes v;
     put(&m, b("a"), b("0123456789"));
     assert_int_equal(get(&m, b("a"), &v), MEMTABLE_PRESENT);
@@ -141,34 +141,27 @@ static void test_memtable_takes_a_value_that_lies_in_itself(void **state)
     memtable_close(&m);
 }
 
-static void test_memtable_holds_large_values_and_reuses_chunks(void **state)
+static void test_memtable_holds_large_values(void **state)
 {
     (void)state;
-    struct chunk_pool pool = {0};
     struct memtable m;
     size_t size = 3 << 20;
     uint8_t *large = malloc(size);
     memset(large, 'L', size);
-    for (int round = 0; round < 3; round++) {
-        memtable_init(&m, 0, &pool);
-        struct bytes v;
-        put(&m, b("small"), b("s"));
-        put(&m, b("large"), bytes_of(large, size));
-        put(&m, b("middle"), bytes_of(large, size / 12));
-        assert_int_equal(pool.n, round > 0); /* no usual chunk so far */
-        put(&m, b("page"), bytes_of(large, 4096));
-        assert_int_equal(pool.n, 0);
-        put(&m, b("small2"), b("s2"));
-        assert_int_equal(get(&m, b("large"), &v), MEMTABLE_PRESENT);
-        assert_true(bytes_equal(v, bytes_of(large, size)));
-        assert_int_equal(get(&m, b("middle"), &v), MEMTABLE_PRESENT);
-        assert_int_equal(v.len, size / 12);
-        assert_int_equal(get(&m, b("small2"), &v), MEMTABLE_PRESENT);
-        assert_true(bytes_equal(v, b("s2")));
-        memtable_close(&m);
-        assert_int_equal(pool.n, 1);
-    }
-    chunk_pool_close(&pool);
+    memtable_init(&m, 0);
+    struct bytes v;
+    put(&m, b("small"), b("s"));
+    put(&m, b("large"), bytes_of(large, size));
+    put(&m, b("middle"), bytes_of(large, size / 12));
+    put(&m, b("page"), bytes_of(large, 4096));
+    put(&m, b("small2"), b("s2"));
+    assert_int_equal(get(&m, b("large"), &v), MEMTABLE_PRESENT);
+    assert_true(bytes_equal(v, bytes_of(large, size)));
+    assert_int_equal(get(&m, b("middle"), &v), MEMTABLE_PRESENT);
+    assert_int_equal(v.len, size / 12);
+    assert_int_equal(get(&m, b("small2"), &v), MEMTABLE_PRESENT);
+    assert_true(bytes_equal(v, b("s2")));
+    memtable_close(&m);
     free(large);
 }
 
@@ -177,14 +170,13 @@ static void test_memtable_holds_large_values_and_reuses_chunks(void **state)
 static void test_memtable_chunks_of_any_size_go(void **state)
 {
     (void)state;
-    struct chunk_pool pool = {0};
     const size_t around[] = {1 << 17, 1 << 18, 1 << 20, 2 << 20, 4 << 20};
     uint8_t *data = calloc(1, 5 << 20);
     for (size_t i = 0; i < sizeof around / sizeof *around; i++) {
         for (size_t size = around[i] - 64; size <= around[i] + 64; size += 4) {
             struct memtable m;
             struct bytes v;
-            memtable_init(&m, 0, size % 8 ? &pool : NULL);
+            memtable_init(&m, 0);
             put(&m, b("k"), bytes_of(data, size / 5 * 4 - 32));
             put(&m, b("small"), b("s"));
             assert_int_equal(get(&m, b("k"), &v), MEMTABLE_PRESENT);
@@ -192,7 +184,6 @@ static void test_memtable_chunks_of_any_size_go(void **state)
             memtable_close(&m);
         }
     }
-    chunk_pool_close(&pool);
     free(data);
 }
 
@@ -200,7 +191,7 @@ static void test_memtable_sorts_as_bytes_compare(void **state)
 {
     (void)state;
     struct memtable m;
-    memtable_init(&m, 5000, NULL);
+    memtable_init(&m, 5000);
     struct rng rng = rng_of_seed(11);
     for (int i = 0; i < 5000; i++) {
         uint8_t key[40];
@@ -237,7 +228,7 @@ int main(void)
         cmocka_unit_test(test_memtable_values_stay_in_place_while_others_come),
         cmocka_unit_test(test_memtable_growing_value_seldom_takes_new_room),
         cmocka_unit_test(test_memtable_takes_a_value_that_lies_in_itself),
-        cmocka_unit_test(test_memtable_holds_large_values_and_reuses_chunks),
+        cmocka_unit_test(test_memtable_holds_large_values),
         cmocka_unit_test(test_memtable_chunks_of_any_size_go),
         cmocka_unit_test(test_memtable_sorts_as_bytes_compare),
     };
