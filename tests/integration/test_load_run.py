@@ -145,6 +145,15 @@ class LoadRunTest(ClusterTest):
         self.assertEqual((result["requests"], result["errors"], result["rate"], result["in_flight"]), (600, 0, 500, 256))
         self.assertEqual(sorted(result["kinds"]), ["get", "resolve", "update"])
 
+    def test_create_adds_people_and_merge_takes_them_away(self):
+        self.load("ingest", "-c", self.cluster.file, *POPULATION)
+        found = []
+        for mix in ("get=1", "create=1", "merge=1"):
+            self.run_mix("--mix", mix, "--requests", "101", "--processes", "2")
+            self.cluster.wait(lambda: self.cluster.stats()["merging"] == 0, "merges end")
+            found.append(self.cluster.stats()["profiles"])
+        self.assertEqual(found[1:], [found[0] + 101, found[0]])
+
     def test_interrupted_run_prints_what_there_is(self):
         p = subprocess.Popen([f"{BIN}/oneid-load", "run", "-c", self.cluster.file, "--mix", "count=1", "--duration", "600", "--processes", "2",
                               "--interval", "10", "--json"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)

@@ -330,6 +330,33 @@ void gen_who_of_person(const struct gen *g, uint64_t person, struct rng *r, stru
     name_scope(g, &s, ROLE_EXTRA, r, out);
 }
 
+/* The values of the plan have other prefixes. */
+static void add_newcomer_identity(const struct gen *g, enum gen_ns ns, uint64_t n,
+                                  struct gen_event *e)
+{
+    struct gen_identity *id = &e->ids[e->n_ids++];
+    *id = (struct gen_identity){.ns = ns, .value = "new-"};
+    char *end =
+        put_number(id->value + strlen(id->value), gen_hash(g->options.seed, GEN_USE_VALUE, n));
+    id->len = (unsigned)(end - id->value);
+}
+
+void gen_who_of_newcomer(const struct gen *g, uint64_t n, struct gen_event *out)
+{
+    *out = (struct gen_event){.n_ids = 0};
+    add_newcomer_identity(g, GEN_OPENID, n, out);
+    if (n % 2)
+        add_newcomer_identity(g, GEN_UNIONID, n, out);
+}
+
+void gen_who_of_merge(const struct gen *g, uint64_t n, struct rng *r, struct gen_event *out)
+{
+    const struct gen_options *o = &g->options;
+    gen_who_of_person(g, gen_permute(o->persons, o->seed, n % o->persons), r, out);
+    out->n_ids = 1;
+    add_newcomer_identity(g, GEN_OPENID, n, out);
+}
+
 void gen_renew(struct rng *r, uint64_t run, uint64_t number, struct gen_event *e)
 {
     char *at = e->message_id;

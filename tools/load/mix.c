@@ -6,7 +6,8 @@
 
 enum { WEIGHT_MAX = 1000000 };
 
-static const char *const names[OP_KINDS] = {"ingest", "update", "get", "resolve", "count"};
+static const char *const names[OP_KINDS] = {"ingest", "update", "get",  "resolve",
+                                            "count",  "create", "merge"};
 
 const char *op_name(enum op op)
 {
@@ -45,8 +46,8 @@ static enum error_code parse_part(const char *part, size_t len, struct mix *out,
     enum op op = op_of_name(part, name);
     if (op == OP_KINDS)
         return error_set(err, ERR_USAGE,
-                         "--mix: unknown kind '%.*s', expected ingest, update, get, resolve or "
-                         "count",
+                         "--mix: unknown kind '%.*s', expected ingest, update, get, resolve, "
+                         "count, create or merge",
                          (int)(name < 64 ? name : 64), part);
     if (out->weight[op])
         return error_set(err, ERR_USAGE, "--mix: %s stands there twice", names[op]);

@@ -32,7 +32,8 @@ const char load_usage[] =
     "gen:        --out DIR  --parts K (1; 0: answers only)  --sample N (1000)  --json\n"
     "run, ingest, get, count:\n"
     "  requests\n"
-    "            --mix KIND=WEIGHT,...   kinds: ingest, update, get, resolve, count\n"
+    "            --mix KIND=WEIGHT,...   kinds: ingest, update, get, resolve, count,\n"
+    "                                    create, merge\n"
     "            --skew uniform | zipf:THETA | hotspot:PERSONS/REQUESTS   choice of persons\n"
     "            --from N           ingest: the first N events are in the cluster already\n"
     "            --part I/K         ingest: only every K-th event, from the I-th\n"
@@ -261,6 +262,9 @@ static enum error_code check_run(struct load_options *o, struct error *err)
         return error_set(err, ERR_USAGE, "--interval: expected 10 to 3600000 ms");
     if (o->digits < 1 || o->digits > HISTOGRAM_DIGITS_MAX)
         return error_set(err, ERR_USAGE, "--digits: expected 1 to %d", HISTOGRAM_DIGITS_MAX);
+    if (o->mix.weight[OP_MERGE] && (o->mix.weight[OP_CREATE] || o->mix.weight[OP_INGEST]))
+        return error_set(err, ERR_USAGE,
+                         "--mix: merge needs the people of create and ingest, so run those first");
     if (o->from && !o->mix.weight[OP_INGEST])
         return error_set(err, ERR_USAGE, "--from: expected ingest in the mix");
     return ERR_OK;

@@ -55,6 +55,18 @@ static enum op make_update(struct workload *w)
     return OP_UPDATE;
 }
 
+static enum op make_newcomer(struct workload *w, enum op op)
+{
+    if (op == OP_CREATE)
+        gen_who_of_newcomer(&w->gen, w->newcomer, &w->event);
+    else
+        gen_who_of_merge(&w->gen, w->newcomer, &w->rng, &w->event);
+    w->newcomer += w->step;
+    gen_renew(&w->rng, w->run, w->updates++, &w->event);
+    load_event_of(&w->event, &w->form);
+    return op;
+}
+
 static enum op make_read(struct workload *w, enum op op)
 {
     if (!choose_person(w))
@@ -85,6 +97,9 @@ static enum op make(struct workload *w, enum op op)
         return make_read(w, op);
     case OP_COUNT:
         return make_count(w);
+    case OP_CREATE:
+    case OP_MERGE:
+        return make_newcomer(w, op);
     case OP_KINDS:
         break;
     }
@@ -114,6 +129,8 @@ static struct oneid_call *workload_send(void *ctx, struct oneid_client *c, uint3
     switch (w->op) {
     case OP_INGEST:
     case OP_UPDATE:
+    case OP_CREATE:
+    case OP_MERGE:
         return oneid_ingest(c, &w->form.event, deadline_ms);
     case OP_GET:
         return oneid_get(c, &w->id, 0, deadline_ms);
@@ -143,7 +160,8 @@ static void place_share(struct workload *w, struct share share)
     uint64_t parts = o->of_parts ? o->of_parts : 1, part = o->part ? o->part - 1 : 0;
     w->from = o->from;
     w->step = parts * share.of;
-    w->first = o->from + part + parts * share.index;
+    w->newcomer = part + parts * share.index;
+    w->first = o->from + w->newcomer;
 }
 
 enum error_code workload_init(struct workload *w, const struct load_options *o, struct share share,

@@ -167,6 +167,7 @@ static void test_options_that_make_no_sense_are_refused(void **state)
     assert_true(refuses(ARGS("run")));
     assert_true(refuses(ARGS("run", "--mix", "get=1")));
     assert_true(refuses(ARGS("run", "--mix", "gets=1", "--requests", "1")));
+    assert_true(refuses(ARGS("run", "--mix", "create=1,merge=1", "--requests", "1")));
     assert_true(refuses(ARGS("gen", "--out", "x", "--json", "file")));
     assert_true(refuses(ARGS("report")));
     assert_true(refuses(ARGS("report", "a", "b", "--csv", "x")));

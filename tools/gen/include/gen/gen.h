@@ -143,8 +143,14 @@ void gen_who_at(const struct gen *g, uint64_t n, struct gen_event *out);
 /* Fills the same fields for an unplanned event of a person whose planned events have all been sent.
  * The identities belong to one part, so the event adds no link to the plan. */
 void gen_who_of_person(const struct gen *g, uint64_t person, struct rng *r, struct gen_event *out);
-/* Turns the result of either function above into an unplanned event: random content, `ts` 0 (the
- * time of receipt), and the message id "u<run>-<number>". */
+/* Fills the same fields for the first event of newcomer `n`, a person outside the plan with an
+ * openid and, if n is odd, a unionid. `person` and `profile` are 0. */
+void gen_who_of_newcomer(const struct gen *g, uint64_t n, struct gen_event *out);
+/* Likewise for an event that merges newcomer `n` into a person of the plan. Persons take turns, so
+ * the first 4 * persons newcomers reach no limit of cluster.yml. */
+void gen_who_of_merge(const struct gen *g, uint64_t n, struct rng *r, struct gen_event *out);
+/* Turns the result of a gen_who function into an unplanned event: random content, `ts` 0 (the time
+ * of receipt), and the message id "u<run>-<number>". */
 void gen_renew(struct rng *r, uint64_t run, uint64_t number, struct gen_event *e);
 /* The next event; false at the end. */
 bool gen_next(struct gen *g, struct gen_event *out);

@@ -11,6 +11,8 @@ enum op {
     OP_GET,     /* a profile by identity */
     OP_RESOLVE, /* a One-ID by identity */
     OP_COUNT,   /* a segment count */
+    OP_CREATE,  /* the first event of a person outside the plan */
+    OP_MERGE,   /* an event that merges such a person into an existing one */
     OP_KINDS
 };
 

@@ -26,6 +26,7 @@ struct workload {
     uint64_t first, sent;
     struct watermark answered; /* of the events that were sent, counted from 0 */
     uint64_t run, updates;     /* form the message ids of updates */
+    uint64_t newcomer;         /* of the next create or merge */
     unsigned next_expr;
     /* The request that is ready. */
     enum op op;
