@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from contextlib import nullcontext
 from unittest import mock
 
 sys.dont_write_bytecode = True
@@ -21,7 +22,7 @@ except ImportError:
     print("skipped: Debian's package python3-numpy is not installed")
     sys.exit(77)
 
-from lib import context, dataset, members, questions, single, suite_hands, suite_rejoin, suite_scale, truth, workload  # noqa: E402
+from lib import cgroup, context, dataset, members, questions, single, suite_hands, suite_large, suite_rejoin, suite_scale, truth, workload  # noqa: E402
 from lib.rows import Rows, Sample, ratio, table_of  # noqa: E402
 from lib.system import Answer  # noqa: E402
 
@@ -201,11 +202,33 @@ class SingleTest(unittest.TestCase):
                 subprocess.run(system.command("update", "--requests", 1), check=True, capture_output=True)
 
 
+class CgroupTest(unittest.TestCase):
+    def test_the_version_with_the_memory_controller_is_chosen(self):
+        self.assertEqual(cgroup.place("4:memory:/a/b\n2:cpu,cpuacct:/\n0::/c\n"), ("/sys/fs/cgroup/memory/a/b", "memory.limit_in_bytes"))
+        self.assertEqual(cgroup.place("0::/a/b\n"), ("/sys/fs/cgroup/a", "memory.max"))
+        with self.assertRaises(cgroup.Unavailable):
+            cgroup.place("2:cpu:/\n")
+
+
+class LargeTest(unittest.TestCase):
+    def test_a_failed_step_loses_neither_earlier_rows_nor_later_steps(self):
+        with tempfile.TemporaryDirectory() as folder:
+            ctx = context.Context(folder, folder, context.TINY, None)
+            ctx.rows.draft = f"{folder}/rows.json"
+            suite = suite_large.Large(ctx, None, suite_large.Progress(10, 100, TODAY), 1)
+            suite.reads, suite.restart = (lambda name=name: ctx.rows.add(name, "s", 1) for name in "ab")
+            suite.check = mock.Mock(side_effect=truth.Mismatch("wrong"))
+            with self.assertRaises(truth.Mismatch):
+                suite.run_steps(["reads", "check", "restart"])
+            with open(ctx.rows.draft, encoding="utf-8") as f:
+                self.assertEqual([row.get("skipped") or row["name"] for row in json.load(f)], ["a", "failed: wrong", "b"])
+
+
 class RunTest(unittest.TestCase):
     """Runs the benchmark on a tiny data set."""
 
-    def run_bench(self, *args):
-        with tempfile.TemporaryDirectory(prefix="oneid-bench-", dir="/var/tmp") as folder:
+    def run_bench(self, *args, kept=None):
+        with nullcontext(kept) if kept else tempfile.TemporaryDirectory(prefix="oneid-bench-", dir="/var/tmp") as folder:
             if os.geteuid() == 0:
                 os.chmod(folder, 0o755)  # PostgreSQL runs as another user
             out = os.path.join(folder, "rows.json")
@@ -239,6 +262,25 @@ class RunTest(unittest.TestCase):
         names = self.run_bench("--only", "single", "--parts", "events", "floor")
         self.expect(names, "100 events/s one by one")
 
+    def test_single_creates_and_merges_people(self):
+        names = self.run_bench("--no-peers", "--only", "single", "--parts", "people")
+        self.expect(names, "100 events/s that create people, 1 s, p99", "100 events/s that merge people, 1 s, p99")
+
+    def test_quarters_give_rows(self):
+        names = self.run_bench("--no-peers", "--only", "growth", "--parts", "quarters", "--events", "8000")
+        self.expect(names, *(f"1,000 members, 8,000 events, {row}" for row in ("quarter 4, written", "p99: quarter 4 to 2")))
+
+    def test_large_goes_on_with_a_kept_folder(self):
+        large = ("--only", "growth", "--parts", "large", "--keep", "--steps")
+        with tempfile.TemporaryDirectory(prefix="oneid-bench-", dir="/var/tmp") as folder:
+            first = "\n".join(self.run_bench(*large, "questions", "check", kept=folder))
+            if "in limited memory" in first:
+                self.skipTest("no memory cgroup can be made here")
+            second = "\n".join(self.run_bench(*large, "reads", "restart", kept=folder))
+        self.assertRegex(first, "(?s)tenth 10, ingest.*ten terms, saved")
+        self.assertRegex(second, "(?s)beside cold reads to alone.*serves after kill -9")
+        self.assertNotIn("tenth", second)
+
     @unittest.skipUnless(os.environ.get("ONEID_TEST_LONG"), "in tools/test all only")
     def test_all_parts_of_single_and_hands_give_rows(self):
         names = self.run_bench("--only", "single", "--only", "hands")
@@ -249,6 +291,7 @@ class RunTest(unittest.TestCase):
     def test_peers_that_are_installed_are_right(self):
         names = self.run_bench("--only", "ingest", "--only", "segments", "--only", "gateway")
         self.expect(names, "ingest of JSON lines", "segment, by city")
+        self.run_bench("--only", "growth", "--parts", "quarters-postgresql")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
-/* Sends PostgreSQL the events of `oneid-load run --mix update=1`, each as its own transaction.
+/* Sends PostgreSQL the events of `oneid-load run --mix KIND=1`, each as its own transaction.
  *
- *     bench_postgresql_single CONNINFO PERSONS EVENTS RATE SECONDS
+ *     bench_postgresql_single CONNINFO PERSONS EVENTS RATE SECONDS [update | create | merge]
  *
  * PERSONS and EVENTS describe the loaded population, as for oneid-load. After the lines of pace.h
  * it prints the sums of all events that it sent. */
@@ -15,7 +15,10 @@
 
 enum { CONNECTIONS = 16, PLANNING_EVENTS = 20 };
 
+enum kind { UPDATE, CREATE, MERGE };
+
 struct pool {
+    enum kind kind;
     PGconn *pg[CONNECTIONS];
     double due_s[CONNECTIONS]; /* of the request in flight; 0: the connection is free */
     struct gen gen;
@@ -29,7 +32,12 @@ struct pool {
 static const char *next_event(struct pool *p)
 {
     struct gen_event e;
-    gen_who_of_person(&p->gen, rng_below(&p->rng, p->gen.options.persons), &p->rng, &e);
+    if (p->kind == CREATE)
+        gen_who_of_newcomer(&p->gen, (uint64_t)p->events, &e);
+    else if (p->kind == MERGE)
+        gen_who_of_merge(&p->gen, (uint64_t)p->events, &p->rng, &e);
+    else
+        gen_who_of_person(&p->gen, rng_below(&p->rng, p->gen.options.persons), &p->rng, &e);
     gen_renew(&p->rng, p->run, (uint64_t)p->events++, &e);
     e.ts = clock_wall_ms();
     p->points += e.points;
@@ -108,12 +116,23 @@ static void init_population(struct pool *p, long persons, long events)
     p->rng = rng_of_seed(p->run);
 }
 
+static enum kind kind_of(const char *name)
+{
+    static const char *const names[] = {"update", "create", "merge"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strcmp(name, names[i]) == 0)
+            return (enum kind)i;
+    }
+    die("expected update, create or merge, found '%s'", name);
+}
+
 int main(int argc, char **argv)
 {
     static struct pool p;
     int fds[CONNECTIONS];
-    if (argc != 6)
-        die("usage: bench_postgresql_single CONNINFO PERSONS EVENTS RATE SECONDS");
+    if (argc != 6 && argc != 7)
+        die("usage: bench_postgresql_single CONNINFO PERSONS EVENTS RATE SECONDS [KIND]");
+    p.kind = argc == 7 ? kind_of(argv[6]) : UPDATE;
     init_population(&p, number_of(argv[2], 1, "PERSONS"), number_of(argv[3], 1, "EVENTS"));
     for (size_t i = 0; i < CONNECTIONS; i++) {
         p.pg[i] = open_connection(&p, argv[1]);

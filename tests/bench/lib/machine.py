@@ -5,6 +5,7 @@ import socket
 import subprocess
 import resource
 import time
+from contextlib import suppress
 from dataclasses import dataclass
 
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -68,6 +69,23 @@ def _unbacked_kib(pid):
         return 0  # the child has exited
 
 
+def anonymous_of(pids):
+    """Like memory_of. A process without children is read from its status, because walking a large map stalls it."""
+    family = [pid for pid, _, _ in _family(pids)]
+    if set(family) != set(pids):
+        return sum(map(_unbacked_kib, family)) * 1024
+    return sum(status_bytes(pid, "RssAnon") + status_bytes(pid, "RssShmem") for pid in pids)
+
+
+def io_of(pids, key):
+    """A counter of /proc/PID/io, such as wchar, of these processes and their children, including exited children."""
+    total = 0
+    for pid, _, _ in _family(pids):
+        with suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{pid}/io", encoding="ascii") as f:
+            total += int(dict(line.split(": ") for line in f)[key])
+    return total
+
+
 def status_bytes(pid, key):
     """A size of /proc/PID/status, such as RssAnon."""
     with open(f"/proc/{pid}/status", encoding="ascii", errors="replace") as f:
@@ -105,7 +123,9 @@ def disk_bytes(folder):
     """Bytes allocated to the files, without holes."""
     total = 0
     for base, _, names in os.walk(folder):
-        total += sum(os.lstat(os.path.join(base, n)).st_blocks * 512 for n in names)
+        for name in names:
+            with suppress(FileNotFoundError):  # a running server has removed it
+                total += os.lstat(os.path.join(base, name)).st_blocks * 512
     return total
 
 

@@ -41,6 +41,7 @@ def ratio(ours, theirs):
 class Rows:
     def __init__(self, show=print):
         self.rows, self.show = [], show
+        self.draft = None  # a JSON file that is written again after each row
 
     def add(self, name, unit, sample, peers=None, at_least=None, at_most=None):
         """`sample` may be a plain number. `peers`: {label: sample or number}."""
@@ -67,6 +68,8 @@ class Rows:
     def _put(self, row):
         self.rows.append(row)
         self.show(line_of(row))
+        if self.draft:
+            self.write_json(self.draft)
 
     def write_json(self, path):
         with open(path, "w", encoding="utf-8") as f:

@@ -15,6 +15,7 @@ from .truth import Mismatch
 
 CLUSTER_FILE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../cluster.yml")
 WARMUP_S = 1
+PROFILES_AN_EVENT = {"update": 0, "create": 1, "merge": -1}
 
 
 @dataclass
@@ -106,16 +107,18 @@ class Shipped(Oneid):
         return Timing(r["latency_us"]["p50"] / 1e3, r["latency_us"]["p99"] / 1e3, run.server_s * 1e6 / r["sent"],
                       r["cpu_s"] * 1e6 / r["requests"], run.others)
 
-    def events(self, rate, seconds):
+    def events(self, rate, seconds, kind="update"):
         """A fixed number, so that a cluster that falls behind still has to take them all."""
         n = rate * (WARMUP_S + seconds)
         self.expected["events"] += n
-        return self._time("update", "--rate", rate, "--requests", n)
+        self.expected["profiles"] += n * PROFILES_AN_EVENT[kind]
+        return self._time(kind, "--rate", rate, "--requests", n)
 
     def reads(self, seconds):
         return self._time("get", "--in-flight", 1, "--duration", WARMUP_S + seconds)
 
     def verify(self):
+        self.wait_merged()
         compare(self.name, self.stats(), self.expected)
         check = self.cluster.ctl("check", "--deadline", "120000", check=False)
         if check.returncode != 0:
@@ -204,9 +207,11 @@ class Replicated(PostgreSQL):
         query = f"select count(*) from pg_stat_replication where sync_state = 'quorum' and replay_lsn >= '{end}'"
         machine.wait_for(lambda: self._value(query) == len(self.standbys), "both standbys are synchronous and have caught up")
 
-    def events(self, rate, seconds):
-        timing, sums = run_paced([self.client, self._connection(), self.population.persons, self.population.events, rate, seconds], self.pids())
-        self.expected.update(json.loads(sums))
+    def events(self, rate, seconds, kind="update"):
+        timing, text = run_paced([self.client, self._connection(), self.population.persons, self.population.events,
+                                  rate, seconds, kind], self.pids())
+        sums = json.loads(text)
+        self.expected.update(sums, profiles=sums["events"] * PROFILES_AN_EVENT[kind])
         return timing
 
     def verify(self):

@@ -4,11 +4,14 @@ import time
 
 from . import machine
 from .rows import Sample
-from .single import Floor, Population, Replicated, Shipped, running
+from .single import WARMUP_S, Floor, Population, Replicated, Shipped, running
 
 COLUMNS = (("p50_ms", "p50", "ms"), ("p99_ms", "p99", "ms"), ("all_us", "CPU of all processes", "µs a request"),
            ("client_us", "CPU of the client alone", "µs a request"))
 EVENT_TARGETS = {1000: {"p50_ms": 1.5, "p99_ms": 10, "all_us": 400}, 3000: {"p99_ms": 20}}
+PEOPLE_KINDS = ("create", "merge")
+PEOPLE_TARGETS = {"p50_ms": 1.5, "p99_ms": 10}
+MERGES_A_MEMBER = 4  # more would reach the limit of unionids
 READ_TARGETS = {"p99_ms": 0.3}
 MANY_SHARDS_TARGET = 1.25  # times the figure of 6 shards
 QUORUMS = {"postgresql": 1, "postgresql-both": 2}
@@ -74,6 +77,36 @@ class Single:
                     self.ctx.rows.add(f"{title}, {column}: {self.many_shards} shards to 6", "times", getattr(a[i], field) / getattr(b[i], field),
                                       at_most=MANY_SHARDS_TARGET if field in targets else None)
 
+    def time_people(self, system, rate):
+        """{kind: Timing}. Each merge takes one of the people that were just created."""
+        timings = {}
+        for kind in PEOPLE_KINDS:
+            os.sync()
+            self.ctx.quiet()
+            timings[kind] = system.events(rate, self.seconds, kind)
+        return timings
+
+    def people(self):
+        rate = 100 if self.ctx.size.is_trial else 1000
+        if rate * (WARMUP_S + self.seconds) > MERGES_A_MEMBER * self.population.persons:
+            self.ctx.rows.skip("events that create and merge people", "too few --members for these --seconds")
+            return
+        with running(self.oneid(), self.population) as system:
+            results = {system.name: self.time_people(system, rate)}
+        for peer in self.ctx.peers(Replicated):
+            with running(peer, self.population):
+                peer.set_quorum(1)
+                results[f"{peer.name}, ANY 1 of 2 standbys"] = self.time_people(peer, rate)
+        for kind in PEOPLE_KINDS:
+            title = f"{rate:,} events/s that {kind} people, {self.seconds} s"
+            timings = {label: by_kind[kind] for label, by_kind in results.items()}
+            self.report(title, timings, PEOPLE_TARGETS)
+            (_, ours), *peers = timings.items()
+            for label, theirs in peers:
+                for field, column, _ in COLUMNS[:2]:
+                    self.ctx.rows.add(f"{title}, {column}: oneid to {label}", "times",
+                                      getattr(ours, field) / getattr(theirs, field), at_most=1)
+
     def reads(self, replicas):
         with running(self.oneid(replicas=replicas), self.population) as system:
             self.ctx.quiet()
@@ -100,6 +133,8 @@ def single(ctx, args):
     """`args` has the options of the suite: parts, rates, seconds and members."""
     suite = Single(ctx, args)
     suite.events()
+    if "people" in args.parts:
+        suite.people()
     for replicas in (3, 1) if "profile" in args.parts else ():
         suite.reads(replicas)
     for shards in (6, suite.idle_shards) if "idle" in args.parts else ():

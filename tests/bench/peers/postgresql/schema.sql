@@ -25,28 +25,13 @@ CREATE OR REPLACE FUNCTION ingest_setup() RETURNS void LANGUAGE sql AS $$
   CREATE TEMP TABLE IF NOT EXISTS t_id(k int, ns smallint, val text, pid bigint) ON COMMIT DELETE ROWS;
 $$;
 
--- `b` is an array of events; `multi` says that other connections ingest as well. Returns how many counted.
--- Temporary tables have no statistics and change size with each batch: the plan is fixed by hand.
-CREATE OR REPLACE FUNCTION ingest(b jsonb, multi boolean DEFAULT true) RETURNS int LANGUAGE plpgsql
-  SET enable_seqscan=off SET enable_mergejoin=off SET jit=off SET plan_cache_mode=force_generic_plan AS $$
+-- Resolves the identities in t_ei. fin[k] is the profile of identity k; losers[i] is merged into winners[i].
+CREATE OR REPLACE FUNCTION resolve(multi boolean, OUT fin bigint[], OUT losers bigint[], OUT winners bigint[]) LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
-  n int; nid int; prev_k int; ra int; rb int;
-  pids bigint[]; par int[]; win bigint[]; fin bigint[]; ei record; x bigint;
-  losers bigint[] := '{}'; winners bigint[] := '{}'; newn int := 0;
+  nid int; prev_k int; ra int; rb int; pids bigint[]; par int[]; win bigint[]; ei record; x bigint; newn int := 0;
 BEGIN
-  -- 1. parse, claim message ids (exactly once), keep only the new ones
-  WITH p AS MATERIALIZED (
-    SELECT r.message_id AS mid, r.o::int AS i, r.ts, r.ids, r.traits, r.tags, (r.add->>'points')::bigint AS points, r.event
-    FROM ROWS FROM (jsonb_to_recordset(b) AS (message_id uuid, ts bigint, ids jsonb, traits jsonb, tags jsonb, add jsonb, event jsonb))
-         WITH ORDINALITY AS r(message_id, ts, ids, traits, tags, add, event, o)),
-  ins AS (INSERT INTO message SELECT DISTINCT mid FROM p ORDER BY mid ON CONFLICT DO NOTHING RETURNING mid)
-  INSERT INTO t_ev SELECT DISTINCT ON (p.mid) p.* FROM p JOIN ins USING (mid) ORDER BY p.mid, p.i;
-  GET DIAGNOSTICS n = ROW_COUNT;
-  IF n = 0 THEN RETURN 0; END IF;
-  -- 2. identities of the batch
-  INSERT INTO t_ei SELECT e.i, dense_rank() OVER (ORDER BY j.value, d.id), d.id, j.value
-    FROM t_ev e, jsonb_each_text(e.ids) j, ns_dict d WHERE d.name = j.key;
+  losers := '{}'; winners := '{}';
   INSERT INTO t_id SELECT s.k, s.ns, s.val, (SELECT pid FROM identity y WHERE y.val = s.val AND y.ns = s.ns)
     FROM (SELECT DISTINCT k, ns, val FROM t_ei) s;
   IF multi THEN
@@ -57,7 +42,7 @@ BEGIN
     END IF;
   END IF;
   SELECT array_agg(pid ORDER BY k), count(*) INTO pids, nid FROM t_id;
-  -- 3. union-find over the batch: identities of one event, and identities already on one profile
+  -- union-find over the batch: identities of one event, and identities already on one profile
   SELECT array_agg(s) INTO par FROM generate_series(1, nid) s;
   FOR ei IN SELECT i::bigint AS g, k FROM t_ei UNION ALL SELECT -1 - pid, k FROM t_id WHERE pid IS NOT NULL ORDER BY 1, 2 LOOP
     IF ei.g = x THEN
@@ -80,20 +65,43 @@ BEGIN
     IF pids[k] IS NULL THEN newn := newn + 1;
     ELSIF pids[k] <> win[ra] THEN losers := losers || pids[k]; winners := winners || win[ra]; END IF;
   END LOOP;
-  -- 4. new identities
+  -- new identities
   IF newn > 0 THEN
     INSERT INTO identity(val, ns, pid) SELECT val, ns, fin[k] FROM t_id WHERE pid IS NULL ORDER BY val, ns ON CONFLICT DO NOTHING;
     GET DIAGNOSTICS nid = ROW_COUNT;
     IF nid <> newn THEN RAISE EXCEPTION 'identity taken' USING ERRCODE = '40001'; END IF;
   END IF;
-  -- 5. merges: re-point identities and orders, drop the losers; their values join the aggregation below
+  -- merges: re-point identities and orders
   IF losers <> '{}' THEN
     UPDATE identity y SET pid = m.w FROM (SELECT DISTINCT l, w FROM unnest(losers, winners) u(l, w)) m WHERE y.pid = m.l;
     UPDATE orders y SET pid = m.w FROM (SELECT DISTINCT l, w FROM unnest(losers, winners) u(l, w)) m WHERE y.pid = m.l;
   END IF;
+END $$;
+
+-- `b` is an array of events; `multi` says that other connections ingest as well. Returns how many counted.
+-- Temporary tables have no statistics and change size with each batch: the plan is fixed by hand.
+CREATE OR REPLACE FUNCTION ingest(b jsonb, multi boolean DEFAULT true) RETURNS int LANGUAGE plpgsql
+  SET enable_seqscan=off SET enable_mergejoin=off SET jit=off SET plan_cache_mode=force_generic_plan AS $$
+#variable_conflict use_column
+DECLARE
+  n int; fin bigint[]; losers bigint[]; winners bigint[];
+BEGIN
+  -- 1. parse, claim message ids (exactly once), keep only the new ones
+  WITH p AS MATERIALIZED (
+    SELECT r.message_id AS mid, r.o::int AS i, r.ts, r.ids, r.traits, r.tags, (r.add->>'points')::bigint AS points, r.event
+    FROM ROWS FROM (jsonb_to_recordset(b) AS (message_id uuid, ts bigint, ids jsonb, traits jsonb, tags jsonb, add jsonb, event jsonb))
+         WITH ORDINALITY AS r(message_id, ts, ids, traits, tags, add, event, o)),
+  ins AS (INSERT INTO message SELECT DISTINCT mid FROM p ORDER BY mid ON CONFLICT DO NOTHING RETURNING mid)
+  INSERT INTO t_ev SELECT DISTINCT ON (p.mid) p.* FROM p JOIN ins USING (mid) ORDER BY p.mid, p.i;
+  GET DIAGNOSTICS n = ROW_COUNT;
+  IF n = 0 THEN RETURN 0; END IF;
+  -- 2. identities of the batch, and their profiles
+  INSERT INTO t_ei SELECT e.i, dense_rank() OVER (ORDER BY j.value, d.id), d.id, j.value
+    FROM t_ev e, jsonb_each_text(e.ids) j, ns_dict d WHERE d.name = j.key;
+  SELECT * INTO fin, losers, winners FROM resolve(multi);
   INSERT INTO tag_dict(name) SELECT t FROM (SELECT DISTINCT t FROM t_ev, jsonb_array_elements_text(tags) t) s
     WHERE NOT EXISTS (SELECT 1 FROM tag_dict d WHERE d.name = t) ORDER BY t ON CONFLICT DO NOTHING;
-  -- 6. one write per profile
+  -- 3. one write per profile; the losers are dropped, and their values join the aggregation
   WITH m AS (SELECT DISTINCT l, w FROM unnest(losers, winners) u(l, w)),
   dead AS (DELETE FROM profile p USING m WHERE p.pid = m.l RETURNING m.w, p.*),
   f AS MATERIALIZED (SELECT e.*, fin[z.k] AS fpid FROM t_ev e JOIN (SELECT i, min(k) AS k FROM t_ei GROUP BY i) z USING (i)),

@@ -1,4 +1,4 @@
--- The suite `single`: the shipped cluster.yml as tables, and one function that applies one event of a known person.
+-- The suite `single`: the shipped cluster.yml as tables, and one function that applies one event.
 -- Standard input has the members, as oneid-load's samples.jsonl.
 CREATE TEMP TABLE sample(pid bigserial, line jsonb);
 \copy sample(line) from pstdin
@@ -19,7 +19,32 @@ CREATE INDEX ON identity(pid);
 -- One row is the event's message id, its ledger entry with the day of expiry, and its order or view.
 CREATE TABLE history(pid bigint, ts bigint NOT NULL, points bigint, cents bigint, expires date, message_id text, source text,
   name text, category text, PRIMARY KEY (pid, message_id));
+CREATE SEQUENCE pid_seq CACHE 100;
+SELECT setval('pid_seq', max(pid)) FROM profile;
 VACUUM ANALYZE profile, identity;
+
+-- Merges the younger of two people into the older, and returns that one.
+CREATE FUNCTION merge_people(a bigint, b bigint) RETURNS bigint LANGUAGE plpgsql AS $$
+DECLARE
+  winner bigint := least(a, b); l profile;
+BEGIN
+  PERFORM FROM profile WHERE pid = winner FOR NO KEY UPDATE;
+  DELETE FROM profile WHERE pid = greatest(a, b) RETURNING * INTO STRICT l;
+  UPDATE identity SET pid = winner WHERE pid = l.pid;
+  UPDATE history SET pid = winner WHERE pid = l.pid;
+  UPDATE profile SET points = points + l.points, growth = growth + l.growth,
+    city = CASE WHEN l.city_ts > city_ts THEN l.city ELSE city END, city_ts = greatest(city_ts, l.city_ts),
+    gender = CASE WHEN l.gender_ts > gender_ts THEN l.gender ELSE gender END, gender_ts = greatest(gender_ts, l.gender_ts),
+    name = CASE WHEN l.name_ts > name_ts THEN l.name ELSE name END, name_ts = greatest(name_ts, l.name_ts),
+    birth_year = CASE WHEN l.birth_year_ts > birth_year_ts THEN l.birth_year ELSE birth_year END,
+    birth_year_ts = greatest(birth_year_ts, l.birth_year_ts),
+    birth = CASE WHEN (-l.birth_rank, l.birth_ts) > (-birth_rank, birth_ts) THEN l.birth ELSE birth END,
+    birth_ts = CASE WHEN (-l.birth_rank, l.birth_ts) > (-birth_rank, birth_ts) THEN l.birth_ts ELSE birth_ts END,
+    birth_rank = least(birth_rank, l.birth_rank),
+    tags = ARRAY(SELECT DISTINCT unnest(tags || l.tags)), interests = ARRAY(SELECT DISTINCT unnest(interests || l.interests))
+    WHERE pid = winner;
+  RETURN winner;
+END $$;
 
 -- Returns the person. Loops and assignments are simple expressions, which PL/pgSQL evaluates without the executor.
 CREATE FUNCTION apply_event(e jsonb) RETURNS bigint LANGUAGE plpgsql AS $$
@@ -35,12 +60,17 @@ BEGIN
       SELECT pid INTO holder FROM identity WHERE key = item;
       IF NOT FOUND THEN unknown := unknown || item;
       ELSIF ns = 'device' THEN NULL;  -- a device joins nobody
-      ELSIF holder <> person THEN RAISE 'the event joins two people, which this workload never does';
+      ELSIF holder <> person THEN person := merge_people(person, holder);
       ELSE person := holder;
       END IF;
     END LOOP;
   END LOOP;
-  SELECT * INTO STRICT p FROM profile WHERE pid = person FOR NO KEY UPDATE;
+  IF person IS NULL THEN
+    person := nextval('pid_seq');
+    INSERT INTO profile(pid, points, growth, tags, interests) VALUES (person, 0, 0, '{}', '{}') RETURNING * INTO p;
+  ELSE
+    SELECT * INTO STRICT p FROM profile WHERE pid = person FOR NO KEY UPDATE;
+  END IF;
 
   INSERT INTO history VALUES (person, at, (e#>'{add,points}')::bigint, (e#>'{event,amount}')::numeric * 100,
     date_trunc('month', to_timestamp(at / 1000)) + '13 months -1 day', e->>'message_id', e->>'source',
