@@ -140,6 +140,7 @@ struct set *core_namespace(const struct core *c, name_id id)
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
 {
     c->applied = log_index;
+    c->is_torn = false;
     if (c->watches.n > 0 || c->watches.n_dirty > 0)
         watches_end_entry(c, log_index, time_ms);
 }

@@ -41,6 +41,7 @@ struct core {
     struct event_index *events;
     struct windows windows;
     uint64_t applied; /* 0: being rebuilt */
+    bool is_torn;     /* published with a part of the next entry, so it must not be saved */
     struct crossings crossings;
     struct holds *holds; /* owned by the index; may be NULL */
     int32_t today;       /* reference day of windows and watches; 0: not set */

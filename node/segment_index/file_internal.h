@@ -6,6 +6,8 @@
 
 #include "index_internal.h"
 
+#include <base/hash.h>
+
 enum {
     FILE_HEADER_BYTES = 48,
     FILE_PART_HEADER_BYTES = 24,
@@ -37,9 +39,21 @@ enum column_family { COLUMN_TRAIT, COLUMN_LAST, COLUMN_FIRST };
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
                "the file holds arrays as they lie in RAM");
 
-/* Replaces a file durably, and trickles (base/trickle.h) until `*is_urgent`. */
-enum error_code file_replace(const char *path, struct bytes content, const atomic_bool *is_urgent,
-                             struct error *err);
+/* Whose file it is. */
+struct file_owner {
+    uint64_t cluster_id;
+    uint16_t shard;
+    uint64_t store_index;
+};
+
+/* Saves the whole index and removes the file of changes. `is_urgent`: as in fileio.h. */
+enum error_code file_save(struct index *ix, const char *path, const struct file_owner *owner,
+                          const atomic_bool *is_urgent, struct error *err);
+/* The checksum of a file chains those of its header and its parts. */
+static inline uint64_t file_chain(uint64_t checksum, uint64_t part_checksum)
+{
+    return hash_u64(checksum) ^ part_checksum;
+}
 
 /* A digest of the schema properties that the file depends on. */
 uint64_t file_schema_digest(const struct schema *s);

@@ -2,6 +2,7 @@
 #ifndef INDEX_INTERNAL_H
 #define INDEX_INTERNAL_H
 
+#include "changes_file.h"
 #include "core.h"
 #include "gate.h"
 #include "hold.h"
@@ -13,14 +14,25 @@ enum writer_mode {
     WRITER_PENDING, /* queries were running: changes collect in `pending` */
 };
 
+/* What the files hold. Used by a save, and by the writer while no save runs. */
+struct saved {
+    uint64_t file_bytes;
+    struct changes_file changes;
+    struct changes_frame frozen; /* by index_freeze, until it is saved */
+    bool is_continued;           /* the files and `frozen` have no gap between them */
+};
+
 struct index {
     struct core core; /* guarded by the gate; the writer may read it at any time */
     struct gate gate;
     struct holds holds;
+    struct saved saved;
     /* Used only by the writer. */
     enum writer_mode mode;
-    struct buf pending;
-    struct buf pending_members; /* 8 bytes per change in `pending`, for prefetching */
+    struct changes pending;
+    struct changes_frame recent; /* since the last index_freeze or index_load */
+    bool is_recording;           /* `recent` has all of that */
+    bool is_in_entry;            /* there are changes since the last entry ended */
     uint64_t applied;
     struct buf kept;    /* watches from before a rebuild (watch_keep.h), until the entry ends */
     uint64_t kept_from; /* the log index that their journals must reach */

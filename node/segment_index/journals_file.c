@@ -1,13 +1,13 @@
 /* The file of the watches' journals: magic, u32 version, u16 shard, u64 cluster, the watches
  * (watch_keep.h), u64 XXH3 of all that. */
-#include "file_internal.h"
+#include "fileio.h"
+#include "index_internal.h"
 #include "watch_keep.h"
 
 #include <base/hash.h>
 
 #include <errno.h>
 #include <stdio.h>
-#include <unistd.h>
 
 static const char MAGIC[] = "ONEIDWJ\n";
 enum { MAGIC_BYTES = 8, VERSION = 1, SUM_BYTES = 8, READ_BYTES = 1 << 16 };
@@ -20,11 +20,17 @@ static void put_header(uint64_t cluster_id, uint16_t shard, struct buf *out)
     buf_put_u64(out, cluster_id);
 }
 
-static enum error_code remove_file(const char *path, struct error *err)
+static enum error_code replace_file(const char *path, struct bytes content,
+                                    const atomic_bool *is_urgent, struct error *err)
 {
-    if (unlink(path) == 0 || errno == ENOENT)
-        return ERR_OK;
-    return error_set_sys(err, ERR_IO, errno, "removing the journals");
+    struct fileio_draft file;
+    enum error_code code = fileio_draft_open(&file, path, err);
+    if (code != ERR_OK)
+        return code;
+    int old = fileio_hold(path);
+    code = fileio_draft_close(&file, fileio_write(file.fd, content, err), is_urgent, err);
+    fileio_release(old, code == ERR_OK ? is_urgent : NULL);
+    return code;
 }
 
 enum error_code index_save_journals(struct index *ix, const char *path, uint64_t cluster_id,
@@ -40,8 +46,8 @@ enum error_code index_save_journals(struct index *ix, const char *path, uint64_t
     gate_read_end(&ix->gate);
     bool has_watches = file.len > empty;
     buf_put_u64(&file, hash64(buf_bytes(&file)));
-    code =
-        has_watches ? file_replace(path, buf_bytes(&file), is_urgent, err) : remove_file(path, err);
+    code = has_watches ? replace_file(path, buf_bytes(&file), is_urgent, err)
+                       : fileio_remove(path, is_urgent, err);
     buf_free(&file);
     return code;
 }

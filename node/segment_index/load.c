@@ -14,6 +14,7 @@ struct loader {
     struct core *core;
     int fd;
     uint64_t left; /* bytes of the file not yet read */
+    struct saved *saved;
     uint32_t place;
     uint32_t n_chunks; /* from the meta part */
     enum part_kind last;
@@ -475,6 +476,7 @@ static enum error_code load_next(struct loader *l)
         return corrupt(l);
     l->last = (enum part_kind)kind;
     l->place++;
+    l->saved->changes.checksum = file_chain(l->saved->changes.checksum, hash);
     return ERR_OK;
 }
 
@@ -503,6 +505,7 @@ static enum error_code load_header(struct loader *l, uint64_t cluster_id, uint16
         return error_set(l->err, ERR_MISMATCH, "the saved index belongs to another checkpoint");
     if (its_schema != file_schema_digest(l->core->schema))
         return error_set(l->err, ERR_MISMATCH, "the saved index belongs to another schema");
+    l->saved->changes.checksum = hash;
     return ERR_OK;
 }
 
@@ -515,14 +518,16 @@ static enum error_code load_open(struct loader *l, const char *path)
     if (l->fd < 0 || fstat(l->fd, &st) != 0)
         return error_set_sys(l->err, ERR_IO, errno, "opening the saved index");
     l->left = st.st_size > 0 ? (uint64_t)st.st_size : 0;
+    l->saved->file_bytes = l->left;
     l->events = calloc(l->core->schema->n_events + 1, sizeof *l->events);
     return l->events ? ERR_OK : error_set(l->err, ERR_NOMEM, "loading the index");
 }
 
-static enum error_code load_core(struct core *c, const char *path, uint64_t cluster_id,
-                                 uint16_t shard, uint64_t store_index, struct error *err)
+static enum error_code load_core(struct core *c, struct saved *saved, const char *path,
+                                 uint64_t cluster_id, uint16_t shard, uint64_t store_index,
+                                 struct error *err)
 {
-    struct loader l = {.core = c, .fd = -1, .err = err};
+    struct loader l = {.core = c, .saved = saved, .fd = -1, .err = err};
     enum error_code code = load_open(&l, path);
     if (code == ERR_OK)
         code = load_header(&l, cluster_id, shard, store_index);
@@ -555,22 +560,32 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
                            uint64_t store_index, struct error *err)
 {
     struct core fresh;
+    struct saved saved = {.is_continued = true};
     if (ix->mode != WRITER_IDLE || ix->core.ids.n_chunks != 0)
         return error_set(err, ERR_INVALID, "cannot load: the index is not empty");
     core_init(&fresh, ix->core.schema);
-    enum error_code code = load_core(&fresh, path, cluster_id, shard, store_index, err);
+    enum error_code code = load_core(&fresh, &saved, path, cluster_id, shard, store_index, err);
+    if (code == ERR_NOT_FOUND)
+        (void)changes_file_remove(path, NULL, NULL);
+    if (code == ERR_OK) {
+        move_windows(&ix->core, &fresh);
+        watches_set_transitions_max(&fresh, ix->core.watches.transitions_max);
+        code = changes_file_replay(&saved.changes, path, &fresh, err);
+    }
     if (code == ERR_OK && !gate_write(&ix->gate))
         code = error_set(err, ERR_BUSY, "queries are running");
     if (code != ERR_OK) {
         core_close(&fresh);
         return code;
     }
-    uint64_t transitions_max = ix->core.watches.transitions_max;
-    move_windows(&ix->core, &fresh);
     core_close(&ix->core);
     ix->core = fresh;
     ix->core.holds = &ix->holds;
-    watches_set_transitions_max(&ix->core, transitions_max);
+    buf_free(&ix->saved.frozen.list.bytes);
+    ix->saved = saved;
+    buf_free(&ix->recent.list.bytes);
+    ix->recent = (struct changes_frame){.after = fresh.applied};
+    ix->is_recording = true;
     ix->applied = fresh.applied;
     gate_write_end(&ix->gate);
     return ERR_OK;

@@ -1,17 +1,7 @@
+#include "fileio.h"
 #include "file_internal.h"
 #include "recency_file.h"
 #include "watch_file.h"
-
-#include <base/hash.h>
-#include <base/trickle.h>
-
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 uint64_t file_schema_digest(const struct schema *s)
 {
@@ -46,23 +36,16 @@ struct saver {
     int fd;
     uint32_t place; /* of the next part */
     struct buf part;
-    enum error_code code; /* the first failure; nothing is written after it */
+    uint64_t bytes, checksum; /* of the file so far */
+    enum error_code code;     /* the first failure; nothing is written after it */
     struct error *err;
 };
 
 static void write_all(struct saver *s, const uint8_t *data, size_t len)
 {
-    while (s->code == ERR_OK && len > 0) {
-        ssize_t n = write(s->fd, data, len);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0) {
-            s->code = error_set_sys(s->err, ERR_IO, errno, "writing the index");
-            return;
-        }
-        data += n;
-        len -= (size_t)n;
-    }
+    if (s->code == ERR_OK)
+        s->code = fileio_write(s->fd, bytes_of(data, len), s->err);
+    s->bytes += len;
 }
 
 static void end_part(struct saver *s, enum part_kind kind)
@@ -72,24 +55,27 @@ static void end_part(struct saver *s, enum part_kind kind)
     buf_put_u32(&header, kind);
     buf_put_u32(&header, place);
     buf_put_u64(&header, s->part.len);
-    buf_put_u64(&header, hash64_seed(buf_bytes(&s->part), file_part_seed(kind, place)));
+    uint64_t checksum = hash64_seed(buf_bytes(&s->part), file_part_seed(kind, place));
+    buf_put_u64(&header, checksum);
+    s->checksum = file_chain(s->checksum, checksum);
     write_all(s, header.data, header.len);
     write_all(s, s->part.data, s->part.len);
     buf_free(&header);
     buf_reset(&s->part);
 }
 
-static void save_header(struct saver *s, uint64_t cluster_id, uint16_t shard, uint64_t store_index)
+static void save_header(struct saver *s, const struct file_owner *owner)
 {
     struct buf *b = &s->part;
     buf_put(b, file_magic(), 8);
     buf_put_u32(b, INDEX_FORMAT_VERSION);
-    buf_put_u16(b, shard);
+    buf_put_u16(b, owner->shard);
     buf_put_u16(b, 0);
-    buf_put_u64(b, cluster_id);
-    buf_put_u64(b, store_index);
+    buf_put_u64(b, owner->cluster_id);
+    buf_put_u64(b, owner->store_index);
     buf_put_u64(b, file_schema_digest(s->core->schema));
-    buf_put_u64(b, hash64(buf_bytes(b)));
+    s->checksum = hash64(buf_bytes(b));
+    buf_put_u64(b, s->checksum);
     write_all(s, b->data, b->len);
     buf_reset(b);
 }
@@ -379,117 +365,40 @@ static void save_parts(struct saver *s)
     end_part(s, PART_END);
 }
 
-static enum error_code sync_folder(const char *path, struct error *err)
-{
-    char folder[PATH_MAX];
-    const char *slash = strrchr(path, '/');
-    size_t len = slash ? (size_t)(slash - path) : 1;
-    if (len >= sizeof folder)
-        return error_set(err, ERR_INVALID, "the index file's path is too long");
-    memcpy(folder, slash ? path : ".", len);
-    folder[len] = '\0';
-    int fd = open(len > 0 ? folder : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0)
-        return error_set_sys(err, ERR_IO, errno, "opening the index's folder");
-    enum error_code code = ERR_OK;
-    if (fsync(fd) != 0)
-        code = error_set_sys(err, ERR_IO, errno, "syncing the index's folder");
-    (void)close(fd);
-    return code;
-}
-
-static enum error_code sync_file(int fd, const atomic_bool *is_urgent, struct error *err)
-{
-    int sys = trickle_write_back(fd, is_urgent);
-    if (sys == 0 && fsync(fd) != 0)
-        sys = errno;
-    return sys ? error_set_sys(err, ERR_IO, sys, "syncing the index file") : ERR_OK;
-}
-
-static enum error_code replace_file(const char *temporary, const char *path,
-                                    const atomic_bool *is_urgent, struct error *err)
-{
-    int old = open(path, O_RDWR | O_CLOEXEC); /* else the rename frees all its blocks at once */
-    enum error_code code = rename(temporary, path) == 0
-                               ? sync_folder(path, err)
-                               : error_set_sys(err, ERR_IO, errno, "renaming the index file");
-    if (code == ERR_OK && !atomic_load(is_urgent))
-        trickle_close(old);
-    else if (old >= 0)
-        (void)close(old);
-    return code;
-}
-
 /* Inside the gate: writes the file, but does not sync it. */
-static enum error_code save_locked(struct saver *s, uint64_t cluster_id, uint16_t shard,
-                                   uint64_t store_index)
+static enum error_code save_locked(struct saver *s, const struct file_owner *owner)
 {
-    if (s->core->applied < store_index)
+    if (s->core->applied < owner->store_index)
         return error_set(s->err, ERR_INVALID, "the index is behind the checkpoint");
+    if (s->core->is_torn)
+        return error_set(s->err, ERR_BUSY, "the schema is changing");
     if (watches_are_ahead(s->core))
         return error_set(s->err, ERR_BUSY, "the replay has not reached the end of the journals");
-    save_header(s, cluster_id, shard, store_index);
+    save_header(s, owner);
     save_parts(s);
     return s->code;
 }
 
-static enum error_code create_temporary(const char *path, char *temporary, int *fd,
-                                        struct error *err)
+enum error_code file_save(struct index *ix, const char *path, const struct file_owner *owner,
+                          const atomic_bool *is_urgent, struct error *err)
 {
-    int n = snprintf(temporary, PATH_MAX, "%s.tmp", path);
-    if (n < 0 || n >= PATH_MAX)
-        return error_set(err, ERR_INVALID, "the index file's path is too long");
-    *fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
-    return *fd < 0 ? error_set_sys(err, ERR_IO, errno, "creating the index file") : ERR_OK;
-}
-
-/* Puts the written file in place, or removes it if the saver has failed. */
-static enum error_code finish_file(struct saver *s, const char *temporary, const char *path,
-                                   const atomic_bool *is_urgent)
-{
-    enum error_code code = s->code == ERR_OK ? sync_file(s->fd, is_urgent, s->err) : s->code;
-    if (close(s->fd) != 0 && code == ERR_OK)
-        code = error_set_sys(s->err, ERR_IO, errno, "closing the index file");
-    if (code == ERR_OK)
-        code = replace_file(temporary, path, is_urgent, s->err);
-    if (code != ERR_OK)
-        (void)unlink(temporary);
-    return code;
-}
-
-enum error_code file_replace(const char *path, struct bytes content, const atomic_bool *is_urgent,
-                             struct error *err)
-{
-    char temporary[PATH_MAX];
-    struct saver s = {.err = err};
-    enum error_code code = create_temporary(path, temporary, &s.fd, err);
+    struct fileio_draft file;
+    enum error_code code = fileio_draft_open(&file, path, err);
     if (code != ERR_OK)
         return code;
-    write_all(&s, content.data, content.len);
-    return finish_file(&s, temporary, path, is_urgent);
-}
-
-enum error_code index_save_trickling(struct index *ix, const char *path, uint64_t cluster_id,
-                                     uint16_t shard, uint64_t store_index,
-                                     const atomic_bool *is_urgent, struct error *err)
-{
-    char temporary[PATH_MAX];
-    struct saver s = {.core = &ix->core, .err = err};
-    enum error_code code = create_temporary(path, temporary, &s.fd, err);
-    if (code != ERR_OK)
-        return code;
-    s.code = gate_read(&ix->gate, 0, NULL);
-    if (s.code == ERR_OK) {
-        s.code = save_locked(&s, cluster_id, shard, store_index);
+    struct saver s = {.core = &ix->core, .fd = file.fd, .err = err};
+    code = gate_read(&ix->gate, 0, NULL);
+    if (code == ERR_OK) {
+        code = save_locked(&s, owner);
         gate_read_end(&ix->gate);
     }
     buf_free(&s.part);
-    return finish_file(&s, temporary, path, is_urgent);
-}
-
-enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
-                           uint64_t store_index, struct error *err)
-{
-    atomic_bool is_urgent = true;
-    return index_save_trickling(ix, path, cluster_id, shard, store_index, &is_urgent, err);
+    int old = fileio_hold(path);
+    code = fileio_draft_close(&file, code, is_urgent, err);
+    fileio_release(old, code == ERR_OK ? is_urgent : NULL);
+    if (code != ERR_OK)
+        return code;
+    ix->saved.file_bytes = s.bytes;
+    ix->saved.changes = (struct changes_file){.checksum = s.checksum};
+    return changes_file_remove(path, is_urgent, err);
 }

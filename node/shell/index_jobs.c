@@ -20,9 +20,9 @@ static bool save_index(struct process *p, const struct mail *m)
 {
     struct error err;
     struct shard_folder f = shard_folder_of(p, m->shard);
-    enum error_code rc = index_save_trickling(m->state->index, shard_folder_file(&f, "index").text,
-                                              p->slots->cluster_id, m->shard, 0,
-                                              store_urgency(m->state->store), &err);
+    enum error_code rc =
+        index_save_frozen(m->state->index, shard_folder_file(&f, "index").text,
+                          p->slots->cluster_id, m->shard, store_urgency(m->state->store), &err);
     if (rc != ERR_OK) /* it can be made again from the profiles */
         log_event(p->log, LOG_LEVEL_WARN, "index_save_failed", "shard=%u text=\"%s\"", m->shard,
                   err.msg);

@@ -138,6 +138,8 @@ static enum error_code new_index(struct state *s, struct error *err)
     if (!s->index)
         return error_set(err, ERR_NOMEM, "index");
     index_set_transitions_max(s->index, s->options.watch_transitions);
+    set_windows(s); /* the watches use them while the saved changes are applied */
+    (void)index_publish(s->index);
     return ERR_OK;
 }
 
@@ -174,7 +176,6 @@ static enum error_code open_index(struct state *s, const char *path, struct erro
         fill_index(s, why.msg);
         end_index_entry(s, 0);
     }
-    set_windows(s);
     (void)index_publish(s->index);
     return store_error(s->store, err);
 }
@@ -314,7 +315,7 @@ enum error_code state_apply_all(struct state *s, struct committed *list, struct 
 
 void state_freeze(struct state *s, bool is_whole)
 {
-    s->saves_whole_index = is_whole;
+    index_freeze(s->index, is_whole);
     store_freeze(s->store, s->applied);
 }
 

@@ -49,7 +49,7 @@ class EraseFilesTest(unittest.TestCase):
         self.others = 0
         self.add_others(OTHERS)
         self.add_person()
-        for pattern, kinds in (("*/log/*.seg", STORED), ("*/shard-*/data.mdb", STORED), ("*/shard-*/index", INDEXED)):
+        for pattern, kinds in (("*/log/*.seg", STORED), ("*/shard-*/data.mdb", STORED), ("*/shard-*/index*", INDEXED)):
             self.cluster.wait(lambda p=pattern, k=kinds: list(self.found(p).values()).count(k) >= replicas,
                               f"all marks are in {pattern}")
 
@@ -73,7 +73,7 @@ class EraseFilesTest(unittest.TestCase):
         self.cluster.ctl("erase", f"member:{mark('member', 0)}", "--yes", *PATIENT)
 
     def found(self, pattern="**/*"):
-        """The kinds of marks in each file that has any."""
+        """The kinds of marks in each file that has any. An index and its changes count as one."""
         files = {}
         for path in self.data.glob(pattern):
             try:
@@ -81,7 +81,7 @@ class EraseFilesTest(unittest.TestCase):
             except (FileNotFoundError, IsADirectoryError):
                 continue
             if kinds:
-                files[str(path.relative_to(self.data))] = kinds
+                files.setdefault(str(path.relative_to(self.data)).removesuffix(".changes"), set()).update(kinds)
         return files
 
     def wait_scrubbed(self, replicas):

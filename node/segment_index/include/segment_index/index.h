@@ -49,7 +49,7 @@ enum index_switch_result {
 enum index_switch_result index_switch_schema(struct index *ix, const struct schema *schema);
 
 /* A change to a member, reported by the state machine. All bytes are borrowed for the call; nothing
- * is visible before index_publish. */
+ * is visible before index_publish. The kinds' numbers are stored: add new ones at the end. */
 enum index_op_kind {
     INDEX_ADD,     /* creates an empty member */
     INDEX_REMOVE,  /* removes the member and all its data, including event metrics */
@@ -302,20 +302,26 @@ enum error_code index_breakdown(struct index *ix, const struct index_query *q,
 
 /* --- saving --- */
 
+/* Begins a checkpoint. Writer's thread, between log entries, published, and no save running.
+ * `is_whole`: afterwards there is to be one file, with no byte of earlier checkpoints. */
+void index_freeze(struct index *ix, bool is_whole);
+/* Makes the index durable at least up to the last index_freeze. It appends the changes to
+ * `<path>.changes`, or saves the whole index if a start would else be slow. Any thread, one save at
+ * a time; it may be repeated. Trickles (base/trickle.h) until `*is_urgent`. After an error the
+ * files are behind, until a later call succeeds. */
+enum error_code index_save_frozen(struct index *ix, const char *path, uint64_t cluster_id,
+                                  uint16_t shard, const atomic_bool *is_urgent, struct error *err);
 /* Writes all published data to `path` (temporary file, XXH3 per part, fsync, rename, fsync of the
  * folder). `store_index` is the applied index of the matching checkpoint; ERR_INVALID if the index
  * is behind it. Counts as a query while it writes, but not while it syncs, so the writer does not
- * wait for the sync. */
+ * wait for the sync. One save at a time. */
 enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err);
-/* The same while the log is committing: trickles (base/trickle.h) until `*is_urgent`. */
-enum error_code index_save_trickling(struct index *ix, const char *path, uint64_t cluster_id,
-                                     uint16_t shard, uint64_t store_index,
-                                     const atomic_bool *is_urgent, struct error *err);
-/* Loads into an empty index. ERR_NOT_FOUND, ERR_CORRUPT, ERR_MISMATCH (other schema, shard,
- * cluster, version, or not of `store_index`): the index is still empty and the caller rebuilds from
- * the profiles. It may be ahead of `store_index`: replay skips what index_applied covers. Writer's
- * thread, no query running (else ERR_BUSY). */
+/* Loads the file and its changes into an empty index. ERR_NOT_FOUND, ERR_CORRUPT, ERR_MISMATCH
+ * (other schema, shard, cluster, version, or not of `store_index`): the index is still empty and
+ * the caller rebuilds from the profiles. So it does if index_applied is behind its state, because
+ * changes were lost. If it is ahead, replay skips what it covers. Writer's thread, no query running
+ * (else ERR_BUSY). */
 enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err);
 
@@ -330,7 +336,7 @@ struct index_memory {
     uint64_t sets;         /* member sets of tags, channels, namespaces, values */
     uint64_t dictionaries; /* the values' texts */
     uint64_t columns, events, windows;
-    uint64_t pending; /* changes that wait for queries to end */
+    uint64_t pending; /* changes that wait for queries to end, or for a checkpoint */
 };
 void index_get_memory(const struct index *ix, struct index_memory *out);
 /* A digest of everything visible that does not depend on ordinals (tests: rebuilt == live). */

@@ -45,7 +45,6 @@ struct state {
     uint64_t erased_at;    /* the state at this log index includes all machine_erasures */
     struct state_mark marks[STATUS_MARKS];
     bool is_published;         /* by the last state_apply_all */
-    bool saves_whole_index;    /* see state_freeze */
     int32_t index_today;       /* the day last given to the index; 0: none */
     uint64_t watch_generation; /* of the watches last given to the index; 0: none */
     pthread_mutex_t catalogue_lock;

@@ -1,0 +1,196 @@
+#include "changes.h"
+
+enum {
+    HEAD_KIND = 31,
+    HEAD_ON = 32,
+    HEAD_EVENT = 64,
+    HEAD_MEMBER = 128,
+    KEEP_BYTES = 1 << 20,
+    BATCH = 32, /* changes whose members are prefetched together */
+};
+
+_Static_assert((int)INDEX_ERASE < (int)CHANGE_END_ENTRY, "the kinds share five bits");
+_Static_assert(EVENT_FIELDS_MAX <= 8, "one byte says which fields are present");
+
+static void apply_watches(struct core *c, struct bytes text)
+{
+    struct index_watch list[INDEX_WATCHES_MAX];
+    struct reader r = reader_of(text);
+    size_t n = 0;
+    for (; n < INDEX_WATCHES_MAX && r.ok && reader_left(&r) > 0; n++) {
+        list[n].name = reader_bytes(&r);
+        list[n].text = reader_bytes(&r);
+    }
+    watches_set(c, list, n);
+}
+
+static void apply_windows(struct core *c, struct bytes text)
+{
+    struct index_window windows[INDEX_WINDOWS_MAX];
+    size_t len = text.len < sizeof windows ? text.len : sizeof windows;
+    if (len > 0)
+        memcpy(windows, text.data, len);
+    core_set_windows(c, windows, len / sizeof *windows);
+}
+
+void change_apply(struct core *c, const struct index_op *op)
+{
+    switch ((int)op->kind) {
+    case CHANGE_END_ENTRY:
+        core_end_entry(c, op->member, op->number);
+        return;
+    case CHANGE_EXPIRE:
+        core_expire(c, (int32_t)op->number);
+        return;
+    case CHANGE_TODAY:
+        core_set_today(c, (int32_t)op->number);
+        return;
+    case CHANGE_WATCHES:
+        apply_watches(c, op->text);
+        return;
+    case CHANGE_WINDOWS:
+        apply_windows(c, op->text);
+        return;
+    default:
+        core_apply(c, op);
+    }
+}
+
+/* --- encoding --- */
+
+static void put_event(struct buf *b, const struct index_event *e)
+{
+    unsigned present = 0;
+    for (unsigned i = 0; i < EVENT_FIELDS_MAX; i++)
+        present |= (unsigned)e->fields[i].present << i;
+    buf_put_zigzag(b, e->day);
+    buf_put_zigzag(b, e->count);
+    buf_put_u8(b, (uint8_t)present);
+    for (; present; present &= present - 1) {
+        buf_put_zigzag(b, e->fields[__builtin_ctz(present)].sum);
+        buf_put_bytes(b, e->fields[__builtin_ctz(present)].text);
+    }
+}
+
+void changes_put(struct changes *list, const struct index_op *op)
+{
+    struct buf *b = &list->bytes;
+    bool has_event = (op->kind == INDEX_EVENT || op->kind == INDEX_LOT) && op->event;
+    bool has_member = op->member != list->member;
+    buf_put_u8(b, (uint8_t)((unsigned)op->kind | (op->on ? HEAD_ON : 0U) |
+                            (has_event ? HEAD_EVENT : 0U) | (has_member ? HEAD_MEMBER : 0U)));
+    if (has_member)
+        buf_put_u64(b, op->member);
+    list->member = op->member;
+    buf_put_u32(b, op->name);
+    buf_put_zigzag(b, op->number);
+    buf_put_bytes(b, op->text);
+    if (has_event)
+        put_event(b, op->event);
+    if (op->kind == INDEX_CROSSED) {
+        buf_put_varint(b, op->crossings.begun);
+        buf_put_zigzag(b, op->crossings.open);
+        buf_put_u64(b, op->crossings.sum);
+    }
+}
+
+void changes_clear(struct changes *list)
+{
+    if (list->bytes.cap > KEEP_BYTES)
+        buf_free(&list->bytes);
+    buf_reset(&list->bytes);
+    list->member = 0;
+}
+
+/* --- decoding --- */
+
+struct decoder {
+    struct reader r;
+    one_id member;
+};
+
+struct change {
+    struct index_op op;
+    struct index_event event;
+};
+
+static void get_event(struct reader *r, struct index_event *e)
+{
+    e->day = (int32_t)reader_zigzag(r);
+    e->count = (int32_t)reader_zigzag(r);
+    unsigned present = reader_u8(r);
+    for (unsigned i = 0; i < EVENT_FIELDS_MAX; i++) {
+        e->fields[i].present = present >> i & 1;
+        if (!e->fields[i].present)
+            continue;
+        e->fields[i].sum = reader_zigzag(r);
+        e->fields[i].text = reader_bytes(r);
+    }
+}
+
+/* False: the list has ended, or does not decode. */
+static bool next_change(struct decoder *d, struct change *out)
+{
+    struct reader *r = &d->r;
+    struct index_op *op = &out->op;
+    if (reader_left(r) == 0)
+        return false;
+    uint8_t head = reader_u8(r);
+    if (head & HEAD_MEMBER)
+        d->member = reader_u64(r);
+    op->kind = (enum index_op_kind)(head & HEAD_KIND);
+    op->on = head & HEAD_ON;
+    op->member = d->member;
+    op->name = reader_u32(r);
+    op->number = reader_zigzag(r);
+    op->text = reader_bytes(r);
+    op->event = head & HEAD_EVENT ? &out->event : NULL;
+    if (op->event)
+        get_event(r, &out->event);
+    if (op->kind == INDEX_CROSSED) {
+        op->crossings.begun = reader_varint(r);
+        op->crossings.open = reader_zigzag(r);
+        op->crossings.sum = reader_u64(r);
+    }
+    return r->ok;
+}
+
+static bool is_other_member(const struct change *batch, size_t i)
+{
+    return i == 0 || batch[i].op.member != batch[i - 1].op.member;
+}
+
+static bool apply_rest(struct core *c, struct decoder *d, uint64_t *work)
+{
+    struct change batch[BATCH];
+    for (size_t n = BATCH; n == BATCH;) {
+        for (n = 0; n < BATCH && next_change(d, &batch[n]); n++) {
+            if (is_other_member(batch, n))
+                ids_prefetch_slot(&c->ids, batch[n].op.member);
+        }
+        for (size_t i = 0; i < n; i++) {
+            if (is_other_member(batch, i))
+                ids_prefetch_member(&c->ids, batch[i].op.member);
+        }
+        for (size_t i = 0; i < n; i++)
+            change_apply(c, &batch[i].op);
+        *work += changes_work(n, c->watches.n);
+    }
+    return d->r.ok;
+}
+
+bool changes_apply(struct core *c, struct bytes list, uint64_t *work)
+{
+    return apply_rest(c, &(struct decoder){.r = reader_of(list)}, work);
+}
+
+bool changes_apply_new(struct core *c, struct bytes list, uint64_t after, uint64_t *work)
+{
+    struct decoder d = {.r = reader_of(list)};
+    struct change old;
+    while (after < c->applied && next_change(&d, &old)) {
+        if ((int)old.op.kind == CHANGE_END_ENTRY)
+            after = old.op.member;
+    }
+    return after == c->applied && apply_rest(c, &d, work);
+}

@@ -1,0 +1,41 @@
+/* A list of the writer's calls, to be applied later: once the running queries have ended, or at the
+ * next start. docs/internals/segment-index.md has the encoding. */
+#ifndef SEGMENT_INDEX_CHANGES_H
+#define SEGMENT_INDEX_CHANGES_H
+
+#include "core.h"
+
+/* Calls other than index_apply, as further kinds of a struct index_op. */
+enum {
+    CHANGE_END_ENTRY = 27, /* member: log index; number: time */
+    CHANGE_EXPIRE = 28,    /* number: today */
+    CHANGE_TODAY = 29,     /* number: today */
+    CHANGE_WATCHES = 30,   /* text: `bytes` name and `bytes` expression of each */
+    CHANGE_WINDOWS = 31,   /* text: an array of struct index_window; never in a file */
+};
+
+/* Zero it to start. */
+struct changes {
+    struct buf bytes;
+    one_id member; /* of the last change */
+};
+
+void change_apply(struct core *c, const struct index_op *op);
+void changes_put(struct changes *list, const struct index_op *op);
+/* Keeps a small buffer. */
+void changes_clear(struct changes *list);
+
+/* Applies a list. Adds to `*work` what that took, in changes without watches. False: it does not
+ * decode. */
+bool changes_apply(struct core *c, struct bytes list, uint64_t *work);
+/* The same for a list that begins after log index `after`, leaving out the entries that the core
+ * has. Also false: there is a gap. */
+bool changes_apply_new(struct core *c, struct bytes list, uint64_t after, uint64_t *work);
+
+/* Four watches cost about as much as the changes themselves. */
+static inline uint64_t changes_work(uint64_t n, uint32_t watches)
+{
+    return n + n * watches / 4;
+}
+
+#endif
