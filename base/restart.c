@@ -150,6 +150,11 @@ unsigned restart_prepare(char **argv)
     return self.n;
 }
 
+unsigned restart_count(void)
+{
+    return self.n;
+}
+
 void restart_on_fault(bool begin)
 {
     guarded = begin ? guarded + 1 : guarded - 1;

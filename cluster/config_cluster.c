@@ -231,7 +231,7 @@ static const struct limit LIMITS[] = {
     LIMIT(watch_transitions, 1000, 100000000, 1000000),
     SCHEMA_LIMIT(watch_idle_days, 1, 3660, 7),
     LIMIT(election_ms, 200, 60000, 700),
-    LIMIT(scrub_seconds, 1, 86400, 43200),
+    LIMIT(scrub_seconds, 1, 604800, 43200),
 };
 #undef LIMIT
 #undef SCHEMA_LIMIT

@@ -67,8 +67,8 @@ static enum error_code move(const char *from, const char *to, struct error *err)
 {
     if (rename(from, to) != 0)
         return error_set_sys(err, ERR_IO, errno, "cannot rename %s to %s", from, to);
-    enum error_code rc = disk_sync_folder(WORK_FOLDER, err);
-    return rc == ERR_OK ? disk_sync_folder(".", err) : rc;
+    enum error_code rc = disk_sync_path(WORK_FOLDER, err);
+    return rc == ERR_OK ? disk_sync_path(".", err) : rc;
 }
 
 enum error_code folders_remove(const char *path, struct error *err)
@@ -218,7 +218,7 @@ static enum error_code mark(node_id node, struct error *err)
     if (fd >= 0)
         (void)close(fd);
     return sys ? error_set_sys(err, ERR_IO, sys, "cannot write %s", path.text)
-               : disk_sync_folder(path_of(WORK_FOLDER "/", node, "/log").text, err);
+               : disk_sync_path(path_of(WORK_FOLDER "/", node, "/log").text, err);
 }
 
 enum error_code folders_swap(const struct folders *f, struct error *err)
@@ -239,12 +239,12 @@ enum error_code folders_swap(const struct folders *f, struct error *err)
 
 enum error_code folders_unmark(const struct folders *f, struct error *err)
 {
-    enum error_code rc = disk_sync_folder(".", err); /* the commit must be durable first */
+    enum error_code rc = disk_sync_path(".", err); /* the commit must be durable first */
     for (size_t i = 0; i < f->n && rc == ERR_OK; i++) {
         if (state_of(f->nodes[i]) == FOLDER_MARKED)
             rc = folders_remove(path_of("", f->nodes[i], OLD_LOG).text, err);
         if (rc == ERR_OK)
-            rc = disk_sync_folder(path_of("", f->nodes[i], "/log").text, err);
+            rc = disk_sync_path(path_of("", f->nodes[i], "/log").text, err);
     }
     return rc;
 }

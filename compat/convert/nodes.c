@@ -93,11 +93,11 @@ static enum error_code copy_state(struct conversion *c, shard_id shard, node_id 
     char folder[64], file[80];
     uint64_t applied;
     (void)snprintf(folder, sizeof folder, WORK_FOLDER "/node-%u/shard-%u", node, shard);
-    (void)snprintf(file, sizeof file, "%s/" DISK_DATA_NAME, folder);
+    (void)snprintf(file, sizeof file, "%s/data.mdb", folder);
     enum error_code rc = disk_make_folder(folder, err);
     if (rc == ERR_OK)
         rc = store_copy_to(c->shards[shard].store, file, &applied, err);
-    return rc == ERR_OK ? disk_sync_folder(folder, err) : rc;
+    return rc == ERR_OK ? disk_sync_path(folder, err) : rc;
 }
 
 enum error_code nodes_write(struct conversion *c, struct error *err)

@@ -13,14 +13,14 @@ static enum error_code open_file(struct old_file *f, const char *path, struct di
 {
     struct file_check check;
     bool has_stamp = false;
-    enum error_code rc = check_pages(path, NULL, NULL, &check, err);
+    enum error_code rc = check_pages(path, CHECK_ALL, &check, err);
     if (rc != ERR_OK)
         return rc;
     if (check.is_new)
         return error_set(err, ERR_CORRUPT, "%s: is missing or empty", path);
     o.version = o.oldest = OLD_FORMAT;
     o.map_bytes = check.needed;
-    f->disk = (struct disk){.options = o, .lock_fd = -1};
+    f->disk = (struct disk){.options = o};
     disk_name_file(&f->disk, path);
     rc = disk_open_env(&f->disk, path, MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK, err);
     if (rc == ERR_OK)

@@ -15,7 +15,7 @@ enum { BEHAVIOUR_VERSION = 1, BUCKET_DAYS = 64, KEEP_SLACK_DAYS = 2 };
 enum { ROW_BYTES_MAX = 256 << 10 };
 
 /* Out-of-range days share the outermost buckets; each cell stores its own day. */
-static int16_t bucket_of_day(int32_t day)
+int16_t behaviour_bucket(int32_t day)
 {
     int32_t b = day / BUCKET_DAYS - (day % BUCKET_DAYS < 0);
     return (int16_t)(b < INT16_MIN ? INT16_MIN : b > INT16_MAX ? INT16_MAX : b);
@@ -103,7 +103,7 @@ bool behaviour_row_check(struct bytes row, int16_t bucket)
     if (!behaviour_iter_init(&it, row))
         return false;
     while (behaviour_next(&it, &cell)) {
-        if (bucket_of_day(cell.day) != bucket)
+        if (behaviour_bucket(cell.day) != bucket)
             return false;
     }
     return it.r.ok;
@@ -269,7 +269,7 @@ static bool fit_into(struct machine *m, struct bytes row, struct behaviour *b)
 
 bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struct behaviour *b)
 {
-    int16_t bucket = bucket_of_day(b->day);
+    int16_t bucket = behaviour_bucket(b->day);
     struct bytes row = {0};
     bool known = has_bucket(f, bucket);
     if (known && !behaviour_row_get(m, handle, bucket, &row))

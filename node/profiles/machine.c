@@ -299,6 +299,7 @@ static void dispatch(struct machine *m, const struct command *c, struct arena *a
 /* Releases the memory that a command on a very large profile needed. */
 static void clear_scratch(struct machine *m)
 {
+    store_return_values(m->o.store);
     if (m->scratch.used > SCRATCH_KEPT)
         arena_shrink(&m->scratch, SCRATCH_KEPT);
     else

@@ -214,6 +214,7 @@ void bounds_forget_tags(struct machine *m, struct profile *p, struct bytes event
  * list (the caller writes the fragment). False: the row has no room for a new combination of
  * values, so the event counts without its enum fields, which are removed from `b`. */
 bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struct behaviour *b);
+int16_t behaviour_bucket(int32_t day);
 bool behaviour_row_get(struct machine *m, uint64_t handle, int16_t bucket, struct bytes *row);
 void behaviour_row_put(struct machine *m, uint64_t handle, int16_t bucket, struct bytes row);
 void behaviour_drop(struct machine *m, uint64_t handle, const struct fragment *f);

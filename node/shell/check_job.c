@@ -78,6 +78,7 @@ static bool walk_shard(struct walking *w, const struct mail *m, struct arena *ar
         tell_unopened(out, &err, arena);
         return true;
     }
+    store_view_keep(view);
     uint64_t rows = store_rows(view), applied = store_durable_index(view);
     atomic_store_explicit(&s->walk_rows, rows, memory_order_relaxed);
     bool done = walk_view(w, view, arena, out);

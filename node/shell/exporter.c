@@ -196,6 +196,13 @@ static void show_node(struct process *p, msec_t now, struct buf *out)
                  metric_read(&f->queries_failed));
     show_counter(out, "oneid_node_checkpoints_failed_total",
                  "Checkpoints that failed on a full disk", metric_read(&f->checkpoints_failed));
+    show_counter(out, "oneid_node_folds_total", "Folds that wrote a new base",
+                 metric_read(&f->folds));
+    show_counter(out, "oneid_node_folds_failed_total", "Folds that were postponed",
+                 metric_read(&f->folds_failed));
+    show_counter(out, "oneid_node_read_ahead_total",
+                 "Commands whose rows were read ahead, because the state was cold",
+                 metric_read(&f->read_ahead));
     show_gauge(out, "oneid_node_loops", "Threads that run its shards", p->n_loops);
     show_counter(out, "oneid_node_loop_commits_total",
                  "Transactions of the log that a loop synced itself",

@@ -5,7 +5,9 @@
 #include "files/remains.h"
 #include "loop.h"
 #include "readiness.h"
+#include "state_jobs.h"
 
+#include <base/restart.h>
 #include <cluster/listen.h>
 #include <metrics/http.h>
 #include <net/libzmq.h>
@@ -182,6 +184,7 @@ enum error_code host_open(const struct cluster_config *config, node_id id, struc
                                   .slots = &h->slots,
                                   .node = id,
                                   .n_loops = count_loops(config, self),
+                                  .is_restarted = restart_count() > 0,
                                   .log = log};
     (void)snprintf(h->process.folder, sizeof h->process.folder, "%s/node-%u", config->data, id);
     enum error_code rc = start(h, self, err);
@@ -222,6 +225,7 @@ void host_close(struct host *h)
     log_writer_close(h->log_writer);
     workers_close(&h->workers);
     http_stop(h->http);
+    state_jobs_leave(&h->process);
     node_close(h->node);
     process_close(&h->process);
     shared_log_close(&h->log);

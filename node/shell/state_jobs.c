@@ -6,11 +6,22 @@
 #include "files/damage.h"
 #include "transfer/copy_files.h"
 
-enum { REWRITE_STEP_BYTES = 16 << 20 };
+#include <cluster/rules.h>
 
-void state_jobs_apply(struct process *p, struct mail *m)
+/* Entry by entry, because the state may turn out to be cold meanwhile. */
+void state_jobs_apply(struct process *p, struct readers *readers, struct mail *m)
 {
-    m->code = state_apply_all(m->state, m->committed, m->error);
+    struct arena scratch;
+    arena_init(&scratch, 0);
+    for (struct committed *e = m->committed; e && m->code == ERR_OK; e = e->next) {
+        readers_look(readers);
+        if (p->board->is_cold && !committed_was_read_ahead(e))
+            readers_read_entry(readers, m->shard, bytes_of(e->data, e->len));
+        m->code = state_apply(m->state, e, &scratch, m->error);
+    }
+    arena_close(&scratch);
+    if (m->code == ERR_OK)
+        m->code = state_apply_all(m->state, NULL, m->error);
     process_post(p, m);
 }
 
@@ -40,39 +51,45 @@ void state_jobs_checkpoint(struct process *p, struct mail *m)
         metric_add(&p->metrics.checkpoints_failed, 1);
 }
 
-void state_jobs_rewrite(struct process *p, struct mail *m)
+void state_jobs_fold(struct process *p, struct mail *m)
 {
     struct error err;
-    m->code = store_rewrite_step(m->state->store, REWRITE_STEP_BYTES, &m->flag, &err);
+    m->code = store_fold_step(m->state->store, STORE_FOLD_STEP_BYTES, &m->flag, &err);
     if (m->code == ERR_CORRUPT)
-        damage_found(p, "scrub_failed", m->shard, &err);
-    if (m->code != ERR_OK)
+        damage_found(p, m->number ? "scrub_failed" : "fold_failed", m->shard, &err);
+    if (m->code != ERR_OK && m->number)
         log_scrub_postponed(p, &err);
+    else if (m->code != ERR_OK)
+        log_event(p->log, LOG_LEVEL_WARN, "fold_postponed",
+                  "shard=%u action=\"free space; it is retried\" text=\"%s\"", m->shard, err.msg);
+    metric_add(&p->metrics.folds, m->code == ERR_OK && m->flag);
+    metric_add(&p->metrics.folds_failed, m->code != ERR_OK);
     process_post(p, m);
 }
 
-int state_jobs_finish_rewrite(struct process *p, struct mail *m)
+void state_jobs_retire(struct process *p, struct mail *m)
 {
-    struct error err;
-    int old_fd;
-    m->code = store_rewrite_finish(m->state->store, &old_fd, &err);
-    if (m->code == ERR_DISK_FULL)
-        log_scrub_postponed(p, &err);
-    else if (m->code != ERR_OK && m->code != ERR_BUSY)
-        damage_found(p, "scrub_failed", m->shard, &err);
+    m->code = store_retire(m->state->store) ? ERR_OK : ERR_BUSY;
     process_post(p, m);
-    return old_fd;
-}
-
-int state_jobs_cancel_rewrite(struct process *p, struct mail *m)
-{
-    int old_fd = store_rewrite_abandon(m->state->store);
-    process_post(p, m);
-    return old_fd;
 }
 
 void state_jobs_find_copies(struct process *p, struct mail *m)
 {
     m->code = copy_files_has_old(p, m->shard, m->number, m->flag) ? ERR_BUSY : ERR_OK;
     process_post(p, m);
+}
+
+void state_jobs_leave(struct process *p)
+{
+    for (shard_id i = 0; p->states && i < p->slots->n_shards; i++) {
+        const struct state *s = p->states[i].state;
+        struct error err;
+        if (s && machine_rules(s->machine) == RULES_OLDEST &&
+            store_make_plain(s->store, &err) != ERR_OK)
+            log_event(
+                p->log, LOG_LEVEL_WARN, "fold_postponed",
+                "shard=%u action=\"to go back to release 0.2, start and stop this one again\" "
+                "text=\"%s\"",
+                i, err.msg);
+    }
 }

@@ -3,15 +3,17 @@
 #ifndef HOST_STATE_JOBS_H
 #define HOST_STATE_JOBS_H
 
-#include "threads/process.h"
+#include "readers.h"
 
-void state_jobs_apply(struct process *p, struct mail *m);
+void state_jobs_apply(struct process *p, struct readers *readers, struct mail *m);
 /* The caller posts this one. */
 void state_jobs_checkpoint(struct process *p, struct mail *m);
-void state_jobs_rewrite(struct process *p, struct mail *m);
+void state_jobs_fold(struct process *p, struct mail *m);
+void state_jobs_retire(struct process *p, struct mail *m);
 void state_jobs_find_copies(struct process *p, struct mail *m);
-/* These return the descriptor of a deleted file, which the caller closes, or -1. */
-int state_jobs_finish_rewrite(struct process *p, struct mail *m);
-int state_jobs_cancel_rewrite(struct process *p, struct mail *m);
+
+/* No job: when all threads have ended. Until the cluster is upgraded, it folds all runs, so that
+ * release 0.2 can open the folder. */
+void state_jobs_leave(struct process *p);
 
 #endif

@@ -7,33 +7,15 @@
 
 #include "threads/thread.h"
 
-#include <base/trickle.h>
-
 #include <assert.h>
 
 enum {
     THREADS_MIN = 4, /* of a pool whose jobs may wait for queries or the disk */
     /* They get a third and a tenth of a loop's CPU share. Both must finish: writes are refused when
-     * checkpoints fall behind, and LMDB reuses no page while a check reads. */
+     * checkpoints fall behind, and no fold frees a file while a check reads it. */
     CHECKPOINT_NICE = 5,
     CHECK_NICE = 10
 };
-
-static void free_file(void *unused, struct mail *m)
-{
-    (void)unused;
-    trickle_close((int)m->n);
-    mail_free(m);
-}
-
-static void free_later(struct workers *w, int fd)
-{
-    if (fd < 0)
-        return;
-    struct mail *m = mail_new(MAIL_REMOVE);
-    m->n = (size_t)fd;
-    pool_put(w->freeing, m);
-}
 
 /* Once the loop has the job back, it may close the store. */
 static void write_checkpoint(struct workers *w, struct mail *m)
@@ -47,15 +29,13 @@ static void run(void *workers, struct mail *m)
 {
     struct workers *w = workers;
     if (m->kind == MAIL_APPLY)
-        state_jobs_apply(w->process, m);
+        state_jobs_apply(w->process, &w->readers, m);
     else if (m->kind == MAIL_CHECKPOINT)
         write_checkpoint(w, m);
-    else if (m->kind == MAIL_REWRITE)
-        state_jobs_rewrite(w->process, m);
-    else if (m->kind == MAIL_FINISH_REWRITE)
-        free_later(w, state_jobs_finish_rewrite(w->process, m));
-    else if (m->kind == MAIL_CANCEL_REWRITE)
-        free_later(w, state_jobs_cancel_rewrite(w->process, m));
+    else if (m->kind == MAIL_FOLD)
+        state_jobs_fold(w->process, m);
+    else if (m->kind == MAIL_RETIRE)
+        state_jobs_retire(w->process, m);
     else if (m->kind == MAIL_FIND_COPIES)
         state_jobs_find_copies(w->process, m);
     else if (m->kind == MAIL_CHECK)
@@ -68,10 +48,12 @@ static void run(void *workers, struct mail *m)
 
 static struct pool *pool_of(const struct workers *w, enum mail_kind kind)
 {
-    if (kind == MAIL_APPLY || kind == MAIL_FINISH_REWRITE || kind == MAIL_CANCEL_REWRITE)
+    if (kind == MAIL_APPLY)
         return w->apply;
-    if (kind == MAIL_CHECKPOINT || kind == MAIL_REWRITE || kind == MAIL_FIND_COPIES)
+    if (kind == MAIL_CHECKPOINT || kind == MAIL_FIND_COPIES)
         return w->checkpoint;
+    if (kind == MAIL_FOLD || kind == MAIL_RETIRE)
+        return w->fold;
     assert(kind == MAIL_CHECK || kind == MAIL_STATUS);
     return kind == MAIL_CHECK ? w->check : w->status;
 }
@@ -86,6 +68,8 @@ void workers_put(struct workers *w, struct mail *m)
         watch_thread_put(w->watch, m);
     else if (m->kind == MAIL_FETCH || m->kind == MAIL_CANCEL_FETCH || m->kind == MAIL_SERVE_COPY)
         transfer_thread_put(w->transfer, m);
+    else if (m->kind == MAIL_READ_AHEAD)
+        readers_put(&w->readers, m);
     else
         pool_put(pool_of(w, m->kind), m);
 }
@@ -93,6 +77,7 @@ void workers_put(struct workers *w, struct mail *m)
 void workers_hurry(struct workers *w)
 {
     checkpoint_queue_hurry(&w->checkpoints);
+    readers_look(&w->readers);
 }
 
 enum error_code workers_open(struct workers *w, struct process *p, struct shared_log *log,
@@ -106,7 +91,7 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
                  {&w->files, {"files", n, 0, run, w}},
                  {&w->checkpoint, {"checkpoint", 1, CHECKPOINT_NICE, run, w}},
                  {&w->check, {"check", 1, CHECK_NICE, run, w}},
-                 {&w->freeing, {"free", 1, 0, free_file, NULL}},
+                 {&w->fold, {"fold", 2, CHECKPOINT_NICE, run, w}},
                  {&w->status, {"status", 1, 0, run, w}}};
     *w = (struct workers){.process = p, .log = log, .checkpoints.lock = PTHREAD_MUTEX_INITIALIZER};
     enum error_code rc = query_threads_open(p, &w->queries, err);
@@ -114,6 +99,8 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
         rc = watch_thread_open(p, &w->watch, err);
     if (rc == ERR_OK)
         rc = transfer_thread_open(p, &w->transfer, err);
+    if (rc == ERR_OK)
+        rc = readers_open(&w->readers, p, err);
     for (size_t i = 0; i < sizeof pools / sizeof *pools && rc == ERR_OK; i++)
         rc = pool_open(&pools[i].options, pools[i].pool, err);
     return rc;
@@ -127,8 +114,9 @@ void workers_close(struct workers *w)
     pool_close(w->status);
     pool_close(w->check);
     pool_close(w->checkpoint);
+    pool_close(w->fold);
     pool_close(w->files);
     pool_close(w->apply);
-    pool_close(w->freeing);
+    readers_close(&w->readers);
     checkpoint_queue_close(&w->checkpoints);
 }

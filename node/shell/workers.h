@@ -4,6 +4,7 @@
 #define HOST_WORKERS_H
 
 #include "checkpoint_queue.h"
+#include "readers.h"
 
 #include "files/shared_log.h"
 #include "query/query_threads.h"
@@ -14,11 +15,10 @@
 struct workers {
     struct process *process;
     struct shared_log *log;
-    struct pool *apply;      /* jobs to which a shard has lent its state */
-    struct pool *files;      /* OPEN, INSTALL and REMOVE, from the log writer */
-    struct pool *checkpoint; /* and the steps of a scrub */
-    struct pool *freeing;    /* closes deleted files, which takes long */
-    struct pool *check, *status;
+    struct pool *apply; /* jobs to which a shard has lent its state */
+    struct pool *files; /* OPEN, INSTALL and REMOVE, from the log writer */
+    struct pool *checkpoint, *fold, *check, *status;
+    struct readers readers;
     struct checkpoint_queue checkpoints;
     struct query_threads *queries;
     struct watch_thread *watch;
@@ -32,7 +32,8 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
 void workers_close(struct workers *w);
 /* Any loop. Takes the mail. */
 void workers_put(struct workers *w, struct mail *m);
-/* After each turn of one loop: keeps an urgent checkpoint from waiting for slow ones. */
+/* After each turn of one loop: keeps an urgent checkpoint from waiting for slow ones, and
+ * notices a cold state. */
 void workers_hurry(struct workers *w);
 
 #endif

@@ -1,7 +1,9 @@
 """A replica whose file is damaged: it answers nobody and is replaced from the others, by itself."""
+import glob
 import json
 import os
 import random
+import re
 import subprocess
 import unittest
 
@@ -33,7 +35,7 @@ class DamageTest(unittest.TestCase):
         self.cluster.wait(lambda: self.cluster.ctl("import", path, check=False).returncode == 0, "all people are in")
         for node in range(self.nodes):
             for shard in range(self.shards):
-                self.cluster.wait(lambda path=self.data(node + 1, shard): os.path.getsize(path) > PEOPLE * 100, "it is in the file")
+                self.cluster.wait(lambda n=node + 1, s=shard: os.path.getsize(self.data(n, s)) > PEOPLE * 100, "it is in a file")
         self.assertEqual(self.check()["findings"], [])
 
     def check(self):
@@ -44,7 +46,9 @@ class DamageTest(unittest.TestCase):
         return json.loads(out)["shards"][shard].get("leader") if out else None
 
     def data(self, node, shard=0):
-        return os.path.join(self.cluster.folder, "data", f"node-{node}", f"shard-{shard}", "data.mdb")
+        """The largest file of a state."""
+        files = glob.glob(f"{self.cluster.folder}/data/node-{node}/shard-{shard}/[dr]*.mdb")
+        return max(files, key=os.path.getsize)
 
     def wait_replaced(self, node):
         self.cluster.wait(lambda: " state_installed " in self.cluster.log(f"node-{node}"), "the replica has another state")
@@ -72,7 +76,7 @@ class ReplacedTest(DamageTest):
         for node in (leader % 3 + 1, leader):
             blows(self.data(node), 60, 10 + node)
             found = self.check()["findings"]
-            named = [f for f in found if f"node-{node}/shard-0/data.mdb: page " in f]
+            named = [f for f in found if re.search(rf"node-{node}/shard-0/\S+\.mdb: (page|meta)", f)]
             self.assertTrue(named, found)
             self.wait_replaced(node)
         self.assertIn("ok: nothing is left to fix", self.cluster.ctl("fix").stdout)
@@ -106,7 +110,7 @@ class AloneTest(DamageTest):
         self.cluster.wait(self.one_is_reachable, "the other shard answers")
         found = [f for f in self.check()["cluster"] if f["finding"] == "replica_damaged"]
         self.assertEqual([(f["shard"], f["node"]) for f in found], [(1, 1)], found)
-        self.assertIn("data.mdb: page ", found[0]["text"])
+        self.assertIn(".mdb: page ", found[0]["text"])
         self.assertIn("backup", found[0]["remedy"])
 
     def one_is_reachable(self):

@@ -49,7 +49,7 @@ class EraseFilesTest(unittest.TestCase):
         self.others = 0
         self.add_others(OTHERS)
         self.add_person()
-        for pattern, kinds in (("*/log/*.seg", STORED), ("*/shard-*/data.mdb", STORED), ("*/shard-*/index*", INDEXED)):
+        for pattern, kinds in (("*/log/*.seg", STORED), ("*/shard-*/*.mdb", STORED), ("*/shard-*/index*", INDEXED)):
             self.cluster.wait(lambda p=pattern, k=kinds: list(self.found(p).values()).count(k) >= replicas,
                               f"all marks are in {pattern}")
 
@@ -134,7 +134,7 @@ class EraseFilesTest(unittest.TestCase):
         c.kill("node-5")
         shutil.rmtree(self.data / "node-5")
         for shard in range(SHARDS):  # as if a slow node were still fetching them
-            shutil.copy(self.data / f"node-4/shard-{shard}/data.mdb",
+            shutil.copy(self.data / f"node-4/shard-{shard}/runs-1.mdb",
                         self.data / f"node-1/copies/shard-{shard}.{1:016x}.1.4096.{1 << 20}.{0:016x}.copy")
         c.start_node(5)
         self.erase()
@@ -150,7 +150,7 @@ class EraseFilesTest(unittest.TestCase):
         self.assertTrue(self.found("node-2/log/*"))
         c.ctl("node", "drain", "2", "--wait")
         c.wait(lambda: not self.found("node-2/**/*"), "the drained node has no marks")
-        obstacle = self.data / "node-1/shard-0/rewrite.mdb"
+        obstacle = self.data / "node-1/shard-0/fold.mdb"
         obstacle.mkdir()
         self.erase()
         c.wait(lambda: "scrub_late" in c.ctl("check", "--json", check=False).stdout, "check reports the failure")

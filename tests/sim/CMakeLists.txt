@@ -12,7 +12,7 @@ foreach(name replica_start replica_tick replica_submit replica_persisted replica
         replica_peer_lost replica_checkpointed replica_trim replica_read replica_installed
         replica_loaded replica_change replica_transfer group_start group_age group_beat reads_next
         writes_step board_take_scrub_turn machine_apply machine_end_entry store_freeze
-        replica_barrier schema_version_open)
+        store_wants_fold store_fold_begin replica_barrier schema_version_open)
     target_link_options(sim PRIVATE -Wl,--wrap=${name})
 endforeach()
 # Link-time optimisation bypasses --wrap, so the wrappers and their callers are built without it.

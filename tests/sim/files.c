@@ -145,7 +145,8 @@ void files_install(struct hosted *h, struct mail *job)
     h->world->seen.installs++;
     state_close(h->live.state);
     h->live.state = NULL;
-    h->live.is_rewriting = false;
+    h->live.is_sealed = false;
+    h->live.folded = 0;
     use_fetched(h);
     job->state = open_state(h);
 }

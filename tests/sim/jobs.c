@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LOAD_MAX = 16, RETRY_MS = 50, MID_JOB_WEIGHT = 60 };
+enum { LOAD_MAX = 16, RETRY_MS = 50, COLD_MS = 700, MID_JOB_WEIGHT = 60 };
 
 static msec_t disk_delay(struct sim_node *n)
 {
@@ -171,6 +171,7 @@ void jobs_to_log(struct sim_node *n, struct mail *m)
 
 void jobs_run_log(struct sim_node *n, uint32_t count)
 {
+    node_board(n->core)->is_cold = (n->world->now / COLD_MS + n->id) % 4 == 0;
     for (; count > 0 && n->up && !must_wait(n, n->log.first); count--)
         run_log_job(n, mails_pop(&n->log));
     schedule_log(n, count > 0 ? RETRY_MS : disk_delay(n));
@@ -202,27 +203,20 @@ static void checkpoint(struct hosted *h, struct mail *m)
     h->world->seen.checkpoints++;
 }
 
-/* The new file lacks only the rows that were deleted before its first step. */
-static void rewrite(struct hosted *h, struct mail *m)
+/* The new base lacks only the rows that were deleted before the fold began. The old files keep them
+ * until they are retired. */
+static void fold(struct hosted *h, struct mail *m)
 {
     struct live *l = &h->live;
 
-    if (store_has_frozen(m->state->store))
-        fail(h, "it rewrites its state during a checkpoint");
-    if (m->kind == MAIL_REWRITE) {
-        l->rewrite_from = l->is_rewriting ? l->rewrite_from : h->saved.applied;
-        l->is_rewriting = true;
+    if (m->kind == MAIL_FOLD) {
         m->flag = world_chance(h->world, 600);
-        l->whole_at = m->flag ? h->saved.applied : 0;
-    } else if (m->kind == MAIL_CANCEL_REWRITE) {
-        l->is_rewriting = false;
-    } else if (!l->is_rewriting || l->whole_at != h->saved.applied) {
-        fail(h, "it replaces its state by an incomplete file");
+        l->folded = m->flag ? l->sealed : l->folded;
+        l->is_sealed = !m->flag;
     } else if (world_chance(h->world, 200)) {
         m->code = ERR_BUSY;
-    } else {
-        h->rewritten = l->rewrite_from;
-        l->is_rewriting = false;
+    } else if (l->folded > h->rewritten) {
+        h->rewritten = l->folded;
     }
 }
 
@@ -255,15 +249,16 @@ static void work(struct hosted *h, struct mail *m)
         if (h->live.state && h->live.state->walk == m->number)
             reply_encode(&(struct reply){.status = REPLY_OK}, &m->bytes);
         break;
+    case MAIL_READ_AHEAD:
+        break;
     default:
-        rewrite(h, m);
+        fold(h, m);
     }
 }
 
 static bool borrows_state(const struct mail *m)
 {
-    return m->kind == MAIL_APPLY || m->kind == MAIL_FINISH_REWRITE ||
-           m->kind == MAIL_CANCEL_REWRITE;
+    return m->kind == MAIL_APPLY;
 }
 
 void jobs_to_worker(struct sim_node *n, struct mail *m)
@@ -287,15 +282,13 @@ void jobs_to_worker(struct sim_node *n, struct mail *m)
 void jobs_run_work(struct sim_node *n, struct mail *m)
 {
     struct hosted *h = &n->hosted[m->shard];
-    bool writes_state =
-        m->kind == MAIL_CHECKPOINT || m->kind == MAIL_REWRITE || m->kind == MAIL_FINISH_REWRITE;
+    bool writes_state = m->kind == MAIL_CHECKPOINT || m->kind == MAIL_FOLD;
 
     h->live.is_lent = h->live.is_lent && !borrows_state(m);
     h->live.n_users -= m->state != NULL;
     n->n_working--;
     if (is_full(n) && (writes_state || m->kind == MAIL_FETCH)) {
         m->code = ERR_DISK_FULL;
-        h->live.is_rewriting = h->live.is_rewriting && !writes_state;
     } else {
         work(h, m);
     }

@@ -303,8 +303,8 @@ struct live {
     struct image frozen;      /* of the checkpoint that is being written */
     uint32_t n_users;         /* jobs that use the state */
     msec_t alone_ms;          /* monotonic: its last event as the sole voter */
-    bool is_lent, is_rewriting;
-    uint64_t rewrite_from, whole_at; /* the checkpoints of a rewrite's first and last step */
+    bool is_lent, is_sealed;
+    uint64_t sealed, folded; /* the checkpoints that the present and the last fold cover */
 };
 
 /* A replica of a shard at a node. */

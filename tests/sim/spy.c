@@ -189,6 +189,26 @@ WRAP(void, store_freeze, struct store *s, uint64_t applied)
     __real_store_freeze(s, applied);
 }
 
+WRAP(bool, store_wants_fold, const struct store *s)
+{
+    enum { ENTRIES = 40 };
+    const struct hosted *h = owner_of(s);
+
+    return h && (h->live.is_sealed || h->saved.applied > h->live.folded + ENTRIES);
+}
+
+WRAP(bool, store_fold_begin, struct store *s)
+{
+    struct hosted *h = owner_of(s);
+
+    (void)__real_store_fold_begin(s);
+    check_owned(h);
+    if (!h->live.is_sealed)
+        h->live.sealed = h->saved.applied;
+    h->live.is_sealed = true;
+    return h->live.sealed == h->saved.applied;
+}
+
 /* --- reads --- */
 
 /* A leader's state has each entry that any replica knew as committed when the read arrived. */

@@ -14,6 +14,8 @@ enum { RESTARTS_MAX = 8, RESTARTS_SECONDS = 600 };
 /* Call it first, on the main thread. Returns the number of restarts in the last RESTARTS_SECONDS;
  * after RESTARTS_MAX the process terminates instead. Keeps `argv`. */
 unsigned restart_prepare(char **argv);
+/* What restart_prepare returned. */
+unsigned restart_count(void);
 /* Begins or ends a guarded read on this thread; calls nest. No effect without restart_prepare. */
 void restart_on_fault(bool begin);
 /* Any thread. Returns false if not prepared or restarted too often; the caller must then exit. */

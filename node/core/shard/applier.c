@@ -34,7 +34,8 @@ static void take_committed(struct applier *a)
         return;
     for (const struct committed *e = g->committed; e; e = e->next) {
         a->backlog_bytes += e->len;
-        a->is_slow = a->is_slow || (entry_open(bytes_of(e->data, e->len), &r) && r.is_slow);
+        a->is_slow = a->is_slow || (entry_open(bytes_of(e->data, e->len), &r) && r.is_slow) ||
+                     (g->turn->board->is_cold && !committed_was_read_ahead(e));
     }
     if (a->backlog)
         a->newest->next = g->committed;

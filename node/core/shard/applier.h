@@ -1,8 +1,8 @@
 /* Applies committed entries to the state, and sends their answers.
  *
- * The loop applies ordinary entries itself. For a slow entry, or more entries than a turn has time
- * for, it lends the state to a worker; the replica goes on voting and storing entries meanwhile.
- * Entries that nobody waits for, as at a follower, gather until the next tick. */
+ * The loop applies ordinary entries itself. For a slow or cold entry, or more entries than a turn
+ * has time for, it lends the state to a worker; the replica goes on voting and storing entries
+ * meanwhile. Entries that nobody waits for, as at a follower, gather until the next tick. */
 #ifndef SHARD_APPLIER_H
 #define SHARD_APPLIER_H
 

@@ -3,6 +3,8 @@
 #include <stdio.h>
 
 enum { FORGET_MS = 10 * 60 * 1000, WALK_EVERY_MS = 24 * 60 * 60 * 1000 };
+/* After a start, and after a walk that did not end. */
+enum { WALK_FIRST_MS = 60 * 1000, WALK_AGAIN_MS = 60 * 60 * 1000 };
 
 static struct state *state_of(const struct check *k)
 {
@@ -26,7 +28,7 @@ static void start_walk(struct check *k, bool with_books, enum error_code code)
     m->flag = with_books;
     m->code = code;
     k->phase = CHECK_WALKING;
-    k->walked_ms = g->turn->now;
+    k->due_ms = g->turn->now + WALK_AGAIN_MS;
 }
 
 static void walk_when_written(struct check *k)
@@ -107,6 +109,8 @@ void check_walked(struct check *k, struct mail *job)
     if (k->phase != CHECK_WALKING || job->number != k->walk)
         return; /* it was cancelled */
     k->phase = CHECK_NONE;
+    if (job->bytes.len > 0)
+        k->due_ms = k->peers.group->turn->now + WALK_EVERY_MS;
     if (job->bytes.len == 0 || (k->is_leader && !job->flag))
         return; /* the next request begins another one */
     buf_free(&k->found);
@@ -125,9 +129,11 @@ void check_step(struct check *k)
     }
     if (k->phase == CHECK_WAITING)
         walk_when_written(k);
-    if (k->walked_ms == 0)
-        k->walked_ms = now; /* opening a state reads all of it */
-    if (k->phase == CHECK_NONE && now - k->walked_ms >= WALK_EVERY_MS) {
+    if (k->due_ms == 0)
+        k->due_ms = now + (store_is_checked(state_of(k)->store) ? WALK_EVERY_MS : WALK_FIRST_MS);
+    if (k->fold->done_ms && k->due_ms < k->fold->done_ms + WALK_EVERY_MS)
+        k->due_ms = k->fold->done_ms + WALK_EVERY_MS; /* it has verified every row */
+    if (k->phase == CHECK_NONE && now >= k->due_ms) {
         number_walk(k);
         start_walk(k, false, ERR_OK);
     }

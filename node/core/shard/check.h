@@ -4,23 +4,25 @@
  *   NONE ── asked ──▶ WAITING ── a checkpoint has the state ──▶ WALKING ──▶ NONE, with findings
  *
  * The walk reads every row of the last checkpoint and takes up to minutes, so it is a job.
- * Followers check the file alone. Every replica does that once a day unasked. */
+ * Followers check the file alone. Every replica does that unasked: a day after its last check or
+ * fold, and soon after a start that has left pages unchecked. */
 #ifndef SHARD_CHECK_H
 #define SHARD_CHECK_H
 
 #include "check_peers.h"
-#include "checkpoint.h"
+#include "fold.h"
 
 enum check_phase { CHECK_NONE, CHECK_WAITING, CHECK_WALKING };
 
-/* Zero it, and set `checkpoint` and `peers.group`. Times are monotonic. */
+/* Zero it, and set `checkpoint`, `fold` and `peers.group`. Times are monotonic. */
 struct check {
     struct checkpoint *checkpoint;
+    const struct fold *fold;
     enum check_phase phase;
     bool is_leader;   /* the role that the walk and the findings are of */
     uint64_t awaited; /* WAITING: the checkpoint */
     uint64_t walk;    /* number of the newest one */
-    msec_t walked_ms; /* when it began */
+    msec_t due_ms;    /* of the next unasked one; 0: not planned yet */
     struct buf found; /* by the last whole walk: an encoded reply; empty: none */
     msec_t found_ms, asked_ms;
     struct check_peers peers;

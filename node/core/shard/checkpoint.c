@@ -1,6 +1,7 @@
 #include "checkpoint.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
 
 enum {
     RETRY_MS = 1000,
@@ -106,7 +107,9 @@ void checkpoint_begin(struct checkpoint *c)
     struct applier *a = c->applier;
     if (c->phase != CHECKPOINT_IDLE || c->is_last || !a->is_published || !is_due(c))
         return;
-    state_freeze(a->state, c->wants_whole_index);
+    /* Release 0.2 reads only a whole index. */
+    state_freeze(a->state,
+                 c->wants_whole_index || machine_rules(a->state->machine) == RULES_OLDEST);
     c->wants_whole_index = false;
     a->dirty_since = 0;
     a->log_bytes = a->memtable_bytes = 0;

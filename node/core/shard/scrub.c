@@ -11,11 +11,6 @@ static bool has_turn(enum scrub_phase phase)
     return phase >= SCRUB_INDEX && phase <= SCRUB_STATE;
 }
 
-static bool is_rewriting(const struct scrub *k)
-{
-    return k->phase == SCRUB_STATE || k->phase == SCRUB_REPLACE;
-}
-
 static bool is_urgent(const struct scrub *k)
 {
     const struct turn *t = k->group->turn;
@@ -34,7 +29,6 @@ static void move(struct scrub *k, enum scrub_phase to)
         k->applier->state->is_file_claimed = false;
     k->phase = to;
     k->again_ms = 0;
-    k->is_whole = false;
 }
 
 static void notice_erasures(struct scrub *k, const struct state *s)
@@ -92,15 +86,6 @@ static struct mail *start_job(struct scrub *k, enum mail_kind kind)
     return turn_job(k->group->turn, kind, k->group->shard);
 }
 
-/* Queries that wait for unpublished changes would wait for the job too. */
-static void lend(struct scrub *k, enum mail_kind kind)
-{
-    if (!k->applier->is_published)
-        return;
-    k->job_ms = k->group->turn->now;
-    (void)applier_lend(k->applier, kind);
-}
-
 /* --- the index and the state --- */
 
 static void clean_index(struct scrub *k)
@@ -125,53 +110,29 @@ static void await_checkpoint(struct scrub *k)
 {
     if (k->checkpoint->done < k->awaited)
         return;
-    if (k->checkpoint->is_index_saved)
-        move(k, SCRUB_STATE);
-    else
+    if (!k->checkpoint->is_index_saved) {
         fail(k);
-}
-
-/* While readers delay the replacement, the new file only follows the checkpoints. */
-static void rewrite(struct scrub *k)
-{
-    struct state *s = k->applier->state;
-    bool is_replacing = k->phase == SCRUB_REPLACE;
-    s->is_file_claimed = is_replacing && is_urgent(k);
-    if (k->checkpoint->phase != CHECKPOINT_IDLE)
         return;
-    if (k->is_whole)
-        lend(k, MAIL_FINISH_REWRITE);
-    else if (k->yields)
-        turn_due(k->group->turn, k->group->turn->now);
-    else if (!is_replacing || k->copied != k->checkpoint->done || !store_has_readers(s->store))
-        start_job(k, MAIL_REWRITE)->state = s;
-    k->yields = false;
+    }
+    move(k, SCRUB_STATE);
+    k->failures = k->fold->failures;
+    fold_ask(k->fold);
 }
 
-static void on_rewritten(struct scrub *k, bool is_whole)
+static void await_fold(struct scrub *k)
 {
-    struct turn *t = k->group->turn;
-    if (k->phase == SCRUB_REPLACE)
-        board_charge_scrub(t->board, t->now - k->job_ms, t->now);
-    else if (is_whole)
+    if (k->fold->folded >= k->awaited)
         move(k, SCRUB_REPLACE);
-    k->is_whole = is_whole;
-    k->yields = true;
-}
-
-static void on_finished(struct scrub *k, enum error_code code)
-{
-    k->is_whole = false;
-    k->copied = k->checkpoint->done;
-    if (code == ERR_OK)
-        move(k, SCRUB_TRIM);
-    else if (code != ERR_BUSY)
+    else if (k->fold->failures != k->failures)
         fail(k);
 }
 
-bool scrub_has_file(const struct scrub *k)
+static void await_readers(struct scrub *k)
 {
-    return is_rewriting(k) && (k->job_ms || k->is_whole);
+    if (k->fold->retired >= k->awaited)
+        move(k, SCRUB_TRIM);
+    else
+        k->applier->state->is_file_claimed = is_urgent(k);
 }
 
 /* --- the log --- */
@@ -224,19 +185,11 @@ static void trim(struct scrub *k)
 
 void scrub_job_done(struct scrub *k, const struct mail *job)
 {
-    if (job->kind == MAIL_FINISH_REWRITE) {
-        k->applier->is_lent = false;
-        on_finished(k, job->code);
-    } else if (job->kind == MAIL_CANCEL_REWRITE) {
-        k->applier->is_lent = false;
-        scrub_abandon(k);
-    } else if (job->kind == MAIL_FIND_COPIES) {
+    if (job->kind == MAIL_FIND_COPIES) {
         if (job->code == ERR_OK)
             move(k, SCRUB_LOG);
     } else if (job->code != ERR_OK) {
         fail(k);
-    } else if (job->kind == MAIL_REWRITE) {
-        on_rewritten(k, job->flag);
     } else {
         end_round(k);
     }
@@ -251,20 +204,14 @@ static void advance(struct scrub *k)
         clean_index(k);
     if (k->phase == SCRUB_CHECKPOINT)
         await_checkpoint(k);
-    if (is_rewriting(k))
-        rewrite(k);
+    if (k->phase == SCRUB_STATE)
+        await_fold(k);
+    if (k->phase == SCRUB_REPLACE)
+        await_readers(k);
     if (k->phase == SCRUB_TRIM)
         trim(k);
     if (k->phase == SCRUB_LOG)
         start_job(k, MAIL_SCRUB_LOG)->number = k->round.erasures;
-}
-
-static void interrupt(struct scrub *k)
-{
-    if (!is_rewriting(k))
-        scrub_abandon(k);
-    else if (k->checkpoint->phase == CHECKPOINT_IDLE)
-        lend(k, MAIL_CANCEL_REWRITE);
 }
 
 static msec_t waits_since(const struct scrub *k)
@@ -279,7 +226,7 @@ void scrub_step(struct scrub *k, bool is_interrupted)
     if (waits_since(k) == 0 || k->job_ms)
         return;
     if (is_interrupted) {
-        interrupt(k);
+        scrub_abandon(k);
         return;
     }
     pad_log(k, k->applier->state->applied);

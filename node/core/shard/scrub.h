@@ -10,15 +10,15 @@
 #ifndef SHARD_SCRUB_H
 #define SHARD_SCRUB_H
 
-#include "checkpoint.h"
+#include "fold.h"
 #include "writes.h"
 
 enum scrub_phase {
     SCRUB_IDLE,
     SCRUB_INDEX,      /* cleans the index in memory, one chunk in each step */
     SCRUB_CHECKPOINT, /* a checkpoint saves the index and deletes the rows */
-    SCRUB_STATE,      /* jobs rewrite the state, between checkpoints */
-    SCRUB_REPLACE,    /* the new file is whole; waits for checks and copies that read the old one */
+    SCRUB_STATE,      /* a fold writes a base without them */
+    SCRUB_REPLACE,    /* waits for checks and copies that read the old files */
     SCRUB_TRIM,       /* waits for followers and old copies, and trims the log */
     SCRUB_LOG         /* a job replaces all segments of the log and records the round */
 };
@@ -29,11 +29,12 @@ struct scrub_goal {
     msec_t since_ms;   /* when the oldest was applied; 0: none waits */
 };
 
-/* Zero it, and set the first four. Times are monotonic. */
+/* Zero it, and set the first five. Times are monotonic. */
 struct scrub {
     struct group *group;
     struct applier *applier;
     struct checkpoint *checkpoint;
+    struct fold *fold;
     struct writes *writes;
     enum scrub_phase phase;
     uint64_t scrubbed;             /* as recorded in the log */
@@ -42,19 +43,15 @@ struct scrub {
     msec_t job_ms;                 /* when the job began that is out; 0: none is */
     uint32_t cursor;               /* of index_scrub */
     uint64_t awaited;              /* the checkpoint */
-    uint64_t copied;               /* REPLACE: the checkpoint that the new file equals */
+    uint64_t failures;             /* of folds, when the round asked for one */
     uint64_t padded;               /* the index behind which this leader has proposed an entry */
-    bool is_whole;                 /* the new file can take the old one's place now */
-    bool yields;                   /* a checkpoint may go before the next job */
     bool has_failed;               /* since the last whole round */
 };
 
-/* Needs the state, and may lend it. `is_interrupted`: the round should end early. */
+/* Needs the state. `is_interrupted`: the round should end early. */
 void scrub_step(struct scrub *k, bool is_interrupted);
 /* One of its jobs came back. */
 void scrub_job_done(struct scrub *k, const struct mail *job);
-/* True: no checkpoint may begin, and the state may not be replaced. */
-bool scrub_has_file(const struct scrub *k);
 /* Ends the round; the next one takes over its erasures. No job is out. */
 void scrub_abandon(struct scrub *k);
 

@@ -1,5 +1,6 @@
 #include "shard.h"
 
+#include "ahead.h"
 #include "check.h"
 #include "duties.h"
 #include "install.h"
@@ -28,10 +29,12 @@ struct shard {
     struct group group;
     struct lead lead;
     struct applier applier;
+    struct ahead ahead;
     struct writes writes;
     struct reads reads;
     struct duties duties;
     struct checkpoint checkpoint;
+    struct fold fold;
     struct install install;
     struct scrub scrub;
     struct report report;
@@ -55,19 +58,22 @@ static void init(struct shard *s, struct turn *t, shard_id id)
         .group = {.turn = t, .shard = id},
         .lead = {.group = g},
         .applier = {.group = g, .is_published = true},
+        .ahead = {.group = g},
         .writes = {.group = g, .lead = &s->lead, .applier = a},
         .reads = {.group = g},
         .duties = {.writes = w},
         .checkpoint = {.applier = a},
+        .fold = {.checkpoint = c},
         .install = {.group = g},
-        .scrub = {.group = g, .applier = a, .checkpoint = c, .writes = w},
+        .scrub = {.group = g, .applier = a, .checkpoint = c, .fold = &s->fold, .writes = w},
         .report = {.group = g, .applier = a, .writes = w, .checkpoint = c, .scrub = &s->scrub},
         /* An earlier replica's walk may still come back. */
-        .check = {.checkpoint = c, .peers.group = g, .walk = s->check.walk}};
+        .check = {.checkpoint = c, .fold = &s->fold, .peers.group = g, .walk = s->check.walk}};
 }
 
 static void close_parts(struct shard *s)
 {
+    mails_free(&s->ahead.back);
     writes_close(&s->writes);
     reads_close(&s->reads);
     check_close(&s->check);
@@ -225,6 +231,7 @@ static void step_dropping(struct shard *s)
     if (s->turn->jobs[s->id] > 0 || !s->applier.is_published)
         return;
     scrub_abandon(&s->scrub);
+    fold_pause(&s->fold);
     applier_set_state(&s->applier, NULL);
     if (s->keeps_files) {
         become_absent(s);
@@ -269,7 +276,8 @@ static void follow_map(struct shard *s)
 static bool can_replace_state(const struct shard *s)
 {
     return applier_state(&s->applier) && !s->applier.backlog && s->applier.is_published &&
-           s->checkpoint.phase == CHECKPOINT_IDLE && !s->turn->stopping_ms &&
+           s->checkpoint.phase == CHECKPOINT_IDLE && !s->turn->stopping_ms && !s->fold.is_out &&
+           s->fold.phase == FOLD_IDLE &&
            (s->scrub.phase == SCRUB_IDLE || s->scrub.phase == SCRUB_LOG);
 }
 
@@ -444,6 +452,13 @@ static void take_request(struct shard *s, struct mail *m)
         reads_add(&s->reads, m);
 }
 
+static void take_read_ahead(struct shard *s, struct mail *job)
+{
+    ahead_done(&s->ahead, job);
+    for (struct mail *m; (m = ahead_next(&s->ahead));)
+        take_request(s, m);
+}
+
 /* --- events --- */
 
 static void finish_replica_job(struct shard *s, const struct mail *job)
@@ -468,6 +483,8 @@ static void finish_job(struct shard *s, struct mail *job)
         applier_applied(&s->applier, job);
     else if (job->kind == MAIL_CHECKPOINT)
         checkpoint_written(&s->checkpoint, job);
+    else if (job->kind == MAIL_FOLD || job->kind == MAIL_RETIRE)
+        fold_job_done(&s->fold, job);
     else if (job->kind == MAIL_FETCH)
         install_fetched(&s->install, job);
     else if (job->kind == MAIL_OPEN)
@@ -481,7 +498,12 @@ static void finish_job(struct shard *s, struct mail *job)
 void shard_take(struct shard *s, struct mail *m)
 {
     if (m->kind == MAIL_SHARD_REQUEST) {
-        take_request(s, m);
+        if (s->phase != SHARD_RUNNING || s->turn->stopping_ms || !ahead_takes(&s->ahead, m))
+            take_request(s, m);
+        return;
+    }
+    if (m->kind == MAIL_READ_AHEAD) {
+        take_read_ahead(s, m);
         return;
     }
     if (m->kind == MAIL_SHARD_REPLY)
@@ -530,7 +552,8 @@ static void step_with_state(struct shard *s)
     answer_reads(s);
     duties_step(&s->duties, s->applier.state);
     scrub_step(&s->scrub, is_installing || s->turn->stopping_ms);
-    if (!is_installing && !scrub_has_file(&s->scrub) && !lead_is_transferring(&s->lead))
+    fold_advance(&s->fold, is_installing || s->turn->stopping_ms);
+    if (!is_installing && !lead_is_transferring(&s->lead))
         checkpoint_begin(&s->checkpoint);
 }
 
@@ -555,8 +578,8 @@ static void step_running(struct shard *s)
 static bool has_work_left(const struct shard *s)
 {
     const struct group *g = &s->group;
-    if (s->writes.flying || s->writes.waiting.first || s->reads.waiting.first ||
-        scrub_has_file(&s->scrub) || s->checkpoint.phase == CHECKPOINT_WRITING ||
+    if (s->writes.flying || s->writes.waiting.first || s->reads.waiting.first || s->ahead.n > 0 ||
+        s->fold.is_out || s->checkpoint.phase == CHECKPOINT_WRITING ||
         lead_is_transferring(&s->lead))
         return true;
     if (g->role.leader && g->written_seq > g->durable_seq)

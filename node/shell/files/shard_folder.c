@@ -6,6 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
+/* A larger state is checked in the background, so that a start does not grow with it. */
+enum { UNCHECKED_FROM = 64 << 20 };
+
 struct shard_folder shard_folder_of(struct process *p, shard_id shard)
 {
     struct shard_folder f = {.process = p, .shard = shard};
@@ -25,7 +28,8 @@ struct store_options shard_folder_store(const struct shard_folder *f)
     return (struct store_options){.path = f->path,
                                   .map_bytes = (uint64_t)f->process->config->map_gb << 30,
                                   .cluster_id = f->process->slots->cluster_id,
-                                  .shard = f->shard};
+                                  .shard = f->shard,
+                                  .unchecked_from = f->process->is_restarted ? 0 : UNCHECKED_FROM};
 }
 
 enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_checked,

@@ -10,6 +10,7 @@
 struct process_metrics {
     struct latency query, log_write, checkpoint;
     metric queries_failed, checkpoints_failed, log_bytes, loop_commits;
+    metric folds, folds_failed, read_ahead;
 };
 
 struct process {
@@ -19,6 +20,7 @@ struct process {
     node_id node;
     uint16_t n_loops;
     struct log *log;     /* may be NULL */
+    bool is_restarted;   /* by itself, after a fault: no file is trusted */
     char folder[512];    /* <data>/node-<id> */
     struct board *board; /* may be set after process_open */
 

@@ -15,16 +15,13 @@
 enum { SPARE_BYTES = 16 << 20 };
 
 /* A copy must not take the space that the log needs. */
-static enum error_code check_space(const struct transfer_job *j, struct error *err)
+static enum error_code check_space(const struct transfer_job *j, uint64_t state_bytes,
+                                   struct error *err)
 {
-    struct shard_folder f = shard_folder_of(j->jobs->process, j->shard);
-    char data[TRANSFER_PATH_MAX];
-    struct stat st;
     struct statvfs fs;
-    (void)snprintf(data, sizeof data, "%s/data.mdb", f.path);
-    if (stat(data, &st) != 0 || statvfs(j->folder, &fs) != 0)
-        return error_set_sys(err, ERR_IO, errno, "cannot stat %s", data);
-    uint64_t needed = (uint64_t)st.st_size + (uint64_t)st.st_size / 4 + SPARE_BYTES;
+    if (statvfs(j->folder, &fs) != 0)
+        return error_set_sys(err, ERR_IO, errno, "cannot stat %s", j->folder);
+    uint64_t needed = state_bytes + state_bytes / 4 + SPARE_BYTES;
     uint64_t there = (uint64_t)fs.f_bavail * fs.f_frsize;
     if (there >= needed)
         return ERR_OK;
@@ -78,7 +75,7 @@ static enum error_code copy_state(struct transfer_job *j, struct state *state, s
 {
     if (atomic_load(&state->is_file_claimed))
         return error_set(err, ERR_BUSY, "a scrub is replacing the state; ask again");
-    enum error_code rc = check_space(j, err);
+    enum error_code rc = check_space(j, store_disk_bytes(state->store), err);
     if (rc == ERR_OK)
         rc = store_check(state->store, NULL, NULL, err);
     if (rc == ERR_CORRUPT) /* the receiver would refuse the copy, and ask here again */

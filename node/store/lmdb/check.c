@@ -99,80 +99,37 @@ static enum error_code choose_meta(const struct pages_file *f, struct file_check
     return ERR_OK;
 }
 
-enum check_scope { SCOPE_METAS, SCOPE_ALL };
-
 static enum error_code check_open_file(const struct pages_file *f, enum check_scope scope,
-                                       const struct disk_keys *keys, struct file_check *out,
-                                       struct error *err)
+                                       struct file_check *out, struct error *err)
 {
     struct meta_page now = {.txn = 0};
     enum error_code rc = read_size(f, out, err);
     if (rc != ERR_OK || out->is_new)
         return rc;
     rc = choose_meta(f, out, &now, err);
-    return rc == ERR_OK && scope == SCOPE_ALL ? pages_walk(f, &now, keys, err) : rc;
+    return rc == ERR_OK ? pages_walk(f, &now, scope, err) : rc;
 }
 
-/* False: the file was not opened. `*rc` is ERR_OK if it does not exist. */
-static bool open_file(struct pages_file *f, enum error_code *rc, struct error *err)
-{
-    f->fd = open(f->path, O_RDONLY | O_CLOEXEC);
-    *rc = f->fd >= 0 || errno == ENOENT
-              ? ERR_OK
-              : error_set_sys(err, ERR_IO, errno, "%s: cannot open", f->path);
-    return f->fd >= 0;
-}
-
-enum error_code check_file(const char *path, struct file_check *out, struct error *err)
-{
-    struct pages_file f = {.path = path};
-    enum error_code rc;
-    *out = (struct file_check){.is_new = true};
-    if (!open_file(&f, &rc, err))
-        return rc;
-    rc = check_open_file(&f, SCOPE_METAS, NULL, out, err);
-    (void)close(f.fd);
-    return rc;
-}
-
-enum error_code check_pages(const char *path, check_go_on go_on, void *ctx, struct file_check *out,
+enum error_code check_pages(const char *path, enum check_scope scope, struct file_check *out,
                             struct error *err)
 {
-    struct pages_file f = {.path = path, .go_on = go_on, .ctx = ctx};
-    enum error_code rc;
+    struct pages_file f = {.fd = open(path, O_RDONLY | O_CLOEXEC), .path = path};
     *out = (struct file_check){.is_new = true};
-    if (!open_file(&f, &rc, err))
-        return rc;
-    rc = check_open_file(&f, SCOPE_ALL, NULL, out, err);
+    if (f.fd < 0)
+        return errno == ENOENT ? ERR_OK
+                               : error_set_sys(err, ERR_IO, errno, "%s: cannot open", path);
+    enum error_code rc = check_open_file(&f, scope, out, err);
     (void)close(f.fd);
     return rc;
 }
 
-enum error_code check_pages_for(const char *path, const struct disk_keys *keys, struct error *err)
+enum error_code check_pages_of(const struct disk *d, uint64_t txn, enum check_scope scope,
+                               check_go_on go_on, void *ctx, struct error *err)
 {
-    struct pages_file f = {.path = path};
-    struct file_check c = {.is_new = true};
-    enum error_code rc;
-    if (!open_file(&f, &rc, err))
-        return rc != ERR_OK ? rc : error_set(err, ERR_CORRUPT, "%s: the file is missing", path);
-    rc = check_open_file(&f, SCOPE_ALL, keys, &c, err);
-    (void)close(f.fd);
-    return rc;
-}
-
-enum error_code check_pages_of(const char *path, uint64_t txn, check_go_on go_on, void *ctx,
-                               struct error *err)
-{
-    struct pages_file f = {.path = path, .go_on = go_on, .ctx = ctx};
+    struct pages_file f = {.fd = disk_fd(d), .path = d->file, .go_on = go_on, .ctx = ctx};
     struct meta_page m[N_METAS] = {{.txn = 0}};
-    enum error_code rc;
-    if (!open_file(&f, &rc, err))
-        return rc != ERR_OK ? rc : error_set(err, ERR_CORRUPT, "%s: the file is missing", path);
-    rc = read_metas(&f, m, err);
+    enum error_code rc = read_metas(&f, m, err);
     if (rc == ERR_OK && m[txn & 1].txn != txn)
-        rc = error_set(err, ERR_BUSY, "%s: changed during the check", path);
-    if (rc == ERR_OK)
-        rc = pages_walk(&f, &m[txn & 1], NULL, err);
-    (void)close(f.fd);
-    return rc;
+        rc = error_set(err, ERR_BUSY, "%s: changed during the check", d->file);
+    return rc == ERR_OK ? pages_walk(&f, &m[txn & 1], scope, err) : rc;
 }

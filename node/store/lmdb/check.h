@@ -17,28 +17,27 @@ struct file_check {
                         trailing pages that were allocated and freed again */
 };
 
-/* Reads the two meta pages of the file at `path`. ERR_CORRUPT if LMDB cannot use them safely. */
-enum error_code check_file(const char *path, struct file_check *out, struct error *err);
-
 /* Called every few pages; false cancels the check. */
 typedef bool (*check_go_on)(void *ctx);
 
-/* Reads every page that the newest commit can reach, and its free list:
- *
- * - each page is in one tree or in the free list, once, and none is lost,
- * - offsets and lengths stay inside their page, keys ascend within the parent page's bounds,
- * - the value of each row of a named database begins with its checksum (disk_checksum).
- *
- * ERR_CORRUPT names the page. ERR_IO and ERR_NOMEM say nothing about the file. ERR_CANCELLED: by
- * `go_on`, which may be NULL. A new file is valid. */
-enum error_code check_pages(const char *path, check_go_on go_on, void *ctx, struct file_check *out,
+enum check_scope {
+    /* The meta pages, the free list, and the pages that opening the file or appending to it may
+     * touch: a write to a damaged page would corrupt the process's memory. */
+    CHECK_ENDS,
+    /* Each page is in one tree or in the free list, once, and none is lost. Offsets and lengths
+     * stay inside their page, and keys ascend within the parent page's bounds. The value of each
+     * row of a named database begins with its checksum (disk_checksum). */
+    CHECK_ALL
+};
+
+/* Checks the newest commit; nobody may write meanwhile. ERR_CORRUPT names the page. ERR_IO and
+ * ERR_NOMEM say nothing about the file. A new file is valid. */
+enum error_code check_pages(const char *path, enum check_scope scope, struct file_check *out,
                             struct error *err);
-/* The writer calls this before it writes `keys`. Checks the free list and the pages that the write
- * may touch. */
-enum error_code check_pages_for(const char *path, const struct disk_keys *keys, struct error *err);
-/* Checks every page of commit `txn` while other threads write to the file. A read transaction must
- * hold that commit. ERR_BUSY: a newer commit has overwritten its meta page. */
-enum error_code check_pages_of(const char *path, uint64_t txn, check_go_on go_on, void *ctx,
-                               struct error *err);
+/* Checks commit `txn` of an open file while other threads write to it. A transaction must hold that
+ * commit. ERR_BUSY: a newer commit has overwritten its meta page. ERR_CANCELLED: by `go_on`, which
+ * may be NULL. */
+enum error_code check_pages_of(const struct disk *d, uint64_t txn, enum check_scope scope,
+                               check_go_on go_on, void *ctx, struct error *err);
 
 #endif

@@ -18,8 +18,8 @@
 
 enum {
     FOLDER_MODE = 0700,
+    STAMP_ROOM = 1 << 20, /* in the map of a file that does not grow */
     MAGIC_BYTES = 8,
-    STAMP_BYTES = MAGIC_BYTES + 4 + 8 + 2 + 8 + 8 + 4,
     PROBE_BYTES = 65536,
     BUSY_TRIES = 16,        /* a try fails only if two commits overtake it */
     LOCK_FILE_BYTES = 16384 /* LMDB's table of 126 readers takes half of it */
@@ -31,12 +31,32 @@ struct stamp {
     uint32_t version;
     uint64_t cluster_id;
     uint16_t owner;
-    uint64_t txn, mark;
+    uint64_t txn, mark, generation;
 };
 
 uint32_t disk_checksum(struct bytes key, struct bytes value)
 {
     return (uint32_t)hash64_seed(value, hash64(key));
+}
+
+int disk_append(MDB_cursor *cursor, struct bytes key, struct bytes value)
+{
+    MDB_val k = disk_val(key), v = {DISK_SUM_BYTES + value.len, NULL};
+    int rc = mdb_cursor_put(cursor, &k, &v, MDB_RESERVE | MDB_APPEND);
+    if (rc != 0)
+        return rc == MDB_KEYEXIST ? MDB_CORRUPTED : rc;
+    bytes_store_u32(v.mv_data, disk_checksum(key, value));
+    if (value.len > 0)
+        memcpy((uint8_t *)v.mv_data + DISK_SUM_BYTES, value.data, value.len);
+    return 0;
+}
+
+bool disk_unwrap(struct bytes key, MDB_val row, struct bytes *value)
+{
+    if (row.mv_size < DISK_SUM_BYTES)
+        return false;
+    *value = bytes_of((const uint8_t *)row.mv_data + DISK_SUM_BYTES, row.mv_size - DISK_SUM_BYTES);
+    return bytes_load_u32(row.mv_data) == disk_checksum(key, *value);
 }
 
 static bool is_full(int rc)
@@ -80,68 +100,44 @@ uint64_t disk_bytes(const struct disk *d)
     return ((uint64_t)info.me_last_pgno + 1) * st.ms_psize;
 }
 
-enum error_code disk_sync_folder(const char *path, struct error *err)
+enum error_code disk_sync_path(const char *path, struct error *err)
 {
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0)
-        return error_set_sys(err, ERR_IO, errno, "%s: cannot open", path);
-    int rc = fsync(fd) == 0 ? 0 : errno;
-    (void)close(fd);
-    return rc ? error_set_sys(err, ERR_IO, rc, "%s: cannot sync the folder", path) : ERR_OK;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int rc = fd < 0 || fsync(fd) != 0 ? errno : 0;
+    if (fd >= 0)
+        (void)close(fd);
+    return rc ? error_set_sys(err, ERR_IO, rc, "%s: cannot sync", path) : ERR_OK;
 }
 
 enum error_code disk_make_folder(const char *path, struct error *err)
 {
-    if (mkdir(path, FOLDER_MODE) != 0) {
-        if (errno == EEXIST)
-            return ERR_OK;
-        return error_set_sys(err, ERR_IO, errno, "%s: cannot make the folder", path);
-    }
-    char *parent = malloc(strlen(path) + sizeof "/..");
-    if (!parent)
-        return error_set(err, ERR_NOMEM, "out of memory");
-    (void)sprintf(parent, "%s/..", path);
-    enum error_code rc = disk_sync_folder(parent, err);
-    free(parent);
-    return rc;
+    char parent[PATH_MAX];
+    if (mkdir(path, FOLDER_MODE) != 0)
+        return errno == EEXIST
+                   ? ERR_OK
+                   : error_set_sys(err, ERR_IO, errno, "%s: cannot make the folder", path);
+    (void)snprintf(parent, sizeof parent, "%s/..", path);
+    return disk_sync_path(parent, err);
 }
 
-/* Opens or makes a file; -1 on failure, with `err` filled. */
-static int open_in_folder(const struct disk *d, const char *name, struct error *err)
+int disk_fd(const struct disk *d)
 {
-    size_t size = strlen(d->path) + strlen(name) + 2;
-    char *path = malloc(size);
-    if (!path) {
-        (void)error_set(err, ERR_NOMEM, "out of memory");
-        return -1;
-    }
-    (void)snprintf(path, size, "%s/%s", d->path, name);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, DISK_FILE_MODE);
-    if (fd < 0)
-        (void)error_set_sys(err, ERR_IO, errno, "%s: cannot open", path);
-    free(path);
+    int fd = -1;
+    (void)mdb_env_get_fd(d->env, &fd);
     return fd;
 }
 
-enum error_code disk_take_lock(struct disk *d, struct error *err)
+static void stamp_encode(const struct disk *d, uint64_t txn, uint64_t mark, struct buf *b)
 {
-    d->lock_fd = open_in_folder(d, "owner.lock", err);
-    if (d->lock_fd < 0)
-        return err->code;
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    if (fcntl(d->lock_fd, F_SETLK, &lock) != 0)
-        return error_set(err, ERR_BUSY, "%s: another process uses this folder", d->path);
-    return ERR_OK;
-}
-
-static void stamp_encode(const struct disk_options *o, uint64_t txn, uint64_t mark, struct buf *b)
-{
+    const struct disk_options *o = &d->options;
     buf_put(b, o->magic, MAGIC_BYTES);
-    buf_put_u32(b, o->version);
+    buf_put_u32(b, d->generation ? o->version : o->oldest);
     buf_put_u64(b, o->cluster_id);
     buf_put_u16(b, o->owner);
     buf_put_u64(b, txn);
     buf_put_u64(b, mark);
+    if (d->generation)
+        buf_put_u64(b, d->generation);
     buf_put_u32(b, hash_checksum(buf_bytes(b)));
 }
 
@@ -166,9 +162,9 @@ static enum error_code stamp_check(const struct disk *d, struct bytes record, st
     s->owner = reader_u16(&r);
     s->txn = reader_u64(&r);
     s->mark = reader_u64(&r);
+    s->generation = s->version > o->oldest ? reader_u64(&r) : 0;
     uint32_t sum = reader_u32(&r);
-    if (!r.ok || record.len != STAMP_BYTES ||
-        sum != hash_checksum(bytes_of(record.data, STAMP_BYTES - 4)))
+    if (!r.ok || reader_left(&r) > 0 || sum != hash_checksum(bytes_of(record.data, record.len - 4)))
         return error_set(err, ERR_CORRUPT, "%s: the stamp is damaged", d->file);
     if (s->cluster_id != o->cluster_id)
         return error_set(err, ERR_MISMATCH, "%s: belongs to another cluster: %016llx, not %016llx",
@@ -207,24 +203,12 @@ static enum error_code read_stamp(struct disk *d, MDB_txn *txn, bool *found, str
     if (s.txn < info.me_last_txnid)
         return error_set(err, ERR_CORRUPT, "%s: the meta page points to an older state", d->file);
     d->mark = s.mark;
+    d->generation = s.generation;
     for (unsigned i = 0; i < d->options.n_dbs && rc == 0; i++)
         rc = mdb_dbi_open(txn, d->options.dbs[i], 0, &d->dbi[i]);
     if (rc == MDB_NOTFOUND)
         rc = MDB_CORRUPTED;
     return rc ? disk_error(d, rc, "cannot open a database", err) : ERR_OK;
-}
-
-enum error_code disk_read_mark(const struct disk *d, MDB_txn *txn, uint64_t *mark,
-                               struct error *err)
-{
-    struct stamp s = {0};
-    MDB_val k = disk_val(bytes_of_str(STAMP_KEY)), v;
-    int rc = mdb_get(txn, d->stamp_dbi, &k, &v);
-    if (rc != 0)
-        return disk_error(d, rc, "cannot read the stamp", err);
-    enum error_code code = stamp_check(d, disk_bytes_of(v), &s, err);
-    *mark = s.mark;
-    return code;
 }
 
 enum error_code disk_open_existing(struct disk *d, bool *found, struct error *err)
@@ -242,21 +226,15 @@ enum error_code disk_open_existing(struct disk *d, bool *found, struct error *er
     return rc ? disk_error(d, rc, "cannot read", err) : ERR_OK;
 }
 
-int disk_create_dbs(struct disk *d, MDB_txn *txn)
-{
-    int rc = mdb_dbi_open(txn, NULL, 0, &d->stamp_dbi);
-    for (unsigned i = 0; i < d->options.n_dbs && rc == 0; i++)
-        rc = mdb_dbi_open(txn, d->options.dbs[i], MDB_CREATE, &d->dbi[i]);
-    return rc;
-}
-
-static enum error_code create(struct disk *d, struct error *err)
+static enum error_code create_dbs(struct disk *d, struct error *err)
 {
     MDB_txn *txn;
     enum error_code code = disk_begin(d, 0, &txn, err);
     if (code != ERR_OK)
         return code;
-    int rc = disk_create_dbs(d, txn);
+    int rc = mdb_dbi_open(txn, NULL, 0, &d->stamp_dbi);
+    for (unsigned i = 0; i < d->options.n_dbs && rc == 0; i++)
+        rc = mdb_dbi_open(txn, d->options.dbs[i], MDB_CREATE, &d->dbi[i]);
     if (rc != 0) {
         mdb_txn_abort(txn);
         return disk_error(d, rc, "cannot create", err);
@@ -265,14 +243,15 @@ static enum error_code create(struct disk *d, struct error *err)
 }
 
 /* LMDB maps its lock file. If the file were sparse, a full disk would cause a SIGBUS. */
-static enum error_code fill_lock_file(const struct disk *d, struct error *err)
+static enum error_code fill_lock_file(const struct disk *d, const char *file, struct error *err)
 {
-    int fd = open_in_folder(d, "lock.mdb", err);
-    if (fd < 0)
-        return err->code;
-    int rc = posix_fallocate(fd, 0, LOCK_FILE_BYTES);
-    (void)close(fd);
-    return rc ? disk_error(d, rc, "cannot make lock.mdb beside it", err) : ERR_OK;
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s-lock", file);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, DISK_FILE_MODE);
+    int rc = fd < 0 ? errno : posix_fallocate(fd, 0, LOCK_FILE_BYTES);
+    if (fd >= 0)
+        (void)close(fd);
+    return rc ? disk_error(d, rc, "cannot make its lock file", err) : ERR_OK;
 }
 
 enum error_code disk_open_env(struct disk *d, const char *path, unsigned flags, struct error *err)
@@ -289,89 +268,88 @@ enum error_code disk_open_env(struct disk *d, const char *path, unsigned flags, 
     return rc ? disk_error(d, rc, "cannot open", err) : ERR_OK;
 }
 
-static enum error_code set_size(const char *path, uint64_t size, struct error *err)
+static enum error_code check_file(const struct disk *d, const char *file, unsigned flags,
+                                  struct file_check *c, struct error *err)
 {
-    return truncate(path, (off_t)size) == 0
-               ? ERR_OK
-               : error_set_sys(err, ERR_IO, errno, "%s: cannot resize", path);
-}
-
-static void remove_unfinished_rewrite(const struct disk *d)
-{
-    char file[PATH_MAX];
-    (void)snprintf(file, sizeof file, "%s/" DISK_REWRITE_NAME, d->path);
-    (void)unlink(file);
-}
-
-static enum error_code open_checked(struct disk *d, const char *data, struct error *err)
-{
-    struct file_check c;
-    remove_unfinished_rewrite(d);
     enum error_code code =
-        d->options.is_checked ? check_file(data, &c, err) : check_pages(data, NULL, NULL, &c, err);
-    if (code == ERR_OK && c.size < c.needed) /* the pages that are missing are free */
-        code = set_size(data, c.needed, err);
+        check_pages(file, flags & DISK_CHECKS_ALL ? CHECK_ALL : CHECK_ENDS, c, err);
     if (code != ERR_OK)
         return code;
-    code = fill_lock_file(d, err);
-    if (code == ERR_OK)
-        code = disk_open_env(d, d->path, 0, err);
-    bool found = false;
-    if (code == ERR_OK)
-        code = disk_open_existing(d, &found, err);
-    if (code == ERR_OK && !found)
-        code = create(d, err);
-    if (code == ERR_OK) /* the file is new, or the last process may have died after renaming it */
-        code = disk_sync_folder(d->path, err);
-    if (code != ERR_OK && c.is_new && d->env) {
-        /* A full disk may leave a partial new file that LMDB cannot open again. */
-        mdb_env_close(d->env);
-        d->env = NULL;
-        (void)set_size(data, 0, NULL);
-    }
+    if (flags & DISK_IS_COPY && (c->is_new || c->size != c->needed))
+        return error_set(err, ERR_CORRUPT, "%s: incomplete copy (%llu bytes, %llu expected)",
+                         d->file, (unsigned long long)c->size, (unsigned long long)c->needed);
+    if (c->is_new)
+        return error_set(err, ERR_NOT_FOUND, "%s: is missing or empty", d->file);
+    if (c->size >= c->needed)
+        return ERR_OK;
+    /* LMDB does not write free pages at the end. */
+    code = flags & DISK_CHECKS_ALL ? ERR_OK : check_pages(file, CHECK_ALL, c, err);
+    if (code == ERR_OK && truncate(file, (off_t)c->needed) != 0)
+        return error_set_sys(err, ERR_IO, errno, "%s: cannot resize", d->file);
     return code;
 }
 
-enum error_code disk_open(struct disk *d, const struct disk_options *o, struct error *err)
+enum error_code disk_open(struct disk *d, const struct disk_options *o, const char *file,
+                          unsigned flags, struct error *err)
 {
+    struct file_check c;
+    bool found = false;
+    unsigned env_flags = MDB_NOSUBDIR | (flags & DISK_GROWS ? 0 : MDB_NOLOCK) |
+                         (flags & DISK_IS_COPY ? MDB_RDONLY : 0);
     assert(o->n_dbs <= DISK_DBS_MAX && strlen(o->magic) == MAGIC_BYTES);
-    struct error ignored;
-    if (!err)
-        err = &ignored;
-    *d = (struct disk){.options = *o, .lock_fd = -1};
-    size_t len = strlen(o->path);
-    d->path = malloc(len + 1);
-    char *data = malloc(len + 1 + sizeof DISK_DATA_NAME);
-    enum error_code code = ERR_OK;
-    if (!d->path || !data) {
-        code = error_set(err, ERR_NOMEM, "out of memory");
-        goto out;
-    }
-    memcpy(d->path, o->path, len + 1);
-    d->options.path = d->path;
-    (void)sprintf(data, "%s/%s", o->path, DISK_DATA_NAME);
-    disk_name_file(d, data);
-
-    code = disk_make_folder(d->path, err);
+    *d = (struct disk){.options = *o};
+    disk_name_file(d, file);
+    enum error_code code = check_file(d, file, flags, &c, err);
+    if (code != ERR_OK)
+        return code;
+    if (flags & DISK_GROWS)
+        code = fill_lock_file(d, file, err);
+    else
+        d->options.map_bytes = c.needed + STAMP_ROOM;
     if (code == ERR_OK)
-        code = disk_take_lock(d, err);
+        code = disk_open_env(d, file, env_flags, err);
     if (code == ERR_OK)
-        code = open_checked(d, data, err);
-out:
-    free(data);
+        code = disk_open_existing(d, &found, err);
+    /* Release 0.2 made data.mdb in place, and may have died before its first commit. */
+    if (code == ERR_OK && !found)
+        code = error_set(err, flags & DISK_IS_COPY ? ERR_CORRUPT : ERR_NOT_FOUND, "%s: no stamp",
+                         d->file);
     if (code != ERR_OK)
         disk_close(d);
     return code;
+}
+
+enum error_code disk_create(struct disk *d, const struct disk_options *o, const char *file,
+                            uint64_t generation, struct error *err)
+{
+    *d = (struct disk){.options = *o, .generation = generation};
+    disk_name_file(d, file);
+    int fd = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DISK_FILE_MODE);
+    if (fd < 0)
+        return disk_error(d, errno, "cannot make the file", err);
+    (void)close(fd);
+    enum error_code code = disk_open_env(d, file, MDB_NOSUBDIR | MDB_NOLOCK, err);
+    if (code == ERR_OK)
+        code = create_dbs(d, err);
+    if (code != ERR_OK) {
+        disk_close(d);
+        (void)unlink(file);
+    }
+    return code;
+}
+
+enum error_code disk_finish(const struct disk *d, struct error *err)
+{
+    if (ftruncate(disk_fd(d), (off_t)disk_bytes(d)) != 0 || fsync(disk_fd(d)) != 0)
+        return disk_error(d, errno, "cannot sync", err);
+    return ERR_OK;
 }
 
 void disk_close(struct disk *d)
 {
     if (d->env)
         mdb_env_close(d->env);
-    if (d->path && d->lock_fd >= 0)
-        (void)close(d->lock_fd);
-    free(d->path);
-    *d = (struct disk){.lock_fd = -1};
+    d->env = NULL;
 }
 
 enum error_code disk_begin(struct disk *d, unsigned flags, MDB_txn **txn, struct error *err)
@@ -410,7 +388,7 @@ static bool can_write_again(struct disk *d)
 enum error_code disk_commit(struct disk *d, MDB_txn *txn, uint64_t mark, struct error *err)
 {
     struct buf stamp = {0};
-    stamp_encode(&d->options, mdb_txn_id(txn), mark, &stamp);
+    stamp_encode(d, mdb_txn_id(txn), mark, &stamp);
     MDB_val k = disk_val(bytes_of_str(STAMP_KEY)), v = disk_val(buf_bytes(&stamp));
     int rc = mdb_put(txn, d->stamp_dbi, &k, &v, 0);
     buf_free(&stamp);
@@ -428,48 +406,33 @@ enum error_code disk_commit(struct disk *d, MDB_txn *txn, uint64_t mark, struct 
     return disk_error(d, rc, "cannot commit", err);
 }
 
-static enum error_code check_snapshot(struct disk *d, const char *data, disk_go_on go_on, void *ctx,
+enum error_code disk_begin_append(struct disk *d, MDB_txn **txn, struct error *err)
+{
+    MDB_envinfo info;
+    int rc = mdb_env_info(d->env, &info);
+    if (rc != 0)
+        return disk_error(d, rc, "cannot read", err);
+    enum error_code code = check_pages_of(d, info.me_last_txnid, CHECK_ENDS, NULL, NULL, err);
+    return code == ERR_OK ? disk_begin(d, 0, txn, err) : code;
+}
+
+static enum error_code check_snapshot(struct disk *d, disk_go_on go_on, void *ctx,
                                       struct error *err)
 {
     MDB_txn *txn; /* prevents reuse of the commit's pages */
     enum error_code code = disk_begin(d, MDB_RDONLY, &txn, err);
     if (code != ERR_OK)
         return code;
-    code = check_pages_of(data, mdb_txn_id(txn), go_on, ctx, err);
+    code = check_pages_of(d, mdb_txn_id(txn), CHECK_ALL, go_on, ctx, err);
     mdb_txn_abort(txn);
-    return code;
-}
-
-/* The path of the data file, to be freed; NULL: no memory, with `err` filled. */
-static char *data_path(const struct disk *d, struct error *err)
-{
-    size_t size = strlen(d->path) + sizeof "/" DISK_DATA_NAME;
-    char *data = malloc(size);
-    if (data)
-        (void)snprintf(data, size, "%s/%s", d->path, DISK_DATA_NAME);
-    else
-        (void)error_set(err, ERR_NOMEM, "out of memory");
-    return data;
-}
-
-enum error_code disk_check_write(const struct disk *d, const struct disk_keys *keys,
-                                 struct error *err)
-{
-    char *data = data_path(d, err);
-    enum error_code code = data ? check_pages_for(data, keys, err) : ERR_NOMEM;
-    free(data);
     return code;
 }
 
 enum error_code disk_check(struct disk *d, disk_go_on go_on, void *ctx, struct error *err)
 {
-    char *data = data_path(d, err);
-    if (!data)
-        return ERR_NOMEM;
     enum error_code code = ERR_BUSY;
     for (int i = 0; i < BUSY_TRIES && code == ERR_BUSY; i++)
-        code = check_snapshot(d, data, go_on, ctx, err);
-    free(data);
+        code = check_snapshot(d, go_on, ctx, err);
     return code == ERR_BUSY ? error_set(err, ERR_CORRUPT, "%s: the meta pages are damaged", d->file)
                             : code;
 }

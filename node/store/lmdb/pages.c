@@ -22,7 +22,7 @@ enum tree_kind { TREE_FREE, TREE_MAIN, TREE_ROWS };
 struct walk {
     const struct pages_file *file;
     const struct meta_page *meta;
-    const struct disk_keys *keys; /* NULL: check every page */
+    enum check_scope scope;
     struct error *err;
     uint64_t page_bytes, n_pages;
     uint8_t *taken; /* one bit per page: seen in a tree or in the free list */
@@ -293,40 +293,16 @@ static struct bytes upper_bound_of(const struct walk *w, const struct level *l, 
     return child + 1 < l->n ? lower_bound_of(w, l, child + 1) : l->high;
 }
 
-/* How many of the keys are below `bound`. */
-static uint64_t count_below(const struct disk_keys *keys, struct bytes bound)
+/* An append touches only the last page of each level. */
+static bool is_partial(const struct walk *w)
 {
-    uint64_t from = 0, to = keys->n;
-    while (from < to) {
-        uint64_t middle = from + (to - from) / 2;
-        if (bytes_compare(keys->at(keys->ctx, middle), bound) < 0)
-            from = middle + 1;
-        else
-            to = middle;
-    }
-    return from;
-}
-
-/* The first child from `child` on that a write of the keys may touch; l->n: none. A write touches
- * the pages of its keys and, when LMDB rebalances, their siblings. */
-static unsigned next_wanted(const struct walk *w, const struct level *l, unsigned child)
-{
-    if (!w->keys || w->kind != TREE_ROWS)
-        return child;
-    for (; child < l->n; child++) {
-        struct bytes low = lower_bound_of(w, l, child > 0 ? child - 1 : 0);
-        struct bytes high = upper_bound_of(w, l, child + 1 < l->n ? child + 1 : child);
-        uint64_t before = low.data ? count_below(w->keys, low) : 0;
-        if (before < (high.data ? count_below(w->keys, high) : w->keys->n))
-            break;
-    }
-    return child;
+    return w->scope == CHECK_ENDS && w->kind == TREE_ROWS;
 }
 
 /* Lets the disk read uncached children in parallel. */
 static void prefetch_children(const struct walk *w, const struct level *l)
 {
-    for (unsigned i = next_wanted(w, l, 0); i < l->n; i = next_wanted(w, l, i + 1)) {
+    for (unsigned i = l->at; i < l->n; i++) {
         struct entry e;
         (void)read_entry(w, l->page, false, i, &e);
         (void)posix_fadvise(w->file->fd, (off_t)(child_of(&e.node) * w->page_bytes),
@@ -342,7 +318,7 @@ static uint64_t next_child(struct walk *w, unsigned depth)
     (void)read_entry(w, l->page, false, l->at, &e);
     below->low = lower_bound_of(w, l, l->at);
     below->high = upper_bound_of(w, l, l->at);
-    l->at = next_wanted(w, l, l->at + 1);
+    l->at++;
     return child_of(&e.node);
 }
 
@@ -366,11 +342,11 @@ static enum error_code walk_tree(struct walk *w, const struct tree *t, enum tree
         struct level *l = &w->levels[depth];
         bool is_leaf = depth + 1 == t->depth;
         enum error_code rc = enter(w, l, number, is_leaf);
-        if (rc == ERR_OK && is_leaf)
+        if (rc == ERR_OK && is_leaf && !is_partial(w))
             rc = check_leaf(w, l, number);
         if (rc != ERR_OK)
             return rc;
-        l->at = is_leaf ? l->n : next_wanted(w, l, 0);
+        l->at = is_leaf ? l->n : is_partial(w) ? l->n - 1 : 0;
         if (!is_leaf)
             prefetch_children(w, l);
         while (depth > 0 && w->levels[depth].at == w->levels[depth].n)
@@ -379,7 +355,7 @@ static enum error_code walk_tree(struct walk *w, const struct tree *t, enum tree
             break;
         number = next_child(w, depth++);
     }
-    return (w->keys && kind == TREE_ROWS) || counts_match(t, &w->seen)
+    return is_partial(w) || counts_match(t, &w->seen)
                ? ERR_OK
                : damaged(w, t->root, "its tree has lost pages or rows");
 }
@@ -391,18 +367,18 @@ static enum error_code walk_all(struct walk *w)
         rc = walk_tree(w, &w->meta->main_tree, TREE_MAIN);
     for (size_t i = 0; i < w->n_named && rc == ERR_OK; i++)
         rc = walk_tree(w, &w->named[i], TREE_ROWS);
-    if (rc == ERR_OK && !w->keys && w->n_taken != w->n_pages - N_METAS)
+    if (rc == ERR_OK && w->scope == CHECK_ALL && w->n_taken != w->n_pages - N_METAS)
         rc = error_set(w->err, ERR_CORRUPT, "%s: %llu pages are lost", w->file->path,
                        (unsigned long long)(w->n_pages - N_METAS - w->n_taken));
     return rc;
 }
 
 enum error_code pages_walk(const struct pages_file *f, const struct meta_page *meta,
-                           const struct disk_keys *keys, struct error *err)
+                           enum check_scope scope, struct error *err)
 {
     struct walk w = {.file = f,
                      .meta = meta,
-                     .keys = keys,
+                     .scope = scope,
                      .err = err,
                      .page_bytes = meta->free_tree.pad,
                      .n_pages = meta->last_page + 1};

@@ -15,9 +15,8 @@ struct pages_file {
 /* Reads exactly `len` bytes. ERR_CORRUPT: the file is too short. ERR_IO. */
 enum error_code pages_read(const struct pages_file *f, uint64_t offset, void *out, size_t len,
                            struct error *err);
-/* Checks all pages reachable from `meta`, which must be valid. With `keys`, checks only the pages
- * that writing them may touch. */
+/* Checks the pages reachable from `meta`, which must be valid. */
 enum error_code pages_walk(const struct pages_file *f, const struct meta_page *meta,
-                           const struct disk_keys *keys, struct error *err);
+                           enum check_scope scope, struct error *err);
 
 #endif

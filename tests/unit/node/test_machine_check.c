@@ -72,7 +72,7 @@ static void close_view(struct place *p)
 static void damage(const struct place *p, const char *pattern)
 {
     size_t n = strlen(pattern), hits = 0;
-    FILE *f = fopen(tempdir_path(p->dir, "data.mdb"), "r+b");
+    FILE *f = fopen(tempdir_path(p->dir, "runs-1.mdb"), "r+b");
     assert_non_null(f);
     assert_int_equal(fseek(f, 0, SEEK_END), 0);
     size_t len = (size_t)ftell(f);

@@ -1,84 +1,111 @@
-/* A scrub whose old file still has readers. Erasures and readers are the test's. */
+/* When shards fold, and how a scrub waits for that. Erasures, runs and readers are the test's. */
 #include "node_rig.h"
 
 static struct rig_node *const node = &rig.nodes[1];
 static const struct machine *erased;
+static bool wants_fold;
 
 uint64_t __wrap_machine_erasures(const struct machine *m);
-bool __wrap_store_has_readers(struct store *s);
+bool __wrap_store_wants_fold(const struct store *s);
 
 uint64_t __wrap_machine_erasures(const struct machine *m)
 {
     return m == erased;
 }
 
-bool __wrap_store_has_readers(struct store *s)
+bool __wrap_store_wants_fold(const struct store *s)
 {
     (void)s;
-    return node->results[MAIL_FINISH_REWRITE] == ERR_BUSY;
+    return wants_fold;
 }
 
-static void erase_beside_a_reader(void)
+static void open_node(void)
 {
     erased = NULL;
+    wants_fold = false;
     rig_open(6, 1, 1);
-    erased = node->states[3]->machine;
-    node->states[3]->erased_at = node->states[3]->applied;
-    node->results[MAIL_FINISH_REWRITE] = ERR_BUSY;
-    rig_run(10000);
-    assert_int_equal(node->counts.made[MAIL_REWRITE], 1);
-    assert_int_equal(node->counts.made[MAIL_FINISH_REWRITE], 1);
 }
 
-static void end_reader(void)
+static void erase(enum mail_kind failing, enum error_code code)
 {
+    open_node();
+    erased = node->states[3]->machine;
+    node->states[3]->erased_at = node->states[3]->applied;
+    node->results[failing] = code;
+    rig_run(3000);
+    assert_int_equal(node->counts.made[MAIL_FOLD], 1);
     assert_int_equal(rig_status(1, 3).scrubbed, 0);
-    node->results[MAIL_FINISH_REWRITE] = ERR_OK;
-    rig_run(2000);
+}
+
+static void end_failures(msec_t ms)
+{
+    node->results[MAIL_FOLD] = node->results[MAIL_RETIRE] = ERR_OK;
+    rig_run(ms);
     assert_int_equal(rig_status(1, 3).scrubbed, 1);
 }
 
-static void test_waiting_scrub_takes_no_turn_and_only_follows_checkpoints(void **state)
+static void test_scrub_waits_for_readers_without_a_turn(void **state)
 {
     (void)state;
-    erase_beside_a_reader();
-    assert_false(node_board(node->core)->pace.is_taken);
+    erase(MAIL_RETIRE, ERR_BUSY);
+    assert_false(node_board(node->core)->pace.is_taken || node_board(node->core)->is_folding);
     rig_write(1, 3);
     rig_run(61000);
-    assert_int_equal(node->counts.made[MAIL_REWRITE], 2);
-    end_reader();
+    end_failures(2000);
+    assert_int_equal(node->counts.made[MAIL_FOLD], 1);
 }
 
-static void test_urgent_scrub_claims_the_file_until_it_is_replaced(void **state)
+static void test_urgent_scrub_claims_the_files_until_they_are_gone(void **state)
 {
     (void)state;
-    erase_beside_a_reader();
+    erase(MAIL_RETIRE, ERR_BUSY);
     assert_false(node->states[3]->is_file_claimed);
     rig.now += (msec_t)rig.config->scrub_seconds * 1000 / 2;
-    rig_run(100);
+    rig_run(1000);
     assert_true(node->states[3]->is_file_claimed);
-    end_reader();
+    end_failures(2000);
     assert_false(node->states[3]->is_file_claimed);
 }
 
-static void test_stop_cancels_the_rewrite(void **state)
+static void test_scrub_is_late_and_goes_on_after_a_failed_fold(void **state)
 {
     (void)state;
-    erase_beside_a_reader();
+    erase(MAIL_FOLD, ERR_DISK_FULL);
+    assert_true(rig_status(1, 3).is_scrub_late);
+    end_failures(50000);
+}
+
+static void test_stop_does_not_wait_for_readers(void **state)
+{
+    (void)state;
+    erase(MAIL_RETIRE, ERR_BUSY);
     mails_push(&node->events[0], mail_new(MAIL_STOP));
     rig_run(100);
-    assert_int_equal(node->counts.made[MAIL_CANCEL_REWRITE], 1);
     assert_true(node_is_drained(node->core, 0));
+}
+
+static void test_failed_folds_pause_and_leave_the_turn_to_all_shards(void **state)
+{
+    (void)state;
+    open_node();
+    wants_fold = true;
+    node->results[MAIL_FOLD] = ERR_DISK_FULL;
+    rig_run(50000);
+    assert_int_equal(node->counts.made[MAIL_FOLD], 2);
+    rig_run(50000);
+    assert_int_equal(node->counts.made[MAIL_FOLD], 4);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(test_waiting_scrub_takes_no_turn_and_only_follows_checkpoints,
+        cmocka_unit_test_teardown(test_scrub_waits_for_readers_without_a_turn, rig_close),
+        cmocka_unit_test_teardown(test_urgent_scrub_claims_the_files_until_they_are_gone,
                                   rig_close),
-        cmocka_unit_test_teardown(test_urgent_scrub_claims_the_file_until_it_is_replaced,
+        cmocka_unit_test_teardown(test_scrub_is_late_and_goes_on_after_a_failed_fold, rig_close),
+        cmocka_unit_test_teardown(test_stop_does_not_wait_for_readers, rig_close),
+        cmocka_unit_test_teardown(test_failed_folds_pause_and_leave_the_turn_to_all_shards,
                                   rig_close),
-        cmocka_unit_test_teardown(test_stop_cancels_the_rewrite, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -225,17 +225,16 @@ static void test_store_of_an_older_format_is_refused(void **state)
     char *dir = tempdir_make();
     struct store_options o = options(dir);
     static const char *const dbs[] = {"state"};
-    struct disk_options old = {.path = dir,
-                               .map_bytes = o.map_bytes,
+    struct disk_options old = {.map_bytes = o.map_bytes,
                                .magic = "oneidsto",
-                               .version = STORE_FORMAT_OLDEST - 1,
+                               .oldest = STORE_FORMAT_OLDEST - 1,
                                .cluster_id = o.cluster_id,
                                .owner = o.shard,
                                .owner_word = "shard",
                                .dbs = dbs,
                                .n_dbs = 1};
     struct disk d;
-    assert_int_equal(disk_open(&d, &old, NULL), ERR_OK);
+    assert_int_equal(disk_create(&d, &old, tempdir_path(dir, "data.mdb"), 0, NULL), ERR_OK);
     disk_close(&d);
     assert_refused(&o, "is older than this program's oldest");
     tempdir_remove(dir);
@@ -411,7 +410,12 @@ static void run_model(const char *path, uint64_t seed, int steps)
             s = open_at(path);
             now = durable;
             assert_int_equal(store_durable_index(s), durable_at);
-        } else if (dice < 20) {
+        } else if (dice < 16 && path && !store_has_frozen(s)) {
+            (void)store_fold_begin(s);
+        } else if (dice > 390 && path) {
+            bool is_done;
+            assert_int_equal(store_fold_step(s, 30000, &is_done, NULL), ERR_OK);
+        } else if (dice < 24) {
             model_compare(s, &now);
         } else {
             model_change(s, &now, &rng);

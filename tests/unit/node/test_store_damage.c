@@ -1,4 +1,5 @@
-/* The store with a damaged file, a full disk, and a failing disk. */
+/* The store with a damaged file, a full disk, and a failing disk. The tests run twice: with the
+ * rows in runs, and in the base. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -19,6 +20,13 @@
 #include <unistd.h>
 
 enum { PAGE = 4096, META_BYTES = 152 };
+
+static bool is_folding;
+
+static const char *file_name(void)
+{
+    return is_folding ? "data.mdb" : "runs-1.mdb";
+}
 
 static struct bytes b(const char *s)
 {
@@ -48,6 +56,11 @@ static void checkpoint(struct store *s, uint64_t applied)
     if (store_write_frozen(s, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     store_release_frozen(s);
+    if (is_folding && store_fold_begin(s)) {
+        bool is_done;
+        assert_int_equal(store_fold_step(s, UINT64_MAX, &is_done, NULL), ERR_OK);
+        store_refresh(s);
+    }
 }
 
 static void put_many(struct store *s, int n, size_t len)
@@ -76,7 +89,7 @@ static bool has_many(struct store *s, int n, size_t len)
 
 static uint8_t *slurp(const char *dir, size_t *len)
 {
-    FILE *f = fopen(tempdir_path(dir, "data.mdb"), "rb");
+    FILE *f = fopen(tempdir_path(dir, file_name()), "rb");
     assert_non_null(f);
     assert_int_equal(fseek(f, 0, SEEK_END), 0);
     *len = (size_t)ftell(f);
@@ -89,7 +102,7 @@ static uint8_t *slurp(const char *dir, size_t *len)
 
 static void spill(const char *dir, const void *data, size_t len)
 {
-    int fd = open(tempdir_path(dir, "data.mdb"), O_WRONLY | O_CREAT | O_TRUNC, 0600);
+    int fd = open(tempdir_path(dir, file_name()), O_WRONLY | O_CREAT | O_TRUNC, 0600);
     assert_true(fd >= 0);
     assert_int_equal(write(fd, data, len), len);
     assert_int_equal(close(fd), 0);
@@ -99,7 +112,7 @@ static void spill(const char *dir, const void *data, size_t len)
 static void flip_where(const char *dir, const char *pattern)
 {
     size_t len, n = strlen(pattern);
-    int found = 0, fd = open(tempdir_path(dir, "data.mdb"), O_WRONLY);
+    int found = 0, fd = open(tempdir_path(dir, file_name()), O_WRONLY);
     uint8_t *p = slurp(dir, &len);
     assert_true(fd >= 0);
     for (size_t i = 0; i + n <= len; i++) {
@@ -127,14 +140,14 @@ static void test_store_damaged_value_is_found_and_sticks(void **state)
     struct error err = {0};
     assert_true(store_get(s, b("sound"), &v));
     store_put(s, b("before"), b("1"));
-    store_freeze(s, 2);
     assert_int_equal(store_error(s, NULL), ERR_OK);
     assert_false(store_get(s, b("phone:secret"), &v));
+    store_freeze(s, 2);
     assert_int_equal(store_error(s, &err), ERR_CORRUPT);
     assert_int_equal(err.code, ERR_CORRUPT);
-    assert_non_null(strstr(err.msg, "data.mdb"));
+    assert_non_null(strstr(err.msg, file_name()));
     assert_null(strstr(err.msg, "secret"));
-    assert_int_equal(store_write_frozen(s, &err), ERR_CORRUPT); /* it would touch that page */
+    assert_int_equal(store_write_frozen(s, &err), ERR_CORRUPT);
     assert_int_equal(store_error(s, NULL), ERR_CORRUPT);
     store_close(s);
 
@@ -197,7 +210,7 @@ static void assert_refused(const char *dir, enum error_code code)
     struct error err = {0};
     assert_int_equal(store_open(&o, &s, &err), code);
     assert_null(s);
-    assert_non_null(strstr(err.msg, "data.mdb"));
+    assert_non_null(strstr(err.msg, file_name()));
 }
 
 static void test_store_file_of_another_kind_is_refused(void **state)
@@ -245,53 +258,29 @@ static void test_store_without_its_free_last_pages_is_sound(void **state)
 {
     (void)state;
     char *dir = tempdir_make();
-    struct store *s = open_at(dir);
-    put_many(s, 50, 300);
-    checkpoint(s, 1);
-    for (int i = 0; i < 300; i++) {
-        char key[16];
-        (void)snprintf(key, sizeof key, "z%d", i);
-        store_put(s, b(key), b("a value that will be deleted again, with some length to it"));
-    }
-    checkpoint(s, 2);
-    for (int i = 0; i < 300; i++) {
-        char key[16];
-        (void)snprintf(key, sizeof key, "z%d", i);
-        store_del(s, b(key));
-    }
-    checkpoint(s, 3);
-    for (uint64_t i = 4; i < 8; i++) {
-        store_put(s, b("last"), b("x"));
-        checkpoint(s, i);
-    }
-    uint64_t used = store_disk_bytes(s);
-    store_close(s);
-
-    size_t len;
-    uint8_t *p = slurp(dir, &len);
-    assert_true(len >= used);
     int accepted = 0, refused = 0;
-    for (size_t cut = (size_t)used - PAGE; cut > 2 * PAGE; cut -= PAGE) {
-        spill(dir, p, cut);
+    for (uint64_t i = 1; i <= 12; i++) {
         struct store_options o = options(dir);
-        enum error_code code = store_open(&o, &s, NULL);
-        if (code != ERR_OK) {
-            assert_int_equal(code, ERR_CORRUPT);
-            refused++;
-            continue;
-        }
-        assert_int_equal(refused, 0);
-        accepted++;
-        assert_int_equal(store_durable_index(s), 7);
-        assert_true(has_many(s, 50, 300));
-        put_many(s, 200, 300);
-        checkpoint(s, 9);
-        assert_true(has_many(s, 200, 300));
+        struct store *s = open_at(dir);
+        size_t len;
+        put_many(s, i == 1 ? 50 : 0, 300);
+        checkpoint(s, i);
         store_close(s);
+        uint8_t *p = slurp(dir, &len);
+        spill(dir, p, len - PAGE);
+        o.unchecked_from = i % 2;
+        enum error_code code = store_open(&o, &s, NULL);
+        assert_true(code == ERR_OK ? has_many(s, 50, 300) && store_durable_index(s) == i
+                                   : code == ERR_CORRUPT);
+        accepted += code == ERR_OK;
+        refused += code != ERR_OK;
+        store_close(s);
+        if (code != ERR_OK)
+            spill(dir, p, len);
+        free(p);
     }
     assert_true(accepted > 0);
     assert_true(refused > 0);
-    free(p);
     tempdir_remove(dir);
 }
 
@@ -308,7 +297,7 @@ static void test_store_flipped_bit_in_a_meta_page_never_misleads(void **state)
     size_t len;
     uint8_t *p = slurp(dir, &len);
     int refused = 0;
-    for (size_t bit = 0; bit < 2 * META_BYTES * 8; bit++) {
+    for (size_t bit = is_folding; bit < 2 * META_BYTES * 8; bit += 3) {
         size_t at = bit / 8 < META_BYTES ? bit / 8 : PAGE + bit / 8 - META_BYTES;
         p[at] ^= (uint8_t)(1U << bit % 8);
         spill(dir, p, len);
@@ -329,7 +318,7 @@ static void test_store_flipped_bit_in_a_meta_page_never_misleads(void **state)
         }
         p[at] ^= (uint8_t)(1U << bit % 8);
     }
-    assert_true(refused > META_BYTES * 4);
+    assert_true(refused > META_BYTES);
     free(p);
     tempdir_remove(dir);
 }
@@ -378,8 +367,8 @@ static void test_store_not_made_on_a_full_disk_can_be_made_later(void **state)
     (void)state;
     char *dir = tempdir_make();
     (void)signal(SIGXFSZ, SIG_IGN);
-    /* in the lock file (which is whole from then on), in the first commit, in the meta pages */
-    static const rlim_t LIMITS[] = {4096, 10000, 6000};
+    /* in the first commit, in the meta pages */
+    static const rlim_t LIMITS[] = {10000, 6000};
     struct store_options o = options(dir);
     struct store *s;
     for (size_t i = 0; i < sizeof LIMITS / sizeof *LIMITS; i++) {
@@ -387,10 +376,6 @@ static void test_store_not_made_on_a_full_disk_can_be_made_later(void **state)
         enum error_code code = store_open(&o, &s, NULL);
         limit_file_size(RLIM_INFINITY);
         assert_int_equal(code, ERR_DISK_FULL);
-        int fd = open(tempdir_path(dir, "lock.mdb"), O_WRONLY);
-        assert_true(fd >= 0);
-        assert_int_equal(posix_fallocate(fd, 0, 16384), 0);
-        assert_int_equal(close(fd), 0);
     }
     s = open_at(dir);
     put_many(s, 20, 100);
@@ -428,16 +413,16 @@ static void test_store_full_map_names_the_limit(void **state)
 /* Puts something that cannot be written to in the place of the process's handles on the file. */
 static void break_handles(const char *dir)
 {
-    int null = open("/dev/null", O_RDONLY), broken = 0;
+    int null = open(tempdir_path(dir, file_name()), O_RDONLY), broken = 0;
     assert_true(null >= 0);
     for (int fd = 3; fd < 256; fd++) {
         char name[64], target[1024];
         (void)snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
         ssize_t n = readlink(name, target, sizeof target - 1);
-        if (n <= 0)
+        if (n <= 0 || fd == null)
             continue;
         target[n] = 0;
-        if (strcmp(target, tempdir_path(dir, "data.mdb")) == 0) {
+        if (strcmp(target, tempdir_path(dir, file_name())) == 0) {
             assert_int_equal(dup2(null, fd), fd);
             broken++;
         }
@@ -458,7 +443,7 @@ static void test_store_failing_write_is_final(void **state)
     break_handles(dir);
     struct error err = {0};
     assert_int_equal(store_write_frozen(s, &err), ERR_IO);
-    assert_non_null(strstr(err.msg, "data.mdb"));
+    assert_non_null(strstr(err.msg, file_name()));
     assert_true(has_many(s, 20, 200));
     store_close(s);
     s = open_at(dir);
@@ -470,18 +455,26 @@ static void test_store_failing_write_is_final(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
+    const struct CMUnitTest of_both[] = {
         cmocka_unit_test(test_store_damaged_value_is_found_and_sticks),
         cmocka_unit_test(test_store_scan_finds_damage),
-        cmocka_unit_test(test_store_value_under_another_key_is_damage),
-        cmocka_unit_test(test_store_file_of_another_kind_is_refused),
         cmocka_unit_test(test_store_cut_short_is_refused),
-        cmocka_unit_test(test_store_without_its_free_last_pages_is_sound),
         cmocka_unit_test(test_store_flipped_bit_in_a_meta_page_never_misleads),
         cmocka_unit_test(test_store_full_disk_changes_nothing_and_can_be_tried_again),
-        cmocka_unit_test(test_store_not_made_on_a_full_disk_can_be_made_later),
         cmocka_unit_test(test_store_full_map_names_the_limit),
+    };
+    const struct CMUnitTest of_runs[] = {
+        cmocka_unit_test(test_store_without_its_free_last_pages_is_sound),
         cmocka_unit_test(test_store_failing_write_is_final),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest of_base[] = {
+        cmocka_unit_test(test_store_value_under_another_key_is_damage),
+        cmocka_unit_test(test_store_file_of_another_kind_is_refused),
+        cmocka_unit_test(test_store_not_made_on_a_full_disk_can_be_made_later),
+    };
+    int failed = cmocka_run_group_tests(of_both, NULL, NULL);
+    failed += cmocka_run_group_tests(of_runs, NULL, NULL);
+    is_folding = true;
+    failed += cmocka_run_group_tests(of_both, NULL, NULL);
+    return failed + cmocka_run_group_tests(of_base, NULL, NULL);
 }

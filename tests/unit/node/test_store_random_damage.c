@@ -82,9 +82,18 @@ static bool holds_the_model(struct store *s)
     return store_error(s, NULL) == ERR_OK;
 }
 
+/* Without a fold, the first file of runs has all rows. */
 static char *data_of(const char *dir)
 {
-    return strdup(tempdir_path(dir, "data.mdb"));
+    return strdup(tempdir_path(dir, "runs-1.mdb"));
+}
+
+static void fold(struct store *s)
+{
+    bool is_done;
+    assert_true(store_fold_begin(s));
+    assert_int_equal(store_fold_step(s, UINT64_MAX, &is_done, NULL), ERR_OK);
+    store_refresh(s);
 }
 
 static uint8_t *slurp(const char *path, size_t *len)
@@ -136,25 +145,34 @@ static void hit(uint8_t *p, size_t len, struct rng *r)
 static void test_random_damage_is_found_or_harmless(void **state)
 {
     (void)state;
-    char *dir = tempdir_make(), *file = data_of(dir);
+    char *dir = tempdir_make();
+    char *files[] = {strdup(tempdir_path(dir, "data.mdb")),
+                     strdup(tempdir_path(dir, "runs-2.mdb"))};
     struct rng r;
     enum error_code code;
     struct error err = {0};
     r = rng_of_seed(4711);
     struct store *s = open_at(dir, &code, &err);
-    for (unsigned round = 1; round <= ROUNDS; round++)
+    for (unsigned round = 1; round <= ROUNDS; round++) {
         write_round(s, round, &r);
+        if (round == ROUNDS / 2)
+            fold(s);
+    }
     store_close(s);
-    size_t len;
-    uint8_t *sound = slurp(file, &len), *p = malloc(len);
+    size_t lens[2];
+    uint8_t *sound[] = {slurp(files[0], &lens[0]), slurp(files[1], &lens[1])};
+    uint8_t *p = malloc(lens[0] + lens[1]);
     unsigned before[KEYS];
     memcpy(before, model, sizeof model);
     int refused = 0, harmless = 0;
     for (int trial = 0; trial < TRIALS; trial++) {
-        memcpy(p, sound, len);
+        int hurt = trial % 3 == 0;
+        size_t len = lens[hurt];
+        spill(files[!hurt], sound[!hurt], lens[!hurt]);
+        memcpy(p, sound[hurt], len);
         for (uint64_t hits = trial % 4 ? 1 : 1 + rng_u64(&r) % 60; hits > 0; hits--)
             hit(p, len, &r);
-        spill(file, p, len);
+        spill(files[hurt], p, len);
         s = open_at(dir, &code, &err);
         if (code == ERR_OK) {
             harmless++;
@@ -177,8 +195,10 @@ static void test_random_damage_is_found_or_harmless(void **state)
     assert_true(refused > TRIALS / 4);
     assert_true(harmless > TRIALS / 20);
     free(p);
-    free(sound);
-    free(file);
+    for (int i = 0; i < 2; i++) {
+        free(sound[i]);
+        free(files[i]);
+    }
     tempdir_remove(dir);
 }
 
@@ -248,7 +268,7 @@ static void test_damage_under_an_open_store_is_found(void **state)
         assert_int_equal(pwrite(fd, "0123456789abcdef", BLOW, page * 4096 + 3000), BLOW);
     assert_int_equal(close(fd), 0);
     assert_int_equal(store_check(s, NULL, NULL, &err), ERR_CORRUPT);
-    assert_non_null(strstr(err.msg, "data.mdb: page "));
+    assert_non_null(strstr(err.msg, "runs-1.mdb: page "));
     store_close(s);
     free(file);
     tempdir_remove(dir);
@@ -317,7 +337,7 @@ static void test_a_checkpoint_over_damage_is_refused(void **state)
         store_del(s, key_of((i + 1) % KEYS, key));
         store_freeze(s, ROUNDS + 1);
         memcpy(p, sound, len);
-        for (int hits = 0; hits < 20; hits++)
+        for (int hits = 0; hits < 400; hits++)
             hit(p, len, &r);
         int fd = open(file, O_WRONLY); /* in place: it is mapped */
         assert_true(fd >= 0);

@@ -232,7 +232,7 @@ static void test_store_cannot_be_closed_under_its_views(void **state)
 static void damage(const char *dir, const char *pattern)
 {
     size_t n = strlen(pattern), hits = 0, len;
-    char *path = strdup(tempdir_path(dir, "data.mdb"));
+    char *path = strdup(tempdir_path(dir, "runs-1.mdb"));
     FILE *f = fopen(path, "r+b");
     assert_non_null(f);
     assert_int_equal(fseek(f, 0, SEEK_END), 0);

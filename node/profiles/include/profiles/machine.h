@@ -79,6 +79,9 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
                    struct reply *out);
 /* Hints that the command will run soon (store_prefetch). Changes nothing. */
 void machine_prefetch(struct machine *m, const struct command *c, enum store_hint hint);
+/* Reads the rows that the commands will probably need. Any thread; `o` has only `store`, which is a
+ * view, `map` and `shard`. */
+void machine_read_ahead(const struct machine_options *o, const struct command *commands, size_t n);
 /* After the last command of an entry: writes counters and clock to the store. */
 void machine_end_entry(struct machine *m);
 /* A digest of all writes so far. Replicas at the same entry have the same digest. */

@@ -64,6 +64,11 @@ struct committed {
     size_t len;          /* 0: a Raft-internal entry */
     uint8_t data[];
 };
+/* A leader reads ahead for clients' requests before it proposes them. */
+static inline bool committed_was_read_ahead(const struct committed *e)
+{
+    return e->len == 0 || (e->batch && e->batch->first && !e->batch->first->is_own);
+}
 /* Frees `e` and the rest of its list. Accepts NULL. */
 void committed_free(struct committed *e);
 

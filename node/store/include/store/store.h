@@ -1,13 +1,14 @@
-/* The state of one shard replica: a key-value store of a memtable in RAM over an LMDB file.
+/* The state of one shard replica: a key-value store of a memtable in RAM over LMDB files
+ * (docs/internals/storage.md).
  *
  * Changes go to the active memtable; the Raft log makes them durable. A checkpoint freezes the
- * memtable, writes it to LMDB in one synced transaction together with the applied index (on a
- * thread of its own), and releases it. Reads try the active memtable, then the frozen one, then
- * LMDB.
+ * memtable, appends its differences as a *run* in one synced transaction together with the applied
+ * index, and releases it. A *fold* merges runs and base into the next base. Reads try the active
+ * memtable, then the frozen one, then the files.
  *
- * Threads: everything belongs to the owner (one thread at a time), except store_write_frozen, which
- * one other thread may run between store_freeze and store_release_frozen, and store_copy_to and
- * store_view_open, which any thread may run while the store is open.
+ * Threads: everything belongs to the owner (one thread at a time), except where a function says
+ * otherwise. One other thread may run store_write_frozen between store_freeze and
+ * store_release_frozen, and one more the steps of a fold.
  *
  * Errors: a read that fails (damaged value, LMDB error) answers "absent" and sets a sticky error,
  * see store_error. The owner checks it after each log entry and before each answer, and stops on an
@@ -23,33 +24,39 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { STORE_KEY_MAX = 480, STORE_FORMAT_VERSION = 3, STORE_FORMAT_OLDEST = 3 };
+enum { STORE_KEY_MAX = 480, STORE_FOLD_STEP_BYTES = 8 << 20 };
+/* 3: data.mdb has the whole state. 4: it may have runs. */
+enum { STORE_FORMAT_VERSION = 4, STORE_FORMAT_OLDEST = 3 };
 
 struct store;
 
 struct store_options {
     const char
         *path; /* folder of this replica, made if absent; NULL: in RAM only (tests, simulation) */
-    uint64_t map_bytes;  /* largest size of the LMDB file */
-    uint64_t cluster_id; /* ERR_MISMATCH when the folder belongs to another cluster, ... */
-    uint16_t shard;      /* ... another shard, or a newer format */
-    bool is_checked;     /* the file is a copy that store_check_copy has just validated */
+    uint64_t map_bytes;      /* largest size of a file */
+    uint64_t cluster_id;     /* ERR_MISMATCH when the folder belongs to another cluster, ... */
+    uint16_t shard;          /* ... another shard, or a newer format */
+    bool is_checked;         /* the file is a copy that store_check_copy has just validated */
+    uint64_t unchecked_from; /* if not 0: files of this size in all are left to store_check */
 };
 
-/* Validates the whole file first. ERR_BUSY: another process has the folder open. ERR_CORRUPT: the
+/* Validates the files first. ERR_BUSY: another process has the folder open. ERR_CORRUPT: a
  * file is truncated, damaged or not LMDB; the text says where. A process must not open the same
  * folder twice. */
 enum error_code store_open(const struct store_options *o, struct store **out, struct error *err);
-/* Does not wait: store_write_frozen must have returned, and all views must be closed. Drops
- * unwritten changes. */
+/* Does not wait: other threads must have returned, and all views must be closed. Drops
+ * unwritten changes and an unfinished fold. */
 void store_close(struct store *s);
 
-/* The applied index in the LMDB file (0: none yet); store_release_frozen updates it. */
+/* The applied index in the files (0: none yet); store_release_frozen updates it. */
 uint64_t store_durable_index(const struct store *s);
 
 /* Is there a value? `*value` borrows: valid until the same key is written or deleted, or until the
- * next store_freeze / store_release_frozen, whichever is first. */
+ * next store_return_values, store_freeze, store_release_frozen or store_refresh. In a callback of
+ * store_scan it is valid until that returns. */
 bool store_get(struct store *s, struct bytes key, struct bytes *value);
+/* Frees the values that were put together from differences. Call it between commands. */
+void store_return_values(struct store *s);
 /* Hints that the key will be looked up soon. Call it twice, a few lookups apart: the first call
  * prefetches the hash slot, the second the record. */
 enum store_hint { STORE_HINT_FIRST, STORE_HINT_SECOND };
@@ -71,7 +78,7 @@ enum error_code store_error(const struct store *s, struct error *err);
 
 /* RAM held by the active memtable, in bytes; 0 when nothing was written since the last freeze. */
 uint64_t store_active_bytes(const struct store *s);
-/* Size of the LMDB file's used pages in bytes, as of the last store_release_frozen. */
+/* Of base and runs. Any thread. */
 uint64_t store_disk_bytes(const struct store *s);
 bool store_has_frozen(const struct store *s);
 /* Freezes the active memtable, which holds everything up to `applied_index`. None may be frozen. */
@@ -87,9 +94,9 @@ atomic_bool *store_urgency(struct store *s);
 /* After a successful write: frees the frozen memtable. */
 void store_release_frozen(struct store *s);
 
-/* A view is a read-only snapshot of the file. It supports store_get, store_scan, store_error and
- * store_close, on one thread at a time, concurrently with its parent store. While it is open, LMDB
- * cannot reuse its pages, so checkpoints make the file grow.
+/* A view is a read-only snapshot of the files. It supports store_get, store_scan, store_error and
+ * store_close, on one thread at a time, concurrently with its parent store. While it is open, the
+ * files that a fold has replaced stay on the disk.
  *
  * A view treats a value with a wrong checksum as absent. It sets no sticky error, and scans
  * continue. */
@@ -97,6 +104,8 @@ void store_release_frozen(struct store *s);
 /* Any thread. store_durable_index(*out) is the view's log index. ERR_USAGE: the store has no
  * file. */
 enum error_code store_view_open(struct store *s, struct store **out, struct error *err);
+/* Keeps the look-ups of a view fast while many checkpoints go by, at some memory. */
+void store_view_keep(struct store *view);
 /* Sets a callback for each damaged row that a scan of the view meets. NULL: none. */
 typedef void (*store_damage_cb)(void *ctx, struct bytes key);
 void store_view_on_damage(struct store *view, store_damage_cb cb, void *ctx);
@@ -105,31 +114,31 @@ void store_view_on_damage(struct store *view, store_damage_cb cb, void *ctx);
  * returned false. A store without a file always passes. */
 typedef bool (*store_go_on)(void *ctx);
 enum error_code store_check(struct store *s, store_go_on go_on, void *ctx, struct error *err);
-/* Rows in the file; 0 without one. */
+/* False: store_open has left pages to store_check. */
+bool store_is_checked(const struct store *s);
+/* Rows in the files; 0 without any. A collision of hashes may put it off by one. */
 uint64_t store_rows(const struct store *s);
 
-/* A rewrite replaces the file with a new one that has none of the bytes that checkpoints deleted
- * before its first step. Checkpoints may run between steps; one that finds the disk full cancels
- * the rewrite. No memtable may be frozen during these calls. */
+/* A fold: store_fold_begin, steps until one is done, store_refresh, store_retire. Checkpoints go on
+ * meanwhile. Afterwards no file has a byte that the folded runs deleted. */
 
-/* Begins or continues the rewrite by about `bytes`. May run on another thread while the owner reads
- * and writes. An error cancels the rewrite and leaves the store intact. ERR_CORRUPT: the old file
- * is damaged. */
-enum error_code store_rewrite_step(struct store *s, uint64_t bytes, bool *is_whole,
-                                   struct error *err);
-/* The owner calls this after a step has set `*is_whole`, before the next checkpoint. Invalidates
- * all borrowed values. The caller closes `*old_fd` unless it is -1, best with trickle_close; that
- * may take long. ERR_BUSY: a view, check or copy reads the file; step again later. ERR_DISK_FULL:
- * cancelled. Any other error is fatal. */
-enum error_code store_rewrite_finish(struct store *s, int *old_fd, struct error *err);
-/* True: store_rewrite_finish would return ERR_BUSY now. */
-bool store_has_readers(struct store *s);
-/* Cancels. The caller closes the result like `*old_fd`. */
-int store_rewrite_abandon(struct store *s);
+bool store_wants_fold(const struct store *s);
+/* Closes the file of runs, or goes back to one whose fold has not ended. True: the fold covers all
+ * checkpoints so far. No I/O. No memtable may be frozen. */
+bool store_fold_begin(struct store *s);
+/* Folds about `bytes` more; the last step replaces the base, durably. After an error the next step
+ * starts over. ERR_DISK_FULL: also before the space is used up. ERR_CORRUPT: a file is damaged. */
+enum error_code store_fold_step(struct store *s, uint64_t bytes, bool *is_done, struct error *err);
+/* The owner goes over to the newest files. */
+void store_refresh(struct store *s);
+/* Frees the replaced files, which may take long. Any thread. False: some are still being read. */
+bool store_retire(struct store *s);
+/* Folds all runs, so that release 0.2 can open the folder. Only store_close may follow. */
+enum error_code store_make_plain(struct store *s, struct error *err);
 
-/* A snapshot is a copy of the LMDB file without deleted bytes. Another node installs it. */
+/* A copy is a fold of all runs into a file of format 3. Another node installs it. */
 
-/* Copies the file (without the memtables) to the new file `path`, syncs it, and gives its applied
+/* Copies the files (without the memtables) to the new file `path`, syncs it, and gives its applied
  * index. Any thread, concurrently with reads, checkpoints and other copies; store_close must wait
  * for it. A failure leaves no file. ERR_DISK_FULL; ERR_USAGE: the store has no file. */
 enum error_code store_copy_to(struct store *s, const char *path, uint64_t *applied,

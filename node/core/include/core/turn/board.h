@@ -75,10 +75,12 @@ struct board {
     struct log *log;
     struct board_shard *shards; /* by id, slots->n_shards of them */
 
-    _Atomic folder_id folder;     /* may change until the node has founded or joined */
-    _Atomic bool disk_full;       /* set by the shell: the log cannot be written */
-    _Atomic uint64_t refused;     /* malformed or foreign messages */
-    _Atomic uint64_t epoch;       /* of `map` */
+    _Atomic folder_id folder; /* may change until the node has founded or joined */
+    _Atomic bool disk_full;   /* set by the shell: the log cannot be written */
+    _Atomic bool is_cold;     /* set by the shell: reading rows has lately waited for the disk */
+    _Atomic bool is_folding;  /* a shard is; a fold needs as much free disk as its shard has */
+    _Atomic uint64_t refused; /* malformed or foreign messages */
+    _Atomic uint64_t epoch;   /* of `map` */
     _Atomic uint64_t saved_epoch; /* of the map in the log */
     _Atomic uint32_t rules;       /* that the folder has recorded, durably */
     _Atomic msec_t time_ahead;    /* the cluster's time minus the monotonic clock */

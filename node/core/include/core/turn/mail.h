@@ -49,14 +49,15 @@ enum mail_kind {
     /* effects.work: jobs, in any order. */
     MAIL_APPLY,      /* state (lent), committed: state_apply_all → code, error */
     MAIL_CHECKPOINT, /* state: index_save → flag: done; store_write_frozen → code: DISK_FULL */
-    MAIL_REWRITE,    /* state: store_rewrite_step → code: any but CORRUPT; flag: it is whole */
-    MAIL_FINISH_REWRITE, /* state (lent): store_rewrite_finish → code: BUSY, DISK_FULL */
-    MAIL_CANCEL_REWRITE, /* state (lent): store_rewrite_abandon */
+    MAIL_FOLD,   /* state: store_fold_step; number: 1 if a scrub waits → code: any but CORRUPT;
+                    flag: it is done */
+    MAIL_RETIRE, /* state: store_retire → code: BUSY */
     MAIL_FIND_COPIES, /* of the state from before index `number`; flag: delete them → code: BUSY
                          while one may be on the disk */
-    MAIL_CHECK, /* walk `number` of the shard's state, which may be closed meanwhile; flag: the
-                   data too, not the file alone; code: DISK_FULL if the last checkpoint is not the
-                   newest state → bytes: an encoded reply, empty if the walk was ended */
+    MAIL_CHECK,      /* walk `number` of the shard's state, which may be closed meanwhile; flag: the
+                        data too, not the file alone; code: DISK_FULL if the last checkpoint is not the
+                        newest state → bytes: an encoded reply, empty if the walk was ended */
+    MAIL_READ_AHEAD, /* a request, which comes back unchanged when its rows are in memory */
     MAIL_FETCH, /* a state that holds index `number`, from `node` → code, number: its index */
 
     /* effects.work that does not come back. The last five have peer, bytes and envelope of a

@@ -1,0 +1,98 @@
+#include "fold.h"
+
+enum { RETRY_MS = 60000, LOOK_MS = 200 };
+
+static struct turn *turn_of(const struct fold *f)
+{
+    return f->checkpoint->applier->group->turn;
+}
+
+void fold_ask(struct fold *f)
+{
+    f->wanted = f->checkpoint->done;
+    f->again_ms = 0;
+}
+
+static void start_job(struct fold *f, enum mail_kind kind)
+{
+    const struct applier *a = f->checkpoint->applier;
+    struct mail *m = turn_job(a->group->turn, kind, a->group->shard);
+    m->state = a->state;
+    m->number = f->wanted > f->folded;
+    f->is_out = true;
+}
+
+void fold_pause(struct fold *f)
+{
+    if (f->phase != FOLD_WRITING)
+        return;
+    turn_of(f)->board->is_folding = false;
+    f->phase = FOLD_IDLE;
+}
+
+void fold_job_done(struct fold *f, const struct mail *job)
+{
+    const struct turn *t = turn_of(f);
+    f->is_out = false;
+    if (job->kind == MAIL_RETIRE) {
+        f->is_retiring = job->code != ERR_OK;
+        f->retired = f->is_retiring ? f->retired : f->folded;
+        f->retire_ms = f->is_retiring ? t->now + LOOK_MS : 0;
+    } else if (job->code != ERR_OK) {
+        fold_pause(f);
+        f->failures++;
+        f->wanted = 0;
+        f->again_ms = t->now + RETRY_MS;
+    } else if (job->flag) {
+        fold_pause(f);
+        f->phase = FOLD_WRITTEN;
+    }
+}
+
+/* The pause lets another shard take the turn. */
+static void finish(struct fold *f, struct store *store)
+{
+    const struct turn *t = turn_of(f);
+    store_refresh(store);
+    f->phase = FOLD_IDLE;
+    f->folded = f->covers;
+    f->is_retiring = true;
+    f->done_ms = t->now;
+    f->again_ms = t->now + 2 * t->tick_ms;
+}
+
+static void begin_if_due(struct fold *f, struct store *store)
+{
+    struct turn *t = turn_of(f);
+    if (f->wanted <= f->folded && !store_wants_fold(store))
+        return;
+    turn_due_at_tick(t, f->again_ms);
+    if (t->now < f->again_ms || f->checkpoint->phase != CHECKPOINT_IDLE ||
+        atomic_exchange(&t->board->is_folding, true))
+        return;
+    if (store_fold_begin(store))
+        f->covers = f->checkpoint->done;
+    f->phase = FOLD_WRITING;
+}
+
+void fold_advance(struct fold *f, bool is_interrupted)
+{
+    struct turn *t = turn_of(f);
+    struct store *store = f->checkpoint->applier->state->store;
+    if (f->is_out)
+        return;
+    if (f->phase == FOLD_WRITTEN)
+        finish(f, store);
+    if (is_interrupted) {
+        fold_pause(f);
+        return;
+    }
+    if (f->phase == FOLD_IDLE)
+        begin_if_due(f, store);
+    if (f->is_retiring && t->now >= f->retire_ms)
+        start_job(f, MAIL_RETIRE);
+    else if (f->phase == FOLD_WRITING)
+        start_job(f, MAIL_FOLD);
+    else if (f->is_retiring)
+        turn_due_at_tick(t, f->retire_ms);
+}

@@ -1,0 +1,90 @@
+/* Reads the rows that a command will probably need, so that they are in memory when it runs. It is
+ * only a hint: the view may be behind, and what does not decode is left to the command. */
+#include "points.h"
+
+#include <base/hash.h>
+
+enum { FRAGMENTS_MAX = 16 };
+
+static void touch(struct machine *m, struct bytes key)
+{
+    struct bytes value;
+    (void)store_get(m->o.store, key, &value);
+}
+
+/* Behaviour and ledger lie behind their fragment, and the newest rows come last. */
+static void read_fragment(struct machine *m, uint64_t handle, const struct command *c)
+{
+    struct fragment f;
+    struct bytes row;
+    bool is_event = c->type == COMMAND_APPLY;
+    if (!fragment_get(m, handle, &f))
+        return;
+    if (f.ledger_blocks > 0 && (!is_event || c->bookings.len > 0))
+        touch(m, key_of_part(m, 'F', handle, 'L', f.ledger_blocks - 1, 4));
+    for (size_t i = 0; i < f.n_buckets; i++) {
+        if (!is_event ||
+            (c->behaviour.len > 0 && f.buckets[i] == behaviour_bucket((int32_t)c->day)))
+            (void)behaviour_row_get(m, handle, f.buckets[i], &row);
+    }
+}
+
+static void read_content(struct machine *m, struct profile *p, const struct command *c)
+{
+    ptrdiff_t at = c->type == COMMAND_APPLY && c->n_ids > 0 ? record_find(&p->rec, c->ids[0]) : -1;
+    profile_load_view(m, p);
+    if (c->type == COMMAND_GET)
+        return;
+    if (c->message_id.len > 0)
+        (void)memory_has(m, &p->memory, hash64_seed(c->message_id, c->scope));
+    for (size_t i = 0; i < p->rec.n_ids && i < FRAGMENTS_MAX; i++) {
+        if (at < 0 || (size_t)at == i)
+            read_fragment(m, p->rec.ids[i].handle, c);
+    }
+}
+
+/* False: `p` is no person. */
+static bool read_profile(struct machine *m, one_id id, const struct command *c, struct profile *p)
+{
+    for (int hops = 0; hops < LOCAL_HOPS_MAX && machine_owns(m, slot_of_one_id(id)); hops++) {
+        if (!profile_load_with(m, id, c->ids, c->n_ids, p))
+            return false;
+        if (p->rec.state == PROFILE_LIVE || p->rec.state == PROFILE_MERGING) {
+            if (c->type != COMMAND_LOCATE || c->want_content)
+                read_content(m, p, c);
+            return true;
+        }
+        id = p->rec.target;
+    }
+    return false;
+}
+
+static void read_command(struct machine *m, const struct command *c)
+{
+    struct profile p, other;
+    struct entry e;
+    bool has_person = c->profile && read_profile(m, c->profile, c, &p);
+    for (size_t i = 0; i < c->n_ids; i++) {
+        if ((has_person && record_find(&p.rec, c->ids[i]) >= 0) ||
+            !machine_owns(m, slot_of_identity(c->ids[i])) || !entry_get(m, c->ids[i], &e))
+            continue;
+        if (has_person)
+            (void)read_profile(m, e.profile, c, &other);
+        else
+            has_person = read_profile(m, e.profile, c, &p);
+    }
+}
+
+void machine_read_ahead(const struct machine_options *o, const struct command *commands, size_t n)
+{
+    struct machine m = {.o = *o};
+    arena_init(&m.scratch, 0);
+    for (size_t i = 0; i < n; i++) {
+        read_command(&m, &commands[i]);
+        arena_reset(&m.scratch);
+        store_return_values(o->store);
+    }
+    arena_close(&m.scratch);
+    buf_free(&m.key);
+    buf_free(&m.row);
+}

@@ -1,0 +1,29 @@
+/* Threads that read rows from the disk before a command needs them. Many of them keep many reads in
+ * flight; a loop alone would wait for one page after the other. */
+#ifndef SHELL_READERS_H
+#define SHELL_READERS_H
+
+#include "threads/pool.h"
+#include "threads/process.h"
+
+struct readers {
+    struct process *process;
+    struct pool *pool;
+    _Atomic msec_t look_ms;  /* monotonic: the next look at the page faults */
+    _Atomic msec_t cold_ms;  /* when the last one found some */
+    _Atomic uint64_t faults; /* of the process, at the last look */
+};
+
+/* ERR_NOMEM. */
+enum error_code readers_open(struct readers *r, struct process *p, struct error *err);
+/* No request or entry is being read. Accepts a zeroed struct. */
+void readers_close(struct readers *r);
+
+/* Sets board.is_cold. Any thread, often. */
+void readers_look(struct readers *r);
+/* Takes a READ_AHEAD, and gives it back to its loop. */
+void readers_put(struct readers *r, struct mail *request);
+/* Returns when the rows of the log entry were read. */
+void readers_read_entry(struct readers *r, shard_id shard, struct bytes entry);
+
+#endif

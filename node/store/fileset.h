@@ -1,0 +1,89 @@
+/* The files of a store (docs/internals/storage.md): a base, and up to two files of runs on top of
+ * it. Checkpoints append to the young one; a fold merges the old one and the base.
+ *
+ * A `stack` is the files as they were at one moment. Any thread may hold one, and its files stay
+ * open meanwhile. A checkpoint and a fold each change their own levels, so they can run at once. */
+#ifndef STORE_FILESET_H
+#define STORE_FILESET_H
+
+#include "lmdb/disk.h"
+#include "locator.h"
+
+#include <store/store.h>
+
+#include <pthread.h>
+
+enum { BASE, OLD, YOUNG, LEVELS };
+enum { DB_ROWS, DB_PLACES };
+
+struct file {
+    struct disk disk;
+    struct locator *locator;    /* of runs: the newest one */
+    pthread_mutex_t stamp_lock; /* no reader begins while a base gets another stamp */
+    unsigned refs;              /* stacks that are held */
+    struct file *next;          /* among the replaced ones */
+};
+
+struct level {
+    struct file *file; /* NULL: there is none */
+    struct locator *locator;
+    unsigned runs;
+    uint64_t mark, rows; /* the state up to this level: its log index, and its rows */
+    uint64_t bytes;      /* of the file */
+};
+
+struct stack {
+    struct level level[LEVELS];
+};
+
+struct fileset {
+    char *folder;
+    struct disk_options base_options, run_options;
+    int lock_fd;
+    bool is_checked;      /* every page was validated when it was opened */
+    pthread_mutex_t lock; /* of the rest, and of all `refs` and `older` */
+    struct stack now;
+    struct file *replaced; /* deleted, and still open */
+};
+
+struct path {
+    char text[4096];
+};
+
+#define FILESET_BASE "data.mdb"
+#define FILESET_FOLD "fold.mdb"
+
+struct disk_options fileset_base_options(const struct store_options *o);
+struct path fileset_path(const struct fileset *f, const char *name);
+
+/* As store_open. Close it after a failure, too. */
+enum error_code fileset_open(struct fileset *f, const struct store_options *o, struct error *err);
+/* No stack is held. */
+void fileset_close(struct fileset *f);
+/* As store_install. */
+enum error_code fileset_install(const struct store_options *o, const char *copy, struct error *err);
+
+void fileset_hold(struct fileset *f, struct stack *out);
+void fileset_release(struct fileset *f, struct stack *s);
+/* The highest level that has a file, at most `level`. */
+const struct level *stack_top(const struct stack *s, int level);
+
+/* --- for checkpoints --- */
+
+/* Makes the young file if there is none. */
+enum error_code fileset_need_young(struct fileset *f, struct error *err);
+/* After a run was committed. Takes `young->locator` if that is a new one. */
+void fileset_set_young(struct fileset *f, const struct level *young);
+
+/* --- for folds --- */
+
+/* The young file becomes the old one, unless there is one. True: no young file is left. */
+bool fileset_seal(struct fileset *f);
+/* FILESET_FOLD, which is closed, replaces the base and the old file. ERR_DISK_FULL: it does not. */
+enum error_code fileset_take_fold(struct fileset *f, struct error *err);
+/* Closes and frees the replaced files, which may take long. False: some are still held. */
+bool fileset_retire(struct fileset *f);
+/* Stamps a base without runs with the oldest format. */
+enum error_code fileset_make_plain(struct fileset *f, struct error *err);
+
+#endif

@@ -1,0 +1,158 @@
+#include "fold.h"
+
+#include <base/restart.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+enum { COPY_STEP_BYTES = 16 << 20, SPARE_BYTES = 16 << 20 };
+
+static const struct level *top_of(const struct fold *k)
+{
+    return stack_top(&k->from.stack, k->from.top);
+}
+
+static void release(struct fold *k)
+{
+    merge_close(&k->rows);
+    reading_close(&k->from);
+    disk_close(&k->to);
+}
+
+void fold_cancel(struct fold *k)
+{
+    if (k->to.env)
+        (void)unlink(k->path.text);
+    release(k);
+}
+
+static enum error_code begin(struct fold *k, uint64_t generation, struct error *err)
+{
+    int rc = merge_open(&k->rows, &k->from, bytes_of(NULL, 0));
+    if (rc != 0)
+        return reading_error(&k->from, rc, err);
+    return disk_create(&k->to, &k->from.files->base_options, k->path.text, generation, err);
+}
+
+/* A damaged page may hide rows, and the new file would look valid without them. The young file's
+ * count may include later runs. */
+static int compare_rows(struct fold *k)
+{
+    for (int level = BASE; level <= OLD; level++) {
+        const struct file *file = k->from.stack.level[level].file;
+        MDB_stat st;
+        if (file && (mdb_stat(k->from.txn[level], file->disk.dbi[DB_ROWS], &st) != 0 ||
+                     st.ms_entries != k->rows.read[level]))
+            return reading_damaged(&k->from, level);
+    }
+    return 0;
+}
+
+static enum error_code append_rows(struct fold *k, MDB_txn *txn, uint64_t bytes, bool *is_whole,
+                                   struct error *err)
+{
+    MDB_cursor *to; /* closed with its transaction */
+    int read = 0, written = mdb_cursor_open(txn, k->to.dbi[DB_ROWS], &to);
+    for (uint64_t from = k->rows.bytes;
+         read == 0 && written == 0 && k->rows.bytes - from < bytes;) {
+        struct bytes key, value;
+        int state;
+        read = merge_next(&k->rows, &key, &value, &state);
+        if (read == 0 && state == 0)
+            written = disk_append(to, key, value);
+        else if (read == 0 && state != MDB_NOTFOUND)
+            read = state;
+        reading_return(&k->from, NULL);
+    }
+    *is_whole = read == MDB_NOTFOUND;
+    if (*is_whole)
+        read = compare_rows(k);
+    if (read != 0)
+        return reading_error(&k->from, read, err);
+    return written ? disk_error(&k->to, written, "cannot write", err) : ERR_OK;
+}
+
+static enum error_code step(struct fold *k, uint64_t bytes, bool *is_whole, struct error *err)
+{
+    MDB_txn *txn;
+    enum error_code rc = disk_begin(&k->to, 0, &txn, err);
+    if (rc != ERR_OK)
+        return rc;
+    rc = append_rows(k, txn, bytes, is_whole, err);
+    if (rc != ERR_OK) {
+        mdb_txn_abort(txn);
+        return rc;
+    }
+    rc = disk_commit(&k->to, txn, top_of(k)->mark, err);
+    return rc == ERR_OK && *is_whole ? disk_finish(&k->to, err) : rc;
+}
+
+/* The new file must not take the space that the log and checkpoints need. */
+static enum error_code check_space(const struct fold *k, struct error *err)
+{
+    const struct level *level = k->from.stack.level;
+    const char *folder = k->from.files->folder;
+    struct statvfs fs;
+    if (statvfs(folder, &fs) != 0)
+        return error_set_sys(err, ERR_IO, errno, "%s: cannot get the free space", folder);
+    uint64_t all = level[BASE].bytes + level[OLD].bytes;
+    uint64_t needed = (all > k->rows.bytes ? all - k->rows.bytes : 0) + SPARE_BYTES;
+    uint64_t there = (uint64_t)fs.f_bavail * fs.f_frsize;
+    if (there >= needed)
+        return ERR_OK;
+    return error_set(err, ERR_DISK_FULL, "%s: a fold needs %llu MB, but only %llu MB are free",
+                     folder, (unsigned long long)(needed >> 20), (unsigned long long)(there >> 20));
+}
+
+static enum error_code step_to_base(struct fold *k, uint64_t bytes, bool *is_whole,
+                                    struct error *err)
+{
+    enum error_code rc = check_space(k, err);
+    if (rc == ERR_OK && !k->to.env)
+        rc = begin(k, top_of(k)->file->disk.generation + 1, err);
+    return rc == ERR_OK ? step(k, bytes, is_whole, err) : rc;
+}
+
+enum error_code fold_step(struct fold *k, struct fileset *f, uint64_t bytes, bool *is_done,
+                          struct error *err)
+{
+    enum error_code rc = k->from.files ? ERR_OK : reading_open(&k->from, f, OLD, err);
+    bool has_runs = k->from.stack.level[OLD].file != NULL;
+    *is_done = !has_runs;
+    k->path = fileset_path(f, FILESET_FOLD);
+    restart_on_fault(true);
+    if (rc == ERR_OK && has_runs)
+        rc = step_to_base(k, bytes, is_done, err);
+    restart_on_fault(false);
+    if (rc != ERR_OK) {
+        *is_done = false;
+        fold_cancel(k);
+    } else if (*is_done) {
+        release(k);
+        rc = has_runs ? fileset_take_fold(f, err) : ERR_OK;
+        (void)unlink(k->path.text);
+    }
+    return rc;
+}
+
+enum error_code fold_copy(struct fileset *f, const char *path, uint64_t *mark, struct error *err)
+{
+    struct fold k = {0};
+    (void)snprintf(k.path.text, sizeof k.path.text, "%s", path);
+    enum error_code rc = reading_open(&k.from, f, YOUNG, err);
+    if (rc != ERR_OK)
+        return rc;
+    *mark = top_of(&k)->mark;
+    restart_on_fault(true);
+    rc = begin(&k, 0, err);
+    for (bool is_whole = false; rc == ERR_OK && !is_whole;)
+        rc = step(&k, COPY_STEP_BYTES, &is_whole, err);
+    restart_on_fault(false);
+    if (rc == ERR_OK)
+        release(&k);
+    else
+        fold_cancel(&k);
+    return rc;
+}

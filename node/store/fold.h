@@ -1,0 +1,25 @@
+/* Merges the base and its runs into a new file, row by row. That is the next base, or a copy for
+ * another node. The new file has no byte of a row that the runs have deleted or changed. One thread
+ * at a time. */
+#ifndef STORE_FOLD_H
+#define STORE_FOLD_H
+
+#include "merge.h"
+
+/* Zeroed: none is in progress. */
+struct fold {
+    struct reading from;
+    struct merge rows;
+    struct disk to;
+    struct path path;
+};
+
+/* As store_fold_step. Begins one if none is in progress. */
+enum error_code fold_step(struct fold *k, struct fileset *f, uint64_t bytes, bool *is_done,
+                          struct error *err);
+/* Deletes the new file. */
+void fold_cancel(struct fold *k);
+/* As store_copy_to. */
+enum error_code fold_copy(struct fileset *f, const char *path, uint64_t *mark, struct error *err);
+
+#endif

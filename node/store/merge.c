@@ -1,0 +1,127 @@
+#include "merge.h"
+
+#include <base/alloc.h>
+
+#include <stdlib.h>
+
+enum { BASE_WINDOW = 1 << 20, RUN_WINDOW = 128 << 10 };
+
+static bool is_before(const struct merge_source *a, const struct merge_source *b)
+{
+    int order = bytes_compare(a->key, b->key);
+    return order != 0 ? order < 0 : a > b;
+}
+
+static void sift(struct merge *m, size_t i)
+{
+    struct merge_source *moved = m->heap[i];
+    for (size_t child; (child = 2 * i + 1) < m->n_heap; i = child) {
+        child += child + 1 < m->n_heap && is_before(m->heap[child + 1], m->heap[child]);
+        if (!is_before(m->heap[child], moved))
+            break;
+        m->heap[i] = m->heap[child];
+    }
+    m->heap[i] = moved;
+}
+
+/* MDB_NOTFOUND: the source has no more rows with the prefix. */
+static int move(struct merge *m, struct merge_source *s, MDB_val k, MDB_cursor_op op)
+{
+    int rc = mdb_cursor_get(s->cursor, &k, &s->row, op);
+    if (rc != 0)
+        return rc == MDB_NOTFOUND ? rc : reading_damaged(m->reading, s->level);
+    const uint8_t *key = k.mv_data;
+    size_t skip = s->level == BASE ? 0 : RUN_BYTES;
+    if (k.mv_size < skip + m->prefix.len || (skip && ((unsigned)key[0] << 8 | key[1]) != s->run))
+        return MDB_NOTFOUND;
+    s->stored_key = disk_bytes_of(k);
+    s->key = bytes_of(key + skip, k.mv_size - skip);
+    ahead_follow(&s->ahead, s->row.mv_data, s->level == BASE ? BASE_WINDOW : RUN_WINDOW);
+    return bytes_equal(bytes_of(s->key.data, m->prefix.len), m->prefix) ? 0 : MDB_NOTFOUND;
+}
+
+/* Sources are added from the oldest to the newest. */
+static int add_source(struct merge *m, int level, unsigned run)
+{
+    const struct reading *r = m->reading;
+    struct merge_source *s = &m->sources[m->n_sources];
+    uint8_t room[RUN_BYTES + STORE_KEY_MAX];
+    struct bytes start = level == BASE ? m->prefix : run_key(room, run, m->prefix);
+    *s = (struct merge_source){.level = level, .run = run};
+    int rc = mdb_cursor_open(r->txn[level], mdb_cursor_dbi(r->cursor[level]), &s->cursor);
+    if (rc != 0)
+        return rc;
+    m->n_sources++;
+    rc = move(m, s, disk_val(start), start.len ? MDB_SET_RANGE : MDB_FIRST);
+    if (rc == 0)
+        m->heap[m->n_heap++] = s;
+    return rc == MDB_NOTFOUND ? 0 : rc;
+}
+
+int merge_open(struct merge *m, struct reading *r, struct bytes prefix)
+{
+    const struct level *levels = r->stack.level;
+    size_t most = 1 + (size_t)levels[OLD].runs + levels[YOUNG].runs;
+    *m = (struct merge){.reading = r,
+                        .prefix = prefix,
+                        .sources = alloc_or_abort(most * sizeof *m->sources),
+                        .heap = alloc_or_abort(most * sizeof(struct merge_source *))};
+    int rc = add_source(m, BASE, 0);
+    for (int level = OLD; level <= r->top; level++) {
+        for (unsigned run = 1; run <= levels[level].runs && rc == 0; run++)
+            rc = add_source(m, level, run);
+    }
+    for (size_t i = m->n_heap / 2; i-- > 0;)
+        sift(m, i);
+    return rc;
+}
+
+void merge_close(struct merge *m)
+{
+    for (size_t i = 0; i < m->n_sources; i++)
+        mdb_cursor_close(m->sources[i].cursor);
+    free(m->sources);
+    free(m->heap);
+    *m = (struct merge){0};
+}
+
+static int advance(struct merge *m)
+{
+    struct merge_source *s = m->heap[0];
+    m->read[s->level]++;
+    m->bytes += s->stored_key.len + s->row.mv_size;
+    int rc = move(m, s, (MDB_val){0}, MDB_NEXT);
+    if (rc == MDB_NOTFOUND)
+        m->heap[0] = m->heap[--m->n_heap];
+    if (m->n_heap > 0)
+        sift(m, 0);
+    return rc == MDB_NOTFOUND ? 0 : rc;
+}
+
+/* Outdated changes are verified too: a damaged key can make a row's newest change look like one. */
+int merge_next(struct merge *m, struct bytes *key, struct bytes *value, int *state)
+{
+    struct bytes newest[LEVELS] = {{0}};
+    int rc = 0;
+    if (m->n_heap == 0)
+        return MDB_NOTFOUND;
+    *key = m->heap[0]->key;
+    *state = MDB_NOTFOUND;
+    do {
+        const struct merge_source *s = m->heap[0];
+        struct bytes stored;
+        if (!disk_unwrap(s->stored_key, s->row, &stored))
+            *state = reading_damaged(m->reading, s->level);
+        else if (!newest[s->level].data)
+            newest[s->level] = stored;
+        rc = advance(m);
+    } while (rc == 0 && m->n_heap > 0 && bytes_equal(m->heap[0]->key, *key));
+    *value = newest[BASE];
+    if (*state != MDB_CORRUPTED && value->data)
+        *state = 0;
+    for (int level = OLD; level < LEVELS && *state != MDB_CORRUPTED; level++) {
+        if (newest[level].data)
+            *state = reading_change(m->reading, level, *key, newest[level], *state, value);
+    }
+    return rc;
+}

@@ -1,0 +1,96 @@
+#define _GNU_SOURCE /* NOLINT: libc requires it for memmem */
+#include "patch.h"
+
+/* Rows change by small edits, so the old bytes are sought near where they stopped matching. */
+enum { MATCH_MIN = 6, NEAR = 24, FAR_EVERY = 16, FAR_MATCH = 8, FAR = 2048 };
+
+static const size_t NOWHERE = SIZE_MAX;
+
+static size_t common_length(const uint8_t *a, const uint8_t *b, size_t most)
+{
+    size_t n = 0;
+    while (n + 8 <= most && bytes_load_u64(a + n) == bytes_load_u64(b + n))
+        n += 8;
+    while (n < most && a[n] == b[n])
+        n++;
+    return n;
+}
+
+static bool matches(struct bytes old, size_t at, const uint8_t *wanted)
+{
+    return at + MATCH_MIN <= old.len && old.data[at] == wanted[0] &&
+           memcmp(old.data + at, wanted, MATCH_MIN) == 0;
+}
+
+/* Where `old` has the start of `rest`, from `at` on. `unmatched` new bytes came before `rest`. */
+static size_t find(struct bytes old, size_t at, struct bytes rest, size_t unmatched)
+{
+    if (matches(old, at + unmatched, rest.data)) /* overwritten */
+        return at + unmatched;
+    for (size_t i = at; i < at + NEAR; i++) {
+        if (matches(old, i, rest.data))
+            return i;
+    }
+    if (unmatched % FAR_EVERY != FAR_EVERY - 1 || rest.len < FAR_MATCH)
+        return NOWHERE;
+    size_t span = old.len - at < FAR ? old.len - at : FAR;
+    const uint8_t *far = memmem(old.data + at, span, rest.data, FAR_MATCH);
+    return far ? (size_t)(far - old.data) : NOWHERE;
+}
+
+void patch_make(struct bytes old, struct bytes new, struct buf *out)
+{
+    size_t done = 0, at = 0; /* of `new` and `old` */
+    buf_put_varint(out, new.len);
+    for (size_t i = 0; i + MATCH_MIN <= new.len &&at + MATCH_MIN <= old.len;) {
+        size_t from = find(old, at, bytes_of(new.data + i, new.len - i), i - done);
+        if (from == NOWHERE) {
+            i++;
+            continue;
+        }
+        for (; i > done && from > at && old.data[from - 1] == new.data[i - 1]; from--)
+            i--;
+        size_t most = old.len - from < new.len - i ? old.len - from : new.len - i;
+        size_t n = common_length(old.data + from, new.data + i, most);
+        buf_put_bytes(out, bytes_of(new.data + done, i - done));
+        buf_put_varint(out, from - at);
+        buf_put_varint(out, n);
+        done = i += n;
+        at = from + n;
+    }
+    if (done < new.len)
+        buf_put_bytes(out, bytes_of(new.data + done, new.len - done));
+}
+
+uint64_t patch_length(struct bytes patch)
+{
+    struct reader r = reader_of(patch);
+    return reader_varint(&r);
+}
+
+static bool put(uint8_t **out, uint64_t *room, struct bytes b)
+{
+    if (b.len > *room)
+        return false;
+    if (b.len > 0)
+        memcpy(*out, b.data, b.len);
+    *out += b.len;
+    *room -= b.len;
+    return true;
+}
+
+bool patch_apply(struct bytes old, struct bytes patch, uint8_t *out)
+{
+    struct reader steps = reader_of(patch), from = reader_of(old);
+    uint64_t room = reader_varint(&steps);
+    while (steps.ok && reader_left(&steps) > 0) {
+        if (!put(&out, &room, reader_bytes(&steps)))
+            return false;
+        if (reader_left(&steps) == 0)
+            break;
+        (void)reader_take(&from, reader_varint(&steps));
+        if (!put(&out, &room, reader_take(&from, reader_varint(&steps))))
+            return false;
+    }
+    return steps.ok && from.ok && room == 0;
+}
