@@ -3,6 +3,6 @@ oneid_layer(profiles
     SOURCES ahead.c apply.c behaviour.c bounds.c check.c content.c emit.c flight.c limits.c machine.c map.c
             memory.c merge.c overflow.c profile.c read.c record.c rows.c rules.c schema.c segments.c table.c view.c walk.c
             barrier.c bookmarks.c erase.c newest.c number_set.c part.c preview.c refused.c watches.c
-            ledger.c lots.c spend.c statement.c
+            ledger.c lots.c spend.c statement.c forgetting.c tombstones.c
     USES oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
 target_include_directories(oneid_profiles PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -11,6 +11,8 @@
 #include <base/decimal.h>
 
 enum { BEHAVIOUR_VERSION = 1, BUCKET_DAYS = 64, KEEP_SLACK_DAYS = 2 };
+/* A shard that takes over a profile, or a router that asks, may still be in the day before. */
+enum { EXPIRY_SLACK_DAYS = 1 };
 /* Each event rewrites its row. */
 enum { ROW_BYTES_MAX = 256 << 10 };
 
@@ -109,7 +111,102 @@ bool behaviour_row_check(struct bytes row, int16_t bucket)
     return it.r.ok;
 }
 
+/* --- expiry --- */
+
+static int32_t longest_keep_days(const struct schema *s)
+{
+    uint32_t days = 0;
+    for (size_t i = 0; i < s->n_events; i++) {
+        if (s->events[i].keep_days > days)
+            days = s->events[i].keep_days;
+    }
+    return days > 1000000 ? 1000000 : (int32_t)days;
+}
+
+/* The day on which a cell may go. An event that the schema no longer has is kept like the longest.
+ */
+static int64_t expiry_day(const struct schema *s, name_id event, int64_t day)
+{
+    const struct schema_event *e = schema_event_by_id(s, event);
+    return day + (e ? (int64_t)e->keep_days : longest_keep_days(s)) + EXPIRY_SLACK_DAYS;
+}
+
+/* No cell of the bucket may go before this day. */
+static int64_t earliest_expiry_day(const struct schema *s, int16_t bucket)
+{
+    int64_t days = longest_keep_days(s);
+    for (size_t i = 0; i < s->n_events; i++) {
+        if (s->events[i].keep_days < days)
+            days = s->events[i].keep_days;
+    }
+    return (int64_t)bucket * BUCKET_DAYS + days + EXPIRY_SLACK_DAYS;
+}
+
+/* Puts the row into m->row, without the cells that may go on `today`. Returns the day on which the
+ * first of the others may. */
+static int64_t put_unexpired(struct machine *m, struct bytes row, int64_t today)
+{
+    struct reader r = reader_of(row);
+    int64_t first = FORGETTING_NEVER;
+    buf_reset(&m->row);
+    buf_put_u8(&m->row, reader_u8(&r));
+    while (r.ok && reader_left(&r) > 0) {
+        const uint8_t *start = r.p;
+        struct reader key = reader_of(reader_bytes(&r));
+        (void)reader_bytes(&r);
+        name_id event = reader_u32(&key);
+        int64_t day = expiry_day(m->o.schema, event, (int32_t)reader_zigzag(&key));
+        r.ok = r.ok && key.ok;
+        if (r.ok && day > today) {
+            buf_put(&m->row, start, (size_t)(r.p - start));
+            first = day < first ? day : first;
+        }
+    }
+    if (!r.ok)
+        machine_damaged(m, "behaviour");
+    return first;
+}
+
+/* Returns the day on which to look at the row again; FORGETTING_NEVER: it is deleted. */
+static int64_t expire_row(struct machine *m, uint64_t handle, int16_t bucket, size_t *bytes)
+{
+    struct bytes row;
+    int64_t again = earliest_expiry_day(m->o.schema, bucket);
+    if (again > m->today)
+        return again;
+    if (!behaviour_row_get(m, handle, bucket, &row)) {
+        machine_damaged(m, "behaviour");
+        return again;
+    }
+    *bytes += row.len;
+    again = put_unexpired(m, row, m->today);
+    if (again == FORGETTING_NEVER)
+        store_del(m->o.store, row_key(m, handle, bucket));
+    else if (m->row.len < row.len)
+        behaviour_row_put(m, handle, bucket, buf_bytes(&m->row));
+    return again;
+}
+
+size_t behaviour_expire(struct machine *m, uint64_t handle, struct fragment *f)
+{
+    size_t n = 0, bytes = 0;
+    for (size_t i = 0; i < f->n_buckets; i++) {
+        int64_t again = expire_row(m, handle, f->buckets[i], &bytes);
+        if (again != FORGETTING_NEVER)
+            f->buckets[n++] = f->buckets[i];
+        forgetting_expect(m, again);
+    }
+    f->n_buckets = n;
+    return bytes;
+}
+
 /* --- writing --- */
+
+void behaviour_row_import(struct machine *m, uint64_t handle, int16_t bucket, struct bytes row)
+{
+    behaviour_row_put(m, handle, bucket, row);
+    forgetting_expect(m, put_unexpired(m, row, INT64_MIN));
+}
 
 static void put_cell_key(struct buf *out, const struct behaviour *b)
 {
@@ -212,16 +309,6 @@ static void put_row(struct machine *m, struct bytes row, const struct behaviour 
     buf_put(out, behind.data, behind.len);
 }
 
-static int32_t longest_keep_days(const struct schema *s)
-{
-    uint32_t days = 0;
-    for (size_t i = 0; i < s->n_events; i++) {
-        if (s->events[i].keep_days > days)
-            days = s->events[i].keep_days;
-    }
-    return days > 1000000 ? 1000000 : (int32_t)days;
-}
-
 /* Drops buckets that are outside every event's window. The slack is needed because days are in the
  * cluster's time zone and the clock is UTC. */
 static void drop_old_buckets(struct machine *m, uint64_t handle, struct fragment *f, int16_t fresh)
@@ -277,6 +364,7 @@ bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struc
     bool is_whole = fit_into(m, row, b);
     put_row(m, row, b);
     behaviour_row_put(m, handle, bucket, buf_bytes(&m->row));
+    forgetting_expect(m, expiry_day(m->o.schema, b->event, b->day));
     if (known)
         return is_whole;
     drop_old_buckets(m, handle, f, bucket);

@@ -167,6 +167,8 @@ static bool check_profile(void *ctx, struct bytes key, struct bytes value)
         found(c, p.id, "its state disagrees with the list of merges in flight");
     if (has_row(c->m, 't', p.id) != redirect)
         found(c, p.id, "its state disagrees with the list of tombstones");
+    else if (redirect && !tombstone_is_linked(c->m, p.id))
+        found(c, p.id, "its tombstone is out of place in its queue");
     return true;
 }
 
@@ -268,6 +270,8 @@ static void walk_rows(struct checking *c)
                  {"G", visit_row, true},
                  {"M", visit_row, true},
                  {"S", visit_row, true},
+                 {"T", visit_row, true},
+                 {"f", visit_row, true},
                  {"B", visit_row, true},
                  {"b", visit_row, true},
                  {"d", visit_row, true},
@@ -290,6 +294,8 @@ static void check_totals(struct checking *c)
     check_count(c, "identities", m->counters.identities, c->identities);
     check_count(c, "merges in flight", m->flight.n, c->merging);
     check_count(c, "tombstones", m->counters.tombstones, c->redirect);
+    if (!tombstones_have_ends(c->m))
+        found(c, 0, "a queue of tombstones ends at a missing one");
     const char *of_map = map_row_finding(c->m);
     if (of_map)
         found(c, 0, "%s", of_map);

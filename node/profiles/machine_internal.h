@@ -3,8 +3,10 @@
 #define MACHINE_INTERNAL_H
 
 #include "flight.h"
+#include "forgetting.h"
 #include "memory.h"
 #include "record.h"
+#include "tombstones.h"
 
 #include <profiles/machine.h>
 #include <proto/facts.h>
@@ -42,13 +44,13 @@ struct machine {
     int32_t today;     /* never goes back; 0: none yet */
     struct machine_watches watches;
     struct cluster_map *map; /* shard 0: its epoch is 0 before there is one. NULL at the others */
-    msec_t tombstone_due;    /* no tombstone may go before this */
-    struct error error;      /* sticky: a row that does not decode */
+    struct tombstones tombstones;
+    struct forgetting forgetting;
+    struct error error; /* sticky: a row that does not decode */
 };
 
 /* REFUSED_KEPT: the number of newest refused pairs that are kept. */
 enum { REFUSED_KEPT = 1 << 20, HOLDERS_MAX = 1024, CONTENT_MAX = 32 << 20, LOCAL_HOPS_MAX = 64 };
-enum { BORN_TOMBSTONE_MS = 10 * 60 * 1000 };
 
 /* Remembers that the state is damaged; `what` names the kind of row. */
 void machine_damaged(struct machine *m, const char *what);
@@ -107,6 +109,8 @@ struct fragment {
 /* False if the fragment is missing or damaged; that marks the state as damaged. Does not validate
  * the facts: the store's checksum covers them. */
 bool fragment_get(struct machine *m, uint64_t handle, struct fragment *out);
+/* Like fragment_get, but a missing one is no damage. */
+bool fragment_find(struct machine *m, uint64_t handle, struct fragment *out);
 void fragment_put(struct machine *m, uint64_t handle, const struct fragment *f);
 /* Finishes a builder of valid facts, into the scratch arena. */
 struct bytes facts_built(struct machine *m, struct facts_builder *b);
@@ -123,12 +127,6 @@ void refused_note(struct machine *m, const struct refused_row *event);
 bool refused_get(struct machine *m, uint64_t number, struct refused_row *out);
 /* Empties the rows that name the identity. */
 void refused_forget(struct machine *m, uint64_t digest);
-
-/* 't' rows. */
-void tombstone_put(struct machine *m, one_id p, bool born_merging);
-bool tombstone_decode(struct bytes value, msec_t *began, bool *born_merging);
-/* The earliest time at which it may be dropped; INT64_MAX: never. */
-msec_t tombstone_due(const struct machine *m, msec_t began, bool born_merging);
 
 /* --- profiles (profile.c) --- */
 
@@ -217,6 +215,11 @@ bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struc
 int16_t behaviour_bucket(int32_t day);
 bool behaviour_row_get(struct machine *m, uint64_t handle, int16_t bucket, struct bytes *row);
 void behaviour_row_put(struct machine *m, uint64_t handle, int16_t bucket, struct bytes row);
+/* Stores a valid row that comes from another shard, and notes when it expires. */
+void behaviour_row_import(struct machine *m, uint64_t handle, int16_t bucket, struct bytes row);
+/* Deletes the cells that have outlived their event's keep_days, and updates the fragment's bucket
+ * list (the caller writes the fragment). Returns the bytes that it has read. */
+size_t behaviour_expire(struct machine *m, uint64_t handle, struct fragment *f);
 void behaviour_drop(struct machine *m, uint64_t handle, const struct fragment *f);
 
 /* A cell of a row. `fields` has its combination of values (FIELD_ENUM), then its sums

@@ -218,7 +218,7 @@ static struct record install(struct machine *m, const struct content *content)
         f.buckets = arena_must(&m->scratch, from->n_rows * sizeof *f.buckets);
         for (size_t k = 0; k < from->n_rows; k++) {
             f.buckets[k] = from->rows[k].bucket;
-            behaviour_row_put(m, id.handle, from->rows[k].bucket, from->rows[k].row);
+            behaviour_row_import(m, id.handle, from->rows[k].bucket, from->rows[k].row);
         }
         ledger_import(m, id.handle, &f, from->ledger);
         fragment_put(m, id.handle, &f);

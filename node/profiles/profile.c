@@ -55,7 +55,7 @@ static void leave(struct machine *m, struct profile *p)
         flight_remove(&m->flight, p->id);
         store_del(m->o.store, key_of_number(m, 'm', p->id));
     } else if (p->rec.state == PROFILE_REDIRECT) {
-        store_del(m->o.store, key_of_number(m, 't', p->id));
+        tombstones_remove(m, p->id);
         m->counters.tombstones--;
     }
 }
@@ -70,7 +70,7 @@ static void enter(struct machine *m, struct profile *p, uint8_t to)
         buf_put_zigzag(&m->row, m->clock);
         store_put(m->o.store, key_of_number(m, 'm', p->id), buf_bytes(&m->row));
     } else if (to == PROFILE_REDIRECT) {
-        tombstone_put(m, p->id, p->rec.born_merging);
+        tombstones_add(m, p->id, p->rec.born_merging);
         m->counters.tombstones++;
     }
 }

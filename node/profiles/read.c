@@ -262,9 +262,7 @@ struct sweeping {
     struct arena *arena;
     msec_t now;
     size_t limit;
-    struct flight_entry *due; /* collected */
-    size_t n;
-    msec_t next_due;
+    one_id *due;
 };
 
 static int by_age(const void *a, const void *b)
@@ -273,27 +271,6 @@ static int by_age(const void *a, const void *b)
     if (x->began != y->began)
         return x->began < y->began ? -1 : 1;
     return x->profile < y->profile ? -1 : x->profile > y->profile;
-}
-
-/* Keeps a bounded number of tombstones; which ones does not matter, the others stay due. */
-static bool sweep_tombstone(void *ctx, struct bytes key, struct bytes value)
-{
-    struct sweeping *s = ctx;
-    struct reader r = reader_of(key);
-    msec_t began;
-    bool born;
-    reader_u8(&r);
-    one_id id = reader_be64(&r);
-    if (!r.ok || !tombstone_decode(value, &began, &born)) {
-        machine_damaged(s->m, "tombstone");
-        return true;
-    }
-    msec_t due = tombstone_due(s->m, began, born);
-    if (due < s->next_due)
-        s->next_due = due;
-    if (due <= s->now)
-        s->due[s->n++] = (struct flight_entry){.profile = id, .began = began};
-    return s->n < s->limit;
 }
 
 static void sweep_row_of(struct sweeping *s, one_id id, struct sweep_row *out)
@@ -339,36 +316,31 @@ static size_t sweep_merging(struct sweeping *s, msec_t age_ms)
     if (n > s->limit)
         n = s->limit;
     for (size_t i = 0; i < n; i++)
-        s->due[i] = old[i];
+        s->due[i] = old[i].profile;
     return n;
 }
 
 void read_sweep(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                 struct reply *out)
 {
-    struct sweeping s = {
-        .m = m, .arena = arena, .now = now_ms, .limit = c->limit, .next_due = INT64_MAX};
+    struct sweeping s = {.m = m, .arena = arena, .now = now_ms, .limit = c->limit};
     *out = (struct reply){.status = REPLY_OK, .cursor = now_ms > 0 ? (uint64_t)now_ms : 0};
     s.due = arena_must(&m->scratch, (s.limit + 1) * sizeof *s.due);
-    size_t merging = s.n = sweep_merging(&s, c->age_ms);
-    if (s.n < s.limit && now_ms >= m->tombstone_due) {
-        store_scan(m->o.store, bytes_of_str("t"), sweep_tombstone, &s);
-        m->tombstone_due = s.next_due;
-    }
-    if (s.n == 0)
+    size_t merging = sweep_merging(&s, c->age_ms);
+    size_t n = merging + tombstones_list_due(m, now_ms, s.limit - merging, s.due + merging);
+    if (n == 0)
         return;
-    qsort(s.due + merging, s.n - merging, sizeof *s.due, by_age);
-    out->sweeps = arena_zalloc(arena, s.n * sizeof *out->sweeps);
+    out->sweeps = arena_zalloc(arena, n * sizeof *out->sweeps);
     if (!out->sweeps) {
         reply_fail(out, ERR_NOMEM, "no memory for the reply");
         return;
     }
-    out->n_sweeps = s.n;
-    for (size_t i = 0; i < s.n; i++) {
+    out->n_sweeps = n;
+    for (size_t i = 0; i < n; i++) {
         if (i < merging)
-            out->sweeps[i] = (struct sweep_row){.kind = SWEEP_MERGING, .profile = s.due[i].profile};
+            out->sweeps[i] = (struct sweep_row){.kind = SWEEP_MERGING, .profile = s.due[i]};
         else
-            sweep_row_of(&s, s.due[i].profile, &out->sweeps[i]);
+            sweep_row_of(&s, s.due[i], &out->sweeps[i]);
     }
 }
 

@@ -86,14 +86,12 @@ void entry_drop(struct machine *m, struct identity id, one_id p)
 
 /* --- fragments --- */
 
-bool fragment_get(struct machine *m, uint64_t handle, struct fragment *out)
+bool fragment_find(struct machine *m, uint64_t handle, struct fragment *out)
 {
     struct bytes value;
     *out = (struct fragment){0};
-    if (!store_get(m->o.store, key_of_number(m, 'F', handle), &value)) {
-        machine_damaged(m, "fragment");
+    if (!store_get(m->o.store, key_of_number(m, 'F', handle), &value))
         return false;
-    }
     struct reader r = reader_of(value);
     bool has_memory = memory_take(&r, &out->memory);
     uint64_t blocks_and_link = reader_varint(&r);
@@ -111,6 +109,14 @@ bool fragment_get(struct machine *m, uint64_t handle, struct fragment *out)
         out->buckets[i] = (int16_t)reader_u16(&r);
     out->facts = bytes_of(r.p, reader_left(&r));
     return true;
+}
+
+bool fragment_get(struct machine *m, uint64_t handle, struct fragment *out)
+{
+    if (fragment_find(m, handle, out))
+        return true;
+    machine_damaged(m, "fragment");
+    return false;
 }
 
 void fragment_put(struct machine *m, uint64_t handle, const struct fragment *f)
@@ -174,34 +180,4 @@ struct bytes facts_of_identity(struct machine *m, struct identity id)
     facts_builder_init(&b, &m->scratch);
     facts_builder_add(&b, &f);
     return facts_built(m, &b);
-}
-
-/* --- tombstones --- */
-
-msec_t tombstone_due(const struct machine *m, msec_t began, bool born_merging)
-{
-    if (born_merging)
-        return began + BORN_TOMBSTONE_MS;
-    if (m->o.redirect_days == 0)
-        return INT64_MAX;
-    return began + (msec_t)m->o.redirect_days * MSEC_PER_DAY;
-}
-
-void tombstone_put(struct machine *m, one_id p, bool born_merging)
-{
-    buf_reset(&m->row);
-    buf_put_zigzag(&m->row, m->clock);
-    buf_put_u8(&m->row, born_merging);
-    store_put(m->o.store, key_of_number(m, 't', p), buf_bytes(&m->row));
-    msec_t due = tombstone_due(m, m->clock, born_merging);
-    if (due < m->tombstone_due)
-        m->tombstone_due = due;
-}
-
-bool tombstone_decode(struct bytes value, msec_t *began, bool *born_merging)
-{
-    struct reader r = reader_of(value);
-    *began = reader_zigzag(&r);
-    *born_merging = reader_u8(&r) != 0;
-    return r.ok && reader_left(&r) == 0;
 }

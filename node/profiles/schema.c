@@ -60,7 +60,7 @@ void schema_adopt(struct machine *m)
     m->o.dedup_min = v->config->dedup_min;
     m->o.dedup_max = v->config->dedup_max;
     m->o.redirect_days = v->config->redirect_days;
-    m->tombstone_due = 0; /* the next sweep recomputes it */
+    m->tombstones.due = 0; /* the next sweep recomputes it */
     m->o.watch_idle_days = v->config->watch_idle_days;
 }
 

@@ -48,6 +48,9 @@ void segments_adopt(struct machine *m, struct catalogue *next)
         schema_row_put(m);
         schema_adopt(m);
     }
+    tombstones_adopt_rules(m, was->rules);
+    if (next->rules != was->rules || next->schema != was->schema)
+        forgetting_reconsider(m);
     catalogue_drop(was);
     watch_rows_segments_changed(m);
 }

@@ -1,7 +1,7 @@
 # The simulation looks inside machines and shards, so it sees the private headers below node/.
 add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c hosts.c jobs.c files.c spy.c
     groups.c upkeep.c node_lies.c unguard.c lies.c routers.c calls.c client.c count.c history.c
-    ghost.c check.c schema.c operator.c people.c sights.c)
+    ghost.c check.c schema.c operator.c people.c sights.c expiry.c)
 target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/profiles ${PROJECT_SOURCE_DIR}/node/core/shard
     ${PROJECT_SOURCE_DIR}/node/raft)
 target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica

@@ -231,6 +231,7 @@ static void check_profile(void *ctx, const struct machine_profile *p)
         return;
     count_facts(b, p);
     check_view(w, p, g);
+    expiry_check(w, g);
     for (uint32_t k = 0; k < w->plan.n_messages && !w->plan.changes_people; k++) {
         const struct message *m = &w->messages[k];
         if (!(ids >> m->ids[0] & 1))

@@ -170,9 +170,12 @@ static void put_event(struct world *w, uint32_t k, struct named_identity *ids, s
                               .n_counters = m->cash > 0 ? 3 : 2,
                               .spends = &counters[2],
                               .n_spends = m->cash < 0,
-                              .event = bytes_of_str(m->has_behaviour ? "order" : ""),
+                              .event = bytes_of_str(m->has_behaviour ? "order"
+                                                    : m->is_visit    ? "visit"
+                                                                     : ""),
                               .fields = &amount,
                               .n_fields = m->has_behaviour};
+    m->day = clock_day_of_ms(e.ts);
     m->facts = expected_facts(w, &e);
     request_encode(&(struct request){.type = REQUEST_INGEST, .event = &e}, out);
 }
@@ -231,6 +234,7 @@ void client_plan(struct world *w)
         if (w->plan.changes_people)
             vary_message(w, m);
         m->has_behaviour = !m->mandate && rng_below(&w->rng, 3) == 0;
+        m->is_visit = !m->mandate && !m->has_behaviour && k % 2 == 0;
         world_schedule(w, (msec_t)rng_below(&w->rng, (uint64_t)w->plan.issue_ms), EVENT_SEND)->a =
             k;
     }

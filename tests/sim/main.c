@@ -37,7 +37,8 @@ static const uint64_t KEPT_SEEDS[] = {72,      361,     1177,    3344,    3867,
     X(checkpoints)                                                                                 \
     X(changes)                                                                                     \
     X(transfers)                                                                                   \
-    X(wipes) X(cuts) X(pauses) X(ordered) X(counts) X(bounds) X(clocks) X(ends) X(damages)
+    X(wipes)                                                                                       \
+    X(cuts) X(pauses) X(ordered) X(counts) X(bounds) X(clocks) X(ends) X(damages) X(expiries)
 #define ROUTER_COUNTS(X) X(schemas) X(moves) X(maps) X(denials) X(timeouts) X(failovers)
 #define PEOPLE_COUNTS(X)                                                                           \
     X(unlinks)                                                                                     \

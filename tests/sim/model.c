@@ -97,7 +97,8 @@ static void apply_command(struct world *w, uint32_t shard, msec_t now, const str
     if (!w->failed)
         check_state(w);
     w->commands++;
-    if (!w->failed && (w->commands % 200 == 0 || r.status == REPLY_PARTED))
+    if (!w->failed &&
+        (w->commands % 200 == 0 || r.status == REPLY_PARTED || c->type == COMMAND_EXPIRE))
         check_books(w);
 }
 

@@ -37,7 +37,8 @@ static const char FILE_TEXT[] = "cluster: simulation\n"
                                 "tags: {max_per_profile: 2000}\n"
                                 "events:\n"
                                 "  order: {fields: {amount: number}, metrics: [count, "
-                                "sum(amount)], keep_days: 3660}\n";
+                                "sum(amount)], keep_days: 3660}\n"
+                                "  visit: {metrics: [count], keep_days: 1}\n";
 
 /* Parsing would take a quarter of the time. Parsed schemas are immutable, so all replicas and seeds
  * share them (see --wrap in CMakeLists.txt). */

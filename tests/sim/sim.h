@@ -178,7 +178,8 @@ struct message {
     uint32_t ids[MESSAGE_IDS_MAX];
     uint32_t n_ids;
     msec_t ts;
-    bool has_behaviour;
+    bool has_behaviour, is_visit; /* an order; a visit */
+    int32_t day;
     bool is_ahead;        /* its time is later than any erase before its first sending */
     struct bytes request; /* encoded at its first send */
     struct bytes facts;   /* expected result; a link leaves none */
@@ -489,7 +490,7 @@ struct world {
     struct {
         uint64_t twins, merges, refused, claims, helped, dropped, dups, crashes, reads, gotos;
         uint64_t elections, referrals, lost, checkpoints, changes, transfers, wipes, cuts, pauses,
-            ordered, ends, clocks, counts, bounds, listings, damages, schemas;
+            ordered, ends, clocks, counts, bounds, listings, damages, schemas, expiries;
         uint64_t installs, trims, truncations, loads, lendings, stops, scrubs, removals, tasks,
             cancels, checks, wakings, stale_reads, handovers, reopenings;
         uint64_t moves, maps, denials, timeouts, failovers;
@@ -608,6 +609,11 @@ bool ghost_is_effective(struct world *w, const struct ghost *g);
 bool ghost_is_person(struct world *w, const struct ghost *g);
 /* The message of an APPLY; NULL: the run has failed. */
 struct message *ghost_message_of(struct world *w, const struct command *c);
+
+/* expiry.c */
+/* Compares the stored behaviour of a profile that has content with its messages. */
+void expiry_check(struct world *w, const struct ghost *g);
+bool expiry_is_done(struct world *w);
 
 /* operator.c */
 void operator_plan(struct world *w);

@@ -408,6 +408,17 @@ static void bury(struct world *w)
         world_fail(w, "a tombstone was left behind");
 }
 
+/* Each jump lets a shard take at least one step of its round. */
+static void forget(struct world *w)
+{
+    for (int i = 0; i < 400 && !w->failed && !expiry_is_done(w); i++) {
+        w->days_ms += i % 40 == 0 ? INT64_C(8) * MSEC_PER_DAY : 0;
+        run_until(w, w->now + 100);
+    }
+    if (!w->failed && !expiry_is_done(w))
+        world_fail(w, "a visit has outlived its keep_days (30)");
+}
+
 static bool are_answered(const struct world *w, uint32_t first_read)
 {
     for (uint32_t i = first_read; i < w->n_reads; i++) {
@@ -542,6 +553,7 @@ void world_run(struct world *w)
     if (!w->failed)
         check_at_rest(w);
     bury(w);
+    forget(w);
     if (!w->failed)
         check_at_rest(w);
     for (uint32_t r = 0; r < w->plan.n_routers; r++) {

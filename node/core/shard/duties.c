@@ -3,6 +3,8 @@
 #include <cluster/placement.h>
 
 enum { AGAIN_MS = 200, PROPOSALS_MAX = 32 };
+/* Of one EXPIRE. The shard waits while they are read, perhaps from the disk. */
+enum { EXPIRY_HANDLES = 128 };
 
 struct proposals {
     struct turn *turn;
@@ -55,6 +57,22 @@ static void propose_for_cluster(struct writes *w, const struct cluster_map *map)
         (void)writes_propose(w, p.list, p.n);
 }
 
+/* A copy of a step that is still in flight changes nothing. */
+static void propose_expiry(struct duties *d, const struct machine *m)
+{
+    struct turn *t = d->writes->group->turn;
+    msec_t due = machine_expiry_due(m);
+    if (due == INT64_MAX)
+        return;
+    msec_t wait = due - writes_time_ms(d->writes);
+    if (wait <= 0 && t->now >= d->expiry_ms) {
+        d->expiry_ms = t->now + AGAIN_MS;
+        (void)writes_propose(d->writes,
+                             &(struct command){.type = COMMAND_EXPIRE, .limit = EXPIRY_HANDLES}, 1);
+    }
+    turn_due_at_tick(t, wait > 0 ? t->now + wait : d->expiry_ms);
+}
+
 void duties_step(struct duties *d, const struct state *s)
 {
     struct writes *w = d->writes;
@@ -67,6 +85,7 @@ void duties_step(struct duties *d, const struct state *s)
         return;
     if (!w->flying && !w->applier->backlog && writes_have_new_day(w))
         (void)writes_propose(w, NULL, 0);
+    propose_expiry(d, s->machine);
     if (g->shard != 0)
         return;
     if (t->now >= d->again_ms) {

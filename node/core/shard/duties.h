@@ -1,6 +1,6 @@
-/* The commands that a leader proposes unasked: each new day, and at shard 0 the first schema, the
- * first map and the end of each move. Every replica of shard 0 also passes new maps to the front.
- */
+/* The commands that a leader proposes unasked: each new day, the steps of expiry, and at shard 0
+ * the first schema, the first map and the end of each move. Every replica of shard 0 also passes
+ * new maps to the front. */
 #ifndef SHARD_DUTIES_H
 #define SHARD_DUTIES_H
 
@@ -9,7 +9,7 @@
 /* Zero it, and set `writes`. */
 struct duties {
     struct writes *writes;
-    msec_t again_ms; /* monotonic: no proposal before then */
+    msec_t again_ms, expiry_ms; /* monotonic: no proposal for the cluster, no EXPIRE before then */
 };
 
 void duties_step(struct duties *d, const struct state *s);

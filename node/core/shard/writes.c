@@ -20,8 +20,7 @@ void writes_add(struct writes *w, struct mail *request)
         mails_push(&w->waiting, request);
 }
 
-/* The cluster's time, but never before that of an applied entry. */
-static msec_t entry_time_ms(const struct writes *w)
+msec_t writes_time_ms(const struct writes *w)
 {
     msec_t now = board_time_ms(w->group->turn->board, w->group->turn->now);
     return now > w->applier->time_ms ? now : w->applier->time_ms;
@@ -34,13 +33,13 @@ static bool is_new_day(const struct writes *w, msec_t time_ms)
 
 bool writes_have_new_day(const struct writes *w)
 {
-    return is_new_day(w, entry_time_ms(w));
+    return is_new_day(w, writes_time_ms(w));
 }
 
 static struct batch *begin_entry(struct writes *w)
 {
     struct batch *b = batch_take(&w->group->turn->spare);
-    msec_t time_ms = entry_time_ms(w);
+    msec_t time_ms = writes_time_ms(w);
     batch_begin_entry(b, time_ms);
     if (is_new_day(w, time_ms)) /* no spend of a new day may find the lots of the old one */
         batch_add_own(b, &(struct command){.type = COMMAND_DAY, .today = clock_day_of_ms(time_ms)});

@@ -23,6 +23,8 @@ void writes_add(struct writes *w, struct mail *request);
 void writes_step(struct writes *w);
 /* Submits commands of the shard's own. False: not now. */
 bool writes_propose(struct writes *w, const struct command *commands, size_t n);
+/* The time of the next entry: the cluster's, but never before that of an applied entry. */
+msec_t writes_time_ms(const struct writes *w);
 /* True: the next entry will begin with a new day. */
 bool writes_have_new_day(const struct writes *w);
 /* The outcome of in-flight batches is unknown; clients must retry. */

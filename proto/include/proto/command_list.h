@@ -58,6 +58,7 @@ enum command_flag {
       F(content), F(catalogue) F(version) F(convert) F(rules))                                     \
     X(BOOKMARK_SET, 28, WRITE, bookmark_set, , 0, 0, F(name), F(content) F(version))               \
     X(RULES, 29, WRITE, rules_switch, IS(SLOW), 0, 0, F(rules) F(catalogue), )                     \
+    X(EXPIRE, 30, WRITE, forgetting_step, IS(SLOW), 0, 0, F(limit), )                              \
     X(LOCATE, 32, READ, read_locate, IS(AT_PROFILE) IS(AT_IDENTITY), 0, 1,                         \
       , F(profile) F(version) F(mandate) F(want_content) F(held))                                  \
     X(GET, 33, READ, on_get, IS(AT_PROFILE) IS(AT_IDENTITY), 0, EVENT_IDENTITIES_MAX,              \

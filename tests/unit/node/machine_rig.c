@@ -363,6 +363,8 @@ static void check_shard(struct world *w, unsigned shard)
     struct index *fresh = index_new(w->schema);
     assert_non_null(fresh);
     machine_rebuild(w->machines[shard], emit_to_index, fresh);
+    index_expire(fresh, machine_today(w->machines[shard]));
+    index_expire(w->indexes[shard], machine_today(w->machines[shard]));
     assert_true(index_publish(fresh));
     assert_true(index_publish(w->indexes[shard]));
     assert_true(index_digest(fresh) == index_digest(w->indexes[shard]));

@@ -31,6 +31,8 @@
  *   'w' name                         a watched segment, and when it was last requested
  *   'M'                              the cluster map; at shard 0 only
  *   'm' / 't' be64 one_id            merges in flight / tombstones, with the time they began
+ *   'T'                              the ends of the queues of tombstones
+ *   'f'                              how far the round of expiry has come
  *   'S'                              counters, allocators, machine clock
  *
  * A handle is a number of this shard, given to a fragment when it arrives and never reused: a merge
@@ -73,8 +75,9 @@ enum error_code machine_open(const struct machine_options *o, struct machine **o
 void machine_close(struct machine *m);
 
 /* One command of a log entry. `now_ms` is the entry's wall clock, set by the leader; the machine's
- * clock never goes back. The reply lives in `arena` and may borrow from the command and the store
- * until the next call. A command type that does not write gives REPLY_ERROR. */
+ * clock never goes back. The reply lives in `arena` and may borrow from the command and the machine
+ * until the next call, but not from the store. A command type that does not write gives
+ * REPLY_ERROR. */
 void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                    struct reply *out);
 /* Hints that the command will run soon (store_prefetch). Changes nothing. */
@@ -119,6 +122,8 @@ uint32_t machine_rules(const struct machine *m);
 msec_t machine_clock(const struct machine *m);
 /* The log's current day; 0 before the first DAY. */
 int32_t machine_today(const struct machine *m);
+/* The log's time from which an EXPIRE has work to do; INT64_MAX: none until the state changes. */
+msec_t machine_expiry_due(const struct machine *m);
 
 /* Shard 0: the cluster map, as of the newest COMMAND_MAP; NULL: there is none yet, or this is
  * another shard. Borrowed until the next machine_apply. */

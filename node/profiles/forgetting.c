@@ -1,0 +1,90 @@
+/* A round visits every handle once, in steps that are spread over a week. It goes downwards, so it
+ * ends however fast the shard grows. Rounds begin only if something has expired.
+ *
+ * Row 'f': varint left, zigzag next_ms, zigzag due_day. Missing: nothing will expire. */
+#include "machine_internal.h"
+
+enum { FORGETTING_RULES = 7, ROUND_MS = 7 * MSEC_PER_DAY };
+/* A step ends after the fragment with which it has read this much. */
+enum { STEP_BYTES = 512 << 10 };
+
+static const char ROW_KEY[] = "f";
+
+static void put_row(struct machine *m)
+{
+    buf_reset(&m->row);
+    buf_put_varint(&m->row, m->forgetting.left);
+    buf_put_zigzag(&m->row, m->forgetting.next_ms);
+    buf_put_zigzag(&m->row, m->forgetting.due_day);
+    store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(&m->row));
+}
+
+void forgetting_load(struct machine *m)
+{
+    struct forgetting *f = &m->forgetting;
+    struct bytes value;
+    *f = (struct forgetting){.due_day = FORGETTING_NEVER};
+    if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
+        return;
+    struct reader r = reader_of(value);
+    f->left = reader_varint(&r);
+    f->next_ms = reader_zigzag(&r);
+    f->due_day = reader_zigzag(&r);
+    if (!r.ok || reader_left(&r) > 0 || f->left >= m->next_handle)
+        machine_damaged(m, "round of expiry");
+}
+
+void forgetting_expect(struct machine *m, int64_t day)
+{
+    if (day >= m->forgetting.due_day || machine_rules(m) < FORGETTING_RULES)
+        return;
+    m->forgetting.due_day = day;
+    put_row(m);
+}
+
+void forgetting_reconsider(struct machine *m)
+{
+    if (m->next_handle > 1)
+        forgetting_expect(m, m->today);
+}
+
+msec_t machine_expiry_due(const struct machine *m)
+{
+    const struct forgetting *f = &m->forgetting;
+    return f->left > 0 || f->due_day <= m->today ? f->next_ms : FORGETTING_NEVER;
+}
+
+/* Returns the bytes that it has read. A handle may be a table's, or of a fragment that is gone. */
+static size_t visit(struct machine *m, uint64_t handle)
+{
+    struct fragment f;
+    if (!fragment_find(m, handle, &f))
+        return 0;
+    size_t n_buckets = f.n_buckets;
+    size_t bytes = f.facts.len + behaviour_expire(m, handle, &f);
+    if (f.n_buckets != n_buckets)
+        fragment_put(m, handle, &f);
+    return bytes;
+}
+
+void forgetting_step(struct machine *m, const struct command *c, struct arena *arena,
+                     struct reply *out)
+{
+    struct forgetting *f = &m->forgetting;
+    struct error err;
+    if (rules_require(machine_rules(m), FORGETTING_RULES, "expiry", &err) != ERR_OK) {
+        reply_fail_copy(out, err.code, err.msg, arena);
+        return;
+    }
+    *out = (struct reply){.status = REPLY_OK};
+    uint64_t handles = m->next_handle - 1, visited = 0;
+    msec_t due = machine_expiry_due(m);
+    if (due == FORGETTING_NEVER || m->clock < due || handles == 0)
+        return;
+    if (f->left == 0)
+        *f = (struct forgetting){.left = handles, .due_day = FORGETTING_NEVER};
+    for (size_t bytes = 0; f->left > 0 && visited < c->limit && bytes < STEP_BYTES; visited++)
+        bytes += visit(m, f->left--);
+    f->next_ms = m->clock + (msec_t)(ROUND_MS * visited / handles);
+    put_row(m);
+}
