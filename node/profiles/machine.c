@@ -319,7 +319,9 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
     *out = (struct reply){0};
     if (!may_run(m, c, out))
         return;
+    m->table_memo.is_on = true;
     dispatch(m, c, arena, out);
+    m->table_memo = (struct table_memo){0};
     if (m->error.code != ERR_OK)
         fail_for_state(m, out);
 }

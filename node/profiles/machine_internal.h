@@ -44,6 +44,7 @@ struct machine {
     int32_t today;     /* never goes back; 0: none yet */
     struct machine_watches watches;
     struct cluster_map *map; /* shard 0: its epoch is 0 before there is one. NULL at the others */
+    struct table_memo table_memo;
     struct tombstones tombstones;
     struct forgetting forgetting;
     struct error error; /* sticky: a row that does not decode */

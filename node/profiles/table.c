@@ -33,9 +33,15 @@ static uint32_t place_of(uint64_t hash, uint32_t rows)
 
 struct table_iter table_row(struct machine *m, const struct table *t, uint32_t row)
 {
+    struct table_memo *memo = &m->table_memo;
     struct bytes value = {0};
-    if (row < t->rows)
-        (void)store_get(m->o.store, row_key(m, t, row), &value);
+    if (row >= t->rows || t->n == 0)
+        return (struct table_iter){m, reader_of(value)};
+    if (memo->number == t->number && memo->row == row)
+        return (struct table_iter){m, reader_of(memo->value)};
+    (void)store_get(m->o.store, row_key(m, t, row), &value);
+    if (memo->is_on)
+        *memo = (struct table_memo){true, t->number, row, value};
     return (struct table_iter){m, reader_of(value)};
 }
 
@@ -65,6 +71,7 @@ static void put_entry(struct buf *out, const struct table_entry *e)
 
 static void write_row(struct machine *m, const struct table *t, uint32_t row)
 {
+    m->table_memo.number = 0;
     if (m->row.len > 0)
         store_put(m->o.store, row_key(m, t, row), buf_bytes(&m->row));
     else
@@ -141,6 +148,7 @@ void table_add(struct machine *m, struct table *t, struct table_entry *entries, 
 
 void table_delete(struct machine *m, struct table *t)
 {
+    m->table_memo.number = 0;
     for (uint32_t row = 0; row < t->rows; row++)
         store_del(m->o.store, row_key(m, t, row));
     *t = (struct table){0};

@@ -14,6 +14,14 @@ struct table {
     uint64_t n; /* entries */
 };
 
+/* The row that was read last. An event looks at its row of message ids up to four times. */
+struct table_memo {
+    bool is_on;      /* only within a command that writes: the store lends the value no longer */
+    uint64_t number; /* 0: none */
+    uint32_t row;
+    struct bytes value;
+};
+
 /* Several entries may have the same hash. */
 struct table_entry {
     uint64_t hash;
