@@ -1,7 +1,6 @@
 #define _DEFAULT_SOURCE /* NOLINT: libc requires it for MAP_ANONYMOUS and madvise */
 #include <base/pages.h>
 
-#include <malloc.h>
 #include <stdint.h>
 #include <sys/mman.h>
 
@@ -27,17 +26,6 @@ void *pages_alloc(size_t size, bool huge)
     if (huge)
         (void)madvise(p + before, n, MADV_HUGEPAGE);
     return p + before;
-}
-
-void pages_keep_freed(void)
-{
-    enum { KEEP_BYTES = 512 << 20, MMAP_BYTES = 32 << 20 };
-#ifdef __GLIBC__ /* other C libraries keep their defaults */
-    /* NOLINTBEGIN(concurrency-mt-unsafe): before the first thread starts */
-    (void)mallopt(M_TRIM_THRESHOLD, KEEP_BYTES);
-    (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES);
-    /* NOLINTEND(concurrency-mt-unsafe) */
-#endif
 }
 
 void pages_free(void *p, size_t size)

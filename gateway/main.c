@@ -3,7 +3,7 @@
 
 #include <base/core_dump.h>
 #include <base/descriptors.h>
-#include <base/pages.h>
+#include <base/heap.h>
 #include <base/release.h>
 #include <shell/run.h>
 
@@ -89,7 +89,7 @@ int main(int argc, char **argv)
     }
     if (o.routes)
         return list_routes();
-    pages_keep_freed();
+    heap_keep_while_busy();
     descriptors_allow_many();
     struct error err;
     struct cluster_config *config = NULL;

@@ -6,7 +6,7 @@
 #include <base/core_dump.h>
 #include <base/descriptors.h>
 #include <base/notify.h>
-#include <base/pages.h>
+#include <base/heap.h>
 #include <base/release.h>
 #include <base/restart.h>
 
@@ -132,7 +132,7 @@ int main(int argc, char **argv)
         (void)fputs(USAGE, stderr);
         return 2;
     }
-    pages_keep_freed();
+    heap_keep_while_busy();
     descriptors_allow_many();
     sigset_t set;
     (void)sigemptyset(&set);

@@ -5,7 +5,7 @@
 #include <base/core_dump.h>
 #include <base/descriptors.h>
 #include <base/notify.h>
-#include <base/pages.h>
+#include <base/heap.h>
 #include <base/release.h>
 
 #include <pthread.h>
@@ -115,7 +115,7 @@ int main(int argc, char **argv)
         (void)fputs(USAGE, stderr);
         return 2;
     }
-    pages_keep_freed();
+    heap_keep_while_busy();
     descriptors_allow_many();
     struct watcher w = {0};
     (void)sigemptyset(&w.set);

@@ -5,7 +5,7 @@
  * `--mutations` disables each guard in turn and expects the checks to fail. */
 #include "sim.h"
 
-#include <base/pages.h>
+#include <base/heap.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -168,7 +168,7 @@ int main(int argc, char **argv)
     bool trace = false, mutations = false;
 
     setvbuf(stdout, NULL, _IOLBF, 0);
-    pages_keep_freed();
+    heap_keep_while_busy();
     if (clock_set_timezone("UTC") != 0)
         return 1;
 

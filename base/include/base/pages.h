@@ -14,10 +14,6 @@ enum { PAGES_UNIT = 2 << 20 };
 /* Zeroed memory of at least `size` bytes, aligned to PAGES_UNIT and committed on first touch.
  * `huge` asks for huge pages (each first touch clears 2 MiB). NULL when out of memory. */
 void *pages_alloc(size_t size, bool huge);
-/* Makes malloc keep freed memory instead of returning it to the kernel. This saves page faults in a
- * process that reallocates the same megabytes each second. Call it once, before the first thread
- * starts. */
-void pages_keep_freed(void);
 /* `size` is the size that was requested. Accepts NULL. */
 void pages_free(void *p, size_t size);
 
