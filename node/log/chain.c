@@ -13,6 +13,7 @@ enum {
     LEAST_BYTES = 1 << 20,
     GROWTH_MAX = 32, /* the largest segment, in smallest ones */
     RESERVE_SHARE = 8,
+    SHRUNK_SHARE = 8, /* of the live bytes: a segment of a log that shrinks */
     LARGE_SHARE = 32, /* a large frame takes more than this share of the smallest segment */
     SMALL_FRAME_BYTES = 32 << 10,
     MEAN_OVER_FRAMES = 32
@@ -121,10 +122,16 @@ static int allocate_spare(struct chain *c, uint64_t bytes)
     return sys;
 }
 
+bool chain_is_shrinking(const struct chain *c)
+{
+    return c->shrink_upto > 0 && c->folder.span.first <= c->shrink_upto;
+}
+
 int chain_prepare(struct chain *c)
 {
     uint64_t most = GROWTH_MAX * c->least_bytes;
-    return c->spare.fd < 0 ? allocate_spare(c, c->used / 2 < most ? c->used / 2 : most) : 0;
+    uint64_t bytes = chain_is_shrinking(c) ? c->live / SHRUNK_SHARE : c->used / 2;
+    return c->spare.fd < 0 ? allocate_spare(c, bytes < most ? bytes : most) : 0;
 }
 
 bool chain_lacks_space(const struct chain *c)
@@ -224,6 +231,18 @@ enum error_code chain_roll(struct chain *c, uint64_t bytes, struct error *err)
                              : promote_spare(c, &base, err);
     buf_free(&base);
     c->is_full = rc == ERR_DISK_FULL;
+    return rc;
+}
+
+enum error_code chain_shrink(struct chain *c, struct error *err)
+{
+    (void)janitor_stop_filling(c->janitor); /* its errors are those of a file that goes */
+    if (c->spare.fd >= 0)
+        discard_spare(c, LOG_SPARE_NAME);
+    c->shrink_upto = c->folder.span.last;
+    enum error_code rc = chain_roll(c, 0, err);
+    if (rc != ERR_OK)
+        c->shrink_upto = 0;
     return rc;
 }
 

@@ -25,6 +25,7 @@ struct chain {
     uint64_t least_bytes;      /* of a segment */
     uint64_t size, used, live; /* sums over `files`; used: end - start */
     uint64_t mean_frame_bytes; /* a moving average */
+    uint64_t shrink_upto;      /* the segments up to this one are replaced by smaller ones */
     bool is_spare_filled;      /* the janitor was told to */
     bool is_full;              /* the last attempt to begin a segment failed */
 };
@@ -49,6 +50,10 @@ enum error_code chain_append(struct chain *c, struct buf *frame, bool may_use_re
                              struct error *err);
 /* Begins a new head with room for a frame of `bytes`. */
 enum error_code chain_roll(struct chain *c, uint64_t bytes, struct error *err);
+/* Begins a new head in place of the spare. Until all older segments are deleted, new ones are sized
+ * by the live entries alone. */
+enum error_code chain_shrink(struct chain *c, struct error *err);
+bool chain_is_shrinking(const struct chain *c);
 /* Deletes the oldest segments that have no live entries, except the head. Needs no space. */
 enum error_code chain_delete_dead(struct chain *c, struct error *err);
 bool chain_is_sealed(const struct chain *c);

@@ -331,6 +331,17 @@ bool wal_is_scrubbed(const struct wal *w)
     return w->chain.folder.span.first > w->scrub_upto;
 }
 
+enum error_code wal_shrink(struct wal *w, struct error *err)
+{
+    struct chain *c = &w->chain;
+    enum error_code rc = check_writable(w, err);
+    uint64_t enough = PACED_USED_PER_LIVE * c->live + SLACK_SEGMENTS * c->least_bytes;
+    if (rc != ERR_OK || chain_is_shrinking(c) || chain_lacks_space(c) ||
+        c->size + c->spare.size <= enough)
+        return rc;
+    return chain_shrink(c, err);
+}
+
 /* Do the oldest segment's entries fit into the head, and leave room for trims? */
 static bool is_oldest_light(const struct chain *c)
 {
@@ -348,7 +359,8 @@ static bool can_delete(const struct chain *c)
 static bool must_replace(const struct wal *w)
 {
     const struct chain *c = &w->chain;
-    return !wal_is_scrubbed(w) || (chain_lacks_space(c) && c->used > 2 * c->live + c->least_bytes);
+    return !wal_is_scrubbed(w) || chain_is_shrinking(c) ||
+           (chain_lacks_space(c) && c->used > 2 * c->live + c->least_bytes);
 }
 
 static bool exceeds_ratio(const struct chain *c, uint64_t used_per_live)

@@ -19,6 +19,7 @@ enum {
     AVERAGE_OF = 8,         /* commits */
     DISK_FULL_RETRY_MS = 1000,
     TIDY_PATIENCE_MS = 100,
+    SHRINK_IDLE_MS = 2000,
     SEAL_IDLE_MS = 200 /* also the thread's longest sleep: other threads' commits do not wake it */
 };
 
@@ -33,6 +34,7 @@ struct log_writer {
     /* The log's holder owns these. */
     usec_t commit_us;        /* moving average */
     msec_t tidy_ms, seal_ms; /* monotonic: wal_tidy and wal_seal wait until then */
+    msec_t shrink_ms;        /* the same for wal_shrink; 0: no commit since the last one */
 
     /* The thread owns these. Each round serves one group, one LOAD and a part of one REMOVE. */
     struct mails queue, loads, removals;
@@ -133,6 +135,7 @@ static bool commit(struct log_writer *w, struct group *g, struct error *err)
     latency_add(&w->process->metrics.log_write, now - began);
     w->commit_us += (now - began - w->commit_us) / AVERAGE_OF;
     w->seal_ms = now / 1000 + SEAL_IDLE_MS;
+    w->shrink_ms = now / 1000 + SHRINK_IDLE_MS;
     return true;
 }
 
@@ -144,6 +147,17 @@ static bool tidy(struct log_writer *w)
     if (rc != ERR_OK && rc != ERR_DISK_FULL)
         process_fatal(w->process, rc == ERR_CORRUPT ? "log_damaged" : "log_write_failed", 0, &err);
     return rc == ERR_OK;
+}
+
+static void shrink_if_idle(struct log_writer *w, msec_t now)
+{
+    struct error err;
+    if (w->shrink_ms == 0 || now < w->shrink_ms)
+        return;
+    w->shrink_ms = 0;
+    enum error_code rc = wal_shrink(w->log->wal, &err);
+    if (rc != ERR_OK && rc != ERR_DISK_FULL)
+        process_fatal(w->process, "log_write_failed", 0, &err);
 }
 
 /* Each step returns the milliseconds until its next one; -1: there is none. */
@@ -181,6 +195,7 @@ static long upkeep_step(struct log_writer *w)
 {
     struct wal *wal = shared_log_hold(w->log);
     msec_t now = clock_mono_ms();
+    shrink_if_idle(w, now);
     long wait_ms = log_scrub_step(&w->scrub);
     if (wait_ms != 0)
         wait_ms = sooner(wait_ms, tidy_step(w, now));

@@ -597,6 +597,34 @@ static void test_wal_carries_at_the_pace_of_commits(void **state)
     tempdir_remove(dir);
 }
 
+static void test_wal_shrinks_to_its_live_entries(void **state)
+{
+    (void)state;
+    enum { FULL = 1000 };
+    char *dir = tempdir_make();
+    struct wal *w = open_at(dir);
+    for (uint64_t i = 1; i <= FULL; i++)
+        (void)commit_and_tidy(w, i, BLOCK - 100);
+    assert_int_equal(wal_shrink(w, NULL), ERR_OK);
+    assert_true(wal_is_tidy(w)); /* all entries are live */
+    begin(w);
+    append(w, 0, FULL + 1, 1, "ab");
+    trim(w, 0, FULL);
+    commit(w);
+    tidy(w);
+    assert_true(wal_disk_bytes(w) > UINT64_C(10) * SEGMENT_BYTES);
+    assert_int_equal(wal_shrink(w, NULL), ERR_OK);
+    begin(w);
+    append(w, 0, FULL + 3, 1, "c");
+    commit(w);
+    tidy(w);
+    assert_int_equal(wal_disk_bytes(w), 2 * SEGMENT_BYTES);
+    w = reopen(w, dir);
+    assert_log(w, 0, FULL + 1, "abc");
+    wal_close(w);
+    tempdir_remove(dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -615,6 +643,7 @@ int main(void)
         cmocka_unit_test(test_wal_full_disk_changes_nothing_and_can_be_tried_again),
         cmocka_unit_test(test_wal_quiet_shard_and_old_record_pin_nothing),
         cmocka_unit_test(test_wal_carries_at_the_pace_of_commits),
+        cmocka_unit_test(test_wal_shrinks_to_its_live_entries),
         cmocka_unit_test(test_wal_agrees_with_a_model),
         cmocka_unit_test(test_wal_killed_in_the_middle_has_all_that_was_told),
     };

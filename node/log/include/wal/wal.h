@@ -104,6 +104,9 @@ bool wal_is_tidy(const struct wal *w);
  * an eighth of `segment_bytes` more than the last commit wrote, rounded up to a whole entry. Then
  * it deletes segments as long as the oldest has no live entries. */
 enum error_code wal_tidy(struct wal *w, struct error *err);
+/* If the files are much larger than the live entries, makes wal_tidy replace them by small ones.
+ * The owner calls it once when the log has been idle for a while. */
+enum error_code wal_shrink(struct wal *w, struct error *err);
 /* Makes wal_tidy replace all present segments. A restart forgets the request. */
 void wal_scrub(struct wal *w);
 /* True: no file has a byte that was dropped before the last wal_scrub, also after a crash. */
