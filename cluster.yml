@@ -10,10 +10,11 @@ replicas: 3                # copies of each shard, on as many nodes: 1, 3 or 5; 
 # reach the node, so it must be an address that they can connect to. `metrics` is optional
 # (for routers, too): a port for Prometheus (/metrics) and health checks (/healthz); on loopback, or
 # "address:port" to be reached from elsewhere. It is not encrypted, and serves only metrics.
+# `memory_mb` keeps these nodes small. Remove it for heavy load: each then plans with its share of the machine.
 nodes:
-  - {id: 1, listen: "tcp://127.0.0.1:7101"}   # , metrics: 9101
-  - {id: 2, listen: "tcp://127.0.0.1:7102"}
-  - {id: 3, listen: "tcp://127.0.0.1:7103"}
+  - {id: 1, listen: "tcp://127.0.0.1:7101", memory_mb: 256}   # , metrics: 9101
+  - {id: 2, listen: "tcp://127.0.0.1:7102", memory_mb: 256}
+  - {id: 3, listen: "tcp://127.0.0.1:7103", memory_mb: 256}
 
 # Stateless processes that clients talk to; any number.
 routers:
@@ -147,13 +148,14 @@ limits:
   dedup_hours: 72          # a message_id counts once per person within this time after its receipt
   dedup_min: 4096          # ... and forever while the person has no more messages than this
   dedup_max: 1000000       # maximum ids kept per person; ids dropped early are counted
-  memtable_mb: 64          # a shard writes a checkpoint when this much has changed
+  # memory_mb: 4096        # memory budget of each node; default: its share of the machine or cgroup
+  # memtable_mb: 64        # a shard writes a checkpoint when this much has changed; default: by the budget
   checkpoint_seconds: 60   # ... or when its oldest change is this old
-  log_keep_mb: 64          # log kept per replicated shard, for lagging replicas
+  # log_keep_mb: 64        # log always kept per replicated shard; default: 64 until all replicas have it
   log_join_mb: 1024        # extra log kept while a snapshot is being sent
   redirect_days: 400       # how long a One-ID that was merged away still leads to its person
   # map_gb: 256            # largest size of a shard's state (address space); at most 65536 / shards
-  router_cache_mb: 256     # memory of a router for known identities
+  router_cache_mb: 256     # the most memory of a router for known identities
   deadline_ms: 10000       # default deadline of a request
   # loops: 2               # threads of a node that run shards; default: its share of the cores
   # query_threads: 4       # of a node, for segment queries; default: one per core, at most 4

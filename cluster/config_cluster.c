@@ -14,7 +14,9 @@ enum {
     ENDPOINT_MAX = MAP_ENDPOINT_MAX - 1,
     DATA_MAX = 1024,
     TIMEZONE_MAX = 64,
-    CLUSTER_NAME_MAX = 64
+    CLUSTER_NAME_MAX = 64,
+    MEMORY_MB_MIN = 64,
+    MEMORY_MB_MAX = 1 << 24
 };
 
 void config_read_name(struct config_node n, struct cluster_config *c)
@@ -155,8 +157,9 @@ const char *config_read_metrics(struct config_node n)
     return s;
 }
 
-static const struct config_key MEMBER_KEYS[] = {{"id", true}, {"listen", true}, {"metrics", false}};
-enum { N_MEMBER_KEYS = sizeof MEMBER_KEYS / sizeof *MEMBER_KEYS };
+static const struct config_key MEMBER_KEYS[] = {
+    {"id", true}, {"listen", true}, {"metrics", false}, {"memory_mb", false}};
+enum { N_NODE_KEYS = sizeof MEMBER_KEYS / sizeof *MEMBER_KEYS, N_ROUTER_KEYS = N_NODE_KEYS - 1 };
 
 void config_read_nodes(struct config_node n, struct cluster_config *c)
 {
@@ -165,10 +168,12 @@ void config_read_nodes(struct config_node n, struct cluster_config *c)
         return;
     for (size_t i = 0; i < config_count(n); i++) {
         struct config_node item = config_item(n, i), id = config_get(item, "id");
-        config_map(item, MEMBER_KEYS, N_MEMBER_KEYS);
+        config_map(item, MEMBER_KEYS, N_NODE_KEYS);
         struct cluster_node node = {.id = (node_id)config_int(id, 1, UINT16_MAX, 0),
                                     .listen = read_listen(config_get(item, "listen"), c),
                                     .metrics = config_read_metrics(config_get(item, "metrics"))};
+        node.memory_mb =
+            (uint32_t)config_int(config_get(item, "memory_mb"), MEMORY_MB_MIN, MEMORY_MB_MAX, 0);
         for (size_t j = 0; j < c->n_nodes; j++) {
             if (node.id != 0 && c->nodes[j].id == node.id)
                 config_fail(id, "expected another id, node %u is there already", node.id);
@@ -187,7 +192,7 @@ void config_read_routers(struct config_node n, struct cluster_config *c)
         return;
     for (size_t i = 0; i < config_count(n); i++) {
         struct config_node item = config_item(n, i), id = config_get(item, "id");
-        config_map(item, MEMBER_KEYS, N_MEMBER_KEYS);
+        config_map(item, MEMBER_KEYS, N_ROUTER_KEYS);
         struct cluster_router router = {.id = (uint16_t)config_int(id, 1, UINT16_MAX, 0),
                                         .listen = read_listen(config_get(item, "listen"), c),
                                         .metrics =
@@ -218,9 +223,9 @@ static const struct limit LIMITS[] = {
     SCHEMA_LIMIT(dedup_hours, 1, 8760, 72),
     SCHEMA_LIMIT(dedup_min, 1, 1000000, 4096),
     SCHEMA_LIMIT(dedup_max, 1, 10000000, 1000000),
-    LIMIT(memtable_mb, 1, 65536, 64),
+    LIMIT(memtable_mb, 1, 65536, 0),
     LIMIT(checkpoint_seconds, 1, 86400, 60),
-    LIMIT(log_keep_mb, 1, 65536, 64),
+    LIMIT(log_keep_mb, 1, 65536, 0),
     LIMIT(log_join_mb, 1, 1048576, 1024),
     SCHEMA_LIMIT(redirect_days, 1, 3660, 400),
     LIMIT(map_gb, 1, 16384, 256),
@@ -232,6 +237,7 @@ static const struct limit LIMITS[] = {
     SCHEMA_LIMIT(watch_idle_days, 1, 3660, 7),
     LIMIT(election_ms, 200, 60000, 700),
     LIMIT(scrub_seconds, 1, 604800, 43200),
+    LIMIT(memory_mb, MEMORY_MB_MIN, MEMORY_MB_MAX, 0),
 };
 #undef LIMIT
 #undef SCHEMA_LIMIT

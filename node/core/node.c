@@ -8,6 +8,11 @@
 #include <stdlib.h>
 
 enum {
+    MEMTABLE_BYTES = 64 << 20,
+    LOG_KEEP_BYTES = 64 << 20,
+    LOG_REST_BYTES = 256 << 10,
+    MEMTABLES_SHARE = 2, /* of the budget: a half */
+    ENTRY_CACHES_SHARE = 16,
     ENTRY_CACHE_BYTES = 16 << 20,
     ENTRY_CACHES_BYTES = 256 << 20, /* of all shards */
     TURN_BYTES = 128 << 10          /* about a thousand commands, some milliseconds */
@@ -25,14 +30,22 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-struct node_limits node_limits_of(const struct cluster_config *c)
+static uint64_t bytes_or(uint32_t mb, uint64_t fallback_bytes)
 {
-    return (struct node_limits){.memtable = (uint64_t)c->memtable_mb << 20,
-                                .log_keep = (uint64_t)c->log_keep_mb << 20,
-                                .log_join = (uint64_t)c->log_join_mb << 20,
-                                .entry_cache =
-                                    least(ENTRY_CACHE_BYTES, ENTRY_CACHES_BYTES / c->n_shards),
-                                .turn = TURN_BYTES};
+    return mb ? (uint64_t)mb << 20 : fallback_bytes;
+}
+
+struct node_limits node_limits_of(const struct cluster_config *c, uint64_t memory_bytes)
+{
+    uint64_t entry_caches = least(ENTRY_CACHES_BYTES, memory_bytes / ENTRY_CACHES_SHARE);
+    return (struct node_limits){
+        .memtable = bytes_or(c->memtable_mb, MEMTABLE_BYTES),
+        .ration = c->memtable_mb ? 0 : memory_bytes / MEMTABLES_SHARE / MEMORY_RATIONS,
+        .log_keep = bytes_or(c->log_keep_mb, LOG_KEEP_BYTES),
+        .log_rest = bytes_or(c->log_keep_mb, LOG_REST_BYTES),
+        .log_join = (uint64_t)c->log_join_mb << 20,
+        .entry_cache = least(ENTRY_CACHE_BYTES, entry_caches / c->n_shards),
+        .turn = TURN_BYTES};
 }
 
 struct node *node_open(const struct node_options *o)
@@ -43,6 +56,7 @@ struct node *node_open(const struct node_options *o)
     b->slots = o->slots;
     b->node = o->members->self;
     b->log = o->log;
+    b->budget.ration = o->limits.ration;
     board_init(b);
     if (o->map) {
         board_put_map(b, o->map);

@@ -595,6 +595,17 @@ uint64_t replica_walk_back(const struct replica *r, uint64_t from, uint64_t to, 
     return at;
 }
 
+uint64_t replica_trailing_start(const struct replica *r, uint64_t bytes)
+{
+    uint64_t index = r->snapshot.index, start = replica_walk_back(r, index, 0, UINT64_MAX, bytes);
+    return start == index && index > 0 ? index - 1 : start;
+}
+
+void replica_drop_cache(struct replica *r)
+{
+    entries_evict(&r->entries, r->applied, 0);
+}
+
 /* The index up to which a checkpoint at `index` trims. The trailing entries stay. */
 static uint64_t trim_point(struct replica *r, uint64_t index)
 {

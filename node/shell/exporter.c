@@ -190,6 +190,10 @@ static void show_node(struct process *p, msec_t now, struct buf *out)
     show_gauge(out, "oneid_node_disk_bytes", "Size of the data folder's file system", total_bytes);
     show_gauge(out, "oneid_node_log_bytes", "Size of the node's log on disk",
                metric_read(&f->log_bytes));
+    show_gauge(out, "oneid_node_memory_budget_bytes", "Memory that the node plans with",
+               p->memory_bytes);
+    show_gauge(out, "oneid_node_memtable_bytes", "Active and frozen memtables of all shards",
+               p->board->budget.total);
     show_counter(out, "oneid_node_refused_messages_total", "Malformed or foreign messages",
                  metric_read(&p->board->refused));
     show_counter(out, "oneid_node_queries_failed_total", "Failed segment queries",

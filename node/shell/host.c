@@ -7,6 +7,7 @@
 #include "readiness.h"
 #include "state_jobs.h"
 
+#include <base/ram.h>
 #include <base/restart.h>
 #include <cluster/listen.h>
 #include <metrics/http.h>
@@ -51,12 +52,23 @@ static bool is_same_host(const char *a, const char *b)
     return port && strncmp(a, b, (size_t)(port - a) + 1) == 0;
 }
 
-static uint16_t count_loops(const struct cluster_config *c, const struct cluster_node *self)
+static size_t count_nodes_here(const struct cluster_config *c, const struct cluster_node *self)
 {
     size_t nodes_here = 1;
     for (size_t i = 0; i < c->n_nodes; i++)
         nodes_here += &c->nodes[i] != self && is_same_host(self->listen, c->nodes[i].listen);
-    size_t n = c->loops ? c->loops : thread_cores() / nodes_here;
+    return nodes_here;
+}
+
+static uint64_t memory_budget(const struct cluster_config *c, const struct cluster_node *self)
+{
+    uint64_t mb = self->memory_mb ? self->memory_mb : c->memory_mb;
+    return mb ? mb << 20 : ram_usable_bytes("") / count_nodes_here(c, self);
+}
+
+static uint16_t count_loops(const struct cluster_config *c, const struct cluster_node *self)
+{
+    size_t n = c->loops ? c->loops : thread_cores() / count_nodes_here(c, self);
     size_t most = c->n_shards < CLUSTER_LOOPS_MAX ? c->n_shards : CLUSTER_LOOPS_MAX;
     return (uint16_t)(n < 1 ? 1 : n > most ? most : n);
 }
@@ -109,7 +121,7 @@ static enum error_code open_core(struct host *h, struct error *err)
                                  .map = map->epoch > 0 ? map : NULL,
                                  .log = p->log,
                                  .n_loops = p->n_loops,
-                                 .limits = node_limits_of(p->config)};
+                                 .limits = node_limits_of(p->config, p->memory_bytes)};
         h->node = node_open(&o);
         p->board = node_board(h->node);
     }
@@ -184,6 +196,7 @@ enum error_code host_open(const struct cluster_config *config, node_id id, struc
                                   .slots = &h->slots,
                                   .node = id,
                                   .n_loops = count_loops(config, self),
+                                  .memory_bytes = memory_budget(config, self),
                                   .is_restarted = restart_count() > 0,
                                   .log = log};
     (void)snprintf(h->process.folder, sizeof h->process.folder, "%s/node-%u", config->data, id);

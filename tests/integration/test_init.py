@@ -96,8 +96,7 @@ class InitTest(FolderTest):
         ours, shipped = ((top / "cluster.yml").read_text(encoding="utf-8") for top in (self.folder, ROOT))
         schema = re.compile(r"^timezone:.*^limits:", re.M | re.S)
         self.assertEqual(schema.search(ours)[0], schema.search(shipped)[0])
-        self.assertEqual(re.findall(r"(\w+): 16 .*\(default: (\d+)\)", ours),
-                         [("memtable_mb", "64"), ("log_keep_mb", "64"), ("router_cache_mb", "256")])
+        self.assertEqual(re.findall(r"^  - .*memory_mb: (\d+)", ours, re.M), ["256"])
         self.assertEqual([p for p in (self.folder / "keys").iterdir() if p.stat().st_mode & 0o077], [])
 
     def test_it_never_overwrites(self):

@@ -24,7 +24,7 @@ PARTS = 6
 def small_logs(schema):
     """A few thousand events are more than the others keep."""
     for limit in ("checkpoint_seconds", "log_keep_mb", "memtable_mb"):
-        schema, n = re.subn(rf"\b{limit}: \d+", f"{limit}: 1", schema)
+        schema, n = re.subn(rf"(# )?\b{limit}: \d+", f"{limit}: 1", schema)
         assert n == 1, limit
     return schema
 

@@ -39,6 +39,8 @@ static void plan_nodes(struct world *w)
 
     l->memtable = PICK(w, 2000, 6000, 1 << 20);
     l->log_keep = PICK(w, 1, 300, 3000, 1 << 20);
+    l->ration = 2 * l->memtable;
+    l->log_rest = l->log_keep / 10;
     l->log_join = PICK(w, 0, 300, 3000);
     l->entry_cache = PICK(w, 1, 400, 1 << 20, 1 << 20);
     l->turn = PICK(w, 100, 400, 1 << 20);
@@ -125,7 +127,7 @@ static void plan_coups(struct world *w)
     p->delay_max = 5;
     p->n_routers = 3;
     p->issue_ms = 3000;
-    p->node_limits.log_keep = 1 << 20;
+    p->node_limits.log_keep = p->node_limits.log_rest = 1 << 20;
     p->disk_max = 4;
     p->election_ms = 200;
 }

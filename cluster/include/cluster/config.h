@@ -23,6 +23,7 @@ struct cluster_node {
     node_id id;
     const char *listen;  /* ZeroMQ endpoint "tcp://host:port" */
     const char *metrics; /* "address:port" of its HTTP port; "": none */
+    uint32_t memory_mb;  /* 0: that of `limits` */
 };
 
 struct cluster_router {
@@ -64,12 +65,12 @@ struct cluster_config {
     uint32_t dedup_hours;        /* (schema) 72: window of a message_id by receipt time */
     uint32_t dedup_min;          /* (schema) 4096: ids kept per person, at least */
     uint32_t dedup_max;          /* (schema) 1000000: ... and at most */
-    uint32_t memtable_mb;        /* 64: a replica checkpoints when its memtable holds this much */
+    uint32_t memory_mb;          /* the budget of a node; 0: its share of the machine */
+    uint32_t memtable_mb;        /* a replica checkpoints at this size; 0: by the budget */
     uint32_t checkpoint_seconds; /* 60: ... or when its oldest change is this old */
-    uint32_t log_keep_mb; /* 64: log kept below a checkpoint for lagging replicas; a replica further
-                             behind gets a snapshot */
-    uint32_t log_join_mb; /* 1024: extra log kept while a snapshot is being sent */
-    uint32_t scrub_seconds;   /* 43200: from an erase until a replica's files are clean */
+    uint32_t log_keep_mb;        /* log kept below a checkpoint; 0: by the replicas' needs */
+    uint32_t log_join_mb;        /* 1024: extra log kept while a snapshot is being sent */
+    uint32_t scrub_seconds;      /* 43200: from an erase until a replica's files are clean */
     uint32_t redirect_days;   /* (schema) 400: how long a merged One-ID still leads to its person */
     uint32_t map_gb;          /* 256, at most 65536 / shards: largest size of one LMDB file */
     uint32_t router_cache_mb; /* 256: the identity cache of a router */

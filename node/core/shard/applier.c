@@ -103,7 +103,8 @@ bool applier_is_behind(const struct applier *a)
 {
     const struct node_limits *limits = &a->group->turn->limits;
     return !a->group->role.leader && (a->backlog_bytes > BEHIND_TURNS * limits->turn ||
-                                      a->memtable_bytes > BEHIND_MEMTABLES * limits->memtable);
+                                      a->memtable_bytes > BEHIND_MEMTABLES * limits->memtable ||
+                                      applier_pressure(a) >= MEMORY_STOP_FOLLOWER);
 }
 
 static void apply_backlog(struct applier *a)

@@ -49,6 +49,10 @@ void applier_applied(struct applier *a, struct mail *apply);
 struct mail *applier_lend(struct applier *a, enum mail_kind kind);
 /* True: a follower takes no more messages until its backlog or its memtable has shrunk. */
 bool applier_is_behind(const struct applier *a);
+static inline enum memory_pressure applier_pressure(const struct applier *a)
+{
+    return memory_pressure(&a->group->turn->board->budget, a->memtable_bytes);
+}
 /* Drops the backlog; its clients must retry. */
 void applier_abandon(struct applier *a);
 

@@ -18,7 +18,8 @@ uint64_t checkpoint_ask(struct checkpoint *c)
 /* Other checkpoints trickle to the disk, so that the log's syncs do not wait behind them. */
 static void hurry_if_awaited(struct checkpoint *c)
 {
-    if (c->done < c->wanted || c->applier->group->turn->stopping_ms)
+    if (c->done < c->wanted || c->applier->group->turn->stopping_ms ||
+        applier_pressure(c->applier) >= MEMORY_HURRY)
         *store_urgency(c->applier->state->store) = true;
 }
 
@@ -56,6 +57,7 @@ static void finish(struct checkpoint *c)
     struct store *store = c->applier->state->store;
     struct replica_effects effects;
     store_release_frozen(store);
+    c->frozen_bytes = 0;
     c->phase = CHECKPOINT_IDLE;
     c->done = c->begun;
     replica_set_trailing(g->replica, entries_to_keep(g, store_durable_index(store)));
@@ -98,7 +100,7 @@ static bool is_due(const struct checkpoint *c)
     turn_due_at_tick(t, due_ms(c));
     /* Duplicate events fill the log and not the memtable. */
     return t->stopping_ms || t->now >= due_ms(c) || a->memtable_bytes >= t->limits.memtable ||
-           a->log_bytes >= t->limits.memtable;
+           a->log_bytes >= t->limits.memtable || applier_pressure(a) >= MEMORY_CHECKPOINT;
 }
 
 /* The saved index must hold all that the frozen memtable does: hence `is_published`. */
@@ -112,6 +114,7 @@ void checkpoint_begin(struct checkpoint *c)
                  c->wants_whole_index || machine_rules(a->state->machine) == RULES_OLDEST);
     c->wants_whole_index = false;
     a->dirty_since = 0;
+    c->frozen_bytes = a->memtable_bytes;
     a->log_bytes = a->memtable_bytes = 0;
     c->begun++;
     start_job(c);

@@ -21,6 +21,7 @@ struct checkpoint {
     enum checkpoint_phase phase;
     uint64_t begun, done;   /* so many */
     uint64_t wanted;        /* one begins as long as `begun` is less */
+    uint64_t frozen_bytes;  /* of the memtable that is being written */
     bool wants_whole_index; /* of the next one, see state_freeze */
     bool is_index_saved;    /* by the last one */
     bool is_last;           /* the node stops: no other one begins */

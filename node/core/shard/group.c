@@ -370,6 +370,24 @@ bool group_hear_beat(struct group *g, node_id from, uint64_t token)
     return true;
 }
 
+void group_shed(struct group *g, uint64_t durable)
+{
+    struct replica_effects effects;
+    struct replica_status st;
+    if (!g->is_quiet)
+        return;
+    replica_drop_cache(g->replica);
+    replica_get_status(g->replica, &st);
+    if (st.snapshot == g->shed_index || st.snapshot > durable)
+        return;
+    g->shed_index = st.snapshot;
+    uint64_t upto = replica_trailing_start(g->replica, g->turn->limits.log_rest);
+    if (upto < st.first)
+        return;
+    (void)replica_trim(g->replica, group_wake(g), upto, &effects);
+    group_perform(g, &effects);
+}
+
 /* --- events --- */
 
 void group_start(struct group *g, struct replica *replica)

@@ -34,6 +34,7 @@ struct group {
     uint64_t written_seq, durable_seq;
     msec_t progress_ms; /* of the log, while writes are pending */
     bool is_loading;
+    uint64_t shed_index; /* the checkpoint below which group_shed has trimmed */
 
     /* Results. */
     struct replica_role role;
@@ -65,6 +66,9 @@ void group_plan(struct group *g);
 /* A client has waited for followers alone since then: if that is long, all followers are asked. */
 void group_hedge(struct group *g, msec_t since);
 
+/* If the group is quiet, no replica needs an old entry: drops those in memory, and all but
+ * `log_rest` of those that the state holds on disk, which is up to `durable`. */
+void group_shed(struct group *g, uint64_t durable);
 /* Once a heartbeat, and for each beat that comes in. True: the shard needs a step. */
 bool group_beat(struct group *g);
 bool group_hear_beat(struct group *g, node_id from, uint64_t token);

@@ -43,6 +43,7 @@ struct shard {
     bool may_have_files;  /* also while it is absent */
     bool is_unfounded;    /* the sole replica of a new cluster was opened without a first entry */
     uint32_t since;       /* as in the map that it was opened by */
+    uint64_t held_bytes;  /* as the node's budget knows them */
     msec_t open_again_ms; /* monotonic; after a full disk */
 };
 
@@ -55,6 +56,7 @@ static void init(struct shard *s, struct turn *t, shard_id id)
     *s = (struct shard){
         .turn = t,
         .id = id,
+        .held_bytes = s->held_bytes,
         .group = {.turn = t, .shard = id},
         .lead = {.group = g},
         .applier = {.group = g, .is_published = true},
@@ -544,10 +546,17 @@ bool shard_beat(struct shard *s)
 
 /* --- steps --- */
 
+static void tell_budget(struct shard *s)
+{
+    memory_hold(&s->turn->board->budget, &s->held_bytes,
+                s->applier.memtable_bytes + s->checkpoint.frozen_bytes);
+}
+
 static void step_with_state(struct shard *s)
 {
     bool is_installing = s->group.state_from != 0;
     checkpoint_step(&s->checkpoint);
+    tell_budget(s);
     check_step(&s->check);
     answer_reads(s);
     duties_step(&s->duties, s->applier.state);
@@ -555,6 +564,7 @@ static void step_with_state(struct shard *s)
     fold_advance(&s->fold, is_installing || s->turn->stopping_ms);
     if (!is_installing && !lead_is_transferring(&s->lead))
         checkpoint_begin(&s->checkpoint);
+    group_shed(&s->group, store_durable_index(s->applier.state->store));
 }
 
 static void step_running(struct shard *s)
@@ -618,6 +628,7 @@ msec_t shard_step(struct shard *s)
         step_dropping(s);
     if (t->stopping_ms)
         step_stopping(s);
+    tell_budget(s);
     return t->due;
 }
 

@@ -14,7 +14,8 @@ void writes_add(struct writes *w, struct mail *request)
         turn_redirect(t, request, group_leader(w->group));
     else if (t->board->disk_full)
         turn_refuse(t, request, ERR_DISK_FULL, "the node's disk is full");
-    else if (w->applier->memtable_bytes > MEMTABLE_OVERFLOW * t->limits.memtable)
+    else if (w->applier->memtable_bytes > MEMTABLE_OVERFLOW * t->limits.memtable ||
+             applier_pressure(w->applier) >= MEMORY_STOP_LEADER)
         turn_refuse(t, request, ERR_BUSY, "a checkpoint is behind");
     else
         mails_push(&w->waiting, request);

@@ -31,7 +31,7 @@ static void test_config_reads_every_section(void **state)
     assert_int_equal(c->watch_transitions, 1000000);
     assert_int_equal(c->watch_idle_days, 7);
     assert_int_equal(c->election_ms, 700);
-    assert_int_equal(c->log_keep_mb, 64);
+    assert_int_equal(c->log_keep_mb, 0);
     assert_int_equal(c->log_join_mb, 1024);
     assert_int_equal(c->schema.tags_max, 100);
     assert_int_equal(c->schema.n_namespaces, 2);
@@ -147,7 +147,8 @@ static void test_config_sections_that_may_be_left_out(void **state)
     assert_int_equal(c->dedup_hours, 72);
     assert_int_equal(c->dedup_min, 4096);
     assert_int_equal(c->dedup_max, 1000000);
-    assert_int_equal(c->memtable_mb, 64);
+    assert_int_equal(c->memory_mb, 0);
+    assert_int_equal(c->memtable_mb, 0);
     assert_int_equal(c->checkpoint_seconds, 60);
     assert_int_equal(c->redirect_days, 400);
     assert_int_equal(c->map_gb, 64); /* of 1,024 shards */
@@ -300,6 +301,7 @@ static void test_config_default_file_states_the_default_limits(void **state)
     assert_int_equal(c->dedup_hours, d->dedup_hours);
     assert_int_equal(c->dedup_min, d->dedup_min);
     assert_int_equal(c->dedup_max, d->dedup_max);
+    assert_int_equal(c->memory_mb, d->memory_mb);
     assert_int_equal(c->memtable_mb, d->memtable_mb);
     assert_int_equal(c->checkpoint_seconds, d->checkpoint_seconds);
     assert_int_equal(c->log_keep_mb, d->log_keep_mb);

@@ -137,12 +137,8 @@ void rig_release(node_id node)
     rig_run(0);
 }
 
-void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops)
-{
-    rig_open_with_rules(n_shards, n_replicas, n_loops, RULES_NEWEST);
-}
-
-void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules)
+static void open_nodes(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules,
+                       const struct node_limits *limits)
 {
     char text[600];
     struct error err;
@@ -165,17 +161,32 @@ void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loop
     for (node_id id = 1; id <= RIG_NODES; id++) {
         members_init(&members, &rig.slots, id, 7);
         members.list[0].newest_rules = rules;
-        rig.nodes[id].core =
-            node_open(&(struct node_options){.config = rig.config,
-                                             .slots = &rig.slots,
-                                             .members = &members,
-                                             .n_loops = n_loops,
-                                             .limits = node_limits_of(rig.config)});
+        rig.nodes[id].core = node_open(&(struct node_options){
+            .config = rig.config,
+            .slots = &rig.slots,
+            .members = &members,
+            .n_loops = n_loops,
+            .limits = limits ? *limits : node_limits_of(rig.config, RIG_MEMORY_BYTES)});
     }
     rig_run(10000);
     for (shard_id i = 0; i < n_shards; i++)
         assert_true(rig_status(rig.slots.shards[i].holders[0].node, i).is_leader);
     rig_reset_counts();
+}
+
+void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops)
+{
+    open_nodes(n_shards, n_replicas, n_loops, RULES_NEWEST, NULL);
+}
+
+void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules)
+{
+    open_nodes(n_shards, n_replicas, n_loops, rules, NULL);
+}
+
+void rig_open_with_limits(unsigned n_shards, unsigned n_replicas, struct node_limits limits)
+{
+    open_nodes(n_shards, n_replicas, 2, RULES_NEWEST, &limits);
 }
 
 int rig_close(void **state)

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { RIG_NODES = 3, RIG_SHARDS_MAX = 30, RIG_LOOPS_MAX = 2 };
+enum { RIG_NODES = 3, RIG_SHARDS_MAX = 30, RIG_LOOPS_MAX = 2, RIG_MEMORY_BYTES = 1 << 30 };
 
 struct rig_node {
     struct node *core;
@@ -43,6 +43,8 @@ extern struct rig {
 void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops);
 /* The same with founders that announce these rules as their newest. */
 void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules);
+/* The same with two loops and these limits. */
+void rig_open_with_limits(unsigned n_shards, unsigned n_replicas, struct node_limits limits);
 int rig_close(void **state);
 /* 0: until nothing happens any more at the present time. */
 void rig_run(msec_t ms);

@@ -230,11 +230,12 @@ static void replace_folder(enum members_state state)
     node_close(n->core);
     members_init(&members, &rig.slots, 3, 2);
     members.state = state;
-    n->core = node_open(&(struct node_options){.config = rig.config,
-                                               .slots = &rig.slots,
-                                               .members = &members,
-                                               .n_loops = 1,
-                                               .limits = node_limits_of(rig.config)});
+    n->core =
+        node_open(&(struct node_options){.config = rig.config,
+                                         .slots = &rig.slots,
+                                         .members = &members,
+                                         .n_loops = 1,
+                                         .limits = node_limits_of(rig.config, RIG_MEMORY_BYTES)});
     rig_run(3000);
 }
 

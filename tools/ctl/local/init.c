@@ -16,10 +16,7 @@
 
 /* The ports of the shipped file, which the manual's examples use. */
 enum { GATEWAY_PORT = 7080, ROUTER_PORT = 7001, FIRST_NODE_PORT = 7101 };
-enum { SHARDS_MIN = 4, SHARDS_A_NODE = 2, SMALL_MB = 16 };
-
-/* These limits are lowered to SMALL_MB. */
-static const char *const SIZES[] = {"  memtable_mb: ", "  log_keep_mb: ", "  router_cache_mb: "};
+enum { SHARDS_MIN = 4, SHARDS_A_NODE = 2 };
 
 struct layout {
     unsigned nodes, gateway_port, router_port, first_node_port;
@@ -49,22 +46,13 @@ static void put_number(FILE *out, const char *line, unsigned value)
 
 static void put_processes(FILE *out, const char *section, const struct layout *l)
 {
-    static const char ITEM[] = "  - {id: %u, listen: \"%s://127.0.0.1:%u\"}\n";
+    static const char ITEM[] = "  - {id: %u, listen: \"%s://127.0.0.1:%u\"%s}\n";
     if (starts_with(section, "routers:"))
-        (void)fprintf(out, ITEM, 1U, "tcp", l->router_port);
+        (void)fprintf(out, ITEM, 1U, "tcp", l->router_port, "");
     if (starts_with(section, "gateways:"))
-        (void)fprintf(out, ITEM, 1U, "http", l->gateway_port);
+        (void)fprintf(out, ITEM, 1U, "http", l->gateway_port, "");
     for (unsigned i = 0; starts_with(section, "nodes:") && i < l->nodes; i++)
-        (void)fprintf(out, ITEM, i + 1, "tcp", l->first_node_port + i);
-}
-
-static bool is_size(const char *line)
-{
-    for (size_t i = 0; i < sizeof SIZES / sizeof *SIZES; i++) {
-        if (starts_with(line, SIZES[i]))
-            return true;
-    }
-    return false;
+        (void)fprintf(out, ITEM, i + 1, "tcp", l->first_node_port + i, ", memory_mb: 256");
 }
 
 static void put_line(FILE *out, const char *line, const struct layout *l)
@@ -78,9 +66,6 @@ static void put_line(FILE *out, const char *line, const struct layout *l)
         put_number(out, line, shards < SHARDS_MIN ? SHARDS_MIN : shards);
     } else if (starts_with(line, "replicas: ")) {
         put_number(out, line, l->nodes < 3 ? 1 : 3);
-    } else if (is_size(line)) {
-        put_number(out, line, SMALL_MB);
-        (void)fprintf(out, " (default: %lu)", strtoul(strchr(line, ':') + 1, NULL, 10));
     } else {
         (void)fwrite(line, 1, strcspn(line, "\n"), out);
     }

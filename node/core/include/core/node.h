@@ -27,7 +27,8 @@ struct node_time {
     msec_t wall_ms;
 };
 
-struct node_limits node_limits_of(const struct cluster_config *c);
+/* `memory_bytes`: the node's budget. */
+struct node_limits node_limits_of(const struct cluster_config *c, uint64_t memory_bytes);
 
 /* Aborts when memory runs out. The first step of each loop is due at once. */
 struct node *node_open(const struct node_options *o);

@@ -5,6 +5,7 @@
 
 #include <base/logger.h>
 #include <core/membership/members.h>
+#include <core/turn/memory.h>
 #include <core/turn/mail.h>
 #include <core/turn/pace.h>
 #include <metrics/metrics.h>
@@ -75,6 +76,7 @@ struct board {
     struct log *log;
     struct board_shard *shards; /* by id, slots->n_shards of them */
 
+    struct memory_budget budget;
     _Atomic folder_id folder; /* may change until the node has founded or joined */
     _Atomic bool disk_full;   /* set by the shell: the log cannot be written */
     _Atomic bool is_cold;     /* set by the shell: reading rows has lately waited for the disk */
