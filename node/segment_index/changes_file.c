@@ -65,39 +65,53 @@ enum error_code changes_file_append(struct changes_file *f, const char *index_pa
     return ERR_OK;
 }
 
-/* False: a frame has the right checksum, but cannot be applied. */
-static bool replay_frames(struct changes_file *f, struct bytes file, struct core *c)
+/* False: the frame is unreadable, torn or damaged. */
+static bool read_frame(int fd, uint64_t left, uint64_t previous, uint8_t *head, struct buf *list)
 {
-    struct reader r = reader_of(file);
-    if (!bytes_equal(reader_take(&r, sizeof HEADER), bytes_of(HEADER, sizeof HEADER)))
+    if (left < HEAD_BYTES || fileio_read(fd, head, HEAD_BYTES, NULL) != ERR_OK)
+        return false;
+    uint64_t len = bytes_load_u64(head);
+    buf_reset(list);
+    if (len > left - HEAD_BYTES || fileio_read(fd, buf_reserve(list, len), len, NULL) != ERR_OK)
+        return false;
+    list->len = len;
+    return checksum_of(previous, head, buf_bytes(list)) == bytes_load_u64(head + HEAD_CHECKSUM);
+}
+
+/* False: a frame has the right checksum, but cannot be applied. */
+static bool replay_frames(struct changes_file *f, int fd, struct core *c)
+{
+    uint8_t head[HEAD_BYTES];
+    struct buf list = {0};
+    struct stat st;
+    bool fits = true;
+    if (fstat(fd, &st) != 0 || fileio_read(fd, head, sizeof HEADER, NULL) != ERR_OK ||
+        memcmp(head, HEADER, sizeof HEADER) != 0)
         return true;
-    while (reader_left(&r) >= HEAD_BYTES) {
-        const uint8_t *head = reader_take(&r, HEAD_BYTES).data;
-        uint64_t checksum = bytes_load_u64(head + HEAD_CHECKSUM);
-        struct bytes list = reader_take(&r, (size_t)bytes_load_u64(head));
-        if (!r.ok || checksum_of(f->checksum, head, list) != checksum)
-            break;
-        if (!changes_apply_new(c, list, bytes_load_u64(head + HEAD_AFTER), &f->work))
-            return false;
-        f->bytes = file.len - reader_left(&r);
-        f->checksum = checksum;
+    uint64_t at = sizeof HEADER;
+    while (fits && read_frame(fd, (uint64_t)st.st_size - at, f->checksum, head, &list)) {
+        fits = changes_apply_new(c, buf_bytes(&list), bytes_load_u64(head + HEAD_AFTER), &f->work);
+        f->bytes = at += HEAD_BYTES + list.len;
+        f->checksum = bytes_load_u64(head + HEAD_CHECKSUM);
     }
-    return true;
+    buf_free(&list);
+    return fits;
 }
 
 enum error_code changes_file_replay(struct changes_file *f, const char *index_path, struct core *c,
                                     struct error *err)
 {
     char path[PATH_MAX];
-    struct fileio_map map;
     enum error_code code = fileio_path(index_path, SUFFIX, path, err);
-    if (code == ERR_OK)
-        code = fileio_map_open(path, &map, err);
     if (code != ERR_OK)
-        return code == ERR_NOT_FOUND ? ERR_OK : code;
-    bool is_applied = replay_frames(f, map.bytes, c);
-    fileio_map_close(&map);
-    if (!is_applied)
+        return code;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT ? ERR_OK
+                               : error_set_sys(err, ERR_IO, errno, "opening the index's changes");
+    bool fits = replay_frames(f, fd, c);
+    (void)close(fd);
+    if (!fits)
         return error_set(err, ERR_CORRUPT, "the index's changes do not fit the saved index");
     return f->bytes == 0 ? fileio_remove(path, NULL, err) : ERR_OK;
 }

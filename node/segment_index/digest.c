@@ -102,7 +102,7 @@ static uint64_t digest_block(const struct core *c, const struct metric *x, uint3
         struct metric_row row = {0};
         metric_block_row(b, i, &row);
         uint32_t ordinal = chunk << CHUNK_BITS | row.low;
-        if (!is_live(c, ordinal))
+        if (!is_live(c, ordinal) || metric_is_gone(b, row.low))
             continue;
         uint64_t h = mix(mix(day, digest_combo(x, row.combo)), ids_member(&c->ids, ordinal));
         sum += h * (uint64_t)(int64_t)row.count;

@@ -7,6 +7,8 @@
 enum {
     PROBE_MAX = 512,        /* up to this many candidates, probe a column instead of scanning */
     RUN_WORK_MAX = 1 << 20, /* words and rows between two checks of the clock */
+    SELECT_MAX = CHUNK_SIZE / 4, /* up to this many candidates, their rows are selected first */
+    SELECT_ROWS = 1024,
 };
 
 static bool eval(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
@@ -343,7 +345,7 @@ static inline int64_t total_at(const struct run *r, uint32_t low)
 
 static void total_counts(struct run *r, const struct node *n, const struct metric_block *b)
 {
-    const uint16_t *pos = metric_positions(b);
+    const loose_u16 *pos = metric_positions(b);
     for (uint32_t i = 0; i < b->n; i++)
         if (!n->combos || n->combos[metric_combo_at(b, i)])
             total_add(r, pos[i], metric_count_at(b, i));
@@ -351,33 +353,61 @@ static void total_counts(struct run *r, const struct node *n, const struct metri
 
 static void total_sums(struct run *r, const struct node *n, const struct metric_block *b)
 {
-    const uint16_t *pos = metric_positions(b);
+    const loose_u16 *pos = metric_positions(b);
     const void *column = metric_sum_column(b, (uint32_t)n->sum);
     bool wide = metric_sum_width(b, (uint32_t)n->sum) == 8;
     for (uint32_t i = 0; i < b->n; i++) {
         if (n->combos && !n->combos[metric_combo_at(b, i)])
             continue;
-        int64_t v = wide ? ((const int64_t *)column)[i]
-                         : (int64_t)((const int32_t *)column)[i] * METRIC_CENT;
+        int64_t v = wide ? ((const loose_i64 *)column)[i]
+                         : (int64_t)((const loose_i32 *)column)[i] * METRIC_CENT;
         total_add(r, pos[i], v);
     }
 }
 
-/* Fills totals and touched with the node's days. */
-static void total_days(struct run *r, const struct node *n, uint32_t chunk)
+/* Reads only the positions of the other rows. */
+static void total_selected(struct run *r, const struct node *n, const struct metric_block *b,
+                           const uint64_t *wanted)
 {
-    if (chunk >= n->metric->n_chunks)
-        return;
-    const struct metric_chunk *c = &n->metric->chunks[chunk];
+    uint16_t rows[SELECT_ROWS];
+    for (uint32_t from = 0; from < b->n; from += SELECT_ROWS) {
+        uint32_t piece = b->n - from < SELECT_ROWS ? b->n - from : SELECT_ROWS;
+        uint32_t found = r->kernels->select(b->data + (size_t)from * 2, piece, wanted, rows);
+        for (uint32_t k = 0; k < found; k++) {
+            uint32_t i = from + rows[k];
+            if (!n->combos || n->combos[metric_combo_at(b, i)])
+                total_add(r, metric_positions(b)[i],
+                          n->sum < 0 ? metric_count_at(b, i)
+                                     : metric_sum_at(b, (uint32_t)n->sum, i));
+        }
+    }
+}
+
+/* Fills totals and touched with the node's days, at least for the candidates. */
+static void total_days(struct run *r, const struct node *n, const struct metric_chunk *c,
+                       const struct reg *candidates)
+{
+    struct reg wanted;
+    _Alignas(64) uint64_t not_gone[CHUNK_WORDS];
+    bool are_few = reg_count(candidates, r->kernels) <= SELECT_MAX;
+    if (are_few || c->gone) {
+        reg_copy(&wanted, candidates);
+        reg_spread(&wanted);
+    }
+    if (c->gone)
+        (void)r->kernels->and_not(memcpy(not_gone, wanted.words, CHUNK_BYTES), c->gone);
     for (uint32_t i = c->n; i-- > 0 && c->blocks[i].day >= n->day_from;) {
-        if (c->blocks[i].day > n->day_to)
+        const struct metric_block *b = &c->blocks[i];
+        if (b->day > n->day_to)
             continue;
-        if (is_stopped(r, c->blocks[i].n))
+        if (is_stopped(r, b->n))
             return;
-        if (n->sum < 0)
-            total_counts(r, n, &c->blocks[i]);
+        if (are_few || b->gone)
+            total_selected(r, n, b, b->gone ? not_gone : wanted.words);
+        else if (n->sum < 0)
+            total_counts(r, n, b);
         else
-            total_sums(r, n, &c->blocks[i]);
+            total_sums(r, n, b);
     }
 }
 
@@ -423,7 +453,8 @@ static void total_clear(struct run *r)
 
 static bool eval_metric(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg)
 {
-    total_days(r, n, chunk);
+    if (chunk < n->metric->n_chunks)
+        total_days(r, n, &n->metric->chunks[chunk], reg);
     bool any = reg->is_list ? metric_keep_list(r, n, reg) : metric_keep_words(r, n, reg);
     total_clear(r);
     return any;

@@ -54,8 +54,10 @@ static void link_rows(struct field_values *v, const struct metric_block *b, cons
     const struct metric *x = v->metric;
     for (uint32_t i = 0; i < b->n; i++) {
         uint16_t low = metric_positions(b)[i];
+        if (!bit_get(members, low) || metric_is_gone(b, low))
+            continue;
         uint32_t value = x->combos.tuples[(size_t)metric_combo_at(b, i) * x->n_enums + v->place];
-        if (value == 0 || !bit_get(members, low))
+        if (value == 0)
             continue;
         v->links[v->n_links] = (struct field_link){v->heads[low], value - 1, metric_count_at(b, i)};
         v->heads[low] = (uint32_t)v->n_links++;

@@ -17,6 +17,19 @@ enum error_code fileio_path(const char *path, const char *suffix, char *out, str
     return ERR_OK;
 }
 
+enum error_code fileio_read(int fd, uint8_t *out, size_t len, struct error *err)
+{
+    for (size_t done = 0; done < len;) {
+        ssize_t n = read(fd, out + done, len - done);
+        if (n == 0)
+            return error_set(err, ERR_CORRUPT, "a file of the index is cut off");
+        if (n < 0 && errno != EINTR)
+            return error_set_sys(err, ERR_IO, errno, "reading the index");
+        done += n < 0 ? 0 : (size_t)n;
+    }
+    return ERR_OK;
+}
+
 enum error_code fileio_write(int fd, struct bytes data, struct error *err)
 {
     for (size_t done = 0; done < data.len;) {

@@ -11,6 +11,8 @@
 
 /* `out` has PATH_MAX bytes. */
 enum error_code fileio_path(const char *path, const char *suffix, char *out, struct error *err);
+/* ERR_CORRUPT: the file ends before. */
+enum error_code fileio_read(int fd, uint8_t *out, size_t len, struct error *err);
 enum error_code fileio_write(int fd, struct bytes data, struct error *err);
 enum error_code fileio_sync(int fd, const atomic_bool *is_urgent, struct error *err);
 /* Syncs the folder that `path` lies in. */

@@ -65,7 +65,7 @@ enum error_code gate_read(struct gate *g, msec_t deadline_mono_ms, const bool *c
 {
     enum error_code code = ERR_OK;
     must(pthread_mutex_lock(&g->lock));
-    if (g->writing || g->announced)
+    if (g->writing || g->announced || g->wanted_alone)
         code = wait_for_admission(g, deadline_mono_ms, cancelled);
     else
         g->readers++;
@@ -77,7 +77,37 @@ void gate_read_end(struct gate *g)
 {
     must(pthread_mutex_lock(&g->lock));
     assert(g->readers > 0);
+    if (--g->readers == 1 && g->wanted_alone)
+        must(pthread_cond_broadcast(&g->opened));
+    must(pthread_mutex_unlock(&g->lock));
+}
+
+/* The lock is held. */
+static void admit_waiting(struct gate *g)
+{
+    g->readers += g->waiting;
+    g->waiting = 0;
+    g->round++;
+    must(pthread_cond_broadcast(&g->opened));
+}
+
+void gate_enter_alone(struct gate *g)
+{
+    (void)gate_read(g, 0, NULL);
+    must(pthread_mutex_lock(&g->lock));
+    g->wanted_alone = true;
+    while (g->readers > 1)
+        must(pthread_cond_wait(&g->opened, &g->lock));
+    must(pthread_mutex_unlock(&g->lock));
+}
+
+void gate_leave_alone(struct gate *g)
+{
+    must(pthread_mutex_lock(&g->lock));
+    g->wanted_alone = false;
     g->readers--;
+    if (!g->announced)
+        admit_waiting(g);
     must(pthread_mutex_unlock(&g->lock));
 }
 
@@ -110,9 +140,6 @@ void gate_write_end(struct gate *g)
 {
     must(pthread_mutex_lock(&g->lock));
     g->writing = g->announced = false;
-    g->readers += g->waiting;
-    g->waiting = 0;
-    g->round++;
-    must(pthread_cond_broadcast(&g->opened));
+    admit_waiting(g);
     must(pthread_mutex_unlock(&g->lock));
 }

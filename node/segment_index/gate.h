@@ -21,6 +21,7 @@ struct gate {
     uint32_t waiting;
     uint64_t round; /* counts gate_write_end */
     bool writing, announced;
+    bool wanted_alone; /* see gate_enter_alone */
 };
 
 void gate_init(struct gate *g);
@@ -31,6 +32,9 @@ void gate_close(struct gate *g);
 enum error_code gate_read(struct gate *g, msec_t deadline_mono_ms, const bool *cancelled);
 void gate_read_end(struct gate *g);
 bool gate_has_waiting(struct gate *g);
+/* Enters as the only reader, and waits for that. One thread at a time. */
+void gate_enter_alone(struct gate *g);
+void gate_leave_alone(struct gate *g);
 
 bool gate_write(struct gate *g);
 void gate_announce(struct gate *g);

@@ -80,6 +80,7 @@ void index_free(struct index *ix)
         return;
     gate_close(&ix->gate);
     core_close(&ix->core);
+    fileio_map_close(&ix->saved.map);
     holds_close(&ix->holds);
     buf_free(&ix->pending.bytes);
     buf_free(&ix->recent.list.bytes);
@@ -227,8 +228,8 @@ enum index_scrubbed index_scrub(struct index *ix, uint32_t *cursor, bool force)
 void index_get_stats(const struct index *ix, struct index_stats *out)
 {
     out->members = ix->core.ids.n_live;
-    out->bytes =
-        sizeof *ix + ix->core.mem.bytes + ix->pending.bytes.cap + ix->recent.list.bytes.cap;
+    out->bytes = sizeof *ix + __atomic_load_n(&ix->core.mem.bytes, __ATOMIC_RELAXED) +
+                 ix->pending.bytes.cap + ix->recent.list.bytes.cap;
 }
 
 size_t index_windows_of(const struct expr *e, struct index_window *out, size_t n, size_t room)

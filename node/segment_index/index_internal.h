@@ -4,6 +4,7 @@
 
 #include "changes_file.h"
 #include "core.h"
+#include "fileio.h"
 #include "gate.h"
 #include "hold.h"
 
@@ -16,6 +17,7 @@ enum writer_mode {
 
 /* What the files hold. Used by a save, and by the writer while no save runs. */
 struct saved {
+    struct fileio_map map; /* the index file that the core's mapped rows lie in */
     uint64_t file_bytes;
     struct changes_file changes;
     struct changes_frame frozen; /* by index_freeze, until it is saved */

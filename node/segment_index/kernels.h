@@ -24,6 +24,9 @@ struct kernels {
     void (*range16)(const uint16_t *v, uint32_t n, uint16_t lo, uint16_t hi, uint64_t *out);
     void (*range32)(const uint32_t *v, uint32_t n, uint32_t lo, uint32_t hi, uint64_t *out);
     void (*range64)(const uint64_t *v, uint32_t n, uint64_t lo, uint64_t hi, uint64_t *out);
+    /* Lists the places of those among `n` unaligned u16 positions that are in `words`. Returns
+     * their number. `out` has room for `n`. */
+    uint32_t (*select)(const uint8_t *positions, uint32_t n, const uint64_t *words, uint16_t *out);
 };
 
 /* The kernels that index_use_kernels chose. Any thread. */

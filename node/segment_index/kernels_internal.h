@@ -248,6 +248,34 @@ RANGE(32)
 RANGE(64)
 #endif
 
+static uint32_t kernel_select(const uint8_t *positions, uint32_t n, const uint64_t *words,
+                              uint16_t *out)
+{
+    uint32_t found = 0, i = 0;
+#if defined(__AVX2__)
+    for (; i + 64 <= n; i += 64) {
+        uint64_t hits = 0;
+        for (uint32_t k = 0; k < 64; k += 8) {
+            const void *eight = positions + (size_t)(i + k) * 2;
+            __m256i low = _mm256_cvtepu16_epi32(_mm_loadu_si128(eight));
+            __m256i word =
+                _mm256_i32gather_epi32((const void *)words, _mm256_srli_epi32(low, 5), 4);
+            __m256i top = _mm256_sllv_epi32(word, _mm256_andnot_si256(low, _mm256_set1_epi32(31)));
+            hits |= (uint64_t)(uint32_t)_mm256_movemask_ps(_mm256_castsi256_ps(top)) << k;
+        }
+        for (; hits; hits &= hits - 1)
+            out[found++] = (uint16_t)(i + (uint32_t)__builtin_ctzll(hits));
+    }
+#endif
+    for (; i < n; i++) {
+        uint16_t low;
+        memcpy(&low, positions + (size_t)i * 2, sizeof low);
+        out[found] = (uint16_t)i;
+        found += (uint32_t)bit_get(words, low);
+    }
+    return found;
+}
+
 const struct kernels KERNELS = {
     .name = KERNELS_NAME,
     .and = kernel_and,
@@ -260,4 +288,5 @@ const struct kernels KERNELS = {
     .range16 = kernel_range16,
     .range32 = kernel_range32,
     .range64 = kernel_range64,
+    .select = kernel_select,
 };

@@ -1,4 +1,5 @@
 #include "file_internal.h"
+#include "metric_saved.h"
 #include "recency_file.h"
 #include "watch_file.h"
 
@@ -7,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 struct loader {
@@ -20,6 +20,7 @@ struct loader {
     enum part_kind last;
     uint8_t *part;
     size_t part_cap;
+    const uint8_t *mapped_part;     /* the same bytes; reading them here would not report errors */
     bool *events;                   /* which event parts were read */
     uint16_t positions[CHUNK_SIZE]; /* scratch */
     struct error *err;
@@ -35,18 +36,7 @@ static enum error_code read_all(struct loader *l, uint8_t *out, uint64_t len)
     if (len > l->left)
         return corrupt(l);
     l->left -= len;
-    while (len > 0) {
-        ssize_t n = read(l->fd, out, len);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return error_set_sys(l->err, ERR_IO, errno, "reading the index");
-        if (n == 0)
-            return corrupt(l);
-        out += n;
-        len -= (uint64_t)n;
-    }
-    return ERR_OK;
+    return fileio_read(l->fd, out, (size_t)len, l->err);
 }
 
 /* Does a member, even a dead one, have this ordinal? */
@@ -312,59 +302,32 @@ static bool block_is_valid(const struct loader *l, const struct metric *x, uint3
     return true;
 }
 
-static bool get_column(struct reader *r, uint8_t *to, const struct metric_block *b, size_t width)
+/* An event's rows stay in the file; lots are copied. */
+static bool load_block(struct loader *l, struct reader *r, struct metric *x, uint32_t chunk,
+                       enum part_kind kind)
 {
-    struct bytes raw = reader_take(r, b->n * width);
-    if (r->ok && raw.len > 0)
-        memcpy(to, raw.data, raw.len);
-    return r->ok;
-}
-
-static bool get_columns(struct reader *r, struct metric_block *b)
-{
-    uint8_t *to = b->data;
-    bool ok = get_column(r, to, b, 2);
-    to += (size_t)b->cap * 2;
-    ok = ok && get_column(r, to, b, b->combo_width);
-    to += (size_t)b->cap * b->combo_width;
-    ok = ok && get_column(r, to, b, b->count_width);
-    to += (size_t)b->cap * b->count_width;
-    for (uint32_t i = 0; i < b->n_sums && ok; i++) {
-        ok = get_column(r, to, b, metric_sum_width(b, i));
-        to += (size_t)b->cap * metric_sum_width(b, i);
-    }
-    return ok;
-}
-
-static bool load_block(struct loader *l, struct reader *r, struct metric *x, uint32_t chunk)
-{
-    struct metric_block head = {.day = (int32_t)reader_u32(r), .n = reader_u32(r)};
-    head.combo_width = reader_u8(r);
-    head.count_width = reader_u8(r);
-    head.wide_sums = reader_u8(r);
-    head.n_sums = x->n_sums;
-    uint8_t cw = head.combo_width;
-    if (!r->ok || (cw != 0 && cw != 1 && cw != 2 && cw != 4) ||
-        (head.count_width != 1 && head.count_width != 4) || head.wide_sums >> x->n_sums != 0 ||
-        head.n == 0 || head.n > reader_left(r) / 2 || head.day < x->kept_from)
+    struct metric_block b;
+    if (!metric_block_get(r, x->n_sums, &b) || b.day < x->kept_from ||
+        !block_is_valid(l, x, chunk, &b))
         return false;
     const struct metric_chunk *c = chunk < x->n_chunks ? &x->chunks[chunk] : NULL;
-    if (c && c->n > 0 && c->blocks[c->n - 1].day >= head.day)
+    if (c && c->n > 0 && c->blocks[c->n - 1].day >= b.day)
         return false;
-    struct metric_block *b = metric_block_at(&l->core->mem, x, chunk, head.day);
-    head.cap = mem_grow_cap(0, head.n);
-    head.data = mem_resize(&l->core->mem, NULL, 0, metric_block_bytes(&head, head.cap));
-    *b = head;
-    return get_columns(r, b) && block_is_valid(l, x, chunk, b);
+    if (kind == PART_METRIC)
+        b.mapped = l->mapped_part + (b.mapped - l->part);
+    else
+        b = metric_blocks_join(&l->core->mem, &b, 1);
+    *metric_block_at(&l->core->mem, x, chunk, b.day) = b;
+    return true;
 }
 
-static bool load_blocks(struct loader *l, struct reader *r, struct metric *x)
+static bool load_blocks(struct loader *l, struct reader *r, struct metric *x, enum part_kind kind)
 {
     uint32_t chunk = reader_u32(r), n = reader_u32(r);
     if (!r->ok || chunk >= l->core->ids.n_chunks)
         return false;
     for (uint32_t i = 0; i < n; i++)
-        if (!load_block(l, r, x, chunk))
+        if (!load_block(l, r, x, chunk, kind))
             return false;
     return true;
 }
@@ -373,7 +336,7 @@ static bool load_metric(struct loader *l, struct reader *r)
 {
     uint32_t place = reader_u32(r);
     return place < l->core->schema->n_events && l->events[place] &&
-           load_blocks(l, r, &l->core->events[place].metric);
+           load_blocks(l, r, &l->core->events[place].metric, PART_METRIC);
 }
 
 static bool load_lots(struct loader *l, struct reader *r)
@@ -381,7 +344,7 @@ static bool load_lots(struct loader *l, struct reader *r)
     const struct schema *s = l->core->schema;
     uint32_t place = reader_u32(r);
     return place < s->n_traits && s->traits[place].type == TRAIT_COUNTER &&
-           load_blocks(l, r, &l->core->traits[place].lots);
+           load_blocks(l, r, &l->core->traits[place].lots, PART_LOTS);
 }
 
 static bool load_end(const struct loader *l, struct reader *r)
@@ -468,6 +431,7 @@ static enum error_code load_next(struct loader *l)
             return error_set(l->err, ERR_NOMEM, "loading the index");
         l->part_cap = len;
     }
+    l->mapped_part = l->saved->map.bytes.data + (l->saved->file_bytes - l->left);
     code = read_all(l, l->part, len);
     if (code != ERR_OK)
         return code;
@@ -511,14 +475,13 @@ static enum error_code load_header(struct loader *l, uint64_t cluster_id, uint16
 
 static enum error_code load_open(struct loader *l, const char *path)
 {
-    struct stat st;
+    enum error_code code = fileio_map_open(path, &l->saved->map, l->err);
+    if (code != ERR_OK)
+        return code;
     l->fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (l->fd < 0 && errno == ENOENT)
-        return error_set(l->err, ERR_NOT_FOUND, "there is no saved index");
-    if (l->fd < 0 || fstat(l->fd, &st) != 0)
+    if (l->fd < 0)
         return error_set_sys(l->err, ERR_IO, errno, "opening the saved index");
-    l->left = st.st_size > 0 ? (uint64_t)st.st_size : 0;
-    l->saved->file_bytes = l->left;
+    l->left = l->saved->file_bytes = l->saved->map.bytes.len;
     l->events = calloc(l->core->schema->n_events + 1, sizeof *l->events);
     return l->events ? ERR_OK : error_set(l->err, ERR_NOMEM, "loading the index");
 }
@@ -576,12 +539,14 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
         code = error_set(err, ERR_BUSY, "queries are running");
     if (code != ERR_OK) {
         core_close(&fresh);
+        fileio_map_close(&saved.map);
         return code;
     }
     core_close(&ix->core);
     ix->core = fresh;
     ix->core.holds = &ix->holds;
     buf_free(&ix->saved.frozen.list.bytes);
+    fileio_map_close(&ix->saved.map);
     ix->saved = saved;
     buf_free(&ix->recent.list.bytes);
     ix->recent = (struct changes_frame){.after = fresh.applied};

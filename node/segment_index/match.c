@@ -15,7 +15,7 @@ static bool matches_range(const struct node *n, uint32_t ordinal)
 
 static wide_t block_total(const struct node *n, const struct metric_block *b, uint16_t low)
 {
-    const uint16_t *positions = metric_positions(b);
+    const loose_u16 *positions = metric_positions(b);
     wide_t total = 0;
     for (uint32_t i = 0; i < b->n; i++) {
         if (positions[i] != low || (n->combos && !n->combos[metric_combo_at(b, i)]))
@@ -34,7 +34,7 @@ static bool matches_metric(const struct node *n, uint32_t ordinal)
         const struct metric_block *b = &x->chunks[chunk].blocks[i];
         if (b->day < n->day_from)
             break;
-        if (b->day <= n->day_to)
+        if (b->day <= n->day_to && !metric_is_gone(b, low_of(ordinal)))
             total += block_total(n, b, (uint16_t)low_of(ordinal));
     }
     return in_range(n, wide_bounded(total));

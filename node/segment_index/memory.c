@@ -43,8 +43,11 @@ static void add_metric(const struct metric *x, struct index_memory *out)
     for (uint32_t i = 0; i < x->n_chunks; i++) {
         const struct metric_chunk *c = &x->chunks[i];
         out->events += c->cap * sizeof *c->blocks;
+        out->events += c->gone ? CHUNK_BYTES : 0;
+        out->events += c->gone_since_seal ? CHUNK_BYTES : 0;
         for (uint32_t k = 0; k < c->n; k++)
-            out->events += metric_block_bytes(&c->blocks[k], c->blocks[k].cap);
+            *(c->blocks[k].is_mapped ? &out->mapped : &out->events) +=
+                metric_block_bytes(&c->blocks[k], c->blocks[k].cap);
     }
     for (uint32_t i = 0; i < x->n_enums; i++)
         add_dict(&x->values[i], out);

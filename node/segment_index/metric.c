@@ -48,8 +48,8 @@ int64_t metric_sum_at(const struct metric_block *b, uint32_t column, uint32_t i)
 {
     const void *p = metric_sum_column(b, column);
     if (metric_sum_width(b, column) == 8)
-        return ((const int64_t *)p)[i];
-    return (int64_t)((const int32_t *)p)[i] * METRIC_CENT;
+        return ((const loose_i64 *)p)[i];
+    return (int64_t)((const loose_i32 *)p)[i] * METRIC_CENT;
 }
 
 void metric_block_row(const struct metric_block *b, uint32_t i, struct metric_row *out)
@@ -119,20 +119,76 @@ static bool same_widths(const struct metric_block *a, const struct metric_block 
            a->wide_sums == b->wide_sums;
 }
 
+void metric_block_close(struct mem *m, struct metric_block *b)
+{
+    if (!b->is_mapped)
+        (void)mem_resize(m, b->data, metric_block_bytes(b, b->cap), 0);
+    b->data = NULL;
+}
+
+/* Appends all rows of a block with the same widths. */
+static void copy_columns(struct metric_block *to, const struct metric_block *from)
+{
+    size_t widths[3 + EVENT_FIELDS_MAX] = {2, to->combo_width, to->count_width}, before = 0;
+    for (uint32_t k = 0; k < to->n_sums; k++)
+        widths[3 + k] = metric_sum_width(to, k);
+    for (uint32_t k = 0; k < 3u + to->n_sums && from->n > 0; before += widths[k++])
+        memcpy(to->data + before * to->cap + widths[k] * to->n, from->data + before * from->cap,
+               widths[k] * from->n);
+    to->n += from->n;
+}
+
+/* Appends the rows that count. `to` has the room and the widths. */
+static void copy_rows(struct metric_block *to, const struct metric_block *from)
+{
+    struct metric_row row = {0};
+    if (!from->gone && same_widths(to, from)) {
+        copy_columns(to, from);
+        return;
+    }
+    for (uint32_t i = 0; i < from->n; i++) {
+        metric_block_row(from, i, &row);
+        if (!metric_is_gone(from, row.low))
+            block_store(to, to->n++, &row);
+    }
+}
+
 /* Copies the rows into a block with new widths and capacity. */
 static void block_rebuild(struct mem *m, struct metric_block *b, struct metric_block widths,
                           uint32_t cap)
 {
     struct metric_block to = widths;
+    to.n = 0;
     to.cap = cap;
     to.data = mem_resize(m, NULL, 0, metric_block_bytes(&to, cap));
-    struct metric_row row = {0};
-    for (uint32_t i = 0; i < b->n; i++) {
-        metric_block_row(b, i, &row);
-        block_store(&to, i, &row);
-    }
-    (void)mem_resize(m, b->data, metric_block_bytes(b, b->cap), 0);
+    copy_rows(&to, b);
+    metric_block_close(m, b);
     *b = to;
+}
+
+struct metric_block metric_blocks_join(struct mem *m, const struct metric_block *blocks, uint32_t n)
+{
+    struct metric_block to = {.day = blocks->day, .n_sums = blocks->n_sums};
+    uint32_t rows = 0;
+    for (const struct metric_block *b = blocks; b < blocks + n; b++) {
+        rows += b->n;
+        to.combo_width = b->combo_width > to.combo_width ? b->combo_width : to.combo_width;
+        to.count_width = b->count_width > to.count_width ? b->count_width : to.count_width;
+        to.wide_sums |= b->wide_sums;
+    }
+    to.cap = mem_grow_cap(0, rows);
+    to.data = mem_resize(m, NULL, 0, metric_block_bytes(&to, to.cap));
+    for (uint32_t i = 0; i < n; i++)
+        copy_rows(&to, &blocks[i]);
+    return to;
+}
+
+static void block_push(struct mem *m, struct metric_block *b, const struct metric_row *row)
+{
+    struct metric_block widths = widths_for(b, row);
+    if (b->n == b->cap || !same_widths(b, &widths))
+        block_rebuild(m, b, widths, b->n == b->cap ? mem_grow_cap(b->cap, b->n + 1) : b->cap);
+    block_store(b, b->n++, row);
 }
 
 struct sort_key {
@@ -184,38 +240,48 @@ static void block_merge(struct mem *m, struct metric_block *b)
         if (same && row_join(&row, &next, b->n_sums))
             continue;
         if (i > 0 && !row_is_zero(&row, b->n_sums))
-            metric_block_push(m, &to, &row);
+            block_push(m, &to, &row);
         row = next;
     }
     if (!row_is_zero(&row, b->n_sums))
-        metric_block_push(m, &to, &row);
+        block_push(m, &to, &row);
     (void)mem_resize(m, keys, b->n * sizeof *keys, 0);
-    (void)mem_resize(m, b->data, metric_block_bytes(b, b->cap), 0);
+    metric_block_close(m, b);
     *b = to;
     b->merged = b->n;
-}
-
-void metric_block_push(struct mem *m, struct metric_block *b, const struct metric_row *row)
-{
-    struct metric_block widths = widths_for(b, row);
-    if (b->n == b->cap || !same_widths(b, &widths))
-        block_rebuild(m, b, widths, b->n == b->cap ? mem_grow_cap(b->cap, b->n + 1) : b->cap);
-    block_store(b, b->n++, row);
 }
 
 static void block_append(struct mem *m, struct metric_block *b, const struct metric_row *row)
 {
     if (b->n == b->cap && b->n >= METRIC_MERGE_MIN && b->n / 2 >= b->merged)
         block_merge(m, b);
-    metric_block_push(m, b, row);
+    block_push(m, b, row);
 }
 
-static uint32_t block_place(const struct metric_chunk *c, int32_t day)
+/* The number of blocks before a day. Days are about evenly spread, and each look may miss the
+ * cache, so it starts at a guess. */
+static uint32_t blocks_before(const struct metric_chunk *c, int64_t day)
 {
-    uint32_t i = c->n;
+    if (c->n == 0 || c->blocks[c->n - 1].day < day)
+        return c->n;
+    int64_t first = c->blocks[0].day, days = c->blocks[c->n - 1].day - first + 1;
+    uint32_t i = day <= first ? 0 : (uint32_t)((uint64_t)(day - first) * c->n / (uint64_t)days);
     while (i > 0 && c->blocks[i - 1].day >= day)
         i--;
+    while (c->blocks[i].day < day)
+        i++;
     return i;
+}
+
+struct metric_block *metric_chunk_insert(struct mem *m, struct metric_chunk *c, uint32_t at)
+{
+    if (c->n == c->cap) {
+        uint32_t cap = mem_grow_cap(c->cap, c->n + 1);
+        c->blocks = mem_resize(m, c->blocks, c->cap * sizeof *c->blocks, cap * sizeof *c->blocks);
+        c->cap = cap;
+    }
+    memmove(c->blocks + at + 1, c->blocks + at, (c->n++ - at) * sizeof *c->blocks);
+    return &c->blocks[at];
 }
 
 struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t chunk, int32_t day)
@@ -226,18 +292,12 @@ struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t c
         x->n_chunks = chunk + 1;
     }
     struct metric_chunk *c = &x->chunks[chunk];
-    uint32_t i = block_place(c, day);
-    if (i < c->n && c->blocks[i].day == day)
-        return &c->blocks[i];
-    if (c->n == c->cap) {
-        uint32_t cap = mem_grow_cap(c->cap, c->n + 1);
-        c->blocks = mem_resize(m, c->blocks, c->cap * sizeof *c->blocks, cap * sizeof *c->blocks);
-        c->cap = cap;
-    }
-    memmove(c->blocks + i + 1, c->blocks + i, (c->n - i) * sizeof *c->blocks);
-    c->blocks[i] = (struct metric_block){.day = day, .count_width = 1, .n_sums = x->n_sums};
-    c->n++;
-    return &c->blocks[i];
+    uint32_t end = blocks_before(c, (int64_t)day + 1);
+    if (end > 0 && c->blocks[end - 1].day == day && !c->blocks[end - 1].is_sealed)
+        return &c->blocks[end - 1];
+    struct metric_block *b = metric_chunk_insert(m, c, end);
+    *b = (struct metric_block){.day = day, .count_width = 1, .n_sums = x->n_sums};
+    return b;
 }
 
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, uint32_t combo,
@@ -252,20 +312,23 @@ void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, 
     block_append(m, metric_block_at(m, x, chunk_of(ordinal), day), &row);
 }
 
-static void block_close(struct mem *m, struct metric_block *b)
-{
-    (void)mem_resize(m, b->data, metric_block_bytes(b, b->cap), 0);
-    b->data = NULL;
-}
-
 static void chunk_drop_blocks(struct mem *m, struct metric_chunk *c, uint32_t n)
 {
     if (n == 0)
         return;
     for (uint32_t i = 0; i < n; i++)
-        block_close(m, &c->blocks[i]);
+        metric_block_close(m, &c->blocks[i]);
     c->n -= n;
     memmove(c->blocks, c->blocks + n, c->n * sizeof *c->blocks);
+}
+
+void metric_chunk_close(struct mem *m, struct metric_chunk *c)
+{
+    chunk_drop_blocks(m, c, c->n);
+    (void)mem_resize(m, c->blocks, c->cap * sizeof *c->blocks, 0);
+    mem_bitmap_free(m, c->gone);
+    mem_bitmap_free(m, c->gone_since_seal);
+    *c = (struct metric_chunk){0};
 }
 
 void metric_expire(struct mem *m, struct metric *x, int32_t from)
@@ -275,7 +338,7 @@ void metric_expire(struct mem *m, struct metric *x, int32_t from)
     x->kept_from = from;
     for (uint32_t i = 0; i < x->n_chunks; i++)
         if (x->chunks[i].n > 0 && x->chunks[i].blocks[0].day < from)
-            chunk_drop_blocks(m, &x->chunks[i], block_place(&x->chunks[i], from));
+            chunk_drop_blocks(m, &x->chunks[i], blocks_before(&x->chunks[i], from));
 }
 
 static void block_filter(struct mem *m, struct metric_block *b, const uint64_t *gone)
@@ -298,16 +361,40 @@ static void block_filter(struct mem *m, struct metric_block *b, const uint64_t *
         block_rebuild(m, b, *b, cap);
 }
 
+static bool has_mapped(const struct metric_chunk *c)
+{
+    for (uint32_t i = 0; i < c->n; i++)
+        if (c->blocks[i].is_mapped)
+            return true;
+    return false;
+}
+
+static void add_positions(struct mem *m, uint64_t **to, const uint64_t *positions)
+{
+    if (!*to)
+        *to = mem_bitmap_new(m);
+    for (uint32_t w = 0; w < CHUNK_WORDS; w++)
+        (*to)[w] |= positions[w];
+}
+
+/* Mapped rows are not read: they are only marked, and the next save leaves them out. */
 void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const uint64_t *gone)
 {
     if (chunk >= x->n_chunks)
         return;
     struct metric_chunk *c = &x->chunks[chunk];
     uint32_t n = 0;
+    if (c->is_sealed)
+        add_positions(m, &c->gone_since_seal, gone);
+    if (has_mapped(c))
+        add_positions(m, &c->gone, gone);
     for (uint32_t i = 0; i < c->n; i++) {
-        block_filter(m, &c->blocks[i], gone);
+        if (c->blocks[i].is_mapped)
+            c->blocks[i].gone = c->gone;
+        else
+            block_filter(m, &c->blocks[i], gone);
         if (c->blocks[i].n == 0)
-            block_close(m, &c->blocks[i]);
+            metric_block_close(m, &c->blocks[i]);
         else
             c->blocks[n++] = c->blocks[i];
     }
@@ -372,11 +459,8 @@ static void combos_close(struct mem *m, struct metric *x)
 
 void metric_close(struct mem *m, struct metric *x)
 {
-    for (uint32_t i = 0; i < x->n_chunks; i++) {
-        struct metric_chunk *c = &x->chunks[i];
-        chunk_drop_blocks(m, c, c->n);
-        (void)mem_resize(m, c->blocks, c->cap * sizeof *c->blocks, 0);
-    }
+    for (uint32_t i = 0; i < x->n_chunks; i++)
+        metric_chunk_close(m, &x->chunks[i]);
     (void)mem_resize(m, x->chunks, x->n_chunks * sizeof *x->chunks, 0);
     combos_close(m, x);
     *x = (struct metric){0};
@@ -390,6 +474,8 @@ static uint32_t mark_used(const struct metric_chunk *c, uint32_t *is_used)
     uint32_t n = 0;
     for (uint32_t k = 0; k < c->n; k++) {
         for (uint32_t i = 0; i < c->blocks[k].n; i++) {
+            if (metric_is_gone(&c->blocks[k], metric_positions(&c->blocks[k])[i]))
+                continue;
             uint32_t combo = metric_combo_at(&c->blocks[k], i);
             n += !is_used[combo];
             is_used[combo] = 1;
@@ -411,11 +497,18 @@ static uint32_t copy_combo(struct mem *m, const struct metric *from, uint32_t co
     return metric_combo_of(m, to, tuple);
 }
 
-/* No number grows, so each row still fits. */
-static void renumber_rows(struct metric_block *b, const uint32_t *numbers)
+/* No number grows, so each row still fits. Mapped rows come back to RAM, and a save that is running
+ * has the old numbers. */
+static void renumber_rows(struct mem *m, struct metric_chunk *c, const uint32_t *numbers)
 {
-    for (uint32_t i = 0; i < b->n; i++)
-        store_combo(b, i, numbers[metric_combo_at(b, i)]);
+    c->is_sealed = false;
+    for (uint32_t k = 0; k < c->n; k++) {
+        struct metric_block *b = &c->blocks[k];
+        if (b->is_mapped)
+            *b = metric_blocks_join(m, b, 1);
+        for (uint32_t i = 0; i < b->n; i++)
+            store_combo(b, i, numbers[metric_combo_at(b, i)]);
+    }
 }
 
 /* On entry `numbers` marks the used combinations; on return it has their new numbers. */
@@ -428,8 +521,7 @@ static void keep_used(struct mem *m, struct metric *x, uint32_t *numbers)
         if (numbers[i])
             numbers[i] = copy_combo(m, &old, i, x);
     for (uint32_t i = 0; i < x->n_chunks; i++)
-        for (uint32_t k = 0; k < x->chunks[i].n; k++)
-            renumber_rows(&x->chunks[i].blocks[k], numbers);
+        renumber_rows(m, &x->chunks[i], numbers);
     combos_close(m, &old);
 }
 

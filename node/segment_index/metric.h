@@ -1,7 +1,7 @@
 /* The counts and sums of one event. Each chunk and day has one block of append-only columns. A row
  * is one addition: position, combination of enum values, count, and a sum per summed field. A
  * correction is a row with negative numbers. Rows of one member and combination are merged when a
- * block grows. */
+ * block grows. A day's saved rows are a further block, in the mapped file (metric_saved.h). */
 #ifndef SEGMENT_INDEX_METRIC_H
 #define SEGMENT_INDEX_METRIC_H
 
@@ -12,20 +12,36 @@
 
 enum { METRIC_CENT = 10000 }; /* a sum column of 4 bytes counts hundredths */
 
+/* The columns of a mapped block are not aligned. */
+typedef uint16_t loose_u16 __attribute__((aligned(1)));
+typedef uint32_t loose_u32 __attribute__((aligned(1)));
+typedef int32_t loose_i32 __attribute__((aligned(1)));
+typedef int64_t loose_i64 __attribute__((aligned(1)));
+
 struct metric_block {
-    uint8_t *data; /* positions u16 | combinations | counts | sums, each `cap` long */
+    union {
+        uint8_t *data; /* positions u16 | combinations | counts | sums, each `cap` long */
+        const uint8_t *mapped;
+    };
+    const uint64_t *gone; /* the positions whose rows do not count; NULL unless it is mapped */
     int32_t day;
-    uint32_t n, cap;     /* `cap` is a multiple of 8 */
+    uint32_t n, cap;     /* in RAM, `cap` is a multiple of 8 */
     uint32_t merged;     /* row count after the last merge */
     uint8_t combo_width; /* 0 (all are 0), 1, 2 or 4 */
     uint8_t count_width; /* 1 or 4, signed */
     uint8_t wide_sums;   /* bit i: sum column i has 8 bytes of millionths, else 4 of hundredths */
     uint8_t n_sums;
+    bool is_mapped;
+    bool is_sealed; /* it takes no new rows */
 };
 
 struct metric_chunk {
-    struct metric_block *blocks; /* sorted by day */
+    struct metric_block *blocks; /* sorted by day; a day's sealed ones first */
     uint32_t n, cap;
+    /* The positions that were cleaned since the mapped rows were saved, and since the last seal.
+     * NULL: none. */
+    uint64_t *gone, *gone_since_seal;
+    bool is_sealed; /* a save may replace its sealed blocks */
 };
 
 /* Combinations of values of the enum fields: tuples of value number + 1, 0 where absent. */
@@ -70,15 +86,26 @@ void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const ui
 /* Drops the combinations and texts that no row uses, and renumbers the rest. */
 void metric_drop_unused(struct mem *m, struct metric *x);
 
-/* A day's block, created if new, and access to its rows. */
+/* Makes room for a block at `at`. */
+struct metric_block *metric_chunk_insert(struct mem *m, struct metric_chunk *c, uint32_t at);
+void metric_chunk_close(struct mem *m, struct metric_chunk *c);
+/* One block in RAM with the rows that count; `n` > 0 blocks of one day. */
+struct metric_block metric_blocks_join(struct mem *m, const struct metric_block *blocks,
+                                       uint32_t n);
+void metric_block_close(struct mem *m, struct metric_block *b);
+
+/* A day's open block, created if new, and access to its rows. */
 struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t chunk, int32_t day);
-void metric_block_push(struct mem *m, struct metric_block *b, const struct metric_row *row);
 void metric_block_row(const struct metric_block *b, uint32_t i, struct metric_row *out);
 size_t metric_block_bytes(const struct metric_block *b, uint32_t cap);
 
-static inline const uint16_t *metric_positions(const struct metric_block *b)
+static inline const loose_u16 *metric_positions(const struct metric_block *b)
 {
-    return (const uint16_t *)(const void *)b->data;
+    return (const loose_u16 *)(const void *)b->data;
+}
+static inline bool metric_is_gone(const struct metric_block *b, uint32_t low)
+{
+    return b->gone && bit_get(b->gone, low);
 }
 static inline const uint8_t *metric_combo_column(const struct metric_block *b)
 {
@@ -105,15 +132,15 @@ static inline uint32_t metric_combo_at(const struct metric_block *b, uint32_t i)
     case 1:
         return p[i];
     case 2:
-        return ((const uint16_t *)(const void *)p)[i];
+        return ((const loose_u16 *)(const void *)p)[i];
     default:
-        return ((const uint32_t *)(const void *)p)[i];
+        return ((const loose_u32 *)(const void *)p)[i];
     }
 }
 static inline int32_t metric_count_at(const struct metric_block *b, uint32_t i)
 {
     const uint8_t *p = metric_count_column(b);
-    return b->count_width == 1 ? (int8_t)p[i] : ((const int32_t *)(const void *)p)[i];
+    return b->count_width == 1 ? (int8_t)p[i] : ((const loose_i32 *)(const void *)p)[i];
 }
 
 #endif

@@ -1,404 +1,199 @@
-#include "fileio.h"
-#include "file_internal.h"
-#include "recency_file.h"
-#include "watch_file.h"
+/* Writes the whole index to its file, and has the index read its event metrics from there. */
+#include "draft.h"
+#include "metric_saved.h"
 
-uint64_t file_schema_digest(const struct schema *s)
-{
-    struct buf b = {0};
-    buf_put_varint(&b, s->n_namespaces);
-    for (size_t i = 0; i < s->n_namespaces; i++)
-        buf_put_u32(&b, s->namespaces[i].id);
-    buf_put_varint(&b, s->n_traits);
-    for (size_t i = 0; i < s->n_traits; i++) {
-        buf_put_u32(&b, s->traits[i].id);
-        buf_put_u8(&b, (uint8_t)s->traits[i].type);
-    }
-    buf_put_varint(&b, s->n_events);
-    for (size_t i = 0; i < s->n_events; i++) {
-        const struct schema_event *e = &s->events[i];
-        buf_put_u32(&b, e->id);
-        buf_put_u32(&b, e->keep_days);
-        buf_put_varint(&b, e->n_fields);
-        for (size_t k = 0; k < e->n_fields; k++) {
-            buf_put_u32(&b, e->fields[k].id);
-            buf_put_u8(&b, (uint8_t)e->fields[k].type);
-            buf_put_u8(&b, e->fields[k].summed);
-        }
-    }
-    uint64_t digest = hash64(buf_bytes(&b));
-    buf_free(&b);
-    return digest;
-}
+#include <stdlib.h>
 
-struct saver {
-    const struct core *core;
+enum { METRIC_HEAD_BYTES = 8 }; /* place and chunk */
+
+struct writer {
     int fd;
-    uint32_t place; /* of the next part */
-    struct buf part;
     uint64_t bytes, checksum; /* of the file so far */
     enum error_code code;     /* the first failure; nothing is written after it */
     struct error *err;
 };
 
-static void write_all(struct saver *s, const uint8_t *data, size_t len)
+static void write_bytes(struct writer *w, struct bytes data)
 {
-    if (s->code == ERR_OK)
-        s->code = fileio_write(s->fd, bytes_of(data, len), s->err);
-    s->bytes += len;
+    if (w->code == ERR_OK)
+        w->code = fileio_write(w->fd, data, w->err);
+    w->bytes += data.len;
 }
 
-static void end_part(struct saver *s, enum part_kind kind)
+static void write_header(struct writer *w, const struct file_owner *owner, uint64_t schema_digest)
 {
-    struct buf header = {0};
-    uint32_t place = s->place++;
-    buf_put_u32(&header, kind);
-    buf_put_u32(&header, place);
-    buf_put_u64(&header, s->part.len);
-    uint64_t checksum = hash64_seed(buf_bytes(&s->part), file_part_seed(kind, place));
-    buf_put_u64(&header, checksum);
-    s->checksum = file_chain(s->checksum, checksum);
-    write_all(s, header.data, header.len);
-    write_all(s, s->part.data, s->part.len);
-    buf_free(&header);
-    buf_reset(&s->part);
+    struct buf b = {0};
+    buf_put(&b, file_magic(), 8);
+    buf_put_u32(&b, INDEX_FORMAT_VERSION);
+    buf_put_u16(&b, owner->shard);
+    buf_put_u16(&b, 0);
+    buf_put_u64(&b, owner->cluster_id);
+    buf_put_u64(&b, owner->store_index);
+    buf_put_u64(&b, schema_digest);
+    w->checksum = hash64(buf_bytes(&b));
+    buf_put_u64(&b, w->checksum);
+    write_bytes(w, buf_bytes(&b));
+    buf_free(&b);
 }
 
-static void save_header(struct saver *s, const struct file_owner *owner)
+/* Frees the part's bytes. */
+static void write_part(struct writer *w, struct draft *d, uint32_t place)
 {
-    struct buf *b = &s->part;
-    buf_put(b, file_magic(), 8);
-    buf_put_u32(b, INDEX_FORMAT_VERSION);
-    buf_put_u16(b, owner->shard);
-    buf_put_u16(b, 0);
-    buf_put_u64(b, owner->cluster_id);
-    buf_put_u64(b, owner->store_index);
-    buf_put_u64(b, file_schema_digest(s->core->schema));
-    s->checksum = hash64(buf_bytes(b));
-    buf_put_u64(b, s->checksum);
-    write_all(s, b->data, b->len);
-    buf_reset(b);
+    struct draft_part *p = &d->parts[place];
+    uint8_t head[FILE_PART_HEADER_BYTES];
+    if (p->kind == PART_METRIC)
+        metric_chunk_put(&p->bytes, &p->rows);
+    uint64_t checksum = hash64_seed(buf_bytes(&p->bytes), file_part_seed(p->kind, place));
+    bytes_store_u32(head, p->kind);
+    bytes_store_u32(head + 4, place);
+    bytes_store_u64(head + 8, p->bytes.len);
+    bytes_store_u64(head + 16, checksum);
+    w->checksum = file_chain(w->checksum, checksum);
+    write_bytes(w, bytes_of(head, sizeof head));
+    write_bytes(w, buf_bytes(&p->bytes));
+    buf_free(&p->bytes);
+    metric_chunk_close(&d->mem, &p->rows);
 }
 
-static void save_meta(struct saver *s)
+/* --- the mapped file --- */
+
+struct mapped_part {
+    uint32_t kind, place;
+    uint64_t checksum;
+    struct bytes bytes;
+};
+
+static struct reader parts_of(const struct fileio_map *map)
 {
-    buf_put_u64(&s->part, s->core->applied);
-    buf_put_u32(&s->part, s->core->ids.n_chunks);
-    buf_put_u32(&s->part, (uint32_t)s->core->today);
-    buf_put_u64(&s->part, s->core->crossings.begun);
-    buf_put_u64(&s->part, (uint64_t)s->core->crossings.open);
-    buf_put_u64(&s->part, s->core->crossings.sum);
-    end_part(s, PART_META);
+    struct reader r = reader_of(map->bytes);
+    (void)reader_take(&r, FILE_HEADER_BYTES);
+    return r;
 }
 
-static void save_ids(struct saver *s)
+static bool next_part(struct reader *r, struct mapped_part *out)
 {
-    const struct ids *ids = &s->core->ids;
-    for (uint32_t i = 0; i < ids->n_chunks; i++) {
-        const struct ids_chunk *c = &ids->chunks[i];
-        uint32_t n = i + 1 < ids->n_chunks ? CHUNK_SIZE : ids->next - (i << CHUNK_BITS);
-        buf_put_u32(&s->part, i);
-        buf_put_u32(&s->part, n);
-        buf_put_u8(&s->part,
-                   (uint8_t)((c->dead ? FILE_HAS_DEAD : 0) | (c->away ? FILE_HAS_AWAY : 0)));
-        buf_put(&s->part, c->live, CHUNK_BYTES);
-        if (c->dead)
-            buf_put(&s->part, c->dead, CHUNK_BYTES);
-        if (c->away)
-            buf_put(&s->part, c->away, CHUNK_BYTES);
-        buf_put(&s->part, c->members, n * sizeof *c->members);
-        end_part(s, PART_IDS);
+    out->kind = reader_u32(r);
+    out->place = reader_u32(r);
+    uint64_t len = reader_u64(r);
+    out->checksum = reader_u64(r);
+    out->bytes = reader_take(r, (size_t)len);
+    return r->ok;
+}
+
+static bool is_intact(const struct fileio_map *map)
+{
+    struct reader r = parts_of(map);
+    struct mapped_part p;
+    while (next_part(&r, &p) && p.kind != PART_END) {
+        if (p.kind == PART_METRIC &&
+            hash64_seed(p.bytes, file_part_seed(p.kind, p.place)) != p.checksum)
+            return false;
     }
+    return r.ok;
 }
 
-static void put_view(struct buf *b, uint32_t chunk, const struct set_view *v)
+static bool has_mapped_rows(const struct draft *d)
 {
-    buf_put_varint(b, chunk);
-    buf_put_u8(b, v->kind == VIEW_BITMAP);
-    if (v->kind == VIEW_BITMAP) {
-        buf_put(b, v->bitmap, CHUNK_BYTES);
-        return;
+    for (const struct draft_part *p = d->parts; p < d->parts + d->n; p++) {
+        for (uint32_t i = 0; i < p->rows.n; i++)
+            if (p->rows.blocks[i].is_mapped)
+                return true;
     }
-    buf_put_varint(b, v->n);
-    if (v->kind == VIEW_ARRAY) {
-        buf_put(b, v->array, v->n * sizeof *v->array);
-        return;
+    return false;
+}
+
+/* The writer reads the core's byte count outside the gate. */
+static void adopt_rows(struct core *c, const struct draft *d, const struct fileio_map *map)
+{
+    struct mem mem = c->mem;
+    struct reader r = parts_of(map);
+    struct mapped_part p;
+    for (uint32_t i = 0; i < d->n && next_part(&r, &p); i++) {
+        struct event_index *e = p.kind == PART_METRIC ? core_event(c, d->parts[i].event) : NULL;
+        if (e)
+            metric_adopt(
+                &mem, &e->metric, d->parts[i].chunk,
+                bytes_of(p.bytes.data + METRIC_HEAD_BYTES, p.bytes.len - METRIC_HEAD_BYTES));
     }
-    for (uint32_t i = 0; i < v->n; i++)
-        buf_put_u16(b, (uint16_t)set_view_at(v, i));
+    __atomic_store_n(&c->mem.bytes, mem.bytes, __ATOMIC_RELAXED);
 }
 
-/* Writes the member count, the number of non-empty chunks, and those chunks. */
-static void put_set(struct buf *b, const struct set *s, uint32_t n_chunks)
+/* On ERR_OK the file that was mapped so far is not in use any more. */
+static enum error_code adopt_file(struct index *ix, const struct draft *d, const char *path,
+                                  struct error *err)
 {
-    struct set_view v;
-    uint32_t n = 0;
-    for (uint32_t i = 0; i < n_chunks; i++) {
-        set_view_chunk(s, i, &v);
-        n += v.kind != VIEW_EMPTY;
+    struct fileio_map map;
+    enum error_code code = fileio_map_open(path, &map, err);
+    if (code != ERR_OK)
+        return code;
+    if (!is_intact(&map)) { /* this also loads the pages before the gate is taken */
+        fileio_map_close(&map);
+        return error_set(err, ERR_IO, "the index file does not read back");
     }
-    buf_put_varint(b, s->n);
-    buf_put_varint(b, n);
-    for (uint32_t i = 0; i < n_chunks; i++) {
-        set_view_chunk(s, i, &v);
-        if (v.kind != VIEW_EMPTY)
-            put_view(b, i, &v);
-    }
+    gate_enter_alone(&ix->gate);
+    adopt_rows(&ix->core, d, &map);
+    gate_leave_alone(&ix->gate);
+    fileio_map_close(&ix->saved.map);
+    ix->saved.map = map;
+    return ERR_OK;
 }
 
-/* Values are renumbered without gaps, in the order in which they are written. */
-static void save_dict(struct saver *s, enum dict_family family, uint32_t place,
-                      const struct dict *d)
+/* --- the steps --- */
+
+static enum error_code check_savable(const struct core *c, uint64_t store_index, struct error *err)
 {
-    uint32_t id = 0;
-    while (id < d->n) {
-        struct buf *b = &s->part;
-        buf_put_u8(b, (uint8_t)family);
-        buf_put_u32(b, place);
-        for (; id < d->n && b->len < FILE_PART_TARGET_BYTES; id++) {
-            if (!d->values[id].text)
-                continue;
-            buf_put_bytes(b, dict_text(d, id));
-            put_set(b, &d->values[id].set, s->core->ids.n_chunks);
-        }
-        end_part(s, PART_DICT);
-    }
+    if (c->applied < store_index)
+        return error_set(err, ERR_INVALID, "the index is behind the checkpoint");
+    if (c->is_torn)
+        return error_set(err, ERR_BUSY, "the schema is changing");
+    if (watches_are_ahead(c))
+        return error_set(err, ERR_BUSY, "the replay has not reached the end of the journals");
+    return ERR_OK;
 }
 
-static void save_dicts(struct saver *s)
+static enum error_code make_draft(struct index *ix, uint64_t store_index, struct draft *d,
+                                  struct error *err)
 {
-    const struct core *c = s->core;
-    save_dict(s, DICT_TAGS, 0, &c->tags);
-    save_dict(s, DICT_CHANNELS, 0, &c->channels);
-    for (uint32_t i = 0; i < c->schema->n_traits; i++)
-        save_dict(s, DICT_TRAIT, i, &c->traits[i].dict);
+    (void)gate_read(&ix->gate, 0, NULL);
+    enum error_code code = check_savable(&ix->core, store_index, err);
+    if (code == ERR_OK)
+        draft_make(d, &ix->core);
+    gate_read_end(&ix->gate);
+    return code;
 }
 
-static void save_namespaces(struct saver *s)
-{
-    for (uint32_t i = 0; i < s->core->schema->n_namespaces; i++) {
-        buf_put_u32(&s->part, i);
-        put_set(&s->part, &s->core->namespaces[i], s->core->ids.n_chunks);
-        end_part(s, PART_SET);
-    }
-}
-
-static void save_column_chunk(struct saver *s, enum column_family family, uint32_t place,
-                              uint32_t chunk, const struct column_chunk *c)
-{
-    buf_put_u8(&s->part, (uint8_t)family);
-    buf_put_u32(&s->part, place);
-    buf_put_u32(&s->part, chunk);
-    buf_put_u64(&s->part, c->base);
-    buf_put_u32(&s->part, c->cap);
-    buf_put_u8(&s->part, c->width);
-    buf_put(&s->part, c->exists, CHUNK_BYTES);
-    buf_put(&s->part, c->data, (size_t)c->cap * c->width);
-    end_part(s, PART_COLUMN);
-}
-
-static void save_column(struct saver *s, enum column_family family, uint32_t place,
-                        const struct column *column)
-{
-    for (uint32_t i = 0; i < column->n_chunks; i++) {
-        const struct column_chunk *c = column_chunk_at(column, i);
-        if (c)
-            save_column_chunk(s, family, place, i, c);
-    }
-}
-
-/* Copies a chunk with its values renumbered. */
-static void renumber_chunk(struct mem *m, const struct column_chunk *c, const uint32_t *renumbered,
-                           struct column *one)
-{
-    for (uint32_t w = 0; w < c->cap / 64; w++) {
-        for (uint64_t bits = c->exists[w]; bits; bits &= bits - 1) {
-            uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(bits);
-            column_put(m, one, low, renumbered[column_chunk_value(c, low)]);
-        }
-    }
-}
-
-/* Saves a column of value numbers in save_dict's numbering, which differs only if there are
- * gaps. */
-static void save_codes(struct saver *s, uint32_t place, const struct trait_index *t)
-{
-    if (t->dict.free_head == 0) {
-        save_column(s, COLUMN_TRAIT, place, &t->column);
-        return;
-    }
-    struct mem mem = {0};
-    uint32_t *renumbered = mem_resize(&mem, NULL, 0, ((size_t)t->dict.n + 1) * sizeof *renumbered);
-    uint32_t n = 0;
-    for (uint32_t id = 0; id < t->dict.n; id++)
-        renumbered[id] = t->dict.values[id].text ? n++ : 0;
-    for (uint32_t i = 0; i < t->column.n_chunks; i++) {
-        const struct column_chunk *c = column_chunk_at(&t->column, i);
-        struct column one = {0};
-        if (!c)
-            continue;
-        renumber_chunk(&mem, c, renumbered, &one);
-        save_column_chunk(s, COLUMN_TRAIT, place, i, &one.chunks[0]);
-        column_close(&mem, &one);
-    }
-    (void)mem_resize(&mem, renumbered, ((size_t)t->dict.n + 1) * sizeof *renumbered, 0);
-}
-
-static void save_columns(struct saver *s)
-{
-    const struct schema *schema = s->core->schema;
-    for (uint32_t i = 0; i < schema->n_traits; i++) {
-        const struct trait_index *t = &s->core->traits[i];
-        if (trait_is_single_text(t->schema->type))
-            save_codes(s, i, t);
-        else
-            save_column(s, COLUMN_TRAIT, i, &t->column);
-    }
-    for (uint32_t i = 0; i < schema->n_events; i++) {
-        save_column(s, COLUMN_FIRST, i, &s->core->events[i].first);
-        save_column(s, COLUMN_LAST, i, &s->core->events[i].last);
-    }
-}
-
-static void save_event(struct saver *s, uint32_t place, const struct metric *x)
-{
-    struct buf *b = &s->part;
-    buf_put_u32(b, place);
-    buf_put_u32(b, (uint32_t)x->kept_from);
-    for (uint32_t i = 0; i < x->n_enums; i++) {
-        buf_put_varint(b, x->values[i].n);
-        for (uint32_t id = 0; id < x->values[i].n; id++)
-            buf_put_bytes(b, dict_text(&x->values[i], id));
-    }
-    buf_put_varint(b, x->combos.n);
-    for (size_t i = 0; i < (size_t)x->combos.n * x->n_enums; i++)
-        buf_put_varint(b, x->combos.tuples[i]);
-    end_part(s, PART_EVENT);
-}
-
-static void put_block(struct buf *b, const struct metric_block *x)
-{
-    buf_put_u32(b, (uint32_t)x->day);
-    buf_put_u32(b, x->n);
-    buf_put_u8(b, x->combo_width);
-    buf_put_u8(b, x->count_width);
-    buf_put_u8(b, x->wide_sums);
-    buf_put(b, metric_positions(x), (size_t)x->n * 2);
-    buf_put(b, metric_combo_column(x), (size_t)x->n * x->combo_width);
-    buf_put(b, metric_count_column(x), (size_t)x->n * x->count_width);
-    for (uint32_t i = 0; i < x->n_sums; i++)
-        buf_put(b, metric_sum_column(x, i), (size_t)x->n * metric_sum_width(x, i));
-}
-
-static void save_blocks(struct saver *s, uint32_t place, const struct metric *x,
-                        enum part_kind kind)
-{
-    for (uint32_t chunk = 0; chunk < x->n_chunks; chunk++) {
-        buf_put_u32(&s->part, place);
-        buf_put_u32(&s->part, chunk);
-        buf_put_u32(&s->part, x->chunks[chunk].n);
-        for (uint32_t k = 0; k < x->chunks[chunk].n; k++)
-            put_block(&s->part, &x->chunks[chunk].blocks[k]);
-        end_part(s, kind);
-    }
-}
-
-static void save_metrics(struct saver *s)
-{
-    for (uint32_t i = 0; i < s->core->schema->n_events; i++) {
-        save_event(s, i, &s->core->events[i].metric);
-        save_blocks(s, i, &s->core->events[i].metric, PART_METRIC);
-    }
-    for (uint32_t i = 0; i < s->core->schema->n_traits; i++)
-        save_blocks(s, i, &s->core->traits[i].lots, PART_LOTS);
-}
-
-static void save_recency(struct saver *s)
-{
-    const struct core *c = s->core;
-    for (uint32_t channel = 0; channel < c->n_seen; channel++) {
-        for (uint32_t i = 0; i < c->seen[channel].n; i++) {
-            recency_file_put(&s->part, c, channel, &c->seen[channel].chunks[i]);
-            if (s->part.len >= FILE_PART_TARGET_BYTES)
-                end_part(s, PART_RECENCY);
-        }
-    }
-    if (s->part.len > 0)
-        end_part(s, PART_RECENCY);
-}
-
-static void save_journal(struct saver *s, uint32_t slot, const struct watch *w)
-{
-    const uint32_t most = FILE_PART_TARGET_BYTES / sizeof(struct journal_transition);
-    for (uint32_t from = 0; from < w->journal.n; from += most) {
-        uint32_t left = w->journal.n - from;
-        watch_file_put_transitions(&s->part, slot, w, from, left < most ? left : most);
-        end_part(s, PART_JOURNAL);
-    }
-}
-
-static void save_watches(struct saver *s)
-{
-    struct watch *const *slots = s->core->watches.slots;
-    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
-        if (!slots[i])
-            continue;
-        watch_file_put(&s->part, i, slots[i]);
-        end_part(s, PART_WATCH);
-    }
-    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++)
-        if (slots[i])
-            save_journal(s, i, slots[i]);
-}
-
-static void save_parts(struct saver *s)
-{
-    save_meta(s);
-    save_ids(s);
-    save_dicts(s);
-    save_namespaces(s);
-    save_columns(s);
-    save_metrics(s);
-    save_recency(s);
-    save_watches(s);
-    buf_put_u32(&s->part, s->place);
-    end_part(s, PART_END);
-}
-
-/* Inside the gate: writes the file, but does not sync it. */
-static enum error_code save_locked(struct saver *s, const struct file_owner *owner)
-{
-    if (s->core->applied < owner->store_index)
-        return error_set(s->err, ERR_INVALID, "the index is behind the checkpoint");
-    if (s->core->is_torn)
-        return error_set(s->err, ERR_BUSY, "the schema is changing");
-    if (watches_are_ahead(s->core))
-        return error_set(s->err, ERR_BUSY, "the replay has not reached the end of the journals");
-    save_header(s, owner);
-    save_parts(s);
-    return s->code;
-}
-
-enum error_code file_save(struct index *ix, const char *path, const struct file_owner *owner,
-                          const atomic_bool *is_urgent, struct error *err)
+static enum error_code write_draft(struct index *ix, struct draft *d, const char *path,
+                                   const struct file_owner *owner, const atomic_bool *is_urgent,
+                                   struct error *err)
 {
     struct fileio_draft file;
     enum error_code code = fileio_draft_open(&file, path, err);
     if (code != ERR_OK)
         return code;
-    struct saver s = {.core = &ix->core, .fd = file.fd, .err = err};
-    code = gate_read(&ix->gate, 0, NULL);
-    if (code == ERR_OK) {
-        code = save_locked(&s, owner);
-        gate_read_end(&ix->gate);
-    }
-    buf_free(&s.part);
+    struct writer w = {.fd = file.fd, .err = err};
+    write_header(&w, owner, d->schema_digest);
+    for (uint32_t i = 0; i < d->n && w.code == ERR_OK; i++)
+        write_part(&w, d, i);
     int old = fileio_hold(path);
-    code = fileio_draft_close(&file, code, is_urgent, err);
+    code = fileio_draft_close(&file, w.code, is_urgent, err);
+    if (code == ERR_OK)
+        code = adopt_file(ix, d, path, err);
     fileio_release(old, code == ERR_OK ? is_urgent : NULL);
-    if (code != ERR_OK)
-        return code;
-    ix->saved.file_bytes = s.bytes;
-    ix->saved.changes = (struct changes_file){.checksum = s.checksum};
-    return changes_file_remove(path, is_urgent, err);
+    ix->saved.file_bytes = w.bytes;
+    ix->saved.changes = (struct changes_file){.checksum = w.checksum};
+    return code;
+}
+
+enum error_code file_save(struct index *ix, const char *path, const struct file_owner *owner,
+                          const atomic_bool *is_urgent, struct error *err)
+{
+    struct draft d = {0};
+    enum error_code code = make_draft(ix, owner->store_index, &d, err);
+    /* Damaged rows must not get a new checksum. */
+    if (code == ERR_OK && has_mapped_rows(&d) && !is_intact(&ix->saved.map))
+        code = error_set(err, ERR_CORRUPT, "the saved index was damaged while in use");
+    if (code == ERR_OK)
+        code = write_draft(ix, &d, path, owner, is_urgent, err);
+    draft_close(&d);
+    return code == ERR_OK ? changes_file_remove(path, is_urgent, err) : code;
 }

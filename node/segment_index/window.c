@@ -126,8 +126,10 @@ static void window_ensure_chunk(struct mem *m, struct window *w, uint32_t chunk)
 static void add_block(struct mem *m, struct window *w, uint32_t chunk, const struct metric_block *b,
                       bool subtract)
 {
-    const uint16_t *positions = metric_positions(b);
+    const loose_u16 *positions = metric_positions(b);
     for (uint32_t i = 0; i < b->n; i++) {
+        if (metric_is_gone(b, positions[i]))
+            continue;
         wide_t v = w->sum < 0 ? metric_count_at(b, i) : metric_sum_at(b, (uint32_t)w->sum, i);
         chunk_add(m, w, &w->chunks[chunk], positions[i], subtract ? -v : v);
     }

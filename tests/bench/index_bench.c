@@ -1,7 +1,8 @@
-/* index_bench [--members N] [--json FILE] [--only NAME]: the segment index by itself over
- * uncorrelated random members (the worst case for it): size, changes, queries, saving and loading,
- * each beside its target. Targets are for 10 million members; those that grow with the members are
- * scaled down for fewer.
+/* index_bench [--members N] [--orders N] [--json FILE] [--only NAME]: the segment index by itself
+ * over uncorrelated random members (the worst case for it): size, changes, queries, saving and
+ * loading, each beside its target. Targets are for 10 million members; those that grow with the
+ * members are scaled down for fewer. With --orders, that many more are spread over a year, and only
+ * the rows of a long history are measured.
  *
  * Times are the best of several runs, in CPU time of the thread, so that other processes matter
  * little. Saving, loading and the changes beside readers use wall-clock time. */
@@ -14,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
 enum {
@@ -39,7 +41,7 @@ struct bench {
     struct index *ix;
     struct arena arena;
     struct rng rng;
-    uint64_t n, changes;
+    uint64_t n, orders, changes;
     char (*cities)[16];
     char (*tags)[16];
     name_id order, city, points, birth;
@@ -535,7 +537,7 @@ static double bytes_a_member(const struct bench *b)
     struct index_stats stats;
     index_get_memory(b->ix, &m);
     index_get_stats(b->ix, &stats);
-    return (double)(stats.bytes - m.windows - m.pending) / (double)stats.members;
+    return (double)(stats.bytes + m.mapped - m.windows - m.pending) / (double)stats.members;
 }
 
 static void save_and_load(struct bench *b)
@@ -561,6 +563,69 @@ static void save_and_load(struct bench *b)
         stop("load: the index differs from the saved one", NULL);
     put(b, "memory_restored_to_live", "ratio", bytes_a_member(b) / live, 1.03);
     (void)remove(path);
+}
+
+/* --- a long history --- */
+
+static uint64_t size_of(const char *path)
+{
+    struct stat st;
+    return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+}
+
+static void add_orders(struct bench *b, uint64_t n)
+{
+    for (uint64_t i = 0; i < n; i++)
+        put_order(b, random_member(b), 365);
+    index_set_applied(b->ix, index_applied(b->ix) + 1);
+    (void)index_publish(b->ix);
+}
+
+/* Returns the bytes written. */
+static uint64_t checkpoint(struct bench *b, const char *path, const char *changes, bool is_whole)
+{
+    struct error err;
+    uint64_t before = size_of(changes);
+    index_freeze(b->ix, is_whole);
+    if (index_save_frozen(b->ix, path, 1, 1, NULL, &err) != ERR_OK)
+        stop("checkpoint", &err);
+    return size_of(changes) > before ? size_of(changes) - before : size_of(path);
+}
+
+/* The last tenth of the orders reaches the files as changes, which the start has to apply. */
+static void history(struct bench *b)
+{
+    static const char *const path = "index_bench.tmp", *const changes = "index_bench.tmp.changes";
+    static const char *const question =
+        "(tag(t0) or tag(t7) or tag(t9)) and not tag(t11) and tag(t5) and points >= 15000 and "
+        "birth >= 1995-01-01 and count(order, 30d) >= 1 and sum(order.amount, 90d) >= 200";
+    const uint64_t recent = b->orders / 10, checkpoints = 10;
+    struct index_stats stats;
+    struct error err;
+    uint64_t members, written = 0;
+    add_orders(b, b->orders - recent);
+    double begin = cpu_s();
+    put(b, "history_file", "MB", (double)checkpoint(b, path, changes, true) / 1e6, 0);
+    put(b, "history_save_cpu", "s", cpu_s() - begin, 0);
+    for (uint64_t i = 0; i < checkpoints; i++) {
+        add_orders(b, recent / checkpoints);
+        written += checkpoint(b, path, changes, false);
+    }
+    put(b, "history_written", "B/order", (double)written / (double)recent, 0);
+    index_free(b->ix);
+    b->ix = index_new(&b->config->schema);
+    begin = cpu_s();
+    if (!b->ix || index_load(b->ix, path, 1, 1, 0, &err) != ERR_OK)
+        stop("load", &err);
+    put(b, "history_restore_cpu", "s", cpu_s() - begin, 0);
+    index_get_stats(b->ix, &stats);
+    put(b, "history_memory", "MB", (double)stats.bytes / 1e6, 0);
+    put(b, "history_question_ad_hoc", "ms", count_ms(b, question, &members), share(b, 100));
+    put(b, "history_sum_365d", "ms", count_ms(b, "sum(order.amount, 365d) >= 1000", &members), 0);
+    register_windows(b);
+    put(b, "history_question_registered", "ms", count_ms(b, question, &members), share(b, 5));
+    (void)remove(path);
+    (void)remove(changes);
 }
 
 static void write_json(const struct bench *b, const char *path)
@@ -613,6 +678,10 @@ static void run(struct bench *b)
 {
     printf("members %llu, kernels %s\n", (unsigned long long)b->n, index_kernels());
     fill(b);
+    if (b->orders) {
+        history(b);
+        return;
+    }
     queries(b, false);
     if (b->only) {
         register_windows(b);
@@ -637,6 +706,8 @@ static bool parse_options(int argc, char **argv, struct bench *b, const char **j
     for (int i = 1; i + 1 < argc; i += 2) {
         if (strcmp(argv[i], "--members") == 0)
             b->n = strtoull(argv[i + 1], NULL, 10);
+        else if (strcmp(argv[i], "--orders") == 0)
+            b->orders = strtoull(argv[i + 1], NULL, 10);
         else if (strcmp(argv[i], "--json") == 0)
             *json = argv[i + 1];
         else if (strcmp(argv[i], "--only") == 0)
@@ -652,7 +723,8 @@ int main(int argc, char **argv)
     static struct bench b = {.n = 1000000};
     const char *json = NULL;
     if (!parse_options(argc, argv, &b, &json)) {
-        (void)fprintf(stderr, "usage: index_bench [--members N] [--json FILE] [--only NAME]\n");
+        (void)fprintf(
+            stderr, "usage: index_bench [--members N] [--orders N] [--json FILE] [--only NAME]\n");
         return 2;
     }
     prepare(&b);

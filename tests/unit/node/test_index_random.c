@@ -460,6 +460,78 @@ static void test_index_saved_and_loaded_agrees_with_the_model(void **state)
     tempdir_remove(dir);
 }
 
+/* Members die, their ordinals are cleaned and taken again, late events arrive and days expire. */
+static void churn(struct model *m)
+{
+    uint32_t cursor = 0;
+    for (int i = 0; i < 400; i++)
+        model_step(m);
+    if (rng_below(&m->rng, 4) == 0)
+        model_expire(m, m->today += (int32_t)rng_below(&m->rng, 30));
+    index_set_today(m->rig->ix, m->today);
+    if (rng_below(&m->rng, 6) == 0) { /* an unused combination: the scrub renumbers the others */
+        rig_add(m->rig, m->n + 1);
+        rig_order(m->rig, m->n + 1, m->today, 1, 0, "unheard of", NULL);
+        rig_remove(m->rig, m->n + 1);
+    }
+    enum index_scrubbed done = rng_below(&m->rng, 3) ? INDEX_SCRUB_MORE : INDEX_SCRUB_DONE;
+    for (uint64_t steps = 1 + rng_below(&m->rng, 4) / 3; steps > 0 && done != INDEX_SCRUB_DONE;
+         steps--)
+        done = index_scrub(m->rig->ix, &cursor, false);
+    for (int i = 0; i < 400; i++)
+        model_step(m);
+    rig_publish(m->rig);
+}
+
+/* Changes during the next save, after it has left the gate. */
+static struct model *churning;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+int __real_rename(const char *from, const char *to);
+int __wrap_rename(const char *from, const char *to);
+int __wrap_rename(const char *from, const char *to)
+{
+    struct model *m = churning;
+    churning = NULL;
+    if (m)
+        churn(m);
+    return __real_rename(from, m && rng_below(&m->rng, 5) == 0 ? "" : to);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static void test_index_mapped_rows_agree_with_the_model(void **state)
+{
+    struct rig *r = *state;
+    struct model m;
+    struct index_memory memory;
+    char *dir = tempdir_make();
+    const char *path = tempdir_path(dir, "index");
+    uint64_t mapped = 0;
+    model_init(&m, r, 600, 5);
+    for (int round = 0; round < 30; round++) {
+        churn(&m);
+        churning = round % 3 ? &m : NULL;
+        (void)index_save(r->ix, path, 1, 2, 0, &r->err);
+        if (round % 2)
+            churn(&m);
+        model_windows(&m);
+        rig_publish(r);
+        check_windows(&m);
+        check_expressions(&m, 6, true);
+        index_get_memory(r->ix, &memory);
+        mapped += memory.mapped > 0;
+    }
+    assert_true(mapped > 15);
+    uint64_t digest = index_digest(r->ix);
+    assert_int_equal(index_save(r->ix, path, 1, 2, 0, &r->err), ERR_OK);
+    assert_int_equal(index_digest(r->ix), digest);
+    rig_renew(r);
+    assert_int_equal(index_load(r->ix, path, 1, 2, 0, &r->err), ERR_OK);
+    assert_int_equal(index_digest(r->ix), digest);
+    model_close(&m);
+    tempdir_remove(dir);
+}
+
 /* Days pass, sometimes many, once backwards; windows are registered and dropped; the file is loaded
  * now and then. */
 static void pass_days(struct rig *r, int rounds, bool huge)
@@ -517,6 +589,7 @@ int main(void)
         TEST(test_index_agrees_with_the_model_under_turnover),
         TEST(test_index_agrees_with_the_model_over_several_chunks),
         TEST(test_index_saved_and_loaded_agrees_with_the_model),
+        TEST(test_index_mapped_rows_agree_with_the_model),
         TEST(test_index_windows_agree_with_the_model_as_days_pass),
         TEST(test_index_sums_beyond_64_bits_agree_with_the_model),
     };

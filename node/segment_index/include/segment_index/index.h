@@ -1,7 +1,8 @@
 /* The segment index of one shard replica: members by tag, trait value, number and event metric.
  *
- * It lives in RAM and is derived from the profiles' views. Each member has a dense 32-bit ordinal;
- * a chunk is 2^16 ordinals (see docs/internals/segment-index.md).
+ * It lives in RAM, but for saved event metrics, and is derived from the profiles' views. Each
+ * member has a dense 32-bit ordinal; a chunk is 2^16 ordinals (see
+ * docs/internals/segment-index.md).
  *
  * Threads: one writer (the state's owner) and any number of query threads. A query sees the index
  * at one point of the shard's log. While queries run, the writer's changes collect in a pending
@@ -313,8 +314,9 @@ enum error_code index_save_frozen(struct index *ix, const char *path, uint64_t c
                                   uint16_t shard, const atomic_bool *is_urgent, struct error *err);
 /* Writes all published data to `path` (temporary file, XXH3 per part, fsync, rename, fsync of the
  * folder). `store_index` is the applied index of the matching checkpoint; ERR_INVALID if the index
- * is behind it. Counts as a query while it writes, but not while it syncs, so the writer does not
- * wait for the sync. One save at a time. */
+ * is behind it. Counts as a query while it copies what is in RAM, but not while it writes. The
+ * index then maps its event metrics from the file, which must not be changed in place. One save at
+ * a time. */
 enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err);
 /* Loads the file and its changes into an empty index. ERR_NOT_FOUND, ERR_CORRUPT, ERR_MISMATCH
@@ -330,12 +332,13 @@ struct index_stats {
 };
 /* Writer's thread. */
 void index_get_stats(const struct index *ix, struct index_stats *out);
-/* Memory use by component. Writer's thread; walks all values and chunks. */
+/* Memory use by component. Writer's thread, no save running; walks all values and chunks. */
 struct index_memory {
     uint64_t ids;          /* One-IDs, lookup tables, live bitmaps */
     uint64_t sets;         /* member sets of tags, channels, namespaces, values */
     uint64_t dictionaries; /* the values' texts */
     uint64_t columns, events, windows;
+    uint64_t mapped;  /* event metrics in the file; not part of index_stats.bytes */
     uint64_t pending; /* changes that wait for queries to end, or for a checkpoint */
 };
 void index_get_memory(const struct index *ix, struct index_memory *out);
