@@ -343,17 +343,25 @@ enum error_code schema_check_change(const struct cluster_config *was,
     return v.first.code;
 }
 
+bool schema_changes_trait(const struct schema *was, const struct schema_trait *t)
+{
+    const struct schema_trait *old = schema_trait_by_id(was, t->id);
+    return old && (old->type != t->type || old->merge != t->merge ||
+                   !is_same_list(old->sources, old->n_sources, t->sources, t->n_sources));
+}
+
+bool schema_changes_event(const struct schema *was, const struct schema_event *e)
+{
+    const struct schema_event *old = schema_event_by_id(was, e->id);
+    return old && (!has_same_fields(old, e) || e->keep_days > old->keep_days);
+}
+
 bool schema_changes_index(const struct schema *was, const struct schema *now)
 {
     bool changes = false;
-    for (size_t i = 0; i < now->n_traits && !changes; i++) {
-        const struct schema_trait *t = &now->traits[i], *old = schema_trait_by_id(was, t->id);
-        changes = old && (old->type != t->type || old->merge != t->merge ||
-                          !is_same_list(old->sources, old->n_sources, t->sources, t->n_sources));
-    }
-    for (size_t i = 0; i < now->n_events && !changes; i++) {
-        const struct schema_event *e = &now->events[i], *old = schema_event_by_id(was, e->id);
-        changes = old && (!has_same_fields(old, e) || e->keep_days > old->keep_days);
-    }
+    for (size_t i = 0; i < now->n_traits && !changes; i++)
+        changes = schema_changes_trait(was, &now->traits[i]);
+    for (size_t i = 0; i < now->n_events && !changes; i++)
+        changes = schema_changes_event(was, &now->events[i]);
     return changes;
 }

@@ -5,25 +5,28 @@
 
 /* --- rebuild --- */
 
-static bool rebuild_one(void *ctx, struct bytes key, struct bytes value)
+void machine_emit_member(struct machine *m, one_id member)
 {
-    struct machine *m = ctx;
-    struct reader k = reader_of(key);
     struct profile p = {0};
-    (void)value;
-    if (row_kind(key) != 'P')
-        return true;
     arena_reset(&m->scratch);
-    reader_u8(&k);
-    if (!profile_load(m, reader_be64(&k), &p))
-        return true;
+    if (!profile_load(m, member, &p))
+        return;
     bool is_away = p.rec.state == PROFILE_MERGING && !p.rec.born_merging;
     if (p.rec.state != PROFILE_LIVE && !is_away)
-        return true;
+        return;
     profile_load_view(m, &p);
     emit_profile(m, &p);
     if (is_away)
         emit_away(m, p.id);
+}
+
+static bool rebuild_one(void *ctx, struct bytes key, struct bytes value)
+{
+    struct reader k = reader_of(key);
+    (void)value;
+    reader_u8(&k);
+    if (row_kind(key) == 'P')
+        machine_emit_member(ctx, reader_be64(&k));
     return true;
 }
 

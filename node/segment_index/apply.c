@@ -1,6 +1,7 @@
 #include "core.h"
 #include "expiry.h"
 #include "hold.h"
+#include "refill.h"
 
 /* Removes the positions in `gone` from every value of a dictionary. */
 static void clean_dict(struct core *c, struct dict *d, uint32_t chunk, const uint64_t *gone)
@@ -286,6 +287,18 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     }
 }
 
+static bool is_left_to_refill(const struct core *c, const struct index_op *op, uint32_t ordinal)
+{
+    return c->is_refilling && ordinal >= c->refilled && refill_covers(c, op);
+}
+
+void core_refill(struct core *c, const struct index_op *op)
+{
+    uint32_t ordinal;
+    if (refill_covers(c, op) && find_member(c, op->member, &ordinal))
+        apply_to_member(c, op, ordinal);
+}
+
 void core_apply(struct core *c, const struct index_op *op)
 {
     uint32_t ordinal;
@@ -305,6 +318,6 @@ void core_apply(struct core *c, const struct index_op *op)
         remove_member(c, op->member);
     else if (op->kind == INDEX_ERASE)
         erase_member(c, op->member);
-    else if (find_member(c, op->member, &ordinal))
+    else if (find_member(c, op->member, &ordinal) && !is_left_to_refill(c, op, ordinal))
         apply_to_member(c, op, ordinal);
 }

@@ -6,6 +6,7 @@
 #include "field_values.h"
 #include "session.h"
 #include "tally.h"
+#include "refill.h"
 
 #include <base/iso_time.h>
 
@@ -402,6 +403,8 @@ static enum error_code prepare_trait(struct breakdown *b, const struct schema_tr
     d->trait = trait ? core_trait(c, trait->id) : NULL;
     if (!d->trait)
         return error_set(b->err, ERR_UNKNOWN_NAME, "the index has no such trait or level");
+    if (refill_check(c, trait, NULL, b->err) != ERR_OK)
+        return ERR_BUSY;
     if (d->is_level) {
         d->n_codes = (uint32_t)c->schema->n_levels;
     } else if (trait_is_text(d->trait->schema->type)) {

@@ -1,6 +1,7 @@
 #include "estimate.h"
 #include "expiry.h"
 #include "program_internal.h"
+#include "refill.h"
 
 #include <stdlib.h>
 
@@ -551,6 +552,10 @@ static enum error_code compile_segment(struct compiler *k, const struct expr *e,
 static enum error_code compile_term(struct compiler *k, const struct expr *e, struct node **out)
 {
     const struct trait_index *t;
+    bool is_level = e->kind == EXPR_VALUES && !e->trait;
+    if (refill_check(k->core, is_level ? k->core->schema->level_by : e->trait, e->event, k->err) !=
+        ERR_OK)
+        return ERR_BUSY;
     switch (e->kind) {
     case EXPR_AND:
     case EXPR_OR:

@@ -1,5 +1,6 @@
 #include "core.h"
 #include "expiry.h"
+#include "refill.h"
 
 static void open_columns(struct core *c, const struct schema *schema)
 {
@@ -93,6 +94,7 @@ static void move_columns(const struct core *from, struct core *to)
 void core_switch_schema(struct core *c, const struct schema *schema)
 {
     windows_set(&c->mem, &c->windows, NULL, 0); /* they point into the columns */
+    refill_begin(c, schema);
     struct core old = *c;
     open_columns(c, schema);
     move_columns(&old, c);

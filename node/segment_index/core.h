@@ -21,12 +21,14 @@ struct trait_index {
     struct dict dict;
     struct column column;
     struct metric lots; /* expiry.h */
+    bool is_refilling;  /* refill.h */
 };
 
 struct event_index {
     const struct schema_event *schema;
     struct column first, last;
     struct metric metric;
+    bool is_refilling;
 };
 
 struct core {
@@ -40,8 +42,10 @@ struct core {
     struct trait_index *traits;
     struct event_index *events;
     struct windows windows;
-    uint64_t applied; /* 0: being rebuilt */
-    bool is_torn;     /* published with a part of the next entry, so it must not be saved */
+    uint64_t applied;  /* 0: being rebuilt */
+    bool is_torn;      /* published with a part of the next entry, so it must not be saved */
+    bool is_refilling; /* a trait or an event is */
+    uint32_t refilled; /* the ordinals below it are done */
     struct crossings crossings;
     struct holds *holds; /* owned by the index; may be NULL */
     int32_t today;       /* reference day of windows and watches; 0: not set */
@@ -53,9 +57,11 @@ struct core {
 /* Borrows the schema for as long as the core lives. */
 void core_init(struct core *c, const struct schema *schema);
 void core_close(struct core *c);
-/* Switches to a schema that keeps the meaning of all indexed data (see schema_changes_index). */
+/* Begins a refill of what has another meaning in the new schema. */
 void core_switch_schema(struct core *c, const struct schema *schema);
 void core_apply(struct core *c, const struct index_op *op);
+/* A change from the member's profile: applies it only to what is being refilled. */
+void core_refill(struct core *c, const struct index_op *op);
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 void core_set_today(struct core *c, int32_t day);
 void core_expire(struct core *c, int32_t today);

@@ -1,4 +1,5 @@
 #include "field_values.h"
+#include "refill.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,8 @@ enum error_code field_values_init(struct field_values *v, const struct core *c,
     int place = e ? metric_field_place(&e->metric, field->field) : -1;
     if (place < 0 || e->metric.enum_of[place] < 0)
         return error_set(err, ERR_UNKNOWN_NAME, "the index has no such field");
+    if (refill_check(c, NULL, field->event, err) != ERR_OK)
+        return ERR_BUSY;
     *v = (struct field_values){
         .metric = &e->metric,
         .place = (uint8_t)e->metric.enum_of[place],

@@ -1,7 +1,6 @@
 #include "index_internal.h"
+#include "refill.h"
 #include "watch_keep.h"
-
-#include <cluster/schema_change.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -49,29 +48,46 @@ static bool writer_catch_up(struct index *ix)
     return true;
 }
 
-enum index_switch_result index_switch_schema(struct index *ix, const struct schema *schema)
+/* The file of changes cannot say what happens next, so the next checkpoint saves whole. */
+static void stop_recording(struct index *ix)
+{
+    ix->is_recording = false;
+    changes_clear(&ix->recent.list);
+}
+
+bool index_switch_schema(struct index *ix, const struct schema *schema)
 {
     if (!writer_catch_up(ix))
-        return INDEX_IN_USE;
-    ix->is_recording = false; /* the file of changes has one schema */
-    changes_clear(&ix->recent.list);
-    if (!schema_changes_index(ix->core.schema, schema)) {
-        core_switch_schema(&ix->core, schema);
-        ix->core.is_torn = ix->is_in_entry;
-        (void)index_publish(ix);
-        return INDEX_SWITCHED;
+        return false;
+    stop_recording(ix);
+    core_switch_schema(&ix->core, schema);
+    ix->core.is_torn = ix->is_in_entry;
+    return index_publish(ix);
+}
+
+bool index_is_refilling(const struct index *ix)
+{
+    return ix->core.is_refilling || atomic_load(&ix->has_damaged_rows);
+}
+
+bool index_refill(struct index *ix, uint32_t members, index_member_cb emit, void *ctx)
+{
+    struct core *c = &ix->core;
+    one_id member;
+    if (!index_is_refilling(ix))
+        return true;
+    if (!writer_catch_up(ix))
+        return false;
+    if (atomic_exchange(&ix->has_damaged_rows, false)) {
+        stop_recording(ix);
+        refill_begin_events(c);
     }
-    uint64_t transitions_max = ix->core.watches.transitions_max;
-    if (ix->kept.len == 0) { /* else the entry has changed the schema before */
-        watch_keep_put(&ix->core, KEEP_ALL, &ix->kept);
-        ix->kept_from = 0;
-    }
-    holds_clear(&ix->holds); /* members get new ordinals */
-    core_close(&ix->core);
-    core_init(&ix->core, schema);
-    ix->core.holds = &ix->holds;
-    watches_set_transitions_max(&ix->core, transitions_max);
-    return INDEX_EMPTIED; /* queries wait until it is filled and published */
+    ix->takes_profiles = true;
+    for (uint32_t n = refill_is_watched(c) ? UINT32_MAX : members; n > 0 && refill_next(c, &member);
+         n--)
+        emit(ctx, member);
+    ix->takes_profiles = false;
+    return true;
 }
 
 void index_free(struct index *ix)
@@ -99,6 +115,10 @@ static void apply_or_defer(struct index *ix, const struct index_op *op)
 
 void index_apply(struct index *ix, const struct index_op *op)
 {
+    if (ix->takes_profiles) {
+        core_refill(&ix->core, op);
+        return;
+    }
     if (ix->is_recording) {
         changes_put(&ix->recent.list, op);
         ix->recent.work++;

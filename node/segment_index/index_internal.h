@@ -29,12 +29,14 @@ struct index {
     struct gate gate;
     struct holds holds;
     struct saved saved;
+    atomic_bool has_damaged_rows; /* a save found it, and the writer has yet to begin the refill */
     /* Used only by the writer. */
     enum writer_mode mode;
     struct changes pending;
     struct changes_frame recent; /* since the last index_freeze or index_load */
     bool is_recording;           /* `recent` has all of that */
     bool is_in_entry;            /* there are changes since the last entry ended */
+    bool takes_profiles;         /* inside index_refill */
     uint64_t applied;
     struct buf kept;    /* watches from before a rebuild (watch_keep.h), until the entry ends */
     uint64_t kept_from; /* the log index that their journals must reach */

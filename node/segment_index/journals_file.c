@@ -42,7 +42,7 @@ enum error_code index_save_journals(struct index *ix, const char *path, uint64_t
         return error_set(err, code, "while waiting for pending index changes");
     put_header(cluster_id, shard, &file);
     size_t empty = file.len;
-    watch_keep_put(&ix->core, KEEP_AWAY, &file);
+    watch_keep_put(&ix->core, &file);
     gate_read_end(&ix->gate);
     bool has_watches = file.len > empty;
     buf_put_u64(&file, hash64(buf_bytes(&file)));

@@ -1,6 +1,7 @@
 /* A page of members with selected fields, for exports. The result is a copy, because the index must
  * not be read after the query leaves the gate. */
 #include "page.h"
+#include "refill.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -86,6 +87,8 @@ static enum error_code fill_levels(struct rows *r, size_t field)
         c->schema->level_by ? core_trait(c, c->schema->level_by->id) : NULL;
     if (!t)
         return error_set(r->err, ERR_UNKNOWN_NAME, "the index has no levels");
+    if (refill_check(c, t->schema, NULL, r->err) != ERR_OK)
+        return ERR_BUSY;
     for (size_t i = 0; i < r->page.n; i++) {
         struct index_cell *cell = cell_of(r, i, field);
         int64_t value = 0;
@@ -323,6 +326,8 @@ static enum error_code fill_trait(struct rows *r, size_t field, const struct sch
     const struct trait_index *t = trait ? core_trait(&r->s.ix->core, trait->id) : NULL;
     if (!t)
         return error_set(r->err, ERR_UNKNOWN_NAME, "the index has no such trait");
+    if (refill_check(&r->s.ix->core, trait, NULL, r->err) != ERR_OK)
+        return ERR_BUSY;
     if (t->schema->type == TRAIT_SET)
         return fill_lists(r, field, &t->dict);
     if (trait_is_text(t->schema->type))

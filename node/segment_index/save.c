@@ -144,6 +144,8 @@ static enum error_code check_savable(const struct core *c, uint64_t store_index,
 {
     if (c->applied < store_index)
         return error_set(err, ERR_INVALID, "the index is behind the checkpoint");
+    if (c->is_refilling)
+        return error_set(err, ERR_BUSY, "a part of the index is being rebuilt");
     if (c->is_torn)
         return error_set(err, ERR_BUSY, "the schema is changing");
     if (watches_are_ahead(c))
@@ -190,8 +192,10 @@ enum error_code file_save(struct index *ix, const char *path, const struct file_
     struct draft d = {0};
     enum error_code code = make_draft(ix, owner->store_index, &d, err);
     /* Damaged rows must not get a new checksum. */
-    if (code == ERR_OK && has_mapped_rows(&d) && !is_intact(&ix->saved.map))
-        code = error_set(err, ERR_CORRUPT, "the saved index was damaged while in use");
+    if (code == ERR_OK && has_mapped_rows(&d) && !is_intact(&ix->saved.map)) {
+        atomic_store(&ix->has_damaged_rows, true);
+        code = error_set(err, ERR_CORRUPT, "the file was damaged; the index's events are rebuilt");
+    }
     if (code == ERR_OK)
         code = write_draft(ix, &d, path, owner, is_urgent, err);
     draft_close(&d);

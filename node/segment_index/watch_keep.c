@@ -2,33 +2,23 @@
 
 enum { TRANSITION_BYTES = 24 };
 
-static void put_chunk(const struct ids_chunk *c, const uint64_t *words, enum kept_members which,
-                      struct buf *out)
+static void put_away(const struct ids_chunk *c, const uint64_t *words, struct buf *out)
 {
-    if (!words || (which == KEEP_AWAY && !c->away))
-        return;
-    for (uint32_t i = 0; i < CHUNK_WORDS; i++) {
-        uint64_t bits = which == KEEP_AWAY ? words[i] & c->away[i] : words[i];
-        for (; bits; bits &= bits - 1)
+    for (uint32_t i = 0; words && c->away && i < CHUNK_WORDS; i++) {
+        for (uint64_t bits = words[i] & c->away[i]; bits; bits &= bits - 1)
             buf_put_u64(out, c->members[i * 64 + (uint32_t)__builtin_ctzll(bits)]);
     }
 }
 
-static void put_members(const struct core *c, uint32_t slot, enum kept_members which,
-                        struct buf *out)
+static void put_members(const struct core *c, uint32_t slot, struct buf *out)
 {
-    const struct watches *ws = &c->watches;
-    const struct watch *w = ws->slots[slot];
+    const struct watch *w = c->watches.slots[slot];
     for (uint32_t i = 0; i < w->n_chunks; i++)
-        put_chunk(&c->ids.chunks[i], w->chunks[i], which, out);
-    for (uint32_t i = 0; i < ws->n_dirty; i++) {
-        if (ws->dirty[i].was >> slot & 1)
-            buf_put_u64(out, ws->dirty[i].member);
-    }
+        put_away(&c->ids.chunks[i], w->chunks[i], out);
     buf_put_u64(out, 0);
 }
 
-void watch_keep_put(const struct core *c, enum kept_members which, struct buf *out)
+void watch_keep_put(const struct core *c, struct buf *out)
 {
     for (uint32_t slot = 0; slot < INDEX_WATCHES_MAX; slot++) {
         const struct watch *w = c->watches.slots[slot];
@@ -45,7 +35,7 @@ void watch_keep_put(const struct core *c, enum kept_members which, struct buf *o
             buf_put_u64(out, e->member);
             buf_put_u64(out, e->stamp);
         }
-        put_members(c, slot, which, out);
+        put_members(c, slot, out);
     }
 }
 

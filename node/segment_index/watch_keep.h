@@ -9,14 +9,9 @@
 
 #include "core.h"
 
-/* The members that the encoding lists. */
-enum kept_members {
-    KEEP_AWAY, /* at the end of an entry: evaluation finds all others again */
-    KEEP_ALL   /* inside an entry, whose transitions are still to be found */
-};
-
-void watch_keep_put(const struct core *c, enum kept_members which, struct buf *out);
-/* After the refill, gives the core's new watches their journals and members. It leaves out a
+/* Between entries. It lists only the members that are away: evaluation finds the others again. */
+void watch_keep_put(const struct core *c, struct buf *out);
+/* After the rebuild, gives the core's new watches their journals and members. It leaves out a
  * journal that ends before the log index `at_least`. */
 void watch_keep_take(struct core *c, struct bytes kept, uint64_t at_least);
 

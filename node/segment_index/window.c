@@ -152,8 +152,6 @@ static void window_clear(struct mem *m, struct window *w)
     for (uint32_t i = 0; i < w->n_chunks; i++)
         chunk_close(m, &w->chunks[i]);
     w->n_nonzero = 0;
-    w->from = 0;
-    w->to = -1;
 }
 
 static void window_close(struct mem *m, struct window *w)
@@ -249,6 +247,13 @@ void windows_expire(struct mem *m, struct windows *w, const struct metric *x, in
     for (uint32_t i = 0; i < w->n && w->has_today; i++)
         if (w->items[i].metric == x && from > w->items[i].from)
             window_move_to_day(m, &w->items[i], w->today, from);
+}
+
+void windows_clear(struct mem *m, struct windows *w, const struct metric *x)
+{
+    for (uint32_t i = 0; i < w->n; i++)
+        if (w->items[i].metric == x)
+            window_clear(m, &w->items[i]);
 }
 
 void windows_clean_chunk(struct windows *w, uint32_t chunk, const uint64_t *gone)

@@ -45,6 +45,8 @@ void windows_add(struct mem *m, struct windows *w, const struct metric *x, uint3
                  int32_t day, int32_t count, const int64_t *sums);
 /* Days of the metric before `from` are about to be dropped. */
 void windows_expire(struct mem *m, struct windows *w, const struct metric *x, int32_t from);
+/* All rows of the metric are about to be dropped. */
+void windows_clear(struct mem *m, struct windows *w, const struct metric *x);
 /* Zeroes the positions in `gone` in one chunk. */
 void windows_clean_chunk(struct windows *w, uint32_t chunk, const uint64_t *gone);
 void windows_close(struct mem *m, struct windows *w);

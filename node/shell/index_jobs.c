@@ -23,7 +23,7 @@ static bool save_index(struct process *p, const struct mail *m)
     enum error_code rc =
         index_save_frozen(m->state->index, shard_folder_file(&f, "index").text,
                           p->slots->cluster_id, m->shard, store_urgency(m->state->store), &err);
-    if (rc != ERR_OK) /* it can be made again from the profiles */
+    if (rc != ERR_OK && rc != ERR_BUSY) /* it can be made again from the profiles */
         log_event(p->log, LOG_LEVEL_WARN, "index_save_failed", "shard=%u text=\"%s\"", m->shard,
                   err.msg);
     return rc == ERR_OK;

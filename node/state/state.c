@@ -11,6 +11,7 @@ enum {
     HINT_FAR = 8, /* prefetch distance, in commands */
     HINT_NEAR = 4,
     WATCH_TEXTS_MAX = 16 << 20,
+    REFILL_MEMBERS = 256, /* in one step; requests wait for it */
     POLL_NS = 1000000
 };
 
@@ -38,8 +39,6 @@ static void fill_index(struct state *s, const char *why)
         log_event(s->options.log, LOG_LEVEL_WARN, "index_rebuild", "shard=%u why=\"%s\"",
                   s->options.shard, why);
     s->index_loaded = s->applied;
-    s->watch_generation = 0;
-    s->index_today = 0;
     machine_rebuild(s->machine, on_change, s);
 }
 
@@ -71,6 +70,25 @@ static void set_watches(struct state *s)
     s->watch_generation = machine_watch_generation(s->machine);
 }
 
+/* Running queries have deadlines, and new ones wait. */
+static void wait_for_queries(void)
+{
+    (void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
+}
+
+static void emit_member(void *ctx, one_id member)
+{
+    struct state *s = ctx;
+    machine_emit_member(s->machine, member);
+    store_return_values(s->store);
+}
+
+/* An index that is ahead of the state cannot be refilled from it. */
+bool state_is_refilling(const struct state *s)
+{
+    return s->applied >= s->index_loaded && index_is_refilling(s->index);
+}
+
 static void end_index_entry(struct state *s, msec_t time_ms)
 {
     if (s->index_today != machine_today(s->machine)) {
@@ -78,15 +96,12 @@ static void end_index_entry(struct state *s, msec_t time_ms)
         index_expire(s->index, s->index_today);
         index_set_today(s->index, s->index_today);
     }
-    if (s->watch_generation != machine_watch_generation(s->machine))
+    if (s->watch_generation != machine_watch_generation(s->machine)) {
         set_watches(s);
+        while (!index_refill(s->index, REFILL_MEMBERS, emit_member, s))
+            wait_for_queries();
+    }
     index_end_entry(s->index, s->applied, time_ms);
-}
-
-/* Running queries have deadlines, and new ones wait. */
-static void wait_for_queries(void)
-{
-    (void)nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
 }
 
 static void notify_schema(const struct state *s, const struct schema_version *v)
@@ -97,11 +112,13 @@ static void notify_schema(const struct state *s, const struct schema_version *v)
 
 static void sync_schema(struct state *s)
 {
-    enum index_switch_result done;
-    while ((done = index_switch_schema(s->index, machine_schema(s->machine))) == INDEX_IN_USE)
+    while (!index_switch_schema(s->index, machine_schema(s->machine)))
         wait_for_queries();
-    if (done == INDEX_EMPTIED)
-        fill_index(s, "the schema changed");
+    if (!index_is_refilling(s->index))
+        return;
+    s->watch_generation = 0; /* so that the refill begins before the entry ends */
+    log_event(s->options.log, LOG_LEVEL_INFO, "index_rebuild",
+              "shard=%u why=\"the schema changed\"", s->options.shard);
 }
 
 static void sync_catalogue(struct state *s)
@@ -309,6 +326,10 @@ enum error_code state_apply_all(struct state *s, struct committed *list, struct 
     for (struct committed *e = list; e && rc == ERR_OK; e = e->next)
         rc = state_apply(s, e, &scratch, err);
     arena_close(&scratch);
+    if (rc == ERR_OK && state_is_refilling(s)) {
+        (void)index_refill(s->index, REFILL_MEMBERS, emit_member, s);
+        rc = state_error(s, err);
+    }
     s->is_published = rc == ERR_OK && index_publish(s->index);
     return rc;
 }

@@ -107,6 +107,20 @@ class SchemaTest(ClusterTest):
         self.apply("--convert")
         expect(a="later", b="old", c=None)
 
+    def test_a_rebuild_of_many_steps_runs_beside_writes(self):
+        def say(members, at, city):
+            self.cluster.events([{"message_id": f"{m}-{at}", "ts": T0 + at, "ids": {"member": f"m{m}"},
+                                  "traits": {"city": city}} for m in members])
+
+        say(range(6000), 10, "old")
+        self.edit("city, type: enum, merge: latest", "city, type: enum, merge: first")
+        self.apply("--convert")
+        say(range(0, 9000, 3), 5, "earlier")
+        for _ in range(2):
+            self.assertEqual([self.cluster.count(f"city = {city}") for city in ("old", "earlier")], [4000, 3000])
+            self.restart_all()
+        self.cluster.ctl("check")
+
     def test_a_router_with_another_file_goes_by_the_log(self):
         self.edit("timezone: Asia/Shanghai", "timezone: America/Los_Angeles\nstrict: true\nearliest: 2024-01-01")
         self.edit("  purchase:", "  visit:")

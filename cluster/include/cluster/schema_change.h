@@ -26,5 +26,8 @@ enum error_code schema_check_change(const struct cluster_config *was,
                                     struct error *err);
 /* True if the segment index must be rebuilt from the profiles. */
 bool schema_changes_index(const struct schema *was, const struct schema *now);
+/* The same for one trait or event of the new schema. */
+bool schema_changes_trait(const struct schema *was, const struct schema_trait *t);
+bool schema_changes_event(const struct schema *was, const struct schema_event *e);
 
 #endif

@@ -163,6 +163,14 @@ static void start_job(struct applier *a, struct committed *list)
     m->error = zalloc_or_abort(sizeof *m->error);
 }
 
+/* Only a checkpoint after the last step saves the index. */
+static void start_refill(struct applier *a)
+{
+    if (a->dirty_since == 0)
+        a->dirty_since = a->group->turn->now;
+    start_job(a, NULL);
+}
+
 /* A follower that stops leaves a heavy backlog to its next start: more entries keep coming. */
 void applier_plan(struct applier *a)
 {
@@ -175,6 +183,8 @@ void applier_plan(struct applier *a)
         start_job(a, NULL);
     else if (!a->is_published)
         turn_due(t, a->publish_ms);
+    else if (state_is_refilling(a->state) && !t->stopping_ms)
+        start_refill(a);
     else if (a->backlog)
         turn_due_at_tick(t, t->now);
 }

@@ -33,6 +33,9 @@ oneid_test(NAME test_index_changes SOURCES test_index_changes.c index_model.c in
     USES oneid_segment_index oneid_segment oneid_cluster)
 target_include_directories(test_index_changes PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 target_link_options(test_index_changes PRIVATE -Wl,--wrap=write,--wrap=fsync,--wrap=rename,--wrap=unlink)
+oneid_test(NAME test_index_refill SOURCES test_index_refill.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_refill PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_scrub SOURCES test_index_scrub.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_threads SOURCES test_index_threads.c index_rig.c

@@ -344,7 +344,7 @@ static void test_a_schema_change_saves_whole_but_not_inside_its_entry(void **sta
     checkpoint(w, 1, false);
     freeze(w, true);
     rig_order(w->rig, 1, RIG_TODAY, 1, 1000000, "milk", NULL);
-    assert_int_equal(index_switch_schema(w->rig->ix, w->rig->schema), INDEX_SWITCHED);
+    assert_true(index_switch_schema(w->rig->ix, w->rig->schema));
     assert_int_equal(save(w), ERR_BUSY);
     end_entry(w);
     assert_int_equal(save(w), ERR_OK);

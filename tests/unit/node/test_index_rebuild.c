@@ -140,30 +140,6 @@ static void test_saved_journals_outlive_a_rebuild(void **state)
     tempdir_remove(dir);
 }
 
-static void test_journals_outlive_a_schema_that_empties_the_index(void **state)
-{
-    static struct schema next;
-    static struct schema_event events[8];
-    struct rig *r = *state;
-    next = *r->schema;
-    next.events = memcpy(events, next.events, next.n_events * sizeof *events);
-    events[0].keep_days++;
-    for (uint64_t seed = 1; seed <= 150; seed++) {
-        struct script s = begin(r, seed);
-        play(r, &s, 20);
-        for (int i = 0; i < CHANGES; i++) {
-            change(r, &s);
-            if (i == (int)(seed % CHANGES)) {
-                assert_int_equal(index_switch_schema(r->ix, &next), INDEX_EMPTIED);
-                refill(r, &s);
-            }
-        }
-        end(r, ++s.applied);
-        play(r, &s, ENTRIES);
-        assert_as_without_a_break(r, seed);
-    }
-}
-
 static void test_unusable_journals_end_the_cursors(void **state)
 {
     struct rig *r = *state;
@@ -195,7 +171,7 @@ static void test_unusable_journals_end_the_cursors(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(test_saved_journals_outlive_a_rebuild),
-                                       TEST(test_journals_outlive_a_schema_that_empties_the_index),
+
                                        TEST(test_unusable_journals_end_the_cursors)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -110,8 +110,9 @@ static int compare(struct comparison *c)
         (void)printf("Nothing changes but the way it is written.\n");
     if (c->n_refused == 0 &&
         schema_changes_index(schema_version_schema(c->running), &c->file->schema))
-        (void)printf("The segment index is rebuilt from the profiles: each shard pauses for some "
-                     "seconds per million people. Listings must restart.\n");
+        (void)printf("The segment index is rebuilt from the profiles for the changed traits and "
+                     "events. Questions about them wait some seconds per million people. If a "
+                     "watch reads them, each shard pauses that long. Listings must restart.\n");
     return c->rc;
 }
 

@@ -143,6 +143,8 @@ uint64_t machine_erasures(const struct machine *m);
 uint64_t machine_in_flight(const struct machine *m);
 /* Emits every live profile, to fill an empty index. */
 void machine_rebuild(struct machine *m, machine_emit_cb emit, void *ctx);
+/* The same for one member, to the machine's own callback. */
+void machine_emit_member(struct machine *m, one_id member);
 
 /* For tests and the simulation: walks the state. Not for the hot path. */
 struct machine_profile {

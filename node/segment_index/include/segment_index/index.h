@@ -40,14 +40,19 @@ void index_free(struct index *ix);
 
 /* --- writer: the state's owner --- */
 
-/* Switches to another schema and borrows it. Columns with the same meaning in both stay. The caller
- * must register windows again. */
-enum index_switch_result {
-    INDEX_SWITCHED,
-    INDEX_EMPTIED, /* refill it, set the watches again (they keep their journals), then publish */
-    INDEX_IN_USE   /* queries are running: retry */
-};
-enum index_switch_result index_switch_schema(struct index *ix, const struct schema *schema);
+/* Switches to another schema, borrows it, and publishes. Traits and events with the same meaning in
+ * both stay. The others are emptied, and listings end: see index_refill. The caller must register
+ * windows again. False: queries are running; retry. */
+bool index_switch_schema(struct index *ix, const struct schema *schema);
+
+/* True: traits or events wait for index_refill, after a schema change or damage to the file.
+ * Queries that read them get ERR_BUSY, and so does a save. Other queries and all changes go on. */
+bool index_is_refilling(const struct index *ix);
+/* Refills so many members, or all if a watch needs them. `emit` passes the member's whole profile
+ * to index_apply. Call it between log entries, and also before an entry ends that has changed the
+ * schema or the watches. Publish afterwards. False: queries are running; retry. */
+typedef void (*index_member_cb)(void *ctx, one_id member);
+bool index_refill(struct index *ix, uint32_t members, index_member_cb emit, void *ctx);
 
 /* A change to a member, reported by the state machine. All bytes are borrowed for the call; nothing
  * is visible before index_publish. The kinds' numbers are stored: add new ones at the end. */

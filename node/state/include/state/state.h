@@ -84,8 +84,11 @@ void state_close(struct state *s);
  * ERR_MALFORMED: the entry is damaged. ERR_CORRUPT: the state is damaged. */
 enum error_code state_apply(struct state *s, struct committed *e, struct arena *scratch,
                             struct error *err);
-/* For workers: applies a list, which may be empty, and tries index_publish once. */
+/* For workers: applies a list, which may be empty, does a step of a refill, and tries index_publish
+ * once. */
 enum error_code state_apply_all(struct state *s, struct committed *list, struct error *err);
+/* True: a part of the index is being rebuilt (index_refill), which needs more state_apply_all. */
+bool state_is_refilling(const struct state *s);
 /* Begins a checkpoint of the present state; the index must be published. `is_whole`: the index is
  * to be saved in one piece, so that its files keep no byte of earlier checkpoints. */
 void state_freeze(struct state *s, bool is_whole);
