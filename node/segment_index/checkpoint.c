@@ -1,8 +1,8 @@
 /* Decides at each checkpoint between appending the changes and saving the whole index. */
 #include "file_internal.h"
 
-/* Applying this many changes takes a start about two seconds. */
-enum { REPLAY_WORK_MAX = 12000000 };
+/* Applying this many changes takes a start two to three seconds in a large shard. */
+enum { REPLAY_WORK_MAX = 7000000 };
 
 void index_freeze(struct index *ix, bool is_whole)
 {

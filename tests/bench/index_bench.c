@@ -1,8 +1,8 @@
 /* index_bench [--members N] [--orders N] [--json FILE] [--only NAME]: the segment index by itself
  * over uncorrelated random members (the worst case for it): size, changes, queries, saving and
  * loading, each beside its target. Targets are for 10 million members; those that grow with the
- * members are scaled down for fewer. With --orders, that many more are spread over a year, and only
- * the rows of a long history are measured.
+ * members are scaled down for fewer. With --orders, that many more are spread over 120 days, and
+ * only the rows of a long history are measured.
  *
  * Times are the best of several runs, in CPU time of the thread, so that other processes matter
  * little. Saving, loading and the changes beside readers use wall-clock time. */
@@ -22,6 +22,7 @@ enum {
     TODAY = 20000,
     TAGS = 1000,
     CITIES = 300,
+    HISTORY_DAYS = 120,
     REPEATS = 7,
     SEGMENTS = 100,
     PAGE = 1000,
@@ -41,7 +42,7 @@ struct bench {
     struct index *ix;
     struct arena arena;
     struct rng rng;
-    uint64_t n, orders, changes;
+    uint64_t n, orders, ordered, changes;
     char (*cities)[16];
     char (*tags)[16];
     name_id order, city, points, birth;
@@ -111,16 +112,21 @@ static void put_tag(struct bench *b, one_id m, uint64_t tag)
     apply(b, (struct index_op){.kind = INDEX_TAG, .member = m, .text = bytes_of_str(b->tags[tag])});
 }
 
-/* On one of the last `days`. */
-static void put_order(struct bench *b, one_id m, uint64_t days)
+static void put_order_at(struct bench *b, one_id m, uint64_t age)
 {
-    struct index_event e = {.day = TODAY - (int32_t)rng_below(&b->rng, days), .count = 1};
+    struct index_event e = {.day = TODAY - (int32_t)age, .count = 1};
     e.fields[0].present = true;
     e.fields[0].sum = (int64_t)rng_below(&b->rng, 50000) * 10000;
     e.fields[2].present = true;
     e.fields[2].text = bytes_of_str(b->cities[rng_below(&b->rng, 20)]);
     apply(b, (struct index_op){.kind = INDEX_EVENT, .member = m, .name = b->order, .event = &e});
     apply(b, (struct index_op){.kind = INDEX_LAST, .member = m, .name = b->order, .number = e.day});
+}
+
+/* On one of the last `days`. */
+static void put_order(struct bench *b, one_id m, uint64_t days)
+{
+    put_order_at(b, m, rng_below(&b->rng, days));
 }
 
 /* Six tags (three of them from the dense ones), a city, points, birth, two namespaces; every second
@@ -573,10 +579,21 @@ static uint64_t size_of(const char *path)
     return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
+/* The next `n` orders of the history, each with its points. One in sixteen is up to a week late. */
 static void add_orders(struct bench *b, uint64_t n)
 {
-    for (uint64_t i = 0; i < n; i++)
-        put_order(b, random_member(b), 365);
+    one_id ahead[HINT_FAR];
+    for (size_t i = 0; i < HINT_FAR; i++)
+        ahead[i] = random_member(b);
+    for (uint64_t i = 0; i < n; i++, b->ordered++) {
+        one_id m = ahead[i % HINT_FAR];
+        ahead[i % HINT_FAR] = random_member(b);
+        index_prefetch(b->ix, ahead[i % HINT_FAR], INDEX_HINT_FIRST);
+        index_prefetch(b->ix, ahead[(i + HINT_NEAR) % HINT_FAR], INDEX_HINT_SECOND);
+        uint64_t age = (b->orders - b->ordered - 1) * HISTORY_DAYS / b->orders;
+        put_order_at(b, m, age + (i % 16 ? 0 : rng_below(&b->rng, 8)));
+        change(b, m, CHANGE_POINTS);
+    }
     index_set_applied(b->ix, index_applied(b->ix) + 1);
     (void)index_publish(b->ix);
 }
@@ -617,7 +634,7 @@ static void history(struct bench *b)
     begin = cpu_s();
     if (!b->ix || index_load(b->ix, path, 1, 1, 0, &err) != ERR_OK)
         stop("load", &err);
-    put(b, "history_restore_cpu", "s", cpu_s() - begin, 0);
+    put(b, "history_restore_cpu", "s", cpu_s() - begin, share(b, 10));
     index_get_stats(b->ix, &stats);
     put(b, "history_memory", "MB", (double)stats.bytes / 1e6, 0);
     put(b, "history_question_ad_hoc", "ms", count_ms(b, question, &members), share(b, 100));
