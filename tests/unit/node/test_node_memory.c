@@ -13,8 +13,10 @@ static const struct node_limits LIMITS = {.memtable = 64 << 20,
 /* In node 1, each write seems to add a MiB to the memtable. */
 static uint64_t filled[SHARDS];
 
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
 uint64_t __real_store_active_bytes(const struct store *s);
 uint64_t __wrap_store_active_bytes(const struct store *s);
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 uint64_t __wrap_store_active_bytes(const struct store *s)
 {
@@ -78,7 +80,7 @@ static void test_memtables_stay_within_the_budget_while_checkpoints_hang(void **
     rig_open_with_limits(SHARDS, 3, LIMITS);
     rig.nodes[1].holds[MAIL_CHECKPOINT] = true;
     for (int round = 0; round < 5; round++) {
-        for (shard_id i = 0; i < SHARDS; i++)
+        for (shard_id i = 0; i < (shard_id)SHARDS; i++)
             refused += fill(i) == ERR_BUSY;
         assert_true(total_bytes() <= (uint64_t)MEMORY_RATIONS * RATION);
     }
@@ -87,7 +89,7 @@ static void test_memtables_stay_within_the_budget_while_checkpoints_hang(void **
     rig_release(1);
     rig_run(5000);
     assert_int_equal(total_bytes(), 0);
-    for (shard_id i = 0; i < SHARDS; i++) {
+    for (shard_id i = 0; i < (shard_id)SHARDS; i++) {
         assert_int_equal(write_to(i), ERR_OK);
         rig_run(500);
         assert_int_equal(rig_status(1, i).applied, rig_status(leader_of(i), i).applied);
@@ -110,7 +112,7 @@ static void test_log_is_kept_until_every_replica_has_it(void **state)
     rig.nodes[3].is_cut_off = false;
     rig_run(CHECKPOINT_MS + 5000);
     assert_int_equal(rig.nodes[3].counts.made[MAIL_FETCH], 0);
-    for (node_id id = 1; id <= RIG_NODES; id++)
+    for (node_id id = 1; id <= (node_id)RIG_NODES; id++)
         assert_true(rig_status(id, 3).first >= before + 10);
     assert_int_equal(write_to(3), ERR_OK);
 }
