@@ -27,9 +27,10 @@ static size_t find(struct bytes old, size_t at, struct bytes rest, size_t unmatc
 {
     if (matches(old, at + unmatched, rest.data)) /* overwritten */
         return at + unmatched;
-    for (size_t i = at; i < at + NEAR; i++) {
-        if (matches(old, i, rest.data))
-            return i;
+    const uint8_t *end = old.data + (old.len - at < NEAR ? old.len : at + NEAR);
+    for (const uint8_t *p = old.data + at; (p = memchr(p, rest.data[0], (size_t)(end - p))); p++) {
+        if (matches(old, (size_t)(p - old.data), rest.data))
+            return (size_t)(p - old.data);
     }
     if (unmatched % FAR_EVERY != FAR_EVERY - 1 || rest.len < FAR_MATCH)
         return NOWHERE;
