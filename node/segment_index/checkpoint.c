@@ -4,6 +4,11 @@
 /* Applying this many changes takes a start two to three seconds in a large shard. */
 enum { REPLAY_WORK_MAX = 7000000 };
 
+void index_allow_totals(struct index *ix, bool is_allowed)
+{
+    ix->saves_totals = is_allowed;
+}
+
 void index_freeze(struct index *ix, bool is_whole)
 {
     struct saved *s = &ix->saved;

@@ -1,3 +1,4 @@
+#include "metric_totals.h"
 #include "program_internal.h"
 
 #include <stdlib.h>
@@ -396,10 +397,8 @@ static void total_days(struct run *r, const struct node *n, const struct metric_
     }
     if (c->gone)
         (void)r->kernels->and_not(memcpy(not_gone, wanted.words, CHUNK_BYTES), c->gone);
-    for (uint32_t i = c->n; i-- > 0 && c->blocks[i].day >= n->day_from;) {
-        const struct metric_block *b = &c->blocks[i];
-        if (b->day > n->day_to)
-            continue;
+    struct metric_walk walk = metric_walk_of(c, n->day_from, n->day_to, n->combos != NULL);
+    for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
         if (is_stopped(r, b->n))
             return;
         if (are_few || b->gone)

@@ -29,6 +29,7 @@ struct index {
     struct gate gate;
     struct holds holds;
     struct saved saved;
+    bool saves_totals;
     atomic_bool has_damaged_rows; /* a save found it, and the writer has yet to begin the refill */
     /* Used only by the writer. */
     enum writer_mode mode;

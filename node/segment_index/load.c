@@ -1,3 +1,4 @@
+#include "metric_totals.h"
 #include "file_internal.h"
 #include "metric_saved.h"
 #include "recency_file.h"
@@ -321,6 +322,23 @@ static bool load_block(struct loader *l, struct reader *r, struct metric *x, uin
     return true;
 }
 
+/* A total begins on a day that has rows, and after the total before it. */
+static bool load_total(struct loader *l, struct reader *r, struct metric *x, uint32_t chunk)
+{
+    struct metric_total t;
+    if (chunk >= x->n_chunks || !metric_total_get(r, x->n_sums, &t) ||
+        !block_is_valid(l, x, chunk, &t.rows))
+        return false;
+    struct metric_chunk *c = &x->chunks[chunk];
+    uint32_t first = metric_blocks_before(c, t.rows.day);
+    if (first == c->n || c->blocks[first].day != t.rows.day ||
+        (c->n_totals > 0 && c->totals[c->n_totals - 1].last_day >= t.rows.day))
+        return false;
+    t.rows.mapped = l->mapped_part + (t.rows.mapped - l->part);
+    metric_total_add(&l->core->mem, c, &t);
+    return true;
+}
+
 static bool load_blocks(struct loader *l, struct reader *r, struct metric *x, enum part_kind kind)
 {
     uint32_t chunk = reader_u32(r), n = reader_u32(r);
@@ -328,6 +346,9 @@ static bool load_blocks(struct loader *l, struct reader *r, struct metric *x, en
         return false;
     for (uint32_t i = 0; i < n; i++)
         if (!load_block(l, r, x, chunk, kind))
+            return false;
+    while (kind == PART_METRIC && reader_left(r) > 0)
+        if (!load_total(l, r, x, chunk))
             return false;
     return true;
 }

@@ -1,5 +1,7 @@
 #include "match.h"
 
+#include "metric_totals.h"
+
 #include <base/wide.h>
 
 static bool in_range(const struct node *n, int64_t v)
@@ -30,11 +32,12 @@ static bool matches_metric(const struct node *n, uint32_t ordinal)
     wide_t total = 0;
     uint32_t chunk = chunk_of(ordinal);
     const struct metric *x = n->metric;
-    for (uint32_t i = chunk < x->n_chunks ? x->chunks[chunk].n : 0; i-- > 0;) {
-        const struct metric_block *b = &x->chunks[chunk].blocks[i];
-        if (b->day < n->day_from)
-            break;
-        if (b->day <= n->day_to && !metric_is_gone(b, low_of(ordinal)))
+    if (chunk >= x->n_chunks)
+        return in_range(n, 0);
+    struct metric_walk walk =
+        metric_walk_of(&x->chunks[chunk], n->day_from, n->day_to, n->combos != NULL);
+    for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
+        if (!metric_is_gone(b, low_of(ordinal)))
             total += block_total(n, b, (uint16_t)low_of(ordinal));
     }
     return in_range(n, wide_bounded(total));

@@ -43,6 +43,9 @@ static void add_metric(const struct metric *x, struct index_memory *out)
     for (uint32_t i = 0; i < x->n_chunks; i++) {
         const struct metric_chunk *c = &x->chunks[i];
         out->events += c->cap * sizeof *c->blocks;
+        out->events += c->n_totals * sizeof *c->totals;
+        for (uint32_t k = 0; k < c->n_totals; k++)
+            out->totals += metric_block_bytes(&c->totals[k].rows, c->totals[k].rows.cap);
         out->events += c->gone ? CHUNK_BYTES : 0;
         out->events += c->gone_since_seal ? CHUNK_BYTES : 0;
         for (uint32_t k = 0; k < c->n; k++)

@@ -183,7 +183,7 @@ struct metric_block metric_blocks_join(struct mem *m, const struct metric_block 
     return to;
 }
 
-static void block_push(struct mem *m, struct metric_block *b, const struct metric_row *row)
+void metric_block_push(struct mem *m, struct metric_block *b, const struct metric_row *row)
 {
     struct metric_block widths = widths_for(b, row);
     if (b->n == b->cap || !same_widths(b, &widths))
@@ -240,11 +240,11 @@ static void block_merge(struct mem *m, struct metric_block *b)
         if (same && row_join(&row, &next, b->n_sums))
             continue;
         if (i > 0 && !row_is_zero(&row, b->n_sums))
-            block_push(m, &to, &row);
+            metric_block_push(m, &to, &row);
         row = next;
     }
     if (!row_is_zero(&row, b->n_sums))
-        block_push(m, &to, &row);
+        metric_block_push(m, &to, &row);
     (void)mem_resize(m, keys, b->n * sizeof *keys, 0);
     metric_block_close(m, b);
     *b = to;
@@ -255,12 +255,11 @@ static void block_append(struct mem *m, struct metric_block *b, const struct met
 {
     if (b->n == b->cap && b->n >= METRIC_MERGE_MIN && b->n / 2 >= b->merged)
         block_merge(m, b);
-    block_push(m, b, row);
+    metric_block_push(m, b, row);
 }
 
-/* The number of blocks before a day. Days are about evenly spread, and each look may miss the
- * cache, so it starts at a guess. */
-static uint32_t blocks_before(const struct metric_chunk *c, int64_t day)
+/* Days are about evenly spread, and each look may miss the cache, so it starts at a guess. */
+uint32_t metric_blocks_before(const struct metric_chunk *c, int64_t day)
 {
     if (c->n == 0 || c->blocks[c->n - 1].day < day)
         return c->n;
@@ -292,7 +291,7 @@ struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t c
         x->n_chunks = chunk + 1;
     }
     struct metric_chunk *c = &x->chunks[chunk];
-    uint32_t end = blocks_before(c, (int64_t)day + 1);
+    uint32_t end = metric_blocks_before(c, (int64_t)day + 1);
     if (end > 0 && c->blocks[end - 1].day == day && !c->blocks[end - 1].is_sealed)
         return &c->blocks[end - 1];
     struct metric_block *b = metric_chunk_insert(m, c, end);
@@ -322,8 +321,23 @@ static void chunk_drop_blocks(struct mem *m, struct metric_chunk *c, uint32_t n)
     memmove(c->blocks, c->blocks + n, c->n * sizeof *c->blocks);
 }
 
+/* Drops the totals that begin before a day. */
+static void chunk_drop_totals(struct mem *m, struct metric_chunk *c, int64_t day)
+{
+    const size_t size = sizeof *c->totals;
+    uint32_t n = 0;
+    while (n < c->n_totals && c->totals[n].rows.day < day)
+        n++;
+    if (n == 0)
+        return;
+    memmove(c->totals, c->totals + n, (c->n_totals - n) * size);
+    c->totals = mem_resize(m, c->totals, c->n_totals * size, (c->n_totals - n) * size);
+    c->n_totals -= n;
+}
+
 void metric_chunk_close(struct mem *m, struct metric_chunk *c)
 {
+    chunk_drop_totals(m, c, INT64_MAX);
     chunk_drop_blocks(m, c, c->n);
     (void)mem_resize(m, c->blocks, c->cap * sizeof *c->blocks, 0);
     mem_bitmap_free(m, c->gone);
@@ -336,9 +350,10 @@ void metric_expire(struct mem *m, struct metric *x, int32_t from)
     if (from <= x->kept_from)
         return;
     x->kept_from = from;
-    for (uint32_t i = 0; i < x->n_chunks; i++)
-        if (x->chunks[i].n > 0 && x->chunks[i].blocks[0].day < from)
-            chunk_drop_blocks(m, &x->chunks[i], blocks_before(&x->chunks[i], from));
+    for (uint32_t i = 0; i < x->n_chunks; i++) {
+        chunk_drop_blocks(m, &x->chunks[i], metric_blocks_before(&x->chunks[i], from));
+        chunk_drop_totals(m, &x->chunks[i], from);
+    }
 }
 
 static void block_filter(struct mem *m, struct metric_block *b, const uint64_t *gone)
@@ -388,6 +403,8 @@ void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const ui
         add_positions(m, &c->gone_since_seal, gone);
     if (has_mapped(c))
         add_positions(m, &c->gone, gone);
+    for (uint32_t i = 0; i < c->n_totals; i++)
+        c->totals[i].rows.gone = c->gone;
     for (uint32_t i = 0; i < c->n; i++) {
         if (c->blocks[i].is_mapped)
             c->blocks[i].gone = c->gone;
@@ -502,6 +519,7 @@ static uint32_t copy_combo(struct mem *m, const struct metric *from, uint32_t co
 static void renumber_rows(struct mem *m, struct metric_chunk *c, const uint32_t *numbers)
 {
     c->is_sealed = false;
+    chunk_drop_totals(m, c, INT64_MAX);
     for (uint32_t k = 0; k < c->n; k++) {
         struct metric_block *b = &c->blocks[k];
         if (b->is_mapped)

@@ -35,9 +35,17 @@ struct metric_block {
     bool is_sealed; /* it takes no new rows */
 };
 
+/* What the mapped blocks of the days `rows.day` to `last_day` add up to (metric_totals.h). */
+struct metric_total {
+    struct metric_block rows;
+    int32_t last_day;
+};
+
 struct metric_chunk {
     struct metric_block *blocks; /* sorted by day; a day's sealed ones first */
     uint32_t n, cap;
+    struct metric_total *totals; /* sorted by day */
+    uint32_t n_totals;
     /* The positions that were cleaned since the mapped rows were saved, and since the last seal.
      * NULL: none. */
     uint64_t *gone, *gone_since_seal;
@@ -93,6 +101,10 @@ void metric_chunk_close(struct mem *m, struct metric_chunk *c);
 struct metric_block metric_blocks_join(struct mem *m, const struct metric_block *blocks,
                                        uint32_t n);
 void metric_block_close(struct mem *m, struct metric_block *b);
+/* Appends a row to a block in RAM. */
+void metric_block_push(struct mem *m, struct metric_block *b, const struct metric_row *row);
+/* The number of blocks before a day. */
+uint32_t metric_blocks_before(const struct metric_chunk *c, int64_t day);
 
 /* A day's open block, created if new, and access to its rows. */
 struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t chunk, int32_t day);

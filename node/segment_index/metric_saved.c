@@ -1,5 +1,7 @@
 #include "metric_saved.h"
 
+#include "metric_totals.h"
+
 #include <string.h>
 
 struct metric_chunk metric_seal(struct mem *m, struct metric_chunk *c)
@@ -23,8 +25,7 @@ struct metric_chunk metric_seal(struct mem *m, struct metric_chunk *c)
     return copy;
 }
 
-/* Returns the number of blocks written: an empty one is left out. */
-static uint32_t put_block(struct buf *out, const struct metric_block *b)
+uint32_t metric_block_put(struct buf *out, const struct metric_block *b)
 {
     if (b->n == 0)
         return 0;
@@ -44,10 +45,10 @@ static uint32_t put_block(struct buf *out, const struct metric_block *b)
 static uint32_t put_day(struct buf *out, const struct metric_block *blocks, uint32_t n)
 {
     if (n == 1 && !blocks->gone)
-        return put_block(out, blocks);
+        return metric_block_put(out, blocks);
     struct mem scratch = {0};
     struct metric_block joined = metric_blocks_join(&scratch, blocks, n);
-    uint32_t written = put_block(out, &joined);
+    uint32_t written = metric_block_put(out, &joined);
     metric_block_close(&scratch, &joined);
     return written;
 }
@@ -106,6 +107,10 @@ void metric_adopt(struct mem *m, struct metric *x, uint32_t chunk, struct bytes 
             *metric_chunk_insert(m, &to, to.n) = b;
     }
     keep_open_blocks(m, c, &next, INT64_MAX, &to);
+    for (struct metric_total t; metric_total_get(&r, x->n_sums, &t);) {
+        if (t.rows.day >= x->kept_from)
+            metric_total_add(m, &to, &t);
+    }
     c->n = 0;
     c->gone_since_seal = NULL;
     metric_chunk_close(m, c);

@@ -1,5 +1,6 @@
 /* A page of members with selected fields, for exports. The result is a copy, because the index must
  * not be read after the query leaves the gate. */
+#include "metric_totals.h"
 #include "page.h"
 #include "refill.h"
 
@@ -274,9 +275,9 @@ static enum error_code total_events(struct rows *r, const struct node *n, wide_t
         if (g.chunk >= n->metric->n_chunks)
             break;
         const struct metric_chunk *c = &n->metric->chunks[g.chunk];
-        for (uint32_t i = 0; i < c->n; i++)
-            if (n->day_from <= c->blocks[i].day && c->blocks[i].day <= n->day_to)
-                total_block(r, &g, n, &c->blocks[i], totals);
+        struct metric_walk walk = metric_walk_of(c, n->day_from, n->day_to, n->combos != NULL);
+        for (const struct metric_block *b; (b = metric_walk_next(&walk));)
+            total_block(r, &g, n, b, totals);
         code = run_check(&r->s.run, r->err);
     }
     return code;

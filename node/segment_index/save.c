@@ -1,4 +1,5 @@
 /* Writes the whole index to its file, and has the index read its event metrics from there. */
+#include "metric_totals.h"
 #include "draft.h"
 #include "metric_saved.h"
 
@@ -10,6 +11,7 @@ struct writer {
     int fd;
     uint64_t bytes, checksum; /* of the file so far */
     enum error_code code;     /* the first failure; nothing is written after it */
+    bool with_totals;
     struct error *err;
 };
 
@@ -36,13 +38,26 @@ static void write_header(struct writer *w, const struct file_owner *owner, uint6
     buf_free(&b);
 }
 
+static void put_rows(struct draft_part *p, bool with_totals)
+{
+    struct buf totals = {0};
+    metric_chunk_put(&p->bytes, &p->rows);
+    if (!with_totals || p->rows.n == 0)
+        return;
+    metric_totals_put(&totals,
+                      bytes_of(p->bytes.data + METRIC_HEAD_BYTES, p->bytes.len - METRIC_HEAD_BYTES),
+                      p->rows.blocks->n_sums);
+    buf_put(&p->bytes, totals.data, totals.len);
+    buf_free(&totals);
+}
+
 /* Frees the part's bytes. */
 static void write_part(struct writer *w, struct draft *d, uint32_t place)
 {
     struct draft_part *p = &d->parts[place];
     uint8_t head[FILE_PART_HEADER_BYTES];
     if (p->kind == PART_METRIC)
-        metric_chunk_put(&p->bytes, &p->rows);
+        put_rows(p, w->with_totals);
     uint64_t checksum = hash64_seed(buf_bytes(&p->bytes), file_part_seed(p->kind, place));
     bytes_store_u32(head, p->kind);
     bytes_store_u32(head + 4, place);
@@ -172,7 +187,7 @@ static enum error_code write_draft(struct index *ix, struct draft *d, const char
     enum error_code code = fileio_draft_open(&file, path, err);
     if (code != ERR_OK)
         return code;
-    struct writer w = {.fd = file.fd, .err = err};
+    struct writer w = {.fd = file.fd, .with_totals = ix->saves_totals, .err = err};
     write_header(&w, owner, d->schema_digest);
     for (uint32_t i = 0; i < d->n && w.code == ERR_OK; i++)
         write_part(&w, d, i);

@@ -1,5 +1,7 @@
 #include "window.h"
 
+#include "metric_totals.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -139,11 +141,10 @@ static void add_block(struct mem *m, struct window *w, uint32_t chunk, const str
 static void add_days(struct mem *m, struct window *w, int64_t from, int64_t to, bool subtract)
 {
     for (uint32_t chunk = 0; chunk < w->metric->n_chunks && from <= to; chunk++) {
-        const struct metric_chunk *c = &w->metric->chunks[chunk];
+        struct metric_walk walk = metric_walk_of(&w->metric->chunks[chunk], from, to, false);
         window_ensure_chunk(m, w, chunk);
-        for (uint32_t i = c->n; i-- > 0 && c->blocks[i].day >= from;)
-            if (c->blocks[i].day <= to)
-                add_block(m, w, chunk, &c->blocks[i], subtract);
+        for (const struct metric_block *b; (b = metric_walk_next(&walk));)
+            add_block(m, w, chunk, b, subtract);
     }
 }
 

@@ -1,6 +1,7 @@
 #include <state/state.h>
 
 #include <base/alloc.h>
+#include <cluster/rules.h>
 #include <segment_index/watch.h>
 #include <segment/catalogue.h>
 
@@ -336,6 +337,7 @@ enum error_code state_apply_all(struct state *s, struct committed *list, struct 
 
 void state_freeze(struct state *s, bool is_whole)
 {
+    index_allow_totals(s->index, machine_rules(s->machine) > RULES_OLDEST);
     index_freeze(s->index, is_whole);
     store_freeze(s->store, s->applied);
 }

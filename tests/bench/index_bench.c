@@ -1,8 +1,8 @@
-/* index_bench [--members N] [--orders N] [--json FILE] [--only NAME]: the segment index by itself
- * over uncorrelated random members (the worst case for it): size, changes, queries, saving and
- * loading, each beside its target. Targets are for 10 million members; those that grow with the
- * members are scaled down for fewer. With --orders, that many more are spread over 120 days, and
- * only the rows of a long history are measured.
+/* index_bench [--members N] [--orders N] [--days N] [--json FILE] [--only NAME]: the segment index
+ * by itself over uncorrelated random members (the worst case for it): size, changes, queries,
+ * saving and loading, each beside its target. Targets are for 10 million members; those that grow
+ * with the members are scaled down for fewer. With --orders, that many more are spread over --days
+ * (120), and only the rows of a long history are measured.
  *
  * Times are the best of several runs, in CPU time of the thread, so that other processes matter
  * little. Saving, loading and the changes beside readers use wall-clock time. */
@@ -42,7 +42,7 @@ struct bench {
     struct index *ix;
     struct arena arena;
     struct rng rng;
-    uint64_t n, orders, ordered, changes;
+    uint64_t n, orders, days, ordered, changes;
     char (*cities)[16];
     char (*tags)[16];
     name_id order, city, points, birth;
@@ -590,7 +590,7 @@ static void add_orders(struct bench *b, uint64_t n)
         ahead[i % HINT_FAR] = random_member(b);
         index_prefetch(b->ix, ahead[i % HINT_FAR], INDEX_HINT_FIRST);
         index_prefetch(b->ix, ahead[(i + HINT_NEAR) % HINT_FAR], INDEX_HINT_SECOND);
-        uint64_t age = (b->orders - b->ordered - 1) * HISTORY_DAYS / b->orders;
+        uint64_t age = (b->orders - b->ordered - 1) * b->days / b->orders;
         put_order_at(b, m, age + (i % 16 ? 0 : rng_below(&b->rng, 8)));
         change(b, m, CHANGE_POINTS);
     }
@@ -609,6 +609,35 @@ static uint64_t checkpoint(struct bench *b, const char *path, const char *change
     return size_of(changes) > before ? size_of(changes) - before : size_of(path);
 }
 
+static void put_history(struct bench *b, const char *name, const char *suffix, const char *unit,
+                        double value)
+{
+    char both[NAME_ROOM];
+    (void)snprintf(both, sizeof both, "history_%s%s", name, suffix);
+    put(b, both, unit, value, 0);
+}
+
+/* Saves the whole index and asks for long windows. Returns the sum of the answers. */
+static uint64_t long_windows(struct bench *b, const char *path, const char *changes, bool totals)
+{
+    static const char *const questions[][2] = {
+        {"saved_count_365d", "count(order, 365d) >= 100"},
+        {"saved_sum_365d", "sum(order.amount, 365d) >= 20000"},
+        {"saved_sum_90d", "sum(order.amount, 90d) >= 5000"},
+        {"saved_count_where_365d", "count(order where category = c3, 365d) >= 5"}};
+    const char *suffix = totals ? "" : "_no_totals";
+    uint64_t answers = 0, members;
+    index_allow_totals(b->ix, totals);
+    double begin = cpu_s();
+    put_history(b, "file", suffix, "MB", (double)checkpoint(b, path, changes, true) / 1e6);
+    put_history(b, "save_cpu", suffix, "s", cpu_s() - begin);
+    for (size_t i = 0; i < sizeof questions / sizeof *questions; i++) {
+        put_history(b, questions[i][0], suffix, "ms", count_ms(b, questions[i][1], &members));
+        answers += members;
+    }
+    return answers;
+}
+
 /* The last tenth of the orders reaches the files as changes, which the start has to apply. */
 static void history(struct bench *b)
 {
@@ -621,9 +650,9 @@ static void history(struct bench *b)
     struct error err;
     uint64_t members, written = 0;
     add_orders(b, b->orders - recent);
-    double begin = cpu_s();
-    put(b, "history_file", "MB", (double)checkpoint(b, path, changes, true) / 1e6, 0);
-    put(b, "history_save_cpu", "s", cpu_s() - begin, 0);
+    uint64_t by_day = long_windows(b, path, changes, false);
+    if (long_windows(b, path, changes, true) != by_day)
+        stop("totals: the answers differ from those by day", NULL);
     for (uint64_t i = 0; i < checkpoints; i++) {
         add_orders(b, recent / checkpoints);
         written += checkpoint(b, path, changes, false);
@@ -631,7 +660,7 @@ static void history(struct bench *b)
     put(b, "history_written", "B/order", (double)written / (double)recent, 0);
     index_free(b->ix);
     b->ix = index_new(&b->config->schema);
-    begin = cpu_s();
+    double begin = cpu_s();
     if (!b->ix || index_load(b->ix, path, 1, 1, 0, &err) != ERR_OK)
         stop("load", &err);
     put(b, "history_restore_cpu", "s", cpu_s() - begin, share(b, 10));
@@ -725,6 +754,8 @@ static bool parse_options(int argc, char **argv, struct bench *b, const char **j
             b->n = strtoull(argv[i + 1], NULL, 10);
         else if (strcmp(argv[i], "--orders") == 0)
             b->orders = strtoull(argv[i + 1], NULL, 10);
+        else if (strcmp(argv[i], "--days") == 0)
+            b->days = strtoull(argv[i + 1], NULL, 10);
         else if (strcmp(argv[i], "--json") == 0)
             *json = argv[i + 1];
         else if (strcmp(argv[i], "--only") == 0)
@@ -737,11 +768,11 @@ static bool parse_options(int argc, char **argv, struct bench *b, const char **j
 
 int main(int argc, char **argv)
 {
-    static struct bench b = {.n = 1000000};
+    static struct bench b = {.n = 1000000, .days = HISTORY_DAYS};
     const char *json = NULL;
     if (!parse_options(argc, argv, &b, &json)) {
-        (void)fprintf(
-            stderr, "usage: index_bench [--members N] [--orders N] [--json FILE] [--only NAME]\n");
+        (void)fprintf(stderr, "usage: index_bench [--members N] [--orders N] [--days N] [--json "
+                              "FILE] [--only NAME]\n");
         return 2;
     }
     prepare(&b);

@@ -173,10 +173,10 @@ static int64_t random_amount(struct model *m)
     }
 }
 
-static void put_event(struct model *m, struct model_member *x)
+static void put_event_within(struct model *m, struct model_member *x, int days)
 {
     struct model_row row = {.event = below(m, MODEL_EVENTS),
-                            .day = m->today + 1 - below(m, 40),
+                            .day = m->today + 1 - below(m, days),
                             .count = below(m, 10) ? 1 : below(m, 1000),
                             .category = below(m, 5) - 1,
                             .where = -1};
@@ -190,6 +190,20 @@ static void put_event(struct model *m, struct model_member *x)
         row.amount = -row.amount;
     }
     put_row(m, x, &row);
+}
+
+static void put_event(struct model *m, struct model_member *x)
+{
+    put_event_within(m, x, 40);
+}
+
+void model_events(struct model *m, int n, int days)
+{
+    for (int i = 0; i < n; i++) {
+        struct model_member *x = &m->members[below(m, (int)m->n)];
+        if (x->alive)
+            put_event_within(m, x, days);
+    }
 }
 
 static void drop_rows(struct model *m, struct model_member *x)

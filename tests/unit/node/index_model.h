@@ -55,6 +55,8 @@ struct model_member *model_member(const struct model *m, one_id id);
 void model_fill(struct model *m, struct model_member *x);
 /* One random change of a random member, or its death or rebirth. */
 void model_step(struct model *m);
+/* `n` events or corrections of living members, up to `days` late. */
+void model_events(struct model *m, int n, int days);
 /* Drops what is kept no more on that day, here and in the index. */
 void model_expire(struct model *m, int32_t today);
 /* Registers random windows of some of the last 12 days, or none. */

@@ -1,6 +1,7 @@
 /* The index against the model, over random changes and random expressions. */
 #include "index_model.h"
 #include "match.h"
+#include "metric_totals.h"
 #include "index_internal.h"
 #include "tempdir.h"
 
@@ -532,6 +533,131 @@ static void test_index_mapped_rows_agree_with_the_model(void **state)
     tempdir_remove(dir);
 }
 
+static struct expr *long_term(struct model *m, bool sum, uint32_t days)
+{
+    int64_t v = 0;
+    struct expr *e = window_term(m, sum, days);
+    (void)model_measure(m, &m->members[rng_below(&m->rng, m->n)], e, &v);
+    e->lo = v; /* so that a small error shows */
+    e->hi = rng_below(&m->rng, 2) ? v : INT64_MAX;
+    return e;
+}
+
+/* How many totals a window of orders reads in place of their days. */
+static uint32_t totals_read(const struct model *m, uint32_t days)
+{
+    const struct metric_chunk *c = m->rig->ix->core.events[0].metric.chunks;
+    struct metric_walk walk = metric_walk_of(c, m->today - (int64_t)days + 1, m->today, false);
+    uint32_t n = 0;
+    for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
+        for (uint32_t i = 0; i < c->n_totals; i++)
+            n += b == &c->totals[i].rows;
+    }
+    return n;
+}
+
+/* Every third window is registered. Returns how many totals were read. */
+static uint32_t check_long_windows(struct model *m)
+{
+    uint8_t *matched = calloc(m->n + 1, 1);
+    uint32_t read = 0;
+    assert_non_null(matched);
+    for (int i = 0; i < 8; i++) {
+        arena_reset(&m->rig->arena);
+        const struct expr *e = long_term(m, i % 2, 1 + (uint32_t)rng_below(&m->rng, 400));
+        const struct index_window w = {
+            .event = e->event->id, .field = e->field ? e->field->id : 0, .days = e->window_days};
+        assert_int_equal(index_set_windows(m->rig->ix, &w, i % 3 == 0, &m->rig->err), ERR_OK);
+        rig_publish(m->rig);
+        check_count(m, e, expected(m, e, matched));
+        check_measure(m, e, e);
+        check_matches(m, e, matched);
+        read += totals_read(m, e->window_days);
+    }
+    free(matched);
+    return read;
+}
+
+static void add_up_periods(struct rig *r, int rounds, bool huge)
+{
+    struct model m;
+    char *dir = tempdir_make();
+    const char *path = tempdir_path(dir, "index");
+    uint32_t read = 0, read_with_gone = 0;
+    model_init(&m, r, 60, 6);
+    for (int round = 0; round < rounds; round++) {
+        m.huge = huge && round % 4 == 0;
+        model_expire(&m, m.today += (int32_t)rng_below(&m.rng, 30));
+        model_events(&m, 400, 120);
+        churn(&m);
+        churning = round % 3 == 1 ? &m : NULL;
+        index_allow_totals(r->ix, round % 7 != 6);
+        enum error_code code = index_save(r->ix, path, 1, 2, 0, &r->err);
+        if (round % 6 == 5) {
+            assert_int_equal(code, ERR_OK);
+            rig_renew(r);
+            assert_int_equal(index_load(r->ix, path, 1, 2, 0, &r->err), ERR_OK);
+        }
+        read += check_long_windows(&m);
+        model_expire(&m, m.today += (int32_t)rng_below(&m.rng, 10));
+        model_events(&m, 50, 120);
+        churn(&m);
+        uint32_t n = check_long_windows(&m);
+        read_with_gone += r->ix->core.events[0].metric.chunks->gone ? n : 0;
+        check_expressions(&m, 2, false);
+    }
+    print_message("totals read: %u, and %u with cleaned members\n", read, read_with_gone);
+    assert_true(read > (uint32_t)rounds && read_with_gone > 0);
+    model_close(&m);
+    tempdir_remove(dir);
+}
+
+static void test_index_totals_of_periods_agree_with_the_model(void **state)
+{
+    add_up_periods(*state, 40, false);
+}
+
+static void test_index_totals_beyond_64_bits_agree_with_the_model(void **state)
+{
+    add_up_periods(*state, 20, true);
+}
+
+static uint64_t totals_saved(struct rig *r, const char *path, bool is_allowed)
+{
+    struct index_memory memory;
+    rig_publish(r);
+    index_allow_totals(r->ix, is_allowed);
+    assert_int_equal(index_save(r->ix, path, 1, 2, 0, &r->err), ERR_OK);
+    index_get_memory(r->ix, &memory);
+    return memory.totals;
+}
+
+static void test_index_totals_are_saved_only_where_they_halve_the_rows(void **state)
+{
+    struct rig *r = *state;
+    char *dir = tempdir_make();
+    const char *path = tempdir_path(dir, "index");
+    const int32_t first = RIG_TODAY / METRIC_PERIOD_DAYS * METRIC_PERIOD_DAYS - METRIC_PERIOD_DAYS;
+    uint32_t cursor = 0;
+    for (one_id id = 1; id <= 10; id++) {
+        rig_add(r, id);
+        rig_view(r, id, first, 1, "a");
+        rig_view(r, id, first - 1, 1, "a");
+    }
+    assert_int_equal(totals_saved(r, path, true), 0);
+    for (one_id id = 1; id <= 10; id++)
+        rig_view(r, id, first + METRIC_PERIOD_DAYS - 1, 1, "b");
+    assert_int_equal(totals_saved(r, path, false), 0);
+    assert_int_equal(totals_saved(r, path, true), 10 * 3); /* position and count */
+    assert_int_equal(rig_count(r, "count(view, 90d) = 3"), 10);
+    assert_int_equal(rig_count(r, "count(view where category = a, 90d) = 2"), 10);
+    rig_remove(r, 4);
+    while (index_scrub(r->ix, &cursor, false) != INDEX_SCRUB_DONE)
+        rig_publish(r);
+    assert_int_equal(totals_saved(r, path, true), 9 * 3);
+    tempdir_remove(dir);
+}
+
 /* Days pass, sometimes many, once backwards; windows are registered and dropped; the file is loaded
  * now and then. */
 static void pass_days(struct rig *r, int rounds, bool huge)
@@ -590,6 +716,9 @@ int main(void)
         TEST(test_index_agrees_with_the_model_over_several_chunks),
         TEST(test_index_saved_and_loaded_agrees_with_the_model),
         TEST(test_index_mapped_rows_agree_with_the_model),
+        TEST(test_index_totals_of_periods_agree_with_the_model),
+        TEST(test_index_totals_beyond_64_bits_agree_with_the_model),
+        TEST(test_index_totals_are_saved_only_where_they_halve_the_rows),
         TEST(test_index_windows_agree_with_the_model_as_days_pass),
         TEST(test_index_sums_beyond_64_bits_agree_with_the_model),
     };

@@ -308,6 +308,9 @@ enum error_code index_breakdown(struct index *ix, const struct index_query *q,
 
 /* --- saving --- */
 
+/* Whether whole saves add totals of periods, which speed up long windows. Release 0.2 cannot load
+ * them, so a new index saves none. No save may be running. */
+void index_allow_totals(struct index *ix, bool is_allowed);
 /* Begins a checkpoint. Writer's thread, between log entries, published, and no save running.
  * `is_whole`: afterwards there is to be one file, with no byte of earlier checkpoints. */
 void index_freeze(struct index *ix, bool is_whole);
@@ -344,6 +347,7 @@ struct index_memory {
     uint64_t dictionaries; /* the values' texts */
     uint64_t columns, events, windows;
     uint64_t mapped;  /* event metrics in the file; not part of index_stats.bytes */
+    uint64_t totals;  /* of periods, also in the file */
     uint64_t pending; /* changes that wait for queries to end, or for a checkpoint */
 };
 void index_get_memory(const struct index *ix, struct index_memory *out);
