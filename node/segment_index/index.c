@@ -14,6 +14,7 @@ struct index *index_new(const struct schema *schema)
     holds_init(&ix->holds);
     ix->core.holds = &ix->holds;
     gate_init(&ix->gate);
+    (void)pthread_mutex_init(&ix->map_lock, NULL);
     return ix;
 }
 
@@ -95,6 +96,7 @@ void index_free(struct index *ix)
     if (!ix)
         return;
     gate_close(&ix->gate);
+    (void)pthread_mutex_destroy(&ix->map_lock);
     core_close(&ix->core);
     fileio_map_close(&ix->saved.map);
     holds_close(&ix->holds);

@@ -18,6 +18,7 @@ enum writer_mode {
 /* What the files hold. Used by a save, and by the writer while no save runs. */
 struct saved {
     struct fileio_map map; /* the index file that the core's mapped rows lie in */
+    bool is_map_damaged;   /* index_verify has found it, and need not look again */
     uint64_t file_bytes;
     struct changes_file changes;
     struct changes_frame frozen; /* by index_freeze, until it is saved */
@@ -30,7 +31,9 @@ struct index {
     struct holds holds;
     struct saved saved;
     bool saves_totals;
-    atomic_bool has_damaged_rows; /* a save found it, and the writer has yet to begin the refill */
+    pthread_mutex_t map_lock;     /* held to replace saved.map, and by index_verify to read it */
+    uint64_t maps;                /* how often it was replaced */
+    atomic_bool has_damaged_rows; /* the writer has yet to begin the refill */
     /* Used only by the writer. */
     enum writer_mode mode;
     struct changes pending;

@@ -95,16 +95,50 @@ static bool next_part(struct reader *r, struct mapped_part *out)
     return r->ok;
 }
 
+/* Only event rows are read from the mapping. */
+static bool part_is_intact(const struct mapped_part *p)
+{
+    return p->kind != PART_METRIC ||
+           hash64_seed(p->bytes, file_part_seed(p->kind, p->place)) == p->checksum;
+}
+
 static bool is_intact(const struct fileio_map *map)
 {
     struct reader r = parts_of(map);
     struct mapped_part p;
     while (next_part(&r, &p) && p.kind != PART_END) {
-        if (p.kind == PART_METRIC &&
-            hash64_seed(p.bytes, file_part_seed(p.kind, p.place)) != p.checksum)
+        if (!part_is_intact(&p))
             return false;
     }
     return r.ok;
+}
+
+static enum error_code note_damage(struct index *ix, struct error *err)
+{
+    atomic_store(&ix->has_damaged_rows, true);
+    return error_set(err, ERR_CORRUPT, "the file was damaged; the index's events are rebuilt");
+}
+
+/* A save may replace the mapping between two parts. It has then verified the new one. */
+enum error_code index_verify(struct index *ix, bool (*is_wanted)(void *ctx), void *ctx,
+                             struct error *err)
+{
+    struct mapped_part p = {0};
+    bool is_sound = true;
+    (void)pthread_mutex_lock(&ix->map_lock);
+    const uint64_t maps = ix->maps;
+    struct reader r = parts_of(&ix->saved.map);
+    bool goes_on = r.ok && !ix->saved.is_map_damaged;
+    while (goes_on && is_sound && p.kind != PART_END) {
+        is_sound = next_part(&r, &p) && part_is_intact(&p);
+        (void)pthread_mutex_unlock(&ix->map_lock);
+        goes_on = is_wanted(ctx);
+        (void)pthread_mutex_lock(&ix->map_lock);
+        goes_on = goes_on && ix->maps == maps;
+    }
+    ix->saved.is_map_damaged |= !is_sound && ix->maps == maps;
+    (void)pthread_mutex_unlock(&ix->map_lock);
+    return is_sound ? ERR_OK : note_damage(ix, err);
 }
 
 static bool has_mapped_rows(const struct draft *d)
@@ -148,8 +182,12 @@ static enum error_code adopt_file(struct index *ix, const struct draft *d, const
     gate_enter_alone(&ix->gate);
     adopt_rows(&ix->core, d, &map);
     gate_leave_alone(&ix->gate);
+    (void)pthread_mutex_lock(&ix->map_lock);
     fileio_map_close(&ix->saved.map);
     ix->saved.map = map;
+    ix->saved.is_map_damaged = false;
+    ix->maps++;
+    (void)pthread_mutex_unlock(&ix->map_lock);
     return ERR_OK;
 }
 
@@ -207,10 +245,8 @@ enum error_code file_save(struct index *ix, const char *path, const struct file_
     struct draft d = {0};
     enum error_code code = make_draft(ix, owner->store_index, &d, err);
     /* Damaged rows must not get a new checksum. */
-    if (code == ERR_OK && has_mapped_rows(&d) && !is_intact(&ix->saved.map)) {
-        atomic_store(&ix->has_damaged_rows, true);
-        code = error_set(err, ERR_CORRUPT, "the file was damaged; the index's events are rebuilt");
-    }
+    if (code == ERR_OK && has_mapped_rows(&d) && !is_intact(&ix->saved.map))
+        code = note_damage(ix, err);
     if (code == ERR_OK)
         code = write_draft(ix, &d, path, owner, is_urgent, err);
     draft_close(&d);

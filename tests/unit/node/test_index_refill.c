@@ -196,26 +196,78 @@ static void test_only_what_reads_the_emptied_parts_is_refused(void **state)
     }
 }
 
-static void test_rows_that_are_damaged_in_the_file_are_refilled(void **state)
+static bool always(void *ctx)
 {
-    struct rig *r = *state;
+    (void)ctx;
+    return true;
+}
+
+static void refill_damaged_rows(struct rig *r, bool by_check)
+{
     struct world w;
     char *dir = tempdir_make();
     const char *path = tempdir_path(dir, "index");
     begin(&w, r, 2, "tag(t)");
     uint64_t digest = index_digest(r->ix), buyers = rig_count(r, ORDERS);
     assert_int_equal(index_save(r->ix, path, 1, 2, 0, &r->err), ERR_OK);
+    assert_int_equal(index_verify(r->ix, always, NULL, &r->err), ERR_OK);
+    assert_false(index_is_refilling(r->ix));
     const uint8_t *count = metric_count_column(r->ix->core.events[0].metric.chunks[0].blocks);
     FILE *f = fopen(path, "r+b");
     assert_true(f && fseek(f, count - r->ix->saved.map.bytes.data, SEEK_SET) == 0 &&
                 fputs("damage", f) >= 0 && fclose(f) == 0);
-    assert_int_equal(index_save(r->ix, path, 1, 2, 0, &r->err), ERR_CORRUPT);
+    assert_int_equal(by_check ? index_verify(r->ix, always, NULL, &r->err)
+                              : index_save(r->ix, path, 1, 2, 0, &r->err),
+                     ERR_CORRUPT);
     while (index_is_refilling(r->ix))
         assert_true(index_refill(r->ix, 5, emit_profile, &w));
     rig_publish(r);
+    assert_int_equal(index_digest(r->ix), digest);
+    if (by_check) /* the same file does not start another refill */
+        assert_int_equal(index_verify(r->ix, always, NULL, &r->err), ERR_OK);
     assert_int_equal(index_save(r->ix, path, 1, 2, 0, &r->err), ERR_OK);
     assert_int_equal(index_digest(r->ix), digest);
     assert_int_equal(rig_count(r, ORDERS), buyers);
+    tempdir_remove(dir);
+}
+
+static void test_rows_that_are_damaged_in_the_file_are_refilled(void **state)
+{
+    refill_damaged_rows(*state, false);
+}
+
+static void test_a_check_finds_damaged_rows(void **state)
+{
+    refill_damaged_rows(*state, true);
+}
+
+struct saving {
+    struct rig *rig;
+    const char *path;
+    int saves;
+};
+
+static bool save_again(void *ctx)
+{
+    struct saving *s = ctx;
+    s->saves++;
+    assert_int_equal(index_save(s->rig->ix, s->path, 1, 2, 0, &s->rig->err), ERR_OK);
+    return true;
+}
+
+static void test_a_check_ends_when_a_save_replaces_the_file(void **state)
+{
+    struct rig *r = *state;
+    struct world w;
+    char *dir = tempdir_make();
+    struct saving s = {r, tempdir_path(dir, "index"), 0};
+    begin(&w, r, 2, "tag(t)");
+    assert_int_equal(index_verify(r->ix, save_again, &s, &r->err), ERR_OK);
+    assert_int_equal(s.saves, 0); /* nothing is mapped yet */
+    assert_int_equal(index_save(r->ix, s.path, 1, 2, 0, &r->err), ERR_OK);
+    assert_int_equal(index_verify(r->ix, save_again, &s, &r->err), ERR_OK);
+    assert_int_equal(s.saves, 1);
+    assert_false(index_is_refilling(r->ix));
     tempdir_remove(dir);
 }
 
@@ -225,6 +277,8 @@ int main(void)
         TEST(test_a_refill_beside_changes_loses_and_doubles_nothing),
         TEST(test_only_what_reads_the_emptied_parts_is_refused),
         TEST(test_rows_that_are_damaged_in_the_file_are_refilled),
+        TEST(test_a_check_finds_damaged_rows),
+        TEST(test_a_check_ends_when_a_save_replaces_the_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
