@@ -335,6 +335,7 @@ enum error_code wal_shrink(struct wal *w, struct error *err)
 {
     struct chain *c = &w->chain;
     enum error_code rc = check_writable(w, err);
+    buf_free(&w->frame);
     uint64_t enough = PACED_USED_PER_LIVE * c->live + SLACK_SEGMENTS * c->least_bytes;
     if (rc != ERR_OK || chain_is_shrinking(c) || chain_lacks_space(c) ||
         c->size + c->spare.size <= enough)

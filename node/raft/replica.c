@@ -16,7 +16,12 @@ _Static_assert((int)REPLICA_COMMAND == RAFT_COMMAND && (int)REPLICA_BARRIER == R
                    (int)REPLICA_CHANGE == RAFT_CHANGE,
                "entry types are the engine's");
 
-enum { ELECTION_TIMEOUT_MS = 1000, MAX_INFLIGHT = 256, CACHE_BYTES = 64 << 20 };
+enum {
+    ELECTION_TIMEOUT_MS = 1000,
+    MAX_INFLIGHT = 256,
+    CACHE_BYTES = 64 << 20,
+    IDLE_BUFFER_BYTES = 64 << 10
+};
 
 /* Effects. */
 
@@ -604,6 +609,9 @@ uint64_t replica_trailing_start(const struct replica *r, uint64_t bytes)
 void replica_drop_cache(struct replica *r)
 {
     entries_evict(&r->entries, r->applied, 0);
+    arena_shrink(&r->arena, IDLE_BUFFER_BYTES);
+    if (r->wire.cap > IDLE_BUFFER_BYTES)
+        buf_free(&r->wire);
 }
 
 /* The index up to which a checkpoint at `index` trims. The trailing entries stay. */

@@ -217,7 +217,7 @@ enum error_code replica_trim(struct replica *r, msec_t now, uint64_t upto,
                              struct replica_effects *out);
 /* The `upto` of a replica_trim that leaves about `bytes` of trailing entries, and at least one. */
 uint64_t replica_trailing_start(const struct replica *r, uint64_t bytes);
-/* Frees the applied entries in memory. A follower that needs one gets it by a LOAD. */
+/* Frees large buffers, and the applied entries in memory: a follower gets those by a LOAD. */
 void replica_drop_cache(struct replica *r);
 /* Changes the trailing limits of replica_options. */
 void replica_set_trailing(struct replica *r, uint64_t trailing);
