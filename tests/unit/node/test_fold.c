@@ -47,7 +47,7 @@ static bool strikes(bool needs_space)
     int __wrap_##name parameters;                                                                  \
     int __wrap_##name parameters                                                                   \
     {                                                                                              \
-        return strikes(needs_space) ? failure : __real_##name arguments;                           \
+        return strikes(needs_space) ? (failure) : __real_##name arguments;                         \
     }
 FAULTY(rename, (const char *a, const char *b), (a, b), true, -1)
 FAULTY(unlink, (const char *a), (a), false, -1)
@@ -194,7 +194,7 @@ static bool has_secret(void)
 {
     bool has = false;
     DIR *d = opendir(dir);
-    for (struct dirent *e; (e = readdir(d));)
+    for (struct dirent *e; (e = readdir(d));) /* NOLINT(concurrency-mt-unsafe) */
         has = has || (e->d_name[0] != '.' &&
                       file_has(tempdir_path(dir, e->d_name), bytes_of_str("SECRET")));
     closedir(d);
@@ -254,7 +254,7 @@ static void test_a_checkpoint_writes_only_differences(void **state)
     struct rng rng = rng_of_seed(1);
     for (size_t i = 0; i < sizeof large; i++)
         large[i] = (uint8_t)rng_u64(&rng);
-    for (int i = 0; i < 6; i++) {
+    for (size_t i = 0; i < 6; i++) {
         large[i * 100000]++;
         store_put(store, bytes_of_str("large"), bytes_of(large, sizeof large));
         write_round();
