@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 static struct cluster_node named[] = {
-    {1, "tcp://new:1", ""}, {2, "tcp://b:1", ""}, {9, "tcp://z:1", ""}};
+    {1, "tcp://new:1", "", 0}, {2, "tcp://b:1", "", 0}, {9, "tcp://z:1", "", 0}};
 
 static struct cluster_config config_of(struct cluster_node *nodes, size_t n)
 {

@@ -120,7 +120,7 @@ static void fill_map(struct world *w)
     for (uint16_t i = 0; i <= NODES; i++) {
         w->map_nodes[i] =
             (struct oneid_map_node){.node = (uint16_t)(i + 1), .endpoint = ENDPOINTS[i]};
-        w->named[i] = (struct cluster_node){(node_id)(i + 1), ENDPOINTS[i], ""};
+        w->named[i] = (struct cluster_node){(node_id)(i + 1), ENDPOINTS[i], "", 0};
     }
     for (uint16_t s = 0; s < SHARDS; s++) {
         for (uint16_t i = 0; i < NODES; i++)
