@@ -1,8 +1,9 @@
 #define _GNU_SOURCE /* NOLINT: libc requires it for memmem */
 #include "patch.h"
 
-/* Rows change by small edits, so the old bytes are sought near where they stopped matching. */
-enum { MATCH_MIN = 6, NEAR = 24, FAR_EVERY = 16, FAR_MATCH = 8, FAR = 2048 };
+/* Rows change by small edits, so the old bytes are sought near where they stopped matching. A match
+ * is extended backwards, so the search may skip some bytes. */
+enum { MATCH_MIN = 6, NEAR_EVERY = 4, NEAR = 28, FAR_EVERY = 16, FAR_MATCH = 8, FAR = 2048 };
 
 static const size_t NOWHERE = SIZE_MAX;
 
@@ -18,8 +19,7 @@ static size_t common_length(const uint8_t *a, const uint8_t *b, size_t most)
 
 static bool matches(struct bytes old, size_t at, const uint8_t *wanted)
 {
-    return at + MATCH_MIN <= old.len && old.data[at] == wanted[0] &&
-           memcmp(old.data + at, wanted, MATCH_MIN) == 0;
+    return at + MATCH_MIN <= old.len && memcmp(old.data + at, wanted, MATCH_MIN) == 0;
 }
 
 /* Where `old` has the start of `rest`, from `at` on. `unmatched` new bytes came before `rest`. */
@@ -27,10 +27,9 @@ static size_t find(struct bytes old, size_t at, struct bytes rest, size_t unmatc
 {
     if (matches(old, at + unmatched, rest.data)) /* overwritten */
         return at + unmatched;
-    const uint8_t *end = old.data + (old.len - at < NEAR ? old.len : at + NEAR);
-    for (const uint8_t *p = old.data + at; (p = memchr(p, rest.data[0], (size_t)(end - p))); p++) {
-        if (matches(old, (size_t)(p - old.data), rest.data))
-            return (size_t)(p - old.data);
+    for (size_t i = at; unmatched % NEAR_EVERY == NEAR_EVERY - 1 && i < at + NEAR; i++) {
+        if (matches(old, i, rest.data))
+            return i;
     }
     if (unmatched % FAR_EVERY != FAR_EVERY - 1 || rest.len < FAR_MATCH)
         return NOWHERE;
