@@ -84,6 +84,7 @@ static void *run(void *loop)
         take_mail(l); /* first: it may hold earlier writes from the log thread */
         mails_append(&l->events, &durable);
         step(l, &durable);
+        readers_look(&l->workers->readers);
         if (l->no == 0)
             workers_hurry(l->workers);
         tell_owner(l);

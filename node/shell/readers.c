@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* NOLINT: libc requires it for RUSAGE_THREAD */
 #include "readers.h"
 
 #include <base/alloc.h>
@@ -28,15 +29,25 @@ struct call {
     struct task *task;
 };
 
+static void report_faults(struct readers *r, msec_t now)
+{
+    static _Thread_local msec_t due_ms;
+    static _Thread_local long reported;
+    struct rusage usage;
+    if (now < due_ms || getrusage(RUSAGE_THREAD, &usage) != 0)
+        return;
+    r->faults += (uint64_t)(usage.ru_majflt - reported);
+    reported = usage.ru_majflt;
+    due_ms = now + LOOK_MS;
+}
+
 void readers_look(struct readers *r)
 {
-    struct rusage usage;
     msec_t now = clock_mono_ms(), due = atomic_load_explicit(&r->look_ms, memory_order_relaxed);
-    if (now < due || !atomic_compare_exchange_strong(&r->look_ms, &due, now + LOOK_MS) ||
-        getrusage(RUSAGE_SELF, &usage) != 0)
+    report_faults(r, now);
+    if (now < due || !atomic_compare_exchange_strong(&r->look_ms, &due, now + LOOK_MS))
         return;
-    uint64_t faults = (uint64_t)usage.ru_majflt;
-    if (faults - atomic_exchange(&r->faults, faults) >= COLD_FAULTS && due != 0)
+    if (atomic_exchange(&r->faults, 0) >= COLD_FAULTS)
         r->cold_ms = now;
     r->process->board->is_cold = r->cold_ms != 0 && now - r->cold_ms < COLD_MS;
 }
@@ -112,6 +123,7 @@ static void share(struct readers *r, struct task *t)
 static void run(void *readers, struct mail *m)
 {
     struct readers *r = readers;
+    readers_look(r);
     if (m->kind != MAIL_READ_AHEAD) {
         work_on(r->process, ((struct call *)m)->task);
         free(m);

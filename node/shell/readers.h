@@ -11,7 +11,7 @@ struct readers {
     struct pool *pool;
     _Atomic msec_t look_ms;  /* monotonic: the next look at the page faults */
     _Atomic msec_t cold_ms;  /* when the last one found some */
-    _Atomic uint64_t faults; /* of the process, at the last look */
+    _Atomic uint64_t faults; /* that threads have reported since then */
 };
 
 /* ERR_NOMEM. */
@@ -19,7 +19,8 @@ enum error_code readers_open(struct readers *r, struct process *p, struct error 
 /* No request or entry is being read. Accepts a zeroed struct. */
 void readers_close(struct readers *r);
 
-/* Sets board.is_cold. Any thread, often. */
+/* Reports the calling thread's page faults, and sets board.is_cold. For the threads that read rows
+ * for commands; they may call it often. */
 void readers_look(struct readers *r);
 /* Takes a READ_AHEAD, and gives it back to its loop. */
 void readers_put(struct readers *r, struct mail *request);

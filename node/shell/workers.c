@@ -77,7 +77,6 @@ void workers_put(struct workers *w, struct mail *m)
 void workers_hurry(struct workers *w)
 {
     checkpoint_queue_hurry(&w->checkpoints);
-    readers_look(&w->readers);
 }
 
 enum error_code workers_open(struct workers *w, struct process *p, struct shared_log *log,

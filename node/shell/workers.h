@@ -32,8 +32,7 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
 void workers_close(struct workers *w);
 /* Any loop. Takes the mail. */
 void workers_put(struct workers *w, struct mail *m);
-/* After each turn of one loop: keeps an urgent checkpoint from waiting for slow ones, and
- * notices a cold state. */
+/* After each turn of one loop: keeps an urgent checkpoint from waiting for slow ones. */
 void workers_hurry(struct workers *w);
 
 #endif
