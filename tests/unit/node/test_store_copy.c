@@ -7,6 +7,8 @@
 
 #include <store/store.h>
 
+#include "store_rig.h"
+
 #include <tempdir.h>
 
 #include <fcntl.h>
@@ -265,6 +267,8 @@ static void test_copies_beside_checkpoints_are_each_of_one_moment(void **state)
     for (uint64_t i = 2; i < 30 || atomic_load(&c.copies) < 4; i++) {
         put_round(c.store, i);
         checkpoint(c.store, i);
+        if (i % 8 == 0)
+            fold_all(c.store);
         assert_int_equal(round_of(c.store), i);
     }
     atomic_store(&c.stop, true);

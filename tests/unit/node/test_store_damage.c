@@ -8,6 +8,8 @@
 
 #include <store/store.h>
 
+#include "store_rig.h"
+
 #include <tempdir.h>
 
 #include <fcntl.h>
@@ -56,11 +58,8 @@ static void checkpoint(struct store *s, uint64_t applied)
     if (store_write_frozen(s, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     store_release_frozen(s);
-    if (is_folding && store_fold_begin(s)) {
-        bool is_done;
-        assert_int_equal(store_fold_step(s, UINT64_MAX, &is_done, NULL), ERR_OK);
-        store_refresh(s);
-    }
+    if (is_folding)
+        fold_all(s);
 }
 
 static void put_many(struct store *s, int n, size_t len)

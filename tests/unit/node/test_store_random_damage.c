@@ -10,6 +10,8 @@
 #include <base/rng.h>
 #include <store/store.h>
 
+#include "store_rig.h"
+
 #include <tempdir.h>
 
 #include <fcntl.h>
@@ -88,14 +90,6 @@ static char *data_of(const char *dir)
     return strdup(tempdir_path(dir, "runs-1.mdb"));
 }
 
-static void fold(struct store *s)
-{
-    bool is_done;
-    assert_true(store_fold_begin(s));
-    assert_int_equal(store_fold_step(s, UINT64_MAX, &is_done, NULL), ERR_OK);
-    store_refresh(s);
-}
-
 static uint8_t *slurp(const char *path, size_t *len)
 {
     FILE *f = fopen(path, "rb");
@@ -156,7 +150,7 @@ static void test_random_damage_is_found_or_harmless(void **state)
     for (unsigned round = 1; round <= ROUNDS; round++) {
         write_round(s, round, &r);
         if (round == ROUNDS / 2)
-            fold(s);
+            fold_all(s);
     }
     store_close(s);
     size_t lens[2];
@@ -242,8 +236,11 @@ static void test_a_look_beside_checkpoints_finds_nothing(void **state)
     r = rng_of_seed(1);
     struct looker l = {.store = open_at(dir, &code, &err)};
     assert_int_equal(pthread_create(&thread, NULL, look_again_and_again, &l), 0);
-    for (unsigned round = 1; round <= 40 || atomic_load(&l.looks) < 10; round++)
+    for (unsigned round = 1; round <= 40 || atomic_load(&l.looks) < 10; round++) {
         write_round(l.store, round, &r);
+        if (round % 8 == 0)
+            fold_all(l.store);
+    }
     atomic_store(&l.stop, true);
     assert_int_equal(pthread_join(thread, NULL), 0);
     assert_true(holds_the_model(l.store));

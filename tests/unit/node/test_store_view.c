@@ -7,6 +7,8 @@
 
 #include <store/store.h>
 
+#include "store_rig.h"
+
 #include <tempdir.h>
 
 #include <fcntl.h>
@@ -199,6 +201,8 @@ static void test_views_are_read_beside_checkpoints(void **state)
     while (round < ROUNDS || atomic_load(&r.views) < ROUNDS) {
         put_round(s, ++round);
         checkpoint(s, round * 10);
+        if (round % 8 == 0)
+            fold_all(s);
     }
     atomic_store(&r.done, true);
     assert_int_equal(pthread_join(thread, NULL), 0);
