@@ -218,6 +218,7 @@ static enum error_code init(struct fileset *f, const struct store_options *o, st
                           .lock = PTHREAD_MUTEX_INITIALIZER};
     f->run_options.magic = "oneidrun";
     f->run_options.n_dbs = 2;
+    f->run_options.map_bytes /= 2; /* two may be open, and address space is limited */
     return f->folder ? lock_folder(f, err) : error_set(err, ERR_NOMEM, "out of memory");
 }
 

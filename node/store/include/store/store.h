@@ -33,7 +33,7 @@ struct store;
 struct store_options {
     const char
         *path; /* folder of this replica, made if absent; NULL: in RAM only (tests, simulation) */
-    uint64_t map_bytes;      /* largest size of a file */
+    uint64_t map_bytes;      /* largest size of the base */
     uint64_t cluster_id;     /* ERR_MISMATCH when the folder belongs to another cluster, ... */
     uint16_t shard;          /* ... another shard, or a newer format */
     bool is_checked;         /* the file is a copy that store_check_copy has just validated */
