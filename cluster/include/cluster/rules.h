@@ -3,7 +3,7 @@
  * the log says which are active (docs/internals/rules.md).
  *
  *   6  release 0.2
- *   7  the catalogue names the active rules */
+ *   7  the catalogue names the active rules; tombstones are queued; behaviour expires in rounds */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
 
