@@ -59,7 +59,8 @@ static void link_rows(struct field_values *v, const struct metric_block *b, cons
         uint16_t low = metric_positions(b)[i];
         if (!bit_get(members, low) || metric_is_gone(b, low))
             continue;
-        uint32_t value = x->combos.tuples[(size_t)metric_combo_at(b, i) * x->n_enums + v->place];
+        size_t combo = metric_combo_below(b, i, x->combos.n);
+        uint32_t value = x->combos.tuples[combo * x->n_enums + v->place];
         if (value == 0)
             continue;
         v->links[v->n_links] = (struct field_link){v->heads[low], value - 1, metric_count_at(b, i)};

@@ -486,14 +486,14 @@ void metric_close(struct mem *m, struct metric *x)
 /* --- combinations that no row has --- */
 
 /* Returns how many combinations it has marked for the first time. */
-static uint32_t mark_used(const struct metric_chunk *c, uint32_t *is_used)
+static uint32_t mark_used(const struct metric_chunk *c, uint32_t *is_used, uint32_t n_combos)
 {
     uint32_t n = 0;
     for (uint32_t k = 0; k < c->n; k++) {
         for (uint32_t i = 0; i < c->blocks[k].n; i++) {
             if (metric_is_gone(&c->blocks[k], metric_positions(&c->blocks[k])[i]))
                 continue;
-            uint32_t combo = metric_combo_at(&c->blocks[k], i);
+            uint32_t combo = metric_combo_below(&c->blocks[k], i, n_combos);
             n += !is_used[combo];
             is_used[combo] = 1;
         }
@@ -516,7 +516,8 @@ static uint32_t copy_combo(struct mem *m, const struct metric *from, uint32_t co
 
 /* No number grows, so each row still fits. Mapped rows come back to RAM, and a save that is running
  * has the old numbers. */
-static void renumber_rows(struct mem *m, struct metric_chunk *c, const uint32_t *numbers)
+static void renumber_rows(struct mem *m, struct metric_chunk *c, const uint32_t *numbers,
+                          uint32_t n_combos)
 {
     c->is_sealed = false;
     chunk_drop_totals(m, c, INT64_MAX);
@@ -525,7 +526,7 @@ static void renumber_rows(struct mem *m, struct metric_chunk *c, const uint32_t 
         if (b->is_mapped)
             *b = metric_blocks_join(m, b, 1);
         for (uint32_t i = 0; i < b->n; i++)
-            store_combo(b, i, numbers[metric_combo_at(b, i)]);
+            store_combo(b, i, numbers[metric_combo_below(b, i, n_combos)]);
     }
 }
 
@@ -539,7 +540,7 @@ static void keep_used(struct mem *m, struct metric *x, uint32_t *numbers)
         if (numbers[i])
             numbers[i] = copy_combo(m, &old, i, x);
     for (uint32_t i = 0; i < x->n_chunks; i++)
-        renumber_rows(m, &x->chunks[i], numbers);
+        renumber_rows(m, &x->chunks[i], numbers, old.combos.n);
     combos_close(m, &old);
 }
 
@@ -550,7 +551,7 @@ void metric_drop_unused(struct mem *m, struct metric *x)
         return;
     uint32_t *numbers = mem_resize_zero(m, NULL, 0, n * sizeof *numbers);
     for (uint32_t i = 0; i < x->n_chunks && used < n; i++)
-        used += mark_used(&x->chunks[i], numbers);
+        used += mark_used(&x->chunks[i], numbers, n);
     if (used < n)
         keep_used(m, x, numbers);
     (void)mem_resize(m, numbers, n * sizeof *numbers, 0);

@@ -149,6 +149,12 @@ static inline uint32_t metric_combo_at(const struct metric_block *b, uint32_t i)
         return ((const loose_u32 *)(const void *)p)[i];
     }
 }
+/* Less than `n`, even if the file was damaged after it was verified. */
+static inline uint32_t metric_combo_below(const struct metric_block *b, uint32_t i, uint32_t n)
+{
+    uint32_t combo = metric_combo_at(b, i);
+    return combo < n ? combo : 0;
+}
 static inline int32_t metric_count_at(const struct metric_block *b, uint32_t i)
 {
     const uint8_t *p = metric_count_column(b);

@@ -141,6 +141,20 @@ enum error_code index_verify(struct index *ix, bool (*is_wanted)(void *ctx), voi
     return is_sound ? ERR_OK : note_damage(ix, err);
 }
 
+static bool always(void *unused)
+{
+    (void)unused;
+    return true;
+}
+
+static bool is_known_damaged(struct index *ix)
+{
+    (void)pthread_mutex_lock(&ix->map_lock);
+    bool is_damaged = ix->saved.is_map_damaged;
+    (void)pthread_mutex_unlock(&ix->map_lock);
+    return is_damaged;
+}
+
 static bool has_mapped_rows(const struct draft *d)
 {
     for (const struct draft_part *p = d->parts; p < d->parts + d->n; p++) {
@@ -244,8 +258,10 @@ enum error_code file_save(struct index *ix, const char *path, const struct file_
 {
     struct draft d = {0};
     enum error_code code = make_draft(ix, owner->store_index, &d, err);
-    /* Damaged rows must not get a new checksum. */
-    if (code == ERR_OK && has_mapped_rows(&d) && !is_intact(&ix->saved.map))
+    /* Damaged rows must not get a new checksum, also if a scrub has copied them to RAM. */
+    if (code == ERR_OK)
+        code = index_verify(ix, always, NULL, err);
+    if (code == ERR_OK && has_mapped_rows(&d) && is_known_damaged(ix))
         code = note_damage(ix, err);
     if (code == ERR_OK)
         code = write_draft(ix, &d, path, owner, is_urgent, err);
