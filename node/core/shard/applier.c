@@ -183,7 +183,7 @@ void applier_plan(struct applier *a)
         start_job(a, NULL);
     else if (!a->is_published)
         turn_due(t, a->publish_ms);
-    else if (state_is_refilling(a->state) && !t->stopping_ms)
+    else if (state_is_refilling(a->state) && !t->stopping_ms && !a->is_abandoned)
         start_refill(a);
     else if (a->backlog)
         turn_due_at_tick(t, t->now);
@@ -200,6 +200,7 @@ void applier_applied(struct applier *a, struct mail *apply)
 void applier_abandon(struct applier *a)
 {
     struct committed *list = take_backlog(a);
+    a->is_abandoned = true;
     for (struct committed *e = list; e; e = e->next) {
         if (e->batch)
             turn_redirect_batch(a->group->turn, e->batch, 0);

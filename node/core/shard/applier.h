@@ -13,6 +13,7 @@ struct applier {
     struct group *group;
     struct state *state; /* NULL while another one is being installed */
     bool is_lent;
+    bool is_abandoned;  /* the state will be closed */
     bool is_published;  /* queries see all that was applied */
     size_t piled_bytes; /* of entries whose changes had to wait for queries; SIZE_MAX: many */
     msec_t publish_ms;  /* monotonic: the next attempt */
