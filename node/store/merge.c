@@ -24,6 +24,16 @@ static void sift(struct merge *m, size_t i)
     m->heap[i] = moved;
 }
 
+static int end_source(struct merge *m, const struct merge_source *s)
+{
+    struct bytes value;
+    if (!disk_unwrap(s->stored_key, s->row, &value)) {
+        m->has_damaged_end = true;
+        (void)reading_damaged(m->reading, s->level);
+    }
+    return MDB_NOTFOUND;
+}
+
 /* MDB_NOTFOUND: the source has no more rows with the prefix. */
 static int move(struct merge *m, struct merge_source *s, MDB_val k, MDB_cursor_op op)
 {
@@ -32,12 +42,13 @@ static int move(struct merge *m, struct merge_source *s, MDB_val k, MDB_cursor_o
         return rc == MDB_NOTFOUND ? rc : reading_damaged(m->reading, s->level);
     const uint8_t *key = k.mv_data;
     size_t skip = s->level == BASE ? 0 : RUN_BYTES;
-    if (k.mv_size < skip + m->prefix.len || (skip && ((unsigned)key[0] << 8 | key[1]) != s->run))
-        return MDB_NOTFOUND;
     s->stored_key = disk_bytes_of(k);
+    if (k.mv_size < skip + m->prefix.len || (skip && ((unsigned)key[0] << 8 | key[1]) != s->run) ||
+        !bytes_equal(bytes_of(key + skip, m->prefix.len), m->prefix))
+        return end_source(m, s);
     s->key = bytes_of(key + skip, k.mv_size - skip);
     ahead_follow(&s->ahead, s->row.mv_data, s->level == BASE ? BASE_WINDOW : RUN_WINDOW);
-    return bytes_equal(bytes_of(s->key.data, m->prefix.len), m->prefix) ? 0 : MDB_NOTFOUND;
+    return 0;
 }
 
 /* Sources are added from the oldest to the newest. */

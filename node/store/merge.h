@@ -22,6 +22,7 @@ struct merge {
     struct merge_source *sources;
     struct merge_source **heap; /* those with rows left, by key; then the newest first */
     size_t n_sources, n_heap;
+    bool has_damaged_end;  /* the row that ended a source may be one of its own */
     uint64_t read[LEVELS]; /* stored rows so far */
     uint64_t bytes;        /* their size */
 };

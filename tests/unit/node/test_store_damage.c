@@ -187,6 +187,21 @@ static void test_store_scan_finds_damage(void **state)
     tempdir_remove(dir);
 }
 
+static void test_store_scan_is_not_ended_by_a_damaged_key(void **state)
+{
+    (void)state;
+    char *dir = tempdir_make();
+    struct store *s = open_at(dir);
+    int n = 0;
+    store_put(s, b("PREFIX-A1"), b("1"));
+    checkpoint(s, 1);
+    flip_where(dir, "PREFIX-A");
+    store_scan(s, b("PREFIX-A"), count_one, &n);
+    assert_int_equal(store_error(s, NULL), ERR_CORRUPT);
+    store_close(s);
+    tempdir_remove(dir);
+}
+
 static void test_store_value_under_another_key_is_damage(void **state)
 {
     (void)state;
@@ -457,6 +472,7 @@ int main(void)
     const struct CMUnitTest of_both[] = {
         cmocka_unit_test(test_store_damaged_value_is_found_and_sticks),
         cmocka_unit_test(test_store_scan_finds_damage),
+        cmocka_unit_test(test_store_scan_is_not_ended_by_a_damaged_key),
         cmocka_unit_test(test_store_cut_short_is_refused),
         cmocka_unit_test(test_store_flipped_bit_in_a_meta_page_never_misleads),
         cmocka_unit_test(test_store_full_disk_changes_nothing_and_can_be_tried_again),
