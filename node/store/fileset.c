@@ -421,16 +421,16 @@ enum error_code fileset_take_fold(struct fileset *f, struct error *err)
         file_free(base.file);
         return rc;
     }
+    /* If a crash brings the runs back, the next start removes them. */
     uint64_t folded = base.file->disk.generation - 1;
     disk_name_file(&base.file->disk, path.text);
     (void)unlink(runs_path(f, folded, "").text);
     (void)unlink(runs_path(f, folded, "-lock").text);
-    rc = disk_sync_path(f->folder, err);
     (void)pthread_mutex_lock(&f->lock);
     replace(f, BASE, base);
     replace(f, OLD, (struct level){0});
     (void)pthread_mutex_unlock(&f->lock);
-    return rc;
+    return ERR_OK;
 }
 
 static struct file *take_replaced(struct fileset *f, bool *is_none_left)

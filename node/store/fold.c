@@ -98,7 +98,8 @@ static enum error_code check_space(const struct fold *k, struct error *err)
     if (statvfs(folder, &fs) != 0)
         return error_set_sys(err, ERR_IO, errno, "%s: cannot get the free space", folder);
     uint64_t all = level[BASE].bytes + level[OLD].bytes;
-    uint64_t needed = (all > k->rows.bytes ? all - k->rows.bytes : 0) + SPARE_BYTES;
+    uint64_t done = k->to.env ? disk_bytes(&k->to) : 0;
+    uint64_t needed = (all > done ? all - done : 0) + SPARE_BYTES;
     uint64_t there = (uint64_t)fs.f_bavail * fs.f_frsize;
     if (there >= needed)
         return ERR_OK;

@@ -314,6 +314,8 @@ static void scan_files(const struct scan *c)
         reading_return(r, before);
     }
     restart_on_fault(false);
+    if (rows.has_damaged_end && !c->s->is_view)
+        rc = MDB_CORRUPTED;
     merge_close(&rows);
     if (rc != MDB_NOTFOUND)
         fail_read(c->s, rc);
@@ -438,12 +440,12 @@ bool store_wants_fold(const struct store *s)
 {
     const struct level *level = s->reading.stack.level;
     return level[OLD].file || level[YOUNG].runs >= FOLD_RUNS ||
+           (s->files && level[YOUNG].bytes > s->files->run_options.map_bytes / 2) ||
            level[YOUNG].bytes > FOLD_MIN_BYTES + level[BASE].bytes / FOLD_SHARE;
 }
 
 bool store_fold_begin(struct store *s)
 {
-    assert(!s->has_frozen);
     return !s->files || fileset_seal(s->files);
 }
 
@@ -465,6 +467,8 @@ enum error_code store_make_plain(struct store *s, struct error *err)
         is_all = fileset_seal(s->files);
         for (bool is_done = false; rc == ERR_OK && !is_done;)
             rc = store_fold_step(s, STORE_FOLD_STEP_BYTES, &is_done, err);
+        store_refresh(s);
+        (void)store_retire(s); /* the next shard needs the space */
     }
     return rc == ERR_OK ? fileset_make_plain(s->files, err) : rc;
 }

@@ -61,13 +61,19 @@ static void finish(struct fold *f, struct store *store)
     f->again_ms = t->now + 2 * t->tick_ms;
 }
 
+/* A checkpoint may have failed because only a fold can make room for it. */
+static bool is_between_runs(const struct checkpoint *c)
+{
+    return c->phase == CHECKPOINT_IDLE || c->phase == CHECKPOINT_FAILED;
+}
+
 static void begin_if_due(struct fold *f, struct store *store)
 {
     struct turn *t = turn_of(f);
     if (f->wanted <= f->folded && !store_wants_fold(store))
         return;
     turn_due_at_tick(t, f->again_ms);
-    if (t->now < f->again_ms || f->checkpoint->phase != CHECKPOINT_IDLE ||
+    if (t->now < f->again_ms || !is_between_runs(f->checkpoint) ||
         atomic_exchange(&t->board->is_folding, true))
         return;
     if (store_fold_begin(store))

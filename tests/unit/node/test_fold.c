@@ -402,6 +402,23 @@ static void test_a_full_disk_at_every_step_can_be_outwaited(void **state)
     assert_true(at > 25);
 }
 
+static void test_a_fold_makes_room_for_a_checkpoint_that_failed(void **state)
+{
+    (void)state;
+    struct store_options o = {.path = dir, .map_bytes = 1 << 20, .cluster_id = 1};
+    store_close(store);
+    assert_int_equal(store_open(&o, &store, NULL), ERR_OK);
+    for (freeze_round(); store_write_frozen(store, NULL) == ERR_OK; freeze_round())
+        store_release_frozen(store);
+    assert_true(store_wants_fold(store));
+    assert_true(store_fold_begin(store));
+    assert_int_equal(store_write_frozen(store, NULL), ERR_OK);
+    store_release_frozen(store);
+    end_fold();
+    reopen();
+    assert_rows(store);
+}
+
 static void test_only_a_plain_base_stands_for_the_state(void **state)
 {
     (void)state;
@@ -581,6 +598,7 @@ int main(void)
         TEST(test_a_fold_runs_beside_checkpoints),
         TEST(test_a_full_disk_at_every_step_can_be_outwaited),
         TEST(test_a_crash_at_every_step_loses_no_checkpoint),
+        TEST(test_a_fold_makes_room_for_a_checkpoint_that_failed),
         TEST(test_only_a_plain_base_stands_for_the_state),
         TEST(test_files_that_do_not_belong_together_are_refused),
         TEST(test_a_copy_replaces_base_and_runs_at_once),

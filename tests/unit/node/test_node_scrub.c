@@ -96,6 +96,20 @@ static void test_failed_folds_pause_and_leave_the_turn_to_all_shards(void **stat
     assert_int_equal(node->counts.made[MAIL_FOLD], 4);
 }
 
+static void test_a_fold_begins_while_checkpoints_fail(void **state)
+{
+    (void)state;
+    open_node();
+    node->results[MAIL_CHECKPOINT] = node->results[MAIL_FOLD] = ERR_DISK_FULL;
+    rig_write(1, 0);
+    rig_write(1, 3);
+    rig_run(61000);
+    assert_true(node->counts.made[MAIL_CHECKPOINT] > 2);
+    wants_fold = true;
+    rig_run(3000);
+    assert_int_equal(node->counts.made[MAIL_FOLD], 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -106,6 +120,7 @@ int main(void)
         cmocka_unit_test_teardown(test_stop_does_not_wait_for_readers, rig_close),
         cmocka_unit_test_teardown(test_failed_folds_pause_and_leave_the_turn_to_all_shards,
                                   rig_close),
+        cmocka_unit_test_teardown(test_a_fold_begins_while_checkpoints_fail, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -124,7 +124,7 @@ uint64_t store_rows(const struct store *s);
 
 bool store_wants_fold(const struct store *s);
 /* Closes the file of runs, or goes back to one whose fold has not ended. True: the fold covers all
- * checkpoints so far. No I/O. No memtable may be frozen. */
+ * checkpoints so far. No I/O. store_write_frozen must not be running. */
 bool store_fold_begin(struct store *s);
 /* Folds about `bytes` more; the last step replaces the base, durably. After an error the next step
  * starts over. ERR_DISK_FULL: also before the space is used up. ERR_CORRUPT: a file is damaged. */
