@@ -134,7 +134,7 @@ class EraseFilesTest(unittest.TestCase):
         c.kill("node-5")
         shutil.rmtree(self.data / "node-5")
         for shard in range(SHARDS):  # as if a slow node were still fetching them
-            shutil.copy(self.data / f"node-4/shard-{shard}/runs-1.mdb",
+            shutil.copy(max(self.data.glob(f"node-4/shard-{shard}/*.mdb"), key=os.path.getsize),
                         self.data / f"node-1/copies/shard-{shard}.{1:016x}.1.4096.{1 << 20}.{0:016x}.copy")
         c.start_node(5)
         self.erase()
