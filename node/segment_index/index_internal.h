@@ -15,7 +15,7 @@ enum writer_mode {
     WRITER_PENDING, /* queries were running: changes collect in `pending` */
 };
 
-/* What the files hold. Used by a save, and by the writer while no save runs. */
+/* The saved files' state. Used by a save, and by the writer while no save runs. */
 struct saved {
     struct fileio_map map; /* the index file that the core's mapped rows lie in */
     bool is_map_damaged;   /* index_verify has found it, and need not look again */

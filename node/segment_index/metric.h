@@ -35,7 +35,7 @@ struct metric_block {
     bool is_sealed; /* it takes no new rows */
 };
 
-/* What the mapped blocks of the days `rows.day` to `last_day` add up to (metric_totals.h). */
+/* The sums of the mapped blocks of the days `rows.day` to `last_day` (metric_totals.h). */
 struct metric_total {
     struct metric_block rows;
     int32_t last_day;

@@ -65,7 +65,7 @@ static size_t count(const struct task *t)
     return t->commands.len / sizeof(struct command);
 }
 
-/* What does not decode is refused later. */
+/* The shard refuses a malformed body later. */
 static void add_commands(struct task *t, struct bytes body, uint32_t items)
 {
     struct command *list;

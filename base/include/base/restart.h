@@ -14,7 +14,7 @@ enum { RESTARTS_MAX = 8, RESTARTS_SECONDS = 600 };
 /* Call it first, on the main thread. Returns the number of restarts in the last RESTARTS_SECONDS;
  * after RESTARTS_MAX the process terminates instead. Keeps `argv`. */
 unsigned restart_prepare(char **argv);
-/* What restart_prepare returned. */
+/* The number of recent restarts, as restart_prepare returned it. */
 unsigned restart_count(void);
 /* Begins or ends a guarded read on this thread; calls nest. No effect without restart_prepare. */
 void restart_on_fault(bool begin);

@@ -1,4 +1,4 @@
-/* What goes with time: tombstones and old behaviour, also across the switch from rules 6. */
+/* Tombstones and old behaviour expire, also across the switch from rules 6. */
 #include "machine_rig.h"
 
 #include "machine_internal.h"
