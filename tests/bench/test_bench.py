@@ -273,11 +273,11 @@ class RunTest(unittest.TestCase):
     def test_large_goes_on_with_a_kept_folder(self):
         large = ("--only", "growth", "--parts", "large", "--keep", "--steps")
         with tempfile.TemporaryDirectory(prefix="oneid-bench-", dir="/var/tmp") as folder:
-            first = "\n".join(self.run_bench(*large, "questions", "check", kept=folder))
+            first = "\n".join(self.run_bench(*large, "questions", "check", "--limited-events", "500", kept=folder))
             if "in limited memory" in first:
                 self.skipTest("no memory cgroup can be made here")
             second = "\n".join(self.run_bench(*large, "reads", "restart", kept=folder))
-        self.assertRegex(first, "(?s)tenth 10, ingest.*ten terms, saved")
+        self.assertRegex(first, "(?s)all memory, tenth 10, ingest.*GB, tenth 10, ingest.*ten terms, saved")
         self.assertRegex(second, "(?s)beside cold reads to alone.*serves after kill -9")
         self.assertNotIn("tenth", second)
 

@@ -3,7 +3,7 @@ import json
 import os
 import shutil
 import subprocess
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import asdict, dataclass
 
 from . import cgroup, machine
@@ -46,21 +46,27 @@ class Large:
     def __init__(self, ctx, system, progress, limit):
         self.ctx, self.system, self.progress, self.limit = ctx, system, progress, limit
         self.stream = Stream(ctx.programs, progress.members, progress.events, progress.today)
-        self.title = f"{self.stream} in {limit / 1e9:.1f} GB"
+        self.title = f"{self.stream} in " + (f"{limit / 1e9:.1f} GB" if limit else "all memory")
 
     def save(self):
         with open(f"{self.system.folder}/progress.json", "w", encoding="ascii") as f:
             json.dump(asdict(self.progress), f)
 
-    def load(self):
+    def load_until(self, until):
+        """Returns the rate of each tenth, or part of one, that was loaded."""
         rates = []
-        for i, (first, end) in enumerate(self.stream.slices(10), 1):
+        for i, (_, end) in enumerate(self.stream.slices(10), 1):
+            end = min(end, until)
             if end > self.progress.loaded:
-                figures = self.system.take(self.stream, first, end)
+                figures = self.system.take(self.stream, self.progress.loaded, end)
                 self.progress.loaded = end
                 self.save()
                 report_slice(self.ctx, f"{self.title}, tenth {i}", self.system, figures, {})
                 rates.append(figures.per_second)
+        return rates
+
+    def load(self):
+        rates = self.load_until(self.stream.events)
         if rates:
             self.ctx.rows.add(f"{self.title}, ingest, the slowest of {len(rates)} tenths", "events/s", min(rates),
                               at_least=15000)
@@ -177,33 +183,51 @@ def kept_progress(folder, stream):
     return kept
 
 
-def measure(ctx, args, system, stream, limit):
-    kept = kept_progress(system.folder, stream)
-    suite = Large(ctx, system, kept or Progress(stream.members, stream.events, stream.today), limit)
-    try:
-        if kept:
-            ctx.say(f"going on with {system.folder}, which has the first {kept.loaded:,} events")
-            if kept.loaded < kept.events:
-                ctx.say("the next tenth may repeat events of the interrupted run, which cost less")
-            cgroup.drop_cache(system.folder)
-        else:
-            system.fresh_folder()
-            stream.generate(system.folder)
-        system.start()
-        ctx.quiet()
+@contextmanager
+def serving(ctx, stream, progress, limit):
+    """Yields the suite on a node that has `limit` bytes of memory, or with 0 all of the machine's."""
+    with cgroup.limited(limit) if limit else nullcontext(()) as prefix:
+        system = Growing(ctx.programs, ctx.scratch("large"), ctx.layout.shards, prefix)
+        cgroup.drop_cache(system.folder)
+        try:
+            system.start()
+            ctx.quiet()
+            yield Large(ctx, system, progress, limit)
+        finally:
+            system.kill()
+
+
+def measure(ctx, args, stream, progress):
+    limit = stream.events * MEMORY_AN_EVENT
+    if args.limited_events:
+        if progress.loaded < stream.events - args.limited_events:
+            with serving(ctx, stream, progress, 0) as suite:
+                suite.load_until(stream.events - args.limited_events)
+                suite.system.settle(600)
+        limit = machine.disk_bytes(f"{ctx.scratch('large')}/data") // 3
+    limit = args.memory_mb * 10**6 if args.memory_mb else max(LEAST_MEMORY, limit)
+    with serving(ctx, stream, progress, limit) as suite:
         suite.load()
         suite.run_steps(args.steps)
-    finally:
-        system.kill()
-        if not (args.keep or kept):
-            shutil.rmtree(system.folder, ignore_errors=True)
 
 
 def large(ctx, args):
-    stream = stream_of(ctx, args, 10000000, 10)
-    limit = args.memory_mb * 10**6 if args.memory_mb else max(LEAST_MEMORY, stream.events * MEMORY_AN_EVENT)
+    stream, folder = stream_of(ctx, args, 10000000, 10), ctx.scratch("large")
+    kept = kept_progress(folder, stream)
     try:
-        with cgroup.limited(limit) as prefix:
-            measure(ctx, args, Growing(ctx.programs, ctx.scratch("large"), ctx.layout.shards, prefix), stream, limit)
+        with cgroup.limited(LEAST_MEMORY):  # refuses before a long load
+            pass
+        if kept:
+            ctx.say(f"going on with {folder}, which has the first {kept.loaded:,} events")
+            if kept.loaded < kept.events:
+                ctx.say("the next tenth may repeat events of the interrupted run, which cost less")
+        else:
+            shutil.rmtree(folder, ignore_errors=True)
+            os.makedirs(folder)
+            stream.generate(folder)
+        measure(ctx, args, stream, kept or Progress(stream.members, stream.events, stream.today))
     except cgroup.Unavailable as e:
         ctx.rows.skip(f"{stream} in limited memory", str(e))
+    finally:
+        if not (args.keep or kept):
+            shutil.rmtree(folder, ignore_errors=True)
