@@ -228,3 +228,20 @@ class RollingLongTest(unittest.TestCase):
 
     def test_the_router_is_killed_during_the_switch(self):
         self.kill_during_the_switch("router-1")
+
+    def test_going_back_needs_a_clean_stop(self):
+        c = self.cluster = MixedCluster(limits="limits: {checkpoint_seconds: 1}")
+        self.addCleanup(c.stop)
+        c.start()
+        c.replace("node-1", is_old=False)
+        c.events([tagged(p, "vip") for p in range(200)])
+        c.wait(lambda: glob.glob(f"{c.folder}/data/node-1/shard-*/runs-*.mdb"), "a checkpoint has written a run")
+        c.kill("node-1")
+        refused = c.run_old("oneid-node", "-c", c.file, "-n", "1")
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("format 4 is newer", refused.stderr)
+        c.start_node(1)
+        c.wait_well()
+        c.replace("node-1", is_old=True)
+        c.ctl("check")
+        self.assertEqual(len(listed(c, "tag(vip)")), 200)
