@@ -166,11 +166,10 @@ static void lose_state(struct shard *s, const struct opening *o)
     install_begin(&s->install, o->at_least);
     move(s, SHARD_LOST);
     if (o->is_alone)
-        log_event(
-            s->turn->board->log, LOG_LEVEL_ERROR, "state_lost",
-            "shard=%u action=\"restore the node's folder from a backup\" text=\"no other node "
-            "has the shard: it answers nothing\"",
-            s->id);
+        log_event(s->turn->board->log, LOG_LEVEL_ERROR, "state_lost",
+                  "shard=%u action=\"restore all nodes from the same backup\" text=\"no other node "
+                  "has the shard: it answers nothing\"",
+                  s->id);
 }
 
 static void on_opened(struct shard *s, struct mail *job)

@@ -52,7 +52,8 @@ static void lose(const struct shard_folder *f, struct opening *o, const char *wh
     damage_note(f, why);
     (void)snprintf(o->damage, sizeof o->damage, "%.*s", DAMAGE_BYTES - 1, why);
     log_event(f->process->log, LOG_LEVEL_ERROR, "state_damaged",
-              "shard=%u action=\"another replica's is fetched\" text=\"%s\"", f->shard, o->damage);
+              "shard=%u action=\"another replica's is fetched, if any\" text=\"%s\"", f->shard,
+              o->damage);
 }
 
 /* The caller holds the log. */

@@ -55,7 +55,7 @@ enum error_code pages_read(const struct pages_file *f, uint64_t offset, void *ou
             return error_set_sys(err, errno == EIO ? ERR_CORRUPT : ERR_IO, errno, "%s: cannot read",
                                  f->path);
         if (n == 0)
-            return error_set(err, ERR_CORRUPT, "%s: cut short at %llu bytes", f->path,
+            return error_set(err, ERR_CORRUPT, "%s: cut short: it has no byte %llu", f->path,
                              (unsigned long long)offset);
         p += n;
         offset += (uint64_t)n;

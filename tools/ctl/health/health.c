@@ -398,12 +398,13 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
             finding_remedy(
                 f,
                 "it fetches another replica's state automatically: check again; if this persists, "
-                "see state_fetch_failed in the log of node %u. Then check its disk (dmesg)",
+                "see state_fetch_failed in the log of node %u. Then check its disk (dmesg). "
+                "If all replicas are damaged, restore (docs/recovery.md)",
                 n->node);
         else
             finding_remedy(f,
-                           "no other node has a copy: stop node %u and restore its folder from a "
-                           "backup",
+                           "no other node has a copy: restore all nodes from the same backup, "
+                           "never node %u alone (docs/recovery.md)",
                            n->node);
     } else if (r->checkpoint_fails) {
         f = finding_add(l, FINDING_DISK_FULL);

@@ -204,7 +204,7 @@ static void undo(struct processes *here)
             here->list[here->n++] = here->list[i];
     }
     if (here->n > 0 && processes_stop(here))
-        complain("the processes that were just started are stopped again");
+        complain("the processes that were just started are stopped again; their logs say more");
 }
 
 /* Keys that one of several machines made for itself would be unknown to the others. */
