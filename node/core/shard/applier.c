@@ -90,7 +90,9 @@ static void finish(struct applier *a, struct committed *list, enum error_code co
 
 static bool is_heavy(const struct applier *a)
 {
-    return a->is_slow || a->backlog_bytes > a->group->turn->apply_left;
+    const struct state *s = a->backlog ? applier_state(a) : NULL;
+    return a->is_slow || a->backlog_bytes > a->group->turn->apply_left ||
+           (s && index_is_refilling(s->index)); /* an entry may have to wait for queries */
 }
 
 /* Publishing would take longer than a turn may. */

@@ -306,6 +306,10 @@ static enum error_code run_refresh(struct query_run *r, struct reply *out)
         return ERR_OK;
     enum error_code rc = index_count_many(r->state->index, queries, usable, answers, &r->err);
     for (size_t i = 0; i < usable && rc == ERR_OK; i++) {
+        if (answers[i].err.code == ERR_BUSY) { /* the router repeats only a whole request */
+            r->err = answers[i].err;
+            return ERR_BUSY;
+        }
         out->counts[place[i]].members = answers[i].count.members;
         out->counts[place[i]].error = answers[i].err.code;
         if (answers[i].err.code == ERR_OK)
