@@ -1,6 +1,7 @@
 #include "core.h"
 #include "expiry.h"
 #include "hold.h"
+#include "metric_saved.h"
 #include "refill.h"
 
 /* Removes the positions in `gone` from every value of a dictionary. */
@@ -78,7 +79,15 @@ enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force)
             return INDEX_SCRUB_LISTED;
         holds_end(c->holds, *cursor, dead);
     }
-    core_clean_chunk(c, (*cursor)++);
+    core_clean_chunk(c, *cursor);
+    for (size_t i = 0; i < c->schema->n_events; i++) {
+        struct metric *x = &c->events[i].metric;
+        if (*cursor == 0)
+            metric_begin_marking(x);
+        metric_mark_chunk(x, *cursor);
+        metric_note_stale(x, *cursor);
+    }
+    ++*cursor;
     return INDEX_SCRUB_MORE;
 }
 

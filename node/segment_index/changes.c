@@ -6,6 +6,8 @@ enum {
     HEAD_EVENT = 64,
     HEAD_MEMBER = 128,
     KEEP_BYTES = 1 << 20,
+    WATCHES_A_CHANGE = 4, /* these two cost about as much as one change */
+    ROWS_A_CHANGE = 400,
     BATCH = 32, /* changes whose members are prefetched together */
 };
 
@@ -54,6 +56,13 @@ void change_apply(struct core *c, const struct index_op *op)
     default:
         core_apply(c, op);
     }
+}
+
+uint64_t changes_take_work(struct core *c, uint64_t n)
+{
+    uint64_t rows = c->watches.rows_read;
+    c->watches.rows_read = 0;
+    return n + n * c->watches.n / WATCHES_A_CHANGE + rows / ROWS_A_CHANGE;
 }
 
 /* --- encoding --- */
@@ -160,7 +169,7 @@ static bool is_other_member(const struct change *batch, size_t i)
     return i == 0 || batch[i].op.member != batch[i - 1].op.member;
 }
 
-static bool apply_rest(struct core *c, struct decoder *d, uint64_t *work)
+static bool apply_rest(struct core *c, struct decoder *d, uint64_t *applied)
 {
     struct change batch[BATCH];
     for (size_t n = BATCH; n == BATCH;) {
@@ -174,17 +183,17 @@ static bool apply_rest(struct core *c, struct decoder *d, uint64_t *work)
         }
         for (size_t i = 0; i < n; i++)
             change_apply(c, &batch[i].op);
-        *work += changes_work(n, c->watches.n);
+        *applied += n;
     }
     return d->r.ok;
 }
 
-bool changes_apply(struct core *c, struct bytes list, uint64_t *work)
+bool changes_apply(struct core *c, struct bytes list, uint64_t *applied)
 {
-    return apply_rest(c, &(struct decoder){.r = reader_of(list)}, work);
+    return apply_rest(c, &(struct decoder){.r = reader_of(list)}, applied);
 }
 
-bool changes_apply_new(struct core *c, struct bytes list, uint64_t after, uint64_t *work)
+bool changes_apply_new(struct core *c, struct bytes list, uint64_t after, uint64_t *applied)
 {
     struct decoder d = {.r = reader_of(list)};
     struct change old;
@@ -192,5 +201,5 @@ bool changes_apply_new(struct core *c, struct bytes list, uint64_t after, uint64
         if ((int)old.op.kind == CHANGE_END_ENTRY)
             after = old.op.member;
     }
-    return after == c->applied && apply_rest(c, &d, work);
+    return after == c->applied && apply_rest(c, &d, applied);
 }

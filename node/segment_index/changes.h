@@ -25,17 +25,13 @@ void changes_put(struct changes *list, const struct index_op *op);
 /* Keeps a small buffer. */
 void changes_clear(struct changes *list);
 
-/* Applies a list. Adds to `*work` what that took, in changes without watches. False: it does not
- * decode. */
-bool changes_apply(struct core *c, struct bytes list, uint64_t *work);
+/* Applies a list. Adds the number of its changes to `*applied`. False: it does not decode. */
+bool changes_apply(struct core *c, struct bytes list, uint64_t *applied);
 /* The same for a list that begins after log index `after`, leaving out the entries that the core
  * has. Also false: there is a gap. */
-bool changes_apply_new(struct core *c, struct bytes list, uint64_t after, uint64_t *work);
+bool changes_apply_new(struct core *c, struct bytes list, uint64_t after, uint64_t *applied);
 
-/* Four watches cost about as much as the changes themselves. */
-static inline uint64_t changes_work(uint64_t n, uint32_t watches)
-{
-    return n + n * watches / 4;
-}
+/* The work of `n` changes, and of the rows that watches have read since the last call. */
+uint64_t changes_take_work(struct core *c, uint64_t n);
 
 #endif

@@ -90,7 +90,9 @@ static bool replay_frames(struct changes_file *f, int fd, struct core *c)
         return true;
     uint64_t at = sizeof HEADER;
     while (fits && read_frame(fd, (uint64_t)st.st_size - at, f->checksum, head, &list)) {
-        fits = changes_apply_new(c, buf_bytes(&list), bytes_load_u64(head + HEAD_AFTER), &f->work);
+        uint64_t n = 0;
+        fits = changes_apply_new(c, buf_bytes(&list), bytes_load_u64(head + HEAD_AFTER), &n);
+        f->work += changes_take_work(c, n);
         f->bytes = at += HEAD_BYTES + list.len;
         f->checksum = bytes_load_u64(head + HEAD_CHECKSUM);
     }

@@ -10,7 +10,7 @@
 struct changes_file {
     uint64_t bytes;    /* 0: there is none */
     uint64_t checksum; /* of the last frame, or of the index file */
-    uint64_t work;     /* of applying it, see changes_work */
+    uint64_t work;     /* of applying it, see changes_take_work */
 };
 
 struct changes_frame {

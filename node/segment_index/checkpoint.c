@@ -4,11 +4,6 @@
 /* Applying this many changes takes a start two to three seconds in a large shard. */
 enum { REPLAY_WORK_MAX = 7000000 };
 
-void index_allow_totals(struct index *ix, bool is_allowed)
-{
-    ix->saves_totals = is_allowed;
-}
-
 void index_freeze(struct index *ix, bool is_whole)
 {
     struct saved *s = &ix->saved;
@@ -16,7 +11,7 @@ void index_freeze(struct index *ix, bool is_whole)
     s->is_continued = s->is_continued && !is_whole && !has_gap;
     buf_free(&s->frozen.list.bytes);
     s->frozen = ix->recent;
-    s->frozen.work = changes_work(ix->recent.work, ix->core.watches.n);
+    s->frozen.work = changes_take_work(&ix->core, ix->recent.work);
     ix->recent = (struct changes_frame){.after = ix->applied};
     ix->is_recording = true;
 }

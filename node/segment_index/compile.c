@@ -372,6 +372,7 @@ static enum error_code compile_wheres(struct compiler *k, const struct expr *e,
             return code;
     }
     n->combos = match;
+    n->n_combos = x->combos.n;
     return ERR_OK;
 }
 

@@ -104,7 +104,8 @@ static uint64_t digest_block(const struct core *c, const struct metric *x, uint3
         uint32_t ordinal = chunk << CHUNK_BITS | row.low;
         if (!is_live(c, ordinal) || metric_is_gone(b, row.low))
             continue;
-        uint64_t h = mix(mix(day, digest_combo(x, row.combo)), ids_member(&c->ids, ordinal));
+        uint64_t h = mix(mix(day, digest_combo(x, metric_combo_below(b, i, x->combos.n))),
+                         ids_member(&c->ids, ordinal));
         sum += h * (uint64_t)(int64_t)row.count;
         for (uint32_t k = 0; k < x->n_sums; k++)
             sum += mix(h, k) * (uint64_t)row.sums[k];

@@ -33,7 +33,8 @@ uint64_t file_schema_digest(const struct schema *s)
 }
 
 struct saver {
-    struct core *core;
+    const struct core *core;
+    const struct row_files *rows;
     struct draft *draft;
     struct buf part;
 };
@@ -243,29 +244,36 @@ static void save_event(struct saver *s, uint32_t place, const struct metric *x)
     }
     buf_put_varint(b, x->combos.n);
     for (size_t i = 0; i < (size_t)x->combos.n * x->n_enums; i++)
-        buf_put_varint(b, x->combos.tuples[i]);
+        buf_put_varint(b, x->combos.marks[i / x->n_enums] == COMBO_FREE ? FILE_FREE_COMBO
+                                                                        : x->combos.tuples[i]);
     end_part(s, PART_EVENT);
 }
 
-static void save_metric(struct saver *s, uint32_t place, struct metric *x)
+static void save_places(struct saver *s, uint32_t place, uint32_t chunk,
+                        const struct metric_chunk *c)
 {
-    for (uint32_t chunk = 0; chunk < x->n_chunks; chunk++) {
-        buf_put_u32(&s->part, place);
-        buf_put_u32(&s->part, chunk);
-        struct draft_part *p = end_part(s, PART_METRIC);
-        p->event = x->event->id;
-        p->chunk = chunk;
-        p->rows = metric_seal(&s->draft->mem, &x->chunks[chunk]);
-    }
+    struct row_file file = row_files_get(s->rows, c->file);
+    buf_put_u32(&s->part, place);
+    buf_put_u32(&s->part, chunk);
+    buf_put_u64(&s->part, file.number);
+    buf_put_u64(&s->part, file.bytes.len);
+    buf_put_u64(&s->part, file.checksum);
+    metric_places_put(&s->part, c, file.bytes);
+    end_part(s, PART_ROWS)->row_file = file.number;
+    s->draft->has_stale_files |= c->is_stale;
 }
 
-static void save_lots(struct saver *s, uint32_t place, const struct metric *x)
+static void save_metric(struct saver *s, enum part_kind kind, uint32_t place,
+                        const struct metric *x)
 {
     for (uint32_t chunk = 0; chunk < x->n_chunks; chunk++) {
+        const struct metric_chunk *c = &x->chunks[chunk];
+        if (metric_chunk_bytes(c, true) > 0)
+            save_places(s, place, chunk, c);
         buf_put_u32(&s->part, place);
         buf_put_u32(&s->part, chunk);
-        metric_chunk_put(&s->part, &x->chunks[chunk]);
-        end_part(s, PART_LOTS);
+        metric_chunk_put(&s->part, c, false);
+        end_part(s, kind);
     }
 }
 
@@ -273,10 +281,10 @@ static void save_metrics(struct saver *s)
 {
     for (uint32_t i = 0; i < s->core->schema->n_events; i++) {
         save_event(s, i, &s->core->events[i].metric);
-        save_metric(s, i, &s->core->events[i].metric);
+        save_metric(s, PART_METRIC, i, &s->core->events[i].metric);
     }
     for (uint32_t i = 0; i < s->core->schema->n_traits; i++)
-        save_lots(s, i, &s->core->traits[i].lots);
+        save_metric(s, PART_LOTS, i, &s->core->traits[i].lots);
 }
 
 static void save_recency(struct saver *s)
@@ -317,9 +325,9 @@ static void save_watches(struct saver *s)
             save_journal(s, i, slots[i]);
 }
 
-void draft_make(struct draft *d, struct core *c)
+void draft_make(struct draft *d, const struct core *c, const struct row_files *rows)
 {
-    struct saver *s = &(struct saver){.core = c, .draft = d};
+    struct saver *s = &(struct saver){.core = c, .rows = rows, .draft = d};
     *d = (struct draft){.schema_digest = file_schema_digest(c->schema)};
     save_meta(s);
     save_ids(s);
@@ -335,9 +343,7 @@ void draft_make(struct draft *d, struct core *c)
 
 void draft_close(struct draft *d)
 {
-    for (uint32_t i = 0; i < d->n; i++) {
+    for (uint32_t i = 0; i < d->n; i++)
         buf_free(&d->parts[i].bytes);
-        metric_chunk_close(&d->mem, &d->parts[i].rows);
-    }
     (void)mem_resize(&d->mem, d->parts, d->cap * sizeof *d->parts, 0);
 }

@@ -6,21 +6,19 @@
 
 struct draft_part {
     enum part_kind kind;
-    struct buf bytes; /* of a PART_METRIC: only what precedes the blocks */
-    name_id event;    /* this and the rest: only of a PART_METRIC */
-    uint32_t chunk;
-    struct metric_chunk rows; /* see metric_seal */
+    struct buf bytes;
+    uint64_t row_file; /* the number of the one that it names; 0: none */
 };
 
 struct draft {
     uint64_t schema_digest;
     struct draft_part *parts;
     uint32_t n, cap;
+    bool has_stale_files;
     struct mem mem;
 };
 
-/* Seals the core's event metrics, which queries do not notice. */
-void draft_make(struct draft *d, struct core *c);
+void draft_make(struct draft *d, const struct core *c, const struct row_files *rows);
 void draft_close(struct draft *d);
 
 #endif

@@ -348,7 +348,7 @@ static void total_counts(struct run *r, const struct node *n, const struct metri
 {
     const loose_u16 *pos = metric_positions(b);
     for (uint32_t i = 0; i < b->n; i++)
-        if (!n->combos || n->combos[metric_combo_at(b, i)])
+        if (node_takes_row(n, b, i))
             total_add(r, pos[i], metric_count_at(b, i));
 }
 
@@ -358,7 +358,7 @@ static void total_sums(struct run *r, const struct node *n, const struct metric_
     const void *column = metric_sum_column(b, (uint32_t)n->sum);
     bool wide = metric_sum_width(b, (uint32_t)n->sum) == 8;
     for (uint32_t i = 0; i < b->n; i++) {
-        if (n->combos && !n->combos[metric_combo_at(b, i)])
+        if (!node_takes_row(n, b, i))
             continue;
         int64_t v = wide ? ((const loose_i64 *)column)[i]
                          : (int64_t)((const loose_i32 *)column)[i] * METRIC_CENT;
@@ -376,7 +376,7 @@ static void total_selected(struct run *r, const struct node *n, const struct met
         uint32_t found = r->kernels->select(b->data + (size_t)from * 2, piece, wanted, rows);
         for (uint32_t k = 0; k < found; k++) {
             uint32_t i = from + rows[k];
-            if (!n->combos || n->combos[metric_combo_at(b, i)])
+            if (node_takes_row(n, b, i))
                 total_add(r, metric_positions(b)[i],
                           n->sum < 0 ? metric_count_at(b, i)
                                      : metric_sum_at(b, (uint32_t)n->sum, i));
@@ -401,6 +401,7 @@ static void total_days(struct run *r, const struct node *n, const struct metric_
     for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
         if (is_stopped(r, b->n))
             return;
+        r->rows_read += b->n;
         if (are_few || b->gone)
             total_selected(r, n, b, b->gone ? not_gone : wanted.words);
         else if (n->sum < 0)

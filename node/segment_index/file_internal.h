@@ -22,16 +22,20 @@ enum part_kind {
     PART_SET,      /* per namespace */
     PART_COLUMN,   /* per column and chunk */
     PART_EVENT,    /* per event: its values and combinations */
-    PART_METRIC,   /* per event and chunk */
+    PART_METRIC,   /* per event and chunk: the rows in RAM */
     PART_LOTS,     /* per counter that has lots, and chunk */
     PART_RECENCY,  /* last-seen days of channels; may be split */
     PART_WATCH,    /* per watched segment */
     PART_JOURNAL,  /* transitions of a watched segment; may be split */
     PART_END,      /* once, last */
+    PART_ROWS,     /* per event and chunk that has a row file, before its PART_METRIC */
 };
 
 /* Flags for the optional bitmaps of a PART_IDS chunk. */
 enum { FILE_HAS_DEAD = 1, FILE_HAS_AWAY = 2 };
+
+/* Each value of a combination whose number is free. */
+#define FILE_FREE_COMBO UINT32_MAX
 
 enum dict_family { DICT_TAGS, DICT_CHANNELS, DICT_TRAIT };
 enum column_family { COLUMN_TRAIT, COLUMN_LAST, COLUMN_FIRST };

@@ -136,8 +136,6 @@ enum error_code fileio_map_open(const char *path, struct fileio_map *out, struct
 {
     *out = (struct fileio_map){0};
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT)
-        return error_set(err, ERR_NOT_FOUND, "there is no saved index");
     if (fd < 0)
         return error_set_sys(err, ERR_IO, errno, "opening the saved index");
     enum error_code code = map_all(fd, out, err);

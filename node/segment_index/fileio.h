@@ -36,7 +36,6 @@ enum error_code fileio_draft_close(struct fileio_draft *d, enum error_code code,
 struct fileio_map {
     struct bytes bytes;
 };
-/* Also ERR_NOT_FOUND. */
 enum error_code fileio_map_open(const char *path, struct fileio_map *out, struct error *err);
 /* Accepts a zeroed one. */
 void fileio_map_close(struct fileio_map *m);

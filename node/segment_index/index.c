@@ -1,5 +1,6 @@
 #include "index_internal.h"
 #include "refill.h"
+#include "spill.h"
 #include "watch_keep.h"
 
 #include <stdlib.h>
@@ -14,14 +15,15 @@ struct index *index_new(const struct schema *schema)
     holds_init(&ix->holds);
     ix->core.holds = &ix->holds;
     gate_init(&ix->gate);
-    (void)pthread_mutex_init(&ix->map_lock, NULL);
+    ix->saved.rows = row_files_new();
+    ix->spill_rewrite_bytes = SPILL_REWRITE_BYTES;
     return ix;
 }
 
 static void pending_apply(struct index *ix)
 {
-    uint64_t work = 0;
-    if (!changes_apply(&ix->core, buf_bytes(&ix->pending.bytes), &work))
+    uint64_t applied = 0;
+    if (!changes_apply(&ix->core, buf_bytes(&ix->pending.bytes), &applied))
         abort();
     changes_clear(&ix->pending);
 }
@@ -96,9 +98,8 @@ void index_free(struct index *ix)
     if (!ix)
         return;
     gate_close(&ix->gate);
-    (void)pthread_mutex_destroy(&ix->map_lock);
     core_close(&ix->core);
-    fileio_map_close(&ix->saved.map);
+    row_files_free(ix->saved.rows);
     holds_close(&ix->holds);
     buf_free(&ix->pending.bytes);
     buf_free(&ix->recent.list.bytes);
@@ -245,6 +246,11 @@ bool index_publish(struct index *ix)
 enum index_scrubbed index_scrub(struct index *ix, uint32_t *cursor, bool force)
 {
     return writer_catch_up(ix) ? core_scrub(&ix->core, cursor, force) : INDEX_SCRUB_MORE;
+}
+
+bool index_has_stale_files(const struct index *ix)
+{
+    return atomic_load(&ix->has_stale_files);
 }
 
 void index_get_stats(const struct index *ix, struct index_stats *out)

@@ -7,6 +7,7 @@
 #include "fileio.h"
 #include "gate.h"
 #include "hold.h"
+#include "row_files.h"
 
 /* The writer's state since the last publish. */
 enum writer_mode {
@@ -17,8 +18,7 @@ enum writer_mode {
 
 /* The saved files' state. Used by a save, and by the writer while no save runs. */
 struct saved {
-    struct fileio_map map; /* the index file that the core's mapped rows lie in */
-    bool is_map_damaged;   /* index_verify has found it, and need not look again */
+    struct row_files *rows; /* that the core's mapped rows lie in, and those they have replaced */
     uint64_t file_bytes;
     struct changes_file changes;
     struct changes_frame frozen; /* by index_freeze, until it is saved */
@@ -30,9 +30,9 @@ struct index {
     struct gate gate;
     struct holds holds;
     struct saved saved;
-    bool saves_totals;
-    pthread_mutex_t map_lock;     /* held to replace saved.map, and by index_verify to read it */
-    uint64_t maps;                /* how often it was replaced */
+    uint64_t spill_least_bytes;   /* see index_allow_row_files */
+    uint64_t spill_rewrite_bytes; /* SPILL_REWRITE_BYTES; tests lower it */
+    atomic_bool has_stale_files;  /* as of the last whole save */
     atomic_bool has_damaged_rows; /* the writer has yet to begin the refill */
     /* Used only by the writer. */
     enum writer_mode mode;

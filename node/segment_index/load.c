@@ -1,4 +1,3 @@
-#include "metric_totals.h"
 #include "file_internal.h"
 #include "metric_saved.h"
 #include "recency_file.h"
@@ -9,10 +8,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+/* Of row files. The rest is left to index_verify, so that a start does not grow with them. */
+enum { VERIFIED_BYTES_MAX = 512 << 20 };
 
 struct loader {
     struct core *core;
+    const char *path;
     int fd;
     uint64_t left; /* bytes of the file not yet read */
     struct saved *saved;
@@ -21,7 +25,7 @@ struct loader {
     enum part_kind last;
     uint8_t *part;
     size_t part_cap;
-    const uint8_t *mapped_part;     /* the same bytes; reading them here would not report errors */
+    uint64_t row_file_bytes;        /* so far */
     bool *events;                   /* which event parts were read */
     uint16_t positions[CHUNK_SIZE]; /* scratch */
     struct error *err;
@@ -266,15 +270,20 @@ static bool load_combos(struct loader *l, struct reader *r, struct metric *x)
         return r->ok && n == 0;
     for (uint64_t i = 0; i < n && r->ok; i++) {
         uint32_t tuple[EVENT_FIELDS_MAX];
+        bool is_free = false;
         for (uint32_t k = 0; k < x->n_enums; k++) {
             uint64_t value = reader_varint(r);
-            if (!r->ok || value > x->values[k].n)
+            is_free = is_free || value == FILE_FREE_COMBO;
+            if (!r->ok || (value > x->values[k].n && !is_free))
                 return false;
             tuple[k] = (uint32_t)value;
         }
-        if (metric_combo_of(&l->core->mem, x, tuple) != i)
+        if (is_free)
+            metric_skip_combo(&l->core->mem, x);
+        else if (metric_combo_of(&l->core->mem, x, tuple) != i)
             return false;
     }
+    metric_reuse_combos(x);
     return r->ok;
 }
 
@@ -303,61 +312,53 @@ static bool block_is_valid(const struct loader *l, const struct metric *x, uint3
     return true;
 }
 
-/* An event's rows stay in the file; lots are copied. */
-static bool load_block(struct loader *l, struct reader *r, struct metric *x, uint32_t chunk,
-                       enum part_kind kind)
-{
-    struct metric_block b;
-    if (!metric_block_get(r, x->n_sums, &b) || b.day < x->kept_from ||
-        !block_is_valid(l, x, chunk, &b))
-        return false;
-    const struct metric_chunk *c = chunk < x->n_chunks ? &x->chunks[chunk] : NULL;
-    if (c && c->n > 0 && c->blocks[c->n - 1].day >= b.day)
-        return false;
-    if (kind == PART_METRIC)
-        b.mapped = l->mapped_part + (b.mapped - l->part);
-    else
-        b = metric_blocks_join(&l->core->mem, &b, 1);
-    *metric_block_at(&l->core->mem, x, chunk, b.day) = b;
-    return true;
-}
-
-/* A total begins on a day that has rows, and after the total before it. */
-static bool load_total(struct loader *l, struct reader *r, struct metric *x, uint32_t chunk)
-{
-    struct metric_total t;
-    if (chunk >= x->n_chunks || !metric_total_get(r, x->n_sums, &t) ||
-        !block_is_valid(l, x, chunk, &t.rows))
-        return false;
-    struct metric_chunk *c = &x->chunks[chunk];
-    uint32_t first = metric_blocks_before(c, t.rows.day);
-    if (first == c->n || c->blocks[first].day != t.rows.day ||
-        (c->n_totals > 0 && c->totals[c->n_totals - 1].last_day >= t.rows.day))
-        return false;
-    t.rows.mapped = l->mapped_part + (t.rows.mapped - l->part);
-    metric_total_add(&l->core->mem, c, &t);
-    return true;
-}
-
-static bool load_blocks(struct loader *l, struct reader *r, struct metric *x, enum part_kind kind)
+static bool load_blocks(struct loader *l, struct reader *r, struct metric *x)
 {
     uint32_t chunk = reader_u32(r), n = reader_u32(r);
-    if (!r->ok || chunk >= l->core->ids.n_chunks)
+    if (!r->ok || chunk >= l->core->ids.n_chunks ||
+        (chunk < x->n_chunks && metric_chunk_bytes(&x->chunks[chunk], false) > 0))
         return false;
-    for (uint32_t i = 0; i < n; i++)
-        if (!load_block(l, r, x, chunk, kind))
+    for (int64_t first_day = x->kept_from; n > 0; n--) {
+        struct metric_block b;
+        if (!metric_block_get(r, x->n_sums, &b) || b.day < first_day ||
+            !block_is_valid(l, x, chunk, &b))
             return false;
-    while (kind == PART_METRIC && reader_left(r) > 0)
-        if (!load_total(l, r, x, chunk))
-            return false;
+        first_day = (int64_t)b.day + 1;
+        *metric_block_at(&l->core->mem, x, chunk, b.day) = metric_blocks_join(&l->core->mem, &b, 1);
+    }
     return true;
+}
+
+/* NULL: its event has not been read. */
+static struct metric *get_metric(const struct loader *l, struct reader *r)
+{
+    uint32_t place = reader_u32(r);
+    return place < l->core->schema->n_events && l->events[place] ? &l->core->events[place].metric
+                                                                 : NULL;
 }
 
 static bool load_metric(struct loader *l, struct reader *r)
 {
-    uint32_t place = reader_u32(r);
-    return place < l->core->schema->n_events && l->events[place] &&
-           load_blocks(l, r, &l->core->events[place].metric, PART_METRIC);
+    struct metric *x = get_metric(l, r);
+    bool is_valid = x && load_blocks(l, r, x);
+    (void)reader_take(r, reader_left(r)); /* totals, which a save makes again */
+    return is_valid;
+}
+
+static bool load_rows(struct loader *l, struct reader *r)
+{
+    struct metric *x = get_metric(l, r);
+    uint32_t chunk = reader_u32(r);
+    struct row_file file = {.number = reader_u64(r)};
+    file.bytes.len = (size_t)reader_u64(r);
+    file.checksum = reader_u64(r);
+    if (!r->ok || !x || chunk >= l->core->ids.n_chunks ||
+        !row_files_map(l->saved->rows, l->path, &file))
+        return false;
+    l->row_file_bytes += file.bytes.len;
+    return (l->row_file_bytes > VERIFIED_BYTES_MAX ||
+            row_files_verify(l->saved->rows, file.number) == ROW_FILE_SOUND) &&
+           metric_places_get(r, &l->core->mem, x, chunk, &file);
 }
 
 static bool load_lots(struct loader *l, struct reader *r)
@@ -365,7 +366,7 @@ static bool load_lots(struct loader *l, struct reader *r)
     const struct schema *s = l->core->schema;
     uint32_t place = reader_u32(r);
     return place < s->n_traits && s->traits[place].type == TRAIT_COUNTER &&
-           load_blocks(l, r, &l->core->traits[place].lots, PART_LOTS);
+           load_blocks(l, r, &l->core->traits[place].lots);
 }
 
 static bool load_end(const struct loader *l, struct reader *r)
@@ -404,6 +405,9 @@ static bool load_part(struct loader *l, uint32_t kind, struct bytes payload)
     case PART_METRIC:
         ok = load_metric(l, &r);
         break;
+    case PART_ROWS:
+        ok = load_rows(l, &r);
+        break;
     case PART_LOTS:
         ok = load_lots(l, &r);
         break;
@@ -428,6 +432,8 @@ static bool load_part(struct loader *l, uint32_t kind, struct bytes payload)
 /* Events and metrics alternate; everything else comes in the order of the kinds. */
 static bool kind_may_follow(uint32_t last, uint32_t kind)
 {
+    last = last == PART_ROWS ? PART_METRIC : last;
+    kind = kind == PART_ROWS ? PART_METRIC : kind;
     if (last == 0)
         return kind == PART_META;
     return (kind > PART_META && kind >= last) || (last == PART_METRIC && kind == PART_EVENT);
@@ -452,7 +458,6 @@ static enum error_code load_next(struct loader *l)
             return error_set(l->err, ERR_NOMEM, "loading the index");
         l->part_cap = len;
     }
-    l->mapped_part = l->saved->map.bytes.data + (l->saved->file_bytes - l->left);
     code = read_all(l, l->part, len);
     if (code != ERR_OK)
         return code;
@@ -494,15 +499,15 @@ static enum error_code load_header(struct loader *l, uint64_t cluster_id, uint16
     return ERR_OK;
 }
 
-static enum error_code load_open(struct loader *l, const char *path)
+static enum error_code load_open(struct loader *l)
 {
-    enum error_code code = fileio_map_open(path, &l->saved->map, l->err);
-    if (code != ERR_OK)
-        return code;
-    l->fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (l->fd < 0)
+    struct stat st;
+    l->fd = open(l->path, O_RDONLY | O_CLOEXEC);
+    if (l->fd < 0 && errno == ENOENT)
+        return error_set(l->err, ERR_NOT_FOUND, "there is no saved index");
+    if (l->fd < 0 || fstat(l->fd, &st) != 0)
         return error_set_sys(l->err, ERR_IO, errno, "opening the saved index");
-    l->left = l->saved->file_bytes = l->saved->map.bytes.len;
+    l->left = l->saved->file_bytes = (uint64_t)st.st_size;
     l->events = calloc(l->core->schema->n_events + 1, sizeof *l->events);
     return l->events ? ERR_OK : error_set(l->err, ERR_NOMEM, "loading the index");
 }
@@ -511,8 +516,8 @@ static enum error_code load_core(struct core *c, struct saved *saved, const char
                                  uint64_t cluster_id, uint16_t shard, uint64_t store_index,
                                  struct error *err)
 {
-    struct loader l = {.core = c, .saved = saved, .fd = -1, .err = err};
-    enum error_code code = load_open(&l, path);
+    struct loader l = {.core = c, .path = path, .saved = saved, .fd = -1, .err = err};
+    enum error_code code = load_open(&l);
     if (code == ERR_OK)
         code = load_header(&l, cluster_id, shard, store_index);
     while (code == ERR_OK && l.last != PART_END)
@@ -548,9 +553,12 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
     if (ix->mode != WRITER_IDLE || ix->core.ids.n_chunks != 0)
         return error_set(err, ERR_INVALID, "cannot load: the index is not empty");
     core_init(&fresh, ix->core.schema);
+    saved.rows = row_files_new();
     enum error_code code = load_core(&fresh, &saved, path, cluster_id, shard, store_index, err);
-    if (code == ERR_NOT_FOUND)
+    if (code == ERR_NOT_FOUND) { /* they may hold people whom a copied state has erased */
         (void)changes_file_remove(path, NULL, NULL);
+        (void)row_files_sweep(saved.rows, path, NULL, NULL);
+    }
     if (code == ERR_OK) {
         move_windows(&ix->core, &fresh);
         watches_set_transitions_max(&fresh, ix->core.watches.transitions_max);
@@ -560,14 +568,14 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
         code = error_set(err, ERR_BUSY, "queries are running");
     if (code != ERR_OK) {
         core_close(&fresh);
-        fileio_map_close(&saved.map);
+        row_files_free(saved.rows);
         return code;
     }
     core_close(&ix->core);
     ix->core = fresh;
     ix->core.holds = &ix->holds;
     buf_free(&ix->saved.frozen.list.bytes);
-    fileio_map_close(&ix->saved.map);
+    row_files_free(ix->saved.rows);
     ix->saved = saved;
     buf_free(&ix->recent.list.bytes);
     ix->recent = (struct changes_frame){.after = fresh.applied};

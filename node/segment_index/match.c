@@ -20,14 +20,14 @@ static wide_t block_total(const struct node *n, const struct metric_block *b, ui
     const loose_u16 *positions = metric_positions(b);
     wide_t total = 0;
     for (uint32_t i = 0; i < b->n; i++) {
-        if (positions[i] != low || (n->combos && !n->combos[metric_combo_at(b, i)]))
+        if (positions[i] != low || !node_takes_row(n, b, i))
             continue;
         total += n->sum < 0 ? metric_count_at(b, i) : metric_sum_at(b, (uint32_t)n->sum, i);
     }
     return total;
 }
 
-static bool matches_metric(const struct node *n, uint32_t ordinal)
+static bool matches_metric(const struct node *n, uint32_t ordinal, uint64_t *rows_read)
 {
     wide_t total = 0;
     uint32_t chunk = chunk_of(ordinal);
@@ -37,6 +37,7 @@ static bool matches_metric(const struct node *n, uint32_t ordinal)
     struct metric_walk walk =
         metric_walk_of(&x->chunks[chunk], n->day_from, n->day_to, n->combos != NULL);
     for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
+        *rows_read += b->n;
         if (!metric_is_gone(b, low_of(ordinal)))
             total += block_total(n, b, (uint16_t)low_of(ordinal));
     }
@@ -51,7 +52,7 @@ static bool matches_any_set(const struct node *n, uint32_t ordinal)
     return false;
 }
 
-static bool matches(const struct node *n, uint32_t ordinal)
+static bool matches(const struct node *n, uint32_t ordinal, uint64_t *rows_read)
 {
     switch (n->kind) {
     case NODE_CONST:
@@ -64,25 +65,26 @@ static bool matches(const struct node *n, uint32_t ordinal)
     case NODE_RANGE:
         return matches_range(n, ordinal);
     case NODE_METRIC:
-        return matches_metric(n, ordinal);
+        return matches_metric(n, ordinal, rows_read);
     case NODE_WINDOW:
         return in_range(n, window_get(n->window, ordinal));
     case NODE_SEEN:
         return recency_get(n->seen, ordinal) >= recency_day(n->day_from);
     case NODE_NOT:
-        return !matches(n->children[0], ordinal);
+        return !matches(n->children[0], ordinal, rows_read);
     case NODE_AND:
     case NODE_OR:
         break;
     }
     for (size_t i = 0; i < n->n_children; i++)
-        if (matches(n->children[i], ordinal) == (n->kind == NODE_OR))
+        if (matches(n->children[i], ordinal, rows_read) == (n->kind == NODE_OR))
             return n->kind == NODE_OR;
     return n->kind == NODE_AND;
 }
 
-bool program_matches(const struct core *c, const struct node *program, uint32_t ordinal)
+bool program_matches(const struct core *c, const struct node *program, uint32_t ordinal,
+                     uint64_t *rows_read)
 {
     return bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal)) &&
-           matches(program, ordinal);
+           matches(program, ordinal, rows_read);
 }

@@ -5,7 +5,9 @@
 #include "program_internal.h"
 
 /* The ordinal must be allocated; false if it is not live. Cheap except for unregistered windows,
- * which scan the chunk's rows of their days. No allocation; any thread that may read the core. */
-bool program_matches(const struct core *c, const struct node *program, uint32_t ordinal);
+ * which scan the chunk's rows of their days, and add to `*rows_read`. No allocation; any thread
+ * that may read the core. */
+bool program_matches(const struct core *c, const struct node *program, uint32_t ordinal,
+                     uint64_t *rows_read);
 
 #endif

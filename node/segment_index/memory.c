@@ -38,7 +38,7 @@ static void add_column(const struct column *c, struct index_memory *out)
 static void add_metric(const struct metric *x, struct index_memory *out)
 {
     out->events += x->n_chunks * sizeof *x->chunks;
-    out->events += (uint64_t)x->combos.cap * x->n_enums * sizeof(uint32_t);
+    out->events += (uint64_t)x->combos.cap * (x->n_enums * sizeof(uint32_t) + 1);
     out->events += x->combos.n_slots * sizeof(uint32_t);
     for (uint32_t i = 0; i < x->n_chunks; i++) {
         const struct metric_chunk *c = &x->chunks[i];

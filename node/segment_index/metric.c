@@ -283,14 +283,19 @@ struct metric_block *metric_chunk_insert(struct mem *m, struct metric_chunk *c, 
     return &c->blocks[at];
 }
 
-struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t chunk, int32_t day)
+struct metric_chunk *metric_ensure_chunk(struct mem *m, struct metric *x, uint32_t chunk)
 {
     if (chunk >= x->n_chunks) {
         x->chunks = mem_resize_zero(m, x->chunks, x->n_chunks * sizeof *x->chunks,
                                     (chunk + 1) * sizeof *x->chunks);
         x->n_chunks = chunk + 1;
     }
-    struct metric_chunk *c = &x->chunks[chunk];
+    return &x->chunks[chunk];
+}
+
+struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t chunk, int32_t day)
+{
+    struct metric_chunk *c = metric_ensure_chunk(m, x, chunk);
     uint32_t end = metric_blocks_before(c, (int64_t)day + 1);
     if (end > 0 && c->blocks[end - 1].day == day && !c->blocks[end - 1].is_sealed)
         return &c->blocks[end - 1];
@@ -376,12 +381,14 @@ static void block_filter(struct mem *m, struct metric_block *b, const uint64_t *
         block_rebuild(m, b, *b, cap);
 }
 
-static bool has_mapped(const struct metric_chunk *c)
+uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped)
 {
-    for (uint32_t i = 0; i < c->n; i++)
-        if (c->blocks[i].is_mapped)
-            return true;
-    return false;
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < c->n; i++) {
+        if (c->blocks[i].is_mapped == is_mapped)
+            bytes += metric_block_bytes(&c->blocks[i], c->blocks[i].n);
+    }
+    return bytes;
 }
 
 static void add_positions(struct mem *m, uint64_t **to, const uint64_t *positions)
@@ -392,7 +399,7 @@ static void add_positions(struct mem *m, uint64_t **to, const uint64_t *position
         (*to)[w] |= positions[w];
 }
 
-/* Mapped rows are not read: they are only marked, and the next save leaves them out. */
+/* Mapped rows are not read: they are only marked, and their next file leaves them out. */
 void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const uint64_t *gone)
 {
     if (chunk >= x->n_chunks)
@@ -401,7 +408,7 @@ void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const ui
     uint32_t n = 0;
     if (c->is_sealed)
         add_positions(m, &c->gone_since_seal, gone);
-    if (has_mapped(c))
+    if (metric_chunk_bytes(c, true) > 0)
         add_positions(m, &c->gone, gone);
     for (uint32_t i = 0; i < c->n_totals; i++)
         c->totals[i].rows.gone = c->gone;
@@ -433,6 +440,18 @@ static uint32_t combo_slot(const struct metric *x, const uint32_t *tuple)
     return i;
 }
 
+void metric_rehash_combos(struct mem *m, struct metric *x, uint32_t n_slots)
+{
+    struct metric_combos *c = &x->combos;
+    (void)mem_resize(m, c->slots, c->n_slots * sizeof *c->slots, 0);
+    c->slots = mem_resize_zero(m, NULL, 0, n_slots * sizeof *c->slots);
+    c->n_slots = n_slots;
+    for (uint32_t i = 0; i < c->n; i++) {
+        if (c->marks[i] != COMBO_FREE)
+            c->slots[combo_slot(x, c->tuples + (size_t)i * x->n_enums)] = i + 1;
+    }
+}
+
 static void combos_grow(struct mem *m, struct metric *x)
 {
     struct metric_combos *c = &x->combos;
@@ -440,16 +459,20 @@ static void combos_grow(struct mem *m, struct metric *x)
     if (c->n == c->cap) {
         uint32_t cap = mem_grow_cap(c->cap, c->n + 1);
         c->tuples = mem_resize(m, c->tuples, c->cap * size, cap * size);
+        c->marks = mem_resize(m, c->marks, c->cap, cap);
         c->cap = cap;
     }
-    if ((uint64_t)(c->n + 1) * 4 <= (uint64_t)c->n_slots * 3)
-        return;
-    uint32_t n_slots = c->n_slots ? c->n_slots * 2 : 8;
-    (void)mem_resize(m, c->slots, c->n_slots * sizeof *c->slots, 0);
-    c->slots = mem_resize_zero(m, NULL, 0, n_slots * sizeof *c->slots);
-    c->n_slots = n_slots;
-    for (uint32_t i = 0; i < c->n; i++)
-        c->slots[combo_slot(x, c->tuples + (size_t)i * x->n_enums)] = i + 1;
+    if ((uint64_t)(c->n + 1) * 4 > (uint64_t)c->n_slots * 3)
+        metric_rehash_combos(m, x, c->n_slots ? c->n_slots * 2 : 8);
+}
+
+static uint32_t take_combo(struct metric_combos *c)
+{
+    while (c->first_free < c->n && c->marks[c->first_free] != COMBO_FREE)
+        c->first_free++;
+    c->n += c->first_free == c->n;
+    c->marks[c->first_free] = COMBO_USED;
+    return c->first_free++;
 }
 
 uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple)
@@ -460,10 +483,26 @@ uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple)
     combos_grow(m, x);
     uint32_t slot = combo_slot(x, tuple);
     if (c->slots[slot] == 0) {
-        memcpy(c->tuples + (size_t)c->n * x->n_enums, tuple, x->n_enums * sizeof *tuple);
-        c->slots[slot] = ++c->n;
+        uint32_t combo = take_combo(c);
+        memcpy(c->tuples + (size_t)combo * x->n_enums, tuple, x->n_enums * sizeof *tuple);
+        c->slots[slot] = combo + 1;
     }
+    metric_combo_seen(c, c->slots[slot] - 1);
     return c->slots[slot] - 1;
+}
+
+void metric_skip_combo(struct mem *m, struct metric *x)
+{
+    struct metric_combos *c = &x->combos;
+    combos_grow(m, x);
+    memset(c->tuples + (size_t)c->n * x->n_enums, 0, x->n_enums * sizeof *c->tuples);
+    c->marks[c->n] = COMBO_FREE;
+    c->first_free = ++c->n;
+}
+
+void metric_reuse_combos(struct metric *x)
+{
+    x->combos.first_free = 0;
 }
 
 static void combos_close(struct mem *m, struct metric *x)
@@ -471,6 +510,7 @@ static void combos_close(struct mem *m, struct metric *x)
     for (uint32_t i = 0; i < x->n_enums; i++)
         dict_close(m, &x->values[i]);
     (void)mem_resize(m, x->combos.tuples, (size_t)x->combos.cap * x->n_enums * sizeof(uint32_t), 0);
+    (void)mem_resize(m, x->combos.marks, x->combos.cap, 0);
     (void)mem_resize(m, x->combos.slots, x->combos.n_slots * sizeof(uint32_t), 0);
 }
 
@@ -481,78 +521,4 @@ void metric_close(struct mem *m, struct metric *x)
     (void)mem_resize(m, x->chunks, x->n_chunks * sizeof *x->chunks, 0);
     combos_close(m, x);
     *x = (struct metric){0};
-}
-
-/* --- combinations that no row has --- */
-
-/* Returns how many combinations it has marked for the first time. */
-static uint32_t mark_used(const struct metric_chunk *c, uint32_t *is_used, uint32_t n_combos)
-{
-    uint32_t n = 0;
-    for (uint32_t k = 0; k < c->n; k++) {
-        for (uint32_t i = 0; i < c->blocks[k].n; i++) {
-            if (metric_is_gone(&c->blocks[k], metric_positions(&c->blocks[k])[i]))
-                continue;
-            uint32_t combo = metric_combo_below(&c->blocks[k], i, n_combos);
-            n += !is_used[combo];
-            is_used[combo] = 1;
-        }
-    }
-    return n;
-}
-
-static uint32_t copy_combo(struct mem *m, const struct metric *from, uint32_t combo,
-                           struct metric *to)
-{
-    uint32_t tuple[EVENT_FIELDS_MAX] = {0};
-    for (uint32_t i = 0; i < from->n_enums; i++) {
-        uint32_t value = from->combos.tuples[(size_t)combo * from->n_enums + i];
-        if (value)
-            tuple[i] =
-                1 + dict_find_or_add(m, &to->values[i], dict_text(&from->values[i], value - 1));
-    }
-    return metric_combo_of(m, to, tuple);
-}
-
-/* No number grows, so each row still fits. Mapped rows come back to RAM, and a save that is running
- * has the old numbers. */
-static void renumber_rows(struct mem *m, struct metric_chunk *c, const uint32_t *numbers,
-                          uint32_t n_combos)
-{
-    c->is_sealed = false;
-    chunk_drop_totals(m, c, INT64_MAX);
-    for (uint32_t k = 0; k < c->n; k++) {
-        struct metric_block *b = &c->blocks[k];
-        if (b->is_mapped)
-            *b = metric_blocks_join(m, b, 1);
-        for (uint32_t i = 0; i < b->n; i++)
-            store_combo(b, i, numbers[metric_combo_below(b, i, n_combos)]);
-    }
-}
-
-/* On entry `numbers` marks the used combinations; on return it has their new numbers. */
-static void keep_used(struct mem *m, struct metric *x, uint32_t *numbers)
-{
-    struct metric old = *x;
-    memset(x->values, 0, sizeof x->values);
-    x->combos = (struct metric_combos){0};
-    for (uint32_t i = 0; i < old.combos.n; i++)
-        if (numbers[i])
-            numbers[i] = copy_combo(m, &old, i, x);
-    for (uint32_t i = 0; i < x->n_chunks; i++)
-        renumber_rows(m, &x->chunks[i], numbers, old.combos.n);
-    combos_close(m, &old);
-}
-
-void metric_drop_unused(struct mem *m, struct metric *x)
-{
-    uint32_t n = x->combos.n, used = 0;
-    if (n == 0)
-        return;
-    uint32_t *numbers = mem_resize_zero(m, NULL, 0, n * sizeof *numbers);
-    for (uint32_t i = 0; i < x->n_chunks && used < n; i++)
-        used += mark_used(&x->chunks[i], numbers, n);
-    if (used < n)
-        keep_used(m, x, numbers);
-    (void)mem_resize(m, numbers, n * sizeof *numbers, 0);
 }

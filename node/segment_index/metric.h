@@ -1,7 +1,7 @@
 /* The counts and sums of one event. Each chunk and day has one block of append-only columns. A row
  * is one addition: position, combination of enum values, count, and a sum per summed field. A
  * correction is a row with negative numbers. Rows of one member and combination are merged when a
- * block grows. A day's saved rows are a further block, in the mapped file (metric_saved.h). */
+ * block grows. A day's saved rows are a further block, in a mapped file (metric_saved.h). */
 #ifndef SEGMENT_INDEX_METRIC_H
 #define SEGMENT_INDEX_METRIC_H
 
@@ -49,16 +49,33 @@ struct metric_chunk {
     /* The positions that were cleaned since the mapped rows were saved, and since the last seal.
      * NULL: none. */
     uint64_t *gone, *gone_since_seal;
-    bool is_sealed; /* a save may replace its sealed blocks */
+    uint64_t file;       /* the number of the row file that its mapped blocks lie in */
+    uint64_t file_bytes; /* of that file's blocks, expired ones included */
+    bool is_sealed;      /* a save may replace its sealed blocks */
+    bool is_stale;       /* a scrub waits for a file without the rows that are gone */
 };
+
+/* UNSEEN: a scrub has not met it in a row so far. FREE: its number may be given again. */
+enum combo_mark { COMBO_USED, COMBO_UNSEEN, COMBO_FREE };
 
 /* Combinations of values of the enum fields: tuples of value number + 1, 0 where absent. */
 struct metric_combos {
     uint32_t *tuples; /* n * n_enums */
+    uint8_t *marks;   /* enum combo_mark */
     uint32_t n, cap;
-    uint32_t *slots; /* combination + 1; 0: empty */
+    uint32_t n_unseen;
+    uint32_t first_free; /* none below it is */
+    uint32_t *slots;     /* combination + 1; 0: empty */
     uint32_t n_slots;
 };
+
+static inline void metric_combo_seen(struct metric_combos *c, uint32_t combo)
+{
+    if (c->n_unseen > 0 && c->marks[combo] == COMBO_UNSEEN) {
+        c->marks[combo] = COMBO_USED;
+        c->n_unseen--;
+    }
+}
 
 struct metric {
     const struct schema_event *event;
@@ -85,18 +102,29 @@ void metric_close(struct mem *m, struct metric *x);
 int metric_field_place(const struct metric *x, const struct schema_field *f);
 /* The number of a combination, created if new; 0 if the event has no enum field. */
 uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple);
+/* Appends a free number, as a file has it. metric_combo_of takes it after metric_reuse_combos. */
+void metric_skip_combo(struct mem *m, struct metric *x);
+void metric_reuse_combos(struct metric *x);
+void metric_rehash_combos(struct mem *m, struct metric *x, uint32_t n_slots);
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, uint32_t combo,
                 int32_t count, const int64_t *sums);
 /* Drops the days before `from`. */
 void metric_expire(struct mem *m, struct metric *x, int32_t from);
 /* Drops the rows of the positions in `gone`. */
 void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const uint64_t *gone);
-/* Drops the combinations and texts that no row uses, and renumbers the rest. */
+
+/* The steps of a scrub, between which rows may be added: begin, mark each chunk, and drop the
+ * combinations and texts that no row uses. */
+void metric_begin_marking(struct metric *x);
+void metric_mark_chunk(struct metric *x, uint32_t chunk);
 void metric_drop_unused(struct mem *m, struct metric *x);
 
+struct metric_chunk *metric_ensure_chunk(struct mem *m, struct metric *x, uint32_t chunk);
 /* Makes room for a block at `at`. */
 struct metric_block *metric_chunk_insert(struct mem *m, struct metric_chunk *c, uint32_t at);
 void metric_chunk_close(struct mem *m, struct metric_chunk *c);
+/* The bytes of its mapped rows, or of those in RAM. */
+uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped);
 /* One block in RAM with the rows that count; `n` > 0 blocks of one day. */
 struct metric_block metric_blocks_join(struct mem *m, const struct metric_block *blocks,
                                        uint32_t n);

@@ -1,5 +1,5 @@
 /* Totals of a metric's saved rows: one row a member for a period of days, over all combinations.
- * They lie in the index file behind the rows that they add up, and are mapped with them. */
+ * They lie in a row file behind the rows that they add up, and are mapped with them. */
 #ifndef SEGMENT_INDEX_METRIC_TOTALS_H
 #define SEGMENT_INDEX_METRIC_TOTALS_H
 

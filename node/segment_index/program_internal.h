@@ -40,12 +40,19 @@ struct node {
     int sum; /* sum column, -1: the count */
     int64_t day_from, day_to;
     const bool *combos; /* which combinations count; NULL: all */
+    uint32_t n_combos;
     const struct window *window;
     const struct recency *seen;
     const struct expr *source; /* the source term; NULL for an operator, or for combined terms,
                                   which are then its children */
     uint32_t id;               /* below the program's number of nodes */
 };
+
+/* Does the row have a combination that counts? A damaged file may give any number. */
+static inline bool node_takes_row(const struct node *n, const struct metric_block *b, uint32_t i)
+{
+    return !n->combos || n->combos[metric_combo_below(b, i, n->n_combos)];
+}
 
 /* Statistics of a node over the chunks so far, for explain. */
 struct node_trace {
@@ -75,6 +82,7 @@ struct run {
     const bool *cancelled;
     bool (*must_yield)(void *ctx);
     void *yield_ctx;
+    uint64_t rows_read;       /* of event metrics, in all */
     uint32_t work;            /* since the last check; see RUN_WORK_MAX */
     enum error_code stopped;  /* why evaluation stopped; the result is then undefined */
     struct node_trace *trace; /* by node id; NULL: no tracing */

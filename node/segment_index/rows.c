@@ -257,8 +257,7 @@ static void total_block(const struct rows *r, const struct group *g, const struc
 {
     for (uint32_t i = 0; i < b->n; i++) {
         uint16_t low = metric_positions(b)[i];
-        if (!bit_get(g->words, low) || metric_is_gone(b, low) ||
-            (n->combos && !n->combos[metric_combo_at(b, i)]))
+        if (!bit_get(g->words, low) || metric_is_gone(b, low) || !node_takes_row(n, b, i))
             continue;
         totals[row_at(r, g, low)] +=
             n->sum < 0 ? metric_count_at(b, i) : metric_sum_at(b, (uint32_t)n->sum, i);

@@ -42,6 +42,7 @@ struct watches {
     uint64_t transitions_max;
     uint64_t n_transitions; /* in all journals */
     uint64_t pushed;
+    uint64_t rows_read; /* of event metrics, by evaluations; see changes_take_work */
 };
 
 #define FACET_LIFE (UINT64_C(1) << 63)

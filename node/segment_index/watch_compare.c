@@ -131,7 +131,7 @@ static bool matches(struct touched *t, uint32_t ordinal)
     static const uint32_t none = UINT32_MAX;
     struct comparison *k = t->k;
     if (!t->by_chunk)
-        return program_matches(k->core, k->root, ordinal);
+        return program_matches(k->core, k->root, ordinal, &k->run.rows_read);
     if (t->chunk == none || t->chunk != chunk_of(ordinal)) {
         t->chunk = chunk_of(ordinal);
         if (!run_chunk(&k->run, k->root, t->chunk))
@@ -245,6 +245,7 @@ static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t 
         push_transitions(&k);
         w->due = w->fresh = false;
     }
+    c->watches.rows_read += k.run.rows_read;
     run_close(&k.run);
 }
 

@@ -337,7 +337,8 @@ enum error_code state_apply_all(struct state *s, struct committed *list, struct 
 
 void state_freeze(struct state *s, bool is_whole)
 {
-    index_allow_totals(s->index, machine_rules(s->machine) > RULES_OLDEST);
+    index_allow_row_files(
+        s->index, machine_rules(s->machine) > RULES_OLDEST ? INDEX_ROW_FILE_LEAST_BYTES : 0);
     index_freeze(s->index, is_whole);
     store_freeze(s->store, s->applied);
 }

@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 
 enum {
@@ -573,10 +572,30 @@ static void save_and_load(struct bench *b)
 
 /* --- a long history --- */
 
-static uint64_t size_of(const char *path)
+static uint64_t bytes_written(void)
 {
-    struct stat st;
-    return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+    static const char NAME[] = "wchar: ";
+    char line[64];
+    uint64_t bytes = 0;
+    FILE *f = fopen("/proc/self/io", "r");
+    if (!f)
+        stop("/proc/self/io", NULL);
+    while (fgets(line, sizeof line, f)) {
+        if (strncmp(line, NAME, sizeof NAME - 1) == 0)
+            bytes = strtoull(line + sizeof NAME - 1, NULL, 10);
+    }
+    (void)fclose(f);
+    return bytes;
+}
+
+/* A load that finds no index file removes the files beside it. */
+static void remove_files(const struct bench *b, const char *path)
+{
+    struct index *empty = index_new(&b->config->schema);
+    (void)remove(path);
+    if (empty)
+        (void)index_load(empty, path, 1, 1, 0, NULL);
+    index_free(empty);
 }
 
 /* The next `n` orders of the history, each with its points. One in sixteen is up to a week late. */
@@ -599,14 +618,14 @@ static void add_orders(struct bench *b, uint64_t n)
 }
 
 /* Returns the bytes written. */
-static uint64_t checkpoint(struct bench *b, const char *path, const char *changes, bool is_whole)
+static uint64_t checkpoint(struct bench *b, const char *path, bool is_whole)
 {
     struct error err;
-    uint64_t before = size_of(changes);
+    uint64_t before = bytes_written();
     index_freeze(b->ix, is_whole);
     if (index_save_frozen(b->ix, path, 1, 1, NULL, &err) != ERR_OK)
         stop("checkpoint", &err);
-    return size_of(changes) > before ? size_of(changes) - before : size_of(path);
+    return bytes_written() - before;
 }
 
 static void put_history(struct bench *b, const char *name, const char *suffix, const char *unit,
@@ -618,7 +637,7 @@ static void put_history(struct bench *b, const char *name, const char *suffix, c
 }
 
 /* Saves the whole index and asks for long windows. Returns the sum of the answers. */
-static uint64_t long_windows(struct bench *b, const char *path, const char *changes, bool totals)
+static uint64_t long_windows(struct bench *b, const char *path, bool totals)
 {
     static const char *const questions[][2] = {
         {"saved_count_365d", "count(order, 365d) >= 100"},
@@ -627,9 +646,9 @@ static uint64_t long_windows(struct bench *b, const char *path, const char *chan
         {"saved_count_where_365d", "count(order where category = c3, 365d) >= 5"}};
     const char *suffix = totals ? "" : "_no_totals";
     uint64_t answers = 0, members;
-    index_allow_totals(b->ix, totals);
+    index_allow_row_files(b->ix, totals ? INDEX_ROW_FILE_LEAST_BYTES : 0);
     double begin = cpu_s();
-    put_history(b, "file", suffix, "MB", (double)checkpoint(b, path, changes, true) / 1e6);
+    put_history(b, "file", suffix, "MB", (double)checkpoint(b, path, true) / 1e6);
     put_history(b, "save_cpu", suffix, "s", cpu_s() - begin);
     for (size_t i = 0; i < sizeof questions / sizeof *questions; i++) {
         put_history(b, questions[i][0], suffix, "ms", count_ms(b, questions[i][1], &members));
@@ -641,7 +660,7 @@ static uint64_t long_windows(struct bench *b, const char *path, const char *chan
 /* The last tenth of the orders reaches the files as changes, which the start has to apply. */
 static void history(struct bench *b)
 {
-    static const char *const path = "index_bench.tmp", *const changes = "index_bench.tmp.changes";
+    static const char *const path = "index_bench.tmp";
     static const char *const question =
         "(tag(t0) or tag(t7) or tag(t9)) and not tag(t11) and tag(t5) and points >= 15000 and "
         "birth >= 1995-01-01 and count(order, 30d) >= 1 and sum(order.amount, 90d) >= 200";
@@ -650,12 +669,12 @@ static void history(struct bench *b)
     struct error err;
     uint64_t members, written = 0;
     add_orders(b, b->orders - recent);
-    uint64_t by_day = long_windows(b, path, changes, false);
-    if (long_windows(b, path, changes, true) != by_day)
+    uint64_t by_day = long_windows(b, path, false);
+    if (long_windows(b, path, true) != by_day)
         stop("totals: the answers differ from those by day", NULL);
     for (uint64_t i = 0; i < checkpoints; i++) {
         add_orders(b, recent / checkpoints);
-        written += checkpoint(b, path, changes, false);
+        written += checkpoint(b, path, false);
     }
     put(b, "history_written", "B/order", (double)written / (double)recent, 0);
     index_free(b->ix);
@@ -670,8 +689,7 @@ static void history(struct bench *b)
     put(b, "history_sum_365d", "ms", count_ms(b, "sum(order.amount, 365d) >= 1000", &members), 0);
     register_windows(b);
     put(b, "history_question_registered", "ms", count_ms(b, question, &members), share(b, 5));
-    (void)remove(path);
-    (void)remove(changes);
+    remove_files(b, path);
 }
 
 static void write_json(const struct bench *b, const char *path)

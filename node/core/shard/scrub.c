@@ -88,6 +88,12 @@ static struct mail *start_job(struct scrub *k, enum mail_kind kind)
 
 /* --- the index and the state --- */
 
+static void ask_for_checkpoint(struct scrub *k)
+{
+    k->checkpoint->wants_whole_index = true;
+    k->awaited = checkpoint_ask(k->checkpoint);
+}
+
 static void clean_index(struct scrub *k)
 {
     struct turn *t = k->group->turn;
@@ -98,8 +104,7 @@ static void clean_index(struct scrub *k)
         scrub_abandon(k);
     } else if (done == INDEX_SCRUB_DONE) {
         move(k, SCRUB_CHECKPOINT);
-        k->checkpoint->wants_whole_index = true;
-        k->awaited = checkpoint_ask(k->checkpoint);
+        ask_for_checkpoint(k);
     } else {
         k->again_ms = t->now + 1;
         turn_due(t, k->again_ms);
@@ -112,6 +117,10 @@ static void await_checkpoint(struct scrub *k)
         return;
     if (!k->checkpoint->is_index_saved) {
         fail(k);
+        return;
+    }
+    if (index_has_stale_files(k->applier->state->index)) {
+        ask_for_checkpoint(k);
         return;
     }
     move(k, SCRUB_STATE);

@@ -16,7 +16,7 @@
 enum scrub_phase {
     SCRUB_IDLE,
     SCRUB_INDEX,      /* cleans the index in memory, one chunk in each step */
-    SCRUB_CHECKPOINT, /* a checkpoint saves the index and deletes the rows */
+    SCRUB_CHECKPOINT, /* checkpoints save the index and delete the rows */
     SCRUB_STATE,      /* a fold writes a base without them */
     SCRUB_REPLACE,    /* waits for checks and copies that read the old files */
     SCRUB_TRIM,       /* waits for followers and old copies, and trims the log */

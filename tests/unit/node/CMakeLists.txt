@@ -36,6 +36,9 @@ target_link_options(test_index_changes PRIVATE -Wl,--wrap=write,--wrap=fsync,--w
 oneid_test(NAME test_index_refill SOURCES test_index_refill.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 target_include_directories(test_index_refill PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_row_files SOURCES test_index_row_files.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_row_files PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_scrub SOURCES test_index_scrub.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_threads SOURCES test_index_threads.c index_rig.c
@@ -94,8 +97,9 @@ foreach(name node node_ahead node_check node_memory node_rules node_scrub)
     oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_node_core)
 endforeach()
 target_link_options(test_node_memory PRIVATE -Wl,--wrap=store_active_bytes)
-target_link_options(test_node_rules PRIVATE -Wl,--wrap=index_allow_totals)
-target_link_options(test_node_scrub PRIVATE -Wl,--wrap=machine_erasures -Wl,--wrap=store_wants_fold)
+target_link_options(test_node_rules PRIVATE -Wl,--wrap=index_allow_row_files)
+target_link_options(test_node_scrub PRIVATE -Wl,--wrap=machine_erasures -Wl,--wrap=store_wants_fold
+    -Wl,--wrap=index_has_stale_files)
 target_link_options(test_node PRIVATE -Wl,--wrap=index_publish -Wl,--wrap=store_active_bytes)
 target_include_directories(test_node PRIVATE ${PROJECT_SOURCE_DIR}/node/raft)
 target_link_libraries(test_node PRIVATE PkgConfig::RAFT)

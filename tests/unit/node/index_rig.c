@@ -20,8 +20,8 @@ int rig_setup(void **state)
     if (cluster_config_parse("retail.yml", bytes_of_str(RETAIL_YAML), &r->config, &r->err))
         return -1;
     r->schema = &r->config->schema;
-    r->ix = index_new(r->schema);
-    return r->ix ? 0 : -1;
+    rig_renew(r);
+    return 0;
 }
 
 int rig_teardown(void **state)
@@ -39,6 +39,7 @@ void rig_renew(struct rig *r)
     index_free(r->ix);
     r->ix = index_new(r->schema);
     assert_non_null(r->ix);
+    index_allow_row_files(r->ix, 1);
 }
 
 static name_id trait_id(const char *name)

@@ -153,6 +153,7 @@ static void restart(struct world *w)
 {
     index_free(w->rig->ix);
     w->rig->ix = load(w);
+    index_allow_row_files(w->rig->ix, 1);
     assert_int_equal(index_applied(w->rig->ix), w->applied);
 }
 

@@ -305,7 +305,7 @@ static void check_matches(struct model *m, const struct expr *e, const uint8_t *
         uint32_t ordinal = (uint32_t)rng_below(&m->rng, c->ids.next);
         bool live = bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal));
         bool expected_match = live && matched[ids_member(&c->ids, ordinal)] != 0;
-        assert_int_equal(program_matches(c, program, ordinal), expected_match);
+        assert_int_equal(program_matches(c, program, ordinal, &(uint64_t){0}), expected_match);
     }
 }
 
@@ -470,7 +470,7 @@ static void churn(struct model *m)
     if (rng_below(&m->rng, 4) == 0)
         model_expire(m, m->today += (int32_t)rng_below(&m->rng, 30));
     index_set_today(m->rig->ix, m->today);
-    if (rng_below(&m->rng, 6) == 0) { /* an unused combination: the scrub renumbers the others */
+    if (rng_below(&m->rng, 6) == 0) { /* an unused combination: the scrub frees its number */
         rig_add(m->rig, m->n + 1);
         rig_order(m->rig, m->n + 1, m->today, 1, 0, "unheard of", NULL);
         rig_remove(m->rig, m->n + 1);
@@ -591,7 +591,7 @@ static void add_up_periods(struct rig *r, int rounds, bool huge)
         model_events(&m, 400, 120);
         churn(&m);
         churning = round % 3 == 1 ? &m : NULL;
-        index_allow_totals(r->ix, round % 7 != 6);
+        index_allow_row_files(r->ix, round % 7 != 6);
         enum error_code code = index_save(r->ix, path, 1, 2, 0, &r->err);
         if (round % 6 == 5) {
             assert_int_equal(code, ERR_OK);
@@ -626,7 +626,7 @@ static uint64_t totals_saved(struct rig *r, const char *path, bool is_allowed)
 {
     struct index_memory memory;
     rig_publish(r);
-    index_allow_totals(r->ix, is_allowed);
+    index_allow_row_files(r->ix, is_allowed);
     assert_int_equal(index_save(r->ix, path, 1, 2, 0, &r->err), ERR_OK);
     index_get_memory(r->ix, &memory);
     return memory.totals;

@@ -179,6 +179,7 @@ static void test_only_what_reads_the_emptied_parts_is_refused(void **state)
     struct expr_field category = {.event = order,
                                   .field = schema_field_by_name(order, bytes_of_str("category"))};
     begin(&w, r, 1, "tag(t)");
+    index_allow_row_files(r->ix, 0);
     assert_true(index_switch_schema(r->ix, changed(r->schema, 1)));
     for (int is_done = 0; is_done < 2; is_done++) {
         enum error_code code = is_done ? ERR_OK : ERR_BUSY;
@@ -202,20 +203,27 @@ static bool always(void *ctx)
     return true;
 }
 
+static void make_file_due(struct rig *r)
+{
+    r->ix->core.events[0].metric.chunks[0].is_stale = true;
+}
+
 static void refill_damaged_rows(struct rig *r, bool by_check)
 {
     struct world w;
-    char *dir = tempdir_make();
-    const char *path = tempdir_path(dir, "index");
+    char *dir = tempdir_make(), path[512];
+    (void)snprintf(path, sizeof path, "%s/index", dir);
     begin(&w, r, 2, "tag(t)");
     uint64_t digest = index_digest(r->ix), buyers = rig_count(r, ORDERS);
     assert_int_equal(index_save(r->ix, path, 1, 2, 0, &r->err), ERR_OK);
     assert_int_equal(index_verify(r->ix, always, NULL, &r->err), ERR_OK);
     assert_false(index_is_refilling(r->ix));
     const uint8_t *count = metric_count_column(r->ix->core.events[0].metric.chunks[0].blocks);
-    FILE *f = fopen(path, "r+b");
-    assert_true(f && fseek(f, count - r->ix->saved.map.bytes.data, SEEK_SET) == 0 &&
+    FILE *f = fopen(tempdir_path(dir, "index.1"), "r+b");
+    assert_true(f &&
+                fseek(f, count - row_files_get(r->ix->saved.rows, 1).bytes.data, SEEK_SET) == 0 &&
                 fputs("damage", f) >= 0 && fclose(f) == 0);
+    make_file_due(r);
     assert_int_equal(by_check ? index_verify(r->ix, always, NULL, &r->err)
                               : index_save(r->ix, path, 1, 2, 0, &r->err),
                      ERR_CORRUPT);
@@ -250,12 +258,13 @@ struct saving {
 static bool save_again(void *ctx)
 {
     struct saving *s = ctx;
-    s->saves++;
+    if (s->saves++ == 0)
+        make_file_due(s->rig);
     assert_int_equal(index_save(s->rig->ix, s->path, 1, 2, 0, &s->rig->err), ERR_OK);
     return true;
 }
 
-static void test_a_check_ends_when_a_save_replaces_the_file(void **state)
+static void test_a_check_goes_on_when_a_save_replaces_a_file(void **state)
 {
     struct rig *r = *state;
     struct world w;
@@ -266,7 +275,7 @@ static void test_a_check_ends_when_a_save_replaces_the_file(void **state)
     assert_int_equal(s.saves, 0); /* nothing is mapped yet */
     assert_int_equal(index_save(r->ix, s.path, 1, 2, 0, &r->err), ERR_OK);
     assert_int_equal(index_verify(r->ix, save_again, &s, &r->err), ERR_OK);
-    assert_int_equal(s.saves, 1);
+    assert_int_equal(s.saves, 2);
     assert_false(index_is_refilling(r->ix));
     tempdir_remove(dir);
 }
@@ -278,7 +287,7 @@ int main(void)
         TEST(test_only_what_reads_the_emptied_parts_is_refused),
         TEST(test_rows_that_are_damaged_in_the_file_are_refilled),
         TEST(test_a_check_finds_damaged_rows),
-        TEST(test_a_check_ends_when_a_save_replaces_the_file),
+        TEST(test_a_check_goes_on_when_a_save_replaces_a_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,6 +48,7 @@ static void save(struct rig *r, const char *path)
 static void save_scrubbed(struct rig *r, const char *path, const char *text, int32_t number)
 {
     rig_renew(r);
+    index_allow_row_files(r->ix, 0); /* the rows are compared, too */
     add(r, 1, text, number);
     add(r, 2, "two", 2);
     add(r, 3, "three", 3);

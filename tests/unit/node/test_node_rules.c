@@ -83,43 +83,43 @@ static void test_a_node_with_too_old_a_release_counts_as_unknown(void **state)
     assert_int_not_equal(board_folder_of(node_board(rig.nodes[1].core), 3), 0);
 }
 
-static int allows_totals;
+static int allows_row_files;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-void __wrap_index_allow_totals(struct index *ix, bool is_allowed);
-void __wrap_index_allow_totals(struct index *ix, bool is_allowed)
+void __wrap_index_allow_row_files(struct index *ix, uint64_t least_bytes);
+void __wrap_index_allow_row_files(struct index *ix, uint64_t least_bytes)
 {
     (void)ix;
-    allows_totals = is_allowed;
+    allows_row_files = least_bytes > 0;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-static int totals_under(uint32_t rules)
+static int row_files_under(uint32_t rules)
 {
     rig_open_with_rules(1, 3, 1, rules);
-    allows_totals = -1;
+    allows_row_files = -1;
     state_freeze(rig.nodes[1].states[0], true);
-    return allows_totals;
+    return allows_row_files;
 }
 
-static void test_the_oldest_rules_save_no_totals_in_the_index(void **state)
+static void test_the_oldest_rules_save_no_row_files_in_the_index(void **state)
 {
     (void)state;
-    assert_int_equal(totals_under(RULES_OLDEST), 0);
+    assert_int_equal(row_files_under(RULES_OLDEST), 0);
 }
 
-static void test_the_newest_rules_save_totals_in_the_index(void **state)
+static void test_the_newest_rules_save_row_files(void **state)
 {
     (void)state;
-    assert_int_equal(totals_under(RULES_NEWEST), 1);
+    assert_int_equal(row_files_under(RULES_NEWEST), 1);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_founders_begin_with_the_newest_rules, rig_close),
-        cmocka_unit_test_teardown(test_the_oldest_rules_save_no_totals_in_the_index, rig_close),
-        cmocka_unit_test_teardown(test_the_newest_rules_save_totals_in_the_index, rig_close),
+        cmocka_unit_test_teardown(test_the_oldest_rules_save_no_row_files_in_the_index, rig_close),
+        cmocka_unit_test_teardown(test_the_newest_rules_save_row_files, rig_close),
         cmocka_unit_test_teardown(test_a_node_answers_when_its_record_is_durable, rig_close),
         cmocka_unit_test_teardown(test_a_node_with_too_old_a_release_counts_as_unknown, rig_close)};
     return cmocka_run_group_tests(tests, NULL, NULL);

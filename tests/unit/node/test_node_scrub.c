@@ -4,9 +4,17 @@
 static struct rig_node *const node = &rig.nodes[1];
 static const struct machine *erased;
 static bool wants_fold;
+static unsigned stale_saves; /* so many more leave stale row files */
 
 uint64_t __wrap_machine_erasures(const struct machine *m);
 bool __wrap_store_wants_fold(const struct store *s);
+bool __wrap_index_has_stale_files(const struct index *ix);
+
+bool __wrap_index_has_stale_files(const struct index *ix)
+{
+    (void)ix;
+    return stale_saves > 0 && stale_saves--;
+}
 
 uint64_t __wrap_machine_erasures(const struct machine *m)
 {
@@ -75,6 +83,18 @@ static void test_scrub_is_late_and_goes_on_after_a_failed_fold(void **state)
     end_failures(50000);
 }
 
+static void test_scrub_saves_the_index_until_no_row_file_is_stale(void **state)
+{
+    (void)state;
+    open_node();
+    erased = node->states[3]->machine;
+    node->states[3]->erased_at = node->states[3]->applied;
+    stale_saves = 5;
+    rig_run(5000);
+    assert_int_equal(rig_status(1, 3).scrubbed, 1);
+    assert_true(stale_saves == 0 && node->counts.made[MAIL_CHECKPOINT] > 5);
+}
+
 static void test_stop_does_not_wait_for_readers(void **state)
 {
     (void)state;
@@ -117,6 +137,7 @@ int main(void)
         cmocka_unit_test_teardown(test_urgent_scrub_claims_the_files_until_they_are_gone,
                                   rig_close),
         cmocka_unit_test_teardown(test_scrub_is_late_and_goes_on_after_a_failed_fold, rig_close),
+        cmocka_unit_test_teardown(test_scrub_saves_the_index_until_no_row_file_is_stale, rig_close),
         cmocka_unit_test_teardown(test_stop_does_not_wait_for_readers, rig_close),
         cmocka_unit_test_teardown(test_failed_folds_pause_and_leave_the_turn_to_all_shards,
                                   rig_close),

@@ -308,11 +308,16 @@ enum error_code index_breakdown(struct index *ix, const struct index_query *q,
 
 /* --- saving --- */
 
-/* Whether whole saves add totals of periods, which speed up long windows. Release 0.2 cannot load
- * them, so a new index saves none. No save may be running. */
-void index_allow_totals(struct index *ix, bool is_allowed);
+/* Lets whole saves move event rows from RAM to mapped files beside the index file, with totals that
+ * speed up long windows. A chunk's rows move once `least_bytes` of them are new. 0, as at first:
+ * they stay, as release 0.2 needs it. No save may be running. */
+enum { INDEX_ROW_FILE_LEAST_BYTES = 256 << 10 };
+void index_allow_row_files(struct index *ix, uint64_t least_bytes);
+/* True: the last whole save has left row files with members that a scrub has cleaned. Each whole
+ * save replaces some of them. Any thread. */
+bool index_has_stale_files(const struct index *ix);
 /* Begins a checkpoint. Writer's thread, between log entries, published, and no save running.
- * `is_whole`: afterwards there is to be one file, with no byte of earlier checkpoints. */
+ * `is_whole`: afterwards there is to be no file of changes. */
 void index_freeze(struct index *ix, bool is_whole);
 /* Makes the index durable at least up to the last index_freeze. It appends the changes to
  * `<path>.changes`, or saves the whole index if a start would else be slow. Any thread, one save at
@@ -322,12 +327,11 @@ enum error_code index_save_frozen(struct index *ix, const char *path, uint64_t c
                                   uint16_t shard, const atomic_bool *is_urgent, struct error *err);
 /* Writes all published data to `path` (temporary file, XXH3 per part, fsync, rename, fsync of the
  * folder). `store_index` is the applied index of the matching checkpoint; ERR_INVALID if the index
- * is behind it. Counts as a query while it copies what is in RAM, but not while it writes. The
- * index then maps its event metrics from the file, which must not be changed in place. One save at
- * a time. */
+ * is behind it. Counts as a query while it copies what is in RAM, but not while it writes. One
+ * save at a time, and always to the same path once there are row files. */
 enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err);
-/* Verifies the event metrics in the mapped file, for as long as `is_wanted`. ERR_CORRUPT, once for
+/* Verifies the event metrics in the row files, for as long as `is_wanted`. ERR_CORRUPT, once for
  * a file: they are damaged, and index_is_refilling. Any thread, but not during index_load. */
 enum error_code index_verify(struct index *ix, bool (*is_wanted)(void *ctx), void *ctx,
                              struct error *err);
