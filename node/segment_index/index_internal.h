@@ -19,6 +19,7 @@ enum writer_mode {
 /* The saved files' state. Used by a save, and by the writer while no save runs. */
 struct saved {
     struct row_files *rows; /* that the core's mapped rows lie in, and those they have replaced */
+    bool has_unverified;    /* the start has left some to index_verify */
     uint64_t file_bytes;
     struct changes_file changes;
     struct changes_frame frozen; /* by index_freeze, until it is saved */

@@ -356,7 +356,8 @@ static bool load_rows(struct loader *l, struct reader *r)
         !row_files_map(l->saved->rows, l->path, &file))
         return false;
     l->row_file_bytes += file.bytes.len;
-    return (l->row_file_bytes > VERIFIED_BYTES_MAX ||
+    l->saved->has_unverified = l->row_file_bytes > VERIFIED_BYTES_MAX;
+    return (l->saved->has_unverified ||
             row_files_verify(l->saved->rows, file.number) == ROW_FILE_SOUND) &&
            metric_places_get(r, &l->core->mem, x, chunk, &file);
 }

@@ -123,6 +123,8 @@ struct metric_chunk *metric_ensure_chunk(struct mem *m, struct metric *x, uint32
 /* Makes room for a block at `at`. */
 struct metric_block *metric_chunk_insert(struct mem *m, struct metric_chunk *c, uint32_t at);
 void metric_chunk_close(struct mem *m, struct metric_chunk *c);
+/* Gives rows in RAM the combination `numbers[old]`, which is not greater. */
+void metric_chunk_renumber(struct metric_chunk *c, const uint32_t *numbers, uint32_t n);
 /* The bytes of its mapped rows, or of those in RAM. */
 uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped);
 /* One block in RAM with the rows that count; `n` > 0 blocks of one day. */

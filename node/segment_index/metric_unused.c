@@ -1,5 +1,5 @@
-/* Forgets the combinations and texts that no row uses. Numbers of combinations stay as they are,
- * because row files have them. */
+/* Forgets the combinations and texts that no row uses. The others keep their numbers if
+ * row files have them. Without row files no gap is left, because release 0.2 would refuse it. */
 #include "metric.h"
 
 #include <string.h>
@@ -42,6 +42,33 @@ static void keep_used_values(struct mem *m, struct metric *x, uint32_t field)
     dict_close(m, &old);
 }
 
+static bool is_all_in_ram(const struct metric *x)
+{
+    for (uint32_t i = 0; i < x->n_chunks; i++) {
+        if (x->chunks[i].is_sealed || metric_chunk_bytes(&x->chunks[i], true) > 0)
+            return false;
+    }
+    return true;
+}
+
+static void close_gaps(struct mem *m, struct metric *x)
+{
+    struct metric_combos *c = &x->combos;
+    const size_t size = x->n_enums * sizeof *c->tuples, old_n = c->n;
+    uint32_t *numbers = mem_resize_zero(m, NULL, 0, old_n * sizeof *numbers);
+    c->n = 0;
+    for (size_t i = 0; i < old_n; i++) {
+        if (c->marks[i] == COMBO_FREE)
+            continue;
+        memmove(c->tuples + (size_t)c->n * x->n_enums, c->tuples + i * x->n_enums, size);
+        c->marks[c->n] = COMBO_USED;
+        numbers[i] = c->n++;
+    }
+    for (uint32_t i = 0; i < x->n_chunks; i++)
+        metric_chunk_renumber(&x->chunks[i], numbers, (uint32_t)old_n);
+    (void)mem_resize(m, numbers, old_n * sizeof *numbers, 0);
+}
+
 void metric_drop_unused(struct mem *m, struct metric *x)
 {
     struct metric_combos *c = &x->combos;
@@ -54,6 +81,8 @@ void metric_drop_unused(struct mem *m, struct metric *x)
         }
     }
     c->n_unseen = c->first_free = 0;
+    if (is_all_in_ram(x))
+        close_gaps(m, x);
     for (uint32_t field = 0; field < x->n_enums; field++)
         keep_used_values(m, x, field);
     metric_rehash_combos(m, x, c->n_slots);

@@ -7,9 +7,15 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+/* A save that fails keeps its new files. They must leave room for the log and for checkpoints. */
+enum { SPARE_BYTES = 64 << 20 };
 
 struct row_file_slot {
     uint64_t number, checksum;
@@ -56,9 +62,10 @@ static struct row_file_slot *find(const struct row_files *f, uint64_t number)
     return i < f->n && f->slots[i].number == number ? &f->slots[i] : NULL;
 }
 
-static void insert(struct row_files *f, const struct row_file_slot *slot)
+static void insert(struct row_files *f, const char *index_path, const struct row_file_slot *slot)
 {
     (void)pthread_mutex_lock(&f->lock);
+    (void)snprintf(f->index_path, sizeof f->index_path, "%s", index_path);
     size_t at = count_below(f, slot->number);
     f->slots = realloc(f->slots, (f->n + 1) * sizeof *slot);
     if (!f->slots)
@@ -84,19 +91,6 @@ uint64_t row_files_next(struct row_files *f, uint64_t after)
     return number;
 }
 
-enum row_file_health row_files_verify(struct row_files *f, uint64_t number)
-{
-    enum row_file_health health = ROW_FILE_SOUND;
-    (void)pthread_mutex_lock(&f->lock);
-    struct row_file_slot *s = find(f, number);
-    if (s && (s->is_damaged || hash64(s->map.bytes) != s->checksum)) {
-        health = s->is_damaged ? ROW_FILE_DAMAGED : ROW_FILE_NEWLY_DAMAGED;
-        s->is_damaged = true;
-    }
-    (void)pthread_mutex_unlock(&f->lock);
-    return health;
-}
-
 /* --- the folder --- */
 
 static enum error_code path_of(const char *index_path, uint64_t number, char *out,
@@ -105,6 +99,37 @@ static enum error_code path_of(const char *index_path, uint64_t number, char *ou
     char suffix[24];
     (void)snprintf(suffix, sizeof suffix, ".%" PRIu64, number);
     return fileio_path(index_path, suffix, out, err);
+}
+
+/* A file that cannot be opened for now counts as damaged, but not newly. */
+static enum row_file_health read_health(const struct row_file_slot *s, const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT ? ROW_FILE_NEWLY_DAMAGED : ROW_FILE_DAMAGED;
+    size_t len = s->map.bytes.len;
+    uint8_t *data = alloc_or_abort(len + 1);
+    bool is_sound =
+        fileio_read(fd, data, len, NULL) == ERR_OK && hash64(bytes_of(data, len)) == s->checksum;
+    free(data);
+    (void)close(fd);
+    return is_sound ? ROW_FILE_SOUND : ROW_FILE_NEWLY_DAMAGED;
+}
+
+enum row_file_health row_files_verify(struct row_files *f, uint64_t number)
+{
+    char path[PATH_MAX];
+    (void)pthread_mutex_lock(&f->lock);
+    struct row_file_slot *s = find(f, number);
+    enum row_file_health health = s ? ROW_FILE_DAMAGED : ROW_FILE_SOUND;
+    if (s && !s->is_damaged && path_of(f->index_path, number, path, NULL) == ERR_OK)
+        health = read_health(s, path);
+    if (s && health == ROW_FILE_NEWLY_DAMAGED) {
+        s->is_damaged = true;
+        (void)fileio_remove(path, NULL, NULL);
+    }
+    (void)pthread_mutex_unlock(&f->lock);
+    return health;
 }
 
 /* Notes the newest number. `removes`: also removes what is not in the list, such as drafts. */
@@ -150,7 +175,7 @@ bool row_files_map(struct row_files *f, const char *index_path, struct row_file 
         return false;
     }
     file->bytes = slot.map.bytes;
-    insert(f, &slot);
+    insert(f, index_path, &slot);
     return true;
 }
 
@@ -163,6 +188,14 @@ static enum error_code take_number(struct row_files *f, const char *index_path, 
         f->newest = f->slots[f->n - 1].number;
     *out = code == ERR_OK ? ++f->newest : 0;
     return code;
+}
+
+static enum error_code write_if_room(int fd, struct bytes content, struct error *err)
+{
+    struct statvfs fs;
+    if (fstatvfs(fd, &fs) == 0 && (uint64_t)fs.f_bavail * fs.f_frsize < content.len + SPARE_BYTES)
+        return error_set(err, ERR_DISK_FULL, "no room for a file of the index's rows");
+    return fileio_write(fd, content, err);
 }
 
 enum error_code row_files_write(struct row_files *f, const char *index_path, struct bytes content,
@@ -178,7 +211,7 @@ enum error_code row_files_write(struct row_files *f, const char *index_path, str
     if (code == ERR_OK)
         code = fileio_draft_open(&draft, path, err);
     if (code == ERR_OK)
-        code = fileio_draft_close(&draft, fileio_write(draft.fd, content, err), is_urgent, err);
+        code = fileio_draft_close(&draft, write_if_room(draft.fd, content, err), is_urgent, err);
     if (code == ERR_OK &&
         (!row_files_map(f, index_path, out) || row_files_verify(f, out->number) != ROW_FILE_SOUND))
         return error_set(err, ERR_IO, "a file of the index's rows does not read back");

@@ -19,6 +19,7 @@ struct row_file_slot;
 
 struct row_files {
     pthread_mutex_t lock;
+    char index_path[PATH_MAX];   /* set with the first file */
     struct row_file_slot *slots; /* by number */
     size_t n;
     uint64_t newest; /* no file of the folder has a greater number; 0: not known */
@@ -30,7 +31,8 @@ void row_files_free(struct row_files *f);
 /* The file must be in the list. */
 struct row_file row_files_get(const struct row_files *f, uint64_t number);
 
-/* Writes a new file durably, reads it back and maps it. */
+/* Writes a new file durably, reads it back and maps it. ERR_DISK_FULL: also before the space is
+ * used up. */
 enum error_code row_files_write(struct row_files *f, const char *index_path, struct bytes content,
                                 const atomic_bool *is_urgent, struct row_file *out,
                                 struct error *err);
@@ -41,7 +43,9 @@ bool row_files_map(struct row_files *f, const char *index_path, struct row_file 
 /* The least number above `after`; 0: none. */
 uint64_t row_files_next(struct row_files *f, uint64_t after);
 enum row_file_health { ROW_FILE_SOUND, ROW_FILE_NEWLY_DAMAGED, ROW_FILE_DAMAGED };
-/* Reads the whole file. One that has left the list is sound. */
+/* Reads the whole file, but not through its mapping, where a bad sector would be a signal. One that
+ * has left the list is sound. A damaged one is removed from the folder, so that no start maps it.
+ */
 enum row_file_health row_files_verify(struct row_files *f, uint64_t number);
 
 /* Marks a file for the next row_files_sweep. */

@@ -34,6 +34,11 @@ static enum error_code verify(struct index *ix, uint64_t number, bool only_if_ne
     return error_set(err, ERR_CORRUPT, "a file of rows is damaged; the index's events are rebuilt");
 }
 
+bool index_is_verified(const struct index *ix)
+{
+    return !ix->saved.has_unverified;
+}
+
 enum error_code index_verify(struct index *ix, bool (*is_wanted)(void *ctx), void *ctx,
                              struct error *err)
 {
@@ -41,7 +46,7 @@ enum error_code index_verify(struct index *ix, bool (*is_wanted)(void *ctx), voi
     for (uint64_t number = 0; (number = row_files_next(ix->saved.rows, number)) != 0;) {
         if (verify(ix, number, true, err) != ERR_OK)
             code = ERR_CORRUPT;
-        if (!is_wanted(ctx))
+        if (is_wanted && !is_wanted(ctx))
             break;
     }
     return code;
@@ -115,7 +120,7 @@ static void put_rows(struct buf *out, const struct metric_chunk *c)
     buf_free(&totals);
 }
 
-/* The old file is verified after it was read, so that damaged rows get no new checksum. */
+/* The old file is verified first, so that damaged rows get no new checksum. */
 static enum error_code write_file(struct index *ix, struct move *m, const char *path,
                                   const atomic_bool *is_urgent, struct error *err)
 {
@@ -124,10 +129,10 @@ static enum error_code write_file(struct index *ix, struct move *m, const char *
     struct row_file file = {0};
     struct metric_chunk copy = seal(ix, m, &mem);
     enum error_code code = ERR_OK;
-    if (copy.n > 0)
-        put_rows(&content, &copy);
     if (metric_chunk_bytes(&copy, true) > 0)
         code = verify(ix, copy.file, false, err);
+    if (code == ERR_OK && copy.n > 0)
+        put_rows(&content, &copy);
     metric_chunk_close(&mem, &copy);
     if (code == ERR_OK && content.len > 0)
         code = row_files_write(ix->saved.rows, path, buf_bytes(&content), is_urgent, &file, err);

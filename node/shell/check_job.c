@@ -1,6 +1,7 @@
 #include "check_job.h"
 
 #include "files/damage.h"
+#include "index_jobs.h"
 
 #include <stdio.h>
 
@@ -55,15 +56,6 @@ static bool walk_view(struct walking *w, struct store *view, struct arena *arena
     return done;
 }
 
-/* Damage is no finding: the replica refills the index by itself. */
-static void verify_index(struct walking *w)
-{
-    struct error err;
-    if (index_verify(w->state->index, is_wanted, w, &err) != ERR_OK)
-        log_event(w->process->log, LOG_LEVEL_WARN, "index_damaged", "shard=%u text=\"%s\"",
-                  w->shard, err.msg);
-}
-
 /* False: no answer. The state is there until it returns. */
 static bool walk_shard(struct walking *w, const struct mail *m, struct arena *arena,
                        struct reply *out)
@@ -81,7 +73,7 @@ static bool walk_shard(struct walking *w, const struct mail *m, struct arena *ar
         tell_unopened(out, &err, arena);
         return rc != ERR_CANCELLED;
     }
-    verify_index(w);
+    index_jobs_verify(w->process, w->shard, w->state, is_wanted, w);
     if (!m->flag)
         return true;
     if (store_view_open(s->store, &view, &err) != ERR_OK) {

@@ -34,3 +34,11 @@ bool index_jobs_save(struct process *p, const struct mail *m)
     save_journals(p, m);
     return save_index(p, m);
 }
+
+void index_jobs_verify(struct process *p, shard_id shard, const struct state *s,
+                       bool (*is_wanted)(void *ctx), void *ctx)
+{
+    struct error err;
+    if (index_verify(s->index, is_wanted, ctx, &err) != ERR_OK)
+        log_event(p->log, LOG_LEVEL_WARN, "index_damaged", "shard=%u text=\"%s\"", shard, err.msg);
+}

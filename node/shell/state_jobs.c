@@ -62,6 +62,8 @@ void state_jobs_fold(struct process *p, struct mail *m)
     else if (m->code != ERR_OK)
         log_event(p->log, LOG_LEVEL_WARN, "fold_postponed",
                   "shard=%u action=\"free space; it is retried\" text=\"%s\"", m->shard, err.msg);
+    if (m->code == ERR_OK && m->flag) /* a fold counts as the daily check */
+        index_jobs_verify(p, m->shard, m->state, NULL, NULL);
     metric_add(&p->metrics.folds, m->code == ERR_OK && m->flag);
     metric_add(&p->metrics.folds_failed, m->code != ERR_OK);
     process_post(p, m);

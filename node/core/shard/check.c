@@ -119,6 +119,11 @@ void check_walked(struct check *k, struct mail *job)
     k->found_ms = k->asked_ms = k->peers.group->turn->now;
 }
 
+static bool is_checked(const struct state *s)
+{
+    return store_is_checked(s->store) && index_is_verified(s->index);
+}
+
 void check_step(struct check *k)
 {
     const struct group *g = k->peers.group;
@@ -130,7 +135,7 @@ void check_step(struct check *k)
     if (k->phase == CHECK_WAITING)
         walk_when_written(k);
     if (k->due_ms == 0)
-        k->due_ms = now + (store_is_checked(state_of(k)->store) ? WALK_EVERY_MS : WALK_FIRST_MS);
+        k->due_ms = now + (is_checked(state_of(k)) ? WALK_EVERY_MS : WALK_FIRST_MS);
     if (k->fold->done_ms && k->due_ms < k->fold->done_ms + WALK_EVERY_MS)
         k->due_ms = k->fold->done_ms + WALK_EVERY_MS; /* it has verified every row */
     if (k->phase == CHECK_NONE && now >= k->due_ms) {

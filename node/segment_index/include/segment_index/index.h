@@ -331,10 +331,13 @@ enum error_code index_save_frozen(struct index *ix, const char *path, uint64_t c
  * save at a time, and always to the same path once there are row files. */
 enum error_code index_save(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err);
-/* Verifies the event metrics in the row files, for as long as `is_wanted`. ERR_CORRUPT, once for
- * a file: they are damaged, and index_is_refilling. Any thread, but not during index_load. */
+/* Verifies the event metrics in the row files, for as long as `is_wanted`, if given. ERR_CORRUPT,
+ * once for a file: they are damaged, and index_is_refilling. Any thread, but not during index_load.
+ */
 enum error_code index_verify(struct index *ix, bool (*is_wanted)(void *ctx), void *ctx,
                              struct error *err);
+/* False: index_load has left row files to index_verify. */
+bool index_is_verified(const struct index *ix);
 /* Loads the file and its changes into an empty index. ERR_NOT_FOUND, ERR_CORRUPT, ERR_MISMATCH
  * (other schema, shard, cluster, version, or not of `store_index`): the index is still empty and
  * the caller rebuilds from the profiles. So it does if index_applied is behind its state, because
