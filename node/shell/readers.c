@@ -10,6 +10,7 @@
 
 /* A cold person costs at least three faults; a single one may be the program's own text. */
 enum { LOOK_MS = 50, COLD_FAULTS = 3, COLD_MS = 10000 };
+enum { ROUND_MS = 1000 };
 enum { COMMANDS_A_THREAD = 8 };
 
 /* The commands of one request or entry. The last thread that leaves it ends it. */
@@ -41,15 +42,30 @@ static void report_faults(struct readers *r, msec_t now)
     due_ms = now + LOOK_MS;
 }
 
+static void judge_starving(struct readers *r, uint64_t faults, msec_t now)
+{
+    r->round_faults += faults;
+    if (now - r->round_ms < ROUND_MS)
+        return;
+    uint64_t all = metric_read(&r->process->metrics.read_ahead);
+    uint64_t commands = all - atomic_exchange(&r->commands_before, all);
+    faults = atomic_exchange(&r->round_faults, 0);
+    r->round_ms = now;
+    if (commands > 0 || !r->process->board->is_cold)
+        r->process->board->is_starved = commands > 0 && faults > commands;
+}
+
 void readers_look(struct readers *r)
 {
     msec_t now = clock_mono_ms(), due = atomic_load_explicit(&r->look_ms, memory_order_relaxed);
     report_faults(r, now);
     if (now < due || !atomic_compare_exchange_strong(&r->look_ms, &due, now + LOOK_MS))
         return;
-    if (atomic_exchange(&r->faults, 0) >= COLD_FAULTS)
+    uint64_t faults = atomic_exchange(&r->faults, 0);
+    if (faults >= COLD_FAULTS)
         r->cold_ms = now;
     r->process->board->is_cold = r->cold_ms != 0 && now - r->cold_ms < COLD_MS;
+    judge_starving(r, faults, now);
 }
 
 static struct task *task_new(shard_id shard)

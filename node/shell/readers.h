@@ -12,6 +12,9 @@ struct readers {
     _Atomic msec_t look_ms;  /* monotonic: the next look at the page faults */
     _Atomic msec_t cold_ms;  /* when the last one found some */
     _Atomic uint64_t faults; /* that threads have reported since then */
+    /* Of the present round of judge_starving. */
+    _Atomic msec_t round_ms;
+    _Atomic uint64_t round_faults, commands_before;
 };
 
 /* ERR_NOMEM. */
@@ -19,8 +22,8 @@ enum error_code readers_open(struct readers *r, struct process *p, struct error 
 /* No request or entry is being read. Accepts a zeroed struct. */
 void readers_close(struct readers *r);
 
-/* Reports the calling thread's page faults, and sets board.is_cold. For the threads that read rows
- * for commands; they may call it often. */
+/* Reports the calling thread's page faults, and sets board.is_cold and is_starved. For the threads
+ * that read rows for commands; they may call it often. */
 void readers_look(struct readers *r);
 /* Takes a READ_AHEAD, and gives it back to its loop. */
 void readers_put(struct readers *r, struct mail *request);

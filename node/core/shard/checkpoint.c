@@ -4,6 +4,7 @@
 #include <cluster/rules.h>
 
 enum {
+    STARVED_SHARE = 8,
     RETRY_MS = 1000,
     SHORT_LOG_ENTRIES = 4096,
     TRAILING_ENTRIES = 1 << 20 /* kept for followers that are away, within log_keep_mb */
@@ -89,6 +90,13 @@ static msec_t due_ms(const struct checkpoint *c)
     return c->applier->dirty_since + period - period * part / 1024;
 }
 
+/* A checkpoint and a replay read each changed row again. With little memory, its page would be gone
+ * from the cache before a whole memtable is full. */
+static uint64_t due_bytes(const struct turn *t)
+{
+    return t->limits.memtable / (t->board->is_starved ? STARVED_SHARE : 1);
+}
+
 static bool is_due(const struct checkpoint *c)
 {
     const struct applier *a = c->applier;
@@ -99,7 +107,7 @@ static bool is_due(const struct checkpoint *c)
         return false;
     turn_due_at_tick(t, due_ms(c));
     /* Duplicate events fill the log and not the memtable. */
-    return t->stopping_ms || t->now >= due_ms(c) || a->memtable_bytes >= t->limits.memtable ||
+    return t->stopping_ms || t->now >= due_ms(c) || a->memtable_bytes >= due_bytes(t) ||
            a->log_bytes >= t->limits.memtable || applier_pressure(a) >= MEMORY_CHECKPOINT;
 }
 

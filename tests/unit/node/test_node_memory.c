@@ -73,6 +73,17 @@ static void test_busy_shard_uses_what_idle_ones_do_not(void **state)
     assert_int_equal(total_bytes(), 0);
 }
 
+static void test_a_starved_node_begins_checkpoints_early(void **state)
+{
+    (void)state;
+    rig_open_with_limits(SHARDS, 3, LIMITS);
+    node_board(rig.nodes[1].core)->is_starved = true;
+    for (unsigned i = 1; i <= 8; i++) {
+        assert_int_equal(fill(3), ERR_OK);
+        assert_int_equal(rig.nodes[1].counts.made[MAIL_CHECKPOINT], i / 8);
+    }
+}
+
 static void test_memtables_stay_within_the_budget_while_checkpoints_hang(void **state)
 {
     (void)state;
@@ -140,6 +151,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_busy_shard_uses_what_idle_ones_do_not, close_all),
+        cmocka_unit_test_teardown(test_a_starved_node_begins_checkpoints_early, close_all),
         cmocka_unit_test_teardown(test_memtables_stay_within_the_budget_while_checkpoints_hang,
                                   close_all),
         cmocka_unit_test_teardown(test_log_is_kept_until_every_replica_has_it, close_all),

@@ -80,6 +80,7 @@ struct board {
     _Atomic folder_id folder; /* may change until the node has founded or joined */
     _Atomic bool disk_full;   /* set by the shell: the log cannot be written */
     _Atomic bool is_cold;     /* set by the shell: reading rows has lately waited for the disk */
+    _Atomic bool is_starved;  /* the same, and more than once for each command */
     _Atomic bool is_folding;  /* a shard is; a fold needs as much free disk as its shard has */
     _Atomic uint64_t refused; /* malformed or foreign messages */
     _Atomic uint64_t epoch;   /* of `map` */
