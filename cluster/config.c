@@ -34,6 +34,8 @@ static const struct section {
     {{"traits", false}, config_read_traits, true},
     {{"tags", false}, config_read_tags, true},
     {{"events", false}, config_read_events, true},
+    {{"currency", false}, config_read_currency, true},
+    {{"rates", false}, config_read_rates, true},
     {{"own_message_ids", false}, config_read_own_message_ids, true},
     {{"levels", false}, config_read_levels, true},
     {{"transport", false}, config_read_transport, false},

@@ -1,32 +1,53 @@
 #include "config_internal.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEEP_DAYS_MAX = 3660, METRIC_MAX = NAME_MAX_LEN + 8 };
+enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN + 8 };
 
 /* Levels are whole units of a decimal (base/decimal.h); this is safely inside its range. */
 #define LEVEL_MAX INT64_C(9000000000000)
 
-static const struct config_key EVENT_KEYS[] = {
-    {"fields", false}, {"metrics", true}, {"keep_days", true}};
+static const struct config_key EVENT_KEYS[] = {{"fields", false},       {"metrics", true},
+                                               {"keep_days", true},     {"key", false},
+                                               {"history_days", false}, {"lines", false}};
 enum { N_EVENT_KEYS = sizeof EVENT_KEYS / sizeof *EVENT_KEYS };
 
-static void read_fields(struct config_node n, struct schema_event *e, struct config_names *fields)
+struct events_reading {
+    struct schema *schema;
+    struct config_names events, fields;
+};
+
+static void read_field(struct events_reading *r, struct config_node key, struct config_node type,
+                       struct schema_event *e)
 {
-    static const char *const WORDS[] = {[FIELD_NUMBER] = "number", [FIELD_ENUM] = "enum"};
-    if (!config_free_map(n, "field", 0, EVENT_FIELDS_MAX))
-        return;
-    for (size_t i = 0; i < config_count(n); i++) {
-        struct config_node key = config_pair_key(n, i);
-        struct schema_field f = {
-            .name = config_name(key),
-            .type = (enum field_type)config_choice(config_pair_value(n, i), WORDS, 2, FIELD_ENUM),
-        };
-        /* A field of the same name in another event is another field with the same id. */
-        f.id = config_names_add(fields, key, f.name, true);
+    enum { MONEY = FIELD_TEXT + 1 };
+    static const char *const WORDS[] = {
+        [FIELD_NUMBER] = "number", [FIELD_ENUM] = "enum", [FIELD_TEXT] = "text", [MONEY] = "money"};
+    size_t word = config_choice(type, WORDS, MONEY + 1, FIELD_ENUM);
+    struct schema_field f = {.name = config_name(key),
+                             .type = word == MONEY ? FIELD_NUMBER : (enum field_type)word};
+    f.is_money = word == MONEY || (word == FIELD_NUMBER && strcmp(f.name, "amount") == 0);
+    /* A field of the same name in another event is another field with the same id. */
+    f.id = config_names_add(&r->fields, key, f.name, true);
+    r->schema->has_records = r->schema->has_records || word >= FIELD_TEXT;
+    if (f.type == FIELD_TEXT && e->n_texts < EVENT_TEXTS_MAX)
+        e->texts[e->n_texts++] = f;
+    else if (f.type != FIELD_TEXT && e->n_fields < EVENT_FIELDS_MAX)
         e->fields[e->n_fields++] = f;
-    }
+    else
+        config_fail(key, "expected at most %d fields that are numbers or enums, and %d texts",
+                    EVENT_FIELDS_MAX, EVENT_TEXTS_MAX);
+}
+
+static void read_fields(struct events_reading *r, struct config_node n, size_t least,
+                        struct schema_event *e)
+{
+    if (!config_free_map(n, "field", least, EVENT_FIELDS_MAX + EVENT_TEXTS_MAX))
+        return;
+    for (size_t i = 0; i < config_count(n); i++)
+        read_field(r, config_pair_key(n, i), config_pair_value(n, i), e);
 }
 
 /* The field that "sum(field)" names, NULL when the text has another form or names none. */
@@ -62,36 +83,114 @@ static void read_metric(struct config_node n, struct schema_event *e)
         f->summed = true;
 }
 
-static struct schema_event read_event(struct config_node key, struct config_node n,
-                                      struct config_names *events, struct config_names *fields)
+/* A message has these beside its fields. */
+static void refuse_reserved(struct config_node fields, const char *const *names, const char *why)
 {
+    for (; *names; names++) {
+        if (config_exists(config_get(fields, *names)))
+            config_fail(config_get(fields, *names), "expected no field '%s' in an event with %s",
+                        *names, why);
+    }
+}
+
+static void read_key(struct config_node n, struct schema_event *e)
+{
+    static const char *const RESERVED[] = {"updated", "void", "refund", "original", NULL};
+    struct config_node key = config_get(n, "key");
+    const char *name = config_name(key);
+    const struct schema_field *f = schema_any_field_by_name(e, bytes_of_str(name));
+    refuse_reserved(config_get(n, "fields"), RESERVED, "a key");
+    if (f && f->type == FIELD_TEXT)
+        e->key = f->id;
+    else if (config_doc_ok(n.doc))
+        config_fail(key, "expected a field of type text: add '%s: text' to the fields", name);
+}
+
+static void read_history(struct events_reading *r, struct config_node n, struct schema_event *e)
+{
+    struct config_node days = config_get(n, "history_days");
+    if (config_exists(config_get(n, "key")))
+        read_key(n, e);
+    e->history_days = (uint32_t)config_int(days, 1, HISTORY_DAYS_MAX, e->key ? e->keep_days : 0);
+    if (e->key && e->history_days < e->keep_days && config_doc_ok(n.doc))
+        config_fail(days,
+                    "expected at least keep_days, %u: an event with a key is counted from "
+                    "its history",
+                    e->keep_days);
+    r->schema->has_records = r->schema->has_records || e->history_days > 0;
+}
+
+static const char *name_of_lines(struct config_node key, const char *parent)
+{
+    size_t size = strlen(parent) + sizeof LINE_SUFFIX;
+    char *name = config_doc_alloc(key.doc, size, 1);
+    if (size > NAME_MAX_LEN + 1)
+        config_fail(key, "expected a name of at most %zu bytes for an event with lines",
+                    NAME_MAX_LEN - strlen(LINE_SUFFIX));
+    if (!name)
+        return "";
+    (void)snprintf(name, size, "%s%s", parent, LINE_SUFFIX);
+    return name;
+}
+
+/* Lines are counted, and all their numbers are summed. */
+static void read_lines(struct events_reading *r, struct config_node key, struct config_node n,
+                       struct schema_event *parent)
+{
+    static const char *const RESERVED[] = {"lines", NULL};
+    struct schema_event *e = &r->schema->events[r->schema->n_events++];
+    *e = (struct schema_event){.name = name_of_lines(key, parent->name),
+                               .counted = true,
+                               .keep_days = parent->keep_days,
+                               .parent = parent->id};
+    parent->lines = e->id = config_names_add(&r->events, key, e->name, false);
+    refuse_reserved(config_get(n, "fields"), RESERVED, "lines");
+    read_fields(r, config_get(n, "lines"), 1, e);
+    for (size_t i = 0; i < e->n_fields; i++)
+        e->fields[i].summed = e->fields[i].type == FIELD_NUMBER;
+    r->schema->has_records = true;
+}
+
+static void read_event(struct events_reading *r, struct config_node key, struct config_node n)
+{
+    struct schema_event *e = &r->schema->events[r->schema->n_events++];
     struct config_node metrics = config_get(n, "metrics");
     config_map(n, EVENT_KEYS, N_EVENT_KEYS);
-    struct schema_event e = {
+    *e = (struct schema_event){
         .name = config_name(key),
         .keep_days = (uint32_t)config_int(config_get(n, "keep_days"), 1, KEEP_DAYS_MAX, 1),
     };
-    e.id = config_names_add(events, key, e.name, false);
-    read_fields(config_get(n, "fields"), &e, fields);
+    e->id = config_names_add(&r->events, key, e->name, false);
+    read_fields(r, config_get(n, "fields"), 0, e);
     if (config_list(metrics, "metric", 1, EVENT_FIELDS_MAX + 1)) {
         for (size_t i = 0; i < config_count(metrics); i++)
-            read_metric(config_item(metrics, i), &e);
+            read_metric(config_item(metrics, i), e);
     }
-    return e;
+    read_history(r, n, e);
+    if (config_exists(config_get(n, "lines")))
+        read_lines(r, key, n, e);
+    bool has_texts = e->n_texts > 0 || (e->lines && e[1].n_texts > 0);
+    if (has_texts && e->history_days == 0 && config_doc_ok(n.doc))
+        config_fail(key, "expected history_days in '%s': only the history keeps texts", e->name);
 }
 
 void config_read_events(struct config_node n, struct cluster_config *c)
 {
     struct schema *s = &c->schema;
-    if (!config_free_map(n, "event", 0, CONFIG_EVENTS_MAX) ||
-        !(s->events = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *s->events)))
+    if (!config_free_map(n, "event", 0, CONFIG_EVENTS_MAX))
         return;
-    size_t n_events = config_count(n);
-    struct config_names events = config_names_of(n.doc, NAME_EVENT, n_events);
-    struct config_names fields = config_names_of(n.doc, NAME_FIELD, n_events * EVENT_FIELDS_MAX);
-    for (size_t i = 0; i < n_events; i++)
-        s->events[s->n_events++] =
-            read_event(config_pair_key(n, i), config_pair_value(n, i), &events, &fields);
+    size_t most = config_count(n);
+    for (size_t i = 0; i < config_count(n); i++)
+        most += config_exists(config_get(config_pair_value(n, i), "lines"));
+    if (most > CONFIG_EVENTS_MAX)
+        config_fail(n, "expected at most %d events; one with lines counts twice",
+                    CONFIG_EVENTS_MAX);
+    s->events = config_doc_alloc(n.doc, most + 1, sizeof *s->events);
+    struct events_reading r = {
+        s, config_names_of(n.doc, NAME_EVENT, most),
+        config_names_of(n.doc, NAME_FIELD, most * (EVENT_FIELDS_MAX + EVENT_TEXTS_MAX))};
+    for (size_t i = 0; s->events && i < config_count(n); i++)
+        read_event(&r, config_pair_key(n, i), config_pair_value(n, i));
 }
 
 static const struct schema_trait *read_level_by(struct config_node n, const struct schema *s)

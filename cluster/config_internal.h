@@ -44,6 +44,9 @@ void config_read_identities(struct config_node n, struct cluster_config *c);
 void config_read_traits(struct config_node n, struct cluster_config *c);
 void config_read_tags(struct config_node n, struct cluster_config *c);
 void config_read_events(struct config_node n, struct cluster_config *c);
+void config_read_currency(struct config_node n, struct cluster_config *c);
+/* Call after reading the currency. */
+void config_read_rates(struct config_node n, struct cluster_config *c);
 void config_read_own_message_ids(struct config_node n, struct cluster_config *c);
 void config_read_mapping(struct config_node n, struct cluster_config *c);
 /* Call after reading the traits. */

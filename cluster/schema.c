@@ -134,6 +134,27 @@ const struct schema_field *schema_field_by_name(const struct schema_event *e, st
     return NULL;
 }
 
+const struct schema_field *schema_any_field_by_id(const struct schema_event *e, name_id id)
+{
+    for (size_t i = 0; i < e->n_fields; i++) {
+        if (e->fields[i].id == id)
+            return &e->fields[i];
+    }
+    for (size_t i = 0; i < e->n_texts; i++) {
+        if (e->texts[i].id == id)
+            return &e->texts[i];
+    }
+    return NULL;
+}
+
+const struct schema_field *schema_any_field_by_name(const struct schema_event *e, struct bytes name)
+{
+    const struct schema_field *f = schema_field_by_name(e, name);
+    for (size_t i = 0; !f && i < e->n_texts; i++)
+        f = name_is(e->texts[i].name, name) ? &e->texts[i] : NULL;
+    return f;
+}
+
 bool schema_source_numbers_events(const struct schema *s, struct bytes source)
 {
     for (size_t i = 0; i < s->n_own_message_ids; i++) {

@@ -197,15 +197,6 @@ static void compare_traits(const struct comparing *c, const struct schema *was,
 
 /* --- events --- */
 
-static const struct schema_field *field_of(const struct schema_event *e, name_id id)
-{
-    for (size_t i = 0; i < e->n_fields; i++) {
-        if (e->fields[i].id == id)
-            return &e->fields[i];
-    }
-    return NULL;
-}
-
 static bool has_same_fields(const struct schema_event *a, const struct schema_event *b)
 {
     bool same = a->n_fields == b->n_fields;
@@ -215,29 +206,68 @@ static bool has_same_fields(const struct schema_event *a, const struct schema_ev
     return same;
 }
 
-static void compare_event(const struct comparing *c, const struct schema_event *was,
-                          const struct schema_event *now)
+/* Numbers and enums come first. */
+static const struct schema_field *field_at(const struct schema_event *e, size_t i)
 {
-    for (size_t i = 0; i < now->n_fields; i++) {
-        const struct schema_field *old = field_of(was, now->fields[i].id);
-        if (old && old->type != now->fields[i].type)
+    return i < e->n_fields ? &e->fields[i] : &e->texts[i - e->n_fields];
+}
+
+static void compare_fields(const struct comparing *c, const struct schema_event *was,
+                           const struct schema_event *now)
+{
+    for (size_t i = 0; i < now->n_fields + now->n_texts; i++) {
+        const struct schema_field *f = field_at(now, i), *old = schema_any_field_by_id(was, f->id);
+        if (old && old->type != f->type)
             say(c, SCHEMA_REFUSED,
                 "event %s: the type of field %s cannot change: its stored values would mean "
                 "something else. Declare a field of another name.",
-                now->name, now->fields[i].name);
+                now->name, f->name);
+        else if (old && old->is_money != f->is_money)
+            say(c, SCHEMA_CHANGES, "event %s: field %s is %s from now on. Stored values stay.",
+                now->name, f->name, f->is_money ? "money" : "no money");
+        else if (!old && f->type == FIELD_TEXT)
+            say(c, SCHEMA_CHANGES, "event %s: text %s is new.", now->name, f->name);
     }
-    for (size_t i = 0; i < was->n_fields; i++) {
-        if (!field_of(now, was->fields[i].id))
+    for (size_t i = 0; i < was->n_fields + was->n_texts; i++) {
+        if (!schema_any_field_by_id(now, field_at(was, i)->id))
             say(c, SCHEMA_CHANGES,
                 "event %s: field %s is removed. Its stored values are hidden until it is declared "
                 "again.",
-                now->name, was->fields[i].name);
+                now->name, field_at(was, i)->name);
     }
-    if (now->keep_days > was->keep_days)
+}
+
+static void compare_history(const struct comparing *c, const struct schema_event *was,
+                            const struct schema_event *now)
+{
+    if (was->key && was->key != now->key)
+        say(c, SCHEMA_REFUSED,
+            "event %s: 'key' cannot change or go: stored records would count again with their "
+            "next version. Declare an event of another name.",
+            now->name);
+    else if (now->key && !was->key)
+        say(c, SCHEMA_CHANGES,
+            "event %s: messages with %s can be corrected from now on. Earlier ones stay as they "
+            "are; they count again if they are sent with another message_id.",
+            now->name, schema_any_field_by_id(now, now->key)->name);
+    if (now->history_days > was->history_days)
+        say(c, SCHEMA_CHANGES, "event %s: its history grows to %u days, from now on.", now->name,
+            now->history_days);
+    if (now->history_days < was->history_days)
+        say(c, SCHEMA_CHANGES, "event %s: its history has %u days, not %u. Older ones are deleted.",
+            now->name, now->history_days, was->history_days);
+}
+
+static void compare_event(const struct comparing *c, const struct schema_event *was,
+                          const struct schema_event *now)
+{
+    compare_fields(c, was, now);
+    compare_history(c, was, now);
+    if (now->keep_days > was->keep_days && !now->parent)
         say(c, SCHEMA_CHANGES,
             "event %s: kept for %u days, not %u. Days beyond the old limit may be incomplete.",
             now->name, now->keep_days, was->keep_days);
-    if (now->keep_days < was->keep_days)
+    if (now->keep_days < was->keep_days && !now->parent)
         say(c, SCHEMA_CHANGES, "event %s: kept for %u days, not %u. Older days are deleted.",
             now->name, now->keep_days, was->keep_days);
     if (!has_same_fields(was, now) || was->counted != now->counted)
@@ -278,6 +308,32 @@ static void compare_number(const struct comparing *c, const char *what, uint32_t
         say(c, SCHEMA_CHANGES, "%s: %u, not %u.", what, now, was);
 }
 
+static bool has_same_rates(const struct schema *a, const struct schema *b)
+{
+    size_t same = 0;
+    for (size_t i = 0; i < a->n_rates; i++) {
+        for (size_t k = 0; k < b->n_rates; k++)
+            same += a->rates[i].rate == b->rates[k].rate &&
+                    strcmp(a->rates[i].currency, b->rates[k].currency) == 0;
+    }
+    return same == a->n_rates && same == b->n_rates;
+}
+
+static void compare_money(const struct comparing *c, const struct schema *was,
+                          const struct schema *now)
+{
+    if (was->currency && (!now->currency || strcmp(was->currency, now->currency) != 0))
+        say(c, SCHEMA_REFUSED, "currency cannot change or go: stored amounts are in %s.",
+            was->currency);
+    else if (now->currency && !was->currency)
+        say(c, SCHEMA_CHANGES,
+            "currency: stored amounts count as %s. An amount in a currency without a rate is "
+            "refused from now on.",
+            now->currency);
+    if (!has_same_rates(was, now))
+        say(c, SCHEMA_CHANGES, "The rates change, for new messages. Stored amounts stay.");
+}
+
 static void compare_intake(const struct comparing *c, const struct cluster_config *was,
                            const struct cluster_config *now)
 {
@@ -306,6 +362,7 @@ void schema_compare(const struct cluster_config *was, const struct cluster_confi
     compare_namespaces(&c, &was->schema, &now->schema);
     compare_traits(&c, &was->schema, &now->schema);
     compare_events(&c, &was->schema, &now->schema);
+    compare_money(&c, &was->schema, &now->schema);
     if (!has_same_levels(&was->schema, &now->schema))
         say(&c, SCHEMA_CHANGES, "The levels change: each person's level follows the new steps.");
     compare_number(&c, "tags.max_per_profile", was->schema.tags_max, now->schema.tags_max);

@@ -43,6 +43,7 @@
     M(reply, Reply)                                                                                \
     M(named_identity, NamedIdentity)                                                               \
     M(named_value, NamedValue)                                                                     \
+    M(line_message, EventLine)                                                                     \
     M(event_message, Event)                                                                        \
     M(request, Request)                                                                            \
     M(profile_identity, ProfileIdentity)                                                           \
@@ -102,6 +103,7 @@
     FIELD(X, 33, ENUM, mandate, MANDATE_END - 1, mandate)                                          \
     FIELD(X, 34, BOOL, forever, ANY)                                                               \
     FIELD(X, 35, U32, rules, ANY) \
+    FIELD(X, 36, BYTES, record, ANY)                                                               \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
     FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
     FIELD(X, 60, S64, day, ANY)
@@ -228,6 +230,9 @@
     FIELD(X, 5, BYTES, text, ANY)                                                                  \
     FIELD(X, 6, STRINGS, list, ANY)
 
+#define FIELDS_line_message(X)                                                                     \
+    FIELD(X, 1, LIST, fields, ANY, named_value)
+
 #define FIELDS_event_message(X)                                                                    \
     FIELD(X, 1, BYTES, message_id, ANY)                                                            \
     FIELD(X, 2, S64, ts, ANY)                                                                      \
@@ -242,6 +247,8 @@
     FIELD(X, 11, U32, order, ANY)                                                                  \
     FIELD(X, 12, BYTES, time, ANY)                                                                 \
     FIELD(X, 13, STRINGS, ignored, ANY)                                                            \
+    FIELD(X, 14, LIST, lines, ANY, line_message)                                                   \
+    FIELD(X, 15, S64, sent, ANY)                                                                   \
     FIELD(X, 50, LIST, spends, ANY, named_value)
 
 #define FIELDS_request(X)                                                                          \

@@ -106,19 +106,33 @@ static bool check_time(struct checker *c, const struct event_message *e)
 }
 
 _Static_assert(EVENT_IDENTITIES_MAX == 64 && MESSAGE_ID_MAX == 128 && SOURCE_MAX_LEN == 64 &&
-                   EVENT_MAX_SIZE == 32 * 1024,
+                   EVENT_MAX_SIZE == 32 * 1024 && EVENT_LINES_MAX == 2000 &&
+                   EVENT_LINES_MAX_SIZE == 256 * 1024,
                "what the errors of an event say");
+
+static bool check_lines(struct checker *c, const struct event_message *e)
+{
+    if (e->n_lines > EVENT_LINES_MAX)
+        return fail(c, ERR_TOO_LARGE, "lines: more than 2000; send the event in parts");
+    c->bytes = 0;
+    for (size_t i = 0; i < e->n_lines; i++) {
+        if (!check_values(c, "a line's fields", e->lines[i].fields, e->lines[i].n_fields))
+            return false;
+    }
+    return c->bytes <= EVENT_LINES_MAX_SIZE ||
+           fail(c, ERR_TOO_LARGE, "lines: more than 256 KiB; leave out long texts");
+}
 
 static bool check_event(struct checker *c, const struct event_message *e)
 {
-    if (e->message_id.len == 0)
+    if (e->message_id.len == 0 && e->n_fields == 0) /* else a field may be the key of a record */
         return fail(c, ERR_INVALID, "message_id: missing");
     if (!check_text(c, e->message_id, MESSAGE_ID_MAX, "message_id: more than 128 bytes") ||
         !check_text(c, e->source, SOURCE_MAX_LEN, "source: more than 64 bytes"))
         return false;
     if (!check_time(c, e) || !check_ids(c, e))
         return false;
-    if (e->event.len == 0 && e->n_fields)
+    if (e->event.len == 0 && (e->n_fields || e->n_lines))
         return fail(c, ERR_INVALID, "event: fields without a name");
     if (e->n_ignored > EVENT_IGNORED_MAX)
         return fail(c, ERR_TOO_LARGE, "too many ignored parts");
@@ -134,7 +148,9 @@ static bool check_event(struct checker *c, const struct event_message *e)
     count_list(c, e->tags_add, e->n_tags_add);
     count_list(c, e->tags_remove, e->n_tags_remove);
     c->bytes += e->event.len + e->time.len;
-    return c->bytes <= EVENT_MAX_SIZE || fail(c, ERR_TOO_LARGE, "the event has more than 32 KiB");
+    if (c->bytes > EVENT_MAX_SIZE)
+        return fail(c, ERR_TOO_LARGE, "the event has more than 32 KiB");
+    return check_lines(c, e);
 }
 
 static bool check_name(struct checker *c, const struct request *r)

@@ -217,7 +217,7 @@ static void shape_events(struct shaping *s)
         const struct schema_event *e = &schema->events[i];
         const struct fact *span = find_fact(s, FACT_EVENT, e->id, bytes_of(NULL, 0));
         const struct fact *count = find_fact(s, FACT_TOTAL, e->id, bytes_of(NULL, 0));
-        if (!span)
+        if (!span || e->parent)
             continue;
         struct profile_event *out = &s->v->events[s->v->n_events++];
         *out = (struct profile_event){

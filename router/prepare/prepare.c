@@ -554,6 +554,8 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
     *n_ignored = 0;
     if (rc != ERR_OK)
         return rc;
+    if (e->message_id.len == 0)
+        return error_set(err, ERR_INVALID, "message_id: missing");
     if (schema_is_junk_message_id(e->message_id))
         return error_set(err, ERR_INVALID,
                          "message_id: it is a rounded number or stands for a missing value, so "

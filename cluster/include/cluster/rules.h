@@ -3,7 +3,8 @@
  * the log says which are active (docs/internals/rules.md).
  *
  *   6  release 0.2
- *   7  the catalogue names the active rules; tombstones are queued; behaviour expires in rounds */
+ *   7  the catalogue names the active rules; tombstones are queued; behaviour expires in rounds
+ *   8  records, lines, history and currencies */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
 
@@ -11,7 +12,7 @@
 
 #include <stdint.h>
 
-enum { RULES_OLDEST = 6, RULES_NEWEST = 7 };
+enum { RULES_OLDEST = 6, RULES_RECORDS = 8, RULES_NEWEST = 8 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
 enum error_code rules_check(uint64_t rules, const char *who, struct error *err);

@@ -34,9 +34,13 @@ enum {
     STRING_VALUE_MAX = 1024, /* bytes of a string or enum value */
     SOURCE_MAX_LEN = 64,
     MESSAGE_ID_MAX = 128,
-    EVENT_MAX_SIZE = 32 * 1024, /* bytes of one incoming event */
-    EVENT_FIELDS_MAX = 8,
+    EVENT_MAX_SIZE = 32 * 1024, /* bytes of one incoming event, without its lines */
+    EVENT_FIELDS_MAX = 8,       /* numbers and enums, of an event or of its lines */
+    EVENT_TEXTS_MAX = 8,
+    EVENT_LINES_MAX = 2000,
+    EVENT_LINES_MAX_SIZE = 256 * 1024, /* bytes of all their names and values */
     EVENT_IDENTITIES_MAX = 64,
+    RECORD_KEY_MAX = 100, /* bytes of a key, and of a refund's id */
 };
 
 /* How different spellings of a value become one. Every namespace first trims white space and
@@ -101,22 +105,40 @@ struct schema_trait {
     bool has_ledger; /* each change is kept for statements */
 };
 
-enum field_type { FIELD_NUMBER, FIELD_ENUM };
+/* FIELD_TEXT is only kept in the history: indexes and behaviour never have it. */
+enum field_type { FIELD_NUMBER, FIELD_ENUM, FIELD_TEXT };
 
 struct schema_field {
     const char *name;
     name_id id;
     enum field_type type;
-    bool summed; /* a metric sum(field) is kept */
+    bool summed;   /* a metric sum(field) is kept */
+    bool is_money; /* a number of type `money`, or one that is called `amount` */
 };
+
+/* The lines of `order` are the event `order.line`. It follows its parent in the schema's array. */
+#define LINE_SUFFIX ".line"
 
 struct schema_event {
     const char *name;
     name_id id;
-    struct schema_field fields[EVENT_FIELDS_MAX];
+    struct schema_field fields[EVENT_FIELDS_MAX]; /* numbers and enums */
     size_t n_fields;
+    struct schema_field texts[EVENT_TEXTS_MAX];
+    size_t n_texts;
     bool counted; /* the metric count is kept */
     uint32_t keep_days;
+    uint32_t history_days; /* 0: none. With a key, at least keep_days */
+    name_id key;           /* the text that names a record (docs/orders.md); 0: none */
+    name_id lines;         /* the event of its lines; 0: none */
+    name_id parent;        /* set in such an event, which no message may name */
+};
+
+enum { CURRENCY_LEN = 3 };
+
+struct schema_rate {
+    const char *currency;
+    decimal_t rate; /* one unit, in the schema's currency */
 };
 
 struct schema_level {
@@ -140,6 +162,10 @@ struct schema {
     const struct schema_trait *level_by; /* NULL: no levels */
     struct schema_level *levels;         /* by rising `at_least` */
     size_t n_levels;
+    const char *currency; /* of all money, such as "CNY"; NULL: none is named */
+    struct schema_rate *rates;
+    size_t n_rates;
+    bool has_records;  /* it uses a key of the cluster file that needs RULES_RECORDS */
     uint32_t tags_max; /* tags a profile may hold */
     /* Sources that number their own events; a trailing * matches any suffix. */
     struct bytes *own_message_ids;
@@ -160,6 +186,10 @@ const struct schema_trait *schema_trait_by_id(const struct schema *s, name_id id
 const struct schema_event *schema_event_by_name(const struct schema *s, struct bytes name);
 const struct schema_event *schema_event_by_id(const struct schema *s, name_id id);
 const struct schema_field *schema_field_by_name(const struct schema_event *e, struct bytes name);
+/* These also find texts. */
+const struct schema_field *schema_any_field_by_name(const struct schema_event *e,
+                                                    struct bytes name);
+const struct schema_field *schema_any_field_by_id(const struct schema_event *e, name_id id);
 
 /* True if the source numbers its own events and restarts each day. Its message_ids are unique per
  * source and day. Other message_ids are unique per person, across sources. */

@@ -102,7 +102,7 @@ struct skip {
  * The meaning of each type's fields (command_list.h says which it has):
  * APPLY   profile (0: start at the index entry of ids[0], and make a profile of one if there is
  *         none), ids (ids[0] is the primary), message_id, scope, ts, source, facts, behaviour,
- *         skips, version = the number of the schema that it was prepared by.
+ *         record (from rules 8), skips, version = the number of the schema that it was prepared by.
  *         At the profile's shard, or with profile 0 at the slot of ids[0]. Makes the links that need only this shard (OPEN, merges of profiles and identities that are all here), then applies.
  *         → OK, DUP (profile, refused), GOTO (profile), ABSENT, MERGING (see LOCATE), MISSING
  *           (profile, epoch, gate, held; missing: indexes into ids to link now, with a
@@ -220,6 +220,7 @@ struct command {
     struct bytes facts;     /* canonical, proto/facts.h */
     struct bytes behaviour; /* empty: none */
     struct bytes bookings;  /* proto/points.h; empty: none */
+    struct bytes record;    /* proto/records.h; empty: none */
     enum spend_step spend_step;
     struct bytes content;
     struct skip *skips;

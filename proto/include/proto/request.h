@@ -56,6 +56,11 @@ struct named_value {
 
 enum { EVENT_IGNORED_MAX = 64 };
 
+struct line_message {
+    struct named_value *fields;
+    size_t n_fields;
+};
+
 struct event_message {
     struct bytes message_id;
     msec_t ts;      /* 0: `time`, or else the cluster's time at receipt */
@@ -78,6 +83,11 @@ struct event_message {
     size_t n_fields;
     struct bytes *ignored; /* parts that the sender left out, and why */
     size_t n_ignored;
+    struct line_message *lines;
+    size_t n_lines;
+    /* The client's clock at submission, in microseconds, greater for each event of a client. It
+     * orders the versions of a record that lack `updated`. 0: the router's time of receipt. */
+    int64_t sent;
 };
 
 struct request {

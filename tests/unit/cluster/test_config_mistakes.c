@@ -292,12 +292,31 @@ static void test_config_refuses_mistakes_in_tags_and_events(void **state)
          "t.yml:11:24: expected count, or sum(field) with a number field of this event; found "
          "'avg'"},
         {"events: {o: {fields: {k: date}, metrics: [count], keep_days: 1}}\n",
-         "t.yml:11:26: expected one of number, enum; found 'date'"},
+         "t.yml:11:26: expected one of number, enum, text, money; found 'date'"},
         {"events: {o: {fields: {k: enum, k: enum}, metrics: [count], keep_days: 1}}\n",
          "t.yml:11:32: key 'k' is there twice, expected it once"},
         {"events: {o: {fields: {a: enum, b: enum, c: enum, d: enum, e: enum, f: enum, g: enum, h: "
          "enum, i: enum}, metrics: [count], keep_days: 1}}\n",
-         "t.yml:11:22: expected 0 to 8 entries, one for each field; found 9"},
+         "t.yml:11:95: expected at most 8 fields that are numbers or enums, and 8 texts"},
+        {"events: {o: {key: k, metrics: [count], keep_days: 1}}\n",
+         "t.yml:11:19: expected a field of type text: add 'k: text' to the fields"},
+        {"events: {o: {fields: {k: text}, metrics: [count], keep_days: 1}}\n",
+         "t.yml:11:10: expected history_days in 'o': only the history keeps texts"},
+        {"events: {o: {key: k, fields: {k: text, void: enum}, metrics: [count], keep_days: 1}}\n",
+         "t.yml:11:46: expected no field 'void' in an event with a key"},
+        {"events: {o: {history_days: 1, key: k, fields: {k: text}, metrics: [count], keep_days: "
+         "2}}\n",
+         "t.yml:11:28: expected at least keep_days, 2: an event with a key is counted from its "
+         "history"},
+        {"events: {o: {lines: {}, metrics: [count], keep_days: 1}}\n",
+         "t.yml:11:21: expected 1 to 16 entries, one for each field; found 0"},
+        {"currency: yuan\n",
+         "t.yml:15:11: expected a currency in three capitals, such as CNY; found 'yuan'"},
+        {"rates: {USD: 7}\n", "t.yml:15:8: expected 'currency' too: rates convert to it"},
+        {"currency: CNY\nrates: {USD: 0}\n",
+         "t.yml:16:14: expected a rate from 0.000001 to 1000000, found '0'"},
+        {"currency: CNY\nrates: {CNY: 1}\n",
+         "t.yml:16:9: expected no rate for CNY, the schema's own currency"},
         {"events: {o: {metrics: [count], keep_days: 1}, o: {metrics: [count], keep_days: 1}}\n",
          "t.yml:11:47: key 'o' is there twice, expected it once"},
         {"events:\n  a: {fields: {n49323: enum}, metrics: [count], keep_days: 1}\n  b: {fields: "

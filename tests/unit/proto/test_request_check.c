@@ -79,6 +79,9 @@ static void test_check_of_an_event(void **state)
     memset(big, 'x', sizeof big);
     struct event_message e = sample_event;
     e.message_id.len = 0;
+    struct request keyed = {.type = REQUEST_INGEST, .event = &e}; /* a field may be a key */
+    assert_int_equal(request_check(&keyed, NULL), ERR_OK);
+    e.n_fields = 0;
     expect_verdict(&e, ERR_INVALID, "message_id: missing");
     e.message_id = bytes_of(big, MESSAGE_ID_MAX + 1);
     expect_verdict(&e, ERR_TOO_LARGE, "message_id: more than 128 bytes");
