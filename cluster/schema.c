@@ -125,6 +125,14 @@ const struct schema_event *schema_event_by_name(const struct schema *s, struct b
     return e && name_is(e->name, name) ? e : NULL;
 }
 
+struct bytes schema_event_stem(struct bytes name)
+{
+    const size_t n = sizeof LINE_SUFFIX - 1;
+    if (name.len > n && memcmp(name.data + name.len - n, LINE_SUFFIX, n) == 0)
+        name.len -= n;
+    return name;
+}
+
 const struct schema_field *schema_field_by_name(const struct schema_event *e, struct bytes name)
 {
     for (size_t i = 0; i < e->n_fields; i++) {

@@ -174,6 +174,10 @@ static enum error_code check_list(const struct grant *g, enum grant_list list,
             return error_set(err, ERR_DENIED,
                              "'%s' in the key's %s is not in the schema; correct the name", r->name,
                              grant_list_name(list));
+        if ((r->kinds & DECLARED) && schema_event_stem(name_of(r)).len != r->len)
+            return error_set(err, ERR_DENIED,
+                             "'%s' in the key's %s: lines go with their event; name that", r->name,
+                             grant_list_name(list));
         if (meanings > 1 && list != GRANT_MASK)
             return error_set(
                 err, ERR_DENIED,
@@ -213,6 +217,8 @@ bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name)
     if (!g)
         return true;
     const struct rules *fields = &g->lists[GRANT_FIELDS];
+    if (kind == DATUM_EVENT)
+        name = schema_event_stem(name);
     return (!fields->is_given || is_listed(fields, 1U << kind, name)) &&
            !is_listed(&g->lists[GRANT_MASK], 1U << kind, name);
 }
@@ -243,8 +249,10 @@ void grant_list_visible(const struct grant *g, const struct schema *schema, gran
         tell_visible(g, DATUM_ID, schema->namespaces[i].name, cb, ctx);
     for (size_t i = 0; i < schema->n_traits; i++)
         tell_visible(g, DATUM_TRAIT, schema->traits[i].name, cb, ctx);
-    for (size_t i = 0; i < schema->n_events; i++)
-        tell_visible(g, DATUM_EVENT, schema->events[i].name, cb, ctx);
+    for (size_t i = 0; i < schema->n_events; i++) {
+        if (!schema->events[i].parent)
+            tell_visible(g, DATUM_EVENT, schema->events[i].name, cb, ctx);
+    }
     for (size_t i = 0; g && i < g->lists[GRANT_FIELDS].n; i++) {
         const struct rule *r = &g->lists[GRANT_FIELDS].all[i];
         if (r->kinds == 1U << DATUM_TAG && r->len > 0)

@@ -150,6 +150,9 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
     *out = schema_field_by_name(event, name->text);
     if (*out)
         return ERR_OK;
+    enum error_code rc = check_misplaced_field(p, event, name);
+    if (rc)
+        return rc;
     char what[NAME_MAX_LEN + 32];
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < event->n_fields; i++)

@@ -121,7 +121,8 @@ static void put_metric(struct buf *out, const struct expr *e)
              : e->kind == EXPR_SUM   ? "sum("
              : e->kind == EXPR_FIRST ? "first("
                                      : "last(");
-    put_name(out, bytes_of_str(e->event->name));
+    put_name(out, schema_event_stem(bytes_of_str(e->event->name)));
+    put(out, e->event->parent ? LINE_SUFFIX : "");
     if (e->kind == EXPR_SUM) {
         put(out, ".");
         put_name(out, bytes_of_str(e->field->name));

@@ -316,12 +316,19 @@ static enum error_code parse_metric_rest(struct parser *p, struct expr *term)
               : take(p, TOKEN_CLOSE, term->n_wheres ? "'and', ',' or ')'" : "'where', ',' or ')'");
 }
 
-static enum error_code parse_count(struct parser *p, struct expr *term)
+static enum error_code parse_event(struct parser *p, bool before_field, struct expr *term)
 {
     struct token name;
     enum error_code rc = take_name(p, "an event", &name);
     if (!rc)
         rc = check_event(p, &name, &term->event);
+    return rc ? rc : parse_lines(p, before_field, &term->event);
+}
+
+static enum error_code parse_count(struct parser *p, struct expr *term)
+{
+    struct token name = p->token;
+    enum error_code rc = parse_event(p, false, term);
     if (!rc)
         rc = check_counted(p, term, &name);
     return rc ? rc : parse_metric_rest(p, term);
@@ -330,10 +337,7 @@ static enum error_code parse_count(struct parser *p, struct expr *term)
 /* event "." field; `field` gets the token of the latter. */
 static enum error_code parse_event_field(struct parser *p, struct expr *term, struct token *field)
 {
-    struct token name;
-    enum error_code rc = take_name(p, "an event", &name);
-    if (!rc)
-        rc = check_event(p, &name, &term->event);
+    enum error_code rc = parse_event(p, true, term);
     if (!rc)
         rc = take(p, TOKEN_DOT, "'.' and a field");
     if (!rc)
@@ -368,16 +372,13 @@ static enum error_code parse_expiring(struct parser *p, struct expr *term)
 /* count(...), sum(...), expiring(...), first(...) or last(...), after the "(". */
 static enum error_code parse_measure(struct parser *p, struct expr *term)
 {
-    struct token name;
     if (term->kind == EXPR_COUNT)
         return parse_count(p, term);
     if (term->kind == EXPR_EXPIRING)
         return parse_expiring(p, term);
     if (term->kind == EXPR_SUM)
         return parse_sum(p, term);
-    enum error_code rc = take_name(p, "an event", &name);
-    if (!rc)
-        rc = check_event(p, &name, &term->event);
+    enum error_code rc = parse_event(p, false, term);
     return rc ? rc : take(p, TOKEN_CLOSE, "')'");
 }
 

@@ -61,6 +61,14 @@ enum error_code parser_list_add(struct parser *p, struct expr_list *list, struct
 enum error_code parser_list_join(struct parser *p, enum expr_kind kind, struct expr_list *list,
                                  struct expr **out);
 
+/* event_name.c */
+/* Takes ".line" after an event, if it is there, and then gives the event of the lines. */
+enum error_code parse_lines(struct parser *p, bool before_field, const struct schema_event **event);
+/* For a name that is no number or enum of the event: an error if it is one of its texts, or a field
+ * of its lines or its parent. */
+enum error_code check_misplaced_field(struct parser *p, const struct schema_event *event,
+                                      const struct token *name);
+
 /* expiring.c */
 /* Is it this lower-case word, bare and in any case? */
 bool token_is_word(const struct token *t, const char *word);

@@ -3,6 +3,7 @@
 #include <cluster/config.h>
 #include <segment/catalogue.h>
 
+#include <lines_yaml.h>
 #include <retail_yaml.h>
 
 #include <stdio.h>
@@ -16,13 +17,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
             abort();                                                                               \
     } while (0)
 
-static const struct schema *retail_schema(void)
+static const struct schema *schema_of(const char *yaml, struct cluster_config **config)
 {
-    static struct cluster_config *config;
     struct error err;
-    if (!config)
-        REQUIRE(!cluster_config_parse("retail.yml", bytes_of_str(RETAIL_YAML), &config, &err));
-    return &config->schema;
+    if (!*config)
+        REQUIRE(!cluster_config_parse("fuzz.yml", bytes_of_str(yaml), config, &err));
+    return &(*config)->schema;
 }
 
 static void check_tree(const struct expr *e, size_t depth)
@@ -74,9 +74,8 @@ static void check_catalogue(struct bytes in, const struct schema *schema)
     buf_free(&twice);
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void check_text(const uint8_t *data, size_t size, const struct schema *schema)
 {
-    const struct schema *schema = retail_schema();
     struct arena arena = {0};
     struct expr *e;
     struct error err = {0};
@@ -89,6 +88,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         REQUIRE(column >= 1 && column <= size + 1);
     }
     arena_close(&arena);
-    check_catalogue(bytes_of(data, size), schema);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static struct cluster_config *retail, *lines;
+    check_text(data, size, schema_of(RETAIL_YAML, &retail));
+    check_text(data, size, schema_of(LINES_YAML, &lines));
+    check_catalogue(bytes_of(data, size), &retail->schema);
     return 0;
 }

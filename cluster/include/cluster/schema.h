@@ -118,6 +118,8 @@ struct schema_field {
 
 /* The lines of `order` are the event `order.line`. It follows its parent in the schema's array. */
 #define LINE_SUFFIX ".line"
+/* `order` for both `order` and `order.line`. */
+struct bytes schema_event_stem(struct bytes name);
 
 struct schema_event {
     const char *name;

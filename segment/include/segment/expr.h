@@ -8,6 +8,7 @@
  *            | "count" "(" event [ where ] [ "," days ] ")" compare
  *            | "sum" "(" event "." field [ where ] [ "," days ] ")" compare
  *            | "expiring" "(" counter "," ( days | "this_month" | "next_month" ) ")" compare
+ *   event    = name [ "." "line" ]
  *   where    = "where" field compare { "and" field compare }                     (enum fields)
  *   compare  = ( "=" | "!=" | "<" | "<=" | ">" | ">=" ) literal
  *            | [ "not" ] "in" "(" literal { "," literal } ")"

@@ -1,5 +1,6 @@
 #include "grant_rig.h"
 
+#include <lines_yaml.h>
 #include <proto/budget.h>
 
 static void test_both_spellings_allow_the_same(void **state)
@@ -73,6 +74,19 @@ static void test_names_must_fit_the_schema(void **state)
     assert_int_equal(grant_check(grant_of("fields=event:order,tag:x mask=order"), s, &err), ERR_OK);
 }
 
+static void test_lines_go_with_their_event(void **state)
+{
+    struct cluster_config *c;
+    (void)state;
+    assert_true(grant_may_see(grant_of("fields=order"), DATUM_EVENT, B("order.line")));
+    assert_false(grant_may_see(grant_of("fields=visit"), DATUM_EVENT, B("order.line")));
+    assert_false(grant_may_see(grant_of("mask=order"), DATUM_EVENT, B("order.line")));
+    assert_int_equal(cluster_config_parse("lines.yml", B(LINES_YAML), &c, &err), ERR_OK);
+    assert_int_equal(grant_check(grant_of("mask=order"), &c->schema, &err), ERR_OK);
+    assert_int_equal(grant_check(grant_of("mask=order.line"), &c->schema, &err), ERR_DENIED);
+    cluster_config_close(c);
+}
+
 static uint32_t rate_of(const char *role, const char *terms)
 {
     assert_int_equal(parse_line(role, terms), ERR_OK);
@@ -100,6 +114,7 @@ int main(void)
         cmocka_unit_test(test_tabs_may_stand_between_names),
         cmocka_unit_test(test_mistakes_refuse_the_line),
         cmocka_unit_test(test_names_must_fit_the_schema),
+        cmocka_unit_test(test_lines_go_with_their_event),
         cmocka_unit_test(test_only_readers_have_a_default_rate),
     };
     return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);
