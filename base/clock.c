@@ -18,6 +18,11 @@ msec_t clock_wall_ms(void)
     return clock_read_us(CLOCK_REALTIME) / 1000;
 }
 
+usec_t clock_wall_us(void)
+{
+    return clock_read_us(CLOCK_REALTIME);
+}
+
 msec_t clock_mono_ms(void)
 {
     return clock_read_us(CLOCK_MONOTONIC) / 1000;

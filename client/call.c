@@ -13,15 +13,36 @@ enum { CLOCK_STEP_MS = 10000, SCRATCH_MAX = 512 << 20 };
 
 /* Each stamp is later than the last, also within a ms. Only a clock that was set back by more than
  * CLOCK_STEP_MS is followed. The stamps cannot show that: a fast sender runs ahead of the clock. */
+static int64_t next_stamp(struct stamps *s, int64_t now, int64_t units_a_ms)
+{
+    bool was_set_back = s->peak - now > CLOCK_STEP_MS * units_a_ms;
+    if (was_set_back || now > s->peak)
+        s->peak = now;
+    s->last = was_set_back || now > s->last ? now : s->last + 1;
+    return s->last;
+}
+
+static bool lacks_time(const struct event_message *e)
+{
+    return e->ts == 0 && e->time.len == 0;
+}
+
+/* Only an event with fields can be a version of a record. */
+static bool lacks_sent(const struct event_message *e)
+{
+    return e->sent == 0 && e->n_fields > 0;
+}
+
 static void stamp(struct calls *t, struct event_message *e)
 {
-    int64_t now = clock_wall_ms() * MOMENTS_A_MS;
-    bool was_set_back = t->clock_peak - now > (int64_t)CLOCK_STEP_MS * MOMENTS_A_MS;
-    if (was_set_back || now > t->clock_peak)
-        t->clock_peak = now;
-    t->last_stamp = was_set_back || now > t->last_stamp ? now : t->last_stamp + 1;
-    e->ts = t->last_stamp / MOMENTS_A_MS;
-    e->order = 1 + (uint32_t)(t->last_stamp % MOMENTS_A_MS);
+    usec_t now = clock_wall_us();
+    if (lacks_sent(e))
+        e->sent = next_stamp(&t->sendings, now, 1000);
+    if (lacks_time(e)) {
+        int64_t moment = next_stamp(&t->times, now / 1000 * MOMENTS_A_MS, MOMENTS_A_MS);
+        e->ts = moment / MOMENTS_A_MS;
+        e->order = 1 + (uint32_t)(moment % MOMENTS_A_MS);
+    }
 }
 
 /* Completes the request with the parts that must be the same in all attempts. False: no memory. */
@@ -30,7 +51,7 @@ static bool take_step(struct oneid_call *call, const struct step *s, msec_t now)
     struct calls *t = call->table;
     struct request r = s->request;
     struct event_message stamped;
-    if (r.event && r.event->ts == 0 && r.event->time.len == 0) {
+    if (r.event && (lacks_time(r.event) || lacks_sent(r.event))) {
         stamped = *r.event;
         stamp(t, &stamped);
         r.event = &stamped;

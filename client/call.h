@@ -56,14 +56,19 @@ STAILQ_HEAD(call_queue, oneid_call);
 /* The call has got its result. */
 typedef void (*call_end_cb)(struct oneid_call *call);
 
+/* A clock whose readings rise. */
+struct stamps {
+    int64_t last;
+    int64_t peak; /* the highest wall time since a step back */
+};
+
 struct calls {
     struct transport *transport;
     struct oneid_call *places;
     size_t n, touched, max; /* places in use, ever used, and allocated */
     struct call_queue free_places;
-    _Atomic uint64_t last_number; /* may be read without the lock */
-    int64_t last_stamp;           /* in moments (proto/facts.h) */
-    int64_t clock_peak;           /* the highest wall time since a step back, in moments */
+    _Atomic uint64_t last_number;  /* may be read without the lock */
+    struct stamps times, sendings; /* of events: in moments (proto/facts.h); in microseconds */
     bool stale_ok;
     uint16_t gateway;
     struct rng rng;

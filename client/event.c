@@ -7,7 +7,7 @@
 
 enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
 
-ASSERT_ENDS_WITH(struct oneid_event, n_ignored);
+ASSERT_ENDS_WITH(struct oneid_event, sent_us);
 
 static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
 {
@@ -40,6 +40,15 @@ const struct oneid_outcome *oneid_result_outcome(const struct oneid_result *r)
     return result_has(r, PART_OUTCOME) ? &r->ingest.outcome : NULL;
 }
 
+static struct line_message *input_lines(struct input *in, const struct oneid_line *from, size_t n)
+{
+    struct line_message *to = input_array(in, "lines", from, n, sizeof *to);
+    for (size_t i = 0; to && i < n; i++)
+        to[i] = (struct line_message){input_values(in, "lines", from[i].fields, from[i].n_fields),
+                                      from[i].n_fields};
+    return to;
+}
+
 static struct event_message message_of(struct input *in, const struct oneid_event *e)
 {
     return (struct event_message){
@@ -65,6 +74,9 @@ static struct event_message message_of(struct input *in, const struct oneid_even
         .n_fields = e->n_fields,
         .ignored = input_strs(in, "ignored", e->ignored, e->n_ignored),
         .n_ignored = e->n_ignored,
+        .lines = input_lines(in, e->lines, e->n_lines),
+        .n_lines = e->n_lines,
+        .sent = e->sent_us,
     };
 }
 
@@ -81,6 +93,15 @@ struct oneid_call *oneid_ingest(struct oneid_client *c, const struct oneid_event
 }
 
 /* --- the event of a result --- */
+
+static struct oneid_line *lines_of(struct builder *b, const struct line_message *from, size_t n)
+{
+    struct oneid_line *to = builder_array(b, n, sizeof *to);
+    for (size_t i = 0; to && i < n; i++)
+        to[i] = (struct oneid_line){builder_values(b, from[i].fields, from[i].n_fields),
+                                    from[i].n_fields};
+    return to;
+}
 
 static struct oneid_event event_of(struct builder *b, const struct event_message *m)
 {
@@ -108,6 +129,9 @@ static struct oneid_event event_of(struct builder *b, const struct event_message
         .n_fields = m->n_fields,
         .ignored = builder_strs(b, m->ignored, m->n_ignored),
         .n_ignored = m->n_ignored,
+        .lines = lines_of(b, m->lines, m->n_lines),
+        .n_lines = m->n_lines,
+        .sent_us = m->sent,
     };
 }
 

@@ -87,6 +87,7 @@ const char *old_event_convert(const struct oneid_event *e, struct arena *arena,
     struct converter v = {.arena = arena};
     if (!e)
         return "no event given";
+    require(&v, e->message_id.len > 0, "message_id: missing");
     require(&v, e->n_ids > 0, "no identity");
     for (size_t i = 0; check_array(&v, e->ids, e->n_ids) && i < e->n_ids; i++)
         check_name(&v, e->ids[i].ns);

@@ -11,6 +11,7 @@ enum { MSEC_PER_DAY = 86400000 };
 
 /* Since 1970-01-01 UTC; may jump. */
 msec_t clock_wall_ms(void);
+usec_t clock_wall_us(void);
 /* Monotonic, from an arbitrary start. */
 msec_t clock_mono_ms(void);
 usec_t clock_mono_us(void);

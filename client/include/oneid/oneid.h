@@ -20,8 +20,8 @@
  *
  * Compatibility. Libraries with the same soname only add functions, enum values, and fields at the
  * end of structs. So structs that the caller fills begin with their size, and results have arrays
- * of pointers. Only oneid_str, oneid_identity, oneid_value and oneid_date never change. Expect
- * codes and types that your header does not name. */
+ * of pointers. Only oneid_str, oneid_identity, oneid_value, oneid_line and oneid_date never change.
+ * Expect codes and types that your header does not name. */
 #ifndef ONEID_ONEID_H
 #define ONEID_ONEID_H
 
@@ -63,7 +63,7 @@ enum oneid_code {
     ONEID_ERR_BUSY,        /* too many calls are in flight, or the key is over its limits */
     ONEID_ERR_CANCELLED,   /* by oneid_cancel, oneid_interrupt or oneid_close */
     ONEID_ERR_INTERNAL,
-    ONEID_ERR_TOO_OLD,  /* the cluster no longer knows the cursor: begin again */
+    ONEID_ERR_TOO_OLD,  /* the cluster no longer knows the cursor, or the record */
     ONEID_ERR_DENIED,   /* the key may not do this */
     ONEID_ERR_CONFLICT, /* the cluster's state does not allow this */
     ONEID_ERR_ERASED,   /* the event is of an erased person and does not count */
@@ -232,9 +232,16 @@ ONEID_CALL struct oneid_call *oneid_ping(struct oneid_client *c, uint32_t deadli
 
 /* --- events --- */
 
+/* One item of an order. */
+struct oneid_line {
+    const struct oneid_value *fields;
+    size_t n_fields;
+};
+
 struct oneid_event {
-    size_t size;                 /* sizeof(struct oneid_event) */
-    struct oneid_str message_id; /* 1 to 128 bytes; it counts once for a person */
+    size_t size; /* sizeof(struct oneid_event) */
+    /* At most 128 bytes; it counts once for a person. Only a record may have none. */
+    struct oneid_str message_id;
     /* Since 1970 UTC. 0: oneid_ingest stamps the event, later than the client's last stamp. So of
      * two such events the later call wins, whatever is retried. Wrong clocks can break this:
      * see "Order" in docs/events.md. */
@@ -255,12 +262,20 @@ struct oneid_event {
     const struct oneid_value *spends;
     size_t n_spends;
     const char *name; /* such as "order"; NULL: the event only updates the profile */
+    /* With its key among them, the event is a version of a record (docs/orders.md). They may then
+     * have `updated` (ms, or ISO 8601), `void` and `original` (the integer 1), and `refund` (its id
+     * as a text, or the integer 1). */
     const struct oneid_value *fields;
     size_t n_fields;
     /* Parts that the application has left out, as "part: reason" without values. `oneidctl ignored`
      * lists them. */
     const struct oneid_str *ignored;
     size_t n_ignored;
+    const struct oneid_line *lines; /* at most 2,000 */
+    size_t n_lines;
+    /* Leave it 0: oneid_ingest stamps an event that has fields, in microseconds since 1970. So of
+     * two versions without `updated` the later call wins, whatever is retried. */
+    int64_t sent_us;
 };
 
 /* An identity that was not linked. docs/events.md lists the reasons. A reason of a later server is

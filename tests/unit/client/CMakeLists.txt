@@ -6,7 +6,7 @@ foreach(test client_calls client_misuse)
     oneid_test(NAME test_${test} SOURCES test_${test}.c ${client_rig} USES oneid_client)
 endforeach()
 oneid_test(NAME test_client_threads SOURCES test_client_threads.c ${client_rig} USES oneid_client THREADS TIMEOUT 120)
-target_link_options(test_client_misuse PRIVATE LINKER:--wrap=malloc,--wrap=link_recv,--wrap=clock_wall_ms)
+target_link_options(test_client_misuse PRIVATE LINKER:--wrap=malloc,--wrap=link_recv,--wrap=clock_wall_us)
 target_link_options(test_client_threads PRIVATE
     LINKER:--wrap=ppoll,--wrap=sem_wait,--wrap=eventfd_write,--wrap=endpoint_next_timeout_ms)
 

@@ -315,13 +315,16 @@ static void test_event_of_a_result_can_be_sent_again_unchanged(void **state)
                             .tags_remove = &texts[1],
                             .n_tags_remove = 1,
                             .ignored = &texts[2],
-                            .n_ignored = 1};
+                            .n_ignored = 1,
+                            .lines = (struct oneid_line[]){{&v[3], 2}, {v, 1}},
+                            .n_lines = 2};
     struct buf first = {0}, second = {0};
     rig_start(g, oneid_ingest(g->client, &e, 0));
     encode_event(rig_expect(g, REQUEST_INGEST), &first);
     oneid_interrupt(g->client);
     const struct oneid_event *back = oneid_result_event(rig_finish(g, ONEID_ERR_CANCELLED));
-    assert_true(back->ts_ms > 0 && back->order > 0);
+    assert_true(back->ts_ms > 0 && back->order > 0 && back->sent_us > 0);
+    assert_true(back->n_lines == 2 && back->lines[0].fields[1].real == 1.5);
     rig_receive(g); /* the cancel */
 
     rig_start(g, oneid_ingest(g->client, back, 0));

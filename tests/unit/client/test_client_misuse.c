@@ -217,11 +217,11 @@ static void test_poll_ends_in_a_flood_of_junk(void **state)
 
 static msec_t frozen_ms; /* 0: the clock runs */
 
-msec_t __real_clock_wall_ms(void);
-msec_t __wrap_clock_wall_ms(void);
-msec_t __wrap_clock_wall_ms(void)
+usec_t __real_clock_wall_us(void);
+usec_t __wrap_clock_wall_us(void);
+usec_t __wrap_clock_wall_us(void)
 {
-    return frozen_ms ? frozen_ms : __real_clock_wall_ms();
+    return frozen_ms ? frozen_ms * 1000 : __real_clock_wall_us();
 }
 
 static int64_t stamp_at(struct rig *g, msec_t now)
@@ -247,6 +247,39 @@ static void test_stamps_far_ahead_of_the_clock_still_rise(void **state)
     assert_true(stamp_at(g, now - 10001) == set_back + 1);
 }
 
+static int64_t sent_at(struct rig *g, const struct oneid_event *e, msec_t now)
+{
+    frozen_ms = now;
+    rig_start(g, oneid_ingest(g->client, e, 0));
+    frozen_ms = 0;
+    int64_t sent = rig_serve(g, REQUEST_INGEST, (struct response){0})->event->sent;
+    assert_int_equal(oneid_result_event(rig_finish(g, ONEID_OK))->sent_us, sent);
+    return sent;
+}
+
+static void test_versions_are_stamped_in_the_order_of_their_calls(void **state)
+{
+    struct rig *g = *state;
+    struct oneid_value key = {.name = "order_no", .type = ONEID_TEXT, .text = {"A1", 2}};
+    struct oneid_event e = sound_event();
+    msec_t now = clock_wall_ms();
+    e.ts_ms = now - MSEC_PER_DAY;
+    assert_int_equal(sent_at(g, &e, now), 0);
+    e.message_id.len = 0;
+    e.name = "order";
+    e.fields = &key;
+    e.n_fields = 1;
+    assert_int_equal(sent_at(g, &e, now), now * 1000);
+    assert_int_equal(sent_at(g, &e, now), now * 1000 + 1);
+    assert_int_equal(sent_at(g, &e, now - 5000), now * 1000 + 2);
+    e.sent_us = 7;
+    assert_int_equal(sent_at(g, &e, now), 7);
+    e.n_lines = 1;
+    assert_misuse(oneid_ingest(g->client, &e, 0), "lines: the array is NULL");
+    e.lines = &(struct oneid_line){NULL, 1};
+    assert_misuse(oneid_ingest(g->client, &e, 0), "lines: the array is NULL");
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, rig_setup, rig_teardown)
@@ -261,6 +294,7 @@ int main(void)
         T(test_result_exists_without_memory),
         T(test_poll_ends_in_a_flood_of_junk),
         T(test_stamps_far_ahead_of_the_clock_still_rise),
+        T(test_versions_are_stamped_in_the_order_of_their_calls),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

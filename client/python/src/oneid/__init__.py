@@ -2,6 +2,7 @@
 import contextlib
 import os
 from collections.abc import Iterable, Mapping
+from typing import Any
 
 from ._ffi import ARRAYS, CODES, ffi, lib
 
@@ -19,6 +20,26 @@ class Error(Exception):
 
     def __str__(self):
         return f"{self.code}: {self.args[1]}"
+
+
+class _Stamp(tuple[int, int]):
+    """The ts_ms and the order of an event that was sent. `sent_us` orders the versions of a record."""
+
+    sent_us = 0
+
+
+def _stamp(event: Any) -> _Stamp:
+    stamp = _Stamp((event.ts_ms, event.order))
+    if event.size >= ffi.sizeof(ARRAYS["event"].item):  # an older library's is shorter
+        stamp.sent_us = event.sent_us
+    return stamp
+
+
+def _field(name: str, value: object) -> object:
+    """The library has no booleans. They are 1 and 0, so a refund's id must be a text."""
+    if isinstance(value, bool):
+        return int(value) if name in ("void", "original", "refund") else value
+    return str(value) if name == "refund" and value in (0, 1) and isinstance(value, int) else value
 
 
 class _Arguments:
@@ -163,7 +184,7 @@ class Client:
         try:
             if code := lib.oneid_result_code(result):
                 event = lib.oneid_result_event(result)
-                raise Error(code, _name(lib.oneid_result_text(result)), (event.ts_ms, event.order) if event else None)
+                raise Error(code, _name(lib.oneid_result_text(result)), _stamp(event) if event else None)
             yield result
         finally:
             lib.oneid_result_free(result)
@@ -184,15 +205,21 @@ class Client:
             pass
 
     def ingest(self, message_id, ids, *, source="", traits=(), tags_add=(), tags_remove=(), counters=(), spends=(),
-               name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0):
-        """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed."""
+               name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0, lines=()):
+        """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed.
+
+        `lines` is a list of dicts. A version of a record (docs/orders.md) may have None as its `message_id`.
+        """
         a = _Arguments()
         ts_ms, order = stamp or (ts_ms, 0)
         event = a.sized(
-            "event", message_id=a.text(message_id), source=a.text(source), name=a.name(name), ts_ms=ts_ms, order=order,
+            "event", message_id=a.text("" if message_id is None else message_id), source=a.text(source),
+            name=a.name(name), ts_ms=ts_ms, order=order, sent_us=getattr(stamp, "sent_us", 0),
             **a.counted("ids", "identity", [a.identity(ns, v) for ns, values in ids.items() for v in _many(values)]),
             **a.texts("tags_add", tags_add), **a.texts("tags_remove", tags_remove), **a.values("traits", traits),
-            **a.values("counters", counters), **a.values("spends", spends), **a.values("fields", fields))
+            **a.values("counters", counters), **a.values("spends", spends),
+            **a.values("fields", {k: _field(k, v) for k, v in dict(fields).items()}),
+            **a.counted("lines", "line", [a.values("fields", line) for line in lines]))
         with self._call(lib.oneid_ingest, event, deadline_ms) as r:
             outcome = lib.oneid_result_outcome(r)
             return {"one_id": lib.oneid_result_one_id(r), "duplicate": outcome.duplicate, "ignored": outcome.ignored,

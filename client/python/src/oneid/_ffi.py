@@ -43,6 +43,10 @@ struct oneid_options {
     void *log_ctx;
     uint64_t gateway;
 };
+struct oneid_line {
+    const struct oneid_value *fields;
+    size_t n_fields;
+};
 struct oneid_event {
     size_t size;
     struct oneid_str message_id;
@@ -65,6 +69,9 @@ struct oneid_event {
     size_t n_fields;
     const struct oneid_str *ignored;
     size_t n_ignored;
+    const struct oneid_line *lines;
+    size_t n_lines;
+    int64_t sent_us;
 };
 struct oneid_refusal {
     const char *ns, *reason;
@@ -144,6 +151,6 @@ except OSError as error:
 # cffi resolves names on first use, under a lock that a forked child could inherit locked. So resolve them all now.
 lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library)})
 ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
-          for name in ("str", "identity", "value", "options", "event", "client *")}
+          for name in ("str", "identity", "value", "line", "options", "event", "client *")}
 ARRAYS.update({name: ffi.typeof(f"{name}[]") for name in ("char", "char *")})
 CODES = {number: name.removeprefix("ONEID_ERR_") for number, name in ffi.typeof("enum oneid_code").elements.items()}
