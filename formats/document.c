@@ -1,11 +1,17 @@
 #include "document.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { NUMBER_TEXT_MAX = 24, LONG_NUMBERS_MAX = 32, PARSED_AGAIN_MAX = 256 * 1024 };
+enum {
+    NUMBER_TEXT_MAX = 24,
+    /* A parsed value takes about 100 bytes, and a list or an object three times as much. */
+    CONTAINER_WEIGHT = 3,
+    WEIGHT_MAX = 128 * 1024
+};
 
 /* The parser allocates from the document's arena, which makes it a fifth faster. Its allocator is
  * process-wide; other users of the parser get malloc. */
@@ -171,39 +177,78 @@ static uint8_t *replace_no_characters(struct arena *arena, struct bytes line)
     return any ? copy : NULL;
 }
 
-/* A copy of the line with quotes around the number that ends at `end`; empty when out of memory. */
-static struct bytes quote_number(struct arena *arena, struct bytes line, size_t end)
+/* The length of the text, the number or the single other byte at `at`. */
+static size_t token_len(struct bytes line, size_t at)
 {
-    size_t start = end;
-    uint8_t *copy = arena_alloc(arena, line.len + 2);
-    if (!copy)
-        return bytes_of("", 0);
-    while (start > 0 && memchr("0123456789+-.eE", line.data[start - 1], 15))
-        start--;
-    memcpy(copy, line.data, start);
-    memcpy(copy + start + 1, line.data + start, end - start);
-    memcpy(copy + end + 2, line.data + end, line.len - end);
-    copy[start] = copy[end + 1] = '"';
-    return bytes_of(copy, line.len + 2);
+    size_t end = at + 1;
+    if (line.data[at] == '"') {
+        while (end < line.len && line.data[end] != '"')
+            end += line.data[end] == '\\' ? 2 : 1;
+        return (end < line.len ? end + 1 : line.len) - at;
+    }
+    bool is_number = memchr("0123456789-", line.data[at], 11) != NULL;
+    while (is_number && end < line.len && memchr("0123456789+-.eE", line.data[end], 15))
+        end++;
+    return end - at;
 }
 
-/* Numbers beyond 64 bits, such as trade numbers of 28 digits, are read as texts. Each one costs
- * another parse, so a long line may have fewer. */
+static bool is_too_heavy(struct bytes line)
+{
+    size_t weight = 0;
+    for (size_t at = 0; line.len > WEIGHT_MAX && at < line.len; at += token_len(line, at)) {
+        uint8_t c = line.data[at];
+        weight += c == '{' || c == '[' ? CONTAINER_WEIGHT : c == ',';
+    }
+    return weight > WEIGHT_MAX;
+}
+
+static bool overflows(const char *number)
+{
+    errno = 0;
+    if (strpbrk(number, ".eE"))
+        return isinf(strtod(number, NULL));
+    (void)strtoll(number, NULL, 10);
+    return errno == ERANGE;
+}
+
+/* A copy of the line with quotes around each number that overflows; empty when out of memory. The
+ * shortest such number is 1e309. */
+static struct bytes quote_long_numbers(struct arena *arena, struct bytes line)
+{
+    char *copy = arena_alloc(arena, line.len + line.len / 2 + 2);
+    size_t n = 0;
+    for (size_t at = 0, len; copy && at < line.len; at += len) {
+        len = token_len(line, at);
+        memcpy(copy + n, line.data + at, len);
+        copy[n + len] = '\0';
+        if (len >= strlen("1e309") && copy[n] != '"' && overflows(copy + n)) {
+            memcpy(copy + n + 1, line.data + at, len);
+            copy[n] = copy[n + len + 1] = '"';
+            n += 2;
+        }
+        n += len;
+    }
+    return bytes_of(copy ? copy : "", n);
+}
+
+static json_t *load_exactly(struct arena *arena, struct bytes line, size_t flags, json_error_t *e)
+{
+    struct arena_mark mark = arena_mark(arena);
+    parsing = arena;
+    json_t *root = json_loadb((const char *)line.data, line.len, flags, e);
+    parsing = NULL;
+    if (!root)
+        arena_rewind(arena, mark);
+    return root;
+}
+
+/* Numbers beyond 64 bits, such as trade numbers of 28 digits, are read as texts. */
 static json_t *load(struct arena *arena, struct bytes line, size_t flags, json_error_t *e)
 {
-    for (int quoted = 0;; quoted++) {
-        struct arena_mark mark = arena_mark(arena);
-        parsing = arena;
-        json_t *root = json_loadb((const char *)line.data, line.len, flags, e);
-        parsing = NULL;
-        if (root)
-            return root;
-        arena_rewind(arena, mark);
-        if (json_error_code(e) != json_error_numeric_overflow || quoted == LONG_NUMBERS_MAX ||
-            (size_t)quoted * line.len > PARSED_AGAIN_MAX)
-            return NULL;
-        line = quote_number(arena, line, (size_t)e->position);
-    }
+    json_t *root = load_exactly(arena, line, flags, e);
+    if (root || json_error_code(e) != json_error_numeric_overflow)
+        return root;
+    return load_exactly(arena, quote_long_numbers(arena, line), flags, e);
 }
 
 static bool refuse(struct complaint *complaint, const char *reason)
@@ -216,6 +261,8 @@ bool document_parse(struct document *d, struct arena *arena, struct bytes text, 
                     struct complaint *complaint)
 {
     json_error_t e;
+    if (is_too_heavy(text))
+        return refuse(complaint, "the event has too many values; leave out unused fields");
     *d = (struct document){.arena = arena, .text = text, .root = load(arena, text, flags, &e)};
     const uint8_t *mended = d->root || text.len == 0 ? NULL : replace_no_characters(arena, text);
     if (mended) {

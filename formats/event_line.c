@@ -134,13 +134,15 @@ static bool read_texts(struct event_line *l, const char *what, json_t *v,
     return to != NULL;
 }
 
-/* Adds a value to the list if an event can hold its type. False: out of memory. */
+/* Adds a value to the list. An event cannot hold an object or a boolean. With `is_passed_on`, an
+ * empty list stands for one, because only the router knows whether the event may count without it.
+ * False: out of memory. */
 static bool add_value(struct event_line *l, const char *what, const char *name, json_t *v,
-                      struct oneid_value *list, size_t *n)
+                      bool is_passed_on, struct oneid_value *list, size_t *n)
 {
     char where[2 * KEY_SHOWN_MAX];
     struct oneid_value *to = &list[*n];
-    *to = (struct oneid_value){.name = name};
+    *to = (struct oneid_value){.name = name, .type = ONEID_LIST};
     ++*n;
     switch (json_typeof(v)) {
     case JSON_NULL:
@@ -159,7 +161,6 @@ static bool add_value(struct event_line *l, const char *what, const char *name, 
         to->text = document_str(v);
         return true;
     case JSON_ARRAY:
-        to->type = ONEID_LIST;
         (void)snprintf(where, sizeof where, "%s.%s", what, document_show(name).text);
         return read_texts(l, where, v, &to->list, &to->n_list);
     case JSON_OBJECT:
@@ -167,15 +168,17 @@ static bool add_value(struct event_line *l, const char *what, const char *name, 
     case JSON_FALSE:
         break;
     }
+    if (is_passed_on)
+        return true;
     --*n;
     leave_out(l, "%s.%s: a text, a number, a list of texts or null is expected", what,
               document_show(name).text);
     return true;
 }
 
-/* Reads an object of names and values. `skipped`: a value to skip, or NULL. */
-static bool read_values(struct event_line *l, const char *what, json_t *object,
-                        const json_t *skipped, const struct oneid_value **out, size_t *n)
+/* Reads an object of names and values. */
+static bool read_values(struct event_line *l, const char *what, json_t *object, bool is_passed_on,
+                        const struct oneid_value **out, size_t *n)
 {
     struct oneid_value *to = array(l, json_object_size(object), sizeof *to);
     const char *name;
@@ -187,10 +190,16 @@ static bool read_values(struct event_line *l, const char *what, json_t *object,
         leave_out(l, "%s: an object of names and values is expected", what);
     json_object_foreach(object, name, v)
     {
-        if (v != skipped && !add_value(l, what, name, v, to, n))
+        if (!add_value(l, what, name, v, is_passed_on, to, n))
             return false;
     }
     return true;
+}
+
+/* null, or the empty cell of a table. */
+static bool is_nothing(const json_t *v)
+{
+    return json_is_null(v) || (json_is_string(v) && json_string_length(v) == 0);
 }
 
 /* "add" is an older name of "counters". */
@@ -201,14 +210,17 @@ static bool read_counters(struct event_line *l, const char *key, json_t *v)
         return true;
     if (e->counters)
         return refuse(l, "counters and add mean the same: give only counters");
-    return read_values(l, key, v, NULL, &e->counters, &e->n_counters);
+    bool is_empty = is_nothing(v) || (json_is_array(v) && json_array_size(v) == 0); /* PHP's {} */
+    if (!json_is_object(v) && !is_empty)
+        return refuse(l, "%s: an object of counters and whole numbers is expected", key);
+    return read_values(l, key, v, true, &e->counters, &e->n_counters);
 }
 
 /* An invalid spend refuses the event; otherwise the event would count without its price. */
 static bool read_spends(struct event_line *l, json_t *v)
 {
     struct oneid_event *e = &l->event;
-    if (!read_values(l, "spend", v, NULL, &e->spends, &e->n_spends))
+    if (!read_values(l, "spend", v, false, &e->spends, &e->n_spends))
         return false;
     return json_is_null(v) || (json_is_object(v) && e->n_spends == json_object_size(v)) ||
            refuse(l, "spend: an object of counters and whole numbers is expected");
@@ -237,10 +249,64 @@ static bool read_tags(struct event_line *l, json_t *v)
     return true;
 }
 
-/* null, or the empty cell of a table. */
-static bool is_nothing(const json_t *v)
+/* --- the behaviour --- */
+
+/* A single object is one line. Any other value of `lines` is an ordinary field. */
+static bool are_lines(const json_t *v)
 {
-    return json_is_null(v) || (json_is_string(v) && json_string_length(v) == 0);
+    for (size_t i = 0; i < json_array_size(v); i++) {
+        if (!json_is_object(json_array_get(v, i)))
+            return false;
+    }
+    return json_is_array(v) || json_is_object(v);
+}
+
+static bool read_lines(struct event_line *l, json_t *v)
+{
+    size_t n = json_is_array(v) ? json_array_size(v) : 1;
+    struct oneid_line *lines = array(l, n, sizeof *lines);
+    l->event.lines = lines;
+    l->event.n_lines = n;
+    for (size_t i = 0; lines && i < n; i++) {
+        lines[i] = (struct oneid_line){0};
+        if (!read_values(l, "event.lines", json_is_array(v) ? json_array_get(v, i) : v, true,
+                         &lines[i].fields, &lines[i].n_fields))
+            return false;
+    }
+    return lines != NULL;
+}
+
+/* Booleans travel as 1 and 0, so a refund with such an id travels as a text. */
+static bool add_field(struct event_line *l, const char *name, json_t *v, struct oneid_value *list)
+{
+    struct oneid_value *to = &list[l->event.n_fields];
+    bool is_refund = strcmp(name, "refund") == 0;
+    if (!add_value(l, "event", name, v, true, list, &l->event.n_fields))
+        return false;
+    if (json_is_boolean(v) &&
+        (is_refund || strcmp(name, "void") == 0 || strcmp(name, "original") == 0))
+        *to = (struct oneid_value){.name = name, .type = ONEID_INTEGER, .integer = json_is_true(v)};
+    else if (is_refund && json_is_integer(v) && (to->integer == 0 || to->integer == 1))
+        *to = (struct oneid_value){
+            .name = name, .type = ONEID_TEXT, .text = oneid_str_of(to->integer ? "1" : "0")};
+    return true;
+}
+
+static bool read_fields(struct event_line *l, json_t *object, const json_t *event_name)
+{
+    struct oneid_value *fields = array(l, json_object_size(object), sizeof *fields);
+    bool ok = fields != NULL;
+    const char *name;
+    json_t *v;
+    l->event.fields = fields;
+    json_object_foreach(object, name, v)
+    {
+        if (strcmp(name, "lines") == 0 && are_lines(v))
+            ok = ok && read_lines(l, v);
+        else if (v != event_name)
+            ok = ok && add_field(l, name, v, fields);
+    }
+    return ok;
 }
 
 /* A bare name is an event without fields. */
@@ -252,7 +318,7 @@ static bool read_behaviour(struct event_line *l, json_t *v)
     if (!json_is_string(name) || json_string_length(name) == 0)
         return refuse(l, "event: an object with a name is expected");
     l->event.name = json_string_value(name);
-    return name == v || read_values(l, "event", v, name, &l->event.fields, &l->event.n_fields);
+    return name == v || read_fields(l, v, name);
 }
 
 /* --- the line --- */
@@ -279,14 +345,14 @@ static bool read_key(struct event_line *l, const char *key, json_t *v)
 {
     struct oneid_event *e = &l->event;
     if (strcmp(key, "message_id") == 0)
-        return document_word(&l->doc, v, &e->message_id) ||
+        return json_is_null(v) || document_word(&l->doc, v, &e->message_id) ||
                refuse(l, "message_id: a text is expected");
     if (strcmp(key, "ids") == 0)
         return read_ids(l, v);
     if (strcmp(key, "ts") == 0)
         return read_time(l, v);
     if (strcmp(key, "traits") == 0)
-        return read_values(l, key, v, NULL, &e->traits, &e->n_traits);
+        return read_values(l, key, v, false, &e->traits, &e->n_traits);
     if (strcmp(key, "tags") == 0)
         return read_tags(l, v);
     if (strcmp(key, "counters") == 0 || strcmp(key, "add") == 0)
@@ -319,7 +385,7 @@ static bool read_line(struct event_line *l, struct bytes line)
         if (!read_key(l, key, v))
             return false;
     }
-    if (l->event.message_id.len == 0)
+    if (l->event.message_id.len == 0 && l->event.n_fields == 0) /* else it may be a record */
         return refuse(l, "message_id is missing");
     if (l->event.n_ids == 0)
         return refuse(l, "ids: at least one identity is expected");
@@ -356,11 +422,11 @@ bool event_line_read_export(struct event_line *l, struct bytes line,
     *n = 0;
     json_object_foreach(l->doc.root, name, v)
     {
-        ok = ok && (json_is_object(v) || add_value(l, "export", name, v, to, n));
+        ok = ok && (json_is_object(v) || add_value(l, "export", name, v, false, to, n));
     }
     json_object_foreach(ids, name, v)
     {
-        ok = ok && add_value(l, "ids", name, v, to, n);
+        ok = ok && add_value(l, "ids", name, v, false, to, n);
     }
     return ok;
 }

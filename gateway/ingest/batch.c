@@ -12,7 +12,8 @@ enum {
     QUANTUM = 128,        /* pulls from one batch before the next one has its turn */
     PULLS_PER_TURN = 512, /* before the loop serves others */
     TURN_US = 5000,       /* likewise: a large item costs as much as thousands of small ones */
-    /* Of a source's batches. Each holds a parsed item, which may take 80 times its text. */
+    /* Of a source's batches. Each holds a parsed item, which may take 80 times its text, up to 16
+       MiB. */
     SOURCE_READING_MAX = 16,
     PATIENCE_MS = 8000 /* without progress; SDKs give up after 10 s */
 };
@@ -140,6 +141,8 @@ static void note_error(struct batch *b, size_t position, enum oneid_code code, c
     struct batch_refusal r = {.position = position, .code = "invalid", .reason = text};
     if (code == ONEID_ERR_ERASED) {
         r.code = "erased";
+    } else if (code == ONEID_ERR_TOO_OLD) {
+        r.code = "too_old";
     } else if (code == ONEID_ERR_SHORT) {
         r.code = "short";
         /* A write key may be public, and a refused spend is free. */

@@ -4,8 +4,6 @@
 #include <formats/event_line.h>
 #include <ingest/batch.h>
 
-enum { LINE_MAX_BYTES = 32 * 1024 };
-
 struct lines {
     struct bytes rest;
     size_t number; /* of the last line taken */
@@ -54,8 +52,8 @@ static bool pull(void *ctx, struct batch_item *item)
         line = take_line(l);
     } while (skip_space(line).len == 0);
     item->position = l->number;
-    if (line.len > LINE_MAX_BYTES) {
-        item->reason = "the line has more than 32 KiB";
+    if (line.len > EVENT_TEXT_MAX) {
+        item->reason = COMPLAINT_TOO_LONG;
         return true;
     }
     item->event = event_line_read(l->reader, line, &l->complaint);

@@ -1,6 +1,6 @@
 /* Parses one line of JSON into one event (docs/events.md).
  *
- * Unknown keys and values of unsupported types are skipped and listed in the event's `ignored`. The
+ * Unknown keys and traits of unsupported types are skipped and listed in the event's `ignored`. The
  * cluster counts them, or refuses the event with `strict: true`. The router validates all other
  * names and values. One owner, one thread. */
 #ifndef FORMATS_EVENT_LINE_H
@@ -8,6 +8,10 @@
 
 #include <base/bytes.h>
 #include <oneid/oneid.h>
+
+/* Bytes of one event's JSON: the largest lines fit, also with \u escapes. */
+enum { EVENT_TEXT_MAX = 1024 * 1024 };
+#define COMPLAINT_TOO_LONG "the event has more than 1 MiB of JSON"
 
 /* The only reason that is not the input's fault. */
 #define COMPLAINT_NO_MEMORY "out of memory"

@@ -156,6 +156,8 @@ static void test_bad_lines_say_what_is_wrong_without_values(void **state)
         {HEAD "\"traits\":{\"t\":1,\"t\":2}}", "twice"},
         {HEAD "\"event\":{\"amount\":1}}", "event: an object with a name"},
         {HEAD "\"event\":{\"name\":\"\"}}", "event: an object with a name"},
+        {HEAD "\"counters\":[1]}", "counters: an object"},
+        {"{\"ids\":{\"a\":\"secret\"},\"event\":\"login\"}", "message_id is missing"},
         {HEAD "\"event\":7}", "event: an object with a name"},
         {"{\"message_id\":\"m\",\"ids\":\"secret\"}", "ids: an object"},
         {"{\"message_id\":\"m\",\"ids\":{\"a\":\"\xFF\xFE\"}}", "not UTF-8"},
@@ -183,8 +185,7 @@ static void test_invalid_fields_are_skipped_and_reported(void **state)
         {HEAD "\"tags\":\"x\"}", "tags: a list"},
         {HEAD "\"tags\":{\"put\":[\"x\"]}}", "tags: unknown key 'put'"},
         {HEAD "\"tags\":{\"remove\":[false]}}", "tags.remove: a list"},
-        {HEAD "\"add\":[1]}", "add: an object"},
-        {HEAD "\"event\":{\"name\":\"o\",\"x\":{\"y\":\"secret\"}}}", "event.x: a text, a number"},
+        {HEAD "\"add\":[]}", "add: an object"},
         {"{\"message_id\":\"m\",\"ids\":{\"b\":\"x\",\"a\":true}}", "ids.a: a text"},
         {"{\"message_id\":\"m\",\"ids\":{\"b\":\"x\",\"a\":1.5}}", "ids.a: a text"},
         {"{\"message_id\":\"m\",\"ids\":{\"b\":\"x\",\"a\":[[\"secret\"]]}}", "ids.a: a text"},
@@ -265,6 +266,90 @@ static void test_numbers_and_names_stand_for_texts(void **state)
     assert_int_equal(e->n_fields + e->n_ignored, 0);
 }
 
+#define ORDER "{\"ids\":{\"a\":\"b\"},\"event\":{\"name\":\"order\","
+
+static void assert_flag(const struct oneid_value *v, int64_t expected)
+{
+    assert_int_equal(v->type, ONEID_INTEGER);
+    assert_int_equal(v->integer, expected);
+}
+
+static void test_a_version_has_lines_and_flags(void **state)
+{
+    struct world *w = *state;
+    const struct oneid_event *e =
+        read_text(w, ORDER "\"void\":true,\"original\":false,\"refund\":true,"
+                           "\"lines\":[{\"sku\":\"N1\",\"qty\":2},{}]}}");
+    assert_non_null(e);
+    assert_int_equal(e->message_id.len + e->n_ignored, 0);
+    assert_int_equal(e->n_fields, 3);
+    assert_flag(&e->fields[0], 1);
+    assert_flag(&e->fields[1], 0);
+    assert_flag(&e->fields[2], 1);
+    assert_int_equal(e->n_lines, 2);
+    assert_str(e->lines[0].fields[0].text, "N1");
+    assert_int_equal(e->lines[0].fields[1].integer, 2);
+    assert_int_equal(e->lines[1].n_fields, 0);
+
+    e = read_text(w, ORDER "\"refund\":1,\"lines\":{\"sku\":\"N1\"}}}");
+    assert_str(e->fields[0].text, "1");
+    assert_int_equal(e->n_lines, 1);
+    e = read_text(w, ORDER "\"lines\":3}}");
+    assert_int_equal(e->fields[0].integer, 3);
+    assert_int_equal(e->n_lines, 0);
+}
+
+static void test_the_router_judges_unreadable_counters_and_fields(void **state)
+{
+    struct world *w = *state;
+    const struct oneid_event *e = read_text(
+        w, ORDER "\"amount\":{\"cny\":1},\"lines\":[{\"qty\":true}]},\"counters\":{\"p\":false}}");
+    assert_non_null(e);
+    const struct oneid_value *values[] = {e->fields, e->lines[0].fields, e->counters};
+    assert_int_equal(e->n_fields + e->lines[0].n_fields + e->n_counters, 3);
+    for (size_t i = 0; i < 3; i++)
+        assert_true(values[i]->type == ONEID_LIST && values[i]->n_list == 0);
+}
+
+/* An order with `n` copies of a line. */
+static const struct oneid_event *read_many(struct world *w, const char *line, int n)
+{
+    struct buf text = {0};
+    buf_put(&text, ORDER "\"no\":1,\"lines\":[", strlen(ORDER "\"no\":1,\"lines\":["));
+    for (int i = 0; i < n; i++) {
+        buf_put(&text, line, strlen(line));
+        buf_put_u8(&text, i + 1 < n ? ',' : ']');
+    }
+    buf_put(&text, "}}", 2);
+    const struct oneid_event *e = event_line_read(w->reader, buf_bytes(&text), &w->complaint);
+    buf_free(&text);
+    return e;
+}
+
+static void test_long_numbers_keep_their_digits(void **state)
+{
+    struct world *w = *state;
+    const struct oneid_event *e =
+        read_many(w,
+                  "{\"a\":9223372036854775807,\"b\":9223372036854775808,\"c\":-1e999,"
+                  "\"d\":\"\\\"99999999999999999999\",\"e\":1e-999}",
+                  2000);
+    assert_non_null(e);
+    const struct oneid_value *v = e->lines[1999].fields;
+    assert_true(v[0].integer == INT64_MAX);
+    assert_str(v[1].text, "9223372036854775808");
+    assert_str(v[2].text, "-1e999");
+    assert_str(v[3].text, "\"99999999999999999999");
+    assert_int_equal(v[4].type, ONEID_REAL);
+}
+
+static void test_a_flood_of_values_is_not_parsed(void **state)
+{
+    struct world *w = *state;
+    assert_null(read_many(w, "{}", 100000));
+    assert_non_null(strstr(w->complaint.reason, "too many values"));
+}
+
 static void test_broken_json_names_the_column(void **state)
 {
     struct world *w = *state;
@@ -311,6 +396,10 @@ int main(void)
         T(test_invalid_characters_are_replaced),
         T(test_times_go_to_the_cluster_as_they_are),
         T(test_numbers_and_names_stand_for_texts),
+        T(test_a_version_has_lines_and_flags),
+        T(test_the_router_judges_unreadable_counters_and_fields),
+        T(test_long_numbers_keep_their_digits),
+        T(test_a_flood_of_values_is_not_parsed),
         T(test_broken_json_names_the_column),
         T(test_deep_nesting_is_refused),
         T(test_reader_goes_on_after_a_bad_line),

@@ -28,7 +28,7 @@ struct import;
 struct pending {
     struct import *import;
     uint64_t line;
-    size_t n_ids;
+    size_t weight;
     struct buf text; /* kept for the rejects file until the answer arrives */
     /* The row's balances that are still to be opened (struct oneid_value); see on_profile. */
     struct buf balances;
@@ -50,7 +50,7 @@ struct import {
     struct rejects rejects;
     struct progress progress;
     struct pending *pool, *free_pending;
-    size_t n_pending, pending_ids;
+    size_t n_pending, pending_weight;
     uint64_t sent, accepted, duplicates, refused_links, ignored;
     uint64_t short_spends; /* among the rejected lines */
     uint64_t balances_opened, balances_kept;
@@ -81,7 +81,7 @@ static void fail(struct import *m, uint64_t line, enum oneid_code code, const ch
 
 static bool is_refusal(enum oneid_code code)
 {
-    return code == ONEID_ERR_INVALID || code == ONEID_ERR_USAGE;
+    return code == ONEID_ERR_INVALID || code == ONEID_ERR_USAGE || code == ONEID_ERR_TOO_OLD;
 }
 
 static void settle(struct import *m, const struct pending *p, const struct oneid_result *r)
@@ -115,10 +115,12 @@ static void release(struct pending *p)
     struct import *m = p->import;
     oneid_result_free(p->row);
     p->row = NULL;
+    if (p->text.cap > EVENT_MAX_SIZE)
+        buf_free(&p->text);
     p->next = m->free_pending;
     m->free_pending = p;
     m->n_pending--;
-    m->pending_ids -= p->n_ids;
+    m->pending_weight -= p->weight;
 }
 
 /* --- balances ---
@@ -216,19 +218,20 @@ static void show_progress(struct import *m)
                     m->accepted + m->duplicates);
 }
 
-/* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. */
-static bool has_too_many_ids(const struct import *m)
+/* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. So
+ * would a thousand orders with many lines. */
+static bool is_too_heavy(const struct import *m)
 {
-    return m->pending_ids > 4 * (size_t)m->options->in_flight;
+    return m->pending_weight > 4 * (size_t)m->options->in_flight;
 }
 
 /* Room for a good part of what may be in flight, so that batches stay large. */
 static void make_room(struct import *m)
 {
-    if (m->free_pending && !has_too_many_ids(m))
+    if (m->free_pending && !is_too_heavy(m))
         return;
     size_t enough = m->options->in_flight - m->options->in_flight / 4;
-    while ((m->n_pending >= enough || has_too_many_ids(m)) && m->n_pending > 0 && !m->failed) {
+    while ((m->n_pending >= enough || is_too_heavy(m)) && m->n_pending > 0 && !m->failed) {
         (void)oneid_poll(m->session.client, -1);
         show_progress(m);
     }
@@ -251,8 +254,8 @@ static void submit(struct import *m, const struct oneid_event *e, struct bytes b
     if (rc == ONEID_OK) {
         m->free_pending = p->next;
         m->n_pending++;
-        p->n_ids = e->n_ids;
-        m->pending_ids += p->n_ids;
+        p->weight = e->n_ids + e->n_lines / 2;
+        m->pending_weight += p->weight;
         m->sent++;
         return;
     }
@@ -296,7 +299,7 @@ static void take_line(struct import *m, struct bytes text)
 static void take_long_line(struct import *m)
 {
     struct complaint c = {0};
-    (void)snprintf(c.reason, sizeof c.reason, "a line of more than %d bytes", EVENT_MAX_SIZE);
+    (void)snprintf(c.reason, sizeof c.reason, "a line of more than %d bytes", EVENT_TEXT_MAX);
     refuse(m, m->lines.number, &c, bytes_of(NULL, 0));
 }
 
@@ -478,7 +481,7 @@ static enum error_code open_input(struct import *m, struct error *err)
         return error_set(err, ERR_IO, "%s: a folder", path);
     m->may_wait = !S_ISREG(st.st_mode);
     progress_init(&m->progress, m->may_wait ? 0 : (uint64_t)st.st_size);
-    return m->is_table ? ERR_OK : lines_open(&m->lines, m->fd, EVENT_MAX_SIZE, err);
+    return m->is_table ? ERR_OK : lines_open(&m->lines, m->fd, EVENT_TEXT_MAX, err);
 }
 
 static int import_open(struct import *m)
