@@ -139,6 +139,16 @@ struct oneid_value *builder_values(struct builder *b, const struct named_value *
     return to;
 }
 
+size_t values_keep_known(struct named_value *values, size_t n)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (value_type_is_known(values[i].type))
+            values[kept++] = values[i];
+    }
+    return kept;
+}
+
 const char *builder_reason(struct builder *b, enum refusal reason)
 {
     struct bytes name = bytes_of_str(refusal_name(reason));

@@ -37,6 +37,8 @@ struct oneid_identity *builder_identities(struct builder *b, const struct named_
 /* Keeps `name`. */
 struct oneid_value builder_value(struct builder *b, const char *name, const struct named_value *v);
 struct oneid_value *builder_values(struct builder *b, const struct named_value *from, size_t n);
+/* Drops the values whose types are of a later release, in place. Returns how many remain. */
+size_t values_keep_known(struct named_value *values, size_t n);
 /* The refusal's name in lower case: "non_bridging". */
 const char *builder_reason(struct builder *b, enum refusal reason);
 /* The shards that an answer names as pending. */

@@ -53,25 +53,15 @@ static struct oneid_profile *profile_of(struct builder *b, const struct profile_
     return p;
 }
 
-static size_t keep_known(struct named_value *values, size_t n)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < n; i++) {
-        if (value_type_is_known(values[i].type))
-            values[kept++] = values[i];
-    }
-    return kept;
-}
-
 /* As ONEID_NULL, such a value would remove its trait if the application sent it back. */
 static void drop_unknown_values(struct profile_view *v)
 {
-    v->n_traits = keep_known(v->traits, v->n_traits);
-    v->n_counters = keep_known(v->counters, v->n_counters);
+    v->n_traits = values_keep_known(v->traits, v->n_traits);
+    v->n_counters = values_keep_known(v->counters, v->n_counters);
     for (size_t i = 0; i < v->n_events; i++) {
         struct profile_event *e = &v->events[i];
-        e->n_sums = keep_known(e->sums, e->n_sums);
-        e->n_last_fields = keep_known(e->last_fields, e->n_last_fields);
+        e->n_sums = values_keep_known(e->sums, e->n_sums);
+        e->n_last_fields = values_keep_known(e->last_fields, e->n_last_fields);
     }
 }
 

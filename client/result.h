@@ -7,6 +7,7 @@
 #include "builder.h"
 
 #include <oneid/admin.h>
+#include <oneid/history.h>
 #include <oneid/people.h>
 #include <oneid/segments.h>
 
@@ -34,7 +35,8 @@ enum result_part {
     PART_FINDINGS = 1 << 19,
     PART_REPORTS = 1 << 20,
     PART_MAP = 1 << 21,
-    PART_BOOKMARKS = 1 << 22
+    PART_BOOKMARKS = 1 << 22,
+    PART_HISTORY = 1 << 23
 };
 
 /* An ingest's event, decoded on demand. */
@@ -62,6 +64,7 @@ struct oneid_result {
         } ingest;
         const struct oneid_profile *profile;
         struct oneid_statement statement;
+        struct oneid_history_page history;
         struct {
             struct oneid_totals totals;
             union {

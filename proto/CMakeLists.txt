@@ -22,8 +22,8 @@ oneid_layer(proto
             include/proto/envelope.h include/proto/facts.h include/proto/frame.h include/proto/generated.h
             include/proto/grant.h include/proto/graph.h include/proto/points.h include/proto/request.h
             include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/status.h
-            include/proto/watch.h
+            include/proto/history.h include/proto/watch.h
     SOURCES bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c frame.c generated.c grant.c graph.c
-            pb.c points.c request.c request_check.c role.c rows.c status.c watch.c
+            pb.c points.c request.c request_check.c role.c rows.c status.c watch.c history.c
     USES oneid_base oneid_cluster oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

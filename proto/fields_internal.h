@@ -19,6 +19,7 @@
 
 #include <proto/envelope.h>
 #include <proto/facts.h>
+#include <proto/history.h>
 #include <proto/request.h>
 
 #define ANY UINT64_MAX
@@ -50,6 +51,10 @@
     M(profile_channel, ProfileChannel)                                                             \
     M(profile_event, ProfileEvent)                                                                 \
     M(profile_view, Profile)                                                                       \
+    M(history_query, HistoryQuery)                                                                 \
+    M(history_refund, HistoryRefund)                                                               \
+    M(history_item, HistoryItem)                                                                   \
+    M(history_page, HistoryPage)                                                                   \
     M(named_refusal, NamedRefusal)                                                                 \
     M(refused_line, RefusedLine)                                                                   \
     M(shard_status, ShardStatus)                                                                   \
@@ -283,7 +288,10 @@
     FIELD(X, 29, BOOL, forever, ANY) \
     FIELD(X, 30, U32, rules, ANY) \
     FIELD(X, 31, U32, gateway, ANY) \
-    FIELD(X, 32, BYTES, release, ANY)
+    FIELD(X, 32, BYTES, release, ANY)                                                              \
+    FIELD(X, 33, STRINGS, events, ANY)                                                             \
+    FIELD(X, 34, STRINGS, excluded, ANY)                                                           \
+    FIELD(X, 35, BOOL, with_last, ANY)
 
 #define FIELDS_profile_identity(X)                                                                 \
     FIELD(X, 1, BYTES, ns, ANY)                                                                    \
@@ -312,6 +320,38 @@
     FIELD(X, 7, LIST, events, ANY, profile_event)                                                  \
     FIELD(X, 8, BYTES, level, ANY)                                                                 \
     FIELD(X, 9, LIST, current, ANY, named_identity)
+
+#define FIELDS_history_query(X)                                                                    \
+    FIELD(X, 1, U32, limit, HISTORY_LIMIT_MAX)                                                     \
+    FIELD(X, 2, BYTES, cursor, HISTORY_CURSOR_LEN)                                                 \
+    FIELD(X, 3, U32S, events, ANY)                                                                 \
+    FIELD(X, 4, BOOL, with_last, ANY)
+
+#define FIELDS_history_refund(X)                                                                   \
+    FIELD(X, 1, BYTES, id, ANY)                                                                    \
+    FIELD(X, 2, S64, ts, ANY)                                                                      \
+    FIELD(X, 3, DOUBLE, amount, ANY)
+
+#define FIELDS_history_item(X)                                                                     \
+    FIELD(X, 1, BYTES, event, ANY)                                                                 \
+    FIELD(X, 2, BYTES, key, ANY)                                                                   \
+    FIELD(X, 3, S64, ts, ANY)                                                                      \
+    FIELD(X, 4, BYTES, source, ANY)                                                                \
+    FIELD(X, 5, ENUM, state, ANY, history_state)                                                   \
+    FIELD(X, 6, S64, updated, ANY)                                                                 \
+    FIELD(X, 7, BOOL, corrected, ANY)                                                              \
+    FIELD(X, 8, LIST, fields, ANY, named_value)                                                    \
+    FIELD(X, 9, LIST, lines, ANY, line_message)                                                    \
+    FIELD(X, 10, LIST, counters, ANY, named_value)                                                 \
+    FIELD(X, 11, LIST, spends, ANY, named_value)                                                   \
+    FIELD(X, 12, LIST, refunds, ANY, history_refund)                                               \
+    FIELD(X, 13, BYTES, currency, ANY)                                                             \
+    FIELD(X, 14, DOUBLE, rate, ANY)
+
+#define FIELDS_history_page(X)                                                                     \
+    FIELD(X, 1, LIST, items, ANY, history_item)                                                    \
+    FIELD(X, 2, BYTES, cursor, ANY)                                                                \
+    FIELD(X, 3, BYTES, currency, ANY)
 
 #define FIELDS_named_refusal(X)                                                                    \
     FIELD(X, 1, BYTES, ns, ANY)                                                                    \

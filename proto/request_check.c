@@ -1,6 +1,7 @@
 #include <cluster/placement.h>
 #include <proto/bookmark.h>
 #include <proto/facts.h>
+#include <proto/history.h>
 #include <proto/request.h>
 
 #include <math.h>
@@ -238,11 +239,39 @@ static bool check_profile(struct checker *c, const struct request *r)
     bool parts = r->aspect == ASPECT_UNLINK || r->aspect == ASPECT_FREE;
     if ((unsigned)r->aspect >= ASPECT_END)
         return fail(c, ERR_INVALID, "unknown aspect");
+    if (r->aspect == ASPECT_HISTORY)
+        return fail(c, ERR_INVALID, "a history needs a request of the type HISTORY");
     if (r->id.ns.len == 0 && (r->profile == 0 || parts))
         return fail(c, ERR_INVALID, parts ? "missing identity" : "missing identity or One-ID");
     if (r->aspect == ASPECT_UNLINK)
         return check_id_count(c, r->n_ids, 1, EVENT_IDENTITIES_MAX - 1);
     return check_id_count(c, r->n_ids, 0, 0);
+}
+
+_Static_assert(HISTORY_LIMIT_MAX == 1000 && HISTORY_NAMES_MAX == 64, "error texts name these");
+
+static bool check_event_names(struct checker *c, const struct bytes *names, size_t n)
+{
+    if (n > HISTORY_NAMES_MAX)
+        return fail(c, ERR_TOO_LARGE, "event: more than 64 names");
+    for (size_t i = 0; i < n; i++) {
+        if (!check_text(c, names[i], FIELD_TEXT_MAX, "event: the name is too long"))
+            return false;
+    }
+    return true;
+}
+
+static bool check_history(struct checker *c, const struct request *r)
+{
+    struct history_position at;
+    if (r->id.ns.len == 0 && r->profile == 0)
+        return fail(c, ERR_INVALID, "missing identity or One-ID");
+    if (r->limit > HISTORY_LIMIT_MAX)
+        return fail(c, ERR_TOO_LARGE, "limit: a page of a history has at most 1000 items");
+    if (r->cursor.len > 0 && !history_cursor_parse(r->cursor, &at))
+        return fail(c, ERR_INVALID, "cursor: not of a history; pass that of the page before");
+    return check_event_names(c, r->events, r->n_events) &&
+           check_event_names(c, r->excluded, r->n_excluded);
 }
 
 static bool check_person(struct checker *c, const struct request *r, size_t least_ids,

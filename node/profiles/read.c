@@ -183,6 +183,7 @@ static bool pack_aspect(struct machine *m, struct profile *p, const struct comma
         return preview_pack(m, p, c, arena, out);
     case ASPECT_STATEMENT:
         return statement_pack(m, p, arena, out);
+    case ASPECT_HISTORY:
     case ASPECT_RECEIPT:
     case ASPECT_END:
         break;

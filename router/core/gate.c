@@ -105,7 +105,7 @@ static enum error_code check_grant(const struct gate *g, const struct caller *c,
 static void limit_page(struct request *q, uint32_t rate)
 {
     uint32_t limit = q->limit == 0 && q->type == REQUEST_WATCH ? WATCH_BATCH_LIMIT : q->limit;
-    if (rate > 0 && limit > rate)
+    if (rate > 0 && limit > rate && q->type != REQUEST_HISTORY)
         q->limit = rate;
 }
 
@@ -192,7 +192,7 @@ static uint32_t people_in(enum request_type type, const struct response *resp)
 static uint32_t count_read(struct gate *g, struct caller *c, enum request_type type,
                            const struct response *resp)
 {
-    bool is_look_up = type == REQUEST_PROFILE || type == REQUEST_RESOLVE;
+    bool is_look_up = type == REQUEST_PROFILE || type == REQUEST_RESOLVE || type == REQUEST_HISTORY;
     if (is_look_up && resp->code == ERR_NOT_FOUND)
         callers_count_read(&g->callers, c, type, 0, true);
     if (resp->code != ERR_OK || request_is(type, REQUEST_IS_ABOUT_CLUSTER))

@@ -12,7 +12,8 @@ bool sagas_init(struct sagas *s)
     const struct router_limits *limits = &s->turn->o.limits;
     s->places = calloc(limits->tasks, sizeof *s->places);
     s->cache = idcache_new(limits->cache_bytes);
-    s->starts = (struct starts){.turn = s->turn, .schemas = s->schemas, .cache = s->cache};
+    s->starts = (struct starts){
+        .turn = s->turn, .schemas = s->schemas, .gate = s->tasks->gate, .cache = s->cache};
     arena_init(&s->starts.scratch, SCRATCH_MAX);
     return s->places && s->cache && firsts_init(&s->firsts, limits->tasks, limits->first_sets);
 }

@@ -2,6 +2,7 @@
 
 #include "audit.h"
 
+#include <prepare/history.h>
 #include <prepare/people.h>
 
 enum { NOTES_BYTES = 16 << 10 }; /* of one event; a note may be fifty times as large as its part */
@@ -59,6 +60,21 @@ static enum error_code start_read(struct starts *s, struct starting *w, const st
     return ERR_OK;
 }
 
+/* A node of an earlier release would refuse the whole batch of such a read. */
+static enum error_code start_history(struct starts *s, struct starting *w, const struct request *q,
+                                     struct error *err)
+{
+    enum error_code rc =
+        rules_require(s->schemas->catalogue->rules, RULES_RECORDS, "a person's history", err);
+    if (rc == ERR_OK)
+        rc = start_read(s, w, q, err);
+    if (rc != ERR_OK)
+        return rc;
+    return prepare_history(q, schemas_current(s->schemas),
+                           gate_grant(s->gate, &w->task->client->from), saga_arena(w->place->saga),
+                           &w->start.in.read.query, err);
+}
+
 static enum error_code start_change(struct starts *s, struct starting *w, const struct request *q,
                                     struct error *err)
 {
@@ -90,6 +106,8 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
         return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");
     if (q->type == REQUEST_INGEST)
         return start_event(s, w, q, err);
+    if (q->type == REQUEST_HISTORY)
+        return start_history(s, w, q, err);
     enum error_code rc = start_change(s, w, q, err);
     if (rc == ERR_OK && !audit_begin(s->turn, &w->task->client->from, q->type, w->task->subject))
         return error_set(err, ERR_IO, "nothing was changed: the router cannot write its audit log");

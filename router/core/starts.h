@@ -29,13 +29,14 @@ struct starting {
 struct starts {
     struct turn *turn;
     const struct schemas *schemas;
+    struct gate *gate;
     struct idcache *cache;
     struct arena scratch; /* of one event */
 };
 
 /* Fills the kind and input of `w->start`, and the keys of its hints, in the saga's arena. Audits
  * the beginning of a change. Errors of prepare/; ERR_BUSY without a schema; ERR_IO of the audit
- * log. */
+ * log; ERR_CONFLICT for a history before the upgrade. */
 enum error_code starts_prepare(struct starts *s, struct starting *w, const struct request *q,
                                struct error *err);
 

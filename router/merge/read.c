@@ -20,6 +20,7 @@ static void ask(struct saga *s)
             c->ids[c->n_ids++] = d->in.leaving[i];
     }
     c->aspect = (uint8_t)d->in.aspect;
+    c->content = d->in.query;
     c->version = d->version;
     saga_move(s, STATE_READ);
     saga_send(s, CALL_READ, 0, d->profile ? slot_of_one_id(d->profile) : slot_of_identity(d->id),

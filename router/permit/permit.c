@@ -86,6 +86,17 @@ static enum error_code check_event(const struct grant *g, const struct schema *s
 
 /* --- requests --- */
 
+static enum error_code check_history(const struct grant *g, const struct schema *schema,
+                                     const struct request *q, struct error *err)
+{
+    for (size_t i = 0; i < q->n_events && !q->with_last; i++) {
+        const struct schema_event *e = schema_event_by_name(schema, q->events[i]);
+        if (e && !sees(g, DATUM_EVENT, e->name))
+            return error_set(err, ERR_DENIED, "event: the key may not see '%s'", e->name);
+    }
+    return ERR_OK;
+}
+
 enum error_code permit_request(const struct grant *g, const struct schema *schema,
                                const struct request *q, struct error *err)
 {
@@ -100,6 +111,8 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
         if (q->aspect == ASPECT_PROFILE || q->aspect == ASPECT_STATEMENT)
             return ERR_OK;
         return error_set(err, ERR_DENIED, "links, previews and receipts need an unrestricted key");
+    case REQUEST_HISTORY:
+        return check_history(g, schema, q, err);
     case REQUEST_WATCH: /* by name: the journal also has the transitions of earlier definitions */
         if (grant_may_watch(g, q->name))
             return ERR_OK;

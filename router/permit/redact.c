@@ -1,5 +1,6 @@
 #include <permit/redact.h>
 
+#include <proto/history.h>
 #include <proto/points.h>
 
 enum { ARENA_KEPT = 1 << 20 };
@@ -104,6 +105,51 @@ static enum error_code put_statement(struct redactor *r, const struct grant *g, 
     return ERR_OK;
 }
 
+/* Starts from an empty item, as visible_part does. A refund's id may be its message id. */
+static struct history_item visible_item(const struct grant *g, const struct history_item *all)
+{
+    for (size_t i = 0; i < all->n_refunds; i++)
+        all->refunds[i].id = NO_NAME;
+    return (struct history_item){.event = all->event,
+                                 .key = all->key,
+                                 .ts = all->ts,
+                                 .source = grant_may_see(g, DATUM_CHANNELS, NO_NAME) ? all->source
+                                                                                     : NO_NAME,
+                                 .state = all->state,
+                                 .updated = all->updated,
+                                 .corrected = all->corrected,
+                                 .fields = all->fields,
+                                 .n_fields = all->n_fields,
+                                 .lines = all->lines,
+                                 .n_lines = all->n_lines,
+                                 .counters = all->counters,
+                                 .n_counters = keep_traits(g, all->counters, all->n_counters),
+                                 .spends = all->spends,
+                                 .n_spends = keep_traits(g, all->spends, all->n_spends),
+                                 .refunds = all->refunds,
+                                 .n_refunds = all->n_refunds,
+                                 .currency = all->currency,
+                                 .rate = all->rate};
+}
+
+/* The shard was asked only for visible events. */
+static enum error_code put_history(struct redactor *r, const struct grant *g, struct bytes packed)
+{
+    struct history_page all;
+    enum error_code rc = history_decode(packed, &r->arena, &all, NULL);
+    if (rc != ERR_OK)
+        return rc;
+    for (size_t i = 0; i < all.n_items; i++) {
+        if (!grant_may_see(g, DATUM_EVENT, all.items[i].event))
+            return ERR_DENIED;
+        struct history_item visible = visible_item(g, &all.items[i]);
+        history_item_encode(&visible, &r->view);
+    }
+    history_encode(&(struct history_page){.cursor = all.cursor, .currency = all.currency},
+                   &r->view);
+    return ERR_OK;
+}
+
 /* A repeated message id gets the balance of another key's refused spend, and the reason for a
  * refused link tells of the person's other identities. */
 static void strip_outcome(const struct grant *g, const struct schema *schema, struct response *resp)
@@ -135,6 +181,8 @@ enum error_code redact_answer(struct redactor *r, const struct grant *g,
         rc = put_profile(r, g, schema, resp->view);
     else if (resp->aspect == ASPECT_STATEMENT)
         rc = put_statement(r, g, resp->view);
+    else if (resp->aspect == ASPECT_HISTORY)
+        rc = put_history(r, g, resp->view);
     resp->view = buf_bytes(&r->view);
     return rc;
 }

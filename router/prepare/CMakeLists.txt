@@ -1,3 +1,3 @@
-oneid_layer(prepare HEADERS include/prepare/people.h include/prepare/prepare.h
-    SOURCES people.c prepare.c time.c
+oneid_layer(prepare HEADERS include/prepare/history.h include/prepare/people.h include/prepare/prepare.h
+    SOURCES history.c people.c prepare.c time.c
     USES oneid_base oneid_cluster oneid_proto oneid_merge OWNS m)

@@ -52,14 +52,16 @@ enum error_code prepare_read(const struct request *q, const struct schema *schem
                              struct arena *arena, struct saga_read *out, struct error *err)
 {
     struct identity *leaving;
-    *out = (struct saga_read){.want_profile = q->type == REQUEST_PROFILE};
-    out->aspect = out->want_profile ? q->aspect : ASPECT_PROFILE;
-    out->stale_ok = q->stale_ok && out->aspect == ASPECT_PROFILE;
+    *out = (struct saga_read){.want_profile = q->type != REQUEST_RESOLVE};
+    if (out->want_profile)
+        out->aspect = q->type == REQUEST_HISTORY ? ASPECT_HISTORY : q->aspect;
+    bool is_look_up = out->aspect == ASPECT_PROFILE || out->aspect == ASPECT_HISTORY;
+    out->stale_ok = q->stale_ok && is_look_up;
     if (q->id.ns.len == 0) {
         out->profile = q->profile;
         return ERR_OK;
     }
-    if (out->aspect == ASPECT_PROFILE)
+    if (is_look_up)
         return take_usable(&q->id, schema, arena, &out->id, err);
     enum error_code rc = take_all_held(q, schema, arena, &leaving, err);
     out->leaving = leaving;

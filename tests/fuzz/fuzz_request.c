@@ -1,11 +1,12 @@
 /* A message between client and router: the envelope, then its body as requests or responses, and
- * each view in them as a profile. What is taken is written again and must be taken again,
- * unchanged; and our codec and protobuf-c must agree. */
+ * each view in them as a profile and a history. What is taken is written again and must be taken
+ * again, unchanged; and our codec and protobuf-c must agree. */
 #include "proto/wire_oracle.h"
 
 #include <oneid/v1/cluster.pb-c.h>
 #include <proto/envelope.h>
 #include <proto/graph.h>
+#include <proto/history.h>
 #include <proto/request.h>
 
 #include <stdlib.h>
@@ -61,6 +62,26 @@ static void try_profile(struct bytes view, struct arena *arena)
     buf_free(&two);
 }
 
+static void try_history(struct bytes view, struct arena *arena)
+{
+    struct history_page page;
+    struct buf one = {0}, two = {0};
+    enum error_code code = history_decode(view, arena, &page, NULL);
+    if (code == ERR_TOO_LARGE)
+        return;
+    (void)oracle_compare(&oneid__v1__history_page__descriptor, view);
+    if (code != ERR_OK)
+        return;
+    history_encode(&page, &one);
+    code = history_decode(buf_bytes(&one), arena, &page, NULL);
+    again(code == ERR_TOO_LARGE || code == ERR_OK);
+    if (code == ERR_OK)
+        history_encode(&page, &two);
+    again(code != ERR_OK || bytes_equal(buf_bytes(&one), buf_bytes(&two)));
+    buf_free(&one);
+    buf_free(&two);
+}
+
 static void try_graph(struct bytes view, struct arena *arena)
 {
     struct error err;
@@ -82,6 +103,7 @@ static void try_responses(const struct envelope *e, struct arena *arena)
     for (size_t i = 0; i < n; i++) {
         response_encode(&r[i], &one);
         try_profile(r[i].view, arena);
+        try_history(r[i].view, arena);
         try_graph(r[i].view, arena);
     }
     code = response_decode(buf_bytes(&one), (uint32_t)n, arena, &r, &n, NULL);

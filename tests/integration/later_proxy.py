@@ -14,7 +14,8 @@ from zeromq_client import ENVELOPE
 
 FAILING, FAILING_WHOLE = b"tag(failing)", b"tag(failing_whole)"
 VIEWS = {pb.ASPECT_PROFILE: pb.Profile, pb.ASPECT_GRAPH: pb.Graph, pb.ASPECT_UNLINK: pb.Graph,
-         pb.ASPECT_FREE: pb.Graph, pb.ASPECT_ERASE: pb.Graph, pb.ASPECT_RECEIPT: pb.Receipt}
+         pb.ASPECT_FREE: pb.Graph, pb.ASPECT_ERASE: pb.Graph, pb.ASPECT_RECEIPT: pb.Receipt,
+         pb.ASPECT_HISTORY: pb.HistoryPage}
 rng = random.Random(sys.argv[3])
 
 
@@ -61,6 +62,9 @@ def later(m):
     elif isinstance(m, pb.ProfileEvent):
         insert_unknown_value(m.sums)
         insert_unknown_value(m.last_fields)
+    elif isinstance(m, pb.HistoryItem):
+        for values in (m.fields, m.counters, m.spends, *(line.fields for line in m.lines)):
+            insert_unknown_value(values)
     elif isinstance(m, pb.Graph):
         m.stays, m.leaves = later_bytes(pb.Profile, m.stays), later_bytes(pb.Profile, m.leaves)
     elif isinstance(m, pb.ShardStats):

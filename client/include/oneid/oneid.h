@@ -1,5 +1,5 @@
 /* liboneid: the client of a oneid cluster. docs/client.md is the tour. This header has the client,
- * events and profiles; see also segments.h, people.h and admin.h.
+ * events and profiles; see also history.h, segments.h, people.h and admin.h.
  *
  * Calls. Each operation starts a call and returns at once. Pass the call to oneid_wait, which
  * blocks, or to oneid_then, which sets a callback:

@@ -62,7 +62,7 @@ enum command_flag {
     X(LOCATE, 32, READ, read_locate, IS(AT_PROFILE) IS(AT_IDENTITY), 0, 1,                         \
       , F(profile) F(version) F(mandate) F(want_content) F(held))                                  \
     X(GET, 33, READ, on_get, IS(AT_PROFILE) IS(AT_IDENTITY), 0, EVENT_IDENTITIES_MAX,              \
-      , F(profile) F(version) F(mandate) F(want_content) F(held) F(aspect) F(limit))               \
+      , F(profile) F(version) F(mandate) F(want_content) F(held) F(aspect) F(limit) F(content))    \
     X(SWEEP, 34, READ, on_sweep, , 0, 0, , F(limit) F(age_ms))                                     \
     X(STATS, 35, READ, on_stats, , 0, 0, , )                                                       \
     X(REFUSED, 36, READ, on_refused, , 0, 0, , F(cursor) F(limit))                                 \

@@ -94,8 +94,8 @@ struct request {
     enum request_type type;
     uint32_t deadline_ms;              /* time left when it was sent; 0: the router's default */
     const struct event_message *event; /* INGEST */
-    struct named_identity id;          /* RESOLVE, PROFILE */
-    one_id profile;                    /* PROFILE by One-ID */
+    struct named_identity id;          /* RESOLVE, PROFILE, HISTORY */
+    one_id profile;                    /* PROFILE and HISTORY by One-ID */
     enum aspect aspect;                /* PROFILE */
     uint32_t epoch;                    /* UNLINK, FREE, ERASE: as a preview gave it */
     uint64_t fingerprint; /* ... likewise; 0: any. LINK: a random number, the same in retries */
@@ -105,7 +105,7 @@ struct request {
     bool forever; /* ERASE */
     struct bytes expr;
     struct bytes by;
-    struct bytes cursor; /* LIST, REFUSED: as the last answer gave it; empty: from the start.
+    struct bytes cursor; /* LIST, REFUSED, HISTORY: of the last answer; empty: from the start.
                             WATCH: likewise; empty or `now`: transitions from now on; `start`: the
                             current members, then transitions; `mark`: only a cursor for `start` */
     uint32_t limit;
@@ -131,6 +131,11 @@ struct request {
     /* Any replica may answer from its current state. NODES: the router answers from its own map. */
     bool stale_ok;
     uint32_t asked_ms; /* CHECK: how long ago it was first asked for */
+    /* HISTORY: also the last event of each name, if the history lacks it. Then a name that is
+     * unknown, hidden or without history is no error. */
+    bool with_last;
+    struct bytes *events, *excluded; /* HISTORY: names; without `events`, all but the excluded */
+    size_t n_events, n_excluded;
 };
 
 /* A profile as it is shown (the body of a GET reply's `content`, forwarded unopened). */
@@ -222,7 +227,7 @@ struct response {
     int64_t balance;
     struct named_refusal *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;
-    struct bytes view;  /* PROFILE, ERASE: packed ... */
+    struct bytes view;  /* PROFILE, HISTORY, ERASE: packed ... */
     enum aspect aspect; /* ... as this says */
     uint64_t count, population, in_flight;
     bool partial; /* a shard did not answer: the numbers cover the others */

@@ -81,7 +81,9 @@ enum request_flag {
     X(BOOKMARK_SET, 31, "bookmark_set", WRITER, GATHERS, COMMAND_BOOKMARK_SET, check_bookmark,     \
       IS(ABOUT_CLUSTER), F(name) F(change) F(replaces))                                            \
     X(UPGRADE, 32, "upgrade", ADMIN, STATUS_POLLS, COMMAND_RULES, check_rules,                     \
-      IS(AUDITED) IS(ON_CATALOGUE), F(rules))
+      IS(AUDITED) IS(ON_CATALOGUE), F(rules))                                                      \
+    X(HISTORY, 33, "history", READER, SAGAS, 0, check_history, IS(OPEN) IS(POINT),                 \
+      F(ns) F(value) F(profile) F(events) F(excluded) F(with_last) F(cursor) F(limit) F(stale_ok))
 /* clang-format on */
 
 #endif

@@ -56,6 +56,7 @@ done
 cd "$prefix"
 cat >app.c <<'END'
 #include <oneid/admin.h>
+#include <oneid/history.h>
 #include <oneid/people.h>
 #include <oneid/segments.h>
 #include <stdio.h>

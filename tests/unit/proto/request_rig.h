@@ -68,8 +68,9 @@ static inline struct request full_request(enum request_type t)
         .n_ids = t == REQUEST_UNLINK || t == REQUEST_LINK ? 2 : t == REQUEST_FREE,
         .expr = B("tag(vip)"),
         .by = B("city"),
-        .cursor = B("\0\1\xFF"),
-        .limit = REQUEST_LIMIT_MAX,
+        .cursor = t == REQUEST_HISTORY ? (struct bytes)B("h0000018bcfe5687b0123456789abcdef")
+                                       : (struct bytes)B("\0\1\xFF"),
+        .limit = t == REQUEST_HISTORY ? 1000 : REQUEST_LIMIT_MAX,
         .name = B("newborn"),
         .exprs = two_texts,
         .n_exprs = 2,
@@ -83,6 +84,11 @@ static inline struct request full_request(enum request_type t)
         .change = B("\1\3\5"), /* the end of task 5 */
         .asked_ms = UINT32_MAX,
         .rules = 7,
+        .with_last = true,
+        .events = two_texts,
+        .n_events = 2,
+        .excluded = two_texts,
+        .n_excluded = 1,
     };
 }
 

@@ -73,7 +73,8 @@ NAMES(message_type,
 NAMES(value_type, V(VALUE_NULL) V(VALUE_INTEGER) V(VALUE_REAL) V(VALUE_TEXT) V(VALUE_LIST))
 NAMES(aspect,
       V(ASPECT_PROFILE) V(ASPECT_GRAPH) V(ASPECT_UNLINK) V(ASPECT_FREE) V(ASPECT_ERASE)
-      V(ASPECT_RECEIPT) V(ASPECT_STATEMENT) END(ASPECT_END))
+      V(ASPECT_RECEIPT) V(ASPECT_STATEMENT) V(ASPECT_HISTORY) END(ASPECT_END))
+NAMES(history_state, V(HISTORY_STANDS) V(HISTORY_VOID) V(HISTORY_REFUNDED) V(HISTORY_AWAITED))
 NAMES(mandate, V(MANDATE_EVENT) V(MANDATE_OPERATOR) V(MANDATE_FORCE) END(MANDATE_END))
 NAMES(spend_step, V(SPEND_TRY) V(SPEND_ASK) V(SPEND_REFUSE) V(SPEND_LINK) END(SPEND_STEP_END))
 NAMES(sweep_kind, V(SWEEP_MERGING) V(SWEEP_TOMBSTONE))
@@ -92,7 +93,7 @@ NAMES(map_change_op,
 #define ENUM_LIST(X)                                                                               \
     X(error_code) X(request_type) X(command_type) X(reply_status) X(refusal) X(message_type)       \
     X(value_type) X(aspect) X(mandate) X(spend_step) X(sweep_kind) X(watch_from) X(row_kind)       \
-    X(map_node_state) X(node_task_kind) X(node_task_state) X(map_change_op)
+    X(map_node_state) X(node_task_kind) X(node_task_state) X(map_change_op) X(history_state)
 /* clang-format on */
 
 static void test_enums_agree(void **state)

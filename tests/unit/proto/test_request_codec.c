@@ -311,6 +311,8 @@ static struct request own_fields(struct request full)
     r.n_ids = r.ids ? full.n_ids : 0;
     r.n_exprs = r.exprs ? full.n_exprs : 0;
     r.n_fields = r.fields ? full.n_fields : 0;
+    r.n_events = r.events ? full.n_events : 0;
+    r.n_excluded = r.excluded ? full.n_excluded : 0;
     return r;
 }
 

@@ -4,6 +4,7 @@ oneid_test(NAME test_saga_sweep SOURCES test_saga_sweep.c USES oneid_merge)
 
 oneid_test(NAME test_prepare SOURCES test_prepare.c USES oneid_prepare)
 oneid_test(NAME test_permit SOURCES test_permit.c USES oneid_permit oneid_count)
+oneid_test(NAME test_history_request SOURCES test_history_request.c USES oneid_prepare oneid_permit oneid_net)
 oneid_test(NAME test_audit_file SOURCES test_audit_file.c USES oneid_router_shell Threads::Threads THREADS)
 target_include_directories(test_audit_file PRIVATE $<TARGET_PROPERTY:oneid_router_shell,SOURCE_DIR>)
 target_link_options(test_audit_file PRIVATE LINKER:--wrap=fsync)

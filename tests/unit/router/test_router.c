@@ -595,6 +595,16 @@ static enum error_code ask(struct request q)
 }
 
 /* A node refuses a batch as a whole, with the commands of other keys. send_node decodes each. */
+static void test_a_history_waits_for_the_upgrade(void **state)
+{
+    (void)state;
+    assert_int_equal(ask((struct request){.type = REQUEST_PROFILE, .profile = 1}), ERR_NOT_FOUND);
+    assert_int_equal(ask((struct request){.type = REQUEST_HISTORY, .profile = 1}), ERR_CONFLICT);
+    assert_int_equal(
+        ask((struct request){.type = REQUEST_PROFILE, .profile = 1, .aspect = ASPECT_HISTORY}),
+        ERR_INVALID);
+}
+
 static void test_fields_of_other_types_do_not_reach_a_node(void **state)
 {
     static const uint8_t JUNK[COMMAND_TEXT_MAX + 1];
@@ -732,6 +742,7 @@ int main(void)
         IN_RIG(test_a_huge_cancel_is_refused_and_its_key_rests),
         IN_RIG(test_waiting_requests_of_a_demoted_key_do_not_start),
         IN_RIG(test_a_flooding_reader_is_penalised_only_beside_others),
+        IN_RIG(test_a_history_waits_for_the_upgrade),
         IN_RIG(test_fields_of_other_types_do_not_reach_a_node),
         IN_RIG(test_a_forged_cursor_gives_refused_links_no_listing),
         IN_RIG(test_broken_framing_stops_a_batch_and_a_broken_item_only_itself),

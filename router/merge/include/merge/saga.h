@@ -61,6 +61,7 @@ struct saga_read {
     enum aspect aspect;             /* what is packed */
     const struct identity *leaving; /* ASPECT_UNLINK */
     size_t n_leaving;
+    struct bytes query; /* ASPECT_HISTORY: proto/history.h */
 };
 
 /* An UNLINK, FREE or ERASE, which lives in saga_arena(). Answered once all shards have released the

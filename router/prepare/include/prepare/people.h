@@ -7,7 +7,7 @@
 
 #include <prepare/prepare.h>
 
-/* RESOLVE, PROFILE. Without a hint. */
+/* RESOLVE, PROFILE, HISTORY. Without a hint, and without the query (history.h). */
 enum error_code prepare_read(const struct request *q, const struct schema *schema,
                              struct arena *arena, struct saga_read *out, struct error *err);
 /* UNLINK, FREE, ERASE. */
