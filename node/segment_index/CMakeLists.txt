@@ -6,7 +6,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
     SOURCES apply.c breakdown.c column.c compile.c core.c dict.c digest.c estimate.c eval.c explain.c
             expiry.c facets.c gate.c hold.c ids.c index.c journal.c kernels.c load.c many.c match.c mem.c memory.c metric.c
             page.c query.c reg.c rows.c save.c session.c set.c tally.c watch.c watch_compare.c
-            field_values.c recency.c recency_file.c changes.c changes_file.c checkpoint.c fileio.c
+            field_values.c filter.c recency.c recency_file.c changes.c changes_file.c checkpoint.c fileio.c
             draft.c metric_saved.c metric_totals.c metric_unused.c refill.c row_files.c spill.c
             journals_file.c watch_file.c watch_keep.c watch_read.c window.c ${index_x86}
     USES oneid_base oneid_cluster oneid_segment Threads::Threads)

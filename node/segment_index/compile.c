@@ -332,48 +332,12 @@ static enum error_code compile_day(struct compiler *k, const struct expr *e, str
                       out);
 }
 
-/* Unmarks the combinations that do not satisfy the condition. */
-static enum error_code apply_where(struct compiler *k, const struct metric *x,
-                                   const struct expr_where *w, bool *match)
+static enum error_code compile_wheres(struct compiler *k, const struct expr *e, struct node *n)
 {
-    int field = metric_field_place(x, w->field);
-    int place = field < 0 ? -1 : x->enum_of[field];
-    if (place < 0)
+    enum error_code code = e->n_wheres ? filter_new(n->metric, e, k->arena, &n->filter) : ERR_OK;
+    if (code == ERR_UNKNOWN_NAME)
         return unknown(k, "field");
-    const struct dict *d = &x->values[place];
-    bool *wanted = arena_zalloc(k->arena, (size_t)d->n + 1); /* by value + 1; 0: absent */
-    if (!wanted)
-        return nomem(k);
-    for (size_t i = 0; i < w->n_values; i++) {
-        uint32_t id = dict_find(d, w->values[i]);
-        if (id != DICT_NONE)
-            wanted[id + 1] = true;
-    }
-    for (uint32_t i = 0; i < x->combos.n; i++) {
-        uint32_t value = x->combos.tuples[(size_t)i * x->n_enums + (size_t)place];
-        match[i] = match[i] && value != 0 && wanted[value] != w->negate;
-    }
-    return ERR_OK;
-}
-
-static enum error_code compile_wheres(struct compiler *k, const struct expr *e,
-                                      const struct metric *x, struct node *n)
-{
-    if (e->n_wheres == 0)
-        return ERR_OK;
-    bool *match = arena_alloc(k->arena, (size_t)x->combos.n + 1);
-    if (!match)
-        return nomem(k);
-    for (uint32_t i = 0; i <= x->combos.n; i++)
-        match[i] = true;
-    for (size_t i = 0; i < e->n_wheres; i++) {
-        enum error_code code = apply_where(k, x, &e->wheres[i], match);
-        if (code != ERR_OK)
-            return code;
-    }
-    n->combos = match;
-    n->n_combos = x->combos.n;
-    return ERR_OK;
+    return code == ERR_OK ? code : nomem(k);
 }
 
 static enum error_code compile_metric(struct compiler *k, const struct expr *e, struct node **out)
@@ -410,7 +374,7 @@ static enum error_code compile_metric(struct compiler *k, const struct expr *e, 
         n->regs = 1;
         return ERR_OK;
     }
-    return compile_wheres(k, e, n->metric, n);
+    return compile_wheres(k, e, n);
 }
 
 static enum error_code compile_expiring(struct compiler *k, const struct expr *e, struct node **out)

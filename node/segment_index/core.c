@@ -139,8 +139,17 @@ struct set *core_namespace(const struct core *c, name_id id)
     return NULL;
 }
 
+static bool sweep_a_step(struct core *c)
+{
+    for (size_t i = 0; i < c->schema->n_events; i++)
+        if (metric_sweep_step(&c->mem, &c->events[i].metric))
+            return true;
+    return false;
+}
+
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
 {
+    c->may_sweep = c->may_sweep && sweep_a_step(c);
     c->applied = log_index;
     c->is_torn = false;
     if (c->watches.n > 0 || c->watches.n_dirty > 0)
@@ -157,6 +166,7 @@ void core_set_today(struct core *c, int32_t day)
 
 void core_expire(struct core *c, int32_t today)
 {
+    c->may_sweep = true;
     for (size_t i = 0; i < c->schema->n_events; i++) {
         int64_t from = (int64_t)today - c->schema->events[i].keep_days + 1;
         if (from <= INT32_MIN || from > INT32_MAX)

@@ -45,6 +45,7 @@ struct core {
     uint64_t applied;  /* 0: being rebuilt */
     bool is_torn;      /* published with a part of the next entry, so it must not be saved */
     bool is_refilling; /* a trait or an event is */
+    bool may_sweep;    /* an event may have a step of metric_sweep_step left */
     uint32_t refilled; /* the ordinals below it are done */
     struct crossings crossings;
     struct holds *holds; /* owned by the index; may be NULL */

@@ -232,20 +232,39 @@ static void save_columns(struct saver *s)
     }
 }
 
+/* Writes the values without gaps. Returns the new number in a tuple for each old one. */
+static uint32_t *put_values(struct buf *b, struct mem *m, const struct dict *d)
+{
+    uint32_t *numbers = mem_resize_zero(m, NULL, 0, ((size_t)d->n + 1) * sizeof *numbers), n = 0;
+    buf_put_varint(b, d->used);
+    for (uint32_t id = 0; id < d->n; id++) {
+        if (d->values[id].text) {
+            buf_put_bytes(b, dict_text(d, id));
+            numbers[id + 1] = ++n;
+        }
+    }
+    return numbers;
+}
+
 static void save_event(struct saver *s, uint32_t place, const struct metric *x)
 {
     struct buf *b = &s->part;
+    struct mem mem = {0};
+    uint32_t *numbers[EVENT_FIELDS_MAX];
+    const uint32_t n_enums = x->n_enums;
     buf_put_u32(b, place);
     buf_put_u32(b, (uint32_t)x->kept_from);
-    for (uint32_t i = 0; i < x->n_enums; i++) {
-        buf_put_varint(b, x->values[i].n);
-        for (uint32_t id = 0; id < x->values[i].n; id++)
-            buf_put_bytes(b, dict_text(&x->values[i], id));
-    }
+    for (uint32_t k = 0; k < n_enums; k++)
+        numbers[k] = put_values(b, &mem, &x->values[k]);
     buf_put_varint(b, x->combos.n);
-    for (size_t i = 0; i < (size_t)x->combos.n * x->n_enums; i++)
-        buf_put_varint(b, x->combos.marks[i / x->n_enums] == COMBO_FREE ? FILE_FREE_COMBO
-                                                                        : x->combos.tuples[i]);
+    for (size_t i = 0; i < x->combos.n; i++) {
+        bool is_free = x->combos.marks[i] == COMBO_FREE;
+        for (uint32_t k = 0; k < n_enums; k++)
+            buf_put_varint(b, is_free ? FILE_FREE_COMBO
+                                      : numbers[k][x->combos.tuples[i * n_enums + k]]);
+    }
+    for (uint32_t k = 0; k < n_enums; k++)
+        (void)mem_resize(&mem, numbers[k], ((size_t)x->values[k].n + 1) * sizeof **numbers, 0);
     end_part(s, PART_EVENT);
 }
 

@@ -344,12 +344,11 @@ static inline int64_t total_at(const struct run *r, uint32_t low)
     return r->carries[low] > 0 ? INT64_MAX : INT64_MIN;
 }
 
-static void total_counts(struct run *r, const struct node *n, const struct metric_block *b)
+static void total_counts(struct run *r, const struct metric_block *b)
 {
     const loose_u16 *pos = metric_positions(b);
     for (uint32_t i = 0; i < b->n; i++)
-        if (node_takes_row(n, b, i))
-            total_add(r, pos[i], metric_count_at(b, i));
+        total_add(r, pos[i], metric_count_at(b, i));
 }
 
 static void total_sums(struct run *r, const struct node *n, const struct metric_block *b)
@@ -358,30 +357,39 @@ static void total_sums(struct run *r, const struct node *n, const struct metric_
     const void *column = metric_sum_column(b, (uint32_t)n->sum);
     bool wide = metric_sum_width(b, (uint32_t)n->sum) == 8;
     for (uint32_t i = 0; i < b->n; i++) {
-        if (!node_takes_row(n, b, i))
-            continue;
         int64_t v = wide ? ((const loose_i64 *)column)[i]
                          : (int64_t)((const loose_i32 *)column)[i] * METRIC_CENT;
         total_add(r, pos[i], v);
     }
 }
 
-/* Reads only the positions of the other rows. */
+/* Selects rows by their position, or without `wanted` by the filter. Reads no more of the others.
+ */
 static void total_selected(struct run *r, const struct node *n, const struct metric_block *b,
                            const uint64_t *wanted)
 {
     uint16_t rows[SELECT_ROWS];
     for (uint32_t from = 0; from < b->n; from += SELECT_ROWS) {
         uint32_t piece = b->n - from < SELECT_ROWS ? b->n - from : SELECT_ROWS;
-        uint32_t found = r->kernels->select(b->data + (size_t)from * 2, piece, wanted, rows);
+        uint32_t found = wanted
+                             ? r->kernels->select(b->data + (size_t)from * 2, piece, wanted, rows)
+                             : filter_select(n->filter, b, from, piece, rows);
         for (uint32_t k = 0; k < found; k++) {
             uint32_t i = from + rows[k];
-            if (node_takes_row(n, b, i))
+            if (!wanted || node_takes_row(n, b, i))
                 total_add(r, metric_positions(b)[i],
                           n->sum < 0 ? metric_count_at(b, i)
                                      : metric_sum_at(b, (uint32_t)n->sum, i));
         }
     }
+}
+
+static uint64_t rows_ahead(struct metric_walk walk)
+{
+    uint64_t rows = 0;
+    for (const struct metric_block *b; (b = metric_walk_next(&walk));)
+        rows += b->n;
+    return rows;
 }
 
 /* Fills totals and touched with the node's days, at least for the candidates. */
@@ -397,15 +405,19 @@ static void total_days(struct run *r, const struct node *n, const struct metric_
     }
     if (c->gone)
         (void)r->kernels->and_not(memcpy(not_gone, wanted.words, CHUNK_BYTES), c->gone);
-    struct metric_walk walk = metric_walk_of(c, n->day_from, n->day_to, n->combos != NULL);
+    struct metric_walk walk = metric_walk_of(c, n->day_from, n->day_to, n->filter != NULL);
+    if (n->filter && !n->filter->table && !are_few)
+        filter_expect(n->filter, rows_ahead(walk) * n->metric->n_chunks);
     for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
         if (is_stopped(r, b->n))
             return;
         r->rows_read += b->n;
         if (are_few || b->gone)
             total_selected(r, n, b, b->gone ? not_gone : wanted.words);
+        else if (n->filter)
+            total_selected(r, n, b, NULL);
         else if (n->sum < 0)
-            total_counts(r, n, b);
+            total_counts(r, b);
         else
             total_sums(r, n, b);
     }
@@ -576,6 +588,12 @@ static bool start_chunk(struct run *r, uint32_t chunk)
 bool run_chunk(struct run *r, const struct node *root, uint32_t chunk)
 {
     return start_chunk(r, chunk) && eval(r, root, chunk, r->result, r->regs);
+}
+
+bool run_chunk_among(struct run *r, const struct node *root, uint32_t chunk, const uint64_t *among)
+{
+    return start_chunk(r, chunk) && reg_and_words(r->result, among, r->kernels) &&
+           eval(r, root, chunk, r->result, r->regs);
 }
 
 /* The last set of a conjunction is counted without being stored. */

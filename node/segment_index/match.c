@@ -15,14 +15,29 @@ static bool matches_range(const struct node *n, uint32_t ordinal)
     return column_get(n->column, ordinal, &v) ? in_range(n, v) : n->absent;
 }
 
+enum { PIECE_ROWS = 128 };
+
+/* Its fixed length lets the compiler use vector instructions. */
+static bool piece_has(const loose_u16 *positions, uint16_t low)
+{
+    uint16_t found = 0;
+    for (uint32_t i = 0; i < PIECE_ROWS; i++)
+        found |= positions[i] == low ? UINT16_MAX : 0;
+    return found != 0;
+}
+
 static wide_t block_total(const struct node *n, const struct metric_block *b, uint16_t low)
 {
     const loose_u16 *positions = metric_positions(b);
     wide_t total = 0;
-    for (uint32_t i = 0; i < b->n; i++) {
-        if (positions[i] != low || !node_takes_row(n, b, i))
+    for (uint32_t from = 0; from < b->n; from += PIECE_ROWS) {
+        bool is_whole = b->n - from >= PIECE_ROWS;
+        if (is_whole && !piece_has(positions + from, low))
             continue;
-        total += n->sum < 0 ? metric_count_at(b, i) : metric_sum_at(b, (uint32_t)n->sum, i);
+        for (uint32_t i = from, end = is_whole ? from + PIECE_ROWS : b->n; i < end; i++) {
+            if (positions[i] == low && node_takes_row(n, b, i))
+                total += n->sum < 0 ? metric_count_at(b, i) : metric_sum_at(b, (uint32_t)n->sum, i);
+        }
     }
     return total;
 }
@@ -35,7 +50,7 @@ static bool matches_metric(const struct node *n, uint32_t ordinal, uint64_t *row
     if (chunk >= x->n_chunks)
         return in_range(n, 0);
     struct metric_walk walk =
-        metric_walk_of(&x->chunks[chunk], n->day_from, n->day_to, n->combos != NULL);
+        metric_walk_of(&x->chunks[chunk], n->day_from, n->day_to, n->filter != NULL);
     for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
         *rows_read += b->n;
         if (!metric_is_gone(b, low_of(ordinal)))

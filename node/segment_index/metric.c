@@ -224,8 +224,8 @@ static bool row_is_zero(const struct metric_row *row, uint32_t n_sums)
     return zero;
 }
 
-/* Joins the rows of one member and combination. Order does not matter to any query. */
-static void block_merge(struct mem *m, struct metric_block *b)
+/* Order does not matter to any query. */
+void metric_block_merge(struct mem *m, struct metric_block *b)
 {
     struct sort_key *keys = mem_resize(m, NULL, 0, b->n * sizeof *keys);
     for (uint32_t i = 0; i < b->n; i++)
@@ -254,7 +254,7 @@ static void block_merge(struct mem *m, struct metric_block *b)
 static void block_append(struct mem *m, struct metric_block *b, const struct metric_row *row)
 {
     if (b->n == b->cap && b->n >= METRIC_MERGE_MIN && b->n / 2 >= b->merged)
-        block_merge(m, b);
+        metric_block_merge(m, b);
     metric_block_push(m, b, row);
 }
 
@@ -354,6 +354,7 @@ void metric_expire(struct mem *m, struct metric *x, int32_t from)
 {
     if (from <= x->kept_from)
         return;
+    metric_sweep_if_due(x, from);
     x->kept_from = from;
     for (uint32_t i = 0; i < x->n_chunks; i++) {
         chunk_drop_blocks(m, &x->chunks[i], metric_blocks_before(&x->chunks[i], from));
@@ -455,9 +456,31 @@ void metric_rehash_combos(struct mem *m, struct metric *x, uint32_t n_slots)
     c->slots = mem_resize_zero(m, NULL, 0, n_slots * sizeof *c->slots);
     c->n_slots = n_slots;
     for (uint32_t i = 0; i < c->n; i++) {
-        if (c->marks[i] != COMBO_FREE)
-            c->slots[combo_slot(x, c->tuples + (size_t)i * x->n_enums)] = i + 1;
+        if (c->marks[i] == COMBO_FREE)
+            continue;
+        uint32_t at = (uint32_t)tuple_hash(x, c->tuples + (size_t)i * x->n_enums) & (n_slots - 1);
+        while (c->slots[at])
+            at = (at + 1) & (n_slots - 1);
+        c->slots[at] = i + 1;
     }
+}
+
+/* Moves later entries of the slot's run back, as dict.c does. */
+void metric_free_combo(struct metric *x, uint32_t combo)
+{
+    struct metric_combos *c = &x->combos;
+    uint32_t *tuple = c->tuples + (size_t)combo * x->n_enums;
+    uint32_t mask = c->n_slots - 1, gap = combo_slot(x, tuple);
+    for (uint32_t k = (gap + 1) & mask; c->slots[k]; k = (k + 1) & mask) {
+        uint32_t home = (uint32_t)tuple_hash(x, c->tuples + (size_t)(c->slots[k] - 1) * x->n_enums);
+        if (((k - home) & mask) >= ((k - gap) & mask)) {
+            c->slots[gap] = c->slots[k];
+            gap = k;
+        }
+    }
+    c->slots[gap] = 0;
+    c->marks[combo] = COMBO_FREE;
+    memset(tuple, 0, x->n_enums * sizeof *tuple);
 }
 
 static void combos_grow(struct mem *m, struct metric *x)

@@ -1,7 +1,8 @@
 /* The counts and sums of one event. Each chunk and day has one block of append-only columns. A row
  * is one addition: position, combination of enum values, count, and a sum per summed field. A
  * correction is a row with negative numbers. Rows of one member and combination are merged when a
- * block grows. A day's saved rows are a further block, in a mapped file (metric_saved.h). */
+ * block grows, and when one with corrections is saved. A day's saved rows are a further block, in a
+ * mapped file (metric_saved.h). */
 #ifndef SEGMENT_INDEX_METRIC_H
 #define SEGMENT_INDEX_METRIC_H
 
@@ -55,7 +56,7 @@ struct metric_chunk {
     bool is_stale;       /* a scrub waits for a file without the rows that are gone */
 };
 
-/* UNSEEN: a scrub has not met it in a row so far. FREE: its number may be given again. */
+/* UNSEEN: a sweep has not met it in a row so far. FREE: its number may be given again. */
 enum combo_mark { COMBO_USED, COMBO_UNSEEN, COMBO_FREE };
 
 /* Combinations of values of the enum fields: tuples of value number + 1, 0 where absent. */
@@ -77,6 +78,13 @@ static inline void metric_combo_seen(struct metric_combos *c, uint32_t combo)
     }
 }
 
+/* A search for the combinations that no row uses. */
+struct metric_sweep {
+    enum { SWEEP_NONE, SWEEP_SCRUB, SWEEP_EXPIRY } cause;
+    uint32_t chunk; /* SWEEP_EXPIRY: the next rows to read */
+    int64_t day;
+};
+
 struct metric {
     const struct schema_event *event;
     uint8_t n_enums, n_sums;
@@ -84,6 +92,7 @@ struct metric {
     int8_t sum_of[EVENT_FIELDS_MAX];      /* per field: its sum column, -1 for none */
     struct dict values[EVENT_FIELDS_MAX]; /* per enum field, by tuple index; sets unused */
     struct metric_combos combos;
+    struct metric_sweep sweep;
     int32_t kept_from; /* days before it were dropped and are ignored */
     struct metric_chunk *chunks;
     uint32_t n_chunks;
@@ -105,6 +114,8 @@ uint32_t metric_combo_of(struct mem *m, struct metric *x, const uint32_t *tuple)
 /* Appends a free number, as a file has it. metric_combo_of takes it after metric_reuse_combos. */
 void metric_skip_combo(struct mem *m, struct metric *x);
 void metric_reuse_combos(struct metric *x);
+/* Its number is given again after metric_reuse_combos. */
+void metric_free_combo(struct metric *x, uint32_t combo);
 void metric_rehash_combos(struct mem *m, struct metric *x, uint32_t n_slots);
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, uint32_t combo,
                 int32_t count, const int64_t *sums);
@@ -118,6 +129,10 @@ void metric_drop_chunk(struct mem *m, struct metric *x, uint32_t chunk, const ui
 void metric_begin_marking(struct metric *x);
 void metric_mark_chunk(struct metric *x, uint32_t chunk);
 void metric_drop_unused(struct mem *m, struct metric *x);
+/* Begins the same without a scrub, about once a month, as the days before `from` expire. */
+void metric_sweep_if_due(struct metric *x, int32_t from);
+/* A short step of that. False: it has ended, or there is none. */
+bool metric_sweep_step(struct mem *m, struct metric *x);
 
 struct metric_chunk *metric_ensure_chunk(struct mem *m, struct metric *x, uint32_t chunk);
 /* Makes room for a block at `at`. */
@@ -131,6 +146,9 @@ uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped);
 struct metric_block metric_blocks_join(struct mem *m, const struct metric_block *blocks,
                                        uint32_t n);
 void metric_block_close(struct mem *m, struct metric_block *b);
+/* Joins the rows of one member and combination, and drops those that cancel out. The block is in
+ * RAM and not empty. */
+void metric_block_merge(struct mem *m, struct metric_block *b);
 /* Appends a row to a block in RAM. */
 void metric_block_push(struct mem *m, struct metric_block *b, const struct metric_row *row);
 /* The number of blocks before a day. */

@@ -47,12 +47,23 @@ uint32_t metric_block_put(struct buf *out, const struct metric_block *b)
     return 1;
 }
 
+static bool has_corrections(const struct metric_block *b)
+{
+    for (uint32_t i = 0; i < b->n; i++) {
+        if (metric_count_at(b, i) < 0)
+            return true;
+    }
+    return false;
+}
+
 static uint32_t put_day(struct buf *out, const struct metric_block *blocks, uint32_t n)
 {
-    if (n == 1 && !blocks->gone)
+    if (n == 1 && !blocks->gone && !has_corrections(blocks))
         return metric_block_put(out, blocks);
     struct mem scratch = {0};
     struct metric_block joined = metric_blocks_join(&scratch, blocks, n);
+    if (has_corrections(&joined))
+        metric_block_merge(&scratch, &joined);
     uint32_t written = metric_block_put(out, &joined);
     metric_block_close(&scratch, &joined);
     return written;

@@ -10,7 +10,8 @@
 
 /* The copy is counted in `m`, and shares the mapped rows. Close it with metric_chunk_close. */
 struct metric_chunk metric_seal(struct mem *m, struct metric_chunk *c);
-/* Appends the number of blocks and one block for each day, without the rows that are gone. */
+/* Appends the number of blocks and one block for each day, without the rows that are gone or
+ * cancel out. */
 void metric_chunk_put(struct buf *out, const struct metric_chunk *c, bool with_mapped);
 /* Returns the number of blocks written: an empty one is left out. */
 uint32_t metric_block_put(struct buf *out, const struct metric_block *b);

@@ -4,9 +4,16 @@
 
 #include <string.h>
 
+enum {
+    SWEEP_EVERY_DAYS = 32,
+    SWEEP_COMBOS_MIN = 1024, /* fewer are not worth reading all rows */
+    SWEEP_STEP_ROWS = 1 << 16,
+};
+
 void metric_begin_marking(struct metric *x)
 {
     struct metric_combos *c = &x->combos;
+    x->sweep.cause = SWEEP_SCRUB;
     c->n_unseen = 0;
     for (uint32_t i = 0; i < c->n; i++) {
         if (c->marks[i] != COMBO_FREE) {
@@ -16,30 +23,32 @@ void metric_begin_marking(struct metric *x)
     }
 }
 
-void metric_mark_chunk(struct metric *x, uint32_t chunk)
+static void mark_block(struct metric_combos *c, const struct metric_block *b)
 {
-    if (chunk >= x->n_chunks)
-        return;
-    const struct metric_chunk *c = &x->chunks[chunk];
-    for (uint32_t k = 0; k < c->n && x->combos.n_unseen > 0; k++) {
-        const struct metric_block *b = &c->blocks[k];
-        for (uint32_t i = 0; i < b->n; i++) {
-            if (!metric_is_gone(b, metric_positions(b)[i]))
-                metric_combo_seen(&x->combos, metric_combo_below(b, i, x->combos.n));
-        }
+    for (uint32_t i = 0; i < b->n && c->n_unseen > 0; i++) {
+        if (!metric_is_gone(b, metric_positions(b)[i]))
+            metric_combo_seen(c, metric_combo_below(b, i, c->n));
     }
 }
 
-static void keep_used_values(struct mem *m, struct metric *x, uint32_t field)
+void metric_mark_chunk(struct metric *x, uint32_t chunk)
 {
-    struct dict old = x->values[field];
-    x->values[field] = (struct dict){0};
-    for (size_t i = 0; i < x->combos.n; i++) {
-        uint32_t *value = &x->combos.tuples[i * x->n_enums + field];
-        if (*value)
-            *value = 1 + dict_find_or_add(m, &x->values[field], dict_text(&old, *value - 1));
+    for (uint32_t i = 0; chunk < x->n_chunks && i < x->chunks[chunk].n; i++)
+        mark_block(&x->combos, &x->chunks[chunk].blocks[i]);
+}
+
+static void drop_unused_values(struct mem *m, struct metric *x, uint32_t field)
+{
+    struct dict *d = &x->values[field];
+    const size_t bytes = ((size_t)d->n / 64 + 1) * sizeof(uint64_t);
+    uint64_t *used = mem_resize_zero(m, NULL, 0, bytes);
+    for (size_t i = 0; i < x->combos.n; i++)
+        bit_set(used, x->combos.tuples[i * x->n_enums + field]);
+    for (uint32_t id = 0; id < d->n; id++) {
+        if (!bit_get(used, id + 1) && d->values[id].text)
+            dict_drop(m, d, id);
     }
-    dict_close(m, &old);
+    (void)mem_resize(m, used, bytes, 0);
 }
 
 static bool is_all_in_ram(const struct metric *x)
@@ -67,23 +76,65 @@ static void close_gaps(struct mem *m, struct metric *x)
     for (uint32_t i = 0; i < x->n_chunks; i++)
         metric_chunk_renumber(&x->chunks[i], numbers, (uint32_t)old_n);
     (void)mem_resize(m, numbers, old_n * sizeof *numbers, 0);
+    metric_rehash_combos(m, x, c->n_slots);
 }
 
-void metric_drop_unused(struct mem *m, struct metric *x)
+static void end_sweep(struct mem *m, struct metric *x)
 {
     struct metric_combos *c = &x->combos;
+    x->sweep.cause = SWEEP_NONE;
     if (c->n_unseen == 0)
         return;
-    for (size_t i = 0; i < c->n; i++) {
-        if (c->marks[i] == COMBO_UNSEEN) {
-            c->marks[i] = COMBO_FREE;
-            memset(c->tuples + i * x->n_enums, 0, x->n_enums * sizeof *c->tuples);
-        }
+    for (uint32_t i = 0; i < c->n; i++) {
+        if (c->marks[i] == COMBO_UNSEEN)
+            metric_free_combo(x, i);
     }
-    c->n_unseen = c->first_free = 0;
+    c->n_unseen = 0;
+    metric_reuse_combos(x);
     if (is_all_in_ram(x))
         close_gaps(m, x);
     for (uint32_t field = 0; field < x->n_enums; field++)
-        keep_used_values(m, x, field);
-    metric_rehash_combos(m, x, c->n_slots);
+        drop_unused_values(m, x, field);
+}
+
+/* The metric may be younger than the scrub, and then lacks the marks of its first steps. */
+void metric_drop_unused(struct mem *m, struct metric *x)
+{
+    if (x->sweep.cause == SWEEP_SCRUB)
+        end_sweep(m, x);
+}
+
+/* --- after days have expired --- */
+
+void metric_sweep_if_due(struct metric *x, int32_t from)
+{
+    if (x->sweep.cause != SWEEP_NONE || x->combos.n < SWEEP_COMBOS_MIN ||
+        from / SWEEP_EVERY_DAYS == x->kept_from / SWEEP_EVERY_DAYS)
+        return;
+    metric_begin_marking(x);
+    x->sweep = (struct metric_sweep){.cause = SWEEP_EXPIRY, .day = INT64_MIN};
+}
+
+/* Reads whole days: between two steps blocks come and go, but no row changes its day. */
+bool metric_sweep_step(struct mem *m, struct metric *x)
+{
+    struct metric_sweep *s = &x->sweep;
+    if (s->cause != SWEEP_EXPIRY)
+        return false;
+    if (s->chunk >= x->n_chunks) {
+        end_sweep(m, x);
+        return false;
+    }
+    const struct metric_chunk *c = &x->chunks[s->chunk];
+    uint64_t rows = 0;
+    for (uint32_t i = metric_blocks_before(c, s->day); i < c->n; i++) {
+        bool is_next_day = c->blocks[i].day != s->day;
+        s->day = c->blocks[i].day;
+        if (is_next_day && rows >= SWEEP_STEP_ROWS)
+            return true;
+        mark_block(&x->combos, &c->blocks[i]);
+        rows += c->blocks[i].n;
+    }
+    *s = (struct metric_sweep){.cause = SWEEP_EXPIRY, .chunk = s->chunk + 1, .day = INT64_MIN};
+    return true;
 }

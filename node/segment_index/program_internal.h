@@ -5,6 +5,7 @@
 #define SEGMENT_INDEX_PROGRAM_INTERNAL_H
 
 #include "core.h"
+#include "filter.h"
 #include "reg.h"
 
 enum node_kind {
@@ -39,8 +40,7 @@ struct node {
     const struct metric *metric;
     int sum; /* sum column, -1: the count */
     int64_t day_from, day_to;
-    const bool *combos; /* which combinations count; NULL: all */
-    uint32_t n_combos;
+    struct filter *filter; /* which rows count; NULL: all */
     const struct window *window;
     const struct recency *seen;
     const struct expr *source; /* the source term; NULL for an operator, or for combined terms,
@@ -48,10 +48,9 @@ struct node {
     uint32_t id;               /* below the program's number of nodes */
 };
 
-/* Does the row have a combination that counts? A damaged file may give any number. */
 static inline bool node_takes_row(const struct node *n, const struct metric_block *b, uint32_t i)
 {
-    return !n->combos || n->combos[metric_combo_below(b, i, n->n_combos)];
+    return !n->filter || filter_takes(n->filter, b, i);
 }
 
 /* Statistics of a node over the chunks so far, for explain. */
@@ -99,5 +98,7 @@ enum error_code run_check(struct run *r, struct error *err);
 bool run_chunk(struct run *r, const struct node *root, uint32_t chunk);
 /* Counts those members; r->result is then undefined. */
 uint32_t run_count_chunk(struct run *r, const struct node *root, uint32_t chunk);
+/* Like run_chunk, for the positions in `among` alone. */
+bool run_chunk_among(struct run *r, const struct node *root, uint32_t chunk, const uint64_t *among);
 
 #endif

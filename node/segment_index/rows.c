@@ -274,7 +274,7 @@ static enum error_code total_events(struct rows *r, const struct node *n, wide_t
         if (g.chunk >= n->metric->n_chunks)
             break;
         const struct metric_chunk *c = &n->metric->chunks[g.chunk];
-        struct metric_walk walk = metric_walk_of(c, n->day_from, n->day_to, n->combos != NULL);
+        struct metric_walk walk = metric_walk_of(c, n->day_from, n->day_to, n->filter != NULL);
         for (const struct metric_block *b; (b = metric_walk_next(&walk));)
             total_block(r, &g, n, b, totals);
         code = run_check(&r->s.run, r->err);

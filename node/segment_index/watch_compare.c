@@ -7,7 +7,7 @@
 
 enum {
     /* A count or sum for one member scans its chunk's rows. From this many members per chunk on,
-     * summing the whole chunk is cheaper (measured). */
+     * one scan for all of them is cheaper (measured). */
     PROBES_PER_CHUNK = 16,
 };
 
@@ -126,18 +126,38 @@ struct touched {
     uint32_t chunk;
 };
 
-static bool matches(struct touched *t, uint32_t ordinal)
+/* Marks the touched members from `d` on, up to the first one of another chunk. */
+static void mark_neighbours(const struct touched *t, const struct watch_dirty *d, uint64_t *words)
 {
-    static const uint32_t none = UINT32_MAX;
+    const struct core *c = t->k->core;
+    for (uint32_t ordinal; d < c->watches.dirty + c->watches.n_dirty; d++) {
+        if (!(d->facets & t->k->watch->facets) || !ids_find(&c->ids, d->member, &ordinal) ||
+            ids_is_away(&c->ids, ordinal))
+            continue;
+        if (chunk_of(ordinal) != t->chunk)
+            return;
+        bit_set(words, low_of(ordinal));
+    }
+}
+
+static void run_neighbours(struct touched *t, const struct watch_dirty *d, uint32_t chunk)
+{
+    _Alignas(64) uint64_t among[CHUNK_WORDS] = {0};
+    struct run *run = &t->k->run;
+    t->chunk = chunk;
+    mark_neighbours(t, d, among);
+    if (!run_chunk_among(run, t->k->root, chunk, among))
+        reg_clear(run->result);
+    reg_spread(run->result);
+}
+
+static bool matches(struct touched *t, const struct watch_dirty *d, uint32_t ordinal)
+{
     struct comparison *k = t->k;
     if (!t->by_chunk)
         return program_matches(k->core, k->root, ordinal, &k->run.rows_read);
-    if (t->chunk == none || t->chunk != chunk_of(ordinal)) {
-        t->chunk = chunk_of(ordinal);
-        if (!run_chunk(&k->run, k->root, t->chunk))
-            reg_clear(k->run.result);
-        reg_spread(k->run.result);
-    }
+    if (t->chunk != chunk_of(ordinal))
+        run_neighbours(t, d, chunk_of(ordinal));
     return bit_get(k->run.result->words, low_of(ordinal));
 }
 
@@ -151,7 +171,7 @@ static void compare_one(struct touched *t, const struct watch_dirty *d)
             return;
         bool marked = watch_has(k->watch, ordinal);
         was = was || marked;
-        is = matches(t, ordinal);
+        is = matches(t, d, ordinal);
         if (is && !marked)
             bit_set(watch_ensure_chunk(k->core, k->watch, chunk_of(ordinal)), low_of(ordinal));
         else if (!is && marked)

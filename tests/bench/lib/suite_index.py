@@ -13,7 +13,15 @@ def members_of(size):
     return (MILLION, 10 * MILLION) if size.full else (MILLION,)
 
 
+def lines(ctx) -> None:
+    skus = 5000 if ctx.size.is_trial else MILLION
+    run = machine.run([f"{ctx.programs}/lines_bench", str(skus)])
+    for row in map(json.loads, run.text.splitlines()):
+        ctx.rows.take({**row, "name": f"index alone, {skus:,} SKUs, {row['name']}", "others": round(run.others, 3)})
+
+
 def index(ctx):
+    lines(ctx)
     out = ctx.scratch("index.json")
     for members in members_of(ctx.size):
         ctx.quiet()

@@ -588,7 +588,7 @@ static void add_up_periods(struct rig *r, int rounds, bool huge)
     for (int round = 0; round < rounds; round++) {
         m.huge = huge && round % 4 == 0;
         model_expire(&m, m.today += (int32_t)rng_below(&m.rng, 30));
-        model_events(&m, 400, 120);
+        model_events(&m, 800, 120);
         churn(&m);
         churning = round % 3 == 1 ? &m : NULL;
         index_allow_row_files(r->ix, round % 7 != 6);

@@ -1,0 +1,142 @@
+#include "filter.h"
+
+#include <stdlib.h>
+
+enum {
+    COMBOS_A_TEST = 32,          /* that a table takes in the time of one test (measured) */
+    TABLES_BYTES_MAX = 32 << 20, /* half of a query's arena. Further filters get no table */
+};
+
+static int by_number(const void *a, const void *b)
+{
+    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+    return (x > y) - (x < y);
+}
+
+static enum error_code resolve(const struct metric *x, const struct expr_where *w,
+                               struct arena *arena, struct filter_condition *out)
+{
+    int field = metric_field_place(x, w->field);
+    if (field < 0 || x->enum_of[field] < 0)
+        return ERR_UNKNOWN_NAME;
+    *out = (struct filter_condition){.place = (uint8_t)x->enum_of[field], .negate = w->negate};
+    out->values = arena_alloc(arena, w->n_values * sizeof *out->values);
+    if (!out->values)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < w->n_values; i++) {
+        uint32_t id = dict_find(&x->values[out->place], w->values[i]);
+        if (id != DICT_NONE)
+            out->values[out->n_values++] = id + 1;
+    }
+    qsort(out->values, out->n_values, sizeof *out->values, by_number);
+    return ERR_OK;
+}
+
+enum error_code filter_new(const struct metric *x, const struct expr *term, struct arena *arena,
+                           struct filter **out)
+{
+    struct filter *f = arena_alloc(arena, sizeof *f);
+    struct filter_condition *conditions = arena_alloc(arena, term->n_wheres * sizeof *conditions);
+    if (!f || !conditions)
+        return ERR_NOMEM;
+    *f = (struct filter){.metric = x,
+                         .conditions = conditions,
+                         .n_conditions = term->n_wheres,
+                         .arena = arena,
+                         .n_combos = x->combos.n,
+                         .tests_left = 1 + x->combos.n / COMBOS_A_TEST};
+    *out = f;
+    enum error_code code = ERR_OK;
+    for (size_t i = 0; i < term->n_wheres && code == ERR_OK; i++)
+        code = resolve(x, &term->wheres[i], arena, &conditions[i]);
+    return code;
+}
+
+/* --- the table --- */
+
+/* Has the bits 0 to `last`. NULL: there is no room. */
+static uint64_t *new_bitmap(struct arena *arena, uint32_t last, bool value)
+{
+    size_t bytes = ((size_t)last / 64 + 1) * sizeof(uint64_t);
+    uint64_t *words = arena->used + bytes <= TABLES_BYTES_MAX ? arena_alloc(arena, bytes) : NULL;
+    return words ? memset(words, value ? 0xFF : 0, bytes) : NULL;
+}
+
+static bool apply_to_table(const struct filter *f, const struct filter_condition *c,
+                           uint64_t *table)
+{
+    uint64_t *wanted = new_bitmap(f->arena, f->metric->values[c->place].n, c->negate);
+    if (!wanted)
+        return false;
+    bit_clear(wanted, 0);
+    for (size_t i = 0; i < c->n_values; i++)
+        (c->negate ? bit_clear : bit_set)(wanted, c->values[i]);
+    const size_t stride = f->metric->n_enums;
+    const uint32_t *values = f->metric->combos.tuples + c->place;
+    for (uint32_t from = 0; from < f->n_combos; from += 64) {
+        uint32_t n = f->n_combos - from < 64 ? f->n_combos - from : 64;
+        uint64_t word = 0;
+        for (uint32_t i = 0; i < n; i++, values += stride)
+            word |= (uint64_t)bit_get(wanted, *values) << i;
+        table[from / 64] &= word;
+    }
+    return true;
+}
+
+static void make_table(struct filter *f)
+{
+    uint64_t *table = new_bitmap(f->arena, f->n_combos, true);
+    f->tests_left = 0;
+    for (size_t i = 0; table && i < f->n_conditions; i++) {
+        if (!apply_to_table(f, &f->conditions[i], table))
+            return;
+    }
+    f->table = table;
+}
+
+void filter_expect(struct filter *f, uint64_t rows)
+{
+    if (f->tests_left > 0 && rows >= f->tests_left)
+        make_table(f);
+}
+
+/* --- one combination --- */
+
+static bool is_listed(const struct filter_condition *c, uint32_t value)
+{
+    const uint32_t *at = c->values;
+    for (size_t n = c->n_values; n > 1; n -= n / 2)
+        at += at[n / 2] <= value ? n / 2 : 0;
+    return c->n_values > 0 && *at == value;
+}
+
+bool filter_test(struct filter *f, uint32_t combo)
+{
+    if (f->tests_left > 0 && --f->tests_left == 0)
+        make_table(f);
+    const uint32_t *tuple = f->metric->combos.tuples + (size_t)combo * f->metric->n_enums;
+    for (size_t i = 0; i < f->n_conditions; i++) {
+        const struct filter_condition *c = &f->conditions[i];
+        if (tuple[c->place] == 0 || is_listed(c, tuple[c->place]) == c->negate)
+            return false;
+    }
+    return true;
+}
+
+uint32_t filter_select(struct filter *f, const struct metric_block *b, uint32_t from, uint32_t n,
+                       uint16_t *out)
+{
+    const struct metric_block rows = *b; /* copies, which stay in registers */
+    const uint64_t *table = f->table;
+    const uint32_t n_combos = f->n_combos;
+    uint32_t found = 0;
+    for (uint32_t i = 0; table && i < n; i++) {
+        out[found] = (uint16_t)i;
+        found += (uint32_t)bit_get(table, metric_combo_below(&rows, from + i, n_combos));
+    }
+    for (uint32_t i = 0; !table && i < n; i++) {
+        out[found] = (uint16_t)i;
+        found += filter_takes(f, b, from + i);
+    }
+    return found;
+}

@@ -1,0 +1,47 @@
+/* The conditions after a term's `where`, as a test of event rows.
+ *
+ * Making one costs the same however many combinations the event has. It looks up the values of each
+ * row that it is asked about. Once that costs as much as a table of all combinations, it makes the
+ * table. So it changes while it is used, by the one thread that runs its program. */
+#ifndef SEGMENT_INDEX_FILTER_H
+#define SEGMENT_INDEX_FILTER_H
+
+#include "metric.h"
+
+#include <segment/expr.h>
+
+struct filter_condition {
+    uint32_t *values; /* numbers as in a tuple, sorted */
+    size_t n_values;
+    uint8_t place; /* of the field in a tuple */
+    bool negate;
+};
+
+struct filter {
+    const struct metric *metric;
+    struct filter_condition *conditions;
+    size_t n_conditions;
+    struct arena *arena;
+    uint32_t n_combos;
+    uint32_t tests_left;   /* until the table is made; 0: that has been tried */
+    const uint64_t *table; /* a bit for each combination, or NULL */
+};
+
+/* It lives in `arena`, and so will its table. ERR_NOMEM, or ERR_UNKNOWN_NAME for a field. */
+enum error_code filter_new(const struct metric *x, const struct expr *term, struct arena *arena,
+                           struct filter **out);
+/* A hint: about so many rows will be tested. */
+void filter_expect(struct filter *f, uint64_t rows);
+bool filter_test(struct filter *f, uint32_t combo);
+/* Lists the places of the rows that it takes, among `n` from `from` on. Returns their number. */
+uint32_t filter_select(struct filter *f, const struct metric_block *b, uint32_t from, uint32_t n,
+                       uint16_t *out);
+
+/* A damaged file may give any number as the row's combination. */
+static inline bool filter_takes(struct filter *f, const struct metric_block *b, uint32_t i)
+{
+    uint32_t combo = metric_combo_below(b, i, f->n_combos);
+    return f->table ? bit_get(f->table, combo) : filter_test(f, combo);
+}
+
+#endif
