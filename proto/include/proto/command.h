@@ -107,7 +107,8 @@ struct skip {
  *         At the profile's shard, or with profile 0 at the slot of ids[0]. Makes the links that need only this shard (OPEN, merges of profiles and identities that are all here), then applies.
  *         → OK, DUP (profile, refused), GOTO (profile), ABSENT, MERGING (see LOCATE), MISSING
  *           (profile, epoch, gate, held; missing: indexes into ids to link now, with a
- *           hint each; refused: those that can never be linked), STALE (catalogue: the version here): this shard has another schema; ERASING (profile); REFUSED: the person is erased.
+ *           hint each; refused: those that can never be linked), STALE (catalogue: the version here): this shard has another schema; ERASING (profile); REFUSED: the person is erased,
+ *           or with error and text: the record cannot be kept.
  *           OK and DUP name in `other` an ERASING record of identities that a limit has freed.
  *         mandate: an operator's link, which counts nothing and opens no profile.
  *         With spends among its bookings, and spend_step, also → SHORT (profile, 0: nobody; counter,

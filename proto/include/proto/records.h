@@ -1,0 +1,108 @@
+/* One version of a record, as a router prepares it and as a shard keeps it (docs/orders.md).
+ *
+ * A version says all that its effect depends on, such as the rate of its currency and when its
+ * points expire. So a shard can take it back exactly, whatever the schema has become. */
+#ifndef PROTO_RECORDS_H
+#define PROTO_RECORDS_H
+
+#include <proto/facts.h>
+
+/* --- values: the fields of a version, or of one line --- */
+
+enum { RECORD_VALUES_MAX = EVENT_FIELDS_MAX + EVENT_TEXTS_MAX, RECORD_COUNTERS_MAX = 64 };
+
+struct record_value {
+    name_id id;
+    enum field_type type;
+    bool is_money;
+    decimal_t number;
+    struct bytes text;
+};
+struct record_values {
+    struct record_value *items; /* sorted by id */
+    size_t n;
+};
+
+void record_values_put(struct buf *out, struct record_values v);
+/* `room` takes as many as the next byte says. The texts borrow. */
+bool record_values_take(struct reader *r, struct record_value *room, struct record_values *out);
+/* NULL: there is none. */
+struct record_value *record_values_find(struct record_values v, name_id id);
+/* Gives the numbers and enums to an event that has no fields yet. */
+void record_values_fill(struct record_values v, struct behaviour *b);
+/* value * times / over, rounded half away from zero and clamped. `over` is positive. */
+decimal_t record_share(decimal_t value, int64_t times, int64_t over);
+/* Multiplies the money by times / over. */
+void record_values_convert(struct record_values v, decimal_t times, decimal_t over);
+
+/* --- counters --- */
+
+struct record_counter {
+    name_id id;
+    bool is_spent;
+    int64_t amount; /* not negative; in a refund, what it takes or gives back */
+    struct schema_expiry expires;
+};
+void record_counter_put(struct buf *out, const struct record_counter *c);
+/* False at the end, and at an invalid one (then `r->ok` is false). */
+bool record_counter_next(struct reader *r, struct record_counter *out);
+
+/* What a spend took from one lot. */
+struct record_take {
+    name_id counter;
+    int32_t last_day;
+    int64_t amount; /* positive */
+};
+void record_take_put(struct buf *out, const struct record_take *t);
+bool record_take_next(struct reader *r, struct record_take *out);
+
+/* --- versions --- */
+
+enum version_flag {
+    VERSION_IS_DATED = 1 << 0,    /* `ts` is the time of the record, not only of the message */
+    VERSION_HAS_UPDATED = 1 << 1, /* the shop gave `updated`; else it is the time of sending */
+    VERSION_IS_VOID = 1 << 2,
+    VERSION_IS_REFUND = 1 << 3,
+    VERSION_IS_ORIGINAL = 1 << 4,
+    VERSION_IS_PLAIN = 1 << 5,   /* an event without a key: it counts apart from its version */
+    VERSION_IS_RETIRED = 1 << 6, /* set by shards: only `ts` is left of the record */
+    VERSION_FLAGS_END = 1 << 7
+};
+
+struct version {
+    unsigned flags;
+    msec_t ts;
+    int32_t day;     /* of `ts` */
+    uint8_t order;   /* as in struct behaviour */
+    int64_t updated; /* microseconds */
+    uint64_t digest; /* the same for all copies */
+    struct bytes source;
+    struct bytes refund_id; /* empty: the digest names the refund */
+    /* Empty: the schema's; in a refund, that of the order. Money is kept as it was sent. */
+    struct bytes currency;
+    decimal_t rate;
+    struct bytes fields;   /* values; empty: none */
+    struct bytes lines;    /* u32 their event, varint n, n times values; empty: none */
+    struct bytes counters; /* sorted by id, earned before spent */
+    struct bytes takes;    /* set by shards */
+};
+
+void version_put(struct buf *out, const struct version *v);
+/* Borrows. It checks only the form of the outer parts. */
+bool version_take(struct reader *r, struct version *out);
+/* Checks the rest, for a version from another process. */
+bool version_check(const struct version *v);
+
+/* The `record` of an APPLY. */
+struct record_message {
+    name_id event;
+    struct bytes key; /* empty in a plain event */
+    /* The hash under which the message would have counted without a key; 0: it has no id. */
+    uint64_t plain_message;
+    struct version version;
+};
+void record_message_encode(const struct record_message *r, struct buf *out);
+/* Checks everything, and borrows. */
+bool record_message_decode(struct bytes in, struct record_message *out);
+
+#endif

@@ -1,0 +1,277 @@
+/* z is a zigzag varint.
+ *
+ *   values   u8 n, n times (u32 field, u8 type + 4 if it is money, z number or bytes text)
+ *   counter  u32 id, u8 is_spent, varint amount, varint months, u8 at
+ *   take     u32 counter, z last day, varint amount
+ *   version  u8 flags, z ts; unless it is retired: z day, u8 order, z updated - 1000 ts, u64
+ *            digest, bytes source, in a refund bytes id, bytes currency, with one varint rate,
+ *            bytes fields, bytes lines, bytes counters, bytes takes
+ *   message  u32 event, bytes key, u64 plain message, version
+ */
+#include <proto/records.h>
+
+#include <proto/points.h>
+
+enum { TYPE_IS_MONEY = 4 };
+/* Microseconds of such a time, and their differences, fit 64 bits. */
+#define TS_MAX INT64_C(1000000000000000)
+
+/* --- values --- */
+
+void record_values_put(struct buf *out, struct record_values v)
+{
+    buf_put_u8(out, (uint8_t)v.n);
+    for (size_t i = 0; i < v.n; i++) {
+        const struct record_value *f = &v.items[i];
+        buf_put_u32(out, f->id);
+        buf_put_u8(out, (uint8_t)(f->type + (f->is_money ? TYPE_IS_MONEY : 0)));
+        if (f->type == FIELD_NUMBER)
+            buf_put_zigzag(out, f->number);
+        else
+            buf_put_bytes(out, f->text);
+    }
+}
+
+static bool take_value(struct reader *r, struct record_value *out)
+{
+    *out = (struct record_value){.id = reader_u32(r)};
+    uint8_t type = reader_u8(r);
+    out->is_money = type == FIELD_NUMBER + TYPE_IS_MONEY;
+    out->type = out->is_money ? FIELD_NUMBER : (enum field_type)type;
+    if (out->type == FIELD_NUMBER) {
+        out->number = reader_zigzag(r);
+        return out->number != INT64_MIN; /* it must have a negative */
+    }
+    out->text = reader_bytes(r);
+    return type <= FIELD_TEXT && out->text.len <= STRING_VALUE_MAX;
+}
+
+bool record_values_take(struct reader *r, struct record_value *room, struct record_values *out)
+{
+    size_t n = reader_u8(r), indexed = 0;
+    *out = (struct record_values){room, 0};
+    r->ok = r->ok && n <= RECORD_VALUES_MAX;
+    for (size_t i = 0; i < n && r->ok; i++) {
+        bool is_valid = take_value(r, &room[i]) && room[i].id > (i ? room[i - 1].id : 0);
+        indexed += room[i].type != FIELD_TEXT;
+        r->ok = r->ok && is_valid && indexed <= EVENT_FIELDS_MAX;
+    }
+    out->n = r->ok ? n : 0;
+    return r->ok;
+}
+
+struct record_value *record_values_find(struct record_values v, name_id id)
+{
+    for (size_t i = 0; i < v.n; i++) {
+        if (v.items[i].id == id)
+            return &v.items[i];
+    }
+    return NULL;
+}
+
+void record_values_fill(struct record_values v, struct behaviour *b)
+{
+    b->n_fields = 0;
+    for (size_t i = 0; i < v.n; i++) {
+        const struct record_value *f = &v.items[i];
+        if (f->type != FIELD_TEXT)
+            b->fields[b->n_fields++] = (struct behaviour_field){f->id, f->type, f->number, f->text};
+    }
+}
+
+decimal_t record_share(decimal_t value, int64_t times, int64_t over)
+{
+    wide_t product = (wide_t)value * times;
+    wide_t share = (product + (product < 0 ? -(over / 2) : over / 2)) / over;
+    return share < -INT64_MAX ? -INT64_MAX : wide_bounded(share);
+}
+
+void record_values_convert(struct record_values v, decimal_t times, decimal_t over)
+{
+    for (size_t i = 0; i < v.n; i++) {
+        if (v.items[i].is_money)
+            v.items[i].number = record_share(v.items[i].number, times, over);
+    }
+}
+
+/* --- counters --- */
+
+static int64_t take_amount(struct reader *r)
+{
+    uint64_t amount = reader_varint(r);
+    r->ok = r->ok && amount <= INT64_MAX;
+    return r->ok ? (int64_t)amount : 0;
+}
+
+static int32_t take_day(struct reader *r)
+{
+    int64_t day = reader_zigzag(r);
+    r->ok = r->ok && day >= -BOOKING_DAY_MAX && day <= BOOKING_DAY_MAX;
+    return r->ok ? (int32_t)day : 0;
+}
+
+void record_counter_put(struct buf *out, const struct record_counter *c)
+{
+    buf_put_u32(out, c->id);
+    buf_put_u8(out, c->is_spent);
+    buf_put_varint(out, (uint64_t)c->amount);
+    buf_put_varint(out, c->expires.months);
+    buf_put_u8(out, (uint8_t)c->expires.at);
+}
+
+bool record_counter_next(struct reader *r, struct record_counter *out)
+{
+    if (reader_left(r) == 0)
+        return false;
+    out->id = reader_u32(r);
+    out->is_spent = reader_u8(r) != 0;
+    out->amount = take_amount(r);
+    uint64_t months = reader_varint(r);
+    uint8_t at = reader_u8(r);
+    out->expires = (struct schema_expiry){(uint32_t)months, (enum expiry_at)at};
+    r->ok = r->ok && out->id != 0 && months <= EXPIRY_MONTHS_MAX && at <= EXPIRY_YEAR_END;
+    return r->ok;
+}
+
+void record_take_put(struct buf *out, const struct record_take *t)
+{
+    buf_put_u32(out, t->counter);
+    buf_put_zigzag(out, t->last_day);
+    buf_put_varint(out, (uint64_t)t->amount);
+}
+
+bool record_take_next(struct reader *r, struct record_take *out)
+{
+    if (reader_left(r) == 0)
+        return false;
+    out->counter = reader_u32(r);
+    int64_t day = reader_zigzag(r);
+    out->last_day = (int32_t)day;
+    out->amount = take_amount(r);
+    r->ok = r->ok && out->counter != 0 && day == out->last_day;
+    return r->ok;
+}
+
+/* --- versions --- */
+
+void version_put(struct buf *out, const struct version *v)
+{
+    buf_put_u8(out, (uint8_t)v->flags);
+    buf_put_zigzag(out, v->ts);
+    if (v->flags & VERSION_IS_RETIRED)
+        return;
+    buf_put_zigzag(out, v->day);
+    buf_put_u8(out, v->order);
+    buf_put_zigzag(out, v->updated - v->ts * 1000);
+    buf_put_u64(out, v->digest);
+    buf_put_bytes(out, v->source);
+    if (v->flags & VERSION_IS_REFUND)
+        buf_put_bytes(out, v->refund_id);
+    buf_put_bytes(out, v->currency);
+    if (v->currency.len > 0)
+        buf_put_varint(out, (uint64_t)v->rate);
+    buf_put_bytes(out, v->fields);
+    buf_put_bytes(out, v->lines);
+    buf_put_bytes(out, v->counters);
+    buf_put_bytes(out, v->takes);
+}
+
+static int64_t take_within(struct reader *r, int64_t most)
+{
+    int64_t v = reader_zigzag(r);
+    r->ok = r->ok && v >= -most && v <= most;
+    return r->ok ? v : 0;
+}
+
+bool version_take(struct reader *r, struct version *out)
+{
+    *out = (struct version){.flags = reader_u8(r), .rate = DECIMAL_ONE};
+    out->ts = take_within(r, TS_MAX);
+    r->ok = r->ok && out->flags < VERSION_FLAGS_END;
+    if (out->flags & VERSION_IS_RETIRED)
+        return r->ok;
+    out->day = take_day(r);
+    out->order = reader_u8(r);
+    out->updated = out->ts * 1000 + take_within(r, 2000 * TS_MAX);
+    out->digest = reader_u64(r);
+    out->source = reader_bytes(r);
+    if (out->flags & VERSION_IS_REFUND)
+        out->refund_id = reader_bytes(r);
+    out->currency = reader_bytes(r);
+    if (out->currency.len > 0)
+        out->rate = take_amount(r);
+    out->fields = reader_bytes(r);
+    out->lines = reader_bytes(r);
+    out->counters = reader_bytes(r);
+    out->takes = reader_bytes(r);
+    r->ok = r->ok && out->rate > 0;
+    return r->ok;
+}
+
+static bool has_values(struct reader r, uint64_t n)
+{
+    struct record_value room[RECORD_VALUES_MAX];
+    struct record_values values;
+    while (n > 0 && record_values_take(&r, room, &values))
+        n--;
+    return r.ok && reader_left(&r) == 0;
+}
+
+static bool lines_check(struct bytes lines)
+{
+    struct reader r = reader_of(lines);
+    name_id event = reader_u32(&r);
+    uint64_t n = reader_varint(&r);
+    return event != 0 && n > 0 && n <= EVENT_LINES_MAX && has_values(r, n);
+}
+
+static bool counters_check(const struct version *v)
+{
+    struct reader counters = reader_of(v->counters), takes = reader_of(v->takes);
+    struct record_counter c;
+    struct record_take t;
+    uint64_t last = 0;
+    for (size_t n = 1; record_counter_next(&counters, &c); n++) {
+        uint64_t place = (uint64_t)c.id << 1 | c.is_spent;
+        if (place <= last || n > RECORD_COUNTERS_MAX)
+            return false;
+        last = place;
+    }
+    while (record_take_next(&takes, &t))
+        ;
+    return counters.ok && takes.ok;
+}
+
+bool version_check(const struct version *v)
+{
+    return v->order < MOMENTS_A_MS && v->source.len <= SOURCE_MAX_LEN &&
+           v->refund_id.len <= MESSAGE_ID_MAX && v->currency.len <= CURRENCY_LEN &&
+           has_values(reader_of(v->fields), v->fields.len > 0) &&
+           (v->lines.len == 0 || lines_check(v->lines)) && counters_check(v);
+}
+
+/* --- the message --- */
+
+void record_message_encode(const struct record_message *r, struct buf *out)
+{
+    buf_put_u32(out, r->event);
+    buf_put_bytes(out, r->key);
+    buf_put_u64(out, r->plain_message);
+    version_put(out, &r->version);
+}
+
+bool record_message_decode(struct bytes in, struct record_message *out)
+{
+    struct reader r = reader_of(in);
+    const struct version *v = &out->version;
+    out->event = reader_u32(&r);
+    out->key = reader_bytes(&r);
+    out->plain_message = reader_u64(&r);
+    if (!version_take(&r, &out->version) || reader_left(&r) > 0 || out->event == 0)
+        return false;
+    bool is_plain = (v->flags & VERSION_IS_PLAIN) != 0;
+    if (is_plain ? out->key.len > 0 || (v->flags & ~(unsigned)VERSION_IS_DATED) != VERSION_IS_PLAIN
+                 : out->key.len == 0 || out->key.len > RECORD_KEY_MAX)
+        return false;
+    return !(v->flags & VERSION_IS_RETIRED) && v->takes.len == 0 && version_check(v);
+}
