@@ -4,5 +4,7 @@ oneid_layer(profiles
             memory.c merge.c overflow.c profile.c read.c record.c rows.c rules.c schema.c segments.c table.c view.c walk.c
             barrier.c bookmarks.c erase.c newest.c number_set.c part.c preview.c refused.c watches.c
             ledger.c lots.c spend.c statement.c forgetting.c tombstones.c
+            book.c filing.c records_apply.c records_move.c records_statement.c records_upkeep.c refunds.c sheet.c
+            standing.c
     USES oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
 target_include_directories(oneid_profiles PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -29,12 +29,25 @@ static void read_fragment(struct machine *m, uint64_t handle, const struct comma
     }
 }
 
+static void read_book(struct machine *m, uint64_t number, const struct command *c)
+{
+    struct record_message r;
+    struct book b;
+    struct sheet was, like = {.kind = SHEET_IDLE};
+    if (!book_find(m, number, &b) || !record_message_decode(c->record, &r) || r.key.len == 0)
+        return;
+    like.place.hash = sheet_hash(r.event, r.key);
+    (void)book_get(&b, &like, &was);
+}
+
 static void read_content(struct machine *m, struct profile *p, const struct command *c)
 {
     ptrdiff_t at = c->type == COMMAND_APPLY && c->n_ids > 0 ? record_find(&p->rec, c->ids[0]) : -1;
     profile_load_view(m, p);
     if (c->type == COMMAND_GET)
         return;
+    if (p->rec.book && (c->type != COMMAND_APPLY || c->record.len > 0 || c->bookings.len > 0))
+        read_book(m, p->rec.book, c);
     if (c->message_id.len > 0)
         (void)memory_has(m, &p->memory, hash64_seed(c->message_id, c->scope));
     for (size_t i = 0; i < p->rec.n_ids && i < FRAGMENTS_MAX; i++) {

@@ -2,6 +2,7 @@
  * last: "the message is recorded" means "its links are settled". */
 #include "points.h"
 #include "erase.h"
+#include "records.h"
 
 #include <base/hash.h>
 
@@ -23,8 +24,9 @@ struct applying {
     struct bytes facts;  /* of the event, plus derived facts */
     struct behaviour behaviour;
     bool has_behaviour;
-    struct fragment fragment; /* of ids[0] */
-    uint64_t message;         /* hash of its id */
+    const struct record_message *record; /* NULL: none */
+    struct fragment fragment;            /* of ids[0] */
+    uint64_t message;                    /* hash of its id */
     enum mandate mandate;
     struct refused *refused; /* refused by this shard, not by the router */
     size_t n_refused, cap_refused;
@@ -35,7 +37,7 @@ struct applying {
 
 /* --- the event's facts --- */
 
-static void add_totals(struct facts_builder *b, const struct behaviour *e, uint8_t subs[][4])
+static void add_totals(struct facts_builder *b, const struct behaviour *e)
 {
     struct fact span = {.kind = FACT_EVENT,
                         .name = e->event,
@@ -43,32 +45,30 @@ static void add_totals(struct facts_builder *b, const struct behaviour *e, uint8
                         .number = e->ts,
                         .first_day = e->day,
                         .last_day = e->day};
-    struct fact count = {
-        .kind = FACT_TOTAL, .name = e->event, .type = FACT_NUMBER, .number = e->count};
     facts_builder_add(b, &span);
-    facts_builder_add(b, &count);
+    standing_add_total(b, e->event, 0, e->count);
     for (size_t i = 0; i < e->n_fields; i++) {
-        if (e->fields[i].type != FIELD_NUMBER)
-            continue;
-        for (size_t k = 0; k < 4; k++)
-            subs[i][k] = (uint8_t)(e->fields[i].id >> 8 * k);
-        struct fact sum = {.kind = FACT_TOTAL,
-                           .name = e->event,
-                           .sub = bytes_of(subs[i], 4),
-                           .type = FACT_NUMBER,
-                           .number = e->fields[i].number};
-        facts_builder_add(b, &sum);
+        if (e->fields[i].type == FIELD_NUMBER)
+            standing_add_total(b, e->event, e->fields[i].id, e->fields[i].number);
     }
+}
+
+/* A record counts from its book, so it has no behaviour beside it. */
+static bool take_record(struct applying *a)
+{
+    struct record_message *r = arena_must(&a->m->scratch, sizeof *r);
+    a->record = r;
+    return record_message_decode(a->c->record, r) &&
+           !(records_is_keyed(r) && a->c->behaviour.len > 0);
 }
 
 static bool make_facts(struct applying *a)
 {
     const struct command *c = a->c;
-    uint8_t subs[EVENT_FIELDS_MAX][4];
     struct facts_builder b;
     if (c->behaviour.len && !behaviour_decode(c->behaviour, &a->behaviour))
         return false;
-    if (c->bookings.len && !bookings_are_valid(c))
+    if ((c->bookings.len && !bookings_are_valid(c)) || (c->record.len && !take_record(a)))
         return false;
     /* Only the machine may set FACT_HAS. */
     if (facts_has_kind(c->facts, FACT_HAS))
@@ -86,7 +86,9 @@ static bool make_facts(struct applying *a)
         facts_builder_add(&b, &channel);
     }
     if (a->has_behaviour)
-        add_totals(&b, &a->behaviour, subs);
+        add_totals(&b, &a->behaviour);
+    if (a->record)
+        records_add_facts(a->m, a->record, &b);
     struct fact fields;
     if (a->has_behaviour && behaviour_fields_fact(&a->behaviour, &a->m->join, &fields))
         facts_builder_add(&b, &fields);
@@ -98,6 +100,14 @@ static bool make_facts(struct applying *a)
 }
 
 /* --- which profile --- */
+
+/* A message with a key may have counted without it, before the schema had the key. */
+static bool has_message(struct applying *a)
+{
+    return memory_has(a->m, &a->p.memory, a->message) ||
+           (a->record && a->record->plain_message &&
+            memory_has(a->m, &a->p.memory, a->record->plain_message));
+}
 
 static bool is_skipped(const struct command *c, struct identity id)
 {
@@ -150,7 +160,7 @@ static bool open_profile(struct applying *a)
     }
     if (reason != REFUSAL_NONE)
         return answer_barred(a, reason, barrier.owner);
-    if (a->c->bookings.len && spend_stops(m, NULL, a->c, a->c->n_ids == 1, a->out))
+    if (a->c->bookings.len && spend_stops(m, NULL, a->c, a->record, a->c->n_ids == 1, a->out))
         return false;
     a->p = (struct profile){.id = machine_new_one_id(m, slot_of_identity(i), 0)};
     if (a->p.id == 0) {
@@ -307,8 +317,7 @@ static uint32_t room_for(struct applying *a, name_id id)
     uint32_t room = a->mandate == MANDATE_FORCE ? UINT32_MAX : limits_room(a->m, &a->p.rec, id);
     const struct schema_namespace *ns = room ? NULL : schema_namespace_by_id(a->m->o.schema, id);
     if (ns && newest_applies(ns, &a->p.rec) &&
-        memory_count(&a->p.memory) <= DISPLACED_MESSAGES_MAX &&
-        !memory_has(a->m, &a->p.memory, a->message))
+        memory_count(&a->p.memory) <= DISPLACED_MESSAGES_MAX && !has_message(a))
         return newest_room(a->m, &a->p.rec, a->c, ns);
     return room;
 }
@@ -438,28 +447,42 @@ static void mark_link(struct applying *a)
     }
 }
 
-static void count_event(struct applying *a)
+static void add_behaviour(struct applying *a, uint64_t handle)
+{
+    struct machine *m = a->m;
+    bool is_whole = behaviour_add(m, handle, &a->fragment, &a->behaviour, 1);
+    emit_behaviour(m, a->p.id, &a->behaviour);
+    if (a->record && !records_add_lines(m, a->p.id, handle, &a->fragment, a->record))
+        is_whole = false;
+    if (!is_whole)
+        on_left_out(a, bytes_of_str("event fields"), REFUSAL_VALUE_LIMIT);
+}
+
+/* `plan` is NULL if the event cannot touch a book. */
+static void count_event(struct applying *a, struct records_plan *plan)
 {
     struct machine *m = a->m;
     struct profile *p = &a->p;
     uint64_t handle = p->rec.ids[record_find(&p->rec, a->c->ids[0])].handle;
     struct fragment *f = &a->fragment;
     a->facts = bounds_admit(m, p->view, a->facts, on_left_out, a);
-    if (a->c->bookings.len) {
-        a->facts = facts_joined(m, a->facts, lots_book(m, p->view, a->c));
+    if (a->c->bookings.len && !records_is_keyed(a->record)) {
+        struct bytes cover = plan ? plan->book.cover : bytes_of(NULL, 0);
+        a->facts = facts_joined(m, a->facts, lots_book(m, p->view, cover, a->c));
         ledger_book(m, handle, f, a->c);
     }
-    bool alone = p->rec.n_ids == 1;
+    bool alone = !record_has_view(&p->rec) && !(plan && plan->is_kept);
     emit_join(m, p, a->facts);
     f->facts = alone ? p->view : facts_joined(m, f->facts, a->facts);
-    if (a->has_behaviour) {
-        if (!behaviour_add(m, handle, f, &a->behaviour))
-            on_left_out(a, bytes_of_str("event fields"), REFUSAL_VALUE_LIMIT);
-        emit_behaviour(m, p->id, &a->behaviour);
-    }
+    if (a->has_behaviour)
+        add_behaviour(a, handle);
     memory_add(m, &p->memory, a->message);
     f->memory = alone ? p->memory : (struct memory){0};
     fragment_put(m, handle, f);
+    if (plan)
+        records_file(m, p, handle, plan);
+    if (plan && plan->is_left_out)
+        on_left_out(a, bytes_of_str("history"), REFUSAL_VALUE_LIMIT);
     bounds_forget_tags(m, p, a->facts);
     if (a->c->mandate != MANDATE_EVENT)
         mark_link(a);
@@ -557,7 +580,7 @@ static bool load_content(struct applying *a)
     const struct record *r = &a->p.rec;
     if (!fragment_get(a->m, r->ids[record_find(r, a->c->ids[0])].handle, &a->fragment))
         return false;
-    if (!a->fresh && r->n_ids == 1)
+    if (!a->fresh && !record_has_view(r))
         profile_view_is(a->m, &a->p, &a->fragment);
     else if (!a->fresh)
         profile_load_view(a->m, &a->p);
@@ -569,7 +592,7 @@ static bool load_content(struct applying *a)
 static bool is_answered(struct applying *a)
 {
     bool knows_all = a->p.rec.state != PROFILE_MERGING || a->c->n_skips == 0;
-    if (!a->fresh && knows_all && memory_has(a->m, &a->p.memory, a->message) && is_linked(a)) {
+    if (!a->fresh && knows_all && has_message(a) && is_linked(a)) {
         reply_duplicate(a);
         return true;
     }
@@ -622,11 +645,32 @@ static void discard_profile(struct applying *a)
 /* A spend is also tested before linking, so that a failed spend creates no links. */
 static bool is_stopped_early(struct applying *a)
 {
-    if (a->c->bookings.len == 0 || a->fresh || memory_has(a->m, &a->p.memory, a->message) ||
-        !spend_stops(a->m, &a->p, a->c, is_linked(a), a->out))
+    if (a->c->bookings.len == 0 || a->fresh || has_message(a) ||
+        !spend_stops(a->m, &a->p, a->c, a->record, is_linked(a), a->out))
         return false;
     profile_save(a->m, &a->p);
     return true;
+}
+
+/* A record that is refused keeps its links, like a spend. */
+static void accept_event(struct applying *a)
+{
+    struct records_plan plan;
+    bool may_touch_book = a->record || (a->p.rec.book && a->c->bookings.len);
+    if (may_touch_book)
+        plan = records_plan(a->m, &a->p, a->c, a->record);
+    if (may_touch_book && plan.refusal != ERR_OK) {
+        emit_view(a->m, &a->p);
+        *a->out = (struct reply){.status = REPLY_REFUSED,
+                                 .profile = a->p.id,
+                                 .error = plan.refusal,
+                                 .text = bytes_of_str(plan.why)};
+        return;
+    }
+    *a->out = (struct reply){
+        .status = REPLY_OK, .profile = a->p.id, .epoch = a->p.rec.epoch, .created = a->fresh};
+    count_event(a, may_touch_book ? &plan : NULL);
+    record_refusals(a);
 }
 
 void apply_event(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
@@ -653,20 +697,17 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     if (a.n_missing) {
         emit_view(m, &a.p);
         reply_missing(&a);
-    } else if (memory_has(m, &a.p.memory, a.message)) { /* a merge has just added the id */
+    } else if (has_message(&a)) { /* a merge has just added the id */
         emit_view(m, &a.p);
         reply_duplicate(&a);
         out->other = newest_trim(m, &a.p, c);
     } else if (would_restore_erased(&a)) {
         discard_profile(&a);
-    } else if (c->bookings.len && spend_stops(m, &a.p, c, true, out)) {
+    } else if (c->bookings.len && spend_stops(m, &a.p, c, a.record, true, out)) {
         emit_view(m, &a.p);
         out->other = newest_trim(m, &a.p, c);
     } else {
-        *out = (struct reply){
-            .status = REPLY_OK, .profile = a.p.id, .epoch = a.p.rec.epoch, .created = a.fresh};
-        count_event(&a);
-        record_refusals(&a);
+        accept_event(&a);
         out->other = newest_trim(m, &a.p, c);
     }
     profile_save(m, &a.p);

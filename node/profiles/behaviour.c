@@ -123,9 +123,7 @@ static int32_t longest_keep_days(const struct schema *s)
     return days > 1000000 ? 1000000 : (int32_t)days;
 }
 
-/* The day on which a cell may go. An event that the schema no longer has is kept like the longest.
- */
-static int64_t expiry_day(const struct schema *s, name_id event, int64_t day)
+int64_t behaviour_expiry_day(const struct schema *s, name_id event, int64_t day)
 {
     const struct schema_event *e = schema_event_by_id(s, event);
     return day + (e ? (int64_t)e->keep_days : longest_keep_days(s)) + EXPIRY_SLACK_DAYS;
@@ -155,7 +153,7 @@ static int64_t put_unexpired(struct machine *m, struct bytes row, int64_t today)
         struct reader key = reader_of(reader_bytes(&r));
         (void)reader_bytes(&r);
         name_id event = reader_u32(&key);
-        int64_t day = expiry_day(m->o.schema, event, (int32_t)reader_zigzag(&key));
+        int64_t day = behaviour_expiry_day(m->o.schema, event, (int32_t)reader_zigzag(&key));
         r.ok = r.ok && key.ok;
         if (r.ok && day > today) {
             buf_put(&m->row, start, (size_t)(r.p - start));
@@ -354,17 +352,37 @@ static bool fit_into(struct machine *m, struct bytes row, struct behaviour *b)
     return b->n_fields == had;
 }
 
-bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struct behaviour *b)
+/* Leaves the new row in m->row. */
+static bool put_events(struct machine *m, struct bytes row, struct behaviour *events, size_t n)
 {
-    int16_t bucket = behaviour_bucket(b->day);
+    struct buf last = {0};
+    bool is_whole = true;
+    for (size_t i = 0; i < n; i++) {
+        if (i > 0) {
+            struct buf spare = last;
+            last = m->row;
+            m->row = spare;
+            row = buf_bytes(&last);
+        }
+        is_whole = fit_into(m, row, &events[i]) && is_whole;
+        put_row(m, row, &events[i]);
+    }
+    if (last.data)
+        buf_free(&last);
+    return is_whole;
+}
+
+bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struct behaviour *events,
+                   size_t n)
+{
+    int16_t bucket = behaviour_bucket(events->day);
     struct bytes row = {0};
     bool known = has_bucket(f, bucket);
     if (known && !behaviour_row_get(m, handle, bucket, &row))
         machine_damaged(m, "behaviour");
-    bool is_whole = fit_into(m, row, b);
-    put_row(m, row, b);
+    bool is_whole = put_events(m, row, events, n);
     behaviour_row_put(m, handle, bucket, buf_bytes(&m->row));
-    forgetting_expect(m, expiry_day(m->o.schema, b->event, b->day));
+    forgetting_expect(m, behaviour_expiry_day(m->o.schema, events->event, events->day));
     if (known)
         return is_whole;
     drop_old_buckets(m, handle, f, bucket);

@@ -1,6 +1,7 @@
 /* CHECK: scans the state and reports broken invariants. Findings name One-IDs, never values. */
 #include "points.h"
 #include "part.h"
+#include "records.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -20,6 +21,8 @@ struct checking {
     uint64_t table_entries,
         table_entries_found; /* table entries: expected from headers, and found */
     uint64_t ledger_blocks, ledger_blocks_found; /* ledger blocks: expected, and found */
+    struct records_rows of_books;                /* expected */
+    uint64_t book_rows_found;
 };
 
 static void found(struct checking *c, one_id p, const char *fmt, ...)
@@ -85,9 +88,9 @@ static uint64_t table_entries_of(struct checking *c, const struct profile *p)
     struct memory memory = {0};
     struct bytes row, view;
     struct fragment f;
-    if (p->rec.n_ids > 1 && store_get(c->m->o.store, view_key(c->m, p->id), &row))
+    if (record_has_view(&p->rec) && store_get(c->m->o.store, view_key(c->m, p->id), &row))
         (void)view_row_take(row, &memory, &view);
-    else if (p->rec.n_ids == 1 && has_row(c->m, 'F', p->rec.ids[0].handle) &&
+    else if (!record_has_view(&p->rec) && has_row(c->m, 'F', p->rec.ids[0].handle) &&
              fragment_get(c->m, p->rec.ids[0].handle, &f))
         memory = f.memory;
     return memory.table.n;
@@ -110,8 +113,13 @@ static bool facts_are_valid(struct checking *c, const struct profile *p)
         }
         c->ledger_blocks += ledger_rows(&f);
     }
-    if (p->rec.n_ids > 1 && (!store_get(c->m->o.store, view_key(c->m, p->id), &row) ||
-                             !view_row_take(row, &memory, &view) || !facts_check(view))) {
+    const char *of_book = p->rec.book ? records_finding(c->m, &p->rec, &c->of_books) : NULL;
+    if (of_book) {
+        found(c, p->id, "%s", of_book);
+        return false;
+    }
+    if (record_has_view(&p->rec) && (!store_get(c->m->o.store, view_key(c->m, p->id), &row) ||
+                                     !view_row_take(row, &memory, &view) || !facts_check(view))) {
         found(c, p->id, "its view is missing or damaged");
         return false;
     }
@@ -123,7 +131,12 @@ static void check_view(struct checking *c, struct profile *p)
     if (!facts_are_valid(c, p))
         return;
     profile_load_view(c->m, p);
-    if (!bytes_equal(p->view, profile_fold(c->m, &p->rec)))
+    struct bytes view = p->view, fold = profile_fold(c->m, &p->rec);
+    if (p->rec.book) { /* a sum that has become 0 may be kept or not */
+        view = facts_without_zeros(c->m, view);
+        fold = facts_without_zeros(c->m, fold);
+    }
+    if (!bytes_equal(view, fold))
         found(c, p->id, "its view is not the join of its fragments");
 }
 
@@ -192,6 +205,7 @@ static bool count_fragment(void *ctx, struct bytes key, struct bytes value)
 {
     struct checking *c = ctx;
     c->fragments += row_kind(key) == 'F';
+    c->book_rows_found += row_kind(key) == 'H' || row_kind(key) == 'h';
     c->ledger_blocks_found += row_kind(key) == 'L';
     if (row_kind(key) == 'L' && !ledger_check(value))
         found(c, 0, "a block of a ledger is damaged");
@@ -300,7 +314,9 @@ static void check_totals(struct checking *c)
     if (of_map)
         found(c, 0, "%s", of_map);
     check_count(c, "fragments", c->fragments, c->identities);
-    check_count(c, "entries of tables", c->table_entries, c->table_entries_found);
+    check_count(c, "entries of tables", c->table_entries + c->of_books.table_entries,
+                c->table_entries_found);
+    check_count(c, "rows of books", c->of_books.books, c->book_rows_found);
     check_count(c, "blocks of ledgers", c->ledger_blocks, c->ledger_blocks_found);
 }
 

@@ -6,14 +6,15 @@
  *       varint 2 * b + has_link, b times (u16 bucket, bytes row)
  *   varint e, e edges
  *   the evidence for the merge
+ *   in version 5, the book (records_move.c)
  *
  * It comes from another shard: all fields are validated. */
 #include "points.h"
-#include "machine_internal.h"
+#include "records.h"
 
 #include <stdlib.h>
 
-enum { CONTENT_VERSION = 4, CONTENT_BORN_MERGING = 1 };
+enum { CONTENT_VERSION_BOOKLESS = 4, CONTENT_VERSION = 5, CONTENT_BORN_MERGING = 1 };
 
 static void put_id(struct machine *m, const struct record_id *id, struct buf *out)
 {
@@ -40,7 +41,7 @@ void content_encode(struct machine *m, const struct profile *p, struct buf *out)
     const struct record *r = &whole.rec;
     profile_load_view(m, &whole);
     overflow_fetch_all(m, &whole.rec);
-    buf_put_u8(out, CONTENT_VERSION);
+    buf_put_u8(out, r->book ? CONTENT_VERSION : CONTENT_VERSION_BOOKLESS);
     buf_put_u8(out, p->rec.born_merging ? CONTENT_BORN_MERGING : 0);
     memory_export(m, &whole.memory, out);
     buf_put_varint(out, r->n_ids);
@@ -50,6 +51,8 @@ void content_encode(struct machine *m, const struct profile *p, struct buf *out)
     for (size_t i = 0; i < r->n_edges; i++)
         edge_put(out, &r->edges[i]);
     evidence_put(out, &r->evidence);
+    if (r->book)
+        records_export(m, r, out);
 }
 
 /* --- reading --- */
@@ -150,7 +153,8 @@ bool content_decode(struct machine *m, struct bytes in, struct content *out)
     struct reader r = reader_of(in);
     *out = (struct content){0};
     uint8_t version = reader_u8(&r), flags = reader_u8(&r);
-    if (!r.ok || version != CONTENT_VERSION || flags > CONTENT_BORN_MERGING)
+    bool has_book = version == CONTENT_VERSION;
+    if (!r.ok || (!has_book && version != CONTENT_VERSION_BOOKLESS) || flags > CONTENT_BORN_MERGING)
         return false;
     out->born_merging = flags == CONTENT_BORN_MERGING;
     if (!memory_take_entries(&r, &out->message_ids) || !take_ids(m, &r, out))
@@ -164,7 +168,10 @@ bool content_decode(struct machine *m, struct bytes in, struct content *out)
         if (!edge_take(&r, out->n_ids, &out->edges[i]))
             return false;
     }
-    return evidence_take(&r, &out->evidence) && reader_left(&r) == 0;
+    if (!evidence_take(&r, &out->evidence))
+        return false;
+    out->book = reader_take(&r, reader_left(&r));
+    return has_book ? records_are_valid(m, out->book, out->n_ids) : out->book.len == 0;
 }
 
 void content_of_claim(struct machine *m, struct identity id, struct content *out)

@@ -1,7 +1,7 @@
 /* Turns the differences between two views into updates for the segment index. Names that are not in
  * the current schema are not indexed. */
 #include "points.h"
-#include "machine_internal.h"
+#include "records.h"
 
 static void emit(struct machine *m, const struct index_op *op)
 {
@@ -331,4 +331,5 @@ void emit_profile(struct machine *m, struct profile *p)
     overflow_fetch_ids(m, &all);
     for (size_t i = 0; i < all.n_ids; i++)
         emit_fragment(m, p->id, all.ids[i].handle);
+    records_emit(m, p);
 }

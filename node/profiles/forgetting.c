@@ -2,7 +2,7 @@
  * ends however fast the shard grows. Rounds begin only if something has expired.
  *
  * Row 'f': varint left, zigzag next_ms, zigzag due_day. Missing: nothing will expire. */
-#include "machine_internal.h"
+#include "records.h"
 
 enum { FORGETTING_RULES = 7, ROUND_MS = 7 * MSEC_PER_DAY };
 /* A step ends after the fragment with which it has read this much. */
@@ -54,12 +54,13 @@ msec_t machine_expiry_due(const struct machine *m)
     return f->left > 0 || f->due_day <= m->today ? f->next_ms : FORGETTING_NEVER;
 }
 
-/* Returns the bytes that it has read. A handle may be a table's, or of a fragment that is gone. */
+/* Returns the bytes that it has read. A handle may be a book's, a table's, or of one that is gone.
+ */
 static size_t visit(struct machine *m, uint64_t handle)
 {
     struct fragment f;
     if (!fragment_find(m, handle, &f))
-        return 0;
+        return records_expire(m, handle);
     size_t n_buckets = f.n_buckets;
     size_t bytes = f.facts.len + behaviour_expire(m, handle, &f);
     if (f.n_buckets != n_buckets)

@@ -11,7 +11,7 @@ int32_t lot_last_day(const struct fact *lot)
     return (int32_t)(biased - DAY_BIAS);
 }
 
-static void add_lot(struct facts_builder *b, name_id counter, int32_t last_day, int64_t amount)
+void lots_add(struct facts_builder *b, name_id counter, int32_t last_day, int64_t amount)
 {
     uint8_t *sub = arena_must(b->arena, 4);
     for (size_t i = 0; i < 4; i++)
@@ -55,14 +55,38 @@ struct fact lots_trait(const struct machine *m, struct bytes view, const struct 
     return t->expires.months ? balance_on(view, t->id, m->today) : facts_trait(view, t);
 }
 
-/* New points pay a debt first: else the debt would come back when they expire. */
-static void credit(struct bytes view, const struct schema_trait *t, const struct booking *b,
-                   int32_t day, struct facts_builder *out)
+/* The debt that no lot has. One that the cover has moved beyond the lots does not count: the cover
+ * lets new lots pay it. */
+static int64_t lasting_debt(struct bytes view, struct bytes cover, name_id counter)
 {
-    int64_t lasting = balance_on(view, t->id, INT32_MAX).number;
-    int64_t amount = lasting < 0 ? b->amount + lasting : b->amount;
-    if (amount > 0)
-        add_lot(out, t->id, schema_last_day(&t->expires, day), amount);
+    wide_t lasting = balance_on(view, counter, INT32_MAX).sum;
+    struct statement_lot lot;
+    for (struct lots_iter it = lots_of(cover, counter); lots_next(&it, &lot);)
+        lasting += lot.amount;
+    return lasting < 0 ? wide_bounded(-lasting) : 0;
+}
+
+/* New points pay a debt first: else the debt would come back when they expire. */
+static void credit(int64_t debt, const struct schema_trait *t, const struct booking *b, int32_t day,
+                   struct facts_builder *out)
+{
+    if (b->amount > debt)
+        lots_add(out, t->id, schema_last_day(&t->expires, day), b->amount - debt);
+}
+
+/* Takes from the next lot that lasts until `day`, and lowers `open` by that. */
+static bool take_next(struct lots_iter *it, int32_t day, int64_t *open, struct record_take *out)
+{
+    struct statement_lot lot;
+    while (*open > 0 && lots_next(it, &lot)) {
+        if (lot.last_day < day || lot.amount <= 0)
+            continue;
+        *out = (struct record_take){it->counter, lot.last_day,
+                                    *open < lot.amount ? *open : lot.amount};
+        *open -= out->amount;
+        return true;
+    }
+    return false;
 }
 
 /* Takes from the lots that end first, from `day` on. The rest comes from points without a lot. */
@@ -70,24 +94,27 @@ static void debit(struct bytes view, const struct booking *b, int32_t day,
                   struct facts_builder *out)
 {
     struct lots_iter it = lots_of(view, b->counter);
-    struct statement_lot lot;
-    for (int64_t open = b->amount; open < 0 && lots_next(&it, &lot);) {
-        if (lot.last_day < day || lot.amount <= 0)
-            continue;
-        int64_t change = open > -lot.amount ? open : -lot.amount;
-        add_lot(out, b->counter, lot.last_day, change);
-        open -= change;
-    }
+    struct record_take t;
+    for (int64_t open = wide_bounded(-(wide_t)b->amount); take_next(&it, day, &open, &t);)
+        lots_add(out, t.counter, t.last_day, -t.amount);
+}
+
+void lots_take(struct bytes view, name_id counter, int64_t amount, int32_t day, struct buf *out)
+{
+    struct lots_iter it = lots_of(view, counter);
+    struct record_take t;
+    while (take_next(&it, day, &amount, &t))
+        record_take_put(out, &t);
 }
 
 /* A negative addition reports the past, so it takes from the lots of its own day. */
-static struct bytes book(struct machine *m, struct bytes view, const struct schema_trait *t,
-                         const struct booking *b, int32_t day)
+static struct bytes book(struct machine *m, struct bytes view, struct bytes cover,
+                         const struct schema_trait *t, const struct booking *b, int32_t day)
 {
     struct facts_builder lots;
     facts_builder_init(&lots, &m->scratch);
     if (b->amount > 0)
-        credit(view, t, b, day, &lots);
+        credit(lasting_debt(view, cover, t->id), t, b, day, &lots);
     else
         debit(view, b, b->is_spend ? m->today : day, &lots);
     return facts_built(m, &lots);
@@ -104,7 +131,8 @@ static struct bytes view_after(struct machine *m, struct bytes view, const struc
     return facts_joined(m, view, facts_joined(m, facts_built(m, &sum), lots));
 }
 
-struct bytes lots_book(struct machine *m, struct bytes view, const struct command *c)
+struct bytes lots_book(struct machine *m, struct bytes view, struct bytes cover,
+                       const struct command *c)
 {
     struct reader r = reader_of(c->bookings);
     struct bytes all = {0};
@@ -113,12 +141,64 @@ struct bytes lots_book(struct machine *m, struct bytes view, const struct comman
         const struct schema_trait *t = schema_trait_by_id(m->o.schema, b.counter);
         if (!t || !t->expires.months)
             continue;
-        struct bytes lots = book(m, view, t, &b, (int32_t)c->day);
+        struct bytes lots = book(m, view, cover, t, &b, (int32_t)c->day);
         all = all.len ? facts_joined(m, all, lots) : lots;
         if (reader_left(&r) > 0)
             view = view_after(m, view, &b, lots);
     }
     return all;
+}
+
+/* --- for records --- */
+
+static struct facts_iter all_lots(struct bytes facts)
+{
+    return lots_of(facts, 0).facts;
+}
+
+struct bytes lots_cover(struct machine *m, struct bytes view, struct bytes cover)
+{
+    struct facts_builder change;
+    struct fact lot, covered;
+    name_id counter = 0;
+    wide_t debt = 0;
+    facts_builder_init(&change, &m->scratch);
+    for (struct facts_iter it = all_lots(view); facts_next(&it, &lot) && lot.kind == FACT_LOT;) {
+        bool is_covered =
+            cover.len > 0 && facts_seek(&cover, FACT_LOT, lot.name, lot.sub, &covered);
+        wide_t left = lot.sum - (is_covered ? covered.sum : 0) - (lot.name == counter ? debt : 0);
+        counter = lot.name;
+        debt = left < 0 ? -left : 0;
+        lot.sum = left + debt - lot.sum;
+        lot.number = wide_bounded(lot.sum);
+        if (lot.sum != 0)
+            facts_builder_add(&change, &lot);
+    }
+    return change.n > 0 ? facts_built(m, &change) : bytes_of(NULL, 0);
+}
+
+struct bytes lots_pay_debts(struct machine *m, struct bytes view, struct bytes cover,
+                            struct bytes added)
+{
+    struct facts_builder payment;
+    struct fact lot, sum;
+    name_id counter = 0;
+    int64_t open = 0;
+    facts_builder_init(&payment, &m->scratch);
+    for (struct facts_iter it = all_lots(added); facts_next(&it, &lot) && lot.kind == FACT_LOT;) {
+        if (lot.name != counter) {
+            counter = lot.name;
+            open = lasting_debt(view, cover, counter);
+            if (open > 0 && facts_find(added, FACT_SUM, counter, bytes_of(NULL, 0), &sum))
+                open = open < sum.number ? open : sum.number;
+        }
+        int64_t paid = open < lot.number ? open : lot.number;
+        if (paid <= 0)
+            continue;
+        lots_add(&payment, counter, lot_last_day(&lot), -paid);
+        open -= paid;
+    }
+    return payment.n > 0 ? facts_built(m, &payment) : bytes_of(NULL, 0);
 }
 
 /* --- after an unlink --- */
@@ -151,7 +231,7 @@ static void settle_fragment(struct machine *m, struct profile *p, uint64_t handl
         if (b.amount == 0)
             continue;
         facts_builder_init(&lots, &m->scratch);
-        add_lot(&lots, b.counter, lot_last_day(&taken), -b.amount);
+        lots_add(&lots, b.counter, lot_last_day(&taken), -b.amount);
         debit(p->view, &b, lot_last_day(&taken), &lots);
         struct bytes correction = facts_built(m, &lots);
         profile_set_view(p, facts_joined(m, p->view, correction));

@@ -152,6 +152,7 @@ void machine_close(struct machine *m)
     buf_free(&m->key);
     buf_free(&m->row);
     buf_free(&m->join);
+    book_pads_free(&m->pads);
     arena_close(&m->scratch);
     free(m);
 }

@@ -2,6 +2,7 @@
 #ifndef MACHINE_INTERNAL_H
 #define MACHINE_INTERNAL_H
 
+#include "book.h"
 #include "flight.h"
 #include "forgetting.h"
 #include "memory.h"
@@ -28,6 +29,7 @@ struct machine {
     struct machine_options o;
     struct arena scratch; /* of one command; reset before the next */
     struct buf key, row, join;
+    struct book_pads pads;
     msec_t clock; /* never goes back */
     uint64_t last_lamport;
     uint32_t last_seq;
@@ -100,7 +102,7 @@ void entry_drop(struct machine *m, struct identity id, one_id p);
 
 /* The fragment of one identity. `facts` borrow from the store until the fragment is put. */
 struct fragment {
-    struct memory memory; /* valid only if this is the person's only identity */
+    struct memory memory; /* valid unless record_has_view */
     struct bytes facts;
     int16_t *buckets; /* of behaviour rows, in the order they were made; in the scratch arena */
     size_t n_buckets;
@@ -136,9 +138,10 @@ struct profile {
     struct record rec;
     bool changed;         /* the record must be written */
     struct memory memory; /* its message ids; loaded, and written, with the view */
-    struct bytes view;    /* join of its fragments, as of now; in the scratch arena */
+    struct bytes view;    /* profile_fold, as of now; in the scratch arena */
     struct bytes shown;   /* the view as last emitted to the segment index */
     bool view_changed;
+    uint64_t shared_book; /* one side of a preview: it has a part of this book */
 };
 
 /* False if there is no such profile. Copies the record, so it outlives writes. Loads neither the
@@ -149,12 +152,12 @@ bool profile_load_with(struct machine *m, one_id id, const struct identity *ids,
                        struct profile *out);
 /* Loads memory, view and shown of a profile that has its content. */
 void profile_load_view(struct machine *m, struct profile *p);
-/* Like profile_load_view, for a profile of one identity whose fragment is already loaded. */
+/* Like profile_load_view, for a profile without a view row whose fragment is loaded. */
 void profile_view_is(struct machine *m, struct profile *p, const struct fragment *f);
-/* Decodes the view row of a profile with several identities. False: damaged. */
+/* Decodes a view row. False: damaged. */
 bool view_row_take(struct bytes row, struct memory *memory, struct bytes *view);
 void profile_set_view(struct profile *p, struct bytes view);
-/* Writes the record, message ids and view. The number of identities decides their rows. */
+/* Writes the record, message ids and view. record_has_view decides their rows. */
 void profile_save_all(struct machine *m, struct profile *p);
 /* A namespace's rank. An event's identity with the lowest rank is its primary. */
 uint64_t profile_rank(const struct machine *m, name_id id);
@@ -171,7 +174,7 @@ void profile_move(struct machine *m, struct profile *p, uint8_t to);
 
 /* Adds an unowned identity to the record, with an empty fragment. */
 void profile_bind(struct machine *m, struct profile *p, struct identity id, uint32_t version);
-/* Recomputes the join of its fragments, in the scratch arena. */
+/* Recomputes the join of its fragments and of its book's facts, in the scratch arena. */
 struct bytes profile_fold(struct machine *m, const struct record *r);
 
 /* --- the overflow table of a record (overflow.c) --- */
@@ -209,10 +212,14 @@ void bounds_forget_tags(struct machine *m, struct profile *p, struct bytes event
 
 /* --- behaviour (behaviour.c) --- */
 
-/* Adds one event to the rows, drops buckets outside every window, and updates the fragment's bucket
- * list (the caller writes the fragment). False: the row has no room for a new combination of
- * values, so the event counts without its enum fields, which are removed from `b`. */
-bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struct behaviour *b);
+/* Adds `n` events of one day to the rows, drops buckets outside every window, and updates the
+ * fragment's bucket list (the caller writes the fragment). False: the row has no room for a new
+ * combination of values, so an event counts without its enum fields, which are removed from it. */
+bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struct behaviour *events,
+                   size_t n);
+/* The day on which a cell may go. An event that the schema no longer has is kept like the longest.
+ */
+int64_t behaviour_expiry_day(const struct schema *s, name_id event, int64_t day);
 int16_t behaviour_bucket(int32_t day);
 bool behaviour_row_get(struct machine *m, uint64_t handle, int16_t bucket, struct bytes *row);
 void behaviour_row_put(struct machine *m, uint64_t handle, int16_t bucket, struct bytes row);
@@ -266,6 +273,7 @@ struct content {
     struct record_edge *edges;
     size_t n_edges;
     struct bytes message_ids; /* as memory_import takes them */
+    struct bytes book;        /* as records_import takes it; empty: none */
 };
 void content_encode(struct machine *m, const struct profile *p, struct buf *out);
 bool content_decode(struct machine *m, struct bytes in, struct content *out);

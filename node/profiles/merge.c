@@ -2,6 +2,7 @@
  * the tests in ABSORB is the protocol's; docs/internals/protocol.md says what each one is for. */
 #include "points.h"
 #include "erase.h"
+#include "records.h"
 
 #include <base/hash.h>
 
@@ -38,13 +39,13 @@ enum mandate merge_mandate(struct machine *m, const struct profile *p, const str
 }
 
 /* Messages that both have were counted for two people, unless an unlink or a barrier copied them.
- */
+ * `versions` of them are of records, which count once from now on. */
 static void join_memory(struct machine *m, struct profile *w, struct memory *brought,
-                        bool may_be_copy)
+                        bool may_be_copy, uint64_t versions)
 {
     uint64_t common = memory_join(m, &w->memory, brought);
-    if (!may_be_copy && w->rec.n_moved == 0)
-        m->counters.counted_apart += common;
+    if (!may_be_copy && w->rec.n_moved == 0 && common > versions)
+        m->counters.counted_apart += common - versions;
     m->dirty = true;
 }
 
@@ -54,8 +55,8 @@ void merge_local(struct machine *m, struct profile *w, struct profile *l)
     l->rec = overflow_whole(m, &l->rec);
     emit_remove(m, l->id);
     profile_set_view(w, facts_joined(m, w->view, l->view));
-    join_memory(m, w, &l->memory, false);
     take_over(m, w, &l->rec);
+    join_memory(m, w, &l->memory, false, records_merge(m, w, &l->rec));
     record_add_absorbed(&w->rec, &m->scratch, l->id);
     for (size_t i = 0; i < l->rec.n_ids; i++) {
         emit_fragment(m, w->id, l->rec.ids[i].handle);
@@ -73,7 +74,7 @@ void merge_fresh(struct machine *m, struct profile *w, struct profile *fresh)
     assert(fresh->rec.state == PROFILE_ABSENT);
     profile_set_view(w, facts_joined(m, w->view, fresh->view));
     if (memory_count(&fresh->memory) > 0)
-        join_memory(m, w, &fresh->memory, true);
+        join_memory(m, w, &fresh->memory, true, 0);
     take_over(m, w, &fresh->rec);
 }
 
@@ -338,8 +339,9 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
     profile_set_view(w, facts_joined(m, w->view, view));
     struct memory brought;
     memory_import(m, content->message_ids, &brought);
-    join_memory(m, w, &brought, content->born_merging);
     take_over(m, w, &l);
+    uint64_t versions = records_import(m, w, &l, content->book);
+    join_memory(m, w, &brought, content->born_merging, versions);
     record_add_absorbed(&w->rec, &m->scratch, c->other);
     add_evidence(m, w, c, &content->evidence);
     if (content->evidence.mandate != MANDATE_EVENT)

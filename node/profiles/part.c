@@ -1,7 +1,7 @@
 #include "part.h"
 #include "erase.h"
 #include "number_set.h"
-#include "points.h"
+#include "records.h"
 
 #include <base/hash.h>
 
@@ -222,8 +222,7 @@ static one_id unlink_side(struct machine *m, struct profile *p, const bool *leav
     mark_named(m, p, &q, c);
     memory_copy(m, &p->memory, &q.memory);
     profile_set_view(&q, profile_fold(m, &q.rec));
-    lots_settle(m, p, true);
-    lots_settle(m, &q, true);
+    records_part(m, p, &q);
     profile_move(m, &q, PROFILE_LIVE);
     emit_profile(m, p);
     emit_profile(m, &q);

@@ -23,8 +23,22 @@ int32_t lot_last_day(const struct fact *lot);
 
 /* As facts_trait; a counter that expires gives its balance on the day of the log. */
 struct fact lots_trait(const struct machine *m, struct bytes view, const struct schema_trait *t);
+void lots_add(struct facts_builder *b, name_id counter, int32_t last_day, int64_t amount);
 /* The changes to the lots of `view` that the bookings make: facts in the scratch arena. */
-struct bytes lots_book(struct machine *m, struct bytes view, const struct command *c);
+struct bytes lots_book(struct machine *m, struct bytes view, struct bytes cover,
+                       const struct command *c);
+/* Appends what a record's spend takes from the lots that last until `day` (proto/records.h). */
+void lots_take(struct bytes view, name_id counter, int64_t amount, int32_t day, struct buf *out);
+
+/* A record may be changed after its points were spent, which leaves its lot negative. A person's
+ * cover moves each such debt to the next lots, and beyond the last one to the points that never
+ * expire. It depends only on the lots, so it follows corrections, merges and unlinks.
+ *
+ * Returns the change to `cover`, which `view` contains. */
+struct bytes lots_cover(struct machine *m, struct bytes view, struct bytes cover);
+/* What the lots in `added` pay of a debt that no lot has, as negative lots. */
+struct bytes lots_pay_debts(struct machine *m, struct bytes view, struct bytes cover,
+                            struct bytes added);
 /* After an unlink: spends that took from the other side's lots take from the profile's own lots
  * instead, as far as possible. Changes the view, and with `writes` the fragments. All identities
  * must be fetched. */
@@ -35,10 +49,10 @@ void lots_settle(struct machine *m, struct profile *p, bool writes);
 /* The other functions here require an APPLY that has passed this check. */
 bool bookings_are_valid(const struct command *c);
 /* Tests the spends of a non-duplicate APPLY against the LIVE profile that holds ids[0] (`p` NULL:
- * there is none). `is_linked`: no identity of the event is left to link. True: the event must stop,
- * and `out` is BALANCE or SHORT. The caller saves the profile. */
-bool spend_stops(struct machine *m, struct profile *p, const struct command *c, bool is_linked,
-                 struct reply *out);
+ * there is none). `record`: the event's, or NULL. `is_linked`: no identity of the event is left to
+ * link. True: the event must stop, and `out` is BALANCE or SHORT. The caller saves the profile. */
+bool spend_stops(struct machine *m, struct profile *p, const struct command *c,
+                 const struct record_message *record, bool is_linked, struct reply *out);
 
 /* --- ledger.c; the caller writes the fragment --- */
 

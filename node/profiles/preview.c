@@ -1,6 +1,6 @@
 /* The graph of a profile, and the preview of a change. Writes nothing. */
 #include "part.h"
-#include "points.h"
+#include "records.h"
 
 #include <proto/graph.h>
 
@@ -59,12 +59,15 @@ static struct profile side_of(struct machine *m, const struct profile *p, const 
 {
     struct profile out = {.id = p->id, .rec = part_side(m, &p->rec, leaves, side)};
     out.view = profile_fold(m, &out.rec);
+    records_preview(m, p->rec.book, &out);
     return out;
 }
 
 static struct profile after_free(struct machine *m, const struct profile *p, const bool *leaves)
 {
-    struct profile out = side_of(m, p, leaves, false);
+    struct profile out = {.id = p->id, .rec = part_side(m, &p->rec, leaves, false)};
+    out.rec.book = p->rec.book;
+    out.view = profile_fold(m, &out.rec);
     for (size_t i = 0; i < p->rec.n_ids; i++) {
         struct record_id former = {.id.ns = NAMESPACE_FORMER, .handle = p->rec.ids[i].handle};
         struct fragment f;
@@ -174,8 +177,6 @@ static bool shape_preview(struct machine *m, const struct profile *p, const stru
     } else {
         *stays = side_of(m, p, plan.leaves, false);
         *leaves = side_of(m, p, plan.leaves, true);
-        lots_settle(m, stays, false);
-        lots_settle(m, leaves, false);
     }
     return pack_person(m, stays, &g->stays) && pack_person(m, leaves, &g->leaves) &&
            shape_segments(m, people, g);

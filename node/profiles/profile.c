@@ -119,7 +119,7 @@ one_id profile_next(struct machine *m, const struct record *r, struct identity i
     return r->state == PROFILE_REDIRECT ? r->target : 0;
 }
 
-/* Deletes fragments, message ids, behaviour and view, and clears the handles. */
+/* Deletes fragments, message ids, behaviour, book and view, and clears the handles. */
 static void drop_content(struct machine *m, struct profile *p)
 {
     struct memory memory = {0};
@@ -128,7 +128,8 @@ static void drop_content(struct machine *m, struct profile *p)
     bool has_any = p->rec.n_ids > 0 && p->rec.ids[0].handle != 0;
     if (has_any)
         overflow_fetch_all(m, &p->rec);
-    if (has_any && p->rec.n_ids > 1 && store_get(m->o.store, view_key(m, p->id), &row))
+    bool has_view = record_has_view(&p->rec);
+    if (has_any && has_view && store_get(m->o.store, view_key(m, p->id), &row))
         (void)view_row_take(row, &memory, &view);
     for (size_t i = 0; i < p->rec.n_ids; i++) {
         struct record_id *id = &p->rec.ids[i];
@@ -138,15 +139,18 @@ static void drop_content(struct machine *m, struct profile *p)
         if (fragment_get(m, id->handle, &f))
             behaviour_drop(m, id->handle, &f);
         ledger_drop(m, id->handle, &f);
-        if (p->rec.n_ids == 1)
+        if (!has_view)
             memory = f.memory;
         store_del(m->o.store, key_of_number(m, 'F', id->handle));
         id->handle = 0;
         m->counters.identities--;
     }
     memory_delete(m, &memory);
-    if (p->rec.n_ids > 1)
+    if (has_view)
         store_del(m->o.store, view_key(m, p->id));
+    if (p->rec.book)
+        book_drop(m, p->rec.book);
+    p->rec.book = 0;
     p->rec.n_edges = 0;
 }
 
@@ -216,7 +220,7 @@ void profile_load_view(struct machine *m, struct profile *p)
     assert(has_content(p->rec.state));
     struct bytes row, view = {0};
     struct fragment f;
-    if (p->rec.n_ids == 1) {
+    if (!record_has_view(&p->rec)) {
         if (fragment_get(m, p->rec.ids[0].handle, &f))
             profile_view_is(m, p, &f);
         return;
@@ -252,7 +256,7 @@ void profile_save(struct machine *m, struct profile *p)
         store_put(m->o.store, key_of_number(m, 'P', p->id), buf_bytes(&m->row));
         p->changed = false;
     }
-    if (p->view_changed && has_content(p->rec.state) && p->rec.n_ids > 1) {
+    if (p->view_changed && has_content(p->rec.state) && record_has_view(&p->rec)) {
         buf_reset(&m->row);
         memory_put(&m->row, &p->memory);
         buf_put(&m->row, p->view.data, p->view.len);
@@ -264,7 +268,7 @@ void profile_save(struct machine *m, struct profile *p)
 void profile_save_all(struct machine *m, struct profile *p)
 {
     struct fragment f;
-    if (p->rec.n_ids == 1 && fragment_get(m, p->rec.ids[0].handle, &f)) {
+    if (!record_has_view(&p->rec) && fragment_get(m, p->rec.ids[0].handle, &f)) {
         f.memory = p->memory;
         fragment_put(m, p->rec.ids[0].handle, &f);
         store_del(m->o.store, view_key(m, p->id));
@@ -291,13 +295,22 @@ void profile_bind(struct machine *m, struct profile *p, struct identity id, uint
 struct bytes profile_fold(struct machine *m, const struct record *r)
 {
     struct record all = *r;
+    struct book book;
     size_t n = 0;
     overflow_fetch_ids(m, &all);
-    struct bytes *parts = arena_must(&m->scratch, (all.n_ids + 1) * sizeof *parts);
+    for (size_t i = r->stored_ids; r->more.n > 0 && i < r->n_ids; i++) {
+        if (i >= RECORD_IDS) /* this command has added it */
+            record_add_id(&all, &m->scratch, &r->ids[i]);
+    }
+    struct bytes *parts = arena_must(&m->scratch, (all.n_ids + 2) * sizeof *parts);
     for (size_t i = 0; i < all.n_ids; i++) {
         struct fragment f;
         if (fragment_get(m, all.ids[i].handle, &f))
             parts[n++] = f.facts;
+    }
+    if (r->book && book_open(m, r->book, &book)) {
+        parts[n++] = book.facts;
+        parts[n++] = book.cover;
     }
     return facts_folded(m, parts, n);
 }

@@ -17,6 +17,7 @@ enum section {
     SECTION_MOVED,
     SECTION_ABSORBED,
     SECTION_MORE,
+    SECTION_BOOK,
 };
 
 void *arena_must(struct arena *a, size_t size)
@@ -227,9 +228,16 @@ static void put_more(const struct record *r, struct buf *out)
     section_end(out, at);
 }
 
+static void put_book(const struct record *r, struct buf *out)
+{
+    size_t at = section_begin(out, SECTION_BOOK);
+    buf_put_varint(out, r->book);
+    section_end(out, at);
+}
+
 void record_encode(const struct record *r, struct buf *out)
 {
-    buf_put_u8(out, RECORD_VERSION);
+    buf_put_u8(out, r->book ? RECORD_VERSION : RECORD_VERSION_BOOKLESS);
     buf_put_u8(out, r->state);
     buf_put_u8(out, (uint8_t)((r->born_merging ? FLAG_BORN_MERGING : 0) |
                               (r->too_large ? FLAG_TOO_LARGE : 0)));
@@ -247,6 +255,8 @@ void record_encode(const struct record *r, struct buf *out)
         put_absorbed(r, out);
     if (r->more.n)
         put_more(r, out);
+    if (r->book)
+        put_book(r, out);
 }
 
 /* --- reading --- */
@@ -355,6 +365,9 @@ static bool take_section(unsigned kind, struct reader *r, struct arena *arena, s
         return take_absorbed(r, arena, out);
     case SECTION_MORE:
         return take_more(r, arena, out);
+    case SECTION_BOOK:
+        out->book = reader_varint(r);
+        return r->ok && out->book != 0;
     default:
         return false;
     }
@@ -381,8 +394,7 @@ bool record_decode(struct bytes in, struct arena *arena, struct record *out)
 {
     struct reader r = reader_of(in);
     *out = (struct record){0};
-    if (reader_u8(&r) != RECORD_VERSION)
-        return false;
+    uint8_t version = reader_u8(&r);
     out->state = reader_u8(&r);
     uint8_t flags = reader_u8(&r);
     out->born_merging = (flags & FLAG_BORN_MERGING) != 0;
@@ -404,7 +416,7 @@ bool record_decode(struct bytes in, struct arena *arena, struct record *out)
     out->stored_edges = out->n_edges;
     out->stored_absorbed = out->n_absorbed;
     out->stored_moved = out->n_moved;
-    return is_valid(out);
+    return version == (out->book ? RECORD_VERSION : RECORD_VERSION_BOOKLESS) && is_valid(out);
 }
 
 /* --- lookups --- */
@@ -435,6 +447,15 @@ bool record_has_edge(const struct record *r, size_t a, size_t b)
             return true;
     }
     return false;
+}
+
+struct number_set record_handles(const struct record *r, struct arena *arena)
+{
+    struct number_set handles = number_set_new(arena, r->n_ids);
+    for (size_t i = 0; i < r->n_ids; i++)
+        handles.items[handles.n++] = r->ids[i].handle;
+    number_set_seal(&handles);
+    return handles;
 }
 
 size_t record_count(const struct record *r, name_id ns)

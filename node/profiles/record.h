@@ -7,13 +7,15 @@
 #ifndef PROFILES_RECORD_H
 #define PROFILES_RECORD_H
 
+#include "number_set.h"
 #include "table.h"
 
 #include <base/arena.h>
 #include <base/clock.h>
 #include <cluster/slot.h>
 
-enum { RECORD_VERSION = 3 };
+/* A record without a book has the earlier version. */
+enum { RECORD_VERSION_BOOKLESS = 3, RECORD_VERSION = 4 };
 
 /* One side of an unlink or a free. No merge brings both sides together, unless an operator asks. */
 struct never_link {
@@ -84,6 +86,7 @@ struct record {
     size_t n_moved, cap_moved;
     one_id *absorbed;
     size_t n_absorbed, cap_absorbed;
+    uint64_t book; /* its number (book.h); 0: none */
     struct table more;
     struct record_count *counts;
     size_t n_counts;
@@ -106,6 +109,13 @@ static inline bool record_keeps_edge(const struct record_edge *e)
 {
     return e->a < RECORD_IDS && e->b < RECORD_IDS;
 }
+/* Do view and message ids have a row of their own? Else they are those of the only fragment. */
+static inline bool record_has_view(const struct record *r)
+{
+    return r->n_ids > 1 || r->book != 0;
+}
+/* Of the identities in memory. */
+struct number_set record_handles(const struct record *r, struct arena *arena);
 /* Counts the identities of the namespace, including those in the table. */
 size_t record_count(const struct record *r, name_id ns);
 

@@ -1,6 +1,7 @@
 /* Tests an event's spends. A refusal is stored among the person's message ids. Otherwise a late
  * copy could take points after the client was told that the spend failed. */
 #include "points.h"
+#include "records.h"
 
 #include <base/hash.h>
 
@@ -13,24 +14,53 @@ bool bookings_are_valid(const struct command *c)
 struct verdict {
     name_id counter; /* the first that is short, else the first spent; 0: there is no spend */
     int64_t balance;
+    int64_t offer; /* towards the whole spend: the balance, and what its record has paid already */
     bool is_short;
 };
 
-static struct verdict test_spends(const struct machine *m, struct bytes view, struct bytes bookings)
+static int64_t spent_by(const struct record_message *record, name_id counter)
 {
-    struct reader r = reader_of(bookings);
-    struct verdict v = {0};
+    struct record_counter c;
+    for (struct reader r = reader_of(record->version.counters); record_counter_next(&r, &c);) {
+        if (c.id == counter && c.is_spent)
+            return c.amount;
+    }
+    return 0;
+}
+
+/* A record is tested only for what it spends more than before. */
+static struct verdict test_record(struct machine *m, const struct records_plan *plan,
+                                  struct verdict v)
+{
+    int64_t more = records_spends_more(m, plan, v.counter);
+    int64_t whole = spent_by(plan->message, v.counter);
+    v.is_short = v.is_short && more > 0 && v.balance < more;
+    v.offer = more > 0 ? int64_add_saturating(v.balance, whole - more) : whole;
+    return v;
+}
+
+static struct verdict test_spends(struct machine *m, const struct profile *p,
+                                  const struct command *c, const struct record_message *record)
+{
+    struct bytes view = p ? p->view : bytes_of(NULL, 0);
+    struct reader r = reader_of(c->bookings);
+    struct verdict first = {0};
     struct booking b;
-    while (!v.is_short && booking_next(&r, &b)) {
+    while (!first.is_short && booking_next(&r, &b)) {
         if (!b.is_spend)
             continue;
         const struct schema_trait *t = schema_trait_by_id(m->o.schema, b.counter);
         int64_t balance = t ? lots_trait(m, view, t).number : 0;
-        bool is_short = balance < bookings_spent(bookings, b.counter);
-        if (is_short || !v.counter)
-            v = (struct verdict){b.counter, balance, is_short};
+        struct verdict v = {b.counter, balance, balance,
+                            balance < bookings_spent(c->bookings, b.counter)};
+        if (records_is_keyed(record)) {
+            struct records_plan plan = records_plan(m, p, c, record);
+            v = test_record(m, &plan, v);
+        }
+        if (v.is_short || !first.counter)
+            first = v;
     }
-    return v;
+    return first;
 }
 
 /* Differs from the hash of the counted message. Another seed would not do: with close seeds, XXH3
@@ -45,7 +75,7 @@ static void remember_refusal(struct machine *m, struct profile *p, const struct 
     struct fragment f;
     memory_add(m, &p->memory, refusal_hash(c));
     p->view_changed = true;
-    if (p->rec.n_ids > 1 || !fragment_get(m, p->rec.ids[0].handle, &f))
+    if (record_has_view(&p->rec) || !fragment_get(m, p->rec.ids[0].handle, &f))
         return;
     f.memory = p->memory;
     fragment_put(m, p->rec.ids[0].handle, &f);
@@ -61,10 +91,10 @@ static enum reply_status decide(enum spend_step step, bool is_short, bool is_lin
     return is_short && step == SPEND_TRY ? REPLY_BALANCE : REPLY_OK;
 }
 
-bool spend_stops(struct machine *m, struct profile *p, const struct command *c, bool is_linked,
-                 struct reply *out)
+bool spend_stops(struct machine *m, struct profile *p, const struct command *c,
+                 const struct record_message *record, bool is_linked, struct reply *out)
 {
-    struct verdict v = test_spends(m, p ? p->view : bytes_of(NULL, 0), c->bookings);
+    struct verdict v = test_spends(m, p, c, record);
     if (!v.counter)
         return false;
     bool was_refused = p && memory_has(m, &p->memory, refusal_hash(c));
@@ -74,7 +104,9 @@ bool spend_stops(struct machine *m, struct profile *p, const struct command *c, 
         return false;
     if (status == REPLY_SHORT && p && !was_refused)
         remember_refusal(m, p, c);
-    *out = (struct reply){
-        .status = status, .profile = p ? p->id : 0, .counter = v.counter, .balance = v.balance};
+    *out = (struct reply){.status = status,
+                          .profile = p ? p->id : 0,
+                          .counter = v.counter,
+                          .balance = status == REPLY_BALANCE ? v.offer : v.balance};
     return true;
 }

@@ -1,5 +1,7 @@
-/* A person's statement: the ledgers of all fragments and the lots that have expired, by time. */
+/* A person's statement: the ledgers of all fragments, the records, and the lots that have expired,
+ * by time. */
 #include "points.h"
+#include "records.h"
 
 #include <stdlib.h>
 
@@ -43,8 +45,9 @@ static void keep_newest(struct lines *l)
         l->array.len = STATEMENT_ENTRIES_MAX * sizeof(struct line);
 }
 
-static void add_line(struct lines *l, name_id counter, const struct statement_entry *e)
+static void add_line(void *lines, name_id counter, const struct statement_entry *e)
 {
+    struct lines *l = lines;
     struct line line = {counter, l->n_read++, *e};
     buf_put(&l->array, &line, sizeof line);
     if (lines_count(l) == 2 * (size_t)STATEMENT_ENTRIES_MAX)
@@ -144,6 +147,7 @@ bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, s
     uint64_t all_rows = count_rows(m, &p->rec);
     for (size_t i = 0; i < p->rec.n_ids; i++)
         add_ledger(m, p->rec.ids[i].handle, all_rows, &l);
+    records_statement(m, p->rec.book, add_line, &l);
     for (size_t i = 0; i < s->n_traits; i++) {
         if (s->traits[i].expires.months)
             add_expiries(m, p->view, s->traits[i].id, &l);

@@ -100,10 +100,10 @@ static void grow(struct machine *m, struct table *t)
     }
 }
 
-static void add_to_row(struct machine *m, struct table *t, const struct table_entry *entries,
-                       size_t n, table_drop_cb drop, void *ctx)
+static void change_row(struct machine *m, struct table *t, uint32_t row,
+                       const struct table_entry *entries, size_t n, table_drop_cb drop, void *ctx)
 {
-    struct table_iter it = table_row(m, t, entries[0].row);
+    struct table_iter it = table_row(m, t, row);
     struct table_entry e = {0};
     buf_reset(&m->row);
     while (table_next(&it, &e)) {
@@ -115,7 +115,7 @@ static void add_to_row(struct machine *m, struct table *t, const struct table_en
     for (size_t i = 0; i < n; i++)
         put_entry(&m->row, &entries[i]);
     t->n += n;
-    write_row(m, t, entries[0].row);
+    write_row(m, t, row);
 }
 
 static int by_row(const void *a, const void *b)
@@ -142,8 +142,19 @@ void table_add(struct machine *m, struct table *t, struct table_entry *entries, 
     for (size_t i = 0, end; i < n; i = end) {
         for (end = i + 1; end < n && entries[end].row == entries[i].row;)
             end++;
-        add_to_row(m, t, entries + i, end - i, drop, ctx);
+        change_row(m, t, entries[i].row, entries + i, end - i, drop, ctx);
     }
+}
+
+static bool has_hash(void *ctx, const struct table_entry *e)
+{
+    return e->hash == *(const uint64_t *)ctx;
+}
+
+void table_remove(struct machine *m, struct table *t, uint64_t hash)
+{
+    if (t->n > 0)
+        change_row(m, t, place_of(hash, t->rows), NULL, 0, has_hash, &hash);
 }
 
 void table_delete(struct machine *m, struct table *t)

@@ -44,6 +44,8 @@ typedef bool (*table_drop_cb)(void *ctx, const struct table_entry *e);
 /* Adds entries, which it sorts; `drop` may be NULL. */
 void table_add(struct machine *m, struct table *t, struct table_entry *entries, size_t n,
                table_drop_cb drop, void *ctx);
+/* Removes the entries with this hash. */
+void table_remove(struct machine *m, struct table *t, uint64_t hash);
 /* Deletes its rows. */
 void table_delete(struct machine *m, struct table *t);
 

@@ -10,7 +10,8 @@
  *   'P' be64 one_id                  profile record: state, epoch, identities {ns, value, version,
  *                                    handle, never-link tags}, edges with evidence, moved, absorbed
  *   'P' be64 one_id, 'V'             message ids and unified view (derived). A profile of one
- *                                    identity has none: the message ids precede its fragment
+ *                                    identity without a book has none: the message ids precede
+ *                                    its fragment
  *   'P' be64 one_id, 'N'             notice of an ERASING record
  *   'P' be64 one_id, 'E'             receipt of an erase
  *   'Z' u64, u64 hashes              barrier of an identity that was freed or erased
@@ -20,6 +21,8 @@
  *                                    facts (proto/facts.h)
  *   'F' be64 handle, 'R' be16 b      its behaviour in the days of bucket b = day / 64
  *   'F' be64 handle, 'L' be32 n      block n of its ledger
+ *   'F' be64 handle, 'H'             root of a person's book of records and history (book.h)
+ *   'F' be64 handle, 'h' be32 n      block n of that book
  *   'D' be64 number, 'r' be32 n      row of a hash table: a person's large collections
  *   'X' be64 number                  refused pairs
  *   'x' be64 hash                    where the row of such a pair is
@@ -65,7 +68,8 @@ struct machine_options {
     uint32_t redirect_days;
     uint32_t watch_idle_days;
     uint32_t content_max; /* size limit of a profile that moves between shards; 0: 32 MiB */
-    machine_emit_cb emit; /* NULL: none */
+    uint32_t book_block_bytes, book_bytes_max; /* 0: the usual; tests make them small */
+    machine_emit_cb emit;                      /* NULL: none */
     void *emit_ctx;
 };
 

@@ -1,0 +1,257 @@
+#include "filing.h"
+#include "points.h"
+
+/* An import of old orders may be shuffled, so their later versions are awaited. */
+enum { GRACE_DAYS = 7 };
+
+struct filing filing_open(struct machine *m, struct profile *p)
+{
+    struct filing f = {.member = p->id};
+    if (p->rec.book) {
+        (void)book_open(m, p->rec.book, &f.book);
+        return f;
+    }
+    f.book = book_new(m);
+    p->rec.book = f.book.number;
+    p->changed = p->view_changed = true;
+    return f;
+}
+
+int64_t filing_expiry_day(const struct schema *schema, const struct sheet *s)
+{
+    const struct schema_event *e = schema_event_by_id(schema, s->event);
+    const struct version *timing = sheet_timing(s);
+    int64_t of_cells = behaviour_expiry_day(schema, s->event, timing->day);
+    int64_t day = e ? of_cells - e->keep_days + e->history_days : of_cells;
+    if (s->kind == SHEET_PLAIN)
+        return day;
+    bool has_data = false;
+    for (size_t i = 0; i < s->n; i++)
+        has_data = has_data || !(s->versions[i].v.flags & VERSION_IS_RETIRED);
+    day = day > of_cells ? day : of_cells;
+    int64_t awaited = (int64_t)s->received + GRACE_DAYS;
+    return !has_data ? FORGETTING_NEVER : day > awaited ? day : awaited;
+}
+
+/* --- facts --- */
+
+static bool is_sum(const struct fact *f)
+{
+    return f->kind == FACT_SUM || f->kind == FACT_TOTAL || f->kind == FACT_LOT;
+}
+
+/* Leaves out zero sums, and the spans and last fields of the two events, which may be 0. */
+static struct bytes facts_without(struct machine *m, struct bytes facts, name_id event,
+                                  name_id line_event)
+{
+    struct facts_iter it = facts_iter_of(facts);
+    struct fact f;
+    buf_reset(&m->join);
+    for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
+        bool is_span = f.kind == FACT_EVENT || f.kind == FACT_FIELDS;
+        if (is_span ? f.name != event && f.name != line_event : !is_sum(&f) || f.sum != 0)
+            buf_put(&m->join, at, (size_t)(it.r.p - at));
+    }
+    return arena_must_copy(&m->scratch, buf_bytes(&m->join));
+}
+
+struct bytes facts_without_zeros(struct machine *m, struct bytes facts)
+{
+    return facts_without(m, facts, 0, 0);
+}
+
+/* False: it does not stand. */
+static bool read_standing(struct book *b, const struct sheet_head *h,
+                          const struct number_set *owners, struct standing *out)
+{
+    struct sheet s;
+    if (h->kind == SHEET_PLAIN || (!owners && h->kind != SHEET_COUNTS) || !book_read(b, h, &s))
+        return false;
+    if (owners)
+        s = sheet_of_owners(&s, owners, &b->m->scratch);
+    if (s.n > 0)
+        *out = standing_of(&s, &b->m->scratch);
+    return s.n > 0 && out->state == STANDING_STANDS;
+}
+
+/* Joins to `all`, which outlives the scratch arena. */
+static void gather(struct machine *m, struct buf *all, struct facts_builder *more)
+{
+    struct bytes facts = facts_built(m, more);
+    buf_reset(&m->join);
+    facts_join(buf_bytes(all), facts, &m->join);
+    buf_reset(all);
+    buf_put(all, m->join.data, m->join.len);
+}
+
+struct bytes filing_facts(struct book *b, const struct number_set *owners)
+{
+    struct machine *m = b->m;
+    struct arena_mark mark = arena_mark(&m->scratch);
+    struct buf all = {0};
+    struct sheet_head h;
+    for (struct book_walk w = book_newer_than(b, NULL); book_next(&w, &h);) {
+        struct facts_builder facts;
+        struct standing s;
+        if (read_standing(b, &h, owners, &s)) {
+            facts_builder_init(&facts, &m->scratch);
+            standing_add_sums(&s, 1, &facts);
+            standing_add_spans(&s, &facts);
+            gather(m, &all, &facts);
+        }
+        arena_rewind(&m->scratch, mark);
+    }
+    struct bytes facts = facts_without_zeros(m, buf_bytes(&all));
+    buf_free(&all);
+    return facts;
+}
+
+static bool ends_span(struct bytes facts, name_id event, msec_t ts)
+{
+    struct fact span;
+    return facts_find(facts, FACT_EVENT, event, bytes_of(NULL, 0), &span) &&
+           (span.ts == ts || span.number == ts);
+}
+
+/* Gathers from one end of the book, up to the first record of the event and, if `of_lines`, the
+ * first with lines. Several may have the same time. */
+static void gather_end(struct book_walk w, name_id event, bool of_lines, struct buf *all)
+{
+    struct machine *m = w.book->m;
+    struct arena_mark mark = arena_mark(&m->scratch);
+    struct sheet_head h;
+    bool has_event = false;
+    msec_t found = 0;
+    while (book_next(&w, &h) && (!has_event || of_lines || h.place.ts == found)) {
+        struct facts_builder facts;
+        struct standing s;
+        if (h.event == event && read_standing(w.book, &h, NULL, &s)) {
+            facts_builder_init(&facts, &m->scratch);
+            standing_add_spans(&s, &facts);
+            gather(m, all, &facts);
+            found = has_event ? found : s.ts;
+            has_event = true;
+            of_lines = of_lines && s.n_lines == 0;
+        }
+        arena_rewind(&m->scratch, mark);
+    }
+}
+
+/* First and last cannot be subtracted. `facts` have the right sums. */
+static struct bytes facts_respanned(struct book *b, struct bytes facts, const struct standing *gone)
+{
+    struct machine *m = b->m;
+    name_id lines = gone->n_lines > 0 ? gone->line_event : 0;
+    struct fact count;
+    bool of_lines = lines && facts_find(facts, FACT_TOTAL, lines, bytes_of(NULL, 0), &count);
+    struct buf spans = {0};
+    gather_end(book_older_than(b, NULL), gone->event, of_lines, &spans);
+    gather_end(book_newer_than(b, NULL), gone->event, of_lines, &spans);
+    facts = facts_joined(m, facts_without(m, facts, gone->event, lines), buf_bytes(&spans));
+    buf_free(&spans);
+    return facts;
+}
+
+/* --- the index --- */
+
+static void emit_standing(struct machine *m, one_id member, const struct standing *s, int sign)
+{
+    for (size_t i = 0; member && m->o.emit && s->state == STANDING_STANDS && i <= s->n_lines; i++) {
+        struct behaviour b = standing_behaviour(s, i, sign);
+        emit_behaviour(m, member, &b);
+    }
+}
+
+void filing_emit(struct book *b, const struct number_set *owners, one_id member)
+{
+    struct arena_mark mark = arena_mark(&b->m->scratch);
+    struct sheet_head h;
+    struct standing s;
+    for (struct book_walk w = book_newer_than(b, NULL); book_next(&w, &h);) {
+        if (read_standing(b, &h, owners, &s))
+            emit_standing(b->m, member, &s, 1);
+        arena_rewind(&b->m->scratch, mark);
+    }
+}
+
+/* --- changes --- */
+
+static bool has_lots(const struct standing *s)
+{
+    for (size_t i = 0; i < s->n_counters; i++) {
+        if (s->counters[i].expires.months)
+            return true;
+    }
+    return false;
+}
+
+static struct bytes count_change(struct filing *f, const struct standing *was,
+                                 const struct standing *now)
+{
+    struct book *b = &f->book;
+    struct machine *m = b->m;
+    struct facts_builder change;
+    facts_builder_init(&change, &m->scratch);
+    standing_add_sums(was, -1, &change);
+    standing_add_sums(now, 1, &change);
+    standing_add_spans(now, &change);
+    struct bytes added = facts_built(m, &change);
+    struct bytes facts = facts_without_zeros(m, facts_joined(m, b->facts, added));
+    if (was->state == STANDING_STANDS &&
+        (ends_span(b->facts, was->event, was->ts) ||
+         (was->n_lines > 0 && ends_span(b->facts, was->line_event, was->ts)))) {
+        facts = facts_respanned(b, facts, was);
+        f->is_stale = true;
+    }
+    book_set_facts(b, facts);
+    emit_standing(m, f->member, was, -1);
+    emit_standing(m, f->member, now, 1);
+    return added;
+}
+
+struct bytes filing_put(struct filing *f, const struct sheet *was, struct sheet *now)
+{
+    struct machine *m = f->book.m;
+    struct standing before = {.state = STANDING_AWAITED}, after = before;
+    if (now->kind != SHEET_PLAIN) {
+        before = was ? standing_of(was, &m->scratch) : before;
+        after = standing_of(now, &m->scratch);
+        now->kind = standing_kind(&after);
+    }
+    book_put(&f->book, was, now);
+    if (has_lots(&after))
+        book_set_covered(&f->book);
+    forgetting_expect(m, filing_expiry_day(m->o.schema, now));
+    if (standing_counts_the_same(&before, &after))
+        return bytes_of(NULL, 0);
+    return count_change(f, &before, &after);
+}
+
+uint64_t filing_add(struct filing *f, const struct sheet *s)
+{
+    struct sheet was;
+    uint64_t common = 0;
+    bool is_known = book_get(&f->book, s, &was);
+    for (size_t i = 0; is_known && s->kind != SHEET_PLAIN && i < s->n; i++)
+        common += sheet_has_digest(&was, s->versions[i].v.digest);
+    struct sheet now = sheet_unite(is_known ? &was : NULL, s, &f->book.m->scratch);
+    (void)filing_put(f, is_known ? &was : NULL, &now);
+    f->is_stale = f->is_stale || s->kind != SHEET_PLAIN;
+    return common;
+}
+
+void filing_close(struct filing *f, struct profile *p)
+{
+    struct book *b = &f->book;
+    struct machine *m = b->m;
+    if (f->is_stale) {
+        book_save(b);
+        profile_set_view(p, profile_fold(m, &p->rec));
+    }
+    struct bytes change = b->is_covered ? lots_cover(m, p->view, b->cover) : bytes_of(NULL, 0);
+    if (change.len > 0) {
+        book_set_cover(b, facts_without_zeros(m, facts_joined(m, b->cover, change)));
+        profile_set_view(p, facts_joined(m, p->view, change));
+    }
+    book_save(b);
+}

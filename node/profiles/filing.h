@@ -1,0 +1,37 @@
+/* Changes a person's book, and keeps its facts, the person's view and the index in step.
+ *
+ * The view of a person with a book is the join of the fragments, the book's facts and its cover. */
+#ifndef PROFILES_FILING_H
+#define PROFILES_FILING_H
+
+#include "book.h"
+#include "machine_internal.h"
+#include "standing.h"
+
+struct filing {
+    struct book book;
+    one_id member; /* whose rows in the index change; 0: nobody's */
+    bool is_stale; /* the view must be folded anew */
+};
+
+/* Gives the person a book if there is none. The caller saves the profile. */
+struct filing filing_open(struct machine *m, struct profile *p);
+/* Replaces the sheet `was` (NULL: none) by `now`. Returns the facts to join to the view, unless
+ * that is stale. */
+struct bytes filing_put(struct filing *f, const struct sheet *was, struct sheet *now);
+/* Unites a sheet from another book with the one here, which makes the view stale. Returns how many
+ * versions of a record both had. */
+uint64_t filing_add(struct filing *f, const struct sheet *s);
+/* Saves the book, and sets the view; the caller emits that. The fragments must be written. */
+void filing_close(struct filing *f, struct profile *p);
+
+/* The facts of the book's records, from all its sheets. `owners`: see sheet_of_owners; NULL: all.
+ */
+struct bytes filing_facts(struct book *b, const struct number_set *owners);
+/* Emits the rows of the same records. */
+void filing_emit(struct book *b, const struct number_set *owners, one_id member);
+/* The day on which the sheet leaves the history; FORGETTING_NEVER: it has. */
+int64_t filing_expiry_day(const struct schema *schema, const struct sheet *s);
+struct bytes facts_without_zeros(struct machine *m, struct bytes facts);
+
+#endif

@@ -1,0 +1,77 @@
+/* Records and history, as the machine's commands use them (docs/internals/records.md). The caller
+ * saves the profile. */
+#ifndef PROFILES_RECORDS_H
+#define PROFILES_RECORDS_H
+
+#include "filing.h"
+
+#include <proto/points.h>
+
+/* --- records_apply.c: the `record` of an APPLY --- */
+
+struct records_plan {
+    const struct record_message *message; /* NULL: the event has none */
+    bool is_kept;                         /* the book gets the sheet `now` */
+    bool is_left_out;                     /* a plain event for which the book has no room */
+    enum error_code refusal;
+    const char *why;
+    struct book book; /* its number is 0 if it was not needed, or if there is none */
+    bool has_was;
+    struct sheet was, now;
+};
+
+static inline bool records_is_keyed(const struct record_message *r)
+{
+    return r && r->key.len > 0;
+}
+/* What the message adds to its fragment's facts. */
+void records_add_facts(struct machine *m, const struct record_message *r,
+                       struct facts_builder *out);
+/* Writes nothing. `p` holds ids[0], with its view loaded; NULL: nobody does. */
+struct records_plan records_plan(struct machine *m, const struct profile *p,
+                                 const struct command *c, const struct record_message *r);
+/* How much more of the counter the record would have spent; less than 1: no more. */
+int64_t records_spends_more(struct machine *m, const struct records_plan *plan, name_id counter);
+/* Adds the lines of a plain event to its fragment, as behaviour_add does. */
+bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct fragment *f,
+                       const struct record_message *r);
+/* After the event's fragment is written. Emits the changes. */
+void records_file(struct machine *m, struct profile *p, uint64_t handle, struct records_plan *plan);
+
+/* --- records_move.c: merges and unlinks. The caller emits the views. --- */
+
+/* Both return how many versions the two people had in common. The winner must have the loser's
+ * identities already. */
+uint64_t records_merge(struct machine *m, struct profile *winner, const struct record *loser);
+uint64_t records_import(struct machine *m, struct profile *winner, const struct record *loser,
+                        struct bytes book);
+/* For the content of a fully fetched record that has a book. */
+void records_export(struct machine *m, const struct record *r, struct buf *out);
+bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids);
+/* Gives each side of an unlink its part of the book that `stays` has. Then it settles the lots of
+ * both. Their identities must be fully fetched, and their views loaded. */
+void records_part(struct machine *m, struct profile *stays, struct profile *leaves);
+/* The same for one side of a preview, whose view has only its fragments. Writes nothing. */
+void records_preview(struct machine *m, uint64_t book, struct profile *side);
+/* The rows of a whole profile. */
+void records_emit(struct machine *m, const struct profile *p);
+
+/* --- records_upkeep.c --- */
+
+/* Retires what has outlived its history_days, if the handle is a book's. Returns the bytes that it
+ * has read. */
+size_t records_expire(struct machine *m, uint64_t handle);
+struct records_rows {
+    uint64_t books, table_entries; /* `books` counts roots and blocks */
+};
+/* Describes a problem with the book of a fully fetched record; NULL: none. Adds its rows. */
+const char *records_finding(struct machine *m, const struct record *r, struct records_rows *rows);
+
+/* --- records_statement.c --- */
+
+typedef void (*records_entry_cb)(void *ctx, name_id counter, const struct statement_entry *e);
+/* The entries of the newest records, for counters with a ledger. Texts live as long as the command.
+ */
+void records_statement(struct machine *m, uint64_t book, records_entry_cb cb, void *ctx);
+
+#endif

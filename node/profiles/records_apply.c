@@ -1,0 +1,221 @@
+#include "points.h"
+#include "records.h"
+
+#include <base/hash.h>
+
+enum { BOOK_BYTES_MAX = 16 << 20 };
+
+static struct sheet sheet_of_message(const struct record_message *r, struct sheet_version *only)
+{
+    only->v = r->version;
+    return (struct sheet){.place = {r->version.ts, sheet_hash(r->event, r->key)},
+                          .event = r->event,
+                          .kind = records_is_keyed(r) ? SHEET_IDLE : SHEET_PLAIN,
+                          .key = r->key,
+                          .versions = only,
+                          .n = 1};
+}
+
+static struct standing standing_of_plain(struct machine *m, const struct record_message *r)
+{
+    struct sheet_version *only = arena_must(&m->scratch, sizeof *only);
+    only->owner = 0;
+    struct sheet s = sheet_of_message(r, only);
+    return standing_of(&s, &m->scratch);
+}
+
+/* A record leaves zero sums in its fragment. They show that the identity has data, and keep the
+ * person's sums visible when the book's are 0. */
+static void add_zeros(const struct record_message *r, struct facts_builder *out)
+{
+    struct record_value room[RECORD_VALUES_MAX];
+    struct record_values fields = {0};
+    struct reader in = reader_of(r->version.fields), counters = reader_of(r->version.counters);
+    struct record_counter c;
+    facts_builder_add(out, &(struct fact){.kind = FACT_TOTAL, .name = r->event});
+    if (r->version.fields.len > 0)
+        (void)record_values_take(&in, room, &fields);
+    for (size_t i = 0; i < fields.n; i++) {
+        if (room[i].type == FIELD_NUMBER)
+            standing_add_total(out, r->event, room[i].id, 0);
+    }
+    while (record_counter_next(&counters, &c))
+        facts_builder_add(out, &(struct fact){.kind = FACT_SUM, .name = c.id});
+}
+
+void records_add_facts(struct machine *m, const struct record_message *r, struct facts_builder *out)
+{
+    if (records_is_keyed(r)) {
+        add_zeros(r, out);
+    } else if (r->version.lines.len > 0) {
+        struct standing s = standing_of_plain(m, r);
+        standing_add_lines(&s, out);
+    }
+}
+
+bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct fragment *f,
+                       const struct record_message *r)
+{
+    if (r->version.lines.len == 0)
+        return true;
+    struct standing s = standing_of_plain(m, r);
+    struct behaviour *lines = arena_must(&m->scratch, s.n_lines * sizeof *lines);
+    for (size_t i = 0; i < s.n_lines; i++)
+        lines[i] = standing_behaviour(&s, i + 1, 1);
+    bool is_whole = behaviour_add(m, handle, f, lines, s.n_lines);
+    for (size_t i = 0; i < s.n_lines; i++)
+        emit_behaviour(m, member, &lines[i]);
+    return is_whole;
+}
+
+/* --- plans --- */
+
+/* A spend keeps the lots that the record has taken so far. Returns what those do not cover. */
+static int64_t keep_takes(const struct standing *was, const struct record_counter *c,
+                          struct buf *out)
+{
+    struct record_take t;
+    if (was->state != STANDING_STANDS)
+        return c->amount;
+    int64_t had = standing_amount(was, c->id, true), open = c->amount < had ? c->amount : had;
+    for (struct reader r = reader_of(was->best->v.takes); open > 0 && record_take_next(&r, &t);) {
+        if (t.counter != c->id)
+            continue;
+        t.amount = t.amount < open ? t.amount : open;
+        record_take_put(out, &t);
+        open -= t.amount;
+    }
+    return c->amount - had;
+}
+
+static struct bytes takes_of(struct machine *m, struct bytes view, const struct command *c,
+                             const struct records_plan *plan)
+{
+    const struct version *v = &plan->message->version;
+    struct reader r = reader_of(v->counters);
+    struct standing was = {.state = STANDING_AWAITED};
+    struct record_counter spent;
+    struct buf out = {0};
+    while (!(v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) && record_counter_next(&r, &spent)) {
+        if (!spent.is_spent || !spent.expires.months)
+            continue;
+        if (plan->has_was)
+            was = standing_of(&plan->was, &m->scratch);
+        int32_t day = bookings_spent(c->bookings, spent.id) > 0 ? m->today : v->day;
+        lots_take(view, spent.id, keep_takes(&was, &spent, &out), day, &out);
+    }
+    struct bytes takes = arena_must_copy(&m->scratch, buf_bytes(&out));
+    buf_free(&out);
+    return takes;
+}
+
+static uint64_t book_bytes_max(const struct machine *m)
+{
+    return m->o.book_bytes_max ? m->o.book_bytes_max : BOOK_BYTES_MAX;
+}
+
+static void refuse(struct records_plan *plan, enum error_code code, const char *why)
+{
+    plan->refusal = code;
+    plan->why = why;
+    plan->is_kept = false;
+}
+
+static void plan_record(struct machine *m, const struct profile *p, const struct command *c,
+                        struct sheet *s, struct records_plan *plan)
+{
+    plan->has_was = plan->book.number && book_get(&plan->book, s, &plan->was);
+    plan->now = plan->was;
+    if (plan->has_was && sheet_has_digest(&plan->was, s->versions->v.digest))
+        return;
+    s->versions->v.takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
+    plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
+    plan->is_kept = true;
+    if (plan->now.kind == SHEET_RETIRED)
+        refuse(plan, ERR_TOO_OLD,
+               "the record is older than history_days, and cannot change: correct its points with "
+               "an event without a key");
+    else if (sheet_is_too_large(&plan->now))
+        refuse(plan, ERR_TOO_LARGE,
+               "the record has 100 refunds or 2 MiB: send its whole state as a version");
+    else if (!plan->has_was && plan->book.bytes >= book_bytes_max(m))
+        refuse(plan, ERR_TOO_LARGE,
+               "the person has 16 MiB of history: look for a key that many people share, or send "
+               "the event without its key");
+}
+
+/* Plain events fill only half of a book, so that they cannot keep records out. */
+static void plan_plain(struct machine *m, const struct command *c, struct sheet *s,
+                       struct records_plan *plan)
+{
+    const struct schema_event *e = schema_event_by_id(m->o.schema, s->event);
+    s->place.hash = hash64_seed(c->message_id, c->scope);
+    if (!e || e->history_days == 0 || filing_expiry_day(m->o.schema, s) <= m->today)
+        return;
+    plan->is_left_out = plan->book.bytes >= book_bytes_max(m) / 2;
+    if (plan->is_left_out)
+        return;
+    plan->has_was = plan->book.number && book_get(&plan->book, s, &plan->was);
+    plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
+    plan->is_kept = true;
+}
+
+struct records_plan records_plan(struct machine *m, const struct profile *p,
+                                 const struct command *c, const struct record_message *r)
+{
+    struct records_plan plan = {.message = r};
+    if (p && p->rec.book)
+        (void)book_open(m, p->rec.book, &plan.book);
+    if (!r)
+        return plan;
+    struct sheet_version *only = arena_must(&m->scratch, sizeof *only);
+    struct sheet s = sheet_of_message(r, only);
+    only->owner = p ? p->rec.ids[record_find(&p->rec, c->ids[0])].handle : 0;
+    s.received = m->today;
+    if (records_is_keyed(r))
+        plan_record(m, p, c, &s, &plan);
+    else
+        plan_plain(m, c, &s, &plan);
+    return plan;
+}
+
+int64_t records_spends_more(struct machine *m, const struct records_plan *plan, name_id counter)
+{
+    if (!plan->is_kept)
+        return 0;
+    struct standing now = standing_of(&plan->now, &m->scratch), was = {.state = STANDING_AWAITED};
+    if (plan->has_was)
+        was = standing_of(&plan->was, &m->scratch);
+    return standing_amount(&now, counter, true) - standing_amount(&was, counter, true);
+}
+
+/* --- filing --- */
+
+/* A debt that no lot has is paid in the fragment: the book's lots depend only on its records. */
+static void pay_debts(struct machine *m, struct profile *p, uint64_t handle, struct bytes payment)
+{
+    struct fragment f;
+    if (payment.len == 0 || !fragment_get(m, handle, &f))
+        return;
+    f.facts = facts_joined(m, f.facts, payment);
+    fragment_put(m, handle, &f);
+    profile_set_view(p, facts_joined(m, p->view, payment));
+}
+
+void records_file(struct machine *m, struct profile *p, uint64_t handle, struct records_plan *plan)
+{
+    if (!plan->is_kept && !plan->book.is_covered)
+        return;
+    struct filing f = {.book = plan->book, .member = p->id};
+    if (!p->rec.book)
+        f = filing_open(m, p);
+    if (plan->is_kept) {
+        struct bytes added = filing_put(&f, plan->has_was ? &plan->was : NULL, &plan->now);
+        struct bytes payment = lots_pay_debts(m, p->view, f.book.cover, added);
+        if (added.len > 0 && !f.is_stale)
+            emit_join(m, p, added);
+        pay_debts(m, p, handle, payment);
+    }
+    filing_close(&f, p);
+    emit_view(m, p);
+}

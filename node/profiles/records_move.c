@@ -1,0 +1,179 @@
+/* A book in a profile's content: u8 is_covered, then to the end its sheets, whose owners are
+ * indexes of the content's identities. */
+#include "points.h"
+#include "records.h"
+
+#include <stdlib.h>
+
+/* Adds the sheets of another book; with `owners`, only their versions. */
+static uint64_t add_book(struct filing *f, struct book *from, const struct number_set *owners)
+{
+    struct arena *scratch = &from->m->scratch;
+    struct arena_mark mark = arena_mark(scratch);
+    struct sheet_head h;
+    struct sheet s;
+    uint64_t common = 0;
+    for (struct book_walk w = book_newer_than(from, NULL);
+         book_next(&w, &h) && book_read(from, &h, &s); arena_rewind(scratch, mark)) {
+        if (owners)
+            s = sheet_of_owners(&s, owners, scratch);
+        common += s.n > 0 ? filing_add(f, &s) : 0;
+    }
+    return common;
+}
+
+static void inherit_cover(struct filing *f, bool is_covered)
+{
+    if (!is_covered)
+        return;
+    book_set_covered(&f->book);
+    f->is_stale = true;
+}
+
+/* --- merges --- */
+
+/* The loser's lots may pay the winner's debts. */
+static uint64_t cover_winner(struct machine *m, struct profile *w)
+{
+    if (w->rec.book && facts_has_kind(w->view, FACT_LOT)) {
+        struct filing f = filing_open(m, w);
+        filing_close(&f, w);
+    }
+    return 0;
+}
+
+uint64_t records_merge(struct machine *m, struct profile *w, const struct record *loser)
+{
+    struct book from;
+    if (!loser->book || !book_open(m, loser->book, &from))
+        return cover_winner(m, w);
+    struct filing f = filing_open(m, w);
+    inherit_cover(&f, from.is_covered);
+    uint64_t common = add_book(&f, &from, NULL);
+    filing_close(&f, w);
+    return common;
+}
+
+struct owner_index {
+    uint64_t handle, index;
+};
+
+static int by_handle(const void *a, const void *b)
+{
+    const struct owner_index *x = a, *y = b;
+    return (x->handle > y->handle) - (x->handle < y->handle);
+}
+
+void records_export(struct machine *m, const struct record *r, struct buf *out)
+{
+    struct owner_index *owners = arena_must(&m->scratch, r->n_ids * sizeof *owners);
+    struct arena_mark mark = arena_mark(&m->scratch);
+    struct book b;
+    struct sheet_head h;
+    struct sheet s;
+    for (size_t i = 0; i < r->n_ids; i++)
+        owners[i] = (struct owner_index){r->ids[i].handle, i};
+    qsort(owners, r->n_ids, sizeof *owners, by_handle);
+    (void)book_open(m, r->book, &b);
+    buf_put_u8(out, b.is_covered);
+    for (struct book_walk w = book_newer_than(&b, NULL); book_next(&w, &h) && book_read(&b, &h, &s);
+         arena_rewind(&m->scratch, mark)) {
+        for (size_t i = 0; i < s.n; i++) {
+            const struct owner_index key = {.handle = s.versions[i].owner};
+            const struct owner_index *o = bsearch(&key, owners, r->n_ids, sizeof key, by_handle);
+            if (!o)
+                machine_damaged(m, "owner in a book");
+            s.versions[i].owner = o ? o->index : 0;
+        }
+        sheet_put(out, &s, &m->row);
+    }
+}
+
+bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids)
+{
+    struct arena_mark mark = arena_mark(&m->scratch);
+    struct reader r = reader_of(book);
+    struct sheet_head h;
+    struct sheet s;
+    bool ok = reader_u8(&r) <= 1;
+    for (; ok && sheet_next(&r, &h); arena_rewind(&m->scratch, mark)) {
+        ok = sheet_decode(&h, &m->scratch, &s) && sheet_check(&s);
+        for (size_t i = 0; ok && i < s.n; i++)
+            ok = s.versions[i].owner < n_ids;
+    }
+    return ok && r.ok;
+}
+
+uint64_t records_import(struct machine *m, struct profile *w, const struct record *loser,
+                        struct bytes book)
+{
+    struct reader r = reader_of(book);
+    struct sheet_head h;
+    struct sheet s;
+    uint64_t common = 0;
+    if (book.len == 0)
+        return cover_winner(m, w);
+    struct filing f = filing_open(m, w);
+    inherit_cover(&f, reader_u8(&r) != 0);
+    for (struct arena_mark mark = arena_mark(&m->scratch);
+         sheet_next(&r, &h) && sheet_decode(&h, &m->scratch, &s); arena_rewind(&m->scratch, mark)) {
+        for (size_t i = 0; i < s.n; i++)
+            s.versions[i].owner = loser->ids[s.versions[i].owner].handle;
+        common += filing_add(&f, &s);
+    }
+    filing_close(&f, w);
+    return common;
+}
+
+/* --- unlinks --- */
+
+static void part_book(struct machine *m, struct book *from, struct profile *side)
+{
+    struct number_set owners = record_handles(&side->rec, &m->scratch);
+    side->rec.book = 0;
+    struct filing f = filing_open(m, side);
+    f.member = 0;
+    f.is_stale = true;
+    inherit_cover(&f, from->is_covered);
+    (void)add_book(&f, from, &owners);
+    filing_close(&f, side);
+}
+
+void records_part(struct machine *m, struct profile *stays, struct profile *leaves)
+{
+    struct book from = {0};
+    if (stays->rec.book && book_open(m, stays->rec.book, &from)) {
+        part_book(m, &from, stays);
+        part_book(m, &from, leaves);
+        book_drop(m, from.number);
+    }
+    if (from.is_covered)
+        return;
+    lots_settle(m, stays, true);
+    lots_settle(m, leaves, true);
+}
+
+void records_preview(struct machine *m, uint64_t book, struct profile *side)
+{
+    struct book from = {0};
+    if (book && book_open(m, book, &from)) {
+        struct number_set owners = record_handles(&side->rec, &m->scratch);
+        side->view = facts_joined(m, side->view, filing_facts(&from, &owners));
+        side->shared_book = book;
+    }
+    if (from.is_covered)
+        side->view = facts_joined(m, side->view, lots_cover(m, side->view, bytes_of(NULL, 0)));
+    else
+        lots_settle(m, side, false);
+}
+
+void records_emit(struct machine *m, const struct profile *p)
+{
+    struct book b;
+    if (p->rec.book && book_open(m, p->rec.book, &b)) {
+        filing_emit(&b, NULL, p->id);
+    } else if (p->shared_book && book_open(m, p->shared_book, &b)) {
+        struct number_set owners = record_handles(&p->rec, &m->scratch);
+        filing_emit(&b, &owners, p->id);
+    }
+}

@@ -1,0 +1,115 @@
+/* A record's entries in a statement are derived from its versions, so they do not depend on the
+ * order of arrival. All have the record's time. */
+#include "records.h"
+
+enum { BYTES_READ_MAX = 4 << 20 };
+
+struct telling {
+    struct machine *m;
+    records_entry_cb cb;
+    void *ctx;
+    size_t n_entries;
+    /* Of the record at hand. */
+    const struct sheet *sheet;
+    const struct standing *standing;
+};
+
+static void tell(struct telling *t, const struct record_counter *c, int64_t change,
+                 const struct version *by, const char *remark)
+{
+    _Static_assert(RECORD_KEY_MAX + sizeof " (corrected)" <= MESSAGE_ID_MAX, "entries are bounded");
+    struct bytes key = t->sheet->key, suffix = bytes_of_str(remark);
+    if (change == 0)
+        return;
+    uint8_t *id = arena_must(&t->m->scratch, key.len + suffix.len);
+    memcpy(id, key.data, key.len);
+    memcpy(id + key.len, suffix.data, suffix.len);
+    struct statement_entry e = {.day = t->standing->day,
+                                .ts = t->standing->ts,
+                                .amount = c->is_spent ? -change : change,
+                                .source = by->source,
+                                .message_id = bytes_of(id, key.len + suffix.len)};
+    t->cb(t->ctx, c->id, &e);
+    t->n_entries++;
+}
+
+/* -1: the version does not name it. */
+static int64_t amount_in(const struct version *v, const struct record_counter *like)
+{
+    struct record_counter c;
+    for (struct reader r = reader_of(v->counters); record_counter_next(&r, &c);) {
+        if (c.id == like->id && c.is_spent == like->is_spent)
+            return c.amount;
+    }
+    return -1;
+}
+
+static void tell_counter(struct telling *t, const struct sheet_group *g,
+                         const struct record_counter *c)
+{
+    const struct standing *s = t->standing;
+    const struct version *voided = NULL;
+    const char *remark = "";
+    int64_t told = 0;
+    for (const struct sheet_version *v = g->versions; v < g->versions + g->n; v++) {
+        if (v->v.flags & VERSION_IS_VOID)
+            voided = &v->v;
+        if ((v->v.flags & VERSION_IS_VOID) || sheet_is_copy(g, v))
+            continue;
+        int64_t amount = amount_in(&v->v, c) > 0 ? amount_in(&v->v, c) : 0;
+        tell(t, c, amount - told, &v->v, remark);
+        told = amount;
+        remark = told != 0 || remark[0] ? " (corrected)" : "";
+    }
+    int64_t left = standing_amount(s, c->id, c->is_spent);
+    if (s->state == STANDING_VOID && voided)
+        tell(t, c, left - told, voided, " (void)");
+    else if (s->n_refunds > 0)
+        tell(t, c, left - told, s->refunds[s->n_refunds - 1].version, " (refund)");
+}
+
+static bool is_first_mention(const struct sheet_group *g, const struct sheet_version *v,
+                             const struct record_counter *c)
+{
+    for (const struct sheet_version *earlier = g->versions; earlier < v; earlier++) {
+        if (amount_in(&earlier->v, c) >= 0)
+            return false;
+    }
+    return true;
+}
+
+static void tell_sheet(struct telling *t, const struct sheet *sheet)
+{
+    struct standing standing = standing_of(sheet, &t->m->scratch);
+    size_t at = 0;
+    struct sheet_group g = sheet_group_at(sheet, &at);
+    t->sheet = sheet;
+    t->standing = &standing;
+    for (const struct sheet_version *v = g.versions; standing.best && v < g.versions + g.n; v++) {
+        struct record_counter c;
+        for (struct reader r = reader_of(v->v.counters); record_counter_next(&r, &c);) {
+            const struct schema_trait *trait = schema_trait_by_id(t->m->o.schema, c.id);
+            if (trait && trait->has_ledger && is_first_mention(&g, v, &c))
+                tell_counter(t, &g, &c);
+        }
+    }
+    t->standing = NULL;
+}
+
+void records_statement(struct machine *m, uint64_t book, records_entry_cb cb, void *ctx)
+{
+    struct telling t = {.m = m, .cb = cb, .ctx = ctx};
+    struct book b;
+    struct sheet_head h;
+    struct sheet s;
+    size_t bytes = 0;
+    if (!book || !book_open(m, book, &b))
+        return;
+    struct book_walk w = book_older_than(&b, NULL);
+    while (bytes < BYTES_READ_MAX && t.n_entries < STATEMENT_ENTRIES_MAX && book_next(&w, &h)) {
+        if (h.kind == SHEET_PLAIN || h.kind == SHEET_RETIRED || !book_read(&b, &h, &s))
+            continue;
+        bytes += h.all.len;
+        tell_sheet(&t, &s);
+    }
+}

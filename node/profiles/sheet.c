@@ -1,0 +1,346 @@
+/* A sheet: varint length, u64 hash, zigzag ts, u32 event, u8 kind, bytes key, zigzag day of
+ * receipt, varint n, n times (varint owner, version as in proto/records.c). */
+#include "sheet.h"
+#include "record.h"
+
+#include <base/hash.h>
+
+#include <stdlib.h>
+
+enum { VERSION_BYTES_ABOUT = 48, SPARE_BYTES_MAX = SHEET_BYTES_MAX / 2 };
+
+#define COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
+
+int sheet_place_compare(struct sheet_place a, struct sheet_place b)
+{
+    return a.ts != b.ts ? COMPARE(a.ts, b.ts) : COMPARE(a.hash, b.hash);
+}
+
+uint64_t sheet_hash(name_id event, struct bytes key)
+{
+    return hash_u64(hash64(key) + hash_u64(event));
+}
+
+static bool is(const struct sheet_version *v, unsigned flags)
+{
+    return (v->v.flags & flags) != 0;
+}
+
+/* --- bytes --- */
+
+static struct reader take_head(struct reader *r, struct sheet_head *out)
+{
+    const uint8_t *start = r->p;
+    struct reader body = reader_of(reader_bytes(r));
+    out->place.hash = reader_u64(&body);
+    out->place.ts = reader_zigzag(&body);
+    out->event = reader_u32(&body);
+    out->kind = (enum sheet_kind)reader_u8(&body);
+    r->ok = r->ok && body.ok && out->kind <= SHEET_RETIRED;
+    out->all = bytes_of(start, (size_t)(r->p - start));
+    return body;
+}
+
+bool sheet_next(struct reader *r, struct sheet_head *out)
+{
+    if (!r->ok || reader_left(r) == 0)
+        return false;
+    (void)take_head(r, out);
+    return r->ok;
+}
+
+bool sheet_decode(const struct sheet_head *h, struct arena *arena, struct sheet *out)
+{
+    struct reader all = reader_of(h->all);
+    struct sheet_head head;
+    struct reader r = take_head(&all, &head);
+    *out = (struct sheet){.place = head.place, .event = head.event, .kind = head.kind};
+    out->key = reader_bytes(&r);
+    out->received = (int32_t)reader_zigzag(&r);
+    uint64_t n = reader_varint(&r);
+    if (!all.ok || !r.ok || n == 0 || n > reader_left(&r) / 3)
+        return false;
+    out->n = (size_t)n;
+    out->versions = arena_must(arena, out->n * sizeof *out->versions);
+    for (size_t i = 0; i < out->n; i++) {
+        out->versions[i].owner = reader_varint(&r);
+        if (!version_take(&r, &out->versions[i].v))
+            return false;
+    }
+    return reader_left(&r) == 0;
+}
+
+bool sheet_check(const struct sheet *s)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (!version_check(&s->versions[i].v) ||
+            is(&s->versions[i], VERSION_IS_PLAIN) != (s->kind == SHEET_PLAIN))
+            return false;
+    }
+    return s->event != 0 && s->key.len <= RECORD_KEY_MAX;
+}
+
+void sheet_put(struct buf *out, const struct sheet *s, struct buf *room)
+{
+    buf_reset(room);
+    buf_put_u64(room, s->place.hash);
+    buf_put_zigzag(room, s->place.ts);
+    buf_put_u32(room, s->event);
+    buf_put_u8(room, (uint8_t)s->kind);
+    buf_put_bytes(room, s->key);
+    buf_put_zigzag(room, s->received);
+    buf_put_varint(room, s->n);
+    for (size_t i = 0; i < s->n; i++) {
+        buf_put_varint(room, s->versions[i].owner);
+        version_put(room, &s->versions[i].v);
+    }
+    buf_put_bytes(out, buf_bytes(room));
+}
+
+/* --- order --- */
+
+static int group_compare(const struct sheet_version *a, const struct sheet_version *b)
+{
+    if (!is(a, VERSION_IS_REFUND) || !is(b, VERSION_IS_REFUND))
+        return COMPARE(is(a, VERSION_IS_REFUND), is(b, VERSION_IS_REFUND));
+    if (a->v.refund_id.len == 0 && b->v.refund_id.len == 0)
+        return COMPARE(a->v.digest, b->v.digest);
+    return bytes_compare(a->v.refund_id, b->v.refund_id);
+}
+
+static size_t data_bytes(const struct sheet_version *v)
+{
+    return v->v.fields.len + v->v.lines.len;
+}
+
+static int class_of(const struct sheet_version *v)
+{
+    return is(v, VERSION_IS_VOID) ? 0 : is(v, VERSION_IS_ORIGINAL) ? 1 : 2;
+}
+
+/* Whose content is better. Whether the record is cancelled is another question. */
+static int rank_compare(const struct sheet_version *a, const struct sheet_version *b)
+{
+    if (class_of(a) != class_of(b))
+        return COMPARE(class_of(a), class_of(b));
+    if (a->v.updated != b->v.updated)
+        return COMPARE(a->v.updated, b->v.updated);
+    if (data_bytes(a) != data_bytes(b))
+        return COMPARE(data_bytes(a), data_bytes(b));
+    return COMPARE(a->v.digest, b->v.digest);
+}
+
+static int version_compare(const void *x, const void *y)
+{
+    const struct sheet_version *a = x, *b = y;
+    int c = group_compare(a, b);
+    c = c ? c : rank_compare(a, b);
+    return c ? c : COMPARE(a->owner, b->owner);
+}
+
+/* --- groups --- */
+
+bool sheet_is_copy(const struct sheet_group *g, const struct sheet_version *v)
+{
+    for (const struct sheet_version *other = g->versions; other < v; other++) {
+        if (other->v.digest == v->v.digest)
+            return true;
+    }
+    return false;
+}
+
+static bool may_revive(const struct sheet_version *v)
+{
+    return is(v, VERSION_HAS_UPDATED) && !is(v, VERSION_IS_VOID | VERSION_IS_ORIGINAL);
+}
+
+struct sheet_group sheet_group_at(const struct sheet *s, size_t *at)
+{
+    struct sheet_group g = {.versions = &s->versions[*at], .n = 1};
+    const struct sheet_version *voided = NULL, *revived = NULL;
+    while (*at + g.n < s->n && group_compare(g.versions, &g.versions[g.n]) == 0)
+        g.n++;
+    *at += g.n;
+    for (const struct sheet_version *v = g.versions; v < g.versions + g.n; v++) {
+        if (sheet_is_copy(&g, v))
+            continue;
+        g.best = v;
+        voided = is(v, VERSION_IS_VOID) ? v : voided;
+        revived = may_revive(v) ? v : revived;
+    }
+    g.is_cancelled = voided && (!revived || revived->v.updated <= voided->v.updated);
+    return g;
+}
+
+bool sheet_has_digest(const struct sheet *s, uint64_t digest)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (s->versions[i].v.digest == digest)
+            return true;
+    }
+    return false;
+}
+
+static bool is_earlier(const struct version *a, const struct version *b)
+{
+    return !b || a->ts < b->ts || (a->ts == b->ts && a->order < b->order);
+}
+
+const struct version *sheet_timing(const struct sheet *s)
+{
+    const struct version *dated = NULL, *earliest = NULL, *any = NULL;
+    const struct sheet_group all = {.versions = s->versions};
+    for (const struct sheet_version *v = s->versions; v < s->versions + s->n; v++) {
+        any = is_earlier(&v->v, any) ? &v->v : any;
+        if (is(v, VERSION_IS_VOID | VERSION_IS_REFUND))
+            continue;
+        earliest = is_earlier(&v->v, earliest) ? &v->v : earliest;
+        dated = is(v, VERSION_IS_DATED) && !sheet_is_copy(&all, v) ? &v->v : dated;
+    }
+    return dated ? dated : earliest ? earliest : any;
+}
+
+static size_t sheet_bytes(const struct sheet *s)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < s->n; i++)
+        bytes += data_bytes(&s->versions[i]) + s->versions[i].v.counters.len + VERSION_BYTES_ABOUT;
+    return bytes;
+}
+
+bool sheet_is_too_large(const struct sheet *s)
+{
+    size_t refunds = 0;
+    for (size_t i = 0; i < s->n; i++)
+        refunds += is(&s->versions[i], VERSION_IS_REFUND) &&
+                   (i == 0 || group_compare(&s->versions[i - 1], &s->versions[i]) != 0);
+    return refunds > SHEET_REFUNDS_MAX || sheet_bytes(s) > SHEET_BYTES_MAX;
+}
+
+/* --- making sheets --- */
+
+static struct sheet sheet_like(const struct sheet *s, size_t room, struct arena *arena)
+{
+    struct sheet out = *s;
+    out.versions = arena_must(arena, room * sizeof *out.versions);
+    out.n = 0;
+    return out;
+}
+
+static void place_sheet(struct sheet *s)
+{
+    if (s->n == 0 || s->kind == SHEET_PLAIN)
+        return;
+    s->kind = SHEET_IDLE;
+    for (size_t i = 0; i < s->n; i++)
+        s->kind = is(&s->versions[i], VERSION_IS_RETIRED) ? SHEET_RETIRED : s->kind;
+    s->place.ts = sheet_timing(s)->ts;
+}
+
+/* Does the owner of version `at` have a better one in its group, with these of the flags? */
+static bool has_better(const struct sheet *s, size_t at, unsigned mask, unsigned flags)
+{
+    const struct sheet_version *v = &s->versions[at], *end = s->versions + s->n;
+    for (const struct sheet_version *w = v + 1; w < end && group_compare(v, w) == 0; w++) {
+        if (w->owner == v->owner && (w->v.flags & mask) == flags)
+            return true;
+    }
+    return false;
+}
+
+/* A better version without `updated` is not enough: a merge may show that it is a late copy. */
+static bool strip_outdone(struct sheet *s)
+{
+    bool has_stripped = false;
+    for (size_t i = 0; i + 1 < s->n; i++) {
+        struct version *v = &s->versions[i].v;
+        if (data_bytes(&s->versions[i]) + v->takes.len == 0 ||
+            !has_better(s, i, VERSION_HAS_UPDATED, VERSION_HAS_UPDATED))
+            continue;
+        v->fields = v->lines = v->takes = bytes_of(NULL, 0);
+        has_stripped = true;
+    }
+    return has_stripped;
+}
+
+static bool is_first_of_kind(const struct sheet *s, const struct sheet_version *v)
+{
+    for (const struct sheet_version *w = s->versions; w < s->versions + s->n; w++) {
+        if (w->owner == v->owner && w->v.flags == v->v.flags && group_compare(v, w) == 0 &&
+            (is_earlier(&w->v, &v->v) || (w < v && !is_earlier(&v->v, &w->v))))
+            return false;
+    }
+    return true;
+}
+
+/* Drops a version that says nothing about the record's state or time. False: there is none. */
+static bool drop_spare(struct sheet *s)
+{
+    for (size_t i = 0; i + 1 < s->n; i++) {
+        struct sheet_version *v = &s->versions[i];
+        if (!has_better(s, i, ~0U, v->v.flags) || is_first_of_kind(s, v))
+            continue;
+        memmove(v, v + 1, (--s->n - i) * sizeof *v);
+        return true;
+    }
+    return false;
+}
+
+static bool has_version(const struct sheet *s, const struct sheet_version *v)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (s->versions[i].owner == v->owner && s->versions[i].v.digest == v->v.digest)
+            return true;
+    }
+    return false;
+}
+
+struct sheet sheet_unite(const struct sheet *a, const struct sheet *b, struct arena *arena)
+{
+    struct sheet s = sheet_like(b, (a ? a->n : 0) + b->n, arena);
+    for (size_t i = 0; a && i < a->n; i++)
+        s.versions[s.n++] = a->versions[i];
+    for (size_t i = 0; i < b->n; i++) {
+        if (!a || !has_version(a, &b->versions[i]))
+            s.versions[s.n++] = b->versions[i];
+    }
+    if (a && a->received > s.received)
+        s.received = a->received;
+    if (a && s.key.len == 0)
+        s.key = a->key;
+    if (s.n > 1) {
+        qsort(s.versions, s.n, sizeof *s.versions, version_compare);
+        if (strip_outdone(&s))
+            qsort(s.versions, s.n, sizeof *s.versions, version_compare);
+        while ((s.n > SHEET_VERSIONS_KEPT || sheet_bytes(&s) > SPARE_BYTES_MAX) && drop_spare(&s))
+            ;
+    }
+    place_sheet(&s);
+    return s;
+}
+
+struct sheet sheet_of_owners(const struct sheet *s, const struct number_set *owners,
+                             struct arena *arena)
+{
+    struct sheet out = sheet_like(s, s->n, arena);
+    for (size_t i = 0; i < s->n; i++) {
+        if (number_set_has(owners, s->versions[i].owner))
+            out.versions[out.n++] = s->versions[i];
+    }
+    place_sheet(&out);
+    return out;
+}
+
+struct sheet sheet_retired(const struct sheet *s, struct arena *arena)
+{
+    struct sheet out = sheet_like(s, s->n, arena);
+    for (size_t i = 0; i < s->n; i++) {
+        struct sheet_version mark = {s->versions[i].owner,
+                                     {.flags = VERSION_IS_RETIRED, .ts = s->place.ts}};
+        if (!has_version(&out, &mark))
+            out.versions[out.n++] = mark;
+    }
+    out.key = bytes_of(NULL, 0);
+    place_sheet(&out);
+    return out;
+}

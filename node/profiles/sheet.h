@@ -1,0 +1,91 @@
+/* A sheet: all versions of one record that a person has, or one plain event of the history.
+ *
+ * It is a set, so two sheets of a record unite in any order. Each version names the fragment of the
+ * identity that it arrived under, its owner, and an unlink parts the sheet by owners. No I/O. */
+#ifndef PROFILES_SHEET_H
+#define PROFILES_SHEET_H
+
+#include "number_set.h"
+
+#include <proto/records.h>
+
+enum { SHEET_VERSIONS_KEPT = 100, SHEET_REFUNDS_MAX = 100, SHEET_BYTES_MAX = 2 << 20 };
+
+/* Sheets are sorted by this. */
+struct sheet_place {
+    msec_t ts;
+    uint64_t hash; /* of event and key; of a plain event, of its message id */
+};
+int sheet_place_compare(struct sheet_place a, struct sheet_place b);
+uint64_t sheet_hash(name_id event, struct bytes key);
+
+enum sheet_kind {
+    SHEET_PLAIN,  /* it counts in its fragment, and is only shown here */
+    SHEET_COUNTS, /* a record that stands */
+    SHEET_IDLE,   /* a record that is void, refunded or awaited */
+    SHEET_RETIRED /* a record that counts in its fragment, and can change no more */
+};
+
+struct sheet_version {
+    uint64_t owner;
+    struct version v;
+};
+
+struct sheet {
+    struct sheet_place place;
+    name_id event;
+    enum sheet_kind kind;
+    struct bytes key;
+    int32_t received; /* the log's day of its last change */
+    /* The record's own versions, then those of each refund; each such group by rising rank. */
+    struct sheet_version *versions;
+    size_t n;
+};
+
+/* --- bytes --- */
+
+/* An encoded sheet, of which only the first fields are read. */
+struct sheet_head {
+    struct sheet_place place;
+    name_id event;
+    enum sheet_kind kind;
+    struct bytes all; /* with its length */
+};
+/* False at the end, and at invalid bytes (then `r->ok` is false). */
+bool sheet_next(struct reader *r, struct sheet_head *out);
+/* Borrows from the head's bytes. It trusts the inside of the versions: see sheet_check. */
+bool sheet_decode(const struct sheet_head *h, struct arena *arena, struct sheet *out);
+bool sheet_check(const struct sheet *s);
+/* Uses `room`. */
+void sheet_put(struct buf *out, const struct sheet *s, struct buf *room);
+
+/* --- versions --- */
+
+/* What a group of versions says. */
+struct sheet_group {
+    const struct sheet_version *versions;
+    size_t n;
+    const struct sheet_version *best; /* a void only if there is nothing else */
+    bool is_cancelled;
+};
+/* The group that begins at `*at`, which moves behind it. */
+struct sheet_group sheet_group_at(const struct sheet *s, size_t *at);
+/* Another identity had the same version earlier, so this one does not count. */
+bool sheet_is_copy(const struct sheet_group *g, const struct sheet_version *v);
+bool sheet_has_digest(const struct sheet *s, uint64_t digest);
+/* The version whose time is the record's. */
+const struct version *sheet_timing(const struct sheet *s);
+bool sheet_is_too_large(const struct sheet *s);
+
+/* These set the place of a new sheet, whose versions are in `arena`. A record's kind is SHEET_IDLE
+ * or SHEET_RETIRED until standing_of has judged it. */
+
+/* `a` may be NULL. Takes the data out of versions that can never count again. */
+struct sheet sheet_unite(const struct sheet *a, const struct sheet *b, struct arena *arena);
+/* The versions of these owners; perhaps none. */
+struct sheet sheet_of_owners(const struct sheet *s, const struct number_set *owners,
+                             struct arena *arena);
+/* Only the owners and the time. */
+struct sheet sheet_retired(const struct sheet *s, struct arena *arena);
+
+#endif

@@ -1,0 +1,266 @@
+#include "standing.h"
+#include "points.h"
+
+/* --- reading --- */
+
+static struct record_values take_values(struct reader *r, struct arena *arena)
+{
+    struct record_values values = {0};
+    if (reader_left(r) > 0)
+        (void)record_values_take(r, arena_must(arena, *r->p * sizeof *values.items), &values);
+    return values;
+}
+
+static void read_lines(struct bytes lines, struct arena *arena, struct standing *out)
+{
+    struct reader r = reader_of(lines);
+    out->line_event = reader_u32(&r);
+    uint64_t n = reader_varint(&r);
+    out->n_lines = n <= EVENT_LINES_MAX ? (size_t)n : 0;
+    out->lines = arena_must(arena, out->n_lines * sizeof *out->lines);
+    for (size_t i = 0; i < out->n_lines; i++)
+        out->lines[i] = take_values(&r, arena);
+}
+
+void standing_read(const struct version *v, struct arena *arena, struct standing *out)
+{
+    enum { COUNTER_BYTES_MIN = 8 };
+    struct reader fields = reader_of(v->fields), counters = reader_of(v->counters);
+    struct record_counter c;
+    out->fields = take_values(&fields, arena);
+    if (v->lines.len > 0)
+        read_lines(v->lines, arena, out);
+    out->n_counters = 0;
+    out->counters = arena_must(arena, v->counters.len / COUNTER_BYTES_MIN * sizeof c);
+    while (record_counter_next(&counters, &c))
+        out->counters[out->n_counters++] = c;
+}
+
+static bool is_corrected(const struct sheet_group *g)
+{
+    for (const struct sheet_version *v = g->versions; v < g->versions + g->n; v++) {
+        if (!(v->v.flags & VERSION_IS_VOID) && v->v.digest != g->best->v.digest)
+            return true;
+    }
+    return false;
+}
+
+static void read_groups(const struct sheet *s, struct arena *arena, struct standing *out)
+{
+    for (size_t at = 0; at < s->n;) {
+        struct sheet_group g = sheet_group_at(s, &at);
+        if (!(g.best->v.flags & VERSION_IS_REFUND)) {
+            out->best = g.best;
+            out->is_corrected = is_corrected(&g);
+            out->state = g.is_cancelled ? STANDING_VOID : STANDING_STANDS;
+        } else if (!g.is_cancelled) {
+            if (!out->refunds)
+                out->refunds = arena_must(arena, s->n * sizeof *out->refunds);
+            out->refunds[out->n_refunds++] = (struct standing_refund){.version = &g.best->v};
+        }
+    }
+}
+
+static void convert(struct standing *s, decimal_t rate)
+{
+    record_values_convert(s->fields, rate, DECIMAL_ONE);
+    for (size_t i = 0; i < s->n_lines; i++)
+        record_values_convert(s->lines[i], rate, DECIMAL_ONE);
+    for (size_t i = 0; i < s->n_refunds; i++)
+        s->refunds[i].amount = record_share(s->refunds[i].amount, rate, DECIMAL_ONE);
+}
+
+struct standing standing_of(const struct sheet *s, struct arena *arena)
+{
+    const struct version *timing = sheet_timing(s);
+    struct standing out = {.state = s->kind == SHEET_RETIRED ? STANDING_RETIRED : STANDING_AWAITED,
+                           .event = s->event,
+                           .ts = timing->ts,
+                           .day = timing->day,
+                           .order = timing->order};
+    if (s->kind == SHEET_RETIRED)
+        return out;
+    read_groups(s, arena, &out);
+    if (out.best)
+        standing_read(&out.best->v, arena, &out);
+    if (out.n_refunds > 0) {
+        if (refunds_apply(&out, arena) && out.state == STANDING_STANDS)
+            out.state = STANDING_REFUNDED;
+        if (out.best && out.state != STANDING_STANDS)
+            standing_read(&out.best->v, arena, &out);
+    }
+    if (out.best && out.best->v.currency.len > 0)
+        convert(&out, out.best->v.rate);
+    return out;
+}
+
+enum sheet_kind standing_kind(const struct standing *s)
+{
+    return s->state == STANDING_STANDS    ? SHEET_COUNTS
+           : s->state == STANDING_RETIRED ? SHEET_RETIRED
+                                          : SHEET_IDLE;
+}
+
+int64_t standing_amount(const struct standing *s, name_id counter, bool is_spent)
+{
+    for (size_t i = 0; i < s->n_counters && s->state == STANDING_STANDS; i++) {
+        if (s->counters[i].id == counter && s->counters[i].is_spent == is_spent)
+            return s->counters[i].amount;
+    }
+    return 0;
+}
+
+/* --- comparing --- */
+
+static bool values_equal(struct record_values a, struct record_values b)
+{
+    bool same = a.n == b.n;
+    for (size_t i = 0; i < a.n && same; i++)
+        same = a.items[i].id == b.items[i].id && a.items[i].type == b.items[i].type &&
+               a.items[i].number == b.items[i].number &&
+               (a.items[i].type == FIELD_TEXT || bytes_equal(a.items[i].text, b.items[i].text));
+    return same;
+}
+
+static bool counters_equal(const struct record_counter *a, const struct record_counter *b)
+{
+    return a->id == b->id && a->is_spent == b->is_spent && a->amount == b->amount &&
+           a->expires.months == b->expires.months && a->expires.at == b->expires.at;
+}
+
+bool standing_counts_the_same(const struct standing *a, const struct standing *b)
+{
+    if (a->state != STANDING_STANDS || b->state != STANDING_STANDS)
+        return a->state != STANDING_STANDS && b->state != STANDING_STANDS;
+    bool same = a->ts == b->ts && a->day == b->day && a->order == b->order &&
+                values_equal(a->fields, b->fields) && a->line_event == b->line_event &&
+                a->n_lines == b->n_lines && a->n_counters == b->n_counters &&
+                bytes_equal(a->best->v.takes, b->best->v.takes);
+    for (size_t i = 0; i < a->n_lines && same; i++)
+        same = values_equal(a->lines[i], b->lines[i]);
+    for (size_t i = 0; i < a->n_counters && same; i++)
+        same = counters_equal(&a->counters[i], &b->counters[i]);
+    return same;
+}
+
+/* --- effects --- */
+
+struct behaviour standing_behaviour(const struct standing *s, size_t line, int sign)
+{
+    struct behaviour b;
+    b.event = line ? s->line_event : s->event;
+    b.ts = s->ts;
+    b.day = s->day;
+    b.count = sign;
+    b.order = s->order;
+    record_values_fill(line ? s->lines[line - 1] : s->fields, &b);
+    for (size_t i = 0; i < b.n_fields; i++)
+        b.fields[i].number *= sign;
+    return b;
+}
+
+void standing_add_total(struct facts_builder *out, name_id event, name_id field, wide_t sum)
+{
+    struct fact f = {.kind = FACT_TOTAL, .name = event, .number = wide_bounded(sum), .sum = sum};
+    if (field) {
+        uint8_t *sub = arena_must(out->arena, 4);
+        bytes_store_u32(sub, field);
+        f.sub = bytes_of(sub, 4);
+    }
+    facts_builder_add(out, &f);
+}
+
+static void add_totals(struct facts_builder *out, name_id event, const struct record_values *all,
+                       size_t n, int sign)
+{
+    struct {
+        name_id field;
+        wide_t sum;
+    } sums[EVENT_FIELDS_MAX];
+    size_t n_sums = 0;
+    for (size_t i = 0; i < n; i++) {
+        for (const struct record_value *v = all[i].items; v && v < all[i].items + all[i].n; v++) {
+            size_t at = 0;
+            while (v->type == FIELD_NUMBER && at < n_sums && sums[at].field != v->id)
+                at++;
+            if (v->type != FIELD_NUMBER || at == EVENT_FIELDS_MAX)
+                continue;
+            if (at == n_sums)
+                sums[n_sums++].sum = 0;
+            sums[at].field = v->id;
+            sums[at].sum += v->number;
+        }
+    }
+    standing_add_total(out, event, 0, (wide_t)n * sign);
+    for (size_t i = 0; i < n_sums; i++)
+        standing_add_total(out, event, sums[i].field, sums[i].sum * sign);
+}
+
+/* A spend that a refund has lowered keeps what it took first. */
+static void add_takes(const struct standing *s, const struct record_counter *c, int sign,
+                      struct facts_builder *out)
+{
+    struct reader r = reader_of(s->best->v.takes);
+    struct record_take t;
+    for (int64_t open = c->amount; open > 0 && record_take_next(&r, &t);) {
+        if (t.counter != c->id)
+            continue;
+        int64_t amount = t.amount < open ? t.amount : open;
+        lots_add(out, c->id, t.last_day, -amount * sign);
+        open -= amount;
+    }
+}
+
+void standing_add_sums(const struct standing *s, int sign, struct facts_builder *out)
+{
+    if (s->state != STANDING_STANDS)
+        return;
+    for (size_t i = 0; i < s->n_counters; i++) {
+        const struct record_counter *c = &s->counters[i];
+        int64_t amount = (c->is_spent ? -c->amount : c->amount) * sign;
+        facts_builder_add(out, &(struct fact){.kind = FACT_SUM, .name = c->id, .number = amount});
+        if (c->is_spent)
+            add_takes(s, c, sign, out);
+        else if (c->expires.months && amount != 0)
+            lots_add(out, c->id, schema_last_day(&c->expires, s->day), amount);
+    }
+    add_totals(out, s->event, &s->fields, 1, sign);
+    if (s->n_lines > 0)
+        add_totals(out, s->line_event, s->lines, s->n_lines, sign);
+}
+
+static void add_span(const struct standing *s, name_id event, struct facts_builder *out)
+{
+    struct fact span = {.kind = FACT_EVENT,
+                        .name = event,
+                        .ts = s->ts,
+                        .number = s->ts,
+                        .first_day = s->day,
+                        .last_day = s->day};
+    facts_builder_add(out, &span);
+}
+
+void standing_add_spans(const struct standing *s, struct facts_builder *out)
+{
+    struct buf text = {0};
+    struct fact fields;
+    if (s->state != STANDING_STANDS)
+        return;
+    add_span(s, s->event, out);
+    if (s->n_lines > 0)
+        add_span(s, s->line_event, out);
+    struct behaviour b = standing_behaviour(s, 0, 1);
+    if (behaviour_fields_fact(&b, &text, &fields)) {
+        fields.text = arena_must_copy(out->arena, fields.text);
+        facts_builder_add(out, &fields);
+    }
+    buf_free(&text);
+}
+
+void standing_add_lines(const struct standing *s, struct facts_builder *out)
+{
+    if (s->n_lines == 0)
+        return;
+    add_span(s, s->line_event, out);
+    add_totals(out, s->line_event, s->lines, s->n_lines, 1);
+}

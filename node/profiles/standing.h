@@ -1,0 +1,65 @@
+/* What a sheet amounts to: its best version less its refunds, in the schema's currency. It depends
+ * on nothing but the sheet. No I/O. */
+#ifndef PROFILES_STANDING_H
+#define PROFILES_STANDING_H
+
+#include "sheet.h"
+
+enum standing_state {
+    STANDING_STANDS,
+    STANDING_VOID,
+    STANDING_REFUNDED, /* as a whole */
+    STANDING_AWAITED,  /* only refunds have come */
+    STANDING_RETIRED
+};
+
+struct standing_refund {
+    const struct version *version;
+    decimal_t amount; /* what it is worth */
+};
+
+/* One that does not stand has the values from before it was cancelled or refunded. */
+struct standing {
+    enum standing_state state;
+    name_id event;
+    const struct sheet_version *best; /* NULL: awaited or retired */
+    bool is_corrected;                /* the record has several versions that are not void */
+    msec_t ts;
+    int32_t day;
+    uint8_t order;
+    struct record_values fields; /* without the key */
+    name_id line_event;
+    struct record_values *lines;
+    size_t n_lines;
+    struct record_counter *counters;
+    size_t n_counters;
+    struct standing_refund *refunds; /* that are not withdrawn, by their ids */
+    size_t n_refunds;
+};
+
+/* The result borrows from the sheet and lives in `arena`. */
+struct standing standing_of(const struct sheet *s, struct arena *arena);
+enum sheet_kind standing_kind(const struct standing *s);
+/* What it has earned or spent of a counter; 0 unless it stands. */
+int64_t standing_amount(const struct standing *s, name_id counter, bool is_spent);
+bool standing_counts_the_same(const struct standing *a, const struct standing *b);
+
+/* The event (`line` 0) or one of its lines (from 1). `sign` is 1, or -1 to take it back. */
+struct behaviour standing_behaviour(const struct standing *s, size_t line, int sign);
+/* These add nothing unless it stands. Sums, totals and lots can be taken back; spans cannot. */
+void standing_add_sums(const struct standing *s, int sign, struct facts_builder *out);
+void standing_add_spans(const struct standing *s, struct facts_builder *out);
+/* A FACT_TOTAL; `field` 0: the count. */
+void standing_add_total(struct facts_builder *out, name_id event, name_id field, wide_t sum);
+/* The totals and the span of its lines alone. */
+void standing_add_lines(const struct standing *s, struct facts_builder *out);
+
+/* --- for refunds.c --- */
+
+/* Sets fields, lines and counters as the version has them. */
+void standing_read(const struct version *v, struct arena *arena, struct standing *out);
+/* Lowers `s`, whose money is in its own currency, by its refunds, and sets their amounts. True:
+ * nothing is left. */
+bool refunds_apply(struct standing *s, struct arena *arena);
+
+#endif
