@@ -105,7 +105,7 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
             (struct named_refusal){bytes_of_str(ns ? ns->name : ""), a->refused[i].reason};
     }
     struct response resp = {.code = a->code,
-                            .text = bytes_of_str(answer_text(a->code)),
+                            .text = a->text.len ? a->text : bytes_of_str(answer_text(a->code)),
                             .profile = a->profile,
                             .duplicate = a->duplicate,
                             .ignored = p->n_ignored,

@@ -24,10 +24,13 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     struct saga_ingest *in = &w->start.in.ingest;
     w->start.kind = SAGA_INGEST;
     const struct cluster_config *logged = s->schemas->catalogue->schema->config;
+    msec_t now_ms = turn_cluster_ms(s->turn);
+    s->receipt_us = s->receipt_us < now_ms * 1000 ? now_ms * 1000 : s->receipt_us + 1;
     const struct prepare_rules rules = {.schema = &logged->schema,
                                         .is_strict = logged->is_strict,
                                         .earliest_ms = logged->earliest_ms,
-                                        .now_ms = turn_cluster_ms(s->turn),
+                                        .now_ms = now_ms,
+                                        .receipt_us = s->receipt_us,
                                         .client_ms = w->task->client->client_ms,
                                         .on_ignored = on_ignored,
                                         .ctx = w->place};

@@ -32,6 +32,7 @@ struct starts {
     struct gate *gate;
     struct idcache *cache;
     struct arena scratch; /* of one event */
+    int64_t receipt_us;   /* of the last event */
 };
 
 /* Fills the kind and input of `w->start`, and the keys of its hints, in the saga's arena. Audits

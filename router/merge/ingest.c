@@ -67,6 +67,7 @@ void ingest_send_apply(struct saga *s)
     c->source = g->in.source;
     c->facts = g->in.facts;
     c->behaviour = g->in.behaviour;
+    c->record = g->in.record;
     c->mandate = (uint8_t)g->in.mandate;
     c->version = g->in.schema;
     if (g->in.bookings.len)
@@ -214,7 +215,8 @@ static void on_apply(struct saga *s, const struct reply *r)
         g->help = r->other;
         g->next = NEXT_TAIL;
     } else if (r->status == REPLY_REFUSED) {
-        s->answer = (struct saga_answer){.code = ERR_ERASED};
+        s->answer = (struct saga_answer){.code = r->error != ERR_OK ? r->error : ERR_ERASED,
+                                         .text = saga_copy(s, r->text)};
         saga_answer(s);
         g->help = r->other;
         g->next = NEXT_TAIL;

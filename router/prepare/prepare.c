@@ -1,71 +1,11 @@
-#include <prepare/prepare.h>
+#include "preparing.h"
 
 #include <base/hash.h>
 #include <proto/facts.h>
 
-#include <inttypes.h>
-#include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 enum { FACTS_USUAL_BYTES = 512 }; /* preallocated: growing would cost more than filling */
-
-/* An external name, made safe for messages: names are not personal data, but may hold any byte. */
-struct shown {
-    char text[48];
-};
-
-static struct shown show(struct bytes name)
-{
-    struct shown s;
-    size_t n = name.len < sizeof s.text - 1 ? name.len : sizeof s.text - 1;
-    while (n < name.len && n > 0 && (name.data[n] & 0xC0) == 0x80) /* do not split a character */
-        n--;
-    bool is_utf8 = bytes_is_utf8(bytes_of(name.data, n));
-    for (size_t i = 0; i < n; i++) {
-        uint8_t c = name.data[i];
-        bool is_plain = c >= 0x20 && c != 0x7F && (c < 0x80 || is_utf8);
-        s.text[i] = '?';
-        if (is_plain)
-            s.text[i] = (char)c;
-    }
-    s.text[n] = '\0';
-    return s;
-}
-
-/* An event being prepared. */
-struct preparing {
-    const struct event_message *event;
-    const struct prepare_rules *rules;
-    const struct schema *schema;
-    struct arena *arena;
-    msec_t ts;
-    int64_t moment; /* of its traits and tags (proto/facts.h) */
-    struct facts_builder builder;
-    struct buf bookings;
-    uint32_t n_bookings;
-    bool has_bad_spend;
-    uint32_t n_ignored;
-    struct error *err;
-};
-
-/* `rc` is the verdict on one part of the event. A part that is refused is left out, unless the
- * rules are strict, or it is a spend: ignoring a spend would make the application hand out the
- * goods for nothing. */
-static enum error_code leave_out(struct preparing *r, enum error_code rc)
-{
-    if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict || r->has_bad_spend)
-        return rc;
-    r->n_ignored++;
-    if (r->rules->on_ignored)
-        r->rules->on_ignored(r->rules->ctx, r->event->source, r->err->msg);
-    return ERR_OK;
-}
-
-static bool is_text(struct bytes b, size_t max)
-{
-    return b.len >= 1 && b.len <= max && bytes_is_utf8(b);
-}
 
 /* --- identities --- */
 
@@ -135,9 +75,9 @@ static enum error_code sort_identities(struct preparing *r, struct candidate *c,
         const struct named_identity *in = &e->ids[i];
         const struct schema_namespace *ns = schema_namespace_by_name(r->schema, in->ns);
         if (!ns) {
-            enum error_code rc =
-                leave_out(r, error_set(r->err, ERR_UNKNOWN_NAME, "ids: unknown namespace '%s'",
-                                       show(in->ns).text));
+            enum error_code rc = prepare_leave_out(r, error_set(r->err, ERR_UNKNOWN_NAME,
+                                                                "ids: unknown namespace '%s'",
+                                                                prepare_show(in->ns).text));
             if (rc != ERR_OK)
                 return rc;
             continue;
@@ -171,7 +111,7 @@ static enum error_code no_identity(struct preparing *r)
     }
     return error_set(r->err, ERR_NO_IDENTITY,
                      "ids: none of the %zu can be used; unknown namespace '%s'", e->n_ids,
-                     show(e->ids[0].ns).text);
+                     prepare_show(e->ids[0].ns).text);
 }
 
 static enum error_code prepare_ids(struct preparing *r, struct saga_ingest *out)
@@ -209,7 +149,7 @@ enum error_code prepare_identity(const struct named_identity *i, const struct sc
 {
     const struct schema_namespace *ns = schema_namespace_by_name(schema, i->ns);
     if (!ns)
-        return error_set(err, ERR_UNKNOWN_NAME, "unknown namespace '%s'", show(i->ns).text);
+        return error_set(err, ERR_UNKNOWN_NAME, "unknown namespace '%s'", prepare_show(i->ns).text);
     out->ns = ns->id;
     enum identity_verdict verdict = schema_normalize(ns, i->value, arena, &out->value);
     if (verdict != IDENTITY_OK)
@@ -219,61 +159,6 @@ enum error_code prepare_identity(const struct named_identity *i, const struct sc
 }
 
 /* --- facts --- */
-
-static enum error_code wrong_type(struct preparing *r, const char *where, const char *name,
-                                  const char *expected)
-{
-    return error_set(r->err, ERR_INVALID, "%s: '%s' expects %s", where, name, expected);
-}
-
-static struct bytes trim(struct bytes b)
-{
-    while (b.len > 0 && b.data[0] == ' ')
-        b = bytes_of(b.data + 1, b.len - 1);
-    while (b.len > 0 && b.data[b.len - 1] == ' ')
-        b.len--;
-    return b;
-}
-
-/* Unless the rules are strict, accepts a number written as text. */
-static bool number_of(const struct preparing *r, const struct named_value *v, decimal_t *out)
-{
-    if (v->type == VALUE_TEXT)
-        return !r->rules->is_strict && decimal_parse(trim(v->text), out);
-    if (v->type == VALUE_REAL)
-        return decimal_of_double(v->real, out);
-    return v->type == VALUE_INTEGER &&
-           !__builtin_mul_overflow(v->integer, (int64_t)DECIMAL_ONE, out);
-}
-
-/* Unless the rules are strict, accepts an integer as its digits. */
-static bool text_of(const struct preparing *r, const struct named_value *v, struct bytes *out)
-{
-    char digits[24];
-    *out = v->text;
-    if (v->type == VALUE_INTEGER && !r->rules->is_strict) {
-        int n = snprintf(digits, sizeof digits, "%" PRId64, v->integer);
-        *out = arena_copy(r->arena, bytes_of(digits, (size_t)n));
-        return out->data != NULL;
-    }
-    return v->type == VALUE_TEXT && is_text(v->text, STRING_VALUE_MAX);
-}
-
-static bool whole_of(const struct preparing *r, const struct named_value *v, int64_t *out)
-{
-    decimal_t number;
-    *out = v->integer;
-    if (v->type == VALUE_INTEGER)
-        return true;
-    if (v->type == VALUE_REAL && fabs(v->real) <= 9e15 && trunc(v->real) == v->real) {
-        *out = (int64_t)v->real;
-        return true;
-    }
-    if (v->type != VALUE_TEXT || !number_of(r, v, &number) || number % DECIMAL_ONE != 0)
-        return false;
-    *out = number / DECIMAL_ONE;
-    return true;
-}
 
 static bool day_of(const struct named_value *v, int64_t *out)
 {
@@ -299,12 +184,12 @@ static enum error_code add_set(struct preparing *r, const struct schema_trait *t
                                const struct named_value *v)
 {
     if (v->type != VALUE_TEXT && v->type != VALUE_LIST)
-        return wrong_type(r, "traits", t->name, "a text or a list of texts");
+        return prepare_wrong_type(r, "traits", t->name, "a text or a list of texts");
     const struct bytes *list = v->type == VALUE_LIST ? v->list : &v->text;
     size_t n = v->type == VALUE_LIST ? v->n_list : 1;
     for (size_t i = 0; i < n; i++) {
-        if (!is_text(list[i], STRING_VALUE_MAX))
-            return wrong_type(r, "traits", t->name, "texts of 1 to 1024 bytes of UTF-8");
+        if (!value_is_text(list[i], STRING_VALUE_MAX))
+            return prepare_wrong_type(r, "traits", t->name, "texts of 1 to 1024 bytes of UTF-8");
         struct fact f = {.kind = FACT_UNION, .name = t->id, .sub = list[i], .ts = r->moment};
         facts_builder_add(&r->builder, &f);
     }
@@ -319,18 +204,20 @@ static enum error_code set_value(struct preparing *r, const struct schema_trait 
     case TRAIT_ENUM:
     case TRAIT_STRING:
         f->type = FACT_TEXT;
-        return text_of(r, v, &f->text)
+        return value_text(r, v, &f->text)
                    ? ERR_OK
-                   : wrong_type(r, "traits", t->name, "a text of 1 to 1024 bytes of UTF-8");
+                   : prepare_wrong_type(r, "traits", t->name, "a text of 1 to 1024 bytes of UTF-8");
     case TRAIT_DATE:
-        return day_of(v, &f->number) ? ERR_OK
-                                     : wrong_type(r, "traits", t->name, "a date \"YYYY-MM-DD\"");
-    case TRAIT_NUMBER:
-        return number_of(r, v, &f->number)
+        return day_of(v, &f->number)
                    ? ERR_OK
-                   : wrong_type(r, "traits", t->name, "a number within ±9e12");
+                   : prepare_wrong_type(r, "traits", t->name, "a date \"YYYY-MM-DD\"");
+    case TRAIT_NUMBER:
+        return value_number(r, v, &f->number)
+                   ? ERR_OK
+                   : prepare_wrong_type(r, "traits", t->name, "a number within ±9e12");
     case TRAIT_COUNTER:
-        return wrong_type(r, "traits", t->name, "to be changed by \"counters\": it is a counter");
+        return prepare_wrong_type(r, "traits", t->name,
+                                  "to be changed by \"counters\": it is a counter");
     case TRAIT_SET:
         break;
     }
@@ -342,7 +229,7 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
     const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
     if (!t)
         return error_set(r->err, ERR_UNKNOWN_NAME, "traits: unknown trait '%s'",
-                         show(v->name).text);
+                         prepare_show(v->name).text);
     struct fact f = {.kind = facts_kind_of_merge(t->merge), .name = t->id, .ts = r->moment};
     if (v->type == VALUE_NULL) {
         if (t->merge != MERGE_LATEST && t->merge != MERGE_SOURCE_PRIORITY)
@@ -363,23 +250,32 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
     return ERR_OK;
 }
 
-/* `where`: the event's key, for error texts. */
-static enum error_code book(struct preparing *r, const char *where, const struct schema_trait *t,
-                            int64_t amount, bool is_spend)
+/* A record's counters count from its version. `is_in_spend`: the event has it in `spend`. */
+static enum error_code add_sum(struct preparing *r, const struct schema_trait *t, int64_t amount,
+                               bool is_in_spend)
 {
+    if (r->key.len == 0)
+        facts_builder_add(&r->builder,
+                          &(struct fact){.kind = FACT_SUM, .name = t->id, .number = amount});
+    return r->version ? version_add_counter(r, t, amount, is_in_spend) : ERR_OK;
+}
+
+static enum error_code book(struct preparing *r, const struct schema_trait *t, int64_t amount,
+                            bool is_in_spend)
+{
+    const char *where = is_in_spend ? "spend" : "counters";
+    bool is_spend = is_in_spend || (t->has_min && amount < 0);
     bool is_bounded = is_spend || t->expires.months;
     if (is_bounded && (amount > BOOKING_AMOUNT_MAX || amount < -BOOKING_AMOUNT_MAX))
-        return wrong_type(r, where, t->name, "at most 1e12 points at a time");
-    if (amount != 0 && (is_bounded || t->has_ledger)) {
+        return prepare_wrong_type(r, where, t->name, "at most 1e12 points at a time");
+    if (amount != 0 && (r->key.len ? is_spend && r->is_whole : is_bounded || t->has_ledger)) {
         if (r->n_bookings == BOOKINGS_MAX)
             return error_set(r->err, ERR_TOO_LARGE, "%s: an event takes at most %d bookings", where,
                              BOOKINGS_MAX);
         booking_put(&r->bookings, &(struct booking){t->id, is_spend, amount});
         r->n_bookings++;
     }
-    facts_builder_add(&r->builder,
-                      &(struct fact){.kind = FACT_SUM, .name = t->id, .number = amount});
-    return ERR_OK;
+    return add_sum(r, t, amount, is_in_spend);
 }
 
 static enum error_code add_spend(struct preparing *r, const struct named_value *v)
@@ -388,32 +284,12 @@ static enum error_code add_spend(struct preparing *r, const struct named_value *
     int64_t amount;
     if (!t)
         return error_set(r->err, ERR_UNKNOWN_NAME, "spend: unknown counter '%s'",
-                         show(v->name).text);
+                         prepare_show(v->name).text);
     if (t->type != TRAIT_COUNTER)
         return error_set(r->err, ERR_INVALID, "spend: '%s' is not a counter", t->name);
-    if (!whole_of(r, v, &amount) || amount < 0)
-        return wrong_type(r, "spend", t->name, "a whole number that is not negative");
-    return book(r, "spend", t, -amount, true);
-}
-
-/* Also works on a value that is not a valid number. */
-static bool has_minus(const struct named_value *v)
-{
-    if (v->type != VALUE_TEXT)
-        return v->type == VALUE_REAL ? v->real < 0 : v->integer < 0;
-    struct bytes text = trim(v->text);
-    return text.len > 1 && text.data[0] == '-';
-}
-
-static enum error_code add_whole(struct preparing *r, const struct schema_trait *t,
-                                 const struct named_value *v)
-{
-    int64_t amount;
-    enum error_code rc = whole_of(r, v, &amount)
-                             ? book(r, "counters", t, amount, t->has_min && amount < 0)
-                             : wrong_type(r, "counters", t->name, "a whole number");
-    r->has_bad_spend = rc != ERR_OK && t->has_min && has_minus(v);
-    return rc;
+    if (!value_whole(r, v, &amount) || (amount < 0 && r->is_whole))
+        return prepare_wrong_type(r, "spend", t->name, "a whole number that is not negative");
+    return book(r, t, amount < 0 ? amount : -amount, true);
 }
 
 static enum error_code add_counter(struct preparing *r, const struct named_value *v)
@@ -421,16 +297,21 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
     const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
     if (!t)
         return error_set(r->err, ERR_UNKNOWN_NAME, "counters: unknown trait '%s'",
-                         show(v->name).text);
+                         prepare_show(v->name).text);
     if (t->merge != MERGE_SUM)
         return error_set(r->err, ERR_INVALID, "counters: '%s' is not a counter", t->name);
+    int64_t amount;
+    enum error_code rc;
     if (t->type == TRAIT_COUNTER)
-        return add_whole(r, t, v);
-    struct fact f = {.kind = FACT_SUM, .name = t->id};
-    if (!number_of(r, v, &f.number))
-        return wrong_type(r, "counters", t->name, "a number within ±9e12");
-    facts_builder_add(&r->builder, &f);
-    return ERR_OK;
+        rc = value_whole(r, v, &amount)
+                 ? book(r, t, amount, false)
+                 : prepare_wrong_type(r, "counters", t->name, "a whole number");
+    else
+        rc = value_number(r, v, &amount)
+                 ? add_sum(r, t, amount, false)
+                 : prepare_wrong_type(r, "counters", t->name, "a number within ±9e12");
+    r->is_vital = rc != ERR_OK && !value_is_blank(v);
+    return rc;
 }
 
 /* Moves the bookings to the arena, whatever `rc` is. */
@@ -445,7 +326,7 @@ static enum error_code finish_bookings(struct preparing *r, enum error_code rc, 
 
 static enum error_code add_tag(struct preparing *r, struct bytes tag, bool on)
 {
-    if (!is_text(tag, TAG_MAX_LEN))
+    if (!value_is_text(tag, TAG_MAX_LEN))
         return error_set(r->err, ERR_INVALID, "tags: a tag is a text of 1 to %d bytes of UTF-8",
                          TAG_MAX_LEN);
     struct fact f = {.kind = FACT_TAG, .sub = tag, .ts = r->moment, .number = on};
@@ -458,15 +339,15 @@ static enum error_code prepare_facts(struct preparing *r, struct bytes *out)
     const struct event_message *e = r->event;
     enum error_code rc = ERR_OK;
     for (size_t i = 0; i < e->n_traits && rc == ERR_OK; i++)
-        rc = leave_out(r, add_trait(r, &e->traits[i]));
+        rc = prepare_leave_out(r, add_trait(r, &e->traits[i]));
     for (size_t i = 0; i < e->n_spends && rc == ERR_OK; i++)
         rc = add_spend(r, &e->spends[i]);
     for (size_t i = 0; i < e->n_counters && rc == ERR_OK; i++)
-        rc = leave_out(r, add_counter(r, &e->counters[i]));
+        rc = prepare_leave_out(r, add_counter(r, &e->counters[i]));
     for (size_t i = 0; i < e->n_tags_remove && rc == ERR_OK; i++)
-        rc = leave_out(r, add_tag(r, e->tags_remove[i], false));
+        rc = prepare_leave_out(r, add_tag(r, e->tags_remove[i], false));
     for (size_t i = 0; i < e->n_tags_add && rc == ERR_OK; i++)
-        rc = leave_out(r, add_tag(r, e->tags_add[i], true));
+        rc = prepare_leave_out(r, add_tag(r, e->tags_add[i], true));
     if (rc != ERR_OK)
         return rc;
     struct buf b = {0};
@@ -481,55 +362,6 @@ static enum error_code prepare_facts(struct preparing *r, struct bytes *out)
     return ok ? ERR_OK : error_set(r->err, ERR_NOMEM, "event");
 }
 
-/* --- behaviour --- */
-
-static enum error_code add_field(struct preparing *r, const struct schema_event *ev,
-                                 const struct named_value *v, struct behaviour *b)
-{
-    const struct schema_field *field = schema_field_by_name(ev, v->name);
-    if (v->type == VALUE_NULL) /* a null field is ignored */
-        return ERR_OK;
-    if (!field)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "event: '%s' has no field '%s'", ev->name,
-                         show(v->name).text);
-    struct behaviour_field f = {.id = field->id, .type = field->type};
-    if (field->type == FIELD_NUMBER && !number_of(r, v, &f.number))
-        return wrong_type(r, "event", field->name, "a number within ±9e12");
-    if (field->type == FIELD_ENUM && !text_of(r, v, &f.text))
-        return wrong_type(r, "event", field->name, "a text of 1 to 1024 bytes of UTF-8");
-    size_t at = b->n_fields;
-    while (at > 0 && b->fields[at - 1].id > f.id)
-        at--;
-    if (at > 0 && b->fields[at - 1].id == f.id)
-        return error_set(r->err, ERR_INVALID, "event: field '%s' is given twice", field->name);
-    memmove(&b->fields[at + 1], &b->fields[at], (b->n_fields - at) * sizeof f);
-    b->fields[at] = f;
-    b->n_fields++;
-    return ERR_OK;
-}
-
-static enum error_code prepare_behaviour(struct preparing *r, struct bytes *out)
-{
-    const struct event_message *e = r->event;
-    const struct schema_event *ev = schema_event_by_name(r->schema, e->event);
-    if (!ev)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "event: unknown event '%s'",
-                         show(e->event).text);
-    struct behaviour b = {.event = ev->id, .ts = r->ts, .day = clock_day_of_ms(r->ts), .count = 1};
-    if (ev->n_fields > 0 && e->order > 0)
-        b.order = (uint8_t)(e->order - 1);
-    for (size_t i = 0; i < e->n_fields; i++) {
-        enum error_code rc = leave_out(r, add_field(r, ev, &e->fields[i], &b));
-        if (rc != ERR_OK)
-            return rc;
-    }
-    struct buf buf = {0};
-    behaviour_encode(&b, &buf);
-    *out = arena_copy(r->arena, buf_bytes(&buf));
-    buf_free(&buf);
-    return out->data ? ERR_OK : error_set(r->err, ERR_NOMEM, "event");
-}
-
 /* Reports the parts that the client itself left out, with its texts. */
 static enum error_code note_ignored(struct preparing *r)
 {
@@ -537,42 +369,72 @@ static enum error_code note_ignored(struct preparing *r)
     for (size_t i = 0; i < r->event->n_ignored && rc == ERR_OK; i++) {
         struct bytes what = r->event->ignored[i];
         int len = what.len < sizeof r->err->msg ? (int)what.len : (int)sizeof r->err->msg;
-        rc = leave_out(r, error_set(r->err, ERR_INVALID, "%.*s", len, (const char *)what.data));
+        rc = prepare_leave_out(
+            r, error_set(r->err, ERR_INVALID, "%.*s", len, (const char *)what.data));
     }
     return rc;
+}
+
+static enum error_code check_message_id(const struct preparing *r)
+{
+    const struct schema_event *ev = r->declared;
+    if (r->event->message_id.len == 0 && ev && ev->key)
+        return error_set(r->err, ERR_INVALID, "message_id: missing; send it, or the event's '%s'",
+                         schema_any_field_by_id(ev, ev->key)->name);
+    if (r->event->message_id.len == 0)
+        return error_set(r->err, ERR_INVALID, "message_id: missing");
+    if (schema_is_junk_message_id(r->event->message_id))
+        return error_set(r->err, ERR_INVALID,
+                         "message_id: it is a rounded number or stands for a missing value, so "
+                         "other events would be taken for copies; send the event's own id as text");
+    return ERR_OK;
+}
+
+static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *out)
+{
+    enum error_code rc = note_ignored(r);
+    if (rc == ERR_OK)
+        rc = prepare_ids(r, out);
+    if (rc == ERR_OK)
+        rc = prepare_facts(r, &out->facts);
+    rc = finish_bookings(r, rc, &out->bookings);
+    if (rc != ERR_OK || r->event->event.len == 0)
+        return rc;
+    if (!r->declared)
+        return error_set(r->err, ERR_UNKNOWN_NAME, "event: unknown event '%s'",
+                         prepare_show(r->event->event).text);
+    return prepare_behaviour(r, out);
 }
 
 enum error_code prepare_event(const struct event_message *e, const struct prepare_rules *rules,
                               struct arena *arena, struct saga_ingest *out, uint32_t *n_ignored,
                               struct error *err)
 {
-    struct preparing r = {
-        .event = e, .rules = rules, .schema = rules->schema, .arena = arena, .err = err};
+    struct preparing r = {.event = e,
+                          .rules = rules,
+                          .schema = rules->schema,
+                          .arena = arena,
+                          .is_whole = true,
+                          .err = err};
     *out = (struct saga_ingest){.message_id = e->message_id, .source = e->source};
     facts_builder_init(&r.builder, arena);
     enum error_code rc = prepare_time(e, rules, &r.ts, err);
     *n_ignored = 0;
     if (rc != ERR_OK)
         return rc;
-    if (e->message_id.len == 0)
-        return error_set(err, ERR_INVALID, "message_id: missing");
-    if (schema_is_junk_message_id(e->message_id))
-        return error_set(err, ERR_INVALID,
-                         "message_id: it is a rounded number or stands for a missing value, so "
-                         "other events would be taken for copies; send the event's own id as text");
     out->ts = r.ts;
-    out->day = clock_day_of_ms(r.ts);
+    out->day = r.day = clock_day_of_ms(r.ts);
     if (schema_source_numbers_events(r.schema, e->source))
         out->scope = hash64_seed(e->source, (uint64_t)out->day);
     r.moment = r.ts * MOMENTS_A_MS + (e->order ? e->order - 1 : 0);
-    rc = note_ignored(&r);
+    const struct schema_event *ev = e->event.len ? schema_event_by_name(r.schema, e->event) : NULL;
+    r.declared = ev && !ev->parent ? ev : NULL;
+    if (r.declared && (ev->history_days || ev->lines))
+        rc = version_begin(&r);
+    if (rc == ERR_OK && r.key.len == 0)
+        rc = check_message_id(&r);
     if (rc == ERR_OK)
-        rc = prepare_ids(&r, out);
-    if (rc == ERR_OK)
-        rc = prepare_facts(&r, &out->facts);
-    rc = finish_bookings(&r, rc, &out->bookings);
-    if (rc == ERR_OK && e->event.len > 0)
-        rc = prepare_behaviour(&r, &out->behaviour);
+        rc = prepare_parts(&r, out);
     *n_ignored = r.n_ignored;
     return rc;
 }
@@ -583,7 +445,7 @@ static size_t kept_bytes(const struct saga_ingest *in)
 {
     size_t n = in->n_ids * (sizeof *in->ids + sizeof *in->hints) + in->n_skips * sizeof *in->skips +
                in->message_id.len + in->source.len + in->facts.len + in->behaviour.len +
-               in->bookings.len;
+               in->bookings.len + in->record.len;
     for (size_t i = 0; i < in->n_ids; i++)
         n += in->ids[i].value.len;
     for (size_t i = 0; i < in->n_skips; i++)
@@ -623,6 +485,7 @@ one_id *prepare_keep(struct saga_ingest *in, struct arena *arena)
     in->facts = keep_bytes(&at, in->facts);
     in->behaviour = keep_bytes(&at, in->behaviour);
     in->bookings = keep_bytes(&at, in->bookings);
+    in->record = keep_bytes(&at, in->record);
     in->ids = ids;
     in->skips = skips;
     in->hints = hints;

@@ -1,4 +1,4 @@
-#include <prepare/prepare.h>
+#include "preparing.h"
 
 #include <base/decimal.h>
 #include <base/iso_time.h>
@@ -45,7 +45,8 @@ static const char *guess_unit(msec_t ts, const struct prepare_rules *rules)
     return is_in_range(ts / 1000000, rules) ? " These are nanoseconds." : "";
 }
 
-static enum error_code refuse(msec_t ts, const struct prepare_rules *rules, struct error *err)
+static enum error_code refuse(const char *name, msec_t ts, const struct prepare_rules *rules,
+                              struct error *err)
 {
     const char *why = "more than a day from now";
     char earlier[40];
@@ -55,9 +56,9 @@ static enum error_code refuse(msec_t ts, const struct prepare_rules *rules, stru
         why = earlier;
     }
     return error_set(err, ERR_INVALID,
-                     "ts: %s is %s.%s Expected milliseconds since 1970, or ISO 8601 such as "
+                     "%s: %s is %s.%s Expected milliseconds since 1970, or ISO 8601 such as "
                      "2026-12-15T10:00:00Z",
-                     show(ts).text, why, guess_unit(ts, rules));
+                     name, show(ts).text, why, guess_unit(ts, rules));
 }
 
 static bool parse_digits(struct bytes text, msec_t *out)
@@ -82,19 +83,34 @@ static msec_t correction(const struct prepare_rules *rules)
     return (off + half) / CLOCK_STEP_MS * CLOCK_STEP_MS;
 }
 
+enum error_code prepare_moment(const char *name, struct bytes text,
+                               const struct prepare_rules *rules, msec_t *out, struct error *err)
+{
+    if (!parse_digits(text, out) && !iso_time_parse(text, out))
+        return error_set(err, ERR_INVALID,
+                         "%s: expected milliseconds since 1970, or ISO 8601 such as "
+                         "2026-12-15T10:00:00+08:00",
+                         name);
+    return is_in_range(*out, rules) ? ERR_OK : refuse(name, *out, rules, err);
+}
+
 enum error_code prepare_time(const struct event_message *e, const struct prepare_rules *rules,
                              msec_t *out, struct error *err)
 {
     *out = e->ts;
-    if (e->time.len > 0) {
-        if (!parse_digits(e->time, out) && !iso_time_parse(e->time, out))
-            return error_set(err, ERR_INVALID,
-                             "ts: expected milliseconds since 1970, or ISO 8601 such as "
-                             "2026-12-15T10:00:00+08:00");
-    } else if (e->order > 0) {
+    if (e->time.len > 0)
+        return prepare_moment("ts", e->time, rules, out, err);
+    if (e->order > 0)
         *out = int64_add_saturating(e->ts, correction(rules));
-    } else if (e->ts == 0) {
+    else if (e->ts == 0)
         *out = rules->now_ms;
-    }
-    return is_in_range(*out, rules) ? ERR_OK : refuse(*out, rules, err);
+    return is_in_range(*out, rules) ? ERR_OK : refuse("ts", *out, rules, err);
+}
+
+int64_t prepare_sent(const struct event_message *e, const struct prepare_rules *rules)
+{
+    msec_t ms = int64_add_saturating(e->sent / 1000, correction(rules));
+    if (e->sent > 0 && is_in_range(ms, rules))
+        return ms * 1000 + e->sent % 1000;
+    return rules->receipt_us ? rules->receipt_us : rules->now_ms * 1000;
 }

@@ -30,10 +30,15 @@ static void open_machine(struct world *w, unsigned shard)
 
 int world_setup(void **state)
 {
+    return world_setup_with(state, RETAIL_YAML);
+}
+
+int world_setup_with(void **state, const char *yaml)
+{
     struct world *w = calloc(1, sizeof *w);
     struct error err;
     *state = w;
-    if (!w || cluster_config_parse("retail.yml", bytes_of_str(RETAIL_YAML), &w->config, &err))
+    if (!w || cluster_config_parse("retail.yml", bytes_of_str(yaml), &w->config, &err))
         return -1;
     w->schema = &w->config->schema;
     w->map = calloc(1, sizeof *w->map);

@@ -35,6 +35,8 @@ struct world {
 };
 
 int world_setup(void **state);
+/* With another cluster file than the retail one. */
+int world_setup_with(void **state, const char *yaml);
 int world_teardown(void **state);
 /* Closes the machines and opens them again on the same stores, with w->options. */
 void world_reopen(struct world *w);

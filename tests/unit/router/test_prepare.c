@@ -421,6 +421,10 @@ static void test_prepare_refuses_with_what_was_expected(void **state)
             fail_msg("row %zu: '%s' does not say '%s'", i, err.msg, b->says);
         if (e.n_traits + e.n_counters + e.n_fields == 0)
             continue; /* refused in any case */
+        if (strstr(err.msg, "expects a whole number")) {
+            assert_int_equal(prepare(&e, &in, &err), b->code); /* so that it can be sent again */
+            continue;
+        }
         assert_int_equal(prepare(&e, &in, &err), ERR_OK);
         assert_int_equal(n_ignored, 1);
         assert_non_null(strstr(ignored[0], b->says));

@@ -48,6 +48,7 @@ struct saga_ingest {
     struct bytes facts;
     struct bytes behaviour;
     struct bytes bookings; /* proto/points.h */
+    struct bytes record;   /* proto/records.h */
     enum mandate mandate;
     uint32_t schema; /* the schema version that it was prepared with */
 };
@@ -114,9 +115,10 @@ struct saga_answer {
     /* OK, TIMEOUT, NOT_FOUND (READ), ERASED, BUSY (INGEST: prepare the event again with the current
      * schema), or a shard's error */
     enum error_code code;
-    bool duplicate;  /* INGEST: the message had been counted before */
-    one_id profile;  /* the One-ID; after an UNLINK: the new one */
-    name_id counter; /* INGEST with ERR_SHORT: a spend from it was refused, at this balance */
+    struct bytes text; /* why, if a shard has said so */
+    bool duplicate;    /* INGEST: the message had been counted before */
+    one_id profile;    /* the One-ID; after an UNLINK: the new one */
+    name_id counter;   /* INGEST with ERR_SHORT: a spend from it was refused, at this balance */
     int64_t balance;
     const struct skip *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;

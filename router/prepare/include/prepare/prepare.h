@@ -2,8 +2,8 @@
  * become ids, identities are normalised and ordered, traits, tags and counters become facts.
  *
  * Parts that do not fit the schema are left out and reported one by one; the rest of the event
- * counts. Strict rules refuse the whole event instead. An invalid spend always refuses the
- * event.
+ * counts. Strict rules refuse the whole event instead. An invalid spend, counter or amount always
+ * refuses the event.
  *
  * Pure except for the process's time zone. One thread for each call. */
 #ifndef PREPARE_PREPARE_H
@@ -28,6 +28,7 @@ struct prepare_rules {
     msec_t earliest_ms; /* older events are refused */
     msec_t now_ms;      /* the cluster's time */
     msec_t client_ms;   /* the client's clock when it sent the event; 0: unknown */
+    int64_t receipt_us; /* `now_ms` in microseconds, made greater for each event; 0: not so */
     prepare_ignored_cb on_ignored;
     void *ctx;
 };

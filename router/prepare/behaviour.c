@@ -1,0 +1,294 @@
+/* The fields, lines and currency of an event. */
+#include "preparing.h"
+
+#include <base/hash.h>
+
+enum { REPORTED_MAX = 16 };
+#define MONEY_MAX (INT64_C(9000000000000) * DECIMAL_ONE)
+
+static bool is_named(struct bytes name, const char *word)
+{
+    return bytes_equal(name, bytes_of_str(word));
+}
+
+static void *take(struct preparing *r, size_t n, size_t size)
+{
+    void *p = arena_alloc(r->arena, (n + 1) * size);
+    if (!p)
+        (void)error_set(r->err, ERR_NOMEM, "event");
+    return p;
+}
+
+/* False: it has that field already. */
+static bool insert(struct record_values *values, const struct record_value *v)
+{
+    size_t at = values->n;
+    while (at > 0 && values->items[at - 1].id > v->id)
+        at--;
+    if (at > 0 && values->items[at - 1].id == v->id)
+        return false;
+    for (size_t i = values->n++; i > at; i--)
+        values->items[i] = values->items[i - 1];
+    values->items[at] = *v;
+    return true;
+}
+
+/* `where`: for error texts. A null field is no field. */
+static enum error_code add_value(struct preparing *r, const char *where,
+                                 const struct schema_event *ev, const struct named_value *v,
+                                 struct record_values *values)
+{
+    const struct schema_field *field = schema_any_field_by_name(ev, v->name);
+    if (v->type == VALUE_NULL || (field && field->type == FIELD_TEXT && value_is_blank(v)))
+        return ERR_OK;
+    if (!field)
+        return error_set(r->err, ERR_UNKNOWN_NAME, "event: '%s' has no field '%s'", ev->name,
+                         prepare_show(v->name).text);
+    struct record_value f = {.id = field->id, .type = field->type, .is_money = field->is_money};
+    if (field->type == FIELD_NUMBER && !value_number(r, v, &f.number)) {
+        r->is_vital = (field->is_money || field->summed) && !value_is_blank(v);
+        return prepare_wrong_type(r, where, field->name, "a number within ±9e12");
+    }
+    if (field->type != FIELD_NUMBER && !value_text(r, v, &f.text))
+        return prepare_wrong_type(r, where, field->name, "a text of 1 to 1024 bytes of UTF-8");
+    if (!insert(values, &f))
+        return error_set(r->err, ERR_INVALID, "%s: field '%s' is given twice", where, field->name);
+    return ERR_OK;
+}
+
+/* --- lines --- */
+
+/* The names that were left out of an earlier line: an order reports each once. */
+struct reported {
+    uint64_t names[REPORTED_MAX];
+    size_t n;
+};
+
+static bool is_news(struct reported *seen, struct bytes name)
+{
+    uint64_t hash = hash64(name);
+    for (size_t i = 0; i < seen->n; i++) {
+        if (seen->names[i] == hash)
+            return false;
+    }
+    if (seen->n == REPORTED_MAX)
+        return false;
+    seen->names[seen->n++] = hash;
+    return true;
+}
+
+static enum error_code read_line(struct preparing *r, const struct schema_event *ev, size_t number,
+                                 struct reported *seen, struct record_values *out)
+{
+    const struct line_message *line = &r->event->lines[number];
+    *out = (struct record_values){take(r, ev->n_fields + ev->n_texts, sizeof *out->items), 0};
+    if (!out->items)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < line->n_fields; i++) {
+        enum error_code rc = add_value(r, "lines", ev, &line->fields[i], out);
+        if (rc != ERR_OK && r->is_vital)
+            return error_wrap(r->err, "line %zu of the event", number + 1);
+        if (rc != ERR_OK && is_news(seen, line->fields[i].name) &&
+            prepare_leave_out(r, rc) != ERR_OK)
+            return rc;
+    }
+    return ERR_OK;
+}
+
+static enum error_code read_lines(struct preparing *r, struct event_values *out)
+{
+    const struct schema_event *ev = r->declared;
+    struct reported seen = {.n = 0};
+    enum error_code rc = ERR_OK;
+    if (!ev->lines)
+        return prepare_leave_out(
+            r, error_set(r->err, ERR_UNKNOWN_NAME, "event: '%s' has no field 'lines'", ev->name));
+    const struct schema_event *of_lines = schema_event_by_id(r->schema, ev->lines);
+    out->lines = take(r, r->event->n_lines, sizeof *out->lines);
+    if (!out->lines)
+        return ERR_NOMEM;
+    for (; out->n_lines < r->event->n_lines && rc == ERR_OK; out->n_lines++)
+        rc = read_line(r, of_lines, out->n_lines, &seen, &out->lines[out->n_lines]);
+    return rc;
+}
+
+/* The field of the lines that a list in `v` stands for; NULL: none. */
+static const struct schema_field *listed_field(const struct preparing *r,
+                                               const struct named_value *v,
+                                               const struct event_values *values)
+{
+    const struct schema_event *ev = schema_event_by_id(r->schema, r->declared->lines);
+    const struct schema_field *f = ev ? schema_field_by_name(ev, v->name) : NULL;
+    bool may = f && f->type == FIELD_ENUM && v->n_list > 0 && v->n_list <= EVENT_LINES_MAX &&
+               r->is_whole && r->event->n_lines == 0 && values->n_lines == 0;
+    for (size_t i = 0; may && i < v->n_list; i++)
+        may = value_is_text(v->list[i], STRING_VALUE_MAX);
+    return may ? f : NULL;
+}
+
+static enum error_code lines_of_list(struct preparing *r, const struct schema_field *f,
+                                     const struct named_value *v, struct event_values *out)
+{
+    struct record_value *items = take(r, v->n_list, sizeof *items);
+    out->lines = take(r, v->n_list, sizeof *out->lines);
+    if (!items || !out->lines)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < v->n_list; i++) {
+        items[i] = (struct record_value){.id = f->id, .type = FIELD_ENUM, .text = v->list[i]};
+        out->lines[out->n_lines++] = (struct record_values){&items[i], 1};
+    }
+    return ERR_OK;
+}
+
+/* An order that lacks its amount gets that of its lines, and its enums from the greatest line. */
+static enum error_code complete_from_lines(struct preparing *r, struct event_values *v)
+{
+    name_id amount = name_id_of(NAME_FIELD, bytes_of_str("amount"));
+    struct record_values greatest = v->lines[0];
+    const struct record_value *most = NULL;
+    wide_t sum = 0;
+    for (size_t i = 0; i < v->n_lines; i++) {
+        const struct record_value *own = record_values_find(v->lines[i], amount);
+        if (!own || !own->is_money)
+            continue;
+        sum += own->number;
+        if (!most || own->number > most->number) {
+            most = own;
+            greatest = v->lines[i];
+        }
+    }
+    for (size_t i = 0; i < r->declared->n_fields; i++) {
+        const struct schema_field *f = &r->declared->fields[i];
+        const struct record_value *of_line = record_values_find(greatest, f->id);
+        if (of_line && of_line->type == FIELD_ENUM && f->type == FIELD_ENUM)
+            (void)insert(&v->fields, of_line);
+        if (f->id != amount || !f->is_money || !most || record_values_find(v->fields, amount))
+            continue;
+        if (sum > MONEY_MAX || sum < -MONEY_MAX)
+            return prepare_wrong_type(r, "lines", "amount", "a sum within ±9e12");
+        (void)insert(&v->fields,
+                     &(struct record_value){amount, FIELD_NUMBER, true, (decimal_t)sum, {0}});
+    }
+    return ERR_OK;
+}
+
+/* --- money --- */
+
+/* The greatest amount of money, without its sign; -1: there is none. */
+static decimal_t most_money(const struct event_values *v)
+{
+    decimal_t most = -1;
+    for (size_t i = 0; i <= v->n_lines; i++) {
+        struct record_values values = i ? v->lines[i - 1] : v->fields;
+        for (size_t k = 0; k < values.n; k++) {
+            decimal_t n = values.items[k].number;
+            if (values.items[k].is_money && (n < 0 ? -n : n) > most)
+                most = n < 0 ? -n : n;
+        }
+    }
+    return most;
+}
+
+/* False: it is no code of a currency. */
+static bool read_code(const struct named_value *v, char code[CURRENCY_LEN + 1])
+{
+    struct bytes text = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+    if (is_named(text, "人民币"))
+        text = bytes_of_str("CNY");
+    for (size_t i = 0; i < CURRENCY_LEN; i++) {
+        uint8_t c = text.len == CURRENCY_LEN ? text.data[i] & (uint8_t)~0x20 : 0;
+        if (c < 'A' || c > 'Z')
+            return false;
+        code[i] = (char)c;
+    }
+    code[CURRENCY_LEN] = '\0';
+    if (strcmp(code, "RMB") == 0)
+        memcpy(code, "CNY", CURRENCY_LEN);
+    return true;
+}
+
+static enum error_code find_rate(struct preparing *r, const struct named_value *named,
+                                 struct event_values *v)
+{
+    const struct schema *s = r->schema;
+    decimal_t most = most_money(v);
+    char code[CURRENCY_LEN + 1];
+    if (most < 0)
+        return ERR_OK;
+    if (!read_code(named, code))
+        return prepare_wrong_type(r, "event", "currency", "a code of three letters, such as CNY");
+    if (strcmp(code, s->currency) == 0)
+        v->currency = bytes_of_str(s->currency);
+    for (size_t i = 0; i < s->n_rates; i++) {
+        if (strcmp(code, s->rates[i].currency) != 0)
+            continue;
+        v->currency = bytes_of_str(s->rates[i].currency);
+        v->rate = s->rates[i].rate;
+    }
+    if (v->currency.len == 0)
+        return error_set(r->err, ERR_INVALID,
+                         "event: its money is in %s, and the schema's is in %s; add %s to the "
+                         "schema's rates, or convert the amounts",
+                         code, s->currency, code);
+    if (record_share(most, v->rate, DECIMAL_ONE) > MONEY_MAX)
+        return error_set(r->err, ERR_INVALID, "event: its money is beyond ±9e12 %s", s->currency);
+    return ERR_OK;
+}
+
+/* --- the event --- */
+
+static enum error_code read_field(struct preparing *r, const struct named_value *v,
+                                  struct event_values *out)
+{
+    const struct schema_field *listed = v->type == VALUE_LIST ? listed_field(r, v, out) : NULL;
+    if (listed)
+        return lines_of_list(r, listed, v, out);
+    return prepare_leave_out(r, add_value(r, "event", r->declared, v, &out->fields));
+}
+
+static enum error_code read_values(struct preparing *r, struct event_values *out)
+{
+    const struct event_message *e = r->event;
+    const struct named_value *currency = NULL;
+    enum error_code rc = ERR_OK;
+    for (size_t i = 0; i < e->n_fields && rc == ERR_OK; i++) {
+        const struct named_value *v = &e->fields[i];
+        if (r->schema->currency && is_named(v->name, "currency")) {
+            currency = value_is_blank(v) ? currency : v;
+            if (!schema_any_field_by_name(r->declared, v->name))
+                continue;
+        }
+        if (!r->version || !version_has_read(r, v->name))
+            rc = read_field(r, v, out);
+    }
+    if (rc == ERR_OK && e->n_lines > 0)
+        rc = read_lines(r, out);
+    if (rc == ERR_OK && out->n_lines > 0 && !(r->version->v.flags & VERSION_IS_REFUND))
+        rc = complete_from_lines(r, out);
+    return rc == ERR_OK && currency ? find_rate(r, currency, out) : rc;
+}
+
+enum error_code prepare_behaviour(struct preparing *r, struct saga_ingest *out)
+{
+    const struct schema_event *ev = r->declared;
+    struct record_value room[RECORD_VALUES_MAX];
+    struct event_values values = {.fields.items = room, .rate = DECIMAL_ONE};
+    struct behaviour b = {.event = ev->id, .ts = r->ts, .day = r->day, .count = 1};
+    if (ev->n_fields > 0 && r->event->order > 0)
+        b.order = (uint8_t)(r->event->order - 1);
+    if (r->version)
+        r->version->v.order = b.order;
+    enum error_code rc = read_values(r, &values);
+    if (rc == ERR_OK && r->version && (ev->history_days || values.n_lines > 0))
+        rc = version_finish(r, &values, out);
+    if (rc != ERR_OK || r->key.len > 0)
+        return rc;
+    if (values.rate != DECIMAL_ONE)
+        record_values_convert(values.fields, values.rate, DECIMAL_ONE);
+    record_values_fill(values.fields, &b);
+    struct buf buf = {0};
+    behaviour_encode(&b, &buf);
+    out->behaviour = arena_copy(r->arena, buf_bytes(&buf));
+    buf_free(&buf);
+    return out->behaviour.data ? ERR_OK : error_set(r->err, ERR_NOMEM, "event");
+}

@@ -1,0 +1,93 @@
+/* Shared by the files that prepare an event. */
+#ifndef PREPARE_PREPARING_H
+#define PREPARE_PREPARING_H
+
+#include <prepare/prepare.h>
+#include <proto/records.h>
+
+/* The version of an event with history or lines, while it is being made. */
+struct drafted_version {
+    struct version v;
+    struct record_counter counters[RECORD_COUNTERS_MAX];
+    size_t n_counters;
+};
+
+/* An event being prepared. */
+struct preparing {
+    const struct event_message *event;
+    const struct prepare_rules *rules;
+    const struct schema *schema;
+    const struct schema_event *declared; /* NULL: the event has no name, or an unknown one */
+    struct arena *arena;
+    msec_t ts;
+    int32_t day;
+    int64_t moment; /* of its traits and tags (proto/facts.h) */
+    struct facts_builder builder;
+    struct buf bookings;
+    uint32_t n_bookings;
+    struct drafted_version *version; /* NULL: it needs none */
+    struct bytes key;                /* of its record; empty: none */
+    bool is_whole;                   /* it is no void and no refund */
+    bool is_vital;                   /* the part that was just refused cannot be left out */
+    uint32_t n_ignored;
+    struct error *err;
+};
+
+/* --- values.c --- */
+
+/* An external name, made safe for messages: names are not personal data, but may hold any byte. */
+struct shown {
+    char text[48];
+};
+struct shown prepare_show(struct bytes name);
+/* `rc` is the verdict on one part of the event. A part that is refused is left out, unless the
+ * rules are strict, or it is vital: without its points or its amount an order would count wrongly,
+ * and the corrected message would be a duplicate. */
+enum error_code prepare_leave_out(struct preparing *r, enum error_code rc);
+enum error_code prepare_wrong_type(struct preparing *r, const char *where, const char *name,
+                                   const char *expected);
+
+bool value_is_text(struct bytes b, size_t max);
+struct bytes value_trimmed(struct bytes b);
+/* Null, or a text of spaces. */
+bool value_is_blank(const struct named_value *v);
+/* Unless the rules are strict, these accept a number written as text, and an integer as a text. */
+bool value_number(const struct preparing *r, const struct named_value *v, decimal_t *out);
+bool value_whole(const struct preparing *r, const struct named_value *v, int64_t *out);
+bool value_text(const struct preparing *r, const struct named_value *v, struct bytes *out);
+/* In the arena; NULL data: no memory. */
+struct bytes value_digits(const struct preparing *r, int64_t v);
+
+/* --- time.c --- */
+
+/* A time as an application writes it. `name` begins the error's text. */
+enum error_code prepare_moment(const char *name, struct bytes text,
+                               const struct prepare_rules *rules, msec_t *out, struct error *err);
+/* When the event was sent, in microseconds of the cluster's time. */
+int64_t prepare_sent(const struct event_message *e, const struct prepare_rules *rules);
+
+/* --- behaviour.c --- */
+
+/* The fields and lines of the event. Money is in the currency that they were sent in. */
+struct event_values {
+    struct record_values fields;
+    struct record_values *lines;
+    size_t n_lines;
+    struct bytes currency; /* empty: none was named */
+    decimal_t rate;
+};
+/* Sets `behaviour` and `record`; for a record also `message_id` and `scope`. */
+enum error_code prepare_behaviour(struct preparing *r, struct saga_ingest *out);
+
+/* --- version.c --- */
+
+/* Reads the key and what the event says about its version. */
+enum error_code version_begin(struct preparing *r);
+/* Has version_begin read this field? */
+bool version_has_read(const struct preparing *r, struct bytes name);
+enum error_code version_add_counter(struct preparing *r, const struct schema_trait *t,
+                                    int64_t amount, bool is_in_spend);
+enum error_code version_finish(struct preparing *r, const struct event_values *values,
+                               struct saga_ingest *out);
+
+#endif

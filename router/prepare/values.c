@@ -1,0 +1,125 @@
+/* Reads the values that applications send, and reports those that do not fit. */
+#include "preparing.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+
+struct shown prepare_show(struct bytes name)
+{
+    struct shown s;
+    size_t n = name.len < sizeof s.text - 1 ? name.len : sizeof s.text - 1;
+    while (n < name.len && n > 0 && (name.data[n] & 0xC0) == 0x80) /* do not split a character */
+        n--;
+    bool is_utf8 = bytes_is_utf8(bytes_of(name.data, n));
+    for (size_t i = 0; i < n; i++) {
+        uint8_t c = name.data[i];
+        bool is_plain = c >= 0x20 && c != 0x7F && (c < 0x80 || is_utf8);
+        s.text[i] = '?';
+        if (is_plain)
+            s.text[i] = (char)c;
+    }
+    s.text[n] = '\0';
+    return s;
+}
+
+enum error_code prepare_leave_out(struct preparing *r, enum error_code rc)
+{
+    if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict || r->is_vital)
+        return rc;
+    r->n_ignored++;
+    if (r->rules->on_ignored)
+        r->rules->on_ignored(r->rules->ctx, r->event->source, r->err->msg);
+    return ERR_OK;
+}
+
+enum error_code prepare_wrong_type(struct preparing *r, const char *where, const char *name,
+                                   const char *expected)
+{
+    return error_set(r->err, ERR_INVALID, "%s: '%s' expects %s", where, name, expected);
+}
+
+bool value_is_text(struct bytes b, size_t max)
+{
+    return b.len >= 1 && b.len <= max && bytes_is_utf8(b);
+}
+
+struct bytes value_trimmed(struct bytes b)
+{
+    while (b.len > 0 && (b.data[0] == ' ' || b.data[0] == '\t'))
+        b = bytes_of(b.data + 1, b.len - 1);
+    while (b.len > 0 && (b.data[b.len - 1] == ' ' || b.data[b.len - 1] == '\t'))
+        b.len--;
+    return b;
+}
+
+bool value_is_blank(const struct named_value *v)
+{
+    return v->type == VALUE_NULL || (v->type == VALUE_TEXT && value_trimmed(v->text).len == 0);
+}
+
+/* "1,299.00". A comma anywhere else may be a decimal comma, so it is not guessed at. */
+static bool parse_grouped(struct bytes text, decimal_t *out)
+{
+    uint8_t plain[2 * DECIMAL_TEXT_MAX];
+    size_t first = text.len > 0 && text.data[0] == '-', end = first, n = 0;
+    while (end < text.len && text.data[end] != '.')
+        end++;
+    if (text.len > sizeof plain || end == first || text.data[first] == '0' ||
+        (end - first) % 4 == 0)
+        return false;
+    for (size_t i = 0; i < text.len; i++) {
+        bool is_between_groups = i > first && i < end && (end - i) % 4 == 0;
+        if (is_between_groups && text.data[i] != ',')
+            return false;
+        if (!is_between_groups)
+            plain[n++] = text.data[i];
+    }
+    return decimal_parse(bytes_of(plain, n), out);
+}
+
+bool value_number(const struct preparing *r, const struct named_value *v, decimal_t *out)
+{
+    if (v->type == VALUE_TEXT)
+        return !r->rules->is_strict && (decimal_parse(value_trimmed(v->text), out) ||
+                                        parse_grouped(value_trimmed(v->text), out));
+    if (v->type == VALUE_REAL)
+        return decimal_of_double(v->real, out);
+    return v->type == VALUE_INTEGER &&
+           !__builtin_mul_overflow(v->integer, (int64_t)DECIMAL_ONE, out);
+}
+
+/* Numbers count to the millionth, so the noise of floating point does not make a fraction. */
+bool value_whole(const struct preparing *r, const struct named_value *v, int64_t *out)
+{
+    decimal_t number;
+    *out = v->integer;
+    if (v->type == VALUE_INTEGER)
+        return true;
+    if (v->type == VALUE_REAL && fabs(v->real) <= 9e15 &&
+        fabs(round(v->real) - v->real) < 0.5 / DECIMAL_ONE) {
+        *out = (int64_t)round(v->real);
+        return true;
+    }
+    if (v->type != VALUE_TEXT || !value_number(r, v, &number) || number % DECIMAL_ONE != 0)
+        return false;
+    *out = number / DECIMAL_ONE;
+    return true;
+}
+
+struct bytes value_digits(const struct preparing *r, int64_t v)
+{
+    char digits[24];
+    int n = snprintf(digits, sizeof digits, "%" PRId64, v);
+    return arena_copy(r->arena, bytes_of(digits, (size_t)n));
+}
+
+bool value_text(const struct preparing *r, const struct named_value *v, struct bytes *out)
+{
+    *out = v->text;
+    if (v->type == VALUE_INTEGER && !r->rules->is_strict) {
+        *out = value_digits(r, v->integer);
+        return out->data != NULL;
+    }
+    return v->type == VALUE_TEXT && value_is_text(v->text, STRING_VALUE_MAX);
+}

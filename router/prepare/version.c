@@ -1,0 +1,306 @@
+/* Makes the version of a record, or of a plain event that has history or lines. */
+#include "preparing.h"
+
+#include <base/hash.h>
+
+#include <math.h>
+
+enum mark { MARK_KEY, MARK_UPDATED, MARK_VOID, MARK_REFUND, MARK_ORIGINAL, MARKS };
+
+static const char *name_of_mark(const struct preparing *r, enum mark mark)
+{
+    static const char *const NAMES[MARKS] = {NULL, "updated", "void", "refund", "original"};
+    return mark == MARK_KEY ? schema_any_field_by_id(r->declared, r->declared->key)->name
+                            : NAMES[mark];
+}
+
+/* MARKS: none. */
+static enum mark mark_of(const struct preparing *r, struct bytes name)
+{
+    enum mark mark = r->declared->key ? MARK_KEY : MARKS;
+    while (mark < MARKS && !bytes_equal(name, bytes_of_str(name_of_mark(r, mark))))
+        mark++;
+    return mark;
+}
+
+bool version_has_read(const struct preparing *r, struct bytes name)
+{
+    return mark_of(r, name) < MARKS;
+}
+
+/* --- marks --- */
+
+/* 0, 0000 and - stand for a missing number: all orders with it would be one. */
+static bool is_placeholder(struct bytes id)
+{
+    size_t n = 0;
+    while (n < id.len && (id.data[n] == '0' || id.data[n] == '-'))
+        n++;
+    return n == id.len || schema_is_junk_message_id(id);
+}
+
+static enum error_code read_id(struct preparing *r, enum mark mark, const struct named_value *v,
+                               struct bytes *out)
+{
+    bool is_exact = v->type == VALUE_REAL && fabs(v->real) <= 9e15 && trunc(v->real) == v->real;
+    if (v->type == VALUE_INTEGER || is_exact)
+        *out = value_digits(r, is_exact ? (int64_t)v->real : v->integer);
+    else
+        *out = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+    if (!value_is_text(*out, RECORD_KEY_MAX))
+        return prepare_wrong_type(r, "event", name_of_mark(r, mark),
+                                  "a text of 1 to 100 bytes of UTF-8; write a long number as text");
+    if (is_placeholder(*out))
+        return error_set(r->err, ERR_INVALID,
+                         "event: '%s' is a rounded number or stands for a missing value, so other "
+                         "records would be taken for this one; send its own number as text",
+                         name_of_mark(r, mark));
+    return ERR_OK;
+}
+
+static bool is_word(const struct named_value *v, const char *word)
+{
+    struct bytes text = value_trimmed(v->text);
+    size_t n = 0;
+    while (n < text.len && word[n] && (text.data[n] | 0x20) == (uint8_t)word[n])
+        n++;
+    return v->type == VALUE_TEXT && n == text.len && !word[n];
+}
+
+static bool is_false(const struct named_value *v)
+{
+    return !v || (v->type == VALUE_INTEGER && v->integer == 0) || is_word(v, "false") ||
+           is_word(v, "0");
+}
+
+static bool is_true(const struct named_value *v)
+{
+    return (v->type == VALUE_INTEGER && v->integer == 1) || is_word(v, "true");
+}
+
+static enum error_code read_flag(struct preparing *r, enum mark mark, const struct named_value *v,
+                                 unsigned flag)
+{
+    if (is_false(v))
+        return ERR_OK;
+    r->version->v.flags |= flag;
+    return is_true(v) || is_word(v, "1")
+               ? ERR_OK
+               : prepare_wrong_type(r, "event", name_of_mark(r, mark), "true or false");
+}
+
+static bool has_message_id(const struct preparing *r)
+{
+    return r->event->message_id.len > 0 && !schema_is_junk_message_id(r->event->message_id);
+}
+
+static enum error_code read_refund(struct preparing *r, const struct named_value *v)
+{
+    struct version *out = &r->version->v;
+    if (is_false(v))
+        return ERR_OK;
+    out->flags = (out->flags | VERSION_IS_REFUND) & ~(unsigned)VERSION_IS_ORIGINAL;
+    if (!is_true(v))
+        return read_id(r, MARK_REFUND, v, &out->refund_id);
+    if (has_message_id(r))
+        out->refund_id = r->event->message_id;
+    return ERR_OK;
+}
+
+static enum error_code read_updated(struct preparing *r, const struct named_value *v)
+{
+    struct version *out = &r->version->v;
+    struct bytes text = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+    msec_t updated;
+    if (v->type == VALUE_INTEGER || (v->type == VALUE_REAL && fabs(v->real) <= 9e15))
+        text = value_digits(r, v->type == VALUE_REAL ? (int64_t)v->real : v->integer);
+    enum error_code rc = prepare_moment("event: updated", text, r->rules, &updated, r->err);
+    if (rc != ERR_OK)
+        return rc;
+    out->flags |= VERSION_HAS_UPDATED;
+    out->flags &= updated == r->ts ? ~(unsigned)VERSION_IS_DATED : ~0U;
+    out->updated = updated * 1000;
+    return ERR_OK;
+}
+
+static enum error_code read_marks(struct preparing *r, const struct named_value *const *marks)
+{
+    struct version *v = &r->version->v;
+    enum error_code rc = read_flag(r, MARK_VOID, marks[MARK_VOID], VERSION_IS_VOID);
+    if (rc == ERR_OK)
+        rc = read_flag(r, MARK_ORIGINAL, marks[MARK_ORIGINAL], VERSION_IS_ORIGINAL);
+    if (rc == ERR_OK)
+        rc = read_refund(r, marks[MARK_REFUND]);
+    r->is_whole = !(v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND));
+    if (rc != ERR_OK || (!marks[MARK_KEY] && r->is_whole))
+        return rc;
+    if (!marks[MARK_KEY])
+        return error_set(r->err, ERR_INVALID, "event: a void or a refund needs '%s'",
+                         name_of_mark(r, MARK_KEY));
+    v->updated = prepare_sent(r->event, r->rules);
+    if (marks[MARK_UPDATED])
+        rc = read_updated(r, marks[MARK_UPDATED]);
+    return rc == ERR_OK ? read_id(r, MARK_KEY, marks[MARK_KEY], &r->key) : rc;
+}
+
+enum error_code version_begin(struct preparing *r)
+{
+    const struct event_message *e = r->event;
+    const struct named_value *marks[MARKS + 1] = {NULL};
+    bool has_ts = e->time.len > 0 || (e->ts != 0 && e->order == 0);
+    r->version = arena_alloc(r->arena, sizeof *r->version);
+    if (!r->version)
+        return error_set(r->err, ERR_NOMEM, "event");
+    r->version->n_counters = 0;
+    r->version->v = (struct version){
+        .flags = has_ts ? VERSION_IS_DATED : 0, .ts = r->ts, .day = r->day, .source = e->source};
+    for (size_t i = 0; i < e->n_fields && r->declared->key; i++) {
+        if (!value_is_blank(&e->fields[i]))
+            marks[mark_of(r, e->fields[i].name)] = &e->fields[i];
+    }
+    enum error_code rc = read_marks(r, marks);
+    if (r->key.len == 0) {
+        r->version->v.flags = VERSION_IS_PLAIN;
+        r->version->v.updated = r->ts * 1000;
+    }
+    return rc;
+}
+
+/* --- counters --- */
+
+enum error_code version_add_counter(struct preparing *r, const struct schema_trait *t,
+                                    int64_t amount, bool is_in_spend)
+{
+    struct drafted_version *d = r->version;
+    bool is_spent = is_in_spend || (amount < 0 && !(d->v.flags & VERSION_IS_REFUND));
+    struct record_counter c = {t->id, is_spent, wide_bounded(amount < 0 ? -(wide_t)amount : amount),
+                               t->expires};
+    size_t at = 0;
+    while (at < d->n_counters &&
+           (d->counters[at].id < c.id ||
+            (d->counters[at].id == c.id && d->counters[at].is_spent < c.is_spent)))
+        at++;
+    struct record_counter *next = &d->counters[at];
+    if (at < d->n_counters && next->id == c.id && next->is_spent == c.is_spent) {
+        next->amount = int64_add_saturating(next->amount, c.amount);
+        return ERR_OK;
+    }
+    if (d->n_counters == RECORD_COUNTERS_MAX)
+        return error_set(r->err, ERR_TOO_LARGE, "counters: an event with history takes at most %d",
+                         RECORD_COUNTERS_MAX);
+    memmove(next + 1, next, (d->n_counters++ - at) * sizeof c);
+    *next = c;
+    return ERR_OK;
+}
+
+/* --- digests --- */
+
+static uint64_t mix(uint64_t hash, uint64_t more)
+{
+    return hash_u64(hash_u64(hash) + more);
+}
+
+/* Leaves out what a copy may differ in: its source, its time of sending, and the schema's rates
+ * and rules of expiry. */
+static uint64_t digest_of_version(const struct preparing *r)
+{
+    const struct version *v = &r->version->v;
+    const struct bytes parts[] = {r->key, v->refund_id, v->currency, v->fields, v->lines};
+    uint64_t hash = mix(r->declared->id, v->flags);
+    hash = mix(hash, v->flags & VERSION_IS_DATED ? (uint64_t)v->ts : 0);
+    hash = mix(hash, v->flags & VERSION_HAS_UPDATED ? (uint64_t)v->updated : 0);
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        hash = mix(hash, hash64(parts[i]));
+    for (size_t i = 0; i < r->version->n_counters; i++) {
+        const struct record_counter *c = &r->version->counters[i];
+        hash = mix(mix(hash, (uint64_t)c->id << 1 | c->is_spent), (uint64_t)c->amount);
+    }
+    return hash;
+}
+
+static uint64_t digest_of_texts(uint64_t seed, const struct bytes *texts, size_t n)
+{
+    uint64_t sum = seed;
+    for (size_t i = 0; i < n; i++)
+        sum += mix(seed, hash64(texts[i]));
+    return sum;
+}
+
+/* The scope within which the key is the message's id. A message is a copy only if its traits and
+ * tags are the same too. A refused spend stays refused, so another attempt has another id. */
+static uint64_t scope_of(const struct preparing *r)
+{
+    const struct event_message *e = r->event;
+    uint64_t sum = digest_of_texts(1, e->tags_add, e->n_tags_add) +
+                   digest_of_texts(2, e->tags_remove, e->n_tags_remove) +
+                   digest_of_texts(3, &e->message_id, r->n_bookings > 0);
+    for (size_t i = 0; i < e->n_traits; i++) {
+        const struct named_value *v = &e->traits[i];
+        uint64_t real;
+        memcpy(&real, &v->real, sizeof real);
+        uint64_t hash = mix(mix(mix(hash64(v->name), v->type), (uint64_t)v->integer), real);
+        sum += digest_of_texts(mix(hash, hash64(v->text)), v->list, v->n_list);
+    }
+    return mix(r->version->v.digest, sum);
+}
+
+/* --- the version --- */
+
+static void drop_signs(struct record_values v)
+{
+    for (size_t i = 0; i < v.n; i++)
+        v.items[i].number = v.items[i].number < 0 ? -v.items[i].number : v.items[i].number;
+}
+
+/* The version borrows from `parts`. */
+static void put_parts(struct preparing *r, const struct event_values *values, struct buf *parts)
+{
+    struct version *v = &r->version->v;
+    for (size_t i = 0; i <= values->n_lines && (v->flags & VERSION_IS_REFUND); i++)
+        drop_signs(i ? values->lines[i - 1] : values->fields);
+    if (values->fields.n > 0)
+        record_values_put(parts, values->fields);
+    size_t lines_at = parts->len;
+    if (values->n_lines > 0) {
+        buf_put_u32(parts, r->declared->lines);
+        buf_put_varint(parts, values->n_lines);
+    }
+    for (size_t i = 0; i < values->n_lines; i++)
+        record_values_put(parts, values->lines[i]);
+    size_t counters_at = parts->len;
+    for (size_t i = 0; i < r->version->n_counters; i++)
+        record_counter_put(parts, &r->version->counters[i]);
+    v->fields = bytes_of(parts->data, lines_at);
+    v->lines = bytes_of(parts->data + lines_at, counters_at - lines_at);
+    v->counters = bytes_of(parts->data + counters_at, parts->len - counters_at);
+}
+
+enum error_code version_finish(struct preparing *r, const struct event_values *values,
+                               struct saga_ingest *out)
+{
+    enum { USUAL_BYTES = 512 };
+    struct version *v = &r->version->v;
+    struct record_message message = {.event = r->declared->id, .key = r->key};
+    struct buf parts = {0}, encoded = {0};
+    (void)buf_reserve(&parts, USUAL_BYTES);
+    (void)buf_reserve(&encoded, USUAL_BYTES);
+    put_parts(r, values, &parts);
+    /* A refund without a currency is in that of its order, so it must say if it has the schema's.
+     */
+    if ((v->flags & VERSION_IS_REFUND) ||
+        !bytes_equal(values->currency, bytes_of_str(r->schema->currency)))
+        v->currency = values->currency;
+    v->rate = values->rate;
+    if (r->key.len > 0) {
+        v->digest = digest_of_version(r);
+        message.plain_message = has_message_id(r) ? hash64_seed(out->message_id, out->scope) : 0;
+        out->message_id = r->key;
+        out->scope = scope_of(r);
+    }
+    message.version = *v;
+    record_message_encode(&message, &encoded);
+    out->record = arena_copy(r->arena, buf_bytes(&encoded));
+    buf_free(&parts);
+    buf_free(&encoded);
+    return out->record.data ? ERR_OK : error_set(r->err, ERR_NOMEM, "event");
+}
