@@ -108,18 +108,31 @@ tags:
   max_per_profile: 200     # 1 to 10000
 
 # Behaviour. For each:
-#   fields     up to 8, each number or enum: can be summed, or filtered on in count(... where ...)
-#   metrics    count and sum(field), kept per day and answered at once
-#   keep_days  the longest window, 1 to 3660
+#   fields        up to 8, each number or enum: can be summed, or filtered on in count(... where ...);
+#                 and up to 8 of type text, which only the history shows
+#   metrics       count and sum(field), kept per day and answered at once
+#   keep_days     the longest window, 1 to 3660
+# Optional (docs/orders.md):
+#   key           a text field. A later message with the same value corrects, refunds or voids the event
+#   history_days  how long each event is kept for `oneidctl history`, and can be changed
+#   lines         the fields of its lines, which segments know as order.line
 events:
   order:
-    fields: {amount: number, category: enum}
+    key: order_no
+    history_days: 1100
+    fields: {order_no: text, amount: number, category: enum}
+    lines: {sku: enum, category: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 400
   view:
     fields: {category: enum}
     metrics: [count]
     keep_days: 90
+
+# Optional. The currency of all amounts. An event with another `currency` is converted if that has a
+# rate, and refused if not.
+currency: CNY
+# rates: {USD: 7.1, HKD: 0.91}
 
 # Sources that number their own events and restart daily, such as tills with receipt numbers ("till-*":
 # a prefix match). Everywhere else a message_id names one event, whichever source sends it.
