@@ -427,6 +427,9 @@ void read_refused(struct machine *m, const struct command *c, struct arena *aren
 void reply_locate(struct machine *m, const struct profile *p, const struct command *c,
                   struct arena *arena, struct reply *out);
 const char *view_namespace(const struct machine *m, name_id id);
+struct profile_view;
+/* Sets only the events of `out`, from a loaded view, in the scratch arena. False: no memory. */
+bool view_events(struct machine *m, const struct profile *p, struct profile_view *out);
 /* Packs a profile whose view is loaded. */
 bool view_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out);
 

@@ -1,6 +1,7 @@
 /* The read commands: LOCATE, GET, SWEEP and REFUSED. */
 #include "points.h"
 #include "erase.h"
+#include "history.h"
 #include "part.h"
 
 #include <stdlib.h>
@@ -216,7 +217,9 @@ static void pack(struct machine *m, struct profile *p, const struct command *c, 
 {
     bool has_content = out->status == REPLY_HERE || out->status == REPLY_MERGING;
     bool is_erased = out->status == REPLY_ERASING || out->status == REPLY_ERASED;
-    if (has_content)
+    if (has_content && c->aspect == ASPECT_HISTORY)
+        history_pack(m, p, c, arena, out);
+    else if (has_content)
         pack_content(m, p, c, arena, out);
     if (is_erased && c->aspect == ASPECT_RECEIPT)
         erase_pack_receipt(m, p->id, arena, out);

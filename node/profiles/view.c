@@ -261,6 +261,15 @@ static void shape_current(struct shaping *s, struct record *r)
     }
 }
 
+bool view_events(struct machine *m, const struct profile *p, struct profile_view *out)
+{
+    struct shaping s = {.m = m, .arena = &m->scratch, .view = p->view, .v = out};
+    s.facts = facts_decode(p->view, &m->scratch, &s.n_facts);
+    if (s.facts)
+        shape_events(&s);
+    return s.facts && !s.failed;
+}
+
 bool view_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out)
 {
     struct profile_view v = {.id = p->id};
