@@ -1,4 +1,5 @@
 #include <base/iso_time.h>
+#include <formats/history.h>
 #include <formats/profile_api.h>
 
 #include <stdlib.h>
@@ -13,20 +14,25 @@ static bool page_takes(struct profile_api_page *page, const char *name)
     return at >= page->skip && at - page->skip < page->limit;
 }
 
-/* Closes the elements and the answer. */
-static void page_end(struct emit *e, const struct profile_api_page *page)
+/* Closes the elements and the answer. `next` is "" after the last page. */
+static void end_with_cursor(struct emit *e, const char *next, const char *url, size_t limit)
 {
-    char next[24];
-    bool has_more = page->seen > page->skip + page->limit;
-    (void)snprintf(next, sizeof next, "%zu", page->skip + page->limit);
     emit_end(e);
     emit_object(e, "cursor");
-    emit_string(e, "url", has_more ? page->url : "");
-    emit_bool(e, "has_more", has_more);
-    emit_string(e, "next", has_more ? next : "");
-    emit_unsigned(e, "limit", page->limit);
+    emit_string(e, "url", next[0] ? url : "");
+    emit_bool(e, "has_more", next[0] != '\0');
+    emit_string(e, "next", next);
+    emit_unsigned(e, "limit", limit);
     emit_end(e);
     emit_end(e);
+}
+
+static void page_end(struct emit *e, const struct profile_api_page *page)
+{
+    char next[24] = "";
+    if (page->seen > page->skip + page->limit)
+        (void)snprintf(next, sizeof next, "%zu", page->skip + page->limit);
+    end_with_cursor(e, next, page->url, page->limit);
 }
 
 /* ISO 8601; 0 is null. */
@@ -105,17 +111,41 @@ static int by_newest(const void *a, const void *b)
     return strcmp(x->event, y->event);
 }
 
-static void emit_last_event(struct emit *e, const struct oneid_metric *m)
+static void emit_event(struct emit *e, const struct oneid_history_item *item)
 {
     emit_object(e, NULL);
     emit_string(e, "type", "track");
-    emit_string(e, "event", m->event);
-    emit_time(e, "timestamp", m->last_ms);
+    emit_string(e, "event", item->event);
+    emit_time(e, "timestamp", item->ts_ms);
+    if (item->source.len > 0)
+        emit_text(e, "source_id", bytes_of_str_of(item->source));
+    if (item->key.len > 0)
+        emit_string(e, "state", history_state_name(item->state));
     emit_object(e, "properties");
-    for (size_t i = 0; i < m->n_last_fields; i++)
-        emit_value(e, m->last_fields[i].name, &m->last_fields[i]);
+    for (size_t i = 0; i < item->n_fields; i++)
+        emit_value(e, item->fields[i].name, &item->fields[i]);
+    if (item->n_lines > 0 && !oneid_find_value(item->fields, item->n_fields, "products"))
+        history_emit_lines(e, "products", item);
     emit_end(e);
     emit_end(e);
+}
+
+void profile_api_history(struct emit *e, const struct oneid_history_page *page, const char *next,
+                         const char *url, size_t limit)
+{
+    emit_object(e, NULL);
+    emit_array(e, "data");
+    for (size_t i = 0; i < page->n_items; i++)
+        emit_event(e, page->items[i]);
+    end_with_cursor(e, next, url, limit);
+}
+
+static void emit_last_event(struct emit *e, const struct oneid_metric *m)
+{
+    emit_event(e, &(struct oneid_history_item){.event = m->event,
+                                               .ts_ms = m->last_ms,
+                                               .fields = m->last_fields,
+                                               .n_fields = m->n_last_fields});
 }
 
 void profile_api_events(struct emit *e, const struct oneid_profile *p,

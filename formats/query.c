@@ -22,7 +22,7 @@ static const struct parameter {
     /* clang-format off */
     ROW(key, TEXT) ROW(expr, TEXT) ROW(cursor, TEXT) ROW(format, TEXT) ROW(next, TEXT)
     ROW(class, TEXT) ROW(fields, LIST) ROW(ids, LIST) ROW(by, LIST) ROW(include, LIST)
-    ROW(exclude, LIST) ROW(limit, LIMIT) ROW(raw, FLAG) ROW(counts, FLAG)
+    ROW(exclude, LIST) ROW(limit, LIMIT) ROW(raw, FLAG) ROW(counts, FLAG) ROW(event, LIST)
     /* clang-format on */
 };
 

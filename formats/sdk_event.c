@@ -559,6 +559,13 @@ const char *sdk_anonymous_namespace(const struct sdk_rules *rules)
     return choose_namespace(rules, "anonymousId", "anon", "device");
 }
 
+const char *sdk_event_name(const struct sdk_rules *rules, const char *name)
+{
+    const struct schema_event *e =
+        find_target(&(struct sdk_reader){.rules = *rules}, MAPPING_EVENTS, name).found;
+    return e ? e->name : name;
+}
+
 /* The length of NaN, Infinity or -Infinity at `at`; 0: none is there. */
 static size_t non_finite_len(struct bytes text, size_t at)
 {

@@ -44,7 +44,8 @@ static void on_result(void *ctx, const struct oneid_result *r)
     struct buf text = {0};
     struct emit e;
     if (oneid_result_code(r) != ONEID_OK) {
-        exchange_fail_call(a->x, oneid_result_code(r), oneid_result_text(r));
+        if (!a->recover || !a->recover(a, oneid_result_code(r)))
+            exchange_fail_call(a->x, oneid_result_code(r), oneid_result_text(r));
         return;
     }
     (void)buf_reserve(&text, ANSWER_GUESS);

@@ -10,6 +10,9 @@ struct ask;
 /* Writes the answer from a successful result. */
 typedef void (*ask_write_cb)(struct emit *e, const struct oneid_result *r, const struct ask *a);
 
+/* May answer a failed call in another way. True: it ENDS the exchange. */
+typedef bool (*ask_recover_cb)(struct ask *a, enum oneid_code code);
+
 /* Lives as long as the exchange. */
 struct ask {
     struct exchange *x;
@@ -17,6 +20,7 @@ struct ask {
     struct query query;
     const void *ctx; /* the handler's */
     ask_write_cb write;
+    ask_recover_cb recover; /* NULL: none */
     uint64_t call;
 };
 

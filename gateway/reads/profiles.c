@@ -1,6 +1,8 @@
-/* One profile: as `oneidctl get --json` has it, and through Segment's Profile API. */
+/* One person: as `oneidctl get --json` and `history --json` show them, and through Segment's
+ * Profile API. */
 #include "ask.h"
 
+#include <formats/history.h>
 #include <formats/profile_api.h>
 #include <formats/sdk.h>
 #include <reads/reads.h>
@@ -73,11 +75,45 @@ void reads_profile(struct exchange *x)
         ask_call(a, start_get(a, &person), write_profile);
 }
 
+/* --- the history --- */
+
+static void write_history(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    (void)a;
+    history_emit_begin(e, oneid_result_one_id(r), oneid_result_history(r));
+    history_emit_items(e, oneid_result_history(r));
+    history_emit_end(e, oneid_result_cursor(r));
+}
+
+static struct oneid_call *start_history(const struct ask *a, const struct person *p,
+                                        const struct oneid_history_query *query)
+{
+    return oneid_history(a->client, p->id.ns ? &p->id : NULL, p->one_id, query, 0);
+}
+
+void reads_history(struct exchange *x)
+{
+    struct person person;
+    struct ask *a = ask_begin(x, "event, limit, cursor");
+    if (!a || !find_person(a, &person))
+        return;
+    struct oneid_history_query query = {.size = sizeof query,
+                                        .events = a->query.event.names,
+                                        .n_events = a->query.event.n,
+                                        .limit = a->query.limit,
+                                        .cursor = a->query.cursor};
+    ask_call(a, start_history(a, &person, &query), write_history);
+}
+
 /* --- Segment's Profile API --- */
+
+/* The schema's name for one of Segment's. */
+typedef const char *(*translate_cb)(const struct cluster_config *c, const char *name);
 
 struct resource {
     const char *allowed;
     profile_api_cb write;
+    translate_cb to_schema; /* for `include` and `exclude`; NULL: the names are the same */
 };
 
 static void put(struct buf *out, const char *text)
@@ -86,9 +122,9 @@ static void put(struct buf *out, const char *text)
 }
 
 /* The next page names the person by One-ID, and keeps the other parameters. */
-static void put_next_url(struct buf *out, const struct exchange *x, one_id person, size_t next)
+static void put_next_url(struct buf *out, const struct exchange *x, one_id person, const char *next)
 {
-    char text[32];
+    char text[17];
     const char *host = exchange_header(x, "Host");
     if (host) {
         put(out, exchange_scheme(x));
@@ -99,8 +135,8 @@ static void put_next_url(struct buf *out, const struct exchange *x, one_id perso
     oneid_format(person, text);
     put(out, text);
     put(out, strrchr(exchange_route(x)->path, '/'));
-    (void)snprintf(text, sizeof text, "?next=%zu", next);
-    put(out, text);
+    put(out, "?next=");
+    put(out, next);
     for (const char *rest = exchange_raw_query(x); *rest;) {
         size_t len = strcspn(rest, "&");
         if (strncmp(rest, "next=", 5) != 0) {
@@ -112,6 +148,11 @@ static void put_next_url(struct buf *out, const struct exchange *x, one_id perso
     buf_put_u8(out, 0);
 }
 
+static uint32_t page_limit(const struct query *q)
+{
+    return q->limit && q->limit < PAGE_MAX ? q->limit : PAGE_MAX;
+}
+
 static void write_resource(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
     const struct query *q = &a->query;
@@ -120,8 +161,10 @@ static void write_resource(struct emit *e, const struct oneid_result *r, const s
     struct profile_api_page page = {.include = &q->include,
                                     .exclude = &q->exclude,
                                     .skip = q->next ? strtoul(q->next, NULL, 10) : 0,
-                                    .limit = q->limit && q->limit < PAGE_MAX ? q->limit : PAGE_MAX};
-    put_next_url(&url, a->x, oneid_result_one_id(r), page.skip + page.limit);
+                                    .limit = page_limit(q)};
+    char next[24];
+    (void)snprintf(next, sizeof next, "%zu", page.skip + page.limit);
+    put_next_url(&url, a->x, oneid_result_one_id(r), next);
     page.url = (const char *)url.data;
     if (q->class)
         profile_api_audiences(e, oneid_result_preview(r), &page);
@@ -152,16 +195,52 @@ static const char *namespace_of_type(const struct cluster_config *c, const char 
     return strcmp(type, "anonymous_id") == 0 ? sdk_anonymous_namespace(&rules) : type;
 }
 
+static const char *event_of_name(const struct cluster_config *c, const char *name)
+{
+    return sdk_event_name(&(struct sdk_rules){.schema = &c->schema, .mapping = &c->mapping}, name);
+}
+
+static void translate(const struct exchange *x, struct names *list, translate_cb to_schema)
+{
+    for (size_t i = 0; to_schema && i < list->n; i++)
+        list->names[i] = to_schema(exchange_gateway(x)->config, list->names[i]);
+}
+
+/* False: ENDS the exchange. */
+static bool find_user(const struct ask *a, struct person *out)
+{
+    if (!find_person(a, out))
+        return false;
+    out->id.ns = namespace_of_type(exchange_gateway(a->x)->config, out->id.ns);
+    return true;
+}
+
+/* NULL: ENDS the exchange. */
+static struct ask *begin_resource(struct exchange *x, const struct resource *resource,
+                                  struct person *person)
+{
+    struct ask *a = ask_begin(x, resource->allowed);
+    if (!a || !find_user(a, person))
+        return NULL;
+    a->ctx = resource;
+    translate(x, &a->query.include, resource->to_schema);
+    translate(x, &a->query.exclude, resource->to_schema);
+    return a;
+}
+
+static bool is_offset(const char *next)
+{
+    return !next[strspn(next, "0123456789")] && strlen(next) <= NEXT_DIGITS_MAX;
+}
+
 static void get_resource(struct exchange *x, const struct resource *resource)
 {
     struct person person;
-    struct ask *a = ask_begin(x, resource->allowed);
-    if (!a || !find_person(a, &person))
+    struct ask *a = begin_resource(x, resource, &person);
+    if (!a)
         return;
     const struct query *q = &a->query;
-    a->ctx = resource;
-    person.id.ns = namespace_of_type(exchange_gateway(x)->config, person.id.ns);
-    if (q->next && (q->next[strspn(q->next, "0123456789")] || strlen(q->next) > NEXT_DIGITS_MAX))
+    if (q->next && !is_offset(q->next))
         exchange_fail(x, 400, "invalid", "next: expected the cursor of the page before");
     else if (q->class && strcmp(q->class, "audience") != 0)
         exchange_fail(x, 400, "invalid", "class: expected audience");
@@ -171,30 +250,73 @@ static void get_resource(struct exchange *x, const struct resource *resource)
 
 void reads_traits(struct exchange *x)
 {
-    static const struct resource TRAITS = {"include, class, limit, next", profile_api_traits};
+    static const struct resource TRAITS = {"include, class, limit, next", profile_api_traits, NULL};
     get_resource(x, &TRAITS);
 }
 
 void reads_external_ids(struct exchange *x)
 {
-    static const struct resource IDS = {"include, limit, next", profile_api_external_ids};
+    static const struct resource IDS = {"include, limit, next", profile_api_external_ids,
+                                        namespace_of_type};
     get_resource(x, &IDS);
+}
+
+static void write_events(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    struct buf url = {0};
+    put_next_url(&url, a->x, oneid_result_one_id(r), oneid_result_cursor(r));
+    profile_api_history(e, oneid_result_history(r), oneid_result_cursor(r), (const char *)url.data,
+                        page_limit(&a->query));
+    buf_free(&url);
+}
+
+/* Before its upgrade a cluster has only the last events, and a router of an earlier release does
+ * not know the request. */
+static bool get_last_events(struct ask *a, enum oneid_code code)
+{
+    struct person person;
+    if (code != ONEID_ERR_CONFLICT && code != ONEID_ERR_INVALID)
+        return false;
+    a->recover = NULL;
+    if (find_user(a, &person))
+        ask_call(a, start_get(a, &person), write_resource);
+    return true;
 }
 
 void reads_events(struct exchange *x)
 {
-    static const struct resource EVENTS = {"include, exclude, limit, next", profile_api_events};
-    get_resource(x, &EVENTS);
+    static const struct resource EVENTS = {"include, exclude, limit, next", profile_api_events,
+                                           event_of_name};
+    struct person person;
+    struct ask *a = begin_resource(x, &EVENTS, &person);
+    if (!a)
+        return;
+    const struct query *q = &a->query;
+    bool is_first = !q->next || !q->next[0];
+    if (!is_first && is_offset(q->next)) { /* a page of get_last_events came before */
+        ask_call(a, start_get(a, &person), write_resource);
+        return;
+    }
+    struct oneid_history_query query = {.size = sizeof query,
+                                        .events = q->include.names,
+                                        .n_events = q->include.n,
+                                        .excluded = q->exclude.names,
+                                        .n_excluded = q->exclude.n,
+                                        .limit = page_limit(q),
+                                        .with_last = true,
+                                        .cursor = q->next};
+    a->recover = is_first ? get_last_events : NULL;
+    ask_call(a, start_history(a, &person, &query), write_events);
 }
 
 void reads_metadata(struct exchange *x)
 {
-    static const struct resource METADATA = {"", profile_api_metadata};
+    static const struct resource METADATA = {"", profile_api_metadata, NULL};
     get_resource(x, &METADATA);
 }
 
 void reads_links(struct exchange *x)
 {
-    static const struct resource LINKS = {"limit, next", profile_api_links};
+    static const struct resource LINKS = {"limit, next", profile_api_links, NULL};
     get_resource(x, &LINKS);
 }

@@ -21,7 +21,7 @@ REFUSED = {"message_id": "m-3", "ids": {"member": "cy", "phone": "no phone"}}
 READS = [("get", "member:ann"), ("points", "member:ann"), ("graph", "member:ann"), ("count", "tag(vip)"),
          ("why", "member:ann", "tmall:t-ann"), ("unlink", "member:ann", "tmall:t-ann", "--preview"),
          ("list", "tag(vip)"), ("breakdown", "tag(vip)", "--by", "city"), ("segment", "list"), ("schema", "show"),
-         ("segment", "overlap", "tag(vip)", "city = Wuhan"), ("node", "list"), ("ignored",)]
+         ("segment", "overlap", "tag(vip)", "city = Wuhan"), ("node", "list"), ("ignored",), ("history", "member:ann")]
 
 
 class LaterServerTest(unittest.TestCase):

@@ -171,6 +171,15 @@ class RollingLongTest(unittest.TestCase):
         c.wait_well()
         c.ctl("check")  # also compares the replicas' digests
 
+    def assert_last_events(self):
+        """Segment's `events` path answers alike with and without histories."""
+        self.cluster.events([{"message_id": name, "ids": {"member": "ann"}, "ts": 1700000000000 + i, "event": {"name": name}}
+                             for i, name in enumerate(("order", "purchase"))])
+        path = "/v1/spaces/s/collections/users/profiles/member:ann/events?limit=1"
+        first = self.cluster.http("GET", path).json
+        second = self.cluster.http("GET", f"{path}&next={first['cursor']['next']}").json
+        self.assertEqual([e["event"] for e in first["data"] + second["data"]], ["purchase", "order"])
+
     def test_forward_back_forward_and_switch(self):
         receiver = Receiver()
         self.addCleanup(receiver.close)
@@ -190,7 +199,10 @@ class RollingLongTest(unittest.TestCase):
         self.assertEqual(active_rules(c), {6})
         self.replace_all(is_old=False)
         self.assertIn("all processes support 8", c.ctl("status").stdout)
+        self.assertIn("oneidctl upgrade", c.ctl("history", "member:ann", check=False).stderr)
+        self.assert_last_events()
         self.assertEqual(c.json("upgrade", "--yes")["switched"], True)
+        self.assert_last_events()
         self.assertEqual(c.run_old("oneidctl", "count", "-c", c.file, "segment(vips)").returncode, 0)
         c.terminate("node-2")
         refused = c.run_old("oneid-node", "-c", c.file, "-n", "2")

@@ -17,7 +17,7 @@ add_library(oneid_ctl STATIC
     import/tally.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
-    people/points.c people/preview.c people/shared_keys.c
+    people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
     segments/segment.c segments/watch.c segments/webhook.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})

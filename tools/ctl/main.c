@@ -28,6 +28,13 @@ static const char DOWN_HELP[] = "Stops gateways, then routers, then nodes. Kills
 static const char PAGE_HELP[] = "  --limit N          at most N members (default: 100)\n"
                                 "  --cursor C         continue where an earlier answer ended\n";
 
+static const char HISTORY_HELP[] =
+    "KEY is ns:value or a One-ID. Amounts, lines and points are what is left after refunds.\n\n"
+    "  --event A,B,...    only these events (default: all that have history_days)\n"
+    "  --limit N          at most N items a page (default: 20; at most 1000)\n"
+    "  --cursor C         continue where an earlier page ended\n"
+    "  --all              go on to the oldest item\n";
+
 static const char CHECK_HELP[] =
     "  --quick            skip the row check, which reads every row at low priority\n";
 static const char EXPORT_HELP[] =
@@ -182,6 +189,8 @@ static const struct command COMMANDS[] = {
      "Show the receipt of an erase, and which nodes' files are clean", NULL, run_erased},
     {"points", "KEY", 1, TAKES_ROUTER,
      "Show a person's balances, ledger entries and expiring points", NULL, run_points},
+    {"history", "KEY", 1, TAKES_ROUTER | TAKES_HISTORY | TAKES_LIMIT | TAKES_CURSOR | TAKES_STALE,
+     "Show a person's orders and other events, newest first", HISTORY_HELP, run_history},
     {"count", "EXPR", 1, TAKES_ROUTER | TAKES_EXPLAIN | TAKES_STALE,
      "Count the members that match a segment expression",
      "  --explain          show how the query ran: terms, strategies, times\n", run_count},

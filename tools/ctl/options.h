@@ -42,6 +42,7 @@ enum {
     TAKES_IDS = 1 << 25,
     TAKES_INIT = 1 << 27,     /* --port, --nodes */
     TAKES_DEADLINE = 1 << 28, /* without the other options of TAKES_ROUTER */
+    TAKES_HISTORY = 1 << 29,  /* --event, --all */
     TAKES_TABLE = 1 << 30,    /* --map, --guess, --encoding */
     TAKES_SIMULATE = 1 << 26
 };
@@ -71,6 +72,7 @@ struct options {
     size_t n_args;
     const char *cursor, *by, *rejects; /* NULL: not given */
     const char *fields, *ids, *format, *out;
+    const char *event;          /* of history */
     const char *map, *encoding; /* of import */
     bool guess;
     const char *from, *cursor_file;

@@ -3,6 +3,7 @@
 #define FORMATS_PROFILE_API_H
 
 #include <formats/profile.h>
+#include <oneid/history.h>
 #include <oneid/people.h>
 
 /* Selects a page of traits, identities or events. */
@@ -22,7 +23,7 @@ void profile_api_traits(struct emit *e, const struct oneid_profile *p,
                         struct profile_api_page *page);
 void profile_api_external_ids(struct emit *e, const struct oneid_profile *p,
                               struct profile_api_page *page);
-/* The last event of each name, newest first. */
+/* The last event of each name, newest first: all that a cluster without histories has. */
 void profile_api_events(struct emit *e, const struct oneid_profile *p,
                         struct profile_api_page *page);
 void profile_api_metadata(struct emit *e, const struct oneid_profile *p,
@@ -33,5 +34,8 @@ void profile_api_links(struct emit *e, const struct oneid_profile *p,
 /* The saved segments that the person is in now, as traits of the value true. */
 void profile_api_audiences(struct emit *e, const struct oneid_preview *p,
                            struct profile_api_page *page);
+/* A page of events. `next` is its cursor, and `url` that of the next page. */
+void profile_api_history(struct emit *e, const struct oneid_history_page *page, const char *next,
+                         const char *url, size_t limit);
 
 #endif

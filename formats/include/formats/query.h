@@ -12,7 +12,7 @@ struct query {
     const char *allowed; /* the names that the route takes, such as "expr, limit" */
     struct arena *arena; /* holds the texts */
     const char *key, *expr, *cursor, *format, *next, *class;
-    struct names fields, ids, by, include, exclude;
+    struct names fields, ids, by, include, exclude, event;
     uint32_t limit; /* 1 to QUERY_LIMIT_MAX */
     bool raw, counts;
     unsigned given; /* private */

@@ -35,6 +35,8 @@ struct sdk_rules {
 /* The namespaces of `userId` and `anonymousId`; "": the mapping leaves it out. */
 const char *sdk_user_namespace(const struct sdk_rules *rules);
 const char *sdk_anonymous_namespace(const struct sdk_rules *rules);
+/* The schema's name for an event of the SDKs; `name` itself if the schema has none. */
+const char *sdk_event_name(const struct sdk_rules *rules, const char *name);
 
 struct sdk_reader;
 /* NULL: no memory. */

@@ -1,10 +1,10 @@
-"""A client of a oneid cluster: events, profiles and counts. See docs/client.md."""
+"""A client of a oneid cluster: events, profiles, histories and counts. See docs/client.md."""
 import contextlib
 import os
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ._ffi import ARRAYS, CODES, ffi, lib
+from ._ffi import ARRAYS, CODES, STATES, ffi, lib
 
 __all__ = ["Client", "Error"]
 
@@ -143,6 +143,24 @@ def _profile(p):
     }
 
 
+def _history_item(item: Any) -> dict[str, Any]:
+    return {
+        "event": _name(item.event),
+        "key": _text(item.key) or None,
+        "ts_ms": item.ts_ms,
+        "source": _text(item.source),
+        "state": STATES.get(item.state, "other"),
+        "corrected": item.is_corrected,
+        "updated_ms": item.updated_ms or None,
+        "fields": _values(item, "fields"),
+        "lines": [_values(line, "fields") for line in _items(item, "lines")],
+        "counters": _values(item, "counters"),
+        "spends": _values(item, "spends"),
+        "refunds": [{"id": _text(r.id), "ts_ms": r.ts_ms, "amount": r.amount} for r in _items(item, "refunds")],
+        "converted": {"from": _name(item.currency), "rate": item.rate} if item.currency else None,
+    }
+
+
 class Client:
     """Threads may share a client, and a forked child may go on using it: it gets its own connections.
 
@@ -232,6 +250,30 @@ class Client:
         try:
             with self._call(lib.oneid_get, identity, one_id, deadline_ms) as r:
                 return _profile(lib.oneid_result_profile(r))
+        except Error as error:
+            if error.code != "NOT_FOUND":
+                raise
+            return None
+
+    def history(self, namespace: str | None = None, value: str | None = None, *, one_id: int = 0,
+                event: str | Iterable[str] | None = None, limit: int = 0, cursor: str | None = None,
+                deadline_ms: int = 0) -> dict[str, Any] | None:
+        """Returns a page of a person's history, or None if there is no such person.
+
+        Its "items" are the newest first. Pass its "cursor" to get older ones; it is "" on the last page.
+        """
+        if not hasattr(lib, "oneid_history"):
+            raise Error(lib.ONEID_ERR_USAGE, "a history needs liboneid 0.3 or later")
+        a = _Arguments()
+        identity = ffi.NULL if one_id else a.array("identity", [a.identity(namespace, value)])
+        query = a.sized("history_query", **a.counted("events", "char *", [a.name(e) for e in _many(event)]),
+                        limit=limit, cursor=a.name(cursor))
+        try:
+            with self._call(lib.oneid_history, identity, one_id, query, deadline_ms) as r:
+                page = lib.oneid_result_history(r)
+                return {"one_id": lib.oneid_result_one_id(r), "currency": _name(page.currency),
+                        "items": [_history_item(item) for item in _items(page, "items")],
+                        "cursor": _name(lib.oneid_result_cursor(r))}
         except Error as error:
             if error.code != "NOT_FOUND":
                 raise

@@ -112,6 +112,47 @@ struct oneid_profile {
     size_t n_metrics;
     const char *level;
 };
+struct oneid_history_query {
+    size_t size;
+    const char *const *events;
+    size_t n_events;
+    const char *const *excluded;
+    size_t n_excluded;
+    uint32_t limit;
+    bool with_last;
+    const char *cursor;
+};
+enum oneid_history_state { ONEID_HISTORY_OTHER, ONEID_HISTORY_STANDS, ONEID_HISTORY_VOID, ONEID_HISTORY_REFUNDED,
+    ONEID_HISTORY_AWAITED };
+struct oneid_history_refund {
+    struct oneid_str id;
+    int64_t ts_ms;
+    double amount;
+};
+struct oneid_history_item {
+    const char *event;
+    struct oneid_str key;
+    int64_t ts_ms;
+    struct oneid_str source;
+    enum oneid_history_state state;
+    bool is_corrected;
+    int64_t updated_ms;
+    const struct oneid_value *fields;
+    size_t n_fields;
+    const struct oneid_line *lines;
+    size_t n_lines;
+    const struct oneid_value *counters, *spends;
+    size_t n_counters, n_spends;
+    const struct oneid_history_refund *const *refunds;
+    size_t n_refunds;
+    const char *currency;
+    double rate;
+};
+struct oneid_history_page {
+    const struct oneid_history_item *const *items;
+    size_t n_items;
+    const char *currency;
+};
 struct oneid_totals {
     uint64_t count;
     uint64_t population;
@@ -127,6 +168,8 @@ struct oneid_call *oneid_ping(struct oneid_client *c, uint32_t deadline_ms);
 struct oneid_call *oneid_ingest(struct oneid_client *c, const struct oneid_event *e, uint32_t deadline_ms);
 struct oneid_call *oneid_get(struct oneid_client *c, const struct oneid_identity *id, uint64_t one_id,
     uint32_t deadline_ms);
+struct oneid_call *oneid_history(struct oneid_client *c, const struct oneid_identity *id, uint64_t one_id,
+    const struct oneid_history_query *query, uint32_t deadline_ms);
 struct oneid_call *oneid_count(struct oneid_client *c, const char *expr, uint32_t deadline_ms);
 enum oneid_code oneid_result_code(const struct oneid_result *r);
 const char *oneid_result_text(const struct oneid_result *r);
@@ -135,6 +178,8 @@ bool oneid_result_is_partial(const struct oneid_result *r);
 const struct oneid_outcome *oneid_result_outcome(const struct oneid_result *r);
 const struct oneid_event *oneid_result_event(const struct oneid_result *r);
 const struct oneid_profile *oneid_result_profile(const struct oneid_result *r);
+const struct oneid_history_page *oneid_result_history(const struct oneid_result *r);
+const char *oneid_result_cursor(const struct oneid_result *r);
 const struct oneid_totals *oneid_result_totals(const struct oneid_result *r);
 void oneid_result_free(struct oneid_result *r);
 """
@@ -149,8 +194,11 @@ except OSError as error:
                   "LD_LIBRARY_PATH") from error
 
 # cffi resolves names on first use, under a lock that a forked child could inherit locked. So resolve them all now.
-lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library)})
+# The library of an earlier release lacks some.
+lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library) if hasattr(_library, name)})
 ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
-          for name in ("str", "identity", "value", "line", "options", "event", "client *")}
+          for name in ("str", "identity", "value", "line", "options", "event", "history_query", "client *")}
 ARRAYS.update({name: ffi.typeof(f"{name}[]") for name in ("char", "char *")})
 CODES = {number: name.removeprefix("ONEID_ERR_") for number, name in ffi.typeof("enum oneid_code").elements.items()}
+STATES = {number: name.removeprefix("ONEID_HISTORY_").lower()
+          for number, name in ffi.typeof("enum oneid_history_state").elements.items()}

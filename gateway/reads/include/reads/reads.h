@@ -7,6 +7,7 @@
 /* --- profiles.c --- */
 /* Of the path's {key}, or without one of the body's. */
 void reads_profile(struct exchange *x);
+void reads_history(struct exchange *x);
 /* Segment's Profile API. */
 void reads_traits(struct exchange *x);
 void reads_external_ids(struct exchange *x);

@@ -1,0 +1,95 @@
+#include <formats/history.h>
+
+const char *history_state_name(enum oneid_history_state state)
+{
+    switch (state) {
+    case ONEID_HISTORY_STANDS:
+        return "stands";
+    case ONEID_HISTORY_VOID:
+        return "void";
+    case ONEID_HISTORY_REFUNDED:
+        return "refunded";
+    case ONEID_HISTORY_AWAITED:
+        return "awaited";
+    case ONEID_HISTORY_OTHER:
+        break;
+    }
+    return "other";
+}
+
+static void emit_values(struct emit *e, const char *key, const struct oneid_value *values, size_t n)
+{
+    emit_object(e, key);
+    for (size_t i = 0; i < n; i++)
+        emit_value(e, values[i].name, &values[i]);
+    emit_end(e);
+}
+
+void history_emit_lines(struct emit *e, const char *key, const struct oneid_history_item *item)
+{
+    emit_array(e, key);
+    for (size_t i = 0; i < item->n_lines; i++)
+        emit_values(e, NULL, item->lines[i].fields, item->lines[i].n_fields);
+    emit_end(e);
+}
+
+static void emit_refunds(struct emit *e, const struct oneid_history_item *item)
+{
+    emit_array(e, "refunds");
+    for (size_t i = 0; i < item->n_refunds; i++) {
+        emit_object(e, NULL);
+        emit_text(e, "id", bytes_of_str_of(item->refunds[i]->id));
+        emit_integer(e, "ts", item->refunds[i]->ts_ms);
+        emit_real(e, "amount", item->refunds[i]->amount);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_item(struct emit *e, const struct oneid_history_item *item)
+{
+    emit_object(e, NULL);
+    emit_string(e, "event", item->event);
+    if (item->key.len > 0)
+        emit_text(e, "key", bytes_of_str_of(item->key));
+    emit_integer(e, "ts", item->ts_ms);
+    emit_text(e, "source", bytes_of_str_of(item->source));
+    emit_string(e, "state", history_state_name(item->state));
+    emit_bool(e, "corrected", item->is_corrected);
+    if (item->updated_ms != 0)
+        emit_integer(e, "updated", item->updated_ms);
+    emit_values(e, "fields", item->fields, item->n_fields);
+    history_emit_lines(e, "lines", item);
+    emit_values(e, "counters", item->counters, item->n_counters);
+    emit_values(e, "spend", item->spends, item->n_spends);
+    emit_refunds(e, item);
+    if (item->currency) {
+        emit_object(e, "converted");
+        emit_string(e, "from", item->currency);
+        emit_real(e, "rate", item->rate);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+void history_emit_begin(struct emit *e, uint64_t person, const struct oneid_history_page *first)
+{
+    emit_object(e, NULL);
+    emit_one_id(e, "one_id", person);
+    if (first->currency)
+        emit_string(e, "currency", first->currency);
+    emit_array(e, "items");
+}
+
+void history_emit_items(struct emit *e, const struct oneid_history_page *page)
+{
+    for (size_t i = 0; i < page->n_items; i++)
+        emit_item(e, page->items[i]);
+}
+
+void history_emit_end(struct emit *e, const char *cursor)
+{
+    emit_end(e);
+    emit_string(e, "cursor", cursor);
+    emit_end(e);
+}
