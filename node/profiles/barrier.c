@@ -111,8 +111,15 @@ uint64_t barrier_count_messages(struct machine *m, const struct barrier *b)
 bool barrier_has_message(struct machine *m, const struct barrier *b, const struct command *c)
 {
     struct memory memory;
-    return get_messages(m, b, &memory) &&
-           memory_has(m, &memory, hash64_seed(c->message_id, c->scope));
+    struct record_message r;
+    if (!get_messages(m, b, &memory))
+        return false;
+    if (memory_has(m, &memory, hash64_seed(c->message_id, c->scope)))
+        return true;
+    /* It may have counted before the schema had the key, or be a version of an erased record. */
+    return c->record.len > 0 && record_message_decode(c->record, &r) && r.key.len > 0 &&
+           (memory_has(m, &memory, r.plain_message) ||
+            (b->owner == b->erased && memory_has(m, &memory, sheet_hash(r.event, r.key))));
 }
 
 /* An event without its own time gets the time of its replay, so message ids are checked too. */

@@ -43,7 +43,7 @@ void content_encode(struct machine *m, const struct profile *p, struct buf *out)
     overflow_fetch_all(m, &whole.rec);
     buf_put_u8(out, r->book ? CONTENT_VERSION : CONTENT_VERSION_BOOKLESS);
     buf_put_u8(out, p->rec.born_merging ? CONTENT_BORN_MERGING : 0);
-    memory_export(m, &whole.memory, out);
+    memory_export(m, &whole.memory, (struct number_set){0}, out);
     buf_put_varint(out, r->n_ids);
     for (size_t i = 0; i < r->n_ids; i++)
         put_id(m, &r->ids[i], out);

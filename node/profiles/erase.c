@@ -3,6 +3,7 @@
  * fields are validated. */
 #include "erase.h"
 #include "number_set.h"
+#include "records.h"
 
 #include <proto/graph.h>
 
@@ -17,6 +18,7 @@ struct notice {
 };
 
 static const struct memory NO_MESSAGES;
+static const struct number_set NO_HASHES;
 
 static struct bytes notice_key(struct machine *m, one_id id)
 {
@@ -89,7 +91,8 @@ static void begin(struct machine *m, struct profile *p, const struct notice *n,
     buf_put_u64(&out, p->id);
     buf_put_u64(&out, n->owner);
     buf_put_zigzag(&out, n->until);
-    memory_export(m, memory, &out);
+    memory_export(m, memory, n->cause == CAUSE_ERASED ? records_hashes(m, p->rec.book) : NO_HASHES,
+                  &out);
     overflow_fetch_ids(m, &p->rec);
     for (size_t i = 0; i < p->rec.n_ids; i++)
         put_id(m, &out, &p->rec.ids[i]);

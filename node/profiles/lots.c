@@ -105,6 +105,10 @@ void lots_take(struct bytes view, name_id counter, int64_t amount, int32_t day, 
     struct record_take t;
     while (take_next(&it, day, &amount, &t))
         record_take_put(out, &t);
+    int64_t lasting = amount > 0 ? balance_on(view, counter, INT32_MAX).number : 0;
+    t = (struct record_take){counter, day, lasting > 0 ? amount - lasting : amount};
+    if (t.amount > 0)
+        record_take_put(out, &t);
 }
 
 /* A negative addition reports the past, so it takes from the lots of its own day. */
@@ -156,23 +160,63 @@ static struct facts_iter all_lots(struct bytes facts)
     return lots_of(facts, 0).facts;
 }
 
+/* A lot as it would be without the cover. */
+struct bare_lot {
+    struct fact shown;
+    wide_t amount, paid; /* `paid`: what the cover has taken from it so far */
+};
+
+static bool next_bare_lot(struct facts_iter *it, struct bytes *cover, struct bare_lot *out)
+{
+    struct fact covered;
+    if (!facts_next(it, &out->shown) || out->shown.kind != FACT_LOT)
+        return false;
+    if (cover->len == 0 || !facts_seek(cover, FACT_LOT, out->shown.name, out->shown.sub, &covered))
+        covered.sum = 0;
+    out->amount = out->shown.sum - covered.sum;
+    out->paid = -covered.sum;
+    return true;
+}
+
+static wide_t debts_of(struct bytes view, struct bytes cover, name_id counter)
+{
+    struct facts_iter it = lots_of(view, counter).facts;
+    struct bare_lot lot;
+    wide_t debts = 0;
+    while (next_bare_lot(&it, &cover, &lot) && lot.shown.name == counter)
+        debts -= lot.amount < 0 ? lot.amount : 0;
+    return debts;
+}
+
+static wide_t least(wide_t a, wide_t b)
+{
+    return a < b ? a : b;
+}
+
 struct bytes lots_cover(struct machine *m, struct bytes view, struct bytes cover)
 {
     struct facts_builder change;
-    struct fact lot, covered;
+    struct bytes rest = cover;
+    struct bare_lot lot;
     name_id counter = 0;
-    wide_t debt = 0;
+    wide_t open = 0, of_earlier = 0; /* the unpaid debts of all lots, and of those before this */
     facts_builder_init(&change, &m->scratch);
-    for (struct facts_iter it = all_lots(view); facts_next(&it, &lot) && lot.kind == FACT_LOT;) {
-        bool is_covered =
-            cover.len > 0 && facts_seek(&cover, FACT_LOT, lot.name, lot.sub, &covered);
-        wide_t left = lot.sum - (is_covered ? covered.sum : 0) - (lot.name == counter ? debt : 0);
-        counter = lot.name;
-        debt = left < 0 ? -left : 0;
-        lot.sum = left + debt - lot.sum;
-        lot.number = wide_bounded(lot.sum);
-        if (lot.sum != 0)
-            facts_builder_add(&change, &lot);
+    for (struct facts_iter it = all_lots(view); next_bare_lot(&it, &rest, &lot);) {
+        if (lot.shown.name != counter) {
+            counter = lot.shown.name;
+            open = debts_of(view, cover, counter);
+            of_earlier = 0;
+        }
+        wide_t due = open;
+        if (lot_last_day(&lot.shown) < m->today)
+            due = least(open, of_earlier > lot.paid ? of_earlier : lot.paid);
+        wide_t pays = lot.amount < 0 ? lot.amount : least(lot.amount, due > 0 ? due : 0);
+        open -= pays > 0 ? pays : 0;
+        of_earlier -= pays;
+        lot.shown.sum = lot.paid - pays;
+        lot.shown.number = wide_bounded(lot.shown.sum);
+        if (lot.shown.sum != 0)
+            facts_builder_add(&change, &lot.shown);
     }
     return change.n > 0 ? facts_built(m, &change) : bytes_of(NULL, 0);
 }

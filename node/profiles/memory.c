@@ -230,12 +230,20 @@ bool memory_take(struct reader *r, struct memory *out)
     return r->ok;
 }
 
-void memory_export(struct machine *m, const struct memory *mem, struct buf *out)
+void memory_export(struct machine *m, const struct memory *mem, struct number_set more,
+                   struct buf *out)
 {
     size_t n;
     struct seen *all = all_of(m, mem, &n);
-    buf_put_varint(out, n);
+    size_t fresh = 0;
+    for (size_t i = 0; i < more.n; i++) {
+        if (!memory_has(m, mem, more.items[i]))
+            more.items[fresh++] = more.items[i];
+    }
+    buf_put_varint(out, n + fresh);
     put_seen(out, all, n);
+    for (size_t i = 0; i < fresh; i++)
+        put_seen(out, &(struct seen){more.items[i], (uint32_t)(m->clock / 1000)}, 1);
 }
 
 bool memory_take_entries(struct reader *r, struct bytes *entries)

@@ -3,6 +3,7 @@
 #ifndef PROFILES_MEMORY_H
 #define PROFILES_MEMORY_H
 
+#include "number_set.h"
 #include "table.h"
 
 enum { RECENT_MAX = 8, MEMORY_ENTRY_SIZE = 12 };
@@ -34,7 +35,9 @@ void memory_put(struct buf *out, const struct memory *mem);
 bool memory_take(struct reader *r, struct memory *out);
 
 /* Between shards: varint count, then count times (u64 hash, u32 seconds). */
-void memory_export(struct machine *m, const struct memory *mem, struct buf *out);
+/* Also writes the hashes in `more`, which it uses up. */
+void memory_export(struct machine *m, const struct memory *mem, struct number_set more,
+                   struct buf *out);
 /* Reads the output of memory_export, for memory_import. */
 bool memory_take_entries(struct reader *r, struct bytes *entries);
 /* `entries` holds whole entries. */

@@ -27,12 +27,15 @@ void lots_add(struct facts_builder *b, name_id counter, int32_t last_day, int64_
 /* The changes to the lots of `view` that the bookings make: facts in the scratch arena. */
 struct bytes lots_book(struct machine *m, struct bytes view, struct bytes cover,
                        const struct command *c);
-/* Appends what a record's spend takes from the lots that last until `day` (proto/records.h). */
+/* Appends what a record's spend takes from the lots that last until `day` (proto/records.h). What
+ * the person does not have is taken from the lot of `day`, and so left to the cover. */
 void lots_take(struct bytes view, name_id counter, int64_t amount, int32_t day, struct buf *out);
 
 /* A record may be changed after its points were spent, which leaves its lot negative. A person's
- * cover moves each such debt to the next lots, and beyond the last one to the points that never
- * expire. It depends only on the lots, so it follows corrections, merges and unlinks.
+ * cover moves such debts to the other lots, those that end first before the others, and then to the
+ * points that never expire. A lot that has expired pays only the debts of earlier lots, or what it
+ * paid while it was valid. The cover is made anew after each change, so it follows corrections,
+ * merges and unlinks.
  *
  * Returns the change to `cover`, which `view` contains. */
 struct bytes lots_cover(struct machine *m, struct bytes view, struct bytes cover);

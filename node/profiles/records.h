@@ -53,6 +53,8 @@ bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids);
 void records_part(struct machine *m, struct profile *stays, struct profile *leaves);
 /* The same for one side of a preview, whose view has only its fragments. Writes nothing. */
 void records_preview(struct machine *m, uint64_t book, struct profile *side);
+/* The sheet_hash of each record; `book` may be 0. An erasure bars them like message ids. */
+struct number_set records_hashes(struct machine *m, uint64_t book);
 /* The rows of a whole profile. */
 void records_emit(struct machine *m, const struct profile *p);
 

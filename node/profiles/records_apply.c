@@ -3,7 +3,9 @@
 
 #include <base/hash.h>
 
-enum { BOOK_BYTES_MAX = 16 << 20 };
+enum { BOOK_BYTES_MAX = 16 << 20, REFUNDS_MAX = 100 };
+/* Each is compared with each line of its order. */
+enum { REFUND_LINES_MAX = 2 * EVENT_LINES_MAX };
 
 static struct sheet sheet_of_message(const struct record_message *r, struct sheet_version *only)
 {
@@ -121,6 +123,45 @@ static void refuse(struct records_plan *plan, enum error_code code, const char *
     plan->is_kept = false;
 }
 
+/* A merge may have left it beyond a limit. It can still be changed then, and always voided. */
+static bool grows_too_large(const struct records_plan *plan)
+{
+    struct sheet_size now = sheet_size(&plan->now), was = {0};
+    if (plan->has_was)
+        was = sheet_size(&plan->was);
+    return (now.refunds > REFUNDS_MAX && now.refunds > was.refunds) ||
+           (now.refund_lines > REFUND_LINES_MAX && now.refund_lines > was.refund_lines) ||
+           (now.bytes > SHEET_BYTES_MAX && now.bytes > was.bytes &&
+            (plan->message->version.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) !=
+                VERSION_IS_VOID);
+}
+
+static void keep_rule(const struct sheet *was, struct record_counter *c)
+{
+    struct record_counter earlier;
+    for (const struct sheet_version *v = was->versions; v < was->versions + was->n; v++) {
+        struct reader r = reader_of(v->v.counters);
+        while (!(v->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) &&
+               record_counter_next(&r, &earlier)) {
+            if (earlier.id == c->id && !earlier.is_spent && !c->is_spent)
+                c->expires = earlier.expires;
+        }
+    }
+}
+
+/* Points expire by the rule that the schema had when their record first earned any. */
+static struct bytes with_first_rules(struct machine *m, const struct sheet *was,
+                                     struct bytes counters)
+{
+    struct record_counter c;
+    buf_reset(&m->row);
+    for (struct reader r = reader_of(counters); record_counter_next(&r, &c);) {
+        keep_rule(was, &c);
+        record_counter_put(&m->row, &c);
+    }
+    return arena_must_copy(&m->scratch, buf_bytes(&m->row));
+}
+
 static void plan_record(struct machine *m, const struct profile *p, const struct command *c,
                         struct sheet *s, struct records_plan *plan)
 {
@@ -128,6 +169,8 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
     plan->now = plan->was;
     if (plan->has_was && sheet_has_digest(&plan->was, s->versions->v.digest))
         return;
+    if (plan->has_was)
+        s->versions->v.counters = with_first_rules(m, &plan->was, s->versions->v.counters);
     s->versions->v.takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
     plan->is_kept = true;
@@ -135,9 +178,10 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
         refuse(plan, ERR_TOO_OLD,
                "the record is older than history_days, and cannot change: correct its points with "
                "an event without a key");
-    else if (sheet_is_too_large(&plan->now))
+    else if (grows_too_large(plan))
         refuse(plan, ERR_TOO_LARGE,
-               "the record has 100 refunds or 2 MiB: send its whole state as a version");
+               "the record has 100 refunds, 4000 refunded lines or 2 MiB: correct an earlier "
+               "refund instead, or void the record");
     else if (!plan->has_was && plan->book.bytes >= book_bytes_max(m))
         refuse(plan, ERR_TOO_LARGE,
                "the person has 16 MiB of history: look for a key that many people share, or send "

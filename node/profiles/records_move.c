@@ -1,5 +1,5 @@
-/* A book in a profile's content: u8 is_covered, then to the end its sheets, whose owners are
- * indexes of the content's identities. */
+/* A book in a profile's content: u8 is_covered, bytes cover, then to the end its sheets, whose
+ * owners are indexes of the content's identities. */
 #include "points.h"
 #include "records.h"
 
@@ -22,12 +22,23 @@ static uint64_t add_book(struct filing *f, struct book *from, const struct numbe
     return common;
 }
 
-static void inherit_cover(struct filing *f, bool is_covered)
+static void inherit_cover(struct filing *f, bool is_covered, struct bytes cover)
 {
     if (!is_covered)
         return;
     book_set_covered(&f->book);
+    book_set_cover(&f->book, facts_joined(f->book.m, f->book.cover, cover));
     f->is_stale = true;
+}
+
+static bool has_only_lots(struct bytes facts)
+{
+    struct fact f;
+    for (struct facts_iter it = facts_iter_of(facts); facts_next(&it, &f);) {
+        if (f.kind != FACT_LOT)
+            return false;
+    }
+    return facts_check(facts);
 }
 
 /* --- merges --- */
@@ -48,7 +59,7 @@ uint64_t records_merge(struct machine *m, struct profile *w, const struct record
     if (!loser->book || !book_open(m, loser->book, &from))
         return cover_winner(m, w);
     struct filing f = filing_open(m, w);
-    inherit_cover(&f, from.is_covered);
+    inherit_cover(&f, from.is_covered, from.cover);
     uint64_t common = add_book(&f, &from, NULL);
     filing_close(&f, w);
     return common;
@@ -76,6 +87,7 @@ void records_export(struct machine *m, const struct record *r, struct buf *out)
     qsort(owners, r->n_ids, sizeof *owners, by_handle);
     (void)book_open(m, r->book, &b);
     buf_put_u8(out, b.is_covered);
+    buf_put_bytes(out, b.cover);
     for (struct book_walk w = book_newer_than(&b, NULL); book_next(&w, &h) && book_read(&b, &h, &s);
          arena_rewind(&m->scratch, mark)) {
         for (size_t i = 0; i < s.n; i++) {
@@ -95,7 +107,7 @@ bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids)
     struct reader r = reader_of(book);
     struct sheet_head h;
     struct sheet s;
-    bool ok = reader_u8(&r) <= 1;
+    bool ok = reader_u8(&r) <= 1 && has_only_lots(reader_bytes(&r));
     for (; ok && sheet_next(&r, &h); arena_rewind(&m->scratch, mark)) {
         ok = sheet_decode(&h, &m->scratch, &s) && sheet_check(&s);
         for (size_t i = 0; ok && i < s.n; i++)
@@ -114,7 +126,8 @@ uint64_t records_import(struct machine *m, struct profile *w, const struct recor
     if (book.len == 0)
         return cover_winner(m, w);
     struct filing f = filing_open(m, w);
-    inherit_cover(&f, reader_u8(&r) != 0);
+    bool is_covered = reader_u8(&r) != 0;
+    inherit_cover(&f, is_covered, reader_bytes(&r));
     for (struct arena_mark mark = arena_mark(&m->scratch);
          sheet_next(&r, &h) && sheet_decode(&h, &m->scratch, &s); arena_rewind(&m->scratch, mark)) {
         for (size_t i = 0; i < s.n; i++)
@@ -134,7 +147,7 @@ static void part_book(struct machine *m, struct book *from, struct profile *side
     struct filing f = filing_open(m, side);
     f.member = 0;
     f.is_stale = true;
-    inherit_cover(&f, from->is_covered);
+    inherit_cover(&f, from->is_covered, from->cover);
     (void)add_book(&f, from, &owners);
     filing_close(&f, side);
 }
@@ -159,12 +172,28 @@ void records_preview(struct machine *m, uint64_t book, struct profile *side)
     if (book && book_open(m, book, &from)) {
         struct number_set owners = record_handles(&side->rec, &m->scratch);
         side->view = facts_joined(m, side->view, filing_facts(&from, &owners));
+        side->view = facts_joined(m, side->view, from.cover);
         side->shared_book = book;
     }
     if (from.is_covered)
-        side->view = facts_joined(m, side->view, lots_cover(m, side->view, bytes_of(NULL, 0)));
+        side->view = facts_joined(m, side->view, lots_cover(m, side->view, from.cover));
     else
         lots_settle(m, side, false);
+}
+
+struct number_set records_hashes(struct machine *m, uint64_t book)
+{
+    struct book b;
+    struct sheet_head h;
+    if (!book || !book_open(m, book, &b))
+        return (struct number_set){0};
+    size_t most = (size_t)b.keys.n + b.tail.len / sizeof h.place.hash;
+    struct number_set hashes = number_set_new(&m->scratch, most);
+    for (struct book_walk w = book_newer_than(&b, NULL); hashes.n < most && book_next(&w, &h);) {
+        if (h.kind != SHEET_PLAIN)
+            hashes.items[hashes.n++] = h.place.hash;
+    }
+    return hashes;
 }
 
 void records_emit(struct machine *m, const struct profile *p)

@@ -120,9 +120,13 @@ static void note_counters(struct refunding *r, const struct standing *back, deci
 {
     for (size_t i = 0; i < r->order->n_counters; i++) {
         const struct record_counter *own = &r->order->counters[i], *named = NULL;
+        bool has_earned = i > 0 && own[-1].id == own->id;
         for (size_t k = 0; k < back->n_counters; k++) {
-            if (back->counters[k].id == own->id && back->counters[k].is_spent == own->is_spent)
-                named = &back->counters[k];
+            const struct record_counter *c = &back->counters[k];
+            /* An order may have spent by a negative counter, and so may its refund say. */
+            if (c->id == own->id &&
+                (c->is_spent == own->is_spent || (own->is_spent && !has_earned)))
+                named = c;
         }
         r->named[i] += named ? named->amount : 0;
         r->unnamed[i] += named || own->is_spent ? 0 : worth;

@@ -127,6 +127,8 @@ static int rank_compare(const struct sheet_version *a, const struct sheet_versio
         return COMPARE(a->v.updated, b->v.updated);
     if (data_bytes(a) != data_bytes(b))
         return COMPARE(data_bytes(a), data_bytes(b));
+    if (a->v.counters.len != b->v.counters.len)
+        return COMPARE(a->v.counters.len, b->v.counters.len);
     return COMPARE(a->v.digest, b->v.digest);
 }
 
@@ -208,13 +210,18 @@ static size_t sheet_bytes(const struct sheet *s)
     return bytes;
 }
 
-bool sheet_is_too_large(const struct sheet *s)
+struct sheet_size sheet_size(const struct sheet *s)
 {
-    size_t refunds = 0;
-    for (size_t i = 0; i < s->n; i++)
-        refunds += is(&s->versions[i], VERSION_IS_REFUND) &&
-                   (i == 0 || group_compare(&s->versions[i - 1], &s->versions[i]) != 0);
-    return refunds > SHEET_REFUNDS_MAX || sheet_bytes(s) > SHEET_BYTES_MAX;
+    struct sheet_size size = {.bytes = sheet_bytes(s)};
+    for (size_t i = 0; i < s->n; i++) {
+        struct reader lines = reader_of(s->versions[i].v.lines);
+        if (!is(&s->versions[i], VERSION_IS_REFUND))
+            continue;
+        size.refunds += i == 0 || group_compare(&s->versions[i - 1], &s->versions[i]) != 0;
+        (void)reader_u32(&lines);
+        size.refund_lines += (size_t)reader_varint(&lines);
+    }
+    return size;
 }
 
 /* --- making sheets --- */

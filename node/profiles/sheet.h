@@ -9,7 +9,7 @@
 
 #include <proto/records.h>
 
-enum { SHEET_VERSIONS_KEPT = 100, SHEET_REFUNDS_MAX = 100, SHEET_BYTES_MAX = 2 << 20 };
+enum { SHEET_VERSIONS_KEPT = 100, SHEET_BYTES_MAX = 2 << 20 };
 
 /* Sheets are sorted by this. */
 struct sheet_place {
@@ -75,7 +75,10 @@ bool sheet_is_copy(const struct sheet_group *g, const struct sheet_version *v);
 bool sheet_has_digest(const struct sheet *s, uint64_t digest);
 /* The version whose time is the record's. */
 const struct version *sheet_timing(const struct sheet *s);
-bool sheet_is_too_large(const struct sheet *s);
+struct sheet_size {
+    size_t bytes, refunds, refund_lines;
+};
+struct sheet_size sheet_size(const struct sheet *s);
 
 /* These set the place of a new sheet, whose versions are in `arena`. A record's kind is SHEET_IDLE
  * or SHEET_RETIRED until standing_of has judged it. */

@@ -242,18 +242,23 @@ static void add_span(const struct standing *s, name_id event, struct facts_build
 
 void standing_add_spans(const struct standing *s, struct facts_builder *out)
 {
+    static const uint8_t NO_FIELDS[2] = {0};
     struct buf text = {0};
-    struct fact fields;
+    struct fact fields = {.kind = FACT_FIELDS,
+                          .name = s->event,
+                          .ts = s->ts,
+                          .type = FACT_TEXT,
+                          .text = {NO_FIELDS, sizeof NO_FIELDS}};
     if (s->state != STANDING_STANDS)
         return;
     add_span(s, s->event, out);
     if (s->n_lines > 0)
         add_span(s, s->line_event, out);
     struct behaviour b = standing_behaviour(s, 0, 1);
-    if (behaviour_fields_fact(&b, &text, &fields)) {
+    /* Even without fields, so that the book's last fields are always of the end of its span. */
+    if (behaviour_fields_fact(&b, &text, &fields))
         fields.text = arena_must_copy(out->arena, fields.text);
-        facts_builder_add(out, &fields);
-    }
+    facts_builder_add(out, &fields);
     buf_free(&text);
 }
 

@@ -235,6 +235,56 @@ static enum error_code find_rate(struct preparing *r, const struct named_value *
     return ERR_OK;
 }
 
+/* --- refunds --- */
+
+static bool has_type(struct record_values v, bool is_number)
+{
+    for (size_t i = 0; i < v.n; i++) {
+        if ((v.items[i].type == FIELD_NUMBER) == is_number)
+            return true;
+    }
+    return false;
+}
+
+/* A refund without a number is for everything, so a number must not be lost on the way. */
+static enum error_code check_nothing_lost(struct preparing *r, const struct schema_event *ev,
+                                          const struct named_value *sent, size_t n)
+{
+    decimal_t number;
+    for (const struct named_value *v = sent; v < sent + n; v++) {
+        if (value_number(r, v, &number) && !schema_any_field_by_name(ev, v->name) &&
+            (ev->parent || !version_has_read(r, v->name)))
+            return error_set(r->err, ERR_UNKNOWN_NAME,
+                             "event: '%s' has no field '%s', and without a number the refund would "
+                             "be for everything; send 'amount', or leave the field out",
+                             ev->name, prepare_show(v->name).text);
+    }
+    return ERR_OK;
+}
+
+static enum error_code check_refund(struct preparing *r, const struct event_values *v)
+{
+    const struct event_message *e = r->event;
+    const struct schema_event *of_lines = schema_event_by_id(r->schema, r->declared->lines);
+    bool has_number = has_type(v->fields, true);
+    enum error_code rc = ERR_OK;
+    if (!has_number && e->n_lines > v->n_lines)
+        return error_set(r->err, ERR_UNKNOWN_NAME,
+                         "event: '%s' has no lines, so a refund in part needs its 'amount'",
+                         r->declared->name);
+    if (!has_number && v->n_lines == 0)
+        return check_nothing_lost(r, r->declared, e->fields, e->n_fields);
+    for (size_t i = 0; i < v->n_lines && rc == ERR_OK; i++) {
+        if (!has_type(v->lines[i], true))
+            rc = check_nothing_lost(r, of_lines, e->lines[i].fields, e->lines[i].n_fields);
+        if (rc == ERR_OK && !has_number && !has_type(v->lines[i], false) &&
+            most_money(&(struct event_values){.fields = v->lines[i]}) < 0)
+            rc = error_set(r->err, ERR_INVALID,
+                           "lines: line %zu of the refund needs its 'sku' or its 'amount'", i + 1);
+    }
+    return rc;
+}
+
 /* --- the event --- */
 
 static enum error_code read_field(struct preparing *r, const struct named_value *v,
@@ -263,7 +313,9 @@ static enum error_code read_values(struct preparing *r, struct event_values *out
     }
     if (rc == ERR_OK && e->n_lines > 0)
         rc = read_lines(r, out);
-    if (rc == ERR_OK && out->n_lines > 0 && !(r->version->v.flags & VERSION_IS_REFUND))
+    if (rc == ERR_OK && r->version && (r->version->v.flags & VERSION_IS_REFUND))
+        rc = r->version->v.flags & VERSION_IS_VOID ? ERR_OK : check_refund(r, out);
+    else if (rc == ERR_OK && out->n_lines > 0)
         rc = complete_from_lines(r, out);
     return rc == ERR_OK && currency ? find_rate(r, currency, out) : rc;
 }

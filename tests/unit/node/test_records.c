@@ -252,6 +252,80 @@ static void test_a_void_redemption_returns_points_to_their_lots(void **state)
     world_check(w);
 }
 
+static void test_a_correction_keeps_the_rule_of_expiry(void **state)
+{
+    struct world *w = *state;
+    SEND("1 ago=50 points=420 | order_no=A1 amount=420");
+    w->schema->traits[0].expires.months = 1;
+    SEND("1 ago=50 points=400 | order_no=A1 amount=400");
+    assert_string_equal(lots(w, 1), "2026-11-21:400");
+}
+
+static void test_spent_points_do_not_expire_when_their_order_moves(void **state)
+{
+    struct world *w = *state;
+    SEND("1 points=100 | order_no=A1 amount=100");
+    SEND("1 id=gift spend=100");
+    SEND("1 ago=55 points=100 | order_no=A1 amount=100");
+    pass_days(w, 10);
+    SEND("2 id=other growth=1");
+    SEND("2 1 id=link points=7");
+    assert_int_equal(balance(w, 1), 7);
+    unlink_people(w, 1, 2);
+    assert_int_equal(balance(w, 1), 0);
+    world_check(w);
+}
+
+static void test_a_record_may_take_points_by_a_negative_counter(void **state)
+{
+    struct world *w = *state;
+    w->schema->traits[0].has_min = false;
+    SEND("1 event=gift points=-100 | gift_no=G1");
+    SEND("1 points=300 | order_no=A1 amount=300");
+    SEND("1 event=gift points=40 | gift_no=G1 refund=R1");
+    assert_string_equal(lots(w, 1), "2027-01-10:240");
+    SEND("1 event=gift | gift_no=G1 void=1");
+    assert_string_equal(lots(w, 1), "2027-01-10:300");
+    world_check(w);
+}
+
+static void test_points_that_come_later_are_more_data(void **state)
+{
+    struct world *w = *state;
+    for (int i = 0; i < 20; i++) {
+        SEND("1 points=1 | order_no=A%d amount=1 updated=1", i);
+        SEND("1 | order_no=A%d amount=1 updated=1", i);
+    }
+    assert_int_equal(balance(w, 1), 20);
+}
+
+static void test_a_refund_that_has_lost_its_number_is_refused(void **state)
+{
+    struct world *w = *state;
+    SEND("1 %s", BASKET);
+    assert_refused(send_event(w, "1 | order_no=A1 refund=R1 refund_amount=20"), ERR_UNKNOWN_NAME,
+                   "no field 'refund_amount'");
+    assert_refused(send_event(w, "1 | order_no=A1 refund=R1 | sku=D2 quantity=1"), ERR_UNKNOWN_NAME,
+                   "no field 'quantity'");
+    assert_refused(send_event(w, "1 | order_no=A1 refund=R1 | article=D2 qty=1"), ERR_INVALID,
+                   "needs its 'sku'");
+    assert_refused(send_event(w, "1 event=gift | gift_no=G refund=R1 | sku=a"), ERR_UNKNOWN_NAME,
+                   "has no lines");
+    SEND("1 | order_no=A1 refund=17 reason=broken updated=5");
+    assert_summary(1, "no orders, 0 points");
+}
+
+static void test_the_last_fields_may_be_none(void **state)
+{
+    struct world *w = *state;
+    SEND("1 ago=3 | order_no=A amount=1");
+    SEND("1 ago=2 | order_no=B amount=2");
+    SEND("1 ago=1 | order_no=C");
+    SEND("1 | order_no=B void=1");
+    assert_int_equal(world_view(w, 0, id_of(w, 1))->events->n_last_fields, 0);
+    world_check(w);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, records_setup, world_teardown)
 
 int main(void)
@@ -269,6 +343,12 @@ int main(void)
         TEST(test_a_return_after_spending_leaves_a_debt_that_does_not_expire),
         TEST(test_an_order_pays_an_older_debt),
         TEST(test_a_void_redemption_returns_points_to_their_lots),
+        TEST(test_a_correction_keeps_the_rule_of_expiry),
+        TEST(test_spent_points_do_not_expire_when_their_order_moves),
+        TEST(test_a_record_may_take_points_by_a_negative_counter),
+        TEST(test_points_that_come_later_are_more_data),
+        TEST(test_a_refund_that_has_lost_its_number_is_refused),
+        TEST(test_the_last_fields_may_be_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

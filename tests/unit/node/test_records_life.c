@@ -69,6 +69,9 @@ static void test_a_freed_identity_leaves_its_records_and_an_erasure_none(void **
     c = (struct command){.type = COMMAND_ERASE, .profile = c.profile, .epoch = 1};
     assert_int_equal(world_run(w, &c).status, REPLY_ERASING);
     assert_int_equal(book_rows(w), 0);
+    assert_int_equal(send_event(w, "2 | order_no=A7 refund=R1").code, ERR_ERASED);
+    assert_int_equal(send_event(w, "2 id=link | order_no=new amount=1").code, ERR_ERASED);
+    assert_null(world_view(w, 0, id_of(w, 2)));
     world_check(w);
 }
 
@@ -113,8 +116,10 @@ static void test_limits_refuse_only_what_they_must(void **state)
         SEND("1 | order_no=A refund=R%d amount=1", i);
     assert_int_equal(send_event(w, "1 | order_no=A refund=more amount=1").code, ERR_TOO_LARGE);
     SEND("1 | order_no=A refund=R5 amount=2");
+    SEND("4 | order_no=A refund=elsewhere amount=1");
+    SEND("4 1 id=link");
     SEND("1 | order_no=A amount=500");
-    assert_summary(1, "1 orders of 399, 0 to 0 days ago, 0 points");
+    assert_summary(1, "1 orders of 398, 0 to 0 days ago, 0 points");
     w->options.book_bytes_max = 2000;
     world_reopen(w);
     while (send_event(w, "2 id=plain%d | amount=1", kept).n_refused == 0)
