@@ -92,8 +92,9 @@ class HistoryTest(ClusterTest):
             "updated": ts + 1, "fields": {"order_no": "A1", "amount": 360, "shop": "旗舰店", "note": "ring twice"},
             "lines": [LINES[0], {**LINES[1], "qty": 1, "amount": 60}], "counters": {"points": 360}, "spend": {},
             "refunds": [{"id": "R1", "ts": ts + DAY, "amount": 60}]})
-        self.assertEqual([corrected[k] for k in ("corrected", "updated", "spend", "converted", "fields")],
-                         [True, ts + 4, {"points": 50}, {"from": "JPY", "rate": 0.05}, {"order_no": "A2", "amount": 99}])
+        self.assertEqual([corrected[k] for k in ("corrected", "updated", "spend", "converted")],
+                         [True, ts + 4, {"points": 50}, {"from": "JPY", "rate": 0.05}])
+        self.assertEqual(corrected["fields"], {"order_no": "A2", "amount": 99})
         self.assertEqual((void["state"], void["updated"], void["fields"]["amount"]), ("void", ts + 7, 7))
         self.assertEqual([(i["state"], i["refunds"][0]["amount"]) for i in (refunded, awaited)],
                          [("refunded", 8), ("awaited", 3)])
@@ -166,7 +167,8 @@ class PythonTest(ClusterTest):
 
     def test_the_package_pages_through_a_history(self):
         ts = NOW - DAY
-        send(self.cluster, [order("A1", ts, parts={"counters": {"points": 42}}, lines=LINES, currency="JPY", updated=ts),
+        parts = {"counters": {"points": 42}}
+        send(self.cluster, [order("A1", ts, parts=parts, lines=LINES, currency="JPY", updated=ts),
                             order("A1", ts + 1, refund="R1", lines=[{"sku": "D2"}]), order("A2", ts + 2, void=True),
                             event("visit", ts + 3)])
         program = """if True:

@@ -173,8 +173,8 @@ class RollingLongTest(unittest.TestCase):
 
     def assert_last_events(self):
         """Segment's `events` path answers alike with and without histories."""
-        self.cluster.events([{"message_id": name, "ids": {"member": "ann"}, "ts": 1700000000000 + i, "event": {"name": name}}
-                             for i, name in enumerate(("order", "purchase"))])
+        self.cluster.events([{"message_id": name, "ids": {"member": "ann"}, "ts": 1700000000000 + i,
+                              "event": {"name": name}} for i, name in enumerate(("order", "purchase"))])
         path = "/v1/spaces/s/collections/users/profiles/member:ann/events?limit=1"
         first = self.cluster.http("GET", path).json
         second = self.cluster.http("GET", f"{path}&next={first['cursor']['next']}").json
