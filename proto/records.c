@@ -260,6 +260,16 @@ void record_message_encode(const struct record_message *r, struct buf *out)
     version_put(out, &r->version);
 }
 
+void record_message_put_bare(struct bytes in, struct buf *out)
+{
+    struct reader r = reader_of(in);
+    struct record_message bare = {.event = reader_u32(&r)};
+    bare.key = reader_bytes(&r);
+    bare.plain_message = reader_u64(&r);
+    if (r.ok && bare.key.len > 0)
+        record_message_encode(&bare, out);
+}
+
 bool record_message_decode(struct bytes in, struct record_message *out)
 {
     struct reader r = reader_of(in);

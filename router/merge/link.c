@@ -1,5 +1,7 @@
 #include "saga_internal.h"
 
+#include <proto/records.h>
+
 #include <assert.h>
 
 /* Links the missing identities to the profile. A round handles all of them in parallel, with one
@@ -37,6 +39,18 @@ static uint32_t link_number(const struct ingest *g, const struct link *l)
     return (uint32_t)(l - g->links);
 }
 
+/* The identity's barrier may know the record's key. */
+static void put_record(struct saga *s, struct command *c)
+{
+    struct buf bare = {0};
+
+    if (s->u.ingest.in.record.len == 0)
+        return;
+    record_message_put_bare(s->u.ingest.in.record, &bare);
+    c->record = saga_copy(s, buf_bytes(&bare));
+    buf_free(&bare);
+}
+
 static void claim(struct saga *s, struct link *l)
 {
     struct ingest *g = &s->u.ingest;
@@ -48,6 +62,7 @@ static void claim(struct saga *s, struct link *l)
     if (held_has_tags(g->held))
         c->held = g->held;
     put_evidence(s, c, g->in.ids[l->id], g->in.ids[0]);
+    put_record(s, c);
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_identity(g->in.ids[l->id]), c);
 }
 

@@ -118,6 +118,7 @@ struct skip {
  *           KNOWN (profile: where the index points). Where i was freed or erased before: CLAIMED
  *           with content, or REFUSED (reason)
  *         CLAIM, FREEZE and ABSORB carry the event's message_id, scope, ts, source and mandate.
+ *         From rules 8 CLAIM also has its record without the version, for the barrier.
  * FREEZE  profile = L, epoch, other = W, gate and held = W's, ids[0] = b in L, ids[1] = a in W. At L.
  *         → FROZEN (epoch + 1, content), REFUSED (reason: a limit would break, or the content is too
  *         large to travel; nothing is frozen), else the state as LOCATE says it

@@ -29,7 +29,7 @@ enum command_flag {
       F(message_id), F(profile) F(version) F(scope) F(ts) F(day) F(source) F(mandate) F(facts)     \
       F(behaviour) F(bookings) F(record) F(spend_step) F(skips))                                   \
     X(CLAIM, 2, WRITE, merge_claim, IS(AT_IDENTITY) IS(LINKING), 2, 2,                             \
-      F(profile), F(gate) F(held) F(message_id) F(scope) F(ts) F(source) F(mandate))               \
+      F(profile), F(gate) F(held) F(message_id) F(scope) F(ts) F(source) F(mandate) F(record))     \
     X(FREEZE, 3, WRITE, merge_freeze, IS(AT_PROFILE) IS(LINKING), 2, 2,                            \
       F(profile) F(other), F(epoch) F(gate) F(held) F(message_id) F(scope) F(ts) F(source)         \
       F(mandate))                                                                                  \

@@ -102,6 +102,8 @@ struct record_message {
     struct version version;
 };
 void record_message_encode(const struct record_message *r, struct buf *out);
+/* The `record` of a CLAIM: the encoded message with an empty version. Nothing without a key. */
+void record_message_put_bare(struct bytes in, struct buf *out);
 /* Checks everything, and borrows. */
 bool record_message_decode(struct bytes in, struct record_message *out);
 

@@ -71,6 +71,7 @@ static void test_a_freed_identity_leaves_its_records_and_an_erasure_none(void **
     assert_int_equal(book_rows(w), 0);
     assert_int_equal(send_event(w, "2 | order_no=A7 refund=R1").code, ERR_ERASED);
     assert_int_equal(send_event(w, "2 id=link | order_no=new amount=1").code, ERR_ERASED);
+    assert_int_equal(send_event(w, "3 2 | order_no=A7 refund=R1").code, ERR_ERASED);
     assert_null(world_view(w, 0, id_of(w, 2)));
     world_check(w);
 }
