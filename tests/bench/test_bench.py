@@ -258,6 +258,11 @@ class RunTest(unittest.TestCase):
     def test_carriers_gives_rows(self):
         self.assertIn("events in bulk, CPU of the servers: libzmq to builtin", self.run_bench("--only", "carriers"))
 
+    def test_orders_give_rows(self):
+        names = self.run_bench("--only", "orders", "--only", "history", "--only", "baseline", "--baseline", os.environ["ONEID_BIN"])
+        self.expect(names, "ingest, orders with lines to plain orders", "disk without the log, orders with changes",
+                    "a page of 20 orders of 200, 1 in flight, p50, to a profile", "events without history, rate, to the baseline")
+
     def test_single_gives_rows(self):
         names = self.run_bench("--only", "single", "--parts", "events", "floor")
         self.expect(names, "100 events/s one by one")

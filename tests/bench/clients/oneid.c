@@ -2,6 +2,7 @@
  *
  *     bench_oneid dump ROUTER                              every profile, one canonical line each
  *     bench_oneid get ROUTER IDS IN_FLIGHT SECONDS         profiles by identity, closed loop
+ *     bench_oneid history ROUTER IDS IN_FLIGHT SECONDS     likewise, pages of 20 orders
  *     bench_oneid ask ROUTER REPEATS < QUESTIONS           segment questions, one at a time
  *
  * IDS has an `ns:value` a line. A question is `count<TAB>name<TAB>expression` or
@@ -9,6 +10,7 @@
  */
 #include "common.h"
 
+#include <oneid/history.h>
 #include <oneid/people.h>
 #include <oneid/segments.h>
 
@@ -178,6 +180,7 @@ struct get {
     struct oneid_client *client;
     struct oneid_identity *ids;
     size_t n_ids, next;
+    bool is_history;
     double count_from, until;
     struct latencies latencies;
     uint64_t missed;
@@ -190,6 +193,16 @@ struct slot {
     double sent;
 };
 
+static bool is_full_page(const struct oneid_history_page *page)
+{
+    enum { ITEMS = 20, LINES = 3 };
+    bool is_full = page && page->n_items == ITEMS;
+    for (size_t i = 0; is_full && i < ITEMS; i++)
+        is_full = page->items[i]->n_lines == LINES &&
+                  (i == 0 || page->items[i]->ts_ms <= page->items[i - 1]->ts_ms);
+    return is_full;
+}
+
 static void on_get(void *ctx, const struct oneid_result *r)
 {
     struct slot *s = ctx;
@@ -199,7 +212,8 @@ static void on_get(void *ctx, const struct oneid_result *r)
         expect_ok(r, "get");
     if (now >= g->count_from && now < g->until) {
         latencies_add(&g->latencies, now - s->sent);
-        g->missed += !oneid_result_profile(r);
+        g->missed +=
+            g->is_history ? !is_full_page(oneid_result_history(r)) : !oneid_result_profile(r);
     }
     s->next_free = g->free;
     g->free = s;
@@ -210,8 +224,10 @@ static void send_gets(struct get *g)
     while (g->free) {
         struct slot *s = g->free;
         s->sent = now_s();
-        enum oneid_code code = oneid_then(oneid_get(g->client, &g->ids[g->next], 0, 0), on_get, s);
-        if (code != ONEID_OK)
+        const struct oneid_identity *id = &g->ids[g->next];
+        struct oneid_call *call = g->is_history ? oneid_history(g->client, id, 0, NULL, 0)
+                                                : oneid_get(g->client, id, 0, 0);
+        if (oneid_then(call, on_get, s) != ONEID_OK)
             die("get: %s", oneid_error_text());
         g->free = s->next_free;
         g->next = (g->next + 1) % g->n_ids;
@@ -233,11 +249,12 @@ static void parse_ids(struct get *g, struct lines *l)
     }
 }
 
-static void get_loop(struct oneid_client *c, const char *path, size_t in_flight, double seconds)
+static void get_loop(struct oneid_client *c, bool is_history, const char *path, size_t in_flight,
+                     double seconds)
 {
     static const double warmup_s = 0.5;
     struct lines l;
-    struct get g = {.client = c};
+    struct get g = {.client = c, .is_history = is_history};
     lines_read(&l, path);
     parse_ids(&g, &l);
     struct slot *slots = need(calloc(in_flight, sizeof *slots));
@@ -371,14 +388,16 @@ static void change_all(struct oneid_client *c, const char *verb, long n)
 int main(int argc, char **argv)
 {
     const char *command = argc > 2 ? argv[1] : "";
+    bool is_history = strcmp(command, "history") == 0;
     struct oneid_client *c = NULL;
     if (strcmp(command, "dump") == 0 && argc == 3) {
         c = connect_to(argv[2], DUMP_IN_FLIGHT);
         dump(c);
-    } else if (strcmp(command, "get") == 0 && argc == 6) {
+    } else if ((is_history || strcmp(command, "get") == 0) && argc == 6) {
         long in_flight = number_of(argv[4], 1, "IN_FLIGHT");
         c = connect_to(argv[2], (uint32_t)in_flight);
-        get_loop(c, argv[3], (size_t)in_flight, (double)number_of(argv[5], 1, "SECONDS"));
+        get_loop(c, is_history, argv[3], (size_t)in_flight,
+                 (double)number_of(argv[5], 1, "SECONDS"));
     } else if (strcmp(command, "ask") == 0 && argc == 4) {
         c = connect_to(argv[2], 1);
         ask_all(c, (size_t)number_of(argv[3], 1, "REPEATS"));
@@ -386,7 +405,7 @@ int main(int argc, char **argv)
         c = connect_to(argv[2], 1);
         change_all(c, argv[3], number_of(argv[4], 1, "PEOPLE"));
     } else {
-        die("usage: bench_oneid dump ROUTER | get ROUTER IDS IN_FLIGHT SECONDS | "
+        die("usage: bench_oneid dump ROUTER | get|history ROUTER IDS IN_FLIGHT SECONDS | "
             "ask ROUTER REPEATS | change ROUTER VERB PEOPLE");
     }
     oneid_close(c);

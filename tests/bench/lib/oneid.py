@@ -28,12 +28,13 @@ class Layout:
 
 
 def harness(programs):
-    """The module that runs clusters for the integration tests; it reads ONEID_BIN on import."""
+    """The module that runs clusters for the integration tests; it runs these programs until the next call."""
     os.environ["ONEID_BIN"] = programs
     folder = os.path.join(HERE, "../../integration")
     if folder not in sys.path:
         sys.path.insert(0, folder)
     import harness as module  # pylint: disable=import-outside-toplevel
+    module.BIN = programs
     return module
 
 
@@ -54,12 +55,14 @@ class Oneid(System):
 
     # --- the cluster ---
 
+    def schema(self):
+        with open(f"{HERE}/../schema.yml", encoding="utf-8") as f:
+            return f.read()
+
     def configure(self, **options):
         """Writes the cluster file and the keys into a fresh folder."""
         self.fresh_folder()
-        with open(f"{HERE}/../schema.yml", encoding="utf-8") as f:
-            schema = f.read()
-        self.cluster = harness(self.programs).Cluster(nodes=self.layout.nodes, shards=self.layout.shards, schema=schema, limits=self.layout.limits,
+        self.cluster = harness(self.programs).Cluster(nodes=self.layout.nodes, shards=self.layout.shards, schema=self.schema(), limits=self.layout.limits,
                                                       folder=self.folder, name="bench", replicas=self.layout.replicas,
                                                       secure=self.layout.keys, **options)
 
