@@ -1,4 +1,5 @@
 #include "document.h"
+#include "quick_json.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -235,7 +236,11 @@ static json_t *load_exactly(struct arena *arena, struct bytes line, size_t flags
 {
     struct arena_mark mark = arena_mark(arena);
     parsing = arena;
-    json_t *root = json_loadb((const char *)line.data, line.len, flags, e);
+    json_t *root = quick_json_load(line, flags);
+    if (!root) {
+        arena_rewind(arena, mark);
+        root = json_loadb((const char *)line.data, line.len, flags, e);
+    }
     parsing = NULL;
     if (!root)
         arena_rewind(arena, mark);
