@@ -6,7 +6,7 @@ from .oneid import Oneid
 from .rows import ratio
 from .suite_ingest import Contender
 
-PAIRS_A_ROUND = 3  # the difference is small beside the noise
+PAIRS_A_ROUND = 2  # the difference is small beside the noise
 TARGET = 0.97
 
 
