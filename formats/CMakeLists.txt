@@ -5,7 +5,7 @@ oneid_layer(formats
             include/formats/profile_api.h include/formats/query.h include/formats/sdk.h include/formats/segments.h
             include/formats/history.h include/formats/value.h
     SOURCES charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_names.c csv_time.c document.c event_line.c
-            export.c gzip.c names.c profile.c profile_api.c query.c quick_json.c sdk_batch.c sdk_event.c sdk_segment.c
+            export.c gzip.c names.c profile.c profile_api.c query.c sdk_batch.c sdk_event.c sdk_segment.c
             sdk_sensors.c segments.c value.c history.c
     USES oneid_client oneid_cluster
     OWNS PkgConfig::JANSSON PkgConfig::ZLIB)

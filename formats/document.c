@@ -1,5 +1,4 @@
 #include "document.h"
-#include "quick_json.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -236,11 +235,7 @@ static json_t *load_exactly(struct arena *arena, struct bytes line, size_t flags
 {
     struct arena_mark mark = arena_mark(arena);
     parsing = arena;
-    json_t *root = quick_json_load(line, flags);
-    if (!root) {
-        arena_rewind(arena, mark);
-        root = json_loadb((const char *)line.data, line.len, flags, e);
-    }
+    json_t *root = json_loadb((const char *)line.data, line.len, flags, e);
     parsing = NULL;
     if (!root)
         arena_rewind(arena, mark);
