@@ -62,6 +62,27 @@ bool decimal_parse(struct bytes text, decimal_t *out)
     return true;
 }
 
+bool decimal_parse_grouped(struct bytes text, decimal_t *out)
+{
+    uint8_t plain[2 * DECIMAL_TEXT_MAX];
+    size_t first = text.len > 0 && text.data[0] == '-', end = first, n = 0;
+    if (decimal_parse(text, out))
+        return true;
+    while (end < text.len && text.data[end] != '.')
+        end++;
+    if (text.len > sizeof plain || end == first || text.data[first] == '0' ||
+        (end - first) % 4 == 0)
+        return false;
+    for (size_t i = 0; i < text.len; i++) {
+        bool is_between_groups = i > first && i < end && (end - i) % 4 == 0;
+        if (is_between_groups && text.data[i] != ',')
+            return false;
+        if (!is_between_groups)
+            plain[n++] = text.data[i];
+    }
+    return decimal_parse(bytes_of(plain, n), out);
+}
+
 size_t decimal_format(decimal_t v, char *out)
 {
     uint64_t u = v < 0 ? -(uint64_t)v : (uint64_t)v;

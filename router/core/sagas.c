@@ -1,6 +1,7 @@
 #include "sagas.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { SCRATCH_MAX = 256 << 20 };
@@ -279,6 +280,19 @@ void sagas_start_sweep(struct sagas *s, struct task *t, struct saga_sweep sweep)
         start_now(s, &w);
 }
 
+/* The senders of orders often cannot see their answers. An event is listed once its time and its
+ * identities have passed: the reasons for those have values. */
+static void note_refused(struct sagas *s, const struct starting *w, const struct request *q,
+                         const struct error *err)
+{
+    char text[sizeof "refused: " + sizeof err->msg];
+    if (q->type != REQUEST_INGEST || error_is_retryable(err->code) || err->code == ERR_NOMEM ||
+        w->start.in.ingest.n_ids == 0)
+        return;
+    (void)snprintf(text, sizeof text, "refused: %s", err->msg);
+    ignored_note(s->ignored, q->event->source, bytes_of_str(text), turn_cluster_ms(s->turn));
+}
+
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct sagas *s = owner;
@@ -295,6 +309,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
         s->n_starting++;
         return;
     }
+    note_refused(s, w, q, &err);
     buf_free(&w->place->ignored);
     tasks_fail(s->tasks, t, rc, err.msg);
 }

@@ -252,6 +252,10 @@ static enum error_code check_nothing_lost(struct preparing *r, const struct sche
 {
     decimal_t number;
     for (const struct named_value *v = sent; v < sent + n; v++) {
+        if (ev->lines && is_named(v->name, "lines") && !value_is_blank(v))
+            return error_set(r->err, ERR_INVALID,
+                             "event: 'lines' expects a list of objects, and without them the "
+                             "refund would be for everything");
         if (value_number(r, v, &number) && !schema_any_field_by_name(ev, v->name) &&
             (ev->parent || !version_has_read(r, v->name)))
             return error_set(r->err, ERR_UNKNOWN_NAME,

@@ -378,6 +378,8 @@ static enum error_code note_ignored(struct preparing *r)
 static enum error_code check_message_id(const struct preparing *r)
 {
     const struct schema_event *ev = r->declared;
+    if (r->event->message_id.len == 0 && !ev && r->event->event.len > 0)
+        return ERR_OK; /* it may be a record with a misspelt name, and is refused for that */
     if (r->event->message_id.len == 0 && ev && ev->key)
         return error_set(r->err, ERR_INVALID, "message_id: missing; send it, or the event's '%s'",
                          schema_any_field_by_id(ev, ev->key)->name);

@@ -58,31 +58,17 @@ bool value_is_blank(const struct named_value *v)
     return v->type == VALUE_NULL || (v->type == VALUE_TEXT && value_trimmed(v->text).len == 0);
 }
 
-/* "1,299.00". A comma anywhere else may be a decimal comma, so it is not guessed at. */
-static bool parse_grouped(struct bytes text, decimal_t *out)
+/* Clients write a `refund` of 1 as a text, to tell it from true. Without a key, it may be a number.
+ */
+static bool may_be_text(const struct preparing *r, const struct named_value *v)
 {
-    uint8_t plain[2 * DECIMAL_TEXT_MAX];
-    size_t first = text.len > 0 && text.data[0] == '-', end = first, n = 0;
-    while (end < text.len && text.data[end] != '.')
-        end++;
-    if (text.len > sizeof plain || end == first || text.data[first] == '0' ||
-        (end - first) % 4 == 0)
-        return false;
-    for (size_t i = 0; i < text.len; i++) {
-        bool is_between_groups = i > first && i < end && (end - i) % 4 == 0;
-        if (is_between_groups && text.data[i] != ',')
-            return false;
-        if (!is_between_groups)
-            plain[n++] = text.data[i];
-    }
-    return decimal_parse(bytes_of(plain, n), out);
+    return !r->rules->is_strict || bytes_equal(v->name, bytes_of_str("refund"));
 }
 
 bool value_number(const struct preparing *r, const struct named_value *v, decimal_t *out)
 {
     if (v->type == VALUE_TEXT)
-        return !r->rules->is_strict && (decimal_parse(value_trimmed(v->text), out) ||
-                                        parse_grouped(value_trimmed(v->text), out));
+        return may_be_text(r, v) && decimal_parse_grouped(value_trimmed(v->text), out);
     if (v->type == VALUE_REAL)
         return decimal_of_double(v->real, out);
     return v->type == VALUE_INTEGER &&

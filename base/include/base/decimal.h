@@ -17,6 +17,8 @@ enum { DECIMAL_ONE = 1000000, DECIMAL_TEXT_MAX = 24 };
 bool decimal_of_double(double v, decimal_t *out);
 /* Parses "-12.5"; refuses "1e3". More than six decimals round half away from zero. */
 bool decimal_parse(struct bytes text, decimal_t *out);
+/* Also parses "1,299.00". A comma anywhere else may be a decimal comma, so it is not guessed at. */
+bool decimal_parse_grouped(struct bytes text, decimal_t *out);
 /* Shortest form without trailing zeros: "12.5", "-3". Writes at most DECIMAL_TEXT_MAX bytes with
  * the NUL; returns the length without it. */
 size_t decimal_format(decimal_t v, char *out);
