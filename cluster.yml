@@ -153,7 +153,7 @@ levels:
 # mapping:
 #   identities: {userId: member, properties.order_id: order}
 #   traits: {hobbies: interests, "utm_*": ""}
-#   events: {"Checkout Done": order}
+#   events: {"Checkout Done": order, "Sent Back": order refund}   # also: order update, order void
 #   fields: {order.paid: amount}
 
 # All optional. Each value is the default, unless its comment names one.

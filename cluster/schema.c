@@ -176,3 +176,17 @@ bool schema_source_numbers_events(const struct schema *s, struct bytes source)
     }
     return false;
 }
+
+const struct schema_field *schema_line_input(const struct schema_event *e, struct bytes name)
+{
+    static const struct schema_field FACTORS[] = {
+        {.name = "price", .type = FIELD_NUMBER, .is_money = true},
+        {.name = "qty", .type = FIELD_NUMBER}};
+    const struct schema_field *f = schema_any_field_by_name(e, name);
+    for (size_t i = 0; !f && i < sizeof FACTORS / sizeof *FACTORS; i++) {
+        if (bytes_equal(name, bytes_of_str(FACTORS[i].name)) &&
+            schema_field_by_name(e, bytes_of_str("amount")))
+            f = &FACTORS[i];
+    }
+    return f;
+}

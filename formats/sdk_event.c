@@ -1,51 +1,23 @@
 #include "sdk_internal.h"
 
+#include <base/decimal.h>
 #include <base/hash.h>
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
     REASON_MAX = 160,
-    PATH_MAX_LEN = 256, /* of a key, with those of the objects around it */
     DEPTH_MAX = 3,
     /* The event's other parts take the rest of EVENT_MAX_SIZE. */
     ROOM_BYTES = EVENT_MAX_SIZE - SDK_IGNORED_MAX * REASON_MAX - 1024,
     /* A smaller difference between two clocks may be a request that was delayed or repeated.
      * Correcting it would put that request's events after later ones. */
     SKEW_MIN_MS = 5 * 60000,
-    RANK_MAPPED = 0,
-    RANK_SAME_NAME,
-    RANK_ALIAS
-};
-
-/* Names of the SDKs' specifications, in snake case. They apply if the schema lacks the name itself.
- * An earlier row wins over a later one. */
-static const struct alias {
-    enum mapping_kind kind;
-    const char *from, *to;
-} ALIASES[] = {
-    {MAPPING_IDENTITIES, "mobile", "phone"},
-    {MAPPING_IDENTITIES, "phone_number", "phone"},
-    {MAPPING_IDENTITIES, "open_id", "openid"},
-    {MAPPING_IDENTITIES, "union_id", "unionid"},
-    {MAPPING_IDENTITIES, "mp_unionid", "unionid"},
-    {MAPPING_IDENTITIES, "ios_id", "device"},
-    {MAPPING_IDENTITIES, "android_id", "device"},
-    {MAPPING_IDENTITIES, "idfv", "device"},
-    {MAPPING_TRAITS, "birthday", "birth"},
-    {MAPPING_TRAITS, "address_city", "city"},
-    {MAPPING_TRAITS, "sex", "gender"},
-    {MAPPING_EVENTS, "order_completed", "order"},
-    {MAPPING_EVENTS, "pay_order", "order"},
-    {MAPPING_EVENTS, "product_viewed", "view"},
-    {MAPPING_EVENTS, "view_product", "view"},
-    {MAPPING_FIELDS, "total", "amount"},
-    {MAPPING_FIELDS, "order_amount", "amount"},
-    {MAPPING_FIELDS, "revenue", "amount"},
-    {MAPPING_FIELDS, "value", "amount"},
+    FIELDS_MAX = EVENT_FIELDS_MAX + EVENT_TEXTS_MAX + 3 /* with currency, updated and a flag */
 };
 
 struct sdk_reader *sdk_reader_new(const struct sdk_rules *rules)
@@ -61,7 +33,16 @@ void sdk_reader_free(struct sdk_reader *r)
     if (!r)
         return;
     arena_close(&r->arena);
+    arena_close(&r->detail_arena);
+    sdk_details_close(&r->details);
+    buf_free(&r->lines);
     free(r);
+}
+
+void sdk_reader_set_batch(struct sdk_reader *r, const struct sdk_batch *b)
+{
+    sdk_details_close(&r->details);
+    r->details = (struct sdk_details){.items = b->rest};
 }
 
 bool sdk_reader_met_garbage(const struct sdk_reader *r)
@@ -69,23 +50,35 @@ bool sdk_reader_met_garbage(const struct sdk_reader *r)
     return r->has_met_garbage;
 }
 
-static void *allocate(struct sdk_reader *r, size_t n, size_t size)
+void *sdk_allocate(struct sdk_reader *r, size_t n, size_t size)
 {
     void *p = arena_alloc(&r->arena, (n ? n : 1) * size);
     r->is_out_of_memory |= !p;
     return p;
 }
 
+static bool is_in_line(const struct sdk_reader *r)
+{
+    return r->declared && r->declared->parent;
+}
+
 void sdk_leave_out(struct sdk_reader *r, const char *fmt, ...)
 {
     va_list args;
-    char *text = r->event.n_ignored < SDK_IGNORED_MAX ? allocate(r, REASON_MAX, 1) : NULL;
-    if (!text)
+    char text[REASON_MAX];
+    if (r->event.n_ignored == SDK_IGNORED_MAX)
         return;
     va_start(args, fmt);
-    (void)vsnprintf(text, REASON_MAX, fmt, args);
+    (void)vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
-    r->ignored[r->event.n_ignored++] = (struct oneid_str){text, strlen(text)};
+    for (size_t i = 0; is_in_line(r) && i < r->event.n_ignored; i++) {
+        if (strcmp(r->ignored[i].data, text) == 0) /* an earlier line had it too */
+            return;
+    }
+    size_t len = strlen(text);
+    char *kept = sdk_allocate(r, len + 1, 1);
+    if (kept)
+        r->ignored[r->event.n_ignored++] = (struct oneid_str){memcpy(kept, text, len + 1), len};
 }
 
 /* False: the event would get too large for the cluster. */
@@ -97,116 +90,6 @@ static bool take_room(struct sdk_reader *r, size_t size)
     return true;
 }
 
-/* --- names --- */
-
-struct name {
-    char text[NAME_MAX_LEN + 2];
-};
-
-struct path {
-    char text[PATH_MAX_LEN];
-};
-
-/* "a.b", cut if it is too long. */
-static struct path join(const char *a, const char *b)
-{
-    struct path p;
-    size_t n = strnlen(a, sizeof p.text - 2), m = strnlen(b, sizeof p.text - 2 - n);
-    memcpy(p.text, a, n);
-    p.text[n] = '.';
-    memcpy(p.text + n + 1, b, m);
-    p.text[n + 1 + m] = '\0';
-    return p;
-}
-
-static bool is_upper(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
-
-static bool is_lower(char c)
-{
-    return c >= 'a' && c <= 'z';
-}
-
-/* "Order Completed", "orderCompleted" and "$OrderCompleted" become "order_completed". */
-static struct name snake_case(const char *s)
-{
-    struct name out;
-    size_t n = 0;
-    bool is_apart = false;
-    for (size_t i = 0; s[i] && n < NAME_MAX_LEN; i++) {
-        char c = s[i];
-        if (!is_lower(c) && !is_upper(c) && (c < '0' || c > '9') && (uint8_t)c < 0x80) {
-            is_apart = true;
-            continue;
-        }
-        if (n > 0 && (is_apart || (is_upper(c) && (!is_upper(s[i - 1]) || is_lower(s[i + 1])))))
-            out.text[n++] = '_';
-        out.text[n++] = (char)(is_upper(c) ? c | 0x20 : c);
-        is_apart = false;
-    }
-    out.text[n] = '\0';
-    return out;
-}
-
-/* The schema's namespace, trait, event or field of that name. */
-static const void *find(const struct sdk_reader *r, enum mapping_kind kind, const char *name)
-{
-    switch (kind) {
-    case MAPPING_IDENTITIES:
-        return schema_namespace_by_name(r->rules.schema, bytes_of_str(name));
-    case MAPPING_TRAITS:
-        return schema_trait_by_name(r->rules.schema, bytes_of_str(name));
-    case MAPPING_EVENTS:
-        return schema_event_by_name(r->rules.schema, bytes_of_str(name));
-    case MAPPING_FIELDS:
-        break;
-    }
-    return schema_field_by_name(r->declared, bytes_of_str(name));
-}
-
-struct target {
-    const void *found; /* as from find */
-    const char *name;  /* to list if none is found; "": do not list it */
-    unsigned rank;
-};
-
-static struct target find_by_default(const struct sdk_reader *r, enum mapping_kind kind,
-                                     const char *name)
-{
-    struct name snake = snake_case(name);
-    struct target t = {find(r, kind, snake.text), name, RANK_SAME_NAME};
-    for (unsigned i = 0; !t.found && i < sizeof ALIASES / sizeof *ALIASES; i++) {
-        if (ALIASES[i].kind == kind && strcmp(ALIASES[i].from, snake.text) == 0)
-            t = (struct target){find(r, kind, ALIASES[i].to), name, RANK_ALIAS + i};
-    }
-    return t;
-}
-
-static struct target find_target(const struct sdk_reader *r, enum mapping_kind kind,
-                                 const char *name)
-{
-    const struct mapping *m = r->rules.mapping;
-    const char *to = NULL;
-    if (kind == MAPPING_FIELDS && m->n_rules[kind] > 0)
-        to = mapping_find(m, kind, join(r->declared->name, name).text);
-    if (!to)
-        to = mapping_find(m, kind, name);
-    return to ? (struct target){find(r, kind, to), to, RANK_MAPPED}
-              : find_by_default(r, kind, name);
-}
-
-void sdk_set_name(struct sdk_reader *r, const char *name, bool is_listed)
-{
-    struct target t = find_target(r, MAPPING_EVENTS, name);
-    r->declared = t.found;
-    if (r->declared)
-        r->event.name = r->declared->name;
-    else if (is_listed && t.name[0])
-        sdk_leave_out(r, "event: unknown event '%s'", document_show(t.name).text);
-}
-
 /* --- identities --- */
 
 const char *sdk_namespace_of(struct sdk_reader *r, const char *name)
@@ -216,7 +99,7 @@ const char *sdk_namespace_of(struct sdk_reader *r, const char *name)
     if (strcmp(name, "anonymous_id") == 0 || strcmp(name, "cookie_id") == 0 ||
         strcmp(name, "mp_id") == 0)
         return r->anonymous;
-    const struct schema_namespace *ns = find_by_default(r, MAPPING_IDENTITIES, name).found;
+    const struct schema_namespace *ns = sdk_find_by_default(r, MAPPING_IDENTITIES, name).found;
     return ns ? ns->name : name;
 }
 
@@ -241,7 +124,7 @@ void sdk_add_identity(struct sdk_reader *r, const char *name, const char *ns, co
     to = to ? to : ns;
     if (!to || !to[0])
         return;
-    const struct schema_namespace *declared = find(r, MAPPING_IDENTITIES, to);
+    const struct schema_namespace *declared = sdk_find(r, MAPPING_IDENTITIES, to);
     if (!declared) {
         sdk_leave_out(r, "ids: unknown namespace '%s'", document_show(to).text);
     } else if (!document_word(&r->doc, v, &value) || value.len > IDENTITY_VALUE_MAX) {
@@ -262,7 +145,7 @@ void sdk_add_identity(struct sdk_reader *r, const char *name, const char *ns, co
 static const char *namespace_of_trait(const struct sdk_reader *r, const char *key)
 {
     static const char *const NAMES[] = {"phone", "email", "openid", "unionid"};
-    const struct schema_namespace *ns = find_by_default(r, MAPPING_IDENTITIES, key).found;
+    const struct schema_namespace *ns = sdk_find_by_default(r, MAPPING_IDENTITIES, key).found;
     for (size_t i = 0; ns && i < sizeof NAMES / sizeof *NAMES; i++) {
         if (strcmp(ns->name, NAMES[i]) == 0)
             return ns->name;
@@ -274,9 +157,9 @@ static const char *namespace_of_trait(const struct sdk_reader *r, const char *ke
 static bool take_as_identity(struct sdk_reader *r, enum sdk_use use, const char *key,
                              const json_t *v)
 {
-    if (use != SDK_FIELDS && use != SDK_SET && use != SDK_SET_ONCE)
+    if ((use != SDK_FIELDS && use != SDK_SET && use != SDK_SET_ONCE) || is_in_line(r))
         return false;
-    struct path name = join(use == SDK_FIELDS ? "properties" : "traits", key);
+    struct sdk_path name = sdk_join(use == SDK_FIELDS ? "properties" : "traits", key);
     const char *ns = use == SDK_FIELDS ? NULL : namespace_of_trait(r, key);
     if (!ns && !mapping_find(r->rules.mapping, MAPPING_IDENTITIES, name.text))
         return false;
@@ -312,7 +195,7 @@ static bool may_join_anonymous(const struct sdk_reader *r, const struct schema_n
  * them apart. So the event of such a person goes without that id. */
 static void guard_anonymous(struct sdk_reader *r)
 {
-    const struct schema_namespace *anonymous = find(r, MAPPING_IDENTITIES, r->anonymous);
+    const struct schema_namespace *anonymous = sdk_find(r, MAPPING_IDENTITIES, r->anonymous);
     const struct schema_namespace *other = NULL;
     if (!anonymous || !anonymous->bridges || r->event.n_ids < 2)
         return;
@@ -360,7 +243,7 @@ static bool read_value(struct sdk_reader *r, const json_t *v, struct oneid_value
         out->type = ONEID_REAL;
         out->real = json_real_value(v);
     } else if (json_is_array(v)) {
-        struct oneid_str *list = allocate(r, json_array_size(v), sizeof *list);
+        struct oneid_str *list = sdk_allocate(r, json_array_size(v), sizeof *list);
         out->type = ONEID_LIST;
         out->list = list;
         for (; list && out->n_list < json_array_size(v); out->n_list++) {
@@ -379,13 +262,13 @@ static void put_value(struct sdk_reader *r, struct sdk_values *list, size_t most
                       const struct oneid_value *v, unsigned rank)
 {
     if (!list->values) {
-        list->values = allocate(r, most, sizeof *list->values);
-        list->ranks = allocate(r, most, sizeof *list->ranks);
+        list->values = sdk_allocate(r, most, sizeof *list->values);
+        list->ranks = sdk_allocate(r, most, sizeof *list->ranks);
     }
     if (!list->values || !list->ranks)
         return;
     size_t at = 0;
-    while (at < list->n && list->values[at].name != v->name)
+    while (at < list->n && strcmp(list->values[at].name, v->name) != 0)
         at++;
     if (at < list->n && list->ranks[at] <= rank)
         return;
@@ -395,24 +278,68 @@ static void put_value(struct sdk_reader *r, struct sdk_values *list, size_t most
 }
 
 /* Sensors adds dozens of its own properties, such as $os, to each event. */
-static bool is_worth_listing(struct target t)
+static bool is_worth_listing(struct sdk_target t)
 {
     return t.name[0] != '\0' && t.name[0] != '$';
 }
 
-static void add_field(struct sdk_reader *r, struct target t, const json_t *v)
+void sdk_put_field(struct sdk_reader *r, const struct oneid_value *v, unsigned rank)
+{
+    put_value(r, &r->fields, FIELDS_MAX, v, rank);
+}
+
+static bool is_number(const json_t *v)
+{
+    decimal_t unused;
+    return json_is_number(v) ||
+           decimal_parse_grouped(bytes_of(json_string_value(v), json_string_length(v)), &unused);
+}
+
+static bool is_of_record(const struct sdk_reader *r)
+{
+    return r->declared->key || r->declared->parent;
+}
+
+/* An empty list lets the router decide whether the record may count without the value. */
+static void add_unreadable(struct sdk_reader *r, const struct schema_field *field, unsigned rank)
+{
+    sdk_put_field(r, &(struct oneid_value){.name = field->name, .type = ONEID_LIST}, rank);
+}
+
+static void add_field(struct sdk_reader *r, struct sdk_target t, const json_t *v)
 {
     const struct schema_field *field = t.found;
     struct oneid_value value = {.name = field->name};
-    if (json_is_null(v))
+    bool is_empty = json_is_string(v) && json_string_length(v) == 0;
+    if (json_is_null(v) || (is_of_record(r) && is_empty))
         return;
-    if (read_value(r, v, &value))
-        put_value(r, &r->fields, EVENT_FIELDS_MAX, &value, t.rank);
-    else
+    if (is_of_record(r) && field->type != FIELD_NUMBER && json_is_integer(v) &&
+        read_text(r, v, &value.text)) {
+        value.type = ONEID_TEXT;
+        sdk_put_field(r, &value, t.rank);
+    } else if (!(is_in_line(r) && json_is_array(v)) && read_value(r, v, &value)) {
+        sdk_put_field(r, &value, t.rank);
+    } else if (is_of_record(r)) {
+        add_unreadable(r, field, t.rank);
+    } else {
         sdk_leave_out(r, "event: the value of '%s' is nested or too large", field->name);
+    }
 }
 
-static void add_trait(struct sdk_reader *r, enum sdk_use use, struct target t, const json_t *v)
+/* True if the object is a line. In place of money or the key, it must not go unnoticed, unless one
+ * of its members is mapped there. */
+static bool take_object(struct sdk_reader *r, const char *key, json_t *v)
+{
+    const struct schema_field *field = sdk_find_target(r, MAPPING_FIELDS, key).found;
+    if (field == &SDK_LINES)
+        sdk_add_lines(r, key, v);
+    else if (field && is_of_record(r) &&
+             (field->is_money || field->summed || (field->id && field->id == r->declared->key)))
+        add_unreadable(r, field, UINT_MAX);
+    return field == &SDK_LINES;
+}
+
+static void add_trait(struct sdk_reader *r, enum sdk_use use, struct sdk_target t, const json_t *v)
 {
     const struct schema_trait *trait = t.found;
     struct oneid_value value = {.name = trait->name};
@@ -436,18 +363,26 @@ static void add_member(struct sdk_reader *r, enum sdk_use use, const char *key, 
 {
     const char *inner_key;
     json_t *inner;
+    if (json_is_object(v) && use == SDK_FIELDS && r->declared && take_object(r, key, v))
+        return;
     if (json_is_object(v) && depth < DEPTH_MAX) {
         json_object_foreach(v, inner_key, inner)
         {
-            add_member(r, use, join(key, inner_key).text, inner, depth + 1);
+            add_member(r, use, sdk_join(key, inner_key).text, inner, depth + 1);
         }
         return;
     }
     bool is_identity = take_as_identity(r, use, key, v);
     if (use == SDK_FIELDS && !r->declared)
         return;
-    struct target t = find_target(r, use == SDK_FIELDS ? MAPPING_FIELDS : MAPPING_TRAITS, key);
-    if (t.found && use == SDK_FIELDS)
+    struct sdk_target t =
+        sdk_find_target(r, use == SDK_FIELDS ? MAPPING_FIELDS : MAPPING_TRAITS, key);
+    if (!t.found && r->effect == EFFECT_REFUND && use == SDK_FIELDS && !is_identity &&
+        is_worth_listing(t))
+        r->has_lost_figures |= is_number(v);
+    if (t.found == &SDK_LINES)
+        sdk_add_lines(r, key, v);
+    else if (t.found && use == SDK_FIELDS)
         add_field(r, t, v);
     else if (t.found)
         add_trait(r, use, t, v);
@@ -527,7 +462,7 @@ uint64_t sdk_hash(json_t *v, uint64_t seed)
 void sdk_set_hashed_id(struct sdk_reader *r, uint64_t hash)
 {
     enum { SIZE = sizeof "hash-" + 16 };
-    char *text = allocate(r, SIZE, 1);
+    char *text = sdk_allocate(r, SIZE, 1);
     if (!text)
         return;
     (void)snprintf(text, SIZE, "hash-%016" PRIx64, hash);
@@ -562,7 +497,7 @@ const char *sdk_anonymous_namespace(const struct sdk_rules *rules)
 const char *sdk_event_name(const struct sdk_rules *rules, const char *name)
 {
     const struct schema_event *e =
-        find_target(&(struct sdk_reader){.rules = *rules}, MAPPING_EVENTS, name).found;
+        sdk_find_target(&(struct sdk_reader){.rules = *rules}, MAPPING_EVENTS, name).found;
     return e ? e->name : name;
 }
 
@@ -583,7 +518,7 @@ static size_t non_finite_len(struct bytes text, size_t at)
 static struct bytes null_for_non_finite(struct sdk_reader *r, struct bytes item)
 {
     static const uint8_t NULL_TEXT[] = {'n', 'u', 'l', 'l'};
-    uint8_t *copy = allocate(r, item.len + item.len / 3, 1);
+    uint8_t *copy = sdk_allocate(r, item.len + item.len / 3, 1);
     size_t n = 0;
     bool in_text = false, any = false;
     for (size_t i = 0; copy && i < item.len;) {
@@ -606,8 +541,8 @@ static struct bytes null_for_non_finite(struct sdk_reader *r, struct bytes item)
 
 static bool parse(struct sdk_reader *r, struct bytes item)
 {
-    if (item.len > SDK_ITEM_MAX)
-        return sdk_complain(r->complaint, "an event of more than 128 KiB");
+    if (item.len > EVENT_TEXT_MAX)
+        return sdk_complain(r->complaint, COMPLAINT_TOO_LONG);
     if (document_parse(&r->doc, &r->arena, item, 0, r->complaint))
         return true;
     struct bytes mended = null_for_non_finite(r, item);
@@ -628,6 +563,9 @@ bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *compla
                                     .ids = r->ids,
                                     .ignored = r->ignored};
     r->declared = NULL;
+    r->effect = EFFECT_NONE;
+    r->lines.len = 0;
+    r->has_lost_figures = false;
     r->traits = r->counters = r->fields = (struct sdk_values){0};
     r->room_bytes = ROOM_BYTES;
     r->is_out_of_memory = false;
@@ -644,6 +582,8 @@ const struct oneid_event *sdk_finish(struct sdk_reader *r)
 {
     struct oneid_event *e = &r->event;
     guard_anonymous(r);
+    if (!sdk_finish_order(r) && !r->is_out_of_memory)
+        return NULL;
     if (r->is_out_of_memory || e->n_ids == 0) {
         (void)sdk_complain(r->complaint, r->is_out_of_memory
                                              ? COMPLAINT_NO_MEMORY

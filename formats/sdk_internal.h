@@ -3,6 +3,7 @@
 #define FORMATS_SDK_INTERNAL_H
 
 #include "document.h"
+#include "sdk_details.h"
 
 #include <formats/sdk.h>
 
@@ -32,16 +33,21 @@ struct sdk_values {
 struct sdk_reader {
     struct sdk_rules rules;
     bool has_met_garbage;
+    struct sdk_details details;
+    struct arena detail_arena; /* of one detail's document */
     /* The rest is of the current item. */
     struct arena arena;
     struct document doc;
     struct complaint *complaint;
     struct oneid_event event;
-    const struct schema_event *declared; /* of event.name */
-    const char *user, *anonymous;        /* the namespaces of login ids and of anonymous ids */
-    size_t room_bytes;                   /* left for identities and values */
+    const struct schema_event *declared; /* of event.name; while a line is read, its lines */
+    enum mapping_effect effect;
+    const char *user, *anonymous; /* the namespaces of login ids and of anonymous ids */
+    size_t room_bytes;            /* left for identities and values */
     bool is_out_of_memory;
     struct sdk_values traits, counters, fields;
+    struct buf lines;      /* struct oneid_line */
+    bool has_lost_figures; /* a number or a product was left out */
     struct oneid_identity ids[EVENT_IDENTITIES_MAX];
     const struct schema_namespace *namespaces[EVENT_IDENTITIES_MAX]; /* of `ids` */
     struct oneid_str ignored[SDK_IGNORED_MAX];
@@ -55,6 +61,8 @@ bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *compla
 /* NULL: refused. */
 const struct oneid_event *sdk_finish(struct sdk_reader *r);
 
+/* NULL: sdk_finish will report the lack of memory. */
+void *sdk_allocate(struct sdk_reader *r, size_t n, size_t size);
 /* Lists a part as left out. The text must hold no value. */
 void sdk_leave_out(struct sdk_reader *r, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
@@ -63,10 +71,9 @@ void sdk_leave_out(struct sdk_reader *r, const char *fmt, ...)
 void sdk_add_identity(struct sdk_reader *r, const char *name, const char *ns, const json_t *v);
 /* The namespace that the sender's own name for a kind of identity stands for. */
 const char *sdk_namespace_of(struct sdk_reader *r, const char *name);
-/* Names the event, before its fields are added. `is_listed`: report it if the schema lacks it. */
-void sdk_set_name(struct sdk_reader *r, const char *name, bool is_listed);
 /* Accepts a missing object. */
 void sdk_add_values(struct sdk_reader *r, enum sdk_use use, json_t *object);
+void sdk_put_field(struct sdk_reader *r, const struct oneid_value *v, unsigned rank);
 /* Both are by the sender's clock; `sent_ms` 0: unknown. */
 void sdk_set_time(struct sdk_reader *r, msec_t ts_ms, msec_t sent_ms);
 
@@ -75,5 +82,53 @@ uint64_t sdk_hash(json_t *v, uint64_t seed);
 /* Hashes an object without the keys of a list that ends with NULL. */
 uint64_t sdk_hash_without(json_t *object, const char *const *keys);
 void sdk_set_hashed_id(struct sdk_reader *r, uint64_t hash);
+
+/* --- names (sdk_names.c) --- */
+
+/* Of a key, with those of the objects around it. */
+struct sdk_path {
+    char text[256];
+};
+/* "a.b", cut if it is too long. */
+struct sdk_path sdk_join(const char *a, const char *b);
+
+/* The schema's namespace, trait, event or field of that name. */
+const void *sdk_find(const struct sdk_reader *r, enum mapping_kind kind, const char *name);
+
+struct sdk_target {
+    const void *found; /* as from sdk_find */
+    const char *name;  /* to list if none is found; "": do not list it */
+    unsigned rank;
+};
+struct sdk_target sdk_find_by_default(const struct sdk_reader *r, enum mapping_kind kind,
+                                      const char *name);
+/* Asks the mapping first. */
+struct sdk_target sdk_find_target(const struct sdk_reader *r, enum mapping_kind kind,
+                                  const char *name);
+
+struct sdk_call {
+    const struct schema_event *event; /* may be NULL */
+    const char *name;                 /* as in a target */
+    enum mapping_effect effect;
+};
+struct sdk_call sdk_find_call(const struct sdk_reader *r, const char *name);
+/* Names the event, before its fields are added. `is_listed`: report it if the schema lacks it. */
+void sdk_set_name(struct sdk_reader *r, const char *name, bool is_listed);
+
+/* --- orders (sdk_order.c) --- */
+
+/* Stands for the key of an event, whatever its name. */
+#define SDK_KEY "(key)"
+/* An order has these beside its fields. */
+extern const struct schema_field SDK_LINES, SDK_CURRENCY, SDK_REFUND;
+
+/* A field of r->declared, or one of those if it applies. */
+const struct schema_field *sdk_order_field(const struct sdk_reader *r, const char *name);
+/* `key` is the SDK's name of the list. */
+void sdk_add_lines(struct sdk_reader *r, const char *key, json_t *items);
+/* The event must have lines. Keeps nothing of `item`. */
+void sdk_add_line(struct sdk_reader *r, json_t *item);
+/* Adds the lines, and the fields that make a version. False: refused. */
+bool sdk_finish_order(struct sdk_reader *r);
 
 #endif

@@ -3,6 +3,7 @@
 #include <formats/gzip.h>
 
 #include <math.h>
+#include <stdio.h>
 
 /* --- the request --- */
 
@@ -163,7 +164,51 @@ static void decline(struct sdk_reader *r, const char *type, const char *command)
     sdk_leave_out(r, "%s: not applied; use oneidctl %s", type, command);
 }
 
-static bool read_by_type(struct sdk_reader *r, const json_t *record, const char *type)
+static bool takes_lines(const struct schema_event *e)
+{
+    return e && e->lines;
+}
+
+/* True if the record is an item of an order whose event has lines. Lists it if that order is not
+ * in the request. */
+static bool take_as_detail(struct sdk_reader *r, struct bytes item, const char *name)
+{
+    char order[2 * NAME_MAX_LEN];
+    size_t stem = sdk_details_stem(bytes_of_str(name));
+    if (stem == 0 || stem >= sizeof order)
+        return false;
+    (void)snprintf(order, stem + 1, "%s", name);
+    struct sdk_call own = sdk_find_call(r, name);
+    if (own.event || !own.name[0] || !takes_lines(sdk_find_call(r, order).event))
+        return false;
+    const struct sdk_part *part = sdk_details_find(&r->details, item);
+    if (!part || !part->is_joined)
+        sdk_leave_out(r, "event: '%s' is a line only in one request with its '%s'",
+                      document_show(name).text, document_show(order).text);
+    return true;
+}
+
+/* A detail that cannot be parsed is refused when its own turn comes. */
+static void add_details(struct sdk_reader *r, struct bytes item)
+{
+    const struct sdk_part *order = sdk_details_find(&r->details, item);
+    const struct document own = r->doc;
+    struct complaint unused;
+    for (size_t i = order ? order->first : 0; order && i < order->end; i++) {
+        const struct sdk_part *p = sdk_details_at(&r->details, i);
+        arena_reset(&r->detail_arena);
+        if (!p->is_detail || p->item.len > EVENT_TEXT_MAX ||
+            !document_parse(&r->doc, &r->detail_arena, p->item, 0, &unused))
+            continue;
+        const char *name = json_string_value(json_object_get(r->doc.root, "event"));
+        if (name && sdk_find_call(r, name).name[0]) /* else the mapping leaves it out */
+            sdk_add_line(r, json_object_get(r->doc.root, "properties"));
+    }
+    r->doc = own;
+}
+
+static bool read_by_type(struct sdk_reader *r, struct bytes item, const json_t *record,
+                         const char *type)
 {
     static const char *const PROFILE[] = {[SDK_SET] = "profile_set",
                                           [SDK_SET_ONCE] = "profile_set_once",
@@ -182,8 +227,10 @@ static bool read_by_type(struct sdk_reader *r, const json_t *record, const char 
     if (is_track && (!name || !name[0]))
         return sdk_complain(r->complaint, "event: a track record needs the event's name");
     if (is_track || strcmp(type, "track_signup") == 0 || strcmp(type, "track_id_bind") == 0) {
-        sdk_set_name(r, name ? name : type, is_track);
+        sdk_set_name(r, name ? name : type, is_track && !take_as_detail(r, item, name));
         sdk_add_values(r, SDK_FIELDS, properties);
+        if (takes_lines(r->declared) && r->lines.len == 0)
+            add_details(r, item);
     } else if (strcmp(type, "track_id_unbind") == 0) {
         decline(r, type, "free");
     } else if (strcmp(type, "profile_delete") == 0) {
@@ -226,7 +273,7 @@ const struct oneid_event *sensors_read(struct sdk_reader *r, struct bytes item,
     const char *type = json_string_value(json_object_get(record, "type"));
     type = type ? type : "";
     read_identities(r, record, strcmp(type, "track_signup") == 0);
-    if (!read_by_type(r, record, type))
+    if (!read_by_type(r, item, record, type))
         return NULL;
     read_message_id(r, record);
     sdk_set_time(r, ms_of(time), ms_of(json_object_get(record, "_flush_time")));

@@ -10,7 +10,8 @@ enum {
     /* An older schema serves after this wait. Without one, a request waits as long as for a write.
      */
     REFRESH_DEADLINE_MS = 500,
-    FIRST_DEADLINE_MS = 5000
+    FIRST_DEADLINE_MS = 5000,
+    LOG_EVERY_MS = 1000
 };
 
 struct state {
@@ -19,6 +20,7 @@ struct state {
     struct arena mapping_arena;
     struct schema_version *schema; /* NULL: none has arrived yet */
     msec_t checked_ms;
+    msec_t quiet_until_ms; /* for the log of refusals */
     bool is_stopped;
     /* Requests that wait for the schema, in order. While there are any, one call is in flight. */
     struct intake *first, *last;
@@ -41,11 +43,25 @@ static bool pull(void *ctx, struct batch_item *item)
     return true;
 }
 
+/* SDKs do not show their answers to anybody. */
+static void log_refusal(struct exchange *x, const struct batch_outcome *outcome)
+{
+    struct state *s = exchange_module(x, &SDK_MODULE);
+    msec_t now = loop_now(s->gateway->loop);
+    if (outcome->n_refusals == 0 || now < s->quiet_until_ms)
+        return;
+    s->quiet_until_ms = now + LOG_EVERY_MS;
+    log_event(s->gateway->log, LOG_LEVEL_WARN, "events_refused",
+              "source=%s count=%zu code=%s reason=\"%s\"", exchange_source(x)->name,
+              outcome->refused, outcome->refusals[0].code, outcome->refusals[0].reason);
+}
+
 static void on_done(void *ctx, struct exchange *x, const struct batch_outcome *outcome)
 {
     struct intake *in = ctx;
     sdk_reader_free(in->reader);
     schema_version_drop(in->schema);
+    log_refusal(x, outcome);
     if (outcome->failure != ONEID_OK)
         exchange_fail_call(x, outcome->failure, outcome->failure_text);
     else
@@ -62,6 +78,7 @@ static void ingest(struct state *s, struct intake *in)
         exchange_fail_call(in->exchange, ONEID_ERR_NOMEM, "out of memory");
         return;
     }
+    sdk_reader_set_batch(in->reader, &in->batch);
     in->schema = schema_version_keep(s->schema);
     batch_ingest(in->exchange, pull, on_done, in);
 }

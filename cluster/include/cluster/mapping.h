@@ -9,9 +9,13 @@
 enum mapping_kind { MAPPING_IDENTITIES, MAPPING_TRAITS, MAPPING_EVENTS, MAPPING_FIELDS };
 enum { MAPPING_KINDS = MAPPING_FIELDS + 1 };
 
+/* What a call does to the record of its key. */
+enum mapping_effect { EFFECT_NONE, EFFECT_ORIGINAL, EFFECT_UPDATE, EFFECT_VOID, EFFECT_REFUND };
+
 struct mapping_rule {
-    struct bytes from; /* a pattern in lower case */
-    const char *to;    /* "": left out on purpose */
+    struct bytes from;          /* a pattern in lower case */
+    const char *to;             /* "": left out on purpose */
+    enum mapping_effect effect; /* the word after an event's name */
 };
 
 /* A zeroed mapping has no rules. */
@@ -22,7 +26,10 @@ struct mapping {
     size_t n_anonymous_joins;
 };
 
-/* The target of the first rule that matches, in any letter case. NULL: none matches. */
+/* The first rule that matches, in any letter case. NULL: none matches. */
+const struct mapping_rule *mapping_find_rule(const struct mapping *m, enum mapping_kind kind,
+                                             const char *name);
+/* That rule's target. */
 const char *mapping_find(const struct mapping *m, enum mapping_kind kind, const char *name);
 /* Makes a copy that lives in `arena`. False: out of memory. */
 bool mapping_copy(const struct mapping *m, struct arena *arena, struct mapping *out);

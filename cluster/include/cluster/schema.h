@@ -192,6 +192,8 @@ const struct schema_field *schema_field_by_name(const struct schema_event *e, st
 const struct schema_field *schema_any_field_by_name(const struct schema_event *e,
                                                     struct bytes name);
 const struct schema_field *schema_any_field_by_id(const struct schema_event *e, name_id id);
+/* A field of the lines `e`. Lines with an amount also take the `price` and `qty` that make it. */
+const struct schema_field *schema_line_input(const struct schema_event *e, struct bytes name);
 
 /* True if the source numbers its own events and restarts each day. Its message_ids are unique per
  * source and day. Other message_ids are unique per person, across sources. */

@@ -11,8 +11,6 @@
 #include <cluster/schema.h>
 #include <formats/event_line.h>
 
-enum { SDK_ITEM_MAX = 128 * 1024 }; /* bytes of one item's JSON */
-
 /* The items of one request. It borrows the request's text. */
 struct sdk_batch {
     struct bytes rest; /* the items that sdk_batch_next has not given out */
@@ -43,6 +41,9 @@ struct sdk_reader;
 struct sdk_reader *sdk_reader_new(const struct sdk_rules *rules);
 /* Accepts NULL. */
 void sdk_reader_free(struct sdk_reader *r);
+/* Shows the reader all items of a request before they are read: Sensors sends an order's lines as
+ * items of their own. Borrows the batch's text. */
+void sdk_reader_set_batch(struct sdk_reader *r, const struct sdk_batch *b);
 /* True if any item so far was too large, or not a JSON object. */
 bool sdk_reader_met_garbage(const struct sdk_reader *r);
 

@@ -21,8 +21,13 @@ static const char CLUSTER[] =
     "traits: [{name: city, type: enum}, {name: birth, type: date}, {name: vip, type: enum},\n"
     "  {name: origin, type: enum, merge: first}, {name: points, type: counter},\n"
     "  {name: interests, type: set}]\n"
-    "events: {order: {fields: {amount: number}, metrics: [count], keep_days: 9}}\n"
     "own_message_ids: [till]\n";
+static const char PLAIN[] =
+    "events: {order: {fields: {amount: number}, metrics: [count], keep_days: 9}}\n";
+#define RECORDS                                                                                    \
+    "events: {order: {key: no, fields: {no: text, amount: number}, metrics: [count],\n"            \
+    "  lines: {sku: enum, category: enum, qty: number, amount: number}, keep_days: 9}}\n"          \
+    "currency: CNY\n"
 
 struct world {
     struct cluster_config *config;
@@ -32,13 +37,15 @@ struct world {
     char text[8192];
 };
 
+/* `mapping` may begin with other events. */
 static enum error_code configure(struct world *w, const char *mapping, const char *source)
 {
     struct error err;
     sdk_reader_free(w->reader);
     cluster_config_close(w->config);
     *w = (struct world){0};
-    (void)snprintf(w->text, sizeof w->text, "%s%s", CLUSTER, mapping);
+    (void)snprintf(w->text, sizeof w->text, "%s%s%s", CLUSTER,
+                   strncmp(mapping, "events:", 7) == 0 ? "" : PLAIN, mapping);
     enum error_code rc = cluster_config_parse("t.yml", bytes_of_str(w->text), &w->config, &err);
     if (rc == ERR_OK)
         w->reader = sdk_reader_new(
@@ -76,7 +83,7 @@ static void print_values(FILE *f, const char *mark, const struct oneid_value *v,
     }
 }
 
-/* The event in one line: identities, traits, +counters, name, .fields, (ignored parts). */
+/* The event in one line: identities, traits, +counters, name, .fields, | lines, (ignored parts). */
 static const char *describe(struct world *w, const struct oneid_event *e)
 {
     w->event = e;
@@ -91,6 +98,10 @@ static const char *describe(struct world *w, const struct oneid_event *e)
     if (e->name)
         (void)fprintf(f, " %s", e->name);
     print_values(f, ".", e->fields, e->n_fields);
+    for (size_t i = 0; i < e->n_lines; i++) {
+        (void)fprintf(f, " |");
+        print_values(f, "", e->lines[i].fields, e->lines[i].n_fields);
+    }
     for (size_t i = 0; i < e->n_ignored; i++)
         (void)fprintf(f, " (%s)", e->ignored[i].data);
     assert_int_equal(fclose(f), 0);
@@ -314,6 +325,145 @@ static void test_a_signup_with_identities_names_its_distinct_id(void **state)
                         "user:u anon:a anon:u");
 }
 
+static const char *track(struct world *w, const char *name, const char *properties)
+{
+    char text[1024];
+    (void)snprintf(text, sizeof text,
+                   "{'type':'track','userId':'u','event':'%s','properties':{%s}}", name,
+                   properties);
+    return call(w, text);
+}
+
+static void test_products_become_lines(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(configure(w, RECORDS, "shop"), ERR_OK);
+    assert_string_equal(
+        track(w, "Order Completed",
+              "'order_id':12345678901234567890,'total':9,'currency':'USD','products':["
+              "{'product_id':7,'sku':'N1','category':'milk','price':0.1,'quantity':3,'url':'a'},"
+              "{'sku':'','product_id':8,'price':'19.99','url':'b'},{'price':true}]"),
+        "user:u order .no=12345678901234567890 .amount=9 .currency=USD .original=1"
+        " | sku=N1 category=milk qty=3 amount=0.3 | sku=8 qty=1 amount=19.99 | qty=1 amount=[0]"
+        " (event: 'order.line' has no field 'url')");
+    assert_true(w->event->lines[0].fields[3].real == 0.3);
+    assert_string_equal(track(w, "Order Completed", "'total':5"), "user:u order .amount=5");
+    assert_string_equal(track(w, "order", "'orderId':7,'total':{}"),
+                        "user:u order .no=7 .amount=[0]");
+    assert_string_equal(track(w, "order.line", ""), "user:u (event: unknown event 'order.line')");
+}
+
+static void test_calls_change_their_order(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(configure(w, RECORDS, "shop"), ERR_OK);
+    assert_string_equal(track(w, "Order Updated", "'order_id':'A','total':8"),
+                        "user:u order .no=A .amount=8");
+    assert_string_equal(track(w, "Order Cancelled", "'order_id':'A'"),
+                        "user:u order .no=A .void=1");
+    assert_string_equal(track(w, "Order Refunded", "'order_id':'A'"),
+                        "user:u order .no=A .refund=1");
+    assert_int_equal(w->event->fields[1].type, ONEID_INTEGER);
+    assert_string_equal(
+        track(w, "Order Refunded", "'order_id':'A','refund_id':1,'products':[{'sku':'N'}]"),
+        "user:u order .no=A .refund=1 | sku=N qty=1");
+    assert_int_equal(w->event->fields[1].type, ONEID_TEXT);
+    assert_string_equal(
+        track(w, "ReturnOrder", "'order_id':'A','order_amount':9,'refund_amount':2"),
+        "user:u order .no=A .amount=2 .refund=1");
+    assert_non_null(strstr(track(w, "Order Refunded", "'total':1"), "order_id: missing"));
+    assert_non_null(
+        strstr(track(w, "Order Updated", "'order_id':'A','status':'sent'"), "leave it empty"));
+    assert_non_null(
+        strstr(track(w, "Order Refunded", "'order_id':'A','products':['N']"), "send its total"));
+    assert_non_null(
+        strstr(track(w, "Order Refunded", "'order_id':'A','back':'9.90'"), "send its total"));
+    call(w, "{'type':'track','userId':'u','event':'Order Cancelled','properties':{'order_id':'A'},"
+            "'timestamp':'2026-12-15T12:00:00Z'}");
+    assert_int_equal(oneid_find_value(w->event->fields, w->event->n_fields, "updated")->integer,
+                     NOON_MS);
+    assert_int_equal(w->event->ts_ms, NOON_MS);
+}
+
+static void test_the_mapping_names_changes(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(
+        configure(w,
+                  RECORDS "mapping: {events: {Back: order refund, Paid: order, Order Updated: '',\n"
+                          "  Order Cancelled: order update},\n"
+                          "  fields: {sn: no, goods: lines, order.line.n: qty, rma: refund}}",
+                  "shop"),
+        ERR_OK);
+    assert_string_equal(track(w, "Back", "'order_id':'x','sn':'A','rma':'R','goods':[{'n':2}]"),
+                        "user:u order .no=A .refund=R | qty=2");
+    assert_string_equal(track(w, "Paid", "'sn':'A'"), "user:u order .no=A .original=1");
+    assert_string_equal(track(w, "Order Updated", "'sn':'A'"), "user:u");
+    assert_string_equal(track(w, "Order Cancelled", "'sn':'A','total':0"),
+                        "user:u order .no=A .amount=0");
+    assert_int_equal(configure(w, "mapping: {events: {Back: order undo}}", "shop"), ERR_CONFIG);
+}
+
+static void test_without_a_key_nothing_changes_an_order(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(configure(w, "mapping: {events: {Back: order refund}}", "shop"), ERR_OK);
+    assert_string_equal(track(w, "Order Completed", "'order_id':'A','currency':'USD'"),
+                        "user:u order (event: 'order' has no field 'order_id') (event: 'order' has "
+                        "no field 'currency')");
+    assert_string_equal(track(w, "Order Refunded", "'order_id':'A'"),
+                        "user:u (event: unknown event 'Order Refunded')");
+    assert_string_equal(track(w, "Back", "'total':1"),
+                        "user:u (event: 'order' has no key, so 'Back' cannot change it)");
+}
+
+#define SENSORS(who, name, properties)                                                             \
+    "{'type':'track','distinct_id':'" who "','event':'" name "','properties':{" properties "}}"
+
+static void test_details_in_a_request_are_their_orders_lines(void **state)
+{
+    static const char *const EXPECTED[] = {
+        "anon:a",
+        ("anon:a order .no=1 .amount=9 .original=1 | sku=N qty=2 amount=6 | sku=D category=c "
+         "amount=3 qty=1"),
+        "anon:b (event: 'PayOrderDetail' is a line only in one request with its 'PayOrder')",
+        "anon:a", "anon:a order .no=2 .original=1"};
+    struct world *w = *state;
+    struct bytes item;
+    struct sdk_batch b = {
+        .rest = json(
+            SENSORS("a", "PayOrderDetail", "'order_id':1,'commodity_id':'N','commodity_quantity':2,'present_price':3") "," SENSORS(
+                "a", "PayOrder",
+                "'order_id':'1','order_amount':9") "," SENSORS("b", "PayOrderDetail",
+                                                               "'order_id':1,'commodity_id':'"
+                                                               "X'") "," SENSORS("a",
+                                                                                 "PayOrderDeta"
+                                                                                 "il",
+                                                                                 "'order_id':"
+                                                                                 "1,'"
+                                                                                 "commodity_"
+                                                                                 "id':'D','"
+                                                                                 "first_"
+                                                                                 "commodity':'"
+                                                                                 "c','total_"
+                                                                                 "price_of_"
+                                                                                 "commodity':"
+                                                                                 "3") "," SENSORS("a",
+                                                                                                  "PayO"
+                                                                                                  "rde"
+                                                                                                  "r",
+                                                                                                  "'ord"
+                                                                                                  "er_"
+                                                                                                  "id':"
+                                                                                                  "2"))};
+    assert_int_equal(configure(w, RECORDS, "shop"), ERR_OK);
+    sdk_reader_set_batch(w->reader, &b);
+    for (size_t i = 0; i < sizeof EXPECTED / sizeof *EXPECTED; i++) {
+        assert_true(sdk_batch_next(&b, &item));
+        assert_string_equal(describe(w, sensors_read(w->reader, item, &w->complaint)), EXPECTED[i]);
+    }
+}
+
 static void test_batch_is_split_into_items(void **state)
 {
     static const char *const BROKEN[] = {
@@ -411,6 +561,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_nan_from_python_does_not_lose_the_event, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_signup_with_identities_names_its_distinct_id, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_products_become_lines, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_calls_change_their_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_the_mapping_names_changes, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_without_a_key_nothing_changes_an_order, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_details_in_a_request_are_their_orders_lines, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_batch_is_split_into_items, setup, teardown),
         cmocka_unit_test_setup_teardown(test_sensors_forms, setup, teardown),
