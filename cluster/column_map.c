@@ -2,8 +2,9 @@
 
 #include "config_node.h"
 
-static const char *const ROLES[] = {"skip",  "id",   "trait", "balance", "add",        "tag",
-                                    "field", "tags", "event", "time",    "message_id", "source"};
+static const char *const ROLES[] = {
+    "skip",  "id",   "trait",      "balance", "add",      "tag",     "line", "field", "tags",
+    "event", "time", "message_id", "source",  "currency", "updated", "void", "refund"};
 enum { N_ROLES = sizeof ROLES / sizeof *ROLES };
 
 const char *column_role_name(enum column_role role)
@@ -28,13 +29,14 @@ static bool read_role(struct config_node n, struct column *c)
     for (size_t i = 0; i < N_ROLES; i++) {
         bool takes_target = i >= COLUMN_ID && i <= COLUMN_FIELD;
         if (bytes_equal(bytes_of(text, len), bytes_of_str(ROLES[i])) &&
-            takes_target == (c->target[0] != '\0')) {
+            (i == COLUMN_VOID || takes_target == (c->target[0] != '\0'))) {
             c->role = (enum column_role)i;
             return true;
         }
     }
-    config_fail(n, "expected id, trait, balance, add, tag or field with a name, or tags, event, "
-                   "time, message_id, source or skip");
+    config_fail(n,
+                "expected id, trait, balance, add, tag, field or line with a name, or tags, event, "
+                "time, message_id, source, currency, updated, void, refund or skip");
     return false;
 }
 
@@ -50,15 +52,48 @@ static void find_trait(struct config_node n, const struct schema *s, struct colu
         config_fail(n, "'%s' is not a counter: write 'trait'", c->target);
 }
 
-static bool has_field(const struct column_map *m, const char *name)
+/* The column's field, in the first event that has it and that the rows may have. */
+static const struct schema_field *find_field(const struct column_map *m, const struct column *c,
+                                             bool must_be_key)
 {
-    for (size_t i = 0; i < m->schema->n_events; i++) {
-        const struct schema_event *e = &m->schema->events[i];
-        bool may_occur = e == m->event || column_map_find(m, COLUMN_EVENT);
-        if (may_occur && schema_field_by_name(e, bytes_of_str(name)))
+    const struct schema *s = m->schema;
+    for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
+        const struct schema_event *lines = schema_event_by_id(s, e->lines);
+        const struct schema_field *f = NULL;
+        if (e->parent || (e != m->event && !column_map_find(m, COLUMN_EVENT)))
+            continue;
+        if (c->role == COLUMN_FIELD)
+            f = schema_any_field_by_name(e, bytes_of_str(c->target));
+        else if (c->role == COLUMN_LINE && lines)
+            f = schema_line_input(lines, bytes_of_str(c->target));
+        if (f && (!must_be_key || (c->role == COLUMN_FIELD && f->id == e->key)))
+            return f;
+    }
+    return NULL;
+}
+
+bool column_map_has_key(const struct column_map *m)
+{
+    for (size_t i = 0; i < m->n_columns; i++) {
+        if (find_field(m, &m->columns[i], true))
             return true;
     }
     return false;
+}
+
+static void check_order_column(struct config_node n, const struct column_map *m,
+                               const struct column *c)
+{
+    bool needs_key =
+        c->role == COLUMN_UPDATED || c->role == COLUMN_VOID || c->role == COLUMN_REFUND;
+    if (c->role == COLUMN_LINE && !find_field(m, c, false))
+        config_fail(n, "'%s' is not a field of the lines of the event that 'event:' names",
+                    c->target);
+    if (needs_key && !column_map_has_key(m))
+        config_fail(n, "'%s' needs the event's key; map the order's number to 'field KEY'",
+                    ROLES[c->role]);
+    if (c->role == COLUMN_CURRENCY && !m->schema->currency)
+        config_fail(n, "the schema names no currency; add it there, or skip the column");
 }
 
 static bool may_repeat(const struct column *c)
@@ -77,10 +112,12 @@ static void check_column(struct config_node n, const struct column_map *m, struc
         find_trait(n, m->schema, c);
     if (c->role == COLUMN_TAG && strlen(c->target) > TAG_MAX_LEN)
         config_fail(n, "a tag has at most %d bytes", TAG_MAX_LEN);
-    if (c->role == COLUMN_FIELD && !has_field(m, c->target))
+    if (c->role == COLUMN_FIELD && !find_field(m, c, false))
         config_fail(n, "'%s' is not a field of the event that 'event:' names", c->target);
+    check_order_column(n, m, c);
     for (const struct column *other = m->columns; other < c && !may_repeat(c); other++) {
-        if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
+        if ((other->role == c->role &&
+             (c->role == COLUMN_VOID || strcmp(other->target, c->target) == 0)) ||
             (c->trait && other->trait == c->trait))
             config_fail(n, "an earlier column goes to the same place; skip one of them");
     }
@@ -130,9 +167,9 @@ static struct notation read_notation(struct config_node root)
 static void read_map(struct config_node root, struct column_map *m)
 {
     static const struct config_key KEYS[] = {
-        {"columns", true},       {"event", false}, {"source", false},
-        {"key", false},          {"dates", false}, {"decimal", false},
-        {"serial_dates", false}, {"lists", false}, {"verbatim", false}};
+        {"columns", true},   {"event", false},   {"source", false},       {"key", false},
+        {"dates", false},    {"decimal", false}, {"serial_dates", false}, {"lists", false},
+        {"verbatim", false}, {"currency", false}};
     if (!config_map(root, KEYS, sizeof KEYS / sizeof *KEYS))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
@@ -142,6 +179,9 @@ static void read_map(struct config_node root, struct column_map *m)
         return;
     }
     m->source = config_text(config_get(root, "source"), SOURCE_MAX_LEN);
+    m->currency = config_text(config_get(root, "currency"), CURRENCY_LEN);
+    if (m->currency[0] && !m->schema->currency)
+        config_fail(config_get(root, "currency"), "the schema names no currency; add it there");
     m->lists = config_exists(lists) ? config_text_or_empty(lists, 16) : ";";
     m->is_verbatim = config_bool(config_get(root, "verbatim"), false);
     m->notation = read_notation(root);

@@ -4,7 +4,7 @@ oneid_layer(formats
             include/formats/export.h include/formats/gzip.h include/formats/names.h include/formats/profile.h
             include/formats/profile_api.h include/formats/query.h include/formats/sdk.h include/formats/segments.h
             include/formats/history.h include/formats/value.h
-    SOURCES charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_names.c csv_time.c
+    SOURCES charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_guess_order.c csv_names.c csv_order.c csv_time.c
             document.c event_line.c export.c gzip.c history.c names.c order_line.c profile.c profile_api.c query.c
             sdk_batch.c sdk_details.c sdk_event.c sdk_names.c sdk_order.c sdk_segment.c sdk_sensors.c
             segments.c value.c

@@ -106,13 +106,32 @@ enum { NUMBER_MAX = 48 };
 
 static const char NOT_A_NUMBER[] = "not a number such as 1234.5; correct the cell";
 
+static const struct sign {
+    const char *text, *currencies;
+} SIGNS[] = {{"¥", "CNY|JPY|"},
+             {"￥", "CNY|JPY|"},
+             {"$", "USD|HKD|TWD|MOP|SGD|AUD|CAD|NZD|MXN|CLP|COP|ARS|"},
+             {"€", "EUR|"},
+             {"£", "GBP|"},
+             {"元", "CNY|TWD|HKD|MOP|"},
+             {"RMB", "CNY|"},
+             {"CNY", "CNY|"},
+             {"USD", "USD|"},
+             {"EUR", "EUR|"}};
+
+/* NULL: there is none. */
+static const struct sign *take_sign(struct bytes *t)
+{
+    for (size_t i = 0; i < COUNT(SIGNS); i++) {
+        if (csv_cell_take(t, SIGNS[i].text) || csv_cell_take_last(t, SIGNS[i].text))
+            return &SIGNS[i];
+    }
+    return NULL;
+}
+
 static struct bytes without_currency(struct bytes t)
 {
-    static const char *const SIGNS[] = {"¥", "￥", "$", "€", "£", "元", "RMB", "CNY", "USD", "EUR"};
-    for (size_t i = 0; i < COUNT(SIGNS); i++) {
-        if (csv_cell_take(&t, SIGNS[i]) || csv_cell_take_last(&t, SIGNS[i]))
-            break;
-    }
+    (void)take_sign(&t);
     return csv_cell_trim(t);
 }
 
@@ -224,4 +243,20 @@ const char *csv_cell_number(struct bytes text, const struct notation *n, decimal
     *out = n->decimal == ',' || no_point ? comma : point;
     *out = is_negative ? -*out : *out;
     return NULL;
+}
+
+bool csv_cell_is_same_number(struct bytes a, struct bytes b, const struct notation *n)
+{
+    decimal_t x, y;
+    return bytes_equal(a, b) ||
+           (!csv_cell_number(a, n, &x) && !csv_cell_number(b, n, &y) && x == y);
+}
+
+bool csv_cell_may_be_in(struct bytes text, const char *currency)
+{
+    text = csv_cell_trim(text);
+    (void)take_minus(&text);
+    text = csv_cell_trim(text);
+    const struct sign *sign = take_sign(&text);
+    return !sign || csv_cell_is_among(bytes_of_str(currency), sign->currencies);
 }

@@ -21,6 +21,10 @@ bool csv_cell_take_last(struct bytes *text, const char *word);
 /* The parsers return NULL, or the reason and the remedy. */
 
 const char *csv_cell_number(struct bytes text, const struct notation *n, decimal_t *out);
+/* Also true for two spellings of one number. */
+bool csv_cell_is_same_number(struct bytes a, struct bytes b, const struct notation *n);
+/* False if the number has a sign that is not of that currency, such as $ for CNY. */
+bool csv_cell_may_be_in(struct bytes text, const char *currency);
 
 enum { CSV_TIME_MAX = 48 };
 /* Writes ISO 8601, or the digits of milliseconds since 1970. `is_date`: writes YYYY-MM-DD. */

@@ -1,33 +1,13 @@
 #include <formats/csv_event.h>
 
 #include "csv_cell.h"
+#include "csv_internal.h"
 
 #include <base/hash.h>
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-/* A column of the file. */
-struct place {
-    struct bytes name;
-    const struct column *column; /* NULL: not mapped */
-    bool is_key;
-};
-
-struct csv_events {
-    const struct column_map *map;
-    struct place places[COLUMNS_MAX];
-    size_t n_places;
-
-    /* Of the current row. */
-    struct arena arena;
-    struct csv_event out;
-    const struct schema_event *behaviour;
-    struct oneid_identity ids[EVENT_IDENTITIES_MAX];
-    struct buf traits, counters, balances, fields; /* struct oneid_value */
-    struct buf tags_add, tags_remove;              /* struct oneid_str */
-};
 
 static const char NO_MEMORY[] = "out of memory";
 
@@ -99,6 +79,8 @@ enum error_code csv_events_open(const struct column_map *map, const struct csv_r
         return error_set(err, ERR_NOMEM, "reading a table");
     e->map = map;
     e->n_places = head->n_cells;
+    e->has_keys = column_map_has_key(map);
+    e->has_lines = column_map_find(map, COLUMN_LINE) != NULL;
     for (size_t i = 0; i < head->n_cells; i++)
         e->places[i] = (struct place){.name = head->cells[i], .is_key = map->n_key == 0};
     if (!bind_columns(e, err)) {
@@ -113,6 +95,7 @@ void csv_events_close(struct csv_events *e)
 {
     if (!e)
         return;
+    csv_order_close(e);
     arena_close(&e->arena);
     buf_free(&e->traits);
     buf_free(&e->counters);
@@ -258,24 +241,78 @@ static const char *read_trait(struct csv_events *e, const struct column *c, stru
     return why;
 }
 
-/* In a file of several events, the cluster lists a field that this row's event lacks as ignored. */
-static const char *read_field(struct csv_events *e, const struct column *c, struct bytes text)
+const char *csv_read_field(const struct csv_events *e, const struct csv_row *row,
+                           const struct schema_field *f, struct bytes text, struct oneid_value *v)
 {
-    struct oneid_value v = {.name = c->target, .type = ONEID_TEXT, .text = str_of(text)};
+    const char *currency = e->map->schema->currency;
+    if (!f || f->type != FIELD_NUMBER) {
+        v->type = ONEID_TEXT;
+        v->text = str_of(text);
+        return NULL;
+    }
+    if (f->is_money && currency && !csv_cell_may_be_in(text, currency) && !e->map->currency[0] &&
+        csv_role_value(e, row, COLUMN_CURRENCY).len == 0)
+        return "its sign is not the schema's currency; map a column as 'currency', or add "
+               "currency: to the mapping";
+    return read_number(e, text, v);
+}
+
+/* In a file of several events, the cluster lists a field that this row's event lacks as ignored. */
+static const char *read_field(struct csv_events *e, const struct csv_row *row,
+                              const struct column *c, struct bytes text)
+{
+    struct oneid_value v = {.name = c->target};
     if (!e->behaviour)
         return "the row has a field but no event; fill in the event";
-    const struct schema_field *f = schema_field_by_name(e->behaviour, bytes_of_str(c->target));
-    const char *why = f && f->type == FIELD_NUMBER ? read_number(e, text, &v) : NULL;
+    const struct schema_field *f = schema_any_field_by_name(e->behaviour, bytes_of_str(c->target));
+    bool is_key = f && f->id == e->behaviour->key;
+    if (is_key && schema_is_junk_message_id(text))
+        return "a spreadsheet has rounded the number; export the column again, as text";
+    const char *why = csv_read_field(e, row, f, is_key ? plain_digits(e, text) : text, &v);
     buf_put(&e->fields, &v, sizeof v);
     return why;
+}
+
+static void put_text(struct csv_events *e, const char *name, struct oneid_str text)
+{
+    struct oneid_value v = {.name = name, .type = ONEID_TEXT, .text = text};
+    buf_put(&e->fields, &v, sizeof v);
+}
+
+static void put_flag(struct csv_events *e, const char *name)
+{
+    struct oneid_value v = {.name = name, .type = ONEID_INTEGER, .integer = 1};
+    buf_put(&e->fields, &v, sizeof v);
+}
+
+static const char *read_updated(struct csv_events *e, struct bytes text)
+{
+    struct oneid_str time;
+    const char *why = e->out.record ? read_time(e, text, false, &time) : NULL;
+    if (e->out.record && !why)
+        put_text(e, "updated", time);
+    return why;
+}
+
+static void put_order_fields(struct csv_events *e, const struct csv_row *row)
+{
+    struct bytes refund = csv_refund_of(e, row), currency = csv_role_value(e, row, COLUMN_CURRENCY);
+    if (currency.len > 0 || e->map->currency[0])
+        put_text(e, "currency", currency.len ? str_of(currency) : oneid_str_of(e->map->currency));
+    if (e->is_void)
+        put_flag(e, "void");
+    if (csv_cell_is_among(refund, CSV_YES))
+        put_flag(e, "refund");
+    else if (refund.len > 0)
+        put_text(e, "refund", str_of(plain_digits(e, refund)));
 }
 
 static const char *read_tag(struct csv_events *e, const struct column *c, struct bytes text)
 {
     struct oneid_str tag = oneid_str_of(c->target);
-    if (csv_cell_is_among(text, "1|1.0|y|yes|t|true|x|是|有|√|✓|"))
+    if (csv_cell_is_among(text, CSV_YES))
         buf_put(&e->tags_add, &tag, sizeof tag);
-    else if (csv_cell_is_among(text, "0|0.0|n|no|f|false|否|无|×|"))
+    else if (csv_cell_is_among(text, CSV_NO))
         buf_put(&e->tags_remove, &tag, sizeof tag);
     else
         return "expected yes or no, true or false, 1 or 0, 是 or 否";
@@ -290,7 +327,8 @@ static const char *read_tags(struct csv_events *e, struct bytes text)
     return why;
 }
 
-static const char *read_cell(struct csv_events *e, const struct column *c, struct bytes text)
+static const char *read_cell(struct csv_events *e, const struct csv_row *row,
+                             const struct column *c, struct bytes text)
 {
     struct oneid_event *event = &e->out.event;
     switch (c->role) {
@@ -305,18 +343,26 @@ static const char *read_cell(struct csv_events *e, const struct column *c, struc
     case COLUMN_TAGS:
         return read_tags(e, text);
     case COLUMN_FIELD:
-        return read_field(e, c, text);
+        return read_field(e, row, c, text);
+    case COLUMN_UPDATED:
+        return read_updated(e, text);
     case COLUMN_TIME:
         return read_time(e, text, false, &event->time);
     case COLUMN_EVENT:
         e->behaviour = schema_event_by_name(e->map->schema, text);
-        return e->behaviour ? NULL : "the schema has no such event; declare it, or remove the row";
+        return e->behaviour && !e->behaviour->parent
+                   ? NULL
+                   : "the schema has no such event; declare it, or remove the row";
     case COLUMN_MESSAGE_ID:
         event->message_id = str_of(plain_digits(e, text));
         return NULL;
     case COLUMN_SOURCE:
         event->source = str_of(text);
         return text.len <= SOURCE_MAX_LEN ? NULL : "a source has at most 64 bytes; shorten it";
+    case COLUMN_LINE: /* these are of all of an order's rows */
+    case COLUMN_CURRENCY:
+    case COLUMN_VOID:
+    case COLUMN_REFUND:
     case COLUMN_SKIP:
         break;
     }
@@ -325,22 +371,16 @@ static const char *read_cell(struct csv_events *e, const struct column *c, struc
 
 /* --- the row --- */
 
-static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i,
-                       struct complaint *why)
+struct bytes csv_value(const struct csv_events *e, const struct csv_row *row, size_t i)
+{
+    struct bytes text = csv_cell_text(row->cells[i], e->map->is_verbatim);
+    return e->map->is_verbatim || !csv_cell_is_missing(text) ? text : bytes_of(NULL, 0);
+}
+
+bool csv_refuse_cell(const struct csv_events *e, size_t i, const char *reason,
+                     struct complaint *why)
 {
     const struct place *p = &e->places[i];
-    struct bytes text = csv_cell_text(row->cells[i], e->map->is_verbatim);
-    const char *reason = NULL;
-    if (p->is_key && text.len > 0)
-        e->out.hash += hash64_seed(text, hash64(p->name));
-    if (!p->column)
-        return true;
-    if (e->map->is_verbatim ? text.len > 0 : !csv_cell_is_missing(text))
-        reason = read_cell(e, p->column, text);
-    else if (p->column->role == COLUMN_TIME)
-        reason = "the time is missing; fill it in";
-    if (!reason)
-        return true;
     size_t len = p->name.len < 48 ? p->name.len : 48;
     while (len < p->name.len && (p->name.data[len] & 0xC0) == 0x80) /* not within a character */
         len--;
@@ -350,7 +390,38 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
     return false;
 }
 
-static bool is_total(const struct csv_row *row)
+/* Of several rows, the first one makes the hash, and the first that has a value gives it. */
+static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i,
+                       struct complaint *why)
+{
+    const struct place *p = &e->places[i];
+    struct bytes raw = csv_cell_text(row->cells[i], e->map->is_verbatim), text = {0};
+    const char *reason = NULL;
+    if (p->is_key && raw.len > 0)
+        e->out.hash += hash64_seed(raw, hash64(p->name));
+    if (!p->column)
+        return true;
+    for (const struct csv_row *r = row; r && text.len == 0; r = r->next)
+        text = csv_value(e, r, i);
+    if (text.len > 0)
+        reason = read_cell(e, row, p->column, text);
+    else if (p->column->role == COLUMN_TIME && !e->is_void && csv_refund_of(e, row).len == 0)
+        reason = "the time is missing; fill it in";
+    return !reason || csv_refuse_cell(e, i, reason, why);
+}
+
+static bool read_places(struct csv_events *e, const struct csv_row *row, bool are_events,
+                        struct complaint *why)
+{
+    for (size_t i = 0; i < e->n_places; i++) {
+        const struct column *c = e->places[i].column;
+        if ((c && c->role == COLUMN_EVENT) == are_events && !read_place(e, row, i, why))
+            return false;
+    }
+    return true;
+}
+
+bool csv_is_total(const struct csv_row *row)
 {
     struct bytes first = {0};
     for (size_t i = 0; i < row->n_cells && first.len == 0; i++)
@@ -380,6 +451,9 @@ static void finish(struct csv_events *e)
     to->tags_add = items(&e->tags_add, sizeof *to->tags_add, &to->n_tags_add);
     to->tags_remove = items(&e->tags_remove, sizeof *to->tags_remove, &to->n_tags_remove);
     e->out.balances = items(&e->balances, sizeof *e->out.balances, &e->out.n_balances);
+    if (e->out.record) /* keys are unique only within a person */
+        e->out.record =
+            hash64_seed(bytes_of(e->ids->value.data, e->ids->value.len), e->out.record) | 1;
     to->name = e->behaviour ? e->behaviour->name : NULL;
     e->out.hash = hash64_seed(bytes_of_str(to->name ? to->name : ""), e->out.hash);
 }
@@ -389,22 +463,20 @@ struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *ro
 {
     arena_reset(&e->arena);
     e->traits.len = e->counters.len = e->balances.len = e->fields.len = 0;
-    e->tags_add.len = e->tags_remove.len = 0;
+    e->tags_add.len = e->tags_remove.len = e->lines.len = 0;
+    e->is_void = false;
     e->behaviour = e->map->event;
     e->out = (struct csv_event){.event = {.size = sizeof e->out.event,
                                           .ids = e->ids,
                                           .source = oneid_str_of(e->map->source)}};
     *why = (struct complaint){0};
-    if (!e->map->is_verbatim && is_total(row))
+    if (!e->map->is_verbatim && csv_is_total(row))
         return refuse(why, "a row of totals is not a person; remove it");
-    for (int pass = 0; pass < 2; pass++) { /* the event first: it decides the fields' types */
-        for (size_t i = 0; i < e->n_places; i++) {
-            const struct column *c = e->places[i].column;
-            bool is_event = c && c->role == COLUMN_EVENT;
-            if (is_event == (pass == 0) && !read_place(e, row, i, why))
-                return NULL;
-        }
-    }
+    if (!read_places(e, row, true, why) || /* the event first: it decides the fields' types */
+        (e->behaviour && !csv_order_read(e, row, why)) || !read_places(e, row, false, why))
+        return NULL;
+    if (e->behaviour)
+        put_order_fields(e, row);
     if (e->out.event.n_ids == 0)
         return refuse(why, "no identity: its id columns are empty");
     finish(e);

@@ -1,6 +1,6 @@
 /* Proposes a mapping from the names and a sample of the values. In doubt it skips a column and
  * says why: a wrong identity merges people, and a wrong counter cannot be taken back. */
-#include <formats/csv_event.h>
+#include "csv_guess.h"
 
 #include "csv_cell.h"
 #include "csv_names.h"
@@ -9,36 +9,6 @@
 
 #include <ctype.h>
 #include <stdlib.h>
-
-enum {
-    SAMPLE_ROWS = 5000,
-    SAMPLE_CELLS = 500000,
-    CROWD = 5,        /* a value that this many people have is shared */
-    PERSON_LIMIT = 20 /* a namespace with a higher limit names things, such as orders */
-};
-
-struct proposal {
-    struct column column;
-    const char *note; /* may be NULL */
-    bool is_repeat;   /* its name cannot be a key of the mapping */
-};
-
-struct pair {
-    uint64_t value, owner;
-};
-
-struct guess {
-    const struct schema *schema;
-    const struct csv_row *head;
-    struct arena arena, scratch;
-    struct bytes *rows[SAMPLE_ROWS]; /* missing cells are empty */
-    size_t n_rows;
-    struct pair pairs[SAMPLE_ROWS];
-    struct proposal columns[COLUMNS_MAX];
-    size_t n_columns;
-    const struct schema_event *event;
-    bool has_events, is_export;
-};
 
 static const enum column_role NAMED_ROLES[] = {COLUMN_TAGS, COLUMN_EVENT, COLUMN_TIME,
                                                COLUMN_MESSAGE_ID, COLUMN_SOURCE};
@@ -86,6 +56,10 @@ static const struct schema_field *field_of_name(const struct schema_event *e, st
         if (csv_name_means(name, e->fields[i].name))
             return &e->fields[i];
     }
+    for (size_t i = 0; i < e->n_texts; i++) {
+        if (e->texts[i].id != e->key && csv_name_means(name, e->texts[i].name))
+            return &e->texts[i];
+    }
     return NULL;
 }
 
@@ -100,8 +74,8 @@ static void skip(struct proposal *p, const char *note)
     p->note = note;
 }
 
-static const struct column *find_role(const struct guess *g, enum column_role role,
-                                      const char *target)
+const struct column *guess_find_role(const struct guess *g, enum column_role role,
+                                     const char *target)
 {
     for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
         if (p->column.role == role && (!target || strcmp(p->column.target, target) == 0))
@@ -121,10 +95,10 @@ static void name_column(struct guess *g, size_t i)
         is_twice |= k != i && bytes_equal(name, g->head->cells[k]);
         p->is_repeat |= k < i && is_twice;
     }
-    bool is_taken =
-        c.role != COLUMN_ID && c.role != COLUMN_TAGS && c.role != COLUMN_SKIP &&
-        (find_role(g, c.role, c.target) || (c.trait && (find_role(g, COLUMN_ADD, c.target) ||
-                                                        find_role(g, COLUMN_BALANCE, c.target))));
+    bool is_taken = c.role != COLUMN_ID && c.role != COLUMN_TAGS && c.role != COLUMN_SKIP &&
+                    (guess_find_role(g, c.role, c.target) ||
+                     (c.trait && (guess_find_role(g, COLUMN_ADD, c.target) ||
+                                  guess_find_role(g, COLUMN_BALANCE, c.target))));
     p->column = c;
     if (is_twice || p->is_repeat)
         skip(p, "two columns have this name; rename one");
@@ -137,18 +111,14 @@ static void name_column(struct guess *g, size_t i)
 
 /* --- the event --- */
 
-static bool is_free(const struct proposal *p)
-{
-    return p->column.role == COLUMN_SKIP && !p->note;
-}
-
 static size_t score_event(const struct guess *g, const struct schema_event *e)
 {
     bool is_order = strcmp(e->name, "order") == 0 || strcmp(e->name, "purchase") == 0;
     size_t score = 0;
     for (size_t i = 0; i < g->n_columns; i++) {
         struct bytes name = g->head->cells[i];
-        score += is_free(&g->columns[i]) && field_of_name(e, name);
+        score += proposal_is_free(&g->columns[i]) && field_of_name(e, name);
+        score += e->key && csv_name_means(name, schema_any_field_by_id(e, e->key)->name);
         score += is_order && csv_name_means(name, "order");
     }
     return score;
@@ -158,7 +128,7 @@ static void take_fields(struct guess *g, const struct schema_event *e)
 {
     for (size_t i = 0; i < g->n_columns; i++) {
         const struct schema_field *f = field_of_name(e, g->head->cells[i]);
-        if (f && is_free(&g->columns[i]) && !find_role(g, COLUMN_FIELD, f->name))
+        if (f && proposal_is_free(&g->columns[i]) && !guess_find_role(g, COLUMN_FIELD, f->name))
             g->columns[i].column = (struct column){.role = COLUMN_FIELD, .target = f->name};
     }
 }
@@ -167,9 +137,12 @@ static void take_fields(struct guess *g, const struct schema_event *e)
 static void choose_event(struct guess *g)
 {
     const struct schema *s = g->schema;
-    bool has_column = find_role(g, COLUMN_EVENT, NULL), has_time = find_role(g, COLUMN_TIME, NULL);
+    bool has_column = guess_find_role(g, COLUMN_EVENT, NULL),
+         has_time = guess_find_role(g, COLUMN_TIME, NULL);
     size_t best = 0;
     for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
+        if (e->parent)
+            continue;
         if (has_column) {
             take_fields(g, e);
         } else if (has_time && score_event(g, e) > best) {
@@ -179,7 +152,7 @@ static void choose_event(struct guess *g)
     }
     if (g->event)
         take_fields(g, g->event);
-    g->has_events = has_column || g->event || (has_time && find_role(g, COLUMN_ADD, NULL));
+    g->has_events = has_column || g->event || (has_time && guess_find_role(g, COLUMN_ADD, NULL));
 }
 
 /* --- identities --- */
@@ -203,9 +176,18 @@ static int compare_pairs(const void *a, const void *b)
 }
 
 struct spread {
+    size_t rows;
     size_t values, shared; /* distinct values; those of them with several owners */
     size_t most;           /* owners of one value */
 };
+
+/* The lines of one order count as one row. */
+static bool is_further_line(const struct guess *g, size_t row)
+{
+    size_t i = g->key ? (size_t)(g->key - g->columns) : 0;
+    return g->key && row > 0 && g->rows[row][i].len > 0 &&
+           bytes_equal(g->rows[row][i], g->rows[row - 1][i]);
+}
 
 /* The owners of column `i` are the values of column `by`; if that is `i`, the rows. */
 static struct spread measure(struct guess *g, size_t i, size_t by)
@@ -215,6 +197,9 @@ static struct spread measure(struct guess *g, size_t i, size_t by)
     for (size_t r = 0; r < g->n_rows; r++) {
         struct pair p = {hash_cell(g, r, i, g->columns[i].column.ns),
                          by == i ? r + 1 : hash_cell(g, r, by, g->columns[by].column.ns)};
+        if (is_further_line(g, r))
+            continue;
+        s.rows++;
         if (p.value && p.owner)
             g->pairs[n++] = p;
     }
@@ -258,13 +243,14 @@ static bool is_shared(struct guess *g, size_t i)
     struct spread rows = measure(g, i, i);
     if (!g->has_events)
         return is_spread(rows);
-    bool is_dominant = rows.most >= 2 * (size_t)CROWD && 2 * rows.most > g->n_rows;
+    bool is_dominant = rows.most >= 2 * (size_t)CROWD && 2 * rows.most > rows.rows;
     if (is_dominant || (rows.shared > 0 && has_only_words(g, i)))
         return true;
     for (size_t k = 0; k < g->n_columns; k++) {
         const struct schema_namespace *by = g->columns[k].column.ns;
         bool is_person = by ? by->limit <= PERSON_LIMIT && by->priority < ns->priority
-                            : csv_name_means(g->head->cells[k], "name");
+                            : g->columns[k].column.role != COLUMN_FIELD &&
+                                  csv_name_means(g->head->cells[k], "name");
         if (k != i && is_person && is_spread(measure(g, i, k)))
             return true;
     }
@@ -290,10 +276,10 @@ static void find_by_values(struct guess *g, const struct schema_namespace *ns)
 {
     size_t n = 0, found = 0;
     if ((ns->normalize != NORMALIZE_PHONE && ns->normalize != NORMALIZE_EMAIL) ||
-        find_role(g, COLUMN_ID, ns->name))
+        guess_find_role(g, COLUMN_ID, ns->name))
         return;
     for (size_t i = 0; i < g->n_columns; i++) {
-        if (is_free(&g->columns[i]) && !csv_name_is_third_party(g->head->cells[i]) &&
+        if (proposal_is_free(&g->columns[i]) && !csv_name_is_third_party(g->head->cells[i]) &&
             has_values_of(g, i, ns)) {
             found = i;
             n++;
@@ -379,6 +365,10 @@ static bool is_number(const struct guess *g, const struct column *c)
 {
     if (c->trait)
         return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
+    if (c->role == COLUMN_LINE)
+        return schema_line_input(schema_event_by_id(g->schema, g->event->lines),
+                                 bytes_of_str(c->target))
+                   ->type == FIELD_NUMBER;
     for (size_t i = 0; c->role == COLUMN_FIELD && i < g->schema->n_events; i++) {
         const struct schema_field *f =
             schema_field_by_name(&g->schema->events[i], bytes_of_str(c->target));
@@ -396,7 +386,8 @@ static struct survey survey(const struct guess *g)
         for (size_t r = 0; r < g->n_rows; r++) {
             if (g->rows[r][i].len == 0)
                 continue;
-            if (c->role == COLUMN_TIME || (c->trait && c->trait->type == TRAIT_DATE))
+            if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED ||
+                (c->trait && c->trait->type == TRAIT_DATE))
                 survey_time(&s, g->rows[r][i], c->trait != NULL);
             else if (c->role == COLUMN_TAGS || (c->trait && c->trait->type == TRAIT_SET))
                 survey_list(&s, g->rows[r][i]);
@@ -507,6 +498,8 @@ static void propose(struct guess *g)
     for (size_t i = 0; i < g->head->n_cells; i++)
         name_column(g, i);
     choose_event(g);
+    if (g->event)
+        guess_order(g);
     for (size_t i = 0; i < g->n_columns; i++)
         check_column(g, i);
     for (size_t i = 0; i < g->schema->n_namespaces && !g->is_export; i++)

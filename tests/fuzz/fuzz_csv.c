@@ -18,7 +18,9 @@ static const char SCHEMA[] =
     "identities: [{name: member, limit: 1}, {name: phone, limit: 3, normalize: phone}]\n"
     "traits: [{name: city, type: enum}, {name: birth, type: date}, {name: points, type: counter},\n"
     "         {name: interests, type: set}]\n"
-    "events: {order: {fields: {amount: number}, metrics: [count], keep_days: 9}}\n";
+    "events: {order: {key: order_no, fields: {order_no: text, amount: number}, metrics: [count],\n"
+    "                 lines: {sku: enum, qty: number, amount: number}, keep_days: 9}}\n"
+    "currency: CNY\n";
 
 /* `events` may be NULL. */
 static void read_rows(struct csv *csv, const struct csv_row *head, struct csv_events *events)
@@ -26,8 +28,14 @@ static void read_rows(struct csv *csv, const struct csv_row *head, struct csv_ev
     struct csv_row row;
     struct complaint why;
     enum csv_status status;
-    for (uint64_t line = 0; (status = csv_next(csv, &row, &why)) != CSV_END; line = row.line) {
-        REQUIRE(status <= CSV_REFUSED && row.line > line);
+    uint64_t lines[2] = {0};
+    while ((status = events ? csv_events_next(events, csv, true, &row, &why)
+                            : csv_next(csv, &row, &why)) != CSV_END) {
+        REQUIRE(status <= CSV_REFUSED);
+        uint64_t *last = &lines[status == CSV_REFUSED &&
+                                !row.next]; /* an order is given after the broken rows within it */
+        REQUIRE(row.line > *last);
+        *last = row.line;
         if (status == CSV_REFUSED)
             continue;
         REQUIRE(row.n_cells == head->n_cells);

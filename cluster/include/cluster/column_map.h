@@ -14,12 +14,17 @@ enum column_role {
     COLUMN_BALANCE, /* a counter's total */
     COLUMN_ADD,     /* a counter's change */
     COLUMN_TAG,     /* yes or no */
+    COLUMN_LINE,    /* a field of the event's lines */
     COLUMN_FIELD,
     COLUMN_TAGS,
     COLUMN_EVENT,
     COLUMN_TIME,
     COLUMN_MESSAGE_ID,
-    COLUMN_SOURCE
+    COLUMN_SOURCE,
+    COLUMN_CURRENCY,
+    COLUMN_UPDATED,
+    COLUMN_VOID, /* its target may list the words that cancel */
+    COLUMN_REFUND
 };
 
 struct column {
@@ -48,6 +53,7 @@ struct column_map {
     size_t n_key;
     const struct schema_event *event; /* of every row; may be NULL */
     const char *source;               /* of every row; may be "" */
+    const char *currency;             /* of every row; may be "" */
     const char *lists;                /* each character separates the elements of a list */
     struct notation notation;
     bool is_verbatim; /* text keeps its spaces, and NULL or N/A are texts */
@@ -60,6 +66,8 @@ enum error_code column_map_parse(const char *path, struct bytes text, const stru
 void column_map_close(struct column_map *m);
 /* The first column of that role, or NULL. */
 const struct column *column_map_find(const struct column_map *m, enum column_role role);
+/* Is a column the key of an event that the rows may have? */
+bool column_map_has_key(const struct column_map *m);
 /* "id", "trait", ... */
 const char *column_role_name(enum column_role role);
 

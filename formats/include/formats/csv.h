@@ -21,7 +21,8 @@ struct csv_row {
     uint64_t line;             /* where it begins, from 1 */
     const struct bytes *cells; /* UTF-8, without their quotes; as many as the head has */
     size_t n_cells;
-    struct bytes text; /* as written; empty if it is too long */
+    struct bytes text;    /* as written; empty if it is too long */
+    struct csv_row *next; /* of the same order; see csv_events_next */
 };
 
 struct csv;

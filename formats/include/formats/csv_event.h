@@ -9,7 +9,8 @@ struct csv_event {
     struct oneid_event event;           /* message_id is empty unless the row has one */
     const struct oneid_value *balances; /* totals of counters; not part of the event */
     size_t n_balances;
-    uint64_t hash; /* of the key columns' text, in any order, and of the event's name */
+    uint64_t hash;   /* of the key columns' text, in any order, and of the event's name */
+    uint64_t record; /* 0: no key. Two events with one value here would replace each other */
 };
 
 struct csv_events;
@@ -18,6 +19,13 @@ struct csv_events;
 enum error_code csv_events_open(const struct column_map *map, const struct csv_row *head,
                                 struct csv_events **out, struct error *err);
 void csv_events_close(struct csv_events *e);
+/* As csv_next, but it gives the consecutive rows of one order together: `row` is the first, with
+ * the text of all. Without `may_wait`, the input so far is taken for the whole. With CSV_WAIT and
+ * CSV_FAILED, `row->line` is the first line that has not been given. */
+enum csv_status csv_events_next(struct csv_events *e, struct csv *csv, bool may_wait,
+                                struct csv_row *row, struct complaint *why);
+/* As csv_rewind. */
+void csv_events_rewind(struct csv_events *e, struct csv *csv);
 /* The event borrows from the row and lives until the next call. NULL: refused; the complaint's
  * column counts cells. */
 struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *row,

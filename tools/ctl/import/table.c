@@ -15,7 +15,8 @@ enum {
     READ_SIZE = 64 * 1024,
     SAMPLE_BYTES = 1024 * 1024,
     MAP_MAX = 1024 * 1024,
-    PREVIEW_ROWS = 10
+    PREVIEW_ROWS = 10,
+    PREVIEW_LINES = 3
 };
 
 static int report(const struct error *err)
@@ -60,17 +61,24 @@ enum csv_status table_next(struct table *t, struct csv_row *row, const struct cs
                            struct complaint *why)
 {
     struct error err;
-    enum csv_status status = csv_next(t->csv, row, why);
+    enum csv_status status = csv_events_next(t->events, t->csv, true, row, why);
     if (status != CSV_ROW)
         return status;
     struct csv_event *e = csv_events_read(t->events, row, why);
     *event = e;
     if (!e)
         return CSV_REFUSED;
-    if (e->event.message_id.len > 0 || name_event(t, e, &err) == ERR_OK)
+    uint64_t count = 0;
+    if ((e->record && tally_add(&t->tally, e->record, &count, &err) != ERR_OK) ||
+        (e->event.message_id.len == 0 && name_event(t, e, &err) != ERR_OK)) {
+        (void)snprintf(why->reason, sizeof why->reason, "%.190s", err.msg);
+        return CSV_FAILED;
+    }
+    if (count < 2)
         return CSV_ROW;
-    (void)snprintf(why->reason, sizeof why->reason, "%.190s", err.msg);
-    return CSV_FAILED;
+    *why = (struct complaint){.reason = "this order is in earlier rows too, and only those count; "
+                                        "sort the file by order number and import it again"};
+    return CSV_REFUSED;
 }
 
 /* --- the preview --- */
@@ -117,6 +125,12 @@ static void show_event(const struct table *t, const struct csv_event *row)
     if (e->name)
         show_part("event ", "", oneid_str_of(e->name));
     show_values(".", e->fields, e->n_fields, "=");
+    for (size_t i = 0; i < e->n_lines && i < PREVIEW_LINES; i++) {
+        show_part("line", "", oneid_str_of(""));
+        show_values(".", e->lines[i].fields, e->lines[i].n_fields, "=");
+    }
+    if (e->n_lines > PREVIEW_LINES)
+        (void)printf("  and %zu more lines", e->n_lines - PREVIEW_LINES);
     if (e->time.len)
         show_part("at ", "", e->time);
     if (e->source.len)
@@ -132,7 +146,7 @@ static void preview(struct table *t)
     struct complaint why;
     (void)printf("# The first rows, as they would come in:\n");
     for (int i = 0; i < PREVIEW_ROWS; i++) {
-        enum csv_status status = csv_next(t->csv, &row, &why);
+        enum csv_status status = csv_events_next(t->events, t->csv, false, &row, &why);
         if (status > CSV_REFUSED)
             break;
         const struct csv_event *e =
@@ -144,7 +158,7 @@ static void preview(struct table *t)
             show_part("REFUSED: ", "", oneid_str_of(why.reason));
         (void)printf("\n");
     }
-    csv_rewind(t->csv);
+    csv_events_rewind(t->events, t->csv);
 }
 
 /* --- opening --- */

@@ -1,0 +1,68 @@
+/* The parts that the readers of a row (csv_event.c) and of an order's rows (csv_order.c) share. */
+#ifndef FORMATS_CSV_INTERNAL_H
+#define FORMATS_CSV_INTERNAL_H
+
+#include <formats/csv_event.h>
+
+/* A column of the file. */
+struct place {
+    struct bytes name;
+    const struct column *column; /* NULL: not mapped */
+    bool is_key;
+};
+
+/* Copies of the rows of one order. */
+struct held_rows {
+    struct arena arena;
+    struct csv_row *first, *last;
+    size_t n;
+    struct buf text;
+    bool is_cut; /* there were more than an order can have */
+};
+
+struct csv_events {
+    const struct column_map *map;
+    struct place places[COLUMNS_MAX];
+    size_t n_places;
+    bool has_keys, has_lines; /* a column is the key of an event; a field of its lines */
+    struct held_rows open, given;
+
+    /* Of the current row. */
+    struct arena arena;
+    struct csv_event out;
+    const struct schema_event *behaviour;
+    bool is_void;
+    struct oneid_identity ids[EVENT_IDENTITIES_MAX];
+    struct buf traits, counters, balances, fields; /* struct oneid_value */
+    struct buf tags_add, tags_remove;              /* struct oneid_str */
+    struct buf lines;                              /* struct oneid_line */
+};
+
+#define CSV_YES "1|1.0|y|yes|t|true|x|是|有|√|✓|"
+#define CSV_NO "0|0.0|n|no|f|false|否|无|×|"
+
+/* --- csv_event.c --- */
+
+/* The text of cell `i`; empty if it is missing. */
+struct bytes csv_value(const struct csv_events *e, const struct csv_row *row, size_t i);
+bool csv_is_total(const struct csv_row *row);
+/* Names column `i` and the reason. Always false. */
+bool csv_refuse_cell(const struct csv_events *e, size_t i, const char *reason,
+                     struct complaint *why);
+/* `f` may be NULL. Returns NULL, or the reason and the remedy. */
+const char *csv_read_field(const struct csv_events *e, const struct csv_row *row,
+                           const struct schema_field *f, struct bytes text, struct oneid_value *v);
+
+/* --- csv_order.c --- */
+
+/* The value of the first column of that role, in the first of the rows that has one. */
+struct bytes csv_role_value(const struct csv_events *e, const struct csv_row *rows,
+                            enum column_role role);
+/* The refund's id, or a word for yes. Empty: the row is no refund. */
+struct bytes csv_refund_of(const struct csv_events *e, const struct csv_row *row);
+/* Checks that the rows are one event of e->behaviour, and reads its lines, whether it is void, and
+ * the hash of its record. False: refused. */
+bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
+void csv_order_close(struct csv_events *e);
+
+#endif
