@@ -276,7 +276,7 @@ static bool read_lines(struct event_line *l, json_t *v)
     return lines != NULL;
 }
 
-/* Booleans travel as 1 and 0, so a refund with such an id travels as a text. */
+/* Booleans travel as 1 and 0, so the refund with the id 1 travels as a text. */
 static bool add_field(struct event_line *l, const char *name, json_t *v, struct oneid_value *list)
 {
     struct oneid_value *to = &list[l->event.n_fields];
@@ -286,9 +286,8 @@ static bool add_field(struct event_line *l, const char *name, json_t *v, struct 
     if (json_is_boolean(v) &&
         (is_refund || strcmp(name, "void") == 0 || strcmp(name, "original") == 0))
         *to = (struct oneid_value){.name = name, .type = ONEID_INTEGER, .integer = json_is_true(v)};
-    else if (is_refund && json_is_integer(v) && (to->integer == 0 || to->integer == 1))
-        *to = (struct oneid_value){
-            .name = name, .type = ONEID_TEXT, .text = oneid_str_of(to->integer ? "1" : "0")};
+    else if (is_refund && json_integer_value(v) == 1)
+        *to = (struct oneid_value){.name = name, .type = ONEID_TEXT, .text = oneid_str_of("1")};
     return true;
 }
 

@@ -1,4 +1,6 @@
 """Days pass when most nodes' clocks say so, and only then."""
+import itertools
+import json
 import os
 import time
 import unittest
@@ -74,6 +76,33 @@ class DayTest(unittest.TestCase):
         for key in ("node-1", "node-2"):
             write_clock(c.clock(key), 6 * DAY_S)
         self.expect(active=0, asleep=30)
+
+
+@unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
+class OldRecordTest(unittest.TestCase):
+    def test_a_version_beyond_the_history_is_refused_for_good(self):
+        sale = "events:\n  sale: {key: no, fields: {no: text, amount: number}, metrics: [count], keep_days: 2}\n"
+        c = ShiftedCluster(nodes=1, shards=1, gateways=1, schema=SCHEMA.replace("events:\n", sale))
+        self.addCleanup(c.stop)
+        c.start()
+        ts, amounts = int(time.time()) * 1000, itertools.count(1)
+
+        def version():
+            event = {"name": "sale", "no": "A", "amount": next(amounts)}
+            return json.dumps({"ids": {"member": "m"}, "ts": ts, "event": event})
+
+        def refusals():
+            return [r["code"] for r in c.http("POST", "/v1/events", version()).json["refusals"]]
+
+        self.assertEqual(refusals(), [])
+        write_clock(c.clock("node-1"), 12 * DAY_S)
+        c.wait(lambda: "sale" not in c.ctl("history", "member:m").stdout, "the record has left the history")
+        self.assertEqual(refusals(), ["too_old"])
+        rejects = os.path.join(c.folder, "rejects")
+        summary = c.json("import", "-", "--rejects", rejects, data=version())
+        self.assertEqual((summary["rejected"], summary["complete"]), (1, True))
+        with open(rejects, encoding="utf-8") as f:
+            self.assertIn("history_days", json.load(f)["reason"])
 
 
 if __name__ == "__main__":

@@ -66,7 +66,9 @@ class VersionsTest(ClusterTest):
 
 class PythonTest(ClusterTest):
     options = {"nodes": 1, "shards": 2, "secure": False,
-               "schema": SCHEMA.replace("points, type: counter}", "points, type: counter, min: 0}\n  - {name: likes, type: set}")}
+               "schema": SCHEMA.replace("points, type: counter}", "points, type: counter, min: 0}\n  - {name: likes, type: set}").replace(
+                   "events:\n", "events:\n  sale: {key: order_no, fields: {order_no: text, amount: number}, keep_days: 9,\n"
+                   "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n")}
 
     def check(self, **env):
         run(PYTHON, abi.ROOT / "client/python/tests/test_oneid.py",

@@ -105,7 +105,8 @@ class ClientTest(unittest.TestCase):
         self.assertRaisesRegex(TypeError, "not dict", self.client.ingest, "a", {"openid": {"id": "o1"}})
         self.assertRaisesRegex(TypeError, "not dict", self.client.ingest, "a", ids, tags_add={"vip": False})
         self.assertRaises(ValueError, self.client.ingest, "a", ids, traits={"city": "\ud83d"})
-        sent = self.client.ingest("a", ids, traits={"city": "x" * 1025}, counters={"points": 1, "qty": float("nan")})
+        self.fails("INVALID", self.client.ingest, "a", ids, name="sale", fields={"amount": float("nan")})
+        sent = self.client.ingest("a", ids, traits={"city": "x" * 1025, "country": float("nan")}, counters={"points": 1})
         self.assertEqual((sent["duplicate"], sent["ignored"]), (False, 2))
         self.assertEqual(self.client.get("member", "dirty")["counters"], {"points": 1})
 
@@ -117,6 +118,26 @@ class ClientTest(unittest.TestCase):
         self.client.ingest("b", ids, traits={"city": "New"})
         self.client.ingest("a", ids, traits={"city": "Old"}, stamp=caught.exception.stamp)
         self.assertEqual(self.client.get("member", "cy")["traits"], {"city": "New"})
+
+    def test_versions_lines_and_refunds(self):
+        def send(client=self.client, options=(), **fields):
+            client.ingest(None, {"member": "dan"}, name="sale", fields={"order_no": "A", **fields}, ts_ms=ts,
+                          **dict(options))
+
+        def figures():
+            metric = self.client.get("member", "dan")["metrics"].get("sale")
+            return metric and (metric["count"], metric["sums"]["amount"])
+
+        ts = int(time.time() - 60) * 1000
+        with self.assertRaises(oneid.Error) as caught:
+            send(self.silent_router()[1], {"deadline_ms": 20}, amount=1)
+        send(options={"lines": [{"sku": "N1", "amount": 30}, {"sku": "N2", "amount": 12}]})
+        send(options={"stamp": pickle.loads(pickle.dumps(caught.exception)).stamp}, amount=1)
+        send(refund=1, amount=2)
+        self.assertEqual(figures(), (1, 40))
+        send(void=True)
+        self.assertIsNone(figures())
+        self.fails("INVALID", self.client.ingest, None, {"member": "dan"}, name="sale", fields={"amount": 1})
 
     def test_close_lets_a_running_call_end_and_frees_the_descriptors(self):
         before = os.listdir("/proc/self/fd")

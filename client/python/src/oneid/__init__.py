@@ -39,7 +39,7 @@ def _field(name: str, value: object) -> object:
     """The library has no booleans. They are 1 and 0, so a refund's id must be a text."""
     if isinstance(value, bool):
         return int(value) if name in ("void", "original", "refund") else value
-    return str(value) if name == "refund" and value in (0, 1) and isinstance(value, int) else value
+    return "1" if name == "refund" and isinstance(value, int) and value == 1 else value
 
 
 class _Arguments:
