@@ -3,6 +3,7 @@
 #include <base/hash.h>
 #include <proto/facts.h>
 
+#include <math.h>
 #include <string.h>
 
 enum { FACTS_USUAL_BYTES = 512 }; /* preallocated: growing would cost more than filling */
@@ -310,7 +311,9 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
         rc = value_number(r, v, &amount)
                  ? add_sum(r, t, amount, false)
                  : prepare_wrong_type(r, "counters", t->name, "a number within ±9e12");
-    r->is_vital = rc != ERR_OK && !value_is_blank(v);
+    /* Tables in Python have NaN for an empty cell, and released programs send lists that way. */
+    bool is_empty_cell = v->type == VALUE_REAL && isnan(v->real) && r->event->event.len == 0;
+    r->is_vital = rc != ERR_OK && !value_is_blank(v) && !is_empty_cell;
     return rc;
 }
 

@@ -106,7 +106,7 @@ class ClientTest(unittest.TestCase):
         self.assertRaisesRegex(TypeError, "not dict", self.client.ingest, "a", ids, tags_add={"vip": False})
         self.assertRaises(ValueError, self.client.ingest, "a", ids, traits={"city": "\ud83d"})
         self.fails("INVALID", self.client.ingest, "a", ids, name="sale", fields={"amount": float("nan")})
-        sent = self.client.ingest("a", ids, traits={"city": "x" * 1025, "country": float("nan")}, counters={"points": 1})
+        sent = self.client.ingest("a", ids, traits={"city": "x" * 1025}, counters={"points": 1, "qty": float("nan")})
         self.assertEqual((sent["duplicate"], sent["ignored"]), (False, 2))
         self.assertEqual(self.client.get("member", "dirty")["counters"], {"points": 1})
 
