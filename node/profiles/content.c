@@ -6,7 +6,7 @@
  *       varint 2 * b + has_link, b times (u16 bucket, bytes row)
  *   varint e, e edges
  *   the evidence for the merge
- *   in version 5, the book (records_move.c)
+ *   in version 5, varint number of the schema, and the book (records_move.c)
  *
  * It comes from another shard: all fields are validated. */
 #include "points.h"
@@ -51,8 +51,10 @@ void content_encode(struct machine *m, const struct profile *p, struct buf *out)
     for (size_t i = 0; i < r->n_edges; i++)
         edge_put(out, &r->edges[i]);
     evidence_put(out, &r->evidence);
-    if (r->book)
-        records_export(m, r, out);
+    if (!r->book)
+        return;
+    buf_put_varint(out, schema_number(m));
+    records_export(m, r, out);
 }
 
 /* --- reading --- */
@@ -170,8 +172,9 @@ bool content_decode(struct machine *m, struct bytes in, struct content *out)
     }
     if (!evidence_take(&r, &out->evidence))
         return false;
+    out->schema = has_book ? reader_varint(&r) : 0;
     out->book = reader_take(&r, reader_left(&r));
-    return has_book ? records_are_valid(m, out->book, out->n_ids) : out->book.len == 0;
+    return has_book ? r.ok && records_are_valid(m, out->book, out->n_ids) : out->book.len == 0;
 }
 
 void content_of_claim(struct machine *m, struct identity id, struct content *out)

@@ -274,6 +274,7 @@ struct content {
     size_t n_edges;
     struct bytes message_ids; /* as memory_import takes them */
     struct bytes book;        /* as records_import takes it; empty: none */
+    uint64_t schema;          /* with a book: the number that its shard had */
 };
 void content_encode(struct machine *m, const struct profile *p, struct buf *out);
 bool content_decode(struct machine *m, struct bytes in, struct content *out);
@@ -395,6 +396,8 @@ enum error_code schema_row_load(struct machine *m, struct schema_version **out, 
 void schema_adopt(struct machine *m);
 void schema_row_put(struct machine *m);
 void schema_set(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+/* 0: the log has none. */
+uint32_t schema_number(const struct machine *m);
 /* Was the event prepared with this shard's schema? If not, fills the reply. */
 bool schema_is_same(const struct machine *m, const struct command *c, struct reply *out);
 /* watches.c: which segments are watched ('w' rows). */

@@ -405,6 +405,11 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
         reply_fail(out, ERR_INVALID, "the profile cannot be absorbed here");
         return;
     }
+    /* An older schema would not index a book's lines, and might retire its records. */
+    if (content.schema > schema_number(m)) {
+        refuse(m, &w, REFUSAL_NONE, out);
+        return;
+    }
     struct bytes view = fold_content(m, &content);
     profile_load_view(m, &w);
     enum refusal reason = merge_refusal(m, &w.rec, &l, merge_mandate(m, &w, &content.evidence));

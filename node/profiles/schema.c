@@ -69,10 +69,14 @@ const struct schema *machine_schema(const struct machine *m)
     return m->o.schema;
 }
 
+uint32_t schema_number(const struct machine *m)
+{
+    return m->catalogue->schema ? m->catalogue->schema->number : 0;
+}
+
 bool schema_is_same(const struct machine *m, const struct command *c, struct reply *out)
 {
-    const struct schema_version *v = m->catalogue->schema;
-    if (m->takes_events && c->version == (v ? v->number : 0))
+    if (m->takes_events && c->version == schema_number(m))
         return true;
     *out = (struct reply){.status = REPLY_STALE, .catalogue = m->catalogue->version};
     return false;
