@@ -171,6 +171,16 @@ static id_set ids_of_profile(struct world *w, const struct machine_profile *p)
     return set;
 }
 
+/* Is it a fact that messages bring as it is? The counters of sales are left to till.c. */
+static bool is_joined(const struct fact *f)
+{
+    for (enum sale_counter c = 0; c < SALE_COUNTERS && f->kind == FACT_SUM; c++) {
+        if (f->name == name_id_of(NAME_TRAIT, bytes_of_str(shop_counter(c))))
+            return false;
+    }
+    return f->kind == FACT_SUM || f->kind == FACT_TAG || f->kind == FACT_LATEST;
+}
+
 /* A profile's view is the join of the messages under its identities, in whatever order messages and
  * merges arrived. */
 static void check_view(struct world *w, const struct machine_profile *p, const struct ghost *g)
@@ -195,7 +205,7 @@ static void check_view(struct world *w, const struct machine_profile *p, const s
     while (more && !w->failed) {
         do {
             more = facts_next(&b, &y);
-        } while (more && y.kind != FACT_SUM && y.kind != FACT_TAG && y.kind != FACT_LATEST);
+        } while (more && !is_joined(&y));
         if (facts_next(&a, &x) != more)
             world_fail(w, "%" PRIx64 " lacks facts from its messages", p->id);
         else if (more && (x.kind != y.kind || x.name != y.name || !bytes_equal(x.sub, y.sub) ||
@@ -232,6 +242,10 @@ static void check_profile(void *ctx, const struct machine_profile *p)
     count_facts(b, p);
     check_view(w, p, g);
     expiry_check(w, g);
+    if (w->plan.has_sales) {
+        basket_check_view(w, g, p->view);
+        basket_check_person(w, g);
+    }
     for (uint32_t k = 0; k < w->plan.n_messages && !w->plan.changes_people; k++) {
         const struct message *m = &w->messages[k];
         if (!(ids >> m->ids[0] & 1))
@@ -259,7 +273,7 @@ void check_books(struct world *w)
     }
     for (uint32_t k = 0; k < w->plan.n_messages && !w->failed; k++) {
         const struct message *m = &w->messages[k];
-        bool is_kept = people_keeps(w, k);
+        bool is_kept = people_keeps(w, k) && !m->sale;
         if (b.counted[k] != (is_kept ? 1 : 0))
             world_fail(w, "m%u counts %u times (2)", k, b.counted[k]);
         behaviours += is_kept && m->has_behaviour;

@@ -55,7 +55,7 @@ static void choose_ids(struct world *w, struct message *m)
     sort_ids(w, m);
 }
 
-static bool has_same_ids(const struct message *a, const struct message *b)
+bool client_has_same_ids(const struct message *a, const struct message *b)
 {
     bool same = a->n_ids == b->n_ids;
 
@@ -71,12 +71,14 @@ static void make_copy(struct world *w, uint32_t k)
     struct message *m = &w->messages[k];
     const struct message *of = &w->messages[rng_below(&w->rng, k)];
 
+    if (of->sale)
+        return;
     if (!has_id(m, of->ids[0])) {
         m->ids[rng_below(&w->rng, m->n_ids)] = of->ids[0];
         sort_ids(w, m);
     }
     for (uint32_t i = 0; i < k; i++) {
-        if (strcmp(w->messages[i].text, of->text) == 0 && has_same_ids(&w->messages[i], m))
+        if (strcmp(w->messages[i].text, of->text) == 0 && client_has_same_ids(&w->messages[i], m))
             return;
     }
     memcpy(m->text, of->text, sizeof m->text);
@@ -148,8 +150,9 @@ static void put_event(struct world *w, uint32_t k, struct named_identity *ids, s
     struct message *m = &w->messages[k];
     char tag_text[16], city_text[24];
 
-    snprintf(tag_text, sizeof tag_text, "t%u", k);
-    snprintf(city_text, sizeof city_text, "c%u%s", k, w->plan.changes_people ? "#mark" : "");
+    snprintf(tag_text, sizeof tag_text, "t%u", m->first);
+    snprintf(city_text, sizeof city_text, "c%u%s", m->first,
+             w->plan.changes_people && !m->has_copies ? "#mark" : "");
     struct bytes tag = bytes_of_str(tag_text);
     struct named_value city = {
         .name = bytes_of_str("city"), .type = VALUE_TEXT, .text = bytes_of_str(city_text)};
@@ -176,7 +179,11 @@ static void put_event(struct world *w, uint32_t k, struct named_identity *ids, s
                               .fields = &amount,
                               .n_fields = m->has_behaviour};
     m->day = clock_day_of_ms(e.ts);
+    if (m->sale)
+        e.n_counters = 0;
     m->facts = expected_facts(w, &e);
+    if (m->sale)
+        shop_put(w, m, &e);
     request_encode(&(struct request){.type = REQUEST_INGEST, .event = &e}, out);
 }
 
@@ -222,19 +229,30 @@ static void vary_message(struct world *w, struct message *m)
         m->cash = world_chance(w, 500) ? 100 : -100;
 }
 
+static void plan_event(struct world *w, uint32_t k)
+{
+    struct message *m = &w->messages[k];
+
+    if (k > 0 && rng_below(&w->rng, 10) == 0)
+        make_copy(w, k);
+    if (w->plan.changes_people)
+        vary_message(w, m);
+    m->has_behaviour = !m->mandate && rng_below(&w->rng, 3) == 0;
+    m->is_visit = !m->mandate && !m->has_behaviour && k % 2 == 0;
+}
+
 void client_plan(struct world *w)
 {
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
         struct message *m = &w->messages[k];
         snprintf(m->text, sizeof m->text, "m%u", k);
         m->ts = world_wall(w) - (msec_t)rng_below(&w->rng, 100000);
+        m->first = k;
         choose_ids(w, m);
-        if (k > 0 && rng_below(&w->rng, 10) == 0)
-            make_copy(w, k);
-        if (w->plan.changes_people)
-            vary_message(w, m);
-        m->has_behaviour = !m->mandate && rng_below(&w->rng, 3) == 0;
-        m->is_visit = !m->mandate && !m->has_behaviour && k % 2 == 0;
+        if (w->plan.has_sales && world_chance(w, 700))
+            shop_plan(w, k);
+        else
+            plan_event(w, k);
         world_schedule(w, (msec_t)rng_below(&w->rng, (uint64_t)w->plan.issue_ms), EVENT_SEND)->a =
             k;
     }
@@ -277,12 +295,18 @@ static bool may_retry(const struct world *w, const struct message *m, enum error
            (code == ERR_INVALID && m->is_ahead && w->days_ms > 0);
 }
 
+static bool has_spend(const struct message *m)
+{
+    return m->sale ? m->sale->says.spent[COINS] || m->sale->says.spent[MILES] : m->cash < 0;
+}
+
 void client_on_answer(struct world *w, uint32_t message, const struct response *a)
 {
     struct message *m = &w->messages[message];
 
-    if ((a->code == ERR_ERASED && w->seen.erases) || (a->code == ERR_SHORT && m->cash < 0) ||
-        (a->code == ERR_NOT_FOUND && m->mandate)) {
+    if ((a->code == ERR_ERASED && w->seen.erases) || (a->code == ERR_SHORT && has_spend(m)) ||
+        (a->code == ERR_NOT_FOUND && m->mandate) ||
+        ((a->code == ERR_TOO_OLD || a->code == ERR_TOO_LARGE) && m->key[0])) { /* till.c judges */
         w->seen.replays += a->code == ERR_ERASED;
         w->seen.shorts += a->code == ERR_SHORT;
         client_on_acked(w, message);
@@ -402,7 +426,7 @@ static void take_tags(struct world *w, struct read_op *d, uint32_t read,
             return;
         }
         d->saw[k / 64] |= UINT64_C(1) << k % 64;
-        sum += k;
+        sum += w->messages[k].sale ? 0 : k;
     }
     for (size_t i = 0; i < v->n_counters; i++)
         points +=

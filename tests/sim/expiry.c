@@ -17,9 +17,11 @@ static void add_cells(struct bytes row, int32_t today, struct held *h)
 
     (void)behaviour_iter_init(&it, row);
     while (behaviour_next(&it, &cell)) {
+        bool is_visit = cell.event == name_id_of(NAME_EVENT, bytes_of_str("visit"));
         bool is_order = cell.event == name_id_of(NAME_EVENT, bytes_of_str("order"));
-        *(is_order ? &h->orders : &h->visits) += cell.count;
-        h->fresh_visits += !is_order && cell.day >= today - 1 ? cell.count : 0;
+        h->orders += is_order ? cell.count : 0;
+        h->visits += is_visit ? cell.count : 0;
+        h->fresh_visits += is_visit && cell.day >= today - 1 ? cell.count : 0;
     }
 }
 

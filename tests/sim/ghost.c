@@ -325,6 +325,18 @@ static id_set ids_of(const struct message *m)
     return all;
 }
 
+/* The versions of a record have its key as their message id, so a sale is known by its tag. */
+static bool is_of(const struct command *c, const struct message *m)
+{
+    char tag[16];
+    struct fact f;
+
+    if (!m->sale)
+        return bytes_equal(c->message_id, bytes_of_str(m->text));
+    snprintf(tag, sizeof tag, "t%u", m->first);
+    return facts_find(c->facts, FACT_TAG, 0, bytes_of_str(tag), &f);
+}
+
 /* The command's message. Copies have the same message id but other identities. */
 struct message *ghost_message_of(struct world *w, const struct command *c)
 {
@@ -337,7 +349,7 @@ struct message *ghost_message_of(struct world *w, const struct command *c)
         ids |= UINT64_C(1) << world_id_of(w, c->skips[i].id);
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
         struct message *m = &w->messages[k];
-        if (!bytes_equal(c->message_id, bytes_of_str(m->text)) || (ids & ~ids_of(m)))
+        if (!is_of(c, m) || (ids & ~ids_of(m)))
             continue;
         if (ids == ids_of(m))
             return m;
@@ -459,5 +471,5 @@ void ghost_refresh(struct world *w, uint32_t shard, const struct command *c, con
     if (is_plain_event && !w->failed)
         check_event(w, c, r);
     if (w->plan.changes_people && !w->failed)
-        people_note(w, c, r);
+        people_note(w, shard, c, r);
 }

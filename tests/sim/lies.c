@@ -115,6 +115,8 @@ static struct command mutated(struct world *w, const struct command *c)
         out.scope = rng_u64(&w->rng);
     if (w->mutation >= MUTATION_EPOCH_OPEN)
         mutate_for_people(w, &out);
+    if (w->plan.has_sales)
+        book_lies_on_command(w, &out);
     return out;
 }
 

@@ -15,8 +15,8 @@ enum { MUTATION_SEEDS = 1500 };
 
 /* Seeds that once found bugs. They run first when there are no arguments. tests/planted shows
  * whether they would still catch those bugs. */
-static const uint64_t KEPT_SEEDS[] = {72,      361,     1177,    3344,    3867,
-                                      1001871, 1006071, 1006931, 1086106, 1088579};
+static const uint64_t KEPT_SEEDS[] = {72,   86,      361,     1177,    2744,    3344,
+                                      3867, 1001871, 1006071, 1006931, 1086106, 1088579};
 
 /* Totals over all seeds. Each of these must have happened. */
 #define COUNTS(X)                                                                                  \
@@ -43,6 +43,8 @@ static const uint64_t KEPT_SEEDS[] = {72,      361,     1177,    3344,    3867,
 #define PEOPLE_COUNTS(X)                                                                           \
     X(unlinks)                                                                                     \
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
+#define BOOK_COUNTS(X) X(blocks) X(retirements) X(too_old) X(too_large) X(switches) X(debts)
+#define SALE_COUNTS(X) X(corrections) X(refunds) X(voids) X(reunions) X(partings) BOOK_COUNTS(X)
 #define NODE_COUNTS(X)                                                                             \
     X(installs)                                                                                    \
     X(trims)                                                                                       \
@@ -56,7 +58,7 @@ static const uint64_t KEPT_SEEDS[] = {72,      361,     1177,    3344,    3867,
 struct totals {
     uint64_t commands;
 #define FIELD(name) uint64_t name;
-    COUNTS(FIELD) ROUTER_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) NODE_COUNTS(FIELD)
+    COUNTS(FIELD) ROUTER_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) SALE_COUNTS(FIELD) NODE_COUNTS(FIELD)
 #undef FIELD
 };
 
@@ -69,6 +71,7 @@ static void add(struct totals *t)
     COUNTS(ADD)
     ROUTER_COUNTS(ADD)
     PEOPLE_COUNTS(ADD)
+    SALE_COUNTS(ADD)
     NODE_COUNTS(ADD)
 #undef ADD
 }
@@ -118,6 +121,7 @@ static bool is_lively(const struct totals *t, uint64_t seeds)
     NODE_COUNTS(SHOW)
     ROUTER_COUNTS(SHOW)
     PEOPLE_COUNTS(SHOW)
+    SALE_COUNTS(SHOW)
 #undef SHOW
     printf("\n");
     return seeds < 1000 || all;

@@ -1,6 +1,8 @@
 #include "sim.h"
 
 #include <base/hash.h>
+#include <cluster/schema_version.h>
+#include <segment/catalogue.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -22,6 +24,7 @@ struct machine *model_machine(struct world *w, uint32_t shard, struct store *sto
     struct machine *m;
     struct error err;
 
+    plan_books(w, &o);
     if (machine_open(&o, &m, &err) != ERR_OK)
         abort();
     return m;
@@ -57,6 +60,7 @@ void model_close(struct model *s)
 {
     machine_close(s->machine);
     index_free(s->index);
+    schema_version_drop(s->indexed);
     store_close(s->store);
     group_check_close(&s->group);
     free(s->marks);
@@ -84,12 +88,33 @@ uint64_t model_hash_reply(struct world *w, uint64_t before, const struct reply *
     return hash64(buf_bytes(&w->reply)) + 31 * before;
 }
 
+static void emit_member(void *ctx, one_id member)
+{
+    machine_emit_member(ctx, member);
+}
+
+/* Only the schemas with sales differ in what the index holds. */
+static void follow_schema(struct model *s)
+{
+    struct schema_version *now = machine_catalogue(s->machine)->schema;
+
+    if (now == s->indexed)
+        return;
+    (void)index_switch_schema(s->index, machine_schema(s->machine));
+    while (index_is_refilling(s->index))
+        (void)index_refill(s->index, UINT16_MAX, emit_member, s->machine);
+    schema_version_drop(s->indexed);
+    s->indexed = schema_version_keep(now);
+}
+
 static void apply_command(struct world *w, uint32_t shard, msec_t now, const struct command *c,
                           uint64_t *answers)
 {
     struct reply r = {0};
 
     machine_apply(w->shards[shard].machine, now, c, &w->scratch, &r);
+    if (w->plan.has_sales)
+        follow_schema(&w->shards[shard]);
     trace_command(w, shard, c, &r);
     *answers = model_hash_reply(w, *answers, &r);
     ghost_refresh(w, shard, c, &r);

@@ -38,6 +38,7 @@ struct lives {
     id_set erased; /* and has had no life since */
     id_set late;   /* a message that counts for somebody else has named it since */
     msec_t barred_until[IDS_MAX];
+    uint32_t barred_keys[IDS_MAX]; /* of the records that were erased with it, as bits */
     id_set knows[MESSAGES_MAX]; /* by the first message with an id: it must not count for these */
     id_set inherited[MESSAGES_MAX]; /* `knows`, as it was when each identity's life began */
     struct pair links[PAIRS_MAX], apart[PAIRS_MAX];
@@ -77,6 +78,11 @@ bool people_owns(const struct world *w, const struct ghost *g, uint32_t message)
 
     return m->committed && !m->mandate &&
            (w->lives ? w->lives->under[message]->holder == g->id : (g->ids & bit(m->ids[0])) != 0);
+}
+
+uint64_t people_owner_of(const struct world *w, uint32_t message)
+{
+    return w->lives->under[message]->digest;
 }
 
 bool people_is_ending(const struct world *w, uint32_t id)
@@ -135,6 +141,16 @@ static void copy_knowledge(const struct world *w, uint32_t id, const id_set *fro
         to[k] = (to[k] & ~bit(id)) | (from[k] & bit(id));
 }
 
+/* 0: the command is not for a record. */
+static uint32_t key_of(const struct world *w, const struct command *c)
+{
+    for (const struct message *m = w->messages; m < w->messages + w->plan.n_messages; m++) {
+        if (m->key[0] && bytes_equal(c->message_id, bytes_of_str(m->key)))
+            return m->sale->key;
+    }
+    return 0;
+}
+
 static void begin_life(struct world *w, uint32_t id, const struct command *c)
 {
     struct lives *l = w->lives;
@@ -143,6 +159,9 @@ static void begin_life(struct world *w, uint32_t id, const struct command *c)
         abort();
     if (c->ts <= l->barred_until[id] && c->mandate != MANDATE_FORCE)
         world_fail(w, "an old event brings %s back (10)", w->ids[id].text);
+    if (l->barred_keys[id] >> key_of(w, c) & 1)
+        world_fail(w, "a version of an erased record brings %s back (10)", w->ids[id].text);
+    l->barred_keys[id] = 0;
     if (l->barred_until[id] == INT64_MAX) /* the forced link ends it */
         l->barred_until[id] = 0;
     w->seen.rebirths += (l->erased & bit(id)) != 0;
@@ -208,6 +227,7 @@ static void erase_life(struct world *w, struct life *life, const struct ghost *g
     if (life->is_former)
         return;
     l->erased |= bit(life->id);
+    l->barred_keys[life->id] = w->plan.has_sales ? till_keys(w, g) : 0;
     l->barred_until[life->id] = c->forever ? INT64_MAX : machine_clock(w->shards[g->shard].machine);
 }
 
@@ -228,7 +248,7 @@ static void end_lives(struct world *w, const struct ghost *g, const struct comma
             l->now[life->id] = NULL;
         if (c->type == COMMAND_ERASE)
             erase_life(w, life, g, c);
-        else if (r->status == REPLY_REFUSED)
+        else if (r->status == REPLY_REFUSED && r->error == ERR_OK)
             forget_life(w, life);
         else
             free_life(w, life, g, c);
@@ -332,7 +352,8 @@ static bool is_backed(struct world *w, const struct ghost *g, const struct ghost
 
     for (const struct message *m = w->messages; m < w->messages + w->plan.n_messages; m++) {
         if ((ends & bit(m->ids[0])) && !(ends & ~named_by(m)) &&
-            hash64(bytes_of_str(m->text)) == e->message)
+            (hash64(bytes_of_str(m->text)) == e->message ||
+             (m->key[0] && hash64(bytes_of_str(m->key)) == e->message)))
             return true;
     }
     return e->message == 0 && e->by_operator && w->seen.unlinks > 0;
@@ -510,7 +531,7 @@ static void check_changed(struct world *w, struct ghost *g)
         w->lives->knows[k] |= w->lives->knows[k] & g->ids ? g->ids : 0;
 }
 
-void people_note(struct world *w, const struct command *c, const struct reply *r)
+void people_note(struct world *w, uint32_t shard, const struct command *c, const struct reply *r)
 {
     bool is_event = c->type == COMMAND_APPLY && (c->facts.len > 0 || c->mandate) &&
                     (r->status == REPLY_OK || r->status == REPLY_DUP);
@@ -539,6 +560,9 @@ void people_note(struct world *w, const struct command *c, const struct reply *r
     }
     check_pairs(w, r);
     sights_note(w);
+    if (w->plan.has_sales && !w->failed)
+        till_note(w, shard,
+                  c->type == COMMAND_APPLY && c->facts.len ? ghost_message_of(w, c) : NULL, c, r);
 }
 
 /* --- at rest --- */
@@ -555,7 +579,7 @@ static void check_indexed(struct world *w, const struct ghost *g)
     char text[120];
 
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
-        points += people_owns(w, g, k) ? k : 0;
+        points += people_owns(w, g, k) && !w->messages[k].sale ? k : 0;
         orders += people_owns(w, g, k) && w->messages[k].has_behaviour;
     }
     snprintf(text, sizeof text, "points = %u and count(order, 1000d) = %u and %s has(phone)",
@@ -575,8 +599,11 @@ void people_check_at_rest(struct world *w)
 
     search_stores(w, NULL);
     for (size_t i = 0; i < w->n_ghosts; i++) {
-        if (w->ghosts[i].exists && w->ghosts[i].state == PROFILE_LIVE)
-            check_indexed(w, &w->ghosts[i]);
+        if (!w->ghosts[i].exists || w->ghosts[i].state != PROFILE_LIVE)
+            continue;
+        check_indexed(w, &w->ghosts[i]);
+        if (w->plan.has_sales)
+            pages_check(w, &w->ghosts[i]);
     }
     for (uint32_t s = 0; s < w->plan.n_shards; s++) {
         (void)machine_check(w->shards[s].machine, NULL, &w->scratch, &r);

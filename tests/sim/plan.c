@@ -145,6 +145,32 @@ static void plan_people(struct world *w)
     p->digest_every = 16;
 }
 
+static void plan_sales(struct world *w)
+{
+    struct plan *p = &w->plan;
+
+    p->n_messages += 10;
+    p->n_keys = PICK(w, 2, 4, 6, SALE_KEYS);
+    p->spends_miles = world_chance(w, 400);
+    p->switches_rules = world_chance(w, 150) || w->mutation == MUTATION_PLAIN_ID_UNKNOWN ||
+                        w->mutation == MUTATION_LAGGARD_ABSORBS;
+    p->has_laggard = p->switches_rules && w->seed % 4 < 2;
+    p->changes_schema = p->switches_rules || world_chance(w, 200);
+    p->book_block_bytes = PICK(w, 1, 150, 400, 0);
+    p->book_bytes_max = PICK(w, 600, 0, 0, 0, 0);
+    p->history_days = PICK(w, SALE_KEEP_DAYS, 3000, 3000);
+    if (p->history_days > SALE_KEEP_DAYS)
+        return;
+    p->jumps = world_between(w, 2, 6); /* records retire while people merge and part */
+    p->jump_days = PICK(w, 4, 8);
+}
+
+void plan_books(const struct world *w, struct machine_options *o)
+{
+    o->book_block_bytes = w->plan.book_block_bytes;
+    o->book_bytes_max = w->plan.book_bytes_max;
+}
+
 void plan_make(struct world *w)
 {
     struct plan *p = &w->plan;
@@ -166,11 +192,17 @@ void plan_make(struct world *w)
     p->hot = world_between(w, 0, 60);
     p->coalesce_ms = world_between(w, 0, 2);
     p->jumps = world_between(w, 0, 2);
+    p->jump_days = 3;
     p->changes_schema =
         w->mutation == MUTATION_FIRST_SCHEMA ||
         (w->mutation == MUTATION_NONE && world_chance(w, p->changes_people ? 100 : 600));
     if (p->changes_people)
         plan_people(w);
+    /* By the seed's number, so that the kept seeds of other faults play the same runs. */
+    p->has_sales = w->mutation == MUTATION_NONE ? p->changes_people && w->seed % 10 < 7
+                                                : w->mutation >= MUTATION_KEY_HIDES_VERSIONS;
+    if (p->has_sales)
+        plan_sales(w);
     if (!faults)
         return;
     p->loss = world_between(w, 0, 80);

@@ -29,7 +29,10 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
     *p = (struct packet){.router = r->number, .node = node - 1, .link = node, .life = r->life};
     buf_put(&p->body, message.data, message.len);
     lies_to_node(r->world, p);
-    packet_send(r->world, p, EVENT_TO_NODE);
+    if (schema_is_held_back(r->world, p))
+        packet_free(p);
+    else
+        packet_send(r->world, p, EVENT_TO_NODE);
     return true;
 }
 

@@ -2,9 +2,12 @@
  * run, and the limit of phones varies from 1 to SCHEMAS_MAX. Routers sync it to the shards. */
 #include "sim.h"
 
+#include "groups.h"
+#include "hosts.h"
 #include "wrap.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <segment/catalogue.h>
 
@@ -33,12 +36,30 @@ static const char FILE_TEXT[] = "cluster: simulation\n"
                                 "  - {name: tally1, type: counter}\n"
                                 "  - {name: tally2, type: counter}\n"
                                 "  - {name: tally3, type: counter}\n"
+                                "%s"
                                 "limits: {dedup_hours: 8760, redirect_days: 1}\n"
                                 "tags: {max_per_profile: 2000}\n"
                                 "events:\n"
                                 "  order: {fields: {amount: number}, metrics: [count, "
                                 "sum(amount)], keep_days: 3660}\n"
-                                "  visit: {metrics: [count], keep_days: 1}\n";
+                                "  visit: {metrics: [count], keep_days: 1}\n"
+                                "%s";
+static const char SALE_COUNTERS_TEXT[] =
+    "  - {name: coins, type: counter, ledger: true}\n"
+    "  - {name: miles, type: counter, ledger: true, expires: {months: 1}}\n";
+static const char PLAIN_SALE_TEXT[] = "  sale: {fields: {amount: number, kind: enum}, metrics: "
+                                      "[count, sum(amount)], keep_days: %u}\n";
+static const char SALE_TEXT[] =
+    "  sale: {fields: {amount: number, kind: enum, no: text, note: text}, metrics: [count, "
+    "sum(amount)], keep_days: %u, history_days: %u, key: no, lines: {sku: enum, kind: enum, qty: "
+    "number, amount: number}}\n";
+
+WRAP(uint32_t, members_common_rules, const struct members *m)
+{
+    if (the_world.plan.switches_rules)
+        return the_world.seed % 2 ? RULES_OLDEST : RULES_RECORDS - 1;
+    return __real_members_common_rules(m);
+}
 
 /* Parsing would take a quarter of the time. Parsed schemas are immutable, so all replicas and seeds
  * share them (see --wrap in CMakeLists.txt). */
@@ -58,17 +79,25 @@ WRAP(enum error_code, schema_version_open, uint32_t number, struct bytes text,
     return rc;
 }
 
-static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool devices_bridge)
+/* `history_days` 0: sales are plain events. */
+static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool devices_bridge,
+                                    uint32_t history_days)
 {
-    char nodes[64 * NODES_MAX] = "", text[sizeof FILE_TEXT + sizeof nodes + 100];
+    char nodes[64 * NODES_MAX] = "", sale[sizeof SALE_TEXT + 20] = "";
+    char text[sizeof FILE_TEXT + sizeof nodes + sizeof SALE_COUNTERS_TEXT + sizeof sale + 100];
     struct cluster_config *config;
     struct error err;
 
     for (uint32_t i = 1; i <= p->n_nodes; i++)
         snprintf(nodes + strlen(nodes), sizeof nodes - strlen(nodes),
                  "  - {id: %u, listen: \"tcp://127.0.0.1:%u\"}\n", i, 7100 + i);
+    if (p->has_sales && history_days)
+        snprintf(sale, sizeof sale, SALE_TEXT, SALE_KEEP_DAYS, history_days);
+    else if (p->has_sales)
+        snprintf(sale, sizeof sale, PLAIN_SALE_TEXT, SALE_KEEP_DAYS);
     snprintf(text, sizeof text, FILE_TEXT, p->n_shards, p->n_replicas, nodes, phones,
-             p->keeps_newest ? ", over_limit: newest" : "", devices_bridge ? "true" : "false");
+             p->keeps_newest ? ", over_limit: newest" : "", devices_bridge ? "true" : "false",
+             p->has_sales ? SALE_COUNTERS_TEXT : "", sale);
     if (cluster_config_parse("simulation.yml", bytes_of_str(text), &config, &err) != ERR_OK) {
         fprintf(stderr, "%s\n", err.msg);
         abort();
@@ -84,11 +113,11 @@ void schema_open(struct world *w)
 {
     uint32_t phones = w->plan.keeps_newest ? 2 : 3;
 
-    w->config = parse(&w->plan, phones, false);
+    w->config = parse(&w->plan, phones, false, w->plan.switches_rules ? 0 : w->plan.history_days);
     for (uint32_t i = 0; i < SCHEMAS_MAX && w->plan.changes_schema; i++)
-        w->schemas[i] = parse(&w->plan, i + 1, false);
+        w->schemas[i] = parse(&w->plan, i + 1, false, w->plan.history_days + i);
     if (w->mutation == MUTATION_BRIDGE_ALL)
-        w->schemas[0] = parse(&w->plan, phones, true);
+        w->schemas[0] = parse(&w->plan, phones, true, 0);
     world_schedule(w, 1, EVENT_SCHEMA);
 }
 
@@ -101,14 +130,34 @@ void schema_close(struct world *w)
     cluster_config_close(w->config);
 }
 
+static bool lacks_records(const struct world *w)
+{
+    return w->plan.switches_rules && machine_rules(w->shards[0].machine) < RULES_RECORDS;
+}
+
+/* The last step of `oneidctl upgrade`. The steps before it need the nodes' statuses. */
+static void switch_rules(struct world *w)
+{
+    const struct hosted *leader = groups_leader(w, 0);
+    struct command c = {.type = COMMAND_RULES,
+                        .rules = RULES_NEWEST,
+                        .catalogue = machine_catalogue(w->shards[0].machine)->version};
+
+    if (leader)
+        hosts_inject(&w->nodes[leader->node], 0, &c);
+}
+
 void schema_visit(struct world *w)
 {
     uint32_t router = world_between(w, 0, w->plan.n_routers - 1);
 
     if (w->plan.changes_schema && !w->healed) {
-        if (w->has_begun && machine_catalogue(w->shards[0].machine)->schema)
+        bool has_schema = w->has_begun && machine_catalogue(w->shards[0].machine)->schema;
+        if (has_schema && lacks_records(w))
+            switch_rules(w);
+        else if (has_schema)
             calls_send(w, router, CALL_SCHEMA, world_between(w, 0, SCHEMAS_MAX - 1));
-        world_schedule(w, world_between(w, 20, 1200), EVENT_SCHEMA);
+        world_schedule(w, world_between(w, 20, lacks_records(w) ? 200 : 1200), EVENT_SCHEMA);
     }
 }
 
@@ -124,6 +173,24 @@ void schema_on_answer(struct world *w, uint32_t schema, const struct response *a
     w->seen.schemas += a->code == ERR_OK;
     if (!error_is_retryable(a->code) && !bytes_equal(a->schema, w->schemas[schema]->schema_text))
         world_fail(w, "a new schema is answered %s, and is not in force", error_name(a->code));
+}
+
+bool schema_is_held_back(struct world *w, struct packet *p)
+{
+    struct command *list;
+    size_t n;
+
+    if (!w->plan.has_laggard || w->healed)
+        return false;
+    packet_open(p);
+    if (p->e.type != MESSAGE_SHARD_WRITE || p->e.shard + 1U != w->plan.n_shards ||
+        !machine_catalogue(w->shards[p->e.shard].machine)->schema)
+        return false;
+    if (command_decode(p->e.body, p->e.items, &w->scratch, &list, &n, NULL) != ERR_OK)
+        abort();
+    while (n > 0 && list[n - 1].type != COMMAND_SEGMENT_SYNC)
+        n--;
+    return n > 0;
 }
 
 bool schema_is_everywhere(const struct world *w)

@@ -24,11 +24,15 @@
  * people.c  their required effects      sights.c     the reads that they allow
  * model.c   the model                   history.c    linearizability
  * ghost.c   the shadow                  check.c      its invariants
+ * shop.c    versions, voids, refunds    sale.c       what they add up to
+ * till.c    which of them count         basket.c     people compared with that
+ * pages.c   histories and statements    book_lies.c  mutations of records
  */
 #ifndef SIM_SIM_H
 #define SIM_SIM_H
 
 #include "image.h"
+#include "sale.h"
 
 #include <fake_disk.h>
 #include <group_check.h>
@@ -62,6 +66,8 @@ enum {
     LOOPS_MAX = 3,
     SCHEMAS_MAX = 4,
     CHANGES_MAX = 16,
+    SALE_KEEP_DAYS = 30,
+    SALE_DAYS_BACK = 35,               /* the oldest sale */
     RUNS_TWICE_EVERY = 25,             /* seeds */
     CLOCK_SLACK_MS = 1000,             /* maximum error of a good clock */
     ENDS_MAX = NODES_MAX + ROUTERS_MAX /* of the network: nodes, then routers */
@@ -119,6 +125,31 @@ enum mutation {
     MUTATION_SPEND_UNTESTED,
     MUTATION_AUDIT_UNWRITTEN,
     MUTATION_NO_SCRUB,
+    /* These need sales. */
+    MUTATION_KEY_HIDES_VERSIONS,
+    MUTATION_PLAIN_ID_UNKNOWN,
+    MUTATION_ANY_VERSION_REVIVES,
+    MUTATION_ANY_TS_DATES,
+    MUTATION_ORIGINAL_WINS,
+    MUTATION_ARRIVAL_DECIDES,
+    MUTATION_REFUND_WITHOUT_ID,
+    MUTATION_COPY_IS_FILED,
+    MUTATION_CORRECTION_UNSEEN,
+    MUTATION_OLD_PLACE_STAYS,
+    MUTATION_BOOK_STAYS_BEHIND,
+    MUTATION_LAGGARD_ABSORBS,
+    MUTATION_BOOKS_NOT_UNITED,
+    MUTATION_SHEETS_NOT_PARTED,
+    MUTATION_BOOK_NOT_INDEXED,
+    MUTATION_BOOK_NOT_DROPPED,
+    MUTATION_BARRIER_NO_KEYS,
+    MUTATION_RECORD_SPEND_UNTESTED,
+    MUTATION_WHOLE_SPEND_TESTED,
+    MUTATION_SPEND_TAKES_NO_LOT,
+    MUTATION_NO_COVER,
+    MUTATION_NEVER_RETIRES,
+    MUTATION_NO_GRACE,
+    MUTATION_NO_MARK,
     MUTATION_END
 };
 
@@ -185,6 +216,11 @@ struct message {
     struct bytes facts;   /* expected result; a link leaves none */
     enum mandate mandate;
     int64_t cash; /* below 0: a spend */
+    /* A sale has no tally and no points. Its copies have the same content. */
+    const struct sale *sale;
+    char key[12];   /* of its record; empty: none */
+    uint32_t first; /* the number in its tag and city: its own, or that of the sale it copies */
+    bool has_copies, is_tied;
     /* Ground truth from the shards. */
     bool committed;
     uint64_t committed_at; /* number of the command */
@@ -201,6 +237,11 @@ struct message {
     uint32_t attempts;
     uint64_t sent_at, acked_at; /* steps of the run; sent_at: the first send */
     one_id told;
+};
+
+struct basket {
+    struct sale_outcome all[MESSAGES_MAX];
+    size_t n;
 };
 
 struct read_op {
@@ -289,6 +330,7 @@ struct model {
     struct store *store;
     struct machine *machine;
     struct index *index;
+    struct schema_version *indexed; /* the index's schema; NULL: the file's */
     struct group_check group;
     struct mark *marks; /* by index */
     size_t cap_marks;
@@ -435,6 +477,11 @@ struct plan { /* the seed's choices */
     bool changes_schema, changes_people;
     bool keeps_newest; /* of phones */
     uint32_t n_changes;
+    bool has_sales, spends_miles;
+    bool switches_rules; /* the cluster begins before records */
+    bool has_laggard;    /* the last shard misses the switch until the faults end */
+    uint32_t n_keys, history_days, jump_days;
+    uint32_t book_block_bytes, book_bytes_max;
     uint32_t wipe;         /* of 1000 */
     uint32_t damage;       /* of 1000 */
     uint64_t digest_every; /* entries */
@@ -477,6 +524,7 @@ struct world {
     struct change changes[CHANGES_MAX];
     struct lives *lives;   /* people.c */
     struct sights *sights; /* sights.c */
+    struct till *till;     /* till.c */
     struct ghost *ghosts;
     size_t n_ghosts, cap_ghosts;
     struct ghost_entry index[IDS_MAX];
@@ -496,6 +544,8 @@ struct world {
         uint64_t moves, maps, denials, timeouts, failovers;
         uint64_t unlinks, frees, displaced, erases, relinks, rebirths, replays, spends, shorts,
             old_ids;
+        uint64_t corrections, refunds, voids, reunions, partings, blocks, retirements, too_old,
+            too_large, switches, debts;
     } seen; /* event counts: a simulation in which nothing happens proves nothing */
 };
 
@@ -523,6 +573,7 @@ const char *mutation_name(enum mutation m);
 /* plan.c */
 void plan_make(struct world *w);
 void plan_ids(struct world *w);
+void plan_books(const struct world *w, struct machine_options *o);
 void plan_faults(struct world *w);
 
 /* schema.c */
@@ -532,6 +583,8 @@ void schema_visit(struct world *w);
 void schema_put(struct world *w, uint32_t schema, struct buf *out);
 void schema_on_answer(struct world *w, uint32_t schema, const struct response *a);
 bool schema_is_everywhere(const struct world *w);
+/* Is this packet of a router lost, so that a shard stays behind? */
+bool schema_is_held_back(struct world *w, struct packet *p);
 
 /* model.c */
 void model_open(struct world *w, uint32_t shard);
@@ -567,6 +620,9 @@ void lies_to_router(struct world *w, struct packet *p);
 /* Forges a node's answer to an open packet. Takes the body. */
 void lies_answer(struct world *w, const struct packet *p, enum message_type type, struct buf *body);
 
+/* book_lies.c */
+void book_lies_on_command(struct world *w, struct command *c);
+
 /* routers.c */
 void routers_start(struct world *w, uint32_t router);
 void routers_stop(struct world *w, uint32_t router);
@@ -587,6 +643,7 @@ void calls_check_at_rest(struct world *w);
 
 /* client.c */
 void client_plan(struct world *w);
+bool client_has_same_ids(const struct message *a, const struct message *b);
 void client_send(struct world *w, uint32_t message);
 void client_on_answer(struct world *w, uint32_t message, const struct response *a);
 void client_on_acked(struct world *w, uint32_t message);
@@ -630,7 +687,9 @@ bool people_owns(const struct world *w, const struct ghost *g, uint32_t message)
 bool people_keeps(const struct world *w, uint32_t message);
 void people_open(struct world *w);
 /* Call after the shadow has applied a command. */
-void people_note(struct world *w, const struct command *c, const struct reply *r);
+void people_note(struct world *w, uint32_t shard, const struct command *c, const struct reply *r);
+/* The digest of the identity that a message's data belongs to; it may be a former one. */
+uint64_t people_owner_of(const struct world *w, uint32_t message);
 /* Was the identity freed or erased, and is still in the index? */
 bool people_is_ending(const struct world *w, uint32_t id);
 /* The person that an identity or a One-ID leads to; NULL: none. */
@@ -638,6 +697,42 @@ const struct ghost *people_of_identity(struct world *w, uint32_t id);
 /* `*is_known`: false if the One-ID no longer has a guaranteed answer. */
 const struct ghost *people_of_one_id(struct world *w, one_id p, bool *is_known);
 void people_check_at_rest(struct world *w);
+
+/* shop.c */
+/* Makes a sale of the message, which has its identities. */
+void shop_plan(struct world *w, uint32_t message);
+/* Adds the sale to an event that has the message's city. Borrows from the scratch. */
+void shop_put(struct world *w, const struct message *m, struct event_message *e);
+const char *shop_counter(enum sale_counter c);
+const char *shop_sku(uint32_t sku);
+const char *shop_kind(uint32_t kind); /* 0: empty */
+
+/* till.c: all but the last need plan.has_sales */
+void till_open(struct world *w);
+/* Call after people.c has applied a command. `m`: the sale of an APPLY, or NULL. */
+void till_note(struct world *w, uint32_t shard, const struct message *m, const struct command *c,
+               const struct reply *r);
+/* What the person's records and plain sales come to, if they count. */
+void till_fill(const struct world *w, const struct ghost *g, struct basket *out);
+/* The keys of the person's records, as bits. */
+uint32_t till_keys(const struct world *w, const struct ghost *g);
+/* Has any person ever owed miles? */
+bool till_has_seen_debt(const struct world *w);
+/* Has all gone from the history that has outlived it? */
+bool till_is_retired(struct world *w);
+
+/* basket.c: needs plan.has_sales */
+int64_t basket_balance(const struct basket *b, enum sale_counter c);
+int32_t basket_last_day(msec_t earned); /* of miles */
+/* The miles that the view owes beyond its lots. Below 0: it has some that never expire. */
+int64_t basket_debt(struct bytes view);
+bool basket_has_negative_lot(struct bytes view);
+void basket_check_view(struct world *w, const struct ghost *g, struct bytes view);
+/* Its stored view and its index rows. Does nothing unless `g` is LIVE. */
+void basket_check_person(struct world *w, const struct ghost *g);
+
+/* pages.c: needs plan.has_sales, and a LIVE profile */
+void pages_check(struct world *w, const struct ghost *g);
 
 /* sights.c */
 void sights_open(struct world *w);

@@ -154,6 +154,15 @@ static void check_owned(const struct hosted *h)
         world_fail(h->world, "n%u s%u uses a state that a worker has", h->node, h->shard);
 }
 
+WRAP(enum error_code, machine_open, const struct machine_options *o, struct machine **out,
+     struct error *err)
+{
+    struct machine_options tiny = *o;
+
+    plan_books(&the_world, &tiny);
+    return __real_machine_open(&tiny, out, err);
+}
+
 WRAP(void, machine_apply, struct machine *m, msec_t now, const struct command *c,
      struct arena *arena, struct reply *out)
 {

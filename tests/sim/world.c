@@ -63,6 +63,30 @@ const char *mutation_name(enum mutation m)
         [MUTATION_NO_SCRUB] = "scrubs never get their turn",
         [MUTATION_NO_SWEEPS] = "sweeps leave merges",
         [MUTATION_AUDIT_UNWRITTEN] = "a change goes on without its audit line",
+        [MUTATION_KEY_HIDES_VERSIONS] = "a record's key hides its later versions",
+        [MUTATION_PLAIN_ID_UNKNOWN] = "a message counts again once its event has a key",
+        [MUTATION_ANY_VERSION_REVIVES] = "a version without `updated` ends a void",
+        [MUTATION_ANY_TS_DATES] = "the time of a message dates its record",
+        [MUTATION_ORIGINAL_WINS] = "an original competes like any version",
+        [MUTATION_ARRIVAL_DECIDES] = "the version that arrives last wins",
+        [MUTATION_REFUND_WITHOUT_ID] = "each version of a refund counts",
+        [MUTATION_COPY_IS_FILED] = "a known version is filed under another identity",
+        [MUTATION_CORRECTION_UNSEEN] = "a correction leaves the sums",
+        [MUTATION_OLD_PLACE_STAYS] = "a book finds a record at its old time",
+        [MUTATION_BOOK_STAYS_BEHIND] = "content without its book",
+        [MUTATION_LAGGARD_ABSORBS] = "a shard with an older schema absorbs a book",
+        [MUTATION_BOOKS_NOT_UNITED] = "a merge inside a shard leaves the loser's book",
+        [MUTATION_SHEETS_NOT_PARTED] = "an unlink gives both sides all versions",
+        [MUTATION_BOOK_NOT_INDEXED] = "a profile is indexed without its records",
+        [MUTATION_BOOK_NOT_DROPPED] = "a book outlives its person",
+        [MUTATION_BARRIER_NO_KEYS] = "barriers without the keys of records",
+        [MUTATION_RECORD_SPEND_UNTESTED] = "a record spends without a test",
+        [MUTATION_WHOLE_SPEND_TESTED] = "a correction is tested for its whole spend",
+        [MUTATION_SPEND_TAKES_NO_LOT] = "a record's spend leaves the lots",
+        [MUTATION_NO_COVER] = "a debt expires with its lot",
+        [MUTATION_NEVER_RETIRES] = "rounds pass books by",
+        [MUTATION_NO_GRACE] = "an old record retires as soon as it arrives",
+        [MUTATION_NO_MARK] = "a retired record leaves no mark",
     };
     return names[m];
 }
@@ -215,6 +239,8 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
         return;
     people_open(w);
     sights_open(w);
+    if (w->plan.has_sales)
+        till_open(w);
 }
 
 void world_close(struct world *w)
@@ -249,7 +275,7 @@ static void ask_any(struct world *w)
 
 static void jump(struct world *w)
 {
-    w->days_ms += INT64_C(3) * MSEC_PER_DAY;
+    w->days_ms += (msec_t)w->plan.jump_days * MSEC_PER_DAY;
     world_trace(w, "jump");
 }
 
@@ -411,12 +437,14 @@ static void bury(struct world *w)
 /* Each jump lets a shard take at least one step of its round. */
 static void forget(struct world *w)
 {
-    for (int i = 0; i < 400 && !w->failed && !expiry_is_done(w); i++) {
+    for (int i = 0; i < 400 && !w->failed && !(expiry_is_done(w) && till_is_retired(w)); i++) {
         w->days_ms += i % 40 == 0 ? INT64_C(8) * MSEC_PER_DAY : 0;
         run_until(w, w->now + 100);
     }
     if (!w->failed && !expiry_is_done(w))
         world_fail(w, "a visit has outlived its keep_days (30)");
+    if (!w->failed && !till_is_retired(w))
+        world_fail(w, "a sale has outlived its history_days (33)");
 }
 
 static bool are_answered(const struct world *w, uint32_t first_read)
