@@ -3,8 +3,11 @@
 It decides links, refusals and duplicates by itself; nothing in it comes from an answer of the cluster.
 """
 import collections
+import json
 import operator
 from decimal import Decimal
+
+from model_orders import last_day_of_miles, orders_of
 
 LIMITS = {"member": 1, "openid": 4, "order": 1000, "email": 2, "phone": 3, "device": 3}  # strongest first
 SOURCES = ["crm", "tmall"]
@@ -23,11 +26,21 @@ traits:
   - {name: best, type: number, merge: max}
   - {name: interests, type: set}
   - {name: points, type: counter}
+  - {name: miles, type: counter, expires: {months: 6, at: month_end}, ledger: true}
 events:
-  order: {fields: {amount: number, category: enum}, metrics: [count, sum(amount)], keep_days: 100}
+  order:
+    key: order_no
+    history_days: 1100
+    fields: {order_no: text, amount: number, category: enum}
+    lines: {sku: enum, category: enum, qty: number, amount: number}
+    metrics: [count, sum(amount)]
+    keep_days: 100
+currency: CNY
+rates: {USD: 7.1, JPY: 0.048}
 """
-FIELDS = ["city", "shop", "nick", "best", "interests", "points", "tags", "channels"]
+FIELDS = ["city", "shop", "nick", "best", "interests", "points", "miles", "tags", "channels"]
 TEXTS = ["上海", "New York", "é", "e\u0301", "010", "null"]
+SKUS = {"N1": TEXTS[0], "D2": TEXTS[1], "007": TEXTS[2], "奶瓶": TEXTS[2]}  # with their categories
 
 # An event: its line, the identities that the line means in the order written, and its values that are nobody's.
 Event = collections.namedtuple("Event", "line ids junk")
@@ -35,6 +48,13 @@ Event = collections.namedtuple("Event", "line ids junk")
 
 def day_of(ms):
     return (ms // 1000 + 8 * 3600) // 86400  # Asia/Shanghai
+
+
+def mark_of(line):
+    """What copies have in common."""
+    if "order_no" not in line.get("event", {}):
+        return line["message_id"]
+    return json.dumps({k: v for k, v in line.items() if k not in ("ids", "message_id")}, sort_keys=True)
 
 
 class Person:
@@ -49,7 +69,19 @@ class Person:
         found = [(e["ts"], e["traits"][trait], e["source"]) for e in self.lines if trait in e["traits"]]
         return sorted(found, key=lambda s: (s[0], str(s[1] or "").encode()))
 
-    def view(self):
+    def settle(self):
+        """Call it after the last event."""
+        self.all_orders = orders_of([e for e in self.lines if "event" in e])
+
+    def lots(self, today):
+        """The miles that are still valid, by their last day."""
+        lots = collections.Counter()
+        for order in self.all_orders:
+            lots[last_day_of_miles(day_of(order.ts))] += order.counters.get("miles", 0)
+        return {day: miles for day, miles in lots.items() if miles and day >= today}
+
+    def view(self, today):
+        self.settle()
         by_source = {source: value for _, value, source in self.said("nick")}
         tags = sorted((e["ts"], verb == "add", tag) for e in self.lines for verb, names in e["tags"].items() for tag in names)
         return {"city": next((s[1] for s in reversed(self.said("city"))), None),
@@ -57,18 +89,23 @@ class Person:
                 "nick": next((by_source[s] for s in SOURCES + ["app"] if by_source.get(s)), None),
                 "best": max((s[1] for s in self.said("best")), default=None),
                 "interests": sorted({x for s in self.said("interests") for x in s[1]}),
-                "points": sum(e["add"]["points"] for e in self.lines),
+                "points": sum(e["add"]["points"] for e in self.lines if "event" not in e)
+                + sum(o.counters.get("points", 0) for o in self.all_orders),
+                "miles": sum(self.lots(today).values()),
                 "tags": sorted(tag for tag, on in {tag: on for _, on, tag in tags}.items() if on),
                 "channels": sorted({e["source"] for e in self.lines})}
 
     def orders(self, today, days, category):
-        return [e["event"] for e in self.lines if "event" in e and today - days < day_of(e["ts"]) <= today
-                and category in (None, e["event"]["category"])]
+        return [o for o in self.all_orders if today - days < day_of(o.ts) <= today and category in (None, o.category)]
+
+    def order_lines(self, today, days, sku):
+        return [line for o in self.orders(today, days, None) for line in o.lines if sku in (None, line["sku"])]
 
 
 class Model:
     def __init__(self):
         self.holder = {}
+        self.n_taken = 0
         self.refused = collections.Counter()  # (identity, with whom, reason)
         self.two_reasons = set()  # (device, with whom): another person has it, and there is no room for it either
 
@@ -95,8 +132,10 @@ class Model:
         primary, *others = sorted(event.ids, key=lambda i: list(LIMITS).index(i[0]))
         person = self.holder.setdefault(primary, Person(primary))
         verdicts = [(i, self.link(person, i)) for i in others] + [(i, "blocked") for i in event.junk]
-        if all(e["message_id"] != event.line["message_id"] for e in person.lines):  # a copy may link, never count
-            person.lines.append(event.line)
+        mark = mark_of(event.line)
+        self.n_taken += 1
+        if all(e["mark"] != mark for e in person.lines):  # a copy may link, never count
+            person.lines.append({**event.line, "mark": mark, "sent": self.n_taken})
             self.refused.update((":".join(i), ":".join(primary), reason) for i, reason in verdicts if reason)
             self.two_reasons |= {(":".join(i), ":".join(primary)) for i, reason in verdicts
                                  if reason == "limit" and i[0] == "device" and i in self.holder}
@@ -114,7 +153,16 @@ def term(rng, today):
     trait, amount = rng.choice(["city", "shop", "nick"]), Decimal(rng.choice(["0", "0.3", "99.5", "9000000000000"]))
     days, category = rng.choice([1, 2, 30, 31, KEEP_DAYS]), rng.choice([None, text])
     window = (f' where category = "{category}"' if category else "") + f", {days}d"
+    sku, ago = rng.choice([None, *SKUS]), rng.choice([1, 2, 30, 500])
+    of_lines = (f' where sku = "{sku}"' if sku else "") + f", {days}d"
     return rng.choice([
+        (f"count(order.line{of_lines}) {sign} {n}", lambda p, v: compare(len(p.order_lines(today, days, sku)), n)),
+        (f"sum(order.line.qty{of_lines}) {sign} {n}",
+         lambda p, v: compare(sum(x["qty"] for x in p.order_lines(today, days, sku)), n)),
+        (f"last(order) {sign} {ago}d ago",
+         lambda p, v: p.all_orders and compare(max(day_of(o.ts) for o in p.all_orders), today - ago)),
+        (f"expiring(miles, 150d) {sign} {n}",
+         lambda p, v: compare(sum(miles for day, miles in p.lots(today).items() if day < today + 150), n)),
         (f'tag("{text}")', lambda p, v: text in v["tags"]),
         ("channel(tmall)", lambda p, v: "tmall" in v["channels"]),
         (f"has({ns})", lambda p, v: p.held(ns) > 0),
@@ -125,7 +173,7 @@ def term(rng, today):
         (f"points {sign} {n}", lambda p, v: compare(v["points"], n)),
         (f"count(order{window}) {sign} {n}", lambda p, v: compare(len(p.orders(today, days, category)), n)),
         (f"sum(order.amount{window}) {sign} {amount}",
-         lambda p, v: compare(sum(Decimal(str(o["amount"])) for o in p.orders(today, days, category)), amount))])
+         lambda p, v: compare(sum(o.amount for o in p.orders(today, days, category)), amount))])
 
 
 def expression(rng, today, depth=2):

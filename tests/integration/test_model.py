@@ -1,7 +1,9 @@
 """Random dirty streams, in which 5 % of the events name one of ten shared keys, under kill -9: the cluster ends
-equal to model.py in people, traits, sums, refusals and segments. ONEID_MODEL_SEED chooses other streams.
+equal to model.py in people, traits, orders, points, refusals and segments. A third of the events are versions, voids
+and refunds of a few order numbers, which meet as people merge. ONEID_MODEL_SEED chooses other streams.
 """
 import collections
+import datetime
 import json
 import os
 import random
@@ -9,7 +11,8 @@ import time
 import unittest
 
 from harness import ClusterTest
-from model import FIELDS, LIMITS, SCHEMA, SOURCES, TEXTS, Event, Model, day_of, expression
+from model import FIELDS, LIMITS, SCHEMA, SKUS, SOURCES, TEXTS, Event, Model, day_of, expression
+from model_orders import COUNTERS, EPOCH
 
 SEED = int(os.environ.get("ONEID_MODEL_SEED", "1"))
 JUNK = [("openid", "[object Object]"), ("member", "0"), ("openid", "张**"), ("email", "noreply@shop.cn"), ("order", "false")]
@@ -31,7 +34,45 @@ def written(rng, ns, value):
     return rng.choice([value, f" {value}\u3000", value.upper() if ns == "email" else value])
 
 
-def body(rng, number):
+def version(rng, line):
+    """No two lines have the same amount, and a line's share has no fraction."""
+    prices = dict(zip(SKUS, (70, 110, 130, 170)))
+    skus = {sku: rng.randint(1, 3) for sku in rng.sample(list(SKUS), rng.randrange(4))}
+    fields = {"lines": [{"sku": s, "category": SKUS[s], "qty": n, "amount": n * prices[s]} for s, n in skus.items()]}
+    if not skus or rng.random() < 0.4:
+        fields |= {"amount": rng.choice([99.5, "120.00", "1,299.00", 420]), "category": rng.choice(TEXTS)}
+    if rng.random() < 0.1:
+        fields["original"] = True
+    line["add"] = {"points": rng.choice([1, 40, 110.00000000000001, 999]), "miles": rng.choice([1, 2, 40, 333])}
+    return fields
+
+
+def refund(rng, line):
+    """Each id has lines of its own, so the refunds of an order may be taken in any order."""
+    name, goods = rng.choice([("R1", {"sku": "N1"}), ("R2", {"sku": "D2"}), ("R3", {"category": TEXTS[2]})])
+    numbers = rng.choice([{}, {"qty": 1}, {"qty": 2}, {"amount": 30}, {"qty": 1, "amount": 50}]) if "sku" in goods else {}
+    amount, lines = {"amount": rng.choice([10, -10, "33.33", 420])}, {"lines": [goods | numbers]}
+    line["add"] = rng.choice([{}, {}, {"points": rng.choice([5, -5]), "miles": 7}])
+    return rng.choice([{"refund": name}, {"refund": True} | amount, {"refund": name, "void": True}]
+                      + 2 * [{"refund": name} | parts for parts in (amount, lines, lines, amount | lines)])
+
+
+def record(rng, line, number, is_in_order):
+    """Makes a message of a record out of the line. Only a stream that is sent in order may leave `updated` out."""
+    dice, line["add"] = rng.random(), {}
+    fields = version(rng, line) if dice < 0.6 else refund(rng, line) if dice < 0.92 else {"void": True}
+    if not is_in_order or rng.random() < 0.6:
+        fields["updated"] = (int(time.time()) // 3600 - rng.randint(1, 72)) * 3600000 + number % 3600000
+        line["ts"] = rng.choice([fields["updated"]] + 4 * [line["ts"]])
+    if rng.random() < 0.2:
+        fields["currency"] = rng.choice(["USD", "JPY", "RMB", "CNY"])
+    line["event"] = {"name": "order", "order_no": rng.choice(["A1", "A1", "双11-2"]), **fields}
+    if fields.get("refund") is not True and rng.random() < 0.3:
+        line["message_id"] = line["event"]["order_no"]
+    return line
+
+
+def body(rng, number, is_in_order=False):
     """Few different times, so that many are equal."""
     ts = int(time.time()) // 3600 * 3600000 - rng.choice([0, 0, 1, 2, 29, 30, 99, 100, 500]) * 86400000
     traits = {"city": rng.choice(TEXTS + [None]), "shop": rng.choice(TEXTS), "nick": rng.choice(TEXTS + [None]),
@@ -40,6 +81,8 @@ def body(rng, number):
             "traits": dict(rng.sample(list(traits.items()), rng.randrange(3))),
             "tags": {verb: rng.sample(TEXTS, rng.randrange(2)) for verb in ("add", "remove")},
             "add": {"points": rng.choice([1, 2, 40, -10, 10 ** 12])}}
+    if rng.random() < 0.35:
+        return record(rng, line, number, is_in_order)
     if rng.random() < 0.6:
         line["event"] = {"name": "order", "amount": rng.choice([0.1, 0.2, "99.50", -5, 9 * 10 ** 12]), "category": rng.choice(TEXTS)}
     return line
@@ -65,7 +108,7 @@ def tangled(rng, numbers, most_ids):
     for number in numbers:
         shared, junk = dirt(rng)
         ids = [identity(rng.choice(list(LIMITS)), rng.randrange(400)) for _ in range(rng.randint(1, most_ids - len(shared)))]
-        line = body(rng, number)
+        line = body(rng, number, is_in_order=True)
         if events and rng.random() < 0.1:  # a copy, under one of the same identities and others
             line, same, _ = rng.choice(events[-50:])
             ids[0] = rng.choice(same)
@@ -89,6 +132,12 @@ def customers(rng, n):
     return events
 
 
+def shown(item):
+    """What the history and the model both say of a record."""
+    return (float(item["fields"]["amount"]), item["fields"]["category"], {c: n for c, n in item["counters"].items() if n},
+            [(line["sku"], line["qty"], float(line["amount"])) for line in item["lines"]])
+
+
 class ModelTest(ClusterTest):
     options = {"shards": 5, "replicas": 3, "routers": 2, "schema": SCHEMA, "limits": "limits: {checkpoint_seconds: 2}"}
 
@@ -96,19 +145,22 @@ class ModelTest(ClusterTest):
         super().setUp()
         self.rng, self.model, self.files = random.Random(SEED), Model(), 0
 
-    def send(self, events, in_flight):
-        """Returns the running importer."""
+    def write(self, events):
         self.files += 1
         path = os.path.join(self.cluster.folder, f"{self.files}.jsonl")
         with open(path, "w", encoding="utf-8") as f:
             for e in events:
                 self.model.take(e)
                 print(json.dumps(e.line), file=f)
-        return self.cluster.importer(path, "--in-flight", str(in_flight))
+        return path
 
-    def kill_during(self, importers, n_events):
-        c = self.cluster
+    def send(self, events):
+        self.cluster.finish([self.cluster.importer(self.write(events), "--in-flight", "1")])
+
+    def send_under_kills(self, streams, in_flight):
+        c, paths, n_events = self.cluster, list(map(self.write, streams)), sum(map(len, streams))
         first = c.stats()["events"]
+        importers = [c.importer(path, "--in-flight", str(in_flight)) for path in paths]
         for turn, victim in enumerate(self.rng.sample(sorted(c.processes), len(c.processes)), 1):
             c.wait(lambda: c.stats()["events"] >= first + turn * n_events // 8, "the import goes on")
             c.kill(victim)
@@ -132,7 +184,19 @@ class ModelTest(ClusterTest):
         self.assertEqual(set(rows), {frozenset(p.ids) for p in views})
         for person, view in views.items():
             row = rows[frozenset(person.ids)]
+            row |= {counter: row[counter] or 0 for counter in COUNTERS}
             self.assertEqual({k: sorted(row[k] or []) if isinstance(v, list) else row[k] for k, v in view.items()}, view, person.ids)
+
+    def compare_orders(self, people, today):
+        for person in self.rng.sample([p for p in people if any(o.key for o in p.all_orders)], 25):
+            key, orders = ":".join(min(person.ids)), person.all_orders
+            accounts = self.cluster.json("points", key)["counters"]
+            lots = {(datetime.date.fromisoformat(lot["last_day"]) - EPOCH).days: lot["amount"]
+                    for lot in accounts["miles"]["lots"]}
+            self.assertEqual((lots, accounts["miles"]["carried"]), (person.lots(today), 0), key)
+            items = [i for i in self.cluster.json("history", key, "--all", "--limit", "3")["items"] if i["state"] == "stands"]
+            self.assertEqual({i["key"]: shown(i) for i in items if "key" in i},
+                             {o.key: shown({"fields": o._asdict(), **o._asdict()}) for o in orders if o.key}, key)
 
     def compare_segments(self, views):
         for _ in range(100):
@@ -143,26 +207,28 @@ class ModelTest(ClusterTest):
                 self.assertEqual(count, sum(bool(holds(p, v)) for p, v in views.items()), text)
 
     def compare(self):
-        c, views = self.cluster, {p: p.view() for p in self.model.people()}
+        today = day_of(int(time.time()) * 1000)
+        c, views = self.cluster, {p: p.view(today) for p in self.model.people()}
         c.wait(lambda: c.stats()["merging"] == 0, "no merge in flight")
         self.compare_people(views)
         self.assertEqual((c.count("true"), c.stats()["events"]), (len(views), sum(len(p.lines) for p in views)))
         self.assertEqual({reason for _, _, reason in self.model.refused}, {"limit", "non_bridging", "blocked"})
         self.assertEqual(*(set(self.model.comparable(r).items()) for r in (self.refusals(), self.model.refused)))
+        self.compare_orders(sorted(views, key=lambda p: min(p.ids)), today)
         self.compare_segments(views)
         self.assertEqual(c.json("check", check=False)["findings"], [])
 
     def test_tangled_identities_one_event_at_a_time(self):
         """Under kills each event has one link: of several, helpers may finish a later one first (docs/internals/protocol.md)."""
-        self.cluster.finish([self.send(tangled(self.rng, range(1000), 4), 1)])
-        self.kill_during([self.send(tangled(self.rng, range(1000, 2000), 2), 1)], 1000)
+        self.send(tangled(self.rng, range(1000), 4))
+        self.send_under_kills([tangled(self.rng, range(1000, 2000), 2)], 1)
         self.compare()
 
     def test_customers_and_clerks_from_three_importers_at_once(self):
         clerks = [event(self.rng, body(self.rng, -1 - i), [identity("member", 9000000 + i), key]) for i, key in enumerate(SHARED)]
-        self.cluster.finish([self.send(clerks, 1)])
+        self.send(clerks)
         events = customers(self.rng, 20000)
-        self.kill_during([self.send(events[i::3], 64) for i in range(3)], 20000)
+        self.send_under_kills([events[i::3] for i in range(3)], 64)
         self.compare()
 
 
