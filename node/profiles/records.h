@@ -72,8 +72,10 @@ const char *records_finding(struct machine *m, const struct record *r, struct re
 /* --- records_statement.c --- */
 
 typedef void (*records_entry_cb)(void *ctx, name_id counter, const struct statement_entry *e);
-/* The entries of the newest records, for counters with a ledger. Texts live as long as the command.
+/* What the newest records have earned, or spent, for counters with a ledger. Texts live as long as
+ * the command.
  */
-void records_statement(struct machine *m, uint64_t book, records_entry_cb cb, void *ctx);
+void records_statement(struct machine *m, uint64_t book, bool of_spends, records_entry_cb cb,
+                       void *ctx);
 
 #endif

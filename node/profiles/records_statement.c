@@ -9,6 +9,7 @@ struct telling {
     records_entry_cb cb;
     void *ctx;
     size_t n_entries;
+    bool of_spends;
     /* Of the record at hand. */
     const struct sheet *sheet;
     const struct standing *standing;
@@ -89,16 +90,18 @@ static void tell_sheet(struct telling *t, const struct sheet *sheet)
         struct record_counter c;
         for (struct reader r = reader_of(v->v.counters); record_counter_next(&r, &c);) {
             const struct schema_trait *trait = schema_trait_by_id(t->m->o.schema, c.id);
-            if (trait && trait->has_ledger && is_first_mention(&g, v, &c))
+            if (trait && trait->has_ledger && c.is_spent == t->of_spends &&
+                is_first_mention(&g, v, &c))
                 tell_counter(t, &g, &c);
         }
     }
     t->standing = NULL;
 }
 
-void records_statement(struct machine *m, uint64_t book, records_entry_cb cb, void *ctx)
+void records_statement(struct machine *m, uint64_t book, bool of_spends, records_entry_cb cb,
+                       void *ctx)
 {
-    struct telling t = {.m = m, .cb = cb, .ctx = ctx};
+    struct telling t = {.m = m, .cb = cb, .ctx = ctx, .of_spends = of_spends};
     struct book b;
     struct sheet_head h;
     struct sheet s;

@@ -7,7 +7,9 @@ struct refunding {
     struct standing *order;
     name_id amount, qty, sku;
     decimal_t gross; /* the order's amount before any refund */
-    bool *is_gone;   /* by line */
+    /* The amounts of all its lines, and of what refunds without an amount have taken of them. */
+    wide_t listed, returned;
+    bool *is_gone; /* by line */
     /* By counter: what refunds have named, and the worth of those that named nothing. */
     wide_t *named, *unnamed;
 };
@@ -82,7 +84,8 @@ static bool take_pieces(const struct refunding *r, struct record_values line,
     return taken == pieces;
 }
 
-/* Returns what the refund's line is worth. An order may have one article on several lines. */
+/* Returns the amount that the refund's line names. An order may have one article on several lines.
+ */
 static wide_t refund_line(struct refunding *r, struct record_values back)
 {
     const struct record_value *named = number_of(back, r->amount);
@@ -98,9 +101,17 @@ static wide_t refund_line(struct refunding *r, struct record_values back)
         lower_all(line, back);
         decimal_t left = amount && !is_whole ? amount->number : 0;
         r->is_gone[i] = r->is_gone[i] || (had > 0 && left == 0);
-        worth += named || had <= 0 ? 0 : had - left;
+        r->returned += named || had <= 0 ? 0 : had - left;
     }
     return worth;
+}
+
+/* An order that cost less than its lines had a discount, which they share. */
+static decimal_t paid_for_returned(const struct refunding *r)
+{
+    decimal_t returned = wide_bounded(r->returned);
+    bool has_discount = r->gross > 0 && r->gross < r->listed;
+    return has_discount ? record_share(returned, r->gross, wide_bounded(r->listed)) : returned;
 }
 
 static void drop_gone_lines(struct refunding *r)
@@ -168,13 +179,14 @@ static bool refund_one(struct refunding *r, struct standing_refund *refund, stru
     struct standing back = read_refund(r->order, refund->version, arena);
     struct record_value *amount = number_of(r->order->fields, r->amount);
     const struct record_value *named = number_of(back.fields, r->amount);
-    wide_t of_lines = 0;
+    wide_t of_lines = -(wide_t)paid_for_returned(r);
     if (back.n_lines == 0 && !has_number(back.fields, 0) && (amount || back.n_counters == 0)) {
         refund->amount = lower(amount, INT64_MAX);
         return true;
     }
     for (size_t i = 0; i < back.n_lines; i++)
         of_lines += refund_line(r, back.lines[i]);
+    of_lines += paid_for_returned(r);
     refund->amount = named ? named->number : wide_bounded(of_lines);
     if (!named)
         (void)lower(amount, refund->amount);
@@ -200,6 +212,10 @@ bool refunds_apply(struct standing *s, struct arena *arena)
     const struct record_value *amount = number_of(s->fields, r.amount);
     bool is_whole = false, had_lines = s->n_lines > 0;
     r.gross = amount ? amount->number : 0;
+    for (size_t i = 0; i < s->n_lines; i++) {
+        const struct record_value *of_line = number_of(s->lines[i], r.amount);
+        r.listed += of_line && of_line->number > 0 ? of_line->number : 0;
+    }
     for (size_t i = 0; i < s->n_refunds; i++)
         is_whole = refund_one(&r, &s->refunds[i], arena) || is_whole;
     drop_gone_lines(&r);

@@ -256,6 +256,13 @@ static enum error_code check_nothing_lost(struct preparing *r, const struct sche
             return error_set(r->err, ERR_INVALID,
                              "event: 'lines' expects a list of objects, and without them the "
                              "refund would be for everything");
+        const struct schema_field *f = schema_field_by_name(ev, v->name);
+        if (f && f->is_money && value_is_blank(v))
+            return error_set(
+                r->err, ERR_INVALID,
+                "event: the refund's '%s' is empty; fill it in, or leave it out if the "
+                "refund is for everything",
+                f->name);
         if (value_number(r, v, &number) && !schema_any_field_by_name(ev, v->name) &&
             (ev->parent || !version_has_read(r, v->name)))
             return error_set(r->err, ERR_UNKNOWN_NAME,
@@ -291,6 +298,24 @@ static enum error_code check_refund(struct preparing *r, const struct event_valu
 
 /* --- the event --- */
 
+/* A version replaces the whole record, so a message about its status must not pass for one. */
+static enum error_code check_not_empty(struct preparing *r, const struct event_values *v)
+{
+    const struct event_message *e = r->event;
+    if (v->fields.n > 0 || v->n_lines > 0 || r->version->n_counters > 0 ||
+        r->declared->n_fields == 0 || (r->version->v.flags & VERSION_IS_ORIGINAL))
+        return ERR_OK;
+    for (size_t i = 0; i < e->n_fields; i++) {
+        struct bytes name = e->fields[i].name;
+        if (!version_has_read(r, name) && !schema_any_field_by_name(r->declared, name))
+            return error_set(r->err, ERR_UNKNOWN_NAME,
+                             "event: '%s' has no field '%s', and without it this version would "
+                             "empty the record; send its whole state, or void: true",
+                             r->declared->name, prepare_show(name).text);
+    }
+    return ERR_OK;
+}
+
 static enum error_code read_field(struct preparing *r, const struct named_value *v,
                                   struct event_values *out)
 {
@@ -321,6 +346,8 @@ static enum error_code read_values(struct preparing *r, struct event_values *out
         rc = r->version->v.flags & VERSION_IS_VOID ? ERR_OK : check_refund(r, out);
     else if (rc == ERR_OK && out->n_lines > 0)
         rc = complete_from_lines(r, out);
+    if (rc == ERR_OK && r->key.len > 0 && r->is_whole)
+        rc = check_not_empty(r, out);
     return rc == ERR_OK && currency ? find_rate(r, currency, out) : rc;
 }
 

@@ -69,10 +69,20 @@ def lower(lines, by):
 def refunded(order, rate, refunds):
     """None: nothing is left."""
     left, earning, taken = order.amount, dict.fromkeys(COUNTERS, order.amount), collections.Counter()
+    discount, returned = min(order.amount / (sum(line["amount"] for line in order.lines) or order.amount), 1), 0
+
+    def paid_for_returned():
+        """Rounded to a millionth of the order's own currency."""
+        return Fraction(math.floor(returned * discount / rate * 10**6 + Fraction(1, 2)), 10**6) * rate
+
     for refund in refunds:
         event = refund["event"]
         own_rate = RATES[event["currency"]] if "currency" in event else rate
-        worth = sum(lower(order.lines, line) for line in lines_of(event, own_rate))
+        worth = -paid_for_returned()
+        for line in lines_of(event, own_rate):
+            money = lower(order.lines, line)
+            worth, returned = (worth + money, returned) if "amount" in line else (worth, returned + money)
+        worth += paid_for_returned()
         if "amount" in event:
             worth = abs(number(event["amount"])) * own_rate
         left -= worth
@@ -84,7 +94,7 @@ def refunded(order, rate, refunds):
             else:
                 earning[counter] -= worth
     kept = {c: max(math.floor(n * earning[c] / order.amount) - taken[c], 0) for c, n in order.counters.items()}
-    return order._replace(amount=left, counters=kept)
+    return order._replace(amount=Fraction(math.floor(left * 10**6 + Fraction(1, 2)), 10**6), counters=kept)
 
 
 def order_of(messages):

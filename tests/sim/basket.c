@@ -74,7 +74,7 @@ static struct figures figures_of(const struct basket *b, struct choice c)
             add_figures(&f, o, o->is.amount, 0);
         for (uint32_t sku = 0; c.of_lines && sku < SALE_SKUS; sku++) {
             if (o->is.lines[sku].exists && (c.sku == SALE_SKUS || c.sku == sku))
-                add_figures(&f, o, o->is.lines[sku].amount, o->is.lines[sku].qty);
+                add_figures(&f, o, o->is.lines[sku].amount * MILLION, o->is.lines[sku].qty);
         }
     }
     return f;
@@ -105,7 +105,7 @@ static void check_last_fields(struct world *w, const struct ghost *g, struct byt
         else if (fields[i].type == FIELD_ENUM)
             kind = fields[i].text;
     }
-    expect(w, g, "a last amount of", amount, last->is.amount * MILLION);
+    expect(w, g, "a last amount of", amount, last->is.amount);
     if (!bytes_equal(kind, bytes_of_str(shop_kind(last->is.kind))))
         world_fail(w, "%" PRIx64 " shows another kind than that of its last sale (31)", g->id);
 }
@@ -132,7 +132,7 @@ static void check_totals(struct world *w, const struct ghost *g, struct bytes vi
     expect(w, g, of_lines ? "a count of lines of" : "a count of",
            number_in(view, FACT_TOTAL, event, bytes_of(NULL, 0)), want.count);
     expect(w, g, of_lines ? "a sum of lines of" : "a sum of",
-           number_in(view, FACT_TOTAL, event, bytes_of(amount, 4)), want.amount * MILLION);
+           number_in(view, FACT_TOTAL, event, bytes_of(amount, 4)), want.amount);
     if (!facts_find(view, FACT_EVENT, event, bytes_of(NULL, 0), &span))
         span = (struct fact){0};
     expect(w, g, "a first time of", span.ts, want.first ? want.first->ts : 0);
@@ -264,7 +264,7 @@ static void check_window(const struct question *q, const struct basket *b, struc
     snprintf(text, sizeof text, "count(%s%s, %ud)", event, where, days);
     expect_measure(q, text, want.count);
     snprintf(text, sizeof text, "sum(%s.amount%s, %ud)", event, where, days);
-    expect_measure(q, text, want.amount * MILLION);
+    expect_measure(q, text, want.amount);
     snprintf(text, sizeof text, "sum(%s.qty%s, %ud)", event, where, days);
     if (c.of_lines)
         expect_measure(q, text, want.qty * MILLION);

@@ -40,7 +40,7 @@ static int64_t amount_of(const struct history_item *item)
 {
     for (size_t i = 0; i < item->n_fields; i++) {
         if (bytes_equal(item->fields[i].name, bytes_of_str("amount")))
-            return (int64_t)item->fields[i].real;
+            return (int64_t)(item->fields[i].real * SALE_UNIT + 0.5);
     }
     return 0;
 }

@@ -118,15 +118,31 @@ static int64_t lower_line(struct sale_line *line, const struct sale_line *by)
     return worth;
 }
 
-static int64_t lower_lines(struct sale_state *order, const struct sale_state *refund)
+/* The lines of an order that cost less than their sum share its discount. */
+struct discount {
+    int64_t paid, listed, returned;
+};
+
+static int64_t paid_for_returned(const struct discount *d)
 {
-    int64_t worth = 0;
+    if (d->paid >= d->listed)
+        return d->returned * SALE_UNIT;
+    return (2 * d->returned * SALE_UNIT * d->paid + d->listed) / (2 * d->listed);
+}
+
+/* Returns the refund's worth in millionths. */
+static int64_t lower_lines(struct sale_state *order, const struct sale_state *refund,
+                           struct discount *d)
+{
+    int64_t worth = -paid_for_returned(d);
 
     for (size_t sku = 0; sku < SALE_SKUS; sku++) {
-        if (refund->lines[sku].exists)
-            worth += lower_line(&order->lines[sku], &refund->lines[sku]);
+        const struct sale_line *by = &refund->lines[sku];
+        int64_t of_line = by->exists ? lower_line(&order->lines[sku], by) : 0;
+        worth += by->amount ? of_line * SALE_UNIT : 0;
+        d->returned += by->amount ? 0 : of_line;
     }
-    return refund->amount ? refund->amount : worth;
+    return refund->amount ? refund->amount * SALE_UNIT : worth + paid_for_returned(d);
 }
 
 /* False: nothing is left of the order. */
@@ -134,12 +150,15 @@ static bool take_refunds(struct sale_state *order, const struct sale *const *lis
 {
     int64_t whole = order->amount, taken[SALE_COUNTERS] = {0};
     int64_t earning[SALE_COUNTERS] = {whole, whole}; /* the amount that still has its points */
+    struct discount d = {.paid = whole / SALE_UNIT};
 
+    for (size_t sku = 0; sku < SALE_SKUS; sku++)
+        d.listed += order->lines[sku].amount;
     for (uint32_t id = 1; id <= SALE_REFUNDS; id++) {
         const struct sale *r = winner_of(list, n, id);
         if (!r)
             continue;
-        int64_t worth = lower_lines(order, &r->says);
+        int64_t worth = lower_lines(order, &r->says, &d);
         order->amount -= worth;
         if (order->amount <= 0 || (!r->says.amount && !count_lines(&r->says)))
             return false;
@@ -167,5 +186,6 @@ struct sale_outcome sale_outcome_of(const struct sale *const *list, size_t n)
     if (!winner)
         return nothing;
     struct sale_outcome o = {true, nothing.ts, winner, completed(&winner->says)};
+    o.is.amount *= SALE_UNIT;
     return o.is.amount == 0 || take_refunds(&o.is, list, n) ? o : nothing;
 }

@@ -38,6 +38,8 @@ struct sale {
 };
 
 /* A record or a plain event, as it counts. */
+/* The amount of an outcome, but not those of its lines, is in millionths. */
+#define SALE_UNIT INT64_C(1000000)
 struct sale_outcome {
     bool counts;
     msec_t ts;                 /* also if it does not count */

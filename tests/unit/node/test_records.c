@@ -311,6 +311,9 @@ static void test_a_refund_that_has_lost_its_number_is_refused(void **state)
                    "needs its 'sku'");
     assert_refused(send_event(w, "1 event=gift | gift_no=G refund=R1 | sku=a"), ERR_UNKNOWN_NAME,
                    "has no lines");
+    assert_refused(send_event(w, "1 | order_no=A1 refund=R1 amount="), ERR_INVALID, "is empty");
+    assert_refused(send_event(w, "1 | order_no=A1 status=shipped"), ERR_UNKNOWN_NAME,
+                   "empty the record");
     SEND("1 | order_no=A1 refund=17 reason=broken updated=5");
     assert_summary(1, "no orders, 0 points");
 }
@@ -324,6 +327,27 @@ static void test_the_last_fields_may_be_none(void **state)
     SEND("1 | order_no=B void=1");
     assert_int_equal(world_view(w, 0, id_of(w, 1))->events->n_last_fields, 0);
     world_check(w);
+}
+
+static void test_returned_lines_share_the_discount(void **state)
+{
+    struct world *w = *state;
+    SEND("1 points=280 | order_no=A amount=280 | sku=N1 qty=3 amount=300 | sku=D2 amount=100");
+    SEND("1 | order_no=A refund=R1 | sku=N1 qty=3");
+    assert_summary(1, "1 orders of 70, 0 to 0 days ago, 70 points");
+    SEND("1 | order_no=B amount=100 | sku=a qty=3 amount=300");
+    for (int i = 0; i < 3; i++)
+        SEND("1 | order_no=B refund=R%d | sku=a qty=1", i);
+    assert_summary(1, "1 orders of 70, 0 to 0 days ago, 70 points");
+}
+
+static void test_at_one_time_records_earn_before_they_spend(void **state)
+{
+    struct world *w = *state;
+    SEND("1 ago=0 points=9 | order_no=A");
+    SEND("1 ago=0 event=gift spend=3 | gift_no=G1");
+    SEND("1 ago=0 id=plain spend=1");
+    assert_string_equal(entries(w, 1), "A:9, plain:-1, G1:-3");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, records_setup, world_teardown)
@@ -349,6 +373,8 @@ int main(void)
         TEST(test_points_that_come_later_are_more_data),
         TEST(test_a_refund_that_has_lost_its_number_is_refused),
         TEST(test_the_last_fields_may_be_none),
+        TEST(test_returned_lines_share_the_discount),
+        TEST(test_at_one_time_records_earn_before_they_spend),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
