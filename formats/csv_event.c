@@ -244,16 +244,23 @@ static const char *read_trait(struct csv_events *e, const struct column *c, stru
 const char *csv_read_field(const struct csv_events *e, const struct csv_row *row,
                            const struct schema_field *f, struct bytes text, struct oneid_value *v)
 {
-    const char *currency = e->map->schema->currency;
     if (!f || f->type != FIELD_NUMBER) {
         v->type = ONEID_TEXT;
         v->text = str_of(text);
         return NULL;
     }
-    if (f->is_money && currency && !csv_cell_may_be_in(text, currency) && !e->map->currency[0] &&
-        csv_role_value(e, row, COLUMN_CURRENCY).len == 0)
-        return "its sign is not the schema's currency; map a column as 'currency', or add "
-               "currency: to the mapping";
+    const char *currency = e->map->currency[0] ? e->map->currency : e->map->schema->currency;
+    struct bytes own = csv_role_value(e, row, COLUMN_CURRENCY);
+    char code[CURRENCY_LEN + 1] = "";
+    if (own.len == CURRENCY_LEN)
+        memcpy(code, own.data, own.len);
+    if (own.len > 0) /* the router knows the other ways to write one */
+        currency = code[0] && !csv_cell_is_among(own, "rmb|") ? code : NULL;
+    if (f->is_money && currency && !csv_cell_may_be_in(text, currency))
+        return own.len > 0 || e->map->currency[0]
+                   ? "its sign is not that of the row's currency; correct one of them"
+                   : "its sign is not the schema's currency; map a column as 'currency', or add "
+                     "currency: to the mapping";
     return read_number(e, text, v);
 }
 
@@ -294,6 +301,16 @@ static const char *read_updated(struct csv_events *e, struct bytes text)
     return why;
 }
 
+/* Its time names it. The row's message id would change with any cell of the next export. */
+static void put_unnamed_refund(struct csv_events *e, const struct csv_row *row)
+{
+    struct bytes time = csv_role_value(e, row, COLUMN_TIME);
+    if (time.len > 0 && time.len <= RECORD_KEY_MAX)
+        put_text(e, "refund", str_of(time));
+    else
+        put_flag(e, "refund");
+}
+
 static void put_order_fields(struct csv_events *e, const struct csv_row *row)
 {
     struct bytes refund = csv_refund_of(e, row), currency = csv_role_value(e, row, COLUMN_CURRENCY);
@@ -302,7 +319,7 @@ static void put_order_fields(struct csv_events *e, const struct csv_row *row)
     if (e->is_void)
         put_flag(e, "void");
     if (csv_cell_is_among(refund, CSV_YES))
-        put_flag(e, "refund");
+        put_unnamed_refund(e, row);
     else if (refund.len > 0)
         put_text(e, "refund", str_of(plain_digits(e, refund)));
 }

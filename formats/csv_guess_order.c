@@ -1,5 +1,6 @@
 #include "csv_cell.h"
 #include "csv_guess.h"
+#include "csv_internal.h"
 #include "csv_names.h"
 
 #include <ctype.h>
@@ -148,6 +149,19 @@ static void take_refunds(struct guess *g)
         take(g, "refund amount", COLUMN_FIELD, "amount", NULL);
 }
 
+/* A status of 1 or "yes" usually says that the order is paid. */
+static void take_status(struct guess *g)
+{
+    take(g, "order status", COLUMN_VOID, "", "cancelled and refunded orders do not count");
+    take(g, "status", COLUMN_VOID, "", "cancelled and refunded orders do not count");
+    for (size_t i = 0; i < g->n_columns; i++) {
+        for (size_t r = 0; r < g->n_rows && g->columns[i].column.role == COLUMN_VOID; r++) {
+            if (csv_cell_is_among(g->rows[r][i], CSV_YES))
+                propose(g, i, COLUMN_SKIP, "", "name the codes that cancel, as in 'void 4;5'");
+        }
+    }
+}
+
 void guess_order(struct guess *g)
 {
     const struct schema_field *field = schema_any_field_by_id(g->event, g->event->key);
@@ -164,7 +178,6 @@ void guess_order(struct guess *g)
     if (is_of_lines && line)
         take_lines(g, key, line);
     take(g, "updated", COLUMN_UPDATED, "", NULL);
-    take(g, "order status", COLUMN_VOID, "", "cancelled and refunded orders do not count");
-    take(g, "status", COLUMN_VOID, "", "cancelled and refunded orders do not count");
+    take_status(g);
     take_refunds(g);
 }

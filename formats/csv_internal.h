@@ -17,7 +17,8 @@ struct held_rows {
     struct csv_row *first, *last;
     size_t n;
     struct buf text;
-    bool is_cut; /* there were more than an order can have */
+    bool is_cut;      /* there were more than an order can have */
+    bool has_bad_row; /* a row that could not be read lies among them */
 };
 
 struct csv_events {
@@ -26,6 +27,7 @@ struct csv_events {
     size_t n_places;
     bool has_keys, has_lines; /* a column is the key of an event; a field of its lines */
     struct held_rows open, given;
+    bool follows_bad_row;
 
     /* Of the current row. */
     struct arena arena;

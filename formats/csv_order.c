@@ -176,6 +176,12 @@ static enum csv_status give(struct csv_events *e, bool is_row, struct csv_row *r
     e->open = next;
     *row = *e->given.first;
     row->text = buf_bytes(&e->given.text);
+    if (e->given.has_bad_row) {
+        *why = (struct complaint){
+            .reason =
+                "a refused row lies among this order's rows; mend it, and import the file again"};
+        return CSV_REFUSED;
+    }
     if (!e->given.is_cut)
         return CSV_ROW;
     *why = (struct complaint){
@@ -189,14 +195,18 @@ enum csv_status csv_events_next(struct csv_events *e, struct csv *csv, bool may_
 {
     for (;;) {
         enum csv_status status = csv_next(csv, row, why);
+        e->follows_bad_row |= status == CSV_REFUSED;
         if (!e->has_keys || status == CSV_REFUSED || (status != CSV_ROW && !e->open.first))
             return status;
         if (status == CSV_FAILED || (status == CSV_WAIT && may_wait)) {
             row->line = e->open.first->line;
             return status;
         }
+        bool follows_bad_row = e->follows_bad_row && e->open.first;
+        e->follows_bad_row = false;
         if (status != CSV_ROW || (e->open.first && !continues(e, row)))
             return give(e, status == CSV_ROW, row, why);
+        e->open.has_bad_row |= follows_bad_row;
         if (!hold(&e->open, row))
             return fail(e, row, why);
     }
@@ -205,6 +215,7 @@ enum csv_status csv_events_next(struct csv_events *e, struct csv *csv, bool may_
 void csv_events_rewind(struct csv_events *e, struct csv *csv)
 {
     let_go(&e->open);
+    e->follows_bad_row = false;
     csv_rewind(csv);
 }
 
@@ -257,12 +268,14 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
 }
 
 /* `words`: those of the mapping, separated by semicolons; "": the usual ones. */
-static bool cancels(const char *words, struct bytes text)
+static bool cancels(const char *words, struct bytes text, bool is_refund)
 {
-    if (!words[0])
-        return csv_cell_is_among(text,
-                                 CSV_YES "void|voided|cancelled|canceled|refunded|取消|已取消|"
-                                         "作废|已作废|已关闭|交易关闭|已退款|全额退款|退款成功|");
+    if (!words[0]) /* a refund that is "refunded" has been paid */
+        return csv_cell_is_among(
+                   text,
+                   CSV_YES "void|voided|cancelled|canceled|取消|已取消|作废|已作废|已关闭|") ||
+               (!is_refund &&
+                csv_cell_is_among(text, "refunded|交易关闭|已退款|全额退款|退款成功|"));
     for (size_t len; *words; words += len + (words[len] == ';')) {
         len = strcspn(words, ";");
         struct bytes word = csv_cell_trim(bytes_of(words, len));
@@ -280,7 +293,8 @@ static bool is_void(const struct csv_events *e, const struct csv_row *first,
     if (i == e->n_places)
         return false;
     struct bytes text = csv_value(e, row, i);
-    return cancels(e->places[i].column->target, text.len ? text : csv_value(e, first, i));
+    return cancels(e->places[i].column->target, text.len ? text : csv_value(e, first, i),
+                   csv_refund_of(e, first).len > 0);
 }
 
 /* Single lines may be cancelled, if the order's figures are those of its lines. */
@@ -320,7 +334,8 @@ static bool read_line(struct csv_events *e, const struct csv_row *rows, const st
     }
     if (n == 0)
         return true;
-    n = order_line_finish(schema_event_by_id(e->map->schema, e->behaviour->lines), values, n);
+    n = order_line_finish(schema_event_by_id(e->map->schema, e->behaviour->lines), values, n,
+                          csv_refund_of(e, rows).len > 0);
     struct bytes kept = arena_copy(&e->arena, bytes_of(values, n * sizeof *values));
     buf_put(&e->lines, &(struct oneid_line){(const void *)kept.data, n}, sizeof(struct oneid_line));
     return kept.data || n == 0 || csv_refuse_cell(e, 0, COMPLAINT_NO_MEMORY, why);

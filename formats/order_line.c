@@ -5,6 +5,8 @@
 #include <base/wide.h>
 #include <formats/value.h>
 
+#include <string.h>
+
 struct oneid_value order_line_number(const char *name, decimal_t number)
 {
     if (number % DECIMAL_ONE == 0)
@@ -43,11 +45,15 @@ static bool is_number(const struct schema_event *line, const char *name)
     return f && f->type == FIELD_NUMBER;
 }
 
-size_t order_line_finish(const struct schema_event *line, struct oneid_value *values, size_t n)
+size_t order_line_finish(const struct schema_event *line, struct oneid_value *values, size_t n,
+                         bool is_refund)
 {
     const char *qty = is_number(line, "quantity") && !is_number(line, "qty") ? "quantity" : "qty";
     const struct oneid_value *price = oneid_find_value(values, n, "price");
-    if (!oneid_find_value(values, n, qty))
+    for (size_t i = 0; i < n && !oneid_find_value(values, n, qty); i++)
+        values[i].name = strcmp(values[i].name, "qty") == 0 ? qty : values[i].name;
+    /* Money back for an article need not mean that it came back. */
+    if (!oneid_find_value(values, n, qty) && !(is_refund && oneid_find_value(values, n, "amount")))
         values[n++] = order_line_number(qty, DECIMAL_ONE);
     if (price && is_number(line, "amount") && !oneid_find_value(values, n, "amount")) {
         values[n] = amount_of(price, oneid_find_value(values, n, qty));

@@ -13,6 +13,7 @@ struct oneid_value order_line_number(const char *name, decimal_t number);
 /* `values` are of schema_line_input and have room for ORDER_LINE_VALUES_MAX. Adds a missing
  * quantity of 1, and a missing amount from the price. Removes the values that `line` does not
  * declare, and returns the number of the rest. */
-size_t order_line_finish(const struct schema_event *line, struct oneid_value *values, size_t n);
+size_t order_line_finish(const struct schema_event *line, struct oneid_value *values, size_t n,
+                         bool is_refund);
 
 #endif

@@ -54,7 +54,7 @@ void sdk_add_line(struct sdk_reader *r, json_t *item)
     r->fields = (struct sdk_values){values, ranks, 0};
     r->room_bytes = SIZE_MAX;
     sdk_add_values(r, SDK_FIELDS, item);
-    size_t n = order_line_finish(r->declared, values, r->fields.n);
+    size_t n = order_line_finish(r->declared, values, r->fields.n, r->effect == EFFECT_REFUND);
     struct oneid_value *kept = sdk_allocate(r, n, sizeof *kept);
     for (size_t i = 0; kept && i < n; i++) {
         struct bytes text =

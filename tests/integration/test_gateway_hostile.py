@@ -98,10 +98,10 @@ class HostileTest(unittest.TestCase):
         if "tsan" not in os.environ["ONEID_BIN"]:  # its shadow memory is several times as large
             self.assertLess(c.peak_memory_kb("gateway-1") - before, 120 << 10)
 
-    def test_a_long_event_is_parsed_only_a_few_times(self):
+    def test_long_numbers_pass_and_too_many_values_do_not(self):
         c = self.start()
-        for padding, status in ((10, 200), (100000, 400)):
-            call = {"anonymousId": "x", "event": "order", "padding": "x" * padding, "numbers": [10**30] * 30}
+        for padding, status in (("x" * 100000, 200), ([0] * 140000, 400)):
+            call = {"anonymousId": "x", "event": "order", "padding": padding, "numbers": [10**30] * 30}
             self.assertEqual(c.http("POST", "/v1/track", call).status, status)
 
     def test_shares_of_the_buffers(self):

@@ -281,6 +281,23 @@ class TableTest(OrderTest):
         self.assertEqual(list(self.table(text)[1]), [8])
         self.assertEqual(self.figures("member:m1"), (4, 25))
 
+    def test_an_unreadable_row_gives_no_lines_to_another_order(self):
+        reasons = self.table(self.HEAD + "A,m1,DAY,,N1,1,5,\nB,m2,DAY,,N,2,1,7,,x\n,,,,N3,1,9,\nC,m1,DAY,,N1,1,2,\n")[1]
+        self.assertEqual(sorted(reasons), [2, 3])
+        self.assertEqual(self.figures("member:m1"), (1, 2))
+
+    def test_a_status_code_cancels_nothing_by_guess(self):
+        self.table(self.HEAD + "A,m1,DAY,5,N1,1,5,1\nB,m1,DAY,7,N1,1,7,2\n")
+        self.assertEqual(self.figures("member:m1"), (2, 12))
+
+    def test_a_paid_refund_counts_once_and_in_its_currency(self):
+        head = "序号,订单号,会员号,下单时间,金额,退款,状态\n"
+        mapping = f"currency: CNY\ncolumns: {{{self.COLUMNS}, 序号: skip, 金额: field amount, 退款: refund, 状态: void}}"
+        for number in (1, 2):
+            rows = f"0,A,m1,DAY,100,,\n{number},A,m1,DAY,20,是,退款成功\n9,B,m1,DAY,USD 12,,\n"
+            self.assertEqual(list(self.table(head + rows, mapping)[1]), [4])
+        self.assertEqual(self.figures("member:m1"), (1, 80))
+
     def test_a_cancelled_row_is_a_cancelled_line(self):
         text = "订单号,会员号,下单时间,金额,状态\nA,m1,DAY,5,zu\nA,m1,DAY,6,offen\nB,m1,,7,Storno\n"
         self.assertEqual(self.table(text, f"columns: {{{self.COLUMNS}, 金额: line amount, 状态: void zu;Storno}}")[1], {})
