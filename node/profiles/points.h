@@ -39,7 +39,7 @@ void lots_take(struct bytes view, name_id counter, int64_t amount, int32_t day, 
  *
  * Returns the change to `cover`, which `view` contains. */
 struct bytes lots_cover(struct machine *m, struct bytes view, struct bytes cover);
-/* What the lots in `added` pay of a debt that no lot has, as negative lots. */
+/* The lots in `added` pay a debt that no lot has. Returns the payments as negative lots. */
 struct bytes lots_pay_debts(struct machine *m, struct bytes view, struct bytes cover,
                             struct bytes added);
 /* After an unlink: spends that took from the other side's lots take from the profile's own lots

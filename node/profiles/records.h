@@ -24,7 +24,7 @@ static inline bool records_is_keyed(const struct record_message *r)
 {
     return r && r->key.len > 0;
 }
-/* What the message adds to its fragment's facts. */
+/* Adds the facts that the message gives its fragment. */
 void records_add_facts(struct machine *m, const struct record_message *r,
                        struct facts_builder *out);
 /* Writes nothing. `p` holds ids[0], with its view loaded; NULL: nobody does. */
@@ -72,8 +72,8 @@ const char *records_finding(struct machine *m, const struct record *r, struct re
 /* --- records_statement.c --- */
 
 typedef void (*records_entry_cb)(void *ctx, name_id counter, const struct statement_entry *e);
-/* What the newest records have earned, or spent, for counters with a ledger. Texts live as long as
- * the command.
+/* The newest records' earnings, or spends, for counters with a ledger. Texts live as long as the
+ * command.
  */
 void records_statement(struct machine *m, uint64_t book, bool of_spends, records_entry_cb cb,
                        void *ctx);

@@ -61,7 +61,7 @@ void sheet_put(struct buf *out, const struct sheet *s, struct buf *room);
 
 /* --- versions --- */
 
-/* What a group of versions says. */
+/* The content of a group of versions. */
 struct sheet_group {
     const struct sheet_version *versions;
     size_t n;

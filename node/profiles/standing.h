@@ -1,5 +1,5 @@
-/* What a sheet amounts to: its best version less its refunds, in the schema's currency. It depends
- * on nothing but the sheet. No I/O. */
+/* A sheet's standing is its best version less its refunds, in the schema's currency. It depends on
+ * nothing but the sheet. No I/O. */
 #ifndef PROFILES_STANDING_H
 #define PROFILES_STANDING_H
 
@@ -40,7 +40,7 @@ struct standing {
 /* The result borrows from the sheet and lives in `arena`. */
 struct standing standing_of(const struct sheet *s, struct arena *arena);
 enum sheet_kind standing_kind(const struct standing *s);
-/* What it has earned or spent of a counter; 0 unless it stands. */
+/* The amount of a counter that it has earned or spent; 0 unless it stands. */
 int64_t standing_amount(const struct standing *s, name_id counter, bool is_spent);
 bool standing_counts_the_same(const struct standing *a, const struct standing *b);
 

@@ -9,7 +9,7 @@
 enum mapping_kind { MAPPING_IDENTITIES, MAPPING_TRAITS, MAPPING_EVENTS, MAPPING_FIELDS };
 enum { MAPPING_KINDS = MAPPING_FIELDS + 1 };
 
-/* What a call does to the record of its key. */
+/* The effect of a call on the record of its key. */
 enum mapping_effect { EFFECT_NONE, EFFECT_ORIGINAL, EFFECT_UPDATE, EFFECT_VOID, EFFECT_REFUND };
 
 struct mapping_rule {

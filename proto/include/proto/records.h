@@ -47,7 +47,7 @@ void record_counter_put(struct buf *out, const struct record_counter *c);
 /* False at the end, and at an invalid one (then `r->ok` is false). */
 bool record_counter_next(struct reader *r, struct record_counter *out);
 
-/* What a spend took from one lot. */
+/* The part of one lot that a spend took. */
 struct record_take {
     name_id counter;
     int32_t last_day;
