@@ -1,12 +1,13 @@
 /* A profile's content in portable form, as FREEZE and LOCATE give it and ABSORB takes it:
  *
- *   u8 version, u8 flags (1: born merging),
+ *   u8 version, u8 flags (1: born merging, 2: names its schema),
  *   varint k, k message ids (u64 hash, u32 seconds)
  *   varint n, n identities: identity, varint version, never-link tags, bytes facts, bytes ledger,
  *       varint 2 * b + has_link, b times (u16 bucket, bytes row)
  *   varint e, e edges
  *   the evidence for the merge
- *   in version 5, varint number of the schema, and the book (records_move.c)
+ *   in version 5 or with flag 2, varint number of the schema
+ *   in version 5, the book (records_move.c)
  *
  * It comes from another shard: all fields are validated. */
 #include "points.h"
@@ -14,7 +15,8 @@
 
 #include <stdlib.h>
 
-enum { CONTENT_VERSION_BOOKLESS = 4, CONTENT_VERSION = 5, CONTENT_BORN_MERGING = 1 };
+enum { CONTENT_VERSION_BOOKLESS = 4, CONTENT_VERSION = 5 };
+enum { CONTENT_BORN_MERGING = 1, CONTENT_NAMES_SCHEMA = 2, CONTENT_FLAGS = 3 };
 
 static void put_id(struct machine *m, const struct record_id *id, struct buf *out)
 {
@@ -41,8 +43,10 @@ void content_encode(struct machine *m, const struct profile *p, struct buf *out)
     const struct record *r = &whole.rec;
     profile_load_view(m, &whole);
     overflow_fetch_all(m, &whole.rec);
+    bool names_schema = machine_rules(m) >= RULES_NAMED_SCHEMA;
     buf_put_u8(out, r->book ? CONTENT_VERSION : CONTENT_VERSION_BOOKLESS);
-    buf_put_u8(out, p->rec.born_merging ? CONTENT_BORN_MERGING : 0);
+    buf_put_u8(out, (p->rec.born_merging ? CONTENT_BORN_MERGING : 0) |
+                        (names_schema ? CONTENT_NAMES_SCHEMA : 0));
     memory_export(m, &whole.memory, (struct number_set){0}, out);
     buf_put_varint(out, r->n_ids);
     for (size_t i = 0; i < r->n_ids; i++)
@@ -51,10 +55,10 @@ void content_encode(struct machine *m, const struct profile *p, struct buf *out)
     for (size_t i = 0; i < r->n_edges; i++)
         edge_put(out, &r->edges[i]);
     evidence_put(out, &r->evidence);
-    if (!r->book)
-        return;
-    buf_put_varint(out, schema_number(m));
-    records_export(m, r, out);
+    if (r->book || names_schema)
+        buf_put_varint(out, schema_number(m));
+    if (r->book)
+        records_export(m, r, out);
 }
 
 /* --- reading --- */
@@ -156,9 +160,9 @@ bool content_decode(struct machine *m, struct bytes in, struct content *out)
     *out = (struct content){0};
     uint8_t version = reader_u8(&r), flags = reader_u8(&r);
     bool has_book = version == CONTENT_VERSION;
-    if (!r.ok || (!has_book && version != CONTENT_VERSION_BOOKLESS) || flags > CONTENT_BORN_MERGING)
+    if (!r.ok || (!has_book && version != CONTENT_VERSION_BOOKLESS) || flags > CONTENT_FLAGS)
         return false;
-    out->born_merging = flags == CONTENT_BORN_MERGING;
+    out->born_merging = flags & CONTENT_BORN_MERGING;
     if (!memory_take_entries(&r, &out->message_ids) || !take_ids(m, &r, out))
         return false;
     uint64_t n = reader_varint(&r);
@@ -172,9 +176,9 @@ bool content_decode(struct machine *m, struct bytes in, struct content *out)
     }
     if (!evidence_take(&r, &out->evidence))
         return false;
-    out->schema = has_book ? reader_varint(&r) : 0;
+    out->schema = has_book || (flags & CONTENT_NAMES_SCHEMA) ? reader_varint(&r) : 0;
     out->book = reader_take(&r, reader_left(&r));
-    return has_book ? r.ok && records_are_valid(m, out->book, out->n_ids) : out->book.len == 0;
+    return r.ok && (has_book ? records_are_valid(m, out->book, out->n_ids) : out->book.len == 0);
 }
 
 void content_of_claim(struct machine *m, struct identity id, struct content *out)

@@ -1,6 +1,6 @@
-/* A notice: u8 cause, u64 One-ID of its record, u64 owner, zigzag until, message ids (memory.h),
- * then to its end: identity, varint version, never-link tags. It comes from another shard: all
- * fields are validated. */
+/* A notice: u8 cause, if that has NAMES_SCHEMA the varint number of the schema, u64 One-ID of its
+ * record, u64 owner, zigzag until, message ids (memory.h), then to its end: identity, varint
+ * version, never-link tags. It comes from another shard: all fields are validated. */
 #include "erase.h"
 #include "number_set.h"
 #include "records.h"
@@ -8,9 +8,11 @@
 #include <proto/graph.h>
 
 enum cause { CAUSE_FREED = 1, CAUSE_DISCARDED, CAUSE_ERASED };
+enum { NAMES_SCHEMA = 0x80 };
 
 struct notice {
     enum cause cause;
+    uint64_t schema;
     one_id number, owner;
     msec_t until;
     struct bytes messages;
@@ -55,7 +57,9 @@ static void put_id(struct machine *m, struct buf *out, const struct record_id *i
 static bool notice_decode(struct machine *m, struct bytes in, struct notice *out)
 {
     struct reader r = reader_of(in);
-    *out = (struct notice){.cause = (enum cause)reader_u8(&r)};
+    unsigned head = reader_u8(&r);
+    *out = (struct notice){.cause = (enum cause)(head & ~(unsigned)NAMES_SCHEMA)};
+    out->schema = head & NAMES_SCHEMA ? reader_varint(&r) : 0;
     out->number = reader_u64(&r);
     out->owner = reader_u64(&r);
     out->until = reader_zigzag(&r);
@@ -87,7 +91,10 @@ static void begin(struct machine *m, struct profile *p, const struct notice *n,
                   const struct memory *memory)
 {
     struct buf out = {0};
-    buf_put_u8(&out, (uint8_t)n->cause);
+    bool names_schema = machine_rules(m) >= RULES_NAMED_SCHEMA;
+    buf_put_u8(&out, (uint8_t)(n->cause | (names_schema ? NAMES_SCHEMA : 0)));
+    if (names_schema)
+        buf_put_varint(&out, schema_number(m));
     buf_put_u64(&out, p->id);
     buf_put_u64(&out, n->owner);
     buf_put_zigzag(&out, n->until);
@@ -248,6 +255,11 @@ void erase_forget(struct machine *m, const struct command *c, struct arena *aren
     }
     if (n.cause != CAUSE_FREED)
         erase_mark_files(m);
+    /* Under an older schema a copy of a record is a plain event, whose id the notice lacks. */
+    if (n.schema > schema_number(m)) {
+        *out = (struct reply){.status = REPLY_BUSY, .other = n.number};
+        return;
+    }
     one_id leftover = n.cause != CAUSE_FREED && n.rec.n_ids > 0 ? find_leftover(m, &n) : 0;
     if (leftover) {
         *out = (struct reply){.status = REPLY_BUSY, .other = leftover};

@@ -405,7 +405,7 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
         reply_fail(out, ERR_INVALID, "the profile cannot be absorbed here");
         return;
     }
-    /* An older schema would not index a book's lines, and might retire its records. */
+    /* An older schema would not index new traits or lines, and might retire records. */
     if (content.schema > schema_number(m)) {
         refuse(m, &w, REFUSAL_NONE, out);
         return;

@@ -171,6 +171,11 @@ static void after_forgets(struct saga *s)
     const struct forgetting *f = &s->help.forgetting;
     struct buf marks = {0};
 
+    if (f->leftover == s->help.at) { /* a shard waits for the catalogue, which sweeps carry */
+        s->help.result = HELP_GAVE_UP;
+        finish(s);
+        return;
+    }
     if (f->leftover) {
         locate(s, f->leftover);
         return;

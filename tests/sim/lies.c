@@ -14,7 +14,9 @@ static struct command without(struct world *w, const struct command *c, bool tim
     struct command out = *c;
     struct buf b = {0};
     struct reader r = reader_of(c->content);
-    struct bytes head = reader_take(&r, c->type == COMMAND_FORGET ? NOTICE_HEAD : CONTENT_HEAD);
+    bool names_schema = c->type == COMMAND_FORGET && c->content.data[0] >= 0x80;
+    struct bytes head = /* a run has few schemas, so their number is one byte */
+        reader_take(&r, c->type == COMMAND_FORGET ? NOTICE_HEAD + names_schema : CONTENT_HEAD);
 
     buf_put(&b, head.data, head.len);
     if (c->type == COMMAND_FORGET)

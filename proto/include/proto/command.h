@@ -136,7 +136,8 @@ struct skip {
  * FREE    the same; ids[0] is freed. → PARTED (other: an ERASING record), MERGING, STALE
  * ERASE   the same without ids; forever. → ERASING, ERASED (content: the receipt), MERGING, STALE
  * FORGET  content: the notice of an ERASING record. Empty: this shard's log has received data of an
- *         erased person. → OK (cursor: machine_erasures), BUSY (other: finish this merge first)
+ *         erased person. → OK (cursor: machine_erasures), BUSY (other: finish this merge first;
+ *         the ERASING record itself: this shard lacks the notice's schema)
  * SCHEMA  content: the text of a schema (cluster/schema_version.h), catalogue = the version that the
  *         asker saw; 0: the first one, of a cluster file; convert: traits may change their
  *         policy; version: of the schema that it replaces, 0: any. At shard 0. → as SEGMENT_DEFINE

@@ -2,6 +2,7 @@
  * written, regardless of the process's cluster file. */
 #include "machine_rig.h"
 
+#include <cluster/rules.h>
 #include <segment/catalogue.h>
 
 #include <setjmp.h>
@@ -222,6 +223,39 @@ static void test_saved_segments_must_still_fit(void **state)
     assert_null(schema_trait_by_name(machine_schema(w->machines[0]), bytes_of_str("nickname")));
 }
 
+/* Shard 1 wins the merge and holds the phone, and only shard 0 has the second schema. */
+static void test_nothing_moves_to_a_shard_with_an_older_schema(void **state)
+{
+    struct world *w = *state;
+    struct identity winner = world_id(w, "member", 1, 0), loser = world_id(w, "openid", 0, 0),
+                    gone = world_id(w, "openid", 0, 1);
+    struct command first = {
+        .type = COMMAND_SCHEMA, .content = w->config->schema_text, .rules = RULES_NAMED_SCHEMA};
+    assert_int_equal(world_run_at(w, 0, &first).status, REPLY_OK);
+    carry(w);
+    one_id to = meet(w, 1, 1, winner, phone(w, 0)).profile;
+    w->now++;
+    one_id from = meet(w, 1, 2, loser, world_id(w, "anon", 0, 0)).profile,
+           erased = meet(w, 1, 3, gone, world_id(w, "anon", 0, 1)).profile;
+    assert_int_equal(set_schema(w, 2, text_with(w, "limit: 3", "limit: 4")).status, REPLY_OK);
+
+    struct command freeze =
+        world_pair(COMMAND_FREEZE, from, to, 0, (struct identity[]){loser, winner});
+    struct command absorb =
+        world_pair(COMMAND_ABSORB, to, from, 1, (struct identity[]){winner, loser});
+    absorb.content = world_run(w, &freeze).content;
+    (void)world_run(w, &(struct command){.type = COMMAND_ERASE, .profile = erased});
+    struct command locate = {.type = COMMAND_LOCATE, .profile = erased, .want_content = true};
+    struct command forget = {.type = COMMAND_FORGET, .content = world_run(w, &locate).content};
+    assert_int_equal(world_run(w, &absorb).status, REPLY_STALE);
+    struct reply r = world_run_at(w, 1, &forget);
+    assert_true(r.status == REPLY_BUSY && r.other == erased);
+
+    carry(w);
+    assert_int_equal(world_run_at(w, 1, &forget).status, REPLY_OK);
+    world_replay(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +266,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_limits_count_from_their_entry_on, setup,
                                         world_teardown),
         cmocka_unit_test_setup_teardown(test_changes_that_reinterpret_are_refused, setup,
+                                        world_teardown),
+        cmocka_unit_test_setup_teardown(test_nothing_moves_to_a_shard_with_an_older_schema, setup,
                                         world_teardown),
         cmocka_unit_test_setup_teardown(test_saved_segments_must_still_fit, setup, world_teardown),
         cmocka_unit_test_setup_teardown(test_a_lowered_limit_does_not_stop_other_merges, setup,
