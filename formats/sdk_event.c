@@ -565,7 +565,7 @@ bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *compla
     r->declared = NULL;
     r->effect = EFFECT_NONE;
     r->lines.len = 0;
-    r->has_lost_figures = false;
+    r->has_lost_figures = r->has_vague_line = false;
     r->traits = r->counters = r->fields = (struct sdk_values){0};
     r->room_bytes = ROOM_BYTES;
     r->is_out_of_memory = false;

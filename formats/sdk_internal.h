@@ -48,6 +48,7 @@ struct sdk_reader {
     struct sdk_values traits, counters, fields;
     struct buf lines;      /* struct oneid_line */
     bool has_lost_figures; /* a number or a product was left out */
+    bool has_vague_line;   /* a product's only numbers were left out */
     struct oneid_identity ids[EVENT_IDENTITIES_MAX];
     const struct schema_namespace *namespaces[EVENT_IDENTITIES_MAX]; /* of `ids` */
     struct oneid_str ignored[SDK_IGNORED_MAX];

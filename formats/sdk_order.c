@@ -38,6 +38,24 @@ const struct schema_field *sdk_order_field(const struct sdk_reader *r, const cha
     return converts && (has_money(e) || has_money(lines_of(r))) ? &SDK_CURRENCY : NULL;
 }
 
+static bool has_field(const struct sdk_reader *r, const char *name)
+{
+    return oneid_find_value(r->fields.values, r->fields.n, name) != NULL;
+}
+
+/* True if the call has a number, or the event declares none. */
+static bool has_figures(const struct sdk_reader *r)
+{
+    bool declares = false;
+    for (size_t i = 0; i < r->declared->n_fields; i++) {
+        const struct schema_field *f = &r->declared->fields[i];
+        if (f->type == FIELD_NUMBER && has_field(r, f->name))
+            return true;
+        declares |= f->type == FIELD_NUMBER;
+    }
+    return !declares;
+}
+
 /* --- lines --- */
 
 /* The library bounds the lines' bytes, apart from those of the event. */
@@ -53,7 +71,11 @@ void sdk_add_line(struct sdk_reader *r, json_t *item)
     r->declared = lines_of(r);
     r->fields = (struct sdk_values){values, ranks, 0};
     r->room_bytes = SIZE_MAX;
+    const bool had_lost_figures = r->has_lost_figures;
+    r->has_lost_figures = false;
     sdk_add_values(r, SDK_FIELDS, item);
+    r->has_vague_line |= r->has_lost_figures && !has_figures(r);
+    r->has_lost_figures |= had_lost_figures;
     size_t n = order_line_finish(r->declared, values, r->fields.n, r->effect == EFFECT_REFUND);
     struct oneid_value *kept = sdk_allocate(r, n, sizeof *kept);
     for (size_t i = 0; kept && i < n; i++) {
@@ -89,24 +111,6 @@ void sdk_add_lines(struct sdk_reader *r, const char *key, json_t *items)
 
 /* --- the record --- */
 
-static bool has_field(const struct sdk_reader *r, const char *name)
-{
-    return oneid_find_value(r->fields.values, r->fields.n, name) != NULL;
-}
-
-/* True if the call has a number, or the event declares none. */
-static bool has_figures(const struct sdk_reader *r)
-{
-    bool declares = false;
-    for (size_t i = 0; i < r->declared->n_fields; i++) {
-        const struct schema_field *f = &r->declared->fields[i];
-        if (f->type == FIELD_NUMBER && has_field(r, f->name))
-            return true;
-        declares |= f->type == FIELD_NUMBER;
-    }
-    return !declares;
-}
-
 static void put_flag(struct sdk_reader *r, const char *name)
 {
     sdk_put_field(r, &(struct oneid_value){.name = name, .type = ONEID_INTEGER, .integer = 1}, 0);
@@ -136,6 +140,10 @@ static bool finish_record(struct sdk_reader *r)
         return sdk_complain(r->complaint,
                             "the refund has numbers or products that the schema lacks, and "
                             "without them it would be for everything; send its total, or map them");
+    if (r->effect == EFFECT_REFUND && r->has_vague_line && !has_figures(r))
+        return sdk_complain(r->complaint,
+                            "a product of the refund has only numbers that the schema lacks, so "
+                            "one piece would be refunded; send its quantity, or map the name");
     if (r->effect == EFFECT_ORIGINAL)
         put_flag(r, "original");
     else if (r->effect == EFFECT_VOID)

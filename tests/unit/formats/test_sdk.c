@@ -378,6 +378,9 @@ static void test_calls_change_their_order(void **state)
         strstr(track(w, "Order Refunded", "'order_id':'A','products':['N']"), "send its total"));
     assert_non_null(
         strstr(track(w, "Order Refunded", "'order_id':'A','back':'9.90'"), "send its total"));
+    assert_non_null(
+        strstr(track(w, "Order Refunded", "'order_id':'A','products':[{'sku':'N','pcs':3}]"),
+               "send its quantity"));
     call(w, "{'type':'track','userId':'u','event':'Order Cancelled','properties':{'order_id':'A'},"
             "'timestamp':'2026-12-15T12:00:00Z'}");
     assert_int_equal(oneid_find_value(w->event->fields, w->event->n_fields, "updated")->integer,
