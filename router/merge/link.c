@@ -341,12 +341,16 @@ void link_settle(struct saga *s)
 {
     struct ingest *g = &s->u.ingest;
     struct rest rest = rest_of_round(g);
+    bool waits = false;
 
     g->n_losers = 0;
     for (uint32_t k = 0; k < g->n_links; k++) {
+        /* A second older profile cannot tell what the first one will bring. */
+        if (g->links[k].state == LINK_LOWER)
+            waits = waits || g->links[k].tight || k > rest.lower;
         if (g->links[k].state != LINK_CLAIMED && g->links[k].state != LINK_FROZEN)
             continue;
-        if (rest.has_lower && k > rest.lower && g->links[rest.lower].tight)
+        if (waits)
             g->links[k].state = LINK_AGAIN;
         else
             add_loser(g, &g->links[k]);

@@ -313,6 +313,21 @@ static void test_ingest_goes_first_where_room_is_tight(void **state)
     assert_int_equal(rig_only(g, COMMAND_FREEZE)->profile, Q);
 }
 
+/* Each of two older profiles has room, but together they may leave none for the last identity. */
+static void test_ingest_goes_first_behind_two_older_profiles(void **state)
+{
+    struct rig *g = *state;
+    struct missing list[] = {{.index = 1, .hint = P}, {.index = 2, .hint = P + 1}, {.index = 3}};
+
+    rig_ingest(g, 4, (const char *[]){"a", "b", "c", "d"}, NULL, 0);
+    rig_reply(g, g->sent[0].call, missing_at(Q, 0, list, 3));
+    uint32_t second = g->sent[1].call, claim = g->sent[2].call;
+    rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_HERE, .profile = P});
+    rig_reply(g, second, (struct reply){.status = REPLY_HERE, .profile = P + 1});
+    rig_reply(g, claim, (struct reply){.status = REPLY_CLAIMED, .profile = R, .epoch = 1});
+    assert_int_equal(rig_only(g, COMMAND_FREEZE)->profile, Q);
+}
+
 static void test_ingest_shared_key_known_elsewhere_is_left_there(void **state)
 {
     struct rig *g = *state;
@@ -532,6 +547,7 @@ int main(void)
         T(test_ingest_passes_an_unknown_reason_on_as_other),
         T(test_ingest_attempts_name_the_gate),
         T(test_ingest_goes_first_where_room_is_tight),
+        T(test_ingest_goes_first_behind_two_older_profiles),
         T(test_ingest_shared_key_known_elsewhere_is_left_there),
         T(test_ingest_merging_profile_is_helped_first),
         T(test_ingest_busy_target_is_helped_before_its_loser),
