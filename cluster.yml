@@ -77,13 +77,13 @@ identities:
   - {name: order,    limit: 1000}
   - {name: phone,    limit: 3, over_limit: newest, normalize: phone, country: CN,
      block: ["13800000000", "13888888888", "400*"]}
-  - {name: email,    limit: 5, normalize: email}
+  - {name: email,    limit: 5, over_limit: newest, normalize: email}
   - {name: anon,     limit: 50}   # the anonymous ids of those SDKs
   - {name: device,   limit: 10, bridges: false}
 
 # Traits of a person. For each:
 #   type     enum (few values; for breakdowns), string, date, number, counter (a sum),
-#            set (of strings)
+#            set (of strings, which events add and remove)
 #   merge    how values from several identities combine:
 #            latest (default) or first by time of the event, min, max, sum,
 #            union (set, its only one), source_priority; a counter is always a sum

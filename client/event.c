@@ -7,7 +7,7 @@
 
 enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
 
-ASSERT_ENDS_WITH(struct oneid_event, sent_us);
+ASSERT_ENDS_WITH(struct oneid_event, n_current);
 
 static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
 {
@@ -77,6 +77,12 @@ static struct event_message message_of(struct input *in, const struct oneid_even
         .lines = input_lines(in, e->lines, e->n_lines),
         .n_lines = e->n_lines,
         .sent = e->sent_us,
+        .traits_remove = input_values(in, "traits_remove", e->traits_remove, e->n_traits_remove),
+        .n_traits_remove = e->n_traits_remove,
+        .traits_replace = input_strs(in, "traits_replace", e->traits_replace, e->n_traits_replace),
+        .n_traits_replace = e->n_traits_replace,
+        .current = input_identities(in, e->current, e->n_current),
+        .n_current = e->n_current,
     };
 }
 
@@ -132,6 +138,12 @@ static struct oneid_event event_of(struct builder *b, const struct event_message
         .lines = lines_of(b, m->lines, m->n_lines),
         .n_lines = m->n_lines,
         .sent_us = m->sent,
+        .traits_remove = builder_values(b, m->traits_remove, m->n_traits_remove),
+        .n_traits_remove = m->n_traits_remove,
+        .traits_replace = builder_strs(b, m->traits_replace, m->n_traits_replace),
+        .n_traits_replace = m->n_traits_replace,
+        .current = builder_identities(b, m->current, m->n_current),
+        .n_current = m->n_current,
     };
 }
 

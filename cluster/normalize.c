@@ -40,6 +40,15 @@ static bool is_rounded(struct bytes v)
     return (has_point || has_plus) && at < v.len && at + digits_at(v, at) == v.len;
 }
 
+struct bytes schema_trimmed(struct bytes text)
+{
+    struct bytes kept = plain_trim(text);
+    const uint8_t *end = kept.len ? kept.data + kept.len : NULL;
+    if (end && text.data + text.len - end >= 3 && end[0] == 0xEF && end[1] == 0xB8 && end[2] < 0x90)
+        kept.len += 3; /* U+FE00 to U+FE0F */
+    return kept;
+}
+
 bool schema_is_junk_message_id(struct bytes id)
 {
     static const char *const WORDS[] = {"null", "NULL", "None",           "undefined",

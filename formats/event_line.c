@@ -15,6 +15,7 @@ struct event_line {
     struct document doc; /* the event borrows from it */
     struct arena arena;
     struct oneid_event event;
+    struct oneid_identity *ids;            /* of the event */
     struct oneid_str ignored[IGNORED_MAX]; /* of the event */
     struct complaint *complaint;
 };
@@ -93,22 +94,51 @@ static size_t elements_of(json_t *object)
     return n;
 }
 
+/* It also has room for those of `current`. */
 static bool read_ids(struct event_line *l, json_t *object)
 {
     if (!json_is_object(object))
         return refuse(l, "ids: an object of namespaces and values is expected");
-    struct oneid_identity *ids = array(l, elements_of(object), sizeof *ids);
+    struct oneid_identity *ids =
+        array(l, elements_of(object) + json_object_size(json_object_get(l->doc.root, "current")),
+              sizeof *ids);
     const char *ns;
     json_t *v;
     if (!ids)
         return false;
-    l->event.ids = ids;
+    l->event.ids = l->ids = ids;
     json_object_foreach(object, ns, v)
     {
         bool is_list = json_is_array(v);
         size_t n = is_list ? json_array_size(v) : 1;
         for (size_t i = 0; i < n; i++)
             add_identity(l, ns, is_list ? json_array_get(v, i) : v, ids);
+    }
+    return true;
+}
+
+/* After the ids, to which it adds. */
+static bool read_current(struct event_line *l, json_t *object)
+{
+    struct oneid_identity *current = array(l, json_object_size(object), sizeof *current);
+    const char *ns;
+    json_t *v;
+    if (!current)
+        return false;
+    l->event.current = current;
+    if (!json_is_object(object) && !json_is_null(object))
+        leave_out(l, "current: an object of namespaces and values is expected");
+    json_object_foreach(object, ns, v)
+    {
+        struct oneid_identity id = {.ns = ns};
+        if (!json_is_null(v) && !document_word(&l->doc, v, &id.value)) {
+            leave_out(l, "current.%s: a text, a whole number or null is expected",
+                      document_show(ns).text);
+            continue;
+        }
+        current[l->event.n_current++] = id;
+        if (id.value.len > 0)
+            l->ids[l->event.n_ids++] = id;
     }
     return true;
 }
@@ -194,6 +224,58 @@ static bool read_values(struct event_line *l, const char *what, json_t *object, 
             return false;
     }
     return true;
+}
+
+struct set_changes {
+    struct oneid_value *traits, *removed;
+    struct oneid_str *replaced;
+};
+
+/* {"add": […], "remove": […]} or {"set": […]}. False: it is another object. */
+static bool is_set_change(json_t *v)
+{
+    size_t adds = json_is_array(json_object_get(v, "add"));
+    size_t removes = json_is_array(json_object_get(v, "remove"));
+    if (json_is_array(json_object_get(v, "set")))
+        return json_object_size(v) == 1;
+    return adds + removes > 0 && json_object_size(v) == adds + removes;
+}
+
+static bool add_set_change(struct event_line *l, const char *name, json_t *v,
+                           const struct set_changes *to)
+{
+    struct oneid_event *e = &l->event;
+    json_t *set = json_object_get(v, "set"), *removed = json_object_get(v, "remove");
+    json_t *added = set ? set : json_object_get(v, "add");
+    if (set)
+        to->replaced[e->n_traits_replace++] = oneid_str_of(name);
+    return (!added || add_value(l, "traits", name, added, false, to->traits, &e->n_traits)) &&
+           (!removed ||
+            add_value(l, "traits", name, removed, false, to->removed, &e->n_traits_remove));
+}
+
+static bool read_traits(struct event_line *l, json_t *object)
+{
+    struct oneid_event *e = &l->event;
+    size_t n = json_object_size(object);
+    struct set_changes to = {array(l, n, sizeof *to.traits), array(l, n, sizeof *to.removed),
+                             array(l, n, sizeof *to.replaced)};
+    bool ok = to.traits && to.removed && to.replaced;
+    const char *name;
+    json_t *v;
+    e->traits = to.traits;
+    e->traits_remove = to.removed;
+    e->traits_replace = to.replaced;
+    if (!json_is_object(object) && !json_is_null(object))
+        leave_out(l, "traits: an object of names and values is expected");
+    json_object_foreach(object, name, v)
+    {
+        if (json_is_object(v) && is_set_change(v))
+            ok = ok && add_set_change(l, name, v, &to);
+        else
+            ok = ok && add_value(l, "traits", name, v, false, to.traits, &e->n_traits);
+    }
+    return ok;
 }
 
 /* null, or the empty cell of a table. */
@@ -351,7 +433,9 @@ static bool read_key(struct event_line *l, const char *key, json_t *v)
     if (strcmp(key, "ts") == 0)
         return read_time(l, v);
     if (strcmp(key, "traits") == 0)
-        return read_values(l, key, v, false, &e->traits, &e->n_traits);
+        return read_traits(l, v);
+    if (strcmp(key, "current") == 0) /* read after the ids */
+        return true;
     if (strcmp(key, "tags") == 0)
         return read_tags(l, v);
     if (strcmp(key, "counters") == 0 || strcmp(key, "add") == 0)
@@ -388,7 +472,8 @@ static bool read_line(struct event_line *l, struct bytes line)
         return refuse(l, "message_id is missing");
     if (l->event.n_ids == 0)
         return refuse(l, "ids: at least one identity is expected");
-    return true;
+    v = json_object_get(l->doc.root, "current");
+    return !v || read_current(l, v);
 }
 
 const struct oneid_event *event_line_read(struct event_line *l, struct bytes line,

@@ -24,7 +24,7 @@ oneid_layer(proto
             include/proto/request.h
             include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/status.h
             include/proto/history.h include/proto/watch.h
-    SOURCES bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c frame.c generated.c grant.c graph.c
+    SOURCES bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c facts_set.c frame.c generated.c grant.c graph.c
             history.c pb.c points.c records.c request.c request_check.c role.c rows.c status.c watch.c
     USES oneid_base oneid_cluster oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -100,6 +100,8 @@ static bool key_is_valid(const struct fact *f)
         return f->name && (f->sub.len == 0 || f->sub.len == 4);
     case FACT_LOT:
         return f->name && f->sub.len == 4;
+    case FACT_ELEMENT:
+        return f->name != 0;
     case FACT_KIND_END:
         break;
     }
@@ -116,7 +118,7 @@ static bool kind_has_value(enum fact_kind k)
 /* Does the value suit the kind? A removal only has a meaning where a later value can undo it. */
 static bool value_is_valid(const struct fact *f)
 {
-    if (f->kind == FACT_TAG)
+    if (f->kind == FACT_TAG || f->kind == FACT_ELEMENT)
         return f->number == 0 || f->number == 1;
     if (f->kind == FACT_LATEST || f->kind == FACT_SOURCE)
         return f->type <= FACT_TEXT;
@@ -171,6 +173,7 @@ static void take_by_kind(struct reader *r, struct fact *out)
         out->ts = take_zigzag(r);
         return;
     case FACT_TAG:
+    case FACT_ELEMENT:
         out->ts = take_zigzag(r);
         out->type = FACT_NUMBER;
         out->number = take_u8(r);

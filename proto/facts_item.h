@@ -108,6 +108,7 @@ ITEM_INLINE const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, const
 {
     switch (kind) {
     case FACT_TAG:
+    case FACT_ELEMENT:
         return item_skip_varint(p, end) + 1;
     case FACT_CHANNEL:
     case FACT_EVENT:
@@ -246,6 +247,7 @@ ITEM_INLINE struct fact item_decode(const struct item *i)
         (void)item_take_zigzag(p, end, &f.ts);
         break;
     case FACT_TAG:
+    case FACT_ELEMENT:
         f.type = FACT_NUMBER;
         f.number = *item_take_zigzag(p, end, &f.ts);
         break;

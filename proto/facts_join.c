@@ -33,6 +33,7 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_LATEST:
     case FACT_SOURCE:
     case FACT_TAG:
+    case FACT_ELEMENT:
     case FACT_FIELDS:
         return moment_compare(a, b) >= 0 ? *a : *b;
     case FACT_FIRST:
@@ -113,6 +114,7 @@ static uint8_t *write_by_kind(uint8_t *p, const struct fact *f)
     case FACT_UNION:
         return write_zigzag(p, f->ts);
     case FACT_TAG:
+    case FACT_ELEMENT:
         p = write_zigzag(p, f->ts);
         *p++ = (uint8_t)f->number;
         return p;

@@ -254,6 +254,9 @@
     FIELD(X, 13, STRINGS, ignored, ANY)                                                            \
     FIELD(X, 14, LIST, lines, ANY, line_message)                                                   \
     FIELD(X, 15, S64, sent, ANY)                                                                   \
+    FIELD(X, 16, LIST, traits_remove, ANY, named_value)                                            \
+    FIELD(X, 17, STRINGS, traits_replace, ANY)                                                     \
+    FIELD(X, 18, LIST, current, ANY, named_identity)                                               \
     FIELD(X, 50, LIST, spends, ANY, named_value)
 
 #define FIELDS_request(X)                                                                          \

@@ -142,10 +142,14 @@ static bool check_event(struct checker *c, const struct event_message *e)
             return fail(c, ERR_TOO_LARGE, "ignored: a text has more than 1024 bytes");
     }
     if (!check_values(c, "traits", e->traits, e->n_traits) ||
+        !check_values(c, "traits_remove", e->traits_remove, e->n_traits_remove) ||
         !check_values(c, "counters", e->counters, e->n_counters) ||
         !check_values(c, "spends", e->spends, e->n_spends) ||
         !check_values(c, "fields", e->fields, e->n_fields))
         return false;
+    count_list(c, e->traits_replace, e->n_traits_replace);
+    for (size_t i = 0; i < e->n_current; i++)
+        count_part(c, e->current[i].ns.len + e->current[i].value.len);
     count_list(c, e->tags_add, e->n_tags_add);
     count_list(c, e->tags_remove, e->n_tags_remove);
     c->bytes += e->event.len + e->time.len;

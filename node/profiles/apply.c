@@ -318,7 +318,7 @@ static uint32_t room_for(struct applying *a, name_id id)
     const struct schema_namespace *ns = room ? NULL : schema_namespace_by_id(a->m->o.schema, id);
     if (ns && newest_applies(ns, &a->p.rec) &&
         memory_count(&a->p.memory) <= DISPLACED_MESSAGES_MAX && !has_message(a))
-        return newest_room(a->m, &a->p.rec, a->c, ns);
+        return newest_room(a->m, &a->p, a->c, ns);
     return room;
 }
 
@@ -483,7 +483,7 @@ static void count_event(struct applying *a, struct records_plan *plan)
         records_file(m, p, handle, plan);
     if (plan && plan->is_left_out)
         on_left_out(a, bytes_of_str("history"), REFUSAL_VALUE_LIMIT);
-    bounds_forget_tags(m, p, a->facts);
+    bounds_forget(m, p, a->facts);
     if (a->c->mandate != MANDATE_EVENT)
         mark_link(a);
     m->counters.events += a->c->mandate == MANDATE_EVENT;

@@ -7,8 +7,8 @@
 enum {
     LIST_ENTRIES_MAX = 1000,
     LIST_BYTES_MAX = 64 << 10,
-    REMOVED_TAGS_KEPT = 1000, /* at least; twice as many at most */
-    TAGS_REPORTED_MAX = 8,    /* per event; more would evict real refusals from the log */
+    REMOVED_KEPT = 1000,   /* at least; twice as many at most */
+    TAGS_REPORTED_MAX = 8, /* per event; more would evict real refusals from the log */
     VIEW_MAX = 1 << 20,
     VIEW_SMALL = 64, /* one identity and almost no facts */
     FACT_SIZE_MIN = 1 + 4 + 1 + 1 + 1
@@ -26,7 +26,7 @@ struct list {
 static bool is_entry(const struct fact *f)
 {
     return f->kind == FACT_UNION || f->kind == FACT_SOURCE || f->kind == FACT_CHANNEL ||
-           (f->kind == FACT_TAG && f->number);
+           ((f->kind == FACT_TAG || f->kind == FACT_ELEMENT) && f->number);
 }
 
 static void list_add(struct list *l, const struct fact *f)
@@ -35,12 +35,35 @@ static void list_add(struct list *l, const struct fact *f)
     l->bytes += f->sub.len + f->text.len;
 }
 
-/* Measures the list that `like` belongs to, without the tags that the event removes. */
+/* Does the element of the view outlast the event? `event` loses the facts before it. */
+static bool stays(struct bytes *event, msec_t cleared, const struct fact *element)
+{
+    struct fact next;
+    return element->ts >= cleared &&
+           !(facts_seek(event, FACT_ELEMENT, element->name, element->sub, &next) && !next.number &&
+             next.ts > element->ts);
+}
+
+static struct list list_of_set(struct bytes view, struct bytes event, name_id name)
+{
+    struct list l = {.kind = FACT_ELEMENT, .name = name};
+    msec_t cleared = facts_cleared(event, name);
+    struct fact f;
+    for (struct facts_set set = facts_set_of(view, name); facts_set_next(&set, &f);) {
+        if (stays(&event, cleared, &f))
+            list_add(&l, &f);
+    }
+    return l;
+}
+
+/* Measures the list that `like` belongs to, without what the event removes. */
 static struct list list_of(struct bytes view, struct bytes event, const struct fact *like)
 {
     struct list l = {.kind = like->kind, .name = like->name};
     struct facts_iter it = facts_iter_of(view);
     struct fact f, next;
+    if (like->kind == FACT_ELEMENT)
+        return list_of_set(view, event, like->name);
     while (facts_next(&it, &f) && f.kind <= l.kind) {
         if (f.kind != l.kind || f.name != l.name || !is_entry(&f))
             continue;
@@ -57,6 +80,29 @@ static bool is_new_entry(struct bytes *view, const struct fact *f)
     struct fact old;
     return is_entry(f) && (!facts_seek(view, f->kind, f->name, f->sub, &old) ||
                            (!is_entry(&old) && f->ts >= old.ts));
+}
+
+/* Steps through a set of the view as the event's elements come, in order. */
+struct set_cursor {
+    name_id name;
+    struct facts_set set;
+    struct fact at;
+    bool has_at;
+    msec_t cleared; /* by the event */
+};
+
+static bool is_new_element(struct set_cursor *c, struct bytes view, struct bytes event,
+                           const struct fact *f)
+{
+    if (c->name != f->name) {
+        *c = (struct set_cursor){.name = f->name,
+                                 .set = facts_set_of(view, f->name),
+                                 .cleared = facts_cleared(event, f->name)};
+        c->has_at = facts_set_next(&c->set, &c->at);
+    }
+    while (c->has_at && bytes_compare(c->at.sub, f->sub) < 0)
+        c->has_at = facts_set_next(&c->set, &c->at);
+    return f->number && !(c->has_at && bytes_equal(c->at.sub, f->sub) && c->at.ts >= c->cleared);
 }
 
 static bool has_room(const struct schema *schema, const struct list *l, const struct fact *f)
@@ -86,11 +132,13 @@ struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes eve
     struct facts_iter it = facts_iter_of(event);
     struct fact f;
     struct list l = {0};
+    struct set_cursor cursor = {0};
     struct bytes rest = view;
     size_t n_left_out = 0; /* of this list */
     facts_builder_init(&kept, &m->scratch);
     while (facts_next(&it, &f)) {
-        if (!is_new_entry(&rest, &f)) {
+        if (f.kind == FACT_ELEMENT ? !is_new_element(&cursor, view, event, &f)
+                                   : !is_new_entry(&rest, &f)) {
             facts_builder_add(&kept, &f);
             continue;
         }
@@ -116,16 +164,20 @@ bool bounds_allow_merge(size_t view_a, size_t view_b)
     return view_a + view_b <= VIEW_MAX || view_a <= VIEW_SMALL || view_b <= VIEW_SMALL;
 }
 
-/* --- forgetting removed tags --- */
+/* --- forgetting what was removed --- */
 
-/* Counts them, and lists them in `out` unless that is NULL. */
-static size_t removed_tags(struct bytes facts, struct fact *out)
+/* Counts the removed tags and elements, and lists them in `out` unless that is NULL. */
+static size_t list_removed(struct bytes facts, struct fact *out)
 {
     struct facts_iter it = facts_iter_of(facts);
-    struct fact f;
+    struct fact f, cleared = {0};
     size_t n = 0;
     while (facts_next(&it, &f)) {
-        if (f.kind != FACT_TAG || f.number)
+        if (f.kind == FACT_ELEMENT && f.sub.len == 0)
+            cleared = f;
+        if ((f.kind != FACT_TAG && f.kind != FACT_ELEMENT) || f.sub.len == 0)
+            continue;
+        if (f.number && !(f.kind == cleared.kind && f.name == cleared.name && f.ts < cleared.ts))
             continue;
         if (out)
             out[n] = f;
@@ -134,10 +186,11 @@ static size_t removed_tags(struct bytes facts, struct fact *out)
     return n;
 }
 
+/* Tags have the name 0. */
 static int by_name(const void *a, const void *b)
 {
     const struct fact *x = a, *y = b;
-    return bytes_compare(x->sub, y->sub);
+    return x->name == y->name ? bytes_compare(x->sub, y->sub) : x->name < y->name ? -1 : 1;
 }
 
 static int by_time(const void *a, const void *b)
@@ -146,21 +199,23 @@ static int by_time(const void *a, const void *b)
     return x->ts == y->ts ? by_name(a, b) : x->ts < y->ts ? -1 : 1;
 }
 
-/* `tags` are sorted by name. */
-static struct bytes without_tags(struct machine *m, struct bytes facts, const struct fact *tags,
-                                 size_t n)
+/* `gone` is sorted by name. An element also loses the FACT_UNION that its removal has hidden. */
+static struct bytes without(struct machine *m, struct bytes facts, const struct fact *gone,
+                            size_t n)
 {
     struct facts_iter it = facts_iter_of(facts);
     struct fact f;
     buf_reset(&m->join);
     for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
-        if (f.kind != FACT_TAG || !bsearch(&f, tags, n, sizeof *tags, by_name))
+        bool may_go = f.kind == FACT_TAG || f.kind == FACT_ELEMENT || f.kind == FACT_UNION;
+        const struct fact *removed = may_go ? bsearch(&f, gone, n, sizeof *gone, by_name) : NULL;
+        if (!removed || (f.kind == FACT_UNION && f.ts >= removed->ts))
             buf_put(&m->join, at, (size_t)(it.r.p - at));
     }
     return arena_must_copy(&m->scratch, buf_bytes(&m->join));
 }
 
-static void forget_in_fragments(struct machine *m, one_id id, const struct fact *tags, size_t n)
+static void forget_in_fragments(struct machine *m, one_id id, const struct fact *gone, size_t n)
 {
     struct profile p;
     if (!profile_load(m, id, &p))
@@ -168,27 +223,31 @@ static void forget_in_fragments(struct machine *m, one_id id, const struct fact 
     overflow_fetch_ids(m, &p.rec);
     for (size_t i = 0; i < p.rec.n_ids; i++) {
         struct fragment f;
-        if (!fragment_get(m, p.rec.ids[i].handle, &f) || !facts_has_kind(f.facts, FACT_TAG))
+        if (!fragment_get(m, p.rec.ids[i].handle, &f))
             continue;
-        f.facts = without_tags(m, f.facts, tags, n);
+        struct bytes kept = without(m, f.facts, gone, n);
+        if (kept.len == f.facts.len && !facts_has_kind(kept, FACT_TAG))
+            continue;
+        f.facts = kept;
         fragment_put(m, p.rec.ids[i].handle, &f);
     }
 }
 
-void bounds_forget_tags(struct machine *m, struct profile *p, struct bytes event)
+void bounds_forget(struct machine *m, struct profile *p, struct bytes event)
 {
-    const size_t most = 2 * (size_t)REMOVED_TAGS_KEPT;
-    if (p->view.len / FACT_SIZE_MIN <= most || removed_tags(event, NULL) == 0)
+    const size_t most = 2 * (size_t)REMOVED_KEPT;
+    if (p->view.len / FACT_SIZE_MIN <= most ||
+        (list_removed(event, NULL) == 0 && !facts_has_kind(event, FACT_ELEMENT)))
         return;
-    size_t n = removed_tags(p->view, NULL);
+    size_t n = list_removed(p->view, NULL);
     if (n <= most)
         return;
-    struct fact *tags = arena_must(&m->scratch, n * sizeof *tags);
-    qsort(tags, removed_tags(p->view, tags), sizeof *tags, by_time);
-    n -= REMOVED_TAGS_KEPT;
-    qsort(tags, n, sizeof *tags, by_name);
-    profile_set_view(p, without_tags(m, p->view, tags, n));
+    struct fact *gone = arena_must(&m->scratch, n * sizeof *gone);
+    qsort(gone, list_removed(p->view, gone), sizeof *gone, by_time);
+    n -= REMOVED_KEPT;
+    qsort(gone, n, sizeof *gone, by_name);
+    profile_set_view(p, without(m, p->view, gone, n));
     emit_view(m, p);
     profile_save(m, p);
-    forget_in_fragments(m, p->id, tags, n);
+    forget_in_fragments(m, p->id, gone, n);
 }

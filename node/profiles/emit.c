@@ -115,9 +115,31 @@ static void defer_trait(struct view_diff *d, const struct schema_trait *t)
     d->waiting = w;
 }
 
+static void emit_set(const struct view_diff *d, const struct schema_trait *t)
+{
+    struct facts_set before = facts_set_of(d->p->shown, t->id);
+    struct facts_set after = facts_set_of(d->p->view, t->id);
+    struct index_op op = {.kind = INDEX_VALUE, .member = d->p->id, .name = t->id};
+    struct fact was, is;
+    bool has_was = facts_set_next(&before, &was), has_is = facts_set_next(&after, &is);
+    while (has_was || has_is) {
+        int c = !has_is ? -1 : !has_was ? 1 : bytes_compare(was.sub, is.sub);
+        op.on = c > 0;
+        op.text = op.on ? is.sub : was.sub;
+        if (c != 0)
+            emit(d->m, &op);
+        has_was = c <= 0 ? facts_set_next(&before, &was) : has_was;
+        has_is = c >= 0 ? facts_set_next(&after, &is) : has_is;
+    }
+}
+
 static void emit_deferred(const struct view_diff *d)
 {
     for (const struct waiting *w = d->waiting; w; w = w->next) {
+        if (w->trait->merge == MERGE_UNION) {
+            emit_set(d, w->trait);
+            continue;
+        }
         struct fact was = lots_trait(d->m, d->p->shown, w->trait);
         struct fact is = lots_trait(d->m, d->p->view, w->trait);
         emit_trait(d, w->trait, &was, &is);
@@ -130,21 +152,12 @@ static void diff_trait(struct view_diff *d, const struct fact *before, const str
     const struct schema_trait *t = schema_trait_by_id(d->m->o.schema, f->name);
     if (!t)
         return;
-    bool is_current = facts_kind_of_merge(t->merge) == f->kind;
-    if (is_current && f->kind == FACT_UNION) {
-        struct index_op op = {.kind = INDEX_VALUE,
-                              .member = d->p->id,
-                              .name = t->id,
-                              .text = f->sub,
-                              .on = after != NULL};
-        if (!before || !after)
-            emit(d->m, &op);
-    } else if (!is_current || f->kind == FACT_SOURCE || t->expires.months ||
-               (f->kind != FACT_SUM && facts_trait_is_mixed(d->p->view, t))) {
+    if (facts_kind_of_merge(t->merge) != f->kind || f->kind == FACT_UNION ||
+        f->kind == FACT_SOURCE || t->expires.months ||
+        (f->kind != FACT_SUM && facts_trait_is_mixed(d->p->view, t)))
         defer_trait(d, t);
-    } else {
+    else
         emit_trait(d, t, before, after);
-    }
 }
 
 static void diff_span(const struct view_diff *d, const struct fact *before,
@@ -210,6 +223,7 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
     case FACT_SUM:
     case FACT_UNION:
     case FACT_SOURCE:
+    case FACT_ELEMENT:
         diff_trait(d, before, after);
         return;
     case FACT_LOT:

@@ -206,9 +206,9 @@ struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes eve
 /* A merge keeps all entries of both people, so it has a bound of its own: on the bytes of their
  * views. */
 bool bounds_allow_merge(size_t view_a, size_t view_b);
-/* Removed tags are remembered so that a late event does not set them again. Forgets the oldest if
- * there are too many. Call it after the event's fragment is written. */
-void bounds_forget_tags(struct machine *m, struct profile *p, struct bytes event);
+/* Removed tags and elements are remembered so that a late event does not set them again. Forgets
+ * the oldest if there are too many. Call it after the event's fragment is written. */
+void bounds_forget(struct machine *m, struct profile *p, struct bytes event);
 
 /* --- behaviour (behaviour.c) --- */
 
@@ -330,12 +330,12 @@ bool limits_are_tight(const struct machine *m, const struct record *r, struct by
 /* Do new identities of the namespace still displace old ones in this profile? */
 bool newest_applies(const struct schema_namespace *ns, const struct record *r);
 /* As limits_room, for an event that may displace identities which were linked before it. */
-uint32_t newest_room(struct machine *m, struct record *r, const struct command *c,
+uint32_t newest_room(struct machine *m, struct profile *p, const struct command *c,
                      const struct schema_namespace *ns);
 /* Frees the oldest beyond each limit, after event `c`. Returns their ERASING record; 0: none. */
 one_id newest_trim(struct machine *m, struct profile *p, const struct command *c);
-/* The index of the most recently linked identity, or -1. The record must be fully fetched. */
-ptrdiff_t newest_current(struct machine *m, const struct record *r, name_id ns);
+/* The index of the current identity, or -1. The record must be fully fetched. */
+ptrdiff_t newest_current(struct machine *m, const struct record *r, struct bytes view, name_id ns);
 
 /* --- commands --- */
 

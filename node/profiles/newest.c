@@ -1,5 +1,5 @@
-/* `over_limit: newest`: a person keeps the identities that were linked last, by the events' own
- * times. The new one is linked first; the event's commit frees the old one. */
+/* `over_limit: newest`: a person keeps the identities that were linked or called current last,
+ * by the events' own times. The new one is linked first; the event's commit frees the old one. */
 #include "part.h"
 
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 enum { DISPLACEMENTS_MAX = 1000, TABLE_ENTRIES_MAX = 8192 };
 
 struct aged {
-    msec_t linked;
+    msec_t linked; /* a moment */
     bool is_named; /* by the current event */
     size_t place;
 };
@@ -29,9 +29,23 @@ static int oldest_first(const void *a, const void *b)
     return x->place < y->place ? -1 : x->place > y->place;
 }
 
-/* An identity is as old as its earliest edge. Those of event `c` (may be NULL) are at least as new
- * as the event. */
-static size_t sort_by_age(struct machine *m, const struct record *r, name_id ns,
+static msec_t moment_of(msec_t ms)
+{
+    return wide_bounded((wide_t)ms * MOMENTS_A_MS);
+}
+
+static void renew(struct aged *aged, struct bytes view, struct identity id)
+{
+    struct facts_mark mark = facts_mark_of(id.value);
+    struct fact f;
+    if (facts_find(view, FACT_ELEMENT, id.ns, bytes_of(mark.bytes, sizeof mark.bytes), &f) &&
+        f.ts > aged->linked)
+        aged->linked = f.ts;
+}
+
+/* An identity is as old as its earliest edge, or as the last event that called it current. Those
+ * of event `c` (may be NULL) are at least as new as the event. */
+static size_t sort_by_age(struct machine *m, const struct record *r, struct bytes view, name_id ns,
                           const struct command *c, struct aged **out)
 {
     struct aged *list = *out = arena_must(&m->scratch, r->n_ids * sizeof *list);
@@ -40,41 +54,52 @@ static size_t sort_by_age(struct machine *m, const struct record *r, name_id ns,
         list[i] = (struct aged){.linked = INT64_MAX, .place = i};
     for (size_t i = 0; i < r->n_edges; i++) {
         const struct record_edge *e = &r->edges[i];
-        if (e->by.ts < list[e->a].linked)
-            list[e->a].linked = e->by.ts;
-        if (e->by.ts < list[e->b].linked)
-            list[e->b].linked = e->by.ts;
+        msec_t at = moment_of(e->by.ts);
+        if (at < list[e->a].linked)
+            list[e->a].linked = at;
+        if (at < list[e->b].linked)
+            list[e->b].linked = at;
     }
     for (size_t i = 0; c && i < c->n_ids; i++) {
         ptrdiff_t at = c->ids[i].ns == ns ? record_find(r, c->ids[i]) : -1;
+        msec_t now = moment_of(c->ts);
         if (at >= 0)
             list[at] =
-                (struct aged){c->ts > list[at].linked ? c->ts : list[at].linked, true, (size_t)at};
+                (struct aged){now > list[at].linked ? now : list[at].linked, true, (size_t)at};
     }
     for (size_t i = 0; i < r->n_ids; i++) {
-        if (r->ids[i].id.ns == ns)
-            list[n++] = list[i];
+        if (r->ids[i].id.ns != ns)
+            continue;
+        renew(&list[i], view, r->ids[i].id);
+        list[n++] = list[i];
     }
     qsort(list, n, sizeof *list, oldest_first);
     return n;
 }
 
-ptrdiff_t newest_current(struct machine *m, const struct record *r, name_id ns)
+ptrdiff_t newest_current(struct machine *m, const struct record *r, struct bytes view, name_id ns)
 {
     struct aged *list;
-    size_t n = sort_by_age(m, r, ns, NULL, &list);
-    return n > 0 ? (ptrdiff_t)list[n - 1].place : -1;
+    size_t n = sort_by_age(m, r, view, ns, NULL, &list);
+    if (n == 0)
+        return -1;
+    struct aged newest = list[n - 1];
+    if (newest.linked == INT64_MAX) { /* it is alone, and has no edge */
+        newest.linked = INT64_MIN;
+        renew(&newest, view, r->ids[newest.place].id);
+    }
+    return newest.linked >= facts_cleared(view, ns) ? (ptrdiff_t)newest.place : -1;
 }
 
-uint32_t newest_room(struct machine *m, struct record *r, const struct command *c,
+uint32_t newest_room(struct machine *m, struct profile *p, const struct command *c,
                      const struct schema_namespace *ns)
 {
-    struct record all = overflow_whole(m, r);
+    struct record all = overflow_whole(m, &p->rec);
     struct aged *list;
-    size_t n = sort_by_age(m, &all, ns->id, c, &list);
+    size_t n = sort_by_age(m, &all, p->view, ns->id, c, &list);
     uint32_t room = ns->limit;
     for (size_t i = 0; i < n && room > 0; i++)
-        room -= list[i].is_named || list[i].linked > c->ts;
+        room -= list[i].is_named || list[i].linked / MOMENTS_A_MS > c->ts;
     return room;
 }
 
@@ -90,7 +115,7 @@ one_id newest_trim(struct machine *m, struct profile *p, const struct command *c
             p->rec = overflow_whole(m, &p->rec);
             leaves = memset(arena_must(&m->scratch, p->rec.n_ids), 0, p->rec.n_ids);
         }
-        size_t n = sort_by_age(m, &p->rec, ns->id, c, &list);
+        size_t n = sort_by_age(m, &p->rec, p->view, ns->id, c, &list);
         for (size_t k = 0; k + ns->limit < n; k++)
             leaves[list[k].place] = true;
     }

@@ -94,18 +94,17 @@ static bool shape_value(struct shaping *s, const struct schema_trait *t, const s
 
 static bool shape_set(struct shaping *s, const struct schema_trait *t, struct named_value *out)
 {
-    size_t n = 0;
+    struct fact f;
+    size_t most = 0;
     for (size_t i = 0; i < s->n_facts; i++)
-        n += s->facts[i].kind == FACT_UNION && s->facts[i].name == t->id;
+        most += s->facts[i].name == t->id;
     *out = (struct named_value){.name = bytes_of_str(t->name), .type = VALUE_LIST};
-    out->list = n ? take(s, n, sizeof *out->list) : NULL;
+    out->list = most ? take(s, most, sizeof *out->list) : NULL;
     if (!out->list)
         return false;
-    for (size_t i = 0; i < s->n_facts; i++) {
-        if (s->facts[i].kind == FACT_UNION && s->facts[i].name == t->id)
-            out->list[out->n_list++] = s->facts[i].sub;
-    }
-    return true;
+    for (struct facts_set set = facts_set_of(s->view, t->id); facts_set_next(&set, &f);)
+        out->list[out->n_list++] = f.sub;
+    return out->n_list > 0;
 }
 
 static void shape_traits(struct shaping *s)
@@ -254,7 +253,7 @@ static void shape_current(struct shaping *s, struct record *r)
         const struct schema_namespace *ns = &schema->namespaces[i];
         if (ns->keeps_newest && record_count(r, ns->id) > 1)
             overflow_fetch_all(s->m, r);
-        ptrdiff_t at = ns->keeps_newest ? newest_current(s->m, r, ns->id) : -1;
+        ptrdiff_t at = ns->keeps_newest ? newest_current(s->m, r, s->view, ns->id) : -1;
         if (at >= 0)
             s->v->current[s->v->n_current++] =
                 (struct named_identity){bytes_of_str(ns->name), r->ids[at].id.value};

@@ -150,6 +150,23 @@ static const struct set *dict_set(const struct dict *d, struct bytes text)
     return id == DICT_NONE ? NULL : &d->values[id].set;
 }
 
+static enum error_code make_texts(struct compiler *k, const struct dict *d,
+                                  const struct bytes *texts, size_t n_texts, bool are_labels,
+                                  struct node **out)
+{
+    const struct set **sets = arena_alloc(k->arena, (2 * n_texts + 1) * sizeof(struct set *));
+    if (!sets)
+        return nomem(k);
+    size_t n = 0;
+    for (size_t i = 0; i < n_texts; i++) {
+        uint32_t ids[2] = {are_labels ? DICT_NONE : dict_find(d, texts[i])};
+        size_t found = are_labels ? dict_find_label(d, texts[i], ids) : ids[0] != DICT_NONE;
+        while (found > 0)
+            sets[n++] = &d->values[ids[--found]].set;
+    }
+    return make_sets(k, sets, n, out);
+}
+
 static enum error_code make_exists(struct compiler *k, const struct column *column,
                                    struct node **out)
 {
@@ -268,17 +285,9 @@ static enum error_code compile_values(struct compiler *k, const struct expr *e, 
     const struct trait_index *t = core_trait(k->core, e->trait->id);
     if (!t || !trait_is_text(t->schema->type))
         return unknown(k, "trait");
-    const struct set **sets = arena_alloc(k->arena, (e->n_values + 1) * sizeof(struct set *));
-    if (!sets)
-        return nomem(k);
-    size_t n = 0;
-    for (size_t i = 0; i < e->n_values; i++) {
-        const struct set *s = dict_set(&t->dict, e->values[i]);
-        if (s)
-            sets[n++] = s;
-    }
     struct node *any = NULL, *others = NULL, *exists = NULL;
-    enum error_code code = make_sets(k, sets, n, &any);
+    enum error_code code =
+        make_texts(k, &t->dict, e->values, e->n_values, t->schema->type != TRAIT_STRING, &any);
     if (code != ERR_OK || !e->negate) {
         *out = any;
         return code;
@@ -530,7 +539,7 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     case EXPR_CONST:
         return make_const(k, e->truth, out);
     case EXPR_TAG:
-        return make_set(k, dict_set(&k->core->tags, e->name), out);
+        return make_texts(k, &k->core->tags, &e->name, 1, true, out);
     case EXPR_CHANNEL:
         return compile_channel(k, e, out);
     case EXPR_HAS:

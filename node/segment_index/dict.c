@@ -1,6 +1,7 @@
 #include "dict.h"
 
 #include <base/hash.h>
+#include <cluster/schema.h>
 
 #include <string.h>
 
@@ -82,6 +83,15 @@ static uint32_t take_id(struct mem *m, struct dict *d)
     }
     d->values[d->n] = (struct dict_value){0};
     return d->n++;
+}
+
+size_t dict_find_label(const struct dict *d, struct bytes text, uint32_t ids[2])
+{
+    struct bytes trimmed = schema_trimmed(text);
+    ids[0] = dict_find(d, text);
+    size_t n = ids[0] != DICT_NONE;
+    ids[n] = trimmed.len > 0 && trimmed.len < text.len ? dict_find(d, trimmed) : DICT_NONE;
+    return n + (ids[n] != DICT_NONE);
 }
 
 uint32_t dict_find_or_add(struct mem *m, struct dict *d, struct bytes text)

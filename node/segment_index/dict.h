@@ -28,6 +28,9 @@ struct dict {
 
 /* DICT_NONE if absent. */
 uint32_t dict_find(const struct dict *d, struct bytes text);
+/* Labels are stored trimmed, but earlier releases kept their spaces. Finds both; returns how many.
+ */
+size_t dict_find_label(const struct dict *d, struct bytes text, uint32_t ids[2]);
 uint32_t dict_find_or_add(struct mem *m, struct dict *d, struct bytes text);
 /* Forgets a value; its set must be empty. */
 void dict_drop(struct mem *m, struct dict *d, uint32_t id);

@@ -59,7 +59,8 @@ static uint64_t facets_of_term(const struct expr *e, const struct schema *s)
     const struct schema_trait *trait = e->trait;
     switch (e->kind) {
     case EXPR_TAG:
-        return facet_of_text(FACET_TAG, e->name);
+        return facet_of_text(FACET_TAG, e->name) |
+               facet_of_text(FACET_TAG, schema_trimmed(e->name));
     case EXPR_CHANNEL:
         return facet_of_text(FACET_CHANNEL, e->name);
     case EXPR_HAS:

@@ -20,13 +20,13 @@ static enum error_code resolve(const struct metric *x, const struct expr_where *
     if (field < 0 || x->enum_of[field] < 0)
         return ERR_UNKNOWN_NAME;
     *out = (struct filter_condition){.place = (uint8_t)x->enum_of[field], .negate = w->negate};
-    out->values = arena_alloc(arena, w->n_values * sizeof *out->values);
+    out->values = arena_alloc(arena, 2 * w->n_values * sizeof *out->values);
     if (!out->values)
         return ERR_NOMEM;
     for (size_t i = 0; i < w->n_values; i++) {
-        uint32_t id = dict_find(&x->values[out->place], w->values[i]);
-        if (id != DICT_NONE)
-            out->values[out->n_values++] = id + 1;
+        uint32_t ids[2];
+        for (size_t n = dict_find_label(&x->values[out->place], w->values[i], ids); n > 0; n--)
+            out->values[out->n_values++] = ids[n - 1] + 1;
     }
     qsort(out->values, out->n_values, sizeof *out->values, by_number);
     return ERR_OK;

@@ -27,6 +27,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     msec_t now_ms = turn_cluster_ms(s->turn);
     s->receipt_us = s->receipt_us < now_ms * 1000 ? now_ms * 1000 : s->receipt_us + 1;
     const struct prepare_rules rules = {.schema = &logged->schema,
+                                        .active_rules = s->schemas->catalogue->rules,
                                         .is_strict = logged->is_strict,
                                         .earliest_ms = logged->earliest_ms,
                                         .now_ms = now_ms,

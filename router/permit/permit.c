@@ -10,10 +10,10 @@ static bool sees(const struct grant *g, enum datum kind, const char *name)
 
 /* --- events --- */
 
-static bool writes_ids(const struct grant *g, const struct event_message *e)
+static bool writes_ids(const struct grant *g, const struct named_identity *ids, size_t n)
 {
-    for (size_t i = 0; i < e->n_ids; i++) {
-        if (!grant_may_write(g, DATUM_ID, e->ids[i].ns))
+    for (size_t i = 0; i < n; i++) {
+        if (!grant_may_write(g, DATUM_ID, ids[i].ns))
             return false;
     }
     return true;
@@ -28,10 +28,11 @@ static bool writes_traits(const struct grant *g, const struct named_value *value
     return true;
 }
 
-static bool writes_tags(const struct grant *g, const struct bytes *tags, size_t n)
+static bool writes_names(const struct grant *g, enum datum kind, const struct bytes *names,
+                         size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        if (!grant_may_write(g, DATUM_TAG, tags[i]))
+        if (!grant_may_write(g, kind, names[i]))
             return false;
     }
     return true;
@@ -40,16 +41,18 @@ static bool writes_tags(const struct grant *g, const struct bytes *tags, size_t 
 /* NULL: none. */
 static const char *forbidden_part(const struct grant *g, const struct event_message *e)
 {
-    if (!writes_ids(g, e))
+    if (!writes_ids(g, e->ids, e->n_ids) || !writes_ids(g, e->current, e->n_current))
         return "ids";
-    if (!writes_traits(g, e->traits, e->n_traits))
+    if (!writes_traits(g, e->traits, e->n_traits) ||
+        !writes_traits(g, e->traits_remove, e->n_traits_remove) ||
+        !writes_names(g, DATUM_TRAIT, e->traits_replace, e->n_traits_replace))
         return "traits";
     if (!writes_traits(g, e->counters, e->n_counters))
         return "counters";
     if (!writes_traits(g, e->spends, e->n_spends))
         return "spend";
-    if (!writes_tags(g, e->tags_add, e->n_tags_add) ||
-        !writes_tags(g, e->tags_remove, e->n_tags_remove))
+    if (!writes_names(g, DATUM_TAG, e->tags_add, e->n_tags_add) ||
+        !writes_names(g, DATUM_TAG, e->tags_remove, e->n_tags_remove))
         return "tags";
     return e->event.len == 0 || grant_may_write(g, DATUM_EVENT, e->event) ? NULL : "event";
 }

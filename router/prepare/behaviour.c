@@ -49,7 +49,8 @@ static enum error_code add_value(struct preparing *r, const char *where,
         r->is_vital = (field->is_money || field->summed) && !value_is_blank(v);
         return prepare_wrong_type(r, where, field->name, "a number within ±9e12");
     }
-    if (field->type != FIELD_NUMBER && !value_text(r, v, &f.text))
+    if (field->type != FIELD_NUMBER &&
+        !(field->type == FIELD_ENUM ? value_label : value_text)(r, v, &f.text))
         return prepare_wrong_type(r, where, field->name, "a text of 1 to 1024 bytes of UTF-8");
     if (!insert(values, &f))
         return error_set(r->err, ERR_INVALID, "%s: field '%s' is given twice", where, field->name);
@@ -122,7 +123,7 @@ static const struct schema_field *listed_field(const struct preparing *r,
     bool may = f && f->type == FIELD_ENUM && v->n_list > 0 && v->n_list <= EVENT_LINES_MAX &&
                r->is_whole && r->event->n_lines == 0 && values->n_lines == 0;
     for (size_t i = 0; may && i < v->n_list; i++)
-        may = value_is_text(v->list[i], STRING_VALUE_MAX);
+        may = value_is_label(v->list[i], STRING_VALUE_MAX);
     return may ? f : NULL;
 }
 
@@ -134,7 +135,8 @@ static enum error_code lines_of_list(struct preparing *r, const struct schema_fi
     if (!items || !out->lines)
         return ERR_NOMEM;
     for (size_t i = 0; i < v->n_list; i++) {
-        items[i] = (struct record_value){.id = f->id, .type = FIELD_ENUM, .text = v->list[i]};
+        items[i] = (struct record_value){
+            .id = f->id, .type = FIELD_ENUM, .text = schema_trimmed(v->list[i])};
         out->lines[out->n_lines++] = (struct record_values){&items[i], 1};
     }
     return ERR_OK;

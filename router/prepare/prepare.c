@@ -181,22 +181,6 @@ static struct bytes source_of(struct preparing *r)
     return arena_copy(r->arena, bytes_of(s.id, sizeof s.id));
 }
 
-static enum error_code add_set(struct preparing *r, const struct schema_trait *t,
-                               const struct named_value *v)
-{
-    if (v->type != VALUE_TEXT && v->type != VALUE_LIST)
-        return prepare_wrong_type(r, "traits", t->name, "a text or a list of texts");
-    const struct bytes *list = v->type == VALUE_LIST ? v->list : &v->text;
-    size_t n = v->type == VALUE_LIST ? v->n_list : 1;
-    for (size_t i = 0; i < n; i++) {
-        if (!value_is_text(list[i], STRING_VALUE_MAX))
-            return prepare_wrong_type(r, "traits", t->name, "texts of 1 to 1024 bytes of UTF-8");
-        struct fact f = {.kind = FACT_UNION, .name = t->id, .sub = list[i], .ts = r->moment};
-        facts_builder_add(&r->builder, &f);
-    }
-    return ERR_OK;
-}
-
 static enum error_code set_value(struct preparing *r, const struct schema_trait *t,
                                  const struct named_value *v, struct fact *f)
 {
@@ -205,7 +189,7 @@ static enum error_code set_value(struct preparing *r, const struct schema_trait 
     case TRAIT_ENUM:
     case TRAIT_STRING:
         f->type = FACT_TEXT;
-        return value_text(r, v, &f->text)
+        return (t->type == TRAIT_ENUM ? value_label : value_text)(r, v, &f->text)
                    ? ERR_OK
                    : prepare_wrong_type(r, "traits", t->name, "a text of 1 to 1024 bytes of UTF-8");
     case TRAIT_DATE:
@@ -222,7 +206,7 @@ static enum error_code set_value(struct preparing *r, const struct schema_trait 
     case TRAIT_SET:
         break;
     }
-    return add_set(r, t, v);
+    return lists_add_elements(r, t, v);
 }
 
 static enum error_code add_trait(struct preparing *r, const struct named_value *v)
@@ -232,6 +216,8 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
         return error_set(r->err, ERR_UNKNOWN_NAME, "traits: unknown trait '%s'",
                          prepare_show(v->name).text);
     struct fact f = {.kind = facts_kind_of_merge(t->merge), .name = t->id, .ts = r->moment};
+    if (v->type == VALUE_NULL && t->type == TRAIT_SET)
+        return lists_clear(r, t);
     if (v->type == VALUE_NULL) {
         if (t->merge != MERGE_LATEST && t->merge != MERGE_SOURCE_PRIORITY)
             return error_set(
@@ -327,16 +313,6 @@ static enum error_code finish_bookings(struct preparing *r, enum error_code rc, 
     return out->data ? rc : error_set(r->err, ERR_NOMEM, "event");
 }
 
-static enum error_code add_tag(struct preparing *r, struct bytes tag, bool on)
-{
-    if (!value_is_text(tag, TAG_MAX_LEN))
-        return error_set(r->err, ERR_INVALID, "tags: a tag is a text of 1 to %d bytes of UTF-8",
-                         TAG_MAX_LEN);
-    struct fact f = {.kind = FACT_TAG, .sub = tag, .ts = r->moment, .number = on};
-    facts_builder_add(&r->builder, &f);
-    return ERR_OK;
-}
-
 static enum error_code prepare_facts(struct preparing *r, struct bytes *out)
 {
     const struct event_message *e = r->event;
@@ -347,10 +323,8 @@ static enum error_code prepare_facts(struct preparing *r, struct bytes *out)
         rc = add_spend(r, &e->spends[i]);
     for (size_t i = 0; i < e->n_counters && rc == ERR_OK; i++)
         rc = prepare_leave_out(r, add_counter(r, &e->counters[i]));
-    for (size_t i = 0; i < e->n_tags_remove && rc == ERR_OK; i++)
-        rc = prepare_leave_out(r, add_tag(r, e->tags_remove[i], false));
-    for (size_t i = 0; i < e->n_tags_add && rc == ERR_OK; i++)
-        rc = prepare_leave_out(r, add_tag(r, e->tags_add[i], true));
+    if (rc == ERR_OK)
+        rc = lists_add_changes(r);
     if (rc != ERR_OK)
         return rc;
     struct buf b = {0};

@@ -55,8 +55,19 @@ bool value_is_blank(const struct named_value *v);
 bool value_number(const struct preparing *r, const struct named_value *v, decimal_t *out);
 bool value_whole(const struct preparing *r, const struct named_value *v, int64_t *out);
 bool value_text(const struct preparing *r, const struct named_value *v, struct bytes *out);
+/* A label is a tag, an element or an enum's value. People count by it, so it is trimmed. */
+bool value_is_label(struct bytes b, size_t max);
+bool value_label(const struct preparing *r, const struct named_value *v, struct bytes *out);
 /* In the arena; NULL data: no memory. */
 struct bytes value_digits(const struct preparing *r, int64_t v);
+
+/* --- lists.c: sets, tags and current identities --- */
+
+enum error_code lists_add_elements(struct preparing *r, const struct schema_trait *t,
+                                   const struct named_value *v);
+enum error_code lists_clear(struct preparing *r, const struct schema_trait *t);
+/* All that is not in `traits`. */
+enum error_code lists_add_changes(struct preparing *r);
 
 /* --- time.c --- */
 

@@ -109,3 +109,16 @@ bool value_text(const struct preparing *r, const struct named_value *v, struct b
     }
     return v->type == VALUE_TEXT && value_is_text(v->text, STRING_VALUE_MAX);
 }
+
+bool value_is_label(struct bytes b, size_t max)
+{
+    return bytes_is_utf8(b) && schema_trimmed(b).len >= 1 && schema_trimmed(b).len <= max;
+}
+
+bool value_label(const struct preparing *r, const struct named_value *v, struct bytes *out)
+{
+    if (!value_text(r, v, out))
+        return false;
+    *out = schema_trimmed(*out);
+    return out->len > 0;
+}

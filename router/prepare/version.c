@@ -226,6 +226,18 @@ static uint64_t digest_of_texts(uint64_t seed, const struct bytes *texts, size_t
     return sum;
 }
 
+static uint64_t digest_of_values(uint64_t seed, const struct named_value *values, size_t n)
+{
+    uint64_t sum = 0;
+    for (const struct named_value *v = values; v && v < values + n; v++) {
+        uint64_t real;
+        memcpy(&real, &v->real, sizeof real);
+        uint64_t hash = mix(mix(mix(hash64(v->name), seed + v->type), (uint64_t)v->integer), real);
+        sum += digest_of_texts(mix(hash, hash64(v->text)), v->list, v->n_list);
+    }
+    return sum;
+}
+
 /* The scope within which the key is the message's id. A message is a copy only if its traits and
  * tags are the same too. A refused spend stays refused, so another attempt has another id. */
 static uint64_t scope_of(const struct preparing *r)
@@ -233,14 +245,12 @@ static uint64_t scope_of(const struct preparing *r)
     const struct event_message *e = r->event;
     uint64_t sum = digest_of_texts(1, e->tags_add, e->n_tags_add) +
                    digest_of_texts(2, e->tags_remove, e->n_tags_remove) +
-                   digest_of_texts(3, &e->message_id, r->n_bookings > 0);
-    for (size_t i = 0; i < e->n_traits; i++) {
-        const struct named_value *v = &e->traits[i];
-        uint64_t real;
-        memcpy(&real, &v->real, sizeof real);
-        uint64_t hash = mix(mix(mix(hash64(v->name), v->type), (uint64_t)v->integer), real);
-        sum += digest_of_texts(mix(hash, hash64(v->text)), v->list, v->n_list);
-    }
+                   digest_of_texts(3, &e->message_id, r->n_bookings > 0) +
+                   digest_of_texts(4, e->traits_replace, e->n_traits_replace) +
+                   digest_of_values(0, e->traits, e->n_traits) +
+                   digest_of_values(16, e->traits_remove, e->n_traits_remove);
+    for (size_t i = 0; i < e->n_current; i++)
+        sum += mix(hash64(e->current[i].ns), hash64(e->current[i].value));
     return mix(r->version->v.digest, sum);
 }
 

@@ -69,6 +69,18 @@ class Person:
         found = [(e["ts"], e["traits"][trait], e["source"]) for e in self.lines if trait in e["traits"]]
         return sorted(found, key=lambda s: (s[0], str(s[1] or "").encode()))
 
+    def elements(self, trait):
+        """Of one time, the set is emptied first, and elements are added last."""
+        steps = []
+        for ts, value, _ in self.said(trait):
+            change = value if isinstance(value, dict) else {"set": []} if value is None else {"add": value}
+            steps += [(ts, 0, "")] * ("set" in change)
+            steps += [(ts, 1 if verb == "remove" else 2, x.strip()) for verb, texts in change.items() for x in texts]
+        has = set()
+        for _, step, x in sorted(steps):
+            has = set() if step == 0 else has - {x} if step == 1 else has | {x}
+        return sorted(has)
+
     def settle(self):
         """Call it after the last event."""
         self.all_orders = orders_of([e for e in self.lines if "event" in e])
@@ -88,7 +100,7 @@ class Person:
                 "shop": next((s[1] for s in self.said("shop")), None),
                 "nick": next((by_source[s] for s in SOURCES + ["app"] if by_source.get(s)), None),
                 "best": max((s[1] for s in self.said("best")), default=None),
-                "interests": sorted({x for s in self.said("interests") for x in s[1]}),
+                "interests": self.elements("interests"),
                 "points": sum(e["add"]["points"] for e in self.lines if "event" not in e)
                 + sum(o.counters.get("points", 0) for o in self.all_orders),
                 "miles": sum(self.lots(today).values()),

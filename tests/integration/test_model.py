@@ -72,11 +72,16 @@ def record(rng, line, number, is_in_order):
     return line
 
 
+def set_change(rng):
+    some, other = ([rng.choice([x, x, f" {x}\u3000"]) for x in rng.sample(TEXTS, n)] for n in (2, rng.randrange(3)))
+    return rng.choice([some, some, {"add": some, "remove": other}, {"remove": some}, {"set": other}, None])
+
+
 def body(rng, number, is_in_order=False):
     """Few different times, so that many are equal."""
     ts = int(time.time()) // 3600 * 3600000 - rng.choice([0, 0, 1, 2, 29, 30, 99, 100, 500]) * 86400000
     traits = {"city": rng.choice(TEXTS + [None]), "shop": rng.choice(TEXTS), "nick": rng.choice(TEXTS + [None]),
-              "best": rng.choice([0, -1, 1.5, 40]), "interests": rng.sample(TEXTS, 2), "undeclared": True}
+              "best": rng.choice([0, -1, 1.5, 40]), "interests": set_change(rng), "undeclared": True}
     line = {"message_id": f"m{number}", "ts": ts, "source": rng.choice(SOURCES + ["app"]),
             "traits": dict(rng.sample(list(traits.items()), rng.randrange(3))),
             "tags": {verb: rng.sample(TEXTS, rng.randrange(2)) for verb in ("add", "remove")},

@@ -276,6 +276,15 @@ struct oneid_event {
     /* Leave it 0: oneid_ingest stamps an event that has fields, in microseconds since 1970. So of
      * two versions without `updated` the later call wins, whatever is retried. */
     int64_t sent_us;
+    const struct oneid_value *traits_remove; /* elements that leave sets */
+    size_t n_traits_remove;
+    /* Names of sets that lose all elements but those in `traits`. Other sets gain them. */
+    const struct oneid_str *traits_replace;
+    size_t n_traits_replace;
+    /* Those of `ids` that are the person's current ones, in namespaces with `over_limit: newest`.
+     * An empty value: none is. */
+    const struct oneid_identity *current;
+    size_t n_current;
 };
 
 /* An identity that was not linked. docs/events.md lists the reasons. A reason of a later server is

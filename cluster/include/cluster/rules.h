@@ -5,7 +5,9 @@
  *   6  release 0.2
  *   7  the catalogue names the active rules; tombstones are queued; behaviour expires in rounds
  *   8  records, lines, history and currencies
- *   9  all that moves between shards names its schema */
+ *   9  all that moves between shards names its schema;
+ *      elements leave sets; current identities
+ */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
 
@@ -13,7 +15,13 @@
 
 #include <stdint.h>
 
-enum { RULES_OLDEST = 6, RULES_RECORDS = 8, RULES_NAMED_SCHEMA = 9, RULES_NEWEST = 9 };
+enum {
+    RULES_OLDEST = 6,
+    RULES_RECORDS = 8,
+    RULES_NAMED_SCHEMA = 9,
+    RULES_ELEMENTS = 9,
+    RULES_NEWEST = 9,
+};
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
 enum error_code rules_check(uint64_t rules, const char *who, struct error *err);

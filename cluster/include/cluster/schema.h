@@ -203,6 +203,10 @@ bool schema_source_numbers_events(const struct schema *s, struct bytes source);
  * share. */
 bool schema_is_junk_message_id(struct bytes id);
 
+/* A tag or an enum's value, in UTF-8, without the white space and invisible marks around it. An
+ * emoji keeps its variation selector. */
+struct bytes schema_trimmed(struct bytes text);
+
 /* Why a value is not an identity. */
 enum identity_verdict {
     IDENTITY_OK,

@@ -34,6 +34,9 @@ enum fact_kind {
     FACT_TOTAL,  /* name: event, sub: empty (count) or a field's name_id as u32 LE (sum). Adds up */
     FACT_LOT,    /* name: counter, sub: a day. The part of its SUM that expires then. Adds up */
     FACT_FIELDS, /* name: event. text: see behaviour_fields_fact. Joins as FACT_LATEST */
+    /* From rules 9. name: a set, sub: an element; or name: a namespace, sub: facts_mark of an
+     * identity that was called current. As FACT_TAG. With an empty sub: all older ones are gone. */
+    FACT_ELEMENT,
     FACT_KIND_END
 };
 
@@ -47,7 +50,8 @@ struct fact {
     enum fact_kind kind;
     name_id name;
     struct bytes sub;
-    msec_t ts; /* LATEST, FIRST, SOURCE, UNION, TAG: ms * MOMENTS_A_MS + order; the others: ms */
+    msec_t ts; /* LATEST, FIRST, SOURCE, UNION, TAG, ELEMENT: ms * MOMENTS_A_MS + order; the others:
+                  ms */
     /* FACT_NULL in LATEST and SOURCE: the trait was removed at ts. FIRST, MIN and MAX take no NULL:
      * a removal has no meaning there. SUM, TAG, CHANNEL, HAS, EVENT, TOTAL: FACT_NUMBER, set by
      * reading and by the builder alike; UNION: FACT_NULL. */
@@ -141,6 +145,26 @@ struct fact facts_trait(struct bytes view, const struct schema_trait *t);
 /* Does the view hold a fact of the trait that an earlier policy wrote? */
 bool facts_trait_is_mixed(struct bytes view, const struct schema_trait *t);
 enum fact_kind facts_kind_of_merge(enum trait_merge m);
+
+/* --- sets --- */
+
+/* The elements that a set has now, by their bytes. Before rules 9 they were FACT_UNION. */
+struct facts_set {
+    struct facts_iter unions, elements;
+    struct fact old, newer; /* the next of each; kind 0: none */
+    msec_t cleared;
+};
+struct facts_set facts_set_of(struct bytes view, name_id trait);
+/* Sets `sub`, and `ts` to when it was added. */
+bool facts_set_next(struct facts_set *set, struct fact *out);
+/* The moment of the last FACT_ELEMENT without a sub; INT64_MIN: none. */
+msec_t facts_cleared(struct bytes view, name_id name);
+
+/* Tells a person's identities apart, and is too short to find one by. */
+struct facts_mark {
+    uint8_t bytes[3];
+};
+struct facts_mark facts_mark_of(struct bytes identity);
 
 /* --- behaviour: one event of a person --- */
 

@@ -88,6 +88,12 @@ struct event_message {
     /* The client's clock at submission, in microseconds, greater for each event of a client. It
      * orders the versions of a record that lack `updated`. 0: the router's time of receipt. */
     int64_t sent;
+    struct named_value *traits_remove; /* elements that leave sets */
+    size_t n_traits_remove;
+    struct bytes *traits_replace; /* sets that lose all elements but those in `traits` */
+    size_t n_traits_replace;
+    struct named_identity *current; /* of `ids`; an empty value: the namespace has none */
+    size_t n_current;
 };
 
 struct request {

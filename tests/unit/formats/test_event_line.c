@@ -381,6 +381,20 @@ static void test_reader_goes_on_after_a_bad_line(void **state)
     }
 }
 
+static void test_line_changes_sets_and_names_current_identities(void **state)
+{
+    const struct oneid_event *e = read_text(
+        *state,
+        "{\"message_id\":\"m\",\"current\":{\"phone\":139,\"email\":null},\"ids\":{\"user\":\"u\"},"
+        "\"traits\":{\"a\":{\"set\":[]},\"b\":{\"remove\":[\"x\"]},\"c\":{\"set\":[],\"add\":[]}}"
+        "}");
+    assert_true(e && e->n_ids == 2 && e->n_current == 2 && e->current[1].value.len == 0);
+    assert_str(e->ids[1].value, "139");
+    assert_true(e->n_traits_replace == 1 && e->n_traits_remove == 1 && e->n_ignored == 1);
+    assert_str(e->traits_replace[0], "a");
+    assert_str(e->traits_remove[0].list[0], "x");
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

@@ -24,11 +24,12 @@ static const char YAML[] =
     "nodes: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}]\n"
     "routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}]\n"
     "timezone: UTC\n"
-    "identities: [{name: order, limit: 1000}]\n"
+    "identities: [{name: order, limit: 1000}, {name: mail, limit: 3, over_limit: newest}]\n"
     "traits:\n"
     "  - {name: points, type: counter, min: 0, expires: {months: 2}, ledger: true}\n"
     "  - {name: growth, type: counter}\n"
     "  - {name: city, type: enum}\n"
+    "  - {name: likes, type: set}\n"
     "events:\n"
     "  order: {key: order_no, history_days: 120, keep_days: 90, metrics: [count, sum(amount)],\n"
     "          fields: {order_no: text, note: text, amount: number, tax: money, category: enum},\n"
@@ -39,17 +40,18 @@ static const char YAML[] =
     "rates: {JPY: 0.05, USD: 7}\n"
     "levels: {by: growth, steps: {silver: 1000}}\n";
 
-uint32_t records_ignored;
+uint32_t records_ignored, records_rules;
 
 int records_setup(void **state)
 {
     if (world_setup_with(state, YAML) != 0 || clock_set_timezone("UTC") != 0)
         return -1;
     struct world *w = *state;
+    records_rules = RULES_NEWEST;
     w->options.book_block_bytes = 300;
     world_reopen(w);
     struct command c = {.type = COMMAND_RULES,
-                        .rules = RULES_RECORDS,
+                        .rules = RULES_NEWEST,
                         .catalogue = machine_catalogue(w->machines[0])->version};
     c = (struct command){.type = COMMAND_SEGMENT_SYNC, .content = world_run_at(w, 0, &c).content};
     for (unsigned i = 1; i < WORLD_SHARDS; i++)
@@ -87,13 +89,33 @@ static struct named_value value_of(struct world *w, char *word)
     return v;
 }
 
+static void read_change(const char *word, struct named_value v, struct event_message *e)
+{
+    struct named_identity mail = {bytes_of_str("mail"), v.text};
+    bool is_mail = strstr(word, "mail=") != NULL;
+    v.name = bytes_of_str("likes");
+    if (is_mail && v.text.len > 0)
+        e->ids[e->n_ids++] = mail;
+    if (is_mail && word[0] == '!')
+        e->current[e->n_current++] = mail;
+    else if (word[0] == '!')
+        e->traits_replace[e->n_traits_replace++] = v.name;
+    if (word[0] == '-')
+        e->traits_remove[e->n_traits_remove++] = v;
+    else if (!is_mail && (v.text.len > 0 || v.n_list > 0))
+        e->traits[e->n_traits++] = v;
+}
+
 static void read_head(struct world *w, char *text, struct event_message *e)
 {
     char *rest;
     e->ids = room(w, PARTS_MAX * sizeof *e->ids);
     e->counters = room(w, PARTS_MAX * sizeof *e->counters);
     e->spends = room(w, sizeof *e->spends);
-    e->traits = room(w, sizeof *e->traits);
+    e->traits = room(w, PARTS_MAX * sizeof *e->traits);
+    e->traits_remove = room(w, sizeof *e->traits_remove);
+    e->traits_replace = room(w, sizeof *e->traits_replace);
+    e->current = room(w, sizeof *e->current);
     for (char *word = strtok_r(text, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
         if (!strchr(word, '=')) {
             struct identity id = id_of(w, (unsigned)strtoul(word, NULL, 10));
@@ -109,6 +131,8 @@ static void read_head(struct world *w, char *text, struct event_message *e)
             e->event = v.text;
         } else if (strncmp(word, "city=", 5) == 0) {
             e->traits[e->n_traits++] = v;
+        } else if (strstr(word, "likes=") || strstr(word, "mail=")) {
+            read_change(word, v, e);
         } else if (strncmp(word, "spend=", 6) == 0) {
             v.name = bytes_of_str("points");
             e->spends[e->n_spends++] = v;
@@ -154,7 +178,8 @@ struct saga_answer send_event(struct world *w, const char *fmt, ...)
     va_end(args);
     assert_true(n < TEXT_MAX);
     struct event_message e = read_event(w, memcpy(room(w, (size_t)n + 1), text, (size_t)n));
-    struct prepare_rules rules = {.schema = w->schema, .now_ms = ++w->now};
+    struct prepare_rules rules = {
+        .schema = w->schema, .active_rules = records_rules, .now_ms = ++w->now};
     struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
     struct error err;
     if (prepare_event(&e, &rules, &w->arena, &start.in.ingest, &records_ignored, &err) == ERR_OK)

@@ -8,7 +8,8 @@
 int records_setup(void **state);
 
 /* "WHO... NAME=VALUE... | FIELD=VALUE... | LINE'S FIELD=VALUE... | ...". The names are id (of the
- * message), ago (days), event, spend, city, and counters. `updated=N` is N minutes after the year
+ * message), ago (days), event, spend, city, counters, the set likes (-likes removes, !likes
+ * replaces) and the identity mail (!mail is current). `updated=N` is N minutes after the year
  * 2026 began. Digits are an integer, and a~b is a list. A refusal by the router has its text. */
 struct saga_answer send_event(struct world *w, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
@@ -16,6 +17,8 @@ struct saga_answer send_event(struct world *w, const char *fmt, ...)
 #define assert_summary(person, text) assert_string_equal(summary(w, person), text)
 /* The parts that the last event had left out. */
 extern uint32_t records_ignored;
+/* The rules that the router goes by. */
+extern uint32_t records_rules;
 
 /* "COUNT orders of AMOUNT, AGO to AGO days ago, POINTS points", or "no orders, POINTS points". */
 const char *summary(struct world *w, unsigned person);

@@ -363,6 +363,24 @@ static void test_index_explains_a_count(void **state)
     assert_int_equal(rows[2].skipped, 1);
 }
 
+static void test_index_finds_a_label_with_and_without_its_spaces(void **state)
+{
+    struct rig *r = *state;
+    static const char *const TEXTS[] = {"a", "a ", "b"};
+    for (one_id i = 0; i < 3; i++) {
+        rig_add(r, i + 1);
+        rig_tag(r, i + 1, TEXTS[i], true);
+        rig_value(r, i + 1, "city", TEXTS[i], true);
+        rig_order(r, i + 1, RIG_TODAY, 1, 1, TEXTS[i], NULL);
+    }
+    rig_publish(r);
+    assert_int_equal(rig_count(r, "tag(\"a \")"), 2);
+    assert_int_equal(rig_count(r, "tag(a)"), 1);
+    assert_int_equal(rig_count(r, "city in (\"a \", a, \" b\")"), 3);
+    assert_int_equal(rig_count(r, "city != \"a \""), 1);
+    assert_int_equal(rig_count(r, "count(order where category in (\"a \", a), 9d) = 1"), 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
 
 int main(void)
@@ -378,6 +396,7 @@ int main(void)
         TEST(test_index_counts_overlaps_exactly),
         TEST(test_index_lists_rows_with_chosen_fields),
         TEST(test_index_explains_a_count),
+        TEST(test_index_finds_a_label_with_and_without_its_spaces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -213,6 +213,7 @@ static struct fact random_fact(struct rng *r)
     case FACT_UNION:
     case FACT_CHANNEL:
     case FACT_TAG:
+    case FACT_ELEMENT:
         f.sub = bytes_of_str(words[rng_below(r, 5)]);
         break;
     case FACT_SOURCE:
@@ -231,7 +232,7 @@ static struct fact random_fact(struct rng *r)
         f.first_day = (int64_t)rng_below(r, 3) - 1;
         f.last_day = (int64_t)rng_below(r, 3) - 1;
     }
-    if (f.kind == FACT_TAG)
+    if (f.kind == FACT_TAG || f.kind == FACT_ELEMENT)
         f.number = (int64_t)rng_below(r, 2);
     if (f.kind <= FACT_MAX || f.kind == FACT_SOURCE) {
         bool removable = f.kind == FACT_LATEST || f.kind == FACT_SOURCE;
@@ -243,7 +244,9 @@ static struct fact random_fact(struct rng *r)
         f.text = bytes_of_str(words[rng_below(r, 5)]);
     }
     if (rng_below(r, 50) == 0)
-        f.number = f.kind == FACT_TAG ? 1 : rng_below(r, 2) ? INT64_MAX : INT64_MIN;
+        f.number = f.kind == FACT_TAG || f.kind == FACT_ELEMENT ? 1
+                   : rng_below(r, 2)                            ? INT64_MAX
+                                                                : INT64_MIN;
     return f;
 }
 

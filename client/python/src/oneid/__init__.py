@@ -223,10 +223,13 @@ class Client:
             pass
 
     def ingest(self, message_id, ids, *, source="", traits=(), tags_add=(), tags_remove=(), counters=(), spends=(),
-               name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0, lines=()):
+               name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0, lines=(), traits_remove=(), traits_replace=(),
+               current=()):
         """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed.
 
         `lines` is a list of dicts. A version of a record (docs/orders.md) may have None as its `message_id`.
+        `traits_remove` maps sets to elements that leave them, and `traits_replace` names sets that keep only those
+        in `traits`. `current` maps namespaces to one of `ids`, or to None.
         """
         a = _Arguments()
         ts_ms, order = stamp or (ts_ms, 0)
@@ -237,6 +240,8 @@ class Client:
             **a.texts("tags_add", tags_add), **a.texts("tags_remove", tags_remove), **a.values("traits", traits),
             **a.values("counters", counters), **a.values("spends", spends),
             **a.values("fields", {k: _field(k, v) for k, v in dict(fields).items()}),
+            **a.values("traits_remove", traits_remove), **a.texts("traits_replace", traits_replace),
+            **a.counted("current", "identity", [a.identity(ns, v or "") for ns, v in dict(current).items()]),
             **a.counted("lines", "line", [a.values("fields", line) for line in lines]))
         with self._call(lib.oneid_ingest, event, deadline_ms) as r:
             outcome = lib.oneid_result_outcome(r)

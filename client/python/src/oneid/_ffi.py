@@ -72,6 +72,12 @@ struct oneid_event {
     const struct oneid_line *lines;
     size_t n_lines;
     int64_t sent_us;
+    const struct oneid_value *traits_remove;
+    size_t n_traits_remove;
+    const struct oneid_str *traits_replace;
+    size_t n_traits_replace;
+    const struct oneid_identity *current;
+    size_t n_current;
 };
 struct oneid_refusal {
     const char *ns, *reason;

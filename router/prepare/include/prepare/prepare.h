@@ -24,6 +24,7 @@ typedef void (*prepare_ignored_cb)(void *ctx, struct bytes source, const char *w
 
 struct prepare_rules {
     const struct schema *schema;
+    uint32_t active_rules; /* cluster/rules.h; 0: the oldest */
     bool is_strict;
     msec_t earliest_ms; /* older events are refused */
     msec_t now_ms;      /* the cluster's time */
