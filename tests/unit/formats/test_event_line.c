@@ -400,6 +400,7 @@ int main(void)
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(test_line_with_everything_becomes_an_event),
+        T(test_line_changes_sets_and_names_current_identities),
         T(test_numbers_as_identities_are_their_decimal_text),
         T(test_numbers_with_a_point_as_identities),
         T(test_add_is_another_name_of_counters),
