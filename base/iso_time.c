@@ -92,24 +92,53 @@ static bool local_to_ms(int32_t day, msec_t ms_of_day, msec_t *wall_ms)
     return t != (time_t)-1;
 }
 
-bool iso_time_parse(struct bytes text, msec_t *wall_ms)
+struct written {
+    int32_t day;
+    msec_t ms_of_day, offset;
+    bool has_offset;
+};
+
+static bool parse(struct bytes text, struct written *out)
 {
     char date[11] = {0};
-    int32_t day;
-    msec_t ms_of_day = 0, offset;
+    *out = (struct written){0};
     if (text.len < 10)
         return false;
     memcpy(date, text.data, 10);
-    if (clock_parse_date(date, &day) != 0)
+    if (clock_parse_date(date, &out->day) != 0)
         return false;
     text = bytes_of(text.data + 10, text.len - 10);
-    if (text.len > 0 && (!take_one_of(&text, "Tt ") || !take_clock(&text, &ms_of_day)))
+    if (text.len > 0 && (!take_one_of(&text, "Tt ") || !take_clock(&text, &out->ms_of_day)))
         return false;
-    if (text.len == 0)
-        return local_to_ms(day, ms_of_day, wall_ms);
-    if (!take_offset(&text, &offset) || text.len > 0)
+    out->has_offset = text.len > 0;
+    return !out->has_offset || (take_offset(&text, &out->offset) && text.len == 0);
+}
+
+static msec_t instant_of(const struct written *w)
+{
+    return (msec_t)w->day * MSEC_PER_DAY + w->ms_of_day - w->offset;
+}
+
+bool iso_time_parse(struct bytes text, msec_t *wall_ms)
+{
+    struct written w;
+    if (!parse(text, &w))
         return false;
-    *wall_ms = (msec_t)day * MSEC_PER_DAY + ms_of_day - offset;
+    if (!w.has_offset)
+        return local_to_ms(w.day, w.ms_of_day, wall_ms);
+    *wall_ms = instant_of(&w);
+    return true;
+}
+
+bool iso_time_parse_day(struct bytes text, int32_t *day)
+{
+    struct written w;
+    if (!parse(text, &w))
+        return false;
+    bool is_utc_instant = w.has_offset && w.offset == 0 && w.ms_of_day != 0;
+    bool is_at_end =
+        w.day == clock_day_of_date(1, 1, 1) || w.day == clock_day_of_date(9999, 12, 31);
+    *day = is_utc_instant && !is_at_end ? clock_day_of_ms(instant_of(&w)) : w.day;
     return true;
 }
 

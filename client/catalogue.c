@@ -60,7 +60,7 @@ static enum error_code read_schema(struct oneid_result *out, const struct respon
                                    struct arena *scratch)
 {
     out->saved.schema =
-        (struct oneid_schema){builder_text(&out->memory, r->schema), r->schema_number};
+        (struct oneid_schema){builder_text(&out->memory, r->schema), r->schema_number, r->rules};
     return read_catalogue(out, r, scratch);
 }
 

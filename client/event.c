@@ -7,7 +7,7 @@
 
 enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
 
-ASSERT_ENDS_WITH(struct oneid_event, n_current);
+ASSERT_ENDS_WITH(struct oneid_event, sender_ts_ms);
 
 static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
 {
@@ -83,6 +83,7 @@ static struct event_message message_of(struct input *in, const struct oneid_even
         .n_traits_replace = e->n_traits_replace,
         .current = input_identities(in, e->current, e->n_current),
         .n_current = e->n_current,
+        .sender_ts = e->sender_ts_ms,
     };
 }
 
@@ -144,6 +145,7 @@ static struct oneid_event event_of(struct builder *b, const struct event_message
         .n_traits_replace = m->n_traits_replace,
         .current = builder_identities(b, m->current, m->n_current),
         .n_current = m->n_current,
+        .sender_ts_ms = m->sender_ts,
     };
 }
 

@@ -257,6 +257,7 @@
     FIELD(X, 16, LIST, traits_remove, ANY, named_value)                                            \
     FIELD(X, 17, STRINGS, traits_replace, ANY)                                                     \
     FIELD(X, 18, LIST, current, ANY, named_identity)                                               \
+    FIELD(X, 19, S64, sender_ts, ANY)                                                              \
     FIELD(X, 50, LIST, spends, ANY, named_value)
 
 #define FIELDS_request(X)                                                                          \
@@ -438,6 +439,7 @@
     FIELD(X, 46, U32, task, ANY)                                                                   \
     FIELD(X, 47, BYTES, schema, ANY)                                                               \
     FIELD(X, 48, U32, schema_number, ANY)                                                          \
+    FIELD(X, 49, U32, rules, ANY)                                                                  \
     FIELD(X, 50, BYTES, counter, ANY)                                                              \
     FIELD(X, 51, S64, balance, ANY)
 /* clang-format on */

@@ -103,6 +103,8 @@ static bool check_time(struct checker *c, const struct event_message *e)
 {
     if (e->time.len > 0 && e->ts != 0)
         return fail(c, ERR_INVALID, "ts and time: one of them is expected");
+    if (e->sender_ts < 0 || e->sender_ts > INT64_C(253402300799999)) /* the end of the year 9999 */
+        return fail(c, ERR_INVALID, "sender_ts is out of range");
     return e->order <= MOMENTS_A_MS || fail(c, ERR_INVALID, "order is out of range");
 }
 

@@ -316,6 +316,7 @@ void fold_finish(struct gather *g)
     if (is_of_schema && g->catalogue && g->catalogue->schema) {
         a->schema = schema_version_text(g->catalogue->schema);
         a->schema_number = g->catalogue->schema->number;
+        a->rules = g->catalogue->rules;
     }
 }
 

@@ -1,6 +1,7 @@
 #include "preparing.h"
 
 #include <base/hash.h>
+#include <base/iso_time.h>
 #include <proto/facts.h>
 
 #include <math.h>
@@ -163,13 +164,8 @@ enum error_code prepare_identity(const struct named_identity *i, const struct sc
 
 static bool day_of(const struct named_value *v, int64_t *out)
 {
-    char text[11];
     int32_t day;
-    if (v->type != VALUE_TEXT || v->text.len != 10)
-        return false;
-    memcpy(text, v->text.data, 10);
-    text[10] = '\0';
-    if (clock_parse_date(text, &day) != 0)
+    if (v->type != VALUE_TEXT || !iso_time_parse_day(value_trimmed(v->text), &day))
         return false;
     *out = day;
     return true;
@@ -404,7 +400,8 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
     out->ts = r.ts;
     out->day = r.day = clock_day_of_ms(r.ts);
     if (schema_source_numbers_events(r.schema, e->source))
-        out->scope = hash64_seed(e->source, (uint64_t)out->day);
+        out->scope = hash64_seed(e->source,
+                                 (uint64_t)(e->sender_ts ? clock_day_of_ms(e->sender_ts) : r.day));
     r.moment = r.ts * MOMENTS_A_MS + (e->order ? e->order - 1 : 0);
     const struct schema_event *ev = e->event.len ? schema_event_by_name(r.schema, e->event) : NULL;
     r.declared = ev && !ev->parent ? ev : NULL;

@@ -71,6 +71,8 @@ enum error_code lists_add_changes(struct preparing *r);
 
 /* --- time.c --- */
 
+/* True if `ts` is from the client's clock, not from the application. */
+bool prepare_is_stamped(const struct event_message *e);
 /* A time as an application writes it. `name` begins the error's text. */
 enum error_code prepare_moment(const char *name, struct bytes text,
                                const struct prepare_rules *rules, msec_t *out, struct error *err);

@@ -94,13 +94,18 @@ enum error_code prepare_moment(const char *name, struct bytes text,
     return is_in_range(*out, rules) ? ERR_OK : refuse(name, *out, rules, err);
 }
 
+bool prepare_is_stamped(const struct event_message *e)
+{
+    return e->order > 0 && e->sender_ts == 0;
+}
+
 enum error_code prepare_time(const struct event_message *e, const struct prepare_rules *rules,
                              msec_t *out, struct error *err)
 {
     *out = e->ts;
     if (e->time.len > 0)
         return prepare_moment("ts", e->time, rules, out, err);
-    if (e->order > 0)
+    if (prepare_is_stamped(e))
         *out = int64_add_saturating(e->ts, correction(rules));
     else if (e->ts == 0)
         *out = rules->now_ms;

@@ -120,6 +120,8 @@ static enum error_code read_updated(struct preparing *r, const struct named_valu
     out->flags |= VERSION_HAS_UPDATED;
     out->flags &= updated == r->ts ? ~(unsigned)VERSION_IS_DATED : ~0U;
     out->updated = updated * 1000;
+    if (updated == r->ts && r->event->sender_ts && r->event->order)
+        out->updated += r->event->order - 1;
     return ERR_OK;
 }
 
@@ -147,7 +149,7 @@ enum error_code version_begin(struct preparing *r)
 {
     const struct event_message *e = r->event;
     const struct named_value *marks[MARKS + 1] = {NULL};
-    bool has_ts = e->time.len > 0 || (e->ts != 0 && e->order == 0);
+    bool has_ts = e->time.len > 0 || (e->ts != 0 && !prepare_is_stamped(e));
     r->version = arena_alloc(r->arena, sizeof *r->version);
     if (!r->version)
         return error_set(r->err, ERR_NOMEM, "event");
@@ -200,6 +202,12 @@ static uint64_t mix(uint64_t hash, uint64_t more)
     return hash_u64(hash_u64(hash) + more);
 }
 
+/* A gateway's correction of a time differs from one attempt to the next. */
+static uint64_t as_sent(const struct preparing *r, msec_t ms)
+{
+    return (uint64_t)(ms == r->ts && r->event->sender_ts ? r->event->sender_ts : ms);
+}
+
 /* Leaves out what a copy may differ in: its source, its time of sending, and the schema's rates
  * and rules of expiry. */
 static uint64_t digest_of_version(const struct preparing *r)
@@ -207,8 +215,8 @@ static uint64_t digest_of_version(const struct preparing *r)
     const struct version *v = &r->version->v;
     const struct bytes parts[] = {r->key, v->refund_id, v->currency, v->fields, v->lines};
     uint64_t hash = mix(r->declared->id, v->flags);
-    hash = mix(hash, v->flags & VERSION_IS_DATED ? (uint64_t)v->ts : 0);
-    hash = mix(hash, v->flags & VERSION_HAS_UPDATED ? (uint64_t)v->updated : 0);
+    hash = mix(hash, v->flags & VERSION_IS_DATED ? as_sent(r, v->ts) : 0);
+    hash = mix(hash, v->flags & VERSION_HAS_UPDATED ? as_sent(r, v->updated / 1000) * 1000 : 0);
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
         hash = mix(hash, hash64(parts[i]));
     for (size_t i = 0; i < r->version->n_counters; i++) {

@@ -11,6 +11,10 @@
  * fraction after `.` or `,`), optionally a zone (Z, +08:00, +0800, +08). The default zone is that
  * of clock_set_timezone; the default time is midnight. False: invalid text. */
 bool iso_time_parse(struct bytes text, msec_t *wall_ms);
+/* The day that such a text means, as for a birthday. Programs write a local midnight as an instant
+ * in UTC, so that is read in the zone of clock_set_timezone. Any other date stays as it is written,
+ * also that of a midnight in UTC. */
+bool iso_time_parse_day(struct bytes text, int32_t *day);
 
 /* Large enough for any argument. The `text` of a result lives to the end of the caller's statement.
  */

@@ -14,6 +14,7 @@ extern "C" {
 struct oneid_schema {
     const char *text; /* the schema's sections of a cluster file */
     uint32_t version;
+    uint32_t rules; /* the active ones (docs/upgrades.md); 0: the router is too old to say */
 };
 
 ONEID_CALL struct oneid_call *oneid_schema_get(struct oneid_client *c, uint32_t deadline_ms);

@@ -285,6 +285,9 @@ struct oneid_event {
      * An empty value: none is. */
     const struct oneid_identity *current;
     size_t n_current;
+    /* For a program that passes on the events of others, and has corrected ts_ms or set `order`:
+     * the time that their sender gave. Copies are told by it, so a retry may get another ts_ms. */
+    int64_t sender_ts_ms;
 };
 
 /* An identity that was not linked. docs/events.md lists the reasons. A reason of a later server is

@@ -94,6 +94,8 @@ struct event_message {
     size_t n_traits_replace;
     struct named_identity *current; /* of `ids`; an empty value: the namespace has none */
     size_t n_current;
+    /* Not 0: a gateway has corrected the time or set `order`, and the event's sender gave this. */
+    msec_t sender_ts;
 };
 
 struct request {
@@ -274,6 +276,7 @@ struct response {
     uint32_t age_ms;        /* stale_ok: how old the answer may be at most; 0: as of now */
     struct bytes schema;    /* SCHEMA, SCHEMA_APPLY: the text that is in force */
     uint32_t schema_number; /* ... and its number */
+    uint32_t rules;         /* ... and the active rules */
 };
 
 /* Clears the fields that the request's type does not have. request_decode does this itself. */

@@ -51,6 +51,28 @@ static void test_times_of_all_forms(void **state)
     }
 }
 
+static void test_the_day_that_a_text_means(void **state)
+{
+    static const char *const CASES[][3] = {
+        {"Asia/Shanghai", "1993-04-30T16:00:00.000Z", "1993-05-01"},
+        {"Asia/Shanghai", "1990-05-01T15:00:00+00:00", "1990-05-02"}, /* summer time */
+        {"Asia/Shanghai", "1965-04-30T16:00:00Z", "1965-05-01"},
+        {"Asia/Shanghai", "1993-05-01T00:00:00+09:00", "1993-05-01"},
+        {"Asia/Shanghai", "1993-05-01 23:00:00.0", "1993-05-01"},
+        {"Asia/Shanghai", "9999-12-31T23:59:59Z", "9999-12-31"},
+        {"America/New_York", "1993-05-01T00:00:00Z", "1993-05-01"},
+        {"America/New_York", "1993-05-01T04:00:00Z", "1993-05-01"},
+        {"America/New_York", "1993-05-01", "1993-05-01"}};
+    int32_t day;
+    (void)state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        assert_int_equal(clock_set_timezone(CASES[i][0]), 0);
+        assert_true(iso_time_parse_day(bytes_of_str(CASES[i][1]), &day));
+        assert_string_equal(iso_time_date(day).text, CASES[i][2]);
+    }
+    assert_false(iso_time_parse_day(bytes_of_str("1993-02-30T16:00:00Z"), &day));
+}
+
 static void test_dates_are_written(void **state)
 {
     (void)state;
@@ -89,6 +111,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_times_of_all_forms),
+        cmocka_unit_test(test_the_day_that_a_text_means),
         cmocka_unit_test(test_dates_are_written),
         cmocka_unit_test(test_timestamps_are_written_in_utc),
     };

@@ -445,12 +445,15 @@ static void test_prepare_scopes_the_ids_of_sources_that_number_their_events(void
     static const struct {
         const char *source;
         int days_ago;
-    } events[] = {{"till-7", 0}, {"till-8", 0}, {"till-7", 1}, {"crm", 0}, {"app", 1}};
-    uint64_t scopes[5];
+        bool is_corrected;
+    } events[] = {{"till-7", 0, false}, {"till-8", 0, false}, {"till-7", 1, false},
+                  {"crm", 0, false},    {"app", 1, false},    {"till-7", 1, true}};
+    uint64_t scopes[6];
     schema.own_message_ids = own;
     schema.n_own_message_ids = 1;
-    for (size_t i = 0; i < 5; i++) {
+    for (size_t i = 0; i < 6; i++) {
         struct event_message e = {.message_id = str("1001"),
+                                  .sender_ts = events[i].is_corrected ? NOW_MS : 0,
                                   .source = str(events[i].source),
                                   .ts = NOW_MS - events[i].days_ago * MSEC_PER_DAY,
                                   .ids = &id,
@@ -463,6 +466,7 @@ static void test_prepare_scopes_the_ids_of_sources_that_number_their_events(void
     }
     assert_true(scopes[0] != scopes[1] && scopes[0] != scopes[2] && scopes[1] != scopes[2]);
     assert_true(scopes[0] && scopes[1] && scopes[2] && !scopes[3] && !scopes[4]);
+    assert_int_equal(scopes[5], scopes[0]);
 }
 
 static void test_an_order_counts_without_the_fields_that_do_not_fit(void **state)
@@ -583,6 +587,7 @@ static void test_stamps_of_wrong_clocks_are_corrected(void **state)
     assert_int_equal(time_of((struct event_message){.ts = noon + off, .order = 1}), noon);
     at_noon.client_ms = noon - off + 80;
     assert_int_equal(time_of((struct event_message){.ts = noon - off, .order = 1}), noon);
+    assert_int_equal(time_of((struct event_message){.ts = noon, .order = 2, .sender_ts = 1}), noon);
     at_noon.client_ms = noon + 2000;
     assert_int_equal(time_of((struct event_message){.ts = noon + 1990, .order = 1}), noon + 1990);
     at_noon.client_ms = INT64_MAX;

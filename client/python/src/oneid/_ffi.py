@@ -78,6 +78,7 @@ struct oneid_event {
     size_t n_traits_replace;
     const struct oneid_identity *current;
     size_t n_current;
+    int64_t sender_ts_ms;
 };
 struct oneid_refusal {
     const char *ns, *reason;
