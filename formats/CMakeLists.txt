@@ -7,6 +7,13 @@ oneid_layer(formats
     SOURCES charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_guess_order.c csv_names.c csv_order.c csv_time.c
             document.c event_line.c export.c gzip.c history.c names.c order_line.c profile.c profile_api.c query.c
             sdk_batch.c sdk_details.c sdk_event.c sdk_names.c sdk_order.c sdk_segment.c sdk_sensors.c
-            segments.c value.c
+            json_table.c segments.c value.c
     USES oneid_client oneid_cluster
     OWNS PkgConfig::JANSSON PkgConfig::ZLIB)
+
+# What files to import are wrapped in. Only oneidctl links it, so that no server loads libzip and expat.
+oneid_layer(unpack
+    HEADERS include/formats/unpack.h
+    SOURCES json_split.c unpack.c workbook.c workbook_number.c workbook_part.c workbook_sheet.c
+    USES oneid_formats
+    OWNS PkgConfig::ZIP PkgConfig::EXPAT)

@@ -2,15 +2,22 @@
 
 #include "charset.h"
 #include "csv_cell.h"
+#include "json_table.h"
 
 #include <base/hash.h>
-#include <base/decimal.h>
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { HEAD_LINES_MAX = 50 };
+enum {
+    HEAD_LINES_MAX = 50,
+    KEYS_SAMPLE = 1024 * 1024, /* bytes of JSON lines whose keys make the head */
+    LONG_ROW_MAX = 4 << 20     /* a quote that is not closed by then is a stray one */
+};
+
+static const char TOO_WIDE[] = "more than 1,024 columns; remove some";
 
 struct place {
     size_t at;     /* in `text` */
@@ -23,8 +30,10 @@ struct csv {
     struct place next, first;
     bool at_end;
     bool is_skipping; /* the rest of an overlong line */
+    bool awaits_long_row;
+    bool counts_rows, is_json;
     uint8_t separator;
-    struct event_line *json; /* NULL: the text is CSV */
+    struct json_table json;
     uint64_t fingerprint;
 
     struct buf names; /* the head's cells point here */
@@ -35,6 +44,7 @@ struct csv {
     struct buf values; /* the row's cells, one after the other */
     struct bytes cells[COLUMNS_MAX];
     size_t n_cells;
+    bool is_too_wide; /* a cell beyond these is not empty */
 };
 
 enum error_code csv_open(const char *encoding, struct csv **out, struct error *err)
@@ -60,17 +70,23 @@ void csv_close(struct csv *c)
     if (!c)
         return;
     charset_close(&c->charset);
-    event_line_free(c->json);
+    json_table_close(&c->json);
     buf_free(&c->text);
     buf_free(&c->names);
     buf_free(&c->values);
     free(c);
 }
 
+void csv_count_rows(struct csv *c)
+{
+    c->counts_rows = true;
+}
+
 void csv_feed(struct csv *c, struct bytes piece)
 {
     c->text.len -= c->next.at;
-    memmove(c->text.data, c->text.data + c->next.at, c->text.len);
+    if (c->next.at > 0)
+        memmove(c->text.data, c->text.data + c->next.at, c->text.len);
     c->next.at = 0;
     charset_convert(&c->charset, piece, &c->text);
     c->at_end = piece.len == 0 && c->charset.state != CHARSET_UNKNOWN;
@@ -79,7 +95,7 @@ void csv_feed(struct csv *c, struct bytes piece)
 void csv_rewind(struct csv *c)
 {
     c->next = c->first;
-    c->is_skipping = false;
+    c->is_skipping = c->awaits_long_row = false;
 }
 
 uint64_t csv_fingerprint(const struct csv *c)
@@ -130,7 +146,7 @@ static void take(struct csv *c, size_t end, struct csv_row *row)
     if (end + 1 < c->text.len && t[end] == '\r' && t[end + 1] == '\n')
         end++;
     end += end < c->text.len;
-    for (size_t i = c->next.at; i < end; i++)
+    for (size_t i = c->counts_rows ? end - 1 : c->next.at; i < end; i++)
         c->next.line += t[i] == '\n' || (t[i] == '\r' && (i + 1 == end || t[i + 1] != '\n'));
     c->next.at = end;
 }
@@ -140,6 +156,8 @@ static void end_cell(struct csv *c, size_t start)
 {
     if (c->n_cells < COLUMNS_MAX)
         c->cells[c->n_cells++].len = c->values.len - start;
+    else
+        c->is_too_wide |= c->values.len > start;
 }
 
 static void place_cells(struct csv *c)
@@ -202,6 +220,41 @@ static bool skip_rest_of_line(struct csv *c, struct csv_row *row)
     return !c->is_skipping;
 }
 
+static void begin_record(struct csv *c)
+{
+    buf_reset(&c->values);
+    c->n_cells = 0;
+    c->is_too_wide = false;
+}
+
+static enum csv_status refuse_quotes(struct csv *c, struct csv_row *row, struct complaint *why)
+{
+    (void)skip_rest_of_line(c, row);
+    return say(why, CSV_REFUSED, c->n_cells + 1,
+               "the cell's quotes do not match; write a quote in a cell as \"\"");
+}
+
+/* Skips all of it, so that the lines of a long cell are not taken for rows. */
+static enum csv_status refuse_long_row(struct csv *c, struct csv_row *row, struct complaint *why)
+{
+    size_t at = after_mark(c, c->next.at), left = c->text.len - at;
+    c->awaits_long_row = !c->at_end && left < LONG_ROW_MAX;
+    if (c->awaits_long_row)
+        return CSV_WAIT;
+    begin_record(c);
+    bool has_lines = line_end(c, at) - at < CSV_ROW_MAX;
+    bool is_sound =
+        !c->is_json && scan_cells(c, &at, at + (left < LONG_ROW_MAX ? left : LONG_ROW_MAX));
+    if (!is_sound && has_lines)
+        return refuse_quotes(c, row, why);
+    if (is_sound && at > c->next.at && is_settled(c, line_end(c, at)))
+        take(c, line_end(c, at), row);
+    else
+        (void)skip_rest_of_line(c, row);
+    row->text = bytes_of(NULL, 0);
+    return say(why, CSV_REFUSED, 0, "a row of more than 64 KiB");
+}
+
 /* A broken record costs only its first line: a stray quote must not swallow the rows after it. */
 static enum csv_status read_record(struct csv *c, struct csv_row *row, struct complaint *why)
 {
@@ -209,24 +262,22 @@ static enum csv_status read_record(struct csv *c, struct csv_row *row, struct co
     *row = (struct csv_row){.line = c->next.line, .cells = c->cells};
     if (!may_read || c->next.at == c->text.len)
         return c->at_end ? CSV_END : CSV_WAIT;
+    if (c->awaits_long_row)
+        return refuse_long_row(c, row, why);
     size_t at = after_mark(c, c->next.at), limit = c->text.len;
     if (limit - at > CSV_ROW_MAX)
         limit = at + CSV_ROW_MAX;
-    buf_reset(&c->values);
-    c->n_cells = 0;
-    if (c->json)
+    begin_record(c);
+    if (c->is_json)
         at = line_end(c, at);
-    bool is_sound = c->json || scan_cells(c, &at, limit);
-    bool is_long = at - c->next.at >= CSV_ROW_MAX;
-    if (!is_long && !is_settled(c, is_sound ? at : line_end(c, at)) &&
+    bool is_sound = c->is_json || scan_cells(c, &at, limit);
+    if (at - c->next.at >= CSV_ROW_MAX)
+        return refuse_long_row(c, row, why);
+    if (!is_settled(c, is_sound ? at : line_end(c, at)) &&
         c->text.len - c->next.at <= CSV_ROW_MAX + 1)
         return CSV_WAIT;
-    if (is_long || !is_sound) {
-        (void)skip_rest_of_line(c, row);
-        return is_sound ? say(why, CSV_REFUSED, 0, "a row of more than 64 KiB")
-                        : say(why, CSV_REFUSED, c->n_cells + 1,
-                              "the cell's quotes do not match; write a quote in a cell as \"\"");
-    }
+    if (!is_sound)
+        return refuse_quotes(c, row, why);
     take(c, at, row);
     place_cells(c);
     if (!bytes_is_utf8(row->text) || memchr(row->text.data, 0, row->text.len))
@@ -234,59 +285,67 @@ static enum csv_status read_record(struct csv *c, struct csv_row *row, struct co
     return CSV_ROW;
 }
 
-/* --- the JSON lines of an export --- */
-
-static void put_element(struct csv *c, struct oneid_str s)
+/* Appends a name as the head has it: trimmed, and on one line. Returns its length. */
+static size_t put_name(struct buf *out, struct bytes cell)
 {
-    for (size_t i = 0; i < s.len; i++) {
-        if (s.data[i] == ';' || s.data[i] == '\\')
-            buf_put_u8(&c->values, '\\');
-        buf_put_u8(&c->values, (uint8_t)s.data[i]);
+    struct bytes name = csv_cell_text(cell, false);
+    size_t start = out->len;
+    for (size_t k = 0; k < name.len; k++) {
+        if (name.data[k] != '\r')
+            buf_put_u8(out, name.data[k] < ' ' || name.data[k] == 0x7F ? ' ' : name.data[k]);
     }
+    return out->len - start;
 }
 
-/* As the CSV export writes it, with an apostrophe where csv_cell_text would remove something. */
-static void put_value(struct csv *c, const struct oneid_value *v)
+/* Adds a column. The names are placed anew, because their buffer may have moved. */
+static void add_column(struct csv *c, struct bytes cell)
 {
-    char number[32];
-    size_t start = c->values.len;
-    buf_put_u8(&c->values, '\'');
-    if (v->type == ONEID_INTEGER)
-        buf_put(&c->values, number, (size_t)snprintf(number, 32, "%" PRId64, v->integer));
-    if (v->type == ONEID_REAL)
-        buf_put(&c->values, number, (size_t)snprintf(number, 32, "%.15g", v->real));
-    buf_put(&c->values, v->text.data, v->text.len);
-    for (size_t i = 0; i < v->n_list; i++) {
-        buf_put(&c->values, ";", i > 0);
-        put_element(c, v->list[i]);
-    }
-    uint8_t *cell = c->values.data + start;
-    if (!csv_cell_is_escaped(bytes_of(cell, c->values.len - start)))
-        memmove(cell, cell + 1, --c->values.len - start);
+    c->head[c->n_head++].len = put_name(&c->names, cell);
+    c->n_named = c->head[c->n_head - 1].len ? c->n_head : c->n_named;
+    const uint8_t *at = buf_reserve(&c->names, 1) - c->names.len;
+    for (size_t i = 0; i < c->n_head; at += c->head[i++].len)
+        c->head[i].data = at;
 }
 
-/* Before the head is known, the cells are the line's keys. */
-static enum csv_status read_json(struct csv *c, struct csv_row *row, struct complaint *why)
+/* --- JSON lines --- */
+
+/* n_head: there is none. Keys mostly keep their order, so the search begins at `from`. */
+static size_t column_of(struct csv *c, struct bytes key, size_t from)
 {
-    const struct oneid_value *values;
-    size_t n;
+    buf_reset(&c->values);
+    (void)put_name(&c->values, key);
+    for (size_t i = 0; i < c->n_head; i++) {
+        if (bytes_equal(buf_bytes(&c->values), c->head[(from + i) % c->n_head]))
+            return (from + i) % c->n_head;
+    }
+    return c->n_head;
+}
+
+/* With `adds_columns`, a new key becomes a column. */
+static enum csv_status read_json(struct csv *c, bool adds_columns, const struct csv_row *row,
+                                 struct complaint *why)
+{
+    const struct json_cell *cells;
+    size_t n = 0, column = 0;
     struct bytes text = csv_cell_trim(row->text);
-    if (text.len == 0)
-        return CSV_ROW;
-    if (!event_line_read_export(c->json, text, &values, &n, why))
+    if (text.len > 0 && !json_table_read(&c->json, text, &cells, &n, why))
         return CSV_REFUSED;
-    bool fits = c->n_head == 0 || n == c->n_head;
-    for (size_t i = 0; fits && i < n; i++) {
-        size_t start = c->values.len;
-        struct bytes name = bytes_of_str(values[i].name);
-        if (c->n_head == 0)
-            buf_put(&c->values, name.data, name.len);
-        else if ((fits = bytes_equal(name, c->head[i])))
-            put_value(c, &values[i]);
-        end_cell(c, start);
+    for (size_t i = 0; i < c->n_head; i++)
+        c->cells[i] = bytes_of("", 0);
+    for (size_t i = 0; i < n; i++) {
+        column = column_of(c, cells[i].name, column);
+        if (column == COLUMNS_MAX)
+            return say(why, adds_columns ? CSV_FAILED : CSV_REFUSED, 0, TOO_WIDE);
+        if (column == c->n_head && adds_columns)
+            add_column(c, cells[i].name);
+        if (column < c->n_head)
+            c->cells[column] = cells[i].text;
+        else if (cells[i].text.len > 0)
+            return say(why, CSV_REFUSED, 0,
+                       "it has a key that no line of the first MiB has; move it to the top");
     }
-    place_cells(c);
-    return fits ? CSV_ROW : say(why, CSV_REFUSED, 0, "its keys differ from the first line's");
+    c->n_cells = c->n_head;
+    return CSV_ROW;
 }
 
 static enum csv_status read_cells(struct csv *c, struct csv_row *row, struct complaint *why)
@@ -296,7 +355,31 @@ static enum csv_status read_cells(struct csv *c, struct csv_row *row, struct com
         return say(why, CSV_FAILED, 0,
                    "the encoding is not clear; name it: --encoding utf-8, gbk, big5, "
                    "windows-1252, ...");
-    return status == CSV_ROW && c->json ? read_json(c, row, why) : status;
+    if (status == CSV_ROW && c->is_too_wide)
+        return say(why, CSV_REFUSED, 0, TOO_WIDE);
+    return status;
+}
+
+/* A line leaves out what it does not know, so the head has the keys of many. */
+static enum csv_status find_keys(struct csv *c, struct csv_row *row, struct complaint *why)
+{
+    struct complaint first = {.reason = "no line has a key"};
+    enum csv_status status = CSV_ROW;
+    c->first = c->next;
+    while (status <= CSV_REFUSED && c->next.at < KEYS_SAMPLE) {
+        bool is_first = c->n_head == 0;
+        status = read_cells(c, row, why);
+        status = status == CSV_ROW ? read_json(c, true, row, why) : status;
+        if (status == CSV_ROW && is_first && c->json.is_event)
+            return say(why, CSV_FAILED, 0,
+                       "these are events, not rows; import them without --map and --guess");
+        if (status == CSV_REFUSED && row->line == 1)
+            first = *why;
+    }
+    if (status == CSV_FAILED)
+        return status;
+    row->line = 1;
+    return c->n_head > 0 ? CSV_ROW : say(why, CSV_FAILED, 0, first.reason);
 }
 
 /* --- the head --- */
@@ -356,75 +439,80 @@ static struct candidate choose_head(struct csv *c, csv_name_cb is_known, const v
     return best;
 }
 
-static void keep_head(struct csv *c)
+/* A phone, a date or an e-mail address. */
+static bool is_value(struct bytes cell)
 {
-    uint8_t *at = buf_reserve(&c->names, c->values.len + 1);
+    size_t digits = 0;
+    for (size_t i = 0; i < cell.len; i++)
+        digits += isdigit(cell.data[i]) != 0;
+    return (digits >= 6 && 2 * digits > cell.len) ||
+           (cell.len > 1 && memchr(cell.data + 1, '@', cell.len - 1));
+}
+
+static bool has_value(const struct csv *c)
+{
     for (size_t i = 0; i < c->n_cells; i++) {
-        struct bytes name = csv_cell_text(c->cells[i], false);
-        size_t len = 0;
-        for (size_t k = 0; k < name.len; k++) {
-            if (name.data[k] != '\r')
-                at[len++] = name.data[k] < ' ' || name.data[k] == 0x7F ? ' ' : name.data[k];
-        }
-        c->head[i] = bytes_of(at, len);
-        c->n_named = len ? i + 1 : c->n_named;
-        at += len;
+        if (is_value(c->cells[i]))
+            return true;
     }
-    c->n_head = c->n_cells;
+    return false;
 }
 
-static bool begins_with(const struct csv *c, const char *text)
+static enum csv_status find_names(struct csv *c, csv_name_cb is_known, const void *ctx,
+                                  struct csv_row *head, struct complaint *why)
 {
-    size_t at = after_mark(c, 0), len = strlen(text);
-    return c->text.len - at >= len && memcmp(c->text.data + at, text, len) == 0;
+    static const char NO_HEAD[] = "no head line; the first row must name the columns";
+    struct candidate best = choose_head(c, is_known, ctx);
+    if (best.score == 0)
+        return say(why, CSV_FAILED, 0, NO_HEAD);
+    c->separator = best.separator;
+    c->first = best.place;
+    csv_rewind(c);
+    if (read_cells(c, head, why) != CSV_ROW)
+        return CSV_FAILED;
+    if (best.score < COLUMNS_MAX && has_value(c)) {
+        head->line = 1;
+        return say(why, CSV_FAILED, 0, NO_HEAD);
+    }
+    for (size_t i = 0; i < c->n_cells; i++)
+        add_column(c, c->cells[i]);
+    c->first = c->next;
+    return CSV_ROW;
 }
 
-static const char *find_other_format(const struct csv *c)
+static bool begins_with_object(const struct csv *c)
 {
-    if (begins_with(c, "PK\3\4") || begins_with(c, "\x1F") ||
-        (c->text.len == 0 && c->charset.raw.len > 4 &&
-         !memcmp(c->charset.raw.data, "\xD0\xCF\x11", 3)))
-        return "this is a workbook or an archive; save the sheet as CSV, or unpack it";
-    if (memchr(c->text.data, 0, c->text.len < 8 ? c->text.len : 8))
-        return "NUL bytes, as in UTF-16 without a byte order mark; try --encoding utf-16le";
-    if (begins_with(c, "{\"") && !begins_with(c, "{\"one_id\""))
-        return "these are JSON lines, but not an export; import them without --map and --guess";
-    return NULL;
+    size_t at = after_mark(c, 0);
+    struct bytes text = csv_cell_trim(bytes_of(c->text.data + at, c->text.len - at));
+    if (!csv_cell_take(&text, "{"))
+        return false;
+    text = csv_cell_trim(text);
+    return csv_cell_take(&text, "\"") || csv_cell_take(&text, "}");
 }
 
 enum csv_status csv_find_head(struct csv *c, csv_name_cb is_known, const void *ctx,
                               struct csv_row *head, struct complaint *why)
 {
-    bool is_stuck = c->charset.state == CHARSET_UNKNOWN;
+    bool is_stuck = c->charset.state == CHARSET_UNKNOWN, has_all = c->at_end || is_stuck;
     *head = (struct csv_row){.line = 1};
-    if (!c->at_end && !is_stuck && c->text.len < 2 * (size_t)CSV_ROW_MAX)
+    if (!has_all && c->text.len < 2 * (size_t)CSV_ROW_MAX)
         return CSV_WAIT;
-    if (find_other_format(c))
-        return say(why, CSV_FAILED, 0, find_other_format(c));
+    c->is_json = begins_with_object(c);
+    if (!has_all && c->is_json && c->text.len < KEYS_SAMPLE + CSV_ROW_MAX)
+        return CSV_WAIT;
+    if (memchr(c->text.data, 0, c->text.len < 8 ? c->text.len : 8))
+        return say(why, CSV_FAILED, 0,
+                   "NUL bytes, as in UTF-16 without a byte order mark; try --encoding utf-16le");
     while (is_stuck && read_cells(c, head, why) != CSV_FAILED)
         continue;
     if (is_stuck)
         return CSV_FAILED;
     size_t start = after_mark(c, 0), len = c->text.len - start;
+    if (len == 0)
+        return say(why, CSV_FAILED, 0, "the file is empty");
     c->fingerprint = hash64(bytes_of(c->text.data + start, len < CSV_ROW_MAX ? len : CSV_ROW_MAX));
-    if (begins_with(c, "{\"one_id\"")) {
-        c->json = event_line_new();
-        if (!c->json)
-            return say(why, CSV_FAILED, 0, "out of memory");
-        c->first = c->next;
-    } else {
-        struct candidate best = choose_head(c, is_known, ctx);
-        if (best.score == 0)
-            return say(why, CSV_FAILED, 0, "no head line; the first row must name the columns");
-        c->separator = best.separator;
-        c->first = best.place;
-    }
-    csv_rewind(c);
-    if (read_cells(c, head, why) != CSV_ROW)
+    if ((c->is_json ? find_keys(c, head, why) : find_names(c, is_known, ctx, head, why)) != CSV_ROW)
         return CSV_FAILED;
-    keep_head(c);
-    if (!c->json)
-        c->first = c->next;
     csv_rewind(c);
     *head = (struct csv_row){.line = head->line, .cells = c->head, .n_cells = c->n_head};
     return CSV_ROW;
@@ -475,6 +563,8 @@ enum csv_status csv_next(struct csv *c, struct csv_row *row, struct complaint *w
 {
     for (;;) {
         enum csv_status status = read_cells(c, row, why);
+        if (status == CSV_ROW && c->is_json)
+            status = read_json(c, false, row, why);
         if (status != CSV_ROW)
             return status;
         if (!is_empty_from(c, 0) && !repeats_head(c))

@@ -485,32 +485,3 @@ const struct oneid_event *event_line_read(struct event_line *l, struct bytes lin
     *complaint = (struct complaint){0};
     return read_line(l, line) ? &l->event : NULL;
 }
-
-bool event_line_read_export(struct event_line *l, struct bytes line,
-                            const struct oneid_value **values, size_t *n,
-                            struct complaint *complaint)
-{
-    const char *name;
-    json_t *v;
-    arena_reset(&l->arena);
-    l->event = (struct oneid_event){.size = sizeof l->event};
-    l->complaint = complaint;
-    *complaint = (struct complaint){0};
-    if (!document_parse(&l->doc, &l->arena, line, JSON_REJECT_DUPLICATES, complaint))
-        return false;
-    json_t *ids = json_object_get(l->doc.root, "ids");
-    struct oneid_value *to =
-        array(l, json_object_size(l->doc.root) + json_object_size(ids), sizeof *to);
-    bool ok = to != NULL;
-    *values = to;
-    *n = 0;
-    json_object_foreach(l->doc.root, name, v)
-    {
-        ok = ok && (json_is_object(v) || add_value(l, "export", name, v, false, to, n));
-    }
-    json_object_foreach(ids, name, v)
-    {
-        ok = ok && add_value(l, "ids", name, v, false, to, n);
-    }
-    return ok;
-}

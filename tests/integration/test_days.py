@@ -99,7 +99,7 @@ class OldRecordTest(unittest.TestCase):
         c.wait(lambda: "sale" not in c.ctl("history", "member:m").stdout, "the record has left the history")
         self.assertEqual(refusals(), ["too_old"])
         rejects = os.path.join(c.folder, "rejects")
-        summary = c.json("import", "-", "--rejects", rejects, data=version())
+        summary = c.json("import", "-", "--rejects", rejects, data=version(), check=False)
         self.assertEqual((summary["rejected"], summary["complete"]), (1, True))
         with open(rejects, encoding="utf-8") as f:
             self.assertIn("history_days", json.load(f)["reason"])

@@ -39,7 +39,7 @@ class OrderTest(SdkTest):
         """Returns the summary, and the reasons by line."""
         rejects = os.path.join(self.cluster.folder, "rejects")
         text = lines if isinstance(lines, str) else "\n".join(map(json.dumps, lines))
-        summary = self.cluster.json("import", "-", "--rejects", rejects, *options, *PATIENT, data=text)
+        summary = self.cluster.json("import", "-", "--rejects", rejects, *options, *PATIENT, data=text, check=False)
         with open(rejects, encoding="utf-8") as f:
             return summary, {row["line"]: row["reason"] for row in map(json.loads, f)}
 

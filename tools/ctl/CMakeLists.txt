@@ -14,14 +14,14 @@ add_library(oneid_ctl STATIC
     health/check.c health/cluster_status.c health/fix.c health/health.c health/health_map.c
     health/health_replicas.c health/health_webhooks.c health/ping.c health/releases.c health/stats.c health/status.c
     import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c import/table.c
-    import/tally.c
+    import/input.c import/tally.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
     people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
     segments/segment.c segments/watch.c segments/webhook.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(oneid_ctl PRIVATE oneid_warnings PUBLIC oneid_client oneid_formats oneid_cluster oneid_base)
+target_link_libraries(oneid_ctl PRIVATE oneid_warnings PUBLIC oneid_client oneid_formats oneid_unpack oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)

@@ -60,13 +60,28 @@ enum lines_status lines_next(struct lines *l, struct bytes *text)
     return LINES_WAIT;
 }
 
-enum error_code lines_fill(struct lines *l, struct error *err)
+static void drop_taken(struct lines *l)
 {
     size_t kept = l->end - l->start;
     memmove(l->data, l->data + l->start, kept);
     l->start = 0;
     l->end = l->searched = kept;
     assert(l->end < l->cap);
+}
+
+void lines_feed(struct lines *l, struct bytes piece)
+{
+    drop_taken(l);
+    assert(piece.len <= l->cap - l->end);
+    if (piece.len > 0)
+        memcpy(l->data + l->end, piece.data, piece.len);
+    l->end += piece.len;
+    l->at_end = piece.len == 0;
+}
+
+enum error_code lines_fill(struct lines *l, struct error *err)
+{
+    drop_taken(l);
     ssize_t n;
     do
         n = read(l->fd, l->data + l->end, l->cap - l->end);

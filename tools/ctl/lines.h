@@ -31,5 +31,7 @@ enum lines_status lines_next(struct lines *l, struct bytes *text);
 struct bytes lines_without_mark(struct bytes line);
 /* Reads once, waiting if there is nothing. */
 enum error_code lines_fill(struct lines *l, struct error *err);
+/* Instead of lines_fill: copies at most 256 KiB. An empty piece is the end. */
+void lines_feed(struct lines *l, struct bytes piece);
 
 #endif

@@ -155,14 +155,15 @@ static const struct command COMMANDS[] = {
     {"status", "", 0, TAKES_ROUTER, "Show the status of routers, nodes and shards", NULL,
      run_status},
     {"stats", "", 0, TAKES_ROUTER, "Show counts for the cluster and each shard", NULL, run_stats},
-    {"import", "FILE", 1,
+    {"import", "FILE...", 1,
      TAKES_ROUTER | TAKES_REJECTS | TAKES_IN_FLIGHT | TAKES_TABLE | TAKES_PREVIEW | TAKES_YES |
-         TAKES_OUT,
-     "Import events from JSON lines or CSV; - is standard input",
-     "  --map FILE         the input is CSV or an export; FILE says what its columns mean\n"
+         TAKES_OUT | TAKES_MORE,
+     "Import JSON, CSV or .xlsx, also with gzip; - is standard input",
+     "  --map FILE         the input is a table; FILE says what its columns mean\n"
      "  --guess            propose a mapping, show the first rows, and ask\n"
      "  --out FILE         with --guess: save the mapping there\n"
      "  --encoding NAME    utf-8, gbk, big5, windows-1252, ... (default: detected)\n"
+     "  --sheet NAME       the sheet of a workbook that has several\n"
      "  --preview          show the first rows, and send nothing\n"
      "  --yes              do not ask for confirmation\n"
      "  --rejects FILE     write refused lines there with line number and reason, and do not fail\n"

@@ -47,6 +47,7 @@ static const struct option OPTIONS[] = {
     {"map", OPTION_TEXT_ONCE, AT(map), TAKES_TABLE, 0},
     {"guess", OPTION_FLAG, AT(guess), TAKES_TABLE, 0},
     {"encoding", OPTION_TEXT, AT(encoding), TAKES_TABLE, 0},
+    {"sheet", OPTION_TEXT_ONCE, AT(sheet), TAKES_TABLE, 0},
     {"explain", OPTION_FLAG, AT(explain), TAKES_EXPLAIN, 0},
     {"counts", OPTION_FLAG, AT(counts), TAKES_COUNTS, 0},
     {"fields", OPTION_TEXT, AT(fields), TAKES_FIELDS, 0},
@@ -205,7 +206,7 @@ static bool take_word(struct parser *p, const char *arg)
     struct options *out = p->out;
     if (out->command) {
         if (out->n_args == ARGS_MAX) {
-            (void)error_set(p->err, ERR_USAGE, "too many arguments");
+            (void)error_set(p->err, ERR_USAGE, "too many arguments: at most %d", ARGS_MAX);
             return false;
         }
         out->args[out->n_args++] = arg;

@@ -10,7 +10,7 @@
 
 enum { EXIT_OK = 0, EXIT_PROBLEM = 1, EXIT_USAGE = 2 };
 
-enum { ARGS_MAX = 64, ROUTERS_MAX = 64 };
+enum { ARGS_MAX = 1024, ROUTERS_MAX = 64 };
 
 /* Options that only some commands take; bits of `command.takes`. */
 enum {
@@ -23,7 +23,7 @@ enum {
     TAKES_MORE = 1 << 6,   /* more words than n_args */
     TAKES_EXPLAIN = 1 << 7,
     TAKES_COUNTS = 1 << 8,
-    TAKES_EXPORT = 1 << 9,  /* --format, --raw */
+    TAKES_EXPORT = 1 << 9,  /* --format, --raw, --excel, --bom, --encoding */
     TAKES_WATCH = 1 << 10,  /* --from, --cursor-file, --once, --stop */
     TAKES_OUT = 1 << 11,    /* --out: of export and keygen */
     TAKES_KEYGEN = 1 << 12, /* --name, --roles, --all, --mask, --write, --watch, --rate */
@@ -43,7 +43,7 @@ enum {
     TAKES_INIT = 1 << 27,     /* --port, --nodes */
     TAKES_DEADLINE = 1 << 28, /* without the other options of TAKES_ROUTER */
     TAKES_HISTORY = 1 << 29,  /* --event, --all */
-    TAKES_TABLE = 1 << 30,    /* --map, --guess, --encoding */
+    TAKES_TABLE = 1 << 30,    /* --map, --guess, --encoding, --sheet */
     TAKES_SIMULATE = 1 << 26
 };
 
@@ -72,8 +72,9 @@ struct options {
     size_t n_args;
     const char *cursor, *by, *rejects; /* NULL: not given */
     const char *fields, *ids, *format, *out;
-    const char *event;          /* of history */
-    const char *map, *encoding; /* of import */
+    const char *event;       /* of history */
+    const char *map, *sheet; /* of import */
+    const char *encoding;
     bool guess;
     const char *from, *cursor_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */
@@ -81,6 +82,7 @@ struct options {
     const char *mask, *write, *watch, *rate;
     bool all;
     bool raw; /* of export: CSV cells are not escaped */
+    bool excel, bom;
     bool explain, counts, once, stop;
     bool stale;
     bool quick; /* of check: skip the row check */

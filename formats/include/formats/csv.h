@@ -1,6 +1,6 @@
 /* Reads a table as spreadsheets save it, piece by piece and in bounded memory (docs/csv.md). It
- * detects the encoding, the separator and the head line. The JSON lines of an export are read as
- * the same table as its CSV. One owner, one thread. */
+ * detects the encoding, the separator and the head line. JSON lines are read as a table whose
+ * columns are their keys. One owner, one thread. */
 #ifndef FORMATS_CSV_H
 #define FORMATS_CSV_H
 
@@ -29,6 +29,8 @@ struct csv;
 /* `encoding`: a name that iconv knows, or NULL. ERR_USAGE, ERR_NOMEM. */
 enum error_code csv_open(const char *encoding, struct csv **out, struct error *err);
 void csv_close(struct csv *c);
+/* From now on a line is a row of a sheet: line breaks within cells do not count. */
+void csv_count_rows(struct csv *c);
 /* Copies the next piece of the input. An empty piece is the end. */
 void csv_feed(struct csv *c, struct bytes piece);
 

@@ -30,10 +30,5 @@ void event_line_free(struct event_line *l);
 /* The event lives until the next call; NULL: refused, the complaint says why. */
 const struct oneid_event *event_line_read(struct event_line *l, struct bytes line,
                                           struct complaint *complaint);
-/* Reads a line of an export: its fields, and then a list for each namespace. The values live until
- * the next call. False: refused. */
-bool event_line_read_export(struct event_line *l, struct bytes line,
-                            const struct oneid_value **values, size_t *n,
-                            struct complaint *complaint);
 
 #endif

@@ -3,3 +3,4 @@ oneid_test(NAME test_sdk SOURCES test_sdk.c USES oneid_formats)
 oneid_test(NAME test_query SOURCES test_query.c USES oneid_formats)
 
 oneid_test(NAME test_csv SOURCES test_csv.c USES oneid_formats)
+oneid_test(NAME test_unpack SOURCES test_unpack.c USES oneid_unpack)

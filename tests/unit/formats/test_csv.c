@@ -70,7 +70,45 @@ static void test_rows_as_spreadsheets_write_them(void **state)
     READS("id,a\n1,2\n3,4,\n5\n", "1:id|a 2:1|2 3:! 4:! ");
     READS("id,a\n1,\"open\n2,b\n3,\"c\"\n", "1:id|a 2:! 3:2|b 4:3|c ");
     READS("", "1:failed");
-    READS("PK\3\4id,a\n", "1:failed");
+    READS("m1,13900170001\nm2,13900170002\n", "1:failed");
+    READS("id,2024-01-31\n1,2\n", "1:id|2024-01-31 2:1|2 ");
+}
+
+static void test_json_lines_are_rows(void **state)
+{
+    (void)state;
+    READS("{\"id\":1,\"a\":{\"b\":1.234}}\n\n{\"c\":[\"x;\",2],\"id\":true,\"d\":null}\n{\n",
+          "1:id|a.b|c|d 1:1|1.2340|| 3:true||x\\;;2| 4:! ");
+    READS("{\"id\":12345678901234567890123,\"a\":1.39e10}",
+          "1:id|a 1:12345678901234567890123|1.39E+10 ");
+    READS("{\"message_id\":\"1\",\"ids\":{\"id\":1}}", "1:failed");
+}
+
+/* `before`, `n` times `middle`, and `after`. */
+static const char *read_long(const char *before, const char *middle, size_t n, const char *after)
+{
+    struct buf b = {0};
+    buf_put(&b, before, strlen(before));
+    while (n-- > 0)
+        buf_put(&b, middle, strlen(middle));
+    buf_put(&b, after, strlen(after));
+    (void)read_table(buf_bytes(&b), 50000, NULL);
+    buf_free(&b);
+    return shown;
+}
+
+static void test_what_exceeds_a_limit_is_refused_whole(void **state)
+{
+    (void)state;
+    assert_string_equal(read_long("id,a\n1,\"", "note, more\n", 9000, "\"\n2,b\n"),
+                        "1:id|a 2:! 9003:2|b ");
+    assert_string_equal(read_long("id,a\n1,\"stray", "\n", 90000, "2,\"b\"\n"),
+                        "1:id|a 2:! 90002:2|b ");
+    assert_string_equal(read_long("id", ",a", COLUMNS_MAX, "\n1\n"), "1:failed");
+    assert_string_equal(read_long("id\n1", ",", 2000, "x\n"), "1:id 2:! ");
+    assert_string_equal(read_long("id\n1", ",", 2000, "\n"), "1:id 2:1 ");
+    assert_string_equal(read_long("{\"id\":1}", "\n", 1 << 20, "{\"a\":1}\n{\"id\":2,\"a\":null}"),
+                        "1:id 1:1 1048577:! 1048578:2 ");
 }
 
 static void test_encodings_are_detected_or_asked_for(void **state)
@@ -211,6 +249,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rows_as_spreadsheets_write_them),
+        cmocka_unit_test(test_json_lines_are_rows),
+        cmocka_unit_test(test_what_exceeds_a_limit_is_refused_whole),
         cmocka_unit_test(test_encodings_are_detected_or_asked_for),
         cmocka_unit_test(test_pieces_may_end_anywhere_in_a_long_file),
         cmocka_unit_test(test_cells_are_read_or_refused),

@@ -1,6 +1,7 @@
 /* import: sends events from JSON lines or a table, many in flight, each counted exactly once. */
 #include "commands.h"
 #include "import_calls.h"
+#include "input.h"
 #include "lines.h"
 #include "progress.h"
 #include "rejects.h"
@@ -11,16 +12,12 @@
 #include <cluster/schema.h>
 #include <formats/event_line.h>
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 struct import;
 
@@ -39,13 +36,17 @@ struct pending {
 struct import {
     const struct options *options;
     struct session session;
-    int fd;
-    bool may_wait; /* a read can block: a pipe or a terminal */
+    struct input input;
+    const char *path; /* of the input */
     struct lines lines;
     struct event_line *reader;
     bool is_table; /* then `table` is read, not `lines` */
     struct table table;
-    uint64_t line; /* the last one read */
+    uint64_t line;         /* the last one read */
+    uint64_t lines_before; /* of the earlier files */
+    msec_t busy_ms;        /* with the earlier files */
+    uint64_t came_before;  /* events of the earlier files */
+    bool has_begun;        /* a file was opened and agreed to */
     struct import_calls calls;
     struct rejects rejects;
     struct progress progress;
@@ -214,8 +215,8 @@ static void on_answer(void *ctx, const struct oneid_result *r)
 
 static void show_progress(struct import *m)
 {
-    progress_update(&m->progress, m->is_table ? m->table.taken : m->lines.taken,
-                    m->accepted + m->duplicates);
+    progress_update(&m->progress, unpack_progress(m->input.unpack),
+                    m->accepted + m->duplicates - m->came_before);
 }
 
 /* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. So
@@ -272,7 +273,7 @@ static void submit(struct import *m, const struct oneid_event *e, struct bytes b
 static bool is_blank(struct bytes text)
 {
     for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] != ' ' && text.data[i] != '\t')
+        if (text.data[i] != ' ' && text.data[i] != '\t' && text.data[i] != '\x1A')
             return false;
     }
     return true;
@@ -304,26 +305,19 @@ static void take_long_line(struct import *m)
 }
 
 /* While the input is idle, keeps reading answers and retrying. */
-static void wait_for_input(struct import *m)
+static bool wait_for_input(void *ctx, int fd)
 {
+    struct import *m = ctx;
     struct oneid_client *client = m->session.client;
-    while (m->may_wait && m->n_pending > 0 && !m->failed) {
+    while (m->n_pending > 0 && !m->failed) {
         (void)oneid_poll(client, 0);
-        struct pollfd fds[2] = {{.fd = m->fd, .events = POLLIN},
+        struct pollfd fds[2] = {{.fd = fd, .events = POLLIN},
                                 {.fd = oneid_fd(client), .events = POLLIN}};
         (void)poll(fds, 2, oneid_next_timeout_ms(client));
         if (fds[0].revents)
-            return;
+            break;
     }
-}
-
-static void fill(struct import *m)
-{
-    struct error err;
-    wait_for_input(m);
-    if (!m->failed &&
-        (m->is_table ? table_fill(&m->table, &err) : lines_fill(&m->lines, &err)) != ERR_OK)
-        fail(m, m->line + 1, ONEID_ERR_INTERNAL, err.msg);
+    return !m->failed;
 }
 
 static void wait_for_answers(struct import *m)
@@ -332,6 +326,20 @@ static void wait_for_answers(struct import *m)
         (void)oneid_poll(m->session.client, -1);
         show_progress(m);
     }
+}
+
+static void fill(struct import *m)
+{
+    struct error err;
+    struct bytes piece;
+    enum error_code rc =
+        m->is_table ? table_fill(&m->table, &err) : input_read(&m->input, &piece, &err);
+    if (rc == ERR_OK && !m->is_table)
+        lines_feed(&m->lines, piece);
+    if (rc == ERR_OK)
+        return;
+    wait_for_answers(m);
+    fail(m, m->line + 1, rc == ERR_INVALID ? ONEID_ERR_INVALID : ONEID_ERR_INTERNAL, err.msg);
 }
 
 static void read_lines(struct import *m)
@@ -388,12 +396,12 @@ static void read_table(struct import *m)
 
 /* --- the summary --- */
 
-static void emit_summary(const struct import *m, double seconds, double rate)
+static void emit_summary(const struct import *m, bool is_complete, double seconds, double rate)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_unsigned(&e, "lines", m->line);
+    emit_unsigned(&e, "lines", m->lines_before);
     emit_unsigned(&e, "sent", m->sent);
     emit_unsigned(&e, "accepted", m->accepted);
     emit_unsigned(&e, "duplicates", m->duplicates);
@@ -407,17 +415,17 @@ static void emit_summary(const struct import *m, double seconds, double rate)
     }
     emit_real(&e, "seconds", seconds);
     emit_real(&e, "rate", rate);
-    emit_bool(&e, "complete", !m->failed);
+    emit_bool(&e, "complete", is_complete);
     emit_end(&e);
 }
 
-static void print_summary(const struct import *m)
+static void print_summary(const struct import *m, bool is_complete)
 {
-    double seconds = (double)(clock_mono_ms() - m->progress.start_ms) / 1000;
+    double seconds = (double)m->busy_ms / 1000;
     uint64_t events = m->accepted + m->duplicates;
     double rate = (double)(uint64_t)((double)events / (seconds > 0 ? seconds : 0.001));
     if (m->options->json)
-        emit_summary(m, seconds, rate);
+        emit_summary(m, is_complete, seconds, rate);
     else
         (void)printf("sent %" PRIu64 ", accepted %" PRIu64 ", duplicates %" PRIu64
                      ", rejected %" PRIu64 ", refused links %" PRIu64 ", ignored fields %" PRIu64
@@ -431,17 +439,25 @@ static void print_summary(const struct import *m)
 }
 
 /* Cancels in-flight events first: only then is the first unsettled line known. */
-static int conclude(struct import *m)
+static int conclude(struct import *m, int status)
 {
     struct error err;
     session_close(&m->session);
     progress_clear(&m->progress);
-    int rc = m->rejects.n > 0 && !m->options->rejects ? EXIT_PROBLEM : EXIT_OK;
-    print_summary(m);
+    int rc = m->rejects.n > 0 && !m->options->rejects ? EXIT_PROBLEM : status;
+    print_summary(m, status == EXIT_OK);
     if (rejects_keep(&m->rejects, &err) != ERR_OK) {
         complain("%s", err.msg);
         rc = EXIT_PROBLEM;
     }
+    if (status == EXIT_OK && m->accepted + m->duplicates + m->short_spends == 0) {
+        bool may_be_table = !m->is_table && m->sent == 0 && m->rejects.n > 0;
+        complain("nothing came in%s",
+                 may_be_table ? "; if these are the rows of a table, not events, add --guess" : "");
+        return EXIT_PROBLEM;
+    }
+    if (status != EXIT_OK && m->options->n_args > 1)
+        complain("stopped at %s; the files before it are done", m->path);
     if (!m->failed)
         return rc;
     complain("import stopped: %s", m->why);
@@ -452,6 +468,8 @@ static int conclude(struct import *m)
 }
 
 /* --- the command --- */
+
+static const char NEEDS_MAPPING[] = "a table needs --map FILE, or --guess to propose one";
 
 static bool open_pool(struct import *m)
 {
@@ -468,26 +486,12 @@ static bool open_pool(struct import *m)
     return true;
 }
 
-static enum error_code open_input(struct import *m, struct error *err)
-{
-    const char *path = m->options->args[0];
-    struct stat st;
-    m->fd = STDIN_FILENO;
-    if (strcmp(path, "-") != 0)
-        m->fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (m->fd < 0 || fstat(m->fd, &st) != 0)
-        return error_set_sys(err, ERR_IO, errno, "%s", path);
-    if (S_ISDIR(st.st_mode))
-        return error_set(err, ERR_IO, "%s: a folder", path);
-    m->may_wait = !S_ISREG(st.st_mode);
-    progress_init(&m->progress, m->may_wait ? 0 : (uint64_t)st.st_size);
-    return m->is_table ? ERR_OK : lines_open(&m->lines, m->fd, EVENT_TEXT_MAX, err);
-}
-
 static int import_open(struct import *m)
 {
     struct error err;
-    enum error_code rc = open_input(m, &err);
+    enum error_code rc = ERR_OK;
+    for (size_t i = 0; i < m->options->n_args && rc == ERR_OK; i++)
+        rc = input_check(m->options->args[i], &err);
     if (rc == ERR_OK)
         rc = rejects_open(&m->rejects, m->options->rejects, &err);
     if (rc == ERR_OK && !open_pool(m))
@@ -496,10 +500,55 @@ static int import_open(struct import *m)
         complain("%s", err.msg);
         return EXIT_PROBLEM;
     }
-    int status = session_open(&m->session, m->options);
-    if (status == EXIT_OK && m->is_table)
-        status = table_open(&m->table, m->options, &m->session, m->fd);
-    m->progress.start_ms = clock_mono_ms(); /* after the question */
+    m->input.wait = wait_for_input;
+    m->input.ctx = m;
+    return session_open(&m->session, m->options);
+}
+
+static int open_file(struct import *m)
+{
+    struct error err;
+    enum error_code rc = input_open(&m->input, m->path, m->options, &err);
+    if (rc == ERR_OK && !m->is_table)
+        rc = unpack_is_workbook(m->input.unpack)
+                 ? error_set(&err, ERR_USAGE, "import: %s", NEEDS_MAPPING)
+                 : lines_open(&m->lines, -1, EVENT_TEXT_MAX, &err);
+    if (rc != ERR_OK) {
+        complain("%s", err.msg);
+        return rc == ERR_USAGE ? EXIT_USAGE : EXIT_PROBLEM;
+    }
+    return m->is_table ? table_open(&m->table, m->options, &m->session, &m->input) : EXIT_OK;
+}
+
+/* Each file is settled before the next begins, as if it were imported by itself. */
+static int import_file(struct import *m, const char *path)
+{
+    const struct options *o = m->options;
+    m->path = path;
+    m->rejects.input = o->n_args > 1 ? path : NULL;
+    if (o->n_args > 1 && (o->guess || o->preview) && !o->json) {
+        (void)fputs("# ", stdout);
+        show_text(stdout, oneid_str_of(path));
+        (void)fputs("\n", stdout);
+    }
+    int status = open_file(m);
+    if (status == EXIT_OK && !o->preview) {
+        m->has_begun = true;
+        m->line = 0;
+        m->came_before = m->accepted + m->duplicates;
+        progress_init(&m->progress, m->input.size); /* after the question */
+        (m->is_table ? read_table : read_lines)(m);
+        progress_clear(&m->progress);
+        m->lines_before += m->line;
+        m->busy_ms += clock_mono_ms() - m->progress.start_ms;
+    } else if (status != EXIT_OK && o->n_args > 1 && !m->has_begun) {
+        complain("stopped at %s", path);
+    }
+    if (m->failed)
+        return EXIT_PROBLEM;
+    table_close(&m->table);
+    lines_close(&m->lines);
+    input_close(&m->input);
     return status;
 }
 
@@ -516,22 +565,33 @@ static void import_close(struct import *m)
     event_line_free(m->reader);
     import_calls_close(&m->calls);
     lines_close(&m->lines);
-    if (m->fd > STDIN_FILENO)
-        (void)close(m->fd);
+    input_close(&m->input);
+}
+
+static bool names_table(const struct options *o)
+{
+    static const char *const ENDINGS[] = {".csv", ".tsv", ".csv.gz", ".tsv.gz"};
+    for (size_t i = 0; i < o->n_args; i++) {
+        for (size_t k = 0; k < sizeof ENDINGS / sizeof *ENDINGS; k++) {
+            size_t len = strlen(o->args[i]), n = strlen(ENDINGS[k]);
+            if (len >= n && strcasecmp(o->args[i] + len - n, ENDINGS[k]) == 0)
+                return true;
+        }
+    }
+    return false;
 }
 
 /* NULL: the options fit together. */
 static const char *find_misuse(const struct options *o)
 {
-    size_t len = strlen(o->args[0]);
-    const char *ending = o->args[0] + (len > 4 ? len - 4 : 0);
-    bool looks_like_table = strcasecmp(ending, ".csv") == 0 || strcasecmp(ending, ".tsv") == 0;
     if (o->map && o->guess)
         return "give --map or --guess, not both";
-    if (!o->map && !o->guess && (looks_like_table || o->encoding || o->preview))
-        return "a table needs --map FILE, or --guess to propose one";
+    if (!o->map && !o->guess && (names_table(o) || o->sheet || o->preview))
+        return NEEDS_MAPPING;
     if (o->out && !o->guess)
         return "--out saves the mapping of --guess";
+    if (o->out && o->n_args > 1)
+        return "--out saves the mapping of one file; then import all of them with --map";
     if (o->json && (o->preview || (o->guess && !o->yes)))
         return "--json shows no preview: leave out --preview, and give --yes with --guess";
     return NULL;
@@ -539,16 +599,16 @@ static const char *find_misuse(const struct options *o)
 
 int run_import(const struct options *o)
 {
-    struct import m = {.options = o, .fd = -1, .is_table = o->map || o->guess};
+    struct import m = {.options = o, .is_table = o->map || o->guess};
     if (find_misuse(o)) {
         complain("import: %s", find_misuse(o));
         return EXIT_USAGE;
     }
     int rc = import_open(&m);
-    if (rc == EXIT_OK && !o->preview) {
-        (m.is_table ? read_table : read_lines)(&m);
-        rc = conclude(&m);
-    }
+    for (size_t i = 0; i < o->n_args && rc == EXIT_OK; i++)
+        rc = import_file(&m, o->args[i]);
+    if (m.has_begun)
+        rc = conclude(&m, rc);
     import_close(&m);
     return rc;
 }

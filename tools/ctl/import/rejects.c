@@ -19,6 +19,10 @@ static void tell(const struct rejects *r, uint64_t line, const struct complaint 
 {
     if (r->n > TOLD_MAX)
         return;
+    if (r->input) {
+        show_text(stderr, oneid_str_of(r->input));
+        (void)fputs(": ", stderr);
+    }
     (void)fprintf(stderr, "line %" PRIu64, line);
     if (c->column)
         (void)fprintf(stderr, ":%zu", c->column);
@@ -37,6 +41,8 @@ void rejects_add(struct rejects *r, uint64_t line, const struct complaint *c, st
     struct emit e;
     emit_init(&e, r->file.out);
     emit_object(&e, NULL);
+    if (r->input)
+        emit_string(&e, "file", r->input);
     emit_unsigned(&e, "line", line);
     if (c->column)
         emit_unsigned(&e, "column", c->column);

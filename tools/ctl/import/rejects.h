@@ -12,6 +12,7 @@ struct rejects {
     const char *path; /* NULL: standard error */
     struct whole_file file;
     uint64_t n;
+    const char *input; /* may be set: the file that the lines are of */
 };
 
 /* The file appears only when it is kept. It holds personal data, so its mode is 0600. */

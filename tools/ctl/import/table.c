@@ -11,13 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum {
-    READ_SIZE = 64 * 1024,
-    SAMPLE_BYTES = 1024 * 1024,
-    MAP_MAX = 1024 * 1024,
-    PREVIEW_ROWS = 10,
-    PREVIEW_LINES = 3
-};
+enum { SAMPLE_BYTES = 1024 * 1024, MAP_MAX = 1024 * 1024, PREVIEW_ROWS = 10, PREVIEW_LINES = 3 };
 
 static int report(const struct error *err)
 {
@@ -29,16 +23,12 @@ static int report(const struct error *err)
 
 enum error_code table_fill(struct table *t, struct error *err)
 {
-    uint8_t piece[READ_SIZE];
-    ssize_t n;
-    do
-        n = read(t->fd, piece, sizeof piece);
-    while (n < 0 && errno == EINTR);
-    if (n < 0)
-        return error_set_sys(err, ERR_IO, errno, "reading");
-    csv_feed(t->csv, bytes_of(piece, (size_t)n));
-    t->taken += (uint64_t)n;
-    t->at_end = n == 0;
+    struct bytes piece;
+    if (input_read(t->input, &piece, err) != ERR_OK)
+        return err->code;
+    csv_feed(t->csv, piece);
+    t->taken += piece.len;
+    t->at_end = piece.len == 0;
     return ERR_OK;
 }
 
@@ -259,11 +249,11 @@ static void tell_unmapped(const struct table *t)
     }
 }
 
-int table_open(struct table *t, const struct options *o, struct session *s, int fd)
+int table_open(struct table *t, const struct options *o, struct session *s, struct input *in)
 {
     struct error err;
-    t->fd = fd;
-    if (csv_open(o->encoding, &t->csv, &err) != ERR_OK)
+    t->input = in;
+    if (input_open_csv(in, &t->csv, &err) != ERR_OK)
         return report(&err);
     int rc = fetch_schema(t, s);
     if (rc != EXIT_OK)

@@ -2,6 +2,7 @@
 #ifndef CTL_TABLE_H
 #define CTL_TABLE_H
 
+#include "input.h"
 #include "session.h"
 #include "tally.h"
 
@@ -10,7 +11,7 @@
 
 /* Zero it to start. */
 struct table {
-    int fd;
+    struct input *input;
     uint64_t taken; /* bytes read */
     bool at_end;
     struct schema_version *schema; /* of the running cluster */
@@ -24,8 +25,8 @@ struct table {
 };
 
 /* Reads the head and loads or guesses the mapping. Shows a guess and a preview, and asks. Returns
- * the exit status after reporting a problem. `fd` stays the caller's. */
-int table_open(struct table *t, const struct options *o, struct session *s, int fd);
+ * the exit status after reporting a problem. `in` stays the caller's. */
+int table_open(struct table *t, const struct options *o, struct session *s, struct input *in);
 void table_close(struct table *t);
 /* Reads once, waiting if there is nothing. */
 enum error_code table_fill(struct table *t, struct error *err);

@@ -1,0 +1,130 @@
+#include "json_table.h"
+
+#include "csv_cell.h"
+#include "document.h"
+
+#include <cluster/column_map.h>
+
+#include <stdio.h>
+
+void json_table_put_real(struct buf *out, double v)
+{
+    char text[32];
+    int len = snprintf(text, sizeof text, "%.15g", v);
+    const char *whole = text + (v < 0), *point = strchr(text, '.');
+    buf_put(out, text, (size_t)len);
+    if (point && point - whole <= 3 && whole[0] != '0' && strlen(point) == 4)
+        buf_put_u8(out, '0');
+}
+
+static int put_dumped(const char *text, size_t len, void *out)
+{
+    buf_put(out, text, len);
+    return 0;
+}
+
+/* Booleans and what is nested are written as JSON. */
+static void put_plain(struct buf *out, struct document *d, const json_t *v)
+{
+    struct oneid_str word;
+    if (document_word(d, v, &word))
+        buf_put(out, word.data, word.len);
+    else if (json_is_real(v))
+        json_table_put_real(out, json_real_value(v));
+    else if (!json_is_null(v))
+        (void)json_dump_callback(v, put_dumped, out, JSON_COMPACT | JSON_ENCODE_ANY);
+}
+
+/* As the CSV export writes it. */
+static void put_list(struct buf *out, struct document *d, const json_t *list)
+{
+    struct buf element = {0};
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        buf_reset(&element);
+        put_plain(&element, d, json_array_get(list, i));
+        buf_put(out, ";", i > 0);
+        for (size_t k = 0; k < element.len; k++) {
+            buf_put(out, "\\", element.data[k] == ';' || element.data[k] == '\\');
+            buf_put_u8(out, element.data[k]);
+        }
+    }
+    buf_free(&element);
+}
+
+/* With an apostrophe where csv_cell_text would remove something. False: out of memory. */
+static bool add_cell(struct json_table *t, struct document *d, const char *name, const json_t *v)
+{
+    buf_reset(&t->text);
+    buf_put_u8(&t->text, '\'');
+    (json_is_array(v) ? put_list : put_plain)(&t->text, d, v);
+    struct bytes text = arena_copy(&t->arena, buf_bytes(&t->text));
+    if (!text.data)
+        return false;
+    size_t skipped = text.len < 2 || (text.data[1] != '\'' && text.data[1] != '=');
+    struct json_cell cell = {bytes_of_str(name), bytes_of(text.data + skipped, text.len - skipped)};
+    buf_put(&t->cells, &cell, sizeof cell);
+    return true;
+}
+
+/* The keys of inner objects become "address.city". The names' length bounds the depth. */
+static bool add_cells(struct json_table *t, struct document *d, const char *outer, json_t *object)
+{
+    const char *key;
+    json_t *v;
+    json_object_foreach(object, key, v)
+    {
+        size_t size = strlen(outer) + strlen(key) + 2;
+        char *name = arena_alloc(&t->arena, size);
+        if (!name)
+            return false;
+        (void)snprintf(name, size, "%s%s%s", outer, outer[0] ? "." : "", key);
+        bool opens = json_is_object(v) && key[0] && size < COLUMN_NAME_MAX;
+        if (!(opens ? add_cells(t, d, name, v) : add_cell(t, d, name, v)))
+            return false;
+    }
+    return true;
+}
+
+/* An export's columns are its fields and its namespaces. */
+static bool add_export(struct json_table *t, struct document *d)
+{
+    const char *key;
+    json_t *v;
+    json_object_foreach(d->root, key, v)
+    {
+        if (!json_is_object(v) && !add_cell(t, d, key, v))
+            return false;
+    }
+    return add_cells(t, d, "", json_object_get(d->root, "ids"));
+}
+
+bool json_table_read(struct json_table *t, struct bytes line, const struct json_cell **cells,
+                     size_t *n, struct complaint *why)
+{
+    struct document d;
+    arena_reset(&t->arena);
+    buf_reset(&t->cells);
+    *why = (struct complaint){0};
+    if (!document_parse(&d, &t->arena, line, JSON_REJECT_DUPLICATES, why)) {
+        why->column = 0; /* a table's columns count cells */
+        return false;
+    }
+    bool has_ids = json_is_object(json_object_get(d.root, "ids"));
+    bool is_export = has_ids && json_object_get(d.root, "one_id");
+    t->is_event = (has_ids && !is_export) ||
+                  (json_object_get(d.root, "type") && json_object_get(d.root, "messageId"));
+    if (!(is_export ? add_export(t, &d) : add_cells(t, &d, "", d.root))) {
+        *why = (struct complaint){.reason = COMPLAINT_NO_MEMORY};
+        return false;
+    }
+    *cells = (const void *)t->cells.data;
+    *n = t->cells.len / sizeof **cells;
+    return true;
+}
+
+void json_table_close(struct json_table *t)
+{
+    arena_close(&t->arena);
+    buf_free(&t->cells);
+    buf_free(&t->text);
+}

@@ -1,0 +1,148 @@
+/* One XML file of a workbook's zip, piece by piece. A small zip can unpack to any size, so its
+ * length, depth and single elements are bounded. */
+#include "workbook_internal.h"
+
+#include <ctype.h>
+#include <expat.h>
+#include <stdlib.h>
+
+enum { PIECE = 16 * 1024, DEPTH_MAX = 64, ELEMENT_MAX = 4 << 20 };
+static const uint64_t PART_MAX = UINT64_C(4) << 30;
+
+void part_stop(struct part *p)
+{
+    p->at_end = true;
+    (void)XML_StopParser(p->parser, XML_FALSE);
+}
+
+static const char *without_prefix(const char *name)
+{
+    const char *colon = strchr(name, ':');
+    return colon ? colon + 1 : name;
+}
+
+const char *part_attribute(const char **attributes, const char *name)
+{
+    for (; *attributes; attributes += 2) {
+        if (strcmp(without_prefix(attributes[0]), name) == 0)
+            return attributes[1];
+    }
+    return "";
+}
+
+static void refuse(struct part *p)
+{
+    (void)error_set(&p->failure, ERR_INVALID, WORKBOOK_DAMAGED);
+    part_stop(p);
+}
+
+/* `rPh` has the reading of a Japanese text. */
+static void on_start(void *ctx, const char *name, const char **attributes)
+{
+    struct part *p = ctx;
+    name = without_prefix(name);
+    p->last_element = p->taken;
+    p->in_reading |= strcmp(name, "rPh") == 0;
+    p->in_text = !p->in_reading && (strcmp(name, "t") == 0 || strcmp(name, "v") == 0);
+    if (++p->depth > DEPTH_MAX)
+        refuse(p);
+    if (!p->at_end && p->on_start)
+        p->on_start(p, name, attributes);
+}
+
+static void on_end(void *ctx, const char *name)
+{
+    struct part *p = ctx;
+    name = without_prefix(name);
+    p->depth--;
+    p->in_text = false;
+    p->in_reading &= strcmp(name, "rPh") != 0;
+    if (!p->at_end && p->on_end)
+        p->on_end(p, name);
+}
+
+static void on_text(void *ctx, const char *text, int len)
+{
+    struct part *p = ctx;
+    if (p->in_text && p->text.len < PART_TEXT_MAX)
+        buf_put(&p->text, text, (size_t)len);
+}
+
+/* Workbooks have none, and its entities could multiply the text. */
+static void on_doctype(void *ctx, const char *name, const char *system, const char *public,
+                       int has_subset)
+{
+    (void)name, (void)system, (void)public, (void)has_subset;
+    refuse(ctx);
+}
+
+/* XML cannot hold control characters, so they are written as _x000D_, and that _ as _x005F_. */
+static int escape_at(const struct buf *text, size_t at)
+{
+    const char *s = (const char *)text->data + at;
+    if (text->len - at < 7 || memcmp(s, "_x00", 4) != 0 || s[4] < '0' || s[4] > '7' ||
+        !isxdigit((uint8_t)s[5]) || s[6] != '_')
+        return -1;
+    return (int)strtol(s + 4, NULL, 16);
+}
+
+void part_take_text(struct part *p, struct buf *out)
+{
+    for (size_t i = 0; i < p->text.len; i++) {
+        int escaped = p->text.data[i] == '_' ? escape_at(&p->text, i) : -1;
+        buf_put_u8(out, escaped < 0 ? p->text.data[i] : (uint8_t)escaped);
+        i += escaped < 0 ? 0 : 6;
+    }
+    buf_reset(&p->text);
+}
+
+enum error_code part_open(struct part *p, zip_t *zip, const char *path, struct error *err)
+{
+    zip_stat_t st;
+    if (zip_stat(zip, path, ZIP_FL_NOCASE, &st) != 0)
+        return error_set(err, ERR_NOT_FOUND, WORKBOOK_DAMAGED);
+    if (st.size > PART_MAX)
+        return error_set(err, ERR_TOO_LARGE, WORKBOOK_TOO_LARGE);
+    p->size = st.size;
+    p->file = zip_fopen_index(zip, st.index, 0);
+    if (!p->file)
+        return error_set(err, ERR_INVALID, WORKBOOK_DAMAGED);
+    p->parser = XML_ParserCreate(NULL);
+    if (!p->parser)
+        return error_set(err, ERR_NOMEM, "out of memory");
+    XML_SetUserData(p->parser, p);
+    XML_SetElementHandler(p->parser, on_start, on_end);
+    XML_SetCharacterDataHandler(p->parser, on_text);
+    XML_SetStartDoctypeDeclHandler(p->parser, on_doctype);
+    return ERR_OK;
+}
+
+enum error_code part_next(struct part *p, struct error *err)
+{
+    char piece[PIECE];
+    zip_int64_t n = zip_fread(p->file, piece, sizeof piece);
+    p->taken += n > 0 ? (uint64_t)n : 0;
+    if (n < 0 || p->taken > p->size || p->taken - p->last_element > ELEMENT_MAX ||
+        (XML_Parse(p->parser, piece, (int)n, n == 0) != XML_STATUS_OK && !p->at_end))
+        return error_set(err, ERR_INVALID, WORKBOOK_DAMAGED);
+    p->at_end |= n == 0;
+    return p->failure.code ? error_set(err, p->failure.code, "%s", p->failure.msg) : ERR_OK;
+}
+
+void part_close(struct part *p)
+{
+    if (p->file)
+        (void)zip_fclose(p->file);
+    XML_ParserFree(p->parser);
+    buf_free(&p->text);
+    *p = (struct part){.on_start = p->on_start, .on_end = p->on_end, .ctx = p->ctx};
+}
+
+enum error_code part_read(struct part *p, zip_t *zip, const char *path, struct error *err)
+{
+    enum error_code rc = part_open(p, zip, path, err);
+    while (rc == ERR_OK && !p->at_end)
+        rc = part_next(p, err);
+    part_close(p);
+    return rc;
+}

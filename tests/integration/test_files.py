@@ -1,0 +1,185 @@
+"""What files are wrapped in (docs/files.md)."""
+import gzip
+import io
+import json
+import os
+import subprocess
+import unittest
+import zipfile
+
+from harness import BIN, PATIENT, ClusterTest
+
+SCHEMA = """identities:
+  - {name: member, limit: 1}
+  - {name: phone, limit: 3, normalize: phone}
+traits:
+  - {name: city, type: enum}
+  - {name: name, type: string}
+  - {name: birth, type: date}
+  - {name: score, type: number}
+events:
+  order: {key: order_no, fields: {order_no: text, amount: number}, lines: {sku: enum, qty: number},
+          metrics: [count, sum(amount)], keep_days: 3660}
+"""
+MEMBERS = "columns: {member: id member, phone: id phone, name: trait name, birth: trait birth, score: trait score}\n"
+ORDERS = "event: order\ncolumns: {no: field order_no, member: id member, amount: field amount, sku: line sku}\n"
+STYLES = ('<styleSheet><numFmts><numFmt numFmtId="164" formatCode="yyyy&quot;年&quot;m&quot;月&quot;d"/>'
+          '<numFmt numFmtId="165" formatCode="000000"/><numFmt numFmtId="166" formatCode="[Red]0.0&quot;days&quot;"/>'
+          '</numFmts><cellStyleXfs><xf numFmtId="14"/></cellStyleXfs><cellXfs>' +
+          "".join(f'<xf numFmtId="{n}"/>' for n in (0, 14, 164, 165, 166, 31)) + "</cellXfs></styleSheet>")
+DATE, CHINESE_DATE, PADDED, DAYS, BUILT_IN_CHINESE = range(1, 6)
+
+
+def zipped(parts):
+    out = io.BytesIO()
+    with zipfile.ZipFile(out, "w", zipfile.ZIP_DEFLATED) as z:
+        for name, text in parts.items():
+            z.writestr(name, text)
+    return out.getvalue()
+
+
+def links(*targets):
+    return "<Relationships>" + "".join(f'<Relationship Id="r{i}" Type="http://example.org/{kind}" Target="{target}"/>'
+                                       for i, (kind, target) in enumerate(targets)) + "</Relationships>"
+
+
+def number(stored, style=0):
+    return f's="{style}"><v>{stored}</v>',
+
+
+def sheet(*rows, merged=()):
+    """A cell is a text, None, or a tuple with the rest of its XML."""
+    def cell(place, value):
+        rest = value[0] if isinstance(value, tuple) else f't="inlineStr"><is><t>{value}</t></is>'
+        return "" if value is None else f'<c r="{place}" {rest}</c>'
+
+    data = "".join(f'<row r="{r}">' + "".join(cell(f"{chr(65 + c)}{r}", v) for c, v in enumerate(row)) + "</row>"
+                   for r, row in enumerate(rows, 1) if row)
+    merges = "".join(f'<mergeCell ref="{ref}"/>' for ref in merged)
+    return f"<worksheet><sheetData>{data}</sheetData><mergeCells>{merges}</mergeCells></worksheet>"
+
+
+def workbook(*sheets, texts="", hidden=(), options=""):
+    names = "".join(f'<x:sheet name="表{i}" r:id="r{i}" state="{"hidden" if i in hidden else "visible"}"/>'
+                    for i in range(len(sheets)))
+    return zipped({
+        "_rels/.rels": links(("officeDocument", "xl/workbook.xml")),
+        "xl/workbook.xml": f"<x:workbook><x:workbookPr {options}/><x:sheets>{names}</x:sheets></x:workbook>",
+        "xl/_rels/workbook.xml.rels": links(*(("worksheet", f"/xl/s{i}.xml") for i in range(len(sheets))),
+                                            ("styles", "styles.xml"), ("sharedStrings", "texts.xml")),
+        "xl/styles.xml": STYLES, "xl/texts.xml": f"<sst>{texts}</sst>",
+        **{f"xl/s{i}.xml": text for i, text in enumerate(sheets)}})
+
+
+class FilesTest(ClusterTest):
+    options = {"nodes": 1, "shards": 1, "schema": SCHEMA}
+
+    def write(self, name, data):
+        path = os.path.join(self.cluster.folder, name)
+        with open(path, "wb") as f:
+            f.write(data.encode() if isinstance(data, str) else data)
+        return path
+
+    def pipe(self, data, *options, mapping=None):
+        how = ("--map", self.write("map.yml", mapping)) if mapping else ()
+        out = subprocess.run([f"{BIN}/oneidctl", "import", "-c", self.cluster.file, "-", *how, *options, *PATIENT],
+                             input=data.encode() if isinstance(data, str) else data, capture_output=True, timeout=120)
+        return out.returncode, out.stdout.decode(), out.stderr.decode()
+
+    def rows(self, data, *options, mapping=MEMBERS):
+        status, out, err = self.pipe(data, "--preview", *options, mapping=mapping)
+        self.assertEqual(status, 0, err)
+        return [line[len("# line "):] for line in out.splitlines() if line.startswith("# line ")]
+
+    def refusal(self, data, *options, mapping=MEMBERS):
+        status, _, err = self.pipe(data, *options, mapping=mapping)
+        self.assertNotEqual(status, 0)
+        return err
+
+    def test_a_workbook_gives_what_its_cells_show(self):
+        head = ["member", "phone", "name", "birth", "score"]
+        texts = ("<si><t/></si><si><r><t>山</t></r><r><t>田</t></r><rPh><t>やまだ</t></rPh></si>"
+                 '<si><t>a,"b"_x000D_\n&amp;_x005F_x000D_</t></si>')
+        book = workbook(sheet(
+            ["会员名单; 五月"], [], head,
+            [number(7, PADDED), number("1.3900170001E10"), ('t="s"><v>1</v>',), number(32875, DATE), number(1.234)],
+            ["b", None, ('t="s"><v>2</v>',), number(32875.75, CHINESE_DATE), number("0.30000000000000004", DAYS)],
+            [], ["c", None, ('t="str"><f>A7</f><v>c</v>',), number(32875, BUILT_IN_CHINESE), ('t="e"><v>#N/A</v>',)],
+            [number("6222021234567890123")], [number("6222021234567890000")], [number("6.2220212345678899E+18")],
+            merged=["A1:E1"]), texts=texts)
+        rows = self.rows(book)
+        self.assertEqual(rows[:4], [
+            "4:  member:000007  phone:+8613900170001  name=山田  birth=1990-01-02  score=1.234",
+            '5:  member:b  name=a,"b"\\x0d\\x0a&_x000D_  birth=1990-01-02  score=0.3',
+            "7:  member:c  name=c  birth=1990-01-02", "8:  member:6222021234567890123"])
+        self.assertEqual([row.split(": ")[1].strip() for row in rows[4:]], ["REFUSED"] * 2)
+        self.assertEqual(self.rows(gzip.compress(book)), rows)
+        mac = workbook(sheet(head, ["m", None, None, number(31413, DATE)]), options='date1904="1"')
+        self.assertEqual(self.rows(mac), ["2:  member:m  birth=1990-01-02"])
+
+        one, two = sheet(head, ["one"]), sheet(head, ["two"])
+        self.assertEqual(self.rows(workbook(sheet(), one, two, hidden=[1])), ["2:  member:two"])
+        self.assertIn("several sheets have cells; choose one with --sheet: '表0', '表1'", self.refusal(workbook(one, two)))
+        self.assertEqual(self.rows(workbook(one, two), "--sheet", "表1"), ["2:  member:two"])
+        for data, says in ((book[:-30], "cut off"), (zipped({"a.csv": "member\n1\n"}), "a zip archive"),
+                           (workbook(one[:-20]), "damaged"), (workbook("<!DOCTYPE w []>" + one), "damaged"),
+                           (workbook(sheet(head, [('t="s"><v>9</v>',)])), "row 2, column 1: the workbook is damaged"),
+                           (workbook(sheet(head, ["m", ("><f>1+1</f><v/>",)])), "a formula without its result"),
+                           (workbook(one.replace('"A2"', '"AMK2"')), "more than 1,024 columns")):
+            self.assertIn(says, self.refusal(data))
+        self.assertIn("--guess", self.refusal(book, mapping=None))
+
+    def test_merged_cells_hold_for_their_rows_and_an_amount_counts_once(self):
+        book = workbook(sheet(["no", "member", "amount", "sku"], ["T1", "m", number(30), "a"], [None, None, None, "b"],
+                              ["T2", None, number(5), "c"], merged=["B2:B4", "C2:C3", "A2:A3"]))
+        self.assertEqual(self.pipe(book, mapping=ORDERS)[0], 0)
+        self.assertEqual(self.cluster.count("count(order) = 2 and sum(order.amount) = 35 and count(order.line) = 3"), 1)
+        self.pipe(book, mapping="event: order\ncolumns: {member: id member, amount: field amount}")
+        self.assertEqual(self.cluster.count("sum(order.amount) = 70"), 1)
+
+    def test_json_comes_in_however_it_is_written(self):
+        events = [{"message_id": f"e{i}", "ids": {"member": f"m{i}"}, "traits": {"city": "上海"}} for i in range(3)]
+        lines = "".join(json.dumps(e, ensure_ascii=False) + "\r\n" for e in events)
+        indented = json.dumps(events, indent=2, ensure_ascii=False)
+        for i, data in enumerate((gzip.compress(lines.encode()), lines.encode("utf-16"), json.dumps(events),
+                                  gzip.compress(indented.encode("utf-16")), indented.encode("utf-8-sig"))):
+            summary = json.loads(self.pipe(data, "--json")[1])
+            self.assertEqual((summary["accepted"], summary["duplicates"]), (0, 3) if i else (3, 0))
+        self.assertEqual(self.pipe(lines.encode("gbk"), "--encoding", "gbk")[0], 0)
+        self.assertIn("without --map and --guess", self.refusal(indented))
+
+        flat = [{"member": "f1", "city": "杭州"}, {"phone": 13900170002, "member": "f2", "city": "杭州"}]
+        self.assertIn("add --guess", self.refusal(json.dumps(flat), mapping=None))
+        for data in (json.dumps(flat, indent=1), "\n".join(map(json.dumps, flat))):
+            self.assertEqual(self.pipe(data, "--guess", "--yes")[0], 0)
+        self.assertEqual([self.cluster.count(e) for e in ("city = 上海", "city = 杭州", "has(phone)")], [3, 2, 1])
+
+    def test_a_file_that_is_cut_off_or_gives_nothing_fails(self):
+        lines = "".join(json.dumps({"message_id": f"e{i}", "ids": {"member": f"m{i}"}}) + "\n" for i in range(9))
+        packed = gzip.compress(lines.encode(), compresslevel=0)
+        status, out, err = self.pipe(packed[:-20], "--json")
+        self.assertEqual((status, json.loads(out)["accepted"], json.loads(out)["rejected"]), (1, 8, 0))
+        self.assertIn("cut off", err)
+        self.assertIn("up to 8 are settled", err)
+        for data in ("", "[]", "text\n"):
+            self.assertIn("nothing came in", self.refusal(data, "--rejects", self.write("rejects", ""), mapping=None))
+
+    def test_several_files_come_in_one_after_the_other(self):
+        a = self.write("a.csv", "member,city\nm1,上海\nm2,上海,x\n")
+        b = self.write("b.csv.gz", gzip.compress("city;member\n杭州;m1\n杭州;m3\n".encode("gbk")))
+        rejects = self.write("rejects", "")
+        out = self.cluster.ctl("import", a, a + ".missing", "--guess", "--yes", check=False)
+        self.assertEqual((out.returncode, self.cluster.count("true")), (1, 0))
+        summary = self.cluster.json("import", a, b, "--guess", "--yes", "--rejects", rejects, *PATIENT)
+        self.assertEqual((summary["accepted"], summary["rejected"], summary["lines"]), (3, 1, 6))
+        self.assertEqual(self.cluster.count("city = 杭州"), 2)
+        with open(rejects, encoding="utf-8") as f:
+            self.assertEqual([(r["file"], r["line"]) for r in map(json.loads, f)], [(a, 3)])
+        bad = self.write("c.xls", b"\xd0\xcf\x11\xe0")
+        out = self.cluster.ctl("import", b, bad, a, "--guess", "--yes", "--json", *PATIENT, check=False)
+        self.assertEqual((out.returncode, json.loads(out.stdout)["complete"]), (1, False))
+        self.assertIn(f"stopped at {bad}", out.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,68 @@
+#include "input.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static enum error_code read_piece(void *ctx, struct bytes *piece, struct error *err)
+{
+    struct input *in = ctx;
+    ssize_t n;
+    if (in->may_block && in->wait && !in->wait(in->ctx, in->fd))
+        return error_set(err, ERR_CANCELLED, "cancelled");
+    do
+        n = read(in->fd, in->piece, sizeof in->piece);
+    while (n < 0 && errno == EINTR);
+    if (n < 0)
+        return error_set_sys(err, ERR_IO, errno, "reading");
+    *piece = bytes_of(in->piece, (size_t)n);
+    return ERR_OK;
+}
+
+enum error_code input_check(const char *path, struct error *err)
+{
+    struct stat st;
+    if (strcmp(path, "-") == 0)
+        return ERR_OK;
+    if (stat(path, &st) != 0 || access(path, R_OK) != 0)
+        return error_set_sys(err, ERR_IO, errno, "%s", path);
+    return S_ISDIR(st.st_mode) ? error_set(err, ERR_IO, "%s: a folder", path) : ERR_OK;
+}
+
+enum error_code input_open(struct input *in, const char *path, const struct options *o,
+                           struct error *err)
+{
+    struct stat st;
+    in->encoding = o->encoding;
+    in->fd = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    if (in->fd < 0 || fstat(in->fd, &st) != 0)
+        return error_set_sys(err, ERR_IO, errno, "%s", path);
+    in->may_block = !S_ISREG(st.st_mode);
+    in->size = in->may_block ? 0 : (uint64_t)st.st_size;
+    struct unpack_plan plan = {read_piece, in, o->encoding, o->sheet};
+    return unpack_open(&plan, &in->unpack, err) == ERR_OK ? ERR_OK : error_wrap(err, "%s", path);
+}
+
+void input_close(struct input *in)
+{
+    unpack_close(in->unpack);
+    in->unpack = NULL;
+    if (in->fd > STDIN_FILENO)
+        (void)close(in->fd);
+    in->fd = -1;
+}
+
+enum error_code input_read(struct input *in, struct bytes *piece, struct error *err)
+{
+    return unpack_next(in->unpack, piece, err);
+}
+
+enum error_code input_open_csv(const struct input *in, struct csv **out, struct error *err)
+{
+    bool is_workbook = unpack_is_workbook(in->unpack);
+    enum error_code rc = csv_open(is_workbook || in->encoding ? "utf-8" : NULL, out, err);
+    if (rc == ERR_OK && is_workbook)
+        csv_count_rows(*out);
+    return rc;
+}

@@ -1,0 +1,35 @@
+/* One file to import, or standard input, as the text that is in it. */
+#ifndef CTL_INPUT_H
+#define CTL_INPUT_H
+
+#include "options.h"
+
+#include <formats/csv.h>
+#include <formats/unpack.h>
+
+/* Zero it to start. */
+struct input {
+    const char *encoding; /* NULL: not named */
+    int fd;
+    uint64_t size; /* 0: not known */
+    struct unpack *unpack;
+    /* May be set. It is called before each read that can block, of a pipe or a terminal. False: do
+     * not read. */
+    bool (*wait)(void *ctx, int fd);
+    void *ctx;
+    bool may_block;
+    uint8_t piece[UNPACK_PIECE_MAX];
+};
+
+/* Can it be opened? Reads nothing. */
+enum error_code input_check(const char *path, struct error *err);
+/* The errors of unpack_open, and ERR_IO. Call input_close in any case. */
+enum error_code input_open(struct input *in, const char *path, const struct options *o,
+                           struct error *err);
+void input_close(struct input *in);
+/* Waits if there is nothing. The piece lives until the next call; an empty one is the end. */
+enum error_code input_read(struct input *in, struct bytes *piece, struct error *err);
+/* A reader for the pieces. */
+enum error_code input_open_csv(const struct input *in, struct csv **out, struct error *err);
+
+#endif
