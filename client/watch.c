@@ -4,6 +4,8 @@
 #include "client.h"
 #include "profile.h"
 
+#include <oneid/v1/client.pb-c.h>
+#include <proto/generated.h>
 #include <proto/watch.h>
 
 #include <stdlib.h>
@@ -27,10 +29,49 @@ struct lookup {
     size_t open;                         /* reads */
 };
 
+const char *oneid_cause_name(enum oneid_cause cause)
+{
+    static const char *const NAMES[] = {[ONEID_CAUSE_MERGE] = "merge",
+                                        [ONEID_CAUSE_UNLINK] = "unlink",
+                                        [ONEID_CAUSE_FREE] = "free",
+                                        [ONEID_CAUSE_ERASE] = "erase"};
+    return (unsigned)cause < ONEID_CAUSE_OTHER ? NAMES[cause] : "other";
+}
+
+static enum oneid_cause cause_of(Oneid__V1__Cause cause)
+{
+    return cause == ONEID__V1__CAUSE__CAUSE_MERGE    ? ONEID_CAUSE_MERGE
+           : cause == ONEID__V1__CAUSE__CAUSE_UNLINK ? ONEID_CAUSE_UNLINK
+           : cause == ONEID__V1__CAUSE__CAUSE_FREE   ? ONEID_CAUSE_FREE
+           : cause == ONEID__V1__CAUSE__CAUSE_ERASE  ? ONEID_CAUSE_ERASE
+                                                     : ONEID_CAUSE_OTHER;
+}
+
+static enum error_code read_causes(struct bytes packed, struct oneid_transition *to, size_t n,
+                                   struct arena *scratch)
+{
+    struct error err;
+    const Oneid__V1__TransitionCauses *all =
+        generated_unpack(&oneid__v1__transition_causes__descriptor, packed, scratch, &err);
+    size_t next = 0;
+    if (!all)
+        return err.code;
+    for (struct oneid_transition *t = to; t < to + n && next < all->n_causes; t++) {
+        const Oneid__V1__TransitionCause *c = all->causes[next];
+        if (c->one_id != t->one_id || c->log_index != t->log_index)
+            continue;
+        t->cause = cause_of(c->cause);
+        t->from_one_id = c->from;
+        t->to_one_id = c->to;
+        t->handover = c->handover;
+        next++;
+    }
+    return next == all->n_causes ? ERR_OK : ERR_MALFORMED;
+}
+
 static enum error_code read_transitions(struct oneid_result *out, const struct response *r,
                                         struct arena *scratch)
 {
-    (void)scratch;
     struct builder *b = &out->memory;
     struct reader rows = reader_of(r->events);
     if (r->n_events > r->events.len || r->cursor.len == 0)
@@ -49,7 +90,7 @@ static enum error_code read_transitions(struct oneid_result *out, const struct r
     out->watch.elements = to;
     out->watch.transitions =
         (struct oneid_transitions){POINTERS_TO(b, to, r->n_events), r->n_events};
-    return ERR_OK;
+    return to && r->rows.len > 0 ? read_causes(r->rows, to, r->n_events, scratch) : ERR_OK;
 }
 
 static const struct result_type TRANSITIONS = {PART_TRANSITIONS, read_transitions};
@@ -105,7 +146,11 @@ static void add_identities(struct builder *b, const struct lookup *l, size_t fir
     }
     for (size_t i = 0; i < n; i++)
         ids[i] = builder_identity(b, bytes_of_str(ids[i].ns), value_of(&ids[i]));
+    /* The One-ID of a merge's loser leads to the winner, who may still be a member. Its enter has
+     * to name the person all the same: the winner's is a handover. */
     for (size_t i = first, end = end_of_member(l, first); i < end; i++) {
+        if (p->one_id != l->by_member[i]->one_id && !l->by_member[i]->enter)
+            continue;
         l->by_member[i]->ids = ids;
         l->by_member[i]->n_ids = n;
     }
@@ -138,8 +183,7 @@ static struct oneid_result *on_profile(struct oneid_call *call, struct oneid_res
     struct lookup *l = call->state;
     if (r->code != ONEID_OK && r->code != ONEID_ERR_NOT_FOUND && r->code != ONEID_ERR_ERASED)
         return r;
-    /* The One-ID of a merge's loser leads to the winner, who may still be a member. */
-    if (r->code == ONEID_OK && r->profile->one_id == l->by_member[call->tag]->one_id)
+    if (r->code == ONEID_OK)
         add_identities(&call->kept->memory, l, call->tag, r->profile);
     oneid_result_free(r);
     l->open--;

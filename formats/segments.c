@@ -151,3 +151,15 @@ void segments_emit_refresh(struct emit *e, const struct oneid_result *r)
     emit_unsigned(e, "in_flight_merges", result_totals(r).in_flight_merges);
     emit_end(e);
 }
+
+void segments_emit_cause(struct emit *e, const struct oneid_transition *t)
+{
+    if (t->cause == ONEID_CAUSE_NONE)
+        return;
+    emit_string(e, "cause", oneid_cause_name(t->cause));
+    if (t->from_one_id) {
+        emit_one_id(e, "from_one_id", t->from_one_id);
+        emit_one_id(e, "to_one_id", t->to_one_id);
+    }
+    emit_bool(e, "handover", t->handover);
+}

@@ -2,6 +2,7 @@
 
 #include <base/emit.h>
 #include <base/iso_time.h>
+#include <formats/segments.h>
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -11,14 +12,7 @@ static void emit_time(struct emit *e, const char *key, msec_t ms)
     emit_string(e, key, iso_time_stamp(ms, ISO_MILLISECONDS).text);
 }
 
-static void emit_one_id(struct emit *e, const char *key, uint64_t one_id)
-{
-    char text[17];
-    oneid_format(one_id, text);
-    emit_string(e, key, text);
-}
-
-static void emit_value(struct emit *e, const char *key, const struct oneid_identity *id)
+static void emit_id_value(struct emit *e, const char *key, const struct oneid_identity *id)
 {
     emit_text(e, key, bytes_of(id->value.data, id->value.len));
 }
@@ -38,13 +32,14 @@ void message_write_event(FILE *out, const struct oneid_transition *t, const char
         emit_time(&e, "time", t->at_ms);
     emit_unsigned(&e, "shard", t->shard);
     emit_unsigned(&e, "log_index", t->log_index);
+    segments_emit_cause(&e, t);
     if (n_namespaces > 0)
         emit_object(&e, "ids");
     for (size_t i = 0; i < n_namespaces; i++) {
         emit_array(&e, namespaces[i]);
         for (size_t k = 0; k < t->n_ids; k++) {
             if (strcmp(t->ids[k].ns, namespaces[i]) == 0)
-                emit_value(&e, NULL, &t->ids[k]);
+                emit_id_value(&e, NULL, &t->ids[k]);
         }
         emit_end(&e);
     }
@@ -104,10 +99,15 @@ static void emit_context(struct emit *e, const char *segment, const struct oneid
     emit_string(e, "computation_class", "audience");
     emit_string(e, "computation_key", segment);
     emit_end(e);
+    if (t->cause != ONEID_CAUSE_NONE) {
+        emit_object(e, "transition");
+        segments_emit_cause(e, t);
+        emit_end(e);
+    }
     emit_array(e, "externalIds");
     for (size_t i = 0; i < t->n_ids; i++) {
         emit_object(e, NULL);
-        emit_value(e, "id", &t->ids[i]);
+        emit_id_value(e, "id", &t->ids[i]);
         emit_string(e, "type", t->ids[i].ns);
         emit_string(e, "collection", "users");
         emit_string(e, "encoding", "none");

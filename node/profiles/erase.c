@@ -2,6 +2,7 @@
  * record, u64 owner, zigzag until, message ids (memory.h), then to its end: identity, varint
  * version, never-link tags. It comes from another shard: all fields are validated. */
 #include "erase.h"
+#include "causes.h"
 #include "number_set.h"
 #include "records.h"
 
@@ -107,6 +108,7 @@ static void begin(struct machine *m, struct profile *p, const struct notice *n,
     buf_free(&out);
     if (n->cause != CAUSE_FREED) {
         emit_erase(m, p->id);
+        causes_give(m, INDEX_CAUSE_ERASE, p->id, 0);
         erase_mark_files(m);
     }
     p->rec.epoch++;

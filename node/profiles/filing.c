@@ -174,6 +174,28 @@ void filing_emit(struct book *b, const struct number_set *owners, one_id member)
     }
 }
 
+struct bytes filing_emit_sheets(struct machine *m, struct reader *sheets, one_id member)
+{
+    struct arena_mark mark = arena_mark(&m->scratch);
+    struct buf all = {0};
+    struct sheet_head h;
+    struct sheet sheet;
+    for (; sheet_next(sheets, &h); arena_rewind(&m->scratch, mark)) {
+        if (h.kind != SHEET_COUNTS || !sheet_decode(&h, &m->scratch, &sheet))
+            continue;
+        struct standing s = standing_of(&sheet, &m->scratch);
+        struct facts_builder facts;
+        facts_builder_init(&facts, &m->scratch);
+        standing_add_sums(&s, 1, &facts);
+        standing_add_spans(&s, &facts);
+        gather(m, &all, &facts);
+        emit_standing(m, member, &s, 1);
+    }
+    struct bytes facts = facts_without_zeros(m, buf_bytes(&all));
+    buf_free(&all);
+    return facts;
+}
+
 /* --- changes --- */
 
 static bool has_lots(const struct standing *s)

@@ -30,6 +30,8 @@ void filing_close(struct filing *f, struct profile *p);
 struct bytes filing_facts(struct book *b, const struct number_set *owners);
 /* Emits the rows of the same records. */
 void filing_emit(struct book *b, const struct number_set *owners, one_id member);
+/* Both of these for valid sheets of another shard, which are not stored. */
+struct bytes filing_emit_sheets(struct machine *m, struct reader *sheets, one_id member);
 /* The day on which the sheet leaves the history; FORGETTING_NEVER: it has. */
 int64_t filing_expiry_day(const struct schema *schema, const struct sheet *s);
 struct bytes facts_without_zeros(struct machine *m, struct bytes facts);

@@ -1,6 +1,7 @@
 /* The merge protocol: CLAIM, FREEZE, ABSORB, DONE, ABORT, and merges inside one shard. The order of
  * the tests in ABSORB is the protocol's; docs/internals/protocol.md says what each one is for. */
 #include "points.h"
+#include "causes.h"
 #include "erase.h"
 #include "records.h"
 
@@ -54,6 +55,7 @@ void merge_local(struct machine *m, struct profile *w, struct profile *l)
     assert(w->id < l->id);
     l->rec = overflow_whole(m, &l->rec);
     emit_remove(m, l->id);
+    causes_move(m, INDEX_CAUSE_MERGE, l->id, w->id);
     profile_set_view(w, facts_joined(m, w->view, l->view));
     take_over(m, w, &l->rec);
     join_memory(m, w, &l->memory, false, records_merge(m, w, &l->rec));
@@ -192,6 +194,7 @@ void merge_freeze(struct machine *m, const struct command *c, struct arena *aren
     l.rec.evid_b = c->ids[0];
     l.rec.evid_a = c->ids[1];
     emit_away(m, l.id);
+    causes_freeze(m, l.id);
     crossings_leave(&m->counters.crossings, l.id);
     emit_crossings(m);
     profile_move(m, &l, PROFILE_MERGING);
@@ -336,6 +339,9 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
                    const struct content *content, struct bytes view)
 {
     struct record l = install(m, content);
+    if (!content->born_merging)
+        causes_absorb(m, w->id, &(struct profile){.id = c->other, .rec = l, .view = view},
+                      content->book);
     profile_set_view(w, facts_joined(m, w->view, view));
     struct memory brought;
     memory_import(m, content->message_ids, &brought);
@@ -454,8 +460,10 @@ void merge_done(struct machine *m, const struct command *c, struct arena *arena,
         erase_finish(m, &l, c->content, out);
     if (!is_merging_at(&l, c))
         return;
-    if (!l.rec.born_merging)
+    if (!l.rec.born_merging) {
         emit_remove(m, l.id);
+        causes_give(m, INDEX_CAUSE_MERGE, l.id, l.rec.target);
+    }
     profile_move(m, &l, needs_no_tombstone(m, &l) ? PROFILE_ABSENT : PROFILE_REDIRECT);
     profile_save(m, &l);
 }

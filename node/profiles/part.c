@@ -1,4 +1,5 @@
 #include "part.h"
+#include "causes.h"
 #include "erase.h"
 #include "number_set.h"
 #include "records.h"
@@ -226,6 +227,7 @@ static one_id unlink_side(struct machine *m, struct profile *p, const bool *leav
     profile_move(m, &q, PROFILE_LIVE);
     emit_profile(m, p);
     emit_profile(m, &q);
+    causes_move(m, INDEX_CAUSE_UNLINK, p->id, q.id);
     profile_save_all(m, p);
     profile_save_all(m, &q);
     list_holders(&q.rec, arena, out);
@@ -312,6 +314,8 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
     keep_others(m, p, needless);
     move_identities(m, p, &q, by ? attempt_of(by) : 0, true);
     emit_view(m, p);
+    if (by)
+        causes_give(m, INDEX_CAUSE_FREE, p->id, 0);
     profile_save_all(m, p);
     q.rec.n_edges = 0;
     erase_freed(m, &q, p, by || has_data);

@@ -8,7 +8,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             page.c query.c reg.c rows.c save.c session.c set.c tally.c watch.c watch_compare.c
             field_values.c filter.c recency.c recency_file.c changes.c changes_file.c checkpoint.c fileio.c
             draft.c metric_saved.c metric_totals.c metric_unused.c refill.c row_files.c spill.c
-            journals_file.c watch_file.c watch_keep.c watch_read.c window.c ${index_x86}
+            journals_file.c watch_causes.c watch_file.c watch_keep.c watch_read.c window.c ${index_x86}
     USES oneid_base oneid_cluster oneid_segment Threads::Threads)
 target_include_directories(oneid_segment_index PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 

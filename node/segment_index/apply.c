@@ -104,7 +104,7 @@ static bool find_member(struct core *c, one_id member, uint32_t *ordinal)
     return true;
 }
 
-static void remove_member(struct core *c, one_id member)
+void core_remove(struct core *c, one_id member)
 {
     uint32_t ordinal;
     if (!find_member(c, member, &ordinal))
@@ -120,14 +120,14 @@ static void remove_member(struct core *c, one_id member)
 
 static void erase_member(struct core *c, one_id member)
 {
-    remove_member(c, member);
+    core_remove(c, member);
     if (c->holds)
         holds_erase(c->holds, &c->ids, member);
 }
 
 static void add_member(struct core *c, one_id member)
 {
-    remove_member(c, member);
+    core_remove(c, member);
     (void)ids_add(&c->mem, &c->ids, member);
 }
 
@@ -280,6 +280,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
         expiry_add(c, op, ordinal);
         return;
     case INDEX_AWAY:
+    case INDEX_GUEST:
         if (!ids_is_away(&c->ids, ordinal))
             ids_hide(&c->mem, &c->ids, ordinal);
         return;
@@ -292,6 +293,8 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     case INDEX_ERASE:
     case INDEX_CROSSED:
     case INDEX_LAPSE:
+    case INDEX_CAUSE:
+    case INDEX_LEAVING:
         return;
     }
 }
@@ -319,12 +322,13 @@ void core_apply(struct core *c, const struct index_op *op)
         expiry_lapse(c, (int32_t)op->number);
         return;
     }
-    if (c->watches.n > 0)
+    c->watches.is_changed = true;
+    if (c->watches.n > 0 || op->kind == INDEX_GUEST)
         watches_note(c, op);
     if (op->kind == INDEX_ADD)
         add_member(c, op->member);
     else if (op->kind == INDEX_REMOVE)
-        remove_member(c, op->member);
+        core_remove(c, op->member);
     else if (op->kind == INDEX_ERASE)
         erase_member(c, op->member);
     else if (find_member(c, op->member, &ordinal) && !is_left_to_refill(c, op, ordinal))

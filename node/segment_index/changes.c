@@ -11,7 +11,7 @@ enum {
     BATCH = 32, /* changes whose members are prefetched together */
 };
 
-_Static_assert((int)INDEX_ERASE < (int)CHANGE_END_ENTRY, "the kinds share five bits");
+_Static_assert((int)INDEX_GUEST < (int)CHANGE_END_ENTRY, "the kinds share five bits");
 _Static_assert(EVENT_FIELDS_MAX <= 8, "one byte says which fields are present");
 
 static void apply_watches(struct core *c, struct bytes text)

@@ -152,6 +152,9 @@ void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
     c->may_sweep = c->may_sweep && sweep_a_step(c);
     c->applied = log_index;
     c->is_torn = false;
+    if (c->watches.is_changed && time_ms > c->watches.changed_ms)
+        c->watches.changed_ms = time_ms;
+    c->watches.is_changed = false;
     if (c->watches.n > 0 || c->watches.n_dirty > 0)
         watches_end_entry(c, log_index, time_ms);
 }

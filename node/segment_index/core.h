@@ -61,6 +61,8 @@ void core_close(struct core *c);
 /* Begins a refill of what has another meaning in the new schema. */
 void core_switch_schema(struct core *c, const struct schema *schema);
 void core_apply(struct core *c, const struct index_op *op);
+/* As INDEX_REMOVE. */
+void core_remove(struct core *c, one_id member);
 /* A change from the member's profile: applies it only to what is being refilled. */
 void core_refill(struct core *c, const struct index_op *op);
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);

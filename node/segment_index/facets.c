@@ -47,6 +47,9 @@ uint64_t facets_of_op(const struct index_op *op)
     case INDEX_AWAY:
     case INDEX_CROSSED:
     case INDEX_LAPSE:
+    case INDEX_CAUSE:
+    case INDEX_LEAVING:
+    case INDEX_GUEST:
         return 0;
     case INDEX_BACK: /* changes made while it was away were deferred */
         return UINT64_MAX;

@@ -176,6 +176,12 @@ uint64_t index_watch_pushed(const struct index *ix)
     return ix->core.watches.pushed;
 }
 
+void index_set_changed_ms(struct index *ix, msec_t time_ms)
+{
+    if (time_ms > ix->core.watches.changed_ms)
+        ix->core.watches.changed_ms = time_ms;
+}
+
 void index_set_transitions_max(struct index *ix, uint64_t n)
 {
     watches_set_transitions_max(&ix->core, n);

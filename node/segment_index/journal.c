@@ -65,3 +65,21 @@ uint32_t journal_find(const struct journal *j, uint64_t log_index, one_id member
     }
     return lo;
 }
+
+void journal_transition_put(struct buf *out, const struct journal_transition *e)
+{
+    buf_put_u64(out, e->log_index);
+    buf_put_u64(out, e->member);
+    buf_put_u64(out, e->stamp);
+    if (journal_why(e) != 0)
+        buf_put_u64(out, e->other);
+}
+
+struct journal_transition journal_transition_take(struct reader *r)
+{
+    struct journal_transition e = {.log_index = reader_u64(r)};
+    e.member = reader_u64(r);
+    e.stamp = reader_u64(r);
+    e.other = journal_why(&e) != 0 ? reader_u64(r) : 0;
+    return e;
+}

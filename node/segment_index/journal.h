@@ -4,6 +4,7 @@
 
 #include "mem.h"
 
+#include <base/bytes.h>
 #include <base/clock.h>
 #include <cluster/slot.h>
 
@@ -12,7 +13,16 @@
 struct journal_transition {
     uint64_t log_index;
     one_id member;
-    uint64_t stamp; /* time in ms << 1 | enter */
+    uint64_t stamp; /* why << 56 | time in ms << 1 | enter */
+    one_id other;   /* the second One-ID of its cause; 0: none */
+};
+
+/* The bits of `why`. It is 0 before rules 9. */
+enum {
+    JOURNAL_WHY_SHIFT = 56,
+    JOURNAL_CAUSE = 63,     /* enum index_cause */
+    JOURNAL_RECEIVES = 64,  /* identities came from `other`; without it, they went there */
+    JOURNAL_HANDOVER = 128, /* see struct index_watch_transition */
 };
 
 /* Sorted by (log_index, member); complete after (begin_index, begin_member). */
@@ -35,17 +45,25 @@ bool journal_reaches(const struct journal *j, uint64_t log_index, one_id member)
 /* The index of the first transition after the position (0 is the oldest); j->n: none. */
 uint32_t journal_find(const struct journal *j, uint64_t log_index, one_id member);
 
+/* In files: u64 log index, One-ID and stamp, and if there is a cause, u64 other One-ID. */
+void journal_transition_put(struct buf *out, const struct journal_transition *e);
+struct journal_transition journal_transition_take(struct reader *r);
+
 static inline const struct journal_transition *journal_at(const struct journal *j, uint32_t i)
 {
     return &j->ring[(j->head + i) & (j->cap - 1)];
 }
 static inline uint64_t journal_stamp(msec_t time_ms, bool enter)
 {
-    return (uint64_t)time_ms << 1 | enter;
+    return ((uint64_t)time_ms << 1 | enter) & ((UINT64_C(1) << JOURNAL_WHY_SHIFT) - 1);
 }
 static inline msec_t journal_time(const struct journal_transition *e)
 {
-    return (msec_t)(e->stamp >> 1);
+    return (msec_t)((e->stamp & ((UINT64_C(1) << JOURNAL_WHY_SHIFT) - 1)) >> 1);
+}
+static inline unsigned journal_why(const struct journal_transition *e)
+{
+    return (unsigned)(e->stamp >> JOURNAL_WHY_SHIFT);
 }
 static inline bool journal_enters(const struct journal_transition *e)
 {

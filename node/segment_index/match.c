@@ -103,3 +103,8 @@ bool program_matches(const struct core *c, const struct node *program, uint32_t 
     return bit_get(c->ids.chunks[chunk_of(ordinal)].live, low_of(ordinal)) &&
            matches(program, ordinal, rows_read);
 }
+
+bool program_matches_held(const struct node *program, uint32_t ordinal, uint64_t *rows_read)
+{
+    return matches(program, ordinal, rows_read);
+}

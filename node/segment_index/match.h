@@ -9,5 +9,7 @@
  * that may read the core. */
 bool program_matches(const struct core *c, const struct node *program, uint32_t ordinal,
                      uint64_t *rows_read);
+/* The same for an ordinal that is live or away. */
+bool program_matches_held(const struct node *program, uint32_t ordinal, uint64_t *rows_read);
 
 #endif

@@ -89,6 +89,7 @@ void watches_close(struct core *c)
         if (ws->slots[i])
             drop(c, i);
     (void)mem_resize(&c->mem, ws->dirty, ws->cap_dirty * sizeof *ws->dirty, 0);
+    (void)mem_resize(&c->mem, ws->causes, ws->cap_causes * sizeof *ws->causes, 0);
     arena_close(&ws->scratch);
     watches_init(ws);
 }
@@ -165,6 +166,7 @@ void watches_switch_schema(struct core *c)
 
 void watches_day_changed(struct core *c)
 {
+    c->watches.is_changed = true;
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++)
         if (c->watches.slots[i] && c->watches.slots[i]->timed)
             c->watches.slots[i]->due = true;
@@ -223,9 +225,27 @@ static struct watch_dirty *dirty_of(struct core *c, one_id member)
     return d;
 }
 
+static void note_cause(struct core *c, const struct index_op *op)
+{
+    struct watches *ws = &c->watches;
+    if (ws->n_causes == ws->cap_causes) {
+        uint32_t cap = mem_grow_cap(ws->cap_causes, ws->n_causes + 1);
+        ws->causes = mem_resize(&c->mem, ws->causes, ws->cap_causes * sizeof *ws->causes,
+                                cap * sizeof *ws->causes);
+        ws->cap_causes = cap;
+    }
+    ws->causes[ws->n_causes++] =
+        (struct watch_cause){op->member, (one_id)op->number, (enum index_cause)op->name, op->on};
+}
+
 void watches_note(struct core *c, const struct index_op *op)
 {
-    dirty_of(c, op->member)->facets |= facets_of_op(op);
+    struct watch_dirty *d = dirty_of(c, op->member);
+    d->facets |= facets_of_op(op);
+    d->is_leaving = d->is_leaving || op->kind == INDEX_LEAVING;
+    d->is_guest = d->is_guest || op->kind == INDEX_GUEST;
+    if (op->kind == INDEX_CAUSE)
+        note_cause(c, op);
 }
 
 void watches_note_member(struct core *c, one_id member, uint32_t slot)

@@ -24,6 +24,7 @@ struct watch {
     /* A journal from before a rebuild has all transitions up to this log index, which the replay
      * may have yet to reach. */
     uint64_t known_until;
+    msec_t unseen_ms; /* the last change of a member before its journal began; not saved */
 };
 
 /* A member that the entry touched. */
@@ -31,6 +32,16 @@ struct watch_dirty {
     one_id member;
     uint64_t facets; /* changed data, as hashed bits; FACET_LIFE for add and remove */
     uint64_t was;    /* the watches (by slot) that it was in when it was removed */
+    one_id heir_of;  /* used by watch_causes_explain */
+    bool is_leaving; /* INDEX_LEAVING */
+    bool is_guest;   /* INDEX_GUEST */
+};
+
+/* An INDEX_CAUSE of this entry. */
+struct watch_cause {
+    one_id member, other;
+    enum index_cause cause;
+    bool receives;
 };
 
 struct watches {
@@ -38,6 +49,10 @@ struct watches {
     uint32_t n;
     struct watch_dirty *dirty;
     uint32_t n_dirty, cap_dirty;
+    struct watch_cause *causes; /* in the order of the entry's commands */
+    uint32_t n_causes, cap_causes;
+    bool is_changed;      /* a member, in this entry; also while nothing is watched */
+    msec_t changed_ms;    /* the time of the last such entry */
     struct arena scratch; /* for the programs of one entry */
     uint64_t transitions_max;
     uint64_t n_transitions; /* in all journals */
@@ -56,7 +71,8 @@ void watches_switch_schema(struct core *c);
 void watches_set_transitions_max(struct core *c, uint64_t n);
 /* Call it when the reference day changes. */
 void watches_day_changed(struct core *c);
-/* Records a change; call it only if n > 0. Record a removal while the member is still live. */
+/* Records a change; needless if n is 0, but for a guest. Record a removal while the member is still
+ * live. */
 void watches_note(struct core *c, const struct index_op *op);
 void watches_note_removal(struct core *c, one_id member, uint32_t ordinal);
 /* Records that a member was in a watch before the index was refilled. */

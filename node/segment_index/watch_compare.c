@@ -1,6 +1,7 @@
 /* At the end of a log entry, compares each watched segment's members with the previous ones. */
 #include "core.h"
 #include "match.h"
+#include "watch_causes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +33,7 @@ static void note_transition(struct comparison *k, one_id member, bool enter)
         k->cap_found = cap;
     }
     k->found[k->n_found++] =
-        (struct journal_transition){k->log_index, member, journal_stamp(k->time_ms, enter)};
+        (struct journal_transition){k->log_index, member, journal_stamp(k->time_ms, enter), 0};
 }
 
 static int by_member(const void *a, const void *b)
@@ -45,6 +46,8 @@ static void push_transitions(struct comparison *k)
 {
     if (k->n_found > 1)
         qsort(k->found, k->n_found, sizeof *k->found, by_member);
+    watch_causes_explain(&(struct watch_verdict){k->core, k->watch, k->slot_bit, k->root,
+                                                 &k->run.rows_read, k->found, k->n_found});
     for (size_t i = 0; i < k->n_found && k->log_index > k->watch->known_until; i++)
         watch_push(k->core, k->watch, &k->found[i]);
     (void)mem_resize(&k->core->mem, k->found, k->cap_found * sizeof *k->found, 0);
@@ -114,6 +117,7 @@ static void compare_all(struct comparison *k)
         k->core->watches.n_transitions -= k->watch->journal.n;
         journal_begin(&k->core->mem, &k->watch->journal, k->log_index);
         k->watch->known_until = 0;
+        k->watch->unseen_ms = k->core->watches.changed_ms;
     }
 }
 
@@ -154,6 +158,8 @@ static void run_neighbours(struct touched *t, const struct watch_dirty *d, uint3
 static bool matches(struct touched *t, const struct watch_dirty *d, uint32_t ordinal)
 {
     struct comparison *k = t->k;
+    if (d->is_leaving)
+        return program_matches_held(k->root, ordinal, &k->run.rows_read);
     if (!t->by_chunk)
         return program_matches(k->core, k->root, ordinal, &k->run.rows_read);
     if (t->chunk != chunk_of(ordinal))
@@ -167,7 +173,7 @@ static void compare_one(struct touched *t, const struct watch_dirty *d)
     uint32_t ordinal;
     bool was = d->was & k->slot_bit, is = false;
     if (ids_find(&k->core->ids, d->member, &ordinal)) {
-        if (ids_is_away(&k->core->ids, ordinal))
+        if (ids_is_away(&k->core->ids, ordinal) && !d->is_leaving)
             return;
         bool marked = watch_has(k->watch, ordinal);
         was = was || marked;
@@ -188,6 +194,20 @@ static void compare_touched(struct comparison *k)
     for (uint32_t i = 0; i < ws->n_dirty; i++)
         if (ws->dirty[i].facets & k->watch->facets)
             compare_one(&t, &ws->dirty[i]);
+}
+
+/* The winner's shard will judge them by their data, so that must not be ahead of their transitions.
+ * Call it after compare_all, which leaves out all who are away. */
+static void compare_leaving(struct comparison *k)
+{
+    const struct core *c = k->core;
+    struct touched t = {.k = k};
+    for (uint32_t i = 0, ordinal; i < c->watches.n_dirty; i++) {
+        const struct watch_dirty *d = &c->watches.dirty[i];
+        if (d->is_leaving && ids_find(&c->ids, d->member, &ordinal) &&
+            ids_is_away(&c->ids, ordinal))
+            compare_one(&t, d);
+    }
 }
 
 /* --- the entry --- */
@@ -211,6 +231,8 @@ static uint64_t merge_dirty(struct watches *ws)
         if (kept > 0 && ws->dirty[kept - 1].member == d.member) {
             ws->dirty[kept - 1].facets |= d.facets;
             ws->dirty[kept - 1].was |= d.was;
+            ws->dirty[kept - 1].is_leaving |= d.is_leaving;
+            ws->dirty[kept - 1].is_guest |= d.is_guest;
         } else {
             ws->dirty[kept++] = d;
         }
@@ -262,6 +284,8 @@ static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t 
             compare_all(&k);
         else
             compare_touched(&k);
+        if (w->due && !w->fresh)
+            compare_leaving(&k);
         push_transitions(&k);
         w->due = w->fresh = false;
     }
@@ -278,5 +302,9 @@ void watches_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
         if (w && (w->due || (w->facets & facets)))
             end_watch(c, i, log_index, time_ms);
     }
-    ws->n_dirty = 0;
+    for (uint32_t i = 0, n = ws->n_dirty; i < n; i++) {
+        if (ws->dirty[i].is_guest)
+            core_remove(c, ws->dirty[i].member);
+    }
+    ws->n_dirty = ws->n_causes = 0;
 }

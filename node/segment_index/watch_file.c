@@ -70,12 +70,8 @@ void watch_file_put_transitions(struct buf *b, uint32_t slot, const struct watch
                                 uint32_t n)
 {
     buf_put_u8(b, (uint8_t)slot);
-    for (uint32_t i = from; i < from + n; i++) {
-        const struct journal_transition *e = journal_at(&w->journal, i);
-        buf_put_u64(b, e->log_index);
-        buf_put_u64(b, e->member);
-        buf_put_u64(b, e->stamp);
-    }
+    for (uint32_t i = from; i < from + n; i++)
+        journal_transition_put(b, journal_at(&w->journal, i));
 }
 
 bool watch_file_get_transitions(struct core *c, struct reader *r)
@@ -84,7 +80,7 @@ bool watch_file_get_transitions(struct core *c, struct reader *r)
     struct watch *w = r->ok && slot < INDEX_WATCHES_MAX ? c->watches.slots[slot] : NULL;
     while (w && r->ok && reader_left(r) > 0) {
         struct journal *j = &w->journal;
-        struct journal_transition e = {reader_u64(r), reader_u64(r), reader_u64(r)};
+        struct journal_transition e = journal_transition_take(r);
         const struct journal_transition *last = j->n ? journal_at(j, j->n - 1) : NULL;
         uint64_t last_index = last ? last->log_index : j->begin_index;
         one_id last_member = last ? last->member : j->begin_member;

@@ -1,7 +1,5 @@
 #include "watch_keep.h"
 
-enum { TRANSITION_BYTES = 24 };
-
 static void put_away(const struct ids_chunk *c, const uint64_t *words, struct buf *out)
 {
     for (uint32_t i = 0; words && c->away && i < CHUNK_WORDS; i++) {
@@ -29,19 +27,15 @@ void watch_keep_put(const struct core *c, struct buf *out)
         buf_put_u64(out, w->journal.begin_index);
         buf_put_u64(out, w->journal.begin_member);
         buf_put_varint(out, w->journal.n);
-        for (uint32_t i = 0; i < w->journal.n; i++) {
-            const struct journal_transition *e = journal_at(&w->journal, i);
-            buf_put_u64(out, e->log_index);
-            buf_put_u64(out, e->member);
-            buf_put_u64(out, e->stamp);
-        }
+        for (uint32_t i = 0; i < w->journal.n; i++)
+            journal_transition_put(out, journal_at(&w->journal, i));
         put_members(c, slot, out);
     }
 }
 
 struct kept_watch {
     struct bytes name;
-    uint64_t until, begin_index;
+    uint64_t until, begin_index, n;
     one_id begin_member;
     struct reader transitions, members;
 };
@@ -53,9 +47,10 @@ static bool next_watch(struct reader *r, struct kept_watch *out)
     out->begin_index = reader_u64(r);
     out->begin_member = reader_u64(r);
     uint64_t n = reader_varint(r);
-    if (n > reader_left(r) / TRANSITION_BYTES)
-        return false;
-    out->transitions = reader_of(reader_take(r, (size_t)n * TRANSITION_BYTES));
+    out->transitions = *r;
+    for (uint64_t i = 0; i < n && r->ok; i++)
+        (void)journal_transition_take(r);
+    out->n = n;
     out->members = *r;
     while (reader_u64(r) != 0)
         continue;
@@ -70,10 +65,8 @@ static void restore(struct core *c, uint32_t slot, struct kept_watch *k)
     w->fresh = false;
     w->journal.begin_index = k->begin_index;
     w->journal.begin_member = k->begin_member;
-    while (reader_left(&k->transitions) > 0) {
-        struct journal_transition e = {.log_index = reader_u64(&k->transitions)};
-        e.member = reader_u64(&k->transitions);
-        e.stamp = reader_u64(&k->transitions);
+    for (uint64_t i = 0; i < k->n; i++) {
+        struct journal_transition e = journal_transition_take(&k->transitions);
         watch_push(c, w, &e);
     }
     w->known_until = k->until;

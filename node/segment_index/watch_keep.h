@@ -2,7 +2,7 @@
  *
  * The encoding names members by One-ID and nothing else of the index, so it outlives the index's
  * format. For each watch: `bytes` name, u64 log index up to which the journal is complete, u64 and
- * u64 position that it begins after, varint n with n transitions (u64 log index, One-ID, stamp),
+ * u64 position that it begins after, varint n with n transitions (journal_transition_put),
  * then the u64 One-IDs of members, ended by 0. */
 #ifndef SEGMENT_INDEX_WATCH_KEEP_H
 #define SEGMENT_INDEX_WATCH_KEEP_H

@@ -16,15 +16,28 @@ struct reading {
 
 /* --- transitions --- */
 
+static struct index_watch_transition transition_of(const struct journal_transition *e)
+{
+    unsigned why = journal_why(e);
+    struct index_watch_transition t = {.log_index = e->log_index,
+                                       .member = e->member,
+                                       .time_ms = journal_time(e),
+                                       .enter = journal_enters(e),
+                                       .cause = (enum index_cause)(why & JOURNAL_CAUSE),
+                                       .handover = why & JOURNAL_HANDOVER};
+    if (e->other) {
+        t.from = why & JOURNAL_RECEIVES ? e->other : e->member;
+        t.to = why & JOURNAL_RECEIVES ? e->member : e->other;
+    }
+    return t;
+}
+
 static void read_transitions(struct reading *r)
 {
     const struct journal *j = &r->watch->journal;
     uint32_t i = journal_find(j, r->from.log_index, r->from.member);
-    for (; i < j->n && r->n < r->limit; i++) {
-        const struct journal_transition *e = journal_at(j, i);
-        r->out[r->n++] = (struct index_watch_transition){e->log_index, e->member, journal_time(e),
-                                                         journal_enters(e)};
-    }
+    for (; i < j->n && r->n < r->limit; i++)
+        r->out[r->n++] = transition_of(journal_at(j, i));
     r->next = (struct index_watch_place){INDEX_WATCH_AFTER, r->core->applied, UINT64_MAX};
     if (i < j->n) {
         r->next.log_index = r->n ? r->out[r->n - 1].log_index : r->from.log_index;
@@ -174,7 +187,8 @@ static bool list_member(struct reading *r, one_id member)
 {
     if (r->n == r->limit)
         return false;
-    r->out[r->n++] = (struct index_watch_transition){r->from.log_index, member, 0, true};
+    r->out[r->n++] = (struct index_watch_transition){
+        .log_index = r->from.log_index, .member = member, .enter = true};
     return true;
 }
 
@@ -218,17 +232,47 @@ static enum error_code read_members(struct reading *r)
 
 /* --- a read --- */
 
+/* The journal knows no time of what it has dropped, so its oldest transition stands in. */
+static bool has_all_since(const struct watch *w, msec_t time_ms)
+{
+    const struct journal *j = &w->journal;
+    bool has_dropped = j->begin_member != UINT64_MAX;
+    return w->unseen_ms < time_ms &&
+           (!has_dropped || (j->n > 0 && journal_time(journal_at(j, 0)) < time_ms));
+}
+
+static enum error_code resolve_now(struct reading *r)
+{
+    const struct journal *j = &r->watch->journal;
+    msec_t since_ms = (msec_t)r->from.log_index, promised_ms = (msec_t)r->from.member;
+    uint32_t i = j->n;
+    if (since_ms > 0 && promised_ms > 0 && !has_all_since(r->watch, promised_ms))
+        return error_set(r->err, ERR_TOO_OLD,
+                         "it did not answer when the watch began, and has not kept all transitions "
+                         "since then");
+    while (since_ms > 0 && i > 0 && journal_time(journal_at(j, i - 1)) >= since_ms)
+        i--;
+    r->from = (struct index_watch_place){INDEX_WATCH_AFTER, r->core->applied, UINT64_MAX};
+    if (i < j->n) {
+        r->from.log_index = i ? journal_at(j, i - 1)->log_index : j->begin_index;
+        r->from.member = i ? journal_at(j, i - 1)->member : j->begin_member;
+    }
+    if (promised_ms == 0)
+        r->limit = 0;
+    return ERR_OK;
+}
+
 /* Resolves NOW and ALL to a position, and validates the position. */
 static enum error_code resolve_place(struct reading *r)
 {
     uint64_t applied = r->core->applied;
     struct index_watch_place *p = &r->from;
-    if (p->from == INDEX_WATCH_NOW)
-        *p = (struct index_watch_place){INDEX_WATCH_AFTER, applied, UINT64_MAX};
-    if (p->from == INDEX_WATCH_ALL)
-        *p = (struct index_watch_place){INDEX_WATCH_LISTING, applied, 0};
     if (r->watch->known_until > applied)
         return error_set(r->err, ERR_BUSY, "the shard is replaying its log");
+    if (p->from == INDEX_WATCH_NOW)
+        return resolve_now(r);
+    if (p->from == INDEX_WATCH_ALL)
+        *p = (struct index_watch_place){INDEX_WATCH_LISTING, applied, 0};
     if (p->log_index > applied)
         return error_set(r->err, ERR_BUSY, "the shard is at log entry %llu, the position at %llu",
                          (unsigned long long)applied, (unsigned long long)p->log_index);

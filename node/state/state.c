@@ -192,8 +192,9 @@ static enum error_code open_index(struct state *s, const char *path, struct erro
             return ERR_NOMEM;
         load_journals(s);
         fill_index(s, why.msg);
-        end_index_entry(s, 0);
+        end_index_entry(s, machine_clock(s->machine));
     }
+    index_set_changed_ms(s->index, machine_clock(s->machine));
     (void)index_publish(s->index);
     return store_error(s->store, err);
 }

@@ -38,6 +38,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
                                       .number = turn_random(f->turn) | 1,
                                       .n_shards = f->map_cache->map.n_shards,
                                       .today = clock_day_of_ms(turn_cluster_ms(f->turn)),
+                                      .time_ms = turn_cluster_ms(f->turn),
                                       .deadline_ms = t->deadline_ms};
     f->effects.n = 0;
     t->state = watch_batch_new(&begin, f->turn->now, &f->effects);

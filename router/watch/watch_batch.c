@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { RESEND_DOUBLINGS = 4, UNWATCHED_MAX = 12, NEVER_SAYS_MS = 500 };
+enum { RESEND_DOUBLINGS = 4, UNWATCHED_MAX = 12, NEVER_SAYS_MS = 500, LATE_MS = 250 };
 
 enum part_state {
     PART_STARTING, /* WATCH_START (or WATCH_STOP) is in flight */
@@ -34,13 +34,14 @@ struct watch_batch {
     struct bytes name;
     uint32_t limit; /* of one shard's read */
     int32_t today;
-    msec_t silent_ms, wait_until_ms, deadline_ms;
-    bool stops; /* UNWATCH: nothing is read */
-    bool marks; /* from `mark`: the places become the beginnings of listings */
+    msec_t began_ms, silent_ms, wait_until_ms, deadline_ms;
+    msec_t time_ms; /* the cluster's, at began_ms */
+    bool stops;     /* UNWATCH: nothing is read */
+    bool marks;     /* from `mark`: the places become the beginnings of listings */
     bool waiting, done;
     bool is_costly; /* see watch_batch_is_costly */
     bool news;      /* transitions, or a new watcher's first place */
-    struct buf rows, text;
+    struct buf rows, causes, text;
     struct response answer;
     struct error err;
 };
@@ -81,7 +82,19 @@ static void fail(struct watch_batch *f, enum error_code code, struct watch_batch
     end(f, fx);
 }
 
-static void finish(struct watch_batch *f, struct watch_batch_effects *fx)
+/* A shard that is silent at `now` is to begin at the request's time, not when it is back. From this
+ * answer on, the watcher relies on that. */
+static void date_open_places(struct watch_batch *f, msec_t now)
+{
+    for (size_t i = 0; i < f->n_parts; i++) {
+        struct watch_position *place = &f->cursor.places[i];
+        if (place->from == WATCH_NOW && place->log_index == 0)
+            *place = (struct watch_position){WATCH_NOW, (uint64_t)f->time_ms,
+                                             (uint64_t)(f->time_ms + now - f->began_ms)};
+    }
+}
+
+static void finish(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx)
 {
     size_t silent = 0;
     for (size_t i = 0; i < f->n_parts; i++) {
@@ -95,16 +108,18 @@ static void finish(struct watch_batch *f, struct watch_batch_effects *fx)
     f->answer.partial = silent > 0;
     if (silent == 0)
         f->cursor.day = f->today;
+    date_open_places(f, now);
     if (!f->stops)
         watch_cursor_put(&f->cursor, &f->text);
     f->answer.cursor = buf_bytes(&f->text);
     f->answer.events = buf_bytes(&f->rows);
+    f->answer.rows = buf_bytes(&f->causes);
     end(f, fx);
 }
 
 /* --- asking --- */
 
-static void fill_read(const struct watch_batch *f, shard_id shard, msec_t wait_ms,
+static void fill_read(const struct watch_batch *f, shard_id shard, msec_t now, msec_t wait_ms,
                       struct command *c)
 {
     const struct watch_position *place = &f->cursor.places[shard];
@@ -116,6 +131,9 @@ static void fill_read(const struct watch_batch *f, shard_id shard, msec_t wait_m
                           .profile = place->member,
                           .age_ms = (uint32_t)wait_ms,
                           .other = f->cursor.number};
+    /* A prompt read needs no clocks to agree. */
+    if (place->from == WATCH_NOW && place->log_index == 0 && now - f->began_ms >= LATE_MS)
+        c->cursor = (uint64_t)f->time_ms;
 }
 
 static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
@@ -129,7 +147,7 @@ static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
         p->command = (struct command){.type = f->stops ? COMMAND_WATCH_STOP : COMMAND_WATCH_START,
                                       .name = f->name};
     else
-        fill_read(f, shard, wait_ms, &p->command);
+        fill_read(f, shard, now, wait_ms, &p->command);
     p->resend_ms = now + wait_ms +
                    ((msec_t)WATCH_BATCH_RESEND_MS
                     << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
@@ -200,6 +218,8 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
     f->name = arena_copy(&f->arena, r->name);
     f->limit = limit / b->n_shards ? limit / b->n_shards : 1;
     f->today = b->today;
+    f->began_ms = now;
+    f->time_ms = b->time_ms;
     f->deadline_ms = b->deadline_ms;
     f->wait_until_ms = now + r->wait_ms < last ? now + r->wait_ms : last;
     if (limit > WATCH_BATCH_LIMIT_MAX)
@@ -247,6 +267,7 @@ void watch_batch_free(struct watch_batch *f)
         return;
     arena_close(&f->arena);
     buf_free(&f->rows);
+    buf_free(&f->causes);
     buf_free(&f->text);
     free(f);
 }
@@ -265,7 +286,7 @@ static bool all_have_answered(const struct watch_batch *f)
 static void collected(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx)
 {
     if (f->news || f->stops || now >= f->wait_until_ms) {
-        finish(f, fx);
+        finish(f, now, fx);
         return;
     }
     f->waiting = true;
@@ -311,12 +332,13 @@ static void take_transitions(struct watch_batch *f, shard_id shard, const struct
         return;
     }
     buf_put(&f->rows, r->rows.data, r->rows.len);
+    buf_put(&f->causes, r->content.data, r->content.len);
     f->answer.n_events += r->n_rows;
     f->parts[shard].state = PART_READ;
     if (f->waiting && !f->news && now < f->wait_until_ms)
         wait_on(f, shard, now, fx);
     else if (f->waiting && (f->news || !any_read_waits(f)))
-        finish(f, fx);
+        finish(f, now, fx);
     else if (!f->waiting && all_have_answered(f))
         collected(f, now, fx);
 }
@@ -366,7 +388,7 @@ void watch_batch_reply(struct watch_batch *f, shard_id shard, uint32_t call, con
     } else if (starting && f->stops) {
         p->state = PART_READ;
         if (all_have_answered(f))
-            finish(f, fx);
+            finish(f, now, fx);
     } else if (starting) {
         p->started = true;
         ask(f, shard, f->waiting ? PART_WAITING : PART_READING, now, fx);
@@ -390,7 +412,7 @@ void watch_batch_tick(struct watch_batch *f, msec_t now, struct watch_batch_effe
         return;
     if (now >= end_ms(f)) {
         if (f->waiting || f->news || now >= f->wait_until_ms)
-            finish(f, fx);
+            finish(f, now, fx);
         else
             collected(f, now, fx);
         return;

@@ -71,6 +71,7 @@ class PythonTest(ClusterTest):
                    "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n")}
 
     def check(self, **env):
+        self.cluster.ctl("segment", "define", "joined", "tag(joined)")
         run(PYTHON, abi.ROOT / "client/python/tests/test_oneid.py",
             env=dict(python_environment(), ONEID_ROUTER=self.cluster.router_ends[0], **env))
 

@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 import random
+import shutil
 import signal
 import subprocess
 import unittest
@@ -149,6 +150,61 @@ class WatchTest(ClusterTest):
         out = self.once("vips", "--ids", "phone,openid").stdout
         told = [(e["event"], e["ids"]) for e in map(json.loads, out.splitlines()) if "cursor" not in e]
         self.assertEqual(told, [("exit", {"phone": [], "openid": []})] * 20)
+
+    def test_nobody_is_welcomed_twice(self):
+        """Visitors join in a shop, and log in on their older visit. The odd ones qualify only with the login."""
+        c, people = self.cluster, range(24)
+        c.ctl("segment", "define", "vips", "tag(vip)")
+        self.once("vips", "--from", "now")
+        c.events([event(ids={"openid": f"o{i}"}) for i in people])
+        c.events([tagged(i, "other" if i % 2 else "vip") for i in people])
+        pairs = [(c.json("get", f"phone:138{i:08d}")["one_id"], c.json("get", f"openid:o{i}")["one_id"])
+                 for i in people[::2]]
+        c.events([event(ids={"phone": f"138{i:08d}", "openid": f"o{i}"}, tags=["vip"]) for i in people])
+        c.wait(lambda: c.stats()["merging"] == 0, "no merge in flight")
+        shutil.copy(self.cursor, self.cursor + ".old")
+        told = [e for e in map(json.loads, self.once("vips", "--ids", "phone").stdout.splitlines()) if "event" in e]
+        welcomed = [e["ids"]["phone"] for e in told if e["event"] == "enter" and not e.get("handover")]
+        self.assertCountEqual(welcomed, [[f"+86138{i:08d}"] for i in people])
+        handovers = [(e["event"], e["one_id"], e["cause"], e["from_one_id"], e["to_one_id"])
+                     for e in told if e.get("handover")]
+        self.assertCountEqual(handovers, [(kind, one_id, "merge", loser, winner) for loser, winner in pairs
+                                          for kind, one_id in (("enter", winner), ("exit", loser))])
+        self.check()
+        c.kill("node-1")
+        c.start_node(1)
+        c.wait_serving()
+        text = c.ctl("watch", "vips", "--once", "--cursor-file", self.cursor + ".old").stdout
+        for loser, winner in pairs:
+            self.assertIn(f"enter  {winner}  (merge from {loser} to {winner}, handover)\n", text)
+
+    def test_a_free_says_so(self):
+        c = self.cluster
+        c.ctl("segment", "define", "vips", "has(phone)")
+        c.events([event(ids={"phone": "13800000001", "openid": "o1"})])
+        self.once("vips", "--from", "start")
+        c.ctl("free", "phone:13800000001", "--yes")
+        told = json.loads(self.once().stdout.splitlines()[0])
+        self.assertEqual((told["event"], told["cause"], told["handover"]), ("exit", "free", False))
+
+    def test_a_shard_that_is_away_at_now_loses_nothing_or_says_so(self):
+        c = self.cluster
+        for name in ("vips", "unwatched"):
+            c.ctl("segment", "define", name, "tag(vip)")
+        c.ctl("watch", "vips", "--once")
+        c.kill("node-2")
+        for name in ("vips", "unwatched"):
+            out = c.ctl("watch", name, "--once", "--cursor-file", f"{self.cursor}.{name}", check=False)
+            self.assertIn("not every shard answers", out.stderr)
+        c.kill("router-1")  # and with it the requests that wait for the node
+        c.start_router(1)
+        c.start_node(2)
+        c.wait_serving()
+        c.events([tagged(i, "vip") for i in range(40)])
+        watch_once(c, self.told, "vips", self.cursor + ".vips")
+        self.assertEqual(len(self.told.members), 40)
+        out = c.ctl("watch", "unwatched", "--once", "--cursor-file", self.cursor + ".unwatched", check=False)
+        self.assertIn("has not kept all transitions", out.stderr)
 
     def test_a_long_poll_brings_news_at_once_and_ctrl_c_ends_it(self):
         c = self.cluster

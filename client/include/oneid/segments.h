@@ -149,6 +149,18 @@ ONEID_API const struct oneid_catalogue *oneid_result_catalogue(const struct onei
 
 /* --- watching a saved segment (docs/watch.md) --- */
 
+/* Why a member entered or left. A later library may have more values. */
+enum oneid_cause {
+    ONEID_CAUSE_NONE, /* an event, a new day or a new definition; any cause before rules 9 */
+    ONEID_CAUSE_MERGE,
+    ONEID_CAUSE_UNLINK,
+    ONEID_CAUSE_FREE,
+    ONEID_CAUSE_ERASE,
+    ONEID_CAUSE_OTHER /* one that this library does not know */
+};
+/* "merge", "unlink", "free", "erase" or "other". NULL for ONEID_CAUSE_NONE. */
+ONEID_API const char *oneid_cause_name(enum oneid_cause cause);
+
 /* A member entered or left. A repeated delivery has the same shard, log_index and one_id. */
 struct oneid_transition {
     uint64_t one_id;
@@ -157,9 +169,16 @@ struct oneid_transition {
     uint16_t shard;
     uint64_t log_index;
     /* The person's identities in the requested namespaces, at the time of the call. Those of
-     * oneid_profile.current come first. A One-ID that was erased or merged away has none. */
+     * oneid_profile.current come first. An erased person has none. A One-ID that was merged away
+     * has the merged person's in an enter, and none in an exit. */
     const struct oneid_identity *ids;
     size_t n_ids;
+    enum oneid_cause cause;
+    /* A merge or an unlink has moved identities from one to the other; else both are 0. */
+    uint64_t from_one_id, to_one_id;
+    /* The membership only went with them. Update a list of members, but send no welcome and no
+     * goodbye. */
+    bool handover;
 };
 
 struct oneid_transitions {
@@ -184,8 +203,8 @@ struct oneid_watch_options {
  * handled; "start": all present members enter first; NULL or "now": from now on; "mark": an
  * empty batch with a cursor that stands for "start" at this moment. Store the result's
  * cursor after handling its batch: then a crash can repeat transitions, but loses none. A partial
- * result lacks a shard whose transitions come later. `options` may be NULL. A deadline shortens the
- * wait; 0 is the client's default plus the wait.
+ * result lacks a shard whose transitions come later, also after "now". `options` may be NULL. A
+ * deadline shortens the wait; 0 is the client's default plus the wait.
  *
  * The cluster records a segment from its first watch until oneid_unwatch or `watch_idle_days`.
  * ONEID_ERR_TOO_OLD: begin again with "start". ONEID_ERR_NOT_FOUND: there is no such segment. */

@@ -154,6 +154,24 @@ class ClientTest(unittest.TestCase):
         with ThreadPoolExecutor(8) as pool:
             list(pool.map(self.earn, [f"thread-{i}" for i in range(8)]))
 
+    def test_a_watch_tells_a_handover(self):
+        batch = self.client.watch("joined")
+        visitor = self.client.ingest("w1", {"openid": "visitor"})["one_id"]
+        time.sleep(0.002)  # One-IDs of one millisecond have no order of age
+        member = self.client.ingest("w2", {"member": "joiner"}, tags_add="joined")["one_id"]
+        self.client.ingest("w3", {"member": "joiner", "openid": "visitor"})
+        told = []
+        while len(told) < 3:
+            batch = self.client.watch("joined", batch["cursor"], ids="member", wait_ms=30_000)
+            self.assertTrue(batch["transitions"])
+            told += batch["transitions"]
+        keys = "event", "one_id", "ids", "cause", "from_one_id", "to_one_id", "handover"
+        self.assertCountEqual([[t[key] for key in keys] for t in told], [
+            ["enter", member, {"member": ["joiner"]}, None, None, None, False],
+            ["enter", visitor, {"member": ["joiner"]}, "merge", member, visitor, True],
+            ["exit", member, {}, "merge", member, visitor, True]])
+        self.fails("NOT_FOUND", self.client.watch, "nobody")
+
     def earn_in_a_child(self, member):
         pid = os.fork()
         if pid == 0:

@@ -6,7 +6,8 @@
  *   7  the catalogue names the active rules; tombstones are queued; behaviour expires in rounds
  *   8  records, lines, history and currencies
  *   9  all that moves between shards names its schema;
- *      elements leave sets; current identities
+ *      elements leave sets; current identities;
+ *      transitions have causes
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -20,6 +21,7 @@ enum {
     RULES_RECORDS = 8,
     RULES_NAMED_SCHEMA = 9,
     RULES_ELEMENTS = 9,
+    RULES_CAUSES = 9,
     RULES_NEWEST = 9,
 };
 

@@ -29,4 +29,7 @@ void segments_emit_refresh(struct emit *e, const struct oneid_result *r);
 const struct oneid_group *segments_find_count(const struct oneid_groups *counts,
                                               struct oneid_str name);
 
+/* Adds the keys of a transition's cause to the open object, if it has one. */
+void segments_emit_cause(struct emit *e, const struct oneid_transition *t);
+
 #endif

@@ -3,6 +3,8 @@
 #include "threads/thread.h"
 
 #include <base/clock.h>
+#include <oneid/v1/client.pb-c.h>
+#include <proto/generated.h>
 #include <proto/watch.h>
 #include <segment_index/watch.h>
 
@@ -20,6 +22,11 @@ _Static_assert((int)WATCH_NOW == (int)INDEX_WATCH_NOW && (int)WATCH_ALL == (int)
                    (int)WATCH_LISTING == (int)INDEX_WATCH_LISTING &&
                    (int)WATCH_AFTER == (int)INDEX_WATCH_AFTER,
                "a place means the same on the wire and in the index");
+_Static_assert((int)ONEID__V1__CAUSE__CAUSE_MERGE == (int)INDEX_CAUSE_MERGE &&
+                   (int)ONEID__V1__CAUSE__CAUSE_UNLINK == (int)INDEX_CAUSE_UNLINK &&
+                   (int)ONEID__V1__CAUSE__CAUSE_FREE == (int)INDEX_CAUSE_FREE &&
+                   (int)ONEID__V1__CAUSE__CAUSE_ERASE == (int)INDEX_CAUSE_ERASE,
+               "so does a cause");
 
 struct parked {
     struct mail *message;
@@ -54,6 +61,22 @@ static bool has_from(const struct command *c)
     return c->version <= INDEX_WATCH_AFTER;
 }
 
+/* Packed lists of causes join into one, here and at the router. */
+static void put_cause(struct buf *out, const struct index_watch_transition *t)
+{
+    Oneid__V1__TransitionCause cause = {GENERATED(transition_cause),
+                                        .one_id = t->member,
+                                        .log_index = t->log_index,
+                                        .cause = (Oneid__V1__Cause)t->cause,
+                                        .from = t->from,
+                                        .to = t->to,
+                                        .handover = t->handover},
+                               *list = &cause;
+    Oneid__V1__TransitionCauses one = {GENERATED(transition_causes), .n_causes = 1,
+                                       .causes = &list};
+    generated_pack(&one.base, out);
+}
+
 static enum error_code read_one(struct look *l, const struct command *c, struct reply *out,
                                 struct error *err)
 {
@@ -69,20 +92,26 @@ static enum error_code read_one(struct look *l, const struct command *c, struct 
                                             clock_mono_ms() + GATE_MS, events, &n, &place, err);
     if (code != ERR_OK)
         return code;
-    struct buf rows = {0};
-    for (size_t i = 0; i < n; i++)
+    struct buf rows = {0}, causes = {0};
+    for (size_t i = 0; i < n; i++) {
         watch_row_put(&rows,
                       &(struct watch_row){l->message->envelope.shard, events[i].log_index,
                                           events[i].member, events[i].time_ms, events[i].enter});
+        if (events[i].cause != INDEX_CAUSE_NONE)
+            put_cause(&causes, &events[i]);
+    }
     *out = (struct reply){.status = REPLY_OK,
                           .rows = arena_copy(arena, buf_bytes(&rows)),
                           .n_rows = (uint32_t)n,
+                          .content = arena_copy(arena, buf_bytes(&causes)),
                           .version = (uint32_t)place.from,
                           .cursor = place.log_index,
                           .profile = place.member};
+    bool is_whole = out->rows.len == rows.len && out->content.len == causes.len;
     buf_free(&rows);
+    buf_free(&causes);
     l->news = l->news || n > 0 || c->version != INDEX_WATCH_AFTER;
-    if (n > 0 && !out->rows.data)
+    if (!is_whole)
         return error_set(err, ERR_NOMEM, "no memory left for transitions");
     return ERR_OK;
 }

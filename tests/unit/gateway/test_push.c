@@ -57,7 +57,8 @@ static void test_an_identity_cannot_end_an_event(void **state)
 {
     (void)state;
     struct oneid_identity id = {"member", oneid_str_of("a\r\n\nid: x")};
-    struct oneid_transition t = {0xab, false, 1614265330007, 3, 44, &id, 1};
+    struct oneid_transition t = {0xab, false, 1614265330007, 3, 44, &id, 1, ONEID_CAUSE_MERGE,
+                                 0xab, 0xaa,  true};
     char *text = NULL;
     size_t len;
     FILE *out = open_memstream(&text, &len);
@@ -65,6 +66,8 @@ static void test_an_identity_cannot_end_an_event(void **state)
     assert_int_equal(fclose(out), 0);
     assert_int_equal(strcspn(text, "\r\n"), len - 2);
     assert_non_null(strstr(text, "2021-02-25T15:02:10.007Z"));
+    assert_non_null(strstr(text, "\"cause\":\"merge\",\"from_one_id\":\"00000000000000ab\","
+                                 "\"to_one_id\":\"00000000000000aa\",\"handover\":true"));
     free(text);
 }
 

@@ -154,6 +154,8 @@ struct reply world_run_at(struct world *w, unsigned shard, const struct command 
     if (read) {
         machine_read(w->machines[shard], w->now, got, &w->arena, &out);
     } else {
+        if (w->before_write)
+            w->before_write(w, shard, got);
         keep(w, shard, data);
         machine_apply(w->machines[shard], w->now, got, &w->arena, &out);
         machine_end_entry(w->machines[shard]);

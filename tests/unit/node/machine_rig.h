@@ -32,6 +32,7 @@ struct world {
     struct logged *first[WORLD_SHARDS], **last[WORLD_SHARDS];
     msec_t now;
     unsigned next_message;
+    void (*before_write)(struct world *w, unsigned shard, const struct command *c); /* or NULL */
 };
 
 int world_setup(void **state);

@@ -309,6 +309,35 @@ static void test_watch_listing_is_as_of_its_entry(void **state)
     assert_string_equal(events_after(r, "s", &begun), "+2 +3 +5 -2 -3 +4 -1 +3");
 }
 
+/* Entry n has the time n seconds. */
+static void test_watch_from_a_time_loses_nothing_or_says_so(void **state)
+{
+    struct rig *r = *state;
+    struct index_watch_transition e[1];
+    size_t n;
+    rig_add(r, 1);
+    end(r, 2);
+    watch(r, "s", "tag(a)");
+    end(r, 5);
+    for (uint64_t entry = 6; entry <= 8; entry++) {
+        rig_tag(r, 1, "a", entry != 7);
+        end(r, entry);
+    }
+    struct index_watch_place late = {INDEX_WATCH_NOW, 6500, 0};
+    struct index_watch_place quiet = {INDEX_WATCH_NOW, 1000, 2001},
+                             missed = {INDEX_WATCH_NOW, 1000, 2000};
+    assert_int_equal(read_some(r, "s", &late, 1, e, &n), ERR_OK);
+    assert_int_equal(n, 0);
+    assert_string_equal(events_after(r, "s", &late), "-1 +1");
+    assert_int_equal(read_some(r, "s", &missed, 1, e, &n), ERR_TOO_OLD);
+    assert_string_equal(events_after(r, "s", &quiet), "+1 -1 +1");
+    index_set_transitions_max(r->ix, 2);
+    struct index_watch_place dropped = {INDEX_WATCH_NOW, 5000, 5500},
+                             kept = {INDEX_WATCH_NOW, 7200, 7500};
+    assert_int_equal(read_some(r, "s", &dropped, 1, e, &n), ERR_TOO_OLD);
+    assert_string_equal(events_after(r, "s", &kept), "+1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -325,6 +354,7 @@ int main(void)
         TEST(test_watch_that_cannot_be_evaluated_says_so),
         TEST(test_watch_journals_share_one_bound),
         TEST(test_watch_listing_is_as_of_its_entry),
+        TEST(test_watch_from_a_time_loses_nothing_or_says_so),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { SHARDS = 3, DEADLINE = 10000, TODAY = 20000, CLUSTER = 7, NUMBER = 99 };
+enum { SHARDS = 3, DEADLINE = 10000, TODAY = 20000, CLUSTER = 7, NUMBER = 99, TIME = 1000000 };
 
 struct rig {
     struct watch_batch *follow;
@@ -56,6 +56,7 @@ static void begin_type(struct rig *r, enum request_type type, const char *token,
                                   .number = NUMBER,
                                   .n_shards = SHARDS,
                                   .today = today,
+                                  .time_ms = TIME,
                                   .deadline_ms = DEADLINE};
     watch_batch_free(r->follow);
     r->fx.n = 0;
@@ -175,6 +176,26 @@ static void test_follow_from_now_starts_the_watch_and_gives_a_token(void **state
     assert_int_equal(place_of(r, 1).log_index, 11);
     assert_int_equal(place_of(r, 1).member, UINT64_MAX);
     assert_int_equal(place_of(r, 1).from, WATCH_AFTER);
+}
+
+static void test_shards_that_answer_late_begin_at_the_time_of_the_request(void **state)
+{
+    struct rig *r = *state;
+    begin(r, "now", 0);
+    ok(r, 0, 1);
+    assert_int_equal(r->fx.items[0].command->cursor, 0);
+    events(r, 0, 10, 0, 2);
+    ok(r, 1, 2000);
+    assert_int_equal(r->fx.items[0].command->cursor, TIME);
+    assert_int_equal(r->fx.items[0].command->profile, 0);
+    events(r, 1, 10, 0, 2001);
+    tick(r, WATCH_BATCH_STARTING_MS);
+    assert_true(answer(r)->partial);
+    begin(r, r->token, 0);
+    ok(r, 2, 1);
+    assert_int_equal(r->fx.items[0].command->version, WATCH_NOW);
+    assert_int_equal(r->fx.items[0].command->cursor, TIME);
+    assert_int_equal(r->fx.items[0].command->profile, TIME + WATCH_BATCH_STARTING_MS);
 }
 
 static void test_follow_goes_on_where_its_token_stands(void **state)
@@ -473,6 +494,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_starts_and_scans_are_costly, setup, teardown),
         TEST(test_follow_from_now_starts_the_watch_and_gives_a_token),
         TEST(test_mark_gives_the_beginning_of_a_listing),
+        TEST(test_shards_that_answer_late_begin_at_the_time_of_the_request),
         TEST(test_follow_goes_on_where_its_token_stands),
         TEST(test_follow_waits_where_nobody_has_anything),
         TEST(test_follow_ends_empty_when_the_wait_is_over),

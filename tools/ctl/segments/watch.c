@@ -7,6 +7,7 @@
 
 #include <base/iso_time.h>
 #include <base/whole_file.h>
+#include <formats/segments.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -110,6 +111,19 @@ static void emit_ids(struct emit *e, const struct names *ids, const struct oneid
     emit_end(e);
 }
 
+static void print_cause(const struct oneid_transition *v)
+{
+    char from[17], to[17];
+    if (v->cause == ONEID_CAUSE_NONE)
+        return;
+    oneid_format(v->from_one_id, from);
+    oneid_format(v->to_one_id, to);
+    (void)printf("  (%s", oneid_cause_name(v->cause));
+    if (v->from_one_id)
+        (void)printf(" from %s to %s", from, to);
+    (void)printf("%s)", v->handover ? ", handover" : "");
+}
+
 static void print_transition(const struct watch *w, const struct oneid_transition *v)
 {
     char id[17];
@@ -121,6 +135,7 @@ static void print_transition(const struct watch *w, const struct oneid_transitio
             (void)printf("  ");
             show_identity(stdout, &v->ids[i]);
         }
+        print_cause(v);
         (void)printf("\n");
         return;
     }
@@ -135,6 +150,7 @@ static void print_transition(const struct watch *w, const struct oneid_transitio
         emit_integer(&e, "at", v->at_ms);
     emit_unsigned(&e, "shard", v->shard);
     emit_unsigned(&e, "log_index", v->log_index);
+    segments_emit_cause(&e, v);
     if (w->ids->n > 0)
         emit_ids(&e, w->ids, v);
     emit_end(&e);

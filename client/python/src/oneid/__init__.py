@@ -1,4 +1,4 @@
-"""A client of a oneid cluster: events, profiles, histories and counts. See docs/client.md."""
+"""A client of a oneid cluster: events, profiles, histories, counts and transitions. See docs/client.md."""
 import contextlib
 import os
 from collections.abc import Iterable, Mapping
@@ -161,6 +161,24 @@ def _history_item(item: Any) -> dict[str, Any]:
     }
 
 
+def _transition(t: Any) -> dict[str, Any]:
+    ids: dict[str, list[str]] = {}
+    for i in _items(t, "ids"):
+        ids.setdefault(_name(i.ns), []).append(_text(i.value))
+    return {
+        "event": "enter" if t.enter else "exit",
+        "one_id": t.one_id,
+        "at_ms": t.at_ms or None,
+        "shard": t.shard,
+        "log_index": t.log_index,
+        "ids": ids,
+        "cause": _name(lib.oneid_cause_name(t.cause)),
+        "from_one_id": t.from_one_id or None,
+        "to_one_id": t.to_one_id or None,
+        "handover": t.handover,
+    }
+
+
 class Client:
     """Threads may share a client, and a forked child may go on using it: it gets its own connections.
 
@@ -291,3 +309,18 @@ class Client:
             if lib.oneid_result_is_partial(r):
                 raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
             return lib.oneid_result_totals(r).count
+
+    def watch(self, segment: str, cursor: str = "now", *, ids: str | Iterable[str] | None = None, limit: int = 0,
+              wait_ms: int = 5000, deadline_ms: int = 0) -> dict[str, Any]:
+        """Returns the next "transitions" of a saved segment (docs/watch.md), perhaps none, and the "cursor" after them.
+
+        `ids` are the namespaces of the identities to look up. With "partial", a shard's transitions come later.
+        """
+        if not hasattr(lib, "oneid_cause_name"):
+            raise Error(lib.ONEID_ERR_USAGE, "a watch needs liboneid 0.3 or later")
+        a = _Arguments()
+        options = a.sized("watch_options", **a.counted("namespaces", "char *", [a.name(ns) for ns in _many(ids)]),
+                          limit=limit, wait_ms=wait_ms, no_wait=wait_ms == 0)
+        with self._call(lib.oneid_watch, a.name(segment), a.name(cursor), options, deadline_ms) as r:
+            return {"transitions": [_transition(t) for t in _items(lib.oneid_result_transitions(r), "transitions")],
+                    "cursor": _name(lib.oneid_result_cursor(r)), "partial": lib.oneid_result_is_partial(r)}

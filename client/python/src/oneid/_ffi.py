@@ -166,6 +166,36 @@ struct oneid_totals {
     uint64_t in_flight_merges;
     uint64_t catalogue;
 };
+enum oneid_cause { ONEID_CAUSE_NONE, ONEID_CAUSE_MERGE, ONEID_CAUSE_UNLINK, ONEID_CAUSE_FREE, ONEID_CAUSE_ERASE,
+    ONEID_CAUSE_OTHER };
+struct oneid_transition {
+    uint64_t one_id;
+    bool enter;
+    int64_t at_ms;
+    uint16_t shard;
+    uint64_t log_index;
+    const struct oneid_identity *ids;
+    size_t n_ids;
+    enum oneid_cause cause;
+    uint64_t from_one_id, to_one_id;
+    bool handover;
+};
+struct oneid_transitions {
+    const struct oneid_transition *const *transitions;
+    size_t n_transitions;
+};
+struct oneid_watch_options {
+    size_t size;
+    uint32_t limit;
+    uint32_t wait_ms;
+    bool no_wait;
+    const char *const *namespaces;
+    size_t n_namespaces;
+};
+const char *oneid_cause_name(enum oneid_cause cause);
+struct oneid_call *oneid_watch(struct oneid_client *c, const char *segment, const char *cursor,
+    const struct oneid_watch_options *options, uint32_t deadline_ms);
+const struct oneid_transitions *oneid_result_transitions(const struct oneid_result *r);
 bool oneid_is_retryable(enum oneid_code code);
 const char *oneid_error_text(void);
 enum oneid_code oneid_open(const struct oneid_options *options, struct oneid_client **out);
@@ -204,7 +234,8 @@ except OSError as error:
 # The library of an earlier release lacks some.
 lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library) if hasattr(_library, name)})
 ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
-          for name in ("str", "identity", "value", "line", "options", "event", "history_query", "client *")}
+          for name in ("str", "identity", "value", "line", "options", "event", "history_query", "watch_options",
+                       "client *")}
 ARRAYS.update({name: ffi.typeof(f"{name}[]") for name in ("char", "char *")})
 CODES = {number: name.removeprefix("ONEID_ERR_") for number, name in ffi.typeof("enum oneid_code").elements.items()}
 STATES = {number: name.removeprefix("ONEID_HISTORY_").lower()

@@ -74,6 +74,20 @@ enum index_op_kind {
     INDEX_LOT,     /* name: counter; number: an addition to its lot that ends on event->day */
     INDEX_LAPSE,   /* number: today. Subtracts lots of earlier days from all balances */
     INDEX_ERASE,   /* like REMOVE, and drops it from all listings, even if already removed */
+    /* For watches, from rules 9. */
+    INDEX_CAUSE,   /* name: an index_cause of what the entry does to the member; number: the other
+                      One-ID, or 0; on: identities came from that one, and did not go to it */
+    INDEX_LEAVING, /* after AWAY: watches still see what this entry has made of the member */
+    INDEX_GUEST,   /* the member is another shard's loser of a merge, added only for the watches to
+                      judge it: hidden, and removed when the entry ends */
+};
+
+enum index_cause {
+    INDEX_CAUSE_NONE,
+    INDEX_CAUSE_MERGE,
+    INDEX_CAUSE_UNLINK,
+    INDEX_CAUSE_FREE,
+    INDEX_CAUSE_ERASE,
 };
 
 struct index_event {

@@ -28,6 +28,8 @@ struct index_watch {
 void index_set_watches(struct index *ix, const struct index_watch *watches, size_t n);
 /* index_set_applied for an entry with changes; `time_ms` is the entry's wall clock time. */
 void index_end_entry(struct index *ix, uint64_t log_index, msec_t time_ms);
+/* After a start: no member has changed after this time. For INDEX_WATCH_NOW. */
+void index_set_changed_ms(struct index *ix, msec_t time_ms);
 /* Limits the transitions in all journals together (default INDEX_WATCH_TRANSITIONS). At the limit
  * the fullest journal drops its oldest. Call it before the first entry. */
 void index_set_transitions_max(struct index *ix, uint64_t n);
@@ -50,7 +52,10 @@ enum error_code index_save_journals(struct index *ix, const char *path, uint64_t
                                     struct error *err);
 
 enum index_watch_from {
-    INDEX_WATCH_NOW,     /* future transitions */
+    /* Future transitions. If `log_index` is not 0, it is a time, and they begin there. If `member`
+     * is not 0 either, it is a time from which none may be missing. Without that, the read only
+     * finds the place. */
+    INDEX_WATCH_NOW,
     INDEX_WATCH_ALL,     /* current members, then transitions */
     INDEX_WATCH_LISTING, /* the members after entry `log_index`, above `member` */
     INDEX_WATCH_AFTER,   /* transitions after position (log_index, member) */
@@ -67,6 +72,11 @@ struct index_watch_transition {
     one_id member;
     msec_t time_ms; /* of the entry; 0: part of the initial listing */
     bool enter;
+    enum index_cause cause;
+    one_id from, to; /* of a merge or an unlink: identities went from one to the other */
+    /* The membership only went with them: `to` enters and `from` was a member, or `from` exits as
+     * a merge's loser or while `to` is a member. */
+    bool handover;
 };
 
 /* Reads up to `limit` transitions from `place` and returns the next place. A listing gives its

@@ -3,8 +3,8 @@
  * A core: events in, effects out, no clock, no socket. First it reads every shard without waiting.
  * If none has transitions, it sends reads that wait, and the first transition ends the batch. A
  * shard that does not answer makes the batch partial and loses nothing: its place in the cursor is
- * unchanged. A read that a shard holds for a batch that has ended is superseded by the next one,
- * which has the same watcher number.
+ * unchanged, or for `now` becomes the request's time. A read that a shard holds for a batch that
+ * has ended is superseded by the next one, which has the same watcher number.
  *
  * A segment that is not yet watched, or was not asked for on this day, is started at the shard
  * first: WATCH_START through its log.
@@ -53,6 +53,7 @@ struct watch_batch_begin {
     uint64_t number; /* for a watcher without a cursor; not 0 */
     shard_id n_shards;
     int32_t today;
+    msec_t time_ms;     /* the cluster's */
     msec_t deadline_ms; /* monotonic */
 };
 

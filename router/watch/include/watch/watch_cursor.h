@@ -8,6 +8,7 @@
 #include <cluster/slot.h>
 #include <proto/watch.h>
 
+/* With WATCH_NOW the two numbers are times, or 0: see segment_index/watch.h. */
 struct watch_position {
     enum watch_from from;
     uint64_t log_index;

@@ -1,0 +1,20 @@
+/* Gives the transitions of an entry their causes: the merges, unlinks, frees and erases in it. */
+#ifndef SEGMENT_INDEX_WATCH_CAUSES_H
+#define SEGMENT_INDEX_WATCH_CAUSES_H
+
+#include "match.h"
+
+/* What the comparison of one watch has found. Its members are those after the entry. */
+struct watch_verdict {
+    struct core *core; /* its dirty members are sorted, with one row each */
+    const struct watch *watch;
+    uint64_t slot_bit;
+    const struct node *program;
+    uint64_t *rows_read;
+    struct journal_transition *found; /* by rising One-ID */
+    size_t n_found;
+};
+
+void watch_causes_explain(const struct watch_verdict *v);
+
+#endif
