@@ -36,7 +36,8 @@ enum result_part {
     PART_REPORTS = 1 << 20,
     PART_MAP = 1 << 21,
     PART_BOOKMARKS = 1 << 22,
-    PART_HISTORY = 1 << 23
+    PART_HISTORY = 1 << 23,
+    PART_IGNORED = 1 << 24
 };
 
 /* An ingest's event, decoded on demand. */
@@ -97,6 +98,7 @@ struct oneid_result {
             const struct oneid_findings *findings;
         } stats;
         struct oneid_bookmarks bookmarks;
+        struct oneid_ignored_list ignored;
         struct oneid_reports reports;
         struct {
             const struct oneid_map *map;

@@ -128,17 +128,17 @@ static struct oneid_node node_of(struct builder *b, const struct node_answer *fr
     return to;
 }
 
-static const struct oneid_ignored *const *ignored_of(struct builder *b,
-                                                     const Oneid__V1__StatusRouter *r)
+const struct oneid_ignored *const *
+status_ignored_rows(struct builder *b, Oneid__V1__StatusIgnored *const *rows, size_t n)
 {
-    struct oneid_ignored *to = builder_array(b, r->n_ignored, sizeof *to);
-    for (size_t i = 0; to && i < r->n_ignored; i++) {
-        const Oneid__V1__StatusIgnored *from = r->ignored[i];
+    struct oneid_ignored *to = builder_array(b, n, sizeof *to);
+    for (size_t i = 0; to && i < n; i++) {
+        const Oneid__V1__StatusIgnored *from = rows[i];
         to[i] = (struct oneid_ignored){builder_str(b, bytes_of_binary(from->source)),
                                        builder_str(b, bytes_of_binary(from->what)), from->count,
-                                       from->last_ms};
+                                       from->last_ms, from->first_ms};
     }
-    return POINTERS_TO(b, to, r->n_ignored);
+    return POINTERS_TO(b, to, n);
 }
 
 static const struct oneid_gateway *const *gateways_of(struct builder *b,
@@ -163,7 +163,7 @@ static const struct oneid_router *router_of(struct builder *b,
                               .catalogue = status->catalogue,
                               .refused = status->refused,
                               .in_flight = status->in_flight,
-                              .ignored = ignored_of(b, status),
+                              .ignored = status_ignored_rows(b, status->ignored, status->n_ignored),
                               .n_ignored = status->n_ignored,
                               .ignored_others = status->ignored_others,
                               .gateways = gateways_of(b, status),

@@ -4,6 +4,11 @@
 
 #include "result.h"
 
+#include <proto/status.h>
+
 extern const struct result_type REPORTS_RESULT;
+
+const struct oneid_ignored *const *
+status_ignored_rows(struct builder *b, Oneid__V1__StatusIgnored *const *rows, size_t n);
 
 #endif

@@ -23,8 +23,8 @@ oneid_layer(proto
             include/proto/grant.h include/proto/graph.h include/proto/points.h include/proto/records.h
             include/proto/request.h
             include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/status.h
-            include/proto/history.h include/proto/watch.h
+            include/proto/history.h include/proto/ignored.h include/proto/watch.h
     SOURCES bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c facts_set.c frame.c generated.c grant.c graph.c
-            history.c pb.c points.c records.c request.c request_check.c role.c rows.c status.c watch.c
+            history.c ignored.c pb.c points.c records.c request.c request_check.c role.c rows.c status.c watch.c
     USES oneid_base oneid_cluster oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -2,6 +2,7 @@
 #include "codec.h"
 
 #include <proto/bookmark.h>
+#include <proto/ignored.h>
 
 #include <assert.h>
 
@@ -206,6 +207,8 @@ static bool check_payload(struct decoder *d, const struct command *c)
         return check_content(d, c, COMMAND_SCHEMA_MAX);
     case COMMAND_BOOKMARK_SET:
         return check_content(d, c, BOOKMARK_VALUE_MAX);
+    case COMMAND_IGNORED_ADD:
+        return check_content(d, c, IGNORED_PACKED_MAX);
     case COMMAND_OVERLAP:
         for (size_t i = 0; i < c->n_exprs; i++) {
             if (c->exprs[i].len == 0 || c->exprs[i].len > COMMAND_TEXT_MAX)

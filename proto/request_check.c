@@ -1,5 +1,6 @@
 #include <cluster/placement.h>
 #include <proto/bookmark.h>
+#include <proto/ignored.h>
 #include <proto/facts.h>
 #include <proto/history.h>
 #include <proto/request.h>
@@ -337,6 +338,19 @@ static bool check_watch(struct checker *c, const struct request *r)
 {
     return check_name(c, r) &&
            (r->cursor.len <= WATCH_CURSOR_MAX || fail(c, ERR_TOO_LARGE, "cursor: more than 2 MiB"));
+}
+
+static bool check_source(struct checker *c, const struct request *r)
+{
+    return check_text(c, r->name, SOURCE_MAX_LEN, "source: more than 64 bytes");
+}
+
+static bool check_report(struct checker *c, const struct request *r)
+{
+    if (r->change.len == 0)
+        return fail(c, ERR_INVALID, "missing report");
+    return r->change.len <= IGNORED_PACKED_MAX ||
+           fail(c, ERR_TOO_LARGE, "report: more than 384 KiB");
 }
 
 static bool check_bookmarks(struct checker *c, const struct request *r)

@@ -114,6 +114,7 @@ void exchange_fail(struct exchange *x, unsigned status, const char *code, const 
     (void)vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
     x->code = code;
+    listing_note_failure(x, status, text);
     if (x->is_stream) {
         exchange_abort(x);
         return;

@@ -240,6 +240,7 @@ static bool read_head(struct exchange *x, const char *method)
     x->raw_query = mark ? mark + 1 : "";
     if (mark)
         *mark = '\0';
+    x->is_post = strcmp(method, "POST") == 0;
     if (has_unclear_length(x)) {
         refuse(x, &TWO_LENGTHS);
         return false;

@@ -116,8 +116,8 @@ enum error_code http_open(const struct gateway *g, const struct service *service
     s->daemon_fd = -1;
     s->has_work = true;
     s->tallies = zalloc_or_abort((service->n_routes + 1) * sizeof *s->tallies);
-    enum error_code rc = ERR_OK;
-    if (getrandom(&s->seed, sizeof s->seed, 0) < 0)
+    enum error_code rc = listing_start(&s->listing, g, err);
+    if (rc == ERR_OK && getrandom(&s->seed, sizeof s->seed, 0) < 0)
         rc = error_set_sys(err, ERR_IO, errno, "random numbers");
     if (rc == ERR_OK && g->self->certificate)
         rc = read_pem(g->self->certificate, false, &s->certificate, err);
@@ -195,6 +195,7 @@ void http_close(struct server *s)
     loop_unwatch(s->gateway->loop, s->daemon_fd);
     if (s->daemon)
         MHD_stop_daemon(s->daemon);
+    listing_close(&s->listing);
     sources_close(&s->sources);
     buf_free(&s->certificate);
     buf_free(&s->tls_key);

@@ -11,6 +11,7 @@
 
 #include <http/server.h>
 #include <metrics/metrics.h>
+#include <proto/ignored.h>
 
 #include <microhttpd.h>
 
@@ -58,6 +59,13 @@ struct route_tally {
     struct latency latency;
 };
 
+struct listing {
+    const struct gateway *gateway;
+    struct ignored_outbox outbox;
+    struct loop_timer pause; /* until the next report */
+    bool is_sending, is_refused;
+};
+
 struct server {
     const struct gateway *gateway;
     const struct cluster_gateway *limits;
@@ -68,6 +76,7 @@ struct server {
     struct buf certificate, tls_key;
     bool has_work, is_draining;
     struct sources sources;
+    struct listing listing;
     uint64_t seed;
     size_t n_connections, n_cut; /* open; cut, but not closed yet */
     size_t held, held_by_strangers;
@@ -104,7 +113,7 @@ struct exchange {
     struct buf body;
     size_t received, held;
     struct refusal refusal;
-    bool is_preflight;
+    bool is_preflight, is_post;
     /* the answer */
     unsigned status, retry_seconds;
     const char *type, *code;
@@ -147,6 +156,13 @@ void request_free(struct exchange *x);
 enum MHD_Result answer_queue(struct exchange *x);
 void answer_on_notice(void *exchange);
 void answer_mark_gone(struct exchange *x);
+
+/* --- listing.c --- */
+enum error_code listing_start(struct listing *l, const struct gateway *g, struct error *err);
+/* Call it after liboneid has been closed. */
+void listing_close(struct listing *l);
+/* Lists a failed request, if it may have carried events. */
+void listing_note_failure(const struct exchange *x, unsigned status, const char *text);
 
 /* --- tally.c --- */
 /* Counts and logs an exchange that is over. */

@@ -135,6 +135,13 @@ static void refuse(struct batch *b, struct batch_refusal r)
     buf_put(&b->refusals, &r, sizeof r);
 }
 
+static void refuse_item(struct batch *b, const struct batch_item *item)
+{
+    exchange_list_refusal(b->x, item->reason);
+    refuse(b,
+           (struct batch_refusal){item->position, item->column, "invalid", item->reason, NULL, 0});
+}
+
 static void note_error(struct batch *b, size_t position, enum oneid_code code, const char *text,
                        const struct oneid_outcome *o)
 {
@@ -227,6 +234,8 @@ static void send_event(struct batch *b, const struct batch_item *item)
     enum oneid_code code =
         oneid_then(oneid_ingest(all->gateway->client, item->event, left_ms), on_result, f);
     if (code != ONEID_OK) {
+        if (code == ONEID_ERR_USAGE)
+            exchange_list_refusal(b->x, oneid_error_text());
         note_error(b, item->position, code, oneid_error_text(), NULL);
         return;
     }
@@ -258,8 +267,7 @@ static bool step(struct batch *b)
     if (!item.event && item.reason && strcmp(item.reason, COMPLAINT_NO_MEMORY) == 0)
         fail(b, ONEID_ERR_NOMEM, item.reason);
     else if (!item.event)
-        refuse(b,
-               (struct batch_refusal){item.position, item.column, "invalid", item.reason, NULL, 0});
+        refuse_item(b, &item);
     else if (!must_wait)
         send_event(b, &item);
     return !must_wait;

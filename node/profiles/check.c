@@ -290,6 +290,7 @@ static void walk_rows(struct checking *c)
                  {"b", visit_row, true},
                  {"d", visit_row, true},
                  {"g", visit_row, true},
+                 {"i", visit_row, true},
                  {"m", visit_row, true},
                  {"r", visit_row, true},
                  {"s", visit_row, true},

@@ -412,6 +412,13 @@ void bookmark_set(struct machine *m, const struct command *c, struct arena *aren
                   struct reply *out);
 void bookmarks_read(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                     struct reply *out);
+/* ignored.c: the list of what was refused or ignored ('i' row). */
+void ignored_row_add(struct machine *m, const struct command *c, struct arena *arena,
+                     struct reply *out);
+void ignored_row_clear(struct machine *m, const struct command *c, struct arena *arena,
+                       struct reply *out);
+void ignored_row_read(struct machine *m, msec_t now_ms, const struct command *c,
+                      struct arena *arena, struct reply *out);
 /* map.c: the cluster map ('M' row). */
 enum error_code map_row_load(struct machine *m, struct error *err);
 void map_change(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);

@@ -25,11 +25,11 @@ struct router {
     struct map_cache map_cache;
     struct schemas schemas;
     struct gate gate;
-    struct ignored ignored;
     struct gateways gateways;
     struct answers answers;
     struct tasks tasks;
     struct gathers gathers;
+    struct listing listing;
     struct watch_batches watch_batches;
     struct map_requests map_requests;
     struct status_polls status_polls;
@@ -46,6 +46,7 @@ struct router {
 /* The task kinds of request_list.h, each with the state of its module. */
 #define TASK_SAGAS &SAGAS_KIND, &r->sagas
 #define TASK_GATHERS &GATHERS_KIND, &r->gathers
+#define TASK_LISTING &LISTING_KIND, &r->listing
 #define TASK_WATCH_BATCHES &WATCH_BATCHES_KIND, &r->watch_batches
 #define TASK_STATUS_POLLS &STATUS_POLLS_KIND, &r->status_polls
 #define TASK_MAP_REQUESTS &MAP_REQUESTS_KIND, &r->map_requests
@@ -64,14 +65,26 @@ static struct task *take_task(struct router *r, const struct request *q, msec_t 
     return NULL; /* request_check has refused it */
 }
 
+/* A key that may not write must not fill the list with sources. */
+static void list_refused(struct router *r, const struct router_client *from,
+                         const struct event_message *e, const struct error *err)
+{
+    bool is_named = e && from->roles & ROLE_WRITER && bytes_is_utf8(e->source);
+    listing_note_refusal(&r->listing, is_named ? e->source : bytes_of_str(""), err->code,
+                         bytes_of_str(err->msg));
+}
+
 static struct task *admit(void *ctx, struct client_message *c, struct request *q, msec_t time_ms,
                           struct error *err)
 {
     struct router *r = ctx;
     char *subject = NULL;
     if (request_check(q, err) != ERR_OK ||
-        gate_check(&r->gate, &c->from, q, &subject, err) != ERR_OK)
+        gate_check(&r->gate, &c->from, q, &subject, err) != ERR_OK) {
+        if (q->type == REQUEST_INGEST)
+            list_refused(r, &c->from, q->event, err);
         return NULL;
+    }
     if (q->gateway)
         gateways_note(&r->gateways, q->gateway, q->release, r->turn.now);
     struct task *t = take_task(r, q, time_ms);
@@ -195,6 +208,7 @@ static msec_t wake_ms(const struct router *r)
     at = timers_earlier(
         at, timers_earlier(map_cache_wake_ms(&r->map_cache), sweeps_wake_ms(&r->sweeps)));
     at = timers_earlier(at, callers_wake_ms(&r->gate.callers));
+    at = timers_earlier(at, listing_wake_ms(&r->listing));
     if (ready_ms(r) > r->turn.now)
         at = timers_earlier(at, ready_ms(r));
     return timers_earlier(at > r->turn.now ? at : r->turn.now + 1, r->intake.wake_ms);
@@ -206,6 +220,7 @@ msec_t router_end_turn(struct router *r)
     map_cache_tick(&r->map_cache);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
+    listing_tick(&r->listing);
     intake_serve(&r->intake);
     uint32_t n_used = r->tasks.n_used;
     sagas_start_prepared(&r->sagas);
@@ -233,7 +248,8 @@ struct router_limits router_limits_of(const struct cluster_config *config)
                                   .sweep_ms = 1000,
                                   .sweep_quiet = share > QUIET_SHARDS ? share : QUIET_SHARDS,
                                   .sweep_rows = 64,
-                                  .sweep_age_ms = 1000};
+                                  .sweep_age_ms = 1000,
+                                  .report_ms = IGNORED_REPORT_MS};
 }
 
 static void wire_kinds(struct router *r)
@@ -243,6 +259,7 @@ static void wire_kinds(struct router *r)
                                   .shards = r->shards,
                                   .map_cache = &r->map_cache,
                                   .schemas = &r->schemas};
+    r->listing.gathers = &r->gathers;
     r->watch_batches = (struct watch_batches){
         .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .map_cache = &r->map_cache};
     r->map_requests = (struct map_requests){
@@ -253,7 +270,7 @@ static void wire_kinds(struct router *r)
                                             .map_cache = &r->map_cache,
                                             .gathers = &r->gathers,
                                             .schemas = &r->schemas,
-                                            .ignored = &r->ignored,
+                                            .listing = &r->listing,
                                             .gateways = &r->gateways,
                                             .opened_ms = r->turn.now};
     r->sagas = (struct sagas){.turn = &r->turn,
@@ -262,7 +279,7 @@ static void wire_kinds(struct router *r)
                               .map_cache = &r->map_cache,
                               .schemas = &r->schemas,
                               .catalogue_sync = &r->catalogue_sync,
-                              .ignored = &r->ignored};
+                              .listing = &r->listing};
 }
 
 static bool init_modules(struct router *r)
@@ -312,6 +329,7 @@ void router_close(struct router *r)
     sagas_close(&r->sagas);
     catalogue_sync_close(&r->catalogue_sync);
     watch_batches_close(&r->watch_batches);
+    listing_close(&r->listing);
     gathers_close(&r->gathers);
     gate_stop(&r->gate);
     schemas_close(&r->schemas);

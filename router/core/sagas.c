@@ -1,7 +1,6 @@
 #include "sagas.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 enum { SCRATCH_MAX = 256 << 20 };
@@ -82,13 +81,14 @@ static const char *answer_text(enum error_code code)
     return code == ERR_TIMEOUT ? "no answer from the shards within the deadline" : error_text(code);
 }
 
+/* Parts beyond the event's notes count without a reason. */
 static void note_ignored(struct sagas *s, struct saga_place *p, bool has_counted)
 {
     struct reader notes = reader_of(buf_bytes(&p->ignored));
-    while (has_counted && reader_left(&notes) > 0) {
-        struct bytes source = reader_bytes(&notes);
-        ignored_note(s->ignored, source, reader_bytes(&notes), turn_cluster_ms(s->turn));
-    }
+    uint32_t left = has_counted ? p->n_ignored : 0;
+    for (; left > 0 && reader_left(&notes) > 0; left--)
+        listing_note(s->listing, p->source, reader_bytes(&notes), 1);
+    listing_note(s->listing, p->source, bytes_of_str(""), left);
     buf_free(&p->ignored);
 }
 
@@ -125,6 +125,8 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
         resp.code = ERR_CONFLICT;
         resp.text = bytes_of_str(refusal_text(refused[0].reason));
     }
+    if (t->type == REQUEST_INGEST && resp.code != ERR_OK)
+        listing_note_refusal(s->listing, p->source, resp.code, resp.text);
     tasks_answer(s->tasks, t, &resp);
 }
 
@@ -280,19 +282,6 @@ void sagas_start_sweep(struct sagas *s, struct task *t, struct saga_sweep sweep)
         start_now(s, &w);
 }
 
-/* The senders of orders often cannot see their answers. An event is listed once its time and its
- * identities have passed: the reasons for those have values. */
-static void note_refused(struct sagas *s, const struct starting *w, const struct request *q,
-                         const struct error *err)
-{
-    char text[sizeof "refused: " + sizeof err->msg];
-    if (q->type != REQUEST_INGEST || error_is_retryable(err->code) || err->code == ERR_NOMEM ||
-        w->start.in.ingest.n_ids == 0)
-        return;
-    (void)snprintf(text, sizeof text, "refused: %s", err->msg);
-    ignored_note(s->ignored, q->event->source, bytes_of_str(text), turn_cluster_ms(s->turn));
-}
-
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct sagas *s = owner;
@@ -309,7 +298,8 @@ static void on_start(void *owner, struct task *t, const struct request *q)
         s->n_starting++;
         return;
     }
-    note_refused(s, w, q, &err);
+    if (q->type == REQUEST_INGEST)
+        listing_note_refusal(s->listing, q->event->source, rc, bytes_of_str(err.msg));
     buf_free(&w->place->ignored);
     tasks_fail(s->tasks, t, rc, err.msg);
 }

@@ -5,7 +5,7 @@
 
 #include "catalogue_sync.h"
 #include "firsts.h"
-#include "ignored.h"
+#include "listing.h"
 #include "starts.h"
 
 enum { STARTS_AHEAD = 8 }; /* sagas between the prefetch of a cache lookup and the lookup */
@@ -17,7 +17,7 @@ struct sagas {
     struct map_cache *map_cache;
     struct schemas *schemas;
     struct catalogue_sync *catalogue_sync;
-    struct ignored *ignored;
+    struct listing *listing;
 
     struct saga_place *places; /* by the task's number */
     struct idcache *cache;

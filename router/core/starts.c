@@ -11,10 +11,9 @@ enum { NOTES_BYTES = 16 << 10 }; /* of one event; a note may be fifty times as l
 static void on_ignored(void *ctx, struct bytes source, const char *what)
 {
     struct saga_place *p = ctx;
-    if (p->ignored.len >= NOTES_BYTES)
-        return;
-    buf_put_bytes(&p->ignored, source);
-    buf_put_bytes(&p->ignored, bytes_of_str(what));
+    (void)source;
+    if (p->ignored.len < NOTES_BYTES)
+        buf_put_bytes(&p->ignored, bytes_of_str(what));
 }
 
 /* Decoded fields live only as long as the message's arena: the saga keeps its own copy. */
@@ -43,6 +42,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     w->hints = prepare_keep(in, saga_arena(w->place->saga));
     if (!w->hints)
         return error_set(err, ERR_NOMEM, "event");
+    w->place->source = in->source;
     w->n = in->n_ids;
     for (size_t i = 0; i < w->n; i++)
         w->hints[i] = idcache_announce(s->cache, in->ids[i]);

@@ -12,7 +12,8 @@
 struct saga_place {
     struct saga *saga;        /* kept over uses; NULL: none yet */
     uint32_t n_ignored;       /* parts of its event that were left out */
-    struct buf ignored;       /* source and text of each */
+    struct buf ignored;       /* the text of each */
+    struct bytes source;      /* of its event; in the saga's arena */
     struct starting *waiting; /* while it waits for a first meeting; in the saga's arena */
 };
 

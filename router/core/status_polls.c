@@ -37,10 +37,22 @@ static struct task *task_of(const struct status_polls *s, uint64_t request_id)
     return t && t->kind == &STATUS_POLLS_KIND ? t : NULL;
 }
 
+static void set_ignored(Oneid__V1__StatusRouter *self, Oneid__V1__IgnoredList list)
+{
+    self->ignored = list.rows;
+    for (size_t i = 0; i < list.n_rows; i++) {
+        if (list.rows[i]->what.len > 0)
+            self->ignored[self->n_ignored++] = list.rows[i];
+        else
+            self->ignored_others += list.rows[i]->count;
+    }
+}
+
 static void put_self(const struct status_polls *s, struct buf *out)
 {
     const struct catalogue *c = s->schemas->catalogue;
-    Oneid__V1__StatusIgnored rows[IGNORED_ROWS], *ignored[IGNORED_ROWS];
+    struct ignored ignored = {0};
+    struct arena arena = {0};
     Oneid__V1__StatusGateway heard[CLUSTER_GATEWAYS_MAX], *gateways[CLUSTER_GATEWAYS_MAX];
     Oneid__V1__Release release = status_own_release();
     Oneid__V1__StatusRouter self = {GENERATED(status_router),
@@ -57,15 +69,14 @@ static void put_self(const struct status_polls *s, struct buf *out)
                                     .refused = metric_read(&s->turn->figures.refused),
                                     .in_flight = s->tasks->n_used,
                                     .gateways = gateways,
-                                    .n_gateways = gateways_list(s->gateways, s->turn->now, heard),
-                                    .ignored = ignored,
-                                    .n_ignored = ignored_list(s->ignored, rows),
-                                    .ignored_others = s->ignored->others};
-    for (size_t i = 0; i < self.n_ignored; i++)
-        ignored[i] = &rows[i];
+                                    .n_gateways = gateways_list(s->gateways, s->turn->now, heard)};
+    listing_own(s->listing, &ignored);
+    set_ignored(&self, ignored_rows(&ignored, &arena));
     for (size_t i = 0; i < self.n_gateways; i++)
         gateways[i] = &heard[i];
     generated_pack(&self.base, out);
+    arena_close(&arena);
+    ignored_free(&ignored);
 }
 
 static void finish(struct status_polls *s, struct task *t)

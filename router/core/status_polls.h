@@ -5,7 +5,7 @@
 
 #include "gateways.h"
 #include "gathers.h"
-#include "ignored.h"
+#include "listing.h"
 #include "map_cache.h"
 #include "schemas.h"
 #include "tasks.h"
@@ -17,7 +17,7 @@ struct status_polls {
     struct map_cache *map_cache;
     struct gathers *gathers;
     const struct schemas *schemas;
-    const struct ignored *ignored;
+    const struct listing *listing;
     const struct gateways *gateways;
     msec_t opened_ms; /* when the router began */
 };

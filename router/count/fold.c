@@ -277,6 +277,7 @@ enum error_code fold_reply(struct gather *g, shard_id shard, const struct reply 
         return ERR_OK;
     case REQUEST_BOOKMARKS:
     case REQUEST_BOOKMARK_SET:
+    case REQUEST_IGNORED:
         g->answer.rows = arena_copy(&g->arena, r->rows);
         return g->answer.rows.len == r->rows.len ? ERR_OK : error_set(&g->err, ERR_NOMEM, "answer");
     default: /* the reply says only that the shard has answered */

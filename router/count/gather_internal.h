@@ -96,11 +96,12 @@ static inline bool gather_is_of_replica(const struct gather *g)
     return g->type == REQUEST_LEAD || g->type == REQUEST_RESYNC;
 }
 
-/* Only shard `at` is asked. Bookmarks are at shard 0. */
+/* Only shard `at` is asked. Bookmarks and the list of ignored parts are at shard 0. */
 static inline bool gather_is_of_one_shard(const struct gather *g)
 {
     return gather_is_of_replica(g) || g->type == REQUEST_BOOKMARKS ||
-           g->type == REQUEST_BOOKMARK_SET;
+           g->type == REQUEST_BOOKMARK_SET || g->type == REQUEST_IGNORED ||
+           g->type == REQUEST_IGNORED_ADD || g->type == REQUEST_IGNORED_CLEAR;
 }
 
 #endif

@@ -11,6 +11,9 @@
  * longer is corrected as the others are, and the events of a client keep their order. */
 enum { CLOCK_STEP_MS = 15 * 60000 };
 
+static const char ADVICE[] =
+    "Expected milliseconds since 1970, or ISO 8601 such as 2026-12-15T10:00:00Z";
+
 /* Large enough for every time. */
 struct moment_text {
     char text[48];
@@ -55,10 +58,22 @@ static enum error_code refuse(const char *name, msec_t ts, const struct prepare_
                        show(rules->earliest_ms).text);
         why = earlier;
     }
-    return error_set(err, ERR_INVALID,
-                     "%s: %s is %s.%s Expected milliseconds since 1970, or ISO 8601 such as "
-                     "2026-12-15T10:00:00Z",
-                     name, show(ts).text, why, guess_unit(ts, rules));
+    return error_set(err, ERR_INVALID, "%s: %s is %s.%s %s", name, show(ts).text, why,
+                     guess_unit(ts, rules), ADVICE);
+}
+
+struct bytes prepare_without_values(struct bytes text, char *room, size_t size)
+{
+    struct error whole;
+    size_t len = sizeof ADVICE - 1;
+    if (text.len < len || memcmp(text.data + text.len - len, ADVICE, len) != 0)
+        return text;
+    (void)error_set(&whole, ERR_INVALID, "%.*s", (int)text.len, (const char *)text.data);
+    const char *why = strstr(whole.msg, " is ");
+    if (!why)
+        return text;
+    (void)snprintf(room, size, "%.*s: the time%s", (int)strcspn(whole.msg, ":"), whole.msg, why);
+    return bytes_of_str(room);
 }
 
 static bool parse_digits(struct bytes text, msec_t *out)

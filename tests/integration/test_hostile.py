@@ -159,8 +159,10 @@ class EdgeTest(HostileTest):
         with self.admin.connect(ROUTER) as d:
             codes = [d.ask(event(parts))[0].code for parts in (trait * 40000, tag * 40000, tag * 30000)]
         self.assertEqual(codes, [TOO_LARGE, TOO_LARGE, 0])
-        row, = self.cluster.json("ignored")["ignored"]
-        self.assertLess(row["count"], 1000)
+        listed = self.cluster.json("ignored")
+        parts, refused = listed["ignored"]
+        self.assertLess(parts["count"], 1000)
+        self.assertEqual((parts["count"] + listed["others"], refused["count"]), (30000, 2))
 
     def test_slow_connections_do_not_block_health_checks(self):
         for name in (ROUTER, NODE):

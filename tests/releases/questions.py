@@ -171,7 +171,7 @@ class Questions:
             http(method, f"{path}?token={KEY}" + f"&{form}" * (method == "GET"),
                  form if method == "POST" else None)
         self.ctl("get", "user:web")
-        self.ctl("ignored", varies=["last"])
+        self.ctl("ignored", varies=["last", "first"])
 
     def library_reads(self, count):
         self.program("probe.c", "{router}")

@@ -60,6 +60,11 @@ static const char REFUSED_HELP[] =
     "  --limit N          at most N lines (default: 100)\n"
     "  --cursor C         continue where an earlier page ended; not with --keys\n";
 
+static const char IGNORED_HELP[] =
+    "  ignored list [SOURCE]    count, last time, source and reason of each kind (the default)\n"
+    "  ignored clear [SOURCE]   starts the counts anew\n"
+    "  The source - stands for events and requests without one.\n\n";
+
 static const char NODE_HELP[] =
     "  node list                        lists the nodes and their replicas\n"
     "  node add ID [ENDPOINT]           adds a node and gives it its share of replicas\n"
@@ -214,8 +219,8 @@ static const struct command COMMANDS[] = {
      "The gateways' webhooks: list, restart", WEBHOOK_HELP, run_webhook},
     {"refused", "", 0, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_KEYS,
      "List refused identities and tags, with reasons", REFUSED_HELP, run_refused},
-    {"ignored", "", 0, TAKES_ROUTER,
-     "List event fields that did not fit the schema and were ignored", NULL, run_ignored},
+    {"ignored", "[VERB]", 0, TAKES_ROUTER | TAKES_MORE,
+     "List why events were refused, or parts of them ignored", IGNORED_HELP, run_ignored},
     {"check", "", 0, TAKES_ROUTER | TAKES_QUICK,
      "Check the cluster's health and data consistency, and suggest "
      "fixes",

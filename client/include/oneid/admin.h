@@ -138,11 +138,12 @@ struct oneid_node {
     uint32_t rules; /* that its folder has recorded; only programs that support them open it */
 };
 
-/* Parts of events that were left out; names, never values. */
+/* Events that were refused, or parts that were left out; names, never values. */
 struct oneid_ignored {
     struct oneid_str source, what; /* `what`: which part, and why */
     uint64_t count;
     int64_t last_ms;
+    int64_t first_ms; /* 0: from a router of release 0.2 */
 };
 
 /* A gateway that has asked this router within the last five seconds. Release 0.2 is not listed. */
@@ -157,7 +158,7 @@ struct oneid_router {
     uint64_t map_epoch, map_digest, schema_digest, catalogue, refused, in_flight;
     const struct oneid_ignored *const *ignored; /* since it was started */
     size_t n_ignored;
-    uint64_t ignored_others; /* beyond the 256 latest kinds */
+    uint64_t ignored_others; /* the counts of reasons that have no row */
     const struct oneid_release *release;
     uint32_t rules; /* the active ones, as far as it knows; 0: it does not know yet */
     const struct oneid_gateway *const *gateways;
@@ -173,6 +174,25 @@ struct oneid_reports {
 /* Asks each node for its report, and waits a second for silent ones. */
 ONEID_CALL struct oneid_call *oneid_status(struct oneid_client *c, uint32_t deadline_ms);
 ONEID_API const struct oneid_reports *oneid_result_reports(const struct oneid_result *r);
+
+struct oneid_ignored_list {
+    const struct oneid_ignored *const *rows;
+    size_t n_rows;
+    uint64_t others; /* the counts of reasons that have no row */
+};
+
+/* What all routers and gateways have refused or ignored (docs/events.md). The counts of other
+ * processes than the asked router may be a second old. `source` NULL: all; "-": of events without
+ * one. These three calls fail with ONEID_ERR_CONFLICT before the cluster has rules 9. */
+ONEID_CALL struct oneid_call *oneid_ignored_get(struct oneid_client *c, const char *source,
+                                                uint32_t deadline_ms);
+ONEID_API const struct oneid_ignored_list *oneid_result_ignored(const struct oneid_result *r);
+/* Role admin. Deletes the rows that oneid_ignored_get would return. */
+ONEID_CALL struct oneid_call *oneid_ignored_clear(struct oneid_client *c, const char *source,
+                                                  uint32_t deadline_ms);
+/* Role writer; for gateways. Adds a packed IgnoredList (oneid/v1/status.proto) to the list. */
+ONEID_CALL struct oneid_call *oneid_ignored_add(struct oneid_client *c, struct oneid_str report,
+                                                uint32_t deadline_ms);
 
 /* Asks a shard's leader to transfer leadership to `node`. ONEID_OK: the transfer has begun, or that
  * node leads. Leadership later returns to the map's choice. */

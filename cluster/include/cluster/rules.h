@@ -7,7 +7,8 @@
  *   8  records, lines, history and currencies
  *   9  all that moves between shards names its schema;
  *      elements leave sets; current identities;
- *      transitions have causes
+ *      transitions have causes;
+ *      shard 0 lists what was refused or ignored
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -22,6 +23,7 @@ enum {
     RULES_NAMED_SCHEMA = 9,
     RULES_ELEMENTS = 9,
     RULES_CAUSES = 9,
+    RULES_IGNORED = 9,
     RULES_NEWEST = 9,
 };
 

@@ -156,6 +156,9 @@ struct skip {
  * BOOKMARK_SET name, content, version: the one that it replaces, 0: none. At shard 0.
  *         → OK (rows: the bookmark, proto/bookmark.h), also for a retry; ERROR (CONFLICT, TOO_LARGE)
  * BOOKMARKS    name, empty: all. At shard 0. → OK (rows)
+ * IGNORED_ADD  content: a report (proto/ignored.h). At shard 0. → OK, also for a retry; ERROR
+ * IGNORED      name of a source, "-": none, empty: all. At shard 0. → OK (rows: an IgnoredList)
+ * IGNORED_CLEAR name, likewise. → OK; ERROR (CONFLICT before rules 9)
  * MAP     content: a change of the cluster map (cluster/placement.h). At shard 0.
  *         → OK (content: the encoded map afterwards; version: the task that was begun or cancelled,
  *           else 0), ERROR (the reason; the map is unchanged; BUSY: there is none yet)

@@ -51,6 +51,8 @@ enum command_flag {
     X(ERASE, 15, WRITE, part_change, IS(AT_PROFILE), 0, 0,                                         \
       F(profile), F(epoch) F(cursor) F(source) F(forever))                                         \
     X(FORGET, 16, WRITE, erase_forget, , 0, 0, , F(content))                                       \
+    X(IGNORED_ADD, 22, WRITE, ignored_row_add, , 0, 0, F(content), )                               \
+    X(IGNORED_CLEAR, 23, WRITE, ignored_row_clear, , 0, 0, , F(name))                              \
     X(WATCH_START, 24, WRITE, watch_start, IS(SLOW), 0, 0, F(name), )                              \
     X(WATCH_STOP, 25, WRITE, watch_stop, , 0, 0, F(name), )                                        \
     X(MAP, 26, WRITE, map_change, , 0, 0, F(content), )                                            \
@@ -72,6 +74,7 @@ enum command_flag {
     X(RESYNC, 40, SHELL, on_resync, , 0, 0, F(other), )                                            \
     X(PING, 41, READ, on_ping, , 0, 0, , )                                                         \
     X(BOOKMARKS, 42, READ, bookmarks_read, , 0, 0, , F(name))                                      \
+    X(IGNORED, 43, READ, ignored_row_read, , 0, 0, , F(name))                                      \
     X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
       F(expr), F(explain) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                \
     X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING), 0, 0,                                     \

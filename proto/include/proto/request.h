@@ -117,7 +117,7 @@ struct request {
                             WATCH: likewise; empty or `now`: transitions from now on; `start`: the
                             current members, then transitions; `mark`: only a cursor for `start` */
     uint32_t limit;
-    struct bytes name;   /* of a saved segment or a bookmark */
+    struct bytes name;   /* of a saved segment, a bookmark or a source */
     struct bytes *exprs; /* OVERLAP */
     size_t n_exprs;
     struct bytes by2;     /* BREAKDOWN: the second trait; empty: none */
@@ -134,7 +134,7 @@ struct request {
     uint32_t shard;       /* LEAD */
     uint32_t node;        /* LEAD */
     /* NODE_TASK: a BEGIN or CANCEL of cluster/placement.h, encoded. SCHEMA_APPLY: the text
-     * (cluster/schema_version.h). BOOKMARK_SET: the value */
+     * (cluster/schema_version.h). BOOKMARK_SET: the value. IGNORED_ADD: the report */
     struct bytes change;
     /* Any replica may answer from its current state. NODES: the router answers from its own map. */
     bool stale_ok;
@@ -256,7 +256,7 @@ struct response {
     uint64_t catalogue; /* version of the saved segments; 0: not set */
     uint64_t *combos;   /* OVERLAP: as in a reply */
     size_t n_combos;
-    struct bytes rows; /* EXPORT: proto/rows.h; BOOKMARKS, BOOKMARK_SET: proto/bookmark.h */
+    struct bytes rows; /* EXPORT: proto/rows.h; BOOKMARK*: bookmark.h; IGNORED: ignored.h */
     uint32_t n_rows;
     struct bytes *fields; /* EXPORT: the columns */
     size_t n_fields;

@@ -83,7 +83,13 @@ enum request_flag {
     X(UPGRADE, 32, "upgrade", ADMIN, STATUS_POLLS, COMMAND_RULES, check_rules,                     \
       IS(AUDITED) IS(ON_CATALOGUE), F(rules))                                                      \
     X(HISTORY, 33, "history", READER, SAGAS, 0, check_history, IS(OPEN) IS(POINT),                 \
-      F(ns) F(value) F(profile) F(events) F(excluded) F(with_last) F(cursor) F(limit) F(stale_ok))
+      F(ns) F(value) F(profile) F(events) F(excluded) F(with_last) F(cursor) F(limit) F(stale_ok)) \
+    X(IGNORED, 34, "ignored", READER, LISTING, COMMAND_IGNORED, check_source,                      \
+      IS(ABOUT_CLUSTER), F(name))                                                                  \
+    X(IGNORED_ADD, 35, "ignored_add", WRITER, LISTING, COMMAND_IGNORED_ADD, check_report,          \
+      IS(OPEN) IS(ABOUT_CLUSTER), F(change))                                                       \
+    X(IGNORED_CLEAR, 36, "ignored_clear", ADMIN, LISTING, COMMAND_IGNORED_CLEAR, check_source,     \
+      IS(AUDITED), F(name))
 /* clang-format on */
 
 #endif

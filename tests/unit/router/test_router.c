@@ -595,6 +595,19 @@ static enum error_code ask(struct request q)
 }
 
 /* A node refuses a batch as a whole, with the commands of other keys. send_node decodes each. */
+static void test_the_list_waits_for_the_upgrade(void **state)
+{
+    (void)state;
+    struct request add = {.type = REQUEST_IGNORED_ADD, .change = bytes_of_str("report")};
+    struct event_message empty = {.source = bytes_of_str("crm")};
+    assert_int_equal(ask((struct request){.type = REQUEST_INGEST, .event = &empty}), ERR_INVALID);
+    (void)run_round();
+    assert_int_equal(in_flight(), 0); /* no report */
+    assert_int_equal(ask(add), ERR_CONFLICT);
+    assert_int_equal(ask((struct request){.type = REQUEST_IGNORED}), ERR_CONFLICT);
+    assert_int_equal(ask((struct request){.type = REQUEST_IGNORED_CLEAR}), ERR_CONFLICT);
+}
+
 static void test_a_history_waits_for_the_upgrade(void **state)
 {
     (void)state;
@@ -743,6 +756,7 @@ int main(void)
         IN_RIG(test_waiting_requests_of_a_demoted_key_do_not_start),
         IN_RIG(test_a_flooding_reader_is_penalised_only_beside_others),
         IN_RIG(test_a_history_waits_for_the_upgrade),
+        IN_RIG(test_the_list_waits_for_the_upgrade),
         IN_RIG(test_fields_of_other_types_do_not_reach_a_node),
         IN_RIG(test_a_forged_cursor_gives_refused_links_no_listing),
         IN_RIG(test_broken_framing_stops_a_batch_and_a_broken_item_only_itself),

@@ -1,11 +1,15 @@
-/* ignored: lists event fields that do not fit the schema. */
+/* ignored: lists why events were refused, or parts of them left out. */
 #include "commands.h"
 #include "health/cluster_status.h"
 #include "session.h"
 #include "show.h"
 
+#include <base/alloc.h>
+#include <cluster/rules.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct list {
     struct oneid_ignored *rows;
@@ -32,6 +36,8 @@ static void add(struct list *l, const struct oneid_ignored *row)
     l->rows[at].count += row->count;
     if (row->last_ms > l->rows[at].last_ms)
         l->rows[at].last_ms = row->last_ms;
+    if (row->first_ms < l->rows[at].first_ms)
+        l->rows[at].first_ms = row->first_ms;
 }
 
 static int most_first(const void *a, const void *b)
@@ -41,23 +47,61 @@ static int most_first(const void *a, const void *b)
     return (x < y) - (x > y);
 }
 
-static bool gather(const struct cluster_status *v, struct list *l)
+static struct oneid_str shown_source(const struct oneid_ignored *row)
+{
+    return row->source.len ? row->source : (struct oneid_str){"-", 1};
+}
+
+static const struct oneid_router *router_at(const struct cluster_status *v, size_t i)
+{
+    return v->routers[i].answers ? v->routers[i].status->router : NULL;
+}
+
+/* What the routers have counted since they started. It serves before the upgrade to rules 9, and
+ * while shard 0 is down. */
+static void add_routers(const struct cluster_status *v, const char *source, struct list *l)
 {
     size_t n = 0;
     for (size_t i = 0; i < v->n_routers; i++)
-        n += v->routers[i].answers && v->routers[i].status->router
-                 ? v->routers[i].status->router->n_ignored
-                 : 0;
-    *l = (struct list){.rows = calloc(n + 1, sizeof *l->rows)};
-    for (size_t i = 0; l->rows && i < v->n_routers; i++) {
-        const struct oneid_router *r = v->routers[i].answers ? v->routers[i].status->router : NULL;
-        for (size_t k = 0; r && k < r->n_ignored; k++)
-            add(l, r->ignored[k]);
-        l->others += r ? r->ignored_others : 0;
+        n += router_at(v, i) ? router_at(v, i)->n_ignored : 0;
+    l->rows = zalloc_or_abort((n + 1) * sizeof *l->rows);
+    for (size_t i = 0; i < v->n_routers; i++) {
+        const struct oneid_router *r = router_at(v, i);
+        for (size_t k = 0; r && k < r->n_ignored; k++) {
+            if (!source || is_same(shown_source(r->ignored[k]), oneid_str_of(source)))
+                add(l, r->ignored[k]);
+        }
+        l->others += r && !source ? r->ignored_others : 0;
     }
-    if (l->rows)
-        qsort(l->rows, l->n, sizeof *l->rows, most_first);
-    return l->rows != NULL;
+}
+
+static void add_cluster(const struct oneid_ignored_list *kept, struct list *l)
+{
+    l->rows = zalloc_or_abort((kept->n_rows + 1) * sizeof *l->rows);
+    for (; l->n < kept->n_rows; l->n++)
+        l->rows[l->n] = *kept->rows[l->n];
+    l->others = kept->others;
+}
+
+/* A router reports its own counts before it answers, so the last answer has those of all. NULL: no
+ * router knows of a list in the cluster. */
+static struct oneid_result *ask_each(const struct cluster_status *v, const struct options *o,
+                                     const char *source)
+{
+    struct oneid_result *last = NULL;
+    for (size_t i = 0; i < v->n_routers && (!last || oneid_result_ignored(last)); i++) {
+        struct session s = {0};
+        struct options mine = *o;
+        mine.routers[0] = v->routers[i].endpoint;
+        mine.n_routers = 1;
+        if (router_at(v, i) && router_at(v, i)->rules >= RULES_IGNORED &&
+            session_open(&s, &mine) == EXIT_OK) {
+            oneid_result_free(last);
+            last = session_wait(oneid_ignored_get(s.client, source, 0));
+        }
+        session_close(&s);
+    }
+    return last;
 }
 
 static void emit_list(const struct list *l, bool is_partial)
@@ -72,6 +116,8 @@ static void emit_list(const struct list *l, bool is_partial)
         emit_text(&e, "source", bytes_of_str_of(l->rows[i].source));
         emit_unsigned(&e, "count", l->rows[i].count);
         emit_integer(&e, "last", l->rows[i].last_ms);
+        if (l->rows[i].first_ms)
+            emit_integer(&e, "first", l->rows[i].first_ms);
         emit_end(&e);
     }
     emit_end(&e);
@@ -87,37 +133,74 @@ static void print_list(const struct list *l)
         (void)printf("%10" PRIu64 "  ", row->count);
         show_time(stdout, row->last_ms);
         (void)printf("  ");
-        show_text(stdout, row->source.len ? row->source : (struct oneid_str){"-", 1});
+        show_text(stdout, shown_source(row));
         (void)printf("  ");
         show_text(stdout, row->what);
         (void)printf("\n");
     }
     if (l->others)
         (void)printf("%10" PRIu64 "  of kinds that were seen less recently\n", l->others);
-    if (l->n == 0)
+    if (l->n == 0 && l->others == 0)
         (void)printf("nothing\n");
+}
+
+static int list(const struct cluster_status *v, const struct options *o, const char *source)
+{
+    struct list l = {0};
+    struct oneid_result *r = ask_each(v, o, source);
+    const struct oneid_ignored_list *kept = oneid_result_ignored(r);
+    bool is_partial = v->n_answers < v->n_routers || (r && !kept);
+    if (r && !kept)
+        complain("%s; this is only what the routers have counted since they started",
+                 oneid_result_text(r));
+    if (kept)
+        add_cluster(kept, &l);
+    else
+        add_routers(v, source, &l);
+    qsort(l.rows, l.n, sizeof *l.rows, most_first);
+    if (o->json)
+        emit_list(&l, is_partial);
+    else
+        print_list(&l);
+    free(l.rows);
+    oneid_result_free(r);
+    return is_partial ? EXIT_PROBLEM : EXIT_OK;
+}
+
+static int clear(const struct cluster_status *v, const struct options *o, const char *source)
+{
+    struct session s = {0};
+    oneid_result_free(ask_each(v, o, source));
+    int rc = session_open(&s, o);
+    if (rc == EXIT_OK) {
+        struct oneid_result *r = session_wait(oneid_ignored_clear(s.client, source, 0));
+        rc = result_check(r);
+        oneid_result_free(r);
+    }
+    if (rc == EXIT_OK)
+        (void)printf("%s\n", o->json ? "{\"cleared\":true}" : "cleared");
+    session_close(&s);
+    return rc;
 }
 
 int run_ignored(const struct options *o)
 {
+    const char *verb = o->n_args > 0 ? o->args[0] : "list";
+    const char *source = o->n_args > 1 ? o->args[1] : NULL;
+    bool clears = strcmp(verb, "clear") == 0;
+    if (o->n_args > 2 || (!clears && strcmp(verb, "list") != 0) || (source && !source[0])) {
+        complain("expected: ignored list [SOURCE], or ignored clear [SOURCE]");
+        return EXIT_USAGE;
+    }
     struct cluster_status v;
-    struct list l;
     int rc = cluster_status_open(&v, o, false);
     if (rc != EXIT_OK)
         return rc;
-    bool is_partial = v.n_answers < v.n_routers;
     for (size_t i = 0; i < v.n_routers; i++) {
         if (!v.routers[i].answers)
             complain("%s: %s", v.routers[i].endpoint, v.routers[i].text);
     }
-    if (!gather(&v, &l))
-        complain("out of memory");
-    else if (o->json)
-        emit_list(&l, is_partial);
-    else
-        print_list(&l);
-    rc = l.rows && !is_partial ? EXIT_OK : EXIT_PROBLEM;
-    free(l.rows);
+    rc = clears ? clear(&v, o, source) : list(&v, o, source);
     cluster_status_close(&v);
     return rc;
 }

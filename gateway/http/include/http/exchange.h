@@ -76,6 +76,13 @@ bool exchange_authorize(struct exchange *x, struct bytes key);
 /* Counts `n` more units against the source's rate; the request itself was one. */
 void exchange_charge(struct exchange *x, size_t n);
 
+/* These count, under the exchange's source, in the list of `oneidctl ignored`. Texts have names,
+ * never values. The cluster lists what it refuses, and an event's `ignored`; exchange_fail lists a
+ * request that needs SOURCE_WRITE. */
+void exchange_list(const struct exchange *x, const char *what);
+/* Of one event that never reaches the cluster. */
+void exchange_list_refusal(const struct exchange *x, const char *reason);
+
 /* --- the answer --- */
 
 /* Copies both. Call it before the answer begins. */

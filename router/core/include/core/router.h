@@ -12,7 +12,7 @@
  *   gate.c      checks its role and grant, and later its answer; callers.c and audit.c note them
  *   tasks.c     holds it while it is in flight; timers.c has its timer
  *   sagas.c     events and people (starts.c, idcache.c, firsts.c); other kinds are gathers.c,
- *               watch_batches.c, map_requests.c and status_polls.c
+ *               watch_batches.c, map_requests.c, listing.c and status_polls.c
  *   shards.c    batches its commands, picks the replica, and matches the replies
  *   nodes.c     sends them
  *   answers.c   batches the answers for the client
@@ -28,7 +28,7 @@
 
 struct router;
 
-/* All are at least 1. */
+/* All but the last are at least 1. */
 struct router_limits {
     uint32_t tasks;        /* requests in flight, 2 to 65535; one key gets at most half */
     uint32_t queue_ms;     /* a request that could not start for this long is answered BUSY */
@@ -39,6 +39,7 @@ struct router_limits {
     uint32_t sweep_quiet;  /* quiet shards in a round */
     uint32_t sweep_rows;   /* of one sweep */
     uint32_t sweep_age_ms; /* sweeps finish merges that are older */
+    uint32_t report_ms;    /* between two reports of listing.c; 0: it sends none */
 };
 /* The limits of a real router. */
 struct router_limits router_limits_of(const struct cluster_config *config);

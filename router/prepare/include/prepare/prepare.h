@@ -43,6 +43,10 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
                               struct arena *arena, struct saga_ingest *out, uint32_t *n_ignored,
                               struct error *err);
 
+/* An error's text for the list of refusals: without the time that it quotes. The result is `text`,
+ * or lives in `room`. */
+struct bytes prepare_without_values(struct bytes text, char *room, size_t size);
+
 /* When the event happened. ERR_INVALID: the text says how the time was understood. */
 enum error_code prepare_time(const struct event_message *e, const struct prepare_rules *rules,
                              msec_t *out, struct error *err);

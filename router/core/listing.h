@@ -1,0 +1,33 @@
+/* The router's part of the list of what was refused or ignored (proto/ignored.h): it counts, and
+ * reports to shard 0. A client's request about the list becomes a gather; one that reads or clears
+ * first waits until shard 0 has all that this router has counted. */
+#ifndef ROUTE_LISTING_H
+#define ROUTE_LISTING_H
+
+#include "gathers.h"
+
+#include <proto/ignored.h>
+
+/* Set `gathers`, and zero the rest. */
+struct listing {
+    struct gathers *gathers;
+    struct ignored_outbox outbox;
+    struct ignored reported; /* since the router started; for its status */
+    msec_t report_ms;        /* the next report leaves no earlier */
+};
+
+extern const struct task_kind LISTING_KIND;
+
+void listing_close(struct listing *l);
+/* An empty `what` counts for the source's rest. */
+void listing_note(struct listing *l, struct bytes source, struct bytes what, uint64_t count);
+/* An event has ended with an error. It counts unless another attempt may succeed. */
+void listing_note_refusal(struct listing *l, struct bytes source, enum error_code code,
+                          struct bytes text);
+/* Adds all that the router has counted since it started. */
+void listing_own(const struct listing *l, struct ignored *out);
+
+void listing_tick(struct listing *l);
+msec_t listing_wake_ms(const struct listing *l);
+
+#endif
