@@ -198,6 +198,7 @@ enum error_code column_map_parse(const char *path, struct bytes text, const stru
     if (rc != ERR_OK)
         return rc;
     read_map(config_doc_root(doc), out);
+    out->warning = config_doc_warning(doc);
     rc = config_doc_result(doc, err);
     config_doc_close(doc);
     return rc;

@@ -1,11 +1,15 @@
 #include "config_node.h"
 
+#include "config_suspect.h"
+
+#include <base/character.h>
 #include <cluster/schema.h>
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <yaml.h>
 
 /* Uses libyaml's document API, not libcyaml. libcyaml cannot express mappings with user-chosen keys
@@ -21,10 +25,12 @@ enum {
 
 struct config_doc {
     const char *path;
+    struct bytes text;
     struct arena *arena;
     yaml_document_t yaml;
     struct error first; /* code ERR_OK: no error so far */
     yaml_mark_t rank;   /* file position of `first` */
+    yaml_mark_t at;     /* the one that it names */
     const char *warning;
 };
 
@@ -53,6 +59,7 @@ record(struct config_doc *d, yaml_mark_t rank, yaml_mark_t at, const char *fmt, 
     (void)vsnprintf(text, sizeof text, fmt, args);
     set_mistake(&d->first, d->path, at, text);
     d->rank = rank;
+    d->at = at;
 }
 
 /* The position of a byte, for encoding errors. Columns count characters. */
@@ -70,6 +77,28 @@ static yaml_mark_t mark_of_offset(struct bytes text, size_t offset)
     return m;
 }
 
+/* Puts the character at `offset` in front of the error, which is at `at`. */
+static enum error_code blame(struct error *err, const char *path, struct bytes text, size_t offset,
+                             yaml_mark_t at)
+{
+    struct error prefix;
+    char msg[2 * TEXT_MAX];
+    if (!err || offset == text.len)
+        return ERR_CONFIG;
+    (void)set_mistake(&prefix, path, at, "");
+    (void)snprintf(msg, sizeof msg, "%s. Line %zu: %s", character_hint(text, offset).text,
+                   at.line + 1, err->msg + strlen(prefix.msg));
+    return set_mistake(err, path, mark_of_offset(text, offset), msg);
+}
+
+static bool has_tab_at(struct bytes text, yaml_mark_t at)
+{
+    size_t offset = 0;
+    for (size_t i = 0; i < at.index && offset < text.len; i++)
+        offset += character_at(text, offset).len;
+    return offset < text.len && text.data[offset] == '\t';
+}
+
 static enum error_code syntax_mistake(const yaml_parser_t *p, const char *path, struct bytes text,
                                       struct error *err)
 {
@@ -81,9 +110,14 @@ static enum error_code syntax_mistake(const yaml_parser_t *p, const char *path, 
         (void)snprintf(msg, sizeof msg, "expected text in UTF-8: %s", problem);
         return set_mistake(err, path, mark_of_offset(text, p->problem_offset), msg);
     }
+    if (has_tab_at(text, p->problem_mark))
+        return set_mistake(err, path, p->problem_mark, "not YAML: found a tab; indent with spaces");
     (void)snprintf(msg, sizeof msg, "not YAML: %s%s%s", problem, p->context ? " " : "",
                    p->context ? p->context : "");
-    return set_mistake(err, path, p->problem_mark, msg);
+    (void)set_mistake(err, path, p->problem_mark, msg);
+    return blame(err, path, text,
+                 config_find_suspect(text, 0, p->problem_mark.line, SUSPECT_IN_ERROR),
+                 p->problem_mark);
 }
 
 /* YAML tags ("!!int", "!secret") are not supported. */
@@ -157,7 +191,7 @@ static enum error_code load_only(struct config_doc *d, yaml_parser_t *p, struct 
         return syntax_mistake(p, d->path, text, err);
     if (!yaml_document_get_root_node(&d->yaml))
         return set_mistake(err, d->path, (yaml_mark_t){0},
-                           "the file is empty, expected a mapping that begins with 'cluster'");
+                           "the file is empty, or has only comments");
     if (!yaml_parser_load(p, &next))
         return syntax_mistake(p, d->path, text, err);
     bool more = yaml_document_get_root_node(&next) != NULL;
@@ -186,6 +220,28 @@ static enum error_code parse(struct config_doc *d, struct bytes text, struct err
     return rc;
 }
 
+static void warn_at(struct config_doc *d, yaml_mark_t at, const char *text)
+{
+    struct error *warning = d->warning ? NULL : config_doc_alloc(d, 1, sizeof *warning);
+    if (!warning)
+        return;
+    (void)set_mistake(warning, d->path, at, text);
+    d->warning = warning->msg;
+}
+
+/* The file keeps its meaning: it may have been in use like this. */
+static void warn_of_suspect(struct config_doc *d)
+{
+    char msg[TEXT_MAX];
+    size_t offset = config_find_suspect(d->text, 0, SIZE_MAX, SUSPECT_ALWAYS);
+    if (offset == d->text.len)
+        return;
+    (void)snprintf(msg, sizeof msg,
+                   "%s. Now it is part of a text; if it should be, quote that text",
+                   character_hint(d->text, offset).text);
+    warn_at(d, mark_of_offset(d->text, offset), msg);
+}
+
 enum error_code config_doc_open(const char *path, struct bytes text, struct arena *arena,
                                 struct config_doc **out, struct error *err)
 {
@@ -198,12 +254,14 @@ enum error_code config_doc_open(const char *path, struct bytes text, struct aren
     if (!d)
         return error_set(err, ERR_NOMEM, "%s: out of memory", path);
     d->path = path;
+    d->text = text;
     d->arena = arena;
     enum error_code rc = parse(d, text, err);
     if (rc) {
         config_doc_close(d);
         return rc;
     }
+    warn_of_suspect(d);
     *out = d;
     return ERR_OK;
 }
@@ -235,7 +293,13 @@ enum error_code config_doc_result(const struct config_doc *d, struct error *err)
 {
     if (err && d->first.code)
         *err = d->first;
-    return d->first.code;
+    if (d->first.code != ERR_CONFIG)
+        return d->first.code;
+    /* A wrong indentation leaves the key above it without a value. */
+    size_t line = d->at.line, offset = config_find_suspect(d->text, line, line, SUSPECT_IN_VALUE);
+    if (offset == d->text.len)
+        offset = config_find_suspect(d->text, line, d->rank.line + 1, SUSPECT_IN_ERROR);
+    return blame(err, d->path, d->text, offset, d->at);
 }
 
 void *config_doc_alloc(struct config_doc *d, size_t n, size_t size)
@@ -625,10 +689,15 @@ bool config_bool(struct config_node n, bool fallback)
     if (!y)
         return fallback;
     bool plain = y->type == YAML_SCALAR_NODE && y->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
-    if (plain && scalar_is(n, "true"))
-        return true;
-    if (plain && scalar_is(n, "false"))
-        return false;
+    static const char *const WORDS[] = {"false", "true"};
+    for (size_t i = 0; plain && i < 2; i++) {
+        if (strcasecmp((const char *)y->data.scalar.value, WORDS[i]) != 0)
+            continue;
+        /* The stored schema is written from the document, and older releases know only this case.
+         */
+        memcpy(y->data.scalar.value, WORDS[i], strlen(WORDS[i]));
+        return i == 1;
+    }
     char shown[CONFIG_SHOW_MAX];
     config_fail(n, "expected true or false, found %s%s", config_show(n, shown), quotes(y));
     return fallback;
@@ -652,17 +721,14 @@ size_t config_choice(struct config_node n, const char *const *words, size_t n_wo
 void config_warn(struct config_node n, const char *fmt, ...)
 {
     const yaml_node_t *y = node_of(n);
-    struct error *warning =
-        y && !n.doc->warning ? config_doc_alloc(n.doc, 1, sizeof *warning) : NULL;
-    if (!warning)
+    if (!y)
         return;
     char text[TEXT_MAX];
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
-    (void)set_mistake(warning, n.doc->path, y->start_mark, text);
-    n.doc->warning = warning->msg;
+    warn_at(n.doc, y->start_mark, text);
 }
 
 struct config_node config_drop_item(struct config_node map, const char *key, size_t i)

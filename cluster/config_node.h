@@ -31,8 +31,8 @@ struct config_key {
 
 enum { CONFIG_FILE_MAX = 1024 * 1024, CONFIG_KEYS_MAX = 32, CONFIG_SHOW_MAX = 48 };
 
-/* Parses `text`: exactly one document of well-formed YAML without tags. `path` and `arena` are kept
- * until config_doc_close. ERR_CONFIG with its position, or ERR_NOMEM. */
+/* Parses `text`: exactly one document of well-formed YAML without tags. `path`, `text` and `arena`
+ * are kept until config_doc_close. ERR_CONFIG with its position, or ERR_NOMEM. */
 enum error_code config_doc_open(const char *path, struct bytes text, struct arena *arena,
                                 struct config_doc **out, struct error *err);
 void config_doc_close(struct config_doc *d);

@@ -22,7 +22,7 @@ static bool use(struct charset *c, const char *name)
 
 enum error_code charset_init(struct charset *c, const char *name, struct error *err)
 {
-    *c = (struct charset){0};
+    *c = (struct charset){.invalid = 0xFF};
     if (!name || (name[0] && use(c, name)))
         return ERR_OK;
     return error_set(err, ERR_USAGE, "--encoding: unknown name; try utf-8, gbk or windows-1252");
@@ -144,7 +144,7 @@ static size_t convert(struct charset *c, size_t from, bool at_end, struct buf *o
             break;
         if (why == EINVAL || why == EILSEQ) {
             size_t skipped = left < c->unit ? left : c->unit;
-            buf_put_u8(out, 0xFF);
+            buf_put_u8(out, c->invalid);
             in += skipped;
             left -= skipped;
         }
@@ -174,4 +174,19 @@ void charset_convert(struct charset *c, struct bytes in, struct buf *out)
     }
     c->raw.len -= used;
     memmove(c->raw.data, c->raw.data + used, c->raw.len);
+}
+
+bool charset_to_gb18030(struct buf *text, size_t from)
+{
+    struct charset c = {.converter = iconv_open("GB18030", "UTF-8"), .unit = 1, .invalid = '?'};
+    if ((intptr_t)c.converter == -1)
+        return false;
+    c.state = CHARSET_ICONV;
+    if (text && text->len > from) {
+        buf_put(&c.raw, text->data + from, text->len - from);
+        text->len = from;
+        (void)convert(&c, 0, true, text);
+    }
+    charset_close(&c);
+    return true;
 }

@@ -11,7 +11,8 @@ struct charset {
     struct buf raw; /* not yet converted */
     enum { CHARSET_UNDECIDED, CHARSET_UTF8, CHARSET_ICONV, CHARSET_UNKNOWN } state;
     iconv_t converter;
-    size_t unit; /* bytes to skip after an invalid sequence */
+    size_t unit;     /* bytes to skip after an invalid sequence */
+    uint8_t invalid; /* stands for it */
     bool has_begun;
 };
 
@@ -22,5 +23,9 @@ void charset_close(struct charset *c);
  * invalid. Detection holds back 64 KiB from the first byte that is not ASCII. If it fails, the
  * state is CHARSET_UNKNOWN and the output ends before that byte. */
 void charset_convert(struct charset *c, struct bytes in, struct buf *out);
+
+/* Converts the UTF-8 from `from` on. GB18030 is GBK with all other characters added. False: the
+ * system cannot; `text` may be NULL to ask that. */
+bool charset_to_gb18030(struct buf *text, size_t from);
 
 #endif

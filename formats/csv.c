@@ -538,6 +538,19 @@ static bool repeats_head(const struct csv *c)
     return c->n_cells == c->n_head;
 }
 
+/* An export for Excel has ="007" where another has '007. */
+static void unwrap_formulas(struct csv *c)
+{
+    for (size_t i = 0; i < c->n_cells; i++) {
+        struct bytes text = c->cells[i];
+        if (!csv_cell_take(&text, "=\"") || !csv_cell_take_last(&text, "\""))
+            continue;
+        c->values.data[text.data - 1 - c->values.data] = '\'';
+        struct bytes escaped = bytes_of(text.data - 1, text.len + 1);
+        c->cells[i] = csv_cell_is_escaped(escaped) ? escaped : text;
+    }
+}
+
 /* A cell too many or too few shifts the others. Some programs end each row with a separator; the
  * first row shows that. */
 static enum csv_status fit_to_head(struct csv *c, struct csv_row *row, struct complaint *why)
@@ -567,6 +580,8 @@ enum csv_status csv_next(struct csv *c, struct csv_row *row, struct complaint *w
             status = read_json(c, false, row, why);
         if (status != CSV_ROW)
             return status;
+        if (!c->is_json && bytes_equal(c->head[0], bytes_of_str("one_id")))
+            unwrap_formulas(c);
         if (!is_empty_from(c, 0) && !repeats_head(c))
             return fit_to_head(c, row, why);
     }

@@ -1,8 +1,41 @@
 #include <formats/export.h>
+
+#include "charset.h"
+
 #include <formats/profile.h>
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
+
+enum { FORMULA_TEXT_MAX = 255 }; /* Excel's limit */
+
+enum error_code export_set_form(struct export_plan *plan, const struct export_form *form,
+                                struct error *err)
+{
+    const char *format = form->format, *encoding = form->encoding ? form->encoding : "utf-8";
+    plan->is_gbk = strcasecmp(encoding, "gbk") == 0 || strcasecmp(encoding, "gb2312") == 0 ||
+                   strcasecmp(encoding, "gb18030") == 0;
+    plan->is_raw = form->raw;
+    plan->for_excel = form->excel;
+    plan->has_mark = (form->excel || form->bom) && !plan->is_gbk;
+    bool needs_csv = plan->has_mark || plan->is_gbk;
+    plan->csv = format ? strcmp(format, "csv") == 0 : needs_csv;
+    if (format && !plan->csv && strcmp(format, "jsonl") != 0 && strcmp(format, "ndjson") != 0)
+        return error_set(err, ERR_USAGE, "format: expected jsonl, ndjson or csv");
+    if (!plan->is_gbk && strcasecmp(encoding, "utf-8") != 0 && strcasecmp(encoding, "utf8") != 0)
+        return error_set(err, ERR_USAGE, "encoding: expected utf-8 or gbk");
+    if (plan->is_gbk && !charset_to_gb18030(NULL, 0))
+        return error_set(err, ERR_USAGE, "encoding: this system's iconv lacks GB18030");
+    if (needs_csv && !plan->csv)
+        return error_set(err, ERR_USAGE, "format: only csv has a form for Excel, a mark or gbk");
+    if (form->bom && plan->is_gbk)
+        return error_set(err, ERR_USAGE, "bom: only utf-8 has a byte order mark");
+    if (form->excel && form->raw)
+        return error_set(err, ERR_USAGE, "raw: Excel would run the formulas in it; leave it out");
+    return ERR_OK;
+}
 
 /* --- identities --- */
 
@@ -77,8 +110,30 @@ static bool needs_quotes(struct oneid_str s)
     return false;
 }
 
+/* Excel drops the zeros of 007, rounds a card number and takes 3-4 for a date. An apostrophe would
+ * stay visible, but ="007" shows as 007. Without a quote in it, the text cannot leave that formula.
+ */
+static bool needs_formula(struct oneid_str s)
+{
+    if (s.len == 0 || s.len > FORMULA_TEXT_MAX)
+        return false;
+    for (size_t i = 0; i < s.len; i++) {
+        if (s.data[i] == '"' || (uint8_t)s.data[i] < ' ')
+            return false;
+    }
+    bool is_date = s.len == 10 && s.data[4] == '-' && s.data[7] == '-';
+    return needs_apostrophe(s) || memchr(" .($", s.data[0], 4) ||
+           (isdigit((uint8_t)s.data[0]) && !is_date);
+}
+
 static void put_cell(struct buf *out, const struct export_plan *plan, struct oneid_str s)
 {
+    if (plan->for_excel && needs_formula(s)) {
+        put(out, "\"=\"\"");
+        buf_put(out, s.data, s.len);
+        put(out, "\"\"\"");
+        return;
+    }
     bool is_quoted = needs_quotes(s);
     if (is_quoted)
         buf_put_u8(out, '"');
@@ -140,7 +195,7 @@ static void write_csv_row(struct buf *out, const struct export_plan *plan,
 {
     char id[17];
     oneid_format(row->one_id, id);
-    put(out, id);
+    put_cell(out, plan, oneid_str_of(id));
     for (size_t i = 0; i < plan->fields.n; i++) {
         buf_put_u8(out, ',');
         put_csv_value(out, plan, &row->values[i]);
@@ -154,9 +209,10 @@ static void write_csv_row(struct buf *out, const struct export_plan *plan,
 
 void export_write_head(struct buf *out, const struct export_plan *plan)
 {
+    size_t start = out->len;
     if (!plan->csv)
         return;
-    put(out, "one_id");
+    put(out, plan->has_mark ? "\xEF\xBB\xBFone_id" : "one_id");
     for (size_t i = 0; i < plan->fields.n; i++) {
         buf_put_u8(out, ',');
         put_cell(out, plan, oneid_str_of(plan->fields.names[i]));
@@ -166,6 +222,8 @@ void export_write_head(struct buf *out, const struct export_plan *plan)
         put_cell(out, plan, oneid_str_of(plan->ids.names[i]));
     }
     put(out, "\r\n");
+    if (plan->is_gbk)
+        (void)charset_to_gb18030(out, start);
 }
 
 /* --- JSON lines --- */
@@ -211,6 +269,7 @@ static void write_json_row(struct buf *out, const struct export_plan *plan,
 void export_write_page(struct buf *out, const struct export_plan *plan,
                        const struct oneid_rows *page, const struct export_id_list *all)
 {
+    size_t start = out->len;
     for (size_t i = 0; i < page->n_rows; i++) {
         const struct export_id_list *lists = all ? &all[i * plan->ids.n] : NULL;
         if (plan->csv)
@@ -218,4 +277,6 @@ void export_write_page(struct buf *out, const struct export_plan *plan,
         else
             write_json_row(out, plan, page->rows[i], lists);
     }
+    if (plan->is_gbk)
+        (void)charset_to_gb18030(out, start);
 }

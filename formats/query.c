@@ -23,6 +23,7 @@ static const struct parameter {
     ROW(key, TEXT) ROW(expr, TEXT) ROW(cursor, TEXT) ROW(format, TEXT) ROW(next, TEXT)
     ROW(class, TEXT) ROW(fields, LIST) ROW(ids, LIST) ROW(by, LIST) ROW(include, LIST)
     ROW(exclude, LIST) ROW(limit, LIMIT) ROW(raw, FLAG) ROW(counts, FLAG) ROW(event, LIST)
+    ROW(excel, FLAG) ROW(bom, FLAG) ROW(encoding, TEXT)
     /* clang-format on */
 };
 

@@ -126,6 +126,12 @@ enum error_code check_trait(struct parser *p, const struct token *name,
                          "column %u: expected a trait, found an event; query events with count(), "
                          "sum(), first() and last()",
                          name->column);
+    const struct schema_namespace *ns = schema_namespace_by_name(p->schema, name->text);
+    if (ns)
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         "column %u: expected a trait, found an identity; write has(%s), or get "
+                         "one person by the key %s:VALUE",
+                         name->column, ns->name, ns->name);
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_traits; i++)
         suggest(&s, p->schema->traits[i].name);

@@ -1,5 +1,7 @@
 #include "lexer.h"
 
+#include <base/character.h>
+
 static const char *const keyword_texts[] = {NULL,
 #define X(name, text) text,
                                             KEYWORD_LIST(X)
@@ -162,6 +164,10 @@ static enum error_code lex_number(struct lexer *lx, struct token *out, struct er
     }
     out->text = bytes_of(start, n);
     bool runs_on = end - start > (ptrdiff_t)n && start[n] == '-';
+    if (out->kind == TOKEN_NUMBER && start + n < end && start[n] == 'D' &&
+        !word_char(start + n + 1, end))
+        return error_set(err, ERR_SYNTAX, "column %u: found 'D'; write days as 30d, in lower case",
+                         out->column + (unsigned)n);
     if (runs_on || word_char(start + n + left_out, end))
         return error_set(err, ERR_SYNTAX,
                          "column %u: expected a number, a date as 2026-01-31 or a window as 30d "
@@ -225,10 +231,8 @@ static enum error_code wrong_sign(const struct lexer *lx, uint8_t c, struct erro
 {
     unsigned column = lx->column;
     if (c >= 0x80)
-        return error_set(
-            err, ERR_SYNTAX,
-            "column %u: found a full-width or special character; use ASCII symbols and spaces",
-            column);
+        return error_set(err, ERR_SYNTAX, "column %u: %s", column,
+                         character_hint(lx->text, lx->at).text);
     if (c == '\'')
         return error_set(err, ERR_SYNTAX, "column %u: use double quotes for text", column);
     if (c == '&' || c == '|' || c == '!')
@@ -251,7 +255,15 @@ static enum error_code lex_sign(struct lexer *lx, struct token *out, struct erro
         {")", TOKEN_CLOSE}, {",", TOKEN_COMMA}, {".", TOKEN_DOT}, {"=", TOKEN_EQ},
         {"<", TOKEN_LT},    {">", TOKEN_GT},
     };
+    static const char *const foreign[][2] = {
+        {"!==", "!="}, {"==", "="}, {"<>", "!="}, {"=>", ">="}, {"=<", "<="}};
     size_t left = lx->text.len - lx->at;
+    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
+        size_t n = strlen(foreign[i][0]);
+        if (n <= left && memcmp(lx->text.data + lx->at, foreign[i][0], n) == 0)
+            return error_set(err, ERR_SYNTAX, "column %u: found '%s'; write '%s'", lx->column,
+                             foreign[i][0], foreign[i][1]);
+    }
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
         size_t n = strlen(signs[i].text);
         if (n <= left && memcmp(lx->text.data + lx->at, signs[i].text, n) == 0) {

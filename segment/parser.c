@@ -638,6 +638,8 @@ enum error_code expr_parse(struct bytes text, const struct schema *schema, struc
         rc = check_canonical_size(e, err);
     if (!rc)
         *out = e;
+    else if (rc != ERR_TOO_LARGE)
+        parser_add_hint(&p);
     return rc;
 }
 
@@ -679,6 +681,8 @@ enum error_code expr_parse_measure(struct bytes text, const struct schema *schem
         rc = take(&p, TOKEN_END, "the end");
     if (!rc)
         *out = e;
+    else
+        parser_add_hint(&p);
     return rc;
 }
 

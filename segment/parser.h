@@ -61,6 +61,10 @@ enum error_code parser_list_add(struct parser *p, struct expr_list *list, struct
 enum error_code parser_list_join(struct parser *p, enum expr_kind kind, struct expr_list *list,
                                  struct expr **out);
 
+/* hint.c */
+/* Appends to the error what was probably meant, if the text near its column tells that. */
+void parser_add_hint(const struct parser *p);
+
 /* event_name.c */
 /* Takes ".line" after an event, if it is there, and then gives the event of the lines. */
 enum error_code parse_lines(struct parser *p, bool before_field, const struct schema_event **event);

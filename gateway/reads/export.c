@@ -112,7 +112,8 @@ static void begin_answer(struct stream *s, struct buf *text)
     exchange_add_header(x, "Content-Disposition",
                         s->plan.csv ? "attachment; filename=members.csv"
                                     : "attachment; filename=members.jsonl");
-    exchange_stream(x, 200, s->plan.csv ? "text/csv; charset=utf-8" : "application/x-ndjson");
+    const char *csv = s->plan.is_gbk ? "text/csv; charset=gb18030" : "text/csv; charset=utf-8";
+    exchange_stream(x, 200, s->plan.csv ? csv : "application/x-ndjson");
     export_write_head(text, &s->plan);
     s->has_begun = true;
 }
@@ -209,9 +210,6 @@ static void ask_page(void *ctx)
 /* NULL: the parameters are valid. */
 static const char *find_mistake(const struct query *q, const struct schema *schema)
 {
-    if (q->format && strcmp(q->format, "csv") != 0 && strcmp(q->format, "jsonl") != 0 &&
-        strcmp(q->format, "ndjson") != 0)
-        return "format: expected jsonl, ndjson or csv";
     if (q->ids.n > EXPORT_NAMESPACES_MAX)
         return "ids: expected up to 16 namespaces";
     for (size_t i = 0; i < q->ids.n; i++) {
@@ -232,11 +230,16 @@ static bool has_room(const struct exports *all, const char *source)
 void reads_export(struct exchange *x)
 {
     struct exports *all = exchange_module(x, &EXPORT_MODULE);
-    struct ask *a = ask_begin(x, "expr, fields, ids, format, raw");
+    struct ask *a = ask_begin(x, "expr, fields, ids, format, raw, excel, bom, encoding");
     if (!a || !ask_require(a, "expr", a->query.expr))
         return;
     const struct query *q = &a->query;
-    const char *mistake = find_mistake(q, &exchange_gateway(x)->config->schema);
+    struct error err;
+    struct export_plan plan = {.fields = q->fields, .ids = q->ids};
+    struct export_form form = {q->format, q->encoding, q->raw, q->excel, q->bom};
+    const char *mistake = export_set_form(&plan, &form, &err) != ERR_OK
+                              ? err.msg
+                              : find_mistake(q, &exchange_gateway(x)->config->schema);
     if (mistake) {
         exchange_fail(x, 400, "invalid", "%s", mistake);
         return;
@@ -248,8 +251,7 @@ void reads_export(struct exchange *x)
     }
     struct stream *s = exchange_alloc(x, sizeof *s);
     s->ask = a;
-    s->plan =
-        (struct export_plan){q->fields, q->ids, q->format && strcmp(q->format, "csv") == 0, q->raw};
+    s->plan = plan;
     memcpy(s->source, exchange_source(x)->name, sizeof s->source);
     s->next = all->first;
     all->first = s;

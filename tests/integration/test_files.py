@@ -1,8 +1,10 @@
-"""What files are wrapped in (docs/files.md)."""
+"""What files are wrapped in (docs/files.md), and what Excel and terminals get."""
+import csv
 import gzip
 import io
 import json
 import os
+import pty
 import subprocess
 import unittest
 import zipfile
@@ -179,6 +181,68 @@ class FilesTest(ClusterTest):
         out = self.cluster.ctl("import", b, bad, a, "--guess", "--yes", "--json", *PATIENT, check=False)
         self.assertEqual((out.returncode, json.loads(out.stdout)["complete"]), (1, False))
         self.assertIn(f"stopped at {bad}", out.stderr)
+
+    def test_an_export_for_excel_keeps_its_texts_and_comes_in_again(self):
+        names = ["陆遥𠮷", "007", "110101199003077777", "=1+1", '=A("x")', "3-4,5", "'7", "(5)"]
+        self.cluster.events([{"ids": {"member": f"0{i + 1}", "phone": f"1390017000{i}"},
+                              "traits": {"name": name, "score": i - 1, "birth": "1990-01-02"}} for i, name in enumerate(names)])
+        path = self.write("out.CSV", "")
+        export = ("export", "true", "--fields", "name,score,birth", "--ids", "member,phone")
+        before = sorted(self.cluster.ctl(*export).stdout.splitlines())
+
+        def exported(encoding, *options):
+            self.cluster.ctl(*export, "--out", path, *options)
+            with open(path, encoding=encoding, newline="") as f:
+                head, *rows = csv.reader(f)
+            return head[0], sorted((row[1:] for row in rows), key=lambda row: int(row[1]))
+
+        first = ["陆遥𠮷", "-1", "1990-01-02", "01", "'+8613900170000"]
+        for encoding, options, mark in (("utf-8", (), ""), ("utf-8", ("--bom",), "\ufeff"), ("gb18030", ("--encoding", "GBK"), "")):
+            head, rows = exported(encoding, *options)
+            self.assertEqual((head, rows[0]), (mark + "one_id", first))
+        head, rows = exported("utf-8", "--excel")
+        self.assertEqual((head, rows[0]), ("\ufeffone_id", first[:3] + ['="01"', '="+8613900170000"']))
+        self.assertEqual([row[0] for row in rows[1:]],
+                         ['="007"', '="110101199003077777"', '="=1+1"', '\'=A("x")', '="3-4,5"', '="\'7"', '="(5)"'])
+        self.assertEqual(self.cluster.json("import", path, "--guess", "--yes", *PATIENT)["accepted"], len(names))
+        self.assertEqual(sorted(self.cluster.ctl(*export).stdout.splitlines()), before)
+        self.assertEqual(self.cluster.ctl(*export, "--out", path, "--format", "jsonl").returncode, 0)
+        for wrong in (("--excel", "--raw"), ("--excel", "--format", "jsonl"), ("--encoding", "big5"), ("--out", path + ".xlsx")):
+            self.assertEqual(self.cluster.ctl(*export, *wrong, check=False).returncode, 2, wrong)
+
+    def test_a_terminal_gets_no_control_characters(self):
+        name = "a\u202eb\u009bc\x1b[2J\rd"
+        self.cluster.events([{"ids": {"member": "m"}, "traits": {"name": name}}])
+
+        def on_terminal(*args):
+            ours, theirs = pty.openpty()
+            with open(ours, "rb", buffering=0) as screen, open(theirs, "wb") as terminal:
+                subprocess.run([f"{BIN}/oneidctl", "-c", self.cluster.file, *args], stdout=terminal, stderr=terminal, timeout=120)
+                os.write(theirs, b"END")
+                shown = b""
+                while not shown.endswith(b"END"):
+                    shown += screen.read(4096)
+            return shown[:-3].decode().replace("\r\r\n", "\n").replace("\r\n", "\n")
+
+        table = self.write("t.csv", "member,a\u202eb\nm,x\n")
+        for args in (("get", "member:m"), ("export", "true", "--fields", "name", "--format", "csv"),
+                     ("import", table, "--guess", "--preview"), ("import", table + "a\u202eb", "--guess")):
+            shown = on_terminal(*args)
+            self.assertIn("a\\u202eb", shown.lower())
+            self.assertFalse(set(shown) & set("\u202e\u009b\x1b\r"), args)
+        self.assertEqual(json.loads(on_terminal("get", "member:m", "--json"))["traits"]["name"], name)
+
+    def test_a_text_in_another_case_gets_a_note(self):
+        self.cluster.events([{"ids": {"member": "m"}, "tags": ["vip"], "traits": {"city": "Wuhan"}}])
+        self.assertIn("column 5: nobody has this text, but 1 have it in lower case", self.cluster.ctl("count", "tag(VIP)").stderr)
+        self.assertIn("column 21: nobody has this text, but 1 have it with a capital first",
+                      self.cluster.ctl("list", 'tag(vip) and city = "wuhan"').stderr)
+        self.assertEqual(self.cluster.ctl("count", "tag(vip) and tag(New)").stderr, "")
+
+    def test_a_mapping_names_the_characters_of_an_input_method(self):
+        self.assertIn("map.yml:3:6: found '：'", self.refusal("", mapping="columns:\n  号（新）: id member\n  所在地：trait city\n"))
+        self.assertIn("map.yml:1:1: the file is empty", self.refusal("", mapping="\n"))
+        self.assertIn("map.yml:2:9: found '“'", self.pipe("a\n1\n", "--preview", mapping="columns: {a: id member}\nsource: “crm”")[2])
 
 
 if __name__ == "__main__":

@@ -126,6 +126,8 @@ class ReadsTest(unittest.TestCase):
         self.assertCountEqual(text.splitlines(), self.cluster.ctl(*options, "--format", "csv").stdout.splitlines())
         self.assertIn("'=HYPERLINK(\"x\",1)", [row["city"] for row in csv.DictReader(io.StringIO(text))])
         self.assertNotIn(b"'", api.post("/v1/export", {**query, "format": "csv", "raw": True}))
+        self.assertEqual(api.post("/v1/export", {"expr": "tag(none)", "excel": True}), b"\xef\xbb\xbfone_id\r\n")
+        self.assertCountEqual(api.post("/v1/export", {**query, "encoding": "gbk"}).decode("gbk").splitlines(), text.splitlines())
         self.assertEqual(api.post("/v1/export", {"expr": "tag(none)", "format": "csv"}), b"one_id\r\n")
         self.assertEqual(api.post("/v1/export", {"expr": "tag(none)"}), [])
         for wrong in ({"expr": "("}, {"fields": ["nope"]}, {"ids": ["nope"]}, {"format": "xls"}):

@@ -8,7 +8,7 @@ file(CONFIGURE OUTPUT shipped.c
     CONTENT "#include \"local/shipped.h\"\nconst unsigned char SHIPPED_CLUSTER_FILE[] = {\n${bytes}0};\n")
 
 add_library(oneid_ctl STATIC
-    complete.c interrupt.c lines.c options.c session.c show.c usage.c
+    complete.c interrupt.c lines.c options.c session.c show.c terminal.c usage.c
     admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
     admin/rebalance.c admin/schema.c admin/upgrade.c
     health/check.c health/cluster_status.c health/fix.c health/health.c health/health_map.c
@@ -19,9 +19,10 @@ add_library(oneid_ctl STATIC
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
     people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
-    segments/segment.c segments/watch.c segments/webhook.c)
+    segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(oneid_ctl PRIVATE oneid_warnings PUBLIC oneid_client oneid_formats oneid_unpack oneid_cluster oneid_base)
+target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_segment
+    PUBLIC oneid_client oneid_formats oneid_unpack oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)

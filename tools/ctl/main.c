@@ -1,5 +1,6 @@
 /* oneidctl: the command-line client. */
 #include "commands.h"
+#include "terminal.h"
 
 #include <base/core_dump.h>
 #include <oneid/oneid.h>
@@ -42,7 +43,10 @@ static const char EXPORT_HELP[] =
     "                     Also count(order, 30d), sum(order.amount, 90d), first(order), "
     "last(order)\n"
     "  --ids NS,NS,...    identities of these namespaces as well (slower: they are not indexed)\n"
-    "  --format FORMAT    jsonl (default) or csv\n"
+    "  --format FORMAT    jsonl or csv (default: csv if --out ends in .csv, else jsonl)\n"
+    "  --excel            csv that Excel opens as it is: Chinese, phones and long ids stay whole\n"
+    "  --bom              csv: begin with a byte order mark, as --excel does\n"
+    "  --encoding NAME    csv: utf-8 (default) or gbk\n"
     "  --raw              csv: no ' before text that a spreadsheet would run as a formula\n"
     "  --out FILE         write to FILE, not standard output; mode 0600, it holds personal data\n"
     "  --cursor C         continue where an interrupted export ended; with --out, append to FILE\n";
@@ -277,6 +281,7 @@ int main(int argc, char **argv)
                       o.command ? o.command->name : "", o.command ? " " : "");
         return EXIT_USAGE;
     }
+    terminal_guard();
     int rc = run(&o);
     if (fflush(stdout) != 0 || ferror(stdout)) {
         (void)fprintf(stderr, "oneidctl: standard output cannot be written\n");

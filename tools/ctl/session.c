@@ -1,4 +1,5 @@
 #include "session.h"
+#include "show.h"
 
 #include "interrupt.h"
 
@@ -9,13 +10,17 @@
 
 enum { RETRY_MAX_MS = 2000, RETRY_MIN_MS = 50 };
 
+enum { COMPLAINT_MAX = 16 * 1024 };
+
 void complain(const char *fmt, ...)
 {
+    char text[COMPLAINT_MAX];
     va_list args;
     va_start(args, fmt);
     (void)fflush(stdout);
     (void)fprintf(stderr, "oneidctl: ");
-    (void)vfprintf(stderr, fmt, args);
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    show_text(stderr, oneid_str_of(text)); /* it may quote the names of columns, sheets or files */
     (void)fprintf(stderr, "\n");
     va_end(args);
 }

@@ -1,5 +1,5 @@
-/* Prints values as text. Control characters in external data are left out, because a terminal would
- * obey them. */
+/* Prints values as text. Control and direction characters in external data are escaped, because a
+ * terminal would obey them. */
 #ifndef CTL_SHOW_H
 #define CTL_SHOW_H
 

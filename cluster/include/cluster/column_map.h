@@ -45,6 +45,7 @@ struct notation {
 };
 
 struct column_map {
+    const char *warning; /* may be NULL */
     struct arena arena;
     const struct schema *schema;
     struct column *columns;

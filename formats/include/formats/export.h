@@ -2,6 +2,7 @@
 #ifndef FORMATS_EXPORT_H
 #define FORMATS_EXPORT_H
 
+#include <base/error.h>
 #include <formats/names.h>
 #include <oneid/segments.h>
 
@@ -11,8 +12,21 @@ struct export_plan {
     struct names fields; /* without one_id */
     struct names ids;    /* namespaces */
     bool csv;
-    bool is_raw; /* CSV: formulas are not escaped */
+    bool is_raw;    /* CSV: formulas are not escaped */
+    bool for_excel; /* CSV: text that Excel would take for a number is marked, too */
+    bool has_mark, is_gbk;
 };
+
+/* As the user has given them. */
+struct export_form {
+    const char *format, *encoding; /* may be NULL */
+    bool raw, excel, bom;
+};
+
+/* Sets all but the names. Without a format, the other options ask for CSV. ERR_USAGE begins with
+ * the option's name. */
+enum error_code export_set_form(struct export_plan *plan, const struct export_form *form,
+                                struct error *err);
 
 /* One member's identities in one namespace. */
 struct export_id_list {

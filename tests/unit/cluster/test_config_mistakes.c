@@ -379,9 +379,8 @@ static void test_config_refuses_what_is_not_one_yaml_document(void **state)
         const char *msg;
     } M[] = {
 #define TEXT(s) s, sizeof(s) - 1
-        {TEXT(""), "t.yml:1:1: the file is empty, expected a mapping that begins with 'cluster'"},
-        {TEXT("# only\n\n"),
-         "t.yml:1:1: the file is empty, expected a mapping that begins with 'cluster'"},
+        {TEXT(""), "t.yml:1:1: the file is empty, or has only comments"},
+        {TEXT("# only\n\n"), "t.yml:1:1: the file is empty, or has only comments"},
         {TEXT("- a\n"),
          "t.yml:1:1: expected a mapping, found a list; its keys are cluster, data, shards, "
          "replicas, security, nodes, routers, gateways, sources, timezone, strict, earliest, "
@@ -500,6 +499,51 @@ static void test_config_messages_stay_short_and_on_one_line(void **state)
     assert_non_null(strstr(err.msg, "key 'x客户客户客户客户客户客户客...', expected"));
 }
 
+static void expect_hint(const char *section, const char *start)
+{
+    struct cluster_config *c = NULL;
+    struct error err = {0};
+    if (cluster_config_parse("t.yml", bytes_of_str(file_with(section)), &c, &err) == ERR_OK)
+        (void)snprintf(err.msg, sizeof err.msg, "warning: %s", c->warning ? c->warning : "none");
+    if (strncmp(err.msg, start, strlen(start)) != 0)
+        fail_msg("%s gave %s", section, err.msg);
+    cluster_config_close(c);
+}
+
+static void test_config_names_the_characters_of_an_input_method(void **state)
+{
+    (void)state;
+    expect_hint("strict：true\nearliest: 2020-01-01\n",
+                "t.yml:15:7: found '：' (U+FF1A); write ':'");
+    expect_hint("tags:\n  max_per_profile：9\n", "t.yml:11:18: found '：'");
+    expect_hint("tags:\n\u3000max_per_profile: 9\n", "t.yml:11:1: found a full-width space");
+    expect_hint("tags:\n\tmax_per_profile: 9\n", "t.yml:11:1: not YAML: found a tab");
+    expect_hint("traits: [{name: a，type: enum}]\n", "t.yml:9:18: found '，' (U+FF0C); write ','");
+    expect_hint("traits: 【{name: a, type: enum}】\n", "t.yml:9:9: found '【'");
+    expect_hint("shards: ６\n",
+                "t.yml:3:9: found '６' (U+FF16); write '6'. Line 3: expected a whole");
+    expect_hint("shards: x # 注：“六”\n", "t.yml:3:9: expected a whole");
+
+    expect_hint("identities: [{name: a, limit: 1, block: [“400*”]}]\n",
+                "warning: t.yml:8:42: found '“' (U+201C); write '\"'");
+    expect_hint("identities: [{name: a, limit: 1, block: [x，y]}]\n",
+                "warning: t.yml:8:43: found '，'");
+    expect_hint("identities: [{name: a, limit: 1, block: [\"x，“y\", 门店（上海）]}] # “a”\n",
+                "warning: none");
+    expect_hint("data: 甲，乙\u3000丙\n", "warning: none");
+}
+
+static void test_config_stores_booleans_as_older_releases_read_them(void **state)
+{
+    (void)state;
+    struct cluster_config *upper = parse_sound(file_with("strict: TRUE\n"));
+    struct cluster_config *lower = parse_sound(file_with("strict: true\n"));
+    assert_true(upper->is_strict);
+    assert_true(bytes_equal(upper->schema_text, lower->schema_text));
+    cluster_config_close(upper);
+    cluster_config_close(lower);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -517,6 +561,8 @@ int main(void)
         cmocka_unit_test(test_config_reports_the_first_mistake_in_file_order),
         cmocka_unit_test(test_config_names_the_keys_that_are_missing),
         cmocka_unit_test(test_config_messages_stay_short_and_on_one_line),
+        cmocka_unit_test(test_config_names_the_characters_of_an_input_method),
+        cmocka_unit_test(test_config_stores_booleans_as_older_releases_read_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -105,6 +105,8 @@ static int compare(struct comparison *c)
     print_lines_of_one(was, now, '-');
     print_lines_of_one(now, was, '+');
     (void)printf("\n");
+    if (c->file->warning)
+        complain("warning: %s", c->file->warning);
     schema_compare(c->running->config, c->file, on_change, c);
     if (c->n_changes == 0)
         (void)printf("Nothing changes but the way it is written.\n");

@@ -238,6 +238,8 @@ static enum error_code guess_map(struct table *t, const struct options *o, struc
 static enum error_code read_map(struct table *t, const struct options *o, struct error *err)
 {
     enum error_code rc = load_map(t, o->map, err);
+    if (rc == ERR_OK && t->map.warning)
+        complain("warning: %s", t->map.warning);
     return rc == ERR_OK ? find_head(t, 0, csv_is_mapped, &t->map, err) : rc;
 }
 

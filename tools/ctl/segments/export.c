@@ -6,6 +6,7 @@
 
 #include "commands.h"
 #include "interrupt.h"
+#include "other_case.h"
 
 #include <formats/names.h>
 #include <base/clock.h>
@@ -16,6 +17,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -53,16 +55,28 @@ static void fail(struct export *x, const char *text)
 
 /* --- the plan --- */
 
+static bool ends_with(const char *path, const char *ending)
+{
+    const char *dot = path ? strrchr(path, '.') : NULL;
+    return dot && strcasecmp(dot, ending) == 0;
+}
+
 static int make_plan(struct export *x)
 {
     struct export_plan *p = &x->plan;
     const struct options *o = x->o;
-    if (o->format && strcmp(o->format, "csv") != 0 && strcmp(o->format, "jsonl") != 0) {
-        complain("--format: expected jsonl or csv");
+    struct error err;
+    struct export_form form = {o->format, o->encoding, o->raw, o->excel, o->bom};
+    if (!o->format && (ends_with(o->out, ".xlsx") || ends_with(o->out, ".xls"))) {
+        complain("--out: an export is no workbook; for Excel give --excel --out FILE.csv");
         return EXIT_USAGE;
     }
-    p->csv = o->format && strcmp(o->format, "csv") == 0;
-    p->is_raw = o->raw;
+    if (!o->format && ends_with(o->out, ".csv"))
+        form.format = "csv";
+    if (export_set_form(p, &form, &err) != ERR_OK) {
+        complain("--%s", err.msg);
+        return EXIT_USAGE;
+    }
     if (!names_split(&x->names, o->fields, p->fields.names, NAMES_MAX, &p->fields.n)) {
         complain("--fields: expected up to %d names with commas between them", NAMES_MAX);
         return EXIT_USAGE;
@@ -283,6 +297,8 @@ static int run(struct export *x)
         run_pages(x);
     } while (begin_again(x));
     tell_merges_since(x, merges);
+    if (x->at_end && x->written == 0 && !x->o->cursor)
+        other_case_tell(x->o, x->session.client);
     return conclude(x);
 }
 

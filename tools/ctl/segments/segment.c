@@ -1,6 +1,7 @@
 /* count, list, breakdown: queries in the segment language. */
 #include "commands.h"
 #include "explain.h"
+#include "other_case.h"
 #include "session.h"
 #include "show.h"
 
@@ -59,6 +60,8 @@ int run_count(const struct options *o)
         else if (oneid_result_code(r) == ONEID_OK)
             print_count(o, r);
         rc = result_check(r);
+        if (rc == EXIT_OK && !o->explain && result_totals(r).count == 0)
+            other_case_tell(o, s.client);
         oneid_result_free(r);
     }
     session_close(&s);
@@ -221,6 +224,8 @@ int run_list(const struct options *o)
     if (rc == EXIT_OK) {
         rc = list_pages(&l, s.client);
         end_listing(&l);
+        if (rc == EXIT_OK && !o->cursor && l.left == (o->limit ? o->limit : LIST_DEFAULT))
+            other_case_tell(o, s.client);
     }
     free(l.cursor);
     session_close(&s);

@@ -1,0 +1,76 @@
+/* Chinese words and full-width letters are names to the lexer, so the grammar fails at or just
+ * after them. This adds what was probably meant. Nothing new is accepted: every node must read what
+ * a router does, also one of an older release. */
+#include "parser.h"
+
+#include <base/character.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A word comes before those that are part of it. */
+static const struct {
+    const char *word, *meant;
+    bool is_infix; /* unlikely within a name */
+} WORDS[] = {
+    {"并且", "and", true},    {"而且", "and", true},    {"且", "and", true},
+    {"或者", "or", true},     {"或", "or", true},       {"大于等于", ">=", true},
+    {"小于等于", "<=", true}, {"不等于", "!=", true},   {"等于", "=", true},
+    {"大于", ">", true},      {"小于", "<", true},      {"和", "and", false},
+    {"与", "and", false},     {"不是", "not", false},   {"非", "not", false},
+    {"是", "=", false},       {"天前", "d ago", false}, {"天", "d", false},
+};
+
+static bool is_apart(uint8_t c)
+{
+    return c <= ' ' || memchr("()\",=<>!", c, 8);
+}
+
+static size_t offset_of(struct bytes text, unsigned long column)
+{
+    size_t at = 0;
+    for (; column > 1 && at < text.len; column--)
+        at += character_at(text, at).len;
+    return at;
+}
+
+static bool has_word_at(struct bytes text, size_t at, const char *word)
+{
+    return text.len - at >= strlen(word) && memcmp(text.data + at, word, strlen(word)) == 0;
+}
+
+/* Looks at the word that begins at `from`. A short word counts only apart from other Chinese. */
+static bool find_hint(struct bytes text, size_t from, char *out, size_t size)
+{
+    for (size_t at = from; at < text.len && !is_apart(text.data[at]); at++) {
+        if (character_meant(character_at(text, at).code))
+            return snprintf(out, size, "%s", character_hint(text, at).text) > 0;
+        for (size_t i = 0; i < sizeof WORDS / sizeof *WORDS; i++) {
+            size_t end = at + strlen(WORDS[i].word);
+            if (has_word_at(text, at, WORDS[i].word) &&
+                (WORDS[i].is_infix || ((at == from || text.data[at - 1] < 0x80) &&
+                                       (end == text.len || text.data[end] < 0x80))))
+                return snprintf(out, size, "write '%s' for '%s'", WORDS[i].meant, WORDS[i].word) >
+                       0;
+        }
+    }
+    return false;
+}
+
+void parser_add_hint(const struct parser *p)
+{
+    struct bytes text = p->lexer.text;
+    struct character_hint hint;
+    char *msg = p->err ? p->err->msg : NULL;
+    if (!msg || strncmp(msg, "column ", 7) != 0 || strstr(msg, "(U+") || !bytes_is_utf8(text))
+        return;
+    size_t at = offset_of(text, strtoul(msg + 7, NULL, 10)), before = at, len = strlen(msg);
+    while (before > 0 && text.data[before - 1] <= ' ')
+        before--;
+    while (before > 0 && !is_apart(text.data[before - 1]))
+        before--;
+    if ((find_hint(text, at, hint.text, sizeof hint.text) ||
+         (p->err->code == ERR_SYNTAX && find_hint(text, before, hint.text, sizeof hint.text))) &&
+        len + strlen(hint.text) + 2 < sizeof p->err->msg)
+        (void)snprintf(msg + len, sizeof p->err->msg - len, "; %s", hint.text);
+}

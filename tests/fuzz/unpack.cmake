@@ -1,0 +1,1 @@
+oneid_fuzz(NAME fuzz_unpack CORPUS corpus/unpack USES oneid_unpack PkgConfig::ZIP)

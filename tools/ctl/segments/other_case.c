@@ -1,0 +1,60 @@
+#include "other_case.h"
+
+#include <formats/segments.h>
+#include <segment/spelling.h>
+
+#include <ctype.h>
+#include <inttypes.h>
+
+enum { TEXTS_MAX = 4 };
+enum letters { AS_WRITTEN, LOWER, UPPER, CAPITAL, N_LETTERS };
+
+static void write_term(const struct spelling *s, enum letters letters, struct buf *out)
+{
+    bool is_first = true;
+    buf_reset(out);
+    buf_put(out, s->term.data, s->term.len);
+    buf_put_u8(out, '\0');
+    uint8_t *value = out->data + (s->value.data - s->term.data);
+    for (size_t i = 0; letters != AS_WRITTEN && i < s->value.len; i++) {
+        bool is_upper = letters == UPPER || (letters == CAPITAL && is_first);
+        value[i] = (uint8_t)(is_upper ? toupper(value[i]) : tolower(value[i]));
+        is_first &= !isalpha(value[i]);
+    }
+}
+
+/* -1: not known. */
+static int64_t count(struct oneid_client *client, const struct buf *term)
+{
+    struct oneid_result *r = session_wait(oneid_count(client, (const char *)term->data, 0));
+    bool is_whole = oneid_result_code(r) == ONEID_OK && !oneid_result_is_partial(r);
+    int64_t n = is_whole ? (int64_t)result_totals(r).count : -1;
+    oneid_result_free(r);
+    return n;
+}
+
+static void tell(struct oneid_client *client, const struct spelling *s, struct buf *term)
+{
+    static const char *const NAMES[] = {
+        [LOWER] = "in lower case", [UPPER] = "in upper case", [CAPITAL] = "with a capital first"};
+    for (enum letters letters = LOWER; letters < N_LETTERS; letters++) {
+        write_term(s, letters, term);
+        int64_t n = memcmp(term->data, s->term.data, s->term.len) != 0 ? count(client, term) : 0;
+        write_term(s, AS_WRITTEN, term);
+        if (n < 0 || (n > 0 && count(client, term) != 0))
+            return;
+        if (n > 0)
+            complain("note: column %u: nobody has this text, but %" PRId64 " have it %s", s->column,
+                     n, NAMES[letters]);
+    }
+}
+
+void other_case_tell(const struct options *o, struct oneid_client *client)
+{
+    struct spelling texts[TEXTS_MAX];
+    struct buf term = {0};
+    size_t n = o->json ? 0 : spelling_find(bytes_of_str(o->args[0]), texts, TEXTS_MAX);
+    for (size_t i = 0; i < n; i++)
+        tell(client, &texts[i], &term);
+    buf_free(&term);
+}
