@@ -43,9 +43,9 @@ static bool read_part(struct bytes item, struct sdk_part *out)
     if (order.len == 0 || name.len == 0)
         return false;
     uint64_t hash = hash64_seed(order, hash64(bytes_of(name.data, stem ? stem : name.len)));
-    *out = (struct sdk_part){.order = hash64_seed(member_of(item, "distinct_id"), hash),
-                             .item = item,
-                             .is_detail = stem > 0};
+    struct bytes who = member_of(item, "distinct_id");
+    who = who.len ? who : member_of(properties, "distinct_id");
+    *out = (struct sdk_part){.order = hash64_seed(who, hash), .item = item, .is_detail = stem > 0};
     return true;
 }
 

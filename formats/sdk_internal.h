@@ -4,6 +4,7 @@
 
 #include "document.h"
 #include "sdk_details.h"
+#include "sdk_places.h"
 
 #include <formats/sdk.h>
 
@@ -35,6 +36,9 @@ struct sdk_reader {
     bool has_met_garbage;
     struct sdk_details details;
     struct arena detail_arena; /* of one detail's document */
+    struct sdk_table twins;    /* the number of items so far, by the hash of their content */
+    json_t *context;           /* of the batch, once it is parsed */
+    struct arena context_arena;
     /* The rest is of the current item. */
     struct arena arena;
     struct document doc;
@@ -42,20 +46,44 @@ struct sdk_reader {
     struct oneid_event event;
     const struct schema_event *declared; /* of event.name; while a line is read, its lines */
     enum mapping_effect effect;
-    const char *user, *anonymous; /* the namespaces of login ids and of anonymous ids */
-    size_t room_bytes;            /* left for identities and values */
+    const char *user, *anonymous;   /* the namespaces of login ids and of anonymous ids */
+    const char *const *skipped;     /* keys that are no values; see sdk_is_among */
+    msec_t sender_ms, corrected_ms; /* 0: the call has no time that can be read here */
+    bool replaces_sets;
+    size_t room_bytes; /* left for identities and values */
     bool is_out_of_memory;
     struct sdk_values traits, counters, fields;
     struct buf lines;      /* struct oneid_line */
     bool has_lost_figures; /* a number or a product was left out */
     bool has_vague_line;   /* a product's only numbers were left out */
-    struct oneid_identity ids[EVENT_IDENTITIES_MAX];
+    struct oneid_identity ids[EVENT_IDENTITIES_MAX], current[EVENT_IDENTITIES_MAX];
     const struct schema_namespace *namespaces[EVENT_IDENTITIES_MAX]; /* of `ids` */
     struct oneid_str ignored[SDK_IGNORED_MAX];
 };
 
 /* The meaning of an object's members. */
-enum sdk_use { SDK_FIELDS, SDK_SET, SDK_SET_ONCE, SDK_INCREMENT, SDK_APPEND, SDK_UNSET };
+enum sdk_use {
+    SDK_FIELDS,
+    SDK_SET,
+    SDK_SET_ONCE,
+    SDK_INCREMENT,
+    SDK_APPEND,
+    SDK_UNSET,
+    SDK_CACHED /* traits that the SDK repeats from an earlier call: only their identities count */
+};
+
+static inline bool sdk_is_in_line(const struct sdk_reader *r)
+{
+    return r->declared && r->declared->parent;
+}
+
+/* The list ends with NULL, or is NULL. */
+static inline bool sdk_is_among(const char *key, const char *const *keys)
+{
+    while (keys && *keys && strcmp(*keys, key) != 0)
+        keys++;
+    return keys && *keys;
+}
 
 /* Parses the item into r->doc, and begins an empty event. False: refused. */
 bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *complaint);
@@ -67,22 +95,46 @@ void *sdk_allocate(struct sdk_reader *r, size_t n, size_t size);
 /* Lists a part as left out. The text must hold no value. */
 void sdk_leave_out(struct sdk_reader *r, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+/* False: the event would get too large for the cluster. */
+bool sdk_take_room(struct sdk_reader *r, size_t size);
+
+/* Hashes a value, whatever the order of its keys. Accepts a missing one. */
+uint64_t sdk_hash(json_t *v, uint64_t seed);
+/* Hashes an object without these keys; see sdk_is_among. */
+uint64_t sdk_hash_without(json_t *object, const char *const *keys);
+void sdk_set_hashed_id(struct sdk_reader *r, uint64_t hash);
+/* For the hash of an item that has no id. Equal items of one request get different ids. */
+void sdk_set_content_id(struct sdk_reader *r, uint64_t hash);
+
+/* --- identities (sdk_identities.c) --- */
+
 /* `name` is the SDK's name, for the mapping. `ns` applies if no rule matches; NULL: then the value
  * is not an identity. Accepts a missing value. */
 void sdk_add_identity(struct sdk_reader *r, const char *name, const char *ns, const json_t *v);
 /* The namespace that the sender's own name for a kind of identity stands for. */
 const char *sdk_namespace_of(struct sdk_reader *r, const char *name);
+/* The same for a key of Sensors' `identities`. */
+const char *sdk_sensors_namespace(struct sdk_reader *r, const char *key);
+/* True if the member is an identity, or the mapping says that it is none. */
+bool sdk_take_as_identity(struct sdk_reader *r, enum sdk_use use, const char *key, const json_t *v);
+void sdk_guard_anonymous(struct sdk_reader *r);
+
+/* --- values (sdk_values.c) --- */
+
 /* Accepts a missing object. */
 void sdk_add_values(struct sdk_reader *r, enum sdk_use use, json_t *object);
 void sdk_put_field(struct sdk_reader *r, const struct oneid_value *v, unsigned rank);
-/* Both are by the sender's clock; `sent_ms` 0: unknown. */
-void sdk_set_time(struct sdk_reader *r, msec_t ts_ms, msec_t sent_ms);
+/* Names the sets that the call replaces. */
+void sdk_finish_sets(struct sdk_reader *r);
 
-/* Hashes a value, whatever the order of its keys. Accepts a missing one. */
-uint64_t sdk_hash(json_t *v, uint64_t seed);
-/* Hashes an object without the keys of a list that ends with NULL. */
-uint64_t sdk_hash_without(json_t *object, const char *const *keys);
-void sdk_set_hashed_id(struct sdk_reader *r, uint64_t hash);
+/* --- time (sdk_time.c) --- */
+
+/* Both are by the sender's clock, and within 2^53 of 0; `sent_ms` 0: unknown. */
+void sdk_set_time(struct sdk_reader *r, msec_t ts_ms, msec_t sent_ms);
+/* The cluster reads or refuses the text, which ends with a NUL. It may be empty. */
+void sdk_set_time_text(struct sdk_reader *r, struct oneid_str text);
+/* Call it once the event has its id, identities and values. */
+void sdk_finish_time(struct sdk_reader *r);
 
 /* --- names (sdk_names.c) --- */
 

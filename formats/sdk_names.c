@@ -17,6 +17,8 @@ static const struct alias {
     {MAPPING_IDENTITIES, "ios_id", "device"},
     {MAPPING_IDENTITIES, "android_id", "device"},
     {MAPPING_IDENTITIES, "idfv", "device"},
+    {MAPPING_IDENTITIES, "ios_uuid", "device"},
+    {MAPPING_IDENTITIES, "android_uuid", "device"},
     {MAPPING_TRAITS, "birthday", "birth"},
     {MAPPING_TRAITS, "address_city", "city"},
     {MAPPING_TRAITS, "sex", "gender"},

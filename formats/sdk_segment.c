@@ -36,6 +36,8 @@ bool segment_open(struct bytes body, const char *type, struct sdk_batch *out,
     while (sdk_next_member(&rest, &key, &value)) {
         if (is(key, "batch"))
             list = value;
+        else if (is(key, "context") && !type)
+            out->context = value;
         else if (is(key, "writeKey"))
             out->key = unquote(value);
         else if (is(key, "sentAt") && !parse_time(unquote(value), &out->sent_ms))
@@ -71,7 +73,7 @@ static void read_message_id(struct sdk_reader *r, json_t *call, const char *type
     json_t *given = json_object_get(call, "messageId");
     if (!document_word(&r->doc, given, &id) || id.len == 0 ||
         schema_is_junk_message_id(bytes_of(id.data, id.len)))
-        sdk_set_hashed_id(r, sdk_hash_without(call, PER_ATTEMPT) + (uint8_t)type[0]);
+        sdk_set_content_id(r, sdk_hash_without(call, PER_ATTEMPT) + (uint8_t)type[0]);
     else if (id.len > MESSAGE_ID_MAX)
         sdk_set_hashed_id(r, sdk_hash(given, 0));
     else
@@ -87,6 +89,7 @@ static void read_time(struct sdk_reader *r, const json_t *call, msec_t sent_ms)
 {
     const json_t *time = json_object_get(call, "timestamp");
     const json_t *original = json_object_get(call, "originalTimestamp");
+    struct oneid_str text;
     msec_t ms;
     if (sent_ms == 0 && parse_time(text_of(json_object_get(call, "sentAt")), &ms))
         sent_ms = ms;
@@ -96,8 +99,8 @@ static void read_time(struct sdk_reader *r, const json_t *call, msec_t sent_ms)
         sent_ms = 0;
     if (parse_time(text_of(time), &ms))
         sdk_set_time(r, ms, sent_ms);
-    else
-        (void)document_word(&r->doc, time, &r->event.time); /* the cluster reads or refuses it */
+    else if (document_word(&r->doc, time, &text))
+        sdk_set_time_text(r, text);
 }
 
 static void read_external_ids(struct sdk_reader *r, const json_t *list)
@@ -114,6 +117,48 @@ static void read_external_ids(struct sdk_reader *r, const json_t *list)
         (void)snprintf(name, sizeof name, "externalIds.%s", type);
         sdk_add_identity(r, name, sdk_namespace_of(r, type), json_object_get(entry, "id"));
     }
+}
+
+/* Several people may use a device, so by default it goes only where it joins nobody. */
+static void read_device(struct sdk_reader *r, const json_t *id)
+{
+    const struct schema_namespace *ns = id ? sdk_find(r, MAPPING_IDENTITIES, "device") : NULL;
+    sdk_add_identity(r, "context.device.id", ns && !ns->bridges ? ns->name : NULL, id);
+}
+
+/* Each call reads it, so it must be small. */
+static json_t *context_of_batch(struct sdk_reader *r, const struct sdk_batch *b)
+{
+    enum { CONTEXT_MAX = 8192 };
+    struct document doc;
+    struct complaint unused;
+    if (r->context || b->context.len == 0 || b->context.data[0] != '{')
+        return r->context;
+    arena_reset(&r->context_arena);
+    if (b->context.len <= CONTEXT_MAX &&
+        document_parse(&doc, &r->context_arena, b->context, 0, &unused))
+        r->context = doc.root;
+    else
+        sdk_leave_out(r, "context: that of a batch must be JSON of at most %d bytes", CONTEXT_MAX);
+    return r->context;
+}
+
+/* The call's own context comes before that of its batch. */
+static json_t *in_context(const json_t *const contexts[2], const char *key)
+{
+    json_t *own = json_object_get(contexts[0], key);
+    return own ? own : json_object_get(contexts[1], key);
+}
+
+/* SDKs repeat the traits of earlier calls in the context. Only RudderStack's identify has new ones
+ * there, and then none of its own. */
+static void read_context_traits(struct sdk_reader *r, const json_t *call, const char *type,
+                                json_t *traits)
+{
+    const json_t *own = json_object_get(call, "traits");
+    bool are_new = strcmp(type, "identify") == 0 && json_object_size(own) == 0;
+    if (!json_equal(traits, own))
+        sdk_add_values(r, are_new ? SDK_SET : SDK_CACHED, traits);
 }
 
 static bool read_by_type(struct sdk_reader *r, const json_t *call, const char *type)
@@ -143,19 +188,19 @@ const struct oneid_event *segment_read(struct sdk_reader *r, const struct sdk_ba
 {
     if (!sdk_begin(r, item, complaint))
         return NULL;
-    json_t *call = r->doc.root, *context = json_object_get(call, "context");
-    json_t *traits = json_object_get(context, "traits");
+    json_t *call = r->doc.root;
+    const json_t *const contexts[] = {json_object_get(call, "context"), context_of_batch(r, b)};
     const char *type = json_string_value(json_object_get(call, "type"));
     if (!type)
         type = b->type ? b->type : "";
     sdk_add_identity(r, "userId", r->user, json_object_get(call, "userId"));
     sdk_add_identity(r, "anonymousId", r->anonymous, json_object_get(call, "anonymousId"));
-    read_external_ids(r, json_object_get(context, "externalIds"));
-    read_external_ids(r, json_object_get(context, "externalId")); /* RudderStack */
+    read_external_ids(r, in_context(contexts, "externalIds"));
+    read_external_ids(r, in_context(contexts, "externalId")); /* RudderStack */
     if (!read_by_type(r, call, type))
         return NULL;
-    if (!json_equal(traits, json_object_get(call, "traits"))) /* RudderStack sends them twice */
-        sdk_add_values(r, SDK_SET, traits);
+    read_context_traits(r, call, type, in_context(contexts, "traits"));
+    read_device(r, json_object_get(in_context(contexts, "device"), "id"));
     read_message_id(r, call, type);
     read_time(r, call, b->sent_ms);
     return sdk_finish(r);

@@ -107,25 +107,10 @@ bool sensors_open(struct bytes form, size_t max, struct buf *text, struct sdk_ba
 
 /* --- one record --- */
 
-static bool starts_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
-static const char *namespace_of(struct sdk_reader *r, const char *key)
-{
-    if (starts_with(key, "$identity_"))
-        key += strlen("$identity_");
-    const char *last = strrchr(key, '_');
-    if (last && starts_with(key, "mp_") && strcmp(last, "_openid") == 0) /* mp_APPID_openid */
-        return "openid";
-    return sdk_namespace_of(r, key);
-}
-
 /* Server SDKs and old ones send no `identities`. */
-static void read_distinct_id(struct sdk_reader *r, const json_t *record, bool is_signup)
+static void read_distinct_id(struct sdk_reader *r, const json_t *record, const json_t *id,
+                             bool is_signup)
 {
-    const json_t *id = json_object_get(record, "distinct_id");
     const json_t *login = json_object_get(record, "login_id");
     const json_t *flag = json_object_get(json_object_get(record, "properties"), "$is_login_id");
     if (login && !json_is_null(login))
@@ -136,22 +121,35 @@ static void read_distinct_id(struct sdk_reader *r, const json_t *record, bool is
         sdk_add_identity(r, "distinct_id", r->anonymous, id);
 }
 
+/* The events of Java's UserEventSchema name the person among their properties. `user_id` is then a
+ * number of Sensors' own database. */
+static const json_t *find_person(struct sdk_reader *r, const json_t *record)
+{
+    static const char *const KEYS[] = {"identities", "distinct_id", "user_id", NULL};
+    if (json_object_get(record, "distinct_id") || json_object_get(record, "identities") ||
+        !json_object_get(record, "schema"))
+        return record;
+    r->skipped = KEYS;
+    return json_object_get(record, "properties");
+}
+
 static void read_identities(struct sdk_reader *r, const json_t *record, bool is_signup)
 {
-    json_t *identities = json_object_get(record, "identities"), *v;
+    const json_t *who = find_person(r, record), *id = json_object_get(who, "distinct_id");
+    json_t *identities = json_object_get(who, "identities"), *v;
     const char *key;
     json_object_foreach(identities, key, v)
     {
         if (strcmp(key, "$identity_distinct_id") == 0)
             sdk_add_identity(r, "distinct_id", r->anonymous, v);
         else
-            sdk_add_identity(r, key, namespace_of(r, key), v);
+            sdk_add_identity(r, key, sdk_sensors_namespace(r, key), v);
     }
     if (json_object_size(identities) == 0)
-        read_distinct_id(r, record, is_signup);
+        read_distinct_id(r, record, id, is_signup);
     /* Server SDKs go on to name the user by this id, mostly without $is_login_id. */
     if (is_signup)
-        sdk_add_identity(r, "distinct_id", r->anonymous, json_object_get(record, "distinct_id"));
+        sdk_add_identity(r, "distinct_id", r->anonymous, id);
     sdk_add_identity(r, "anonymous_id", r->anonymous, json_object_get(record, "anonymous_id"));
     if (is_signup)
         sdk_add_identity(r, "original_id", r->anonymous, json_object_get(record, "original_id"));
@@ -248,11 +246,11 @@ static void read_message_id(struct sdk_reader *r, json_t *record)
     const json_t *track_id = json_object_get(record, "_track_id");
     uint64_t hash = 0;
     if (!track_id || json_is_null(track_id)) {
-        hash = sdk_hash_without(record, PER_ATTEMPT);
-    } else {
-        for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS; i++)
-            hash = sdk_hash(json_object_get(record, PARTS[i]), hash);
+        sdk_set_content_id(r, sdk_hash_without(record, PER_ATTEMPT));
+        return;
     }
+    for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS; i++)
+        hash = sdk_hash(json_object_get(record, PARTS[i]), hash);
     sdk_set_hashed_id(r, hash);
 }
 
@@ -276,7 +274,9 @@ const struct oneid_event *sensors_read(struct sdk_reader *r, struct bytes item,
     if (!read_by_type(r, item, record, type))
         return NULL;
     read_message_id(r, record);
-    sdk_set_time(r, ms_of(time), ms_of(json_object_get(record, "_flush_time")));
-    r->event.time = document_str(time); /* the cluster reads or refuses a text */
+    if (json_is_string(time))
+        sdk_set_time_text(r, document_str(time));
+    else
+        sdk_set_time(r, ms_of(time), ms_of(json_object_get(record, "_flush_time")));
     return sdk_finish(r);
 }

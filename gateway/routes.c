@@ -12,9 +12,14 @@
     {                                                                                              \
         method, path, SOURCE_WRITE, handle, ROUTE_CORS | ROUTE_LATE_KEY, NULL, sdk_segment_refuse  \
     }
-#define SENSORS(method, path)                                                                      \
+#define RUDDER(method, path, handle)                                                               \
     {                                                                                              \
-        method, path, SOURCE_WRITE, sdk_sensors, ROUTE_CORS | ROUTE_LATE_KEY, "token",             \
+        method, path, SOURCE_WRITE, handle, ROUTE_CORS | ROUTE_LATE_KEY, "writeKey",               \
+            sdk_segment_refuse                                                                     \
+    }
+#define SENSORS(method, path, handle)                                                              \
+    {                                                                                              \
+        method, path, SOURCE_WRITE, handle, ROUTE_CORS | ROUTE_LATE_KEY, "token",                  \
             sdk_sensors_refuse                                                                     \
     }
 
@@ -58,10 +63,14 @@ static const struct route ROUTES[] = {
     SEGMENT("POST", "/v1/alias", sdk_segment_call),
     SEGMENT("POST", "/v1/a", sdk_segment_call),
     SEGMENT("GET", "/v1/projects/{key}/settings", sdk_segment_settings),
-    SENSORS("GET", "/sa"),
-    SENSORS("POST", "/sa"),
-    SENSORS("GET", "/sa.gif"),
-    SENSORS("POST", "/sa.gif"),
+    RUDDER("GET", "/sourceConfig", sdk_rudder_config),
+    RUDDER("POST", "/beacon/v1/batch", sdk_segment_batch),
+    SENSORS("GET", "/sa", sdk_sensors),
+    SENSORS("POST", "/sa", sdk_sensors),
+    SENSORS("GET", "/sa.gif", sdk_sensors),
+    SENSORS("POST", "/sa.gif", sdk_sensors),
+    SENSORS("GET", "/debug", sdk_sensors_debug),
+    SENSORS("POST", "/debug", sdk_sensors_debug),
     {"GET", "/v1/segments/{name}/watch", SOURCE_WATCH, push_watch, ROUTE_CORS, "key", NULL},
     {"POST", "/v1/segments/{name}/watch", SOURCE_WATCH, push_watch, ROUTE_CORS, "key", NULL},
 };

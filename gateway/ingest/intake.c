@@ -4,6 +4,7 @@
 #include <oneid/admin.h>
 
 #include <stdlib.h>
+#include <sys/random.h>
 
 enum {
     SCHEMA_FRESH_MS = 1000,
@@ -19,6 +20,8 @@ struct state {
     struct mapping mapping; /* readers point here, and so follow a reload */
     struct arena mapping_arena;
     struct schema_version *schema; /* NULL: none has arrived yet */
+    uint32_t active_rules;
+    struct sdk_places *places;
     msec_t checked_ms;
     msec_t quiet_until_ms; /* for the log of refusals */
     bool is_stopped;
@@ -30,6 +33,8 @@ static bool pull(void *ctx, struct batch_item *item)
 {
     struct intake *in = ctx;
     struct bytes text;
+    while (in->is_dry_run && sdk_batch_next(&in->batch, &text))
+        (void)in->read(in, text);
     if (!sdk_batch_next(&in->batch, &text)) {
         in->has_garbage = sdk_reader_met_garbage(in->reader);
         sdk_reader_free(in->reader);
@@ -65,7 +70,7 @@ static void on_done(void *ctx, struct exchange *x, const struct batch_outcome *o
     if (outcome->failure != ONEID_OK)
         exchange_fail_call(x, outcome->failure, outcome->failure_text);
     else
-        in->answer(x, outcome, in->has_garbage);
+        in->answer(in, outcome);
 }
 
 static void ingest(struct state *s, struct intake *in)
@@ -73,7 +78,10 @@ static void ingest(struct state *s, struct intake *in)
     in->reader = sdk_reader_new(&(struct sdk_rules){.schema = schema_version_schema(s->schema),
                                                     .mapping = &s->mapping,
                                                     .source = exchange_source(in->exchange)->name,
-                                                    .received_ms = in->received_ms});
+                                                    .received_ms = in->received_ms,
+                                                    .active_rules = s->active_rules,
+                                                    .is_strict = s->schema->config->is_strict,
+                                                    .places = s->places});
     if (!in->reader) {
         exchange_fail_call(in->exchange, ONEID_ERR_NOMEM, "out of memory");
         return;
@@ -111,6 +119,8 @@ static void on_schema(void *ctx, const struct oneid_result *r)
     bool is_new = live && (!s->schema || s->schema->number != live->version);
     if (is_new && schema_version_open(live->version, bytes_of_str(live->text), &fresh, &err))
         why = err.msg;
+    if (live)
+        s->active_rules = live->rules;
     if (fresh) {
         schema_version_drop(s->schema);
         s->schema = fresh;
@@ -152,12 +162,18 @@ static bool set_mapping(struct state *s, const struct mapping *mapping)
 
 static enum error_code start(const struct gateway *g, void **state, struct error *err)
 {
+    uint64_t seed;
+    if (getrandom(&seed, sizeof seed, 0) < 0)
+        return error_set(err, ERR_IO, "the system gives no random numbers");
     struct state *s = calloc(1, sizeof *s);
-    if (!s || !set_mapping(s, &g->config->mapping)) {
+    struct sdk_places *places = sdk_places_new(seed);
+    if (!s || !places || !set_mapping(s, &g->config->mapping)) {
+        sdk_places_free(places);
         free(s);
         return error_set(err, ERR_NOMEM, "mapping: out of memory");
     }
     s->gateway = g;
+    s->places = places;
     *state = s;
     return ERR_OK;
 }
@@ -177,6 +193,7 @@ static void close_state(void *state)
     struct state *s = state;
     schema_version_drop(s->schema);
     arena_close(&s->mapping_arena);
+    sdk_places_free(s->places);
     free(s);
 }
 

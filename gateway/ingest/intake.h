@@ -6,12 +6,12 @@
 #include <formats/sdk.h>
 #include <ingest/batch.h>
 
-/* It lives in the exchange's arena. The protocol fills the first three fields. */
+/* It lives in the exchange's arena. The protocol fills the first four fields. */
 struct intake {
     struct sdk_batch batch;
     const struct oneid_event *(*read)(struct intake *in, struct bytes item);
-    /* Must end the exchange. `has_garbage`: an item was too large, or not JSON. */
-    void (*answer)(struct exchange *x, const struct batch_outcome *outcome, bool has_garbage);
+    void (*answer)(struct intake *in, const struct batch_outcome *outcome); /* ends the exchange */
+    bool is_dry_run; /* the items are only read, all at once, and the outcome is empty */
 
     struct sdk_reader *reader; /* for `read` */
     struct complaint complaint;
@@ -20,7 +20,7 @@ struct intake {
     struct schema_version *schema;
     msec_t received_ms;
     size_t n_items;
-    bool has_garbage;
+    bool has_garbage;    /* an item was too large, or not JSON */
     struct intake *next; /* that waits for the schema */
 };
 

@@ -35,10 +35,11 @@ static bool is_strict(const struct exchange *x)
     return header && strcmp(header, "1") == 0;
 }
 
-static void answer(struct exchange *x, const struct batch_outcome *outcome, bool has_garbage)
+static void answer(struct intake *in, const struct batch_outcome *outcome)
 {
+    struct exchange *x = in->exchange;
     struct emit e;
-    if (!has_garbage && (outcome->refused == 0 || !is_strict(x))) {
+    if (!in->has_garbage && (outcome->refused == 0 || !is_strict(x))) {
         exchange_write(x, bytes_of_str("{\"success\":true}\n"));
         exchange_send(x, 200, EXCHANGE_JSON);
         return;
@@ -121,6 +122,41 @@ void sdk_segment_settings(struct exchange *x)
     emit_end(&e);
     emit_object(&e, "metrics"); /* the SDK's reports on itself, which would go to Segment */
     emit_integer(&e, "sampleRate", 0);
+    emit_end(&e);
+    emit_end(&e);
+    exchange_add_header(x, "Cache-Control", "private, max-age=300");
+    exchange_send(x, 200, EXCHANGE_JSON);
+}
+
+static void emit_disabled(struct emit *e, const char *key)
+{
+    emit_object(e, key);
+    emit_bool(e, "enabled", false);
+    emit_end(e);
+}
+
+void sdk_rudder_config(struct exchange *x)
+{
+    struct emit e;
+    if (!exchange_authorize(x, bytes_of_str(exchange_query(x, "writeKey"))))
+        return;
+    emit_init(&e, exchange_out(x));
+    emit_object(&e, NULL);
+    emit_object(&e, "source");
+    emit_string(&e, "id", exchange_source(x)->name);
+    emit_string(&e, "name", exchange_source(x)->name);
+    emit_bool(&e, "enabled", true);
+    emit_string(&e, "writeKey", ""); /* the apps' SDKs expect these three */
+    emit_string(&e, "workspaceId", "");
+    emit_string(&e, "updatedAt", "");
+    emit_array(&e, "destinations");
+    emit_end(&e);
+    emit_object(&e, "config");
+    emit_object(&e, "statsCollection"); /* the SDK's reports on itself */
+    emit_disabled(&e, "errors");
+    emit_disabled(&e, "metrics");
+    emit_end(&e);
+    emit_end(&e);
     emit_end(&e);
     emit_end(&e);
     exchange_add_header(x, "Cache-Control", "private, max-age=300");

@@ -217,9 +217,10 @@ class DescriptionTest(unittest.TestCase):
         kind = operation.get("requestBody", {}).get("$ref", "").split("/")[-1]
         body = own.get(operation["operationId"], shared.get(kind, {"expr": "tag(vip)"})) if "requestBody" in operation else None
         if method == "GET":
-            url += {"/v1/export": "?expr=true", "/sa": f"?{form}", "/sa.gif": f"?{form}", "/v1/segments/{name}/watch": "?from=start&ids=phone"}.get(path, "")
+            url += {"/v1/export": "?expr=true", "/sa": f"?{form}", "/sa.gif": f"?{form}", "/debug": f"?{form}",
+                    "/v1/segments/{name}/watch": "?from=start&ids=phone"}.get(path, "")
         if operation.get("security") != []:
-            api.call(method, url, body, key="", status=403 if path.startswith("/sa") else 401)
+            api.call(method, url, body, key="", status=403 if path.startswith(("/sa", "/debug")) else 401)
         if not path.endswith("/watch"):
             api.call(method, url, body)
             return

@@ -200,6 +200,7 @@ class ProtocolTest(SdkTest):
                 who, traits, amount = line["ids"]["openid"], line["traits"], line["event"]["amount"]
                 self.ok(self.segment("/v1/track", order(who, line["message_id"], context={"traits": traits},
                                                         properties={"total": amount})))
+                self.ok(self.segment("/v1/identify", {"userId": who, "traits": traits}))
                 self.ok(self.sensors([{"type": "track", "event": "order", "distinct_id": who,
                                        "properties": {"amount": amount, **traits}}]))
         for key in ["openid:c12-o", "user:c12-o", "anon:c12-o"]:

@@ -13,21 +13,31 @@
 
 /* The items of one request. It borrows the request's text. */
 struct sdk_batch {
-    struct bytes rest; /* the items that sdk_batch_next has not given out */
-    struct bytes key;  /* Segment: `writeKey` of the body */
-    msec_t sent_ms;    /* Segment: `sentAt` of the body; 0: none */
-    const char *type;  /* Segment: of a call that names none; may be NULL */
+    struct bytes rest;    /* the items that sdk_batch_next has not given out */
+    struct bytes key;     /* Segment: `writeKey` of the body */
+    msec_t sent_ms;       /* Segment: `sentAt` of the body; 0: none */
+    const char *type;     /* Segment: of a call that names none; may be NULL */
+    struct bytes context; /* Segment: that of the batch, as JSON */
 };
 
 /* False: there are no more. */
 bool sdk_batch_next(struct sdk_batch *b, struct bytes *item);
 
+/* Remembers the latest calls of all readers that share it, to order those of one millisecond. It
+ * takes at most 2 MiB. Senders must not know the seed. NULL: no memory. */
+struct sdk_places *sdk_places_new(uint64_t seed);
+/* Accepts NULL. */
+void sdk_places_free(struct sdk_places *p);
+
 /* All pointers are borrowed for the life of the reader. */
 struct sdk_rules {
     const struct schema *schema;
     const struct mapping *mapping;
-    const char *source; /* of the events; may be NULL */
-    msec_t received_ms; /* when the request came; 0: the sender's clock is not corrected */
+    const char *source;        /* of the events; may be NULL */
+    msec_t received_ms;        /* when the request came; 0: the sender's clock is not corrected */
+    uint32_t active_rules;     /* of the cluster (cluster/rules.h); 0: unknown */
+    bool is_strict;            /* a part that is listed refuses its event */
+    struct sdk_places *places; /* NULL: calls with equal times have no order */
 };
 
 /* The namespaces of `userId` and `anonymousId`; "": the mapping leaves it out. */
@@ -42,7 +52,7 @@ struct sdk_reader *sdk_reader_new(const struct sdk_rules *rules);
 /* Accepts NULL. */
 void sdk_reader_free(struct sdk_reader *r);
 /* Shows the reader all items of a request before they are read: Sensors sends an order's lines as
- * items of their own. Borrows the batch's text. */
+ * items of their own, and equal items without ids each count. Borrows the batch's text. */
 void sdk_reader_set_batch(struct sdk_reader *r, const struct sdk_batch *b);
 /* True if any item so far was too large, or not a JSON object. */
 bool sdk_reader_met_garbage(const struct sdk_reader *r);

@@ -51,7 +51,7 @@ def event_for(r, pattern):
     if pattern == "/v1/events":
         return {"message_id": f"m{number}", "ids": {"member": who, "device": [who]}, "ts": now,
                 **r.choice([{"traits": traits}, {"event": "order", "fields": fields}, {"counters": {"points": 2}}, {"spend": {"points": 3}}])}
-    if pattern.startswith("/sa"):
+    if pattern.startswith(("/sa", "/debug")):
         return {"type": r.choice(SENSORS_TYPES), "distinct_id": who, "original_id": who, "_track_id": number, "event": "PayOrder",
                 "identities": r.choice([{}, {"$identity_login_id": who, "$identity_mp_a_openid": who}]),
                 "time": int(time.time() * 1000), "_flush_time": int(time.time() * 1000), "properties": {**traits, **fields}}
@@ -80,12 +80,12 @@ def content_for(r, method, pattern):
     events = [event_for(r, pattern) for _ in range(r.randint(1, 5))]
     if pattern == "/v1/events":
         return "", b"\n".join(map(text, events))
-    if pattern.startswith("/sa"):
+    if pattern.startswith(("/sa", "/debug")):
         name, data = r.choice([("data", text(events[0])), ("data_list", mutate(r, gzip.compress(text(events))))])
         form, key = urllib.parse.urlencode({name: base64.b64encode(data)}), f"{r.choice(['token', 'project'])}={KEY}"
         return (f"{key}&{form}", b"") if method == "GET" else (key, mutate(r, form.encode()))
-    if re.fullmatch("/v1/(b|batch|import)", pattern):
-        return "", text({"batch": events, "writeKey": KEY, "sentAt": "2020-01-01T00:00:00Z"})
+    if re.fullmatch("(/beacon)?/v1/(b|batch|import)", pattern):
+        return "", text({"batch": events, "context": events[0]["context"], "writeKey": KEY, "sentAt": "2020-01-01T00:00:00Z"})
     if method == "POST" and not re.search("segments|export|profiles", pattern):
         return "", text(events[0])
     parameters = parameters_for(r, method, pattern)

@@ -1,4 +1,5 @@
 #include <cluster/config.h>
+#include <cluster/rules.h>
 #include <formats/sdk.h>
 
 #include <inttypes.h>
@@ -16,7 +17,8 @@ static const char CLUSTER[] =
     "nodes: [{id: 1, listen: 'tcp://127.0.0.1:1'}]\n"
     "routers: [{id: 1, listen: 'tcp://127.0.0.1:2'}]\n"
     "identities: [{name: member, limit: 1}, {name: user, limit: 1}, {name: openid, limit: 9},\n"
-    "  {name: customer, limit: 5}, {name: phone, limit: 3, normalize: phone},\n"
+    "  {name: customer, limit: 5}, {name: phone, limit: 3, normalize: phone, over_limit: newest},\n"
+    "  {name: email, limit: 3}, {name: qq_openid, limit: 3},\n"
     "  {name: anon, limit: 9}, {name: device, limit: 9, bridges: false}]\n"
     "traits: [{name: city, type: enum}, {name: birth, type: date}, {name: vip, type: enum},\n"
     "  {name: origin, type: enum, merge: first}, {name: points, type: counter},\n"
@@ -31,11 +33,20 @@ static const char PLAIN[] =
 
 struct world {
     struct cluster_config *config;
+    struct sdk_rules rules;
     struct sdk_reader *reader;
     struct complaint complaint;
     const struct oneid_event *event;
     char text[8192];
 };
+
+/* After a change of w->rules. */
+static void renew_reader(struct world *w)
+{
+    sdk_reader_free(w->reader);
+    w->reader = sdk_reader_new(&w->rules);
+    assert_non_null(w->reader);
+}
 
 /* `mapping` may begin with other events. */
 static enum error_code configure(struct world *w, const char *mapping, const char *source)
@@ -43,13 +54,20 @@ static enum error_code configure(struct world *w, const char *mapping, const cha
     struct error err;
     sdk_reader_free(w->reader);
     cluster_config_close(w->config);
+    sdk_places_free(w->rules.places);
     *w = (struct world){0};
     (void)snprintf(w->text, sizeof w->text, "%s%s%s", CLUSTER,
                    strncmp(mapping, "events:", 7) == 0 ? "" : PLAIN, mapping);
     enum error_code rc = cluster_config_parse("t.yml", bytes_of_str(w->text), &w->config, &err);
-    if (rc == ERR_OK)
-        w->reader = sdk_reader_new(
-            &(struct sdk_rules){&w->config->schema, &w->config->mapping, source, NOON_MS});
+    if (rc != ERR_OK)
+        return rc;
+    w->rules = (struct sdk_rules){.schema = &w->config->schema,
+                                  .mapping = &w->config->mapping,
+                                  .source = source,
+                                  .received_ms = NOON_MS,
+                                  .active_rules = RULES_NEWEST,
+                                  .places = sdk_places_new(1)};
+    renew_reader(w);
     return rc;
 }
 
@@ -64,6 +82,7 @@ static int teardown(void **state)
     struct world *w = *state;
     sdk_reader_free(w->reader);
     cluster_config_close(w->config);
+    sdk_places_free(w->rules.places);
     free(w);
     return 0;
 }
@@ -83,7 +102,8 @@ static void print_values(FILE *f, const char *mark, const struct oneid_value *v,
     }
 }
 
-/* The event in one line: identities, traits, +counters, name, .fields, | lines, (ignored parts). */
+/* The event in one line: identities, @current ones, traits, !replaced sets, +counters, name,
+ * .fields, | lines, (ignored parts). */
 static const char *describe(struct world *w, const struct oneid_event *e)
 {
     w->event = e;
@@ -93,7 +113,12 @@ static const char *describe(struct world *w, const struct oneid_event *e)
     assert_non_null(f);
     for (size_t i = 0; i < e->n_ids; i++)
         (void)fprintf(f, " %s:%s", e->ids[i].ns, e->ids[i].value.data);
+    for (size_t i = 0; i < e->n_current; i++)
+        (void)fprintf(f, " @%s:%s", e->current[i].ns,
+                      e->current[i].value.len ? e->current[i].value.data : "");
     print_values(f, "", e->traits, e->n_traits);
+    for (size_t i = 0; i < e->n_traits_replace; i++)
+        (void)fprintf(f, " !%s", e->traits_replace[i].data);
     print_values(f, "+", e->counters, e->n_counters);
     if (e->name)
         (void)fprintf(f, " %s", e->name);
@@ -141,17 +166,17 @@ static void test_default_names_follow_the_specifications(void **state)
              "{'type':'identify','userId':'u','traits':{'address':{'city':'X'},'VIP':true,"
              "'birthday':'1990-01-02T00:00:00.000Z','interests':['a',2],'member':'gold'},"
              "'context':{'externalIds':[{'type':'member','id':'m','collection':'users'}]}}"),
-        "user:u member:m city=X vip=true birth=1990-01-02 interests=[2] "
+        "user:u member:m city=X vip=true birth=1990-01-02T00:00:00.000Z interests=[2] !interests "
         "(traits: unknown trait 'member')");
     assert_string_equal(call(*state, "{'type':'alias','userId':'u','previousId':'a'}"),
                         "user:u anon:a");
 }
 
-static void test_undeclared_event_keeps_identities_and_traits(void **state)
+static void test_undeclared_event_keeps_identities(void **state)
 {
     assert_string_equal(call(*state, "{'type':'track','userId':'u','anonymousId':'a','event':'Hi',"
                                      "'properties':{'x':1},'context':{'traits':{'city':'X'}}}"),
-                        "user:u anon:a city=X (event: unknown event 'Hi')");
+                        "user:u anon:a (event: unknown event 'Hi')");
 }
 
 static void test_phones_of_others_are_not_identities(void **state)
@@ -175,11 +200,12 @@ static void test_mapping_wins_over_defaults(void **state)
                                "  fields: {order.paid: amount}\n",
                                "shop"),
                      ERR_OK);
-    assert_string_equal(call(*state,
-                             "{'type':'track','userId':'u','event':'下单',"
-                             "'properties':{'amount':1,'Paid':2,'card':'c'},"
-                             "'context':{'traits':{'town':'X','UTM_a':1,'phone':'13900080001'}}}"),
-                        "member:u customer:c city=X order .amount=2");
+    assert_string_equal(call(*state, "{'type':'track','userId':'u','event':'下单',"
+                                     "'properties':{'amount':1,'Paid':2,'card':'c'}}"),
+                        "member:u customer:c order .amount=2");
+    assert_string_equal(call(*state, "{'type':'identify','userId':'u',"
+                                     "'traits':{'town':'X','UTM_a':1,'phone':'13900080001'}}"),
+                        "member:u city=X");
     assert_string_equal(
         record(*state, "{'type':'profile_set','identities':{'$identity_login_id':'u'}}"),
         "member:u");
@@ -191,14 +217,15 @@ static void test_anonymous_id_joins_only_a_login(void **state)
 {
     static const char LEAD[] =
         "{'type':'identify','userId':'null','anonymousId':'a','traits':{'phone':'13900080001'}}";
-    assert_string_equal(call(*state, LEAD),
-                        "user:null phone:13900080001 (ids: 'anon' is not linked to 'phone' without "
-                        "a login; see anonymous_joins)");
+    assert_string_equal(call(*state, LEAD), "user:null phone:13900080001 @phone:13900080001 (ids: "
+                                            "'anon' is not linked to 'phone' without "
+                                            "a login; see anonymous_joins)");
     assert_string_equal(
         call(*state, "{'type':'identify','anonymousId':'a','traits':{'phone':'none'}}"),
-        "anon:a phone:none");
+        "anon:a phone:none @phone:none");
     assert_int_equal(configure(*state, "mapping: {anonymous_joins: [phone]}", NULL), ERR_OK);
-    assert_string_equal(call(*state, LEAD), "user:null anon:a phone:13900080001");
+    assert_string_equal(call(*state, LEAD),
+                        "user:null anon:a phone:13900080001 @phone:13900080001");
     assert_int_equal(configure(*state, "mapping: {identities: {userId: customer}}", NULL), ERR_OK);
     assert_non_null(strstr(call(*state, "{'type':'identify','userId':'u','anonymousId':'a'}"),
                            "customer:u (ids: 'anon' is not linked"));
@@ -260,6 +287,10 @@ static void test_wrong_clocks_are_corrected_but_delays_are_not(void **state)
     assert_int_equal(ms_before_noon(w, "'timestamp':'2026-12-15 10:00:00'"), NOON_MS);
     assert_string_equal(w->event->time.data, "2026-12-15 10:00:00");
     assert_int_equal(configure(w, "", "till"), ERR_OK);
+    assert_int_equal(ms_before_noon(w, SLOW), 3000);
+    assert_int_equal(w->event->sender_ts_ms, INT64_C(1577836800000));
+    w->rules.active_rules = RULES_RECORDS;
+    renew_reader(w);
     assert_int_equal(NOON_MS - ms_before_noon(w, SLOW), INT64_C(1577836800000));
 }
 
@@ -332,6 +363,185 @@ static const char *track(struct world *w, const char *name, const char *properti
                    "{'type':'track','userId':'u','event':'%s','properties':{%s}}", name,
                    properties);
     return call(w, text);
+}
+
+static void test_cached_traits_give_only_identities(void **state)
+{
+#define CACHED "'userId':'u','context':{'traits':{'city':'Old','mobile':'13900080001','x':1}}}"
+    assert_string_equal(call(*state, "{'type':'track','event':'order'," CACHED),
+                        "user:u phone:13900080001 order");
+    assert_string_equal(call(*state, "{'type':'identify','traits':{'vip':'new'}," CACHED),
+                        "user:u phone:13900080001 vip=new");
+    assert_string_equal(
+        call(*state, "{'type':'identify','traits':{}," CACHED),
+        "user:u phone:13900080001 @phone:13900080001 city=Old (traits: unknown trait 'x')");
+}
+
+static const char *identify(struct world *w, const char *traits)
+{
+    char text[300];
+    (void)snprintf(text, sizeof text, "{'type':'identify','userId':'u','traits':{%s}}", traits);
+    return call(w, text);
+}
+
+static const char *profile(struct world *w, const char *type, const char *properties)
+{
+    char text[300];
+    (void)snprintf(text, sizeof text, "{'type':'profile_%s','login_id':'u','properties':{%s}}",
+                   type, properties);
+    return record(w, text);
+}
+
+static void test_sets_are_replaced_and_identities_become_current(void **state)
+{
+    struct world *w = *state;
+    assert_string_equal(identify(w, "'interests':[]"), "user:u interests=[0] !interests");
+    assert_string_equal(identify(w, "'interests':null,'phone':null"),
+                        "user:u @phone: interests=null");
+    assert_string_equal(identify(w, "'interests':[{}],'phone':''"),
+                        "user:u (traits: the value of 'interests' is nested or too large)");
+    assert_string_equal(
+        identify(w, "'phone':'139****0001','mobile':13900080001,'phoneNumber':null"),
+        "user:u phone:139****0001 phone:13900080001 @phone:13900080001");
+    assert_string_equal(profile(w, "set", "'interests':'a'"), "user:u interests=a !interests");
+    assert_string_equal(profile(w, "append", "'interests':null"), "user:u");
+    assert_string_equal(profile(w, "unset", "'interests':true,'mobile':true"),
+                        "user:u @phone: interests=null");
+    assert_string_equal(profile(w, "set_once", "'phone':'13900080001'"),
+                        "user:u phone:13900080001");
+    assert_string_equal(identify(w, "'email':null"),
+                        "user:u (ids: 'email' is not cleared; that needs over_limit: newest)");
+    w->rules.is_strict = true;
+    renew_reader(w);
+    assert_string_equal(identify(w, "'email':null"), "user:u");
+}
+
+static void test_earlier_routers_get_only_what_they_know(void **state)
+{
+    struct world *w = *state;
+    w->rules.active_rules = 0;
+    renew_reader(w);
+    assert_string_equal(identify(w, "'interests':['a'],'phone':'13900080001','email':null,'"
+                                    "birthday':'1993-04-30T16:00:00Z'"),
+                        "user:u phone:13900080001 interests=[1] birth=1993-04-30");
+}
+
+static void test_a_blank_value_loses_to_another_name(void **state)
+{
+    assert_string_equal(track(*state, "order", "'total':'','revenue':25"),
+                        "user:u order .amount=25");
+    assert_string_equal(identify(*state, "'city':' ','address':{'city':'X'}"), "user:u city=X");
+}
+
+static void test_no_call_is_later_than_its_arrival(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(
+        ms_before_noon(w, "'timestamp':'2026-12-29T12:00:00Z','sentAt':'2026-12-15T12:00:00Z'"), 0);
+    assert_int_equal(w->event->sender_ts_ms, NOON_MS + 14 * (msec_t)MSEC_PER_DAY);
+    assert_int_equal(
+        ms_before_noon(w, "'timestamp':'2026-12-15T12:01:00Z','sentAt':'2026-12-15T12:01:09Z'"),
+        9000);
+    assert_int_equal(
+        ms_before_noon(w, "'timestamp':'2026-12-15T12:00:00.2Z','sentAt':'2026-12-15T12:00:01Z'"),
+        -200);
+    assert_int_equal(w->event->sender_ts_ms, 0);
+    assert_int_equal(ms_before_noon(w, "'timestamp':'2026-12-17 12:00:00'"), 0);
+    assert_int_equal(w->event->time.len, 0);
+    assert_int_equal(ms_before_noon(w, "'timestamp':1797336000001"), 0);
+    record(w,
+           "{'type':'profile_set','distinct_id':'d','time':1797336000000000}"); /* microseconds */
+    assert_int_equal(w->event->ts_ms, NOON_MS * 1000);
+}
+
+static uint32_t order_of(struct world *w, const char *who, int message)
+{
+    char text[300];
+    (void)snprintf(text, sizeof text,
+                   "{'type':'identify',%s,'messageId':%d,'traits':{'city':'X'},"
+                   "'timestamp':'2026-12-15T11:00:00Z'}",
+                   who, message);
+    call(w, text);
+    assert_int_equal(w->event->ts_ms, NOON_MS - 3600000);
+    return w->event->order;
+}
+
+static void test_calls_of_one_ms_keep_their_order_through_retries(void **state)
+{
+    struct world *w = *state;
+    char who[40];
+    assert_int_equal(order_of(w, "'anonymousId':'a'", 1), 0);
+    assert_int_equal(order_of(w, "'userId':'other'", 2), 0);
+    renew_reader(w);
+    assert_int_equal(order_of(w, "'userId':'u','anonymousId':'a'", 3), 2);
+    assert_int_equal(order_of(w, "'anonymousId':'a'", 1), 0);
+    for (uint32_t place = 2; place < 130;
+         place++) { /* with others between, until the first are forgotten */
+        assert_int_equal(order_of(w, "'userId':'u'", 2 + (int)place),
+                         place < 128 ? place + 1 : 128);
+        for (uint32_t i = 0; i < 300; i++) {
+            (void)snprintf(who, sizeof who, "'userId':%" PRIu32, place * 1000 + i);
+            assert_int_equal(order_of(w, who, 1), 0);
+        }
+    }
+    assert_int_equal(order_of(w, "'userId':'other'", 9), 0);
+}
+
+static void test_twins_in_a_request_each_count(void **state)
+{
+#define TWIN "{'type':'profile_increment','distinct_id':'d','time':5}"
+#define WITH_ID "{'type':'profile_increment','distinct_id':'d','time':5,'_track_id':1}"
+    struct world *w = *state;
+    char alone[32], ids[2][5][32];
+    struct bytes item;
+    record(w, TWIN);
+    (void)snprintf(alone, sizeof alone, "%s", w->event->message_id.data);
+    for (size_t attempt = 0; attempt < 2; attempt++) {
+        struct sdk_batch b = {.rest = json(TWIN "," WITH_ID "," TWIN "," WITH_ID "," TWIN)};
+        sdk_reader_set_batch(w->reader, &b);
+        for (size_t i = 0; sdk_batch_next(&b, &item); i++) {
+            (void)snprintf(ids[attempt][i], sizeof alone, "%s",
+                           sensors_read(w->reader, item, &w->complaint)->message_id.data);
+            assert_string_equal(ids[attempt][i], ids[0][i]);
+        }
+    }
+    assert_string_equal(ids[0][0], alone);
+    assert_string_equal(ids[0][1], ids[0][3]);
+    assert_string_not_equal(ids[0][0], ids[0][2]);
+    assert_string_not_equal(ids[0][2], ids[0][4]);
+}
+
+static void test_identities_of_other_platforms(void **state)
+{
+    assert_string_equal(record(*state, "{'type':'profile_set','identities':{'$identity_byte_mp_id':"
+                                       "'a','$identity_taobao_uuid':'b',"
+                                       "'$identity_android_uuid':'c','$identity_ali_2021_openid':'"
+                                       "d','$identity_qq_11_openid':'e'}}"),
+                        "anon:a anon:b device:c openid:d qq_openid:e");
+    assert_string_equal(
+        record(*state, "{'type':'track','event':'order','schema':'events','properties':{'amount':1,"
+                       "'distinct_id':'u','identities':{'$identity_login_id':'u'}}}"),
+        "user:u order .amount=1");
+}
+
+static void test_calls_share_the_context_of_their_batch(void **state)
+{
+    static const char *const EXPECTED[] = {"user:u member:m device:d order",
+                                           "user:v member:m device:own order"};
+    struct world *w = *state;
+    struct sdk_batch b;
+    struct bytes item;
+    assert_true(segment_open(
+        json("{'batch':[{'type':'track','event':'order','userId':'u'},"
+             "{'type':'track','event':'order','userId':'v','context':{'device':{'id':'own'}}}],"
+             "'context':{'device':{'id':'d'},'externalIds':[{'type':'member','id':'m'}]}}"),
+        NULL, &b, &w->complaint));
+    sdk_reader_set_batch(w->reader, &b);
+    for (size_t i = 0; i < sizeof EXPECTED / sizeof *EXPECTED; i++) {
+        assert_true(sdk_batch_next(&b, &item));
+        assert_string_equal(describe(w, segment_read(w->reader, &b, item, &w->complaint)),
+                            EXPECTED[i]);
+    }
 }
 
 static void test_products_become_lines(void **state)
@@ -547,8 +757,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_default_names_follow_the_specifications, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(test_undeclared_event_keeps_identities_and_traits, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(test_undeclared_event_keeps_identities, setup, teardown),
         cmocka_unit_test_setup_teardown(test_phones_of_others_are_not_identities, setup, teardown),
         cmocka_unit_test_setup_teardown(test_mapping_wins_over_defaults, setup, teardown),
         cmocka_unit_test_setup_teardown(test_anonymous_id_joins_only_a_login, setup, teardown),
@@ -564,6 +773,19 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_nan_from_python_does_not_lose_the_event, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_signup_with_identities_names_its_distinct_id, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_cached_traits_give_only_identities, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_sets_are_replaced_and_identities_become_current, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_earlier_routers_get_only_what_they_know, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_blank_value_loses_to_another_name, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_no_call_is_later_than_its_arrival, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_calls_of_one_ms_keep_their_order_through_retries,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(test_twins_in_a_request_each_count, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_identities_of_other_platforms, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_calls_share_the_context_of_their_batch, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_products_become_lines, setup, teardown),
         cmocka_unit_test_setup_teardown(test_calls_change_their_order, setup, teardown),
