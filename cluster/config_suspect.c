@@ -40,7 +40,7 @@ static bool is_suspect(const struct scan *s, struct character c, enum suspicion 
     uint8_t sign = (uint8_t)meant[0], before = byte_at(s, s->at - 1);
     bool in_key = s->has_key && s->at < s->key_end && s->depth == 0;
     if (sign == ' ' || sign == '\0')
-        return s->at_start || is_among(before, ":-") ||
+        return s->at_start || (level == SUSPECT_IN_VALUE && !in_key) || is_among(before, ":-") ||
                is_among(byte_at(s, s->at + c.len), " \r#:,]}");
     if ((is_among(sign, "\"'") && s->at_start && !in_key) || (sign == ',' && s->depth > 0) ||
         (sign == '#' && before == ' '))

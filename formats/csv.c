@@ -280,7 +280,9 @@ static enum csv_status read_record(struct csv *c, struct csv_row *row, struct co
         return refuse_quotes(c, row, why);
     take(c, at, row);
     place_cells(c);
-    if (!bytes_is_utf8(row->text) || memchr(row->text.data, 0, row->text.len))
+    if (memchr(row->text.data, 0, row->text.len))
+        return say(why, CSV_REFUSED, 0, "a NUL byte; remove it, or name the file's --encoding");
+    if (!bytes_is_utf8(row->text))
         return say(why, CSV_REFUSED, 0, "bytes that are not text; name the file's --encoding");
     return CSV_ROW;
 }
@@ -480,9 +482,12 @@ static enum csv_status find_names(struct csv *c, csv_name_cb is_known, const voi
     return CSV_ROW;
 }
 
+/* Also after a comment, which is then refused by itself. */
 static bool begins_with_object(const struct csv *c)
 {
     size_t at = after_mark(c, 0);
+    if (at < c->text.len && memchr("#/`", c->text.data[at], 3))
+        at = line_end(c, at);
     struct bytes text = csv_cell_trim(bytes_of(c->text.data + at, c->text.len - at));
     if (!csv_cell_take(&text, "{"))
         return false;

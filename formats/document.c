@@ -1,5 +1,7 @@
 #include "document.h"
 
+#include <base/character.h>
+
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
@@ -257,6 +259,38 @@ static bool refuse(struct complaint *complaint, const char *reason)
     return false;
 }
 
+/* What people and scripts often write for JSON. The parser's message ends with the token. */
+static bool refuse_syntax(struct complaint *complaint, const json_error_t *e, struct bytes text)
+{
+    static const char *const CAUSES[][2] = {
+        {"NaN'", "NaN; write null"},
+        {"Infinity'", "Infinity; write null"},
+        {"''", "single quotes; write double ones"},
+        {"/'", "a comment; remove it"},
+        {"#'", "a comment; remove it"},
+        {"`'", "a fence of Markdown; remove it"},
+    };
+    const char *near = strstr(e->text, " near '"), *cause = NULL;
+    if (json_error_code(e) != json_error_invalid_syntax || !near)
+        return refuse(complaint, syntax_text(e));
+    near += strlen(" near '");
+    for (size_t i = 0; i < sizeof CAUSES / sizeof *CAUSES; i++)
+        cause = strcmp(near, CAUSES[i][0]) == 0 ? CAUSES[i][1] : cause;
+    size_t at = e->position > 0 && (size_t)e->position <= text.len ? (size_t)e->position - 1 : 0;
+    while (at > 0 && text.data[at - 1] <= ' ')
+        at--;
+    if ((*near == '}' || *near == ']') && at > 0 && text.data[at - 1] == ',')
+        cause = "a comma before the closing bracket; remove it";
+    struct character_hint hint;
+    if (*near && character_meant(character_at(bytes_of_str(near), 0).code)) {
+        hint = character_hint(bytes_of_str(near), 0);
+        cause = hint.text;
+    }
+    (void)snprintf(complaint->reason, sizeof complaint->reason, "not JSON%s%s", cause ? ": " : "",
+                   cause ? cause : "");
+    return false;
+}
+
 bool document_parse(struct document *d, struct arena *arena, struct bytes text, size_t flags,
                     struct complaint *complaint)
 {
@@ -277,5 +311,5 @@ bool document_parse(struct document *d, struct arena *arena, struct bytes text, 
     if (!bytes_is_utf8(text)) /* the parser may have failed earlier, on something else */
         return refuse(complaint, "not UTF-8");
     complaint->column = e.column > 0 ? (size_t)e.column : 0;
-    return refuse(complaint, syntax_text(&e));
+    return refuse_syntax(complaint, &e, text);
 }

@@ -82,6 +82,31 @@ static enum error_code split(struct json_split *s, struct bytes piece, struct bu
     return ERR_OK;
 }
 
+static uint8_t byte_before(const struct json_split *s, struct bytes piece, size_t at, size_t back)
+{
+    return at >= back ? piece.data[at - back] : s->passed[2 + at - back];
+}
+
+static void pass(struct json_split *s, struct bytes piece, struct buf *out)
+{
+    size_t from = 0;
+    if (piece.len == 0)
+        return;
+    for (size_t at = 0; at < piece.len;) {
+        if (piece.data[at] == '{' && byte_before(s, piece, at, 1) == '\r' &&
+            byte_before(s, piece, at, 2) == '}') {
+            buf_put(out, piece.data + from, at - from);
+            buf_put_u8(out, '\n');
+            from = at;
+        }
+        const uint8_t *cr = memchr(piece.data + at, '\r', piece.len - at);
+        at = cr ? (size_t)(cr - piece.data) + 1 : piece.len;
+    }
+    buf_put(out, piece.data + from, piece.len - from);
+    s->passed[0] = byte_before(s, piece, piece.len, 2);
+    s->passed[1] = piece.data[piece.len - 1];
+}
+
 enum error_code json_split_feed(struct json_split *s, struct bytes piece, struct buf *out,
                                 struct error *err)
 {
@@ -91,7 +116,7 @@ enum error_code json_split_feed(struct json_split *s, struct bytes piece, struct
         piece = buf_bytes(&s->held);
     }
     if (s->mode == SPLIT_PASSING)
-        buf_put(out, piece.data, piece.len);
+        pass(s, piece, out);
     return s->mode == SPLIT_SPLITTING ? split(s, piece, out, err) : ERR_OK;
 }
 

@@ -136,6 +136,8 @@ class FilesTest(ClusterTest):
                               ["T2", None, number(5), "c"], merged=["B2:B4", "C2:C3", "A2:A3"]))
         self.assertEqual(self.pipe(book, mapping=ORDERS)[0], 0)
         self.assertEqual(self.cluster.count("count(order) = 2 and sum(order.amount) = 35 and count(order.line) = 3"), 1)
+        rounded = workbook(sheet(["no", "member", "amount", "sku"], [number("2.0261220000000001E+18"), "m", number(1), "a"]))
+        self.assertIn("rounded", self.refusal(rounded, mapping=ORDERS))
         self.pipe(book, mapping="event: order\ncolumns: {member: id member, amount: field amount}")
         self.assertEqual(self.cluster.count("sum(order.amount) = 70"), 1)
 
@@ -155,6 +157,13 @@ class FilesTest(ClusterTest):
         for data in (json.dumps(flat, indent=1), "\n".join(map(json.dumps, flat))):
             self.assertEqual(self.pipe(data, "--guess", "--yes")[0], 0)
         self.assertEqual([self.cluster.count(e) for e in ("city = 上海", "city = 杭州", "has(phone)")], [3, 2, 1])
+
+    def test_what_is_not_json_is_named(self):
+        lines = {'{"a":NaN}': "NaN", '{"a":[1, ]}': "a comma before", "{'a':1}": "single quotes", "// May": "a comment",
+                 '{"a"：1}': "found '：' (U+FF1A); write ':'"}
+        reasons = self.refusal("\n".join(lines), mapping=None).splitlines()
+        for i, cause in enumerate(lines.values()):
+            self.assertIn(f"not JSON: {cause}", reasons[i])
 
     def test_a_file_that_is_cut_off_or_gives_nothing_fails(self):
         lines = "".join(json.dumps({"message_id": f"e{i}", "ids": {"member": f"m{i}"}}) + "\n" for i in range(9))

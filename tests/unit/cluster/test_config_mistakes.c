@@ -522,6 +522,7 @@ static void test_config_names_the_characters_of_an_input_method(void **state)
     expect_hint("traits: 【{name: a, type: enum}】\n", "t.yml:9:9: found '【'");
     expect_hint("shards: ６\n",
                 "t.yml:3:9: found '６' (U+FF16); write '6'. Line 3: expected a whole");
+    expect_hint("cluster: a\u00A0b\n", "t.yml:1:11: found a special space (U+00A0)");
     expect_hint("shards: x # 注：“六”\n", "t.yml:3:9: expected a whole");
 
     expect_hint("identities: [{name: a, limit: 1, block: [“400*”]}]\n",

@@ -81,6 +81,7 @@ static void test_json_lines_are_rows(void **state)
           "1:id|a.b|c|d 1:1|1.2340|| 3:true||x\\;;2| 4:! ");
     READS("{\"id\":12345678901234567890123,\"a\":1.39e10}",
           "1:id|a 1:12345678901234567890123|1.39E+10 ");
+    READS("// May\n{\"id\":1}", "1:id 1:! 2:1 ");
     READS("{\"message_id\":\"1\",\"ids\":{\"id\":1}}", "1:failed");
 }
 

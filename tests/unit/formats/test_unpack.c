@@ -54,6 +54,7 @@ static void test_json_values_become_lines(void **state)
     GIVES("\xEF\xBB\xBF [\r\n {\r\n  \"a\": \"x  y\"\r\n },\r\n 7, [8]]\r\n[{}]",
           "{ \"a\": \"x  y\" }\n7\n[8]\n{}\n");
     GIVES("{\n  \"a\": 1\n}\n{\n  \"a\": 2\n}", "{ \"a\": 1 }\n{ \"a\": 2 }\n");
+    GIVES("{\"a\":1}\r{}\r{}\r\n{}", "{\"a\":1}\r\n{}\r\n{}\r\n{}");
     GIVES("[]", "");
     GIVES("[{\"a\":1},{\"a\"", "{\"a\":1}\n{\"a\"!the JSON ends too early");
     GIVES("[{\"a\":1}", "{\"a\":1}\n!the JSON ends too early");
