@@ -273,6 +273,7 @@ enum error_code cluster_config_read_sources(struct cluster_config *c, struct err
                              err);
     if (rc == ERR_OK && d) {
         config_read_source_list(config_doc_root(d), c);
+        c->warning = config_doc_warning(d) ? config_doc_warning(d) : c->warning;
         rc = config_doc_result(d, err);
         config_doc_close(d);
     }

@@ -79,11 +79,19 @@ static bool is_serving(void *ctx, struct buf *out)
 
 /* --- while it serves --- */
 
+static enum error_code read_files(struct run *r, struct cluster_config **c, struct error *err)
+{
+    enum error_code rc = reload_read(&r->reload, c, err);
+    if (rc == ERR_OK && (*c)->warning)
+        log_event(r->g.log, LOG_LEVEL_WARN, "config_warning", "text=\"%s\"", (*c)->warning);
+    return rc;
+}
+
 static void reload(struct run *r)
 {
     struct cluster_config *c = NULL;
     struct error err;
-    r->is_list_stale = reload_read(&r->reload, &c, &err) != ERR_OK;
+    r->is_list_stale = read_files(r, &c, &err) != ERR_OK;
     if (r->is_list_stale) {
         log_event(r->g.log, LOG_LEVEL_ERROR, "reload_failed", "text=\"%s\"", err.msg);
         return;
@@ -218,7 +226,7 @@ static enum error_code open_ports(struct run *r, struct error *err)
 {
     const struct http_pages pages = {copy_page, is_serving, r};
     struct cluster_config *c = NULL;
-    enum error_code rc = reload_read(&r->reload, &c, err);
+    enum error_code rc = read_files(r, &c, err);
     if (rc != ERR_OK)
         return rc;
     rc = http_open(&r->g, r->service, r->states, &r->server, err);

@@ -121,7 +121,8 @@ class FilesTest(ClusterTest):
 
         one, two = sheet(head, ["one"]), sheet(head, ["two"])
         self.assertEqual(self.rows(workbook(sheet(), one, two, hidden=[1])), ["2:  member:two"])
-        self.assertIn("several sheets have cells; choose one with --sheet: '表0', '表1'", self.refusal(workbook(one, two)))
+        self.assertIn("several sheets have cells; choose one with --sheet: '表0', '表1'",
+                      self.refusal(workbook(one, two)))
         self.assertEqual(self.rows(workbook(one, two), "--sheet", "表1"), ["2:  member:two"])
         for data, says in ((book[:-30], "cut off"), (zipped({"a.csv": "member\n1\n"}), "a zip archive"),
                            (workbook(one[:-20]), "damaged"), (workbook("<!DOCTYPE w []>" + one), "damaged"),
@@ -136,7 +137,8 @@ class FilesTest(ClusterTest):
                               ["T2", None, number(5), "c"], merged=["B2:B4", "C2:C3", "A2:A3"]))
         self.assertEqual(self.pipe(book, mapping=ORDERS)[0], 0)
         self.assertEqual(self.cluster.count("count(order) = 2 and sum(order.amount) = 35 and count(order.line) = 3"), 1)
-        rounded = workbook(sheet(["no", "member", "amount", "sku"], [number("2.0261220000000001E+18"), "m", number(1), "a"]))
+        rounded = workbook(sheet(["no", "member", "amount", "sku"],
+                                 [number("2.0261220000000001E+18"), "m", number(1), "a"]))
         self.assertIn("rounded", self.refusal(rounded, mapping=ORDERS))
         self.pipe(book, mapping="event: order\ncolumns: {member: id member, amount: field amount}")
         self.assertEqual(self.cluster.count("sum(order.amount) = 70"), 1)
@@ -194,7 +196,8 @@ class FilesTest(ClusterTest):
     def test_an_export_for_excel_keeps_its_texts_and_comes_in_again(self):
         names = ["陆遥𠮷", "007", "110101199003077777", "=1+1", '=A("x")', "3-4,5", "'7", "(5)"]
         self.cluster.events([{"ids": {"member": f"0{i + 1}", "phone": f"1390017000{i}"},
-                              "traits": {"name": name, "score": i - 1, "birth": "1990-01-02"}} for i, name in enumerate(names)])
+                              "traits": {"name": name, "score": i - 1, "birth": "1990-01-02"}}
+                             for i, name in enumerate(names)])
         path = self.write("out.CSV", "")
         export = ("export", "true", "--fields", "name,score,birth", "--ids", "member,phone")
         before = sorted(self.cluster.ctl(*export).stdout.splitlines())
@@ -206,7 +209,8 @@ class FilesTest(ClusterTest):
             return head[0], sorted((row[1:] for row in rows), key=lambda row: int(row[1]))
 
         first = ["陆遥𠮷", "-1", "1990-01-02", "01", "'+8613900170000"]
-        for encoding, options, mark in (("utf-8", (), ""), ("utf-8", ("--bom",), "\ufeff"), ("gb18030", ("--encoding", "GBK"), "")):
+        for encoding, options, mark in (("utf-8", (), ""), ("utf-8", ("--bom",), "\ufeff"),
+                                        ("gb18030", ("--encoding", "GBK"), "")):
             head, rows = exported(encoding, *options)
             self.assertEqual((head, rows[0]), (mark + "one_id", first))
         head, rows = exported("utf-8", "--excel")
@@ -216,7 +220,8 @@ class FilesTest(ClusterTest):
         self.assertEqual(self.cluster.json("import", path, "--guess", "--yes", *PATIENT)["accepted"], len(names))
         self.assertEqual(sorted(self.cluster.ctl(*export).stdout.splitlines()), before)
         self.assertEqual(self.cluster.ctl(*export, "--out", path, "--format", "jsonl").returncode, 0)
-        for wrong in (("--excel", "--raw"), ("--excel", "--format", "jsonl"), ("--encoding", "big5"), ("--out", path + ".xlsx")):
+        for wrong in (("--excel", "--raw"), ("--excel", "--format", "jsonl"), ("--encoding", "big5"),
+                      ("--out", path + ".xlsx")):
             self.assertEqual(self.cluster.ctl(*export, *wrong, check=False).returncode, 2, wrong)
 
     def test_a_terminal_gets_no_control_characters(self):
@@ -226,7 +231,8 @@ class FilesTest(ClusterTest):
         def on_terminal(*args):
             ours, theirs = pty.openpty()
             with open(ours, "rb", buffering=0) as screen, open(theirs, "wb") as terminal:
-                subprocess.run([f"{BIN}/oneidctl", "-c", self.cluster.file, *args], stdout=terminal, stderr=terminal, timeout=120)
+                subprocess.run([f"{BIN}/oneidctl", "-c", self.cluster.file, *args],
+                               stdout=terminal, stderr=terminal, timeout=120)
                 os.write(theirs, b"END")
                 shown = b""
                 while not shown.endswith(b"END"):
@@ -243,15 +249,18 @@ class FilesTest(ClusterTest):
 
     def test_a_text_in_another_case_gets_a_note(self):
         self.cluster.events([{"ids": {"member": "m"}, "tags": ["vip"], "traits": {"city": "Wuhan"}}])
-        self.assertIn("column 5: nobody has this text, but 1 have it in lower case", self.cluster.ctl("count", "tag(VIP)").stderr)
+        self.assertIn("column 5: nobody has this text, but 1 have it in lower case",
+                      self.cluster.ctl("count", "tag(VIP)").stderr)
         self.assertIn("column 21: nobody has this text, but 1 have it with a capital first",
                       self.cluster.ctl("list", 'tag(vip) and city = "wuhan"').stderr)
         self.assertEqual(self.cluster.ctl("count", "tag(vip) and tag(New)").stderr, "")
 
     def test_a_mapping_names_the_characters_of_an_input_method(self):
-        self.assertIn("map.yml:3:6: found '：'", self.refusal("", mapping="columns:\n  号（新）: id member\n  所在地：trait city\n"))
+        self.assertIn("map.yml:3:6: found '：'",
+                      self.refusal("", mapping="columns:\n  号（新）: id member\n  所在地：trait city\n"))
         self.assertIn("map.yml:1:1: the file is empty", self.refusal("", mapping="\n"))
-        self.assertIn("map.yml:2:9: found '“'", self.pipe("a\n1\n", "--preview", mapping="columns: {a: id member}\nsource: “crm”")[2])
+        self.assertIn("map.yml:2:9: found '“'",
+                      self.pipe("a\n1\n", "--preview", mapping="columns: {a: id member}\nsource: “crm”")[2])
 
 
 if __name__ == "__main__":

@@ -34,7 +34,8 @@ class PointsTest(SharedClusterTest):
     def send(self, events):
         """The summary, and the rejected lines."""
         path = os.path.join(self.cluster.folder, "rejects")
-        out = self.cluster.events(events, deadline=(*PATIENT, "--json", "--rejects", path))
+        out = self.cluster.events(events, deadline=(*PATIENT, "--json", "--rejects", path), check=False)
+        self.assertTrue(json.loads(out.stdout)["complete"], out.stderr)
         with open(path, encoding="utf-8") as f:
             return json.loads(out.stdout), [json.loads(line) for line in f]
 
