@@ -44,7 +44,8 @@ static void read_webhook(struct config_node n, struct cluster_config *c)
     static const struct config_key KEYS[] = {
         {"name", true},        {"segment", true},   {"url", true},
         {"secret_file", true}, {"ca_file", false},  {"ids", false},
-        {"from", false},       {"parallel", false}, {"timeout_seconds", false}};
+        {"from", false},       {"parallel", false}, {"timeout_seconds", false},
+        {"set_aside", false}};
     static const char *const FROM[] = {"now", "start"};
     struct cluster_webhook *w = &c->webhooks[c->n_webhooks++];
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
@@ -64,6 +65,7 @@ static void read_webhook(struct config_node n, struct cluster_config *c)
     w->from_start = config_choice(config_get(n, "from"), FROM, 2, 0) == 1;
     w->parallel = (uint32_t)config_int(config_get(n, "parallel"), 1, WEBHOOK_PARALLEL_MAX, 8);
     w->timeout_seconds = (uint32_t)config_int(config_get(n, "timeout_seconds"), 1, 120, 15);
+    w->set_aside = (uint32_t)config_int(config_get(n, "set_aside"), 0, WEBHOOK_ASIDE_MAX, 0);
 }
 
 void config_read_webhooks(struct config_node n, struct cluster_config *c)

@@ -1,5 +1,7 @@
 #include <formats/segments.h>
 
+#include <cluster/webhooks.h>
+
 struct oneid_totals result_totals(const struct oneid_result *r)
 {
     const struct oneid_totals *t = oneid_result_totals(r);
@@ -162,4 +164,17 @@ void segments_emit_cause(struct emit *e, const struct oneid_transition *t)
         emit_one_id(e, "to_one_id", t->to_one_id);
     }
     emit_bool(e, "handover", t->handover);
+}
+
+struct oneid_transition segments_transition_of(const struct webhook_aside *a)
+{
+    return (struct oneid_transition){.one_id = a->one_id,
+                                     .enter = a->enter,
+                                     .at_ms = a->at_ms,
+                                     .shard = a->shard,
+                                     .log_index = a->log_index,
+                                     .cause = (enum oneid_cause)a->cause,
+                                     .from_one_id = a->from_one_id,
+                                     .to_one_id = a->to_one_id,
+                                     .handover = a->handover};
 }

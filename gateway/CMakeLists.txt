@@ -1,4 +1,4 @@
-foreach(part http ingest reads push shell)
+foreach(part begin http ingest reads push shell)
     add_subdirectory(${part})
 endforeach()
 

@@ -117,11 +117,11 @@ static void emit_context(struct emit *e, const char *segment, const struct oneid
     emit_end(e);
 }
 
-void message_write_track(FILE *out, const char *id, const char *segment,
+void message_write_track(struct buf *out, const char *id, const char *segment,
                          const struct oneid_transition *t, msec_t listed_ms)
 {
     struct emit e;
-    emit_init(&e, out);
+    emit_init_buf(&e, out);
     emit_object(&e, NULL);
     emit_string(&e, "type", "track");
     emit_string(&e, "event", t->enter ? "Audience Entered" : "Audience Exited");

@@ -24,8 +24,8 @@ enum { MESSAGE_WEBHOOK_ID_SIZE = 64 };
 /* The same for each delivery of a transition within one run. */
 void message_webhook_id(uint64_t run, const struct oneid_transition *t,
                         char out[MESSAGE_WEBHOOK_ID_SIZE]);
-/* Writes Segment's track call. `listed_ms` is the time of a transition that has none. */
-void message_write_track(FILE *out, const char *id, const char *segment,
+/* Appends Segment's track call. `listed_ms` is the time of a transition that has none. */
+void message_write_track(struct buf *out, const char *id, const char *segment,
                          const struct oneid_transition *t, msec_t listed_ms);
 
 enum { SECRETS_MAX = 4, SECRET_BYTES_MIN = 24, SECRET_BYTES_MAX = 64 };

@@ -3,15 +3,18 @@
  *   standby ── the bookmark is free, or unchanged for a lease; our write succeeds ──> holder
  *      ^──── our write conflicts, or none has succeeded for almost a lease ─────────────┘
  *
- * The holder fetches a batch, delivers it, and stores its cursor before it fetches the next. Each
+ * The holder fetches a batch, delivers it, and stores its cursor before it fetches the next. Only
+ * beyond refused transitions does it fetch ahead (delivery.h). Each
  * write renews the lease. Gateways measure the lease on their own monotonic clocks: the holder from
  * before its write, the others from after they saw it. */
-#include "delivery.h"
+#include "resend.h"
 
+#include <begin/begin.h>
 #include <metrics/metrics.h>
 #include <push/push.h>
 
 #include <errno.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -40,11 +43,14 @@ struct webhook {
     enum oneid_code complaint; /* the last logged error of such a call */
     bool has_bad_secret;
     struct webhook_state state;      /* without its cursor */
-    struct buf cursor, next_cursor;  /* with a NUL: before and after the batch */
+    struct buf cursor;               /* with a NUL: before the batches of the delivery */
     uint64_t changes, saving, saved; /* of state and cursor: made, being written, and durable */
     uint64_t fetch;                  /* the number of the open watch call; 0: none */
     bool is_fetch_void;              /* the lease has ended since that call began */
-    msec_t fetched_ms;
+    uint64_t lookup; /* the One-ID of the open call for a transition to resend; 0: none */
+    uint64_t n_set_aside;
+    struct begin begin;
+    bool has_tried_begin; /* since the bookmark was last read */
     struct delivery delivery;
     struct loop_timer tick;
 };
@@ -94,14 +100,44 @@ static void on_trouble(void *ctx, const char *reason)
     set_trouble(ctx, reason ? WEBHOOK_FAILS : WEBHOOK_WELL, reason ? reason : "");
 }
 
-static void on_delivered(void *ctx)
+static void on_passed(void *ctx, const char *cursor)
 {
     struct webhook *w = ctx;
-    if (strcmp(text_of(&w->cursor), text_of(&w->next_cursor)) != 0) {
-        set_text(&w->cursor, bytes_of_str(text_of(&w->next_cursor)));
+    if (strcmp(text_of(&w->cursor), cursor) != 0) {
+        set_text(&w->cursor, bytes_of_str(cursor));
         w->changes++;
     }
-    advance(w);
+}
+
+static void on_aside(void *ctx, const struct webhook_aside *added)
+{
+    struct webhook *w = ctx;
+    w->changes++;
+    if (!added)
+        return;
+    w->n_set_aside++;
+    log_event(w->g->log, LOG_LEVEL_WARN, "webhook_set_aside",
+              "webhook=%s shard=%u log_index=%" PRIu64 " status=%u", w->config->name, added->shard,
+              added->log_index, added->status);
+}
+
+static void on_answer(void *ctx)
+{
+    advance(ctx);
+}
+
+static const char *next_cursor(const struct webhook *w)
+{
+    const char *ahead = delivery_cursor(&w->delivery);
+    return ahead ? ahead : text_of(&w->cursor);
+}
+
+static void drop_batches(struct webhook *w)
+{
+    w->is_fetch_void = true;
+    if (w->fetch)
+        (void)oneid_cancel(w->g->client, w->fetch);
+    delivery_stop(&w->delivery);
 }
 
 /* After an error the next tick fetches again. */
@@ -119,15 +155,15 @@ static void on_batch(void *ctx, const struct oneid_result *r)
     }
     if (oneid_result_is_partial(r) && strcmp(text_of(&w->cursor), "mark") == 0)
         return; /* the cursor would not fix the members of the silent shard */
-    bool is_empty = oneid_result_transitions(r)->n_transitions == 0;
-    if (is_empty || w->state.trouble != WEBHOOK_FAILS)
+    const struct oneid_transitions *batch = oneid_result_transitions(r);
+    if (w->state.trouble != WEBHOOK_FAILS ||
+        (batch->n_transitions == 0 && w->delivery.n_failing == 0))
         set_trouble(w, WEBHOOK_WELL, "");
-    set_text(&w->next_cursor, bytes_of_str(oneid_result_cursor(r)));
-    w->fetched_ms = loop_now(w->g->loop);
-    if (is_empty)
-        on_delivered(w);
+    if (resend_outdate(&w->state, batch)) /* store that first; the batch is fetched again */
+        w->changes++;
     else
-        delivery_start(&w->delivery, r, w->state.run);
+        delivery_add(&w->delivery, batch, oneid_result_cursor(r));
+    advance(w);
 }
 
 static void fetch(struct webhook *w)
@@ -136,8 +172,7 @@ static void fetch(struct webhook *w)
                                     .limit = BATCH_LIMIT,
                                     .namespaces = w->config->ids,
                                     .n_namespaces = w->config->n_ids};
-    struct oneid_call *call =
-        oneid_watch(w->g->client, w->config->segment, text_of(&w->cursor), &o, 0);
+    struct oneid_call *call = oneid_watch(w->g->client, w->config->segment, next_cursor(w), &o, 0);
     w->fetch = oneid_call_number(call);
     w->is_fetch_void = false;
     enum oneid_code code = oneid_then(call, on_batch, w);
@@ -148,6 +183,30 @@ static void fetch(struct webhook *w)
         set_trouble(w, WEBHOOK_REFUSED, oneid_error_text());
 }
 
+/* --- sending again, one at a time --- */
+
+/* After an error the next tick asks again. */
+static void on_profile(void *ctx, const struct oneid_result *r)
+{
+    struct webhook *w = ctx;
+    enum oneid_code code = oneid_result_code(r);
+    const struct webhook_aside *a = resend_next(&w->state);
+    bool is_known = code == ONEID_OK || code == ONEID_ERR_NOT_FOUND || code == ONEID_ERR_ERASED;
+    if (w->is_holder && is_known && a && a->one_id == w->lookup)
+        resend_with(&w->delivery, a, oneid_result_profile(r), next_cursor(w));
+    w->lookup = 0;
+}
+
+static void resend(struct webhook *w)
+{
+    const struct webhook_aside *a = resend_next(&w->state);
+    if (a && w->config->n_ids == 0)
+        resend_with(&w->delivery, a, NULL, next_cursor(w));
+    else if (a &&
+             oneid_then(oneid_get(w->g->client, NULL, a->one_id, 0), on_profile, w) == ONEID_OK)
+        w->lookup = a->one_id;
+}
+
 /* --- the lease --- */
 
 static void stand_by(struct webhook *w)
@@ -155,10 +214,7 @@ static void stand_by(struct webhook *w)
     if (w->is_holder && !w->is_stopped)
         log_event(w->g->log, LOG_LEVEL_WARN, "webhook_lease_lost", "webhook=%s", w->config->name);
     w->is_holder = false;
-    w->is_fetch_void = true;
-    if (w->fetch)
-        (void)oneid_cancel(w->g->client, w->fetch);
-    delivery_stop(&w->delivery);
+    drop_batches(w);
 }
 
 static void complain(struct webhook *w, enum oneid_code code, const char *text)
@@ -224,6 +280,18 @@ static uint64_t random_number(void)
     return n | 1;
 }
 
+static void read_bookmark(struct webhook *w);
+
+static void on_begun(void *ctx)
+{
+    struct webhook *w = ctx;
+    w->is_asking = false;
+    w->has_tried_begin = true;
+    if (!w->is_stopped)
+        read_bookmark(w);
+}
+
+/* Each gateway tries to begin, so the death of the holder delays nothing. */
 static void on_read(void *ctx, const struct oneid_result *r)
 {
     struct webhook *w = ctx;
@@ -239,6 +307,14 @@ static void on_read(void *ctx, const struct oneid_result *r)
         complain(w, ONEID_ERR_INVALID, "its bookmark has another form: oneidctl webhook restart");
         return;
     }
+    if (!webhook_has_begun(&s) && !w->has_tried_begin) {
+        w->is_asking = true;
+        w->begin = (struct begin){
+            .client = w->g->client, .list = w->config, .n = 1, .done = on_begun, .ctx = w};
+        begin_then(&w->begin);
+        return;
+    }
+    w->has_tried_begin = false;
     msec_t now = clock_mono_ms();
     if (w->version != (b ? b->version : 0))
         w->version_ms = now;
@@ -251,6 +327,12 @@ static void on_read(void *ctx, const struct oneid_result *r)
     save(w);
 }
 
+static void read_bookmark(struct webhook *w)
+{
+    w->is_asking = oneid_then(oneid_bookmarks(w->g->client, w->bookmark, BOOKMARK_DEADLINE_MS),
+                              on_read, w) == ONEID_OK;
+}
+
 static void advance(struct webhook *w)
 {
     if (!w->is_holder || w->is_stopped)
@@ -258,7 +340,9 @@ static void advance(struct webhook *w)
     bool is_saved = w->saved == w->changes;
     if (!w->is_asking && (!is_saved || loop_now(w->g->loop) - w->version_ms >= RENEW_MS))
         save(w);
-    if (is_saved && !w->fetch && !w->delivery.batch)
+    if (is_saved && !w->lookup && w->delivery.n_resent == 0)
+        resend(w);
+    if (is_saved && !w->fetch && delivery_wants_more(&w->delivery))
         fetch(w);
 }
 
@@ -303,11 +387,10 @@ static void on_tick(void *ctx)
     refresh_secrets(w);
     if (w->is_holder && now >= w->delivery.until_ms)
         stand_by(w);
-    if (w->delivery.batch && w->state.trouble == WEBHOOK_FAILS && now - w->fetched_ms > REFETCH_MS)
-        delivery_stop(&w->delivery);
+    if (w->state.trouble == WEBHOOK_FAILS && delivery_age_ms(&w->delivery) > REFETCH_MS)
+        drop_batches(w);
     if (!w->is_holder && !w->is_asking)
-        w->is_asking = oneid_then(oneid_bookmarks(w->g->client, w->bookmark, BOOKMARK_DEADLINE_MS),
-                                  on_read, w) == ONEID_OK;
+        read_bookmark(w);
     advance(w);
 }
 
@@ -320,20 +403,22 @@ static void webhook_init(struct webhook *w, const struct gateway *g, struct post
                           .delivery = {.loop = g->loop,
                                        .poster = poster,
                                        .config = config,
-                                       .on_done = on_delivered,
+                                       .state = &w->state,
+                                       .on_passed = on_passed,
+                                       .on_aside = on_aside,
+                                       .on_answer = on_answer,
                                        .on_trouble = on_trouble,
                                        .ctx = w},
                           .tick = {.fire = on_tick, .ctx = w}};
     webhook_bookmark_name(config->name, w->bookmark);
+    delivery_init(&w->delivery);
 }
 
 static void close_all(void *state)
 {
     struct webhooks *all = state;
-    for (size_t i = 0; i < all->n; i++) {
+    for (size_t i = 0; i < all->n; i++)
         buf_free(&all->list[i].cursor);
-        buf_free(&all->list[i].next_cursor);
-    }
     poster_close(all->poster);
     free(all);
 }
@@ -355,6 +440,8 @@ static enum error_code start_all(const struct gateway *g, void **state, struct e
         close_all(all);
         return rc;
     }
+    /* Before the gateway listens. After a failure the ticks try again, and report it. */
+    begin_wait(&(struct begin){.client = g->client, .list = g->config->webhooks, .n = n});
     for (size_t i = 0; i < n; i++)
         loop_timer_start(g->loop, &all->list[i].tick, 0);
     *state = all;
@@ -391,7 +478,9 @@ static void put_metrics(void *state, struct buf *out)
 {
     static const char POSTS[] = "oneid_gateway_webhook_posts_total",
                       LEASE[] = "oneid_gateway_webhook_lease",
-                      STALLED[] = "oneid_gateway_webhook_stalled";
+                      STALLED[] = "oneid_gateway_webhook_stalled",
+                      ASIDE[] = "oneid_gateway_webhook_aside",
+                      SET_ASIDE[] = "oneid_gateway_webhook_set_aside_total";
     const struct webhooks *all = state;
     const struct webhook *end = all->list + all->n;
     if (all->n == 0)
@@ -407,6 +496,12 @@ static void put_metrics(void *state, struct buf *out)
     metrics_family(out, STALLED, METRIC_GAUGE, "1: it cannot; oneidctl check says why.");
     for (const struct webhook *w = all->list; w < end; w++)
         put_value(out, STALLED, w, "", w->is_holder && w->state.trouble != WEBHOOK_WELL);
+    metrics_family(out, SET_ASIDE, METRIC_COUNTER, "Transitions that this gateway has set aside.");
+    for (const struct webhook *w = all->list; w < end; w++)
+        put_value(out, SET_ASIDE, w, "", w->n_set_aside);
+    metrics_family(out, ASIDE, METRIC_GAUGE, "Transitions that lie aside; 0 without the lease.");
+    for (const struct webhook *w = all->list; w < end; w++)
+        put_value(out, ASIDE, w, "", w->is_holder ? w->state.n_aside : 0);
 }
 
 const struct module WEBHOOKS_MODULE = {

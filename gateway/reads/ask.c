@@ -38,22 +38,25 @@ bool ask_require(const struct ask *a, const char *name, const char *value)
     return false;
 }
 
-static void on_result(void *ctx, const struct oneid_result *r)
+void ask_answer(struct ask *a, const struct oneid_result *r)
 {
-    struct ask *a = ctx;
     struct buf text = {0};
     struct emit e;
-    if (oneid_result_code(r) != ONEID_OK) {
-        if (!a->recover || !a->recover(a, oneid_result_code(r)))
-            exchange_fail_call(a->x, oneid_result_code(r), oneid_result_text(r));
-        return;
-    }
     (void)buf_reserve(&text, ANSWER_GUESS);
     emit_init_buf(&e, &text);
     a->write(&e, r, a);
     exchange_write(a->x, buf_bytes(&text));
     buf_free(&text);
     exchange_send(a->x, 200, EXCHANGE_JSON);
+}
+
+static void on_result(void *ctx, const struct oneid_result *r)
+{
+    struct ask *a = ctx;
+    if (oneid_result_code(r) == ONEID_OK)
+        (a->delay ? a->delay : ask_answer)(a, r);
+    else if (!a->recover || !a->recover(a, oneid_result_code(r)))
+        exchange_fail_call(a->x, oneid_result_code(r), oneid_result_text(r));
 }
 
 static void on_gone(void *ctx)

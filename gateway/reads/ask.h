@@ -13,6 +13,9 @@ typedef void (*ask_write_cb)(struct emit *e, const struct oneid_result *r, const
 /* May answer a failed call in another way. True: it ENDS the exchange. */
 typedef bool (*ask_recover_cb)(struct ask *a, enum oneid_code code);
 
+/* Takes over after a successful call, and must call ask_answer. It borrows the result. */
+typedef void (*ask_delay_cb)(struct ask *a, const struct oneid_result *r);
+
 /* Lives as long as the exchange. */
 struct ask {
     struct exchange *x;
@@ -21,6 +24,7 @@ struct ask {
     const void *ctx; /* the handler's */
     ask_write_cb write;
     ask_recover_cb recover; /* NULL: none */
+    ask_delay_cb delay;     /* NULL: none */
     uint64_t call;
 };
 
@@ -30,5 +34,7 @@ struct ask *ask_begin(struct exchange *x, const char *allowed);
 bool ask_require(const struct ask *a, const char *name, const char *value);
 /* Takes the call, and ENDS the exchange with its result. A client that leaves cancels it. */
 void ask_call(struct ask *a, struct oneid_call *call, ask_write_cb write);
+/* ENDS the exchange with a successful result. */
+void ask_answer(struct ask *a, const struct oneid_result *r);
 
 #endif

@@ -1,5 +1,6 @@
 """Server-sent events and webhooks: a consumer's transitions add up to the listing, whichever process dies."""
 import base64
+import collections
 import hashlib
 import hmac
 import http.client
@@ -16,7 +17,7 @@ import threading
 import unittest
 
 from harness import KEY, LONG, WAIT_S, Cluster
-from test_watch import listed, tagged
+from test_watch import NUMBERS, listed, tagged
 
 SECRET = "whsec_" + base64.b64encode(b"the secret of the tests' webhook").decode()
 os.environ["no_proxy"] = "127.0.0.1"
@@ -44,7 +45,8 @@ class Members:
 
 
 class Receiver(http.server.ThreadingHTTPServer):
-    """`mode` is a status, "hang" (no answer), or "lose" (it stores the post, and gives no answer)."""
+    """`mode` is a status, "hang" (no answer), or "lose" (it stores the post, and gives no answer).
+    Posts that have a text of `refuses` get 422."""
 
     request_queue_size = 64
 
@@ -54,6 +56,7 @@ class Receiver(http.server.ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}/hook?token=hidden"
         self.mode, self.posts, self.told, self.lock = 200, [], Members(), threading.Lock()
+        self.refuses = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, *_):
@@ -72,7 +75,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(size)
         track = json.loads(body)
         with r.lock:
-            mode = r.mode
+            mode = 422 if any(text.encode() in body for text in r.refuses) else r.mode
             r.posts.append((self.path, {k.lower(): v for k, v in self.headers.items()}, body))
             if mode in (200, "lose"):
                 r.told.take(self.headers["webhook-id"], track["userId"], track["event"] == "Audience Entered")
@@ -126,9 +129,9 @@ def flips(people):
 
 
 class PushTest(unittest.TestCase):
-    def start(self, webhooks=(), limits="", gateways=2, **options):
+    def start(self, webhooks=(), limits="", gateways=2, role="writer", **options):
         c = self.cluster = Cluster(**{"nodes": 1, "shards": 3, **options}, gateways=gateways, limits=limits,
-                                   gateway_role="writer", sections=f"webhooks: {json.dumps(list(webhooks))}")
+                                   gateway_role=role, sections=f"webhooks: {json.dumps(list(webhooks))}")
         self.addCleanup(c.stop)
         self.write_secrets(SECRET)
         c.start()
@@ -307,6 +310,89 @@ class WebhookTest(PushTest):
         self.wait_finding()
         c.ctl("segment", "drop", "vips")
         self.wait_finding("webhook_refused")
+
+    def aside(self):
+        return [(a["event"], a["state"], a["status"]) for a in self.cluster.json("webhook", "aside", "crm")["set_aside"]]
+
+    def wait_aside(self, *wanted):
+        self.cluster.wait(lambda: sorted(self.aside()) == sorted(wanted), f"{wanted} are set aside")
+
+    def test_refused_transitions_are_set_aside_and_sent_again(self):
+        c, r = self.start([self.hook(set_aside=2, parallel=2)], gateways=1), self.receiver
+        waits, outdated = ("enter", "waits", 422), ("enter", "outdated", 422)
+        self.begin()
+        r.refuses = ["13800000001", "13800000002"]
+        c.events([tagged(1, "vip")])
+        self.wait_post()  # alone in its batch, so its witnesses are in later ones
+        c.events([tagged(p, "vip") for p in range(2, 40)])
+        c.wait(lambda: c.events([tagged(next(NUMBERS) + 100, "vip")]) and len(self.aside()) == 2, "two are set aside")
+        self.assertEqual(self.aside(), [waits, waits])
+        self.assertEqual(self.state()["set_aside"], 2)
+        self.assertNotIn("1380000", c.ctl("webhook", "aside", "crm").stdout + c.log("gateway-1"))
+        c.wait(lambda: c.gateway_metrics()['oneid_gateway_webhook_aside{webhook="crm"}'] == 2, "the metric shows them")
+
+        r.refuses.append("13800000040")
+        c.events([tagged(40, "vip")])
+        c.wait(lambda: "no more may be set aside" in self.state().get("reason", ""), "the bound stops the webhook")
+        self.assertEqual(tuple(self.findings()), ("webhook_fails", "webhook_set_aside"))
+        c.terminate("gateway-1")
+        r.refuses = ["13800000001"]
+        c.start_gateway(1)
+        c.events([tagged(2, "vip", on=False)])
+        self.wait_aside(waits, outdated)
+        posts = len(r.posts)
+        self.assertEqual(c.json("webhook", "resend", "crm"), {"due": 1, "outdated": 1})
+        self.wait_aside(waits, outdated)
+        self.assertTrue(any(b"13800000001" in body for _, _, body in r.posts[posts:]))
+        r.refuses = []
+        c.ctl("webhook", "resend", "crm", c.json("get", "phone:13800000001")["one_id"])
+        self.wait_aside(outdated)
+        self.assertEqual(len({head["webhook-id"] for _, head, body in r.posts if b"13800000001" in body}), 1)
+        c.wait(lambda: r.told.members == self.vips(), "the receiver's list is right")
+        self.assertEqual(c.json("webhook", "discard", "crm", "--yes"), {"discarded": 1})
+        self.wait_finding()
+
+    @unittest.skipUnless(LONG, "waits for four refusals: tools/test all")
+    def test_nothing_is_set_aside_for_a_receiver_that_refuses_everything(self):
+        c, r = self.start([self.hook(set_aside=200)], gateways=1), self.receiver
+        self.begin()
+        r.mode = 400
+        c.events([tagged(p, "vip") for p in range(3)])
+        c.wait(lambda: max(collections.Counter(head["webhook-id"] for _, head, _ in r.posts).values()) > 3,
+               "a transition is refused four times")
+        self.assertEqual((self.aside(), self.state()["state"]), ([], "fails"))
+        r.mode = 200
+        self.wait_delivered(1 + 3)
+
+    def test_from_now_has_the_first_event_after_each_way_to_begin(self):
+        """No gateway runs while a member enters. The long form kills it, and waits for its leases."""
+        base = self.hook(**{"from": "now"})
+        hooks = [{**base, "name": name, "segment": name} for name in ("by_http", "by_ctl")]
+        c, r = self.start(hooks, gateways=1, role="admin", sources={"test": (KEY, "define")}), self.receiver
+        stop = c.kill if LONG else c.terminate
+        self.assertEqual(c.http("PUT", "/v1/segments/by_http", {"expr": "tag(vip)"}).status, 200)
+        stop("gateway-1")
+        c.events([tagged(1, "vip")])
+        c.ctl("segment", "define", "by_ctl", "tag(vip)")
+        c.events([tagged(2, "vip")])
+        hooks.append({**base, "name": "by_restart"})
+        self.write_hooks(*hooks)
+        c.ctl("webhook", "restart", "by_restart", "now", "--yes")
+        c.events([tagged(3, "vip")])
+        self.write_hooks({**base, "name": "by_start"})
+        c.start_gateway(1)
+        c.wait_gateway(1)
+        stop("gateway-1")
+        c.events([tagged(4, "vip")])
+        self.write_hooks(*hooks, {**base, "name": "by_start"})
+        c.start_gateway(1)
+        c.wait(lambda: len(r.told.seen) >= 4 + 3 + 2 + 1, "each webhook delivers what came after its beginning")
+        runs = collections.Counter(key.split("_")[1] for key in r.told.seen)
+        self.assertEqual(sorted(runs.values()), [1, 2, 3, 4])
+
+    def write_hooks(self, *hooks):
+        with open(self.cluster.file, encoding="utf-8") as f:
+            self.write_file(re.sub(r"webhooks: .*", f"webhooks: {json.dumps(hooks)}", f.read()))
 
     def write_file(self, text):
         with open(self.cluster.file, "w", encoding="utf-8") as f:

@@ -19,10 +19,10 @@ add_library(oneid_ctl STATIC
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
     people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
-    segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c)
+    segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c segments/webhook_aside.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_segment
-    PUBLIC oneid_client oneid_formats oneid_unpack oneid_cluster oneid_base)
+    PUBLIC oneid_client oneid_gateway_begin oneid_formats oneid_unpack oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)

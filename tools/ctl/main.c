@@ -115,7 +115,10 @@ static const char WATCH_HELP[] =
 static const char WEBHOOK_HELP[] =
     "  webhook list                    shows which gateway delivers each webhook, and its failure\n"
     "  webhook restart NAME start|now  drops its cursor: it sends all members again, or only\n"
-    "                                  new transitions; undelivered ones are lost\n\n"
+    "                                  new transitions; undelivered ones are lost\n"
+    "  webhook aside NAME              lists the refused transitions that it has set aside\n"
+    "  webhook resend NAME [ONE_ID]    has a gateway send them again\n"
+    "  webhook discard NAME [ONE_ID]   drops them\n\n"
     "  --yes              do not ask for confirmation\n";
 
 static const char KEYGEN_HELP[] =
@@ -220,7 +223,7 @@ static const struct command COMMANDS[] = {
     {"watch", "NAME", 1, TAKES_ROUTER | TAKES_WATCH | TAKES_IDS,
      "Stream the members that enter and exit a saved segment", WATCH_HELP, run_watch},
     {"webhook", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_YES,
-     "The gateways' webhooks: list, restart", WEBHOOK_HELP, run_webhook},
+     "The gateways' webhooks: list, restart, aside, resend, discard", WEBHOOK_HELP, run_webhook},
     {"refused", "", 0, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_KEYS,
      "List refused identities and tags, with reasons", REFUSED_HELP, run_refused},
     {"ignored", "[VERB]", 0, TAKES_ROUTER | TAKES_MORE,

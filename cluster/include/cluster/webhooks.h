@@ -14,6 +14,7 @@ enum {
     WEBHOOK_BOOKMARK_SIZE = sizeof WEBHOOK_PREFIX + WEBHOOK_NAME_MAX,
     WEBHOOK_IDS_MAX = 16,
     WEBHOOK_PARALLEL_MAX = 32,
+    WEBHOOK_ASIDE_MAX = 200, /* they fit a bookmark beside the cursor of the most shards */
     WEBHOOK_LEASE_MS = 10000 /* another gateway takes a bookmark that stays unchanged this long */
 };
 
@@ -25,6 +26,7 @@ struct cluster_webhook {
     size_t n_ids;
     bool from_start; /* its first delivery begins with all members */
     uint32_t parallel, timeout_seconds;
+    uint32_t set_aside; /* the most transitions that may be; 0: none */
 };
 
 enum webhook_trouble {
@@ -32,6 +34,25 @@ enum webhook_trouble {
     WEBHOOK_FAILS,   /* the receiver does not accept a transition */
     WEBHOOK_TOO_OLD, /* the cursor */
     WEBHOOK_REFUSED  /* the watch, for another reason */
+};
+
+enum webhook_aside_state {
+    ASIDE_WAITS,   /* for an operator */
+    ASIDE_DUE,     /* is to be sent again */
+    ASIDE_OUTDATED /* its member has had a later transition, which it would undo */
+};
+
+/* A transition that the receiver has refused, as in struct oneid_transition but without identities.
+ */
+struct webhook_aside {
+    uint64_t one_id, log_index, from_one_id, to_one_id; /* one of the last two is one_id, or 0 */
+    msec_t at_ms;
+    msec_t refused_ms; /* the last time, since 1970 UTC */
+    uint16_t shard;
+    uint16_t status; /* of that answer */
+    uint8_t cause;
+    bool enter, handover;
+    enum webhook_aside_state state;
 };
 
 struct webhook_state {
@@ -42,6 +63,8 @@ struct webhook_state {
     msec_t trouble_ms;   /* when it began, since 1970 UTC */
     char reason[160];    /* of the trouble; printable ASCII, without the URL */
     struct bytes cursor; /* for oneid_watch; borrowed */
+    size_t n_aside;
+    struct webhook_aside aside[WEBHOOK_ASIDE_MAX]; /* the oldest first */
 };
 
 /* The state of a webhook that has delivered nothing and has no holder. */
@@ -49,6 +72,12 @@ struct webhook_state webhook_state_new(uint64_t run, bool from_start);
 void webhook_state_put(const struct webhook_state *s, struct buf *out);
 /* False: `value` is not such a state. */
 bool webhook_state_take(struct bytes value, struct webhook_state *out);
+/* False while the cursor is "now", which is another place each time that it is used. */
+bool webhook_has_begun(const struct webhook_state *s);
+/* NULL: that transition is not set aside. */
+struct webhook_aside *webhook_aside_find(struct webhook_state *s, uint64_t one_id,
+                                         uint64_t log_index);
+void webhook_aside_remove(struct webhook_state *s, struct webhook_aside *a);
 
 void webhook_bookmark_name(const char *webhook, char out[WEBHOOK_BOOKMARK_SIZE]);
 /* The webhook's name inside a bookmark's; NULL: the bookmark is of something else. */

@@ -31,5 +31,8 @@ const struct oneid_group *segments_find_count(const struct oneid_groups *counts,
 
 /* Adds the keys of a transition's cause to the open object, if it has one. */
 void segments_emit_cause(struct emit *e, const struct oneid_transition *t);
+struct webhook_aside;
+/* Without identities. */
+struct oneid_transition segments_transition_of(const struct webhook_aside *a);
 
 #endif

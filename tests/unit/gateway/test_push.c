@@ -1,5 +1,6 @@
 /* The pure parts of gateway/push, and a webhook's settings and state. */
 #include "message.h"
+#include "trial.h"
 
 #include <cluster/config.h>
 #include <proto/bookmark.h>
@@ -99,7 +100,7 @@ static void test_the_largest_state_fits_a_bookmark(void **state)
 {
     (void)state;
     struct buf cursor = {0}, value = {0};
-    struct webhook_state s = {1, 2, 3, WEBHOOK_FAILS, INT64_MAX, "", {0}}, got;
+    struct webhook_state s = {.run = 1, .holder = 2, .gateway = 3, .trouble_ms = INT64_MAX}, got;
     put_cursor(WATCH_LISTING, UINT64_MAX, 5, &cursor);
     s.cursor = buf_bytes(&cursor);
     memset(s.reason, '\033', sizeof s.reason - 1);
@@ -112,6 +113,70 @@ static void test_the_largest_state_fits_a_bookmark(void **state)
     assert_false(webhook_state_take(bytes_of(value.data, value.len - 1), &got));
     buf_free(&cursor);
     buf_free(&value);
+}
+
+static void test_a_full_list_fits_a_bookmark_too(void **state)
+{
+    (void)state;
+    const uint64_t late = (UINT64_C(1) << 42) - 1; /* as a log index and as a time */
+    struct buf cursor = {0}, value = {0};
+    struct webhook_state s = {.n_aside = WEBHOOK_ASIDE_MAX}, got;
+    put_cursor(WATCH_LISTING, late, 5, &cursor);
+    s.cursor = buf_bytes(&cursor);
+    memset(s.reason, 'x', sizeof s.reason - 1);
+    for (uint64_t i = 0; i < WEBHOOK_ASIDE_MAX; i++)
+        s.aside[i] = (struct webhook_aside){.one_id = 7 + i % 2,
+                                            .log_index = late - i,
+                                            .from_one_id = 8,
+                                            .to_one_id = 7,
+                                            .at_ms = (msec_t)late,
+                                            .refused_ms = (msec_t)late,
+                                            .shard = 1023,
+                                            .status = 422,
+                                            .cause = ONEID_CAUSE_MERGE,
+                                            .enter = i % 2 == 0,
+                                            .handover = true,
+                                            .state = i % 3};
+    webhook_state_put(&s, &value);
+    assert_in_range(value.len, cursor.len, BOOKMARK_VALUE_MAX);
+    assert_true(webhook_state_take(buf_bytes(&value), &got));
+    assert_int_equal(got.n_aside, WEBHOOK_ASIDE_MAX);
+    for (const struct webhook_aside *a = s.aside, *b = got.aside; a < s.aside + s.n_aside; a++, b++)
+        assert_true(a->one_id == b->one_id && a->log_index == b->log_index && b->from_one_id == 8 &&
+                    b->to_one_id == 7 && a->at_ms == b->at_ms && a->refused_ms == b->refused_ms &&
+                    a->shard == b->shard && a->status == b->status && a->cause == b->cause &&
+                    a->enter == b->enter && b->handover && a->state == b->state);
+    assert_false(webhook_state_take(bytes_of(value.data, value.len - 1), &got));
+    buf_free(&cursor);
+    buf_free(&value);
+}
+
+/* Refusals `gap_ms` apart, with an accepted post after each of the first `witnesses`. Returns how
+ * many the verdict takes; 0: over 1,000. */
+static unsigned refusals_until_verdict(unsigned status, unsigned witnesses, msec_t gap_ms)
+{
+    struct trial t = {0};
+    uint64_t begun = 2, accepted = 2; /* it began before the first refusal came */
+    for (unsigned n = 1; n <= 1000; n++) {
+        if (trial_note_refusal(&t, status, trial_has_witness(&t, accepted), ++begun, n * gap_ms))
+            return n;
+        accepted = n <= witnesses ? ++begun : accepted;
+    }
+    return 0;
+}
+
+static void test_only_a_receiver_that_accepts_others_refuses_one(void **state)
+{
+    (void)state;
+    static const unsigned OUTAGES[] = {0, 302, 401, 408, 429, 502, 503, 504};
+    for (size_t i = 0; i < sizeof OUTAGES / sizeof *OUTAGES; i++)
+        assert_false(trial_is_refusal(OUTAGES[i]));
+    assert_true(trial_is_refusal(400) && trial_is_refusal(422) && trial_is_refusal(500));
+    assert_int_equal(refusals_until_verdict(422, 0, 60000), 0);
+    assert_int_equal(refusals_until_verdict(422, 1, 1), 3);
+    assert_int_equal(refusals_until_verdict(500, 9, 60000), 0);
+    assert_int_equal(refusals_until_verdict(500, 10, 60000), 11);
+    assert_int_equal(refusals_until_verdict(500, 10, 1000), 61);
 }
 
 static enum error_code parse(const char *webhooks, struct cluster_config **c, struct error *err)
@@ -136,6 +201,7 @@ static void test_webhooks_of_the_cluster_file(void **state)
         {HOOK "'http://a/ token'}", "expected a URL"},
         {HOOK "'http://a', ids: [mail]}", "unknown namespace mail"},
         {HOOK "'http://a'}, " HOOK "'http://b'}", "declared twice"},
+        {HOOK "'http://a', set_aside: 201}", "200"},
         {"{name: a, segment: s, url: 'http://a'}", "secret_file"}};
     struct cluster_config *c = NULL;
     struct error err;
@@ -159,6 +225,8 @@ int main(void)
         cmocka_unit_test(test_an_identity_cannot_end_an_event),
         cmocka_unit_test(test_id_of_the_most_shards_fits_a_header_of_8_kib),
         cmocka_unit_test(test_the_largest_state_fits_a_bookmark),
+        cmocka_unit_test(test_a_full_list_fits_a_bookmark_too),
+        cmocka_unit_test(test_only_a_receiver_that_accepts_others_refuses_one),
         cmocka_unit_test(test_webhooks_of_the_cluster_file)};
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

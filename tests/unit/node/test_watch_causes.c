@@ -377,6 +377,18 @@ static void test_a_loser_that_qualifies_in_its_last_entry_is_welcomed_once(void 
     assert_string_equal(news(0), "+merge");
 }
 
+static void test_a_membership_passes_through_two_merges_of_one_entry(void **state)
+{
+    struct world *w = begin(*state);
+    SEND("3 id=visit");
+    SEND("6 id=other");
+    SEND("9 id=join city=a");
+    assert_string_equal(news(0), "+");
+    SEND("9 6 id=login");
+    SEND("6 3 id=link");
+    assert_string_equal(news(0), "+merge! -merge!");
+}
+
 static void test_a_merge_can_end_a_membership(void **state)
 {
     struct world *w = begin(*state);
@@ -424,6 +436,7 @@ int main(void)
         TEST(test_a_member_logs_in_on_an_older_visit),
         TEST(test_an_event_merges_and_qualifies_at_once),
         TEST(test_a_loser_that_qualifies_in_its_last_entry_is_welcomed_once),
+        TEST(test_a_membership_passes_through_two_merges_of_one_entry),
         TEST(test_a_merge_can_end_a_membership),
         TEST(test_unlink_and_erase_say_so),
         cmocka_unit_test(test_rules_8_have_no_causes),

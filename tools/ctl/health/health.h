@@ -39,6 +39,7 @@
     X(WEBHOOK_UNATTENDED, "webhook_unattended")                                                    \
     X(WEBHOOK_TOO_OLD, "webhook_too_old")                                                          \
     X(WEBHOOK_REFUSED, "webhook_refused")                                                          \
+    X(WEBHOOK_SET_ASIDE, "webhook_set_aside")                                                      \
     X(NODE_NOT_ADDED, "node_not_added")                                                            \
     X(RELEASE_TOO_OLD, "release_too_old")
 

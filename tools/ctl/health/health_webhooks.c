@@ -40,6 +40,14 @@ static void add_trouble(struct look *l, const char *name, const struct webhook_s
     }
 }
 
+static void add_aside(struct look *l, const char *name, const struct webhook_state *s)
+{
+    struct finding *f = finding_add(l, FINDING_WEBHOOK_SET_ASIDE);
+    finding_says(f, "webhook %s has set aside %zu of its transitions", name, s->n_aside);
+    finding_remedy(f, "see oneidctl webhook aside %s; then webhook resend or webhook discard",
+                   name);
+}
+
 static void check_attended(struct look *l, const struct oneid_bookmarks *all, const char *name)
 {
     char bookmark[WEBHOOK_BOOKMARK_SIZE];
@@ -65,8 +73,11 @@ void health_check_webhooks(struct look *l)
     for (size_t i = 0; i < all->n_bookmarks; i++) {
         const char *name = webhook_of_bookmark(all->bookmarks[i]->name);
         struct webhook_state s;
-        if (name && webhook_is_attended(all->bookmarks[i], &s) && s.holder)
-            add_trouble(l, name, &s);
+        if (!name || !webhook_is_attended(all->bookmarks[i], &s) || !s.holder)
+            continue;
+        add_trouble(l, name, &s);
+        if (s.n_aside > 0)
+            add_aside(l, name, &s);
     }
     for (size_t i = 0; l->v->config && i < l->v->config->n_webhooks; i++)
         check_attended(l, all, l->v->config->webhooks[i].name);

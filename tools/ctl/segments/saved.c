@@ -2,6 +2,7 @@
 #include "commands.h"
 #include "session.h"
 #include "show.h"
+#include "webhook.h"
 
 #include <formats/segments.h>
 
@@ -42,7 +43,10 @@ static int change(const struct options *o, const char *done, struct oneid_call *
 
 static int define(struct session *s, const struct options *o)
 {
-    return change(o, "defined", oneid_segment_define(s->client, o->args[1], o->args[2], 0));
+    int rc = change(o, "defined", oneid_segment_define(s->client, o->args[1], o->args[2], 0));
+    if (rc == EXIT_OK)
+        webhooks_begin(s, o->args[1]);
+    return rc;
 }
 
 static int drop(struct session *s, const struct options *o)

@@ -1,13 +1,14 @@
 /* webhook: shows and restarts the gateways' webhooks. */
 #include "commands.h"
 #include "health/health.h"
-#include "session.h"
+#include "webhook.h"
 
 #include <base/hash.h>
+#include <begin/begin.h>
 
 #include <inttypes.h>
 
-enum { RESTART_TRIES = 20 }; /* the holder writes the bookmark too */
+enum { EDIT_TRIES = 20 }; /* the holder writes the bookmark too */
 
 static void show_webhook(struct emit *e, const char *name, const struct oneid_bookmark *b)
 {
@@ -17,12 +18,16 @@ static void show_webhook(struct emit *e, const char *name, const struct oneid_bo
                                          [WEBHOOK_REFUSED] = "refused"};
     struct webhook_state s;
     bool is_held = webhook_is_attended(b, &s) && s.holder;
-    const char *state = is_held ? STATES[s.trouble] : "unattended";
     bool has_trouble = is_held && s.trouble != WEBHOOK_WELL;
+    const char *state = !is_held                               ? "unattended"
+                        : has_trouble || webhook_has_begun(&s) ? STATES[s.trouble]
+                                                               : "starting";
     if (!e) {
         (void)printf("%s: %s", name, state);
         if (is_held)
             (void)printf(", at gateway %u", s.gateway);
+        if (s.n_aside > 0)
+            (void)printf(", %zu set aside", s.n_aside);
         if (has_trouble)
             (void)printf(", for %" PRId64 " s: %s", (clock_wall_ms() - s.trouble_ms) / 1000,
                          s.reason);
@@ -34,6 +39,8 @@ static void show_webhook(struct emit *e, const char *name, const struct oneid_bo
     emit_string(e, "state", state);
     if (is_held)
         emit_unsigned(e, "gateway", s.gateway);
+    if (s.n_aside > 0)
+        emit_unsigned(e, "set_aside", s.n_aside);
     if (has_trouble) {
         emit_integer(e, "since_ms", s.trouble_ms);
         emit_string(e, "reason", s.reason);
@@ -65,59 +72,120 @@ static int list(const struct options *o, struct oneid_client *c)
     return rc;
 }
 
-/* NULL: there is no such bookmark. */
-static struct oneid_result *replace(struct oneid_client *c, const char *bookmark,
-                                    struct bytes value)
+/* Returns the result of the last call. */
+static struct oneid_result *edit_once(struct oneid_client *c, const char *bookmark,
+                                      webhook_edit_cb edit, void *ctx)
 {
     struct oneid_result *r = session_wait(oneid_bookmarks(c, bookmark, 0));
     const struct oneid_bookmarks *found = oneid_result_bookmarks(r);
-    if (!found)
-        return r;
-    uint32_t version = found->n_bookmarks ? found->bookmarks[0]->version : 0;
-    oneid_result_free(r);
-    struct oneid_str text = {(const char *)value.data, value.len};
-    return version ? session_wait(oneid_bookmark_set(c, bookmark, text, version, 0)) : NULL;
+    const struct oneid_bookmark *b = found && found->n_bookmarks ? found->bookmarks[0] : NULL;
+    struct webhook_state s;
+    struct buf value = {0};
+    bool is_state = b && webhook_state_take(bytes_of(b->value.data, b->value.len), &s);
+    if (found && edit(ctx, b != NULL, is_state ? &s : NULL, &value)) {
+        struct oneid_str text = {(const char *)value.data, value.len};
+        struct oneid_call *call = oneid_bookmark_set(c, bookmark, text, b ? b->version : 0, 0);
+        oneid_result_free(r);
+        r = session_wait(call);
+    }
+    buf_free(&value);
+    return r;
 }
 
-static int restart(const struct options *o, struct oneid_client *c, const char *name,
-                   bool from_start)
+int webhook_edit(struct oneid_client *c, const char *name, webhook_edit_cb edit, void *ctx)
 {
-    if (!is_agreed(o, "Drop the transitions that the webhook has not delivered?"))
-        return EXIT_PROBLEM;
     char bookmark[WEBHOOK_BOOKMARK_SIZE];
-    struct buf value = {0};
-    uint64_t run = hash_u64((uint64_t)clock_wall_ms()) ^ hash64(bytes_of_str(name));
-    struct webhook_state s = webhook_state_new(run, from_start);
     webhook_bookmark_name(name, bookmark);
-    webhook_state_put(&s, &value);
-    struct oneid_result *r = replace(c, bookmark, buf_bytes(&value));
-    for (int i = 0; r && oneid_result_code(r) == ONEID_ERR_CONFLICT && i < RESTART_TRIES; i++) {
+    struct oneid_result *r = edit_once(c, bookmark, edit, ctx);
+    for (int i = 0; oneid_result_code(r) == ONEID_ERR_CONFLICT && i < EDIT_TRIES; i++) {
         oneid_result_free(r);
-        r = replace(c, bookmark, buf_bytes(&value));
+        r = edit_once(c, bookmark, edit, ctx);
     }
-    if (!r)
-        complain("no gateway has begun a webhook of that name; see oneidctl webhook list");
-    int rc = r ? result_check(r) : EXIT_PROBLEM;
-    if (rc == EXIT_OK)
-        (void)printf(o->json ? "{\"restarted\":\"%s\"}\n" : "webhook %s begins again\n", name);
+    int rc = result_check(r);
     oneid_result_free(r);
-    buf_free(&value);
     return rc;
+}
+
+static void begin(struct begin *b)
+{
+    begin_wait(b);
+    if (b->failed)
+        complain("webhook %s has not begun, a gateway will try again: %s", b->failed, b->reason);
+}
+
+void webhooks_begin(const struct session *s, const char *segment)
+{
+    if (s->config)
+        begin(&(struct begin){.client = s->client,
+                              .list = s->config->webhooks,
+                              .n = s->config->n_webhooks,
+                              .segment = segment});
+}
+
+struct restart {
+    const char *name;
+    bool from_start;
+    const struct cluster_webhook *config; /* NULL: the cluster file lacks it */
+    bool is_known;
+};
+
+static bool put_new_state(void *ctx, bool exists, struct webhook_state *s, struct buf *out)
+{
+    struct restart *r = ctx;
+    uint64_t run = hash_u64((uint64_t)clock_wall_ms()) ^ hash64(bytes_of_str(r->name));
+    struct webhook_state fresh = webhook_state_new(run, r->from_start);
+    (void)s;
+    webhook_state_put(&fresh, out);
+    r->is_known = exists || r->config;
+    return r->is_known;
+}
+
+static int restart(const struct options *o, const struct session *s, bool from_start)
+{
+    struct restart r = {.name = o->args[1], .from_start = from_start};
+    for (size_t i = 0; s->config && i < s->config->n_webhooks; i++) {
+        if (strcmp(s->config->webhooks[i].name, r.name) == 0)
+            r.config = &s->config->webhooks[i];
+    }
+    if (!is_agreed(o, "Drop the transitions that the webhook has not delivered or has set aside?"))
+        return EXIT_PROBLEM;
+    int rc = webhook_edit(s->client, r.name, put_new_state, &r);
+    if (rc != EXIT_OK)
+        return rc;
+    if (!r.is_known) {
+        complain("no gateway has begun a webhook of that name; see oneidctl webhook list");
+        return EXIT_PROBLEM;
+    }
+    if (r.config)
+        begin(&(struct begin){.client = s->client, .list = r.config, .n = 1});
+    else if (!from_start)
+        complain("without the cluster file, now is when a gateway next looks: see webhook list");
+    (void)printf(o->json ? "{\"restarted\":\"%s\"}\n" : "webhook %s begins again\n", r.name);
+    return EXIT_OK;
+}
+
+static bool is_verb(const struct options *o, const char *verb, size_t least, size_t most)
+{
+    return o->n_args >= least && o->n_args <= most && strcmp(o->args[0], verb) == 0;
 }
 
 int run_webhook(const struct options *o)
 {
-    bool lists = o->n_args == 1 && strcmp(o->args[0], "list") == 0;
-    bool restarts = o->n_args == 3 && strcmp(o->args[0], "restart") == 0;
+    bool lists = is_verb(o, "list", 1, 1), restarts = is_verb(o, "restart", 3, 3);
     bool from_start = restarts && strcmp(o->args[2], "start") == 0;
-    if (!lists && !from_start && !(restarts && strcmp(o->args[2], "now") == 0)) {
-        complain("expected: webhook list, or webhook restart NAME start|now");
+    bool is_aside =
+        is_verb(o, "aside", 2, 2) || is_verb(o, "resend", 2, 3) || is_verb(o, "discard", 2, 3);
+    if (!lists && !is_aside && !from_start && !(restarts && strcmp(o->args[2], "now") == 0)) {
+        complain("expected: webhook list, webhook restart NAME start|now, webhook aside NAME, or "
+                 "webhook resend|discard NAME [ONE_ID]");
         return EXIT_USAGE;
     }
     struct session s = {0};
     int rc = session_open(&s, o);
     if (rc == EXIT_OK)
-        rc = lists ? list(o, s.client) : restart(o, s.client, o->args[1], from_start);
+        rc = lists      ? list(o, s.client)
+             : is_aside ? webhook_run_aside(o, s.client)
+                        : restart(o, &s, from_start);
     session_close(&s);
     return rc;
 }

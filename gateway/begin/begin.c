@@ -1,0 +1,118 @@
+#include <begin/begin.h>
+
+#include <base/hash.h>
+
+#include <stdio.h>
+
+enum {
+    BOOKMARK_DEADLINE_MS = 2000,
+    WATCH_DEADLINE_MS = 5000, /* beyond the router's wait for a silent shard */
+    CONFLICTS_MAX = 20        /* the lease's holder writes the bookmark too */
+};
+
+static struct oneid_call *read_bookmark(struct begin *b)
+{
+    char name[WEBHOOK_BOOKMARK_SIZE];
+    webhook_bookmark_name(b->list[b->at].name, name);
+    b->step = BEGIN_READS;
+    return oneid_bookmarks(b->client, name, BOOKMARK_DEADLINE_MS);
+}
+
+/* Goes on with the first fitting webhook from `at` on. NULL: there is none. */
+static struct oneid_call *turn_to(struct begin *b, size_t at)
+{
+    while (at < b->n && b->segment && strcmp(b->list[at].segment, b->segment) != 0)
+        at++;
+    b->at = at;
+    b->conflicts = 0;
+    buf_free(&b->cursor);
+    return at < b->n ? read_bookmark(b) : NULL;
+}
+
+static struct oneid_call *fail(struct begin *b, enum oneid_code code, const char *text)
+{
+    b->failed = b->list[b->at].name;
+    (void)snprintf(b->reason, sizeof b->reason, "%s", text);
+    return turn_to(b, oneid_is_retryable(code) || code == ONEID_ERR_CANCELLED ? b->n : b->at + 1);
+}
+
+static struct oneid_call *write_bookmark(struct begin *b, struct webhook_state *s, uint32_t version)
+{
+    char name[WEBHOOK_BOOKMARK_SIZE];
+    struct buf value = {0};
+    s->cursor = buf_bytes(&b->cursor);
+    s->trouble = WEBHOOK_WELL;
+    s->reason[0] = '\0';
+    webhook_state_put(s, &value);
+    webhook_bookmark_name(b->list[b->at].name, name);
+    b->step = BEGIN_WRITES;
+    struct oneid_call *call =
+        oneid_bookmark_set(b->client, name, (struct oneid_str){(const char *)value.data, value.len},
+                           version, BOOKMARK_DEADLINE_MS);
+    buf_free(&value);
+    return call;
+}
+
+/* A cursor has a random number, so its hash makes a new run. */
+static struct oneid_call *after_read(struct begin *b, const struct oneid_bookmarks *found)
+{
+    const struct cluster_webhook *w = &b->list[b->at];
+    const struct oneid_bookmark *stored = found->n_bookmarks ? found->bookmarks[0] : NULL;
+    struct webhook_state s = webhook_state_new(hash64(buf_bytes(&b->cursor)), w->from_start);
+    if ((stored && !webhook_state_take(bytes_of(stored->value.data, stored->value.len), &s)) ||
+        webhook_has_begun(&s))
+        return turn_to(b, b->at + 1);
+    if (b->cursor.len > 0)
+        return write_bookmark(b, &s, stored ? stored->version : 0);
+    struct oneid_watch_options o = {.size = sizeof o, .no_wait = true};
+    b->step = BEGIN_WATCHES;
+    return oneid_watch(b->client, w->segment, "now", &o, WATCH_DEADLINE_MS);
+}
+
+/* Returns the next call; NULL: all is done. */
+static struct oneid_call *take(struct begin *b, const struct oneid_result *r)
+{
+    enum oneid_code code = oneid_result_code(r);
+    if (code == ONEID_ERR_CONFLICT && ++b->conflicts < CONFLICTS_MAX)
+        return read_bookmark(b);
+    if (code != ONEID_OK)
+        return fail(b, code, oneid_result_text(r));
+    if (b->step == BEGIN_READS)
+        return after_read(b, oneid_result_bookmarks(r));
+    if (b->step == BEGIN_WRITES)
+        return turn_to(b, b->at + 1);
+    buf_put(&b->cursor, oneid_result_cursor(r), strlen(oneid_result_cursor(r)));
+    return read_bookmark(b);
+}
+
+void begin_wait(struct begin *b)
+{
+    for (struct oneid_call *call = turn_to(b, 0); call;) {
+        struct oneid_result *r = oneid_wait(call);
+        call = take(b, r);
+        oneid_result_free(r);
+    }
+}
+
+static void on_result(void *ctx, const struct oneid_result *r);
+
+static void go_on(struct begin *b, struct oneid_call *call)
+{
+    while (call) {
+        enum oneid_code code = oneid_then(call, on_result, b);
+        if (code == ONEID_OK)
+            return;
+        call = fail(b, code, oneid_error_text());
+    }
+    b->done(b->ctx);
+}
+
+static void on_result(void *ctx, const struct oneid_result *r)
+{
+    go_on(ctx, take(ctx, r));
+}
+
+void begin_then(struct begin *b)
+{
+    go_on(b, turn_to(b, 0));
+}

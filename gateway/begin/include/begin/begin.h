@@ -1,0 +1,33 @@
+/* Begins webhooks that deliver from `now`: starts the watch, and stores its first cursor in the
+ * webhook's bookmark. It needs no lease. Whoever makes a webhook possible does this before saying
+ * "done", so the webhook has the transitions of all later events. */
+#ifndef BEGIN_BEGIN_H
+#define BEGIN_BEGIN_H
+
+#include <cluster/webhooks.h>
+#include <oneid/segments.h>
+
+/* The owner zeroes it and sets the first group of fields. */
+struct begin {
+    struct oneid_client *client;
+    const struct cluster_webhook *list;
+    size_t n;
+    const char *segment; /* only its webhooks; NULL: all */
+    void (*done)(void *ctx);
+    void *ctx;
+
+    const char *failed; /* the name of the last webhook that could not begin; NULL: none */
+    char reason[160];
+
+    size_t at;
+    enum { BEGIN_READS, BEGIN_WATCHES, BEGIN_WRITES } step;
+    unsigned conflicts;
+    struct buf cursor;
+};
+
+/* Both leave alone the webhooks that have begun, and give up if the cluster does not answer. */
+void begin_wait(struct begin *b);
+/* Calls `done` exactly once, perhaps before it returns. `b` must not move until then. */
+void begin_then(struct begin *b);
+
+#endif

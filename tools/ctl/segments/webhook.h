@@ -1,0 +1,19 @@
+/* What the commands about webhooks share. */
+#ifndef CTL_WEBHOOK_H
+#define CTL_WEBHOOK_H
+
+#include "session.h"
+
+/* Begins the cluster file's webhooks of the segment (begin/begin.h). Reports a failure. */
+void webhooks_begin(const struct session *s, const char *segment);
+
+/* `s` is the stored state, or NULL if there is none or it has another form. Returns false to write
+ * nothing, or fills `out`. It runs again if a gateway has written meanwhile. */
+typedef bool (*webhook_edit_cb)(void *ctx, bool exists, struct webhook_state *s, struct buf *out);
+/* Returns the exit status. */
+int webhook_edit(struct oneid_client *c, const char *name, webhook_edit_cb edit, void *ctx);
+
+/* webhook aside, resend and discard. */
+int webhook_run_aside(const struct options *o, struct oneid_client *c);
+
+#endif
