@@ -1,4 +1,5 @@
 /* oneid-node: one process of a cluster file's `nodes`. */
+#include <raft/replica.h>
 #include <segment_index/index.h>
 #include <shell/host.h>
 
@@ -94,6 +95,8 @@ static int run(const struct options *o, const struct cluster_config *config, con
         (void)fprintf(stderr, "oneid-node: %s\n", err.msg);
         return 1;
     }
+    if (replica_check_engine(&err) != ERR_OK)
+        return start_failed(o, log, &err);
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
     if (index_use_kernels(getenv("ONEID_KERNELS"), &err) != ERR_OK) {
         (void)error_wrap(&err, "ONEID_KERNELS");

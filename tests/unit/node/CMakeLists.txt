@@ -80,6 +80,8 @@ foreach(name test_changing_values test_history test_records test_records_corners
     oneid_test(NAME ${name} SOURCES ${name}.c machine_rig.c records_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
 endforeach()
 
+oneid_test(NAME test_engine_check SOURCES test_engine_check.c USES oneid_raft PkgConfig::RAFT)
+target_link_options(test_engine_check PRIVATE LINKER:--wrap=raft_step)
 oneid_test(NAME test_replica SOURCES test_replica.c USES oneid_raft)
 # These look inside the core: the guards' switches are not part of its contract.
 oneid_test(NAME test_replica_sim

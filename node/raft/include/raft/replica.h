@@ -262,4 +262,8 @@ bool replica_age(const struct replica *r, msec_t now, msec_t *out);
 msec_t replica_next_timeout(const struct replica *r);
 void replica_get_status(const struct replica *r, struct replica_status *out);
 
+/* Call it once, at the start of a process. ERR_MISMATCH: the loaded libraft is not the release that
+ * this code and its guards are written for. */
+enum error_code replica_check_engine(struct error *err);
+
 #endif
