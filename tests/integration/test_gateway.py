@@ -69,7 +69,9 @@ class GatewayTest(unittest.TestCase):
         made = c.ctl("source-key", "shop", "write,read").stdout.splitlines()
         with open(c.sources_file, "w", encoding="ascii") as f:
             f.write(made[-1])
-        c.wait(lambda: self.post().status == 401, "the old key is revoked")
+        # Not by requests: one that is in progress at that moment loses its connection.
+        c.wait(lambda: not c.gateway_metrics()["oneid_gateway_sources_stale"], "the new file is read")
+        self.assertEqual(self.post().status, 401)
         self.assertEqual(self.post(key=made[0].split()[1]).status, 200)
 
     def test_slow_and_greedy_clients_are_cut(self):

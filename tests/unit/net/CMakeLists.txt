@@ -1,6 +1,6 @@
 oneid_test(NAME test_trust SOURCES test_trust.c USES oneid_net)
 oneid_test(NAME test_endpoint SOURCES test_endpoint.c USES oneid_net_zmq Threads::Threads THREADS)
-target_link_options(test_endpoint PRIVATE LINKER:--wrap=recv,--wrap=send,--wrap=epoll_wait)
+target_link_options(test_endpoint PRIVATE LINKER:--wrap=recv,--wrap=send,--wrap=epoll_wait,--wrap=setsockopt)
 oneid_test(NAME test_zmtp SOURCES test_zmtp.c zmtp_pair.c USES oneid_net PkgConfig::SODIUM)
 oneid_test(NAME test_zmtp_libzmq SOURCES test_zmtp_libzmq.c libzmq_tsan.c USES oneid_net PkgConfig::ZMQ)
 foreach(test test_zmtp test_zmtp_libzmq)

@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -40,6 +41,19 @@ static struct calls {
 COUNTED(ssize_t, recv, (int fd, void *to, size_t n, int flags), (fd, to, n, flags))
 COUNTED(ssize_t, send, (int fd, const void *from, size_t n, int flags), (fd, from, n, flags))
 COUNTED(int, epoll_wait, (int fd, struct epoll_event *to, int n, int ms), (fd, to, n, ms))
+
+/* These tests fill queues at peers that do not read. On a slow machine that takes longer than
+ * UNACKNOWLEDGED_MS, and the kernel would end the connection. */
+int real_setsockopt(int fd, int level, int name, const void *value,
+                    socklen_t size) __asm__("__real_setsockopt");
+int patient_setsockopt(int fd, int level, int name, const void *value,
+                       socklen_t size) __asm__("__wrap_setsockopt");
+int patient_setsockopt(int fd, int level, int name, const void *value, socklen_t size)
+{
+    if (level == IPPROTO_TCP && name == TCP_USER_TIMEOUT)
+        return 0;
+    return real_setsockopt(fd, level, name, value, size);
+}
 
 /* After this, a wait for either of them drives both. */
 static void join(struct server *s, struct link *l)
