@@ -16,6 +16,13 @@ groups:
         annotations:
           summary: "shard {{ $labels.shard }} has no leader: it serves nothing"
           action: "start the nodes that hold it: a majority of them is needed"
+      - alert: OneidShardsDown
+        expr: max(oneid_node_shards or oneid_router_shards) - (count(max by (shard) (oneid_shard_is_leader)) or vector(0)) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} shards are on no node that answers: they serve nothing"
+          action: "start their nodes; oneidctl check names them"
       - alert: OneidRouterNotServing
         expr: oneid_router_is_serving == 0
         for: 30s
@@ -134,3 +141,56 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read the file of allowed keys: it keeps the old list"
           action: "its log says where the file is damaged"
+      - alert: OneidGatewayCutOff
+        expr: oneid_gateway_healthy == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "gateway {{ $labels.instance }} reaches no router"
+          action: "see cluster_unreachable in its log"
+      - alert: OneidGatewayRequestsFail
+        expr: >-
+          sum by (instance) (rate(oneid_gateway_requests_total{route!="GET /healthz",status="5xx"}[5m])) >
+          0.01 * sum by (instance) (rate(oneid_gateway_requests_total{route!="GET /healthz"}[5m]))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "more than a hundredth of the requests to gateway {{ $labels.instance }} get 5xx"
+          action: "oneidctl check; oneidctl ignored names the sources and reasons"
+      - alert: OneidEventsRefused
+        expr: >-
+          sum by (instance) (rate(oneid_gateway_events_total{outcome="refused"}[10m])) >
+          0.01 * sum by (instance) (rate(oneid_gateway_events_total[10m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "more than a hundredth of the events at gateway {{ $labels.instance }} are refused, and SDKs do not show it"
+          action: "oneidctl ignored"
+      - alert: OneidSourceThrottled
+        expr: sum by (source) (rate(oneid_gateway_source_throttled_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "source {{ $labels.source }} is over its rate or share: some SDKs lose those events"
+          action: "raise its rate, or find who sends so much"
+      - alert: OneidSourcesNotReloaded
+        expr: oneid_gateway_sources_stale == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "gateway {{ $labels.instance }} cannot read its sources: it keeps the old list, with deleted keys"
+          action: "see reload_failed in its log"
+      - alert: OneidWebhookStalled
+        expr: max by (webhook) (oneid_gateway_webhook_stalled) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "webhook {{ $labels.webhook }} cannot deliver"
+          action: "oneidctl check says why"
+      - alert: OneidWebhookUnattended
+        expr: max by (webhook) (oneid_gateway_webhook_lease) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "no gateway delivers webhook {{ $labels.webhook }}"
+          action: "see webhook_bookmark_failed in their logs; oneidctl check"

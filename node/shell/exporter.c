@@ -183,6 +183,7 @@ static void show_node(struct process *p, msec_t now, struct buf *out)
                (uint64_t)(now - p->started_ms) / 1000);
     show_gauge(out, "oneid_node_map_epoch", "Epoch of its cluster map",
                atomic_load(&p->board->epoch));
+    show_gauge(out, "oneid_node_shards", "Shards of the whole cluster", p->slots->n_shards);
     show_gauge(out, "oneid_node_disk_full", "1: the log cannot be written, writes are refused",
                atomic_load(&p->board->disk_full));
     show_gauge(out, "oneid_node_disk_free_bytes", "Free space on the data folder's file system",

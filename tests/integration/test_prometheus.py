@@ -3,6 +3,8 @@ import base64
 import json
 import os
 import re
+import shutil
+import subprocess
 import tempfile
 import unittest
 import urllib.error
@@ -88,6 +90,7 @@ class MetricsTest(unittest.TestCase):
         self.assertGreaterEqual(lookups['result="hit"'], 50)  # of those that were known
         self.assertGreaterEqual(lookups['result="miss"'], 200)
         self.assertEqual(router["oneid_router_is_serving"][""], 1)
+        self.assertEqual((router["oneid_router_shards"][""], self.figures("node-1")[1]["oneid_node_shards"][""]), (3, 3))
         # Every replica comes to have the same state.
         def total(name):
             return [sum(self.figures(f"node-{n}")[1][name].values()) for n in (1, 2, 3)]
@@ -166,6 +169,30 @@ class MetricsTest(unittest.TestCase):
         self.assertEqual(len(rules), alerts.count("expr: "))
         self.assertEqual(len(rules), alerts.count("summary: "))
         self.assertEqual(len(rules), len(set(rules)))
+
+
+@unittest.skipUnless(shutil.which("promtool"), "promtool is missing: it is in Debian's package prometheus")
+class RulesTest(unittest.TestCase):
+    def run_cases(self, path):
+        done = subprocess.run(["promtool", "test", "rules", path], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_alerts_fire_when_they_should(self):
+        self.run_cases(os.path.join(DOCS, "..", "..", "tests", "monitoring", "alerts_test.yml"))
+
+    def test_panels_parse_and_count_a_shard_whose_nodes_are_down(self):
+        with open(os.path.join(DOCS, "grafana.json"), encoding="utf-8") as f:
+            panels = {p["title"]: [t["expr"].replace("$__rate_interval", "5m") for t in p.get("targets", [])]
+                      for p in json.load(f)["panels"]}
+        series = {"oneid_router_shards": 3, 'oneid_shard_is_leader{shard="0"}': 1, 'oneid_shard_is_leader{shard="1"}': 0}
+        asked = [{"expr": f"({e}) < -1", "exp_samples": []} for exprs in panels.values() for e in exprs]
+        asked += [{"expr": panels["Shards without a leader"][0], "exp_samples": [{"labels": "{}", "value": 2}]}]
+        case = {"interval": "1m", "promql_expr_test": asked,
+                "input_series": [{"series": name, "values": str(value)} for name, value in series.items()]}
+        with tempfile.NamedTemporaryFile("w") as f:
+            json.dump({"tests": [case]}, f)
+            f.flush()
+            self.run_cases(f.name)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,68 @@
+# Cases for `promtool test rules`; test_prometheus.py runs them. Each asks which alerts fire, among all rules.
+rule_files: [../../docs/monitoring/alerts.yml]
+tests:
+  - name: the only node of a shard goes down, then the other one, and both return
+    interval: 1m
+    input_series:
+      - {series: 'oneid_router_shards{instance="r"}', values: 2x20}
+      - {series: 'oneid_shard_is_leader{instance="a",shard="0"}', values: 1x4 stale _x9 1x5}
+      - {series: 'oneid_shard_is_leader{instance="b",shard="1"}', values: 1x9 stale _x4 1x5}
+    promql_expr_test:
+      - {expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 4m, exp_samples: []}
+      - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="OneidShardsDown"}', value: 1}]}
+      - {expr: *firing, eval_time: 14m, exp_samples: [{labels: '{alertname="OneidShardsDown"}', value: 1}]}
+      - {expr: *firing, eval_time: 16m, exp_samples: []}
+
+  - name: a shard was down before Prometheus began, no router is scraped, and another shard has lost its majority
+    interval: 1m
+    input_series:
+      - {series: 'oneid_node_shards{instance="a"}', values: 3x5}
+      - {series: 'oneid_shard_is_leader{instance="a",shard="0"}', values: 1x5}
+      - {series: 'oneid_shard_is_leader{instance="a",shard="1"}', values: 0x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="OneidShardsDown"}', value: 1}
+          - {labels: '{alertname="OneidShardWithoutLeader"}', value: 1}
+
+  - name: gateways with rare failures, of which one delivers the webhook
+    interval: 1m
+    input_series:
+      - {series: 'oneid_gateway_healthy{instance="g"}', values: 1x30}
+      - {series: 'oneid_gateway_sources_stale{instance="g"}', values: 0x30}
+      - {series: 'oneid_gateway_requests_total{instance="g",route="POST /sa",status="2xx"}', values: 0+1000x30}
+      - {series: 'oneid_gateway_requests_total{instance="g",route="POST /sa",status="5xx"}', values: 0+1x30}
+      - {series: 'oneid_gateway_events_total{instance="g",outcome="accepted"}', values: 0+1000x30}
+      - {series: 'oneid_gateway_events_total{instance="g",outcome="refused"}', values: 0+1x30}
+      - {series: 'oneid_gateway_source_throttled_total{instance="g",source="web"}', values: 7x30}
+      - {series: 'oneid_gateway_webhook_lease{instance="g",webhook="crm"}', values: 1x30}
+      - {series: 'oneid_gateway_webhook_lease{instance="h",webhook="crm"}', values: 0x30}
+      - {series: 'oneid_gateway_webhook_stalled{instance="g",webhook="crm"}', values: 0x27 1x2}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 30m, exp_samples: []}
+
+  - name: a gateway with every problem, whose many health checks hide none
+    interval: 1m
+    input_series:
+      - {series: 'oneid_gateway_healthy{instance="g"}', values: 0x30}
+      - {series: 'oneid_gateway_sources_stale{instance="g"}', values: 1x30}
+      - {series: 'oneid_gateway_requests_total{instance="g",route="GET /healthz",status="2xx"}', values: 0+9000x30}
+      - {series: 'oneid_gateway_requests_total{instance="g",route="POST /sa",status="2xx"}', values: 0+100x30}
+      - {series: 'oneid_gateway_requests_total{instance="g",route="POST /sa",status="5xx"}', values: 0+5x30}
+      - {series: 'oneid_gateway_events_total{instance="g",outcome="accepted"}', values: 0+100x30}
+      - {series: 'oneid_gateway_events_total{instance="g",outcome="refused"}', values: 0+5x30}
+      - {series: 'oneid_gateway_source_throttled_total{instance="g",source="web"}', values: 0+5x30}
+      - {series: 'oneid_gateway_webhook_lease{instance="g",webhook="erp"}', values: 0x30}
+      - {series: 'oneid_gateway_webhook_stalled{instance="g",webhook="crm"}', values: 1x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="OneidGatewayCutOff"}', value: 1}
+          - {labels: '{alertname="OneidGatewayRequestsFail"}', value: 1}
+          - {labels: '{alertname="OneidEventsRefused"}', value: 1}
+          - {labels: '{alertname="OneidSourceThrottled"}', value: 1}
+          - {labels: '{alertname="OneidSourcesNotReloaded"}', value: 1}
+          - {labels: '{alertname="OneidWebhookStalled"}', value: 1}
+          - {labels: '{alertname="OneidWebhookUnattended"}', value: 1}
