@@ -15,10 +15,11 @@ pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq>=4.3.4)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.87)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
+pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # beneath libmicrohttpd
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(ZIP REQUIRED IMPORTED_TARGET libzip)
 pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 # raft_step() appeared and changed ownership rules between releases; Debian 12's own 0.15 lacks
-# safety fixes. node/raft pins the exact release with a static assertion as well.
+# safety fixes. node/raft pins the exact release with a static assertion, and when a node starts.
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22.1)

@@ -4,6 +4,7 @@
 #include <base/alloc.h>
 #include <base/hash.h>
 
+#include <gnutls/gnutls.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
@@ -145,16 +146,31 @@ static void on_handshake_data(void *ctx, int fd, unsigned events)
     resume(c);
 }
 
-/* libmicrohttpd 0.9.75 spins while a TLS handshake waits for the client. So a connection is
- * suspended between the packets that precede its first request. */
+static gnutls_session_t session_of(const struct connection *c)
+{
+    return MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+}
+
+/* A session has no description until then. */
+static bool has_shaken_hands(const struct connection *c)
+{
+    char *description = gnutls_session_get_desc(session_of(c));
+    bool is_complete = description != NULL;
+    gnutls_free(description);
+    return is_complete;
+}
+
+/* libmicrohttpd spins while a TLS handshake waits for the client, so the connection is suspended
+ * between its packets. Never later: then an empty socket says nothing, because GnuTLS may hold
+ * decrypted bytes, and libmicrohttpd an answer of its own. This runs between two MHD_run. */
 static void pause_handshake(void *ctx)
 {
     struct connection *c = ctx;
     struct loop *loop = c->server->gateway->loop;
     int unread = 0;
-    if (!c->queue || c->exchange || c->has_served || ioctl(c->fd, FIONREAD, &unread) != 0)
+    if (!c->queue || c->exchange || has_shaken_hands(c) || ioctl(c->fd, FIONREAD, &unread) != 0)
         return;
-    if (unread > 0) {
+    if (unread > 0 || gnutls_record_get_direction(session_of(c)) == 1) { /* 1: it is writing */
         loop_timer_start(loop, &c->handshake, 1);
     } else if (loop_watch(loop, c->fd, LOOP_READ, on_handshake_data, c)) {
         c->is_suspended = true;

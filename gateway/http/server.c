@@ -12,8 +12,10 @@
 #include <unistd.h>
 
 enum {
-    CONNECTION_MEMORY = 32 * 1024, /* bounds a request's head */
-    SPARE_CONNECTIONS = 64,        /* for newcomers, until those that they displace are closed */
+    /* libmicrohttpd keeps a head, a copy of its cookies, and 64 bytes for each header, cookie and
+     * parameter. */
+    CONNECTION_MEMORY = 2 * HEAD_MAX + 256 * 64,
+    SPARE_CONNECTIONS = 64, /* for newcomers, until those that they displace are closed */
     PEM_MAX = 256 * 1024
 };
 

@@ -15,6 +15,8 @@
 
 #include <microhttpd.h>
 
+enum { HEAD_MAX = 32 * 1024 }; /* of a request: its first line and its headers */
+
 /* Addresses are hashed into a fixed number of groups, with a secret seed. */
 enum { ADDRESS_GROUPS = 4096 };
 
