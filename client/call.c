@@ -56,6 +56,11 @@ static bool take_step(struct oneid_call *call, const struct step *s, msec_t now)
         stamp(t, &stamped);
         r.event = &stamped;
     }
+    if (call->relayed.len > 0) {
+        struct reader relayed = reader_of(buf_bytes(&call->relayed));
+        r.source = reader_bytes(&relayed);
+        r.permissions = reader_bytes(&relayed);
+    }
     if (r.type == REQUEST_LINK)
         r.fingerprint = rng_u64(&t->rng);
     r.stale_ok |= t->stale_ok && !s->needs_leader && request_may_be_stale(r.type);
@@ -111,6 +116,7 @@ static void drop_work(struct oneid_call *call)
 {
     while (is_open(call))
         drop_step(call, LIST_FIRST(&call->exchanges));
+    buf_free(&call->relayed);
     if (!call->state && !call->kept)
         return;
     oneid_result_free(call_take_kept(call));
@@ -190,10 +196,15 @@ struct oneid_call *calls_start(struct calls *t, const struct step *first, uint32
     uint64_t number = t->last_number + 1; /* the lock excludes other writers */
     atomic_store_explicit(&t->last_number, number, memory_order_release);
     *call = (struct oneid_call){.table = t, .number = number, .deadline_ms = now + deadline_ms};
-    if (take_step(call, first, now))
-        return call;
-    (void)call_release(call);
-    return NULL;
+    if (!take_step(call, first, now)) {
+        (void)call_release(call);
+        return NULL;
+    }
+    if (first->then && (first->request.source.len > 0 || first->request.permissions.len > 0)) {
+        buf_put_bytes(&call->relayed, first->request.source);
+        buf_put_bytes(&call->relayed, first->request.permissions);
+    }
+    return call;
 }
 
 struct oneid_result *call_release(struct oneid_call *call)

@@ -3,6 +3,8 @@
 #include "driver.h"
 #include "options.h"
 
+#include <oneid/admin.h>
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +20,7 @@ struct oneid_client {
 
 static _Thread_local struct error last_error;
 static _Thread_local bool is_logging; /* then this thread holds a client's lock */
+static _Thread_local const struct oneid_relay *next_relay;
 
 /* Stands for every call that was refused for lack of memory. Never written. */
 static struct oneid_call no_memory;
@@ -67,9 +70,27 @@ static struct oneid_call *refusal(enum oneid_code code, const char *text)
     return call;
 }
 
+struct oneid_client *oneid_relay(struct oneid_client *c, const struct oneid_relay *relay)
+{
+    next_relay = relay;
+    return c;
+}
+
+static void take_relay(struct input *in, struct request *q)
+{
+    struct oneid_relay relay;
+    input_sized(in, "relay", next_relay, SIZE_THROUGH(struct oneid_relay, exposed), &relay,
+                sizeof relay);
+    next_relay = NULL;
+    q->source = bytes_of_str(relay.source);
+    q->permissions = bytes_of_str(relay.permissions);
+    q->exposed = bytes_of_str(relay.exposed);
+}
+
 struct oneid_call *client_refuse(struct input *in)
 {
     char text[sizeof last_error.msg];
+    next_relay = NULL;
     builder_close(&in->memory);
     if (!in->mistake)
         return &no_memory;
@@ -103,6 +124,12 @@ struct oneid_call *client_start_with(struct oneid_client *c, struct input *in,
                                      const struct step *first, void *state, uint32_t deadline_ms)
 {
     struct error err;
+    struct step relayed;
+    if (next_relay) {
+        relayed = *first;
+        take_relay(in, &relayed.request);
+        first = &relayed;
+    }
     if (in->mistake || in->memory.failed)
         return client_refuse(in);
     const char *misuse = request_check(&first->request, &err) == ERR_OK ? enter(c) : err.msg;

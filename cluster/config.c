@@ -141,6 +141,16 @@ static enum error_code resolve(struct loaded *l, const char **at, struct error *
     return path ? ERR_OK : error_set(err, ERR_NOMEM, "%s: out of memory", c->path);
 }
 
+static enum error_code resolve_sources(struct loaded *l, struct error *err)
+{
+    enum error_code rc = ERR_OK;
+    for (size_t i = 0; rc == ERR_OK && i < l->config.n_sources; i++) {
+        if (l->config.sources[i].token_secret_file)
+            rc = resolve(l, &l->config.sources[i].token_secret_file, err);
+    }
+    return rc;
+}
+
 static enum error_code resolve_paths(struct loaded *l, struct error *err)
 {
     struct cluster_config *c = &l->config;
@@ -162,7 +172,7 @@ static enum error_code resolve_paths(struct loaded *l, struct error *err)
         if (rc == ERR_OK && c->gateways[i].tls_key)
             rc = resolve(l, &c->gateways[i].tls_key, err);
     }
-    return rc;
+    return rc == ERR_OK ? resolve_sources(l, err) : rc;
 }
 
 static enum error_code parse(struct loaded *l, struct bytes text, bool only_schema,
@@ -278,7 +288,7 @@ enum error_code cluster_config_read_sources(struct cluster_config *c, struct err
         config_doc_close(d);
     }
     buf_free(&text);
-    return rc;
+    return rc == ERR_OK ? resolve_sources((struct loaded *)c, err) : rc;
 }
 
 void cluster_config_close(struct cluster_config *c)

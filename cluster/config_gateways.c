@@ -104,11 +104,74 @@ void config_read_gateways(struct config_node n, struct cluster_config *c)
     }
 }
 
+/* The gateway checks the names' form, and routers check them against the schema. */
+static void put_list(struct config_node n, const char *key, struct buf *out)
+{
+    enum { NAMES_MAX = 256, PREFIXED_NAME_MAX = NAME_MAX_LEN + sizeof "event:" };
+    if (!config_list(n, "name", 0, NAMES_MAX))
+        return;
+    buf_put(out, key, strlen(key));
+    buf_put_u8(out, '=');
+    for (size_t i = 0; i < config_count(n); i++) {
+        const char *name = config_text(config_item(n, i), PREFIXED_NAME_MAX);
+        if (strpbrk(name, ",\n"))
+            config_fail(config_item(n, i), "expected one name, without a comma or a line break");
+        if (i > 0)
+            buf_put_u8(out, ',');
+        buf_put(out, name, strlen(name));
+    }
+    buf_put_u8(out, '\n');
+}
+
+static void read_permissions(struct config_node n, struct cluster_source *s)
+{
+    static const char *const LISTS[] = {"fields", "mask", "write", "watch"};
+    struct buf text = {0};
+    for (size_t i = 0; i < sizeof LISTS / sizeof *LISTS; i++) {
+        struct config_node list = config_get(n, LISTS[i]);
+        if (s->is_public && config_exists(list) && strcmp(LISTS[i], "write") != 0)
+            config_fail(list, "a public source reads nothing: expected only the list write");
+        put_list(list, LISTS[i], &text);
+    }
+    char *kept = text.len ? config_doc_alloc(n.doc, text.len + 1, 1) : NULL;
+    if (kept)
+        s->permissions = memcpy(kept, text.data, text.len);
+    buf_free(&text);
+}
+
+static void read_public(struct config_node n, struct cluster_source *s)
+{
+    struct config_node secret = config_get(n, "token_secret_file"),
+                       anonymous = config_get(n, "anonymous");
+    s->is_public = config_bool(config_get(n, "public"), false);
+    if (config_exists(secret))
+        s->token_secret_file = config_text(secret, FILE_NAME_MAX);
+    if (config_exists(anonymous))
+        s->anonymous = config_name(anonymous);
+    if (!s->is_public && (s->token_secret_file || s->anonymous))
+        config_fail(s->anonymous ? anonymous : secret,
+                    "expected public: true, because only a public source has this key");
+    if (s->is_public && s->rights & ~(unsigned)SOURCE_WRITE)
+        config_fail(config_get(n, "may"), "expected may: [write], because the source is public");
+    if (s->is_public && !config_exists(config_get(n, "write")))
+        config_fail(n, "a public source needs the events, traits and tags that it may send: "
+                       "expected a list such as write: [view, city]");
+}
+
 /* Errors never quote the hash: it may be a key that was pasted by mistake. */
 static void read_source(struct config_node n, struct cluster_source *s)
 {
-    static const struct config_key KEYS[] = {
-        {"name", true}, {"key_sha256", true}, {"may", true}, {"rate", false}};
+    static const struct config_key KEYS[] = {{"name", true},
+                                             {"key_sha256", true},
+                                             {"may", true},
+                                             {"rate", false},
+                                             {"fields", false},
+                                             {"mask", false},
+                                             {"write", false},
+                                             {"watch", false},
+                                             {"public", false},
+                                             {"anonymous", false},
+                                             {"token_secret_file", false}};
     struct config_node name = config_get(n, "name"), hash = config_get(n, "key_sha256"),
                        may = config_get(n, "may");
     struct bytes text;
@@ -128,6 +191,8 @@ static void read_source(struct config_node n, struct cluster_source *s)
                 1U << config_choice(config_item(may, i), SOURCE_RIGHT_NAMES, SOURCE_RIGHTS, 0);
     }
     s->rate = read_limit(n, "rate", 1, 100000000, 0);
+    read_public(n, s);
+    read_permissions(n, s);
 }
 
 void config_read_source_list(struct config_node n, struct cluster_config *c)

@@ -1,6 +1,7 @@
 #include "document.h"
 
 #include <base/character.h>
+#include <formats/token.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -312,4 +313,23 @@ bool document_parse(struct document *d, struct arena *arena, struct bytes text, 
         return refuse(complaint, "not UTF-8");
     complaint->column = e.column > 0 ? (size_t)e.column : 0;
     return refuse_syntax(complaint, &e, text);
+}
+
+struct bytes document_take_token(struct document *d)
+{
+    json_t *context = json_object_get(d->root, "context");
+    json_t *const places[] = {d->root, context, json_object_get(d->root, "properties"),
+                              json_object_get(d->root, "traits"),
+                              json_object_get(context, "traits")};
+    struct bytes token = {0};
+    parsing = d->arena; /* so a removed value stays in memory */
+    for (size_t i = 0; i < sizeof places / sizeof(json_t *); i++) {
+        const json_t *v = json_object_get(places[i], TOKEN_KEY);
+        if (token.len == 0)
+            token = bytes_of(json_string_value(v), json_string_length(v));
+        if (v)
+            (void)json_object_del(places[i], TOKEN_KEY);
+    }
+    parsing = NULL;
+    return token;
 }

@@ -25,6 +25,10 @@ bool document_parse(struct document *d, struct arena *arena, struct bytes text, 
 /* Reads a text, or a whole number as its digits. False: it is neither. */
 bool document_word(struct document *d, const json_t *v, struct oneid_str *out);
 
+/* Removes a public source's token (formats/token.h) from all places where a call may have it, so
+ * that it cannot become a value. Returns the first; empty: none. */
+struct bytes document_take_token(struct document *d);
+
 /* Empty unless `v` is a text. */
 static inline struct oneid_str document_str(const json_t *v)
 {

@@ -15,7 +15,8 @@ struct event_line {
     struct document doc; /* the event borrows from it */
     struct arena arena;
     struct oneid_event event;
-    struct oneid_identity *ids;            /* of the event */
+    struct oneid_identity *ids; /* of the event */
+    struct bytes token;
     struct oneid_str ignored[IGNORED_MAX]; /* of the event */
     struct complaint *complaint;
 };
@@ -461,6 +462,7 @@ static bool read_line(struct event_line *l, struct bytes line)
     json_t *v;
     if (!document_parse(&l->doc, &l->arena, line, JSON_REJECT_DUPLICATES, l->complaint))
         return false;
+    l->token = document_take_token(&l->doc);
     if (l->doc.is_mended)
         leave_out(l, DOCUMENT_MENDED);
     json_object_foreach(l->doc.root, key, v)
@@ -484,4 +486,9 @@ const struct oneid_event *event_line_read(struct event_line *l, struct bytes lin
     l->complaint = complaint;
     *complaint = (struct complaint){0};
     return read_line(l, line) ? &l->event : NULL;
+}
+
+struct bytes event_line_token(const struct event_line *l)
+{
+    return l->token;
 }

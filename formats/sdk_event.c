@@ -44,6 +44,11 @@ void sdk_reader_set_batch(struct sdk_reader *r, const struct sdk_batch *b)
     arena_reset(&r->context_arena);
 }
 
+struct bytes sdk_reader_token(const struct sdk_reader *r)
+{
+    return r->token.len > 0 || !r->context ? r->token : r->context_token;
+}
+
 bool sdk_reader_met_garbage(const struct sdk_reader *r)
 {
     return r->has_met_garbage;
@@ -224,6 +229,8 @@ bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *compla
     r->anonymous = sdk_anonymous_namespace(&r->rules);
     bool ok = parse(r, item);
     r->has_met_garbage |= !ok;
+    if (ok)
+        r->token = document_take_token(&r->doc);
     if (ok && r->doc.is_mended)
         sdk_leave_out(r, DOCUMENT_MENDED);
     return ok;

@@ -174,11 +174,11 @@ bool sdk_take_as_identity(struct sdk_reader *r, enum sdk_use use, const char *ke
 }
 
 /* A limit of 1 keeps two logins on one device apart. WeChat has one storage for each account. */
-static bool may_join_anonymous(const struct sdk_reader *r, const struct schema_namespace *ns)
+bool sdk_joins_anonymous(const struct sdk_rules *rules, const struct schema_namespace *ns)
 {
-    const struct mapping *m = r->rules.mapping;
+    const struct mapping *m = rules->mapping;
     if (!m->anonymous_joins)
-        return (ns->limit == 1 && strcmp(ns->name, r->user) == 0) ||
+        return (ns->limit == 1 && strcmp(ns->name, sdk_user_namespace(rules)) == 0) ||
                strcmp(ns->name, "openid") == 0 || strcmp(ns->name, "unionid") == 0;
     for (size_t i = 0; i < m->n_anonymous_joins; i++) {
         if (strcmp(ns->name, m->anonymous_joins[i]) == 0)
@@ -193,13 +193,13 @@ void sdk_guard_anonymous(struct sdk_reader *r)
 {
     const struct schema_namespace *anonymous = sdk_find(r, MAPPING_IDENTITIES, r->anonymous);
     const struct schema_namespace *other = NULL;
-    if (!anonymous || !anonymous->bridges || r->event.n_ids < 2)
+    if (!anonymous || !anonymous->bridges || r->event.n_ids < 2 || r->rules.keeps_anonymous)
         return;
     for (size_t i = 0; i < r->event.n_ids; i++) {
         const struct schema_namespace *ns = r->namespaces[i];
         if (ns == anonymous || !ns->bridges || !is_usable(r, ns, r->ids[i].value))
             continue;
-        if (may_join_anonymous(r, ns))
+        if (sdk_joins_anonymous(&r->rules, ns))
             return;
         other = ns;
     }

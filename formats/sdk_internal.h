@@ -38,10 +38,12 @@ struct sdk_reader {
     struct arena detail_arena; /* of one detail's document */
     struct sdk_table twins;    /* the number of items so far, by the hash of their content */
     json_t *context;           /* of the batch, once it is parsed */
+    struct bytes context_token;
     struct arena context_arena;
     /* The rest is of the current item. */
     struct arena arena;
     struct document doc;
+    struct bytes token;
     struct complaint *complaint;
     struct oneid_event event;
     const struct schema_event *declared; /* of event.name; while a line is read, its lines */

@@ -140,6 +140,8 @@ static json_t *context_of_batch(struct sdk_reader *r, const struct sdk_batch *b)
         r->context = doc.root;
     else
         sdk_leave_out(r, "context: that of a batch must be JSON of at most %d bytes", CONTEXT_MAX);
+    if (r->context)
+        r->context_token = document_take_token(&doc);
     return r->context;
 }
 

@@ -17,8 +17,10 @@
 #ifndef PROTO_FIELDS_INTERNAL_H
 #define PROTO_FIELDS_INTERNAL_H
 
+#include <cluster/gateways.h>
 #include <proto/envelope.h>
 #include <proto/facts.h>
+#include <proto/grant.h>
 #include <proto/history.h>
 #include <proto/request.h>
 
@@ -109,6 +111,7 @@
     FIELD(X, 34, BOOL, forever, ANY)                                                               \
     FIELD(X, 35, U32, rules, ANY) \
     FIELD(X, 36, BYTES, record, ANY)                                                               \
+    FIELD(X, 40, BYTES, barred, ANY)                                                               \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
     FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
     FIELD(X, 60, S64, day, ANY)
@@ -295,7 +298,10 @@
     FIELD(X, 32, BYTES, release, ANY)                                                              \
     FIELD(X, 33, STRINGS, events, ANY)                                                             \
     FIELD(X, 34, STRINGS, excluded, ANY)                                                           \
-    FIELD(X, 35, BOOL, with_last, ANY)
+    FIELD(X, 35, BOOL, with_last, ANY)                                                             \
+    FIELD(X, 36, BYTES, source, SOURCE_MAX_LEN)                                                    \
+    FIELD(X, 37, BYTES, permissions, GRANT_TEXT_MAX)                                               \
+    FIELD(X, 38, BYTES, exposed, SOURCES_EXPOSED_MAX)
 
 #define FIELDS_profile_identity(X)                                                                 \
     FIELD(X, 1, BYTES, ns, ANY)                                                                    \

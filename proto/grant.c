@@ -31,6 +31,7 @@ struct grant {
     _Atomic uint32_t refs;
     uint64_t digest;
     struct rules lists[GRANT_LISTS];
+    struct grant *outer; /* must permit it too */
 };
 
 const char *grant_list_name(enum grant_list list)
@@ -134,6 +135,42 @@ enum error_code grant_add(struct grant **g, enum grant_list list, struct bytes n
     return *g ? add_list(*g, list, trim(names), err) : error_set(err, ERR_NOMEM, "permissions");
 }
 
+static enum error_code add_line(struct grant **g, struct bytes line, struct error *err)
+{
+    for (enum grant_list list = GRANT_FIELDS; list < GRANT_LISTS; list++) {
+        size_t len = strlen(grant_list_name(list));
+        if (line.len > len && line.data[len] == '=' &&
+            memcmp(line.data, grant_list_name(list), len) == 0)
+            return grant_add(g, list, bytes_of(line.data + len + 1, line.len - len - 1), err);
+    }
+    return error_set(err, ERR_CONFIG, "fields=, mask=, write= or watch=");
+}
+
+enum error_code grant_parse(struct bytes lines, struct grant *outer, struct grant **out,
+                            struct error *err)
+{
+    struct grant *g = NULL;
+    enum error_code rc = ERR_OK;
+    *out = NULL;
+    for (size_t at = 0; at < lines.len && rc == ERR_OK;) {
+        const uint8_t *end = memchr(lines.data + at, '\n', lines.len - at);
+        size_t len = end ? (size_t)(end - lines.data) - at : lines.len - at;
+        rc = add_line(&g, bytes_of(lines.data + at, len), err);
+        at += len + 1;
+    }
+    if (rc != ERR_OK) {
+        grant_drop(g);
+        return rc;
+    }
+    if (g && outer) {
+        g->outer = outer;
+        g->digest = hash64_seed(lines, outer->digest) | 1;
+    }
+    (void)grant_keep(outer);
+    *out = g ? g : outer;
+    return ERR_OK;
+}
+
 struct grant *grant_keep(struct grant *g)
 {
     if (g)
@@ -143,11 +180,13 @@ struct grant *grant_keep(struct grant *g)
 
 void grant_drop(struct grant *g)
 {
-    if (!g || atomic_fetch_sub(&g->refs, 1) > 1)
-        return;
-    for (size_t i = 0; i < GRANT_LISTS; i++)
-        free(g->lists[i].all);
-    free(g);
+    while (g && atomic_fetch_sub(&g->refs, 1) == 1) {
+        struct grant *outer = g->outer;
+        for (size_t i = 0; i < GRANT_LISTS; i++)
+            free(g->lists[i].all);
+        free(g);
+        g = outer;
+    }
 }
 
 uint64_t grant_digest(const struct grant *g)
@@ -190,8 +229,10 @@ static enum error_code check_list(const struct grant *g, enum grant_list list,
 enum error_code grant_check(const struct grant *g, const struct schema *schema, struct error *err)
 {
     enum error_code rc = ERR_OK;
-    for (enum grant_list list = GRANT_FIELDS; g && list <= GRANT_WRITE && rc == ERR_OK; list++)
-        rc = check_list(g, list, schema, err);
+    for (; g; g = g->outer) {
+        for (enum grant_list list = GRANT_FIELDS; list <= GRANT_WRITE && rc == ERR_OK; list++)
+            rc = check_list(g, list, schema, err);
+    }
     return rc;
 }
 
@@ -209,13 +250,14 @@ static bool is_listed(const struct rules *l, unsigned kinds, struct bytes name)
 
 bool grant_hides(const struct grant *g)
 {
-    return g && (g->lists[GRANT_FIELDS].is_given || g->lists[GRANT_MASK].is_given);
+    while (g && !g->lists[GRANT_FIELDS].is_given && !g->lists[GRANT_MASK].is_given)
+        g = g->outer;
+    return g != NULL;
 }
 
-bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name)
+/* By the grant's own lists, as is `writes`. */
+static bool sees(const struct grant *g, enum datum kind, struct bytes name)
 {
-    if (!g)
-        return true;
     const struct rules *fields = &g->lists[GRANT_FIELDS];
     if (kind == DATUM_EVENT)
         name = schema_event_stem(name);
@@ -223,16 +265,31 @@ bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name)
            !is_listed(&g->lists[GRANT_MASK], 1U << kind, name);
 }
 
+static bool writes(const struct grant *g, enum datum kind, struct bytes name)
+{
+    const struct rules *write = &g->lists[GRANT_WRITE];
+    return write->is_given ? is_listed(write, 1U << kind, name) : sees(g, kind, name);
+}
+
+bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name)
+{
+    while (g && sees(g, kind, name))
+        g = g->outer;
+    return !g;
+}
+
 bool grant_may_write(const struct grant *g, enum datum kind, struct bytes name)
 {
-    if (g && g->lists[GRANT_WRITE].is_given)
-        return is_listed(&g->lists[GRANT_WRITE], 1U << kind, name);
-    return grant_may_see(g, kind, name);
+    while (g && writes(g, kind, name))
+        g = g->outer;
+    return !g;
 }
 
 bool grant_may_watch(const struct grant *g, struct bytes segment)
 {
-    return !g || is_listed(&g->lists[GRANT_WATCH], DECLARED, segment);
+    while (g && is_listed(&g->lists[GRANT_WATCH], DECLARED, segment))
+        g = g->outer;
+    return !g;
 }
 
 static void tell_visible(const struct grant *g, enum datum kind, const char *name, grant_name_cb cb,
@@ -240,6 +297,14 @@ static void tell_visible(const struct grant *g, enum datum kind, const char *nam
 {
     if (grant_may_see(g, kind, bytes_of_str(name)))
         cb(ctx, name[0] ? PREFIXES[kind] : WORDS[kind], bytes_of_str(name));
+}
+
+/* Each tag that is visible, unless all are, is named in the first list that limits tags. */
+static const struct rules *list_of_tags(const struct grant *g)
+{
+    while (g && sees(g, DATUM_TAG, bytes_of_str("")))
+        g = g->outer;
+    return g ? &g->lists[GRANT_FIELDS] : NULL;
 }
 
 void grant_list_visible(const struct grant *g, const struct schema *schema, grant_name_cb cb,
@@ -253,8 +318,9 @@ void grant_list_visible(const struct grant *g, const struct schema *schema, gran
         if (!schema->events[i].parent)
             tell_visible(g, DATUM_EVENT, schema->events[i].name, cb, ctx);
     }
-    for (size_t i = 0; g && i < g->lists[GRANT_FIELDS].n; i++) {
-        const struct rule *r = &g->lists[GRANT_FIELDS].all[i];
+    const struct rules *tags = list_of_tags(g);
+    for (size_t i = 0; tags && i < tags->n; i++) {
+        const struct rule *r = &tags->all[i];
         if (r->kinds == 1U << DATUM_TAG && r->len > 0)
             tell_visible(g, DATUM_TAG, r->name, cb, ctx);
     }

@@ -25,7 +25,8 @@ static const struct row {
 #define IS(flag) | REQUEST_IS_##flag
 #define F(name) | FIELD_BIT(NUMBER_##name)
 #define X(name, wire, text, role, kind, command, check, flags, fields)                             \
-    [wire] = {text, ROLE_##role, command, 0 flags, 0 F(type) F(deadline_ms) fields},
+    [wire] = {text, ROLE_##role, command, 0 flags,                                                 \
+              0 F(type) F(deadline_ms) F(source) F(permissions) fields},
     REQUEST_TYPE_LIST(X)
 #undef X
     /* NOLINTEND(bugprone-macro-parentheses) */
@@ -70,9 +71,18 @@ void request_drop_foreign_fields(struct request *r)
 
 /* --- requests --- */
 
+/* Added to the type of a request with `permissions`, which an older router would skip. */
+enum { NARROWED = 1000 };
+
 void request_encode(const struct request *r, struct buf *out)
 {
+    struct request narrowed;
     assert(r->type > 0 && r->type < REQUEST_TYPE_END);
+    if (r->permissions.len > 0) {
+        narrowed = *r;
+        narrowed.type += NARROWED;
+        r = &narrowed;
+    }
     CODEC_ENCODE_ITEM(request, r, 0, out);
 }
 
@@ -81,6 +91,8 @@ static bool take_request(struct decoder *d, struct pb_reader item, void *out)
     struct request *r = out;
     if (!codec_take_request(d, item, r))
         return false;
+    if (r->permissions.len > 0)
+        r->type -= NARROWED;
     const struct row *row = row_of(r->type);
     if (row == ROWS)
         return decoder_fail(d, "unknown type");

@@ -100,6 +100,13 @@ static void refuse_size(struct exchange *x)
 
 /* --- keys --- */
 
+/* Libraries on servers send none of these. An image over plain HTTP has only the last. */
+static bool is_from_browser(const struct exchange *x)
+{
+    return exchange_header(x, "Origin") || exchange_header(x, "Sec-Fetch-Site") ||
+           exchange_header(x, "Referer");
+}
+
 static void adopt(struct exchange *x, struct source *source)
 {
     book(x, 0);
@@ -107,6 +114,8 @@ static void adopt(struct exchange *x, struct source *source)
     request_account(x);
     source->open++;
     source->requests++;
+    if (is_from_browser(x))
+        source->browser_at = loop_now(x->server->gateway->loop);
     if (x->connection)
         connection_trust(x->connection);
     if (x->route->needs & ~source->config.rights) {
@@ -508,4 +517,14 @@ const char *exchange_scheme(const struct exchange *x)
 const struct cluster_source *exchange_source(const struct exchange *x)
 {
     return x->source ? &x->source->config : NULL;
+}
+
+const struct source_limits *exchange_limits(const struct exchange *x)
+{
+    return &x->source->terms.limits;
+}
+
+struct oneid_client *exchange_client(const struct exchange *x)
+{
+    return oneid_relay(x->server->gateway->client, &x->source->relay);
 }

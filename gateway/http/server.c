@@ -19,8 +19,8 @@ enum {
     PEM_MAX = 256 * 1024
 };
 
-static enum error_code read_pem(const char *path, bool is_secret, struct buf *out,
-                                struct error *err)
+enum error_code server_read_file(const char *path, bool is_secret, struct buf *out,
+                                 struct error *err)
 {
     struct stat st;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -32,6 +32,7 @@ static enum error_code read_pem(const char *path, bool is_secret, struct buf *ou
     if (n < 0)
         return error_set_sys(err, ERR_IO, sys, "%s", path);
     out->data[n] = '\0';
+    out->len = (size_t)n;
     if (is_secret && st.st_mode & S_IRWXO)
         return error_set(err, ERR_CONFIG, "%s: every user may read it; run chmod o= on it", path);
     return ERR_OK;
@@ -122,9 +123,9 @@ enum error_code http_open(const struct gateway *g, const struct service *service
     if (rc == ERR_OK && getrandom(&s->seed, sizeof s->seed, 0) < 0)
         rc = error_set_sys(err, ERR_IO, errno, "random numbers");
     if (rc == ERR_OK && g->self->certificate)
-        rc = read_pem(g->self->certificate, false, &s->certificate, err);
+        rc = server_read_file(g->self->certificate, false, &s->certificate, err);
     if (rc == ERR_OK && g->self->certificate)
-        rc = read_pem(g->self->tls_key, true, &s->tls_key, err);
+        rc = server_read_file(g->self->tls_key, true, &s->tls_key, err);
     if (rc == ERR_OK)
         rc = start_daemon(s, err);
     if (rc != ERR_OK)
@@ -136,13 +137,24 @@ enum error_code http_open(const struct gateway *g, const struct service *service
 static bool has_lost_right(const struct connection *c)
 {
     const struct exchange *x = c->exchange;
-    return x && x->source && !x->refusal.status && x->route->needs & ~x->source->config.rights;
+    if (!x || !x->source || x->refusal.status)
+        return false;
+    return x->route->needs & ~x->source->config.rights ||
+           (x->source->has_changed && x->route->needs != SOURCE_WRITE);
 }
 
-void server_set_sources(struct server *s, const struct cluster_source *sources, size_t n)
+enum error_code server_set_sources(struct server *s, const struct cluster_source *sources, size_t n,
+                                   struct error *err)
 {
-    sources_set(&s->sources, sources, n);
-    connections_cut_if(s, has_lost_right, CUT_REVOKED);
+    enum error_code rc = sources_set(&s->sources, sources, n, err);
+    if (rc == ERR_OK)
+        connections_cut_if(s, has_lost_right, CUT_REVOKED);
+    return rc;
+}
+
+void server_exposed(const struct server *s, char out[SOURCES_EXPOSED_MAX + 1])
+{
+    sources_exposed(&s->sources, loop_now(s->gateway->loop), out);
 }
 
 bool server_work(struct server *s)

@@ -1,7 +1,7 @@
-#include "sources.h"
+#include "shell.h"
 
 #include <base/alloc.h>
-#include <metrics/metrics.h>
+#include <proto/grant.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +33,60 @@ static size_t place_of(const struct sources *s, const uint8_t *hash, bool *found
     return low;
 }
 
-void sources_set(struct sources *s, const struct cluster_source *list, size_t n)
+static char *copy_of(const char *text)
+{
+    return text ? memcpy(alloc_or_abort(strlen(text) + 1), text, strlen(text) + 1) : NULL;
+}
+
+static void terms_close(struct source_terms *t)
+{
+    free(t->permissions);
+    free(t->anonymous);
+    buf_free(&t->secret_text);
+    grant_drop(t->limits.grant);
+}
+
+/* The caller closes `t`, also after an error. */
+static enum error_code terms_read(const struct cluster_source *c, struct source_terms *t,
+                                  struct error *err)
+{
+    struct error why;
+    t->permissions = copy_of(c->permissions);
+    t->anonymous = copy_of(c->anonymous);
+    if (grant_parse(bytes_of_str(c->permissions), NULL, &t->limits.grant, &why) != ERR_OK)
+        return error_set(err, why.code, "source %s: expected %s", c->name, why.msg);
+    if (!c->token_secret_file)
+        return ERR_OK;
+    enum error_code rc = server_read_file(c->token_secret_file, true, &t->secret_text, err);
+    if (rc == ERR_OK && !token_read_secrets(buf_bytes(&t->secret_text), &t->limits.secrets))
+        return error_set(err, ERR_CONFIG,
+                         "%s: expected 1 to %d lines, each a secret of at least %d characters, and "
+                         "no comments",
+                         c->token_secret_file, TOKEN_SECRETS_MAX, TOKEN_SECRET_MIN);
+    return rc;
+}
+
+/* Takes the terms. */
+static void update(struct source *s, const struct cluster_source *c, struct source_terms terms)
+{
+    if (s->config.rate != c->rate)
+        s->credit = (int64_t)c->rate * UNIT;
+    s->has_changed = grant_digest(s->terms.limits.grant) != grant_digest(terms.limits.grant);
+    terms_close(&s->terms);
+    s->terms = terms;
+    s->config = *c;
+    s->config.permissions = terms.permissions;
+    s->config.anonymous = terms.anonymous;
+    s->config.token_secret_file = NULL;
+    /* The gateway itself applies the list of a public source, which names no namespaces. */
+    s->relay = (struct oneid_relay){.size = sizeof s->relay,
+                                    .source = s->config.name,
+                                    .permissions = c->is_public ? NULL : terms.permissions};
+}
+
+/* Takes the terms. */
+static void replace_all(struct sources *s, const struct cluster_source *list,
+                        const struct source_terms *terms, size_t n)
 {
     for (size_t i = 0; i < count(s); i++)
         all_of(s)[i]->config.rights = 0;
@@ -46,17 +99,31 @@ void sources_set(struct sources *s, const struct cluster_source *list, size_t n)
             memmove(all_of(s) + at + 1, all_of(s) + at, after * sizeof(struct source *));
             all_of(s)[at] = zalloc_or_abort(sizeof(struct source));
         }
-        struct source *source = all_of(s)[at];
-        if (source->config.rate != list[i].rate)
-            source->credit = (int64_t)list[i].rate * UNIT;
-        source->config = list[i];
+        update(all_of(s)[at], &list[i], terms[i]);
     }
+}
+
+enum error_code sources_set(struct sources *s, const struct cluster_source *list, size_t n,
+                            struct error *err)
+{
+    struct source_terms *terms = zalloc_or_abort((n + 1) * sizeof *terms);
+    enum error_code rc = ERR_OK;
+    for (size_t i = 0; i < n && rc == ERR_OK; i++)
+        rc = terms_read(&list[i], &terms[i], err);
+    if (rc == ERR_OK)
+        replace_all(s, list, terms, n);
+    for (size_t i = 0; i < n && rc != ERR_OK; i++)
+        terms_close(&terms[i]);
+    free(terms);
+    return rc;
 }
 
 void sources_close(struct sources *s)
 {
-    for (size_t i = 0; i < count(s); i++)
+    for (size_t i = 0; i < count(s); i++) {
+        terms_close(&all_of(s)[i]->terms);
         free(all_of(s)[i]);
+    }
     buf_free(&s->all);
 }
 
@@ -86,6 +153,21 @@ void source_charge(struct source *s, size_t units)
 {
     if (s->config.rate)
         s->credit -= (int64_t)units * UNIT;
+}
+
+void sources_exposed(const struct sources *s, msec_t now, char out[SOURCES_EXPOSED_MAX + 1])
+{
+    size_t len = 0;
+    out[0] = '\0';
+    for (size_t i = 0; i < count(s); i++) {
+        const struct source *source = all_of(s)[i];
+        const struct cluster_source *c = &source->config;
+        if (source->browser_at && now - source->browser_at < MSEC_PER_DAY &&
+            c->rights & SOURCE_WRITE && !c->is_public &&
+            len + 1 + strlen(c->name) <= SOURCES_EXPOSED_MAX)
+            len += (size_t)snprintf(out + len, SOURCES_EXPOSED_MAX + 1 - len, "%s%s",
+                                    len ? "," : "", c->name);
+    }
 }
 
 /* Keys of one name share a sample. */

@@ -4,12 +4,23 @@
 
 #include <base/bytes.h>
 #include <base/clock.h>
-#include <cluster/gateways.h>
+#include <http/exchange.h>
+
+/* What a source's line holds beside its numbers. It owns all. */
+struct source_terms {
+    char *permissions, *anonymous;
+    struct buf secret_text;
+    struct source_limits limits;
+};
 
 /* One key. It lives until sources_close; a key that has left the list has no rights. */
 struct source {
-    struct cluster_source config;
-    int64_t credit; /* thousandths of a unit of its rate; a batch may overdraw it */
+    struct cluster_source config; /* its texts are those of `terms` */
+    struct source_terms terms;
+    struct oneid_relay relay;
+    bool has_changed;  /* the last list gave it other permissions */
+    msec_t browser_at; /* when a browser last used it; 0: never */
+    int64_t credit;    /* thousandths of a unit of its rate; a batch may overdraw it */
     msec_t credited_at;
     size_t held, open; /* bytes and exchanges */
     uint64_t requests, throttled;
@@ -20,10 +31,14 @@ struct sources {
     struct buf all; /* struct source *, by hash */
 };
 
-void sources_set(struct sources *s, const struct cluster_source *list, size_t n);
+/* Reads the files of secrets. After an error the old list stays. */
+enum error_code sources_set(struct sources *s, const struct cluster_source *list, size_t n,
+                            struct error *err);
 void sources_close(struct sources *s);
 /* NULL: the key is not on the list. */
 struct source *sources_find(const struct sources *s, struct bytes key);
+/* As server_exposed. */
+void sources_exposed(const struct sources *s, msec_t now, char out[SOURCES_EXPOSED_MAX + 1]);
 void sources_metrics(const struct sources *s, struct buf *out);
 
 /* The seconds until the source's rate allows a request; 0: now. */

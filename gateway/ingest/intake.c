@@ -43,6 +43,7 @@ static bool pull(void *ctx, struct batch_item *item)
     }
     item->position = in->n_items++;
     item->event = in->read(in, text);
+    item->token = sdk_reader_token(in->reader);
     item->reason = in->complaint.reason;
     item->column = in->complaint.column;
     return true;
@@ -75,13 +76,19 @@ static void on_done(void *ctx, struct exchange *x, const struct batch_outcome *o
 
 static void ingest(struct state *s, struct intake *in)
 {
-    in->reader = sdk_reader_new(&(struct sdk_rules){.schema = schema_version_schema(s->schema),
-                                                    .mapping = &s->mapping,
-                                                    .source = exchange_source(in->exchange)->name,
-                                                    .received_ms = in->received_ms,
-                                                    .active_rules = s->active_rules,
-                                                    .is_strict = s->schema->config->is_strict,
-                                                    .places = s->places});
+    if (in->ready) {
+        in->ready(in->ctx, in->exchange);
+        return;
+    }
+    in->reader = sdk_reader_new(
+        &(struct sdk_rules){.schema = schema_version_schema(s->schema),
+                            .mapping = &s->mapping,
+                            .source = exchange_source(in->exchange)->name,
+                            .received_ms = in->received_ms,
+                            .active_rules = s->active_rules,
+                            .is_strict = s->schema->config->is_strict,
+                            .keeps_anonymous = exchange_source(in->exchange)->is_public,
+                            .places = s->places});
     if (!in->reader) {
         exchange_fail_call(in->exchange, ONEID_ERR_NOMEM, "out of memory");
         return;
@@ -143,6 +150,21 @@ void intake_start(struct exchange *x, struct intake *in)
         if (oneid_then(oneid_schema_get(s->gateway->client, deadline_ms), on_schema, s) != ONEID_OK)
             release_waiting(s, oneid_error_text());
     }
+}
+
+void intake_await(struct exchange *x, void (*ready)(void *ctx, struct exchange *x), void *ctx)
+{
+    struct intake *in = exchange_alloc(x, sizeof *in);
+    in->ready = ready;
+    in->ctx = ctx;
+    intake_start(x, in);
+}
+
+struct sdk_rules intake_rules(const struct exchange *x)
+{
+    const struct state *s = exchange_module(x, &SDK_MODULE);
+    return (struct sdk_rules){.schema = s->schema ? schema_version_schema(s->schema) : NULL,
+                              .mapping = &s->mapping};
 }
 
 /* False: out of memory, and the old mapping stays. */

@@ -16,6 +16,9 @@ struct intake {
     struct sdk_reader *reader; /* for `read` */
     struct complaint complaint;
 
+    void (*ready)(void *ctx, struct exchange *x); /* of intake_await */
+    void *ctx;
+
     struct exchange *exchange;
     struct schema_version *schema;
     msec_t received_ms;
@@ -27,5 +30,11 @@ struct intake {
 /* The exchange must have a source. A failure ends it with exchange_fail_call; otherwise `answer`
  * runs once all events are durable or refused. */
 void intake_start(struct exchange *x, struct intake *in);
+/* Only waits for a current schema: `ready` runs then, perhaps at once. A failure ends the exchange.
+ */
+void intake_await(struct exchange *x, void (*ready)(void *ctx, struct exchange *x), void *ctx);
+/* The newest schema, which is NULL before the first wait, and the mapping. Borrowed for this turn.
+ */
+struct sdk_rules intake_rules(const struct exchange *x);
 
 #endif

@@ -1,8 +1,8 @@
-#include <ingest/lines.h>
+#include "intake.h"
 
 #include <base/emit.h>
 #include <formats/event_line.h>
-#include <ingest/batch.h>
+#include <ingest/lines.h>
 
 struct lines {
     struct bytes rest;
@@ -57,6 +57,7 @@ static bool pull(void *ctx, struct batch_item *item)
         return true;
     }
     item->event = event_line_read(l->reader, line, &l->complaint);
+    item->token = event_line_token(l->reader);
     if (!item->event) {
         item->reason = l->complaint.reason;
         item->column = l->complaint.column;
@@ -108,6 +109,16 @@ static bool is_pretty(struct bytes text)
     return text.len > 1 && text.data[0] == '{' && (text.data[1] == '\n' || text.data[1] == '\r');
 }
 
+static void ingest(void *ctx, struct exchange *x)
+{
+    struct lines *l = ctx;
+    l->reader = event_line_new();
+    if (l->reader)
+        batch_ingest(x, pull, done, l);
+    else
+        exchange_fail_call(x, ONEID_ERR_NOMEM, NULL);
+}
+
 void lines_post(struct exchange *x)
 {
     struct bytes body = exchange_body(x);
@@ -120,9 +131,9 @@ void lines_post(struct exchange *x)
         return;
     }
     struct lines *l = exchange_alloc(x, sizeof *l);
-    *l = (struct lines){.rest = body, .is_one = is_pretty(text), .reader = event_line_new()};
-    if (l->reader)
-        batch_ingest(x, pull, done, l);
+    *l = (struct lines){.rest = body, .is_one = is_pretty(text)};
+    if (exchange_source(x)->is_public)
+        intake_await(x, ingest, l);
     else
-        exchange_fail_call(x, ONEID_ERR_NOMEM, NULL);
+        ingest(l, x);
 }

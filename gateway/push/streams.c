@@ -123,7 +123,7 @@ static void fetch(void *ctx)
                                     .no_wait = !s->has_begun,
                                     .namespaces = s->namespaces,
                                     .n_namespaces = s->n_namespaces};
-    struct oneid_call *call = oneid_watch(s->g->client, exchange_param(s->x, "name"),
+    struct oneid_call *call = oneid_watch(exchange_client(s->x), exchange_param(s->x, "name"),
                                           (const char *)s->cursor.data, &o, 0);
     s->call = oneid_call_number(call);
     enum oneid_code code = oneid_then(call, on_batch, s);

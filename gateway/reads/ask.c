@@ -19,7 +19,6 @@ struct ask *ask_begin(struct exchange *x, const char *allowed)
     struct error err;
     struct ask *a = exchange_alloc(x, sizeof *a);
     a->x = x;
-    a->client = exchange_gateway(x)->client;
     a->query.allowed = allowed;
     a->query.arena = exchange_arena(x);
     enum error_code rc = take_parameters(x, &a->query, &err);
@@ -62,7 +61,7 @@ static void on_result(void *ctx, const struct oneid_result *r)
 static void on_gone(void *ctx)
 {
     const struct ask *a = ctx;
-    (void)oneid_cancel(a->client, a->call);
+    (void)oneid_cancel(exchange_gateway(a->x)->client, a->call);
 }
 
 void ask_call(struct ask *a, struct oneid_call *call, ask_write_cb write)

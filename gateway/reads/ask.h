@@ -19,7 +19,6 @@ typedef void (*ask_delay_cb)(struct ask *a, const struct oneid_result *r);
 /* Lives as long as the exchange. */
 struct ask {
     struct exchange *x;
-    struct oneid_client *client;
     struct query query;
     const void *ctx; /* the handler's */
     ask_write_cb write;

@@ -94,7 +94,7 @@ static void on_gone(void *ctx)
 {
     struct stream *s = ctx;
     if (s->open > 0)
-        (void)oneid_cancel(s->ask->client, s->ask->call);
+        (void)oneid_cancel(exchange_gateway(s->ask->x)->client, s->ask->call);
     else
         (void)stop_if_failed(s);
 }
@@ -170,8 +170,8 @@ static void ask_profiles(struct stream *s, const struct oneid_rows *page)
     }
     for (size_t i = 0; i < n && s->code == ONEID_OK; i++) {
         members[i] = (struct member){s, &s->lists[i * width]};
-        start_call(s, oneid_get(s->ask->client, NULL, page->rows[i]->one_id, 0), on_profile,
-                   &members[i]);
+        start_call(s, oneid_get(exchange_client(s->ask->x), NULL, page->rows[i]->one_id, 0),
+                   on_profile, &members[i]);
     }
 }
 
@@ -196,8 +196,8 @@ static void ask_page(void *ctx)
 {
     struct stream *s = ctx;
     struct oneid_call *call =
-        oneid_export(s->ask->client, s->ask->query.expr, s->plan.fields.names, s->plan.fields.n,
-                     s->page ? oneid_result_cursor(s->page) : NULL,
+        oneid_export(exchange_client(s->ask->x), s->ask->query.expr, s->plan.fields.names,
+                     s->plan.fields.n, s->page ? oneid_result_cursor(s->page) : NULL,
                      s->plan.ids.n ? PAGE_ROWS_WITH_IDS : PAGE_ROWS, 0);
     s->ask->call = oneid_call_number(call);
     start_call(s, call, on_page, s);

@@ -51,7 +51,7 @@ static bool find_person(const struct ask *a, struct person *out)
 
 static struct oneid_call *start_get(const struct ask *a, const struct person *p)
 {
-    return oneid_get(a->client, p->id.ns ? &p->id : NULL, p->one_id, 0);
+    return oneid_get(exchange_client(a->x), p->id.ns ? &p->id : NULL, p->one_id, 0);
 }
 
 /* --- the profile --- */
@@ -88,7 +88,7 @@ static void write_history(struct emit *e, const struct oneid_result *r, const st
 static struct oneid_call *start_history(const struct ask *a, const struct person *p,
                                         const struct oneid_history_query *query)
 {
-    return oneid_history(a->client, p->id.ns ? &p->id : NULL, p->one_id, query, 0);
+    return oneid_history(exchange_client(a->x), p->id.ns ? &p->id : NULL, p->one_id, query, 0);
 }
 
 void reads_history(struct exchange *x)
@@ -181,7 +181,7 @@ static struct oneid_call *start_audiences(const struct ask *a, const struct pers
                                   .ids = &p->id,
                                   .n_ids = p->id.ns != NULL,
                                   .one_id = p->one_id};
-    return oneid_preview_change(a->client, &change, 0);
+    return oneid_preview_change(exchange_client(a->x), &change, 0);
 }
 
 /* Segment's two types name the namespaces that its events use, unless the schema has them. */

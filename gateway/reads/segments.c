@@ -27,7 +27,7 @@ void reads_count(struct exchange *x)
 {
     struct ask *a = begin_with_expr(x, "expr");
     if (a)
-        ask_call(a, oneid_count(a->client, a->query.expr, 0), write_count);
+        ask_call(a, oneid_count(exchange_client(a->x), a->query.expr, 0), write_count);
 }
 
 static void write_list(struct emit *e, const struct oneid_result *r, const struct ask *a)
@@ -47,7 +47,9 @@ void reads_list(struct exchange *x)
     if (!a)
         return;
     const struct query *q = &a->query;
-    ask_call(a, oneid_list(a->client, q->expr, q->cursor, q->limit ? q->limit : LIST_DEFAULT, 0),
+    ask_call(a,
+             oneid_list(exchange_client(a->x), q->expr, q->cursor,
+                        q->limit ? q->limit : LIST_DEFAULT, 0),
              write_list);
 }
 
@@ -65,8 +67,9 @@ void reads_breakdown(struct exchange *x)
     if (by->n < 1 || by->n > 2)
         exchange_fail(x, 400, "invalid", "by: expected one or two traits or fields");
     else
-        ask_call(a, oneid_breakdown(a->client, a->query.expr, by->names[0], by->names[1], 0),
-                 write_groups);
+        ask_call(
+            a, oneid_breakdown(exchange_client(a->x), a->query.expr, by->names[0], by->names[1], 0),
+            write_groups);
 }
 
 /* --- saved segments --- */
@@ -85,7 +88,8 @@ void reads_saved(struct exchange *x)
     struct ask *a = ask_begin(x, name ? "" : "counts");
     if (a)
         ask_call(a,
-                 a->query.counts ? oneid_refresh(a->client, 0) : oneid_segments(a->client, name, 0),
+                 a->query.counts ? oneid_refresh(exchange_client(a->x), 0)
+                                 : oneid_segments(exchange_client(a->x), name, 0),
                  write_catalogue);
 }
 
@@ -131,7 +135,9 @@ void reads_define(struct exchange *x)
     if (a)
         a->delay = begin_webhooks;
     if (a)
-        ask_call(a, oneid_segment_define(a->client, exchange_param(x, "name"), a->query.expr, 0),
+        ask_call(a,
+                 oneid_segment_define(exchange_client(a->x), exchange_param(x, "name"),
+                                      a->query.expr, 0),
                  write_change);
 }
 
@@ -139,5 +145,6 @@ void reads_drop(struct exchange *x)
 {
     struct ask *a = ask_begin(x, "");
     if (a)
-        ask_call(a, oneid_segment_drop(a->client, exchange_param(x, "name"), 0), write_change);
+        ask_call(a, oneid_segment_drop(exchange_client(a->x), exchange_param(x, "name"), 0),
+                 write_change);
 }

@@ -14,6 +14,17 @@ static uint64_t digest_of(const char *path)
     return hash64(bytes_of(facts, sizeof facts));
 }
 
+static uint64_t digest_of_secrets(const struct reload *r)
+{
+    uint64_t sum = 0;
+    for (size_t at = 0; at < r->secret_files.len;) {
+        const char *path = (const char *)r->secret_files.data + at;
+        sum += digest_of(path);
+        at += strlen(path) + 1;
+    }
+    return sum;
+}
+
 enum error_code reload_read(struct reload *r, struct cluster_config **out, struct error *err)
 {
     struct cluster_config *c = NULL;
@@ -23,9 +34,15 @@ enum error_code reload_read(struct reload *r, struct cluster_config **out, struc
         reload_close(r);
         r->sources_file = c->sources_file ? strdup(c->sources_file) : NULL;
     }
-    r->loaded = r->seen = digest + digest_of(r->sources_file);
+    digest += digest_of(r->sources_file);
     if (rc == ERR_OK)
         rc = cluster_config_read_sources(c, err);
+    for (size_t i = 0; rc == ERR_OK && i < c->n_sources; i++) {
+        const char *path = c->sources[i].token_secret_file;
+        if (path)
+            buf_put(&r->secret_files, path, strlen(path) + 1);
+    }
+    r->loaded = r->seen = digest + digest_of_secrets(r);
     if (rc != ERR_OK)
         cluster_config_close(c);
     *out = rc == ERR_OK ? c : NULL;
@@ -35,7 +52,7 @@ enum error_code reload_read(struct reload *r, struct cluster_config **out, struc
 bool reload_is_due(struct reload *r)
 {
     uint64_t before = r->seen;
-    r->seen = digest_of(r->path) + digest_of(r->sources_file);
+    r->seen = digest_of(r->path) + digest_of(r->sources_file) + digest_of_secrets(r);
     return r->seen != r->loaded && r->seen == before;
 }
 
@@ -43,4 +60,5 @@ void reload_close(struct reload *r)
 {
     free(r->sources_file);
     r->sources_file = NULL;
+    buf_free(&r->secret_files);
 }

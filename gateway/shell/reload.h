@@ -1,4 +1,4 @@
-/* Notices changes of the cluster file and of its file of sources. */
+/* Notices changes of the cluster file, of its file of sources, and of their secrets. */
 #ifndef RUN_RELOAD_H
 #define RUN_RELOAD_H
 
@@ -6,8 +6,9 @@
 
 struct reload {
     const char *path;
-    char *sources_file;    /* NULL: none */
-    uint64_t loaded, seen; /* digests of the files' times and sizes */
+    char *sources_file;      /* NULL: none */
+    struct buf secret_files; /* of its sources; a NUL follows each path */
+    uint64_t loaded, seen;   /* digests of the files' times and sizes */
 };
 
 /* Reads both files. Free the result with cluster_config_close. */

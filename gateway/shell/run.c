@@ -91,12 +91,13 @@ static void reload(struct run *r)
 {
     struct cluster_config *c = NULL;
     struct error err;
-    r->is_list_stale = read_files(r, &c, &err) != ERR_OK;
+    r->is_list_stale = read_files(r, &c, &err) != ERR_OK ||
+                       server_set_sources(r->server, c->sources, c->n_sources, &err) != ERR_OK;
     if (r->is_list_stale) {
         log_event(r->g.log, LOG_LEVEL_ERROR, "reload_failed", "text=\"%s\"", err.msg);
+        cluster_config_close(c);
         return;
     }
-    server_set_sources(r->server, c->sources, c->n_sources);
     for (size_t i = 0; i < r->n_started; i++) {
         if (r->service->modules[i]->reload)
             r->service->modules[i]->reload(r->states[i], c);
@@ -110,6 +111,7 @@ static void on_tick(void *ctx)
     struct run *r = ctx;
     if (reload_is_due(&r->reload))
         reload(r);
+    server_exposed(r->server, r->g.exposed);
     if (r->metrics && ++r->ticks % TICKS_PER_PAGE == 0)
         write_page(r);
     log_flush(r->g.log);
@@ -231,7 +233,7 @@ static enum error_code open_ports(struct run *r, struct error *err)
         return rc;
     rc = http_open(&r->g, r->service, r->states, &r->server, err);
     if (rc == ERR_OK)
-        server_set_sources(r->server, c->sources, c->n_sources);
+        rc = server_set_sources(r->server, c->sources, c->n_sources, err);
     cluster_config_close(c);
     if (rc != ERR_OK || !r->g.self->metrics[0])
         return rc;

@@ -162,6 +162,28 @@ static struct bytes with_first_rules(struct machine *m, const struct sheet *was,
     return arena_must_copy(&m->scratch, buf_bytes(&m->row));
 }
 
+static bool is_barred(struct bytes barred, name_id counter)
+{
+    for (struct reader r = reader_of(barred); reader_left(&r) >= sizeof(name_id);) {
+        if (reader_u32(&r) == counter)
+            return true;
+    }
+    return false;
+}
+
+/* Of any version: a change may also bring an earlier one's counters back. */
+static bool has_barred_counter(const struct sheet *s, struct bytes barred)
+{
+    struct record_counter c;
+    for (size_t i = 0; i < s->n && barred.len > 0; i++) {
+        for (struct reader r = reader_of(s->versions[i].v.counters); record_counter_next(&r, &c);) {
+            if (c.amount != 0 && is_barred(barred, c.id))
+                return true;
+        }
+    }
+    return false;
+}
+
 static void plan_record(struct machine *m, const struct profile *p, const struct command *c,
                         struct sheet *s, struct records_plan *plan)
 {
@@ -169,6 +191,11 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
     plan->now = plan->was;
     if (plan->has_was && sheet_has_digest(&plan->was, s->versions->v.digest))
         return;
+    if (plan->has_was && has_barred_counter(&plan->was, c->barred)) {
+        refuse(plan, ERR_DENIED,
+               "the record has a counter that the key may not write; add it to the key's write=");
+        return;
+    }
     if (plan->has_was)
         s->versions->v.counters = with_first_rules(m, &plan->was, s->versions->v.counters);
     s->versions->v.takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);

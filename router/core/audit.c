@@ -23,6 +23,8 @@ static void begin_line(struct line *l, const struct turn *t, const struct router
     emit_string(&l->json, "time", iso_time_stamp(t->wall_ms, ISO_MILLISECONDS).text);
     emit_string(&l->json, "fingerprint", l->key.fingerprint);
     emit_string(&l->json, "name", l->key.name);
+    if (who->source)
+        emit_string(&l->json, "source", who->source);
     emit_string(&l->json, "action", action);
 }
 

@@ -51,12 +51,11 @@ static void end_period(struct callers *cs)
 {
     cs->due_ms = 0;
     for (size_t i = 0; i < cs->n; i++) {
-        struct caller *c = cs->all[i];
-        if (!c)
-            continue;
-        c->sought = 0;
-        memset(c->was_denied, 0, sizeof c->was_denied);
-        summarise(cs, c);
+        for (struct caller *c = cs->all[i]; c; c = c->next) {
+            c->sought = 0;
+            memset(c->was_denied, 0, sizeof c->was_denied);
+            summarise(cs, c);
+        }
     }
 }
 
@@ -73,32 +72,66 @@ void callers_tick(struct callers *cs)
 
 /* --- terms --- */
 
-static void check_fit(struct callers *cs, struct caller *c)
+static void log_block(const struct callers *cs, const struct caller *c)
 {
     const struct router_options *o = &cs->turn->o;
     struct router_key_name key = {0};
-    c->schema = schemas_number(cs->schemas);
-    c->unfit.code = grant_check(c->terms.grant, schemas_current(cs->schemas), &c->unfit);
-    if (c->unfit.code == ERR_OK)
-        return;
     o->ports->name_key(o->ctx, &c->who, &key);
-    log_event(o->log, LOG_LEVEL_ERROR, "key_blocked", "fingerprint=%s name=%s text=\"%s\"",
-              key.fingerprint, key.name, c->unfit.msg);
+    log_event(o->log, LOG_LEVEL_ERROR, "key_blocked", "fingerprint=%s name=%s%s%s text=\"%s\"",
+              key.fingerprint, key.name, c->who.source ? " source=" : "", c->source, c->unfit.msg);
+}
+
+static void make_grant(struct callers *cs, struct caller *c)
+{
+    c->schema = schemas_number(cs->schemas);
+    grant_drop(c->terms.grant);
+    c->unfit.code = grant_parse(bytes_of(c->permissions, c->n_permissions), c->of_key,
+                                &c->terms.grant, &c->unfit);
+    if (c->unfit.code == ERR_OK)
+        c->unfit.code = grant_check(c->terms.grant, schemas_current(cs->schemas), &c->unfit);
+    if (c->unfit.code != ERR_OK)
+        log_block(cs, c);
 }
 
 static void read_terms(struct callers *cs, struct caller *c)
 {
     struct key_terms terms = cs->turn->o.ports->key_terms(cs->turn->o.ctx, &c->who);
-    bool has_changed = grant_digest(terms.grant) != grant_digest(c->terms.grant);
+    bool has_changed = grant_digest(terms.grant) != grant_digest(c->of_key);
     if (has_changed) {
         summarise(cs, c); /* with the fields that these reads could see */
         c->changed_us = cs->turn->now_us;
     }
-    grant_drop(c->terms.grant);
-    c->terms = terms;
+    grant_drop(c->of_key);
+    c->of_key = terms.grant;
+    c->terms.requests_per_second = terms.requests_per_second;
     c->read_us = cs->turn->now_us;
     if (has_changed)
-        check_fit(cs, c);
+        make_grant(cs, c);
+}
+
+void callers_refresh(struct callers *cs, struct caller *c)
+{
+    if (c->read_us != cs->turn->now_us)
+        read_terms(cs, c);
+    bool is_unmade = c->n_permissions > 0 && !c->terms.grant && c->unfit.code != ERR_CONFIG;
+    if (is_unmade || (c->terms.grant && c->schema != schemas_number(cs->schemas)))
+        make_grant(cs, c);
+}
+
+bool callers_is_gateway(struct callers *cs, struct caller *key)
+{
+    static const char PREFIX[] = "gateway-";
+    if (key->who.key == ROUTER_NO_KEY)
+        return true;
+    if (key->named_us != cs->turn->now_us) {
+        struct router_key_name listed = {0};
+        const char *id = listed.name + strlen(PREFIX);
+        cs->turn->o.ports->name_key(cs->turn->o.ctx, &key->who, &listed);
+        key->named_us = cs->turn->now_us;
+        key->is_gateway = strncmp(listed.name, PREFIX, strlen(PREFIX)) == 0 && id[0] != '\0' &&
+                          id[strspn(id, "0123456789")] == '\0';
+    }
+    return key->is_gateway;
 }
 
 /* --- the table --- */
@@ -122,12 +155,66 @@ struct caller *callers_find(struct callers *cs, const struct router_client *who)
 {
     uint32_t at = who->key + 1; /* clients without a key wrap to 0 */
     struct caller *c = at < cs->n && cs->all[at] ? cs->all[at] : add(cs, at, who);
+    if (c)
+        callers_refresh(cs, c);
+    return c;
+}
+
+/* Takes the caller at `at` off its list. */
+static void forget(struct caller **at)
+{
+    struct caller *c = *at;
+    *at = c->next;
+    grant_drop(c->terms.grant);
+    grant_drop(c->of_key);
+    free(c);
+}
+
+/* False: all sources of the key have open requests. */
+static bool make_place(struct callers *cs, struct caller *key)
+{
+    struct caller **idle = NULL;
+    size_t n = 0;
+    for (struct caller **at = &key->next; *at; at = &(*at)->next, n++)
+        idle = (*at)->n_open == 0 ? at : idle;
+    if (n >= CALLERS_SOURCES_MAX && idle) {
+        summarise(cs, *idle);
+        forget(idle);
+    }
+    return n < CALLERS_SOURCES_MAX || idle;
+}
+
+static struct caller *new_source(const struct caller *key, struct bytes name,
+                                 struct bytes permissions)
+{
+    struct caller *c = calloc(1, sizeof *c + permissions.len);
     if (!c)
         return NULL;
-    if (c->read_us != cs->turn->now_us)
-        read_terms(cs, c);
-    if (c->terms.grant && c->schema != schemas_number(cs->schemas))
-        check_fit(cs, c);
+    c->who = key->who;
+    c->who.source = memcpy(c->source, name.data, name.len);
+    c->n_permissions = permissions.len;
+    if (permissions.len > 0)
+        memcpy(c->permissions, permissions.data, permissions.len);
+    return c;
+}
+
+struct caller *callers_find_source(struct callers *cs, struct caller *key, struct bytes name,
+                                   struct bytes permissions)
+{
+    struct caller **at = &key->next, *c;
+    while ((c = *at) != NULL &&
+           !(bytes_equal(name, bytes_of_str(c->source)) &&
+             bytes_equal(permissions, bytes_of(c->permissions, c->n_permissions))))
+        at = &c->next;
+    if (c)
+        *at = c->next;
+    else if (make_place(cs, key))
+        c = new_source(key, name, permissions);
+    if (!c)
+        return NULL;
+    c->next = key->next;
+    key->next = c;
+    callers_refresh(cs, c);
     return c;
 }
 
@@ -135,9 +222,8 @@ void callers_close(struct callers *cs)
 {
     end_period(cs);
     for (size_t i = 0; i < cs->n; i++) {
-        if (cs->all[i])
-            grant_drop(cs->all[i]->terms.grant);
-        free(cs->all[i]);
+        while (cs->all[i])
+            forget(&cs->all[i]);
     }
     free(cs->all);
 }

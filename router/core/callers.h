@@ -1,4 +1,5 @@
-/* The keys that have called this router: their current terms, and the tally of their reads.
+/* The keys that have called this router: their current terms, and the tally of their reads. Each
+ * source of a gateway is a caller too, whose permissions narrow those of the gateway's key.
  *
  * A period begins with the first read or denial of any key. Its end writes a summary to the audit
  * log for each key that had one. So the lines of a key are bounded, however much it asks. */
@@ -10,12 +11,14 @@
 
 enum {
     CALLERS_PERIOD_MS = 60000,
+    CALLERS_SOURCES_MAX = 2 * CLUSTER_SOURCES_MAX, /* of one key; then idle ones are forgotten */
     CALLERS_HARVEST = 1000 /* people in a period: an early summary, and one at each doubling */
 };
 
 struct caller {
     struct router_client who;
-    struct key_terms terms; /* holds the grant */
+    struct key_terms terms; /* holds the grant that applies */
+    struct grant *of_key;   /* held; the key's part of it */
     usec_t read_us;         /* the turn that last read the terms */
     usec_t changed_us;      /* the turn that last found another grant */
     uint32_t schema;        /* the number of the schema that `unfit` is about */
@@ -23,6 +26,16 @@ struct caller {
     struct tally tally;
     uint64_t sought, reported;         /* people in this period: now, and at the last summary */
     bool was_denied[REQUEST_TYPE_END]; /* in this period */
+    uint32_t n_open;                   /* requests that await their answers */
+
+    struct caller *next; /* after a key its sources, the most recently used first */
+    /* Of a key. */
+    usec_t named_us; /* the turn that last read its name */
+    bool is_gateway;
+    /* Of a source. */
+    char source[SOURCE_NAME_MAX + 1];
+    size_t n_permissions;
+    uint8_t permissions[];
 };
 
 /* Set the first two fields, and zero the rest. */
@@ -38,6 +51,14 @@ struct callers {
 void callers_close(struct callers *cs);
 /* The caller, with its terms as of this turn. NULL, only at a key's first call: no memory. */
 struct caller *callers_find(struct callers *cs, const struct router_client *who);
+/* Brings the caller's terms up to this turn. */
+void callers_refresh(struct callers *cs, struct caller *c);
+/* Is the key listed as gateway-N? Without keys, anybody may be a gateway. */
+bool callers_is_gateway(struct callers *cs, struct caller *key);
+/* As callers_find, for a source with a valid name. It lives for this turn, and while `n_open` is
+ * not 0. NULL: no memory, or no place. */
+struct caller *callers_find_source(struct callers *cs, struct caller *key, struct bytes name,
+                                   struct bytes permissions);
 void callers_count_read(struct callers *cs, struct caller *c, enum request_type type,
                         uint32_t people, bool is_miss);
 /* True: it is the key's first denial of this type in the period. */

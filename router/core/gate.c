@@ -1,6 +1,7 @@
 #include "gate.h"
 
 #include <cluster/placement.h>
+#include <cluster/webhooks.h>
 #include <watch/watch_batch.h>
 #include <permit/permit.h>
 
@@ -93,11 +94,52 @@ static void note_denial(struct gate *g, struct caller *c, enum request_type type
 static enum error_code check_grant(const struct gate *g, const struct caller *c,
                                    const struct request *q, struct error *err)
 {
-    if (!c->terms.grant)
-        return ERR_OK;
+    const struct schema *schema = schemas_current(g->schemas);
     if (c->unfit.code != ERR_OK)
         return error_set(err, ERR_DENIED, "the key is blocked: %s", c->unfit.msg);
-    return permit_request(c->terms.grant, schemas_current(g->schemas), q, err);
+    enum error_code rc = permit_request(c->of_key, schema, q, err);
+    if (rc != ERR_OK || c->n_permissions == 0)
+        return rc;
+    rc = permit_request(c->terms.grant, schema, q, err);
+    /* A gateway has a denied event sent again, because its own key may be mended. */
+    if (rc != ERR_OK && q->type == REQUEST_INGEST)
+        rc = err->code = ERR_INVALID;
+    return rc;
+}
+
+static bool moves_webhook(const struct request *q)
+{
+    size_t len = strlen(WEBHOOK_PREFIX);
+    return q->type == REQUEST_BOOKMARK_SET && q->name.len >= len &&
+           memcmp(q->name.data, WEBHOOK_PREFIX, len) == 0;
+}
+
+/* What only a gateway may ask. */
+static enum error_code check_gateway(struct gate *g, const struct router_client *who,
+                                     struct caller *key, const struct caller *c,
+                                     const struct request *q, struct error *err)
+{
+    if (q->permissions.len > 0 && c == key)
+        return error_set(err, ERR_DENIED,
+                         "a source's permissions need its name, and a key that is listed as "
+                         "gateway-N");
+    if (moves_webhook(q) && !(who->roles & ROLE_ADMIN) && !callers_is_gateway(&g->callers, key))
+        return error_set(err, ERR_DENIED,
+                         "a webhook's bookmark needs an admin, or a key that is listed as "
+                         "gateway-N");
+    return ERR_OK;
+}
+
+/* Other keys could spread their reads over many names, and flood the audit log. */
+static struct caller *caller_of(struct gate *g, struct caller *key, const struct request *q)
+{
+    char name[SOURCE_NAME_MAX + 1] = "";
+    if (!key || q->source.len == 0 || q->source.len > SOURCE_NAME_MAX)
+        return key;
+    memcpy(name, q->source.data, q->source.len);
+    if (!source_name_is_valid(name) || !callers_is_gateway(&g->callers, key))
+        return key;
+    return callers_find_source(&g->callers, key, bytes_of_str(name), q->permissions);
 }
 
 /* Each person of a page costs a request. A page of more than a second's worth would keep an honest
@@ -110,9 +152,9 @@ static void limit_page(struct request *q, uint32_t rate)
 }
 
 enum error_code gate_check(struct gate *g, const struct router_client *who, struct request *q,
-                           char **subject, struct error *err)
+                           struct caller **caller, char **subject, struct error *err)
 {
-    struct caller *c = callers_find(&g->callers, who);
+    struct caller *key = callers_find(&g->callers, who), *c = caller_of(g, key, q);
     bool is_audited = request_is_audited(q->type);
     *subject = c && is_audited ? subject_of(q) : NULL;
     if (!c || (is_audited && !*subject))
@@ -121,8 +163,12 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
     enum error_code rc =
         missing ? error_set(err, ERR_DENIED, "%s needs a key with the role %s",
                             q->force ? "force" : request_name(q->type), role_name(missing))
-                : check_grant(g, c, q, err);
+                : check_gateway(g, who, key, c, q, err);
+    if (rc == ERR_OK)
+        rc = check_grant(g, c, q, err);
     if (rc == ERR_OK) {
+        *caller = c;
+        c->n_open++;
         limit_page(q, c->terms.requests_per_second);
         return ERR_OK;
     }
@@ -132,16 +178,10 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
     return rc;
 }
 
-static struct caller *known_caller(struct gate *g, const struct router_client *who)
+struct grant *gate_grant(struct gate *g, struct caller *c)
 {
-    struct caller *c = callers_find(&g->callers, who);
-    assert(c);
-    return c;
-}
-
-struct grant *gate_grant(struct gate *g, const struct router_client *who)
-{
-    return known_caller(g, who)->terms.grant;
+    callers_refresh(&g->callers, c);
+    return c->terms.grant;
 }
 
 /* --- answers --- */
@@ -202,15 +242,18 @@ static uint32_t count_read(struct gate *g, struct caller *c, enum request_type t
     return people;
 }
 
-uint32_t gate_answer(struct gate *g, const struct router_client *who, enum request_type type,
-                     const char *subject, usec_t checked_us, struct response *resp)
+uint32_t gate_answer(struct gate *g, struct caller *c, enum request_type type, const char *subject,
+                     usec_t checked_us, struct response *resp)
 {
-    struct caller *c = known_caller(g, who);
-    if (c->terms.grant)
+    assert(c->n_open > 0);
+    c->n_open--;
+    if (gate_grant(g, c) || c->n_permissions > 0)
         apply_grant(g, c, type, checked_us, resp);
     if (resp->code == ERR_DENIED)
         note_denial(g, c, type, subject, 0);
     else if (subject)
         write_line(g, c, type, subject, resp);
+    if (resp->code == ERR_DENIED && type == REQUEST_INGEST && c->who.source)
+        resp->code = ERR_INVALID; /* as in check_grant */
     return gate_is_read(type) ? count_read(g, c, type, resp) : 0;
 }

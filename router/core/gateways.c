@@ -7,19 +7,20 @@ static bool is_present(const struct heard_gateway *h, msec_t now)
     return h->id != 0 && now - h->heard_ms < GATEWAY_SILENT_MS;
 }
 
-static bool is_word(struct bytes text)
+static bool is_word(struct bytes text, size_t max)
 {
     for (size_t i = 0; i < text.len; i++) {
         if (text.data[i] <= ' ' || text.data[i] > '~')
             return false;
     }
-    return text.len > 0 && text.len <= GATEWAY_RELEASE_MAX;
+    return text.len > 0 && text.len <= max;
 }
 
-void gateways_note(struct gateways *g, uint32_t id, struct bytes release, msec_t now)
+void gateways_note(struct gateways *g, uint32_t id, struct bytes release, struct bytes exposed,
+                   msec_t now)
 {
     struct heard_gateway *place = NULL;
-    if (id > UINT16_MAX || !is_word(release))
+    if (id > UINT16_MAX || !is_word(release, GATEWAY_RELEASE_MAX))
         return;
     for (struct heard_gateway *h = g->list; h < g->list + CLUSTER_GATEWAYS_MAX; h++) {
         if (h->id == id) {
@@ -33,6 +34,8 @@ void gateways_note(struct gateways *g, uint32_t id, struct bytes release, msec_t
         return;
     *place = (struct heard_gateway){.id = id, .heard_ms = now};
     memcpy(place->release, release.data, release.len);
+    if (is_word(exposed, SOURCES_EXPOSED_MAX))
+        memcpy(place->exposed, exposed.data, exposed.len);
 }
 
 size_t gateways_list(const struct gateways *g, msec_t now,
@@ -43,7 +46,8 @@ size_t gateways_list(const struct gateways *g, msec_t now,
         if (is_present(h, now))
             out[n++] =
                 (Oneid__V1__StatusGateway){GENERATED(status_gateway), .gateway = h->id,
-                                           .release = binary_of_bytes(bytes_of_str(h->release))};
+                                           .release = binary_of_bytes(bytes_of_str(h->release)),
+                                           .exposed = binary_of_bytes(bytes_of_str(h->exposed))};
     }
     return n;
 }

@@ -15,11 +15,13 @@ struct gateways {
         uint32_t id; /* 0: the place is free */
         msec_t heard_ms;
         char release[GATEWAY_RELEASE_MAX + 1];
+        char exposed[SOURCES_EXPOSED_MAX + 1];
     } list[CLUSTER_GATEWAYS_MAX];
 };
 
 /* Ignores a release that is not a short word, and a gateway that finds no place. */
-void gateways_note(struct gateways *g, uint32_t id, struct bytes release, msec_t now);
+void gateways_note(struct gateways *g, uint32_t id, struct bytes release, struct bytes exposed,
+                   msec_t now);
 /* Those that were heard within GATEWAY_SILENT_MS. Borrows from `g`. */
 size_t gateways_list(const struct gateways *g, msec_t now,
                      Oneid__V1__StatusGateway out[CLUSTER_GATEWAYS_MAX]);

@@ -26,7 +26,7 @@ static void finish(struct gathers *g, struct task *t, const struct response *ans
 /* A restricted key, such as a till's, has no more claim to the query threads than a reader. */
 static uint16_t asker_of(const struct gathers *g, const struct task *t)
 {
-    bool is_restricted = gate_grant(g->tasks->gate, &t->client->from) != NULL;
+    bool is_restricted = gate_grant(g->tasks->gate, t->caller) != NULL;
     return (uint16_t)(share_asker(t->share, g->turn->now) | (is_restricted ? ENVELOPE_READER : 0));
 }
 
@@ -86,7 +86,7 @@ void gathers_fetch(struct gathers *g, struct task *t, const uint64_t *versions, 
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct gathers *g = owner;
-    struct grant *grant = gate_grant(g->tasks->gate, &t->client->from);
+    struct grant *grant = gate_grant(g->tasks->gate, t->caller);
     begin(g, t, (struct gather_start){.request = q, .grant = grant});
 }
 

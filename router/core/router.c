@@ -78,17 +78,19 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
                           struct error *err)
 {
     struct router *r = ctx;
+    struct caller *caller = NULL;
     char *subject = NULL;
     if (request_check(q, err) != ERR_OK ||
-        gate_check(&r->gate, &c->from, q, &subject, err) != ERR_OK) {
+        gate_check(&r->gate, &c->from, q, &caller, &subject, err) != ERR_OK) {
         if (q->type == REQUEST_INGEST)
             list_refused(r, &c->from, q->event, err);
         return NULL;
     }
     if (q->gateway)
-        gateways_note(&r->gateways, q->gateway, q->release, r->turn.now);
+        gateways_note(&r->gateways, q->gateway, q->release, q->exposed, r->turn.now);
     struct task *t = take_task(r, q, time_ms);
     assert(t); /* the intake has seen a free place */
+    t->caller = caller;
     t->subject = subject;
     return t;
 }

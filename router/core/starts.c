@@ -2,6 +2,7 @@
 
 #include "audit.h"
 
+#include <permit/permit.h>
 #include <prepare/history.h>
 #include <prepare/people.h>
 
@@ -43,6 +44,10 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     if (!w->hints)
         return error_set(err, ERR_NOMEM, "event");
     w->place->source = in->source;
+    if (in->record.len > 0 && s->schemas->catalogue->rules >= RULES_BARRED &&
+        !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
+                       saga_arena(w->place->saga), &in->barred))
+        return error_set(err, ERR_NOMEM, "event");
     w->n = in->n_ids;
     for (size_t i = 0; i < w->n; i++)
         w->hints[i] = idcache_announce(s->cache, in->ids[i]);
@@ -74,9 +79,8 @@ static enum error_code start_history(struct starts *s, struct starting *w, const
         rc = start_read(s, w, q, err);
     if (rc != ERR_OK)
         return rc;
-    return prepare_history(q, schemas_current(s->schemas),
-                           gate_grant(s->gate, &w->task->client->from), saga_arena(w->place->saga),
-                           &w->start.in.read.query, err);
+    return prepare_history(q, schemas_current(s->schemas), gate_grant(s->gate, w->task->caller),
+                           saga_arena(w->place->saga), &w->start.in.read.query, err);
 }
 
 static enum error_code start_change(struct starts *s, struct starting *w, const struct request *q,
@@ -113,7 +117,7 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
     if (q->type == REQUEST_HISTORY)
         return start_history(s, w, q, err);
     enum error_code rc = start_change(s, w, q, err);
-    if (rc == ERR_OK && !audit_begin(s->turn, &w->task->client->from, q->type, w->task->subject))
+    if (rc == ERR_OK && !audit_begin(s->turn, &w->task->caller->who, q->type, w->task->subject))
         return error_set(err, ERR_IO, "nothing was changed: the router cannot write its audit log");
     return rc;
 }

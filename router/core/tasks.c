@@ -78,8 +78,7 @@ void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
 {
     if (!t->client)
         return;
-    uint32_t people =
-        gate_answer(ts->gate, &t->client->from, t->type, t->subject, t->began_us, resp);
+    uint32_t people = gate_answer(ts->gate, t->caller, t->type, t->subject, t->began_us, resp);
     if (people > 1)
         share_take_tokens(t->share, people - 1);
     if (t->subject) {

@@ -33,6 +33,7 @@ struct task {
     void *owner;
     void *state;
     struct client_message *client; /* NULL: it is answered, or the router's own */
+    struct caller *caller;         /* while there is a client */
     uint32_t item;                 /* position in the client's message */
     enum request_type type;        /* REQUEST_TYPE_END: the router's own */
     char *subject;                 /* for the audit log; NULL: not audited. Owned */

@@ -68,6 +68,7 @@ void ingest_send_apply(struct saga *s)
     c->facts = g->in.facts;
     c->behaviour = g->in.behaviour;
     c->record = g->in.record;
+    c->barred = g->in.barred;
     c->mandate = (uint8_t)g->in.mandate;
     c->version = g->in.schema;
     if (g->in.bookings.len)

@@ -195,7 +195,7 @@ static void take_requests(struct serve *s)
         if (!server_recv(s->server, &peer, &f))
             break;
         struct sender sender = server_sender(s->server);
-        struct router_client from = {peer.id, sender.key, sender.roles};
+        struct router_client from = {peer.id, sender.key, sender.roles, NULL};
         router_on_client(s->router, &from, frame_bytes(&f));
         frame_close(&f);
     }

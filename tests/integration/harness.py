@@ -55,7 +55,8 @@ events:
 levels: {by: growth, steps: {silver: 1000, gold: 5000, black: 20000}}
 """
 
-# The gateways' sources by default: name -> (key, permissions) or (key, permissions, rate).
+# The gateways' sources by default: name -> (key, permissions) or (key, permissions, rate), and
+# then more keys of the line.
 KEY = "key-of-the-tests"
 SOURCES = {"test": (KEY, "write, read, export, watch")}
 
@@ -66,9 +67,9 @@ class Answer(collections.namedtuple("Answer", "status headers body")):
         return json.loads(self.body)
 
 
-def source_line(name, key, may, rate=None):
+def source_line(name, key, may, rate=None, more=""):
     return (f'- {{name: {name}, key_sha256: "{hashlib.sha256(key.encode()).hexdigest()}", may: [{may}]'
-            f'{f", rate: {rate}" if rate else ""}}}\n')
+            f'{f", rate: {rate}" if rate else ""}{f", {more}" if more else ""}}}\n')
 
 
 def free_ports(n):
@@ -296,7 +297,7 @@ class Cluster:
 
     def set_sources(self, sources):
         """Replaces the file; running gateways notice within a second."""
-        with open(self.sources_file + ".new", "w", encoding="ascii") as f:
+        with open(self.sources_file + ".new", "w", encoding="utf-8") as f:
             f.write("# sources\n" + "".join(source_line(name, *rest) for name, rest in sources.items()))
         os.replace(self.sources_file + ".new", self.sources_file)
 

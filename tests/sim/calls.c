@@ -59,7 +59,7 @@ static void hang_up(struct world *w, struct sim_router *r)
     world_trace(w, "r%u loses its client", r->number);
     for (struct call *c = w->calls.all; c < w->calls.all + w->calls.n; c++)
         c->is_abandoned |= c->router == r->number && key_of(c) == KEY_ADMIN;
-    router_on_gone(r->core, &(struct router_client){KEY_ADMIN, KEY_ADMIN, 0});
+    router_on_gone(r->core, &(struct router_client){KEY_ADMIN, KEY_ADMIN, 0, NULL});
 }
 
 void calls_deliver(struct world *w, struct sim_router *r)
@@ -67,7 +67,7 @@ void calls_deliver(struct world *w, struct sim_router *r)
     struct calls *waiting = &r->waiting;
     uint32_t key = key_of(waiting->all), most = w->healed ? REQUESTS_HEALED : REQUESTS_MAX;
     bool is_reader = key == KEY_READER && !world_lacks(w, MUTATION_ANY_ROLE);
-    struct router_client from = {key, key, is_reader ? ROLE_READER : ROLE_ALL};
+    struct router_client from = {key, key, is_reader ? ROLE_READER : ROLE_ALL, NULL};
     struct envelope e = {.type = MESSAGE_CLIENT_REQUEST, .request_id = w->calls.n};
     struct buf out = {0};
 

@@ -12,7 +12,7 @@ add_library(oneid_ctl STATIC
     admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
     admin/rebalance.c admin/schema.c admin/upgrade.c
     health/check.c health/cluster_status.c health/fix.c health/health.c health/health_map.c
-    health/health_replicas.c health/health_webhooks.c health/ping.c health/releases.c health/stats.c health/status.c
+    health/health_replicas.c health/health_sources.c health/health_webhooks.c health/ping.c health/releases.c health/stats.c health/status.c
     import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c import/table.c
     import/input.c import/tally.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c

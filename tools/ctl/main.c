@@ -247,7 +247,7 @@ static const struct command COMMANDS[] = {
      run_upgrade},
     {"keygen", "", 0, TAKES_KEYGEN | TAKES_FIELDS | TAKES_OUT,
      "Generate keys for people, applications and processes", KEYGEN_HELP, run_keygen},
-    {"source-key", "NAME write,read,...", 2, 0,
+    {"source-key", "NAME public|write,read,...", 2, TAKES_KEYGEN | TAKES_FIELDS,
      "Generate a key for an application that uses a gateway", NULL, run_source_key},
     {"config", "", 0, 0, "Print the cluster file's processes and data folder, for scripts", NULL,
      run_config},

@@ -150,7 +150,21 @@ struct oneid_ignored {
 struct oneid_gateway {
     uint16_t gateway;
     const char *release;
+    const char
+        *exposed; /* sources that may write, that browsers use, and that are not public: "a,b" */
 };
+
+/* Only for oneid-gateway: what it adds to a call. Any text may be NULL. */
+struct oneid_relay {
+    size_t size;             /* sizeof(struct oneid_relay) */
+    const char *source;      /* that it asks for; the audit log names it */
+    const char *permissions; /* of that source; each line is a list, as in "fields=city,level" */
+    const char *exposed;     /* for oneid_nodes and oneid_ping, as in struct oneid_gateway */
+};
+/* Applies to the next operation of this thread, and borrows `relay` until then. Returns `c`:
+ *
+ *     oneid_count(oneid_relay(c, &relay), "tag(vip)", 0) */
+ONEID_API struct oneid_client *oneid_relay(struct oneid_client *c, const struct oneid_relay *relay);
 
 struct oneid_router {
     uint16_t router;

@@ -40,7 +40,14 @@ struct cluster_source {
     uint8_t hash[SOURCE_HASH_SIZE]; /* SHA-256 of the key */
     unsigned rights;                /* of enum source_right */
     uint32_t rate;                  /* requests and events a second at each gateway; 0: no limit */
+    const char *permissions;        /* its lists, one on each line: "write=a,b\n"; NULL: none */
+    /* docs/public-keys.md */
+    bool is_public;
+    const char *anonymous;         /* the namespace of anonymous ids; NULL: the usual one */
+    const char *token_secret_file; /* absolute; NULL: it takes no tokens */
 };
+
+enum { SOURCES_EXPOSED_MAX = 255 }; /* bytes of the names that a gateway reports to `check` */
 
 enum { SOURCE_KEY_SIZE = 41, SOURCE_HASH_TEXT_SIZE = 2 * SOURCE_HASH_SIZE + 1 }; /* with the NUL */
 

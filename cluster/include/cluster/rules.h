@@ -8,7 +8,8 @@
  *   9  all that moves between shards names its schema;
  *      elements leave sets; current identities;
  *      transitions have causes;
- *      shard 0 lists what was refused or ignored
+ *      shard 0 lists what was refused or ignored;
+ *      a key cannot change a record with counters that it may not write
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -21,6 +22,7 @@ enum {
     RULES_OLDEST = 6,
     RULES_RECORDS = 8,
     RULES_NAMED_SCHEMA = 9,
+    RULES_BARRED = 9,
     RULES_ELEMENTS = 9,
     RULES_CAUSES = 9,
     RULES_IGNORED = 9,

@@ -30,5 +30,7 @@ void event_line_free(struct event_line *l);
 /* The event lives until the next call; NULL: refused, the complaint says why. */
 const struct oneid_event *event_line_read(struct event_line *l, struct bytes line,
                                           struct complaint *complaint);
+/* The token of the event that was just read (formats/token.h); empty: none. */
+struct bytes event_line_token(const struct event_line *l);
 
 #endif

@@ -38,11 +38,14 @@ struct sdk_rules {
     uint32_t active_rules;     /* of the cluster (cluster/rules.h); 0: unknown */
     bool is_strict;            /* a part that is listed refuses its event */
     struct sdk_places *places; /* NULL: calls with equal times have no order */
+    bool keeps_anonymous;      /* the caller applies sdk_joins_anonymous itself */
 };
 
 /* The namespaces of `userId` and `anonymousId`; "": the mapping leaves it out. */
 const char *sdk_user_namespace(const struct sdk_rules *rules);
 const char *sdk_anonymous_namespace(const struct sdk_rules *rules);
+/* May an anonymous id be linked to an identity of this namespace? */
+bool sdk_joins_anonymous(const struct sdk_rules *rules, const struct schema_namespace *ns);
 /* The schema's name for an event of the SDKs; `name` itself if the schema has none. */
 const char *sdk_event_name(const struct sdk_rules *rules, const char *name);
 
@@ -54,6 +57,8 @@ void sdk_reader_free(struct sdk_reader *r);
 /* Shows the reader all items of a request before they are read: Sensors sends an order's lines as
  * items of their own, and equal items without ids each count. Borrows the batch's text. */
 void sdk_reader_set_batch(struct sdk_reader *r, const struct sdk_batch *b);
+/* The token of the event that was just read (formats/token.h); empty: none. */
+struct bytes sdk_reader_token(const struct sdk_reader *r);
 /* True if any item so far was too large, or not a JSON object. */
 bool sdk_reader_met_garbage(const struct sdk_reader *r);
 

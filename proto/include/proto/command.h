@@ -229,6 +229,7 @@ struct command {
     struct bytes behaviour; /* empty: none */
     struct bytes bookings;  /* proto/points.h; empty: none */
     struct bytes record;    /* proto/records.h; empty: none */
+    struct bytes barred;    /* u32 ids of counters; a record that has had one must not change */
     enum spend_step spend_step;
     struct bytes content;
     struct skip *skips;

@@ -11,7 +11,8 @@
 #include <base/error.h>
 #include <cluster/schema.h>
 
-enum { GRANT_NAMES_MAX = 256 }; /* in one list */
+enum { GRANT_NAMES_MAX = 256 };     /* in one list */
+enum { GRANT_TEXT_MAX = 80 << 10 }; /* of grant_parse; four full lists fit */
 
 enum grant_list { GRANT_FIELDS, GRANT_MASK, GRANT_WRITE, GRANT_WATCH, GRANT_LISTS };
 
@@ -27,6 +28,10 @@ const char *grant_list_name(enum grant_list list);
  * it, also after an error. ERR_CONFIG: `err` has the expected input. ERR_NOMEM. */
 enum error_code grant_add(struct grant **g, enum grant_list list, struct bytes names,
                           struct error *err);
+/* Reads lines such as "fields=city,level". The result permits only what they and `outer` both do.
+ * Without lines it is `outer`, kept. Errors are those of grant_add, and leave `*out` NULL. */
+enum error_code grant_parse(struct bytes lines, struct grant *outer, struct grant **out,
+                            struct error *err);
 struct grant *grant_keep(struct grant *g);
 void grant_drop(struct grant *g);
 /* A hash of the lists; 0 only for NULL. */

@@ -8,8 +8,8 @@
  * task kind  the router's handler (router/core/router.c)
  * command    the command that the shards get from a gather
  * check      validates the fields (proto/request_check.c)
- * fields     the decoder drops all others, except deadline_ms. With F(stale_ok), any replica may
- *            answer.
+ * fields     the decoder drops all others, except deadline_ms, source and permissions. With
+ *            F(stale_ok), any replica may answer.
  *
  * Rows are in the order of their numbers, and a number is never reused. */
 #ifndef PROTO_REQUEST_LIST_H
@@ -58,7 +58,7 @@ enum request_flag {
     X(UNWATCH, 18, "unwatch", ADMIN, WATCH_BATCHES, 0, check_name, IS(AUDITED), F(name))           \
     X(LEAD, 19, "lead", ADMIN, GATHERS, COMMAND_LEAD, check_node, IS(AUDITED), F(shard) F(node))   \
     X(NODES, 20, "nodes", READER, MAP_REQUESTS, 0, check_nothing,                                  \
-      IS(ABOUT_CLUSTER), F(stale_ok) F(gateway) F(release))                                        \
+      IS(ABOUT_CLUSTER), F(stale_ok) F(gateway) F(release) F(exposed))                             \
     X(NODE_TASK, 21, "node_task", ADMIN, MAP_REQUESTS, 0, check_change, IS(AUDITED), F(change))    \
     X(SCHEMA, 22, "schema", READER, GATHERS, COMMAND_SEGMENTS, check_nothing,                      \
       IS(ABOUT_CLUSTER) IS(ON_CATALOGUE), )                                                        \
@@ -75,7 +75,7 @@ enum request_flag {
     X(LINK, 28, "link", WRITER, SAGAS, 0, check_link,                                              \
       IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(ids) F(fingerprint) F(force))                     \
     X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing,                              \
-      IS(OPEN) IS(ABOUT_CLUSTER), F(gateway) F(release))                                           \
+      IS(OPEN) IS(ABOUT_CLUSTER), F(gateway) F(release) F(exposed))                                \
     X(BOOKMARKS, 30, "bookmarks", READER, GATHERS, COMMAND_BOOKMARKS, check_bookmarks,             \
       IS(ABOUT_CLUSTER), F(name))                                                                  \
     X(BOOKMARK_SET, 31, "bookmark_set", WRITER, GATHERS, COMMAND_BOOKMARK_SET, check_bookmark,     \

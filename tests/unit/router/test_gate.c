@@ -9,7 +9,9 @@ static struct {
     struct schemas schemas;
     struct gate gate;
     struct key_terms terms;
-    char line[2000]; /* the last one */
+    struct caller *caller; /* of the last request */
+    const char *name;      /* of the key */
+    char line[2000];       /* the last one */
     enum audit_sync sync;
     size_t n_lines, charged;
     int sys; /* of the audit log */
@@ -29,7 +31,8 @@ static void note_denied(void *ctx, const struct router_client *c, unsigned role)
 
 static void name_key(void *ctx, const struct router_client *c, struct router_key_name *out)
 {
-    (void)ctx, (void)c, (void)out;
+    (void)ctx, (void)c;
+    (void)snprintf(out->name, sizeof out->name, "%s", rig.name ? rig.name : "shop");
 }
 
 static int audit(void *ctx, struct bytes line, enum audit_sync sync)
@@ -70,14 +73,16 @@ static int teardown(void **state)
 static enum error_code check(struct request *q)
 {
     char *subject;
-    enum error_code rc = gate_check(&rig.gate, &WHO, q, &subject, &err);
+    enum error_code rc = gate_check(&rig.gate, &WHO, q, &rig.caller, &subject, &err);
     assert_null(subject);
     return rc;
 }
 
 static struct response answer(enum request_type type, struct response resp)
 {
-    rig.charged += gate_answer(&rig.gate, &WHO, type, request_is_audited(type) ? "" : NULL,
+    struct caller *c = callers_find(&rig.gate.callers, &WHO);
+    c->n_open++;
+    rig.charged += gate_answer(&rig.gate, c, type, request_is_audited(type) ? "" : NULL,
                                rig.turn.now_us, &resp);
     return resp;
 }
@@ -115,7 +120,7 @@ static void test_a_read_under_way_does_not_outlive_its_grant(void **state)
     assert_int_equal(check(&(struct request){.type = REQUEST_WATCH, .name = B("ill")}), ERR_OK);
     rig.terms.grant = grant_of("mask=tags");
     pass(1);
-    gate_answer(&rig.gate, &WHO, REQUEST_WATCH, NULL, checked_us, &r);
+    gate_answer(&rig.gate, rig.caller, REQUEST_WATCH, NULL, checked_us, &r);
     assert_int_equal(r.code, ERR_BUSY);
     assert_int_equal(r.n_events, 0);
 }
@@ -193,6 +198,74 @@ static void test_a_page_leaves_only_after_its_line(void **state)
     assert_int_equal(page.rows.len, 0);
 }
 
+static bool sees(const char *trait)
+{
+    return grant_may_see(gate_grant(&rig.gate, rig.caller), DATUM_TRAIT, B(trait));
+}
+
+static void test_a_source_only_narrows_its_key(void **state)
+{
+    struct request q = {
+        .type = REQUEST_LIST, .source = B("app"), .permissions = B("fields=city,points\n")};
+    (void)state;
+    assert_int_equal(check(&q), ERR_DENIED);
+    rig.name = "gateway-1";
+    rig.terms.grant = grant_of("mask=points");
+    pass(1);
+    assert_int_equal(check(&q), ERR_OK);
+    assert_true(sees("city") && !sees("points") && !sees("birth"));
+    (void)gate_answer(&rig.gate, rig.caller, q.type, NULL, rig.turn.now_us,
+                      &(struct response){.n_members = 3});
+    rig.terms.grant = NULL;
+    pass(1);
+    assert_true(sees("points") && !sees("birth"));
+    assert_non_null(strstr(rig.line, "\"source\":\"app\",\"action\":\"reads\""));
+    assert_non_null(strstr(rig.line, "\"fields\":[\"trait:city\"]"));
+    q.permissions = B("fields=citty\n");
+    assert_int_equal(check(&q), ERR_DENIED);
+    q.permissions = B("colour=red\n");
+    assert_int_equal(check(&q), ERR_DENIED);
+}
+
+static void test_idle_sources_make_room(void **state)
+{
+    char name[16];
+    (void)state;
+    rig.name = "gateway-1";
+    for (int i = 0; i <= CALLERS_SOURCES_MAX; i++) {
+        (void)snprintf(name, sizeof name, "s%d", i);
+        assert_int_equal(check(&(struct request){.type = REQUEST_LIST, .source = B(name)}),
+                         i < CALLERS_SOURCES_MAX ? ERR_OK : ERR_NOMEM);
+    }
+    (void)gate_answer(&rig.gate, rig.caller, REQUEST_LIST, NULL, rig.turn.now_us,
+                      &(struct response){.n_members = 7});
+    assert_int_equal(check(&(struct request){.type = REQUEST_LIST, .source = B(name)}), ERR_OK);
+    assert_non_null(strstr(rig.line, "\"people\":7,"));
+}
+
+static void test_only_gateways_and_admins_move_webhooks(void **state)
+{
+    static const struct {
+        const char *key, *bookmark;
+        unsigned roles;
+        enum error_code expected;
+    } CASES[] = {{"shop", "webhook:crm", ROLE_WRITER, ERR_DENIED},
+                 {"gateway-of-payments", "webhook:crm", ROLE_WRITER, ERR_DENIED},
+                 {"gateway-", "webhook:crm", ROLE_WRITER, ERR_DENIED},
+                 {"gateway-12", "webhook:crm", ROLE_WRITER, ERR_OK},
+                 {"anna", "webhook:crm", ROLE_WRITER | ROLE_ADMIN, ERR_OK},
+                 {"shop", "mailer", ROLE_WRITER, ERR_OK}};
+    (void)state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct request q = {.type = REQUEST_BOOKMARK_SET, .name = B(CASES[i].bookmark)};
+        struct router_client who = {.key = (uint32_t)i, .roles = CASES[i].roles};
+        char *subject;
+        rig.name = CASES[i].key;
+        assert_int_equal(gate_check(&rig.gate, &who, &q, &rig.caller, &subject, &err),
+                         CASES[i].expected);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -208,6 +281,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_failed_summary_is_written_later, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_page_leaves_only_after_its_line, setup, teardown),
         cmocka_unit_test_setup_teardown(test_small_groups_of_a_breakdown_count_as_people, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_source_only_narrows_its_key, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_idle_sources_make_room, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_only_gateways_and_admins_move_webhooks, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);

@@ -216,7 +216,7 @@ static size_t run_round(void)
 static void send_message(uint64_t connection, enum message_type type, uint32_t items,
                          struct buf *body)
 {
-    struct router_client from = {connection, (uint32_t)connection, rig.roles};
+    struct router_client from = {connection, (uint32_t)connection, rig.roles, NULL};
     struct buf out = {0};
     envelope_encode(&(struct envelope){.type = type, .request_id = 9, .items = items}, body->len,
                     &out);
@@ -449,7 +449,7 @@ static void send_gets(uint64_t connection, uint32_t n)
 static void leave(uint32_t connection)
 {
     router_begin_turn(rig.router, now());
-    router_on_gone(rig.router, &(struct router_client){connection, connection, 0});
+    router_on_gone(rig.router, &(struct router_client){connection, connection, 0, NULL});
     rig.wake_ms = router_end_turn(rig.router);
 }
 

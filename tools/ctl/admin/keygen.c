@@ -171,14 +171,14 @@ static int make_named(const struct options *o)
 
 /* --- sources of gateways --- */
 
-static bool make_source(const char *name, const char *may, char key[SOURCE_KEY_SIZE],
-                        char line[LINE_SIZE], struct error *err)
+static bool make_source(const char *name, const char *may, const char *terms,
+                        char key[SOURCE_KEY_SIZE], char line[LINE_SIZE], struct error *err)
 {
     char hash[SOURCE_HASH_TEXT_SIZE];
     if (!source_key_make(key, hash))
         return error_set(err, ERR_IO, "the system gives no random numbers") == ERR_OK;
-    (void)snprintf(line, LINE_SIZE, "- {name: %s, key_sha256: \"%s\", may: [%.100s]}\n", name, hash,
-                   may);
+    (void)snprintf(line, LINE_SIZE, "- {name: %s, key_sha256: \"%s\", may: [%.100s]%s}\n", name,
+                   hash, may, terms);
     return true;
 }
 
@@ -195,19 +195,82 @@ static bool are_rights(const char *list)
     }
 }
 
-int run_source_key(const struct options *o)
+/* Appends the names as a list of YAML, if there are any. In quotes, they may hold any sign. */
+static void put_list(struct buf *terms, const char *key, const char *names)
+{
+    if (!names)
+        return;
+    buf_put(terms, ", ", 2);
+    buf_put(terms, key, strlen(key));
+    buf_put(terms, ": [", 3);
+    for (size_t n; *(names += strspn(names, "[], ")); names += n) {
+        n = strcspn(names, ",]");
+        buf_put_u8(terms, '\'');
+        for (size_t i = 0; i < n; i++)
+            buf_put(terms, names[i] == '\'' ? "''" : &names[i], names[i] == '\'' ? 2 : 1);
+        buf_put(terms, "', ", names[n + strspn(names + n, "], ")] ? 3 : 1);
+    }
+    buf_put_u8(terms, ']');
+}
+
+static void put_source_terms(const struct options *o, bool is_public, struct buf *terms)
+{
+    static const char PUBLIC[] = ", public: true", RATE[] = ", rate: ";
+    if (is_public)
+        buf_put(terms, PUBLIC, strlen(PUBLIC));
+    put_list(terms, "fields", o->fields);
+    put_list(terms, "mask", o->mask);
+    put_list(terms, "write", o->write);
+    put_list(terms, "watch", o->watch);
+    if (o->rate) {
+        buf_put(terms, RATE, strlen(RATE));
+        buf_put(terms, o->rate, strlen(o->rate));
+    }
+    buf_put_u8(terms, 0);
+}
+
+/* NULL: none. */
+static const char *source_mistake(const struct options *o, bool is_public)
+{
+    if (!source_name_is_valid(o->args[0]) || !(is_public || are_rights(o->args[1])))
+        return "expected a name of a-z, 0-9, - and _, and then public, or some of "
+               "write,read,export,watch,define";
+    if (o->all || o->name || o->roles)
+        return "--all, --name and --roles are options of keygen";
+    if (is_public && (!o->write || o->fields || o->mask || o->watch))
+        return "a public source needs --write with its events, traits and tags, and no other list";
+    return NULL;
+}
+
+static int print_source(const struct options *o, bool is_public, const struct buf *terms)
 {
     char key[SOURCE_KEY_SIZE], line[LINE_SIZE];
     struct error err;
-    if (!source_name_is_valid(o->args[0]) || !are_rights(o->args[1])) {
-        complain("source-key: expected a name of a-z, 0-9, - and _, and then some of "
-                 "write,read,export,watch");
+    if (terms->len > TERMS_SIZE) {
+        complain("source-key: expected permissions of less than %d bytes", TERMS_SIZE);
         return EXIT_USAGE;
     }
-    if (!make_source(o->args[0], o->args[1], key, line, &err))
+    if (!make_source(o->args[0], is_public ? "write" : o->args[1], (const char *)terms->data, key,
+                     line, &err))
         return problem(&err);
     (void)printf("key  %s\nline for the list of sources:\n%s", key, line);
     return EXIT_OK;
+}
+
+int run_source_key(const struct options *o)
+{
+    char as_of_key[TERMS_SIZE] = "";
+    struct buf terms = {0};
+    bool is_public = strcmp(o->args[1], "public") == 0;
+    const char *mistake = source_mistake(o, is_public);
+    if (mistake)
+        complain("source-key: %s", mistake);
+    if (mistake || !make_terms(o, as_of_key) || !check_terms(NULL, "writer", as_of_key))
+        return EXIT_USAGE;
+    put_source_terms(o, is_public, &terms);
+    int rc = print_source(o, is_public, &terms);
+    buf_free(&terms);
+    return rc;
 }
 
 /* Only a missing file is made, so a revoked source stays revoked. */
@@ -217,7 +280,8 @@ static bool complete_sources(const struct cluster_config *c, struct error *err)
     if (!c->sources_file || access(c->sources_file, F_OK) == 0)
         return true;
     (void)snprintf(path, sizeof path, "%s/source-local.key", c->security.keys);
-    if (!make_source("local", "write, read", key, line, err) || !append(path, key, O_TRUNC, err))
+    if (!make_source("local", "write, read", "", key, line, err) ||
+        !append(path, key, O_TRUNC, err))
         return false;
     (void)printf("made    source local: %s\n", path);
     return append(c->sources_file, "# The sources of the gateways; see docs/gateway.md.\n",

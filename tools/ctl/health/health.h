@@ -74,6 +74,9 @@ struct finding {
 struct findings {
     struct finding *list;
     size_t n, cap;
+    /* Sources that should be public, with ", " between them. A warning, not a finding: the cluster
+     * works, and scripts that wait for `check` must go on. Only health_look sets it. */
+    char exposed[1024];
 };
 void findings_close(struct findings *f);
 
@@ -84,6 +87,9 @@ void health_check(const struct cluster_status *v, const struct cluster_status *b
  * findings have changed (a restarted node is down, then behind, then not yet a voter). `f` then
  * becomes `again`, and the caller must check once more. */
 bool findings_confirm(struct findings *f, struct findings *again);
+
+/* Collects the gateways' reports into `f->exposed`. */
+void health_note_exposed(const struct cluster_status *v, struct findings *f);
 
 /* Does a gateway deliver the webhook of this bookmark, or is one about to? Fills `s` if so. */
 bool webhook_is_attended(const struct oneid_bookmark *b, struct webhook_state *s);

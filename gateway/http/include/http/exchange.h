@@ -7,7 +7,9 @@
 #define HTTP_EXCHANGE_H
 
 #include <base/arena.h>
+#include <formats/token.h>
 #include <http/gateway.h>
+#include <oneid/admin.h>
 
 #include <stdio.h>
 
@@ -70,6 +72,17 @@ const char *exchange_scheme(const struct exchange *x);
 
 /* NULL: no valid key has been shown. */
 const struct cluster_source *exchange_source(const struct exchange *x);
+/* The parsed parts of a source's line. A reload replaces them, so keep no pointer beyond the turn.
+ */
+struct source_limits {
+    struct grant *grant; /* proto/grant.h */
+    struct token_secrets secrets;
+};
+/* These two need a source. */
+const struct source_limits *exchange_limits(const struct exchange *x);
+/* The client for exactly one call in the source's name, within its permissions:
+ * oneid_count(exchange_client(x), ...). */
+struct oneid_client *exchange_client(const struct exchange *x);
 /* For ROUTE_LATE_KEY. True at once if a header or `key_query` had a valid key. Otherwise checks
  * `key`, its rights and its rate. False: ENDS, with 401, 403 or 429. */
 bool exchange_authorize(struct exchange *x, struct bytes key);

@@ -13,6 +13,7 @@ struct gateway {
     const struct cluster_config *config; /* as at the start; lives as long as the process */
     const struct cluster_gateway *self;
     struct log *log;
+    char exposed[SOURCES_EXPOSED_MAX + 1]; /* server_exposed, as of the last tick */
 };
 
 /* State that outlives a request, or work in the background; a row of gateway/routes.c. A module

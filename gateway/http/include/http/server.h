@@ -18,8 +18,12 @@ struct server;
 /* Listens. Borrows its arguments; `states` has one entry for each module. */
 enum error_code http_open(const struct gateway *g, const struct service *service,
                           void *const *states, struct server **out, struct error *err);
-/* Copies the list. Streams of a key that has lost its right are cut. */
-void server_set_sources(struct server *s, const struct cluster_source *sources, size_t n);
+/* Copies the list, and reads its files of secrets; after an error the old list stays. Reads and
+ * streams of a key that has lost its right, or has other permissions, are cut. */
+enum error_code server_set_sources(struct server *s, const struct cluster_source *sources, size_t n,
+                                   struct error *err);
+/* Names the sources that may write and are not public, if a browser has used them within a day. */
+void server_exposed(const struct server *s, char out[SOURCES_EXPOSED_MAX + 1]);
 /* Call it after each turn of the loop. True: there is more to do, so the loop must not sleep. */
 bool server_work(struct server *s);
 void server_metrics(const struct server *s, struct buf *out);

@@ -2,7 +2,7 @@
  *
  * It pulls events one by one, in order, as the cluster has room; sources take turns. So unstamped
  * events keep their order, and a large batch does not delay other sources. Each event counts
- * against its source's rate. */
+ * against its source's rate. The events of a public source pass the filter of public.h. */
 #ifndef BATCH_BATCH_H
 #define BATCH_BATCH_H
 
@@ -15,6 +15,7 @@ struct batch_item {
     const struct oneid_event *event; /* borrowed until the next pull; NULL: refused */
     const char *reason;              /* of a refusal, without personal data; borrowed likewise */
     size_t column;                   /* of a refusal; 0: none */
+    struct bytes token;              /* of the event (formats/token.h); borrowed likewise */
 };
 
 /* An event that would be refused again. */
@@ -26,7 +27,8 @@ struct batch_refusal {
     int64_t balance;
 };
 
-/* It lives as long as the exchange. */
+/* It lives as long as the exchange. For a public source, all that has reached the cluster counts as
+ * accepted: the cluster's verdicts would tell about people. */
 struct batch_outcome {
     /* Not ONEID_OK: some events may not have counted, and the client must send the batch again.
      * Pass both to exchange_fail_call. */
@@ -44,7 +46,8 @@ typedef bool (*batch_pull_cb)(void *ctx, struct batch_item *item);
 typedef void (*batch_done_cb)(void *ctx, struct exchange *x, const struct batch_outcome *outcome);
 
 /* The exchange must have a source. `done` runs exactly once, never inside this call, when each
- * pulled event is durable, refused or failed. Pulling stops at the first failure. */
+ * pulled event is durable, refused or failed. Pulling stops at the first failure. A public source
+ * needs the cluster's schema first (intake.h). */
 void batch_ingest(struct exchange *x, batch_pull_cb pull, batch_done_cb done, void *ctx);
 
 extern const struct module BATCH_MODULE;

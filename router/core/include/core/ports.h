@@ -16,8 +16,9 @@
 /* The sender of a message, as the shell has authenticated it. */
 struct router_client {
     uint64_t connection;
-    uint32_t key;   /* the shell's number of its key */
-    unsigned roles; /* proto/role.h */
+    uint32_t key;       /* the shell's number of its key */
+    unsigned roles;     /* proto/role.h */
+    const char *source; /* only in the core's own copies: the source that a gateway asks for */
 };
 
 struct router_key_name {

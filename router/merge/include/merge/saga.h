@@ -49,6 +49,7 @@ struct saga_ingest {
     struct bytes behaviour;
     struct bytes bookings; /* proto/points.h */
     struct bytes record;   /* proto/records.h */
+    struct bytes barred;   /* as in a command */
     enum mandate mandate;
     uint32_t schema; /* the schema version that it was prepared with */
 };

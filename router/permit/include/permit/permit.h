@@ -14,6 +14,11 @@
 enum error_code permit_request(const struct grant *g, const struct schema *schema,
                                const struct request *q, struct error *err);
 
+/* The counters that the key may not write, for a command's `barred`: a version replaces or takes
+ * back all counters of its record. False: no memory. */
+bool permit_barred(const struct grant *g, const struct schema *schema, struct arena *arena,
+                   struct bytes *out);
+
 /* A column of a breakdown or an export. */
 enum error_code permit_column(const struct grant *g, const struct schema *schema, struct bytes text,
                               struct error *err);
