@@ -2,6 +2,8 @@
 
 #include "config_node.h"
 
+#include <base/hash.h>
+
 static const char *const ROLES[] = {
     "skip",  "id",   "trait",      "balance", "add",      "tag",     "line", "field", "tags",
     "event", "time", "message_id", "source",  "currency", "updated", "void", "refund"};
@@ -78,7 +80,39 @@ bool column_map_has_key(const struct column_map *m)
         if (find_field(m, &m->columns[i], true))
             return true;
     }
-    return false;
+    return m->implied_key != NULL;
+}
+
+/* Taken for plain events, the rows would count beside the same orders from a file with the key. */
+static const struct column *find_implied_key(const struct column_map *m)
+{
+    if (!m->event || !m->event->key || m->n_key > 0 || column_map_has_key(m) ||
+        column_map_find(m, COLUMN_EVENT) || column_map_find(m, COLUMN_MESSAGE_ID))
+        return NULL;
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->role == COLUMN_ID && strcmp(c->target, m->event->name) == 0)
+            return c;
+    }
+    return NULL;
+}
+
+static uint64_t hash_text(const char *text, uint64_t seed)
+{
+    return hash64_seed(bytes_of_str(text), seed);
+}
+
+uint64_t column_map_hash(const struct column_map *m)
+{
+    const struct notation *n = &m->notation;
+    const uint8_t options[] = {(uint8_t)n->dates, (uint8_t)n->serial_dates, (uint8_t)n->decimal,
+                               m->is_verbatim, m->tags_again};
+    uint64_t hash =
+        hash_text(m->source, hash_text(m->lists, hash64(bytes_of(options, sizeof options))));
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->role != COLUMN_SKIP)
+            hash += hash_text(c->name, hash_text(c->target, hash_text(ROLES[c->role], 0)));
+    }
+    return hash;
 }
 
 static void check_order_column(struct config_node n, const struct column_map *m,
@@ -98,7 +132,8 @@ static void check_order_column(struct config_node n, const struct column_map *m,
 
 static bool may_repeat(const struct column *c)
 {
-    return c->role == COLUMN_SKIP || c->role == COLUMN_ID || c->role == COLUMN_TAGS;
+    return c->role == COLUMN_SKIP || c->role == COLUMN_ID || c->role == COLUMN_TAGS ||
+           c->role == COLUMN_VOID;
 }
 
 static void check_column(struct config_node n, const struct column_map *m, struct column *c)
@@ -116,8 +151,7 @@ static void check_column(struct config_node n, const struct column_map *m, struc
         config_fail(n, "'%s' is not a field of the event that 'event:' names", c->target);
     check_order_column(n, m, c);
     for (const struct column *other = m->columns; other < c && !may_repeat(c); other++) {
-        if ((other->role == c->role &&
-             (c->role == COLUMN_VOID || strcmp(other->target, c->target) == 0)) ||
+        if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
             (c->trait && other->trait == c->trait))
             config_fail(n, "an earlier column goes to the same place; skip one of them");
     }
@@ -136,6 +170,7 @@ static void read_columns(struct config_node n, struct column_map *m)
         if (!read_role(config_pair_value(n, i), &m->columns[i]))
             return;
     }
+    m->implied_key = find_implied_key(m);
     for (size_t i = 0; i < m->n_columns; i++)
         check_column(config_pair_value(n, i), m, &m->columns[i]);
     if (config_doc_ok(n.doc) && !column_map_find(m, COLUMN_ID))
@@ -167,9 +202,9 @@ static struct notation read_notation(struct config_node root)
 static void read_map(struct config_node root, struct column_map *m)
 {
     static const struct config_key KEYS[] = {
-        {"columns", true},   {"event", false},   {"source", false},       {"key", false},
-        {"dates", false},    {"decimal", false}, {"serial_dates", false}, {"lists", false},
-        {"verbatim", false}, {"currency", false}};
+        {"columns", true},   {"event", false},    {"source", false},       {"key", false},
+        {"dates", false},    {"decimal", false},  {"serial_dates", false}, {"lists", false},
+        {"verbatim", false}, {"currency", false}, {"tags_again", false}};
     if (!config_map(root, KEYS, sizeof KEYS / sizeof *KEYS))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
@@ -184,6 +219,7 @@ static void read_map(struct config_node root, struct column_map *m)
         config_fail(config_get(root, "currency"), "the schema names no currency; add it there");
     m->lists = config_exists(lists) ? config_text_or_empty(lists, 16) : ";";
     m->is_verbatim = config_bool(config_get(root, "verbatim"), false);
+    m->tags_again = config_bool(config_get(root, "tags_again"), false);
     m->notation = read_notation(root);
     read_key(config_get(root, "key"), m);
     read_columns(config_get(root, "columns"), m);

@@ -9,6 +9,7 @@ oneid_layer(formats
             sdk_batch.c sdk_details.c sdk_event.c sdk_identities.c sdk_names.c sdk_order.c sdk_places.c sdk_segment.c
             sdk_sensors.c sdk_time.c sdk_values.c
             json_table.c segments.c token.c value.c
+            csv_guess_person.c csv_guess_text.c csv_list.c csv_status.c
     USES oneid_client oneid_cluster
     OWNS PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::ZLIB)
 

@@ -87,6 +87,17 @@ bool csv_cell_is_among(struct bytes text, const char *words)
     return false;
 }
 
+bool csv_cell_mentions(const char *text, const char *words)
+{
+    for (const char *end; (end = strchr(words, '|')); words = end + 1) {
+        for (const char *at = text; (at = strchr(at, words[0])); at++) {
+            if (strncmp(at, words, (size_t)(end - words)) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 /* "NA", "Nan" and "Null" are a country and names. */
 bool csv_cell_is_missing(struct bytes text)
 {
@@ -99,6 +110,15 @@ bool csv_cell_is_missing(struct bytes text)
            csv_cell_is_among(text, "-|--|—|–|/|\\N|n/a|(null)|<na>|#n/a|#ref!|#value!|#div/0!|"
                                    "#name?|#num!|#null!|");
 }
+
+bool csv_cell_is_no_value(struct bytes text)
+{
+    return csv_cell_is_among(text, "none|unknown|无|暂无|未知|不详|保密|未填写|未设置|0000-00-00|"
+                                   "0000-00-00 00:00:00|");
+}
+
+const char CSV_UNCLEAR_MARK[] = "the mark may be decimal or group thousands; add decimal: \".\" or "
+                                "decimal: \",\" to the mapping";
 
 /* --- numbers --- */
 
@@ -236,13 +256,45 @@ const char *csv_cell_number(struct bytes text, const struct notation *n, decimal
     if (no_point && no_comma)
         return no_point == NOT_A_NUMBER ? no_comma : no_point;
     if (!n->decimal && !no_point && !no_comma && point != comma)
-        return "the mark may be decimal or group thousands; add decimal: \".\" or decimal: \",\" "
-               "to the mapping";
+        return CSV_UNCLEAR_MARK;
     if ((n->decimal == '.' && no_point) || (n->decimal == ',' && no_comma))
         return "its decimal mark is not the mapping's; correct the cell, or decimal:";
     *out = n->decimal == ',' || no_point ? comma : point;
     *out = is_negative ? -*out : *out;
     return NULL;
+}
+
+struct bytes csv_cell_digits(struct bytes text, char decimal, struct arena *arena)
+{
+    struct bytes whole = text;
+    (void)(csv_cell_take_last(&whole, ".0") || csv_cell_take_last(&whole, ".00") ||
+           csv_cell_take_last(&whole, ",0") || csv_cell_take_last(&whole, ",00"));
+    uint8_t *digits = arena_alloc(arena, whole.len + 1);
+    const char *mark = decimal == ',' ? "." : ",";
+    size_t n = 0, group = 0; /* digits in all, and since the last mark */
+    while (digits && whole.len > 0) {
+        if (isdigit(whole.data[0])) {
+            digits[n++] = whole.data[0];
+            whole = bytes_of(whole.data + 1, whole.len - 1);
+            group++;
+            continue;
+        }
+        bool ends_group = group == 3 || (group == n && n > 0 && n < 3);
+        if (!ends_group || !(csv_cell_take(&whole, mark) || csv_cell_take(&whole, "\u00A0") ||
+                             csv_cell_take(&whole, "\u202F")))
+            return text;
+        group = 0;
+    }
+    return n > 0 && (group == n || group == 3) ? bytes_of(digits, n) : text;
+}
+
+/* Nobody writes a count with three decimals after a comma, so 1,200 is not ambiguous. */
+const char *csv_cell_whole(struct bytes text, const struct notation *n, decimal_t *out)
+{
+    const char *why = csv_cell_number(text, n, out);
+    if (why && !n->decimal && text.len > 0 && !memchr(text.data, '.', text.len))
+        why = csv_cell_number(text, &(struct notation){.decimal = '.'}, out);
+    return why || *out % DECIMAL_ONE == 0 ? why : "a counter takes whole numbers; round the column";
 }
 
 bool csv_cell_is_same_number(struct bytes a, struct bytes b, const struct notation *n)

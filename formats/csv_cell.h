@@ -12,22 +12,33 @@ bool csv_cell_is_escaped(struct bytes cell);
 struct bytes csv_cell_text(struct bytes cell, bool is_verbatim);
 /* Is it one of `words`, each of which ends with '|'? Ignores the case of ASCII letters. */
 bool csv_cell_is_among(struct bytes text, const char *words);
+/* Is one of `words` a part of the text? */
+bool csv_cell_mentions(const char *text, const char *words);
 /* Empty, NULL, #N/A and the like. */
 bool csv_cell_is_missing(struct bytes text);
+/* "None", 未知, MySQL's date of zeros and the like, where a date or a number is expected. */
+bool csv_cell_is_no_value(struct bytes text);
+/* Undoes a number format: 17850.00, 17850,0 and 13,900,170,001 are whole numbers. Any other text
+ * stays. `decimal`: the mark, or 0. */
+struct bytes csv_cell_digits(struct bytes text, char decimal, struct arena *arena);
 /* Removes `word` from the front or the back. False: it is not there. */
 bool csv_cell_take(struct bytes *text, const char *word);
 bool csv_cell_take_last(struct bytes *text, const char *word);
 
-/* The parsers return NULL, or the reason and the remedy. */
+/* The parsers return NULL, or the reason and the remedy. With these reasons, the cell can be read
+ * once the mapping names its notation. */
+extern const char CSV_UNCLEAR_MARK[], CSV_UNCLEAR_ORDER[], CSV_UNCLEAR_SERIAL[];
 
 const char *csv_cell_number(struct bytes text, const struct notation *n, decimal_t *out);
+const char *csv_cell_whole(struct bytes text, const struct notation *n, decimal_t *out);
 /* Also true for two spellings of one number. */
 bool csv_cell_is_same_number(struct bytes a, struct bytes b, const struct notation *n);
 /* False if the number has a sign that is not of that currency, such as $ for CNY. */
 bool csv_cell_may_be_in(struct bytes text, const char *currency);
 
 enum { CSV_TIME_MAX = 48 };
-/* Writes ISO 8601, or the digits of milliseconds since 1970. `is_date`: writes YYYY-MM-DD. */
+/* Writes ISO 8601, or the digits of milliseconds since 1970. `is_date`: writes YYYY-MM-DD, the
+ * day of iso_time_parse_day. */
 const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_date,
                           char out[CSV_TIME_MAX]);
 

@@ -2,10 +2,11 @@
 
 #include "csv_cell.h"
 #include "csv_internal.h"
+#include "csv_list.h"
 
 #include <base/hash.h>
+#include <cluster/walk_in.h>
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -103,6 +104,8 @@ void csv_events_close(struct csv_events *e)
     buf_free(&e->fields);
     buf_free(&e->tags_add);
     buf_free(&e->tags_remove);
+    buf_free(&e->ignored);
+    buf_free(&e->left_out);
     free(e);
 }
 
@@ -113,71 +116,14 @@ static struct oneid_str str_of(struct bytes b)
     return (struct oneid_str){(const char *)b.data, b.len};
 }
 
-/* The length of the list separator at the front of `text`; 0: there is none. */
-static size_t separator_at(const char *separators, struct bytes text)
-{
-    for (size_t len; *separators; separators += len) {
-        for (len = 1; ((uint8_t)separators[len] & 0xC0) == 0x80;)
-            len++;
-        if (len <= text.len && memcmp(text.data, separators, len) == 0)
-            return csv_cell_take(&text, ";ext=") ? 0 : len; /* a phone's extension */
-    }
-    return 0;
-}
-
-/* A backslash escapes a separator and itself. Leaves out empty elements. */
 static const char *split(struct csv_events *e, struct bytes text, struct oneid_value *list)
 {
-    uint8_t *to = arena_alloc(&e->arena, text.len + 1), *start = to;
-    struct oneid_str *elements = arena_alloc(&e->arena, (text.len / 2 + 1) * sizeof *elements);
-    if (!to || !elements)
-        return NO_MEMORY;
-    list->type = ONEID_LIST;
-    list->list = elements;
-    for (size_t i = 0; i <= text.len;) {
-        size_t gap =
-            i < text.len ? separator_at(e->map->lists, bytes_of(text.data + i, text.len - i)) : 1;
-        if (gap == 0) {
-            if (text.data[i] == '\\' && i + 1 < text.len &&
-                (text.data[i + 1] == '\\' || text.data[i + 1] == ';' ||
-                 separator_at(e->map->lists, bytes_of(text.data + i + 1, text.len - i - 1))))
-                i++;
-            *to++ = text.data[i++];
-            continue;
-        }
-        struct bytes element = bytes_of(start, (size_t)(to - start));
-        element = e->map->is_verbatim ? element : csv_cell_trim(element);
-        if (element.len > 0)
-            elements[list->n_list++] = str_of(element);
-        start = to;
-        i += gap;
-    }
-    return NULL;
+    return csv_list_split(e->map, text, &e->arena, list) ? NULL : NO_MEMORY;
 }
 
-/* Undoes a number format: 17850.00, 17850,0 and 13,900,170,001 are whole numbers. */
 static struct bytes plain_digits(struct csv_events *e, struct bytes text)
 {
-    struct bytes whole = text;
-    (void)(csv_cell_take_last(&whole, ".0") || csv_cell_take_last(&whole, ".00") ||
-           csv_cell_take_last(&whole, ",0") || csv_cell_take_last(&whole, ",00"));
-    uint8_t *digits = e->map->is_verbatim ? NULL : arena_alloc(&e->arena, whole.len + 1);
-    const char *mark = e->map->notation.decimal == ',' ? "." : ",";
-    size_t n = 0, group = 0; /* digits in all, and since the last mark */
-    while (digits && whole.len > 0) {
-        if (isdigit(whole.data[0])) {
-            digits[n++] = whole.data[0];
-            whole = bytes_of(whole.data + 1, whole.len - 1);
-            group++;
-            continue;
-        }
-        bool ends_group = group == 3 || (group == n && n > 0 && n < 3);
-        if (!ends_group || !(csv_cell_take(&whole, mark) || csv_cell_take(&whole, "\u00A0") ||
-                             csv_cell_take(&whole, "\u202F")))
-            return text;
-        group = 0;
-    }
-    return n > 0 && (group == n || group == 3) ? bytes_of(digits, n) : text;
+    return e->map->is_verbatim ? text : csv_cell_digits(text, e->map->notation.decimal, &e->arena);
 }
 
 /* The cluster would count the row without a rounded identity, and the mended row once more. */
@@ -197,10 +143,12 @@ static const char *read_ids(struct csv_events *e, const struct column *c, struct
     return why;
 }
 
-static const char *read_number(const struct csv_events *e, struct bytes text, struct oneid_value *v)
+static const char *read_number(const struct csv_events *e, struct bytes text, bool is_whole,
+                               struct oneid_value *v)
 {
     decimal_t number;
-    const char *why = csv_cell_number(text, &e->map->notation, &number);
+    const char *why =
+        (is_whole ? csv_cell_whole : csv_cell_number)(text, &e->map->notation, &number);
     if (why)
         return why;
     v->type = number % DECIMAL_ONE == 0 ? ONEID_INTEGER : ONEID_REAL;
@@ -224,21 +172,21 @@ static const char *read_trait(struct csv_events *e, const struct column *c, stru
     struct oneid_value v = {.name = c->target, .type = ONEID_TEXT, .text = str_of(text)};
     enum trait_type type = c->trait->type;
     const char *why = NULL;
-    if (type == TRAIT_DATE && csv_cell_is_among(text, "0000-00-00|0000-00-00 00:00:00|"))
-        return NULL; /* MySQL's missing date */
+    if ((type == TRAIT_DATE || type == TRAIT_NUMBER) && csv_cell_is_no_value(text))
+        return NULL;
     if (type == TRAIT_DATE)
         why = read_time(e, text, true, &v.text);
     else if (type == TRAIT_SET)
         why = split(e, text, &v);
     else if (type == TRAIT_NUMBER || type == TRAIT_COUNTER)
-        why = read_number(e, text, &v);
-    if (!why && type == TRAIT_COUNTER && v.type != ONEID_INTEGER)
-        why = "a counter takes whole numbers; round the column";
+        why = read_number(e, text, type == TRAIT_COUNTER, &v);
+    if (why || (type == TRAIT_SET && v.n_list == 0))
+        return why;
     buf_put(c->role == COLUMN_TRAIT ? &e->traits
             : c->role == COLUMN_ADD ? &e->counters
                                     : &e->balances,
             &v, sizeof v);
-    return why;
+    return NULL;
 }
 
 const char *csv_read_field(const struct csv_events *e, const struct csv_row *row,
@@ -261,7 +209,7 @@ const char *csv_read_field(const struct csv_events *e, const struct csv_row *row
                    ? "its sign is not that of the row's currency; correct one of them"
                    : "its sign is not the schema's currency; map a column as 'currency', or add "
                      "currency: to the mapping";
-    return read_number(e, text, v);
+    return read_number(e, text, false, v);
 }
 
 /* In a file of several events, the cluster lists a field that this row's event lacks as ignored. */
@@ -327,9 +275,9 @@ static void put_order_fields(struct csv_events *e, const struct csv_row *row)
 static const char *read_tag(struct csv_events *e, const struct column *c, struct bytes text)
 {
     struct oneid_str tag = oneid_str_of(c->target);
-    if (csv_cell_is_among(text, CSV_YES))
+    if (csv_cell_is_among(text, CSV_YES CSV_SUBSCRIBED))
         buf_put(&e->tags_add, &tag, sizeof tag);
-    else if (csv_cell_is_among(text, CSV_NO))
+    else if (csv_cell_is_among(text, CSV_NO CSV_UNSUBSCRIBED))
         buf_put(&e->tags_remove, &tag, sizeof tag);
     else
         return "expected yes or no, true or false, 1 or 0, 是 or 否";
@@ -407,6 +355,32 @@ bool csv_refuse_cell(const struct csv_events *e, size_t i, const char *reason,
     return false;
 }
 
+static const char *key_name(const struct csv_events *e)
+{
+    return schema_any_field_by_id(e->behaviour, e->behaviour->key)->name;
+}
+
+/* A trait that is left out can come with a later file. The cluster lists it as ignored, or refuses
+ * the row if it is strict. */
+static bool leave_out(struct csv_events *e, size_t i, const char *reason)
+{
+    struct complaint c = {0};
+    char note[NAME_MAX_LEN + 64];
+    const struct column *column = e->places[i].column;
+    if (column->role != COLUMN_TRAIT || reason == NO_MEMORY || reason == CSV_UNCLEAR_MARK ||
+        reason == CSV_UNCLEAR_ORDER || reason == CSV_UNCLEAR_SERIAL)
+        return false;
+    (void)snprintf(note, sizeof note, "traits: '%s' has a cell that cannot be read",
+                   column->target);
+    struct oneid_str kept = str_of(arena_copy(&e->arena, bytes_of_str(note)));
+    if (!kept.data)
+        return false;
+    (void)csv_refuse_cell(e, i, reason, &c);
+    buf_put(&e->left_out, &c, sizeof c);
+    buf_put(&e->ignored, &kept, sizeof kept);
+    return true;
+}
+
 /* Of several rows, the first one makes the hash, and the first that has a value gives it. */
 static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i,
                        struct complaint *why)
@@ -424,7 +398,9 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
         reason = read_cell(e, row, p->column, text);
     else if (p->column->role == COLUMN_TIME && !e->is_void && csv_refund_of(e, row).len == 0)
         reason = "the time is missing; fill it in";
-    return !reason || csv_refuse_cell(e, i, reason, why);
+    if (!reason && text.len > 0 && p->column == e->map->implied_key)
+        reason = read_field(e, row, &(struct column){.target = key_name(e)}, text);
+    return !reason || leave_out(e, i, reason) || csv_refuse_cell(e, i, reason, why);
 }
 
 static bool read_places(struct csv_events *e, const struct csv_row *row, bool are_events,
@@ -453,6 +429,26 @@ static struct csv_event *refuse(struct complaint *why, const char *reason)
     return NULL;
 }
 
+const char *csv_identity_problem(const struct schema *s, const struct oneid_identity *id,
+                                 struct arena *arena, struct bytes *normal)
+{
+    *normal = bytes_of(id->value.data, id->value.len);
+    enum identity_verdict verdict =
+        walk_in_is(*normal) ? IDENTITY_BLOCKED
+                            : schema_normalize(schema_namespace_by_name(s, bytes_of_str(id->ns)),
+                                               *normal, arena, normal);
+    return verdict == IDENTITY_OK ? NULL : identity_verdict_text(verdict);
+}
+
+static bool names_somebody(struct csv_events *e)
+{
+    for (const struct oneid_identity *id = e->ids; id < e->ids + e->out.event.n_ids; id++) {
+        if (!csv_identity_problem(e->map->schema, id, &e->arena, &(struct bytes){0}))
+            return true;
+    }
+    return false;
+}
+
 static const void *items(struct buf *b, size_t size, size_t *n)
 {
     *n = b->len / size;
@@ -467,6 +463,8 @@ static void finish(struct csv_events *e)
     to->fields = items(&e->fields, sizeof *to->fields, &to->n_fields);
     to->tags_add = items(&e->tags_add, sizeof *to->tags_add, &to->n_tags_add);
     to->tags_remove = items(&e->tags_remove, sizeof *to->tags_remove, &to->n_tags_remove);
+    to->ignored = items(&e->ignored, sizeof *to->ignored, &to->n_ignored);
+    e->out.left_out = (const void *)e->left_out.data;
     e->out.balances = items(&e->balances, sizeof *e->out.balances, &e->out.n_balances);
     if (e->out.record) /* keys are unique only within a person */
         e->out.record =
@@ -480,7 +478,7 @@ struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *ro
 {
     arena_reset(&e->arena);
     e->traits.len = e->counters.len = e->balances.len = e->fields.len = 0;
-    e->tags_add.len = e->tags_remove.len = e->lines.len = 0;
+    e->tags_add.len = e->tags_remove.len = e->lines.len = e->ignored.len = e->left_out.len = 0;
     e->is_void = false;
     e->behaviour = e->map->event;
     e->out = (struct csv_event){.event = {.size = sizeof e->out.event,
@@ -490,12 +488,19 @@ struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *ro
     if (!e->map->is_verbatim && csv_is_total(row))
         return refuse(why, "a row of totals is not a person; remove it");
     if (!read_places(e, row, true, why) || /* the event first: it decides the fields' types */
-        (e->behaviour && !csv_order_read(e, row, why)) || !read_places(e, row, false, why))
+        (e->behaviour && !csv_order_read(e, row, why)))
+        return NULL;
+    if (e->out.is_unpaid)
+        return &e->out;
+    if (!read_places(e, row, false, why))
         return NULL;
     if (e->behaviour)
         put_order_fields(e, row);
     if (e->out.event.n_ids == 0)
         return refuse(why, "no identity: its id columns are empty");
+    if (!names_somebody(e))
+        return refuse(why, "no identity: its id columns name a walk-in customer or a masked or "
+                           "invalid value; such a row belongs to nobody");
     finish(e);
     return &e->out;
 }

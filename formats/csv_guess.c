@@ -3,72 +3,17 @@
 #include "csv_guess.h"
 
 #include "csv_cell.h"
-#include "csv_names.h"
-
-#include <base/hash.h>
+#include "csv_internal.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 
-static const enum column_role NAMED_ROLES[] = {COLUMN_TAGS, COLUMN_EVENT, COLUMN_TIME,
-                                               COLUMN_MESSAGE_ID, COLUMN_SOURCE};
+static const enum column_role NAMED_ROLES[] = {COLUMN_TAGS, COLUMN_EVENT, COLUMN_MESSAGE_ID,
+                                               COLUMN_SOURCE};
 
-/* --- names --- */
+/* --- columns --- */
 
-/* A name of the schema itself wins over a synonym. */
-static bool find_in_schema(const struct schema *s, struct bytes name, struct column *c)
-{
-    c->ns = schema_namespace_by_name(s, name);
-    c->trait = c->ns ? NULL : schema_trait_by_name(s, name);
-    for (size_t i = 0; !c->ns && !c->trait && i < s->n_namespaces; i++)
-        c->ns = csv_name_means(name, s->namespaces[i].name) ? &s->namespaces[i] : NULL;
-    for (size_t i = 0; !c->ns && !c->trait && i < s->n_traits; i++)
-        c->trait = csv_name_means(name, s->traits[i].name) ? &s->traits[i] : NULL;
-    if (c->ns) {
-        c->role = COLUMN_ID;
-        c->target = c->ns->name;
-    } else if (c->trait) {
-        c->role = c->trait->merge == MERGE_SUM ? COLUMN_BALANCE : COLUMN_TRAIT;
-        c->target = c->trait->name;
-    }
-    return c->ns || c->trait;
-}
-
-static struct column column_of_name(const struct schema *s, struct bytes name)
-{
-    struct column c = {.target = ""};
-    if (find_in_schema(s, name, &c))
-        return c;
-    for (size_t i = 0; i < sizeof NAMED_ROLES / sizeof *NAMED_ROLES; i++) {
-        if (csv_name_means(name, column_role_name(NAMED_ROLES[i])))
-            c.role = NAMED_ROLES[i];
-    }
-    for (const struct schema_trait *t = s->traits; t < s->traits + s->n_traits; t++) {
-        if (t->merge == MERGE_SUM && csv_name_is_change(name, t->name))
-            c = (struct column){.role = COLUMN_ADD, .target = t->name, .trait = t};
-    }
-    return c;
-}
-
-static const struct schema_field *field_of_name(const struct schema_event *e, struct bytes name)
-{
-    for (size_t i = 0; i < e->n_fields; i++) {
-        if (csv_name_means(name, e->fields[i].name))
-            return &e->fields[i];
-    }
-    for (size_t i = 0; i < e->n_texts; i++) {
-        if (e->texts[i].id != e->key && csv_name_means(name, e->texts[i].name))
-            return &e->texts[i];
-    }
-    return NULL;
-}
-
-bool csv_is_familiar(const void *schema, struct bytes name)
-{
-    return column_of_name(schema, name).role != COLUMN_SKIP || csv_name_means(name, "one_id");
-}
-
-static void skip(struct proposal *p, const char *note)
+void guess_skip(struct proposal *p, const char *note)
 {
     p->column = (struct column){.target = ""};
     p->note = note;
@@ -84,387 +29,241 @@ const struct column *guess_find_role(const struct guess *g, enum column_role rol
     return NULL;
 }
 
+enum fit guess_fit(const struct guess *g, size_t i, guess_cell_cb fits)
+{
+    size_t filled = 0, good = 0;
+    for (size_t r = 0; r < g->n_rows && filled < JUDGED_CELLS; r++) {
+        filled += g->rows[r][i].len > 0;
+        good += g->rows[r][i].len > 0 && (!fits || fits(g->rows[r][i]));
+    }
+    return filled == 0 ? FIT_EMPTY : 2 * good > filled ? FIT_WELL : FIT_BADLY;
+}
+
+struct proposal *guess_choose(struct guess *g, const char *word, guess_cell_cb fits)
+{
+    struct proposal *best = NULL;
+    enum fit best_fit = FIT_EMPTY;
+    int best_rank = 0;
+    for (size_t i = 0; i < g->n_columns; i++) {
+        int rank = proposal_is_free(&g->columns[i]) ? csv_name_rank(&g->columns[i].name, word) : 0;
+        enum fit fit = rank ? guess_fit(g, i, fits) : FIT_EMPTY;
+        if (fit > best_fit || (fit == best_fit && rank > best_rank)) {
+            best = &g->columns[i];
+            best_fit = fit;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+struct proposal *guess_take(struct guess *g, const char *word, guess_cell_cb fits,
+                            enum column_role role, const char *target)
+{
+    struct proposal *p = guess_find_role(g, role, target) ? NULL : guess_choose(g, word, fits);
+    if (p)
+        p->column = (struct column){.role = role, .target = target};
+    return p;
+}
+
+bool guess_is_number(struct bytes cell)
+{
+    decimal_t unused;
+    return !csv_cell_number(cell, &(struct notation){.decimal = '.'}, &unused) ||
+           !csv_cell_number(cell, &(struct notation){.decimal = ','}, &unused);
+}
+
+bool guess_is_time(struct bytes cell)
+{
+    char unused[CSV_TIME_MAX];
+    return !csv_cell_time(cell, &(struct notation){DATES_DMY, 1900, 0}, false, unused) ||
+           !csv_cell_time(cell, &(struct notation){DATES_MDY, 1900, 0}, false, unused);
+}
+
+/* --- names --- */
+
+/* A name of the schema itself wins over a synonym. */
+static bool find_in_schema(const struct schema *s, struct bytes text, const struct csv_name *name,
+                           struct column *c)
+{
+    c->ns = schema_namespace_by_name(s, text);
+    c->trait = c->ns ? NULL : schema_trait_by_name(s, text);
+    for (size_t i = 0; !c->ns && !c->trait && i < s->n_namespaces; i++)
+        c->ns = csv_name_means(name, s->namespaces[i].name) ? &s->namespaces[i] : NULL;
+    for (size_t i = 0; !c->ns && !c->trait && i < s->n_traits; i++)
+        c->trait = csv_name_means(name, s->traits[i].name) ? &s->traits[i] : NULL;
+    if (c->ns) {
+        c->role = COLUMN_ID;
+        c->target = c->ns->name;
+    } else if (c->trait) {
+        c->role = c->trait->merge == MERGE_SUM ? COLUMN_BALANCE : COLUMN_TRAIT;
+        c->target = c->trait->name;
+    }
+    return c->ns || c->trait;
+}
+
+static struct column column_of_name(const struct schema *s, struct bytes text,
+                                    const struct csv_name *name)
+{
+    struct column c = {.target = ""};
+    if (find_in_schema(s, text, name, &c))
+        return c;
+    for (size_t i = 0; i < sizeof NAMED_ROLES / sizeof *NAMED_ROLES; i++) {
+        if (csv_name_means(name, column_role_name(NAMED_ROLES[i])))
+            c.role = NAMED_ROLES[i];
+    }
+    for (const struct schema_trait *t = s->traits; t < s->traits + s->n_traits; t++) {
+        if (t->merge == MERGE_SUM && csv_name_is_change(name, t->name))
+            c = (struct column){.role = COLUMN_ADD, .target = t->name, .trait = t};
+    }
+    return c;
+}
+
+bool csv_is_familiar(const void *schema, struct bytes text)
+{
+    struct csv_name name;
+    csv_name_read(text, &name);
+    return csv_name_means(&name, "time") || csv_name_means(&name, "order") ||
+           csv_name_means(&name, "amount") || csv_name_is(&name, "one_id") ||
+           column_of_name(schema, text, &name).role != COLUMN_SKIP;
+}
+
 static void name_column(struct guess *g, size_t i)
 {
-    struct bytes name = g->head->cells[i];
+    struct bytes text = g->head->cells[i];
     struct proposal *p = &g->columns[i];
-    struct column c = column_of_name(g->schema, name);
     bool is_twice = false;
-    p->is_repeat = name.len == 0 || name.len > COLUMN_NAME_MAX;
+    csv_name_read(text, &p->name);
+    p->column = column_of_name(g->schema, text, &p->name);
+    p->is_repeat = text.len == 0 || text.len > COLUMN_NAME_MAX;
     for (size_t k = 0; k < g->head->n_cells; k++) {
-        is_twice |= k != i && bytes_equal(name, g->head->cells[k]);
+        is_twice |= k != i && bytes_equal(text, g->head->cells[k]);
         p->is_repeat |= k < i && is_twice;
     }
-    bool is_taken = c.role != COLUMN_ID && c.role != COLUMN_TAGS && c.role != COLUMN_SKIP &&
-                    (guess_find_role(g, c.role, c.target) ||
-                     (c.trait && (guess_find_role(g, COLUMN_ADD, c.target) ||
-                                  guess_find_role(g, COLUMN_BALANCE, c.target))));
-    p->column = c;
     if (is_twice || p->is_repeat)
-        skip(p, "two columns have this name; rename one");
-    else if (is_taken)
-        skip(p, "an earlier column goes to the same place");
-    else if (c.ns && !bytes_equal(name, bytes_of_str(c.target)) && csv_name_is_third_party(name))
-        skip(p, "it may be somebody else's");
-    g->n_columns = i + 1;
+        guess_skip(p, "two columns have this name; rename one");
+    else if (p->name.is_in_cents)
+        guess_skip(p, "in cents; divide it by 100 first");
 }
 
 /* --- the event --- */
 
-static size_t score_event(const struct guess *g, const struct schema_event *e)
+static size_t score_event(struct guess *g, const struct schema_event *e)
 {
-    bool is_order = strcmp(e->name, "order") == 0 || strcmp(e->name, "purchase") == 0;
-    size_t score = 0;
-    for (size_t i = 0; i < g->n_columns; i++) {
-        struct bytes name = g->head->cells[i];
-        score += proposal_is_free(&g->columns[i]) && field_of_name(e, name);
-        score += e->key && csv_name_means(name, schema_any_field_by_id(e, e->key)->name);
-        score += is_order && csv_name_means(name, "order");
-    }
+    size_t score = g->number && guess_is_order(e) ? 2 : 0;
+    for (size_t i = 0; i < e->n_fields; i++)
+        score += guess_choose(g, e->fields[i].name, NULL) != NULL;
+    for (size_t i = 0; i < e->n_texts; i++)
+        score += guess_choose(g, e->texts[i].name, NULL) != NULL;
     return score;
 }
 
 static void take_fields(struct guess *g, const struct schema_event *e)
 {
+    /* A field's own name wins over a synonym of another field. */
     for (size_t i = 0; i < g->n_columns; i++) {
-        const struct schema_field *f = field_of_name(e, g->head->cells[i]);
-        if (f && proposal_is_free(&g->columns[i]) && !guess_find_role(g, COLUMN_FIELD, f->name))
+        const struct schema_field *f = schema_field_by_name(e, g->head->cells[i]);
+        if (f && proposal_is_free(&g->columns[i]) && !(g->number && f->is_money) &&
+            !guess_find_role(g, COLUMN_FIELD, f->name))
             g->columns[i].column = (struct column){.role = COLUMN_FIELD, .target = f->name};
     }
+    for (const struct schema_field *f = e->fields; f < e->fields + e->n_fields; f++)
+        guess_take(g, f->name, f->type == FIELD_NUMBER ? guess_is_number : NULL, COLUMN_FIELD,
+                   f->name);
+    for (const struct schema_field *f = e->texts; f < e->texts + e->n_texts; f++) {
+        if (f->id != e->key)
+            guess_take(g, f->name, NULL, COLUMN_FIELD, f->name);
+    }
+}
+
+/* In a list of people, "created" is the day of their registration. An order is created before it
+ * is paid, and one that never was has no other time. */
+static bool take_time(struct guess *g)
+{
+    struct proposal *time = guess_choose(g, "time", guess_is_time);
+    struct proposal *created = guess_choose(g, "created", guess_is_time);
+    bool is_created = created &&
+                      guess_fit(g, (size_t)(created - g->columns), guess_is_time) == FIT_WELL &&
+                      (time ? g->number && csv_name_means(&time->name, "paid")
+                            : g->number || guess_find_role(g, COLUMN_EVENT, NULL));
+    time = is_created ? created : time;
+    if (time)
+        time->column.role = COLUMN_TIME;
+    return time != NULL;
 }
 
 /* Without a time, old orders would count for today. */
 static void choose_event(struct guess *g)
 {
     const struct schema *s = g->schema;
-    bool has_column = guess_find_role(g, COLUMN_EVENT, NULL),
-         has_time = guess_find_role(g, COLUMN_TIME, NULL);
+    bool has_column = guess_find_role(g, COLUMN_EVENT, NULL);
+    g->has_time = take_time(g);
     size_t best = 0;
     for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
         if (e->parent)
             continue;
         if (has_column) {
             take_fields(g, e);
-        } else if (has_time && score_event(g, e) > best) {
+        } else if (g->has_time && score_event(g, e) > best) {
             best = score_event(g, e);
             g->event = e;
         }
     }
     if (g->event)
         take_fields(g, g->event);
-    g->has_events = has_column || g->event || (has_time && guess_find_role(g, COLUMN_ADD, NULL));
+    g->has_events = has_column || g->event || (g->has_time && guess_find_role(g, COLUMN_ADD, NULL));
 }
 
-/* --- identities --- */
+/* --- the other columns --- */
 
-/* 0: the cell is not a value of the namespace. `ns` NULL: any text is. */
-static uint64_t hash_cell(struct guess *g, size_t row, size_t i, const struct schema_namespace *ns)
+static bool is_yes_or_no(struct bytes cell)
 {
-    struct bytes value = g->rows[row][i];
-    arena_reset(&g->scratch);
-    if (value.len == 0 || (ns && schema_normalize(ns, value, &g->scratch, &value) != IDENTITY_OK))
-        return 0;
-    return hash64(value) | 1;
+    return csv_cell_is_among(cell, CSV_YES CSV_NO CSV_SUBSCRIBED CSV_UNSUBSCRIBED);
 }
 
-static int compare_pairs(const void *a, const void *b)
+static bool is_subscription(struct bytes cell)
 {
-    const struct pair *x = a, *y = b;
-    if (x->value != y->value)
-        return x->value < y->value ? -1 : 1;
-    return (x->owner > y->owner) - (x->owner < y->owner);
+    return csv_cell_is_among(cell, CSV_SUBSCRIBED CSV_UNSUBSCRIBED);
 }
 
-struct spread {
-    size_t rows;
-    size_t values, shared; /* distinct values; those of them with several owners */
-    size_t most;           /* owners of one value */
-};
-
-/* The lines of one order count as one row. */
-static bool is_further_line(const struct guess *g, size_t row)
+static void take_consent(struct guess *g, const char *word, guess_cell_cb fits, const char *tag)
 {
-    size_t i = g->key ? (size_t)(g->key - g->columns) : 0;
-    return g->key && row > 0 && g->rows[row][i].len > 0 &&
-           bytes_equal(g->rows[row][i], g->rows[row - 1][i]);
+    struct proposal *p = guess_take(g, word, fits, COLUMN_TAG, tag);
+    if (p && guess_fit(g, (size_t)(p - g->columns), fits) != FIT_WELL)
+        guess_skip(p, NULL);
 }
 
-/* The owners of column `i` are the values of column `by`; if that is `i`, the rows. */
-static struct spread measure(struct guess *g, size_t i, size_t by)
+static bool is_taken(const struct guess *g, size_t i)
 {
-    struct spread s = {0};
-    size_t n = 0, owners = 0;
-    for (size_t r = 0; r < g->n_rows; r++) {
-        struct pair p = {hash_cell(g, r, i, g->columns[i].column.ns),
-                         by == i ? r + 1 : hash_cell(g, r, by, g->columns[by].column.ns)};
-        if (is_further_line(g, r))
-            continue;
-        s.rows++;
-        if (p.value && p.owner)
-            g->pairs[n++] = p;
-    }
-    qsort(g->pairs, n, sizeof *g->pairs, compare_pairs);
-    for (size_t k = 0; k < n; k++) {
-        bool is_new = k == 0 || g->pairs[k].value != g->pairs[k - 1].value;
-        if (!is_new && g->pairs[k].owner == g->pairs[k - 1].owner)
-            continue;
-        owners = is_new ? 1 : owners + 1;
-        s.values += is_new;
-        s.shared += owners == 2;
-        s.most = owners > s.most ? owners : s.most;
-    }
-    return s;
-}
-
-/* A few families may share a phone. */
-static bool is_spread(struct spread s)
-{
-    return s.most >= CROWD || 4 * s.shared > s.values;
-}
-
-/* Words such as "yes" or "wholesale" are kinds of people, not people. */
-static bool has_only_words(const struct guess *g, size_t i)
-{
-    for (size_t r = 0; r < g->n_rows; r++) {
-        struct bytes cell = g->rows[r][i];
-        for (size_t k = 0; cell.len > 1 && k < cell.len; k++) {
-            if (isdigit(cell.data[k]) || cell.data[k] == '@' || k >= 20)
-                return false;
-        }
-    }
-    return true;
-}
-
-/* A list has one row per person. Events repeat their person, so another column must tell people
- * apart: a stronger identity, or the name. */
-static bool is_shared(struct guess *g, size_t i)
-{
-    const struct schema_namespace *ns = g->columns[i].column.ns;
-    struct spread rows = measure(g, i, i);
-    if (!g->has_events)
-        return is_spread(rows);
-    bool is_dominant = rows.most >= 2 * (size_t)CROWD && 2 * rows.most > rows.rows;
-    if (is_dominant || (rows.shared > 0 && has_only_words(g, i)))
-        return true;
-    for (size_t k = 0; k < g->n_columns; k++) {
-        const struct schema_namespace *by = g->columns[k].column.ns;
-        bool is_person = by ? by->limit <= PERSON_LIMIT && by->priority < ns->priority
-                            : g->columns[k].column.role != COLUMN_FIELD &&
-                                  csv_name_means(g->head->cells[k], "name");
-        if (k != i && is_person && is_spread(measure(g, i, k)))
+    const struct column *c = &g->columns[i].column;
+    if (c->role == COLUMN_SKIP || c->role == COLUMN_ID || c->role == COLUMN_TAGS ||
+        c->role == COLUMN_VOID)
+        return false;
+    for (size_t k = 0; k < i; k++) {
+        const struct column *other = &g->columns[k].column;
+        if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
+            (c->trait && other->trait == c->trait))
             return true;
     }
     return false;
-}
-
-static bool has_values_of(struct guess *g, size_t i, const struct schema_namespace *ns)
-{
-    size_t filled = 0, valid = 0;
-    for (size_t r = 0; r < g->n_rows; r++) {
-        struct bytes cell = g->rows[r][i];
-        /* Many numbers are valid as some phone; mobile numbers have at least ten digits. */
-        bool may_be = ns->normalize == NORMALIZE_EMAIL ||
-                      (cell.len >= 10 && (cell.data[0] == '+' || cell.data[0] == '1'));
-        filled += cell.len > 0;
-        valid += may_be && hash_cell(g, r, i, ns) != 0;
-    }
-    return valid > 0 && 10 * valid >= 9 * filled;
-}
-
-/* Only if one column fits: of two, one is probably somebody else's. */
-static void find_by_values(struct guess *g, const struct schema_namespace *ns)
-{
-    size_t n = 0, found = 0;
-    if ((ns->normalize != NORMALIZE_PHONE && ns->normalize != NORMALIZE_EMAIL) ||
-        guess_find_role(g, COLUMN_ID, ns->name))
-        return;
-    for (size_t i = 0; i < g->n_columns; i++) {
-        if (proposal_is_free(&g->columns[i]) && !csv_name_is_third_party(g->head->cells[i]) &&
-            has_values_of(g, i, ns)) {
-            found = i;
-            n++;
-        }
-    }
-    if (n != 1)
-        return;
-    g->columns[found].column = (struct column){.role = COLUMN_ID, .target = ns->name, .ns = ns};
-    g->columns[found].note = "by its values; is it the person's own?";
-    if (is_spread(measure(g, found, found)))
-        skip(&g->columns[found], "not an identity: several rows have the same value");
 }
 
 static void check_column(struct guess *g, size_t i)
 {
     struct proposal *p = &g->columns[i];
     enum column_role role = p->column.role;
-    if (role == COLUMN_ID && p->column.ns->bridges && !g->is_export && is_shared(g, i))
-        skip(p, "not an identity: several people seem to share its values");
-    else if (role == COLUMN_ID && g->event && strcmp(p->column.target, g->event->name) == 0 &&
-             measure(g, i, i).shared > 0)
-        p->note = "it repeats: each of its lines counts as an event";
-    else if (role == COLUMN_MESSAGE_ID && measure(g, i, i).shared > 0)
-        skip(p, "not a message id: its values repeat");
+    if (is_taken(g, i))
+        guess_skip(p, "an earlier column goes to the same place");
+    else if (role == COLUMN_MESSAGE_ID && guess_repeats(g, i))
+        guess_skip(p, "not a message id: its values repeat");
     else if (role == COLUMN_TIME && !g->has_events)
-        skip(p, "write time if it says when the row's values were true");
+        guess_skip(p, "write time if it says when the row's values were true");
+    else if (role == COLUMN_TAGS && g->key && p->name.whose != WHOSE_OWN)
+        guess_skip(p, "the order's; write tags if they are the person's");
     else if (role == COLUMN_BALANCE && g->has_events)
-        skip(p, "write add NAME if it is this row's change, or balance NAME if it is a total");
+        guess_skip(p,
+                   "write add NAME if it is this row's change, or balance NAME if it is a total");
     else if (role == COLUMN_BALANCE)
         p->note = "a total: it counts only for people who have none yet";
-}
-
-/* --- notation --- */
-
-/* Counts the cells that fit only one of two notations, and those that fit both differently. */
-struct votes {
-    size_t first, second, ambiguous;
-};
-
-static void vote(struct votes *v, bool fits_first, bool fits_second, bool differs)
-{
-    v->first += fits_first && !fits_second;
-    v->second += fits_second && !fits_first;
-    v->ambiguous += fits_first && fits_second && differs;
-}
-
-struct survey {
-    struct votes dates, decimal;
-    bool has_serials;
-    bool has_separator[5];
-};
-static const char *const LIST_SEPARATORS[] = {",", "|", "，", "、", "；"};
-
-static void survey_time(struct survey *s, struct bytes cell, bool is_date)
-{
-    char a[CSV_TIME_MAX] = "", b[CSV_TIME_MAX] = "";
-    bool dmy = !csv_cell_time(cell, &(struct notation){.dates = DATES_DMY}, is_date, a);
-    bool mdy = !csv_cell_time(cell, &(struct notation){.dates = DATES_MDY}, is_date, b);
-    vote(&s->dates, dmy, mdy, strcmp(a, b) != 0);
-    s->has_serials |=
-        !dmy && !mdy && !csv_cell_time(cell, &(struct notation){.serial_dates = 1900}, is_date, a);
-}
-
-static void survey_number(struct survey *s, struct bytes cell)
-{
-    decimal_t a = 0, b = 0;
-    bool point = !csv_cell_number(cell, &(struct notation){.decimal = '.'}, &a);
-    bool comma = !csv_cell_number(cell, &(struct notation){.decimal = ','}, &b);
-    vote(&s->decimal, point, comma, a != b);
-}
-
-static void survey_list(struct survey *s, struct bytes cell)
-{
-    for (; cell.len > 0; cell = bytes_of(cell.data + 1, cell.len - 1)) {
-        for (size_t k = 0; k < sizeof s->has_separator; k++) {
-            struct bytes rest = cell;
-            s->has_separator[k] |= csv_cell_take(&rest, LIST_SEPARATORS[k]);
-        }
-    }
-}
-
-static bool is_number(const struct guess *g, const struct column *c)
-{
-    if (c->trait)
-        return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
-    if (c->role == COLUMN_LINE)
-        return schema_line_input(schema_event_by_id(g->schema, g->event->lines),
-                                 bytes_of_str(c->target))
-                   ->type == FIELD_NUMBER;
-    for (size_t i = 0; c->role == COLUMN_FIELD && i < g->schema->n_events; i++) {
-        const struct schema_field *f =
-            schema_field_by_name(&g->schema->events[i], bytes_of_str(c->target));
-        if (f && f->type == FIELD_NUMBER)
-            return true;
-    }
-    return false;
-}
-
-static struct survey survey(const struct guess *g)
-{
-    struct survey s = {0};
-    for (size_t i = 0; i < g->n_columns; i++) {
-        const struct column *c = &g->columns[i].column;
-        for (size_t r = 0; r < g->n_rows; r++) {
-            if (g->rows[r][i].len == 0)
-                continue;
-            if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED ||
-                (c->trait && c->trait->type == TRAIT_DATE))
-                survey_time(&s, g->rows[r][i], c->trait != NULL);
-            else if (c->role == COLUMN_TAGS || (c->trait && c->trait->type == TRAIT_SET))
-                survey_list(&s, g->rows[r][i]);
-            else if (is_number(g, c))
-                survey_number(&s, g->rows[r][i]);
-        }
-    }
-    return s;
-}
-
-/* --- the text --- */
-
-static void put(struct buf *out, const char *a, const char *b, const char *c)
-{
-    buf_put(out, a, strlen(a));
-    buf_put(out, b, strlen(b));
-    buf_put(out, c, strlen(c));
-}
-
-static void put_name(struct buf *out, struct bytes name)
-{
-    bool is_plain = true;
-    for (size_t i = 0; i < name.len; i++)
-        is_plain &= name.data[i] >= 0x80 || isalpha(name.data[i]) || name.data[i] == '_';
-    buf_put(out, "\"", !is_plain);
-    for (size_t i = 0; i < name.len; i++) {
-        buf_put(out, "\\", name.data[i] == '"' || name.data[i] == '\\');
-        buf_put_u8(out, name.data[i]);
-    }
-    buf_put(out, "\"", !is_plain);
-}
-
-static void put_choice(struct buf *out, struct votes v, const char *key, const char *first,
-                       const char *second)
-{
-    if ((v.first > 0) != (v.second > 0)) {
-        put(out, key, v.first ? first : second, "\n");
-    } else if (v.ambiguous > 0 || v.first > 0) {
-        put(out, "# ", key, first);
-        put(out, " or ", second, "? The values do not tell; ambiguous rows are refused.\n");
-    }
-}
-
-static void put_notation(const struct guess *g, struct buf *out)
-{
-    struct survey s = survey(g);
-    put_choice(out, s.dates, "dates: ", "dmy", "mdy");
-    put_choice(out, s.decimal, "decimal: ", "\".\"", "\",\"");
-    if (s.has_serials)
-        put(out, "serial_dates: 1900", "  # 1904 in workbooks of old Macs", "\n");
-    if (!memchr(s.has_separator, true, sizeof s.has_separator))
-        return;
-    put(out, "lists: \"", ";", "");
-    for (size_t k = 0; k < sizeof s.has_separator; k++)
-        put(out, s.has_separator[k] ? LIST_SEPARATORS[k] : "", "", "");
-    put(out, "\"", "\n", "");
-}
-
-static void put_map(const struct guess *g, struct buf *out)
-{
-    put(out, "columns:", "\n", "");
-    for (size_t i = 0; i < g->n_columns; i++) {
-        const struct proposal *p = &g->columns[i];
-        if (p->is_repeat)
-            continue;
-        put(out, "  ", "", "");
-        put_name(out, g->head->cells[i]);
-        put(out, ": ", column_role_name(p->column.role), p->column.target[0] ? " " : "");
-        put(out, p->column.target, p->note ? "  # " : "", p->note ? p->note : "");
-        put(out, "\n", "", "");
-    }
-    if (g->event)
-        put(out, "event: ", g->event->name, "\n");
-    if (g->is_export)
-        put(out, "decimal: \".\"\n", "verbatim: true", "  # an export of oneid\n");
-    else
-        put_notation(g, out);
 }
 
 /* --- the guess --- */
@@ -495,19 +294,68 @@ static bool take_sample(struct guess *g, struct csv *csv)
 static void propose(struct guess *g)
 {
     g->is_export = bytes_equal(g->head->cells[0], bytes_of_str("one_id"));
-    for (size_t i = 0; i < g->head->n_cells; i++)
+    g->n_columns = g->head->n_cells;
+    for (size_t i = 0; i < g->n_columns; i++)
         name_column(g, i);
+    g->number = g->is_export ? NULL : guess_order_number(g);
     choose_event(g);
     if (g->event)
         guess_order(g);
+    if (!g->has_events && !g->number) {
+        take_consent(g, "email consent", is_yes_or_no, "newsletter");
+        take_consent(g, "status", is_subscription, "newsletter");
+        take_consent(g, "sms consent", is_yes_or_no, "sms");
+    }
+    if (g->is_export)
+        g->has_person = guess_find_role(g, COLUMN_ID, NULL) != NULL;
+    else
+        guess_person(g);
     for (size_t i = 0; i < g->n_columns; i++)
         check_column(g, i);
-    for (size_t i = 0; i < g->schema->n_namespaces && !g->is_export; i++)
-        find_by_values(g, &g->schema->namespaces[i]);
+}
+
+/* NULL: the mapping is of use. */
+static const char *find_problem(struct guess *g)
+{
+    if (!g->has_person && g->number)
+        return "the file names no buyer: a recipient, a nickname or a masked number is none. "
+               "Export "
+               "it with the buyer's account or phone, or map a column to 'id NAMESPACE' yourself";
+    if (!g->has_person)
+        return "no column is an identity of a person; map one to 'id NAMESPACE' yourself";
+    if (!g->number || g->has_events || !guess_choose(g, "amount", NULL))
+        return NULL;
+    return g->has_time
+               ? "these are orders, but the schema has no event for them; declare one"
+               : "these are orders, but no column says when they were made; export them with "
+                 "their time, or write the mapping yourself";
+}
+
+static bool is_data(struct bytes cell)
+{
+    size_t digits = 0;
+    for (size_t i = 0; i < cell.len; i++)
+        digits += isdigit(cell.data[i]) != 0;
+    const uint8_t *at = cell.len ? memchr(cell.data, '@', cell.len) : NULL;
+    return (digits >= 10 && digits + 6 > cell.len && !guess_is_time(cell)) ||
+           (at && at > cell.data && memchr(at, '.', cell.len - (size_t)(at - cell.data)) &&
+            !memchr(cell.data, ' ', cell.len));
+}
+
+bool csv_lacks_head(const struct csv_row *head, const struct schema *schema)
+{
+    size_t familiar = 0, values = 0, keys = 0;
+    for (size_t i = 0; i < head->n_cells; i++) {
+        struct bytes cell = head->cells[i];
+        familiar += csv_is_familiar(schema, cell);
+        keys += is_data(cell);
+        values += cell.len > 0 && (guess_is_number(cell) || guess_is_time(cell));
+    }
+    return keys > 0 ? keys + values >= familiar : familiar == 0 && values > 0;
 }
 
 bool csv_guess(struct csv *csv, const struct csv_row *head, const struct schema *schema,
-               struct buf *out)
+               struct buf *out, const char **problem)
 {
     struct guess *g = calloc(1, sizeof *g);
     if (!g)
@@ -517,7 +365,8 @@ bool csv_guess(struct csv *csv, const struct csv_row *head, const struct schema 
     bool ok = take_sample(g, csv);
     if (ok) {
         propose(g);
-        put_map(g, out);
+        guess_write(g, out);
+        *problem = find_problem(g);
     }
     arena_close(&g->arena);
     arena_close(&g->scratch);

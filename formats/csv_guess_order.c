@@ -1,183 +1,333 @@
+/* Finds the parts of an order: its number, its lines, and what changes or cancels it. */
 #include "csv_cell.h"
 #include "csv_guess.h"
 #include "csv_internal.h"
-#include "csv_names.h"
+#include "csv_status.h"
+
+#include <base/wide.h>
 
 #include <ctype.h>
 
-static void propose(struct guess *g, size_t i, enum column_role role, const char *target,
-                    const char *note)
+enum { RECEIPT_MIN = 6 }; /* bytes of a number that does not begin again each day */
+
+static size_t place_of(const struct guess *g, const struct proposal *p)
 {
-    g->columns[i].column = (struct column){.role = role, .target = target};
-    g->columns[i].note = note;
+    return (size_t)(p - g->columns);
 }
 
-/* Gives the role to the first free column whose name means `word`, unless another has it. */
-static void take(struct guess *g, const char *word, enum column_role role, const char *target,
-                 const char *note)
-{
-    for (size_t i = 0; i < g->n_columns && !guess_find_role(g, role, target); i++) {
-        if (proposal_is_free(&g->columns[i]) && csv_name_means(g->head->cells[i], word))
-            propose(g, i, role, target, note);
-    }
-}
-
-/* --- the key --- */
-
-/* Shopify calls an order's number, such as #1001, its name. */
-static bool has_order_names(const struct guess *g, size_t i)
+static bool any_cell(const struct guess *g, const struct proposal *p, guess_cell_cb is)
 {
     for (size_t r = 0; r < g->n_rows; r++) {
-        struct bytes cell = g->rows[r][i];
-        if (cell.len < 2 || cell.data[0] != '#' || !isdigit(cell.data[cell.len - 1]))
-            return false;
-    }
-    return g->n_rows > 0 && csv_name_means(g->head->cells[i], "name");
-}
-
-/* n_columns: there is none. */
-static size_t find_key(const struct guess *g, const char *key)
-{
-    bool is_order = strcmp(g->event->name, "order") == 0 || strcmp(g->event->name, "purchase") == 0;
-    for (size_t i = 0; i < g->n_columns; i++) {
-        struct bytes name = g->head->cells[i];
-        if (!g->columns[i].note &&
-            (csv_name_means(name, key) || (is_order && csv_name_means(name, "order"))))
-            return i;
-    }
-    size_t i = 0;
-    while (i < g->n_columns && !(is_order && !g->columns[i].note && has_order_names(g, i)))
-        i++;
-    return i;
-}
-
-/* Counts the pairs of rows with one key in which column `i` has values, and differing ones. */
-struct pairs {
-    size_t filled, differing;
-};
-
-static struct pairs compare_neighbours(const struct guess *g, size_t key, size_t i)
-{
-    struct pairs p = {0};
-    for (size_t r = 1; r < g->n_rows; r++) {
-        const struct bytes *a = g->rows[r - 1], *b = g->rows[r];
-        bool is_pair = a[key].len > 0 && bytes_equal(a[key], b[key]);
-        if (is_pair && a[i].len > 0 && b[i].len > 0) {
-            p.filled++;
-            p.differing += !csv_cell_is_same_number(a[i], b[i], &(struct notation){0});
-        }
-    }
-    return p;
-}
-
-/* --- lines --- */
-
-/* A total is the order's, unless its rows often differ. A plain amount is the line's. */
-static bool is_of_line(const struct guess *g, size_t key, size_t i, const struct schema_field *f)
-{
-    struct pairs p = compare_neighbours(g, key, i);
-    return f->type != FIELD_NUMBER || 4 * p.differing > p.filled ||
-           csv_cell_is_among(g->head->cells[i], "amount|金额|qty|quantity|数量|");
-}
-
-static void take_line_field(struct guess *g, size_t key, const struct schema_field *f)
-{
-    for (size_t i = 0; i < g->n_columns && !guess_find_role(g, COLUMN_LINE, f->name); i++) {
-        const struct column *c = &g->columns[i].column;
-        if (i == key || c->role != COLUMN_FIELD || strcmp(c->target, f->name) != 0 ||
-            !is_of_line(g, key, i, f))
-            continue;
-        propose(g, i, COLUMN_LINE, f->name, NULL);
-        if (f->type == FIELD_NUMBER) /* a later column may be the total */
-            take(g, f->name, COLUMN_FIELD, f->name, NULL);
-    }
-    if (strcmp(f->name, "amount") == 0)
-        take(g, "line amount", COLUMN_LINE, f->name, NULL);
-    take(g, f->name, COLUMN_LINE, f->name, NULL);
-}
-
-static void take_lines(struct guess *g, size_t key, const struct schema_event *line)
-{
-    for (size_t i = 0; i < line->n_fields; i++)
-        take_line_field(g, key, &line->fields[i]);
-    for (size_t i = 0; i < line->n_texts; i++)
-        take_line_field(g, key, &line->texts[i]);
-    if (schema_line_input(line, bytes_of_str("price")))
-        take(g, "price", COLUMN_LINE, "price", NULL);
-    if (!guess_find_role(g, COLUMN_LINE, "quantity") &&
-        schema_line_input(line, bytes_of_str("qty")))
-        take(g, "qty", COLUMN_LINE, "qty", NULL);
-}
-
-static bool has_column(const struct guess *g, const char *word)
-{
-    for (size_t i = 0; i < g->n_columns; i++) {
-        if (proposal_is_free(&g->columns[i]) && csv_name_means(g->head->cells[i], word))
+        if (is(g->rows[r][place_of(g, p)]))
             return true;
     }
     return false;
 }
 
-static bool is_filled(const struct guess *g, size_t i)
+/* --- the key --- */
+
+bool guess_is_order(const struct schema_event *e)
 {
-    for (size_t r = 0; r < g->n_rows; r++) {
-        if (g->rows[r][i].len == 0)
-            return false;
+    return strcmp(e->name, "order") == 0 || strcmp(e->name, "purchase") == 0;
+}
+
+static bool is_short(struct bytes cell)
+{
+    return cell.len > 0 && cell.len < RECEIPT_MIN;
+}
+
+static bool has_hash_sign(struct bytes cell)
+{
+    return cell.len > 1 && cell.data[0] == '#' && isdigit(cell.data[cell.len - 1]);
+}
+
+static bool is_code(struct bytes cell)
+{
+    size_t digits = 0;
+    for (size_t i = 0; i < cell.len; i++)
+        digits += isdigit(cell.data[i]) != 0;
+    return digits >= 4 && !memchr(cell.data, ' ', cell.len);
+}
+
+/* Shopify calls an order's number its name: #1001, or with the shop's own prefix. */
+static bool has_order_names(struct guess *g, size_t i)
+{
+    return csv_name_is(&g->columns[i].name, "name") &&
+           (guess_fit(g, i, has_hash_sign) == FIT_WELL ||
+            (guess_choose(g, "payment status", NULL) && guess_fit(g, i, is_code) == FIT_WELL));
+}
+
+struct proposal *guess_order_number(struct guess *g)
+{
+    struct proposal *best = NULL;
+    int best_rank = 0;
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        int rank = p->note ? 0 : csv_name_rank(&p->name, "order");
+        if (rank > best_rank) {
+            best = p;
+            best_rank = rank;
+        }
     }
-    return true;
+    for (size_t i = 0; !best && i < g->n_columns; i++) {
+        if (!g->columns[i].note && has_order_names(g, i)) {
+            best = &g->columns[i];
+            guess_skip(best, NULL);
+        }
+    }
+    if (!best)
+        best = guess_choose(g, "suborder", NULL);
+    if (best)
+        return best;
+    best = guess_choose(g, "receipt", NULL);
+    return best && !any_cell(g, best, is_short) ? best : NULL;
+}
+
+static struct proposal *find_key(struct guess *g, const char *key)
+{
+    for (size_t i = 0; i < g->n_columns; i++) {
+        if (!g->columns[i].note && csv_name_is(&g->columns[i].name, key))
+            return &g->columns[i];
+    }
+    if (g->number && (guess_is_order(g->event) || csv_name_means(&g->number->name, key)))
+        return g->number;
+    return guess_choose(g, key, NULL);
+}
+
+/* --- lines --- */
+
+/* Of the pairs of neighbouring rows with one key. */
+struct pairs {
+    size_t all, filled; /* both rows have a value */
+    size_t own;         /* these differ, or each is its row's price times its quantity */
+};
+
+static bool number_at(const struct guess *g, size_t row, const char *target, decimal_t *out)
+{
+    for (size_t i = 0; i < g->n_columns; i++) {
+        const struct column *c = &g->columns[i].column;
+        if (c->role == COLUMN_LINE && strcmp(c->target, target) == 0)
+            return !csv_cell_number(g->rows[row][i], &(struct notation){0}, out);
+    }
+    return false;
+}
+
+static bool is_price_of_row(const struct guess *g, size_t row, size_t i)
+{
+    decimal_t amount, price, qty = DECIMAL_ONE;
+    (void)(number_at(g, row, "qty", &qty) || number_at(g, row, "quantity", &qty));
+    return !csv_cell_number(g->rows[row][i], &(struct notation){0}, &amount) &&
+           number_at(g, row, "price", &price) &&
+           (wide_t)price * qty == (wide_t)amount * DECIMAL_ONE;
+}
+
+/* Merged cells leave an order's later rows without its key. A row of sums has no item either. */
+static bool has_item(const struct guess *g, const struct bytes *row)
+{
+    for (size_t i = 0; i < g->n_columns; i++) {
+        if (row[i].len > 0 && csv_name_means(&g->columns[i].name, "sku"))
+            return true;
+    }
+    return false;
+}
+
+static struct pairs compare_neighbours(const struct guess *g, const struct proposal *column)
+{
+    struct pairs p = {0};
+    size_t key = place_of(g, g->key), i = place_of(g, column);
+    for (size_t r = 1; r < g->n_rows; r++) {
+        const struct bytes *a = g->rows[r - 1], *b = g->rows[r];
+        if (a[key].len == 0 || !(b[key].len > 0 ? bytes_equal(a[key], b[key]) : has_item(g, b)))
+            continue;
+        p.all++;
+        if (a[i].len == 0 || b[i].len == 0)
+            continue;
+        p.filled++;
+        p.own += !csv_cell_is_same_number(a[i], b[i], &(struct notation){0}) ||
+                 (is_price_of_row(g, r - 1, i) && is_price_of_row(g, r, i));
+    }
+    return p;
+}
+
+/* The order's own number stands in its first row, or alike in all of them. */
+static bool is_of_order(struct pairs p)
+{
+    return p.all > 0 && p.own == 0 && (p.filled == 0 || p.filled >= 3);
+}
+
+/* A total is the order's, unless its rows often differ, or each is an order of its own kind. A
+ * plain amount is the line's. */
+static bool is_of_line(struct guess *g, const struct proposal *column)
+{
+    struct pairs p = compare_neighbours(g, column);
+    return 4 * p.own > p.filled || csv_name_means(&column->name, "line amount") ||
+           csv_name_means(&column->name, "qty") ||
+           (guess_choose(g, "suborder", NULL) && !is_of_order(p));
+}
+
+static void take_line_amount(struct guess *g)
+{
+    struct proposal *p = guess_take(g, "line amount", guess_is_number, COLUMN_LINE, "amount");
+    if (p && is_of_order(compare_neighbours(g, p)))
+        guess_skip(p, "the sum of the order's lines");
+}
+
+static void take_line_field(struct guess *g, const struct schema_field *f)
+{
+    guess_cell_cb fits = f->type == FIELD_NUMBER ? guess_is_number : NULL;
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p != g->key && p->column.role == COLUMN_FIELD &&
+            strcmp(p->column.target, f->name) == 0 && (!fits || is_of_line(g, p)))
+            p->column.role = COLUMN_LINE;
+    }
+    if (strcmp(f->name, "amount") == 0)
+        take_line_amount(g);
+    else
+        guess_take(g, f->name, fits, COLUMN_LINE, f->name);
+}
+
+/* Some exports call a line's amount its price. Then an article's price grows with its quantity. */
+static bool prices_are_amounts(const struct guess *g)
+{
+    size_t sku = 0, growing = 0, steady = 0,
+           n = g->n_rows < JUDGED_CELLS ? g->n_rows : JUDGED_CELLS;
+    while (sku < g->n_columns && strcmp(g->columns[sku].column.target, "sku") != 0)
+        sku++;
+    for (size_t a = 0; sku < g->n_columns && a < n; a++) {
+        decimal_t price_a, price_b, qty_a, qty_b;
+        size_t b = a + 1;
+        while (b < n && !bytes_equal(g->rows[a][sku], g->rows[b][sku]))
+            b++;
+        if (b == n || g->rows[a][sku].len == 0 || !number_at(g, a, "price", &price_a) ||
+            !number_at(g, b, "price", &price_b) || !number_at(g, a, "qty", &qty_a) ||
+            !number_at(g, b, "qty", &qty_b) || qty_a == qty_b || price_a == 0)
+            continue;
+        growing += (wide_t)price_a * qty_b == (wide_t)price_b * qty_a;
+        steady += price_a == price_b;
+    }
+    return growing > steady;
+}
+
+/* Amounts come last: prices and quantities tell whose they are. */
+static void take_lines(struct guess *g, const struct schema_event *line)
+{
+    const struct schema_field *amount = schema_field_by_name(line, bytes_of_str("amount"));
+    for (const struct schema_field *f = line->fields; f < line->fields + line->n_fields; f++) {
+        if (f != amount)
+            take_line_field(g, f);
+    }
+    for (size_t i = 0; i < line->n_texts; i++)
+        take_line_field(g, &line->texts[i]);
+    struct proposal *price = schema_line_input(line, bytes_of_str("price"))
+                                 ? guess_take(g, "price", guess_is_number, COLUMN_LINE, "price")
+                                 : NULL;
+    if (!guess_find_role(g, COLUMN_LINE, "quantity") &&
+        schema_line_input(line, bytes_of_str("qty")))
+        guess_take(g, "qty", guess_is_number, COLUMN_LINE, "qty");
+    if (amount)
+        take_line_field(g, amount);
+    if (amount && price && !guess_find_role(g, COLUMN_LINE, "amount") && prices_are_amounts(g))
+        price->column.target = "amount";
+}
+
+/* --- changes --- */
+
+static bool is_empty(struct bytes cell)
+{
+    return cell.len == 0;
 }
 
 /* Taken for versions, the rows of a list of refunds would replace their orders. */
-static void take_refunds(struct guess *g)
+static bool take_refunds(struct guess *g)
 {
-    for (size_t i = 0; i < g->n_columns; i++) {
-        if (proposal_is_free(&g->columns[i]) && csv_name_means(g->head->cells[i], "refund id") &&
-            is_filled(g, i) && !guess_find_role(g, COLUMN_REFUND, NULL))
-            propose(g, i, COLUMN_REFUND, "", "each row is a refund, and lowers its order");
+    struct proposal *id = guess_choose(g, "refund id", NULL);
+    if (!id || any_cell(g, id, is_empty))
+        return false;
+    id->column.role = COLUMN_REFUND;
+    id->note = "each row is a refund, and lowers its order";
+    if (!guess_choose(g, "refund amount", NULL) ||
+        !schema_field_by_name(g->event, bytes_of_str("amount")))
+        return true;
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p->column.role == COLUMN_FIELD && strcmp(p->column.target, "amount") == 0)
+            guess_skip(p, "it is the order's, not the refund's");
     }
-    if (!guess_find_role(g, COLUMN_REFUND, NULL))
-        return;
-    bool has_amount =
-        has_column(g, "refund amount") && schema_field_by_name(g->event, bytes_of_str("amount"));
-    for (size_t i = 0; i < g->n_columns; i++) {
-        const struct column *c = &g->columns[i].column;
-        if (c->role == COLUMN_VOID ||
-            (has_amount && c->role == COLUMN_FIELD && strcmp(c->target, "amount") == 0))
-            propose(g, i, COLUMN_SKIP, "", "it is the order's, not the refund's");
-    }
-    if (has_amount)
-        take(g, "refund amount", COLUMN_FIELD, "amount", NULL);
+    guess_take(g, "refund amount", guess_is_number, COLUMN_FIELD, "amount");
+    return true;
 }
 
-/* A status of 1 or "yes" usually says that the order is paid. */
-static void take_status(struct guess *g)
+static bool is_status_code(struct bytes cell)
 {
-    take(g, "order status", COLUMN_VOID, "", "cancelled and refunded orders do not count");
-    take(g, "status", COLUMN_VOID, "", "cancelled and refunded orders do not count");
-    for (size_t i = 0; i < g->n_columns; i++) {
-        for (size_t r = 0; r < g->n_rows && g->columns[i].column.role == COLUMN_VOID; r++) {
-            if (csv_cell_is_among(g->rows[r][i], CSV_YES))
-                propose(g, i, COLUMN_SKIP, "", "name the codes that cancel, as in 'void 4;5'");
-        }
-    }
+    return csv_cell_is_among(cell, CSV_YES) || (cell.len > 0 && guess_is_number(cell));
+}
+
+static bool is_closed(struct bytes cell)
+{
+    return csv_cell_is_among(cell, "closed|");
+}
+
+static void propose_void(struct proposal *p, const char *words, const char *note)
+{
+    p->column = (struct column){.role = COLUMN_VOID, .target = words};
+    p->note = note;
+}
+
+/* A status of 1 or "yes" usually says that the order is paid. A till closes each sale. */
+static void take_status(struct guess *g, const char *word)
+{
+    struct proposal *p = guess_choose(g, word, NULL);
+    if (!p)
+        return;
+    if (any_cell(g, p, is_status_code))
+        guess_skip(p, "name the codes that cancel, as in 'void 4;5'");
+    else if (g->n_rows >= CROWD && guess_fit(g, place_of(g, p), is_closed) == FIT_WELL)
+        propose_void(p, "cancelled;canceled;void;voided;refunded",
+                     "most orders are closed, so that does not cancel them");
+    else
+        propose_void(p, "", "cancelled, refunded and unpaid orders do not count");
+}
+
+/* The state of a refund says nothing of its size. Where the file has sizes, there are partial ones,
+ * and the order's own status tells the others. */
+static void take_cancellations(struct guess *g)
+{
+    struct proposal *size = guess_choose(g, "refund amount", NULL);
+    struct proposal *refund = guess_choose(g, "refund status", NULL);
+    struct proposal *time = guess_choose(g, "cancelled", guess_is_time);
+    take_status(g, "status");
+    take_status(g, "payment status");
+    if (time && guess_fit(g, place_of(g, time), guess_is_time) != FIT_BADLY)
+        propose_void(time, "*", NULL);
+    if (size)
+        size->note = "a partial refund is not subtracted; import a list of refunds for that";
+    else if (refund)
+        propose_void(refund, CSV_REFUNDED, NULL);
 }
 
 void guess_order(struct guess *g)
 {
     const struct schema_field *field = schema_any_field_by_id(g->event, g->event->key);
     const struct schema_event *line = schema_event_by_id(g->schema, g->event->lines);
-    size_t key = field ? find_key(g, field->name) : g->n_columns;
+    struct proposal *key = field ? find_key(g, field->name) : NULL;
     if (g->schema->currency && !guess_find_role(g, COLUMN_FIELD, "currency"))
-        take(g, "currency", COLUMN_CURRENCY, "", NULL);
-    if (key == g->n_columns)
+        guess_take(g, "currency", NULL, COLUMN_CURRENCY, "");
+    if (!key) {
+        struct proposal *status = guess_choose(g, "status", NULL);
+        if (status)
+            status->note = "without a key, cancelled orders count too";
         return;
-    bool is_of_lines = has_column(g, "sku") || has_column(g, "price") ||
-                       (compare_neighbours(g, key, key).filled > 0 && !has_column(g, "updated"));
-    g->key = &g->columns[key];
-    propose(g, key, COLUMN_FIELD, field->name, "the key: rows with one number are one order");
+    }
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p->column.ns && csv_name_means(&p->name, "order"))
+            guess_skip(p, NULL);
+    }
+    g->key = key;
+    key->column = (struct column){.role = COLUMN_FIELD, .target = field->name};
+    key->note = "the key: rows with one number are one order";
+    bool is_of_lines = guess_choose(g, "sku", NULL) || guess_choose(g, "price", NULL) ||
+                       (compare_neighbours(g, key).filled > 0 && !guess_choose(g, "updated", NULL));
     if (is_of_lines && line)
-        take_lines(g, key, line);
-    take(g, "updated", COLUMN_UPDATED, "", NULL);
-    take_status(g);
-    take_refunds(g);
+        take_lines(g, line);
+    guess_take(g, "updated", guess_is_time, COLUMN_UPDATED, "");
+    if (!take_refunds(g))
+        take_cancellations(g);
 }

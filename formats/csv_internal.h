@@ -36,12 +36,15 @@ struct csv_events {
     bool is_void;
     struct oneid_identity ids[EVENT_IDENTITIES_MAX];
     struct buf traits, counters, balances, fields; /* struct oneid_value */
-    struct buf tags_add, tags_remove;              /* struct oneid_str */
+    struct buf left_out;                           /* struct complaint */
+    struct buf tags_add, tags_remove, ignored;     /* struct oneid_str */
     struct buf lines;                              /* struct oneid_line */
 };
 
 #define CSV_YES "1|1.0|y|yes|t|true|x|是|有|√|✓|"
 #define CSV_NO "0|0.0|n|no|f|false|否|无|×|"
+#define CSV_SUBSCRIBED "subscribed|已订阅|"
+#define CSV_UNSUBSCRIBED "unsubscribed|not_subscribed|cleaned|未订阅|已退订|"
 
 /* --- csv_event.c --- */
 

@@ -2,9 +2,11 @@
  * that replaces the one before. So rows with one key are joined, or else refused. */
 #include "csv_cell.h"
 #include "csv_internal.h"
+#include "csv_status.h"
 #include "order_line.h"
 
 #include <base/hash.h>
+#include <cluster/walk_in.h>
 
 #include <stdio.h>
 
@@ -54,7 +56,10 @@ static struct bytes key_of(const struct csv_events *e, const struct schema_event
                            const struct csv_row *row)
 {
     const struct schema_field *key = event ? schema_any_field_by_id(event, event->key) : NULL;
-    size_t i = key ? place_of(e, COLUMN_FIELD, key->name) : e->n_places;
+    const struct column *implied = e->map->implied_key;
+    size_t i = !key      ? e->n_places
+               : implied ? place_of(e, COLUMN_ID, implied->target)
+                         : place_of(e, COLUMN_FIELD, key->name);
     return i < e->n_places ? csv_value(e, row, i) : bytes_of(NULL, 0);
 }
 
@@ -93,10 +98,12 @@ static bool is_other_person(const struct csv_events *e, const struct csv_row *a,
 {
     bool is_other = false;
     for (size_t i = 0; i < e->n_places; i++) {
+        if (role_at(e, i) != COLUMN_ID || e->places[i].column == e->map->implied_key)
+            continue;
         struct bytes x = csv_value(e, a, i), y = csv_value(e, b, i);
-        if (role_at(e, i) == COLUMN_ID && x.len > 0 && bytes_equal(x, y))
+        if (x.len > 0 && bytes_equal(x, y) && !walk_in_is(x))
             return false;
-        is_other |= role_at(e, i) == COLUMN_ID && differ(x, y);
+        is_other |= differ(x, y);
     }
     return is_other;
 }
@@ -267,34 +274,40 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
     return true;
 }
 
-/* `words`: those of the mapping, separated by semicolons; "": the usual ones. */
-static bool cancels(const char *words, struct bytes text, bool is_refund)
+/* A row without any status has that of the order's first row. */
+static enum order_state state_of(const struct csv_events *e, const struct csv_row *first,
+                                 const struct csv_row *row)
 {
-    if (!words[0]) /* a refund that is "refunded" has been paid */
-        return csv_cell_is_among(
-                   text,
-                   CSV_YES "void|voided|cancelled|canceled|取消|已取消|作废|已作废|已关闭|") ||
-               (!is_refund &&
-                csv_cell_is_among(text, "refunded|交易关闭|已退款|全额退款|退款成功|"));
-    for (size_t len; *words; words += len + (words[len] == ';')) {
-        len = strcspn(words, ";");
-        struct bytes word = csv_cell_trim(bytes_of(words, len));
-        if (word.len > 0 && bytes_equal(word, text))
-            return true;
+    enum order_state state = ORDER_STANDS;
+    bool is_refund = csv_refund_of(e, first).len > 0, has_status = false;
+    for (size_t i = 0; i < e->n_places; i++) {
+        if (role_at(e, i) != COLUMN_VOID)
+            continue;
+        struct bytes text = csv_value(e, row, i);
+        enum order_state said = csv_status_read(e->places[i].column->target, text, is_refund);
+        state = said > state ? said : state;
+        has_status |= text.len > 0;
     }
-    return false;
+    return has_status || row == first ? state : state_of(e, first, first);
 }
 
-/* An empty cell is as in the order's first row. */
 static bool is_void(const struct csv_events *e, const struct csv_row *first,
                     const struct csv_row *row)
 {
-    size_t i = place_of(e, COLUMN_VOID, NULL);
-    if (i == e->n_places)
-        return false;
-    struct bytes text = csv_value(e, row, i);
-    return cancels(e->places[i].column->target, text.len ? text : csv_value(e, first, i),
-                   csv_refund_of(e, first).len > 0);
+    return state_of(e, first, row) == ORDER_CANCELLED;
+}
+
+/* Sent as void, it would stay cancelled when a later file says that it is paid. */
+static bool is_unpaid(const struct csv_events *e, const struct csv_row *rows)
+{
+    bool any = false;
+    for (const struct csv_row *row = rows; row; row = row->next) {
+        enum order_state state = state_of(e, rows, row);
+        if (state == ORDER_STANDS)
+            return false;
+        any |= state == ORDER_UNPAID;
+    }
+    return any;
 }
 
 /* Single lines may be cancelled, if the order's figures are those of its lines. */
@@ -360,6 +373,9 @@ static bool read_lines(struct csv_events *e, const struct csv_row *rows, struct 
 bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why)
 {
     struct bytes key = key_of(e, e->behaviour, rows);
+    e->out.is_unpaid = is_unpaid(e, rows);
+    if (e->out.is_unpaid)
+        return true;
     for (size_t i = 0; rows->next && i < e->n_places; i++) {
         if (!check_column(e, rows, i, why))
             return false;

@@ -10,6 +10,10 @@
 
 static const char NOT_A_DATE[] = "not a date such as 2024-01-31 or 2024-01-31 10:20:30; correct "
                                  "the cell";
+const char CSV_UNCLEAR_ORDER[] =
+    "the day or the month may be first; add dates: dmy or dates: mdy to the mapping";
+const char CSV_UNCLEAR_SERIAL[] =
+    "it may be a spreadsheet's day number; add serial_dates: 1900 to the mapping";
 
 struct moment {
     int year, month, day, hour, minute, second, ms;
@@ -104,7 +108,7 @@ static const char *order_parts(const struct part p[3], const struct notation *n,
                           : n->dates ? n->dates == DATES_MDY
                                      : p[1].value > 12;
     if (!has_name && !n->dates && p[0].value <= 12 && p[1].value <= 12 && p[0].value != p[1].value)
-        return "the day or the month may be first; add dates: dmy or dates: mdy to the mapping";
+        return CSV_UNCLEAR_ORDER;
     *m = (struct moment){.year = p[2].value + (p[2].digits == 2 ? 2000 : 0),
                          .month = p[!is_month_first].value,
                          .day = p[is_month_first].value};
@@ -196,7 +200,7 @@ static const char *take_serial(struct bytes *t, const struct notation *n, struct
     if (t->len > 0)
         return NOT_A_DATE;
     if (!n->serial_dates)
-        return "it may be a spreadsheet's day number; add serial_dates: 1900 to the mapping";
+        return CSV_UNCLEAR_SERIAL;
     int seconds = (int)(((int64_t)fraction * 86400 + scale / 2) / scale);
     int32_t zero =
         n->serial_dates == 1904 ? clock_day_of_date(1904, 1, 1) : clock_day_of_date(1899, 12, 30);
@@ -216,13 +220,11 @@ static bool is_real_day(const struct moment *m)
     return month == m->month;
 }
 
-static void write_moment(const struct moment *m, bool is_date, char out[CSV_TIME_MAX])
+static void write_moment(const struct moment *m, char out[CSV_TIME_MAX])
 {
     int n = snprintf(out, CSV_TIME_MAX, "%s",
                      iso_time_date(clock_day_of_date(m->year, m->month, m->day)).text);
     int zone = m->zone_minutes < 0 ? -m->zone_minutes : m->zone_minutes;
-    if (is_date)
-        return;
     n += snprintf(out + n, (size_t)(CSV_TIME_MAX - n), "T%02d:%02d:%02d", m->hour, m->minute,
                   m->second);
     if (m->ms)
@@ -249,6 +251,11 @@ const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_d
         return why;
     if ((text.len > 0 && !take_clock(&text, &m)) || text.len > 0 || !is_real_day(&m))
         return NOT_A_DATE;
-    write_moment(&m, is_date, out);
+    write_moment(&m, out);
+    int32_t day;
+    if (is_date && !iso_time_parse_day(bytes_of_str(out), &day))
+        return NOT_A_DATE;
+    if (is_date)
+        (void)snprintf(out, CSV_TIME_MAX, "%s", iso_time_date(day).text);
     return NULL;
 }

@@ -47,7 +47,7 @@ static enum error_code add_value(struct preparing *r, const char *where,
     struct record_value f = {.id = field->id, .type = field->type, .is_money = field->is_money};
     if (field->type == FIELD_NUMBER && !value_number(r, v, &f.number)) {
         r->is_vital = (field->is_money || field->summed) && !value_is_blank(v);
-        return prepare_wrong_type(r, where, field->name, "a number within ±9e12");
+        return prepare_no_number(r, where, field->name, v);
     }
     if (field->type != FIELD_NUMBER &&
         !(field->type == FIELD_ENUM ? value_label : value_text)(r, v, &f.text))

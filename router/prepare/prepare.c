@@ -2,6 +2,7 @@
 
 #include <base/hash.h>
 #include <base/iso_time.h>
+#include <cluster/walk_in.h>
 #include <proto/facts.h>
 
 #include <math.h>
@@ -65,6 +66,8 @@ static bool has_replacement_char(struct bytes value)
 static enum identity_verdict normalize(struct preparing *r, const struct schema_namespace *ns,
                                        struct bytes value, struct bytes *out)
 {
+    if (walk_in_is(value))
+        return IDENTITY_BLOCKED;
     return has_replacement_char(value) ? IDENTITY_BAD_FORM
                                        : schema_normalize(ns, value, r->arena, out);
 }
@@ -193,9 +196,7 @@ static enum error_code set_value(struct preparing *r, const struct schema_trait 
                    ? ERR_OK
                    : prepare_wrong_type(r, "traits", t->name, "a date \"YYYY-MM-DD\"");
     case TRAIT_NUMBER:
-        return value_number(r, v, &f->number)
-                   ? ERR_OK
-                   : prepare_wrong_type(r, "traits", t->name, "a number within ±9e12");
+        return value_number(r, v, &f->number) ? ERR_OK : prepare_no_number(r, "traits", t->name, v);
     case TRAIT_COUNTER:
         return prepare_wrong_type(r, "traits", t->name,
                                   "to be changed by \"counters\": it is a counter");
@@ -290,9 +291,8 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
                  ? book(r, t, amount, false)
                  : prepare_wrong_type(r, "counters", t->name, "a whole number");
     else
-        rc = value_number(r, v, &amount)
-                 ? add_sum(r, t, amount, false)
-                 : prepare_wrong_type(r, "counters", t->name, "a number within ±9e12");
+        rc = value_number(r, v, &amount) ? add_sum(r, t, amount, false)
+                                         : prepare_no_number(r, "counters", t->name, v);
     /* Tables in Python have NaN for an empty cell, and released programs send lists that way. */
     bool is_empty_cell = v->type == VALUE_REAL && isnan(v->real) && r->event->event.len == 0;
     r->is_vital = rc != ERR_OK && !value_is_blank(v) && !is_empty_cell;

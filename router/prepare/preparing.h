@@ -46,6 +46,9 @@ struct shown prepare_show(struct bytes name);
 enum error_code prepare_leave_out(struct preparing *r, enum error_code rc);
 enum error_code prepare_wrong_type(struct preparing *r, const char *where, const char *name,
                                    const char *expected);
+/* For a value that value_number refuses. Names the range only if that is the cause. */
+enum error_code prepare_no_number(struct preparing *r, const char *where, const char *name,
+                                  const struct named_value *v);
 
 bool value_is_text(struct bytes b, size_t max);
 struct bytes value_trimmed(struct bytes b);

@@ -39,6 +39,19 @@ enum error_code prepare_wrong_type(struct preparing *r, const char *where, const
     return error_set(r->err, ERR_INVALID, "%s: '%s' expects %s", where, name, expected);
 }
 
+enum error_code prepare_no_number(struct preparing *r, const char *where, const char *name,
+                                  const struct named_value *v)
+{
+    struct bytes text = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+    size_t n = text.len > 0 && text.data[0] == '-', digits = 0;
+    for (; n < text.len && memchr("0123456789,.", text.data[n], 12); n++)
+        digits += text.data[n] >= '0';
+    bool is_large = v->type == VALUE_INTEGER || (v->type == VALUE_REAL && !isnan(v->real)) ||
+                    (n == text.len && digits >= 13);
+    return prepare_wrong_type(r, where, name,
+                              is_large ? "a number within ±9e12" : "a number such as 1234.5");
+}
+
 bool value_is_text(struct bytes b, size_t max)
 {
     return b.len >= 1 && b.len <= max && bytes_is_utf8(b);

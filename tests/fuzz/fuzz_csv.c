@@ -40,7 +40,8 @@ static void read_rows(struct csv *csv, const struct csv_row *head, struct csv_ev
             continue;
         REQUIRE(row.n_cells == head->n_cells);
         const struct csv_event *e = events ? csv_events_read(events, &row, &why) : NULL;
-        REQUIRE(!events || (e ? e->event.n_ids > 0 : why.reason[0] && why.column <= row.n_cells));
+        REQUIRE(!events || (e ? e->event.n_ids > 0 || e->is_unpaid
+                              : why.reason[0] && why.column <= row.n_cells));
         for (size_t i = 0; i < row.n_cells; i++)
             REQUIRE(bytes_is_utf8(row.cells[i]));
     }
@@ -51,7 +52,9 @@ static void guess_and_read(struct csv *csv, const struct csv_row *head, const st
     struct buf text = {0};
     struct column_map map;
     struct csv_events *events = NULL;
-    REQUIRE(csv_guess(csv, head, schema, &text));
+    const char *problem;
+    (void)csv_lacks_head(head, schema);
+    REQUIRE(csv_guess(csv, head, schema, &text, &problem));
     if (column_map_parse("guess", buf_bytes(&text), schema, &map, NULL) == ERR_OK)
         (void)csv_events_open(&map, head, &events, NULL);
     read_rows(csv, head, events);

@@ -14,7 +14,7 @@ add_library(oneid_ctl STATIC
     health/check.c health/cluster_status.c health/fix.c health/health.c health/health_map.c
     health/health_replicas.c health/health_sources.c health/health_webhooks.c health/ping.c health/releases.c health/stats.c health/status.c
     import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c import/table.c
-    import/input.c import/tally.c
+    import/input.c import/sequel.c import/table_preview.c import/tally.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
     people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c

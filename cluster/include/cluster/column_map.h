@@ -52,12 +52,15 @@ struct column_map {
     size_t n_columns;
     const char **key; /* the columns that tell rows apart; none: all */
     size_t n_key;
+    /* `id order`, where the event `order` has a key that no column gives: it is that too. */
+    const struct column *implied_key;
     const struct schema_event *event; /* of every row; may be NULL */
     const char *source;               /* of every row; may be "" */
     const char *currency;             /* of every row; may be "" */
     const char *lists;                /* each character separates the elements of a list */
     struct notation notation;
     bool is_verbatim; /* text keeps its spaces, and NULL or N/A are texts */
+    bool tags_again;  /* a list gives a tag also to those who have lost it since an earlier list */
 };
 
 /* Keeps `schema`. ERR_CONFIG with `path`, line and column, or ERR_NOMEM. Close `out` in any case.
@@ -69,6 +72,8 @@ void column_map_close(struct column_map *m);
 const struct column *column_map_find(const struct column_map *m, enum column_role role);
 /* Is a column the key of an event that the rows may have? */
 bool column_map_has_key(const struct column_map *m);
+/* Changes with all that decides which values a row sets. */
+uint64_t column_map_hash(const struct column_map *m);
 /* "id", "trait", ... */
 const char *column_role_name(enum column_role role);
 

@@ -11,6 +11,8 @@ struct csv_event {
     size_t n_balances;
     uint64_t hash;   /* of the key columns' text, in any order, and of the event's name */
     uint64_t record; /* 0: no key. Two events with one value here would replace each other */
+    const struct complaint *left_out; /* the cells that event.ignored stands for, as many */
+    bool is_unpaid; /* an order that does not count yet; then nothing else is set */
 };
 
 struct csv_events;
@@ -30,14 +32,20 @@ void csv_events_rewind(struct csv_events *e, struct csv *csv);
  * column counts cells. */
 struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *row,
                                   struct complaint *why);
+/* NULL, or why the cluster will not link it: "is empty", ... `normal` is the value to show. */
+const char *csv_identity_problem(const struct schema *s, const struct oneid_identity *id,
+                                 struct arena *arena, struct bytes *normal);
 /* A csv_name_cb: does the struct column_map name this column? */
 bool csv_is_mapped(const void *map, struct bytes name);
 
 /* A csv_name_cb: does the guess know this name, given the struct schema? */
 bool csv_is_familiar(const void *schema, struct bytes name);
+/* Is the line that was found a row of values? */
+bool csv_lacks_head(const struct csv_row *head, const struct schema *schema);
 /* Appends the text of a mapping file to `out`. Judges the rows that `csv` holds, up to 5,000, and
- * rewinds it. The text has no values of cells. False: out of memory. */
+ * rewinds it. The text has no values of cells. `problem`: NULL, or why the file must not be
+ * imported like this, and what to do. False: out of memory. */
 bool csv_guess(struct csv *csv, const struct csv_row *head, const struct schema *schema,
-               struct buf *out);
+               struct buf *out, const char **problem);
 
 #endif

@@ -27,9 +27,7 @@ struct pending {
     uint64_t line;
     size_t weight;
     struct buf text; /* kept for the rejects file until the answer arrives */
-    /* The row's balances that are still to be opened (struct oneid_value); see on_profile. */
-    struct buf balances;
-    struct oneid_result *row; /* with balances: the answer to the row's event */
+    struct sequel sequel;
     struct pending *next;
 };
 
@@ -54,7 +52,8 @@ struct import {
     size_t n_pending, pending_weight;
     uint64_t sent, accepted, duplicates, refused_links, ignored;
     uint64_t short_spends; /* among the rejected lines */
-    uint64_t balances_opened, balances_kept;
+    struct sequels sequels;
+    uint64_t unpaid;
     uint64_t open_line; /* the first failed line; 0: none */
     bool failed;
     char why[320]; /* room for a code and an error's message */
@@ -114,8 +113,6 @@ static void settle(struct import *m, const struct pending *p, const struct oneid
 static void release(struct pending *p)
 {
     struct import *m = p->import;
-    oneid_result_free(p->row);
-    p->row = NULL;
     if (p->text.cap > EVENT_MAX_SIZE)
         buf_free(&p->text);
     p->next = m->free_pending;
@@ -124,91 +121,24 @@ static void release(struct pending *p)
     m->pending_weight -= p->weight;
 }
 
-/* --- balances ---
- *
- * A balance is a total, and counters only add. So it is added only if the person lacks the counter,
- * and under one message id for all files: two rows or two imports of a person cannot both add. */
-
-static void follow(struct pending *p, struct oneid_call *call, oneid_cb cb)
-{
-    enum oneid_code rc = oneid_then(call, cb, p);
-    if (rc == ONEID_OK)
-        return;
-    fail(p->import, p->line, rc, oneid_error_text());
-    release(p);
-}
-
-static void open_next_balance(struct pending *p);
-
-static void on_balance(void *ctx, const struct oneid_result *r)
+static void on_end(void *ctx, const struct oneid_result *r, enum oneid_code code)
 {
     struct pending *p = ctx;
-    const struct oneid_outcome *out = oneid_result_outcome(r);
-    if (out && oneid_result_code(r) == ONEID_OK) {
-        p->import->balances_opened += !out->duplicate;
-        p->import->balances_kept += out->duplicate;
-        open_next_balance(p);
-        return;
-    }
-    settle(p->import, p, r);
+    if (r)
+        settle(p->import, p, r);
+    else if (code != ONEID_OK)
+        fail(p->import, p->line, code, "");
     release(p);
-}
-
-static void open_next_balance(struct pending *p)
-{
-    const struct oneid_event *row = oneid_result_event(p->row);
-    struct oneid_value balance;
-    char id[MESSAGE_ID_MAX];
-    if (p->balances.len == 0 || !row) {
-        if (!row)
-            fail(p->import, p->line, ONEID_ERR_NOMEM, "");
-        release(p);
-        return;
-    }
-    p->balances.len -= sizeof balance;
-    memcpy(&balance, p->balances.data + p->balances.len, sizeof balance);
-    (void)snprintf(id, sizeof id, "opening-balance-%s", balance.name);
-    struct oneid_event e = {.size = sizeof e,
-                            .message_id = oneid_str_of(id),
-                            .source = row->source,
-                            .ids = row->ids,
-                            .n_ids = row->n_ids,
-                            .counters = &balance,
-                            .n_counters = 1};
-    follow(p, oneid_ingest(p->import->session.client, &e, 0), on_balance);
-}
-
-static void on_profile(void *ctx, const struct oneid_result *r)
-{
-    struct pending *p = ctx;
-    const struct oneid_profile *profile = oneid_result_profile(r);
-    struct oneid_value *balances = (void *)p->balances.data;
-    size_t n = 0;
-    if (!profile) {
-        fail(p->import, p->line, oneid_result_code(r), oneid_result_text(r));
-        release(p);
-        return;
-    }
-    for (size_t i = 0; i < p->balances.len / sizeof *balances; i++) {
-        if (oneid_profile_value(profile, balances[i].name))
-            p->import->balances_kept++;
-        else
-            balances[n++] = balances[i];
-    }
-    p->balances.len = n * sizeof *balances;
-    open_next_balance(p);
 }
 
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct pending *p = ctx;
     settle(p->import, p, r);
-    if (p->balances.len == 0 || oneid_result_code(r) != ONEID_OK) {
+    if (oneid_result_code(r) == ONEID_OK)
+        sequel_run(&p->sequel, r);
+    else
         release(p);
-        return;
-    }
-    p->row = oneid_result_copy(r);
-    follow(p, oneid_get(p->import->session.client, NULL, oneid_result_one_id(r), 0), on_profile);
 }
 
 /* --- lines in --- */
@@ -238,7 +168,7 @@ static void make_room(struct import *m)
     }
 }
 
-static void submit(struct import *m, const struct oneid_event *e, struct bytes balances,
+static void submit(struct import *m, const struct oneid_event *e, const struct sequel_plan *sequel,
                    struct bytes text)
 {
     make_room(m);
@@ -246,8 +176,7 @@ static void submit(struct import *m, const struct oneid_event *e, struct bytes b
         return;
     struct pending *p = m->free_pending;
     p->line = m->line;
-    buf_reset(&p->balances);
-    buf_put(&p->balances, balances.data, balances.len);
+    sequel_plan(&p->sequel, &m->sequels, sequel, p);
     buf_reset(&p->text);
     if (m->options->rejects)
         buf_put(&p->text, text.data, text.len);
@@ -290,7 +219,7 @@ static void take_line(struct import *m, struct bytes text)
     if (!e && segment_is_call(text))
         e = import_calls_read(&m->calls, &m->session, text, &c);
     if (e)
-        submit(m, e, bytes_of(NULL, 0), text);
+        submit(m, e, NULL, text);
     else if (m->calls.failure != ONEID_OK)
         fail(m, m->lines.number, m->calls.failure, c.reason);
     else
@@ -364,18 +293,29 @@ static void read_lines(struct import *m)
     }
 }
 
+static void take_row(struct import *m, const struct csv_row *row, const struct table_event *e)
+{
+    m->unpaid += e->is_unpaid;
+    if (e->is_unpaid)
+        return;
+    for (size_t i = 0; i < e->event.n_ignored; i++) {
+        progress_clear(&m->progress);
+        rejects_leave_out(&m->rejects, row->line, &e->left_out[i]);
+    }
+    submit(m, &e->event, &e->sequel, row->text);
+}
+
 static void read_table(struct import *m)
 {
     struct csv_row row;
-    const struct csv_event *e;
+    struct table_event e;
     struct complaint c;
     while (!m->failed) {
         enum csv_status status = table_next(&m->table, &row, &e, &c);
         m->line = status <= CSV_REFUSED ? row.line : row.line - 1;
         switch (status) {
         case CSV_ROW:
-            submit(m, &e->event, bytes_of(e->balances, e->n_balances * sizeof *e->balances),
-                   row.text);
+            take_row(m, &row, &e);
             break;
         case CSV_REFUSED:
             refuse(m, row.line, &c, row.text);
@@ -407,16 +347,43 @@ static void emit_summary(const struct import *m, bool is_complete, double second
     emit_unsigned(&e, "duplicates", m->duplicates);
     emit_unsigned(&e, "rejected", m->rejects.n);
     emit_unsigned(&e, "short", m->short_spends);
-    emit_unsigned(&e, "refused_links", m->refused_links);
-    emit_unsigned(&e, "ignored", m->ignored);
+    emit_unsigned(&e, "refused_links", m->refused_links + m->sequels.refused);
+    emit_unsigned(&e, "ignored", m->ignored + m->sequels.ignored);
     if (m->is_table) {
-        emit_unsigned(&e, "balances_opened", m->balances_opened);
-        emit_unsigned(&e, "balances_kept", m->balances_kept);
+        emit_unsigned(&e, "balances_opened", m->sequels.balances_opened);
+        emit_unsigned(&e, "balances_kept", m->sequels.balances_kept);
+        emit_unsigned(&e, "tags_withheld", m->sequels.tags_withheld);
+        emit_unsigned(&e, "unpaid", m->unpaid);
+        emit_unsigned(&e, "cells_left_out", m->rejects.left_out);
     }
     emit_real(&e, "seconds", seconds);
     emit_real(&e, "rate", rate);
     emit_bool(&e, "complete", is_complete);
     emit_end(&e);
+}
+
+static void print_notes(const struct import *m)
+{
+    const struct sequels *s = &m->sequels;
+    if (s->balances_opened + s->balances_kept > 0)
+        (void)printf("balances: %" PRIu64 " opened, %" PRIu64
+                     " not applied because the person has one already\n",
+                     s->balances_opened, s->balances_kept);
+    if (s->tags_withheld > 0)
+        (void)printf("tags: %" PRIu64 " not given again, because the person has lost them since an "
+                     "earlier list; tags_again: true in the mapping gives them\n",
+                     s->tags_withheld);
+    if (m->unpaid > 0)
+        (void)printf("unpaid: %" PRIu64 " left out, until a file says that they are paid\n",
+                     m->unpaid);
+    if (m->rejects.left_out > 0)
+        (void)printf("cells: %" PRIu64 " left out, because they cannot be read\n",
+                     m->rejects.left_out);
+    if (s->counted > 0)
+        (void)printf(
+            "duplicates: %" PRIu64 " had counted before. Their traits and tags follow this "
+            "mapping; amounts and counters change only in orders that came with their key\n",
+            s->counted);
 }
 
 static void print_summary(const struct import *m, bool is_complete)
@@ -427,15 +394,13 @@ static void print_summary(const struct import *m, bool is_complete)
     if (m->options->json)
         emit_summary(m, is_complete, seconds, rate);
     else
-        (void)printf("sent %" PRIu64 ", accepted %" PRIu64 ", duplicates %" PRIu64
-                     ", rejected %" PRIu64 ", refused links %" PRIu64 ", ignored fields %" PRIu64
-                     ", %.1f s, %.0f events/s\n",
-                     m->sent, m->accepted, m->duplicates, m->rejects.n, m->refused_links,
-                     m->ignored, seconds, rate);
-    if (!m->options->json && m->balances_opened + m->balances_kept > 0)
-        (void)printf("balances: %" PRIu64 " opened, %" PRIu64
-                     " not applied because the person has one already\n",
-                     m->balances_opened, m->balances_kept);
+        (void)printf(
+            "sent %" PRIu64 ", accepted %" PRIu64 ", duplicates %" PRIu64 ", rejected %" PRIu64
+            ", refused links %" PRIu64 ", ignored fields %" PRIu64 ", %.1f s, %.0f events/s\n",
+            m->sent, m->accepted, m->duplicates, m->rejects.n,
+            m->refused_links + m->sequels.refused, m->ignored + m->sequels.ignored, seconds, rate);
+    if (!m->options->json)
+        print_notes(m);
 }
 
 /* Cancels in-flight events first: only then is the first unsettled line known. */
@@ -502,7 +467,9 @@ static int import_open(struct import *m)
     }
     m->input.wait = wait_for_input;
     m->input.ctx = m;
-    return session_open(&m->session, m->options);
+    int status = session_open(&m->session, m->options);
+    m->sequels = (struct sequels){.client = m->session.client, .on_end = on_end};
+    return status;
 }
 
 static int open_file(struct import *m)
@@ -558,7 +525,7 @@ static void import_close(struct import *m)
     rejects_drop(&m->rejects);
     for (size_t i = 0; m->pool && i < m->options->in_flight; i++) {
         buf_free(&m->pool[i].text);
-        buf_free(&m->pool[i].balances);
+        sequel_close(&m->pool[i].sequel);
     }
     table_close(&m->table);
     free(m->pool);

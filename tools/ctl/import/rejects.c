@@ -15,10 +15,8 @@ enum error_code rejects_open(struct rejects *r, const char *path, struct error *
 }
 
 /* Without the text: it is personal data, and standard error may end up in a log. */
-static void tell(const struct rejects *r, uint64_t line, const struct complaint *c)
+static void tell(const struct rejects *r, uint64_t line, const struct complaint *c, const char *end)
 {
-    if (r->n > TOLD_MAX)
-        return;
     if (r->input) {
         show_text(stderr, oneid_str_of(r->input));
         (void)fputs(": ", stderr);
@@ -28,14 +26,21 @@ static void tell(const struct rejects *r, uint64_t line, const struct complaint 
         (void)fprintf(stderr, ":%zu", c->column);
     (void)fputs(": ", stderr);
     show_text(stderr, oneid_str_of(c->reason)); /* it quotes names */
-    (void)fputc('\n', stderr);
+    (void)fprintf(stderr, "%s\n", end);
+}
+
+void rejects_leave_out(struct rejects *r, uint64_t line, const struct complaint *c)
+{
+    if (++r->left_out <= TOLD_MAX)
+        tell(r, line, c, " (the row comes in without it)");
 }
 
 void rejects_add(struct rejects *r, uint64_t line, const struct complaint *c, struct bytes text)
 {
     r->n++;
     if (!r->path) {
-        tell(r, line, c);
+        if (r->n <= TOLD_MAX)
+            tell(r, line, c, "");
         return;
     }
     struct emit e;

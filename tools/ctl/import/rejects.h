@@ -11,7 +11,7 @@
 struct rejects {
     const char *path; /* NULL: standard error */
     struct whole_file file;
-    uint64_t n;
+    uint64_t n, left_out;
     const char *input; /* may be set: the file that the lines are of */
 };
 
@@ -19,6 +19,8 @@ struct rejects {
 enum error_code rejects_open(struct rejects *r, const char *path, struct error *err);
 /* `text` is the line; empty if it must not be stored. */
 void rejects_add(struct rejects *r, uint64_t line, const struct complaint *c, struct bytes text);
+/* Tells of a cell whose row comes in without it. */
+void rejects_leave_out(struct rejects *r, uint64_t line, const struct complaint *c);
 /* ERR_IO: something could not be written. */
 enum error_code rejects_keep(struct rejects *r, struct error *err);
 /* Leaves an existing file unchanged, unless the new one was kept. */

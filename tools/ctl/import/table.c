@@ -11,12 +11,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SAMPLE_BYTES = 1024 * 1024, MAP_MAX = 1024 * 1024, PREVIEW_ROWS = 10, PREVIEW_LINES = 3 };
+enum { SAMPLE_BYTES = 1024 * 1024, MAP_MAX = 1024 * 1024 };
 
 static int report(const struct error *err)
 {
     complain("%s", err->msg);
     return err->code == ERR_USAGE ? EXIT_USAGE : EXIT_PROBLEM;
+}
+
+static enum csv_status fail(const struct error *err, struct complaint *why)
+{
+    (void)snprintf(why->reason, sizeof why->reason, "%.190s", err->msg);
+    return CSV_FAILED;
 }
 
 /* --- rows --- */
@@ -32,13 +38,38 @@ enum error_code table_fill(struct table *t, struct error *err)
     return ERR_OK;
 }
 
-/* The id is the row's hash and its number among equal rows. A row without a time that only sets
- * values may recur with news (a city that changes back), so its id is of this file and day. */
-static enum error_code name_event(struct table *t, struct csv_event *row, struct error *err)
+enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
+                           const struct csv_event **event, struct complaint *why)
 {
-    struct oneid_event *e = &row->event;
-    bool only_sets = !e->name && e->n_counters == 0 && e->time.len == 0;
-    uint64_t hash = only_sets ? row->hash ^ t->salt : row->hash, count;
+    struct error err;
+    uint64_t count = 0;
+    enum csv_status status = csv_events_next(t->events, t->csv, may_wait, row, why);
+    if (status != CSV_ROW)
+        return status;
+    const struct csv_event *e = *event = csv_events_read(t->events, row, why);
+    if (!e)
+        return CSV_REFUSED;
+    if (e->record && tally_add(&t->tally, e->record, &count, &err) != ERR_OK)
+        return fail(&err, why);
+    if (count < 2)
+        return CSV_ROW;
+    *why = (struct complaint){.reason = "this order is in earlier rows too, and only those count; "
+                                        "sort the file by order number and import it again"};
+    return CSV_REFUSED;
+}
+
+/* The id is the row's hash and its number among equal rows. A row that only sets values may apply
+ * again, so its id is of the mapping too. Without a time it may also recur with news (a city that
+ * changes back), so its id is of this file and day. */
+static enum error_code name_event(struct table *t, const struct csv_event *row,
+                                  struct table_event *out, struct error *err)
+{
+    struct oneid_event *e = &out->event;
+    uint64_t hash = row->hash, count;
+    if (!e->name && e->n_counters == 0) {
+        hash ^= t->map_hash ^ (e->time.len ? 0 : t->salt);
+        out->sequel.mapping = 0;
+    }
     enum error_code rc = tally_add(&t->tally, hash, &count, err);
     if (rc != ERR_OK)
         return rc;
@@ -47,108 +78,31 @@ static enum error_code name_event(struct table *t, struct csv_event *row, struct
     return ERR_OK;
 }
 
-enum csv_status table_next(struct table *t, struct csv_row *row, const struct csv_event **event,
+enum csv_status table_next(struct table *t, struct csv_row *row, struct table_event *out,
                            struct complaint *why)
 {
     struct error err;
-    enum csv_status status = csv_events_next(t->events, t->csv, true, row, why);
+    const struct csv_event *e;
+    enum csv_status status = table_read(t, true, row, &e, why);
     if (status != CSV_ROW)
         return status;
-    struct csv_event *e = csv_events_read(t->events, row, why);
-    *event = e;
-    if (!e)
-        return CSV_REFUSED;
-    uint64_t count = 0;
-    if ((e->record && tally_add(&t->tally, e->record, &count, &err) != ERR_OK) ||
-        (e->event.message_id.len == 0 && name_event(t, e, &err) != ERR_OK)) {
-        (void)snprintf(why->reason, sizeof why->reason, "%.190s", err.msg);
-        return CSV_FAILED;
-    }
-    if (count < 2)
+    *out = (struct table_event){.event = e->event,
+                                .sequel = {.balances = e->balances,
+                                           .n_balances = e->n_balances,
+                                           .mapping = t->map_hash | 1,
+                                           .counts = e->event.name || e->event.n_counters > 0},
+                                .left_out = e->left_out,
+                                .is_unpaid = e->is_unpaid};
+    if (e->is_unpaid)
         return CSV_ROW;
-    *why = (struct complaint){.reason = "this order is in earlier rows too, and only those count; "
-                                        "sort the file by order number and import it again"};
-    return CSV_REFUSED;
-}
-
-/* --- the preview --- */
-
-static void show_part(const char *label, const char *name, struct oneid_str text)
-{
-    (void)printf("  %s%s", label, name);
-    show_text(stdout, text);
-}
-
-static void show_values(const char *label, const struct oneid_value *v, size_t n, const char *sign)
-{
-    for (size_t i = 0; i < n; i++) {
-        show_part(label, v[i].name, oneid_str_of(sign));
-        show_value(stdout, &v[i]);
+    if (e->event.time.len == 0 && !t->map.tags_again) {
+        out->sequel.tags = e->event.tags_add;
+        out->sequel.n_tags = e->event.n_tags_add;
+        out->event.n_tags_add = 0;
     }
-}
-
-static void show_ids(const struct table *t, const struct oneid_event *e)
-{
-    struct arena arena = {0};
-    for (const struct oneid_identity *id = e->ids; id < e->ids + e->n_ids; id++) {
-        struct bytes value = bytes_of_str_of(id->value);
-        enum identity_verdict verdict = schema_normalize(
-            schema_namespace_by_name(t->map.schema, bytes_of_str(id->ns)), value, &arena, &value);
-        show_part(id->ns, ":", (struct oneid_str){(const char *)value.data, value.len});
-        if (verdict != IDENTITY_OK)
-            (void)printf(" (not linked: it %s)", identity_verdict_text(verdict));
-    }
-    arena_close(&arena);
-}
-
-static void show_event(const struct table *t, const struct csv_event *row)
-{
-    const struct oneid_event *e = &row->event;
-    show_ids(t, e);
-    show_values("", e->traits, e->n_traits, "=");
-    show_values("balance ", row->balances, row->n_balances, "=");
-    show_values("", e->counters, e->n_counters, "+=");
-    for (size_t i = 0; i < e->n_tags_add; i++)
-        show_part("tag ", "+", e->tags_add[i]);
-    for (size_t i = 0; i < e->n_tags_remove; i++)
-        show_part("tag ", "-", e->tags_remove[i]);
-    if (e->name)
-        show_part("event ", "", oneid_str_of(e->name));
-    show_values(".", e->fields, e->n_fields, "=");
-    for (size_t i = 0; i < e->n_lines && i < PREVIEW_LINES; i++) {
-        show_part("line", "", oneid_str_of(""));
-        show_values(".", e->lines[i].fields, e->lines[i].n_fields, "=");
-    }
-    if (e->n_lines > PREVIEW_LINES)
-        (void)printf("  and %zu more lines", e->n_lines - PREVIEW_LINES);
-    if (e->time.len)
-        show_part("at ", "", e->time);
-    if (e->source.len)
-        show_part("from ", "", e->source);
-    if (e->message_id.len)
-        show_part("message ", "", e->message_id);
-}
-
-/* As comments, so that the whole output is a mapping file. */
-static void preview(struct table *t)
-{
-    struct csv_row row;
-    struct complaint why;
-    (void)printf("# The first rows, as they would come in:\n");
-    for (int i = 0; i < PREVIEW_ROWS; i++) {
-        enum csv_status status = csv_events_next(t->events, t->csv, false, &row, &why);
-        if (status > CSV_REFUSED)
-            break;
-        const struct csv_event *e =
-            status == CSV_ROW ? csv_events_read(t->events, &row, &why) : NULL;
-        (void)printf("# line %" PRIu64 ":", row.line);
-        if (e)
-            show_event(t, e);
-        else
-            show_part("REFUSED: ", "", oneid_str_of(why.reason));
-        (void)printf("\n");
-    }
-    csv_events_rewind(t->events, t->csv);
+    if (e->event.message_id.len == 0 && name_event(t, e, out, &err) != ERR_OK)
+        return fail(&err, why);
+    return CSV_ROW;
 }
 
 /* --- opening --- */
@@ -165,6 +119,9 @@ static int fetch_schema(struct table *t, struct session *s)
         rc = EXIT_PROBLEM;
     } else if (schema_version_open(schema->version, bytes_of_str(schema->text), &t->schema, &err)) {
         rc = report(&err);
+    } else if (clock_set_timezone(t->schema->config->timezone) != 0) {
+        complain("this machine does not know the cluster's time zone; install tzdata");
+        rc = EXIT_PROBLEM;
     }
     oneid_result_free(r);
     return rc;
@@ -222,13 +179,18 @@ static enum error_code guess_map(struct table *t, const struct options *o, struc
 {
     const struct schema *schema = schema_version_schema(t->schema);
     struct buf text = {0};
+    const char *problem = NULL;
     enum error_code rc = find_head(t, SAMPLE_BYTES, csv_is_familiar, schema, err);
-    if (rc == ERR_OK && !csv_guess(t->csv, &t->head, schema, &text))
+    if (rc == ERR_OK && csv_lacks_head(&t->head, schema))
+        rc = error_set(err, ERR_INVALID, "no head line; the first row must name the columns");
+    if (rc == ERR_OK && !csv_guess(t->csv, &t->head, schema, &text, &problem))
         rc = error_set(err, ERR_NOMEM, "out of memory");
     if (rc == ERR_OK && !o->json)
         (void)fwrite(text.data, 1, text.len, stdout);
     if (rc == ERR_OK && o->out)
         rc = save_map(o->out, buf_bytes(&text), err);
+    if (rc == ERR_OK && problem)
+        rc = error_set(err, ERR_INVALID, "%s", problem);
     if (rc == ERR_OK)
         rc = column_map_parse("the guess", buf_bytes(&text), schema, &t->map, err);
     buf_free(&text);
@@ -240,7 +202,8 @@ static enum error_code read_map(struct table *t, const struct options *o, struct
     enum error_code rc = load_map(t, o->map, err);
     if (rc == ERR_OK && t->map.warning)
         complain("warning: %s", t->map.warning);
-    return rc == ERR_OK ? find_head(t, 0, csv_is_mapped, &t->map, err) : rc;
+    return rc == ERR_OK ? find_head(t, o->preview ? SAMPLE_BYTES : 0, csv_is_mapped, &t->map, err)
+                        : rc;
 }
 
 static void tell_unmapped(const struct table *t)
@@ -263,9 +226,10 @@ int table_open(struct table *t, const struct options *o, struct session *s, stru
     if ((o->guess ? guess_map(t, o, &err) : read_map(t, o, &err)) != ERR_OK ||
         csv_events_open(&t->map, &t->head, &t->events, &err) != ERR_OK)
         return report(&err);
+    t->map_hash = column_map_hash(&t->map);
     tell_unmapped(t);
     if ((o->guess || o->preview) && !o->json)
-        preview(t);
+        table_preview(t);
     return !o->guess || o->preview || is_agreed(o, "Import the file like this?") ? EXIT_OK
                                                                                  : EXIT_PROBLEM;
 }

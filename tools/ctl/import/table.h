@@ -3,6 +3,7 @@
 #define CTL_TABLE_H
 
 #include "input.h"
+#include "sequel.h"
 #include "session.h"
 #include "tally.h"
 
@@ -20,8 +21,16 @@ struct table {
     struct column_map map;
     struct csv_events *events;
     struct tally tally;
-    uint64_t salt; /* of the message ids of rows that only set values */
+    uint64_t map_hash, salt; /* of the message ids of rows that only set values */
     char message_id[48];
+};
+
+/* A row, as it is sent. */
+struct table_event {
+    struct oneid_event event; /* with a message id */
+    struct sequel_plan sequel;
+    const struct complaint *left_out; /* the cells that event.ignored stands for */
+    bool is_unpaid;                   /* nothing is sent */
 };
 
 /* Reads the head and loads or guesses the mapping. Shows a guess and a preview, and asks. Returns
@@ -30,8 +39,14 @@ int table_open(struct table *t, const struct options *o, struct session *s, stru
 void table_close(struct table *t);
 /* Reads once, waiting if there is nothing. */
 enum error_code table_fill(struct table *t, struct error *err);
-/* With CSV_ROW, the event has a message id. It lives until the next call or table_fill. */
-enum csv_status table_next(struct table *t, struct csv_row *row, const struct csv_event **event,
+/* With CSV_ROW, `out` borrows until the next call or table_fill. */
+enum csv_status table_next(struct table *t, struct csv_row *row, struct table_event *out,
                            struct complaint *why);
+
+/* Only for table.c and table_preview.c. `may_wait`: see csv_events_next. */
+enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
+                           const struct csv_event **event, struct complaint *why);
+/* Prints the first rows, and later ones that would be refused. Then it rewinds. */
+void table_preview(struct table *t);
 
 #endif

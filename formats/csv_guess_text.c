@@ -1,0 +1,177 @@
+/* Writes a guess as a mapping file, with the notation that the cells prove. */
+#include "csv_cell.h"
+#include "csv_guess.h"
+#include "csv_list.h"
+
+#include <ctype.h>
+
+/* --- notation --- */
+
+/* Counts the cells that fit only one of two notations, and those that fit both differently. */
+struct votes {
+    size_t first, second, ambiguous;
+};
+
+static void vote(struct votes *v, bool fits_first, bool fits_second, bool differs)
+{
+    v->first += fits_first && !fits_second;
+    v->second += fits_second && !fits_first;
+    v->ambiguous += fits_first && fits_second && differs;
+}
+
+struct survey {
+    struct votes dates, decimal;
+    bool has_serials;
+    bool has_separator[5];
+};
+static const char *const LIST_SEPARATORS[] = {",", "|", "，", "、", "；"};
+
+static void survey_time(struct survey *s, struct bytes cell, bool is_date)
+{
+    char a[CSV_TIME_MAX] = "", b[CSV_TIME_MAX] = "";
+    bool dmy = !csv_cell_time(cell, &(struct notation){.dates = DATES_DMY}, is_date, a);
+    bool mdy = !csv_cell_time(cell, &(struct notation){.dates = DATES_MDY}, is_date, b);
+    vote(&s->dates, dmy, mdy, strcmp(a, b) != 0);
+    s->has_serials |=
+        !dmy && !mdy && !csv_cell_time(cell, &(struct notation){.serial_dates = 1900}, is_date, a);
+}
+
+static void survey_number(struct survey *s, struct bytes cell, bool is_whole)
+{
+    decimal_t a = 0, b = 0;
+    if (is_whole && !csv_cell_whole(cell, &(struct notation){0}, &a) && a / DECIMAL_ONE >= 1000 &&
+        !memchr(cell.data, '.', cell.len))
+        return;
+    bool point = !csv_cell_number(cell, &(struct notation){.decimal = '.'}, &a);
+    bool comma = !csv_cell_number(cell, &(struct notation){.decimal = ','}, &b);
+    vote(&s->decimal, point, comma, a != b);
+}
+
+static void survey_list(struct survey *s, struct bytes cell)
+{
+    if (csv_list_is_quoted(cell))
+        return;
+    for (; cell.len > 0; cell = bytes_of(cell.data + 1, cell.len - 1)) {
+        for (size_t k = 0; k < sizeof s->has_separator; k++) {
+            struct bytes rest = cell;
+            s->has_separator[k] |= csv_cell_take(&rest, LIST_SEPARATORS[k]);
+        }
+    }
+}
+
+static bool is_number(const struct guess *g, const struct column *c)
+{
+    if (c->trait)
+        return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
+    if (c->role == COLUMN_LINE)
+        return schema_line_input(schema_event_by_id(g->schema, g->event->lines),
+                                 bytes_of_str(c->target))
+                   ->type == FIELD_NUMBER;
+    for (size_t i = 0; c->role == COLUMN_FIELD && i < g->schema->n_events; i++) {
+        const struct schema_field *f =
+            schema_field_by_name(&g->schema->events[i], bytes_of_str(c->target));
+        if (f && f->type == FIELD_NUMBER)
+            return true;
+    }
+    return false;
+}
+
+static struct survey survey(const struct guess *g)
+{
+    struct survey s = {0};
+    for (size_t i = 0; i < g->n_columns; i++) {
+        const struct column *c = &g->columns[i].column;
+        for (size_t r = 0; r < g->n_rows; r++) {
+            if (g->rows[r][i].len == 0)
+                continue;
+            if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED ||
+                (c->trait && c->trait->type == TRAIT_DATE))
+                survey_time(&s, g->rows[r][i], c->trait != NULL);
+            else if (c->role == COLUMN_TAGS || (c->trait && c->trait->type == TRAIT_SET))
+                survey_list(&s, g->rows[r][i]);
+            else if (is_number(g, c))
+                survey_number(&s, g->rows[r][i], c->trait && c->trait->type == TRAIT_COUNTER);
+        }
+    }
+    return s;
+}
+
+/* --- the text --- */
+
+static void put(struct buf *out, const char *a, const char *b, const char *c)
+{
+    buf_put(out, a, strlen(a));
+    buf_put(out, b, strlen(b));
+    buf_put(out, c, strlen(c));
+}
+
+static void put_name(struct buf *out, struct bytes name)
+{
+    bool is_plain = true;
+    for (size_t i = 0; i < name.len; i++)
+        is_plain &= name.data[i] >= 0x80 || isalpha(name.data[i]) || name.data[i] == '_';
+    buf_put(out, "\"", !is_plain);
+    for (size_t i = 0; i < name.len; i++) {
+        buf_put(out, "\\", name.data[i] == '"' || name.data[i] == '\\');
+        buf_put_u8(out, name.data[i]);
+    }
+    buf_put(out, "\"", !is_plain);
+}
+
+static void put_choice(struct buf *out, struct votes v, const char *key, const char *first,
+                       const char *second)
+{
+    if ((v.first > 0) != (v.second > 0)) {
+        put(out, key, v.first ? first : second, "\n");
+    } else if (v.ambiguous > 0 || v.first > 0) {
+        put(out, "# ", key, first);
+        put(out, " or ", second, "? The values do not tell; ambiguous rows are refused.\n");
+    }
+}
+
+static bool has_chinese_names(const struct guess *g)
+{
+    for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p->column.role != COLUMN_SKIP && (uint8_t)p->name.text[0] >= 0xE4)
+            return true;
+    }
+    return false;
+}
+
+static void put_notation(const struct guess *g, struct buf *out)
+{
+    struct survey s = survey(g);
+    if (s.decimal.ambiguous > 0 && s.decimal.second == 0 && has_chinese_names(g))
+        s.decimal.first++; /* Chinese has no decimal comma */
+    put_choice(out, s.dates, "dates: ", "dmy", "mdy");
+    put_choice(out, s.decimal, "decimal: ", "\".\"", "\",\"");
+    if (s.has_serials)
+        put(out, "serial_dates: 1900", "  # 1904 in workbooks of old Macs", "\n");
+    if (!memchr(s.has_separator, true, sizeof s.has_separator))
+        return;
+    put(out, "lists: \"", ";", "");
+    for (size_t k = 0; k < sizeof s.has_separator; k++)
+        put(out, s.has_separator[k] ? LIST_SEPARATORS[k] : "", "", "");
+    put(out, "\"", "\n", "");
+}
+
+void guess_write(const struct guess *g, struct buf *out)
+{
+    put(out, "columns:", "\n", "");
+    for (size_t i = 0; i < g->n_columns; i++) {
+        const struct proposal *p = &g->columns[i];
+        if (p->is_repeat)
+            continue;
+        put(out, "  ", "", "");
+        put_name(out, g->head->cells[i]);
+        put(out, ": ", column_role_name(p->column.role), p->column.target[0] ? " " : "");
+        put(out, p->column.target, p->note ? "  # " : "", p->note ? p->note : "");
+        put(out, "\n", "", "");
+    }
+    if (g->event)
+        put(out, "event: ", g->event->name, "\n");
+    if (g->is_export)
+        put(out, "decimal: \".\"\n", "verbatim: true", "  # an export of oneid\n");
+    else
+        put_notation(g, out);
+}

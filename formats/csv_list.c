@@ -1,0 +1,134 @@
+#include "csv_list.h"
+
+#include "csv_cell.h"
+
+#include <jansson.h>
+
+struct list {
+    uint8_t *start, *to; /* of the element that is being written */
+    struct oneid_str *elements;
+    size_t n;
+};
+
+static void end_element(struct list *l, bool is_verbatim)
+{
+    struct bytes element = bytes_of(l->start, (size_t)(l->to - l->start));
+    element = is_verbatim ? element : csv_cell_trim(element);
+    if (element.len > 0)
+        l->elements[l->n++] = (struct oneid_str){(const char *)element.data, element.len};
+    l->start = l->to;
+}
+
+/* --- with separators --- */
+
+/* The length of the list separator at the front of `text`; 0: there is none. */
+static size_t separator_at(const char *separators, struct bytes text)
+{
+    for (size_t len; *separators; separators += len) {
+        for (len = 1; ((uint8_t)separators[len] & 0xC0) == 0x80;)
+            len++;
+        if (len <= text.len && memcmp(text.data, separators, len) == 0)
+            return csv_cell_take(&text, ";ext=") ? 0 : len; /* a phone's extension */
+    }
+    return 0;
+}
+
+/* A backslash escapes a separator and itself. */
+static void split_plain(const struct column_map *m, struct bytes text, struct list *l)
+{
+    for (size_t i = 0; i < text.len;) {
+        size_t gap = separator_at(m->lists, bytes_of(text.data + i, text.len - i));
+        if (gap > 0) {
+            end_element(l, m->is_verbatim);
+            i += gap;
+            continue;
+        }
+        if (text.data[i] == '\\' && i + 1 < text.len &&
+            (text.data[i + 1] == '\\' || text.data[i + 1] == ';' ||
+             separator_at(m->lists, bytes_of(text.data + i + 1, text.len - i - 1))))
+            i++;
+        *l->to++ = text.data[i++];
+    }
+    end_element(l, m->is_verbatim);
+}
+
+/* --- as programs write them --- */
+
+static bool is_quote(uint8_t c)
+{
+    return c == '"' || c == '\'';
+}
+
+static struct bytes inside(struct bytes text)
+{
+    return bytes_of(text.data + 1, text.len - 2);
+}
+
+/* [VIP] and {a};{b} are tags that people have named so. */
+bool csv_list_is_quoted(struct bytes text)
+{
+    if (text.len < 2)
+        return false;
+    uint8_t first = text.data[0], last = text.data[text.len - 1];
+    struct bytes inner = csv_cell_trim(inside(text));
+    if (first == '[' && last == ']')
+        return inner.len == 0 || is_quote(inner.data[0]);
+    if (first == '{' && last == '}')
+        return !memchr(inner.data, '{', inner.len);
+    return first == '"' && last == '"';
+}
+
+/* Undoes the escapes of a JSON string, which only ever make it shorter. */
+static void put_quoted(struct bytes quoted, struct list *l)
+{
+    json_t *json = json_loadb((const char *)quoted.data, quoted.len, JSON_DECODE_ANY, NULL);
+    struct bytes text =
+        json ? bytes_of(json_string_value(json), json_string_length(json)) : inside(quoted);
+    memcpy(l->to, text.data, text.len);
+    l->to += text.len;
+    json_decref(json);
+}
+
+/* The length of the text in quotes at the front; 0: there is none. */
+static size_t quoted_at(struct bytes text)
+{
+    for (size_t i = 1; is_quote(text.data[0]) && i < text.len; i += text.data[i] == '\\' ? 2 : 1) {
+        if (text.data[i] == text.data[0])
+            return i + 1;
+    }
+    return 0;
+}
+
+static void split_quoted(struct bytes text, struct list *l)
+{
+    text = text.data[0] == '"' ? text : inside(text);
+    for (size_t len; text.len > 0; text = bytes_of(text.data + len, text.len - len)) {
+        len = l->to == l->start ? quoted_at(text) : 0;
+        if (len > 0)
+            put_quoted(bytes_of(text.data, len), l);
+        else if (text.data[0] == ',' || text.data[0] == ';')
+            end_element(l, false);
+        else if (l->to > l->start || text.data[0] != ' ')
+            *l->to++ = text.data[0];
+        len += len == 0;
+    }
+    end_element(l, false);
+}
+
+bool csv_list_split(const struct column_map *m, struct bytes text, struct arena *arena,
+                    struct oneid_value *out)
+{
+    struct list l = {.start = arena_alloc(arena, text.len + 1),
+                     .elements = arena_alloc(arena, (text.len / 2 + 1) * sizeof *l.elements)};
+    if (!l.start || !l.elements)
+        return false;
+    l.to = l.start;
+    if (!m->is_verbatim && csv_list_is_quoted(text))
+        split_quoted(text, &l);
+    else
+        split_plain(m, text, &l);
+    out->type = ONEID_LIST;
+    out->list = l.elements;
+    out->n_list = l.n;
+    return true;
+}

@@ -1,0 +1,13 @@
+/* The elements of a list in one cell (docs/csv.md). */
+#ifndef FORMATS_CSV_LIST_H
+#define FORMATS_CSV_LIST_H
+
+#include <formats/csv_event.h>
+
+/* Is it a list as programs write it: ["a","b"], ['a'], {a,b} or "a","b"? */
+bool csv_list_is_quoted(struct bytes text);
+/* Leaves out empty elements. The list lives in `arena`. False: out of memory. */
+bool csv_list_split(const struct column_map *m, struct bytes text, struct arena *arena,
+                    struct oneid_value *out);
+
+#endif

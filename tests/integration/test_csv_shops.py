@@ -1,0 +1,216 @@
+"""Shops' own exports with --guess, and files that come again (docs/csv.md)."""
+import json
+import os
+import re
+import unittest
+
+from harness import PATIENT, Cluster
+from shop_exports import DAY, EXPORTS, T
+from test_sdks import CASES, shipped_schema
+
+
+class ShopTest(unittest.TestCase):
+    """The tests share a cluster, and each has its own people."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(nodes=1, shards=2, schema=shipped_schema()).start()
+        cls.addClassCleanup(cls.cluster.stop)
+
+    def run_import(self, text, mapping=None, *options):
+        path = os.path.join(self.cluster.folder, "map.yml")
+        with open(path, "w", encoding="utf-8") as f:
+            f.write(mapping or "")
+        how = ("--map", path) if mapping else ("--guess", "--yes")
+        return self.cluster.ctl("import", "-", *how, *options, *PATIENT, data=text, check=False)
+
+    def load(self, text, mapping=None):
+        out = self.run_import(text, mapping, "--json")
+        self.assertEqual(out.returncode, 0, out.stderr)
+        return json.loads(out.stdout)
+
+    def preview(self, text, mapping=None):
+        out = self.run_import(text, mapping, "--preview")
+        return out.stdout + out.stderr
+
+    def get(self, key):
+        return self.cluster.json("get", key)
+
+    def figures(self, key):
+        metric = self.get(key)["metrics"].get("order", {})
+        return metric.get("count", 0), metric.get("sums", {}).get("amount", 0)
+
+
+class GuessTest(ShopTest):
+    def test_exports_come_in_as_they_are(self):
+        self.maxDiff = None
+        for name, export in EXPORTS.items():
+            with self.subTest(name):
+                out = self.run_import(export.text())
+                roles = dict(re.findall(r'^  "?(.*?)"?: (?!skip)(.*?)(?:  # .*)?$', out.stdout, re.MULTILINE))
+                self.assertEqual(roles, export.roles())
+                self.assertEqual(out.returncode, 1 if export.stops else 0, out.stderr)
+                self.assertIn(export.stops, out.stderr)
+                self.assertEqual({key: self.figures(key) for key in export.orders}, export.orders)
+
+    def test_it_stops_where_it_would_make_empty_people(self):
+        before = self.cluster.stats()["profiles"]
+        for text, reason in (
+                (f"订单号,下单时间,实付金额\nA1,{T},5\n", "names no buyer"),
+                (f"订单号,买家会员名,下单时间,实付金额\nA1,t**1,{T},5\n", "names no buyer"),
+                (f"订单号,收货人,手机号,下单时间,实付金额\nA1,甲,13900400001,{T},5\n", "names no buyer"),
+                ("订单号,会员号,实付金额\nA1,e1,5\n", "no column says when"),
+                ("客户手机号,城市\n139****0001,上海\n", "no column is an identity"),
+                ("M1,张三,13900400002,上海\nM2,李四,13900400003,杭州\n", "no head line"),
+                ("ann@example.com,member\nbob@example.com,member\n", "no head line")):
+            out = self.run_import(text)
+            self.assertEqual(out.returncode, 1, text)
+            self.assertIn(reason, out.stderr)
+            self.assertNotIn("1390040", out.stdout + out.stderr)
+        self.assertEqual(self.cluster.stats()["profiles"], before)
+
+    def test_a_list_of_people_is_no_list_of_orders(self):
+        self.assertNotIn("event:", self.preview(f"会员号,创建时间,消费金额\nl1,{T},300\n"))
+
+    def test_other_peoples_values_and_names_are_no_identities(self):
+        for head, cell in (("Phone (store)", "13900420001"), ("Customer", "Ann Lee"), ("推荐人", "13900420001")):
+            self.assertRegex(self.preview(f"email,{head}\nan@example.com,{cell}\n"), re.escape(head) + '"?: skip')
+
+    def test_a_brands_own_file_is_no_marketplaces(self):
+        shown = self.preview(f"订单号,手机号,天猫ID,会员昵称,宝贝生日,下单时间,金额\nA,13900430001,t1,小鱼,,{T},5\n")
+        self.assertIn("# line 2:  phone:+8613900430001  tmall:t1  event order", shown)
+
+    def test_one_persons_items_keep_their_member(self):
+        for member, rows in (("ann", 2), ("m77", 12)):
+            items = "".join(f"A{i},{member},{T},N1,5\n" for i in range(rows))
+            self.assertIn("会员号: id member", self.preview("订单号,会员号,下单时间,商品编码,单价\n" + items))
+        self.assertIn("member: id member", self.preview("member,sku,qty\nann,N1,1\nann,N2,1\n"))
+
+    def test_of_two_member_columns_the_first_counts(self):
+        summary = self.load("会员ID,会员卡号,城市\n8801,K5501,上海\n")
+        self.assertEqual((summary["refused_links"], self.get("member:8801")["identities"]), (0, {"member": ["8801"]}))
+
+    def test_equal_amounts_of_two_lines_both_count(self):
+        self.load(f"订单号,会员号,下单时间,商品编码,单价,实付金额\nA,two,{T},N1,50,50\nA,two,{T},N2,50,50\n")
+        self.assertEqual(self.figures("member:two"), (1, 100))
+
+    @unittest.skipUnless(os.path.isdir(CASES), "the cases of shared/ are not here")
+    def test_the_shared_files(self):
+        def run(name, *how):
+            path = os.path.join(CASES, "files", name)
+            return self.cluster.ctl("import", path, *(how or ("--guess", "--yes")), *PATIENT, check=False)
+
+        for name in ("remap-members", "remap-orders"):
+            run(f"{name}.csv")
+            self.assertEqual(run(f"{name}.csv", "--map", os.path.join(CASES, "files", f"{name}.yml")).returncode, 0)
+        for name in ("taobao-orders", "walk-ins", "shopify-name", "birthdays", "points-grouped", "tag-lists"):
+            self.assertEqual(run(f"{name}.csv").returncode, 0, name)
+        self.assertEqual(self.get("member:R1")["traits"], {"birth": "1990-05-21", "city": "上海"})
+        expected = {"order:A1": (1, 100), "tmall:tb88001": (2, 119.8), "phone:13900210003": (1, 100),
+                    "email:anna@example.com": (1, 59.9)}
+        self.assertEqual({key: self.figures(key) for key in expected}, expected)
+        self.assertIn("line 3: no identity", run("youzan-customers.csv").stderr)
+        self.assertEqual(self.get("phone:13900290001")["counters"], {"points": 200, "growth": 12})
+        self.assertIn("names no buyer", run("douyin-orders.csv").stderr)
+        self.assertIn("no head line", run("no-head.csv").stderr)
+
+
+class CellsTest(ShopTest):
+    def test_a_walk_in_is_nobody_by_any_way(self):
+        rows = [("散客", "13900410001"), ("散客", "13900410002"), ("非会员", ""), ("w1", ""), ("Walk-in", "")]
+        out = self.run_import("订单号,会员卡号,手机号,下单时间,实付金额\n" + "".join(
+            f"P{i},{card},{phone},{T},5\n" for i, (card, phone) in enumerate(rows)))
+        self.assertIn("accepted 3, duplicates 0, rejected 2, refused links 2", out.stdout)
+        self.assertEqual(re.findall(r"line (\d): .*walk-in", out.stderr), ["4", "6"])
+        self.cluster.events([{"ids": {"member": " 散客", "phone": "13900410002"}}])
+        self.assertEqual(self.get("phone:13900410002")["identities"], {"phone": ["+8613900410002"]})
+        # It is still a valid name, for the profiles of earlier releases.
+        self.assertIn("not found", self.cluster.ctl("get", "member:散客", check=False).stderr)
+
+    def test_an_unreadable_trait_is_left_out_and_told(self):
+        out = self.run_import("member,birth,city\nb1,05/21,上海\nb2,未知,上海\nb3,1990-05-20T16:00:00.000Z,上海\n")
+        self.assertEqual(out.returncode, 0)
+        self.assertRegex(out.stderr, r"^line 2:2: birth: not a date .*\(the row comes in without it\)\n$")
+        self.assertEqual([self.get(f"member:b{i}")["traits"].get("birth") for i in (1, 2, 3)],
+                         [None, None, "1990-05-21"])
+        self.assertIn("'birth' has a cell that cannot be read", self.cluster.ctl("ignored").stdout)
+
+    def test_lists_as_programs_write_them(self):
+        cells = {'"Customer","V, IP"': ["Customer", "V, IP"], '["vip", "\\u65b0"]': ["vip", "新"], "[]": [],
+                 '{vip,"a b"}': ["a b", "vip"], "['x', 'y']": ["x", "y"], "[VIP]": ["[VIP]"]}
+        self.load("member,tags\n" + "".join('t{},"{}"\n'.format(i, c.replace('"', '""')) for i, c in enumerate(cells)))
+        self.assertEqual([sorted(self.get(f"member:t{i}")["tags"]) for i in range(len(cells))], list(cells.values()))
+
+    def test_the_preview_shows_what_will_be_refused(self):
+        rows = [f"A{i},p{i},{T},5,CNY\n" for i in range(12)]
+        rows += ["B,p1,1970-01-01,5,CNY\n", "C,p1,2099-01-01,5,CNY\n", f"D,p1,{T},5,USD\n", f"E,p*,{T},5,CNY\n",
+                 f"A1,p1,{T},5,CNY\n", f"F,p2,{T},5,人民币\n"]
+        text = "订单号,会员号,下单时间,实付金额,币种\n" + "".join(rows)
+        shown = self.preview(text)
+        self.assertIn("# 5 of 18 would be refused", shown)
+        self.assertCountEqual(re.findall(r"# line (\d+):  REFUSED", shown),
+                              re.findall(r"line (\d+):", self.run_import(text).stderr))
+
+    def test_a_misspelt_amount_is_not_called_too_large(self):
+        for amount, hint in (("12O", "such as 1234.5"), ("12000000000000", "within ±9e12")):
+            line = {"ids": {"member": "o"}, "event": {"name": "order", "order_no": "A", "amount": amount}}
+            self.assertIn(hint, self.cluster.ctl("import", "-", data=json.dumps(line), check=False).stderr)
+
+
+class AgainTest(ShopTest):
+    LIST = "columns: {member: id member, city: trait city, news: tag news, labels: tags}\n"
+
+    def test_a_repeated_list_does_not_subscribe_again(self):
+        head = "member,city,news,labels\n"
+        self.load(head + "lu,苏州,yes,vip\nmo,无锡,no,\nni,无锡,yes,\n", self.LIST)
+        self.cluster.events([{"message_id": "stop", "ids": {"member": "lu"}, "tags": {"remove": ["news", "vip"]}}])
+        second = head + "lu,上海,yes,vip;gold\nmo,无锡,yes,\nni,无锡,no,\n"
+        self.assertEqual(self.load(second, self.LIST)["tags_withheld"], 2)
+        self.assertEqual([self.get(f"member:{m}")["tags"] for m in ("lu", "mo", "ni")], [["gold"], ["news"], []])
+        self.assertEqual(self.get("member:lu")["traits"], {"city": "上海"})
+        self.load(second, self.LIST + "tags_again: true\n")
+        self.assertCountEqual(self.get("member:lu")["tags"], ["gold", "news", "vip"])
+
+    def test_the_later_row_of_a_list_wins(self):
+        self.load("member,city,news,labels\nrow,,yes,\nrow,,no,\n", self.LIST)
+        self.assertEqual(self.get("member:row")["tags"], [])
+
+    def test_a_corrected_mapping_applies_and_counts_nothing_twice(self):
+        for member, first in (("r1", ""), ("r2", ", n: add growth"), ("r3", ", at: time"),
+                              ("r4", ", at: time, n: add growth")):
+            text = f"m,at,n,c,t\n{member},{DAY},7,上海,vip\n"
+            second = ", n: add growth, c: trait city, t: tags" + (", at: time" if "time" in first else "")
+            for columns in (first, second, second):
+                self.load(text, f"columns: {{m: id member{columns}}}")
+            person = self.get(f"member:{member}")
+            self.assertEqual((person["traits"], person["counters"], person["tags"]),
+                             ({"city": "上海"}, {"growth": 7}, ["vip"]), first)
+
+    def test_a_row_that_release_0_2_imported_does_not_count_again(self):
+        self.cluster.events([{"message_id": "csv-a54361b8f8a304a1-1", "ids": {"member": "old1"},
+                              "counters": {"points": 7}, "event": {"name": "order", "amount": 100}}])
+        text = "会员号,下单时间,订单号,金额,获得积分,所在地\nold1,2026-12-01 10:00:00,A1,100,7,上海\n"
+        columns = "会员号: id member, 订单号: field order_no, 金额: field amount, 获得积分: add points, 所在地: trait city"
+        self.assertEqual(self.load(text, f"event: order\ncolumns: {{{columns}}}")["duplicates"], 1)
+        person = self.get("member:old1")
+        self.assertEqual((person["counters"], person["traits"]), ({"points": 7}, {"city": "上海"}))
+
+    def test_the_same_file_again_undoes_nothing(self):
+        text, mapping = "m,n,c\ns1,7,上海\n", "columns: {m: id member, n: add growth, c: trait city}"
+        self.load(text, mapping)
+        self.cluster.events([{"message_id": "moved", "ids": {"member": "s1"}, "traits": {"city": "杭州"}}])
+        self.assertIn("duplicates: 1 had counted before", self.run_import(text, mapping).stdout)
+        self.assertEqual(self.get("member:s1")["traits"], {"city": "杭州"})
+
+    def test_a_corrected_mapping_gives_orders_their_amounts(self):
+        text = f"no,m,at,sum,n\nA9,k1,{DAY},100,7\n"
+        for columns in ("no: field order_no", "no: id order, sum: field amount"):
+            self.load(text, f"event: order\ncolumns: {{m: id member, at: time, n: add growth, {columns}}}")
+        self.assertEqual((self.figures("order:A9"), self.get("member:k1")["counters"]), ((1, 100), {"growth": 7}))
+
+    def test_an_order_counts_from_its_payment_to_its_refund(self):
+        steps = (("等待买家付款", 1), ("买家已付款，等待卖家发货", 2), ("退款中", 2), ("部分退款成功", 2),
+                 ("已发货，退款成功", 1), ("交易成功", 1))
+        for status, count in steps:
+            summary = self.load(f"订单号,会员号,下单时间,实付金额,订单状态\nA,u1,{T},5,{status}\nB,u1,{T},5,已完成\n")
+            self.assertEqual((summary["unpaid"], self.figures("member:u1")[0]), (status == "等待买家付款", count), status)

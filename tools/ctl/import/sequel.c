@@ -1,0 +1,243 @@
+#include "sequel.h"
+
+#include <base/hash.h>
+#include <cluster/schema.h>
+#include <formats/value.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+
+void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan *plan, void *ctx)
+{
+    buf_reset(&s->balances);
+    buf_reset(&s->tags);
+    s->all = all;
+    s->ctx = ctx;
+    s->mapping = plan ? plan->mapping : 0;
+    s->counts = plan && plan->counts;
+    if (!plan)
+        return;
+    buf_put(&s->balances, plan->balances, plan->n_balances * sizeof *plan->balances);
+    for (size_t i = plan->n_tags; i-- > 0;) {
+        buf_put(&s->tags, plan->tags[i].data, plan->tags[i].len);
+        buf_put(&s->tags, &plan->tags[i].len, sizeof(size_t));
+    }
+}
+
+void sequel_close(struct sequel *s)
+{
+    buf_free(&s->balances);
+    buf_free(&s->tags);
+}
+
+static void end(struct sequel *s, const struct oneid_result *r, enum oneid_code code)
+{
+    oneid_result_free(s->row);
+    oneid_result_free(s->profile);
+    s->row = s->profile = NULL;
+    s->all->on_end(s->ctx, r, code);
+}
+
+static void follow(struct sequel *s, struct oneid_call *call, oneid_cb cb)
+{
+    enum oneid_code rc = oneid_then(call, cb, s);
+    if (rc != ONEID_OK)
+        end(s, NULL, rc);
+}
+
+/* NULL: the call has failed, and so has the sequel. */
+static const struct oneid_outcome *outcome_of(struct sequel *s, const struct oneid_result *r)
+{
+    if (oneid_result_code(r) == ONEID_OK)
+        return oneid_result_outcome(r);
+    end(s, r, ONEID_OK);
+    return NULL;
+}
+
+static bool is_refused(const struct oneid_outcome *out, const char *ns)
+{
+    for (size_t i = 0; i < out->n_refused; i++) {
+        if (strcmp(out->refused[i]->ns, ns) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A part has the row's stamp, so it keeps its place among the rows. It does not repeat the links
+ * that were refused. */
+static void send_part(struct sequel *s, struct oneid_event part, const char *id, oneid_cb cb)
+{
+    const struct oneid_event *row = oneid_result_event(s->row);
+    struct oneid_identity ids[EVENT_IDENTITIES_MAX];
+    for (size_t i = 0; i < row->n_ids && i < EVENT_IDENTITIES_MAX; i++) {
+        if (!is_refused(oneid_result_outcome(s->row), row->ids[i].ns))
+            ids[part.n_ids++] = row->ids[i];
+    }
+    part.size = sizeof part;
+    part.message_id = oneid_str_of(id);
+    part.ids = part.n_ids ? ids : row->ids;
+    part.n_ids = part.n_ids ? part.n_ids : row->n_ids;
+    if (part.n_counters == 0) { /* a balance opens today */
+        part.time = row->time;
+        part.ts_ms = row->ts_ms;
+        part.order = row->order;
+    }
+    follow(s, oneid_ingest(s->all->client, &part, 0), cb);
+}
+
+static void go_on(struct sequel *s);
+
+/* --- tags ---
+ *
+ * A list without times repeats its "yes" long after the person has unsubscribed. So a tag has one
+ * message id for all lists. It has no source, because some sources begin their ids anew each day.
+ */
+
+static void on_tag(void *ctx, const struct oneid_result *r)
+{
+    struct sequel *s = ctx;
+    if (oneid_result_code(r) == ONEID_ERR_ERASED) { /* a list gave it before the erasure */
+        s->all->tags_withheld += s->lacks_tag;
+        go_on(s);
+        return;
+    }
+    const struct oneid_outcome *out = outcome_of(s, r);
+    if (!out)
+        return;
+    s->all->tags_withheld += out->duplicate && s->lacks_tag;
+    s->all->ignored += out->duplicate ? 0 : out->ignored;
+    s->all->refused += out->duplicate ? 0 : out->n_refused;
+    go_on(s);
+}
+
+static void give_tag(struct sequel *s)
+{
+    const struct oneid_profile *profile = oneid_result_profile(s->profile);
+    struct oneid_str tag;
+    char id[MESSAGE_ID_MAX];
+    s->tags.len -= sizeof tag.len;
+    memcpy(&tag.len, s->tags.data + s->tags.len, sizeof tag.len);
+    s->tags.len -= tag.len;
+    tag.data = (const char *)s->tags.data + s->tags.len;
+    s->lacks_tag = true;
+    for (size_t i = 0; i < profile->n_tags; i++)
+        s->lacks_tag &= !bytes_equal(bytes_of_str_of(profile->tags[i]), bytes_of_str_of(tag));
+    (void)snprintf(id, sizeof id, "listed-tag-%016" PRIx64, hash64(bytes_of_str_of(tag)));
+    send_part(s, (struct oneid_event){.tags_add = &tag, .n_tags_add = 1}, id, on_tag);
+}
+
+/* --- balances ---
+ *
+ * A balance is a total, and counters only add. So it is added only if the person lacks the counter,
+ * and under one message id for all files: two rows or two imports of a person cannot both add. */
+
+static void on_balance(void *ctx, const struct oneid_result *r)
+{
+    struct sequel *s = ctx;
+    const struct oneid_outcome *out = outcome_of(s, r);
+    if (!out)
+        return;
+    s->all->balances_opened += !out->duplicate;
+    s->all->balances_kept += out->duplicate;
+    go_on(s);
+}
+
+/* False: the person has one. */
+static bool open_balance(struct sequel *s)
+{
+    struct oneid_value balance;
+    char id[MESSAGE_ID_MAX];
+    s->balances.len -= sizeof balance;
+    memcpy(&balance, s->balances.data + s->balances.len, sizeof balance);
+    if (oneid_profile_value(oneid_result_profile(s->profile), balance.name))
+        return false;
+    (void)snprintf(id, sizeof id, "opening-balance-%s", balance.name);
+    struct oneid_event part = {
+        .source = oneid_result_event(s->row)->source, .counters = &balance, .n_counters = 1};
+    send_part(s, part, id, on_balance);
+    return true;
+}
+
+/* --- the steps --- */
+
+static void on_profile(void *ctx, const struct oneid_result *r)
+{
+    struct sequel *s = ctx;
+    if (oneid_result_code(r) != ONEID_OK) {
+        end(s, r, ONEID_OK);
+        return;
+    }
+    s->profile = oneid_result_copy(r);
+    if (oneid_result_profile(s->profile))
+        go_on(s);
+    else
+        end(s, NULL, ONEID_ERR_NOMEM);
+}
+
+static void go_on(struct sequel *s)
+{
+    if (!s->profile && s->balances.len + s->tags.len > 0) {
+        follow(s, oneid_get(s->all->client, NULL, oneid_result_one_id(s->row), 0), on_profile);
+        return;
+    }
+    for (; s->balances.len > 0; s->all->balances_kept++) {
+        if (open_balance(s))
+            return;
+    }
+    if (s->tags.len > 0)
+        give_tag(s);
+    else
+        end(s, NULL, ONEID_OK);
+}
+
+/* --- a corrected mapping ---
+ *
+ * A row that has counted is a duplicate under every mapping. So its traits and tags follow under an
+ * id of the mapping. Without a time they also do after the first import: the same file again would
+ * otherwise undo what has happened since. */
+
+static bool has_values_to_send(const struct sequel *s, const struct oneid_result *r)
+{
+    const struct oneid_event *row = s->mapping ? oneid_result_event(r) : NULL;
+    return row && row->n_traits + row->n_tags_add + row->n_tags_remove > 0 &&
+           (oneid_result_outcome(r)->duplicate || row->time.len == 0);
+}
+
+static void on_values(void *ctx, const struct oneid_result *r)
+{
+    if (outcome_of(ctx, r))
+        go_on(ctx);
+}
+
+static void send_values(struct sequel *s)
+{
+    const struct oneid_event *row = oneid_result_event(s->row);
+    char id[MESSAGE_ID_MAX];
+    (void)snprintf(id, sizeof id, "csv-values-%016" PRIx64,
+                   hash64_seed(bytes_of_str_of(row->message_id), s->mapping));
+    struct oneid_event part = {.source = row->source,
+                               .traits = row->traits,
+                               .n_traits = row->n_traits,
+                               .tags_add = row->tags_add,
+                               .n_tags_add = row->n_tags_add,
+                               .tags_remove = row->tags_remove,
+                               .n_tags_remove = row->n_tags_remove};
+    send_part(s, part, id, on_values);
+}
+
+void sequel_run(struct sequel *s, const struct oneid_result *r)
+{
+    bool has_values = has_values_to_send(s, r);
+    s->all->counted += s->counts && oneid_result_outcome(r)->duplicate;
+    if (!has_values && s->balances.len + s->tags.len == 0) {
+        end(s, NULL, ONEID_OK);
+        return;
+    }
+    s->row = oneid_result_copy(r);
+    if (!oneid_result_event(s->row))
+        end(s, NULL, ONEID_ERR_NOMEM);
+    else if (has_values)
+        send_values(s);
+    else
+        go_on(s);
+}

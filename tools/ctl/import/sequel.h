@@ -1,0 +1,49 @@
+/* What a table's row sends after its own event: the parts that count once by rules of their own.
+ * Each has its own message id, so an interrupted import can be run again (docs/csv.md). */
+#ifndef CTL_SEQUEL_H
+#define CTL_SEQUEL_H
+
+#include <base/bytes.h>
+#include <oneid/oneid.h>
+
+/* Of one row. */
+struct sequel_plan {
+    const struct oneid_value *balances; /* their names must outlive the sequel */
+    size_t n_balances;
+    const struct oneid_str *tags; /* a person gets each of them from one list only */
+    size_t n_tags;
+    /* Of the mapping, if the row's message id stays when that is corrected; else 0. */
+    uint64_t mapping;
+    bool counts; /* the row has a plain event or a counter */
+};
+
+/* Of one import. */
+struct sequels {
+    struct oneid_client *client;
+    /* Called once for each sequel_run. `r`: an answer that is not ONEID_OK, or NULL. `code` is not
+     * ONEID_OK if a call could not be made. */
+    void (*on_end)(void *ctx, const struct oneid_result *r, enum oneid_code code);
+    uint64_t balances_opened, balances_kept;
+    uint64_t tags_withheld; /* the person has lost them since an earlier list */
+    uint64_t counted;       /* duplicates with an event or a counter, which no mapping changes */
+    uint64_t ignored, refused;
+};
+
+/* Zero it to start. It serves one row after another. */
+struct sequel {
+    struct sequels *all;
+    void *ctx;
+    struct buf balances; /* struct oneid_value */
+    struct buf tags;     /* each is its text, and then its length as a size_t */
+    uint64_t mapping;
+    bool counts, lacks_tag;
+    struct oneid_result *row, *profile;
+};
+
+/* Copies the plan. NULL: nothing follows. */
+void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan *plan, void *ctx);
+/* `r`: the answer to the row's event, with ONEID_OK. */
+void sequel_run(struct sequel *s, const struct oneid_result *r);
+void sequel_close(struct sequel *s);
+
+#endif
