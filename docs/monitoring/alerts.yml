@@ -194,3 +194,10 @@ groups:
         annotations:
           summary: "no gateway delivers webhook {{ $labels.webhook }}"
           action: "see webhook_bookmark_failed in their logs; oneidctl check"
+      - alert: OneidTransitionsAside
+        expr: max by (webhook) (oneid_gateway_webhook_aside) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "webhook {{ $labels.webhook }} has set aside transitions that its receiver refuses"
+          action: "oneidctl webhook aside; then resend or discard them"

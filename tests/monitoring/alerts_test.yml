@@ -55,6 +55,7 @@ tests:
       - {series: 'oneid_gateway_source_throttled_total{instance="g",source="web"}', values: 0+5x30}
       - {series: 'oneid_gateway_webhook_lease{instance="g",webhook="erp"}', values: 0x30}
       - {series: 'oneid_gateway_webhook_stalled{instance="g",webhook="crm"}', values: 1x30}
+      - {series: 'oneid_gateway_webhook_aside{instance="g",webhook="crm"}', values: 2x30}
     promql_expr_test:
       - expr: *firing
         eval_time: 30m
@@ -66,3 +67,4 @@ tests:
           - {labels: '{alertname="OneidSourcesNotReloaded"}', value: 1}
           - {labels: '{alertname="OneidWebhookStalled"}', value: 1}
           - {labels: '{alertname="OneidWebhookUnattended"}', value: 1}
+          - {labels: '{alertname="OneidTransitionsAside"}', value: 1}
