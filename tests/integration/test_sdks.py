@@ -246,7 +246,8 @@ class RealSdkTest(SdkTest):
 
     def test_each_event_counts_once_while_processes_are_killed(self):
         with open(os.path.join(ROOT, "tests/sdks/package.json"), encoding="utf-8") as f:
-            packages = [p for p in json.load(f)["dependencies"] if p != "@segment/analytics-next"]
+            of_browsers = ("@segment/analytics-next", "@rudderstack/analytics-js", "jsdom")
+            packages = [p for p in json.load(f)["dependencies"] if p not in of_browsers]
         c = self.cluster
         senders = [Sender(p, self.url, c.folder) for p in packages]
         for s in senders:
