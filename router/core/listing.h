@@ -18,6 +18,12 @@ struct listing {
 
 extern const struct task_kind LISTING_KIND;
 
+/* Where an INGEST is listed: under its event's source, or else the one that a gateway relays. */
+static inline struct bytes listing_source(const struct request *q)
+{
+    return q->event && q->event->source.len > 0 ? q->event->source : q->source;
+}
+
 void listing_close(struct listing *l);
 /* An empty `what` counts for the source's rest. */
 void listing_note(struct listing *l, struct bytes source, struct bytes what, uint64_t count);

@@ -67,10 +67,10 @@ static struct task *take_task(struct router *r, const struct request *q, msec_t 
 
 /* A key that may not write must not fill the list with sources. */
 static void list_refused(struct router *r, const struct router_client *from,
-                         const struct event_message *e, const struct error *err)
+                         const struct request *q, const struct error *err)
 {
-    bool is_named = e && from->roles & ROLE_WRITER && bytes_is_utf8(e->source);
-    listing_note_refusal(&r->listing, is_named ? e->source : bytes_of_str(""), err->code,
+    bool is_named = from->roles & ROLE_WRITER && bytes_is_utf8(listing_source(q));
+    listing_note_refusal(&r->listing, is_named ? listing_source(q) : bytes_of_str(""), err->code,
                          bytes_of_str(err->msg));
 }
 
@@ -83,7 +83,7 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
     if (request_check(q, err) != ERR_OK ||
         gate_check(&r->gate, &c->from, q, &caller, &subject, err) != ERR_OK) {
         if (q->type == REQUEST_INGEST)
-            list_refused(r, &c->from, q->event, err);
+            list_refused(r, &c->from, q, err);
         return NULL;
     }
     if (q->gateway)

@@ -299,7 +299,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
         return;
     }
     if (q->type == REQUEST_INGEST)
-        listing_note_refusal(s->listing, q->event->source, rc, bytes_of_str(err.msg));
+        listing_note_refusal(s->listing, listing_source(q), rc, bytes_of_str(err.msg));
     buf_free(&w->place->ignored);
     tasks_fail(s->tasks, t, rc, err.msg);
 }

@@ -43,7 +43,8 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     w->hints = prepare_keep(in, saga_arena(w->place->saga));
     if (!w->hints)
         return error_set(err, ERR_NOMEM, "event");
-    w->place->source = in->source;
+    w->place->source =
+        in->source.len ? in->source : arena_copy(saga_arena(w->place->saga), q->source);
     if (in->record.len > 0 && s->schemas->catalogue->rules >= RULES_BARRED &&
         !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
                        saga_arena(w->place->saga), &in->barred))

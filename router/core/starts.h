@@ -13,7 +13,7 @@ struct saga_place {
     struct saga *saga;        /* kept over uses; NULL: none yet */
     uint32_t n_ignored;       /* parts of its event that were left out */
     struct buf ignored;       /* the text of each */
-    struct bytes source;      /* of its event; in the saga's arena */
+    struct bytes source;      /* as listing_source says; in the saga's arena */
     struct starting *waiting; /* while it waits for a first meeting; in the saga's arena */
 };
 

@@ -87,7 +87,9 @@ class IgnoredTest(unittest.TestCase):
 
     def test_invented_names_push_out_no_other_source(self):
         c = self.start(gateways=1)
-        c.http("POST", "/v1/events", lines({"traits": {"shoe": 1}}))
+        nameless = [{"source": "", **e} for e in ({"traits": {"shoe": 1}}, {"event": "nope"}, {"spend": {"points": 1}})]
+        c.http("POST", "/v1/events", lines({"traits": {"shoe": 1}}, *nameless))
+        self.assertEqual(list(self.listed("test").values()), [1, 1, 1])
         flood = [{"source": "web", "traits": {f"t{i}-{k}": 1 for k in range(20)}} for i in range(100)]
         self.assertEqual(c.http("POST", "/v1/events", lines(*flood)).json["ignored"], 2000)
         web = c.json("ignored", "list", "web", *PATIENT)
