@@ -353,7 +353,6 @@ class Cluster:
             e = dict(e)
             e.setdefault("message_id", f"m{id(events)}-{i}")
             lines.append(json.dumps(e, ensure_ascii=False))
-        kw.setdefault("check", bool(lines))  # an empty import exits with 1
         return self.ctl("import", "-", *deadline, data="\n".join(lines) + "\n", **kw)
 
     def count(self, expr):

@@ -174,8 +174,9 @@ class FilesTest(ClusterTest):
         self.assertEqual((status, json.loads(out)["accepted"], json.loads(out)["rejected"]), (1, 8, 0))
         self.assertIn("cut off", err)
         self.assertIn("up to 8 are settled", err)
-        for data in ("", "[]", "text\n"):
-            self.assertIn("nothing came in", self.refusal(data, "--rejects", self.write("rejects", ""), mapping=None))
+        rejects = ("--rejects", self.write("rejects", ""))
+        self.assertIn("nothing came in", self.refusal("text\n", *rejects, mapping=None))
+        self.assertEqual([self.pipe(data, mapping=None)[0] for data in ("", "[]")], [0, 0])
 
     def test_several_files_come_in_one_after_the_other(self):
         a = self.write("a.csv", "member,city\nm1,上海\nm2,上海,x\n")
@@ -220,8 +221,8 @@ class FilesTest(ClusterTest):
         self.assertEqual(self.cluster.json("import", path, "--guess", "--yes", *PATIENT)["accepted"], len(names))
         self.assertEqual(sorted(self.cluster.ctl(*export).stdout.splitlines()), before)
         self.assertEqual(self.cluster.ctl(*export, "--out", path, "--format", "jsonl").returncode, 0)
-        for wrong in (("--excel", "--raw"), ("--excel", "--format", "jsonl"), ("--encoding", "big5"),
-                      ("--out", path + ".xlsx")):
+        self.assertIn("not a workbook", self.cluster.ctl(*export, "--out", path + ".xlsx").stderr)
+        for wrong in (("--excel", "--raw"), ("--excel", "--format", "jsonl"), ("--encoding", "big5")):
             self.assertEqual(self.cluster.ctl(*export, *wrong, check=False).returncode, 2, wrong)
 
     def test_a_terminal_gets_no_control_characters(self):

@@ -415,8 +415,9 @@ static int conclude(struct import *m, int status)
         complain("%s", err.msg);
         rc = EXIT_PROBLEM;
     }
-    if (status == EXIT_OK && m->accepted + m->duplicates + m->short_spends == 0) {
-        bool may_be_table = !m->is_table && m->sent == 0 && m->rejects.n > 0;
+    if (status == EXIT_OK && m->rejects.n > 0 &&
+        m->accepted + m->duplicates + m->short_spends == 0) {
+        bool may_be_table = !m->is_table && m->sent == 0;
         complain("nothing came in%s",
                  may_be_table ? "; if these are the rows of a table, not events, add --guess" : "");
         return EXIT_PROBLEM;
