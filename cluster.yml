@@ -33,6 +33,7 @@ gateways:
 
 # The applications that may use the gateways: a list, or a file with that list. It holds only hashes
 # of keys; `oneidctl source-key` makes a line. `oneidctl keygen --all` creates a missing file.
+# A key in a web page or an app needs `public: true` (docs/public-keys.md).
 sources: ./keys/sources.yml
 
 # Authentication. `keys` is the folder with the secret keys of the processes that run here

@@ -1,5 +1,5 @@
 #include "intake.h"
-#include "public.h"
+#include "visit.h"
 
 #include <base/alloc.h>
 #include <formats/event_line.h>
@@ -48,16 +48,6 @@ struct batches {
     struct flight flights[IN_FLIGHT_MAX], *free;
     bool is_stopped;
     uint64_t accepted, duplicates, refused, failed;
-};
-
-/* What a batch of a public source has in addition. */
-struct visit {
-    struct public_call call;
-    size_t position;             /* of the call */
-    bool is_due;                 /* the call is admitted, and not sent yet */
-    struct buf asked;            /* the last anonymous id that was looked up */
-    struct oneid_result *holder; /* the answer; NULL: it is awaited, or none was asked for */
-    struct batch_outcome told;   /* only its counts */
 };
 
 struct batch {
@@ -141,7 +131,7 @@ static void fail(struct batch *b, enum oneid_code code, const char *text)
 static void refuse(struct batch *b, struct batch_refusal r)
 {
     b->outcome.refused++;
-    if ((b->visit ? ++b->visit->told.refused : b->outcome.refused) > BATCH_REFUSALS_MAX)
+    if ((b->visit ? ++b->visit->refused : b->outcome.refused) > BATCH_REFUSALS_MAX)
         return;
     r.reason = keep(b, r.reason ? r.reason : "");
     r.counter = r.counter ? keep(b, r.counter) : NULL;
@@ -184,17 +174,6 @@ static int by_position(const void *a, const void *b)
     return (x->position > y->position) - (x->position < y->position);
 }
 
-static void end_visit(struct visit *v, struct batch_outcome *o)
-{
-    o->accepted = v->told.accepted;
-    o->duplicates = 0;
-    o->refused = v->told.refused;
-    o->ignored = v->told.ignored;
-    public_close(&v->call);
-    buf_free(&v->asked);
-    oneid_result_free(v->holder);
-}
-
 static bool awaits_holder(const struct batch *b)
 {
     return b->visit && b->visit->is_due && !b->visit->holder;
@@ -216,7 +195,7 @@ static void finish(struct batch *b)
     b->all->refused += o->refused;
     b->all->failed += o->failure != ONEID_OK;
     if (b->visit)
-        end_visit(b->visit, o);
+        visit_end(b->visit, o);
     end_reading(b);
     b->lane->n_batches--;
     b->done(b->ctx, b->x, o);
@@ -284,78 +263,29 @@ static void send_event(struct batch *b, const struct batch_item *item)
 static void on_holder(void *ctx, const struct oneid_result *r)
 {
     struct batch *b = ctx;
-    enum oneid_code code = oneid_result_code(r);
-    if (code == ONEID_OK || code == ONEID_ERR_NOT_FOUND || code == ONEID_ERR_INVALID)
-        b->visit->holder = oneid_result_copy(r);
-    else
-        fail(b, code, "the cluster has not looked up an anonymous id");
+    if (!visit_learn(b->visit, r))
+        fail(b, oneid_result_code(r), "the cluster has not looked up an anonymous id");
     b->in_flight--;
     b->deadline = now_of(b->all) + PATIENCE_MS;
     pump_soon(b->all);
     move_on(b);
 }
 
-/* The calls of a batch mostly share their anonymous id. The gateway asks in its own name: the
- * source never sees the answer. */
-static void look_up(struct batch *b)
+/* False: the holder of its anonymous id is not known yet. */
+static bool send_due(struct batch *b)
 {
-    struct visit *v = b->visit;
-    const struct oneid_identity *id = &v->call.anonymous;
-    if (v->holder && bytes_equal(buf_bytes(&v->asked), bytes_of(id->value.data, id->value.len)))
-        return;
-    oneid_result_free(v->holder);
-    v->holder = NULL;
-    buf_reset(&v->asked);
-    buf_put(&v->asked, id->value.data, id->value.len);
-    uint32_t left_ms = (uint32_t)(b->deadline - now_of(b->all));
-    enum oneid_code code =
-        oneid_then(oneid_get(b->all->gateway->client, id, 0, left_ms), on_holder, b);
+    struct oneid_call *call = visit_ask(b->visit, (uint32_t)(b->deadline - now_of(b->all)));
+    if (!call) {
+        struct batch_item item = visit_settle(b->visit);
+        send_event(b, &item);
+        return true;
+    }
+    enum oneid_code code = oneid_then(call, on_holder, b);
     if (code == ONEID_OK)
         b->in_flight++;
     else
         fail(b, code, oneid_error_text());
-}
-
-static struct bytes token_of(const struct exchange *x, const struct batch_item *item)
-{
-    const char *header = exchange_header(x, "Oneid-Token");
-    if (item->token.len > 0)
-        return item->token;
-    return bytes_of_str(header ? header : exchange_query(x, TOKEN_KEY));
-}
-
-/* Makes the item's event harmless, or refuses it. A call with an anonymous id becomes due. */
-static void admit(struct batch *b, struct batch_item *item)
-{
-    struct visit *v = b->visit;
-    const struct public_rules rules = {intake_rules(b->x), b->lane->source, exchange_limits(b->x),
-                                       clock_wall_ms()};
-    bool ok = public_admit(&v->call, &rules, item->event, token_of(b->x, item));
-    *item = (struct batch_item){
-        .position = item->position, .event = ok ? &v->call.event : NULL, .reason = v->call.refusal};
-    v->told.accepted += ok;
-    v->told.ignored += ok ? v->call.event.n_ignored + v->call.n_notes : 0;
-    for (size_t i = 0; ok && i < v->call.n_notes; i++)
-        exchange_list(b->x, v->call.notes[i]);
-    v->position = item->position;
-    v->is_due = ok && v->call.anonymous.ns;
-    if (v->is_due)
-        look_up(b);
-}
-
-/* False: the holder of its anonymous id is not known yet. */
-static bool send_due(struct batch *b)
-{
-    struct visit *v = b->visit;
-    if (!v->holder)
-        return false;
-    v->is_due = false;
-    const char *note =
-        public_settle(&v->call, intake_rules(b->x).schema, oneid_result_profile(v->holder));
-    if (note)
-        exchange_list(b->x, note);
-    send_event(b, &(struct batch_item){.position = v->position, .event = &v->call.event});
-    return true;
+    return false;
 }
 
 /* --- turns --- */
@@ -380,7 +310,7 @@ static bool step(struct batch *b)
         exchange_charge(b->x, b->pulled++ > 0); /* the request has paid for the first */
     }
     if (b->visit && item.event)
-        admit(b, &item);
+        visit_admit(b->visit, &item);
     if (b->visit && b->visit->is_due)
         return send_due(b);
     bool must_wait = item.event && item.event->n_spends > 0 && b->in_flight > 0;
@@ -462,8 +392,10 @@ void batch_ingest(struct exchange *x, batch_pull_cb pull, batch_done_cb done, vo
                         .done = done,
                         .ctx = ctx,
                         .deadline = now_of(all) + PATIENCE_MS};
-    if (b->lane->source->is_public && intake_rules(x).schema)
+    if (b->lane->source->is_public && intake_rules(x).schema) {
         b->visit = exchange_alloc(x, sizeof *b->visit);
+        b->visit->x = x;
+    }
     b->lane->n_batches++;
     enqueue(&b->lane->waiting, b);
     admit_waiting(b->lane);

@@ -1,5 +1,6 @@
 """Public sources and their tokens, and the permissions of other sources."""
 import base64
+import contextlib
 import hashlib
 import hmac
 import http.client
@@ -104,7 +105,8 @@ class PublicTest(SourceTest):
         who = {"userId": "10002", "anonymousId": "mallory", "context": {
             **signed, "traits": {"phone": phone}, "externalIds": [{"type": "member", "id": "M1"}]}}
         calls = [{"type": "identify", "traits": {"phone": phone, "city": "x"}}, {"type": "alias", "previousId": phone},
-                 *({"type": "track", "event": f"Order {what}", "properties": {"order_id": "A1", "total": 1, "card": "M1"}}
+                 *({"type": "track", "event": f"Order {what}",
+                    "properties": {"order_id": "A1", "total": 1, "card": "M1"}}
                    for what in ("Completed", "Updated", "Cancelled", "Refunded"))]
         body = {"batch": [{**who, **call, "messageId": f"m{next(NUMBERS)}"} for call in calls]}
         answers.append(self.cluster.http("POST", "/v1/batch", body, key=WEB, headers={"X-Strict-Mode": "1"})[::2])
@@ -155,7 +157,8 @@ class PublicTest(SourceTest):
         now = int(time.time() * 1000)
         visit = {"ids": {"anon": "a"}, "event": "view", "tags": ["seen"]}
         self.send({**visit, "traits": {"city": "武汉"}, "ts": now + 3600000, "source": "crm"})
-        self.assertEqual(self.send({**visit, "ts": "2020-01-01T00:00:00Z"}, {**visit, "ids": {"user": "u"}})["refused"], 2)
+        answer = self.send({**visit, "ts": "2020-01-01T00:00:00Z"}, {**visit, "ids": {"user": "u"}})
+        self.assertEqual(answer["refused"], 2)
         visitor = self.get("anon:a")
         self.assertEqual((visitor["traits"], visitor["tags"], list(visitor["channels"])),
                          ({"city": "武汉"}, ["seen"], ["web"]))
@@ -193,8 +196,8 @@ class PublicTest(SourceTest):
         good, other = sign(user), sign({"sub": "v"})
         self.assertTrue(is_taken(good) and is_taken(sign({**user, "exp": now - 5, "nbf": now + 5})))
         for i, bad in enumerate([
-                other, other.rsplit(".", 1)[0] + "." + good.rsplit(".", 1)[1], good[:-1], good + ".x", good + "A", "", ".",
-                "..", "a.b.c", 5, {"sub": "u"}, sign(user, SECRET + "x"), sign(user, header={"alg": "none"}),
+                other, other.rsplit(".", 1)[0] + "." + good.rsplit(".", 1)[1], good[:-1], good + ".x", good + "A",
+                "", ".", "..", "a.b.c", 5, user, sign(user, SECRET + "x"), sign(user, header={"alg": "none"}),
                 sign(user, header={"alg": "none"}).rsplit(".", 1)[0] + ".", sign(user, header={"alg": "RS256"}),
                 sign(user, header={"alg": "HS512"}, digest=hashlib.sha512), sign({}), sign({"sub": {"a": 1}}),
                 sign(user, header={"alg": "HS256", "crit": ["b64"]}), sign({"ids": {"member": "u", "shoe": "u"}}),
@@ -235,6 +238,24 @@ class PublicTest(SourceTest):
             self.cluster.wait(lambda: seen("page") == ({"city": "Dali"}, {"view": 2}), "RudderStack's page")
         self.expect_listed("'order' is a record")
         self.assertNotIn("'oneid_token'", self.cluster.ctl("ignored").stdout)
+
+
+class FailureTest(SourceTest):
+    def test_a_call_waits_for_its_look_up(self):
+        c = self.cluster
+        visits = [{"message_id": f"v{i}", "ids": {"anon": f"a{i // 2}"}, "event": "view"} for i in range(600)]
+        self.assertEqual(self.send(*visits)["accepted"], 600)
+        self.assertEqual(c.count("count(view, 2d) = 2"), 300)
+        c.terminate("node-1")
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", c.gateway_ports[0], timeout=WAIT_S)) as page:
+            page.request("POST", "/v1/events", json.dumps({**visits[0], "message_id": "late"}),
+                         {"Authorization": f"Bearer {WEB}"})
+            c.start_node(1)
+            status = page.getresponse().status
+        self.assertIn(status, (200, 503))
+        c.wait_serving()
+        self.send({**visits[0], "message_id": "late"})
+        self.assertEqual(self.get("anon:a0")["metrics"]["view"]["count"], 3)
 
 
 class ConfigurationTest(SourceTest):
@@ -278,7 +299,8 @@ class ConfigurationTest(SourceTest):
 
 class PermissionTest(SourceTest):
     sources = {"crm": SOURCES["crm"],
-               "tablet": ("tablet", "read, export, watch", None, "fields: [city, member, phone], mask: [phone], watch: [all]"),
+               "tablet": ("tablet", "read, export, watch", None,
+                          "fields: [city, member, phone], mask: [phone], watch: [all]"),
                "till": ("till", "write", None, "write: [member, growth, 'event:order']"),
                "typo": ("typo", "write, read", None, "mask: [fone]")}
 
@@ -288,13 +310,15 @@ class PermissionTest(SourceTest):
         for name in "all", "other":
             c.ctl("segment", "define", name, 'city = "上海"', *PATIENT)
         seen = self.read("/v1/profiles/member:M1", "tablet").json
-        self.assertEqual((seen["identities"], seen["traits"], seen["counters"]), ({"member": ["M1"]}, {"city": "上海"}, {}))
+        self.assertEqual((seen["identities"], seen["traits"], seen["counters"]),
+                         ({"member": ["M1"]}, {"city": "上海"}, {}))
         self.assertEqual(self.get("member:M1")["counters"], {"points": 500})
         self.assertEqual(self.read("/v1/profiles/member:M1/history", "tablet").json["items"], [])
         self.assertEqual(c.http("POST", "/v1/segments/count", {"expr": "points > 0"}, key="tablet").status, 403)
         self.assertEqual(self.read("/v1/segments/other/watch", "tablet").status, 403)
         self.assertEqual(self.read("/v1/profiles/member:M1", "typo").status, 403)
-        self.assertEqual(c.http("POST", "/v1/events", {"message_id": "a", "ids": {"member": "M1"}}, key="typo").status, 503)
+        event = {"message_id": "a", "ids": {"member": "M1"}}
+        self.assertEqual(c.http("POST", "/v1/events", event, key="typo").status, 503)
         export = self.read("/v1/export?expr=has(member)&fields=city&ids=member,phone", "tablet").body.decode()
         self.assertTrue("M1" in export and PHONE not in export, export)
 
