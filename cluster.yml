@@ -67,6 +67,7 @@ earliest: 2000-01-01
 #   block      values to ignore, besides the built-in ones (null, unknown, 0000, 138****5678, ...);
 #              * matches any characters, ? for one, \* and \? for themselves
 #   bridges    false: it belongs to a person but never joins two (a shared device); default true
+#   hash       its values are hashes of another namespace's, whose limit it takes (docs/hashes.md)
 identities:
   - {name: member,   limit: 1}
   - {name: user,     limit: 1}    # the login id of the Segment and Sensors SDKs
@@ -81,6 +82,9 @@ identities:
   - {name: email,    limit: 5, over_limit: newest, normalize: email}
   - {name: anon,     limit: 50}   # the anonymous ids of those SDKs
   - {name: device,   limit: 10, bridges: false}
+  # Tmall's member programme. The key is in keys/mix_mobile.secret; `oneidctl hash key-check` prints its check.
+  # - name: mix_mobile
+  #   hash: {of: phone, recipe: "md5(md5('tmall' + national + key))", key_check: c8712499da49959d}
 
 # Traits of a person. For each:
 #   type     enum (few values; for breakdowns), string, date, number, counter (a sum),

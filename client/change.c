@@ -67,6 +67,15 @@ struct oneid_call *oneid_link(struct oneid_client *c, const struct oneid_identit
     return client_start(c, &in, &s, deadline_ms);
 }
 
+struct oneid_call *oneid_link_hashes(struct oneid_client *c, const struct oneid_identity *id,
+                                     uint32_t deadline_ms)
+{
+    struct input in = {0};
+    struct step s = {.request = {.type = REQUEST_LINK_HASHES, .id = input_identity(&in, id)},
+                     .type = &OUTCOME_RESULT};
+    return client_start(c, &in, &s, deadline_ms);
+}
+
 static struct oneid_result *on_new_owner_linked(struct oneid_call *call, struct oneid_result *r)
 {
     return result_explain(

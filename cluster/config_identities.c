@@ -14,10 +14,17 @@ enum { IDENTITY_LIMIT_MAX = 100000, PRIORITY_MAX = 1000000, TAGS_MAX = 10000, TA
 enum { WILD_MAX = 32, WILD_LEN_MAX = 64 };
 
 static const struct config_key NAMESPACE_KEYS[] = {
-    {"name", true},   {"limit", true},    {"priority", false}, {"normalize", false},
-    {"block", false}, {"bridges", false}, {"country", false},  {"over_limit", false},
+    {"name", true},       {"limit", true},       {"priority", false},
+    {"normalize", false}, {"block", false},      {"bridges", false},
+    {"country", false},   {"over_limit", false}, {"hash", false},
 };
 enum { N_NAMESPACE_KEYS = sizeof NAMESPACE_KEYS / sizeof *NAMESPACE_KEYS };
+
+/* The other keys follow from the namespace that it is a hash of. */
+static const struct config_key HASHED_KEYS[] = {
+    {"name", true}, {"hash", true}, {"priority", false}, {"normalize", false}, {"block", false},
+};
+enum { N_HASHED_KEYS = sizeof HASHED_KEYS / sizeof *HASHED_KEYS };
 
 static const char *const NORMALIZE_WORDS[] = {
     [NORMALIZE_NONE] = "none",
@@ -139,7 +146,11 @@ static struct schema_namespace read_namespace(struct config_node n, size_t place
                                               struct config_names *names, bool is_file)
 {
     struct config_node name = config_get(n, "name");
-    config_map(n, NAMESPACE_KEYS, N_NAMESPACE_KEYS);
+    struct config_node hash = config_get(n, "hash");
+    if (config_exists(hash))
+        config_map(n, HASHED_KEYS, N_HASHED_KEYS);
+    else
+        config_map(n, NAMESPACE_KEYS, N_NAMESPACE_KEYS);
     struct schema_namespace ns = {
         .name = config_name(name),
         .limit = (uint32_t)config_int(config_get(n, "limit"), 1, IDENTITY_LIMIT_MAX, 1),
@@ -155,6 +166,7 @@ static struct schema_namespace read_namespace(struct config_node n, size_t place
         config_fail(name, "expected another name than '%s': it is reserved", ns.name);
     ns.country = read_country(config_get(n, "country"), ns.normalize);
     read_block(n, &ns, is_file);
+    ns.hash = config_read_hash(hash, ns.normalize);
     return ns;
 }
 
@@ -192,6 +204,7 @@ void config_read_identities(struct config_node n, struct cluster_config *c)
         return;
     for (size_t i = 1; i < s->n_namespaces; i++)
         refuse_equal_priority(n, s, i);
+    config_join_hashes(n, s);
     qsort(s->namespaces, s->n_namespaces, sizeof *s->namespaces, compare_priority);
 }
 

@@ -41,6 +41,10 @@ void config_read_strict(struct config_node n, struct cluster_config *c);
 void config_read_earliest(struct config_node n, struct cluster_config *c);
 void config_read_limits(struct config_node n, struct cluster_config *c);
 void config_read_identities(struct config_node n, struct cluster_config *c);
+/* The `hash` of a namespace; NULL: it has none. */
+const struct schema_hash *config_read_hash(struct config_node n, enum normalize how);
+/* Completes the namespaces with a hash. They must be valid, and in the order of `list`. */
+void config_join_hashes(struct config_node list, struct schema *s);
 void config_read_traits(struct config_node n, struct cluster_config *c);
 void config_read_tags(struct config_node n, struct cluster_config *c);
 void config_read_events(struct config_node n, struct cluster_config *c);

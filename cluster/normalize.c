@@ -1,3 +1,4 @@
+#include <cluster/hashed.h>
 #include <cluster/schema.h>
 
 #include "nobody.h"
@@ -160,9 +161,31 @@ static enum identity_verdict to_phone(const struct schema_namespace *ns, struct 
     return out->data ? IDENTITY_OK : IDENTITY_TOO_LONG;
 }
 
+/* Hex digits in either case. */
+static enum identity_verdict to_hash(const struct schema_hash *hash, struct bytes v,
+                                     struct arena *arena, struct bytes *out)
+{
+    uint8_t text[IDENTITY_VALUE_MAX];
+    if (v.len != hash->len)
+        return IDENTITY_BAD_FORM;
+    for (size_t i = 0; i < v.len; i++) {
+        uint8_t c = plain_lower(v.data[i]);
+        if (!is_digit(c) && (c < 'a' || c > 'f'))
+            return IDENTITY_BAD_FORM;
+        text[i] = hash->is_upper && !is_digit(c) ? (uint8_t)(c - 'a' + 'A') : c;
+    }
+    *out = v;
+    if (bytes_equal(v, bytes_of(text, v.len)))
+        return IDENTITY_OK;
+    *out = arena_copy(arena, bytes_of(text, v.len));
+    return out->data ? IDENTITY_OK : IDENTITY_TOO_LONG;
+}
+
 static enum identity_verdict apply(const struct schema_namespace *ns, struct bytes v,
                                    struct arena *arena, struct bytes *out)
 {
+    if (ns->hash)
+        return to_hash(ns->hash, v, arena, out);
     switch (ns->normalize) {
     case NORMALIZE_NONE:
         break;

@@ -2,6 +2,8 @@
 
 #include "config_internal.h"
 
+#include <cluster/hashed.h>
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -60,6 +62,35 @@ static void compare_limit(const struct comparing *c, const struct schema_namespa
             now->name, now->limit, was->limit);
 }
 
+/* `was` NULL: the namespace is new. */
+static void compare_hash(const struct comparing *c, const struct schema_namespace *was,
+                         const struct schema_namespace *now)
+{
+    if (hashed_is_same(was ? was->hash : NULL, now->hash))
+        return;
+    if (!now->hash) {
+        say(c, SCHEMA_CHANGES,
+            "identity %s is no hash any more. People keep their values, also when the hashed "
+            "identity leaves them.",
+            now->name);
+    } else if (was && was->hash) {
+        say(c, SCHEMA_REFUSED,
+            "identity %s: its hash or key cannot change: people hold the old hashes. Declare an "
+            "identity of another name for the new ones, and take 'hash' from this one.",
+            now->name);
+    } else {
+        say(c, SCHEMA_CHANGES,
+            "identity %s is a hash of %s, and has its limit. People who have a value and its hash "
+            "are merged: by their next event, or by 'oneidctl hash link', which 'schema apply' "
+            "runs.",
+            now->name, now->hash->of_name);
+        if (was)
+            say(c, SCHEMA_CHANGES,
+                "identity %s: people are found by it only if it has %zu hex digits in %s case.",
+                now->name, now->hash->len, now->hash->is_upper ? "upper" : "lower");
+    }
+}
+
 static void compare_namespace(const struct comparing *c, const struct schema_namespace *was,
                               const struct schema_namespace *now)
 {
@@ -103,10 +134,11 @@ static void compare_namespaces(const struct comparing *c, const struct schema *w
     for (size_t i = 0; i < now->n_namespaces; i++) {
         const struct schema_namespace *n = &now->namespaces[i];
         const struct schema_namespace *old = schema_namespace_by_id(was, n->id);
-        if (!old) {
+        if (!old)
             say(c, SCHEMA_CHANGES, "identity %s is new.", n->name);
+        compare_hash(c, old, n);
+        if (!old)
             continue;
-        }
         compare_namespace(c, old, n);
         is_other_order = is_other_order || (size_t)(old - was->namespaces) < k;
         k = (size_t)(old - was->namespaces);

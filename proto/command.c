@@ -165,8 +165,8 @@ static bool check_row(struct decoder *d, const struct command *c, const struct r
     }
     if (c->n_ids < row->fewest_ids)
         return decoder_fail(d, "missing identity");
-    if (c->n_ids > row->most_ids ||
-        (c->n_ids > 1 && c->type == COMMAND_GET && c->aspect != ASPECT_UNLINK))
+    if (c->n_ids > row->most_ids || (c->n_ids > 1 && c->type == COMMAND_GET &&
+                                     c->aspect != ASPECT_UNLINK && c->aspect != ASPECT_FREE))
         return decoder_fail(d, "too many identities for its type");
     if (!c->profile && c->n_ids == 0 && (row->flags & COMMAND_IS_AT_IDENTITY))
         return decoder_fail(d, "missing profile and identity");
@@ -187,10 +187,22 @@ static bool check_skips(struct decoder *d, const struct command *c)
     return true;
 }
 
+/* The origin of a hash is no hash itself. */
+static bool check_origins(struct decoder *d, const struct command *c)
+{
+    const uint8_t *origins = c->origins.data;
+    bool ok = c->origins.len == 0 || c->origins.len == c->n_ids;
+    for (size_t i = 0; i < c->origins.len && ok; i++)
+        ok = origins[i] == 0 || (origins[i] <= c->n_ids && origins[origins[i] - 1] == 0);
+    return ok || decoder_fail(d, "origins do not fit the identities");
+}
+
 /* The rules that a row cannot express. */
 static bool check_payload(struct decoder *d, const struct command *c)
 {
     struct behaviour b;
+    if (!check_origins(d, c))
+        return false;
     switch ((int)c->type) {
     case COMMAND_APPLY:
         if (!facts_check(c->facts))

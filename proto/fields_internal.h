@@ -112,6 +112,7 @@
     FIELD(X, 35, U32, rules, ANY) \
     FIELD(X, 36, BYTES, record, ANY)                                                               \
     FIELD(X, 40, BYTES, barred, ANY)                                                               \
+    FIELD(X, 45, BYTES, origins, EVENT_IDENTITIES_MAX)                                             \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
     FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
     FIELD(X, 60, S64, day, ANY)

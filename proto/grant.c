@@ -1,6 +1,7 @@
 #include <proto/grant.h>
 
 #include <base/hash.h>
+#include <cluster/hashed.h>
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -278,6 +279,16 @@ bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name)
     return !g;
 }
 
+bool grant_may_see_ids(const struct grant *g, const struct schema_namespace *ns)
+{
+    for (const struct grant *at = g; at && ns->hash; at = at->outer) {
+        if (!at->lists[GRANT_FIELDS].is_given &&
+            !sees(at, DATUM_ID, bytes_of_str(ns->hash->of_name)))
+            return false;
+    }
+    return grant_may_see(g, DATUM_ID, bytes_of_str(ns->name));
+}
+
 bool grant_may_write(const struct grant *g, enum datum kind, struct bytes name)
 {
     while (g && writes(g, kind, name))
@@ -310,8 +321,10 @@ static const struct rules *list_of_tags(const struct grant *g)
 void grant_list_visible(const struct grant *g, const struct schema *schema, grant_name_cb cb,
                         void *ctx)
 {
-    for (size_t i = 0; i < schema->n_namespaces; i++)
-        tell_visible(g, DATUM_ID, schema->namespaces[i].name, cb, ctx);
+    for (size_t i = 0; i < schema->n_namespaces; i++) {
+        if (grant_may_see_ids(g, &schema->namespaces[i]))
+            tell_visible(g, DATUM_ID, schema->namespaces[i].name, cb, ctx);
+    }
     for (size_t i = 0; i < schema->n_traits; i++)
         tell_visible(g, DATUM_TRAIT, schema->traits[i].name, cb, ctx);
     for (size_t i = 0; i < schema->n_events; i++) {

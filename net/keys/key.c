@@ -158,10 +158,15 @@ enum error_code key_read_file(const char *path, size_t max, struct buf *out, str
     return read_file(path, false, max, out, err);
 }
 
+enum error_code key_read_secret(const char *path, struct buf *out, struct error *err)
+{
+    return read_file(path, true, KEY_FILE_MAX, out, err);
+}
+
 enum error_code key_pair_load(const char *path, struct key_pair *out, struct error *err)
 {
     struct buf text = {0};
-    enum error_code rc = read_file(path, true, KEY_FILE_MAX, &text, err);
+    enum error_code rc = key_read_secret(path, &text, err);
     if (rc == ERR_OK)
         rc = key_pair_parse(path, buf_bytes(&text), out, err);
     if (text.data)

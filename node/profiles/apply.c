@@ -3,6 +3,7 @@
 #include "points.h"
 #include "erase.h"
 #include "records.h"
+#include "aliases.h"
 
 #include <base/hash.h>
 
@@ -136,8 +137,10 @@ static bool answer_barred(struct applying *a, enum refusal reason, one_id owner)
         arena_alloc(a->arena, (a->c->n_ids + a->c->n_skips) * sizeof *a->out->refused);
     for (size_t i = 0; a->out->refused && i < a->c->n_skips; i++)
         a->out->refused[a->out->n_refused++] = a->c->skips[i];
-    for (size_t i = 0; a->out->refused && i < a->c->n_ids; i++)
-        a->out->refused[a->out->n_refused++] = (struct skip){a->c->ids[i], reason};
+    for (size_t i = 0; a->out->refused && i < a->c->n_ids; i++) {
+        if (aliases_origin(a->c, i) < 0)
+            a->out->refused[a->out->n_refused++] = (struct skip){a->c->ids[i], reason};
+    }
     a->m->counters.duplicates++;
     a->m->dirty = true;
     return false;
@@ -180,6 +183,11 @@ static bool load_with_all(struct applying *a, one_id at, struct profile *out)
         return false;
     for (size_t i = 0; i < a->c->n_skips; i++)
         overflow_fetch(a->m, &out->rec, &a->c->skips[i].id, 1);
+    for (size_t j = 1; j < a->c->origins.len; j++) {
+        ptrdiff_t value = aliases_origin(a->c, j);
+        if (value > 0) /* for their edge */
+            overflow_fetch(a->m, &out->rec, (struct identity[]){a->c->ids[value], a->c->ids[j]}, 2);
+    }
     return true;
 }
 
@@ -255,6 +263,20 @@ static void bind_new(struct applying *a, size_t j)
     profile_bind(a->m, &a->p, a->c->ids[j], 1);
 }
 
+/* An operator has not seen who holds a hash. */
+static enum mandate mandate_for(const struct applying *a, size_t j)
+{
+    return aliases_origin(a->c, j) < 0 ? a->mandate : MANDATE_EVENT;
+}
+
+static bool is_hash_of_old_owner(const struct applying *a, size_t j, const struct profile *q)
+{
+    ptrdiff_t value = aliases_origin(a->c, j);
+    return value >= 0 &&
+           aliases_were_parted(a->m, (struct aliases_side){a->p.id, &a->p.rec, a->c->ids[value]},
+                               (struct aliases_side){q->id, &q->rec, a->c->ids[j]});
+}
+
 static void merge_with(struct applying *a, size_t j, struct profile *q)
 {
     struct machine *m = a->m;
@@ -262,7 +284,9 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
     /* A fresh One-ID was never given out, so it loses regardless of order. */
     bool q_wins = a->fresh || q->id < p->id;
     struct profile *winner = q_wins ? q : p, *loser = q_wins ? p : q;
-    enum refusal reason = merge_refusal(m, &winner->rec, &loser->rec, a->mandate);
+    enum refusal reason = merge_refusal(m, &winner->rec, &loser->rec, mandate_for(a, j));
+    if (is_hash_of_old_owner(a, j, q))
+        reason = REFUSAL_NEVER_LINK;
     if (reason != REFUSAL_NONE) {
         refuse_link(a, j, reason);
         return;
@@ -280,7 +304,7 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
     }
     if (q_wins)
         *p = *q;
-    if (a->mandate != MANDATE_EVENT)
+    if (mandate_for(a, j) != MANDATE_EVENT)
         limits_lift(m, p);
 }
 
@@ -311,12 +335,13 @@ static void link_known(struct applying *a, size_t j, one_id at)
     add_missing(a, j, 0);
 }
 
-/* A repeated message displaces nothing. A displaced identity may take a copy of all message ids. */
+/* A repeated message displaces nothing, nor does a link of hashes. A displaced identity may take a
+ * copy of all message ids. */
 static uint32_t room_for(struct applying *a, name_id id)
 {
     uint32_t room = a->mandate == MANDATE_FORCE ? UINT32_MAX : limits_room(a->m, &a->p.rec, id);
     const struct schema_namespace *ns = room ? NULL : schema_namespace_by_id(a->m->o.schema, id);
-    if (ns && newest_applies(ns, &a->p.rec) &&
+    if (ns && newest_applies(ns, &a->p.rec) && a->c->mandate != MANDATE_HASHES &&
         memory_count(&a->p.memory) <= DISPLACED_MESSAGES_MAX && !has_message(a))
         return newest_room(a->m, &a->p, a->c, ns);
     return room;
@@ -327,7 +352,7 @@ static uint32_t room_for(struct applying *a, name_id id)
 static bool is_of_earlier_owner(struct applying *a)
 {
     struct barrier barrier;
-    if (a->fresh || a->p.rec.n_ids > 1)
+    if (a->fresh || !aliases_is_single(a->m, &a->p.rec))
         return false;
     const struct schema_namespace *ns = schema_namespace_by_id(a->m->o.schema, a->c->ids[0].ns);
     return ns && ns->keeps_newest && memory_has(a->m, &a->p.memory, a->message) &&
@@ -371,6 +396,9 @@ static void link_one(struct applying *a, size_t j)
     struct identity id = a->c->ids[j];
     struct entry e;
     struct barrier barrier;
+    ptrdiff_t value = aliases_origin(a->c, j);
+    if (value >= 0 && record_find(&a->p.rec, a->c->ids[value]) < 0)
+        return; /* its value is refused, or another APPLY follows */
     if (record_find(&a->p.rec, id) >= 0 || is_skipped(a->c, id) || !may_link_now(a, j))
         return;
     if (!machine_owns(a->m, slot_of_identity(id))) {
@@ -385,7 +413,7 @@ static void link_one(struct applying *a, size_t j)
         return;
     }
     const struct schema_namespace *ns = schema_namespace_by_id(a->m->o.schema, id.ns);
-    if (!ns || ns->bridges || a->mandate == MANDATE_FORCE)
+    if (!ns || ns->bridges || mandate_for(a, j) == MANDATE_FORCE)
         link_known(a, j, e.profile);
     else if (is_held(a, id, e.profile))
         refuse_link(a, j, REFUSAL_NON_BRIDGING);
@@ -394,18 +422,24 @@ static void link_one(struct applying *a, size_t j)
 }
 
 /* An edge for each pair (primary, other) that is in the profile and was not seen together before.
- */
+ * A hash has its edge with its value. */
 static void add_edges(struct applying *a)
 {
     struct record *r = &a->p.rec;
     ptrdiff_t i = record_find(r, a->c->ids[0]);
     for (size_t j = 1; j < a->c->n_ids; j++) {
         ptrdiff_t k = record_find(r, a->c->ids[j]);
-        if (k < 0 || k == i || record_has_edge(r, (size_t)i, (size_t)k))
+        if (k < 0 || k == i || aliases_origin(a->c, j) >= 0 ||
+            record_has_edge(r, (size_t)i, (size_t)k))
             continue;
         struct record_edge e = {(uint32_t)i, (uint32_t)k, evidence_of(a->c)};
         record_add_edge(r, &a->m->scratch, &e);
         a->p.changed = true;
+    }
+    for (size_t j = 1; j < a->c->origins.len; j++) {
+        ptrdiff_t value = aliases_origin(a->c, j);
+        if (value >= 0)
+            aliases_join(a->m, &a->p, a->c->ids[value], a->c->ids[j], a->c->ts);
     }
 }
 
@@ -568,8 +602,13 @@ static void reply_duplicate(struct applying *a)
 
 static bool is_linked(const struct applying *a)
 {
+    const struct record *r = &a->p.rec;
     for (size_t j = 1; j < a->c->n_ids; j++) {
-        if (record_find(&a->p.rec, a->c->ids[j]) < 0 && !is_skipped(a->c, a->c->ids[j]))
+        ptrdiff_t at = record_find(r, a->c->ids[j]), value = aliases_origin(a->c, j);
+        if (at < 0 && !is_skipped(a->c, a->c->ids[j]))
+            return false;
+        value = value < 0 ? -1 : record_find(r, a->c->ids[value]);
+        if (at >= 0 && value >= 0 && !aliases_are_joined(r, (size_t)value, (size_t)at))
             return false;
     }
     return true;
@@ -697,6 +736,10 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     if (a.n_missing) {
         emit_view(m, &a.p);
         reply_missing(&a);
+    } else if (c->mandate == MANDATE_HASHES) {
+        emit_view(m, &a.p);
+        *out = (struct reply){.status = REPLY_OK, .profile = a.p.id, .epoch = a.p.rec.epoch};
+        record_refusals(&a);
     } else if (has_message(&a)) { /* a merge has just added the id */
         emit_view(m, &a.p);
         reply_duplicate(&a);

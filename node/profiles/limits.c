@@ -1,9 +1,10 @@
 /* Decides whether identities may be linked. A refusal comes before anything is frozen or claimed,
  * based on what the other profile held a moment ago. */
 #include "number_set.h"
-#include "machine_internal.h"
+#include "aliases.h"
 
 #include <base/hash.h>
+#include <cluster/hashed.h>
 
 static uint32_t limit_of(const struct machine *m, name_id ns)
 {
@@ -19,9 +20,9 @@ static bool is_over(const struct schema_namespace *ns, uint64_t here, uint64_t t
 }
 
 /* Only a single identity displaces an older one, so the limit still keeps whole people apart. */
-static bool displaces(const struct schema_namespace *ns, size_t n_coming, const struct record *at)
+static bool displaces(const struct schema_namespace *ns, bool is_single, const struct record *at)
 {
-    return n_coming == 1 && newest_applies(ns, at);
+    return is_single && newest_applies(ns, at);
 }
 
 static bool breaks_limit(const struct machine *m, const struct record *w, const struct record *l)
@@ -30,7 +31,8 @@ static bool breaks_limit(const struct machine *m, const struct record *w, const 
         const struct schema_namespace *ns = &m->o.schema->namespaces[i];
         size_t coming = record_count(l, ns->id);
         if (coming > 0 && is_over(ns, record_count(w, ns->id), coming) &&
-            !displaces(ns, l->n_ids, w) && !displaces(ns, w->n_ids, l))
+            !displaces(ns, aliases_is_single(m, l), w) &&
+            !displaces(ns, aliases_is_single(m, w), l))
             return true;
     }
     return false;
@@ -185,6 +187,17 @@ static uint64_t held_of(struct bytes held, name_id ns, uint64_t *coming)
     return 0;
 }
 
+/* As aliases_is_single, for a profile of `n` identities. */
+static bool holds_single(const struct machine *m, struct bytes held, uint64_t n)
+{
+    uint64_t coming;
+    for (size_t i = 0; i < m->o.schema->n_namespaces && n > 1; i++) {
+        const struct schema_namespace *ns = &m->o.schema->namespaces[i];
+        n -= ns->hash && held_of(held, ns->id, &coming) && held_of(held, ns->hash->of, &coming);
+    }
+    return n == 1;
+}
+
 enum refusal limits_refuse(const struct machine *m, const struct record *r, struct bytes held,
                            enum mandate mandate)
 {
@@ -204,8 +217,8 @@ enum refusal limits_refuse(const struct machine *m, const struct record *r, stru
     for (size_t i = 0; i < m->o.schema->n_namespaces && mandate != MANDATE_FORCE; i++) {
         const struct schema_namespace *ns = &m->o.schema->namespaces[i];
         uint64_t here = record_count(r, ns->id), there = held_of(held, ns->id, &coming);
-        if (is_over(ns, here, there) && !displaces(ns, n_there, r) &&
-            !(ns->keeps_newest && r->n_ids == 1))
+        if (is_over(ns, here, there) && !displaces(ns, holds_single(m, held, n_there), r) &&
+            !(ns->keeps_newest && aliases_is_single(m, r)))
             return REFUSAL_LIMIT;
     }
     return REFUSAL_NONE;

@@ -341,7 +341,13 @@ ptrdiff_t newest_current(struct machine *m, const struct record *r, struct bytes
 
 static inline struct evidence evidence_of(const struct command *c)
 {
+    if (c->type != COMMAND_APPLY && c->origins.len > 0) /* its two identities are aliases */
+        return (struct evidence){.ts = c->ts};
     return (struct evidence){c->message_id, c->source, c->ts, c->mandate};
+}
+static inline bool evidence_is_hash(const struct evidence *e)
+{
+    return e->message_id.len == 0 && e->mandate == MANDATE_EVENT;
 }
 /* A mandate counts once: if the person already has the message, it is MANDATE_EVENT. */
 enum mandate merge_mandate(struct machine *m, const struct profile *p, const struct evidence *e);

@@ -4,6 +4,7 @@
 #include "causes.h"
 #include "erase.h"
 #include "records.h"
+#include "aliases.h"
 
 #include <base/hash.h>
 
@@ -419,6 +420,10 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
     struct bytes view = fold_content(m, &content);
     profile_load_view(m, &w);
     enum refusal reason = merge_refusal(m, &w.rec, &l, merge_mandate(m, &w, &content.evidence));
+    if (evidence_is_hash(&content.evidence) && !content.born_merging &&
+        aliases_were_parted(m, (struct aliases_side){w.id, &w.rec, c->ids[0]},
+                            (struct aliases_side){c->other, &l, c->ids[1]}))
+        reason = REFUSAL_NEVER_LINK;
     if (reason == REFUSAL_NONE && !bounds_allow_merge(w.view.len, view.len))
         reason = REFUSAL_TOO_LARGE;
     if (reason != REFUSAL_NONE) {

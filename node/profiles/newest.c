@@ -1,6 +1,7 @@
 /* `over_limit: newest`: a person keeps the identities that were linked or called current last,
  * by the events' own times. The new one is linked first; the event's commit frees the old one. */
 #include "part.h"
+#include "aliases.h"
 
 #include <stdlib.h>
 
@@ -44,34 +45,45 @@ static void renew(struct aged *aged, struct bytes view, struct identity id)
 }
 
 /* An identity is as old as its earliest edge, or as the last event that called it current. Those
- * of event `c` (may be NULL) are at least as new as the event. */
+ * of event `c` (may be NULL) are at least as new as the event. Aliases have one age. */
 static size_t sort_by_age(struct machine *m, const struct record *r, struct bytes view, name_id ns,
                           const struct command *c, struct aged **out)
 {
     struct aged *list = *out = arena_must(&m->scratch, r->n_ids * sizeof *list);
+    struct aged *ages = arena_must(&m->scratch, r->n_ids * sizeof *ages); /* at the heads */
+    const uint32_t *heads = aliases_heads(m, r);
     size_t n = 0;
     for (size_t i = 0; i < r->n_ids; i++)
-        list[i] = (struct aged){.linked = INT64_MAX, .place = i};
+        ages[i] = (struct aged){.linked = INT64_MAX, .place = SIZE_MAX};
     for (size_t i = 0; i < r->n_edges; i++) {
         const struct record_edge *e = &r->edges[i];
         msec_t at = moment_of(e->by.ts);
-        if (at < list[e->a].linked)
-            list[e->a].linked = at;
-        if (at < list[e->b].linked)
-            list[e->b].linked = at;
+        struct aged *a = &ages[heads[e->a]], *b = &ages[heads[e->b]];
+        if (a != b && at < a->linked)
+            a->linked = at;
+        if (a != b && at < b->linked)
+            b->linked = at;
     }
     for (size_t i = 0; c && i < c->n_ids; i++) {
-        ptrdiff_t at = c->ids[i].ns == ns ? record_find(r, c->ids[i]) : -1;
+        ptrdiff_t at = record_find(r, c->ids[i]);
         msec_t now = moment_of(c->ts);
-        if (at >= 0)
-            list[at] =
-                (struct aged){now > list[at].linked ? now : list[at].linked, true, (size_t)at};
+        if (at < 0)
+            continue;
+        struct aged *named = &ages[heads[at]];
+        named->linked = now > named->linked ? now : named->linked;
+        named->is_named = true;
     }
     for (size_t i = 0; i < r->n_ids; i++) {
-        if (r->ids[i].id.ns != ns)
-            continue;
-        renew(&list[i], view, r->ids[i].id);
-        list[n++] = list[i];
+        if (r->ids[i].id.ns == ns || heads[i] != i)
+            renew(&ages[heads[i]], view, r->ids[i].id);
+        if (heads[i] != i)
+            renew(&ages[heads[i]], view, r->ids[heads[i]].id);
+        if (r->ids[i].id.ns == ns)
+            ages[heads[i]].place = i;
+    }
+    for (size_t i = 0; i < r->n_ids; i++) {
+        if (ages[i].place != SIZE_MAX)
+            list[n++] = ages[i];
     }
     qsort(list, n, sizeof *list, oldest_first);
     return n;
@@ -105,7 +117,7 @@ uint32_t newest_room(struct machine *m, struct profile *p, const struct command 
 
 one_id newest_trim(struct machine *m, struct profile *p, const struct command *c)
 {
-    bool *leaves = NULL;
+    bool *leaves = NULL, is_over = false;
     for (size_t i = 0; i < m->o.schema->n_namespaces && p->rec.n_ids > 1; i++) {
         const struct schema_namespace *ns = &m->o.schema->namespaces[i];
         struct aged *list;
@@ -115,9 +127,12 @@ one_id newest_trim(struct machine *m, struct profile *p, const struct command *c
             p->rec = overflow_whole(m, &p->rec);
             leaves = memset(arena_must(&m->scratch, p->rec.n_ids), 0, p->rec.n_ids);
         }
-        size_t n = sort_by_age(m, &p->rec, p->view, ns->id, c, &list);
-        for (size_t k = 0; k + ns->limit < n; k++)
-            leaves[list[k].place] = true;
+        size_t n = sort_by_age(m, &p->rec, p->view, ns->id, c, &list), kept = 0;
+        while (n-- > 0) {
+            if (!leaves[list[n].place] && ++kept > ns->limit)
+                is_over = leaves[list[n].place] = true;
+        }
+        aliases_spread(&p->rec, aliases_heads(m, &p->rec), leaves);
     }
-    return leaves ? part_free(m, p, leaves, NULL) : 0;
+    return is_over ? part_free(m, p, leaves, NULL) : 0;
 }

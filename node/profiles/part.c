@@ -3,6 +3,7 @@
 #include "erase.h"
 #include "number_set.h"
 #include "records.h"
+#include "aliases.h"
 
 #include <base/hash.h>
 
@@ -72,19 +73,29 @@ static const char *plan_unlink(struct machine *m, const struct record *r, const 
             return "an identity cannot both stay and leave";
         leaves[at] = true;
     }
+    aliases_spread(r, aliases_heads(m, r), leaves);
+    if (leaves[stays])
+        return "a value and its hash cannot part";
     uint32_t *parent = components_of(m, r, leaves);
     for (uint32_t i = 0; i < r->n_ids; i++)
         leaves[i] = root_of(parent, i) != root_of(parent, (uint32_t)stays);
     return NULL;
 }
 
-static const char *plan_free(const struct record *r, const struct command *c, bool *leaves)
+/* The command names a value and its hashes, of which the person may have any. */
+static const char *plan_free(struct machine *m, const struct record *r, const struct command *c,
+                             bool *leaves)
 {
-    ptrdiff_t at = c->n_ids == 1 ? record_find(r, c->ids[0]) : -1;
-    if (at < 0 || r->ids[at].id.ns == NAMESPACE_FORMER)
-        return "the person does not have this identity";
-    leaves[at] = true;
-    return NULL;
+    const char *obstacle = "the person does not have this identity";
+    for (size_t i = 0; i < c->n_ids; i++) {
+        ptrdiff_t at = record_find(r, c->ids[i]);
+        if (at < 0 || r->ids[at].id.ns == NAMESPACE_FORMER)
+            continue;
+        leaves[at] = true;
+        obstacle = NULL;
+    }
+    aliases_spread(r, aliases_heads(m, r), leaves);
+    return obstacle;
 }
 
 struct parting part_plan(struct machine *m, const struct record *r, enum aspect change,
@@ -94,7 +105,7 @@ struct parting part_plan(struct machine *m, const struct record *r, enum aspect 
     if (change == ASPECT_UNLINK)
         plan.obstacle = plan_unlink(m, r, c, plan.leaves);
     else if (change == ASPECT_FREE)
-        plan.obstacle = plan_free(r, c, plan.leaves);
+        plan.obstacle = plan_free(m, r, c, plan.leaves);
     else
         memset(plan.leaves, true, r->n_ids);
     for (size_t i = 0; i < r->n_ids; i++)
@@ -271,12 +282,36 @@ static void make_former(struct machine *m, struct record_id *id, one_id number)
     fragment_put(m, id->handle, &f);
 }
 
-static size_t count_edges(const struct record *r, size_t at)
+/* Without those to its needless hashes. */
+static size_t count_edges(const struct record *r, size_t at, const uint32_t *heads,
+                          const bool *needless)
 {
     size_t n = 0;
-    for (size_t i = 0; i < r->n_edges; i++)
-        n += r->edges[i].a == at || r->edges[i].b == at;
+    for (size_t i = 0; i < r->n_edges; i++) {
+        const struct record_edge *e = &r->edges[i];
+        size_t other = e->a == at ? e->b : e->a;
+        n += (e->a == at || e->b == at) && !(heads[other] == at && needless[other]);
+    }
     return n;
+}
+
+/* Drops the fragments of the `bare` identities that connect nothing, and returns their flags.
+ * Hashes go first: a value that only led to them then connects nothing either. */
+static bool *drop_needless(struct machine *m, const struct record *r, const uint32_t *heads,
+                           const bool *bare)
+{
+    bool *needless = flags_new(m, r->n_ids);
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < r->n_ids; i++) {
+            bool is_due = (heads[i] != i) == (pass == 0);
+            if (!is_due || !bare[i] || count_edges(r, i, heads, needless) != 1)
+                continue;
+            needless[i] = true;
+            store_del(m->o.store, key_of_number(m, 'F', r->ids[i].handle));
+            m->counters.identities--;
+        }
+    }
+    return needless;
 }
 
 /* Its next holder must know the link's message id, or a late copy of the link would count again. */
@@ -289,7 +324,8 @@ static bool has_link(struct machine *m, const struct record_id *id)
 one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const struct command *by)
 {
     struct profile q = open_sibling(m, p, leaves);
-    bool *needless = flags_new(m, p->rec.n_ids), has_data = false;
+    const uint32_t *heads = aliases_heads(m, &p->rec);
+    bool *bare = flags_new(m, p->rec.n_ids), has_data = false;
     if (q.id == 0)
         return 0;
     for (size_t i = 0, k = 0; i < p->rec.n_ids; i++) {
@@ -302,16 +338,13 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
             record_add_tag(&q.rec.ids[k], &m->scratch,
                            (struct never_link){q.id, true, true, by->source});
         }
-        if (part_has_data(m, id) || has_link(m, id)) {
+        if (part_has_data(m, id) || has_link(m, id))
             has_data = true;
-        } else if (id->n_tags == 0 && count_edges(&p->rec, i) == 1) {
-            needless[i] = true;
-            store_del(m->o.store, key_of_number(m, 'F', id->handle));
-            m->counters.identities--;
-        }
+        else
+            bare[i] = id->n_tags == 0;
         k++;
     }
-    keep_others(m, p, needless);
+    keep_others(m, p, drop_needless(m, &p->rec, heads, bare));
     move_identities(m, p, &q, by ? attempt_of(by) : 0, true);
     emit_view(m, p);
     if (by)
@@ -342,11 +375,13 @@ static bool is_done(struct machine *m, const struct profile *p, const struct com
             reply_erased(m, p, arena, out);
         return is_erased;
     }
-    if (!overflow_find_moved(m, &p->rec, c->ids[c->n_ids - 1], &moved) ||
-        moved.attempt != attempt_of(c))
-        return false;
-    *out = (struct reply){.status = REPLY_PARTED, .profile = p->id, .other = moved.to};
-    return true;
+    for (size_t i = c->type == COMMAND_FREE ? 0 : c->n_ids - 1; i < c->n_ids; i++) {
+        if (overflow_find_moved(m, &p->rec, c->ids[i], &moved) && moved.attempt == attempt_of(c)) {
+            *out = (struct reply){.status = REPLY_PARTED, .profile = p->id, .other = moved.to};
+            return true;
+        }
+    }
+    return false;
 }
 
 static void apply_change(struct machine *m, struct profile *p, const bool *leaves,

@@ -35,7 +35,7 @@ struct record_id {
     size_t n_tags;
 };
 
-/* The message that named two identities together. */
+/* The message that named two identities together. Aliases have none (aliases.h). */
 struct evidence {
     struct bytes message_id, source;
     msec_t ts;

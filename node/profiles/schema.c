@@ -99,11 +99,11 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
                          "the schema has changed, from version %u to %u: compare again", c->version,
                          was->number);
     enum error_code rc = schema_version_open(was ? was->number + 1 : 1, text, &next, err);
+    uint32_t rules = was ? machine_rules(m) : c->rules ? c->rules : RULES_OLDEST;
     if (rc == ERR_OK && next->config->schema.has_records)
-        rc = rules_require(was        ? machine_rules(m)
-                           : c->rules ? c->rules
-                                      : RULES_OLDEST,
-                           RULES_RECORDS, "a schema with records, lines or a currency", err);
+        rc = rules_require(rules, RULES_RECORDS, "a schema with records, lines or a currency", err);
+    if (rc == ERR_OK && next->config->schema.n_hashed > 0)
+        rc = rules_require(rules, RULES_HASHES, "a schema with a hashed identity", err);
     if (rc == ERR_OK && was)
         rc = schema_check_change(was->config, next->config, c->convert, err);
     if (rc == ERR_OK)

@@ -28,6 +28,7 @@ void sagas_close(struct sagas *s)
     idcache_free(s->cache);
     firsts_close(&s->firsts);
     arena_close(&s->starts.scratch);
+    hash_keys_close(&s->starts.keys);
     saga_effects_free(&s->effects);
 }
 

@@ -3,6 +3,7 @@
 #include "audit.h"
 
 #include <permit/permit.h>
+#include <prepare/hashes.h>
 #include <prepare/history.h>
 #include <prepare/people.h>
 
@@ -28,6 +29,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     s->receipt_us = s->receipt_us < now_ms * 1000 ? now_ms * 1000 : s->receipt_us + 1;
     const struct prepare_rules rules = {.schema = &logged->schema,
                                         .active_rules = s->schemas->catalogue->rules,
+                                        .hashers = hash_keys_get(&s->keys, s->schemas),
                                         .is_strict = logged->is_strict,
                                         .earliest_ms = logged->earliest_ms,
                                         .now_ms = now_ms,
@@ -62,6 +64,9 @@ static enum error_code start_read(struct starts *s, struct starting *w, const st
     w->start.kind = SAGA_READ;
     enum error_code rc =
         prepare_read(q, schemas_current(s->schemas), saga_arena(w->place->saga), in, err);
+    if (rc == ERR_OK)
+        rc = hashes_add_to_read(hash_keys_get(&s->keys, s->schemas), saga_arena(w->place->saga), in,
+                                err);
     if (rc != ERR_OK || in->id.value.len == 0)
         return rc;
     in->profile = idcache_announce(s->cache, in->id);
@@ -93,13 +98,28 @@ static enum error_code start_change(struct starts *s, struct starting *w, const 
                    "an operator's name travels as a source");
     s->turn->o.ports->name_key(s->turn->o.ctx, &w->task->client->from, &key);
     w->start.kind = q->type == REQUEST_LINK ? SAGA_INGEST : SAGA_CHANGE;
-    if (q->type != REQUEST_LINK)
-        return prepare_change(q, schemas_current(s->schemas), key.name, arena, &w->start.in.change,
-                              err);
-    enum error_code rc =
-        prepare_link(q, schemas_current(s->schemas), key.name, arena, &w->start.in.ingest, err);
+    const struct schema *schema = schemas_current(s->schemas);
+    const struct hashers *hashers = hash_keys_get(&s->keys, s->schemas);
+    if (q->type != REQUEST_LINK) {
+        enum error_code rc = prepare_change(q, schema, key.name, arena, &w->start.in.change, err);
+        return rc == ERR_OK ? hashes_add_to_change(hashers, arena, &w->start.in.change, err) : rc;
+    }
+    enum error_code rc = prepare_link(q, schema, key.name, arena, &w->start.in.ingest, err);
     w->start.in.ingest.ts = turn_cluster_ms(s->turn);
     w->start.in.ingest.schema = schemas_number(s->schemas);
+    return rc == ERR_OK ? hashes_add(hashers, arena, &w->start.in.ingest, err) : rc;
+}
+
+static enum error_code start_link_hashes(struct starts *s, struct starting *w,
+                                         const struct request *q, struct error *err)
+{
+    struct saga_ingest *in = &w->start.in.ingest;
+    w->start.kind = SAGA_INGEST;
+    enum error_code rc =
+        prepare_link_hashes(q, schemas_current(s->schemas), hash_keys_get(&s->keys, s->schemas),
+                            saga_arena(w->place->saga), in, err);
+    in->ts = turn_cluster_ms(s->turn);
+    in->schema = schemas_number(s->schemas);
     return rc;
 }
 
@@ -117,6 +137,8 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
         return start_event(s, w, q, err);
     if (q->type == REQUEST_HISTORY)
         return start_history(s, w, q, err);
+    if (q->type == REQUEST_LINK_HASHES)
+        return start_link_hashes(s, w, q, err);
     enum error_code rc = start_change(s, w, q, err);
     if (rc == ERR_OK && !audit_begin(s->turn, &w->task->caller->who, q->type, w->task->subject))
         return error_set(err, ERR_IO, "nothing was changed: the router cannot write its audit log");

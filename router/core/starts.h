@@ -2,6 +2,7 @@
 #ifndef ROUTE_STARTS_H
 #define ROUTE_STARTS_H
 
+#include "hash_keys.h"
 #include "idcache.h"
 #include "schemas.h"
 #include "tasks.h"
@@ -34,6 +35,7 @@ struct starts {
     struct idcache *cache;
     struct arena scratch; /* of one event */
     int64_t receipt_us;   /* of the last event */
+    struct hash_keys keys;
 };
 
 /* Fills the kind and input of `w->start`, and the keys of its hints, in the saga's arena. Audits

@@ -8,9 +8,29 @@
 
 enum { RESTARTS_FREE = 2 };
 
+/* The hashes of a refused value are neither sent nor reported. */
+static bool is_dropped(const struct ingest *g, uint32_t i)
+{
+    return ingest_is_hash(g, i) && g->skip[ingest_anchor(g, i)] != REFUSAL_NONE;
+}
+
 static bool is_id_sent(const struct ingest *g, uint32_t i)
 {
-    return g->skip[i] == REFUSAL_NONE;
+    return g->skip[i] == REFUSAL_NONE && !is_dropped(g, i);
+}
+
+static void fill_origins(struct saga *s, struct command *c)
+{
+    const struct ingest *g = &s->u.ingest;
+    uint8_t *origins = saga_alloc(s, g->n_sent);
+
+    for (uint32_t k = 0; k < g->n_sent; k++) {
+        for (uint32_t value = 0; value < k && ingest_is_hash(g, g->sent[k]); value++) {
+            if (g->sent[value] == ingest_anchor(g, g->sent[k]))
+                origins[k] = (uint8_t)(value + 1);
+        }
+    }
+    c->origins = bytes_of(origins, g->n_sent);
 }
 
 static void fill_identities(struct saga *s, struct command *c)
@@ -25,6 +45,8 @@ static void fill_identities(struct saga *s, struct command *c)
         c->ids[c->n_ids++] = g->in.ids[i];
     }
     g->n_sent = (uint32_t)c->n_ids;
+    if (g->in.origins)
+        fill_origins(s, c);
 }
 
 enum { SKIP_OTHER = REFUSAL_END }; /* in `skip`: a reason of a later release */
@@ -47,7 +69,7 @@ static void fill_skips(struct saga *s, struct command *c)
     for (size_t i = 0; i < g->in.n_skips; i++)
         c->skips[c->n_skips++] = g->in.skips[i];
     for (uint32_t i = 0; i < g->in.n_ids; i++) {
-        if (!is_id_sent(g, i))
+        if (!is_id_sent(g, i) && !is_dropped(g, i))
             c->skips[c->n_skips++] = (struct skip){
                 g->in.ids[i], g->skip[i] == SKIP_OTHER ? REFUSAL_NONE : (enum refusal)g->skip[i]};
     }
@@ -370,12 +392,13 @@ void ingest_after_help(struct saga *s)
 void ingest_on_refusal(struct saga *s, const struct identity pair[2], enum refusal reason)
 {
     struct ingest *g = &s->u.ingest;
-    const struct identity *primary = &g->in.ids[0];
 
     if (g->in.mandate != MANDATE_EVENT) /* the refusal may be for another event's link */
         return;
-    if (identity_equal(pair[0], *primary))
-        skip_identity(g, pair[1], reason);
-    else if (identity_equal(pair[1], *primary))
-        skip_identity(g, pair[0], reason);
+    for (uint32_t i = 1; i < g->in.n_ids; i++) {
+        struct identity id = g->in.ids[i], anchor = g->in.ids[ingest_anchor(g, i)];
+        if ((identity_equal(pair[0], anchor) && identity_equal(pair[1], id)) ||
+            (identity_equal(pair[1], anchor) && identity_equal(pair[0], id)))
+            ingest_skip(g, i, reason);
+    }
 }

@@ -18,11 +18,27 @@ static bool is_bridging(const struct ingest *g, uint32_t id)
     return id < g->in.n_bridging;
 }
 
-static void put_evidence(struct saga *s, struct command *c, struct identity first,
+static struct identity anchor_of(const struct ingest *g, uint32_t id)
+{
+    return g->in.ids[ingest_anchor(g, id)];
+}
+
+/* An operator has not seen who holds a hash, so force may only claim one. */
+static uint8_t mandate_for(const struct ingest *g, uint32_t id, enum command_type type)
+{
+    bool is_forced_claim = type == COMMAND_CLAIM && g->in.mandate == MANDATE_FORCE;
+    return (uint8_t)(ingest_is_hash(g, id) && !is_forced_claim ? MANDATE_EVENT : g->in.mandate);
+}
+
+/* The two are the identity `id` and its anchor. */
+static void put_evidence(struct saga *s, struct command *c, uint32_t id, struct identity first,
                          struct identity second)
 {
+    static const uint8_t ORIGINS[2][2] = {{0, 1}, {2, 0}};
     const struct ingest *g = &s->u.ingest;
 
+    if (ingest_is_hash(g, id))
+        c->origins = bytes_of(ORIGINS[identity_equal(first, g->in.ids[id])], 2);
     c->ids = saga_alloc(s, 2 * sizeof *c->ids);
     c->ids[0] = first;
     c->ids[1] = second;
@@ -31,7 +47,7 @@ static void put_evidence(struct saga *s, struct command *c, struct identity firs
     c->ts = g->in.ts;
     c->source = g->in.source;
     c->scope = g->in.scope;
-    c->mandate = (uint8_t)g->in.mandate;
+    c->mandate = mandate_for(g, id, c->type);
 }
 
 static uint32_t link_number(const struct ingest *g, const struct link *l)
@@ -61,7 +77,7 @@ static void claim(struct saga *s, struct link *l)
     c->gate = g->gate;
     if (held_has_tags(g->held))
         c->held = g->held;
-    put_evidence(s, c, g->in.ids[l->id], g->in.ids[0]);
+    put_evidence(s, c, l->id, g->in.ids[l->id], anchor_of(g, l->id));
     put_record(s, c);
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_identity(g->in.ids[l->id]), c);
 }
@@ -74,7 +90,7 @@ static void locate(struct saga *s, struct link *l)
     c->ids = saga_alloc(s, sizeof *c->ids);
     c->ids[0] = g->in.ids[l->id];
     c->n_ids = 1;
-    c->mandate = (uint8_t)g->in.mandate;
+    c->mandate = mandate_for(g, l->id, c->type);
     if (is_bridging(g, l->id) && l->holder != g->profile)
         c->held = g->held;
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_one_id(l->holder), c);
@@ -89,7 +105,7 @@ static void freeze(struct saga *s, struct link *l)
     c->other = g->profile;
     c->gate = g->gate;
     c->held = g->held;
-    put_evidence(s, c, g->in.ids[l->id], g->in.ids[0]);
+    put_evidence(s, c, l->id, g->in.ids[l->id], anchor_of(g, l->id));
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_one_id(l->holder), c);
 }
 
@@ -240,7 +256,7 @@ static void add_loser(struct ingest *g, const struct link *l)
                                               .id = l->id,
                                               .epoch = l->epoch,
                                               .gate = g->gate,
-                                              .a = g->in.ids[0],
+                                              .a = anchor_of(g, l->id),
                                               .b = g->in.ids[l->id],
                                               .content = l->content};
 }
@@ -254,7 +270,7 @@ static void send_absorb(struct saga *s, uint32_t at)
     c->epoch = l->epoch;
     c->gate = l->gate;
     c->content = l->content;
-    put_evidence(s, c, l->a, l->b);
+    put_evidence(s, c, l->id, l->a, l->b);
     saga_send(s, CALL_ABSORB, at, slot_of_one_id(l->winner), c);
 }
 
@@ -315,7 +331,7 @@ static void freeze_self(struct saga *s)
     c->other = l->holder;
     c->gate = l->gate;
     c->held = l->held;
-    put_evidence(s, c, g->in.ids[0], g->in.ids[l->id]);
+    put_evidence(s, c, l->id, anchor_of(g, l->id), g->in.ids[l->id]);
     saga_send(s, CALL_FREEZE, 0, slot_of_one_id(g->profile), c);
 }
 
@@ -377,7 +393,7 @@ static void add_self(struct saga *s, const struct reply *r)
                                   .epoch = r->epoch,
                                   .gate = l->gate,
                                   .a = g->in.ids[l->id],
-                                  .b = g->in.ids[0],
+                                  .b = anchor_of(g, l->id),
                                   .content = saga_copy(s, r->content)};
     g->n_losers = 1;
 }
@@ -436,7 +452,7 @@ void link_on_absorb(struct saga *s, struct loser *l, const struct reply *r)
 static void after_partial_absorb(struct saga *s)
 {
     struct ingest *g = &s->u.ingest;
-    bool is_self = identity_equal(g->losers[0].b, g->in.ids[0]);
+    bool is_self = identity_equal(g->losers[0].b, anchor_of(g, g->losers[0].id));
     bool busy = false, stale = false;
 
     for (uint32_t k = 0; k < g->n_losers; k++) {

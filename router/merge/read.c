@@ -51,10 +51,25 @@ void read_resume(struct saga *s)
     ask(s);
 }
 
+/* Somebody may be known only by a hash of the identity. */
+static void on_nobody(struct saga *s)
+{
+    struct saga_read next = s->u.read.in;
+
+    if (next.n_hashes == 0) {
+        saga_fail(s, ERR_NOT_FOUND);
+        return;
+    }
+    next.id = *next.hashes++;
+    next.n_hashes--;
+    next.profile = 0;
+    read_start(s, &next);
+}
+
 static void answer(struct saga *s, one_id profile, struct bytes content)
 {
     if (s->u.read.in.aspect == ASPECT_RECEIPT && content.len == 0) {
-        saga_fail(s, ERR_NOT_FOUND);
+        on_nobody(s);
         return;
     }
     s->answer = (struct saga_answer){.code = ERR_OK,
@@ -142,7 +157,7 @@ static void on_erased(struct saga *s, const struct reply *r)
     else if (r->content.len > 0)
         answer(s, r->profile, r->content);
     else
-        saga_fail(s, ERR_NOT_FOUND);
+        on_nobody(s);
 }
 
 /* The data of a freed witness has stayed with the profile that freed it. */
@@ -189,11 +204,11 @@ static void on_lost(struct saga *s, const struct reply *r)
         return;
     }
     if (d->is_claim && r->status == REPLY_ELSE) {
-        saga_fail(s, ERR_NOT_FOUND);
+        on_nobody(s);
         return;
     }
     if (r->status == REPLY_ABSENT && (d->profile == 0 || !is_by_identity(d))) {
-        saga_fail(s, ERR_NOT_FOUND);
+        on_nobody(s);
         return;
     }
     restart(s);

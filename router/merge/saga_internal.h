@@ -181,6 +181,17 @@ struct ingest {
     struct spending spend;
 };
 
+/* The index of the identity that ids[i] is linked with: the primary, or for a hash its value. */
+static inline uint32_t ingest_anchor(const struct ingest *g, uint32_t i)
+{
+    return g->in.origins && g->in.origins[i] ? g->in.origins[i] - 1U : 0;
+}
+
+static inline bool ingest_is_hash(const struct ingest *g, uint32_t i)
+{
+    return g->in.origins && g->in.origins[i];
+}
+
 struct read {
     struct saga_read in;
     struct identity id; /* the identity to find; value.len == 0: none known */

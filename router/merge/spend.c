@@ -34,7 +34,7 @@ void spend_fill(struct saga *s, struct command *c)
     c->ids[0] = g->in.ids[g->spend.at];
     c->n_ids = 1;
     c->n_skips = 0;
-    c->facts = c->behaviour = bytes_of(NULL, 0);
+    c->facts = c->behaviour = c->origins = bytes_of(NULL, 0);
     c->bookings = g->spend.question;
 }
 

@@ -158,7 +158,7 @@ static bool sees_term(struct permit_view *v, const struct expr *e)
     case EXPR_CHANNEL:
         return sees(g, DATUM_CHANNELS, "");
     case EXPR_HAS:
-        return sees(g, DATUM_ID, e->ns->name);
+        return grant_may_see_ids(g, e->ns);
     case EXPR_SEGMENT:
         return permit_segment(v, e->name);
     case EXPR_EXISTS:

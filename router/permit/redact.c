@@ -16,7 +16,8 @@ void redactor_close(struct redactor *r)
 /* Only declared namespaces: a "former" identity may stem from a hidden one. */
 static bool sees_id(const struct grant *g, const struct schema *schema, struct bytes ns)
 {
-    return schema_namespace_by_name(schema, ns) && grant_may_see(g, DATUM_ID, ns);
+    const struct schema_namespace *declared = schema_namespace_by_name(schema, ns);
+    return declared && grant_may_see_ids(g, declared);
 }
 
 static size_t keep_traits(const struct grant *g, struct named_value *values, size_t n)

@@ -1,3 +1,4 @@
-oneid_layer(prepare HEADERS include/prepare/history.h include/prepare/people.h include/prepare/prepare.h
-    SOURCES behaviour.c history.c lists.c people.c prepare.c time.c values.c version.c
-    USES oneid_base oneid_cluster oneid_proto oneid_merge OWNS m)
+oneid_layer(prepare
+    HEADERS include/prepare/hashes.h include/prepare/history.h include/prepare/people.h include/prepare/prepare.h
+    SOURCES behaviour.c hashes.c history.c lists.c people.c prepare.c time.c values.c version.c
+    USES oneid_base oneid_cluster oneid_proto oneid_hashing oneid_merge OWNS m)

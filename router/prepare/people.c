@@ -1,5 +1,7 @@
 #include <prepare/people.h>
 
+#include <prepare/hashes.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -31,7 +33,10 @@ static enum error_code take_held(const struct named_identity *i, const struct sc
     if (!ns)
         return take_usable(i, schema, arena, out, err);
     struct schema_namespace open = *ns;
+    struct bytes value;
     open.n_block = 0;
+    if (ns->hash && schema_normalize(&open, i->value, arena, &value) == IDENTITY_BAD_FORM)
+        open.hash = NULL; /* it may be from before the namespace became a hash */
     return take_usable(i, &(struct schema){.namespaces = &open, .n_namespaces = 1}, arena, out,
                        err);
 }
@@ -109,4 +114,28 @@ enum error_code prepare_link(const struct request *q, const struct schema *schem
     (void)snprintf(message_id, sizeof message_id, "link-%016" PRIx64, q->fingerprint);
     rc = keep(arena, bytes_of_str(message_id), &out->message_id, err);
     return rc == ERR_OK ? keep(arena, bytes_of_str(by), &out->source, err) : rc;
+}
+
+enum error_code prepare_link_hashes(const struct request *q, const struct schema *schema,
+                                    const struct hashers *hashers, struct arena *arena,
+                                    struct saga_ingest *out, struct error *err)
+{
+    const struct schema_namespace *ns = schema_namespace_by_name(schema, q->id.ns);
+    struct identity *id = arena_alloc(arena, sizeof *id);
+    bool has_hash = false;
+    for (size_t i = 0; ns && hashers && i < hashers->n; i++)
+        has_hash = has_hash || hashers->all[i].of->id == ns->id;
+    if (!has_hash)
+        return error_set(err, ERR_CONFLICT, "the cluster's schema has no hash of this namespace");
+    if (!id)
+        return error_set(err, ERR_NOMEM, "request");
+    *out = (struct saga_ingest){.ids = id,
+                                .n_ids = 1,
+                                .n_bridging = ns->bridges,
+                                .message_id = bytes_of_str("hash link"),
+                                .mandate = MANDATE_HASHES};
+    enum error_code rc = hashes_require(hashers, ns->id, err);
+    if (rc == ERR_OK)
+        rc = take_usable(&q->id, schema, arena, id, err);
+    return rc == ERR_OK ? hashes_add(hashers, arena, out, err) : rc;
 }

@@ -3,6 +3,7 @@
 #include <base/hash.h>
 #include <base/iso_time.h>
 #include <cluster/walk_in.h>
+#include <prepare/hashes.h>
 #include <proto/facts.h>
 
 #include <math.h>
@@ -68,8 +69,13 @@ static enum identity_verdict normalize(struct preparing *r, const struct schema_
 {
     if (walk_in_is(value))
         return IDENTITY_BLOCKED;
-    return has_replacement_char(value) ? IDENTITY_BAD_FORM
-                                       : schema_normalize(ns, value, r->arena, out);
+    if (has_replacement_char(value))
+        return IDENTITY_BAD_FORM;
+    enum identity_verdict verdict = schema_normalize(ns, value, r->arena, out);
+    if (verdict == IDENTITY_OK && ns->hash &&
+        hashes_block(r->rules->hashers, (struct identity){ns->id, *out}))
+        return IDENTITY_BLOCKED;
+    return verdict;
 }
 
 static enum error_code sort_identities(struct preparing *r, struct candidate *c, size_t *n,
@@ -87,6 +93,8 @@ static enum error_code sort_identities(struct preparing *r, struct candidate *c,
                 return rc;
             continue;
         }
+        if (ns->hash && hashes_require(r->rules->hashers, ns->id, r->err) != ERR_OK)
+            return ERR_UNAVAILABLE;
         struct bytes value = {0};
         enum identity_verdict verdict = normalize(r, ns, in->value, &value);
         if (verdict != IDENTITY_OK) {
@@ -146,7 +154,7 @@ static enum error_code prepare_ids(struct preparing *r, struct saga_ingest *out)
     out->ids = ids;
     out->n_ids = n;
     out->skips = skips;
-    return ERR_OK;
+    return r->rules->hashers ? hashes_add(r->rules->hashers, r->arena, out, err) : ERR_OK;
 }
 
 enum error_code prepare_identity(const struct named_identity *i, const struct schema *schema,
@@ -421,7 +429,7 @@ static size_t kept_bytes(const struct saga_ingest *in)
 {
     size_t n = in->n_ids * (sizeof *in->ids + sizeof *in->hints) + in->n_skips * sizeof *in->skips +
                in->message_id.len + in->source.len + in->facts.len + in->behaviour.len +
-               in->bookings.len + in->record.len;
+               in->bookings.len + in->record.len + (in->origins ? in->n_ids : 0);
     for (size_t i = 0; i < in->n_ids; i++)
         n += in->ids[i].value.len;
     for (size_t i = 0; i < in->n_skips; i++)
@@ -462,6 +470,8 @@ one_id *prepare_keep(struct saga_ingest *in, struct arena *arena)
     in->behaviour = keep_bytes(&at, in->behaviour);
     in->bookings = keep_bytes(&at, in->bookings);
     in->record = keep_bytes(&at, in->record);
+    if (in->origins)
+        in->origins = keep(&at, in->origins, in->n_ids);
     in->ids = ids;
     in->skips = skips;
     in->hints = hints;

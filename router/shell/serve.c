@@ -5,6 +5,7 @@
 
 #include <base/hash.h>
 #include <core/router.h>
+#include <net/hash_key.h>
 #include <net/libzmq.h>
 #include <net/security.h>
 
@@ -138,6 +139,13 @@ static int audit(void *ctx, struct bytes line, enum audit_sync sync)
     return audit_file_append(s->audit, line, sync);
 }
 
+static enum error_code read_hash_key(void *ctx, const char *name, struct buf *out,
+                                     struct error *err)
+{
+    struct serve *s = ctx;
+    return hash_key_read(s->config, name, out, err);
+}
+
 static bool set_timezone(void *ctx, const char *zone)
 {
     (void)ctx;
@@ -157,6 +165,7 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .name_key = name_key,
                                           .key_terms = key_terms,
                                           .audit = audit,
+                                          .read_hash_key = read_hash_key,
                                           .set_timezone = set_timezone};
 
 /* --- events --- */

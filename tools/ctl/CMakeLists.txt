@@ -17,11 +17,12 @@ add_library(oneid_ctl STATIC
     import/input.c import/sequel.c import/table_preview.c import/tally.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
+    people/hash.c people/hash_link.c
     people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
     segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c segments/webhook_aside.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_segment
+target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segment
     PUBLIC oneid_client oneid_gateway_begin oneid_formats oneid_unpack oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)

@@ -37,6 +37,7 @@ int run_leader(const struct options *o);
 int run_node(const struct options *o);
 int run_rebalance(const struct options *o);
 int run_schema(const struct options *o);
+int run_hash(const struct options *o);
 int run_upgrade(const struct options *o);
 int run_config(const struct options *o);
 int run_keygen(const struct options *o);

@@ -102,6 +102,12 @@ static const char SCHEMA_HELP[] =
     "  --convert      allow a trait's merge policy to change; stored values stay\n"
     "  --yes          do not ask for confirmation\n";
 
+static const char HASH_HELP[] =
+    "  hash key-check FILE   prints the key_check of the key in FILE\n"
+    "  hash show IDENTITY    prints the hashes of ns:value, by the cluster file and the keys here\n"
+    "  hash link             links everybody's values with their hashes; schema apply runs it\n\n"
+    "  --cursor C         continue where an interrupted link ended\n";
+
 static const char WATCH_HELP[] =
     "  --from WHERE       now (default): new transitions; start: all members first;\n"
     "                     or a cursor from an earlier watch\n"
@@ -242,6 +248,8 @@ static const struct command COMMANDS[] = {
      "Even out replicas and leaders across the nodes", REBALANCE_HELP, run_rebalance},
     {"schema", "VERB", 1, TAKES_ROUTER | TAKES_YES | TAKES_CONVERT,
      "The running cluster's schema: show, diff, apply", SCHEMA_HELP, run_schema},
+    {"hash", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_CURSOR,
+     "Hashed identities: key-check, show, link", HASH_HELP, run_hash},
     {"upgrade", "", 0, TAKES_ROUTER | TAKES_YES,
      "Switch the cluster to the newest rules that all its processes support", UPGRADE_HELP,
      run_upgrade},

@@ -23,7 +23,8 @@ struct oneid_graph_node {
 /* The first message that named two identities together. */
 struct oneid_edge {
     size_t a, b;                 /* indexes into nodes; a is the stronger one */
-    struct oneid_str message_id; /* empty: an unlink named them together */
+    struct oneid_str message_id; /* empty: an unlink named them together, or without by_operator one
+                                    is a hash of the other */
     struct oneid_str source;     /* by_operator: the name of the key; empty without keys */
     int64_t ts_ms;
     bool by_operator;
@@ -176,6 +177,11 @@ ONEID_CALL struct oneid_call *oneid_make_change(struct oneid_client *c,
 ONEID_CALL struct oneid_call *oneid_link(struct oneid_client *c, const struct oneid_identity *a,
                                          const struct oneid_identity *b, bool force,
                                          uint32_t deadline_ms);
+
+/* Role writer. Links an identity that somebody has with its hashes (docs/hashes.md), as an event
+ * would. `one_id`, and `outcome` with the hashes that were refused. ONEID_ERR_NOT_FOUND. */
+ONEID_CALL struct oneid_call *
+oneid_link_hashes(struct oneid_client *c, const struct oneid_identity *id, uint32_t deadline_ms);
 
 /* The `receipt` of an erase, with each node's progress. By One-ID when `id` is NULL; by an identity
  * as long as it has no new owner. ONEID_ERR_NOT_FOUND: no such person was erased. */

@@ -6,7 +6,7 @@
  *   7  the catalogue names the active rules; tombstones are queued; behaviour expires in rounds
  *   8  records, lines, history and currencies
  *   9  all that moves between shards names its schema;
- *      elements leave sets; current identities;
+ *      elements leave sets; current identities; hashed namespaces;
  *      transitions have causes;
  *      shard 0 lists what was refused or ignored;
  *      a key cannot change a record with counters that it may not write
@@ -24,6 +24,7 @@ enum {
     RULES_NAMED_SCHEMA = 9,
     RULES_BARRED = 9,
     RULES_ELEMENTS = 9,
+    RULES_HASHES = 9,
     RULES_CAUSES = 9,
     RULES_IGNORED = 9,
     RULES_NEWEST = 9,

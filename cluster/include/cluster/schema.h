@@ -54,6 +54,7 @@ enum normalize {
 };
 
 struct phone_plan;
+struct schema_hash;
 
 struct schema_namespace {
     const char *name;
@@ -66,6 +67,7 @@ struct schema_namespace {
     bool keeps_newest;                /* exceeding the limit frees the oldest link */
     struct bytes *block; /* patterns of normalised values that are never an identity, lower case */
     size_t n_block;
+    const struct schema_hash *hash; /* cluster/hashed.h; NULL: its values are no hashes */
 };
 
 enum trait_type { TRAIT_ENUM, TRAIT_STRING, TRAIT_DATE, TRAIT_NUMBER, TRAIT_COUNTER, TRAIT_SET };
@@ -157,6 +159,7 @@ struct schema_entry {
 struct schema {
     struct schema_namespace *namespaces; /* strongest first */
     size_t n_namespaces;
+    size_t n_hashed; /* those with a hash */
     struct schema_trait *traits;
     size_t n_traits;
     struct schema_event *events;

@@ -38,5 +38,7 @@ void key_pair_wipe(struct key_pair *pair);
 /* Reads a whole file of public keys. ERR_CONFIG: it has more than `max` bytes, or other users may
  * change or replace it. */
 enum error_code key_read_file(const char *path, size_t max, struct buf *out, struct error *err);
+/* The same for a secret of at most KEY_FILE_MAX bytes, which other users must not read either. */
+enum error_code key_read_secret(const char *path, struct buf *out, struct error *err);
 
 #endif

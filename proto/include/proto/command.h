@@ -90,6 +90,7 @@ enum mandate {
     MANDATE_EVENT,
     MANDATE_OPERATOR, /* ends unlinks between the two; `source` is the operator's name */
     MANDATE_FORCE,    /* ... and overrides limits, `bridges: false`, frees and erasures */
+    MANDATE_HASHES,   /* APPLY only: none. It links ids[0] with its hashes, and leaves no message */
     MANDATE_END
 };
 
@@ -133,7 +134,8 @@ struct skip {
  * UNLINK  profile, epoch and cursor = fingerprint (0: any) as a preview gave them, ids[0] stays, the
  *         other ids leave, source = the operator.
  *         → PARTED (other: the new profile; holders), MERGING, STALE: the person has changed
- * FREE    the same; ids[0] is freed. → PARTED (other: an ERASING record), MERGING, STALE
+ * FREE    the same; ids[0] is freed, and from rules 9 its hashes, which may follow.
+ *         → PARTED (other: an ERASING record), MERGING, STALE
  * ERASE   the same without ids; forever. → ERASING, ERASED (content: the receipt), MERGING, STALE
  * FORGET  content: the notice of an ERASING record. Empty: this shard's log has received data of an
  *         erased person. → OK (cursor: machine_erasures), BUSY (other: finish this merge first;
@@ -179,7 +181,7 @@ struct skip {
  *         With profile 0: the index entry of ids[0] at its slot → KNOWN (profile, version), ABSENT.
  * GET     as LOCATE, but the answer carries the packed profile (oneid.v1.Profile) in `content`;
  *         with profile 0 it starts at the index entry and goes on as far as this shard can.
- *         MERGING carries the snapshot as well. aspect: what is packed; more ids: as in UNLINK.
+ *         MERGING carries the snapshot as well. aspect: what is packed; more ids: as in UNLINK or FREE.
  *         limit: ERR_BUSY for a profile that is estimated at more bytes; 0: any size.
  *         content: the query of ASPECT_HISTORY, from rules 8.
  * SWEEP   limit, age_ms. → OK: sweep rows: merges left behind for longer than age_ms, tombstones
@@ -221,6 +223,9 @@ struct command {
     uint32_t version;
     struct identity *ids;
     size_t n_ids;
+    /* From rules 9. For each of `ids` a byte: n if it is a hash of ids[n - 1], else 0. Empty: none
+     * is. A hash is linked with its value in place of the primary, and only once that is held. */
+    struct bytes origins;
     struct bytes message_id;
     msec_t ts;   /* event time */
     int64_t day; /* APPLY: of `ts` in the cluster's time zone, computed by the router */

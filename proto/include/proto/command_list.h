@@ -27,15 +27,16 @@ enum command_flag {
 #define COMMAND_TYPE_LIST(X)                                                                       \
     X(APPLY, 1, WRITE, apply_event, IS(AT_PROFILE) IS(AT_IDENTITY) IS(LINKING), 1, EVENT_IDENTITIES_MAX,\
       F(message_id), F(profile) F(version) F(scope) F(ts) F(day) F(source) F(mandate) F(facts)     \
-      F(behaviour) F(bookings) F(record) F(barred) F(spend_step) F(skips))                         \
+      F(behaviour) F(bookings) F(record) F(barred) F(spend_step) F(skips) F(origins))              \
     X(CLAIM, 2, WRITE, merge_claim, IS(AT_IDENTITY) IS(LINKING), 2, 2,                             \
-      F(profile), F(gate) F(held) F(message_id) F(scope) F(ts) F(source) F(mandate) F(record))     \
+      F(profile), F(gate) F(held) F(message_id) F(scope) F(ts) F(source) F(mandate) F(record)      \
+      F(origins))                                                                                  \
     X(FREEZE, 3, WRITE, merge_freeze, IS(AT_PROFILE) IS(LINKING), 2, 2,                            \
       F(profile) F(other), F(epoch) F(gate) F(held) F(message_id) F(scope) F(ts) F(source)         \
-      F(mandate))                                                                                  \
+      F(mandate) F(origins))                                                                       \
     X(ABSORB, 4, WRITE, merge_absorb, IS(AT_PROFILE) IS(LINKING), 2, 2,                            \
       F(profile) F(other), F(epoch) F(gate) F(content) F(message_id) F(scope) F(ts) F(source)      \
-      F(mandate))                                                                                  \
+      F(mandate) F(origins))                                                                       \
     X(DONE, 5, WRITE, merge_done, IS(AT_PROFILE), 0, 0, F(profile), F(epoch) F(content))           \
     X(ABORT, 6, WRITE, merge_abort, IS(AT_PROFILE), 0, 0, F(profile), F(epoch))                    \
     X(REPAIR, 7, WRITE, repair, IS(AT_IDENTITY), 1, 1, F(profile), F(version))                     \
@@ -46,7 +47,7 @@ enum command_flag {
     X(DAY, 12, WRITE, day_set, IS(SLOW), 0, 0, , F(today))                                         \
     X(UNLINK, 13, WRITE, part_change, IS(AT_PROFILE), 2, EVENT_IDENTITIES_MAX,                     \
       F(profile), F(epoch) F(cursor) F(source))                                                    \
-    X(FREE, 14, WRITE, part_change, IS(AT_PROFILE), 1, 1,                                          \
+    X(FREE, 14, WRITE, part_change, IS(AT_PROFILE), 1, EVENT_IDENTITIES_MAX,                       \
       F(profile), F(epoch) F(cursor) F(source))                                                    \
     X(ERASE, 15, WRITE, part_change, IS(AT_PROFILE), 0, 0,                                         \
       F(profile), F(epoch) F(cursor) F(source) F(forever))                                         \

@@ -43,6 +43,8 @@ enum error_code grant_check(const struct grant *g, const struct schema *schema, 
 /* False: the key sees all data. */
 bool grant_hides(const struct grant *g);
 bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name);
+/* A hash gives its value away, so a mask on that hides it too, unless `fields` names the hash. */
+bool grant_may_see_ids(const struct grant *g, const struct schema_namespace *ns);
 bool grant_may_write(const struct grant *g, enum datum kind, struct bytes name);
 bool grant_may_watch(const struct grant *g, struct bytes segment);
 

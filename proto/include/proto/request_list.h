@@ -89,7 +89,8 @@ enum request_flag {
     X(IGNORED_ADD, 35, "ignored_add", WRITER, LISTING, COMMAND_IGNORED_ADD, check_report,          \
       IS(OPEN) IS(ABOUT_CLUSTER), F(change))                                                       \
     X(IGNORED_CLEAR, 36, "ignored_clear", ADMIN, LISTING, COMMAND_IGNORED_CLEAR, check_source,     \
-      IS(AUDITED), F(name))
+      IS(AUDITED), F(name))                                                                        \
+    X(LINK_HASHES, 37, "link_hashes", WRITER, SAGAS, 0, check_resolve, IS(POINT), F(ns) F(value))
 /* clang-format on */
 
 #endif

@@ -32,7 +32,7 @@ struct identity id_of(struct world *w, unsigned person)
 
 struct saga_answer run_saga(struct world *w, const struct saga_start *start)
 {
-    enum { CALLS_MAX = 64 };
+    enum { CALLS_MAX = 128 };
     static struct reply replies[CALLS_MAX];
     struct saga_event events[CALLS_MAX] = {{.kind = SAGA_START, .start = start}};
     struct saga_answer answer = {.code = ERR_TIMEOUT};

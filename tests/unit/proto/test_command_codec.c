@@ -144,7 +144,7 @@ static void test_command_required_fields(void **state)
             refuse(f, c, "missing profile and identity");
         c = full_command(f, t);
         c.n_ids = 2;
-        if (t > COMMAND_ABSORB && t != COMMAND_UNLINK)
+        if (t > COMMAND_ABSORB && t != COMMAND_UNLINK && t != COMMAND_FREE)
             refuse(f, c, "too many identities for its type");
         c = full_command(f, t);
         c.expr = c.by = (struct bytes){0};
@@ -178,6 +178,12 @@ static void test_command_required_fields(void **state)
     c = full_command(f, COMMAND_APPLY);
     c.message_id = (struct bytes){0};
     refuse(f, c, "missing message_id");
+    static const struct bytes WRONG_ORIGINS[] = {B("\0"), B("\0\3"), B("\0\2"), B("\2\1")};
+    for (size_t i = 0; i < sizeof WRONG_ORIGINS / sizeof *WRONG_ORIGINS; i++) {
+        c = full_command(f, COMMAND_APPLY);
+        c.origins = WRONG_ORIGINS[i];
+        refuse(f, c, "origins do not fit the identities");
+    }
     c = full_command(f, COMMAND_ABSORB);
     c.content = (struct bytes){0};
     c.epoch = 1; /* a profile that was born merging has none worth saying */

@@ -3,6 +3,7 @@ oneid_test(NAME test_saga_read SOURCES test_saga_read.c USES oneid_merge)
 oneid_test(NAME test_saga_sweep SOURCES test_saga_sweep.c USES oneid_merge)
 
 oneid_test(NAME test_prepare SOURCES test_prepare.c USES oneid_prepare)
+oneid_test(NAME test_hashers SOURCES test_hashers.c USES oneid_hashing oneid_proto)
 oneid_test(NAME test_permit SOURCES test_permit.c USES oneid_permit oneid_count)
 oneid_test(NAME test_history_request SOURCES test_history_request.c USES oneid_prepare oneid_permit oneid_net)
 oneid_test(NAME test_audit_file SOURCES test_audit_file.c USES oneid_router_shell Threads::Threads THREADS)
@@ -27,7 +28,7 @@ endforeach()
 # base/ has clocks and files beside its pure parts, so the linker alone would allow them.
 add_test(NAME router_has_no_io COMMAND ${CMAKE_NM} --undefined-only $<TARGET_FILE:oneid_router_core>
     $<TARGET_FILE:oneid_merge> $<TARGET_FILE:oneid_count> $<TARGET_FILE:oneid_watch> $<TARGET_FILE:oneid_prepare>
-    $<TARGET_FILE:oneid_permit> $<TARGET_FILE:oneid_admin>)
+    $<TARGET_FILE:oneid_permit> $<TARGET_FILE:oneid_admin> $<TARGET_FILE:oneid_hashing>)
 set(io_symbols
     " U (net|server|endpoint|frame|inbox|outbox|security|http|whole_file|pthread|epoll|zmq)_"
     " U (clock_(wall|mono|gettime|set_timezone)|link_(open|send|recv|flush)|log_(re)?open)"

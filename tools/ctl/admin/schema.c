@@ -1,10 +1,11 @@
 /* schema: shows, compares and changes the running cluster's schema. */
+#include "schema.h"
+
 #include "commands.h"
-#include "session.h"
+#include "people/hash.h"
 #include "show.h"
 
 #include <cluster/schema_change.h>
-#include <cluster/schema_version.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -120,7 +121,7 @@ static int compare(struct comparison *c)
 
 /* --- the verbs --- */
 
-static int fetch(struct session *s, struct schema_version **out)
+int schema_fetch(struct session *s, struct schema_version **out)
 {
     struct error err;
     struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
@@ -158,7 +159,7 @@ static int run_diff(struct session *s, const struct options *o)
 {
     struct comparison c = {
         .session = s, .file = s->config, .may_convert = o->convert, .rc = EXIT_OK};
-    int rc = fetch(s, &c.running);
+    int rc = schema_fetch(s, &c.running);
     if (rc == EXIT_OK)
         rc = compare(&c);
     schema_version_drop(c.running);
@@ -205,20 +206,23 @@ static int run_apply(struct session *s, const struct options *o)
 {
     struct comparison c = {
         .session = s, .file = s->config, .may_convert = o->convert, .rc = EXIT_OK};
-    int rc = fetch(s, &c.running);
+    int rc = schema_fetch(s, &c.running);
     if (rc == EXIT_OK)
         rc = compare(&c);
     bool is_same =
         rc == EXIT_OK && bytes_equal(schema_version_text(c.running), s->config->schema_text);
     uint32_t compared = rc == EXIT_OK ? c.running->number : 0;
+    bool has_new_hash =
+        rc == EXIT_OK && hash_is_new(schema_version_schema(c.running), &s->config->schema);
     schema_version_drop(c.running);
     if (rc != EXIT_OK || is_same)
         return rc;
-    if (c.n_refused > 0) {
+    if (c.n_refused > 0 || (has_new_hash && !hash_has_keys(s->config))) {
         complain("nothing was changed");
         return EXIT_PROBLEM;
     }
-    return is_agreed(o, "Change the running cluster?") ? apply(s, o, compared) : EXIT_PROBLEM;
+    rc = is_agreed(o, "Change the running cluster?") ? apply(s, o, compared) : EXIT_PROBLEM;
+    return rc == EXIT_OK && has_new_hash ? hash_link(s, o, &s->config->schema) : rc;
 }
 
 static const struct verb {

@@ -117,6 +117,21 @@ static int repeat_receipt(struct session *s, const struct options *o,
     return rc;
 }
 
+/* A look-up also finds a person by a hash of the identity; an erase does not. */
+static bool tells_holder_of_hash(struct session *s, const struct oneid_change *change)
+{
+    if (change->n_ids == 0)
+        return false;
+    struct oneid_result *r = session_wait(oneid_resolve(s->client, change->ids, 0));
+    enum oneid_code code = oneid_result_code(r);
+    if (code == ONEID_OK)
+        complain("nobody has this identity, but a person has a hash of it: 'oneidctl erase "
+                 "%016" PRIx64 "' erases that one",
+                 oneid_result_one_id(r));
+    oneid_result_free(r);
+    return code == ONEID_OK;
+}
+
 static int run_change(const struct options *o, const struct oneid_change *change)
 {
     struct session s;
@@ -127,7 +142,8 @@ static int run_change(const struct options *o, const struct oneid_change *change
         if (p)
             rc = offer(&s, o, change, p, oneid_result_graph(seen));
         else if (oneid_result_code(seen) == ONEID_ERR_NOT_FOUND && change->kind == ONEID_ERASE)
-            rc = repeat_receipt(&s, o, change, seen);
+            rc = tells_holder_of_hash(&s, change) ? EXIT_PROBLEM
+                                                  : repeat_receipt(&s, o, change, seen);
         else
             rc = result_check(seen);
         oneid_result_free(seen);

@@ -12,6 +12,11 @@ static size_t other_end(const struct oneid_edge *e, size_t node)
 
 /* --- edges and separations --- */
 
+static bool is_hash(const struct oneid_edge *e)
+{
+    return !e->by_operator && e->message_id.len == 0;
+}
+
 void operator_show(FILE *out, struct oneid_str name)
 {
     (void)fputs(name.len ? " by " : "", out);
@@ -27,6 +32,8 @@ void edge_show(FILE *out, const struct oneid_graph *g, const struct oneid_edge *
     if (e->by_operator) {
         (void)fputs(e->message_id.len ? "  linked by hand" : "  left together in an unlink", out);
         operator_show(out, e->source);
+    } else if (is_hash(e)) {
+        (void)fputs("  a value and its hash", out);
     } else {
         (void)fputs("  message ", out);
         show_text(out, e->message_id);
@@ -47,6 +54,8 @@ void edge_emit(struct emit *out, const struct oneid_graph *g, const struct oneid
     emit_text(out, "message_id", bytes_of_str_of(e->message_id));
     emit_text(out, e->by_operator ? "operator" : "source", bytes_of_str_of(e->source));
     emit_integer(out, "ts", e->ts_ms);
+    if (is_hash(e))
+        emit_bool(out, "hash", true);
     emit_end(out);
 }
 
@@ -199,7 +208,7 @@ static void graph_dot(uint64_t person, const struct oneid_graph *g)
     for (size_t i = 0; i < g->n_edges; i++) {
         const struct oneid_edge *e = g->edges[i];
         (void)printf("  n%zu -- n%zu [label=\"", e->a, e->b);
-        dot_text(e->message_id);
+        dot_text(is_hash(e) ? oneid_str_of("hash") : e->message_id);
         (void)printf("\\n");
         dot_text(e->source);
         (void)printf("\\n");

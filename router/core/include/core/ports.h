@@ -59,6 +59,9 @@ struct router_ports {
 
     /* Appends a line to the audit log. Returns 0, or an errno. */
     int (*audit)(void *ctx, struct bytes line, enum audit_sync sync);
+    /* As hash_key_read (net/hash_key.h). */
+    enum error_code (*read_hash_key)(void *ctx, const char *name, struct buf *out,
+                                     struct error *err);
     /* Sets the zone of clock_day_of_ms. False: the system does not know it. */
     bool (*set_timezone)(void *ctx, const char *zone);
 };

@@ -40,6 +40,7 @@ struct saga_ingest {
     size_t n_bridging;        /* ids[n_bridging …] never cause a merge (the primary may be one) */
     const struct skip *skips; /* identities that were left out before (blocked, bad value) */
     size_t n_skips;
+    const uint8_t *origins; /* as in struct command, with hashes behind values; NULL: none */
     struct bytes message_id;
     uint64_t scope; /* struct command */
     msec_t ts;
@@ -61,8 +62,10 @@ struct saga_read {
     bool want_profile;              /* the packed profile; else the One-ID only */
     bool stale_ok;                  /* any replica may answer from its current state */
     enum aspect aspect;             /* what is packed */
-    const struct identity *leaving; /* ASPECT_UNLINK */
+    const struct identity *leaving; /* ASPECT_UNLINK, ASPECT_FREE */
     size_t n_leaving;
+    const struct identity *hashes; /* of `id`; they are looked up in turn if nobody has it */
+    size_t n_hashes;
     struct bytes query; /* ASPECT_HISTORY: proto/history.h */
 };
 

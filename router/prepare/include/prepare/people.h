@@ -16,5 +16,10 @@ enum error_code prepare_change(const struct request *q, const struct schema *sch
 /* LINK: an event without data. The caller sets `ts` and `schema`. */
 enum error_code prepare_link(const struct request *q, const struct schema *schema, const char *by,
                              struct arena *arena, struct saga_ingest *out, struct error *err);
+/* LINK_HASHES, likewise. The keys are tested before the value. ERR_CONFLICT: the namespace has no
+ * hash. */
+enum error_code prepare_link_hashes(const struct request *q, const struct schema *schema,
+                                    const struct hashers *hashers, struct arena *arena,
+                                    struct saga_ingest *out, struct error *err);
 
 #endif

@@ -22,9 +22,12 @@ enum { EVENT_FUTURE_MAX_MS = MSEC_PER_DAY };
 /* Reports which part was left out, and why, with names but never values. Borrowed for the call. */
 typedef void (*prepare_ignored_cb)(void *ctx, struct bytes source, const char *what);
 
+struct hashers;
+
 struct prepare_rules {
     const struct schema *schema;
-    uint32_t active_rules; /* cluster/rules.h; 0: the oldest */
+    const struct hashers *hashers; /* of the schema (hashes.h); NULL: it has none */
+    uint32_t active_rules;         /* cluster/rules.h; 0: the oldest */
     bool is_strict;
     msec_t earliest_ms; /* older events are refused */
     msec_t now_ms;      /* the cluster's time */
@@ -38,7 +41,7 @@ struct prepare_rules {
  * to the number of parts left out. The result lives in `arena` or borrows from `e`. ERR_INVALID,
  * ERR_UNKNOWN_NAME, ERR_TOO_LARGE, ERR_NO_IDENTITY and ERR_NOMEM refuse the whole event; the text
  * names the wrong part and what was expected, never its value. Blocked and malformed identities
- * become skips, as long as one usable identity remains. */
+ * become skips, as long as one usable identity remains. ERR_UNAVAILABLE as in hashes.h. */
 enum error_code prepare_event(const struct event_message *e, const struct prepare_rules *rules,
                               struct arena *arena, struct saga_ingest *out, uint32_t *n_ignored,
                               struct error *err);

@@ -1,0 +1,13 @@
+/* The running cluster's schema, for other commands. */
+#ifndef CTL_SCHEMA_H
+#define CTL_SCHEMA_H
+
+#include "session.h"
+
+#include <cluster/schema_version.h>
+
+/* `*out` is NULL at first, and the caller drops it. Reports a problem and returns the exit
+ * status. */
+int schema_fetch(struct session *s, struct schema_version **out);
+
+#endif

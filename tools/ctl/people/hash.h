@@ -1,0 +1,17 @@
+/* Hashed namespaces (docs/hashes.md). Each function reports its problems. */
+#ifndef CTL_HASH_H
+#define CTL_HASH_H
+
+#include "session.h"
+
+/* --- hash.c --- */
+/* Does `now` declare a hash that `was` does not have? */
+bool hash_is_new(const struct schema *was, const struct schema *now);
+/* Has this machine the keys of the file's hashes? */
+bool hash_has_keys(const struct cluster_config *file);
+
+/* --- hash_link.c --- */
+/* Links everybody's values with their hashes. `schema` is in force. Returns the exit status. */
+int hash_link(struct session *s, const struct options *o, const struct schema *schema);
+
+#endif
