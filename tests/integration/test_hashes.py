@@ -70,6 +70,8 @@ class Hashes(People, ClusterTest):
         self.assertIn("hashed 1100 values of 1100 people; refused links: 0", self.apply())
         self.assertEqual((c.count("true"), c.count("has(phone) and has(customer)")), (1100, 1100))
         self.assert_met(old[0])
+        page = c.json("list", "has(phone)", "--limit", "1000")
+        self.assertEqual(c.json("hash", "link", "--cursor", page["cursor"])["people"], 1100 - len(page["members"]))
 
         racing = [self.lines(f"139003{i:05}") for i in range(200)]
         with concurrent.futures.ThreadPoolExecutor() as pool:
