@@ -188,12 +188,15 @@ class SyncTest(KeyedTest):
 
 
 class OutputTest(KeyedTest):
+    options = KeyedTest.options | {  # a string keeps its spaces
+        "schema": KeyedTest.options["schema"].replace("country, type: enum", "country, type: string")}
+
     def test_formulas_are_escaped_in_csv(self):
         texts = ['=HYPERLINK("http://x","y")', "+1", "-1", "@x", "\tx", " =1", "＝1", "'x"]
-        self.cluster.events([{"ids": {"member": f"m{i}", "phone": f"1391234567{i}"}, "traits": {"city": t, "country": "a-b;=c"},
+        self.cluster.events([{"ids": {"member": f"m{i}", "phone": f"1391234567{i}"}, "traits": {"country": t, "city": "a-b;=c"},
                               "tags": ["=t"], "add": {"growth": -5}} for i, t in enumerate(texts)])
         for mark, options in (("'", ()), ("", ("--raw",))):
-            text = self.cluster.ctl("export", "true", "--fields", "city,country,tags,growth", "--ids", "phone", "--format", "csv", *options).stdout
+            text = self.cluster.ctl("export", "true", "--fields", "country,city,tags,growth", "--ids", "phone", "--format", "csv", *options).stdout
             self.assertCountEqual([row[1:] for row in csv.reader(io.StringIO(text))][1:],
                                   [[mark + t, "a-b;=c", mark + "=t", "-5", f"{mark}+861391234567{i}"] for i, t in enumerate(texts)])
             self.assertIn('"a-b;=c"', text)
