@@ -35,8 +35,9 @@ struct attempt {
 /* One request, from its first attempt to its final answer. */
 struct exchange {
     enum exchange_state state;
-    unsigned rests; /* retryable answers so far */
-    void *owner;    /* this and the next two fields are the owner's */
+    unsigned rests;   /* retryable answers so far */
+    bool is_narrowed; /* the request has a source's permissions */
+    void *owner;      /* this and the next two fields are the owner's */
     size_t tag;
     LIST_ENTRY(exchange) of_owner;
     struct buf item; /* the encoded request, ready for a batch */

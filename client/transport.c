@@ -333,6 +333,7 @@ struct exchange *transport_start(struct transport *c, struct request *r, uint32_
     struct exchange *x = flight_take(&c->flight);
     if (!x)
         return NULL;
+    x->is_narrowed = r->permissions.len > 0;
     x->start_ms = now;
     x->deadline_ms = deadline_ms;
     x->patience_ms = (msec_t)c->retry_ms + r->wait_ms;
@@ -411,9 +412,23 @@ static void rest(struct transport *c, struct exchange *x, const struct response 
     wake_at(c, until);
 }
 
+/* Such a router calls the request malformed, and a gateway would give the event up. */
+static bool lacks_permissions(const struct exchange *x, const struct response *r)
+{
+    return x->is_narrowed && r->code == ERR_MALFORMED &&
+           bytes_equal(r->text, bytes_of_str("request 0: unknown type"));
+}
+
 static void take_answer(struct transport *c, struct exchange *x, const struct response *r,
                         msec_t now)
 {
+    struct response too_old;
+    if (lacks_permissions(x, r)) {
+        too_old = (struct response){
+            .code = ERR_UNAVAILABLE,
+            .text = bytes_of_str("the router's release is too old for a source's permissions")};
+        r = &too_old;
+    }
     c->answers++;
     if (!error_is_retryable(r->code))
         c->on_answer(x, r);
