@@ -93,6 +93,8 @@ void sdk_add_identity(struct sdk_reader *r, const char *name, const char *ns, co
                       document_show(name).text, IDENTITY_VALUE_MAX);
     } else if (value.len == 0 || has_identity(r, declared, value)) {
         return;
+    } else if (r->rules.omits_device && strcmp(declared->name, "device") == 0) {
+        sdk_leave_out(r, "ids: 'device' is not in the source's write");
     } else if (r->event.n_ids == EVENT_IDENTITIES_MAX ||
                !sdk_take_room(r, value.len + strlen(to))) {
         sdk_leave_out(r, "ids: too many identities");

@@ -174,9 +174,10 @@ static int by_position(const void *a, const void *b)
     return (x->position > y->position) - (x->position < y->position);
 }
 
+/* It waits for its look-up, or for a link that the look-up must see. */
 static bool awaits_holder(const struct batch *b)
 {
-    return b->visit && b->visit->is_due && !b->visit->holder;
+    return b->visit && b->visit->is_due && !b->visit->holder && b->in_flight > 0;
 }
 
 static void finish(struct batch *b)
@@ -274,6 +275,8 @@ static void on_holder(void *ctx, const struct oneid_result *r)
 /* False: the holder of its anonymous id is not known yet. */
 static bool send_due(struct batch *b)
 {
+    if (b->visit->has_linked && b->in_flight > 0)
+        return false;
     struct oneid_call *call = visit_ask(b->visit, (uint32_t)(b->deadline - now_of(b->all)));
     if (!call) {
         struct batch_item item = visit_settle(b->visit);

@@ -2,6 +2,7 @@
 
 #include <ingest/sdk.h>
 #include <oneid/admin.h>
+#include <proto/grant.h>
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -24,6 +25,7 @@ struct state {
     struct sdk_places *places;
     msec_t checked_ms;
     msec_t quiet_until_ms; /* for the log of refusals */
+    bool is_restricted;    /* the gateway's key has lost the right to read the schema */
     bool is_stopped;
     /* Requests that wait for the schema, in order. While there are any, one call is in flight. */
     struct intake *first, *last;
@@ -74,8 +76,21 @@ static void on_done(void *ctx, struct exchange *x, const struct batch_outcome *o
         in->answer(in, outcome);
 }
 
+/* A public source's list names no namespaces. */
+static bool omits_device(const struct exchange *x)
+{
+    return !exchange_source(x)->is_public &&
+           !grant_may_write(exchange_limits(x)->grant, DATUM_ID, bytes_of_str("device"));
+}
+
 static void ingest(struct state *s, struct intake *in)
 {
+    /* A look-up that hides identities would make a known person seem anonymous. */
+    if (s->is_restricted && exchange_source(in->exchange)->is_public) {
+        exchange_fail(in->exchange, 503, "unavailable",
+                      "a public source needs a gateway with an unrestricted key");
+        return;
+    }
     if (in->ready) {
         in->ready(in->ctx, in->exchange);
         return;
@@ -88,6 +103,7 @@ static void ingest(struct state *s, struct intake *in)
                             .active_rules = s->active_rules,
                             .is_strict = s->schema->config->is_strict,
                             .keeps_anonymous = exchange_source(in->exchange)->is_public,
+                            .omits_device = omits_device(in->exchange),
                             .places = s->places});
     if (!in->reader) {
         exchange_fail_call(in->exchange, ONEID_ERR_NOMEM, "out of memory");
@@ -128,6 +144,8 @@ static void on_schema(void *ctx, const struct oneid_result *r)
         why = err.msg;
     if (live)
         s->active_rules = live->rules;
+    if (live || oneid_result_code(r) == ONEID_ERR_DENIED)
+        s->is_restricted = !live;
     if (fresh) {
         schema_version_drop(s->schema);
         s->schema = fresh;

@@ -36,6 +36,7 @@ struct oneid_call *visit_ask(struct visit *v, uint32_t deadline_ms)
         return NULL;
     oneid_result_free(v->holder);
     v->holder = NULL;
+    v->has_linked = false;
     buf_reset(&v->asked);
     buf_put(&v->asked, id->value.data, id->value.len);
     return oneid_get(exchange_gateway(v->x)->client, id, 0, deadline_ms);
@@ -51,10 +52,16 @@ bool visit_learn(struct visit *v, const struct oneid_result *r)
 
 struct batch_item visit_settle(struct visit *v)
 {
+    size_t n_signed = v->call.event.n_ids;
     const char *note =
         public_settle(&v->call, intake_rules(v->x).schema, oneid_result_profile(v->holder));
     if (note)
         exchange_list(v->x, note);
+    v->has_linked = n_signed > 0 && v->call.event.n_ids > n_signed;
+    if (v->has_linked) {
+        oneid_result_free(v->holder);
+        v->holder = NULL;
+    }
     v->is_due = false;
     return (struct batch_item){.position = v->position, .event = &v->call.event};
 }

@@ -15,12 +15,14 @@ struct visit {
     bool is_due;                 /* the call has an anonymous id, and is not settled yet */
     struct buf asked;            /* the last anonymous id that was looked up */
     struct oneid_result *holder; /* the answer; NULL: it is awaited, or none was asked for */
+    bool has_linked; /* a call since that answer may have given an anonymous id to a person */
     size_t accepted, refused, ignored;
 };
 
 /* Makes the item's event harmless, or refuses it. If it `is_due` then, it must not be sent yet. */
 void visit_admit(struct visit *v, struct batch_item *item);
-/* Starts the look-up for the due call. NULL: the last answer serves. */
+/* Starts the look-up for the due call. NULL: the last answer serves. If the visit `has_linked`, its
+ * events must have ended. */
 struct oneid_call *visit_ask(struct visit *v, uint32_t deadline_ms);
 /* Takes the look-up's result. False: it has failed. */
 bool visit_learn(struct visit *v, const struct oneid_result *r);

@@ -188,6 +188,18 @@ class PublicTest(SourceTest):
         self.assertNotIn(token.split(".")[2][:20], seen)
         self.assertNotIn("'oneid_token'", seen)
 
+    def test_later_calls_of_a_batch_see_its_login(self):
+        def login(openid):
+            return {"ids": {"openid": openid, "anon": "tablet"}, "traits": {"city": openid},
+                    "oneid_token": sign({"ids": {"openid": openid}})}
+
+        answer = self.send(login("first"), {"ids": {"anon": "other"}}, login("second"),
+                           {"ids": {"anon": "tablet"}, "traits": {"city": "guest"}})
+        self.assertEqual(answer["accepted"], 4)
+        self.assertEqual([(p["identities"], p["traits"]) for p in map(self.get, ("openid:first", "openid:second"))],
+                         [({"openid": ["first"], "anon": ["tablet"]}, {"city": "first"}),
+                          ({"openid": ["second"]}, {"city": "second"})])
+
     def test_tokens_and_their_secrets(self):
         def is_taken(token):
             return self.send({"ids": {"user": "u"}, "oneid_token": token})["accepted"] == 1
@@ -256,6 +268,24 @@ class FailureTest(SourceTest):
         c.wait_serving()
         self.send({**visits[0], "message_id": "late"})
         self.assertEqual(self.get("anon:a0")["metrics"]["view"]["count"], 3)
+
+    def test_a_key_that_hides_identities_serves_no_public_source(self):
+        c = self.cluster
+        path = os.path.join(c.folder, "keys/allowed")
+        with open(path, encoding="utf-8") as f:
+            allowed = f.read()
+
+        def expect(text, status):
+            with open(path + ".new", "w", encoding="utf-8") as f:
+                f.write(text)
+            os.chmod(path + ".new", os.stat(path).st_mode)
+            os.replace(path + ".new", path)
+            call = {"message_id": "m", "ids": {"anon": "a"}}
+            c.wait(lambda: c.http("POST", "/v1/events", call, key=WEB).status == status, f"the status {status}")
+
+        self.send({"ids": {"anon": "a"}})
+        expect(allowed.replace(" gateway-1", " gateway-1 mask=member,phone"), 503)
+        expect(allowed, 200)
 
 
 class ConfigurationTest(SourceTest):
@@ -337,6 +367,14 @@ class PermissionTest(SourceTest):
         reads = lines["gateway-1", "tablet", "reads"]
         self.assertEqual((reads["fields"], reads["denied"]), (["id:member", "trait:city"], 2))
         self.assertIn("id:phone", lines["gateway-1", "crm", "reads"]["fields"])
+
+    def test_a_device_that_an_sdk_adds_costs_no_event(self):
+        context = {"externalIds": [{"type": "member", "id": "M1"}], "device": {"id": "d"}}
+        call = {"type": "track", "event": "order", "context": context, "properties": {"order_id": "B1", "total": 9}}
+        self.assertEqual(self.cluster.http("POST", "/v1/track", call, key="till").status, 200)
+        buyer = self.get("member:M1")
+        self.assertEqual((buyer["identities"], buyer["metrics"]["order"]["count"]), ({"member": ["M1"]}, 1))
+        self.assertIn("till  ids: 'device' is not in the source's write", self.cluster.ctl("ignored").stdout)
 
     def test_a_writer_cannot_take_back_counters_that_it_may_not_write(self):
         self.make_anna()

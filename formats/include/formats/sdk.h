@@ -39,6 +39,7 @@ struct sdk_rules {
     bool is_strict;            /* a part that is listed refuses its event */
     struct sdk_places *places; /* NULL: calls with equal times have no order */
     bool keeps_anonymous;      /* the caller applies sdk_joins_anonymous itself */
+    bool omits_device;         /* the source may not write `device`, which SDKs add unasked */
 };
 
 /* The namespaces of `userId` and `anonymousId`; "": the mapping leaves it out. */
