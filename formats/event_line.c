@@ -248,11 +248,13 @@ static bool add_set_change(struct event_line *l, const char *name, json_t *v,
     struct oneid_event *e = &l->event;
     json_t *set = json_object_get(v, "set"), *removed = json_object_get(v, "remove");
     json_t *added = set ? set : json_object_get(v, "add");
-    if (set)
+    if (added && !add_value(l, "traits", name, added, false, to->traits, &e->n_traits))
+        return false;
+    /* A list that cannot be read whole must not take elements away. */
+    if (set && to->traits[e->n_traits - 1].n_list == json_array_size(set))
         to->replaced[e->n_traits_replace++] = oneid_str_of(name);
-    return (!added || add_value(l, "traits", name, added, false, to->traits, &e->n_traits)) &&
-           (!removed ||
-            add_value(l, "traits", name, removed, false, to->removed, &e->n_traits_remove));
+    return !removed ||
+           add_value(l, "traits", name, removed, false, to->removed, &e->n_traits_remove);
 }
 
 static bool read_traits(struct event_line *l, json_t *object)

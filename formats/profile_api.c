@@ -83,10 +83,24 @@ void profile_api_audiences(struct emit *e, const struct oneid_preview *p,
     page_end(e, page);
 }
 
+/* Segment's form has no word for the current identity, so it comes first in its namespace. */
+static void put_current_first(const struct oneid_profile *p, struct oneid_identity *ids)
+{
+    for (size_t i = 0, first = 0; i < p->n_ids; i++) {
+        struct oneid_identity id = ids[i];
+        first = strcmp(id.ns, ids[first].ns) == 0 ? first : i;
+        if (profile_is_current(p, &id)) {
+            memmove(&ids[first + 1], &ids[first], (i - first) * sizeof *ids);
+            ids[first] = id;
+        }
+    }
+}
+
 void profile_api_external_ids(struct emit *e, const struct oneid_profile *p,
                               struct profile_api_page *page)
 {
     struct oneid_identity *ids = profile_sort_ids(p);
+    put_current_first(p, ids);
     emit_object(e, NULL);
     emit_array(e, "data");
     for (size_t i = 0; i < p->n_ids; i++) {

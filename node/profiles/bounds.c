@@ -7,7 +7,7 @@
 enum {
     LIST_ENTRIES_MAX = 1000,
     LIST_BYTES_MAX = 64 << 10,
-    REMOVED_KEPT = 1000,   /* at least; twice as many at most */
+    REMOVED_KEPT = 1000,   /* by weight_of; twice as much at most */
     TAGS_REPORTED_MAX = 8, /* per event; more would evict real refusals from the log */
     VIEW_MAX = 1 << 20,
     VIEW_SMALL = 64, /* one identity and almost no facts */
@@ -166,12 +166,22 @@ bool bounds_allow_merge(size_t view_a, size_t view_b)
 
 /* --- forgetting what was removed --- */
 
-/* Counts the removed tags and elements, and lists them in `out` unless that is NULL. */
-static size_t list_removed(struct bytes facts, struct fact *out)
+/* A long element counts as several tags, so that what is remembered stays far below VIEW_MAX. */
+static size_t weight_of(const struct fact *f)
+{
+    return (f->sub.len + TAG_MAX_LEN - 1) / TAG_MAX_LEN;
+}
+
+struct removed {
+    size_t n, weight;
+};
+
+/* Measures the removed tags and elements, and lists them in `out` unless that is NULL. */
+static struct removed list_removed(struct bytes facts, struct fact *out)
 {
     struct facts_iter it = facts_iter_of(facts);
     struct fact f, cleared = {0};
-    size_t n = 0;
+    struct removed all = {0};
     while (facts_next(&it, &f)) {
         if (f.kind == FACT_ELEMENT && f.sub.len == 0)
             cleared = f;
@@ -180,10 +190,11 @@ static size_t list_removed(struct bytes facts, struct fact *out)
         if (f.number && !(f.kind == cleared.kind && f.name == cleared.name && f.ts < cleared.ts))
             continue;
         if (out)
-            out[n] = f;
-        n++;
+            out[all.n] = f;
+        all.n++;
+        all.weight += weight_of(&f);
     }
-    return n;
+    return all;
 }
 
 /* Tags have the name 0. */
@@ -237,14 +248,16 @@ void bounds_forget(struct machine *m, struct profile *p, struct bytes event)
 {
     const size_t most = 2 * (size_t)REMOVED_KEPT;
     if (p->view.len / FACT_SIZE_MIN <= most ||
-        (list_removed(event, NULL) == 0 && !facts_has_kind(event, FACT_ELEMENT)))
+        (list_removed(event, NULL).n == 0 && !facts_has_kind(event, FACT_ELEMENT)))
         return;
-    size_t n = list_removed(p->view, NULL);
-    if (n <= most)
+    struct removed all = list_removed(p->view, NULL);
+    if (all.weight <= most)
         return;
-    struct fact *gone = arena_must(&m->scratch, n * sizeof *gone);
-    qsort(gone, list_removed(p->view, gone), sizeof *gone, by_time);
-    n -= REMOVED_KEPT;
+    struct fact *gone = arena_must(&m->scratch, all.n * sizeof *gone);
+    qsort(gone, list_removed(p->view, gone).n, sizeof *gone, by_time);
+    size_t n = 0;
+    while (all.weight > REMOVED_KEPT)
+        all.weight -= weight_of(&gone[n++]);
     qsort(gone, n, sizeof *gone, by_name);
     profile_set_view(p, without(m, p->view, gone, n));
     emit_view(m, p);

@@ -251,9 +251,12 @@ static void shape_current(struct shaping *s, struct record *r)
     s->v->current = take(s, schema->n_namespaces, sizeof *s->v->current);
     for (size_t i = 0; i < schema->n_namespaces && !s->failed; i++) {
         const struct schema_namespace *ns = &schema->namespaces[i];
-        if (ns->keeps_newest && record_count(r, ns->id) > 1)
+        size_t n = ns->keeps_newest ? record_count(r, ns->id) : 0;
+        if (n == 0)
+            continue;
+        if (n > 1 || facts_cleared(s->view, ns->id) != INT64_MIN) /* the links' times decide */
             overflow_fetch_all(s->m, r);
-        ptrdiff_t at = ns->keeps_newest ? newest_current(s->m, r, s->view, ns->id) : -1;
+        ptrdiff_t at = newest_current(s->m, r, s->view, ns->id);
         if (at >= 0)
             s->v->current[s->v->n_current++] =
                 (struct named_identity){bytes_of_str(ns->name), r->ids[at].id.value};

@@ -35,6 +35,22 @@ class ByHandTest(UpdateTest):
     def batch(self, calls, **more):
         self.ok(self.segment("/v1/batch", {"batch": calls, **more}, **{"X-Strict-Mode": "1"}))
 
+    def test_every_reader_shows_what_is_current(self):
+        c = self.cluster
+        self.batch([identify("u", iso(in_hours(-9)), email="a@example.org", interests=["母婴", "tea;milk"]),
+                    identify("u", email="z@example.org", interests=["tea;milk", "咖啡"])])
+        export = "export", "true", "--fields", "interests", "--ids", "email"
+        row = json.loads(c.ctl(*export).stdout)
+        self.assertEqual((row["interests"], row["current"]), (["tea;milk", "咖啡"], {"email": "z@example.org"}))
+        self.assertIn(',"tea\\;milk;咖啡","z@example.org;a@example.org"', c.ctl(*export, "--format", "csv").stdout)
+        self.assertIn("z@example.org (current)", c.ctl("get", "user:u").stdout)
+        c.set_sources({"tests": (KEY, "write, read")})
+        self.restart_gateway()
+        person = "/v1/spaces/s/collections/users/profiles/user:u"
+        self.assertEqual(c.http("GET", f"{person}/traits").json["traits"], {"interests": ["tea;milk", "咖啡"]})
+        self.assertEqual([i["id"] for i in c.http("GET", f"{person}/external_ids").json["data"]],
+                         ["z@example.org", "a@example.org", "u"])
+
     def restart_gateway(self):
         self.cluster.kill("gateway-1")
         self.cluster.start_gateway(1)

@@ -8,8 +8,9 @@ import shutil
 import signal
 import subprocess
 import unittest
+from collections import Counter
 
-from harness import BIN, Cluster, ClusterTest, SCHEMA
+from harness import BIN, Cluster, ClusterTest, PATIENT, SCHEMA
 
 
 NUMBERS = itertools.count()
@@ -256,6 +257,44 @@ class WatchTest(ClusterTest):
         self.once("vips", "--from", "start")
         self.check()
         self.assertEqual(len(self.told.members), 20)
+
+
+class ReplicaTest(ClusterTest):
+    options = {"nodes": 3, "shards": 3, "replicas": 3, "limits": "limits: {checkpoint_seconds: 1}\n"}
+
+    def replay(self, cursor):
+        """All transitions after the cursor, from those who lead now."""
+        c, answers = self.cluster, []
+
+        def is_whole():
+            answers.append(c.ctl("watch", "vips", "--once", "--json", "--from", cursor, check=False))
+            return answers[-1].returncode == 0
+
+        c.wait(is_whole, "all shards answer")
+        told = [e for e in map(json.loads, answers[-1].stdout.splitlines()) if "event" in e]
+        return sorted(told, key=lambda e: (e["shard"], e["log_index"], e["one_id"]))
+
+    def test_every_leader_tells_the_same_causes(self):
+        """Node 3 misses the merges, and applies them from the log after its start."""
+        c, people = self.cluster, range(30)
+        c.ctl("segment", "define", "vips", "tag(vip)")
+        c.wait(lambda: c.ctl("watch", "vips", "--once", check=False).returncode == 0, "all shards record")
+        cursor = json.loads(c.ctl("watch", "vips", "--once", "--json").stdout)["cursor"]
+        c.events([event(ids={"openid": f"o{i}"}) for i in people])
+        c.events([tagged(i, "vip") for i in people])
+        c.kill("node-3")
+        c.events([event(ids={"phone": f"138{i:08d}", "openid": f"o{i}"}) for i in people])
+        c.wait(lambda: c.stats()["merging"] == 0, "no merge in flight")
+        c.ctl("erase", "openid:o0", "--yes", *PATIENT)
+        first = self.replay(cursor)
+        self.assertEqual(Counter((e["event"], e.get("cause"), e.get("handover")) for e in first),
+                         {("enter", None, None): 30, ("enter", "merge", True): 30, ("exit", "merge", True): 30,
+                          ("exit", "erase", False): 1})
+        for back, gone in ((3, 1), (1, 2)):
+            c.start_node(back)
+            c.wait_serving()
+            c.kill(f"node-{gone}")
+            self.assertEqual(self.replay(cursor), first)
 
 
 class BoundTest(unittest.TestCase):

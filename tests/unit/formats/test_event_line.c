@@ -393,6 +393,9 @@ static void test_line_changes_sets_and_names_current_identities(void **state)
     assert_true(e->n_traits_replace == 1 && e->n_traits_remove == 1 && e->n_ignored == 1);
     assert_str(e->traits_replace[0], "a");
     assert_str(e->traits_remove[0].list[0], "x");
+    e = read_text(*state, "{\"message_id\":\"m\",\"ids\":{\"user\":\"u\"},"
+                          "\"traits\":{\"a\":{\"set\":[{\"name\":\"x\"}]}}}");
+    assert_true(e && e->n_traits_replace == 0 && e->n_ignored == 1);
 }
 
 int main(void)

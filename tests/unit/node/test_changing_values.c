@@ -125,6 +125,29 @@ static void test_an_identity_that_returns_is_current_again(void **state)
     world_check(w);
 }
 
+static void test_long_elements_that_have_left_do_not_prevent_a_merge(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=old city=a likes=stays");
+    SEND("2 id=other city=b likes=x%0100d", 0);
+    for (int i = 0; i < 150; i++)
+        SEND("1 id=m%d !likes=stays~a%0999d~b%0999d~c%0999d~d%0999d~e%0999d~f%0999d~g%0999d", i, i,
+             i, i, i, i, i, i);
+    assert_int_equal(send_event(w, "2 1 id=link").n_refused, 0);
+    assert_int_equal(set_of(w, 2)->n_list, 8);
+    world_check(w);
+}
+
+static void test_a_person_with_many_orders_has_a_current_identity_after_none(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=none ago=9 !mail=");
+    for (unsigned order = 2; order < 100; order++)
+        SEND("1 %u id=m%u ago=8", order, order);
+    SEND("1 id=list ago=7 mail=a");
+    assert_int_equal(current_mail(w, 1), 'a');
+}
+
 static void test_stray_spaces_make_no_second_value(void **state)
 {
     struct world *w = *state;
@@ -146,6 +169,8 @@ int main(void)
         TEST(test_a_set_follows_the_times_of_its_changes),
         TEST(test_a_set_that_is_replaced_never_fills_up),
         TEST(test_an_identity_that_returns_is_current_again),
+        TEST(test_long_elements_that_have_left_do_not_prevent_a_merge),
+        TEST(test_a_person_with_many_orders_has_a_current_identity_after_none),
         TEST(test_stray_spaces_make_no_second_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
