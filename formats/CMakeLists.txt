@@ -7,7 +7,7 @@ oneid_layer(formats
     SOURCES charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_guess_order.c csv_names.c csv_order.c csv_time.c
             document.c event_line.c export.c gzip.c history.c names.c order_line.c profile.c profile_api.c query.c
             sdk_batch.c sdk_details.c sdk_event.c sdk_identities.c sdk_names.c sdk_order.c sdk_places.c sdk_segment.c
-            sdk_sensors.c sdk_time.c sdk_values.c
+            sdk_sensors.c sdk_slim.c sdk_time.c sdk_values.c
             json_table.c segments.c token.c value.c
             csv_guess_person.c csv_guess_text.c csv_list.c csv_status.c
     USES oneid_client oneid_cluster

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* NOLINT: libc requires it for memmem */
 #include "sdk_details.h"
 
 #include "sdk_internal.h"
@@ -77,12 +78,28 @@ static void join(struct sdk_part *parts, size_t n)
     }
 }
 
+/* Most requests have none, and this is quicker than reading their items. Keys such as $lib_detail
+ * do not count. */
+static bool may_have_details(struct bytes text)
+{
+    static const char END[] = "etail\"";
+    const uint8_t *end = text.data + text.len;
+    for (const uint8_t *at = text.data; (at = memmem(at, (size_t)(end - at), END, strlen(END)));) {
+        at += strlen(END);
+        if (at == end || *at != ':')
+            return true;
+    }
+    return false;
+}
+
 static void search(struct sdk_details *d)
 {
     struct sdk_batch all = {.rest = d->items};
     struct sdk_part part;
     struct bytes item;
     d->is_searched = true;
+    if (d->items.len == 0 || !may_have_details(d->items))
+        return;
     while (sdk_batch_next(&all, &item)) {
         if (read_part(item, &part))
             buf_put(&d->parts, &part, sizeof part);

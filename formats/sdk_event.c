@@ -30,6 +30,7 @@ void sdk_reader_free(struct sdk_reader *r)
     arena_close(&r->context_arena);
     sdk_details_close(&r->details);
     sdk_table_close(&r->twins);
+    sdk_table_close(&r->presets);
     buf_free(&r->lines);
     free(r);
 }
@@ -39,7 +40,7 @@ void sdk_reader_set_batch(struct sdk_reader *r, const struct sdk_batch *b)
     sdk_details_close(&r->details);
     r->details = (struct sdk_details){.items = b->rest};
     sdk_table_close(&r->twins);
-    r->twins.seed = r->rules.places ? sdk_places_seed(r->rules.places) : 0;
+    r->twins.seed = r->presets.seed = r->rules.places ? sdk_places_seed(r->rules.places) : 0;
     r->context = NULL;
     arena_reset(&r->context_arena);
 }
@@ -191,10 +192,15 @@ static struct bytes null_for_non_finite(struct sdk_reader *r, struct bytes item)
     return bytes_of(copy, any ? n : 0);
 }
 
-static bool parse(struct sdk_reader *r, struct bytes item)
+static bool parse(struct sdk_reader *r, const struct sdk_slimming *how, struct bytes item)
 {
     if (item.len > EVENT_TEXT_MAX)
         return sdk_complain(r->complaint, COMPLAINT_TOO_LONG);
+    struct bytes slim = sdk_slim(r, how, item);
+    r->slimmed = item;
+    if (slim.len > 0 && document_parse(&r->doc, &r->arena, slim, 0, &(struct complaint){0}))
+        return true;
+    r->slimmed.len = 0;
     if (document_parse(&r->doc, &r->arena, item, 0, r->complaint))
         return true;
     struct bytes mended = null_for_non_finite(r, item);
@@ -205,7 +211,18 @@ static bool parse(struct sdk_reader *r, struct bytes item)
     return document_parse(&r->doc, &r->arena, mended, 0, r->complaint);
 }
 
-bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *complaint)
+json_t *sdk_whole_item(struct sdk_reader *r)
+{
+    struct document whole;
+    if (r->slimmed.len == 0 ||
+        !document_parse(&whole, &r->arena, r->slimmed, 0, &(struct complaint){0}))
+        return r->doc.root;
+    (void)document_take_token(&whole);
+    return whole.root;
+}
+
+bool sdk_begin(struct sdk_reader *r, const struct sdk_slimming *how, struct bytes item,
+               struct complaint *complaint)
 {
     arena_reset(&r->arena);
     *complaint = (struct complaint){0};
@@ -227,7 +244,7 @@ bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *compla
     r->is_out_of_memory = false;
     r->user = sdk_user_namespace(&r->rules);
     r->anonymous = sdk_anonymous_namespace(&r->rules);
-    bool ok = parse(r, item);
+    bool ok = parse(r, how, item);
     r->has_met_garbage |= !ok;
     if (ok)
         r->token = document_take_token(&r->doc);

@@ -20,6 +20,20 @@ bool sdk_items_of(struct bytes text, struct bytes *items);
 /* Always false. */
 bool sdk_complain(struct complaint *complaint, const char *reason);
 
+/* --- cutting out what is not read (sdk_slim.c) --- */
+
+/* The lists end with NULL. */
+struct sdk_slimming {
+    const char *id; /* an item without this key stays whole, because its hash is its id */
+    const char *const *unused;
+    const char *inner; /* the key of an object */
+    const char *const *unused_inside;
+    /* For that object's other members in a track call; `event` is JSON. May be NULL. */
+    bool (*is_unused)(struct sdk_reader *r, struct bytes event, struct bytes key);
+};
+/* A shorter copy in r->arena. Empty: the item must be parsed as it is. */
+struct bytes sdk_slim(struct sdk_reader *r, const struct sdk_slimming *how, struct bytes item);
+
 /* --- building one event (sdk_event.c) --- */
 
 enum { SDK_IGNORED_MAX = 32 };
@@ -37,12 +51,14 @@ struct sdk_reader {
     struct sdk_details details;
     struct arena detail_arena; /* of one detail's document */
     struct sdk_table twins;    /* the number of items so far, by the hash of their content */
+    struct sdk_table presets;  /* of Sensors: the verdict for an event's $ property */
     json_t *context;           /* of the batch, once it is parsed */
     struct bytes context_token;
     struct arena context_arena;
     /* The rest is of the current item. */
     struct arena arena;
     struct document doc;
+    struct bytes slimmed; /* the whole item, if `doc` has only a part */
     struct bytes token;
     struct complaint *complaint;
     struct oneid_event event;
@@ -88,7 +104,10 @@ static inline bool sdk_is_among(const char *key, const char *const *keys)
 }
 
 /* Parses the item into r->doc, and begins an empty event. False: refused. */
-bool sdk_begin(struct sdk_reader *r, struct bytes item, struct complaint *complaint);
+bool sdk_begin(struct sdk_reader *r, const struct sdk_slimming *how, struct bytes item,
+               struct complaint *complaint);
+/* The item with the members that were cut out. */
+json_t *sdk_whole_item(struct sdk_reader *r);
 /* NULL: refused. */
 const struct oneid_event *sdk_finish(struct sdk_reader *r);
 
@@ -126,6 +145,9 @@ void sdk_guard_anonymous(struct sdk_reader *r);
 /* Accepts a missing object. */
 void sdk_add_values(struct sdk_reader *r, enum sdk_use use, json_t *object);
 void sdk_put_field(struct sdk_reader *r, const struct oneid_value *v, unsigned rank);
+/* True if this property of that call would be neither taken nor listed. The item must
+ * have no name yet. */
+bool sdk_ignores_property(struct sdk_reader *r, const char *call, const char *key);
 /* Names the sets that the call replaces. */
 void sdk_finish_sets(struct sdk_reader *r);
 

@@ -73,7 +73,7 @@ static void read_message_id(struct sdk_reader *r, json_t *call, const char *type
     json_t *given = json_object_get(call, "messageId");
     if (!document_word(&r->doc, given, &id) || id.len == 0 ||
         schema_is_junk_message_id(bytes_of(id.data, id.len)))
-        sdk_set_content_id(r, sdk_hash_without(call, PER_ATTEMPT) + (uint8_t)type[0]);
+        sdk_set_content_id(r, sdk_hash_without(sdk_whole_item(r), PER_ATTEMPT) + (uint8_t)type[0]);
     else if (id.len > MESSAGE_ID_MAX)
         sdk_set_hashed_id(r, sdk_hash(given, 0));
     else
@@ -188,7 +188,13 @@ static bool read_by_type(struct sdk_reader *r, const json_t *call, const char *t
 const struct oneid_event *segment_read(struct sdk_reader *r, const struct sdk_batch *b,
                                        struct bytes item, struct complaint *complaint)
 {
-    if (!sdk_begin(r, item, complaint))
+    static const char *const UNUSED[] = {"_metadata", "integrations", NULL};
+    static const char *const UNUSED_CONTEXT[] = {
+        "library", "app",    "campaign",  "network",       "os",
+        "page",    "screen", "userAgent", "userAgentData", NULL};
+    static const struct sdk_slimming SLIMMING = {"messageId", UNUSED, "context", UNUSED_CONTEXT,
+                                                 NULL};
+    if (!sdk_begin(r, &SLIMMING, item, complaint))
         return NULL;
     json_t *call = r->doc.root;
     const json_t *const contexts[] = {json_object_get(call, "context"), context_of_batch(r, b)};

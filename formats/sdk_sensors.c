@@ -1,5 +1,6 @@
 #include "sdk_internal.h"
 
+#include <base/hash.h>
 #include <formats/gzip.h>
 
 #include <math.h>
@@ -246,7 +247,7 @@ static void read_message_id(struct sdk_reader *r, json_t *record)
     const json_t *track_id = json_object_get(record, "_track_id");
     uint64_t hash = 0;
     if (!track_id || json_is_null(track_id)) {
-        sdk_set_content_id(r, sdk_hash_without(record, PER_ATTEMPT));
+        sdk_set_content_id(r, sdk_hash_without(sdk_whole_item(r), PER_ATTEMPT));
         return;
     }
     for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS; i++)
@@ -261,10 +262,40 @@ static msec_t ms_of(const json_t *v)
     return fabs(ms) < 9e15 ? (msec_t)ms : 0;
 }
 
+/* False: the text is long, or has an escape. */
+static bool copy_name(struct bytes text, char out[NAME_MAX_LEN + 1])
+{
+    if (text.len > NAME_MAX_LEN || memchr(text.data, '\\', text.len))
+        return false;
+    memcpy(out, text.data, text.len);
+    out[text.len] = '\0';
+    return true;
+}
+
+/* The SDKs add dozens of their own properties to each event. */
+static bool is_unused_preset(struct sdk_reader *r, struct bytes event, struct bytes key)
+{
+    enum { UNKNOWN, USED, UNUSED, VERDICTS_MAX = 4096 };
+    char call[NAME_MAX_LEN + 1], name[NAME_MAX_LEN + 1];
+    if (key.data[0] != '$' || event.len < 2 || r->presets.n == VERDICTS_MAX)
+        return false;
+    int64_t *verdict = sdk_table_at(&r->presets, hash64_seed(key, hash64(event)));
+    if (verdict && *verdict == UNKNOWN) {
+        bool is_unused = copy_name(bytes_of(event.data + 1, event.len - 2), call) &&
+                         copy_name(key, name) && strcmp(name, "$is_login_id") != 0 &&
+                         sdk_ignores_property(r, call, name);
+        *verdict = is_unused ? UNUSED : USED;
+    }
+    return verdict && *verdict == UNUSED;
+}
+
 const struct oneid_event *sensors_read(struct sdk_reader *r, struct bytes item,
                                        struct complaint *complaint)
 {
-    if (!sdk_begin(r, item, complaint))
+    static const char *const UNUSED[] = {"lib", NULL}, *const NONE[] = {NULL};
+    static const struct sdk_slimming SLIMMING = {"_track_id", UNUSED, "properties", NONE,
+                                                 is_unused_preset};
+    if (!sdk_begin(r, &SLIMMING, item, complaint))
         return NULL;
     json_t *record = r->doc.root;
     const json_t *time = json_object_get(record, "time");

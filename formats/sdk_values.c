@@ -219,6 +219,21 @@ void sdk_add_values(struct sdk_reader *r, enum sdk_use use, json_t *object)
     }
 }
 
+bool sdk_ignores_property(struct sdk_reader *r, const char *call, const char *key)
+{
+    if (mapping_find(r->rules.mapping, MAPPING_IDENTITIES, sdk_join("properties", key).text))
+        return false;
+    struct sdk_call c = sdk_find_call(r, call);
+    if (!c.event)
+        return true;
+    r->declared = c.event;
+    r->effect = c.effect;
+    struct sdk_target t = sdk_find_target(r, MAPPING_FIELDS, key);
+    r->declared = NULL;
+    r->effect = EFFECT_NONE;
+    return !t.found && !is_worth_listing(t);
+}
+
 void sdk_finish_sets(struct sdk_reader *r)
 {
     if (!r->replaces_sets || r->rules.active_rules < RULES_ELEMENTS)

@@ -17,12 +17,16 @@ static bool header_has(const struct exchange *x, const char *name, const char *p
 }
 
 /* Decided by the head alone, because an overloaded gateway does not read the body. Apps and servers
- * post forms. Mini-programs send their platform's content type, with a browser's user agent. */
+ * post forms. Some mini-programs do too, but with their platform's user agent. */
 static bool reads_status(const struct exchange *x)
 {
-    return header_has(x, "Content-Type", "x-www-form-urlencoded") &&
-           !header_has(x, "User-Agent", "Mozilla") &&
-           !header_has(x, "User-Agent", "MicroMessenger") &&
+    static const char *const AGENTS[] = {"SensorsAnalytics", "Dalvik", "Python", "python",
+                                         "Go-http",          "Ruby",   "PHP",    "curl"};
+    const char *agent = exchange_header(x, "User-Agent");
+    bool is_known = !agent;
+    for (size_t i = 0; !is_known && i < sizeof AGENTS / sizeof *AGENTS; i++)
+        is_known = strncmp(agent, AGENTS[i], strlen(AGENTS[i])) == 0;
+    return is_known && header_has(x, "Content-Type", "x-www-form-urlencoded") &&
            !header_has(x, "Referer", "servicewechat.com");
 }
 

@@ -258,6 +258,9 @@ class RunTest(unittest.TestCase):
     def test_carriers_gives_rows(self):
         self.assertIn("events in bulk, CPU of the servers: libzmq to builtin", self.run_bench("--only", "carriers"))
 
+    def test_sdks_give_rows(self):
+        self.assertIn("SDK routes, rate: Sensors' /sa to /v1/events", self.run_bench("--only", "sdks"))
+
     def test_orders_give_rows(self):
         names = self.run_bench("--only", "orders", "--only", "history", "--only", "baseline", "--baseline", os.environ["ONEID_BIN"])
         self.expect(names, "ingest, orders with lines to plain orders", "disk without the log, orders with changes",

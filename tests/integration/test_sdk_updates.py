@@ -100,7 +100,8 @@ class ByHandTest(UpdateTest):
     def test_only_senders_that_read_the_status_get_503(self):
         record = [{"type": "profile_set", "distinct_id": "d"}]
         self.ok(self.sensors(record * 300, SLOW_KEY))  # minutes of that source's rate
-        for headers in ({"Content-Type": "application/json"}, {}, {**FORM, "User-Agent": "Mozilla/5.0 jdapp"}):
+        for headers in ({"Content-Type": "application/json"}, {}, {**FORM, "User-Agent": "Mozilla/5.0 jdapp"},
+                        {**FORM, "User-Agent": "okhttp/3.12"}):
             self.assertRaises(ConnectionError, self.sensors, record, SLOW_KEY, headers)
         self.assertEqual(self.sensors(record, SLOW_KEY, {**FORM, "User-Agent": "Dalvik/2.1.0"}).status, 503)
 

@@ -1,6 +1,7 @@
 /* The measuring client of an HTTP service on loopback: kept connections, one request on each.
  *
  *     bench_http ingest PORT KEY CONNECTIONS EVENTS BATCH   lines to POST /v1/events
+ *     bench_http post PORT KEY CONNECTIONS BODIES PATH      each line as the body of a POST
  *     bench_http get PORT KEY CONNECTIONS IDS SECONDS       GET /v1/profiles/ID
  *
  * A profile counts as missed unless it has the identity that was asked for.
@@ -18,6 +19,7 @@
 #include <unistd.h>
 
 enum { CONNECTIONS_MAX = 256, ANSWER_MAX = 256 * 1024, HEAD_MAX = 1024, SILENCE_MS = 60000 };
+enum { BODY_LINES_MAX = 256 }; /* a whole body has at most the bytes of so many lines */
 
 struct connection {
     int fd;
@@ -29,6 +31,7 @@ struct connection {
 
 struct run {
     const char *key;
+    const char *path; /* of whole bodies; NULL: none */
     struct lines lines;
     size_t next, batch; /* batch 0: profiles */
     double end;         /* of a run of profiles */
@@ -49,7 +52,7 @@ static int connect_to(long port)
     return fd;
 }
 
-/* These two return the length of the request; 0: the run is over. */
+/* These three return the length of the request; 0: the run is over. */
 static size_t make_get(struct run *r)
 {
     if (now_s() >= r->end)
@@ -84,11 +87,25 @@ static size_t make_post(struct run *r)
     return (size_t)(at - r->request);
 }
 
+static size_t make_whole_post(struct run *r)
+{
+    if (r->next == r->lines.n)
+        return 0;
+    const char *body = r->lines.line[r->next++];
+    if (strlen(body) > r->batch * PEER_LINE_MAX)
+        die("a body is too long");
+    int head = snprintf(r->request, HEAD_MAX,
+                        "POST %.256s HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer %.256s\r\n"
+                        "Content-Length: %zu\r\n\r\n",
+                        r->path, r->key, strlen(body));
+    return (size_t)(stpcpy(r->request + head, body) - r->request);
+}
+
 static bool send_next(struct run *r, struct connection *c)
 {
     c->line = r->next;
     c->len = 0;
-    size_t len = r->batch ? make_post(r) : make_get(r);
+    size_t len = r->path ? make_whole_post(r) : r->batch ? make_post(r) : make_get(r);
     c->sent = now_s();
     if (len > 0 && send(c->fd, r->request, len, MSG_NOSIGNAL) != (ssize_t)len)
         die("cannot send: errno %d", errno);
@@ -123,9 +140,9 @@ static void take_answer(struct run *r, const struct connection *c, const char *b
         return;
     }
     const char *accepted = strstr(body, "\"accepted\":");
-    if (!is_ok || !accepted)
+    if (!is_ok || (!accepted && !r->path))
         die("a batch was refused: %.300s", body);
-    r->accepted += strtoull(accepted + 11, NULL, 10);
+    r->accepted += accepted ? strtoull(accepted + 11, NULL, 10) : 0;
 }
 
 static void drive(struct run *r, struct connection *all, size_t n)
@@ -162,11 +179,13 @@ static void drive(struct run *r, struct connection *all, size_t n)
 
 int main(int argc, char **argv)
 {
-    if (argc != 7 || (strcmp(argv[1], "ingest") != 0 && strcmp(argv[1], "get") != 0))
-        die("usage: bench_http ingest|get PORT KEY CONNECTIONS FILE BATCH|SECONDS");
+    bool is_post = argc == 7 && strcmp(argv[1], "post") == 0;
+    if (argc != 7 || (!is_post && strcmp(argv[1], "ingest") != 0 && strcmp(argv[1], "get") != 0))
+        die("usage: bench_http ingest|post|get PORT KEY CONNECTIONS FILE BATCH|PATH|SECONDS");
     size_t n = (size_t)number_of(argv[4], 1, "CONNECTIONS"),
-           last = (size_t)number_of(argv[6], 1, "BATCH or SECONDS");
-    struct run r = {.key = argv[3], .batch = argv[1][0] == 'i' ? last : 0};
+           last = is_post ? BODY_LINES_MAX : (size_t)number_of(argv[6], 1, "BATCH or SECONDS");
+    struct run r = {
+        .key = argv[3], .path = is_post ? argv[6] : NULL, .batch = argv[1][0] == 'g' ? 0 : last};
     lines_read(&r.lines, argv[5]);
     if (n > CONNECTIONS_MAX || r.lines.n == 0)
         die("expected a file with lines, and at most %d connections", CONNECTIONS_MAX);

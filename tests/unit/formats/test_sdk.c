@@ -699,6 +699,51 @@ static void test_batch_is_split_into_items(void **state)
     assert_false(segment_is_call(json("{'type':'track','ids':{}}")));
 }
 
+static void test_members_that_are_cut_out_change_nothing(void **state)
+{
+    static const char PRESETS[] =
+        "{'_track_id':1,'lib':{'a':'}'},'properties':{'$os':'x','$is_login_id':true,'$Amount':3,"
+        "'$card':'c','$paid':4,'$list':['\\''],'own':1},'type':'track','event':'order','distinct_"
+        "id':'u'}";
+    struct world *w = *state;
+    assert_string_equal(record(w, PRESETS),
+                        "user:u order .amount=3 (event: 'order' has no field 'own')");
+    assert_int_equal(configure(w,
+                               "mapping: {identities: {properties.$card: member},\n"
+                               "  fields: {order.$paid: amount, $os: system}}",
+                               "shop"),
+                     ERR_OK);
+    assert_string_equal(
+        record(w, PRESETS),
+        "user:u member:c order .amount=4 "
+        "(event: 'order' has no field 'system') (event: 'order' has no field 'own')");
+    assert_string_equal(
+        record(w, "{'_track_id':1,'lib':1,'type':'profile_set','event':'e','login_id':'u',"
+                  "'properties':{'$city':'X'}}"),
+        "user:u city=X");
+    assert_false(have_one_id(w, call,
+                             "{'type':'page','userId':'u','messageId':null,'context':{'page':1}}",
+                             "{'type':'page','userId':'u','messageId':null,'context':{'page':2}}"));
+}
+
+/* Texts with brackets, commas and escapes, at every offset of the splitter's blocks. */
+static void test_items_end_where_their_json_does(void **state)
+{
+    static const char *const TRICKY[] = {"\\\\", "\\'}", "],[{|", "','x':'", "\\\\\\''  ,'y':'"};
+    char text[300];
+    struct bytes item;
+    (void)state;
+    for (int i = 0; i < 5 * 40 * 40; i++) {
+        int n = snprintf(text, sizeof text, "{'a':[{'b':'%*s%s%*s'}]}", i / 5 % 40, "",
+                         TRICKY[i % 5], i / 200, "");
+        (void)snprintf(text + n, sizeof text - (size_t)n, ",{'c':'%30s", "");
+        struct sdk_batch b = {.rest = json(text)};
+        assert_true(sdk_batch_next(&b, &item));
+        assert_int_equal(item.len, n);
+        assert_false(sdk_batch_next(&b, &item));
+    }
+}
+
 static size_t items_in_form(const char *form, size_t max)
 {
     struct buf text = {0};
@@ -734,7 +779,8 @@ static void test_damaged_items_are_refused_or_whole(void **state)
     struct bytes good =
         json("{'type':'track','event':'order','userId':'u','distinct_id':'d','time':1,"
              "'timestamp':'2026-12-15T12:00:00Z','properties':{'a':{'b':[1]},"
-             "'total':12},'context':{'traits':{'birthday':'1990-01-02T00'}}}");
+             "'total':12,'$a':1},'messageId':1,'_track_id':1,'lib':1,'context':{'os':1,'traits':{'"
+             "birthday':'1990-01-02T00'}}}");
     uint8_t *copy = malloc(good.len);
     assert_non_null(copy);
     for (size_t i = 0; i < good.len * sizeof BYTES; i++) {
@@ -795,6 +841,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_details_in_a_request_are_their_orders_lines, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_batch_is_split_into_items, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_members_that_are_cut_out_change_nothing, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_items_end_where_their_json_does, setup, teardown),
         cmocka_unit_test_setup_teardown(test_sensors_forms, setup, teardown),
         cmocka_unit_test_setup_teardown(test_damaged_items_are_refused_or_whole, setup, teardown),
     };
