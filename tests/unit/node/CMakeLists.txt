@@ -74,7 +74,8 @@ target_include_directories(test_machine_expiry PRIVATE $<TARGET_PROPERTY:oneid_p
 set_property(TEST test_machine_map APPEND PROPERTY LABELS threads)
 add_dependencies(threaded_tests test_machine_map)
 oneid_test(NAME test_last_fields SOURCES test_last_fields.c machine_rig.c USES oneid_profiles oneid_prepare)
-oneid_test(NAME test_aliases SOURCES test_aliases.c machine_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
+oneid_test(NAME test_aliases SOURCES test_aliases.c machine_rig.c saga_rig.c saga_race.c
+    USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_points SOURCES test_points.c machine_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
 foreach(name test_changing_values test_history test_records test_records_corners test_records_life
         test_watch_causes)

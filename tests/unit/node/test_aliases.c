@@ -1,6 +1,6 @@
 /* The life of a phone and its hashes, through real sagas. Each story is told for many numbers, so
  * that its identities fall on the shards in all ways. */
-#include "saga_rig.h"
+#include "saga_race.h"
 
 #include <cluster/rules.h>
 #include <prepare/hashes.h>
@@ -111,19 +111,24 @@ static struct saga_answer run(struct saga_start *start)
     return run_saga(w, start);
 }
 
-static struct saga_answer send(const char *text)
+static enum error_code start_event(const char *text, struct saga_start *start)
 {
     struct event_message e = parse(text);
     struct prepare_rules rules = {.schema = w->schema,
                                   .hashers = hashers,
                                   .active_rules = RULES_NEWEST,
                                   .now_ms = w->now + 1};
-    struct saga_start start = {.kind = SAGA_INGEST};
     uint32_t ignored;
     struct error err;
-    if (prepare_event(&e, &rules, &w->arena, &start.in.ingest, &ignored, &err) != ERR_OK)
-        return (struct saga_answer){.code = err.code};
-    return run(&start);
+    *start = (struct saga_start){.kind = SAGA_INGEST};
+    return prepare_event(&e, &rules, &w->arena, &start->in.ingest, &ignored, &err);
+}
+
+static struct saga_answer send(const char *text)
+{
+    struct saga_start start;
+    enum error_code rc = start_event(text, &start);
+    return rc == ERR_OK ? run(&start) : (struct saga_answer){.code = rc};
 }
 
 static void send_refused(const char *text, size_t n_refused)
@@ -155,7 +160,7 @@ static struct reply get(const char *word, enum aspect aspect)
     return world_run(w, &c);
 }
 
-static enum error_code change(enum request_type type, const char *text)
+static struct saga_start start_change(enum request_type type, const char *text)
 {
     char first[8];
     struct event_message e = parse(text);
@@ -170,6 +175,12 @@ static enum error_code change(enum request_type type, const char *text)
     assert_int_equal(prepare_change(&q, w->schema, "op", &w->arena, &start.in.change, NULL),
                      ERR_OK);
     assert_int_equal(hashes_add_to_change(hashers, &w->arena, &start.in.change, NULL), ERR_OK);
+    return start;
+}
+
+static enum error_code change(enum request_type type, const char *text)
+{
+    struct saga_start start = start_change(type, text);
     enum error_code rc = run(&start).code;
     if (rc == ERR_OK && type != REQUEST_ERASE) /* a copy finds it done */
         assert_int_equal(run(&start).code, ERR_OK);
@@ -177,14 +188,20 @@ static enum error_code change(enum request_type type, const char *text)
 }
 #define CHANGE(type, text) assert_int_equal(change(REQUEST_##type, text), ERR_OK)
 
-/* These two return the number of refused links. */
-static size_t link_hashes(const char *word)
+static struct saga_start start_link_hashes(const char *word)
 {
     struct request q = {.type = REQUEST_LINK_HASHES, .id = id_named(word)};
     struct saga_start start = {.kind = SAGA_INGEST};
     assert_int_equal(prepare_link_hashes(&q, w->schema, hashers, &w->arena, &start.in.ingest, NULL),
                      ERR_OK);
     start.in.ingest.ts = w->now;
+    return start;
+}
+
+/* These two return the number of refused links. */
+static size_t link_hashes(const char *word)
+{
+    struct saga_start start = start_link_hashes(word);
     struct saga_answer a = run(&start);
     return a.code == ERR_OK ? a.n_refused : SIZE_MAX;
 }
@@ -467,6 +484,126 @@ STORY(aliases_in_the_overflow_table)
     assert_int_equal(view_of("m1")->n_ids, 17);
 }
 
+/* --- stories with interruptions --- */
+
+static struct saga_answer answers[RACE_MAX];
+
+/* Events, "link p1", and first perhaps "free p1" or "erase a1". A change that finds the person
+ * changed is made afterwards. */
+static void race(const char *const *texts, size_t n)
+{
+    struct saga_start starts[RACE_MAX];
+    enum request_type type = texts[0][0] == 'f' ? REQUEST_FREE : REQUEST_ERASE;
+    for (size_t i = 0; i < n; i++) {
+        w->now++;
+        if (strchr("fe", texts[i][0]))
+            starts[i] = start_change(type, strchr(texts[i], ' ') + 1);
+        else if (texts[i][0] == 'l')
+            starts[i] = start_link_hashes(strchr(texts[i], ' ') + 1);
+        else
+            assert_int_equal(start_event(texts[i], &starts[i]), ERR_OK);
+    }
+    const char *seed = getenv("ONEID_SIM_FIRST");
+    race_sagas(w, (seed ? strtoull(seed, NULL, 10) : 0) * ROUNDS + round_number, starts, n,
+               answers);
+    if (starts[0].kind == SAGA_CHANGE && answers[0].code == ERR_CONFLICT)
+        answers[0].code = change(type, strchr(texts[0], ' ') + 1);
+    for (size_t i = 0; i < n; i++) {
+        enum error_code rc = answers[i].code;
+        if (rc != ERR_OK && !(i > 0 && texts[0][0] == 'e' && rc == ERR_ERASED) &&
+            !(texts[i][0] == 'l' && rc == ERR_NOT_FOUND))
+            fail_msg("round %u, %s: %s", round_number, texts[i], error_name(rc));
+    }
+}
+#define RACE(...)                                                                                  \
+    race((const char *[]){__VA_ARGS__}, sizeof((const char *[]){__VA_ARGS__}) / sizeof(char *))
+
+/* Of the people who have these identities. */
+static int64_t sum_points(const char *const *words)
+{
+    int64_t sum = 0;
+    for (size_t i = 0; words[i]; i++) {
+        one_id person = find(words[i], NULL);
+        for (size_t k = 0; k < i && person; k++)
+            person = find(words[k], NULL) == person ? 0 : person;
+        const struct profile_view *v = person ? view_of(words[i]) : NULL;
+        sum += v && v->n_counters ? view_counter(v, "points") : 0;
+    }
+    return sum;
+}
+#define SUM(...) sum_points((const char *[]){__VA_ARGS__, NULL})
+
+static void assert_together(unsigned k)
+{
+    char words[3][8];
+    for (size_t i = 0; i < 3; i++)
+        (void)snprintf(words[i], sizeof *words, "%c%u", "ptj"[i], k);
+    one_id phone = find(words[0], NULL);
+    if (phone && (find(words[1], NULL) != phone || find(words[2], NULL) != phone))
+        fail_msg("round %u: p%u lacks a hash", round_number, k);
+}
+
+STORY(racing_links_meet)
+{
+    RACE("p1 +1", "a1 t1 +2", "a2 j1 +4", "m1 p1 d1 +8", "t1 +16", "a3 p1 p2 +32", "a4 j2 +64");
+    assert_person("m1 a1 a2 a3 a4 p1 t1 j1 p2 t2 j2 d1 +127");
+    CHANGE(FREE, "t1"); /* only the edges say that they are aliases */
+    CHANGE(FREE, "j2");
+    assert_int_equal(find("p1", hashers) | find("p2", hashers), 0);
+}
+
+STORY(hash_link_races_with_events)
+{
+    hashers = NULL;
+    SEND("a1 t1 +1");
+    SEND("m1 p1 +2");
+    SEND("a2 j1 +4");
+    SEND("m1 p2 t2");
+    hashers = &all_hashers;
+    RACE("link p1", "link p2", "link p1", "a1 t1 +8", "j2 +16", "a3 j1 +32");
+    assert_person("m1 a1 a2 a3 p1 t1 j1 p2 t2 j2 +63");
+    CHANGE(FREE, "j1");
+    CHANGE(FREE, "t2");
+    assert_int_equal(find("p1", hashers) | find("p2", hashers), 0);
+}
+
+STORY(racing_numbers_displace_whole)
+{
+    SEND("m1 p1 +1");
+    SEND("m1 p2");
+    SEND("m1 p3");
+    SEND("#1 t1 +2");
+    SEND("p5 +4");
+    RACE("m1 p4 +8", "m1 p5 +16", "m1 t6 +32", "#1 t1 +2", "j2 +64", "p1 +128");
+    assert_int_equal(SUM("m1", "p1", "t1", "j2", "p3", "p5"), 255);
+    for (unsigned k = 1; k <= 6; k++)
+        assert_together(k);
+}
+
+STORY(a_free_races_with_both_owners)
+{
+    SEND("#1 m1 p1 +1");
+    SEND("#2 a1 t1 +2");
+    SEND("#3 j1 +4");
+    RACE("free p1", "#1 m1 p1 +1", "#2 a1 t1 +2", "#3 j1 +4", "m2 p1 +8", "a2 t1 +16", "p1 +32",
+         "a1 j1 +64", "link p1");
+    assert_int_equal(SUM("m1", "m2", "a2", "p1", "t1", "j1"), 127);
+    SEND("m2 p1");
+    assert_together(1);
+    assert_int_not_equal(find("m2", NULL), find("m1", NULL));
+    assert_int_equal(SUM("m2") & (1 + 2 + 4 + 64), 0);
+}
+
+STORY(an_erase_races_with_copies)
+{
+    SEND("#1 p1 +1");
+    SEND("#2 a1 t1 +2");
+    RACE("erase a1", "#1 p1 +1", "#2 a1 t1 +2", "#1 j1 +1", "a2 j1 +4", "a1 p2 +8", "link p1");
+    assert_int_equal(find("a1", NULL) | find("p1", hashers) | find("p2", hashers), 0);
+    SEND("p1 +16");
+    assert_person("p1 t1 j1 +16");
+}
+
 /* --- limits and rules --- */
 
 static void test_hashes_count_among_an_events_identities(void **state)
@@ -510,6 +647,11 @@ int main(void)
         TEST(no_hash_brings_an_erased_person_back),
         TEST(force_does_not_reach_the_holder_of_a_hash),
         TEST(aliases_in_the_overflow_table),
+        TEST(racing_links_meet),
+        TEST(hash_link_races_with_events),
+        TEST(racing_numbers_displace_whole),
+        TEST(a_free_races_with_both_owners),
+        TEST(an_erase_races_with_copies),
         TEST(hashes_count_among_an_events_identities),
         cmocka_unit_test_teardown(test_a_hash_needs_the_upgrade, world_teardown)};
     return cmocka_run_group_tests(tests, NULL, NULL);
