@@ -279,11 +279,15 @@ bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name)
     return !g;
 }
 
+static bool masks_origin(const struct grant *g, const struct schema_namespace *ns)
+{
+    return !g->lists[GRANT_FIELDS].is_given && !sees(g, DATUM_ID, bytes_of_str(ns->hash->of_name));
+}
+
 bool grant_may_see_ids(const struct grant *g, const struct schema_namespace *ns)
 {
     for (const struct grant *at = g; at && ns->hash; at = at->outer) {
-        if (!at->lists[GRANT_FIELDS].is_given &&
-            !sees(at, DATUM_ID, bytes_of_str(ns->hash->of_name)))
+        if (masks_origin(at, ns))
             return false;
     }
     return grant_may_see(g, DATUM_ID, bytes_of_str(ns->name));
@@ -294,6 +298,15 @@ bool grant_may_write(const struct grant *g, enum datum kind, struct bytes name)
     while (g && writes(g, kind, name))
         g = g->outer;
     return !g;
+}
+
+bool grant_may_write_ids(const struct grant *g, const struct schema_namespace *ns)
+{
+    for (const struct grant *at = g; at && ns->hash; at = at->outer) {
+        if (!at->lists[GRANT_WRITE].is_given && masks_origin(at, ns))
+            return false;
+    }
+    return grant_may_write(g, DATUM_ID, bytes_of_str(ns->name));
 }
 
 bool grant_may_watch(const struct grant *g, struct bytes segment)

@@ -1,6 +1,7 @@
 #include "public.h"
 
 #include <base/iso_time.h>
+#include <cluster/hashed.h>
 #include <proto/grant.h>
 
 #include <sodium.h>
@@ -383,14 +384,15 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
 
 /* --- the holder of the anonymous id --- */
 
-/* A shared device does not say who somebody is. */
+/* Neither a shared device nor a hash of the anonymous id says who somebody is. */
 static bool is_known(const struct oneid_profile *p, const struct schema *schema,
                      const char *anonymous)
 {
     for (size_t i = 0; p && i < p->n_ids; i++) {
         const struct schema_namespace *ns =
             schema_namespace_by_name(schema, bytes_of_str(p->ids[i].ns));
-        if (strcmp(p->ids[i].ns, anonymous) != 0 && (!ns || ns->bridges))
+        const char *origin = ns && ns->hash ? ns->hash->of_name : p->ids[i].ns;
+        if (strcmp(origin, anonymous) != 0 && (!ns || ns->bridges))
             return true;
     }
     return false;

@@ -10,10 +10,13 @@ static bool sees(const struct grant *g, enum datum kind, const char *name)
 
 /* --- events --- */
 
-static bool writes_ids(const struct grant *g, const struct named_identity *ids, size_t n)
+static bool writes_ids(const struct grant *g, const struct schema *schema,
+                       const struct named_identity *ids, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        if (!grant_may_write(g, DATUM_ID, ids[i].ns))
+        const struct schema_namespace *ns =
+            schema->n_hashed > 0 ? schema_namespace_by_name(schema, ids[i].ns) : NULL;
+        if (ns ? !grant_may_write_ids(g, ns) : !grant_may_write(g, DATUM_ID, ids[i].ns))
             return false;
     }
     return true;
@@ -39,9 +42,11 @@ static bool writes_names(const struct grant *g, enum datum kind, const struct by
 }
 
 /* NULL: none. */
-static const char *forbidden_part(const struct grant *g, const struct event_message *e)
+static const char *forbidden_part(const struct grant *g, const struct schema *schema,
+                                  const struct event_message *e)
 {
-    if (!writes_ids(g, e->ids, e->n_ids) || !writes_ids(g, e->current, e->n_current))
+    if (!writes_ids(g, schema, e->ids, e->n_ids) ||
+        !writes_ids(g, schema, e->current, e->n_current))
         return "ids";
     if (!writes_traits(g, e->traits, e->n_traits) ||
         !writes_traits(g, e->traits_remove, e->n_traits_remove) ||
@@ -77,7 +82,7 @@ static bool probes_balance(const struct grant *g, const struct schema *schema,
 static enum error_code check_event(const struct grant *g, const struct schema *schema,
                                    const struct event_message *e, struct error *err)
 {
-    const char *part = forbidden_part(g, e);
+    const char *part = forbidden_part(g, schema, e);
     if (part)
         return error_set(
             err, ERR_DENIED,

@@ -6,6 +6,7 @@ import os
 import re
 import unittest
 
+import test_public
 from harness import ClusterTest
 from test_people import CASES, SHIPPED, People
 
@@ -146,6 +147,50 @@ class Hashes(People, ClusterTest):
         self.apply()
         self.cluster.events([json.loads(line) for line in text.splitlines()])
         self.assertEqual((self.points("tmall:ouid-c18"), self.cluster.count("true")), (900, 1))
+
+
+class Sources(test_public.SourceTest):
+    sources = {**test_public.SOURCES, "desk": ("key-of-the-desk", "write, read", None, "mask: [phone]"),
+               "till": ("key-of-the-till", "write, read", None, "mask: [phone], write: [phone]"),
+               "shop": ("key-of-the-shop", "write", None, "mask: [phone], write: [customer]")}
+    write_key, edit, declare, apply = Hashes.write_key, Hashes.edit, Hashes.declare, Hashes.apply
+
+    def post(self, key, **ids):
+        return self.cluster.http("POST", "/v1/events", json.dumps({"message_id": "m", "ids": ids}), key=key)
+
+    def test_sources_and_hashes(self):
+        c, phone, hashed = self.cluster, test_public.PHONE, mixed(test_public.PHONE)
+        self.declare()
+        self.edit("  - {name: customer,", "  - {name: anon_md5, hash: {of: anon, recipe: md5(value)}}\n"
+                                          "  - {name: customer,")
+        self.apply()
+        self.send({"ids": {"phone": phone}, "counters": {"points": 500}}, key=test_public.KEY)
+        before = self.get(f"phone:{phone}")
+
+        known, unknown = (self.send({"ids": {"anon": "a", "customer": h}, "event": "view"}) for h in (hashed, md5("x")))
+        self.assertEqual((known, self.get(f"phone:{phone}")), (unknown, before))
+        self.send({"ids": {"anon": "a"}, "traits": {"city": "上海"}})  # its hash does not make it a known person's
+        self.send({"ids": {"anon": "a", "customer": hashed, "user": "u"},
+                   "oneid_token": test_public.sign({"sub": "u", "ids": {"customer": hashed.upper()}})})
+        self.assertEqual(c.count("city = 上海 and points = 500 and has(anon) and has(user)"), 1)
+
+        seen = self.read(f"/v1/profiles/customer:{hashed}", key="key-of-the-desk")
+        self.assertEqual(sorted(seen.json["identities"]), ["anon", "anon_md5", "user"])
+        self.assertEqual(self.post("key-of-the-desk", member="M", customer=hashed).json["accepted"], 0)
+        self.assertIsNone(self.get("member:M"))
+        self.assertEqual(self.post("key-of-the-till", phone="13900010002").json["accepted"], 1)
+        self.assertEqual(self.post("key-of-the-shop", customer=mixed("13900010003")).json["accepted"], 1)
+        self.assertEqual(c.count("has(customer)"), 3)
+
+        os.remove(self.write_key(KEY))
+        c.terminate("router-1")
+        c.start_router(1)
+        c.wait_serving()
+        answer = self.post(test_public.KEY, phone="13900010004")
+        self.assertEqual(answer.status, 503)
+        self.assertIn("give it customer.secret", answer.json["error"]["message"])
+        self.write_key(KEY)
+        self.assertEqual(self.post(test_public.KEY, phone="13900010004").json["accepted"], 1)
 
 
 if __name__ == "__main__":

@@ -46,6 +46,8 @@ bool grant_may_see(const struct grant *g, enum datum kind, struct bytes name);
 /* A hash gives its value away, so a mask on that hides it too, unless `fields` names the hash. */
 bool grant_may_see_ids(const struct grant *g, const struct schema_namespace *ns);
 bool grant_may_write(const struct grant *g, enum datum kind, struct bytes name);
+/* Without a list `write`, a key does not write the hashes that a mask hides. */
+bool grant_may_write_ids(const struct grant *g, const struct schema_namespace *ns);
 bool grant_may_watch(const struct grant *g, struct bytes segment);
 
 /* Calls `cb` for everything that the key sees, such as ("id:", "phone") or ("level", ""). */
