@@ -5,8 +5,8 @@
 #include <base/hash.h>
 
 static const char *const ROLES[] = {
-    "skip",  "id",   "trait",      "balance", "add",      "tag",     "line", "field", "tags",
-    "event", "time", "message_id", "source",  "currency", "updated", "void", "refund"};
+    "skip",  "id",   "trait",      "balance", "add",      "tag",     "line", "field",  "tags",
+    "event", "time", "message_id", "source",  "currency", "updated", "void", "refund", "refunded"};
 enum { N_ROLES = sizeof ROLES / sizeof *ROLES };
 
 const char *column_role_name(enum column_role role)
@@ -38,7 +38,7 @@ static bool read_role(struct config_node n, struct column *c)
     }
     config_fail(n,
                 "expected id, trait, balance, add, tag, field or line with a name, or tags, event, "
-                "time, message_id, source, currency, updated, void, refund or skip");
+                "time, message_id, source, currency, updated, void, refund, refunded or skip");
     return false;
 }
 
@@ -83,6 +83,14 @@ bool column_map_has_key(const struct column_map *m)
     return m->implied_key != NULL;
 }
 
+const struct schema_field *column_map_amount(const struct column_map *m)
+{
+    const struct schema_field *f = m->event && !column_map_find(m, COLUMN_EVENT)
+                                       ? schema_field_by_name(m->event, bytes_of_str("amount"))
+                                       : NULL;
+    return f && f->type == FIELD_NUMBER ? f : NULL;
+}
+
 /* Taken for plain events, the rows would count beside the same orders from a file with the key. */
 static const struct column *find_implied_key(const struct column_map *m)
 {
@@ -118,14 +126,18 @@ uint64_t column_map_hash(const struct column_map *m)
 static void check_order_column(struct config_node n, const struct column_map *m,
                                const struct column *c)
 {
-    bool needs_key =
-        c->role == COLUMN_UPDATED || c->role == COLUMN_VOID || c->role == COLUMN_REFUND;
+    bool needs_key = c->role == COLUMN_UPDATED || c->role == COLUMN_VOID ||
+                     c->role == COLUMN_REFUND || c->role == COLUMN_REFUNDED;
     if (c->role == COLUMN_LINE && !find_field(m, c, false))
         config_fail(n, "'%s' is not a field of the lines of the event that 'event:' names",
                     c->target);
     if (needs_key && !column_map_has_key(m))
         config_fail(n, "'%s' needs the event's key; map the order's number to 'field KEY'",
                     ROLES[c->role]);
+    if (c->role == COLUMN_REFUNDED && !column_map_amount(m))
+        config_fail(n, "'refunded' needs 'event:' with an event that has the number 'amount'");
+    if (c->role == COLUMN_REFUNDED && column_map_find(m, COLUMN_REFUND))
+        config_fail(n, "'refunded' and 'refund' would both be subtracted; skip one of them");
     if (c->role == COLUMN_CURRENCY && !m->schema->currency)
         config_fail(n, "the schema names no currency; add it there, or skip the column");
 }

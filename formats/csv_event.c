@@ -249,6 +249,18 @@ static const char *read_updated(struct csv_events *e, struct bytes text)
     return why;
 }
 
+static const char *read_refunded(struct csv_events *e, const struct csv_row *row, struct bytes text)
+{
+    struct oneid_value v = {.name = "amount"};
+    if (e->is_void || csv_cell_is_no_value(text))
+        return NULL;
+    const char *why = csv_read_field(e, row, column_map_amount(e->map), text, &v);
+    if (why || (v.type == ONEID_INTEGER && v.integer == 0))
+        return why;
+    e->out.refunded = v;
+    return e->out.record ? NULL : "a refund needs its order's number; fill it in";
+}
+
 /* Its time names it. The row's message id would change with any cell of the next export. */
 static void put_unnamed_refund(struct csv_events *e, const struct csv_row *row)
 {
@@ -311,6 +323,8 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
         return read_field(e, row, c, text);
     case COLUMN_UPDATED:
         return read_updated(e, text);
+    case COLUMN_REFUNDED:
+        return read_refunded(e, row, text);
     case COLUMN_TIME:
         return read_time(e, text, false, &event->time);
     case COLUMN_EVENT:

@@ -297,6 +297,8 @@ static void propose(struct guess *g)
     g->n_columns = g->head->n_cells;
     for (size_t i = 0; i < g->n_columns; i++)
         name_column(g, i);
+    for (size_t i = 0; i < g->n_columns && !g->platform; i++)
+        g->platform = csv_name_platform(&g->columns[i].name);
     g->number = g->is_export ? NULL : guess_order_number(g);
     choose_event(g);
     if (g->event)

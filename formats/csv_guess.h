@@ -49,6 +49,11 @@ static inline bool proposal_is_free(const struct proposal *p)
     return p->column.role == COLUMN_SKIP && !p->note;
 }
 
+static inline bool guess_is_from(const struct guess *g, const char *platform)
+{
+    return g->platform && strcmp(g->platform, platform) == 0;
+}
+
 /* --- csv_guess.c --- */
 
 void guess_skip(struct proposal *p, const char *note);

@@ -286,6 +286,39 @@ static void take_status(struct guess *g, const char *word)
         propose_void(p, "", "cancelled, refunded and unpaid orders do not count");
 }
 
+static bool is_no_amount(struct bytes cell)
+{
+    return cell.len > 0 && !guess_is_number(cell) && !csv_cell_is_no_value(cell);
+}
+
+/* Has the order's amount lost its refunds already? Taobao's has. */
+static bool is_net(const struct guess *g, const struct proposal *amount,
+                   const struct proposal *size)
+{
+    for (size_t r = 0; r < g->n_rows; r++) {
+        decimal_t whole, back;
+        if (!csv_cell_number(g->rows[r][place_of(g, amount)], &(struct notation){0}, &whole) &&
+            !csv_cell_number(g->rows[r][place_of(g, size)], &(struct notation){0}, &back) &&
+            back > whole)
+            return true;
+    }
+    return amount->name.is_net || csv_cell_mentions(amount->name.text, "net|实收|") ||
+           guess_is_from(g, "tmall");
+}
+
+/* Only the whole order's sum, and only one that was paid back: beside the state of a refund, a
+ * plain 退款金额 may be what was asked for. */
+static bool may_subtract(struct guess *g, const struct proposal *size, bool has_state)
+{
+    const struct proposal *amount = g->columns;
+    const struct column *c = guess_find_role(g, COLUMN_FIELD, "amount");
+    while (c && &amount->column != c)
+        amount++;
+    return c && csv_name_means(&size->name, "refunded") && !any_cell(g, size, is_no_amount) &&
+           (!has_state || csv_cell_mentions(size->name.text, "refunded|已退|")) &&
+           compare_neighbours(g, size).own == 0 && !is_net(g, amount, size);
+}
+
 /* The state of a refund says nothing of its size. Where the file has sizes, there are partial ones,
  * and the order's own status tells the others. */
 static void take_cancellations(struct guess *g)
@@ -297,8 +330,11 @@ static void take_cancellations(struct guess *g)
     take_status(g, "payment status");
     if (time && guess_fit(g, place_of(g, time), guess_is_time) != FIT_BADLY)
         propose_void(time, "*", NULL);
-    if (size)
-        size->note = "a partial refund is not subtracted; import a list of refunds for that";
+    if (size && may_subtract(g, size, refund != NULL)) {
+        size->column.role = COLUMN_REFUNDED;
+        size->note = "it is subtracted; skip it if the refunds also come by themselves";
+    } else if (size)
+        size->note = "not subtracted; write refunded if the order's amount still includes it";
     else if (refund)
         propose_void(refund, CSV_REFUNDED, NULL);
 }

@@ -148,7 +148,7 @@ static bool is_recipients(const struct guess *g, const struct proposal *p, const
     if (!g->number || p->name.whose == WHOSE_BILLING)
         return false;
     if (p->name.whose == WHOSE_OWN) /* JD calls the recipient its customer */
-        return g->platform && strcmp(g->platform, "jd") == 0;
+        return guess_is_from(g, "jd");
     for (const struct proposal *q = g->columns; q < g->columns + g->n_columns; q++) {
         if (q->name.whose == WHOSE_RECIPIENT && !g->platform && strstr(q->name.text, word))
             return false;
@@ -332,17 +332,27 @@ static struct proposal *find_account(struct guess *g)
             p->column = (struct column){.target = ""};
     }
     struct proposal *p = guess_choose(g, "account", NULL);
-    if (!p && g->platform && strcmp(g->platform, "tmall") == 0)
+    if (!p && guess_is_from(g, "tmall"))
         p = guess_choose(g, "buyer nickname", NULL);
+    for (size_t i = 0; !p && guess_is_from(g, "douyin") && i < g->n_columns; i++) {
+        struct proposal *q = &g->columns[i];
+        if (q->column.ns && csv_name_means(&q->name, "openid") && !strstr(q->name.text, "微信")) {
+            guess_skip(q, NULL);
+            p = q;
+        }
+    }
     return p && p->name.whose <= WHOSE_OWN ? p : NULL;
 }
 
 void guess_person(struct guess *g)
 {
-    for (size_t i = 0; i < g->n_columns && !g->platform; i++)
-        g->platform = csv_name_platform(&g->columns[i].name);
-    const struct schema_namespace *own = namespace_for(g->schema, g->platform);
+    for (size_t i = 0; i < g->n_columns && !g->platform; i++) {
+        if (csv_name_is(&g->columns[i].name, "ouid") && guess_choose(g, "buyer nickname", NULL))
+            g->platform = "tmall";
+    }
     struct proposal *account = find_account(g);
+    const char *named = account ? csv_name_platform(&account->name) : NULL;
+    const struct schema_namespace *own = namespace_for(g->schema, named ? named : g->platform);
     g->account = g->platform ? account : NULL;
     for (size_t i = 0; i < g->n_columns; i++)
         check_whose(g, i);
@@ -354,9 +364,10 @@ void guess_person(struct guess *g)
         find_by_values(g, &g->schema->namespaces[i]);
     const struct schema_namespace *general = namespace_for(g->schema, "customer");
     g->account = account && proposal_is_free(account) ? account : NULL;
+    /* A marketplace's members must meet its orders, which have nothing but the account. */
     if (g->account && own)
         take_account(g, own, NULL);
-    else if (g->account && general && !has_identity(g, g->n_columns, NULL))
+    else if (g->account && general && !has_identity(g, g->n_columns, g->platform ? general : NULL))
         take_account(g, general, "an account; if several shops have such, give each a namespace");
     g->has_person = has_identity(g, g->n_columns, NULL);
 }

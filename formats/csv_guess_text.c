@@ -63,6 +63,8 @@ static bool is_number(const struct guess *g, const struct column *c)
 {
     if (c->trait)
         return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
+    if (c->role == COLUMN_REFUNDED)
+        return true;
     if (c->role == COLUMN_LINE)
         return schema_line_input(schema_event_by_id(g->schema, g->event->lines),
                                  bytes_of_str(c->target))

@@ -19,10 +19,11 @@ static const char *const SYNONYMS[] = {
     "email|mail|emailaddress|邮箱|电子邮箱|电子邮件|邮箱地址|",
     "openid|微信openid|",
     "unionid|微信unionid|",
-    "tmall|tmallid|taobao|taobaoid|ouid|天猫id|淘宝id|",
+    "tmall|tmallid|taobao|taobaoid|ouid|天猫id|淘宝id|淘宝ouid|",
+    "mixmobile|混淆手机号|混淆手机|",
     "jd|jdid|jdpin|jingdong|京东id|京东pin|",
     "pinduoduo|pdd|拼多多id|",
-    "douyin|douyinid|抖音id|",
+    "douyin|douyinid|douyinopenid|抖音id|抖音openid|",
     "device|deviceid|设备号|设备id|",
     "order|orderid|orderno|ordernumber|invoice|invoiceno|invoicenumber|",
     "name|fullname|customername|membername|姓名|名字|真实姓名|",
@@ -128,7 +129,7 @@ static const struct word {
     {ID, "id|no|nr|num|number|code|号|号码|编号|编码|"},
     {CARD, "card|卡|"},
     {ACCOUNT, "account|username|login|账号|帐号|账户|帐户|用户名|旺旺|旺旺名|"},
-    {ACCOUNT, "淘宝昵称|淘宝账号|京东账号|用户pin|客户pin|"},
+    {ACCOUNT, "淘宝昵称|淘宝账号|京东账号|用户pin|客户pin|买家pin|京东pin|"},
     {OPENID, "openid|openuid|"},
     {NAME, "name|名|名称|姓名|"},
     {NICK, "nick|nickname|昵称|"},
@@ -234,6 +235,7 @@ static const struct meaning {
     {"refund status", AFTER_SALE | STATUS, ORDER | ITEM},
     {"refund id", REFUND | ID, RECEIPT},
     {"refund amount", REFUND | AMOUNT, ORDER | ITEM | PERSON | TOTAL},
+    {"refunded", REFUND | AMOUNT, ORDER | PERSON | TOTAL},
 };
 
 static const char OWN[] =
@@ -254,7 +256,7 @@ static const struct platform {
 } PLATFORMS[] = {
     {"tmall",
      "宝贝标题|宝贝种类|宝贝总数量|旺旺|买家会员名|买家支付宝|买家应付货款|淘宝昵称|淘宝账号|"},
-    {"jd", "京东价|京东账号|下单帐号|用户pin|客户pin|"},
+    {"jd", "京东价|京东账号|下单帐号|用户pin|客户pin|买家pin|京东pin|"},
     {"douyin", "抖店|选购商品|达人优惠|流量体裁|"},
     {"pinduoduo", "多多支付|多多进宝|"},
     {"kuaishou", "快赚客|"},
@@ -347,6 +349,7 @@ void csv_name_read(struct bytes text, struct csv_name *out)
     out->whose = named > remarked ? named : remarked;
     out->bare = length_of_owner(out->text, named == WHOSE_BILLING ? "billing|billto|" : OWN);
     out->ideas = ideas_of(out->text);
+    out->is_net = csv_cell_mentions(remark, "refund|退款|");
     out->is_in_cents = csv_cell_is_among(bytes_of_str(remark), "分|单位分|cents|incents|");
 }
 

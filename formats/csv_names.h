@@ -19,6 +19,7 @@ struct csv_name {
     uint64_t ideas;                 /* of all its words; 0: one of them is unknown */
     enum whose whose;
     bool is_in_cents;
+    bool is_net; /* its remark speaks of refunds: Total (- Refund) */
 };
 
 void csv_name_read(struct bytes text, struct csv_name *out);

@@ -254,7 +254,7 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
     enum column_role role = role_at(e, i);
     struct bytes known = {0};
     if (role != COLUMN_FIELD && role != COLUMN_ADD && role != COLUMN_CURRENCY &&
-        role != COLUMN_UPDATED)
+        role != COLUMN_UPDATED && role != COLUMN_REFUNDED)
         return true;
     for (; rows; rows = rows->next) {
         struct bytes text = csv_value(e, rows, i);
@@ -263,8 +263,8 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
                                    "the order has several rows; map the columns of its lines as "
                                    "'line NAME', or the time of its versions as 'updated'",
                                    why);
-        if (differ(known, text) &&
-            !(is_figure(e, i) && csv_cell_is_same_number(known, text, &e->map->notation)))
+        if (differ(known, text) && !((is_figure(e, i) || role == COLUMN_REFUNDED) &&
+                                     csv_cell_is_same_number(known, text, &e->map->notation)))
             return csv_refuse_cell(e, i,
                                    "the rows of one order differ here; map the column as "
                                    "'line NAME', or skip it",

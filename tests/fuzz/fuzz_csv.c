@@ -1,4 +1,4 @@
-/* Fuzzes the table reader, the guess, and the rows under the guessed mapping. */
+/* Fuzzes the reader of CSV and of flat JSON, the guess, and the rows under the guessed mapping. */
 #include <formats/csv_event.h>
 
 #include <cluster/schema_version.h>

@@ -1,7 +1,7 @@
 """The layouts of shops' exports, with invented rows, and what they must give.
 
 The names of the columns are those of real exports. Long lists are shortened by columns that nothing could take for
-a person, a time, an amount or a state.
+a person, a time, an amount or a state. Only the marketplaces' members have names that are made up.
 """
 import csv
 import dataclasses
@@ -140,10 +140,10 @@ EXPORTS = {
         买家是否会员 = 是
         买家手机号 = 13900300001 -> id phone
         订单退款状态 = |退款成功|
-        订单已退款金额 = 0.00|5.00|0.00
+        订单已退款金额 = 0.00|5.00|0.00 -> refunded
         分销员手机号 = 13900300004|13900300005|13900300006
         分销员,外部订单号,归属店铺,订单类型,订单来源,付款方式,运费,全部商品名称,收银员,挂账手机号,订单风险标签,分销员
-        """, {"phone:13900300001": (2, 1394)}),
+        """, {"phone:13900300001": (2, 1389)}),
     "youzan customers": Export(f"""
         客户姓名 = 甲|乙 -> trait name
         客户昵称 = 小鱼|小虾
@@ -188,13 +188,13 @@ EXPORTS = {
         Shipping Name = Bo M
         Shipping Phone = +447400123457
         Cancelled at = |||{T} +0100|| -> void *
-        Refunded Amount = 0.00||10.00|0.00|0.00|1.00
+        Refunded Amount = 0.00||10.00|0.00|0.00|1.00 -> refunded
         Id = 5001||5002|5003|5004|5005
         Tags = gift
         Source = web -> source
         Phone = -> id phone
         Taxes,Discount Code,Shipping Method,Shipping City,Notes,Payment Method,Vendor,Receipt Number
-        """, {"email:ada@example.com": (2, 70)}),
+        """, {"email:ada@example.com": (2, 69)}),
     "shopify customers": Export("""
         Customer ID = '8101|'8102 -> id customer
         First Name = Mei|Li
@@ -222,7 +222,7 @@ EXPORTS = {
         Cart Discount Amount = 0
         Order Subtotal Amount = 30|30|10|10|10
         Order Shipping Amount = 5
-        Order Refund Amount = 0
+        Order Refund Amount = 10|10|0|0|0 -> refunded
         Order Total Amount = 35|35|15|15|15 -> field amount
         Order Total Tax Amount = 0
         SKU = A|B|A|A|A -> line sku
@@ -231,7 +231,7 @@ EXPORTS = {
         Quantity (- Refund) = 1|2|1|1|1 -> line qty
         Item Cost = 10 -> line price
         Customer Note,Payment Method Title,Shipping Method Title,Coupon Code,Discount Amount
-        """, {"email:cy@example.com": (2, 50)}),
+        """, {"email:cy@example.com": (2, 40)}),
     "woocommerce orders": Export(f"""
         order_id = 9001|9002|9003 -> field order_no
         order_number = 9001|9002|9003
@@ -398,6 +398,46 @@ EXPORTS = {
         ship-phone-number = +12125550124
         item-tax,shipping-tax,ship-address-1,delivery-start-date
         """, {"email:x7k@marketplace.example.com": (2, 35)}),
+    "tmall members": Export(f"""
+        买家昵称 = 爱喝咖啡|tb8811 -> id tmall
+        ouid = AAEx1kQzAAbc01|AAEx1kQzAAbc02 -> id tmall
+        混淆手机号 = 0cc175b9c0f1b6a831c399e269772661|92eb5ffee6ae2fec3ad71c777531578f
+        会员等级 = 普通会员
+        入会时间 = {T}
+        交易总额 = 300.00
+        交易笔数 = 2
+        上次交易时间 = {T}
+        积分 = 30|0 -> balance points
+        """, {"tmall:爱喝咖啡": (0, 0), "tmall:AAEx1kQzAAbc02": (0, 0)}),
+    "tmall members with masks": Export(f"""
+        客户昵称 = t**1|爱**
+        OUID = AAEx1kQzAAbc03|AAEx1kQzAAbc04 -> id tmall
+        手机号 = 139****0001|139****0002
+        性别 = 女|男 -> trait gender
+        入会时间 = {T}
+        """, {"tmall:AAEx1kQzAAbc03": (0, 0)}),
+    "members with only a nickname": Export(f"""
+        客户昵称 = 小鱼|小虾
+        会员等级 = 普通会员
+        入会时间 = {T}
+        """, stops="no column is an identity"),
+    "jd members": Export(f"""
+        用户PIN = jd_5a1|jd_5a9 -> id customer
+        手机号 = 13900350001|13900350002 -> id phone
+        会员等级 = 一星会员
+        开卡时间 = {T}
+        订单金额 = 140.00
+        最近下单时间 = {T}
+        会员积分 = 14|0 -> balance points
+        """, {"phone:13900350001": (1, 140)}),
+    "douyin members": Export(f"""
+        用户昵称 = 小*|大*
+        用户openid = _000a1|_000a9 -> id douyin
+        抖店名称 = 茶店
+        手机号 = 13900360001|13900360002 -> id phone
+        会员等级 = V1
+        入会时间 = {T}
+        """, {"phone:13900360001": (1, 57.8)}),
     "a till's members": Export(f"""
         会员ID = 7001|7002 -> id member
         会员卡号 = 00101|00102

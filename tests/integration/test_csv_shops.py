@@ -47,7 +47,7 @@ class GuessTest(ShopTest):
         for name, export in EXPORTS.items():
             with self.subTest(name):
                 out = self.run_import(export.text())
-                roles = dict(re.findall(r'^  "?(.*?)"?: (?!skip)(.*?)(?:  # .*)?$', out.stdout, re.MULTILINE))
+                roles = dict(re.findall(r'^  "?([^:]*?)"?: (?!skip)(.*?)(?:  # .*)?$', out.stdout, re.MULTILINE))
                 self.assertEqual(roles, export.roles())
                 self.assertEqual(out.returncode, 1 if export.stops else 0, out.stderr)
                 self.assertIn(export.stops, out.stderr)
@@ -79,6 +79,10 @@ class GuessTest(ShopTest):
     def test_a_brands_own_file_is_no_marketplaces(self):
         shown = self.preview(f"订单号,手机号,天猫ID,会员昵称,宝贝生日,下单时间,金额\nA,13900430001,t1,小鱼,,{T},5\n")
         self.assertIn("# line 2:  phone:+8613900430001  tmall:t1  event order", shown)
+
+    def test_an_account_stays_with_its_marketplace(self):
+        self.assertIn("# line 2:  customer:j1\n", self.preview("宝贝种类,京东PIN\n1,j1\n"))
+        self.assertIn("# line 2:  tmall:AAE1\n", self.preview("用户名,ouid\nann,AAE1\n"))
 
     def test_one_persons_items_keep_their_member(self):
         for member, rows in (("ann", 2), ("m77", 12)):
@@ -214,3 +218,36 @@ class AgainTest(ShopTest):
         for status, count in steps:
             summary = self.load(f"订单号,会员号,下单时间,实付金额,订单状态\nA,u1,{T},5,{status}\nB,u1,{T},5,已完成\n")
             self.assertEqual((summary["unpaid"], self.figures("member:u1")[0]), (status == "等待买家付款", count), status)
+
+    def test_a_correction_wins_over_a_value_of_the_same_time(self):
+        for member, more, event in (("t1", "", ""), ("t2", ", n: add growth", ""),
+                                    ("t3", ", no: field order_no, n: field amount", "event: order")):
+            text = f"m,at,no,n,a,b,c\n{member},{T},A,7,Wuxi,Suzhou,Anqing\n"
+            for column, city in (("a", "Wuxi"), ("a", "Wuxi"), ("b", "Suzhou"), ("c", "Anqing")):
+                self.load(text, f"columns: {{m: id member, at: time, {column}: trait city{more}}}\n{event}")
+                self.assertEqual(self.get(f"member:{member}")["traits"], {"city": city}, member)
+
+    def test_a_correction_loses_to_a_later_value(self):
+        text = f"m,at,a,b\nt4,{T},Wuxi,Suzhou\n"
+        self.load(text, "columns: {m: id member, at: time, a: trait city}")
+        self.cluster.events([{"ids": {"member": "t4"}, "ts": f"{DAY}T10:00:00.001", "traits": {"city": "Anqing"}}])
+        self.load(text, "columns: {m: id member, at: time, b: trait city}")
+        self.assertEqual(self.get("member:t4")["traits"], {"city": "Anqing"})
+
+    def test_rows_that_add_to_counters_are_told(self):
+        text, mapping = "m,n\nadd1,7\nadd2,\n", "columns: {m: id member, n: add growth}\n"
+        self.assertIn("add again if the mapping gets another event, key", self.run_import(text, mapping).stdout)
+        self.assertEqual([self.load(text, mapping + more)["rows_added"] for more in ("", "key: [m]")], [0, 1])
+
+    def test_the_refunded_sum_of_a_later_export_replaces_the_earlier(self):
+        for refunded, expected in (("0", (1, 100, 50)), ("20.00", (1, 80, 40)), ("20", (1, 80, 40)),
+                                   ("-30", (1, 70, 35)), ("20", (1, 70, 35)), ("100", (0, 0, 0))):
+            self.load(f"订单号,会员号,下单时间,实付金额,退款金额,获得积分\nA,back,{T},100,{refunded},50\n")
+            self.assertEqual((*self.figures("member:back"), self.get("member:back")["counters"].get("points", 0)),
+                             expected, refunded)
+
+    def test_a_refund_that_may_be_subtracted_already_or_not_paid_is_left(self):
+        for head, cells in (("会员号,实付金额,退款金额", "m,20,80"), ("买家会员名,买家实际支付金额,退款金额", "t,80,20"),
+                            ("会员号,Order Total (- Refund),Refunded Amount", "m,80,20"),
+                            ("会员号,实付金额,退款状态,退款金额", "m,100,退款中,20")):
+            self.assertIn("skip  # not subtracted", self.preview(f"订单号,下单时间,{head}\nA,{T},{cells}\n"))

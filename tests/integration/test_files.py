@@ -9,7 +9,7 @@ import subprocess
 import unittest
 import zipfile
 
-from harness import BIN, PATIENT, ClusterTest
+from harness import BIN, LONG, PATIENT, ClusterTest
 
 SCHEMA = """identities:
   - {name: member, limit: 1}
@@ -131,6 +131,32 @@ class FilesTest(ClusterTest):
                            (workbook(one.replace('"A2"', '"AMK2"')), "more than 1,024 columns")):
             self.assertIn(says, self.refusal(data))
         self.assertIn("--guess", self.refusal(book, mapping=None))
+
+    def test_a_workbook_beyond_a_limit_is_refused(self):
+        one = sheet(["member", "name", "phone", "birth", "score"], ["m", "NAME"])
+
+        def claiming(size):
+            out = io.BytesIO()
+            with zipfile.ZipFile(io.BytesIO(workbook(one))) as old, zipfile.ZipFile(out, "w") as new:
+                for name in old.namelist():
+                    new.writestr(name, old.read(name), zipfile.ZIP_DEFLATED)
+                new.getinfo("xl/s0.xml").file_size = size
+            return out.getvalue()
+
+        self.assertEqual(self.rows(claiming(len(one))), ["2:  member:m  name=NAME"])
+        for data, says in ((gzip.compress(b"PK\3\4") + gzip.compress(bytes(1 << 20)) * 256, "more than 256 MiB"),
+                           (claiming((4 << 30) + 1), "too large; save the sheet as CSV"), (claiming(20), "damaged"),
+                           (workbook(one.replace("NAME", "<a>" * 64 + "</a>" * 64)), "damaged"),
+                           (workbook(one.replace("NAME", "x" * (5 << 20))), "damaged"),
+                           (workbook(one.replace('r="2"', 'r="16777217"')), "damaged"),
+                           (workbook(one.replace("NAME", "x" * (1 << 20))), "line 2: a row of more than 64 KiB")):
+            self.assertIn(says, self.refusal(data))
+        self.assertEqual(self.cluster.count("true"), 0)
+
+    @unittest.skipUnless(LONG, "only in the long form")
+    def test_a_workbook_with_too_many_shared_texts_is_refused(self):
+        texts = f"<si><t>{'x' * (1 << 16)}</t></si>" * (1 << 13)
+        self.assertIn("too large; save the sheet as CSV", self.refusal(workbook(sheet(["member"]), texts=texts)))
 
     def test_merged_cells_hold_for_their_rows_and_an_amount_counts_once(self):
         book = workbook(sheet(["no", "member", "amount", "sku"], ["T1", "m", number(30), "a"], [None, None, None, "b"],

@@ -24,7 +24,8 @@ enum column_role {
     COLUMN_CURRENCY,
     COLUMN_UPDATED,
     COLUMN_VOID, /* its target may list the words that cancel */
-    COLUMN_REFUND
+    COLUMN_REFUND,
+    COLUMN_REFUNDED /* the sum of the order's refunds so far */
 };
 
 struct column {
@@ -72,6 +73,8 @@ void column_map_close(struct column_map *m);
 const struct column *column_map_find(const struct column_map *m, enum column_role role);
 /* Is a column the key of an event that the rows may have? */
 bool column_map_has_key(const struct column_map *m);
+/* The number `amount` of the event that all rows have, or NULL. */
+const struct schema_field *column_map_amount(const struct column_map *m);
 /* Changes with all that decides which values a row sets. */
 uint64_t column_map_hash(const struct column_map *m);
 /* "id", "trait", ... */

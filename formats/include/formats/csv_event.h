@@ -9,6 +9,7 @@ struct csv_event {
     struct oneid_event event;           /* message_id is empty unless the row has one */
     const struct oneid_value *balances; /* totals of counters; not part of the event */
     size_t n_balances;
+    struct oneid_value refunded; /* the `amount` that the order has lost; no name: none */
     uint64_t hash;   /* of the key columns' text, in any order, and of the event's name */
     uint64_t record; /* 0: no key. Two events with one value here would replace each other */
     const struct complaint *left_out; /* the cells that event.ignored stands for, as many */

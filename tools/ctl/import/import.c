@@ -352,6 +352,7 @@ static void emit_summary(const struct import *m, bool is_complete, double second
     if (m->is_table) {
         emit_unsigned(&e, "balances_opened", m->sequels.balances_opened);
         emit_unsigned(&e, "balances_kept", m->sequels.balances_kept);
+        emit_unsigned(&e, "rows_added", m->sequels.added);
         emit_unsigned(&e, "tags_withheld", m->sequels.tags_withheld);
         emit_unsigned(&e, "unpaid", m->unpaid);
         emit_unsigned(&e, "cells_left_out", m->rejects.left_out);
@@ -379,6 +380,10 @@ static void print_notes(const struct import *m)
     if (m->rejects.left_out > 0)
         (void)printf("cells: %" PRIu64 " left out, because they cannot be read\n",
                      m->rejects.left_out);
+    if (s->added > 0)
+        (void)printf("counters: %" PRIu64 " rows have added to them. The same rows add again if "
+                     "the mapping gets another event, key or message_id\n",
+                     s->added);
     if (s->counted > 0)
         (void)printf(
             "duplicates: %" PRIu64 " had counted before. Their traits and tags follow this "

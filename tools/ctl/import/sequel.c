@@ -3,6 +3,7 @@
 #include <base/hash.h>
 #include <cluster/schema.h>
 #include <formats/value.h>
+#include <proto/facts.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,8 +16,12 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->ctx = ctx;
     s->mapping = plan ? plan->mapping : 0;
     s->counts = plan && plan->counts;
+    s->adds = plan && plan->adds;
+    s->row_name = plan ? plan->row : 0;
+    s->refunded = plan ? plan->refunded : (struct oneid_value){0};
     if (!plan)
         return;
+    s->key = plan->key;
     buf_put(&s->balances, plan->balances, plan->n_balances * sizeof *plan->balances);
     for (size_t i = plan->n_tags; i-- > 0;) {
         buf_put(&s->tags, plan->tags[i].data, plan->tags[i].len);
@@ -80,7 +85,7 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
     if (part.n_counters == 0) { /* a balance opens today */
         part.time = row->time;
         part.ts_ms = row->ts_ms;
-        part.order = row->order;
+        part.order = part.order ? part.order : row->order;
     }
     follow(s, oneid_ingest(s->all->client, &part, 0), cb);
 }
@@ -158,6 +163,33 @@ static bool open_balance(struct sequel *s)
     return true;
 }
 
+/* --- the sum of an order's refunds ---
+ *
+ * It is one refund, which the sum of a later file replaces. So points follow it, too. */
+
+static void on_part(void *ctx, const struct oneid_result *r)
+{
+    if (outcome_of(ctx, r))
+        go_on(ctx);
+}
+
+static void send_refund(struct sequel *s)
+{
+    const struct oneid_event *row = oneid_result_event(s->row);
+    const char *const repeated[] = {s->key, "updated", "currency"};
+    struct oneid_value fields[5] = {
+        s->refunded, {.name = "refund", .type = ONEID_TEXT, .text = oneid_str_of("total")}};
+    struct oneid_event part = {
+        .source = row->source, .name = row->name, .fields = fields, .n_fields = 2};
+    for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {
+        const struct oneid_value *v = oneid_find_value(row->fields, row->n_fields, repeated[i]);
+        if (v)
+            fields[part.n_fields++] = *v;
+    }
+    s->refunded.name = NULL;
+    send_part(s, part, "", on_part);
+}
+
 /* --- the steps --- */
 
 static void on_profile(void *ctx, const struct oneid_result *r)
@@ -176,6 +208,10 @@ static void on_profile(void *ctx, const struct oneid_result *r)
 
 static void go_on(struct sequel *s)
 {
+    if (s->refunded.name) {
+        send_refund(s);
+        return;
+    }
     if (!s->profile && s->balances.len + s->tags.len > 0) {
         follow(s, oneid_get(s->all->client, NULL, oneid_result_one_id(s->row), 0), on_profile);
         return;
@@ -194,50 +230,82 @@ static void go_on(struct sequel *s)
  *
  * A row that has counted is a duplicate under every mapping. So its traits and tags follow under an
  * id of the mapping. Without a time they also do after the first import: the same file again would
- * otherwise undo what has happened since. */
+ * otherwise undo what has happened since.
+ *
+ * With a time, they would tie with those of the earlier mappings. So whenever the row or its
+ * mapping is new, they follow under the row's first unused rank, which is their place within the
+ * millisecond. */
 
-static bool has_values_to_send(const struct sequel *s, const struct oneid_result *r)
+static bool has_values(const struct oneid_event *row)
 {
-    const struct oneid_event *row = s->mapping ? oneid_result_event(r) : NULL;
-    return row && row->n_traits + row->n_tags_add + row->n_tags_remove > 0 &&
-           (oneid_result_outcome(r)->duplicate || row->time.len == 0);
+    return row && row->n_traits + row->n_tags_add + row->n_tags_remove > 0;
 }
 
-static void on_values(void *ctx, const struct oneid_result *r)
-{
-    if (outcome_of(ctx, r))
-        go_on(ctx);
-}
-
-static void send_values(struct sequel *s)
+static void send_values(struct sequel *s, const char *id, uint32_t order, oneid_cb cb)
 {
     const struct oneid_event *row = oneid_result_event(s->row);
-    char id[MESSAGE_ID_MAX];
-    (void)snprintf(id, sizeof id, "csv-values-%016" PRIx64,
-                   hash64_seed(bytes_of_str_of(row->message_id), s->mapping));
     struct oneid_event part = {.source = row->source,
+                               .order = order,
                                .traits = row->traits,
                                .n_traits = row->n_traits,
                                .tags_add = row->tags_add,
                                .n_tags_add = row->n_tags_add,
                                .tags_remove = row->tags_remove,
                                .n_tags_remove = row->n_tags_remove};
-    send_part(s, part, id, on_values);
+    send_part(s, part, id, cb);
+}
+
+static void try_next_rank(struct sequel *s);
+
+static void on_rank(void *ctx, const struct oneid_result *r)
+{
+    struct sequel *s = ctx;
+    const struct oneid_outcome *out = outcome_of(s, r);
+    if (out)
+        (out->duplicate && s->rank < MOMENTS_A_MS ? try_next_rank : go_on)(s);
+}
+
+static void try_next_rank(struct sequel *s)
+{
+    char id[MESSAGE_ID_MAX];
+    (void)snprintf(id, sizeof id, "csv-rank-%016" PRIx64 "-%" PRIu32, s->row_name, ++s->rank);
+    send_values(s, id, s->rank, on_rank);
+}
+
+static void on_values(void *ctx, const struct oneid_result *r)
+{
+    struct sequel *s = ctx;
+    const struct oneid_outcome *out = outcome_of(s, r);
+    if (out)
+        (s->row_name && !out->duplicate ? try_next_rank : go_on)(s);
+}
+
+static void send_under_mapping(struct sequel *s)
+{
+    char id[MESSAGE_ID_MAX];
+    (void)snprintf(
+        id, sizeof id, "csv-values-%016" PRIx64,
+        hash64_seed(bytes_of_str_of(oneid_result_event(s->row)->message_id), s->mapping));
+    send_values(s, id, 0, on_values);
 }
 
 void sequel_run(struct sequel *s, const struct oneid_result *r)
 {
-    bool has_values = has_values_to_send(s, r);
-    s->all->counted += s->counts && oneid_result_outcome(r)->duplicate;
-    if (!has_values && s->balances.len + s->tags.len == 0) {
+    bool is_duplicate = oneid_result_outcome(r)->duplicate;
+    bool is_ranked = s->row_name && !is_duplicate;
+    bool sends_values = (is_ranked || s->mapping) && has_values(oneid_result_event(r));
+    s->all->counted += s->counts && is_duplicate;
+    s->all->added += s->adds && !is_duplicate;
+    if (!sends_values && !s->refunded.name && s->balances.len + s->tags.len == 0) {
         end(s, NULL, ONEID_OK);
         return;
     }
+    s->rank = 1; /* that of the row itself */
     s->row = oneid_result_copy(r);
     if (!oneid_result_event(s->row))
         end(s, NULL, ONEID_ERR_NOMEM);
-    else if (has_values)
-        send_values(s);
-    else
+    else if (!sends_values)
         go_on(s);
+    else
+        (is_ranked ? try_next_rank : send_under_mapping)(s);
 }

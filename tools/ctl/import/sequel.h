@@ -14,7 +14,11 @@ struct sequel_plan {
     size_t n_tags;
     /* Of the mapping, if the row's message id stays when that is corrected; else 0. */
     uint64_t mapping;
-    bool counts; /* the row has a plain event or a counter */
+    uint64_t row; /* names it under every mapping, if it has a time; else 0 */
+    bool counts;  /* the row has a plain event or a counter */
+    bool adds;    /* it has a counter, and a message id that `event` or `key` would change */
+    struct oneid_value refunded; /* as in struct csv_event */
+    const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
 };
 
 /* Of one import. */
@@ -26,6 +30,7 @@ struct sequels {
     uint64_t balances_opened, balances_kept;
     uint64_t tags_withheld; /* the person has lost them since an earlier list */
     uint64_t counted;       /* duplicates with an event or a counter, which no mapping changes */
+    uint64_t added;         /* rows that have added to a counter, under an id of their cells */
     uint64_t ignored, refused;
 };
 
@@ -35,8 +40,11 @@ struct sequel {
     void *ctx;
     struct buf balances; /* struct oneid_value */
     struct buf tags;     /* each is its text, and then its length as a size_t */
-    uint64_t mapping;
-    bool counts, lacks_tag;
+    uint64_t mapping, row_name;
+    uint32_t rank; /* of the mapping among those that the row has come with */
+    struct oneid_value refunded;
+    const char *key;
+    bool counts, adds, lacks_tag;
     struct oneid_result *row, *profile;
 };
 

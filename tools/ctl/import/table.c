@@ -5,6 +5,7 @@
 #include <base/clock.h>
 #include <base/hash.h>
 #include <base/whole_file.h>
+#include <formats/value.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -75,6 +76,8 @@ static enum error_code name_event(struct table *t, const struct csv_event *row,
         return rc;
     (void)snprintf(t->message_id, sizeof t->message_id, "csv-%016" PRIx64 "-%" PRIu64, hash, count);
     e->message_id = oneid_str_of(t->message_id);
+    out->sequel.row += out->sequel.row ? 2 * count : 0; /* it stays odd */
+    out->sequel.adds = e->n_counters > 0;
     return ERR_OK;
 }
 
@@ -89,12 +92,17 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
     *out = (struct table_event){.event = e->event,
                                 .sequel = {.balances = e->balances,
                                            .n_balances = e->n_balances,
+                                           .refunded = e->refunded,
                                            .mapping = t->map_hash | 1,
                                            .counts = e->event.name || e->event.n_counters > 0},
                                 .left_out = e->left_out,
                                 .is_unpaid = e->is_unpaid};
     if (e->is_unpaid)
         return CSV_ROW;
+    if (e->refunded.name)
+        out->sequel.key = schema_any_field_by_id(t->map.event, t->map.event->key)->name;
+    out->sequel.row =
+        e->event.time.len > 0 ? hash64_seed(bytes_of_str_of(e->event.time), e->hash) | 1 : 0;
     if (e->event.time.len == 0 && !t->map.tags_again) {
         out->sequel.tags = e->event.tags_add;
         out->sequel.n_tags = e->event.n_tags_add;

@@ -61,6 +61,7 @@ static void show_event(const struct table *t, const struct csv_event *row)
     }
     if (e->n_lines > PREVIEW_LINES)
         (void)printf("  and %zu more lines", e->n_lines - PREVIEW_LINES);
+    show_values("refunded ", &row->refunded, row->refunded.name != NULL, "=");
     if (e->time.len)
         show_part("at ", "", e->time);
     if (e->source.len)
