@@ -56,6 +56,13 @@ class SchemaTest(ClusterTest):
         self.assertGreaterEqual(self.cluster.count("true"), people)
         self.assertIn("matches the schema in force", self.cluster.ctl("schema", "diff").stdout)
 
+    def test_fields_in_any_order_are_no_change(self):
+        self.edit("{amount: number, category: enum}", "{category: enum, amount: number}")
+        self.edit("max_per_profile: 200", "max_per_profile: 300")
+        said = self.cluster.ctl("schema", "diff").stdout
+        self.assertIn("300", said)
+        self.assertNotRegex(said, "fields or metrics|rebuilt")
+
     def test_change_of_meaning_is_refused(self):
         self.cluster.events([{"message_id": "a", "ts": T0, "source": "tmall", "ids": {"member": "a"},
                               "traits": {"city": "上海", "birth": "1990-01-01"}},

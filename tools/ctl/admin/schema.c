@@ -108,14 +108,21 @@ static int compare(struct comparison *c)
     (void)printf("\n");
     if (c->file->warning)
         complain("warning: %s", c->file->warning);
-    schema_compare(c->running->config, c->file, on_change, c);
+    struct schema_version *next; /* as the cluster will read it: its text has the fields sorted */
+    struct error err;
+    if (schema_version_open(c->running->number + 1, now, &next, &err) != ERR_OK) {
+        complain("%s", err.msg);
+        return EXIT_PROBLEM;
+    }
+    schema_compare(c->running->config, next->config, on_change, c);
     if (c->n_changes == 0)
         (void)printf("Nothing changes but the way it is written.\n");
     if (c->n_refused == 0 &&
-        schema_changes_index(schema_version_schema(c->running), &c->file->schema))
+        schema_changes_index(schema_version_schema(c->running), schema_version_schema(next)))
         (void)printf("The segment index is rebuilt from the profiles for the changed traits and "
                      "events. Questions about them wait some seconds per million people. If a "
                      "watch reads them, each shard pauses that long. Listings must restart.\n");
+    schema_version_drop(next);
     return c->rc;
 }
 

@@ -67,9 +67,8 @@ static int make_plan(struct export *x)
     const struct options *o = x->o;
     struct error err;
     struct export_form form = {o->format, o->encoding, o->raw, o->excel, o->bom};
-    if (!o->format && (ends_with(o->out, ".xlsx") || ends_with(o->out, ".xls")))
-        complain("--out: this will be JSON lines, not a workbook; for Excel give --excel --out "
-                 "FILE.csv");
+    if (ends_with(o->out, ".xlsx") || ends_with(o->out, ".xls"))
+        complain("--out: an export is not a workbook; for Excel give --excel --out FILE.csv");
     if (!o->format && ends_with(o->out, ".csv"))
         form.format = "csv";
     if (export_set_form(p, &form, &err) != ERR_OK) {
