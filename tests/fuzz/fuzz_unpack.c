@@ -1,5 +1,6 @@
 /* Fuzzes what files are wrapped in. A changed zip fails its checksums, so an input that begins with
- * "<" is the XML of a workbook instead: its sheet, styles and texts, with form feeds between them. */
+ * "<" is the XML of a workbook instead: its sheet, styles and texts, with form feeds between them.
+ */
 #include <formats/unpack.h>
 
 #include <stdlib.h>
@@ -33,8 +34,8 @@ static void write_workbook(struct bytes xml, struct buf *out)
     add_part(zip, "_rels/.rels", bytes_of_str(LINK("1", "officeDocument", "w.xml")));
     add_part(zip, "w.xml", bytes_of_str("<sheet name='s' id='1'/>"));
     add_part(zip, "_rels/w.xml.rels",
-             bytes_of_str("<r>" LINK("1", "worksheet", "sheet.xml") LINK("2", "styles", "styles.xml")
-                              LINK("3", "sharedStrings", "texts.xml") "</r>"));
+             bytes_of_str("<r>" LINK("1", "worksheet", "sheet.xml") LINK(
+                 "2", "styles", "styles.xml") LINK("3", "sharedStrings", "texts.xml") "</r>"));
     for (size_t i = 0, at = 0; i < 3 && at < xml.len; i++) {
         const uint8_t *end = memchr(xml.data + at, '\f', xml.len - at);
         size_t len = end ? (size_t)(end - xml.data) - at : xml.len - at;
