@@ -503,6 +503,7 @@ static void race(const char *const *texts, size_t n)
         else
             assert_int_equal(start_event(texts[i], &starts[i]), ERR_OK);
     }
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the test has one thread */
     const char *seed = getenv("ONEID_SIM_FIRST");
     race_sagas(w, (seed ? strtoull(seed, NULL, 10) : 0) * ROUNDS + round_number, starts, n,
                answers);
