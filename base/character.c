@@ -55,6 +55,21 @@ const char *character_meant(uint32_t code)
     return NULL;
 }
 
+size_t character_find(struct bytes text, const char *signs)
+{
+    bool is_quoted = false;
+    for (size_t at = 0; at < text.len; at += character_at(text, at).len) {
+        const char *meant = character_meant(character_at(text, at).code);
+        if (meant && !is_quoted && strchr(signs, meant[0]))
+            return at;
+        if (is_quoted && text.data[at] == '\\' && at + 1 < text.len)
+            at++;
+        else
+            is_quoted ^= text.data[at] == '"';
+    }
+    return text.len;
+}
+
 struct character_hint character_hint(struct bytes text, size_t at)
 {
     struct character_hint h;

@@ -2,7 +2,10 @@
 
 #include "config_node.h"
 
+#include <base/character.h>
 #include <base/hash.h>
+
+#include <ctype.h>
 
 static const char *const ROLES[] = {
     "skip",  "id",   "trait",      "balance", "add",      "tag",     "line", "field",  "tags",
@@ -237,6 +240,33 @@ static void read_map(struct config_node root, struct column_map *m)
     read_columns(config_get(root, "columns"), m);
 }
 
+/* Any text is a tag or a source, so nothing else would show the slip. */
+static void warn_of_name(struct column_map *m, const char *path, const char *what, const char *name)
+{
+    struct bytes text = bytes_of_str(name);
+    for (size_t at = 0; at < text.len && !m->warning; at += character_at(text, at).len) {
+        const char *meant = character_meant(character_at(text, at).code);
+        struct error *warning = meant && (isalnum((uint8_t)meant[0]) || strchr(",;\"", meant[0]))
+                                    ? arena_alloc(&m->arena, sizeof *warning)
+                                    : NULL;
+        if (!warning)
+            continue;
+        (void)error_set(warning, ERR_CONFIG,
+                        "%s: '%s' is one %s, with the character '%.*s' (U+%04X)", path, name, what,
+                        (int)character_at(text, at).len, name + at, character_at(text, at).code);
+        m->warning = warning->msg;
+    }
+}
+
+static void warn_of_names(struct column_map *m, const char *path)
+{
+    warn_of_name(m, path, "source", m->source);
+    for (size_t i = 0; i < m->n_columns; i++) {
+        if (m->columns[i].role == COLUMN_TAG)
+            warn_of_name(m, path, "tag", m->columns[i].target);
+    }
+}
+
 enum error_code column_map_parse(const char *path, struct bytes text, const struct schema *schema,
                                  struct column_map *out, struct error *err)
 {
@@ -248,6 +278,8 @@ enum error_code column_map_parse(const char *path, struct bytes text, const stru
     read_map(config_doc_root(doc), out);
     out->warning = config_doc_warning(doc);
     rc = config_doc_result(doc, err);
+    if (rc == ERR_OK)
+        warn_of_names(out, path);
     config_doc_close(doc);
     return rc;
 }

@@ -118,6 +118,7 @@ static struct oneid_str str_of(struct bytes b)
 
 static const char *split(struct csv_events *e, struct bytes text, struct oneid_value *list)
 {
+    e->out.has_unsplit |= csv_list_has_other_separator(e->map, text);
     return csv_list_split(e->map, text, &e->arena, list) ? NULL : NO_MEMORY;
 }
 

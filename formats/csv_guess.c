@@ -232,6 +232,21 @@ static void take_consent(struct guess *g, const char *word, guess_cell_cb fits, 
         guess_skip(p, NULL);
 }
 
+/* Columns whose loss would not show in the rows. */
+static const char *note_on_skipped(const struct guess *g, size_t i)
+{
+    const char *name = g->columns[i].name.text;
+    if (csv_cell_mentions(name, "consent|marketing|optin|optout|subscri|newsletter|sms|"
+                                "营销|订阅|退订|短信|推送|打扰|") &&
+        guess_fit(g, i, is_yes_or_no) == FIT_WELL)
+        return "a consent? write tag NAME to keep it: yes adds that tag, and no removes it";
+    if (csv_cell_mentions(name, "hash|md5|sha256|encrypt|加密|混淆|密文|") &&
+        csv_cell_mentions(name, "phone|mobile|mail|手机|电话|邮箱|"))
+        return "a hash? write id NAMESPACE if it is the person's own, and the schema has its "
+               "recipe";
+    return NULL;
+}
+
 static bool is_taken(const struct guess *g, size_t i)
 {
     const struct column *c = &g->columns[i].column;
@@ -251,7 +266,9 @@ static void check_column(struct guess *g, size_t i)
 {
     struct proposal *p = &g->columns[i];
     enum column_role role = p->column.role;
-    if (is_taken(g, i))
+    if (proposal_is_free(p))
+        p->note = note_on_skipped(g, i);
+    else if (is_taken(g, i))
         guess_skip(p, "an earlier column goes to the same place");
     else if (role == COLUMN_MESSAGE_ID && guess_repeats(g, i))
         guess_skip(p, "not a message id: its values repeat");
@@ -325,6 +342,9 @@ static const char *find_problem(struct guess *g)
                "it with the buyer's account or phone, or map a column to 'id NAMESPACE' yourself";
     if (!g->has_person)
         return "no column is an identity of a person; map one to 'id NAMESPACE' yourself";
+    if (g->has_refund_codes)
+        return "the states of these refunds are codes; export only refunds that were made, "
+               "without that column, or write the mapping yourself";
     if (!g->number || g->has_events || !guess_choose(g, "amount", NULL))
         return NULL;
     return g->has_time

@@ -40,7 +40,7 @@ struct guess {
     const struct proposal *key; /* of the event */
     struct proposal *account;   /* the buyer's, on the platform */
     const char *platform;
-    bool has_time, has_events, has_person, is_export;
+    bool has_time, has_events, has_person, has_refund_codes, is_export;
 };
 
 /* No role is proposed for the column yet. */

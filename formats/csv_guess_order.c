@@ -243,7 +243,7 @@ static bool take_refunds(struct guess *g)
     if (!id || any_cell(g, id, is_empty))
         return false;
     id->column.role = COLUMN_REFUND;
-    id->note = "each row is a refund, and lowers its order";
+    id->note = "each row is a refund; unless a status says otherwise, it lowers its order";
     if (!guess_choose(g, "refund amount", NULL) ||
         !schema_field_by_name(g->event, bytes_of_str("amount")))
         return true;
@@ -269,6 +269,21 @@ static void propose_void(struct proposal *p, const char *words, const char *note
 {
     p->column = (struct column){.role = COLUMN_VOID, .target = words};
     p->note = note;
+}
+
+/* The order's own status says nothing here: a refund that was made closes its order. */
+static void take_refund_status(struct guess *g)
+{
+    struct proposal *p = guess_choose(g, "refund status", NULL);
+    if (!p)
+        p = guess_choose(g, "own status", NULL);
+    if (!p)
+        return;
+    g->has_refund_codes = any_cell(g, p, is_status_code);
+    if (g->has_refund_codes)
+        guess_skip(p, "name the codes of refunds that were not made, as in 'void 4;5'");
+    else
+        propose_void(p, "", "only refunds that were made count");
 }
 
 /* A status of 1 or "yes" usually says that the order is paid. A till closes each sale. */
@@ -364,6 +379,8 @@ void guess_order(struct guess *g)
     if (is_of_lines && line)
         take_lines(g, line);
     guess_take(g, "updated", guess_is_time, COLUMN_UPDATED, "");
-    if (!take_refunds(g))
+    if (take_refunds(g))
+        take_refund_status(g);
+    else
         take_cancellations(g);
 }

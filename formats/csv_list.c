@@ -115,6 +115,17 @@ static void split_quoted(struct bytes text, struct list *l)
     end_element(l, false);
 }
 
+bool csv_list_has_other_separator(const struct column_map *m, struct bytes text)
+{
+    if (m->is_verbatim || !m->lists[0] || csv_list_is_quoted(text))
+        return false;
+    for (; text.len > 0; text = bytes_of(text.data + 1, text.len - 1)) {
+        if (separator_at(";；，、", text) && !separator_at(m->lists, text))
+            return true;
+    }
+    return false;
+}
+
 bool csv_list_split(const struct column_map *m, struct bytes text, struct arena *arena,
                     struct oneid_value *out)
 {

@@ -94,6 +94,7 @@ static const char *const SYNONYMS[] = {
 #define CURRENCY IDEA(31)
 #define CONSENT IDEA(32)
 #define SMS IDEA(33)
+#define AGREED IDEA(34)
 /* Which. */
 #define PAID IDEA(40)
 #define ACTUAL IDEA(41)
@@ -145,7 +146,8 @@ static const struct word {
     {ITEM | ID, "barcode|条码|条形码|"},
     {CATEGORY, "category|品类|类目|分类|类别|"},
     {CURRENCY, "currency|币种|货币|"},
-    {CONSENT, "accepts|marketing|consent|optin|subscribed|newsletter|订阅|"},
+    {CONSENT, "accepts|marketing|consent|optin|subscribed|newsletter|订阅|营销|"},
+    {AGREED, "accept|allow|接受|接收|同意|允许|"},
     {SMS, "sms|短信|"},
     {PAID, "pay|paid|payment|financial|支付|付款|"},
     {ACTUAL, "actual|net|实际|"},
@@ -182,8 +184,11 @@ static const struct meaning {
     {"buyer nickname", BUYER | NICK, 0},
     {"name", NAME | MEMBER, 0},
     {"name", NAME | CUSTOMER, 0},
-    {"email consent", CONSENT, EMAIL | STATUS},
-    {"sms consent", CONSENT | SMS, STATUS},
+    {"email consent", CONSENT | EMAIL, AGREED | STATUS},
+    {"email consent", AGREED | EMAIL, 0},
+    {"email consent", CONSENT, AGREED | STATUS},
+    {"sms consent", CONSENT | SMS, AGREED | STATUS},
+    {"sms consent", AGREED | SMS, 0},
 
     {"order", MAIN | ORDER | ID, 0},
     {"order", ORDER | ID, RECEIPT | SALE},
@@ -230,6 +235,7 @@ static const struct meaning {
 
     {"status", STATUS | ORDER, ITEM | SUB | MAIN},
     {"status", STATUS, SALE | RECEIPT},
+    {"own status", STATUS, 0},
     {"payment status", PAID | STATUS, ORDER},
     {"refund status", REFUND | STATUS, ORDER | ITEM | AFTER_SALE},
     {"refund status", AFTER_SALE | STATUS, ORDER | ITEM},

@@ -294,7 +294,24 @@ static enum order_state state_of(const struct csv_events *e, const struct csv_ro
 static bool is_void(const struct csv_events *e, const struct csv_row *first,
                     const struct csv_row *row)
 {
-    return state_of(e, first, row) == ORDER_CANCELLED;
+    enum order_state state = state_of(e, first, row);
+    return state == ORDER_CANCELLED || (state == ORDER_UNPAID && e->out.is_refund);
+}
+
+static bool check_statuses(const struct csv_events *e, const struct csv_row *rows,
+                           struct complaint *why)
+{
+    for (size_t i = 0; i < e->n_places; i++) {
+        const char *words = role_at(e, i) == COLUMN_VOID ? e->places[i].column->target : "";
+        for (const struct csv_row *row = rows; row && words[0]; row = row->next) {
+            if (csv_status_read(words, csv_value(e, row, i), false) == ORDER_UNCLEAR)
+                return csv_refuse_cell(e, i,
+                                       "the status is only a part of a word after 'void'; put ';' "
+                                       "between the words, and after the last one",
+                                       why);
+        }
+    }
+    return true;
 }
 
 /* Sent as void, it would stay cancelled when a later file says that it is paid. */
@@ -373,6 +390,9 @@ static bool read_lines(struct csv_events *e, const struct csv_row *rows, struct 
 bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why)
 {
     struct bytes key = key_of(e, e->behaviour, rows);
+    if (!check_statuses(e, rows, why))
+        return false;
+    e->out.is_refund = csv_refund_of(e, rows).len > 0;
     e->out.is_unpaid = is_unpaid(e, rows);
     if (e->out.is_unpaid)
         return true;

@@ -44,7 +44,7 @@ class Export:
         return {name: role for name, _, role in self.parts() if role}
 
 
-REFUNDED = "void 退款成功;已退款;全额退款;已全额退款;同意退款，退款成功;refunded"
+REFUNDED = "void 退款成功;已退款;全额退款;已全额退款;同意退款，退款成功;refunded;"
 
 EXPORTS = {
     "taobao": Export(f"""

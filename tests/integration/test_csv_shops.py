@@ -94,6 +94,14 @@ class GuessTest(ShopTest):
         summary = self.load("会员ID,会员卡号,城市\n8801,K5501,上海\n")
         self.assertEqual((summary["refused_links"], self.get("member:8801")["identities"]), (0, {"member": ["8801"]}))
 
+    def test_consents_and_hashes_are_taken_or_noted(self):
+        for head, tag in (("是否接受短信", "sms"), ("同意短信营销", "sms"), ("接受营销", "newsletter")):
+            self.assertIn(f"{head}: tag {tag}", self.preview(f"会员号,{head}\nc1,是\n"))
+        shown = self.preview(f"会员号,接受营销,是否订阅邮件,拒绝短信,是否同意,加密手机号\nc1,是,否,是,是,{'a1' * 16}\n")
+        for line in ("接受营销: skip  # a consent?", "是否订阅邮件: tag newsletter", "拒绝短信: skip  # a consent?",
+                     "是否同意: skip\n", "加密手机号: skip  # a hash?"):
+            self.assertIn(line, shown)
+
     def test_equal_amounts_of_two_lines_both_count(self):
         self.load(f"订单号,会员号,下单时间,商品编码,单价,实付金额\nA,two,{T},N1,50,50\nA,two,{T},N2,50,50\n")
         self.assertEqual(self.figures("member:two"), (1, 100))
@@ -251,3 +259,90 @@ class AgainTest(ShopTest):
                             ("会员号,Order Total (- Refund),Refunded Amount", "m,80,20"),
                             ("会员号,实付金额,退款状态,退款金额", "m,100,退款中,20")):
             self.assertIn("skip  # not subtracted", self.preview(f"订单号,下单时间,{head}\nA,{T},{cells}\n"))
+
+    def test_an_order_that_is_refunded_in_full_counts_no_more(self):
+        self.load("订单号,订单状态,订单创建时间,订单实付金额,买家手机号,订单退款状态,订单已退款金额\n"
+                  f"E1,交易完成,{T},70,13900440001,退款成功,70\nE2,交易完成,{T},50,13900440001,部分退款成功,5\n")
+        self.assertEqual(self.figures("phone:13900440001"), (1, 45))
+
+    def test_only_a_refund_that_was_made_counts(self):
+        def refunds(states, head="退款状态"):
+            return f"订单号,退款编号,会员号,下单时间,退款金额,订单状态,{head}\n" + "".join(
+                f"A,R{i},rf,{T},{2 ** i},交易关闭,{state}\n" for i, state in enumerate(states))
+
+        self.load(f"订单号,会员号,下单时间,实付金额\nA,rf,{T},1000\n")
+        first = refunds(("退款成功", "买家已经申请退款，等待卖家同意", "卖家拒绝退款", "退款关闭", "succeeded", "failed", "?!"))
+        self.assertIn("LEFT OUT: the refund was not made", self.preview(first))
+        self.assertEqual((self.load(first)["refunds_not_made"], self.figures("member:rf")), (4, (1, 1000 - 1 - 16)))
+        for text in (refunds(("退款成功", "同意退款，退款成功", "已退款", "退款关闭", "canceled", "退款中"), "状态"), first):
+            self.load(text)
+            self.assertEqual(self.figures("member:rf"), (1, 1000 - 1 - 2 - 4))
+        own = "event: order\ncolumns: {订单号: field order_no, 退款编号: refund, 会员号: id member, 退款金额: field amount, "
+        shown = self.preview(refunds(("结清", "等待退货", "9")), own + "退款状态: void 9}")
+        self.assertRegex(shown, r"line 2:.*amount=1  .refund=R0\n# line 3:  LEFT OUT.*\n# line 4:.*void=1")
+        self.assertIn("states of these refunds are codes", self.run_import(refunds("12")).stderr)
+
+    def test_a_repeated_list_does_not_tick_an_element_again(self):
+        mapping = "columns: {m: id member, c: trait city, i: trait interests}\n"
+        self.load("m,c,i\nel,无锡,茶;棋\n", mapping)
+        self.cluster.events([{"ids": {"member": "el"}, "traits": {"interests": {"set": ["茶"]}}}])
+        second = "m,c,i\nel,苏州,茶;棋;书\n"
+        self.assertEqual(self.load(second, mapping)["tags_withheld"], 1)
+        traits = self.get("member:el")["traits"]
+        self.assertEqual((traits["city"], set(traits["interests"])), ("苏州", {"茶", "书"}))
+        self.load(second, mapping + "tags_again: true")
+        self.assertCountEqual(self.get("member:el")["traits"]["interests"], "茶棋书")
+
+
+class CorrectionTest(ShopTest):
+    RIGHT = "m: id member, at: time, sum: field amount"
+
+    def orders(self, buyer, columns, *options, status="是"):
+        text = f"no,m,at,sum,fee,s\nA,{buyer},{T},60,6,{status}\n"
+        lines = "".join(f"  {c}\n" for c in ("no: field order_no", *columns.split(", ")))
+        return self.run_import(text, f"event: order\ncolumns:\n{lines}", *options)
+
+    def test_a_mapping_can_go_back_or_undo_a_cancellation(self):
+        for buyer, wrong in (("c1", "m: id member, at: time, fee: field amount"), ("c2", self.RIGHT + ", s: void")):
+            self.orders(buyer, self.RIGHT)
+            self.orders(buyer, wrong)
+            mistaken = self.figures(f"member:{buyer}")
+            self.assertIn("add --correct", self.orders(buyer, self.RIGHT).stdout)
+            self.assertEqual(self.figures(f"member:{buyer}"), mistaken)
+            self.orders(buyer, self.RIGHT, "--correct")
+            self.orders(buyer, wrong)
+            self.assertEqual(self.figures(f"member:{buyer}"), (1, 60))
+            self.cluster.events([{"ids": {"member": buyer}, "event": {"name": "order", "order_no": "A", "amount": 9}}])
+            self.assertEqual(self.figures(f"member:{buyer}"), (1, 9))
+        self.assertEqual(self.orders("c1", "m: id member, at: updated", "--correct").returncode, 2)
+
+    def test_traits_can_go_back_and_nothing_counts_twice(self):
+        for member, more in (("g1", ""), ("g2", ", at: time"), ("g3", ", at: time, n: add growth")):
+            for column, *options in (("a",), ("b",), ("a", "--correct")):
+                self.run_import(f"m,at,n,a,b\n{member},{T},7,Suzhou,Wuxi\n",
+                                f"columns: {{m: id member, {column}: trait city{more}}}", *options)
+            self.assertEqual(self.get(f"member:{member}")["traits"], {"city": "Suzhou"}, member)
+        self.assertEqual(self.get("member:g3")["counters"], {"growth": 7})
+
+    def test_an_order_moves_to_another_namespace_as_the_manual_says(self):
+        wrong = self.RIGHT.replace("member", "tmall")
+        self.assertIn("Under another identity, an order counts again", self.orders("c3", wrong).stdout)
+        self.orders("c3", wrong.replace("time", "void *"), "--correct")
+        self.orders("c3", self.RIGHT, "--correct")
+        self.assertEqual((self.figures("tmall:c3"), self.figures("member:c3")), ((0, 0), (1, 60)))
+
+    def test_the_words_of_a_mapping_may_come_from_an_input_method(self):
+        def shown(words, status):
+            return self.orders("w", f"{self.RIGHT}, s: void {words}", "--preview", status=status).stdout
+
+        for words, status in (("撤单；退货", "退货"), ("撤单、退货", "撤单"), ("４ ； ５", "5"), ("＊", "x"),
+                              ("（删）Done", "(删)done"), ("已发货，退货", "已发货，退货")):
+            self.assertIn(".void=1", shown(words, status), words)
+        for words in ("撤单，退货", "撤单 退货", "“退货”", "作废;撤单/退货"):
+            self.assertIn("only a part of a word", shown(words, "退货"), words)
+        for words, status in (("已发货，退货;", "已发货"), ("-1;12", "1"), ("已退货", "退货")):
+            self.assertNotRegex(shown(words, status), "void=|REFUSED")
+        self.assertIn("is one tag, with the character '，'",
+                      self.preview("m,t\nw,1\n", "columns:\n m: id member\n t: tag a，b"))
+        self.assertEqual([self.load("m,t\nw,a；b\nx,a\n", "columns: {m: id member, t: tags}\n" + more)["rows_unsplit"]
+                          for more in ("", 'lists: "；"')], [1, 0])

@@ -282,6 +282,24 @@ class FilesTest(ClusterTest):
                       self.cluster.ctl("list", 'tag(vip) and city = "wuhan"').stderr)
         self.assertEqual(self.cluster.ctl("count", "tag(vip) and tag(New)").stderr, "")
 
+    def test_commands_name_the_characters_of_an_input_method(self):
+        self.cluster.events([{"ids": {"member": "m"}, "tags": ["ｎｅｗ", "甲或乙"], "traits": {"city": "无锡"}}])
+        for hint, status, *args in (
+                ("--write: found '，'", 2, "source-key", "web", "public", "--write", "view，city"),
+                ("--mask: found '；'", 2, "source-key", "crm", "read", "--mask", "phone；email"),
+                ("found '，'", 2, "source-key", "crm", "read，write"),
+                ("--fields: found '、'", 2, "export", "true", "--fields", "city、name"),
+                ("--by: found '，'", 2, "breakdown", "true", "--by", "city，name"),
+                ("found '：'", 2, "get", "member：m"), ("found '：'", 2, "why", "member：m", "member:m"),
+                ("write 'or' between", 0, "count", "city=无锡或苏州"), ("write 'g'", 0, "count", "tag(ｇｏｌｄ)")):
+            out = self.cluster.ctl(*args, check=False)
+            self.assertIn(hint, out.stderr)
+            self.assertEqual(out.returncode, status, args)
+        out = self.cluster.ctl("get", "-", data="member：m\n", check=False)
+        self.assertIn("found '：'", out.stdout + out.stderr)
+        self.assertEqual(self.cluster.ctl("count", "tag(ｎｅｗ) and tag(甲或乙) and false").stderr, "")
+        self.assertNotIn("found '，'", self.cluster.ctl("export", "true", "--fields", '"a，b"', check=False).stderr)
+
     def test_a_mapping_names_the_characters_of_an_input_method(self):
         self.assertIn("map.yml:3:6: found '：'",
                       self.refusal("", mapping="columns:\n  号（新）: id member\n  所在地：trait city\n"))

@@ -1,5 +1,6 @@
 #include "options.h"
 
+#include <base/character.h>
 #include <cluster/config.h>
 
 #include <errno.h>
@@ -46,6 +47,7 @@ static const struct option OPTIONS[] = {
     {"in-flight", OPTION_NUMBER, AT(in_flight), TAKES_IN_FLIGHT, IN_FLIGHT_MAX},
     {"map", OPTION_TEXT_ONCE, AT(map), TAKES_TABLE, 0},
     {"guess", OPTION_FLAG, AT(guess), TAKES_TABLE, 0},
+    {"correct", OPTION_FLAG, AT(correct), TAKES_TABLE, 0},
     {"encoding", OPTION_TEXT, AT(encoding), TAKES_TABLE | TAKES_EXPORT, 0},
     {"sheet", OPTION_TEXT_ONCE, AT(sheet), TAKES_TABLE, 0},
     {"explain", OPTION_FLAG, AT(explain), TAKES_EXPLAIN, 0},
@@ -240,6 +242,23 @@ static bool take_all(struct parser *p)
     return true;
 }
 
+/* A full-width comma would join two names into one. */
+static enum error_code check_lists(const struct parser *p)
+{
+    const struct options *o = p->out;
+    const char *const lists[][2] = {{"fields", o->fields}, {"ids", o->ids},     {"by", o->by},
+                                    {"mask", o->mask},     {"write", o->write}, {"watch", o->watch},
+                                    {"roles", o->roles},   {"event", o->event}};
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        struct bytes text = bytes_of_str(lists[i][1] ? lists[i][1] : "");
+        size_t at = character_find(text, ",;:* ");
+        if (at < text.len)
+            return error_set(p->err, ERR_USAGE, "--%s: %s", lists[i][0],
+                             character_hint(text, at).text);
+    }
+    return ERR_OK;
+}
+
 static enum error_code check(const struct parser *p)
 {
     const struct options *o = p->out;
@@ -259,7 +278,7 @@ static enum error_code check(const struct parser *p)
                          c->name);
     if ((c->takes & TAKES_BY) && !o->by)
         return error_set(p->err, ERR_USAGE, "%s: --by TRAIT is missing", c->name);
-    return ERR_OK;
+    return check_lists(p);
 }
 
 enum error_code options_parse(int argc, char **argv, const struct command *commands,

@@ -43,7 +43,7 @@ enum {
     TAKES_INIT = 1 << 27,     /* --port, --nodes */
     TAKES_DEADLINE = 1 << 28, /* without the other options of TAKES_ROUTER */
     TAKES_HISTORY = 1 << 29,  /* --event, --all */
-    TAKES_TABLE = 1 << 30,    /* --map, --guess, --encoding, --sheet */
+    TAKES_TABLE = 1 << 30,    /* --map, --guess, --encoding, --sheet, --correct */
     TAKES_SIMULATE = 1 << 26
 };
 
@@ -75,7 +75,7 @@ struct options {
     const char *event;       /* of history */
     const char *map, *sheet; /* of import */
     const char *encoding;
-    bool guess;
+    bool guess, correct;
     const char *from, *cursor_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */
     const char *name, *roles;     /* keygen */

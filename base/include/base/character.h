@@ -16,6 +16,9 @@ struct character character_at(struct bytes text, size_t at);
 bool character_is_control(uint32_t code);
 /* The ASCII that was probably meant: "" for an invisible character, NULL for an ordinary one. */
 const char *character_meant(uint32_t code);
+/* The offset of the first one outside of double quotes that was meant as one of `signs`, or is
+ * invisible. text.len: there is none. */
+size_t character_find(struct bytes text, const char *signs);
 
 struct character_hint {
     char text[80];

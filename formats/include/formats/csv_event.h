@@ -13,7 +13,9 @@ struct csv_event {
     uint64_t hash;   /* of the key columns' text, in any order, and of the event's name */
     uint64_t record; /* 0: no key. Two events with one value here would replace each other */
     const struct complaint *left_out; /* the cells that event.ignored stands for, as many */
-    bool is_unpaid; /* an order that does not count yet; then nothing else is set */
+    bool is_refund;
+    bool is_unpaid;   /* an order or a refund that does not count yet; then nothing else is set */
+    bool has_unsplit; /* a list has a usual separator that is none in the mapping */
 };
 
 struct csv_events;

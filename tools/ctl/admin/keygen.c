@@ -4,6 +4,7 @@
 #include "commands.h"
 #include "session.h"
 
+#include <base/character.h>
 #include <net/trust.h>
 
 #include <errno.h>
@@ -263,7 +264,11 @@ int run_source_key(const struct options *o)
     struct buf terms = {0};
     bool is_public = strcmp(o->args[1], "public") == 0;
     const char *mistake = source_mistake(o, is_public);
-    if (mistake)
+    struct bytes rights = bytes_of_str(o->args[1]);
+    size_t slip = character_find(rights, ",;");
+    if (mistake && slip < rights.len)
+        complain("source-key: %s", character_hint(rights, slip).text);
+    else if (mistake)
         complain("source-key: %s", mistake);
     if (mistake || !make_terms(o, as_of_key) || !check_terms(NULL, "writer", as_of_key))
         return EXIT_USAGE;

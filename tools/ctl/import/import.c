@@ -53,7 +53,7 @@ struct import {
     uint64_t sent, accepted, duplicates, refused_links, ignored;
     uint64_t short_spends; /* among the rejected lines */
     struct sequels sequels;
-    uint64_t unpaid;
+    uint64_t unpaid, refunds_not_made, records, unsplit;
     uint64_t open_line; /* the first failed line; 0: none */
     bool failed;
     char why[320]; /* room for a code and an error's message */
@@ -295,7 +295,10 @@ static void read_lines(struct import *m)
 
 static void take_row(struct import *m, const struct csv_row *row, const struct table_event *e)
 {
-    m->unpaid += e->is_unpaid;
+    m->unpaid += e->is_unpaid && !e->is_refund;
+    m->refunds_not_made += e->is_unpaid && e->is_refund;
+    m->records += e->is_record;
+    m->unsplit += e->has_unsplit;
     if (e->is_unpaid)
         return;
     for (size_t i = 0; i < e->event.n_ignored; i++) {
@@ -355,12 +358,33 @@ static void emit_summary(const struct import *m, bool is_complete, double second
         emit_unsigned(&e, "rows_added", m->sequels.added);
         emit_unsigned(&e, "tags_withheld", m->sequels.tags_withheld);
         emit_unsigned(&e, "unpaid", m->unpaid);
+        emit_unsigned(&e, "refunds_not_made", m->refunds_not_made);
+        emit_unsigned(&e, "rows_unsplit", m->unsplit);
         emit_unsigned(&e, "cells_left_out", m->rejects.left_out);
     }
     emit_real(&e, "seconds", seconds);
     emit_real(&e, "rate", rate);
     emit_bool(&e, "complete", is_complete);
     emit_end(&e);
+}
+
+/* An answer does not tell whether a version has won, or whether somebody else has the order. */
+static void print_order_notes(const struct import *m)
+{
+    if (m->unpaid > 0)
+        (void)printf("unpaid: %" PRIu64 " left out, until a file says that they are paid\n",
+                     m->unpaid);
+    if (m->refunds_not_made > 0)
+        (void)printf("refunds: %" PRIu64 " left out, until their status says that they were made\n",
+                     m->refunds_not_made);
+    if (m->records + m->unpaid + m->refunds_not_made == 0)
+        return;
+    (void)printf("orders: %s. Under another identity, an order counts again (docs/csv.md)\n",
+                 m->options->correct
+                     ? "these are their newest versions now. Refunds, and rows that were left "
+                       "out, still count if an earlier mapping sent them"
+                     : "cancelled ones stay cancelled, and earlier content is a duplicate. If you "
+                       "have corrected the mapping, add --correct");
 }
 
 static void print_notes(const struct import *m)
@@ -371,12 +395,15 @@ static void print_notes(const struct import *m)
                      " not applied because the person has one already\n",
                      s->balances_opened, s->balances_kept);
     if (s->tags_withheld > 0)
-        (void)printf("tags: %" PRIu64 " not given again, because the person has lost them since an "
+        (void)printf("tags and elements: %" PRIu64
+                     " not given again, because the person has lost them since an "
                      "earlier list; tags_again: true in the mapping gives them\n",
                      s->tags_withheld);
-    if (m->unpaid > 0)
-        (void)printf("unpaid: %" PRIu64 " left out, until a file says that they are paid\n",
-                     m->unpaid);
+    if (m->unsplit > 0)
+        (void)printf("lists: %" PRIu64 " rows have one of ;；，、 within an element; if it "
+                     "separates elements, add it to lists: in the mapping\n",
+                     m->unsplit);
+    print_order_notes(m);
     if (m->rejects.left_out > 0)
         (void)printf("cells: %" PRIu64 " left out, because they cannot be read\n",
                      m->rejects.left_out);
@@ -387,7 +414,8 @@ static void print_notes(const struct import *m)
     if (s->counted > 0)
         (void)printf(
             "duplicates: %" PRIu64 " had counted before. Their traits and tags follow this "
-            "mapping; amounts and counters change only in orders that came with their key\n",
+            "mapping (with --correct, if it was used before); amounts and counters change only in "
+            "orders that came with their key\n",
             s->counted);
 }
 
@@ -559,7 +587,7 @@ static const char *find_misuse(const struct options *o)
 {
     if (o->map && o->guess)
         return "give --map or --guess, not both";
-    if (!o->map && !o->guess && (names_table(o) || o->sheet || o->preview))
+    if (!o->map && !o->guess && (names_table(o) || o->sheet || o->preview || o->correct))
         return NEEDS_MAPPING;
     if (o->out && !o->guess)
         return "--out saves the mapping of --guess";

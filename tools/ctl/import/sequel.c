@@ -8,6 +8,20 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+struct listed {
+    const char *set; /* NULL: it is a tag */
+    size_t len;
+};
+
+/* They are taken from the end. */
+static void put_listed(struct sequel *s, const char *set, const struct oneid_str *texts, size_t n)
+{
+    while (n-- > 0) {
+        buf_put(&s->tags, texts[n].data, texts[n].len);
+        buf_put(&s->tags, &(struct listed){set, texts[n].len}, sizeof(struct listed));
+    }
+}
+
 void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan *plan, void *ctx)
 {
     buf_reset(&s->balances);
@@ -23,10 +37,9 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
         return;
     s->key = plan->key;
     buf_put(&s->balances, plan->balances, plan->n_balances * sizeof *plan->balances);
-    for (size_t i = plan->n_tags; i-- > 0;) {
-        buf_put(&s->tags, plan->tags[i].data, plan->tags[i].len);
-        buf_put(&s->tags, &plan->tags[i].len, sizeof(size_t));
-    }
+    put_listed(s, NULL, plan->tags, plan->n_tags);
+    for (size_t i = 0; i < plan->n_sets; i++)
+        put_listed(s, plan->sets[i].name, plan->sets[i].list, plan->sets[i].n_list);
 }
 
 void sequel_close(struct sequel *s)
@@ -92,7 +105,7 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
 
 static void go_on(struct sequel *s);
 
-/* --- tags ---
+/* --- tags, and the elements of sets ---
  *
  * A list without times repeats its "yes" long after the person has unsubscribed. So a tag has one
  * message id for all lists. It has no source, because some sources begin their ids anew each day.
@@ -115,20 +128,44 @@ static void on_tag(void *ctx, const struct oneid_result *r)
     go_on(s);
 }
 
-static void give_tag(struct sequel *s)
+static bool lacks(const struct oneid_str *texts, size_t n, struct oneid_str text)
+{
+    while (n > 0 && !bytes_equal(bytes_of_str_of(texts[n - 1]), bytes_of_str_of(text)))
+        n--;
+    return n == 0;
+}
+
+static void give_tag(struct sequel *s, struct oneid_str tag)
 {
     const struct oneid_profile *profile = oneid_result_profile(s->profile);
-    struct oneid_str tag;
     char id[MESSAGE_ID_MAX];
-    s->tags.len -= sizeof tag.len;
-    memcpy(&tag.len, s->tags.data + s->tags.len, sizeof tag.len);
-    s->tags.len -= tag.len;
-    tag.data = (const char *)s->tags.data + s->tags.len;
-    s->lacks_tag = true;
-    for (size_t i = 0; i < profile->n_tags; i++)
-        s->lacks_tag &= !bytes_equal(bytes_of_str_of(profile->tags[i]), bytes_of_str_of(tag));
+    s->lacks_tag = lacks(profile->tags, profile->n_tags, tag);
     (void)snprintf(id, sizeof id, "listed-tag-%016" PRIx64, hash64(bytes_of_str_of(tag)));
     send_part(s, (struct oneid_event){.tags_add = &tag, .n_tags_add = 1}, id, on_tag);
+}
+
+static void give_element(struct sequel *s, const char *set, struct oneid_str element)
+{
+    const struct oneid_value *has = oneid_profile_value(oneid_result_profile(s->profile), set);
+    struct oneid_value v = {.name = set, .type = ONEID_LIST, .list = &element, .n_list = 1};
+    char id[MESSAGE_ID_MAX];
+    s->lacks_tag = !has || lacks(has->list, has->n_list, element);
+    (void)snprintf(id, sizeof id, "listed-element-%016" PRIx64,
+                   hash64_seed(bytes_of_str_of(element), hash64(bytes_of_str(set))));
+    send_part(s, (struct oneid_event){.traits = &v, .n_traits = 1}, id, on_tag);
+}
+
+static void give_listed(struct sequel *s)
+{
+    struct listed next;
+    s->tags.len -= sizeof next;
+    memcpy(&next, s->tags.data + s->tags.len, sizeof next);
+    s->tags.len -= next.len;
+    struct oneid_str text = {(const char *)s->tags.data + s->tags.len, next.len};
+    if (next.set)
+        give_element(s, next.set, text);
+    else
+        give_tag(s, text);
 }
 
 /* --- balances ---
@@ -221,7 +258,7 @@ static void go_on(struct sequel *s)
             return;
     }
     if (s->tags.len > 0)
-        give_tag(s);
+        give_listed(s);
     else
         end(s, NULL, ONEID_OK);
 }

@@ -12,6 +12,8 @@ struct sequel_plan {
     size_t n_balances;
     const struct oneid_str *tags; /* a person gets each of them from one list only */
     size_t n_tags;
+    const struct oneid_value *sets; /* and each of their elements; names as for balances */
+    size_t n_sets;
     /* Of the mapping, if the row's message id stays when that is corrected; else 0. */
     uint64_t mapping;
     uint64_t row; /* names it under every mapping, if it has a time; else 0 */
@@ -28,7 +30,7 @@ struct sequels {
      * ONEID_OK if a call could not be made. */
     void (*on_end)(void *ctx, const struct oneid_result *r, enum oneid_code code);
     uint64_t balances_opened, balances_kept;
-    uint64_t tags_withheld; /* the person has lost them since an earlier list */
+    uint64_t tags_withheld; /* or elements: the person has lost them since an earlier list */
     uint64_t counted;       /* duplicates with an event or a counter, which no mapping changes */
     uint64_t added;         /* rows that have added to a counter, under an id of their cells */
     uint64_t ignored, refused;
@@ -39,7 +41,7 @@ struct sequel {
     struct sequels *all;
     void *ctx;
     struct buf balances; /* struct oneid_value */
-    struct buf tags;     /* each is its text, and then its length as a size_t */
+    struct buf tags;     /* and elements: each is its text, and then a struct listed */
     uint64_t mapping, row_name;
     uint32_t rank; /* of the mapping among those that the row has come with */
     struct oneid_value refunded;

@@ -81,6 +81,33 @@ static enum error_code name_event(struct table *t, const struct csv_event *row,
     return ERR_OK;
 }
 
+/* Leaves to the sequel what a person gets from one list only. */
+static void hold_back_listed(struct table *t, struct table_event *out)
+{
+    struct oneid_event *e = &out->event;
+    out->sequel.tags = e->tags_add;
+    out->sequel.n_tags = e->n_tags_add;
+    e->n_tags_add = 0;
+    t->traits.len = t->sets.len = 0;
+    for (size_t i = 0; i < e->n_traits; i++)
+        buf_put(e->traits[i].type == ONEID_LIST ? &t->sets : &t->traits, &e->traits[i],
+                sizeof *e->traits);
+    e->traits = (const void *)t->traits.data;
+    e->n_traits = t->traits.len / sizeof *e->traits;
+    out->sequel.sets = (const void *)t->sets.data;
+    out->sequel.n_sets = t->sets.len / sizeof *e->traits;
+}
+
+/* Only a version with `updated` is new whatever its content, and undoes a cancellation. */
+static void make_newest(struct table *t, struct oneid_event *e)
+{
+    struct oneid_value now = {.name = "updated", .type = ONEID_INTEGER, .integer = t->corrected_ms};
+    t->fields.len = 0;
+    buf_put(&t->fields, e->fields, e->n_fields++ * sizeof now);
+    buf_put(&t->fields, &now, sizeof now);
+    e->fields = (const void *)t->fields.data;
+}
+
 enum csv_status table_next(struct table *t, struct csv_row *row, struct table_event *out,
                            struct complaint *why)
 {
@@ -96,18 +123,20 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
                                            .mapping = t->map_hash | 1,
                                            .counts = e->event.name || e->event.n_counters > 0},
                                 .left_out = e->left_out,
-                                .is_unpaid = e->is_unpaid};
+                                .is_unpaid = e->is_unpaid,
+                                .is_record = e->record != 0,
+                                .is_refund = e->is_refund,
+                                .has_unsplit = e->has_unsplit};
     if (e->is_unpaid)
         return CSV_ROW;
     if (e->refunded.name)
         out->sequel.key = schema_any_field_by_id(t->map.event, t->map.event->key)->name;
     out->sequel.row =
         e->event.time.len > 0 ? hash64_seed(bytes_of_str_of(e->event.time), e->hash) | 1 : 0;
-    if (e->event.time.len == 0 && !t->map.tags_again) {
-        out->sequel.tags = e->event.tags_add;
-        out->sequel.n_tags = e->event.n_tags_add;
-        out->event.n_tags_add = 0;
-    }
+    if (e->event.time.len == 0 && !t->map.tags_again)
+        hold_back_listed(t, out);
+    if (e->record && t->corrected_ms)
+        make_newest(t, &out->event);
     if (e->event.message_id.len == 0 && name_event(t, e, out, &err) != ERR_OK)
         return fail(&err, why);
     return CSV_ROW;
@@ -234,7 +263,13 @@ int table_open(struct table *t, const struct options *o, struct session *s, stru
     if ((o->guess ? guess_map(t, o, &err) : read_map(t, o, &err)) != ERR_OK ||
         csv_events_open(&t->map, &t->head, &t->events, &err) != ERR_OK)
         return report(&err);
-    t->map_hash = column_map_hash(&t->map);
+    if (o->correct && column_map_find(&t->map, COLUMN_UPDATED)) {
+        complain("--correct takes the place of 'updated'; skip that column for this import, and "
+                 "give it only the newest version of each order");
+        return EXIT_USAGE;
+    }
+    t->corrected_ms = o->correct ? clock_wall_ms() : 0;
+    t->map_hash = column_map_hash(&t->map) + (uint64_t)t->corrected_ms; /* a new mapping */
     tell_unmapped(t);
     if ((o->guess || o->preview) && !o->json)
         table_preview(t);
@@ -244,6 +279,9 @@ int table_open(struct table *t, const struct options *o, struct session *s, stru
 
 void table_close(struct table *t)
 {
+    buf_free(&t->traits);
+    buf_free(&t->sets);
+    buf_free(&t->fields);
     tally_close(&t->tally);
     csv_events_close(t->events);
     column_map_close(&t->map);

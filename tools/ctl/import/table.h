@@ -22,15 +22,19 @@ struct table {
     struct csv_events *events;
     struct tally tally;
     uint64_t map_hash, salt; /* of the message ids of rows that only set values */
+    msec_t corrected_ms;     /* the `updated` of all records with --correct; else 0 */
+    /* Of the current row. */
     char message_id[48];
+    struct buf traits, sets, fields; /* struct oneid_value */
 };
 
 /* A row, as it is sent. */
 struct table_event {
     struct oneid_event event; /* with a message id */
     struct sequel_plan sequel;
-    const struct complaint *left_out; /* the cells that event.ignored stands for */
-    bool is_unpaid;                   /* nothing is sent */
+    const struct complaint *left_out;       /* the cells that event.ignored stands for */
+    bool is_unpaid;                         /* nothing is sent */
+    bool is_record, is_refund, has_unsplit; /* as in struct csv_event */
 };
 
 /* Reads the head and loads or guesses the mapping. Shows a guess and a preview, and asks. Returns

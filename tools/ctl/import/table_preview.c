@@ -141,7 +141,8 @@ void table_preview(struct table *t)
         if (reason)
             show_part("REFUSED: ", "", oneid_str_of(reason));
         else if (e->is_unpaid)
-            (void)printf("  LEFT OUT: the order is not paid");
+            (void)printf("  LEFT OUT: %s",
+                         e->is_refund ? "the refund was not made" : "the order is not paid");
         else
             show_event(t, e);
         (void)printf("\n");

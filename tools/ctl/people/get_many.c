@@ -165,7 +165,8 @@ static void ask(struct lookup *l)
     } else if (oneid_parse(key, &person)) {
         submit(l, NULL, person);
     } else {
-        refuse(l, ONEID_ERR_INVALID, "neither ns:value nor a One-ID (16 hex digits)");
+        refuse(l, ONEID_ERR_INVALID,
+               person_key_mistake(key, "neither ns:value nor a One-ID (16 hex digits)").text);
     }
 }
 

@@ -97,12 +97,23 @@ static void print_profile(const struct options *o, const struct oneid_profile *p
     emit_end(&e);
 }
 
+struct character_hint person_key_mistake(const char *text, const char *usual)
+{
+    struct character_hint hint;
+    size_t at = character_find(bytes_of_str(text), ":");
+    if (text[at])
+        return character_hint(bytes_of_str(text), at);
+    (void)snprintf(hint.text, sizeof hint.text, "%s", usual);
+    return hint;
+}
+
 bool person_parse_identity(const char *text, struct person_key *out)
 {
     const char *colon = strchr(text, ':');
     *out = (struct person_key){0};
     if (!colon || colon == text) {
-        complain("ns:value is expected, such as phone:13900001234");
+        complain("%s",
+                 person_key_mistake(text, "ns:value is expected, such as phone:13900001234").text);
         return false;
     }
     (void)snprintf(out->ns, sizeof out->ns, "%.*s", (int)(colon - text), text);
@@ -118,7 +129,7 @@ bool person_parse_key(const char *text, struct person_key *out)
         return person_parse_identity(text, out);
     if (oneid_parse(text, &out->one_id))
         return true;
-    complain("neither ns:value nor a One-ID (16 hex digits)");
+    complain("%s", person_key_mistake(text, "neither ns:value nor a One-ID (16 hex digits)").text);
     return false;
 }
 

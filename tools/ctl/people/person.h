@@ -5,6 +5,7 @@
 #include "options.h"
 #include "show.h"
 
+#include <base/character.h>
 #include <cluster/schema.h>
 #include <formats/profile.h>
 #include <oneid/people.h>
@@ -18,6 +19,8 @@ struct person_key {
 };
 
 /* --- person.c --- */
+/* What is wrong with a text that is no key: a full-width colon, or else `usual`. */
+struct character_hint person_key_mistake(const char *text, const char *usual);
 /* Parses ns:value. False: the problem has been reported. */
 bool person_parse_identity(const char *text, struct person_key *out);
 /* The same, or a One-ID. */

@@ -1,10 +1,12 @@
 #include "other_case.h"
 
+#include <base/character.h>
 #include <formats/segments.h>
 #include <segment/spelling.h>
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdio.h>
 
 enum { TEXTS_MAX = 4 };
 enum letters { AS_WRITTEN, LOWER, UPPER, CAPITAL, N_LETTERS };
@@ -49,12 +51,40 @@ static void tell(struct oneid_client *client, const struct spelling *s, struct b
     }
 }
 
+/* Full-width letters and Chinese conjunctions are text to the lexer. False: it has none. */
+static bool find_slip(struct bytes value, struct character_hint *out)
+{
+    for (size_t at = 0; at < value.len; at += character_at(value, at).len) {
+        struct character c = character_at(value, at);
+        bool is_or = c.code == U'或';
+        if (character_meant(c.code)) {
+            *out = character_hint(value, at);
+            return true;
+        }
+        if (is_or || c.code == U'且')
+            return snprintf(out->text, sizeof out->text,
+                            "'%s' is a part of it; write '%s' between two whole conditions",
+                            is_or ? "或" : "且", is_or ? "or" : "and") > 0;
+    }
+    return false;
+}
+
+static void tell_slip(struct oneid_client *client, const struct spelling *s, struct buf *term)
+{
+    struct character_hint hint;
+    write_term(s, AS_WRITTEN, term);
+    if (find_slip(s->value, &hint) && count(client, term) == 0)
+        complain("note: column %u: nobody has this text: %s", s->column, hint.text);
+}
+
 void other_case_tell(const struct options *o, struct oneid_client *client)
 {
     struct spelling texts[TEXTS_MAX];
     struct buf term = {0};
     size_t n = o->json ? 0 : spelling_find(bytes_of_str(o->args[0]), texts, TEXTS_MAX);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         tell(client, &texts[i], &term);
+        tell_slip(client, &texts[i], &term);
+    }
     buf_free(&term);
 }
