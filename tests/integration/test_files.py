@@ -300,6 +300,9 @@ class FilesTest(ClusterTest):
         self.assertEqual(self.cluster.ctl("count", "tag(ｎｅｗ) and tag(甲或乙) and false").stderr, "")
         self.assertNotIn("found '，'", self.cluster.ctl("export", "true", "--fields", '"a，b"', check=False).stderr)
 
+    def test_a_tag_in_a_list_may_have_any_character(self):
+        self.assertIn("双11：大促", self.cluster.ctl("source-key", "web", "public", "--write", "tag:双11：大促").stdout)
+
     def test_a_mapping_names_the_characters_of_an_input_method(self):
         self.assertIn("map.yml:3:6: found '：'",
                       self.refusal("", mapping="columns:\n  号（新）: id member\n  所在地：trait city\n"))

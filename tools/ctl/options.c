@@ -242,6 +242,14 @@ static bool take_all(struct parser *p)
     return true;
 }
 
+/* Up to the first tag or measure, whose texts may have any character. */
+static struct bytes plain_names(const char *list)
+{
+    const char *tag = strstr(list, "tag:");
+    size_t len = strcspn(list, "(");
+    return bytes_of(list, tag && (size_t)(tag - list) < len ? (size_t)(tag - list) : len);
+}
+
 /* A full-width comma would join two names into one. */
 static enum error_code check_lists(const struct parser *p)
 {
@@ -250,7 +258,7 @@ static enum error_code check_lists(const struct parser *p)
                                     {"mask", o->mask},     {"write", o->write}, {"watch", o->watch},
                                     {"roles", o->roles},   {"event", o->event}};
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
-        struct bytes text = bytes_of_str(lists[i][1] ? lists[i][1] : "");
+        struct bytes text = plain_names(lists[i][1] ? lists[i][1] : "");
         size_t at = character_find(text, ",;:* ");
         if (at < text.len)
             return error_set(p->err, ERR_USAGE, "--%s: %s", lists[i][0],
