@@ -46,6 +46,8 @@ def ask_ctl(c, q):
     if q["ctl"][0] == "watch" and "--once" in q["ctl"]:  # the number of batches varies
         lines = [json.loads(line) for line in done.stdout.splitlines()]
         out = by_member(line for line in lines if "event" in line) + lines[-1:]
+    if q["ctl"][0] == "ignored" and isinstance(out, dict):  # later releases list more kinds of refusals
+        out["ignored"] = [row for row in out["ignored"] if not row["what"].startswith("refused")]
     return {"status": done.returncode, "out": out}
 
 
