@@ -22,7 +22,7 @@ struct parsing {
     const char *expected; /* NULL: no mistake so far */
 };
 
-/* What a term yields. */
+/* The result of a term. */
 struct shape {
     size_t len; /* 0: not just a hash */
     bool is_upper;

@@ -209,7 +209,7 @@ static const struct meaning {
     {"updated", UPDATED, TIME | ORDER},
     {"cancelled", CANCELLED | TIME, ORDER},
 
-    /* What the buyer has paid, rather than what was asked or what the shop keeps. */
+    /* The paid amount comes before the asked price and the shop's income. */
     {"amount", ACTUAL | PAID, AMOUNT | TOTAL | ORDER | PERSON},
     {"amount", PAID | AMOUNT, TOTAL | ORDER | PERSON},
     {"amount", TAKEN, AMOUNT | TOTAL | ORDER},

@@ -1,4 +1,4 @@
-/* What the status of an order says, in the words of shops and marketplaces (docs/csv.md). */
+/* The meaning of an order's status, in the words of shops and marketplaces (docs/csv.md). */
 #ifndef FORMATS_CSV_STATUS_H
 #define FORMATS_CSV_STATUS_H
 

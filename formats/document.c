@@ -260,7 +260,7 @@ static bool refuse(struct complaint *complaint, const char *reason)
     return false;
 }
 
-/* What people and scripts often write for JSON. The parser's message ends with the token. */
+/* Names the usual mistakes in JSON. The parser's message ends with the token. */
 static bool refuse_syntax(struct complaint *complaint, const json_error_t *e, struct bytes text)
 {
     static const char *const CAUSES[][2] = {

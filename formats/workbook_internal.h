@@ -61,7 +61,7 @@ enum { WORKBOOK_HELD_MAX = 512 << 20 }; /* bytes of shared texts, of formats, of
 #define WORKBOOK_DAMAGED "the workbook is damaged; download it again, or save it again"
 #define WORKBOOK_TOO_LARGE "the workbook is too large; save the sheet as CSV"
 
-/* What the cells of all sheets refer to. */
+/* The data that all sheets share. */
 struct book {
     zip_t *zip;
     bool is_1904;

@@ -1,4 +1,4 @@
-/* What the gateway refuses or leaves out by itself goes to the cluster's list (proto/ignored.h).
+/* The gateway's own refusals and ignored parts go to the cluster's list (proto/ignored.h).
  * Routers list what they and the shards refuse. */
 #include "shell.h"
 

@@ -6,7 +6,7 @@
 #include <base/clock.h>
 #include <http/exchange.h>
 
-/* What a source's line holds beside its numbers. It owns all. */
+/* The parts of a source's line beside its numbers. It owns all. */
 struct source_terms {
     char *permissions, *anonymous;
     struct buf secret_text;

@@ -4,7 +4,7 @@
 
 #include "match.h"
 
-/* What the comparison of one watch has found. Its members are those after the entry. */
+/* The result of one watch's comparison. Its members are those after the entry. */
 struct watch_verdict {
     struct core *core; /* its dirty members are sorted, with one row each */
     const struct watch *watch;

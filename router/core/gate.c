@@ -114,7 +114,7 @@ static bool moves_webhook(const struct request *q)
            memcmp(q->name.data, WEBHOOK_PREFIX, len) == 0;
 }
 
-/* What only a gateway may ask. */
+/* Some requests are only for gateways. */
 static enum error_code check_gateway(struct gate *g, const struct router_client *who,
                                      struct caller *key, const struct caller *c,
                                      const struct request *q, struct error *err)

@@ -14,7 +14,7 @@
 enum { CHECK_PASSES = 3, CHECK_BYTES = 16 << 20 };
 static const uint8_t CHECK_SALT[crypto_pwhash_argon2id_SALTBYTES] = "oneid key check";
 
-/* What programs hash in place of a missing value. */
+/* Programs hash these words in place of a missing value. */
 static const char *const MISSING[] = {"", "null", "NULL", "None", "undefined", "nan", "0"};
 
 /* --- recipes --- */

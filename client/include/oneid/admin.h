@@ -195,7 +195,7 @@ struct oneid_ignored_list {
     uint64_t others; /* the counts of reasons that have no row */
 };
 
-/* What all routers and gateways have refused or ignored (docs/events.md). The counts of other
+/* Lists the refusals and ignored parts of all processes (docs/ignored.md). The counts of other
  * processes than the asked router may be a second old. `source` NULL: all; "-": of events without
  * one. These three calls fail with ONEID_ERR_CONFLICT before the cluster has rules 9. */
 ONEID_CALL struct oneid_call *oneid_ignored_get(struct oneid_client *c, const char *source,

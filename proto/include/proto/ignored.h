@@ -45,7 +45,7 @@ Oneid__V1__IgnoredList ignored_rows(const struct ignored *g, struct arena *arena
 /* As generated_unpack; it also checks the numbers of rows and senders. */
 Oneid__V1__IgnoredList *ignored_unpack(struct bytes packed, struct arena *arena, struct error *err);
 
-/* What a process has counted and shard 0 has not confirmed. Zero it. */
+/* A process's counts that shard 0 has not confirmed. Zero it. */
 struct ignored_outbox {
     struct ignored open; /* count here */
     struct buf report;   /* a packed IgnoredList: send it until it is confirmed. Empty: none */

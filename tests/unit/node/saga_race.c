@@ -11,7 +11,7 @@
 
 enum { PACKETS_MAX = 1024, BATCH_MAX = 64, STEPS_MAX = 100000 };
 
-/* What one step sends to one shard, and then the replies. */
+/* The commands of one step for one shard, and then the replies. */
 struct packet {
     size_t runner, n;
     unsigned life, shard, due;

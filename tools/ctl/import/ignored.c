@@ -57,7 +57,7 @@ static const struct oneid_router *router_at(const struct cluster_status *v, size
     return v->routers[i].answers ? v->routers[i].status->router : NULL;
 }
 
-/* What the routers have counted since they started. It serves before the upgrade to rules 9, and
+/* The routers' own counts since they started. They serve before the upgrade to rules 9, and
  * while shard 0 is down. */
 static void add_routers(const struct cluster_status *v, const char *source, struct list *l)
 {

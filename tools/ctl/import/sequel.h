@@ -1,4 +1,4 @@
-/* What a table's row sends after its own event: the parts that count once by rules of their own.
+/* The messages that follow a row's own event: the parts that count once by rules of their own.
  * Each has its own message id, so an interrupted import can be run again (docs/csv.md). */
 #ifndef CTL_SEQUEL_H
 #define CTL_SEQUEL_H

@@ -19,7 +19,7 @@ struct person_key {
 };
 
 /* --- person.c --- */
-/* What is wrong with a text that is no key: a full-width colon, or else `usual`. */
+/* The mistake in a text that is no key: a full-width colon, or else `usual`. */
 struct character_hint person_key_mistake(const char *text, const char *usual);
 /* Parses ns:value. False: the problem has been reported. */
 bool person_parse_identity(const char *text, struct person_key *out);

@@ -1,4 +1,4 @@
-/* What the commands about webhooks share. */
+/* Shared parts of the webhook commands. */
 #ifndef CTL_WEBHOOK_H
 #define CTL_WEBHOOK_H
 

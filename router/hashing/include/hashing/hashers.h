@@ -37,7 +37,7 @@ struct bytes hasher_hash(const struct hasher *h, struct bytes value, uint8_t roo
 /* Is it the hash of a blocked value, or of a missing one? */
 bool hasher_blocks(const struct hasher *h, struct bytes hash);
 
-/* What the schema has in place of the key in this file's content. ERR_CONFIG, ERR_NOMEM. */
+/* The schema's key_check for this content of a key file. ERR_CONFIG, ERR_NOMEM. */
 enum error_code hashers_key_check(struct bytes file, char out[KEY_CHECK_LEN + 1],
                                   struct error *err);
 
