@@ -1,5 +1,5 @@
 /* Recipes, their keys, and their place in the schema. Python's hashlib has computed the hashes. */
-#include "../cluster/config_rig.h"
+#include "cluster/config_rig.h"
 
 #include <cluster/schema_change.h>
 #include <hashing/hashers.h>
