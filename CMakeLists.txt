@@ -47,6 +47,7 @@ add_subdirectory(tools)
 # All that `cmake --install` needs.
 add_custom_target(programs DEPENDS oneid oneidctl oneid-gateway oneid-load oneid-node oneid-router)
 include(install)
+add_subdirectory(backup)
 add_subdirectory(compat)
 if(BUILD_TESTING)
     add_subdirectory(tests)

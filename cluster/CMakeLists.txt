@@ -1,7 +1,8 @@
 # libsodium only hashes the keys of sources.
 oneid_layer(cluster
     HEADERS include/cluster/column_map.h include/cluster/config.h include/cluster/crossings.h
-            include/cluster/gateways.h include/cluster/hashed.h include/cluster/listen.h include/cluster/map.h
+            include/cluster/gateways.h include/cluster/generation.h include/cluster/hashed.h
+            include/cluster/listen.h include/cluster/map.h
             include/cluster/mapping.h
             include/cluster/placement.h include/cluster/rules.h include/cluster/schema.h include/cluster/schema_change.h
             include/cluster/schema_version.h include/cluster/slot.h include/cluster/subnet.h

@@ -10,6 +10,7 @@
  *      transitions have causes;
  *      shard 0 lists what was refused or ignored;
  *      a key cannot change a record with counters that it may not write
+ *  10  backups: times follow causes, shards wait for archives, generations, mends
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -27,7 +28,8 @@ enum {
     RULES_HASHES = 9,
     RULES_CAUSES = 9,
     RULES_IGNORED = 9,
-    RULES_NEWEST = 9,
+    RULES_BACKUP = 10,
+    RULES_NEWEST = 10,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */

@@ -1,0 +1,144 @@
+/* An archive of one cluster: copies of the shards' states, and their logs from there on, in a
+ * folder or an S3 store (docs/internals/backup.md).
+ *
+ * A *base* is one copy of each shard. A *round* has the next log entries of all shards. Both belong
+ * to a generation (cluster/generation.h), and are immutable once written. What a reader gets has
+ * been authenticated. Errors name the object: ERR_CORRUPT (damaged or missing), ERR_MISMATCH
+ * (another cluster or archive, a later format), ERR_DENIED (the key, or the store's credentials),
+ * ERR_DISK_FULL, ERR_UNAVAILABLE (the store, after retries), ERR_CANCELLED, ERR_IO.
+ *
+ * Any thread may call, except on one archive_log. */
+#ifndef ARCHIVE_ARCHIVE_H
+#define ARCHIVE_ARCHIVE_H
+
+#include <base/bytes.h>
+#include <base/clock.h>
+#include <base/error.h>
+#include <base/logger.h>
+#include <cluster/slot.h>
+
+#include <stdatomic.h>
+
+struct archive;
+
+struct archive_options {
+    const char *url;
+    const char *cluster;  /* its name; NULL: any, for reading */
+    const char *key_file; /* NULL only with is_plain */
+    bool is_plain;        /* a new archive gets no encryption; an existing one must have none */
+    bool may_write;       /* makes the archive, and the key file of a new one, if they are absent */
+    uint64_t bytes_per_second;     /* of writes to the store; 0: any */
+    const atomic_bool *is_stopped; /* ends waits and retries; may be NULL */
+    struct log *log;               /* may be NULL */
+};
+
+/* ERR_NOT_FOUND: there is no archive. */
+enum error_code archive_open(const struct archive_options *o, struct archive **out,
+                             struct error *err);
+void archive_close(struct archive *a);
+/* Random, and never 0. */
+uint64_t archive_id(const struct archive *a);
+const char *archive_cluster(const struct archive *a);
+
+/* A point of one shard's log, and the machine there. */
+struct archive_point {
+    uint64_t index; /* 0: none */
+    msec_t clock_ms;
+    uint64_t digest;   /* machine_digest; 0: not known */
+    uint64_t erasures; /* machine_erasures, or more */
+};
+
+/* --- bases --- */
+
+struct archive_copy {
+    struct archive_point at;
+    uint64_t bytes, stored_bytes;
+    uint8_t hash[32]; /* of the file */
+};
+
+struct archive_base {
+    uint32_t generation;
+    msec_t id;      /* when it was begun; unique in the archive */
+    uint32_t rules; /* the newest of its copies */
+    /* Of surviving replicas. It may lack shards, is no cut, and only its own rounds follow it. */
+    bool is_salvage;
+    struct buf map; /* encoded */
+    size_t n_shards;
+    struct archive_copy *copies; /* malloc */
+};
+void archive_base_free(struct archive_base *b);
+
+/* Stores a file of store_copy_to, and fills b->copies[shard] but for `at`. `done` counts the file's
+ * bytes, and may be NULL. */
+enum error_code archive_put_copy(struct archive *a, struct archive_base *b, shard_id shard,
+                                 const char *path, _Atomic uint64_t *done, struct error *err);
+/* Writes the manifest. Until then no reader sees the base. */
+enum error_code archive_put_base(struct archive *a, const struct archive_base *b,
+                                 struct error *err);
+enum error_code archive_get_base(struct archive *a, uint32_t generation, msec_t id,
+                                 struct archive_base *out, struct error *err);
+/* Writes the new file `path`, unsynced. NULL only verifies. A failure leaves no file. */
+enum error_code archive_get_copy(struct archive *a, const struct archive_base *b, shard_id shard,
+                                 const char *path, _Atomic uint64_t *done, struct error *err);
+
+/* --- rounds --- */
+
+/* The entries of one shard from `first` to last.index; none if that is first - 1. */
+struct archive_part {
+    uint64_t first;
+    struct archive_point last;
+    struct bytes entries; /* for each: varint length, its data. Empty data: an entry of Raft */
+};
+
+struct archive_round {
+    uint32_t generation;
+    msec_t salvage; /* the id of the salvage base that it belongs to; 0: none */
+    size_t n_shards;
+    struct archive_part *parts; /* one for each shard */
+};
+
+/* A writer ends a round at this size. One more entry fits. */
+enum { ARCHIVE_ROUND_BYTES = 16 << 20 };
+
+/* One writer at a time. A part that does not continue its shard's last one begins after a gap. */
+enum error_code archive_put_round(struct archive *a, const struct archive_round *r,
+                                  struct error *err);
+/* Fills the last archived point of each shard; zeros if the generation has no round. */
+enum error_code archive_get_ends(struct archive *a, uint32_t generation, size_t n_shards,
+                                 struct archive_point *ends, struct error *err);
+
+/* Reads the rounds that follow a base. The parts of each shard begin behind its copy, and have no
+ * gap or overlap. */
+struct archive_log;
+enum error_code archive_log_open(struct archive *a, const struct archive_base *b,
+                                 struct archive_log **out, struct error *err);
+/* `out` borrows until the next call. ERR_NOT_FOUND: the end, or a gap that the writer has left. */
+enum error_code archive_log_next(struct archive_log *l, struct archive_round *out,
+                                 struct error *err);
+void archive_log_close(struct archive_log *l);
+
+/* --- the whole --- */
+
+/* A base and the times that it restores: from the latest clock of its copies, to just before the
+ * earliest clock at the ends of the logs that follow it. to_ms < from_ms: none, as for a salvage.
+ */
+struct archive_span {
+    uint32_t generation;
+    msec_t base;
+    bool is_salvage;
+    msec_t from_ms, to_ms;
+    uint64_t bytes, stored_bytes; /* of the copies */
+};
+/* By rising generation, then id. Free `*out`. It reads few objects, however many rounds exist. */
+enum error_code archive_list(struct archive *a, struct archive_span **out, size_t *n,
+                             struct error *err);
+/* Deletes all that no restore to `since_ms` or later needs, and the remains of unfinished bases.
+ * The newest restorable base stays. An interruption leaves a valid archive. */
+enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *err);
+
+/* Encrypts a text as an object of this archive is, for a file that stays outside. Both append. */
+void archive_seal(const struct archive *a, const char *name, struct bytes plain, struct buf *out);
+enum error_code archive_unseal(const struct archive *a, const char *name, struct bytes sealed,
+                               struct buf *out, struct error *err);
+
+#endif

@@ -1,0 +1,41 @@
+/* The command line of oneid-backup, and what its commands share. */
+#ifndef BACKUP_OPTIONS_H
+#define BACKUP_OPTIONS_H
+
+#include <archive/archive.h>
+#include <cluster/config.h>
+
+struct options {
+    const char *target; /* the URL; for `restore` also the file of a plan */
+    const struct cluster_config *config;
+    const char *archive_key; /* the archive's key file, with its default */
+    const char *key;         /* --key: for the nodes; NULL: the default */
+    const char *out;
+    const char *audit_log; /* may be NULL */
+    msec_t at_ms;          /* 0: the newest */
+    msec_t keep_ms;        /* 0: for ever */
+    msec_t every_ms;       /* between the rounds of --follow */
+    msec_t copy_every_ms;  /* between its bases */
+    uint64_t rate;         /* bytes a second; 0: any */
+    node_id node;          /* 0: all of this machine */
+    bool is_following, is_plain, is_deep, is_json, is_confirmed, is_rewind;
+    atomic_bool *is_stopped; /* set by SIGINT and SIGTERM */
+    struct log *log;
+};
+
+enum error_code options_open_archive(const struct options *o, bool may_write, struct archive **out,
+                                     struct error *err);
+
+/* Shows "what: 40 % of 1.2 GiB" on standard error: on a terminal in place, else every ten seconds.
+ * `total` 0: not known. NULL ends the line. One thread. */
+void progress_show(const char *what, uint64_t done, uint64_t total);
+
+/* The commands. main prints the error. */
+enum error_code run_command(const struct options *o, struct error *err);
+enum error_code salvage_command(const struct options *o, struct error *err);
+enum error_code list_command(const struct options *o, struct error *err);
+enum error_code verify_command(const struct options *o, struct error *err);
+enum error_code plan_command(const struct options *o, struct error *err);
+enum error_code restore_command(const struct options *o, struct error *err);
+
+#endif

@@ -1,0 +1,135 @@
+#include <offline/offline.h>
+
+#include <base/alloc.h>
+#include <state/batch.h>
+
+#include <stdlib.h>
+
+struct offline *offline_new(const struct cluster_map *map)
+{
+    struct offline *o = zalloc_or_abort(sizeof *o + map->n_shards * sizeof *o->shards);
+    o->map = map;
+    o->n_shards = map->n_shards;
+    for (size_t i = 0; i < o->n_shards; i++)
+        arena_init(&o->shards[i].scratch, 0);
+    return o;
+}
+
+void offline_free(struct offline *o)
+{
+    for (shard_id i = 0; o && i < o->n_shards; i++) {
+        offline_close(o, i);
+        buf_free(&o->shards[i].written);
+        arena_close(&o->shards[i].scratch);
+    }
+    free(o);
+}
+
+enum error_code offline_open(struct offline *o, shard_id shard, struct store *store,
+                             struct error *err)
+{
+    struct machine_options options = {.store = store, .map = o->map, .shard = shard};
+    o->shards[shard].store = store;
+    return machine_open(&options, &o->shards[shard].machine, err);
+}
+
+void offline_close(struct offline *o, shard_id shard)
+{
+    struct offline_shard *s = &o->shards[shard];
+    machine_close(s->machine);
+    if (s->store)
+        store_close(s->store);
+    s->machine = NULL;
+    s->store = NULL;
+}
+
+static enum error_code shard_error(const struct offline_shard *s, struct error *err)
+{
+    enum error_code rc = store_error(s->store, err);
+    return rc != ERR_OK ? rc : machine_error(s->machine, err);
+}
+
+/* `answer` gets the encoded replies, and may be NULL. False: the entry is damaged. */
+static bool apply_requests(struct offline_shard *s, struct bytes entry, struct buf *answer)
+{
+    struct entry_reader r;
+    struct bytes body;
+    uint32_t items;
+    arena_reset(&s->scratch);
+    if (!entry_open(entry, &r))
+        return false;
+    while (entry_next(&r, &items, &body)) {
+        struct command *commands;
+        size_t n;
+        if (command_decode(body, items, &s->scratch, &commands, &n, NULL) != ERR_OK)
+            return false;
+        for (size_t i = 0; i < n; i++) {
+            struct reply reply;
+            machine_apply(s->machine, r.time_ms, &commands[i], &s->scratch, &reply);
+            if (answer)
+                reply_encode(&reply, answer);
+        }
+    }
+    machine_end_entry(s->machine);
+    return r.r.ok;
+}
+
+enum error_code offline_apply(struct offline *o, shard_id shard, struct bytes entry,
+                              struct error *err)
+{
+    if (entry.len > 0 && !apply_requests(&o->shards[shard], entry, NULL))
+        return error_set(err, ERR_MALFORMED, "a log entry of shard %u does not decode", shard);
+    return shard_error(&o->shards[shard], err);
+}
+
+bool offline_is_past(struct bytes entry, msec_t at_ms)
+{
+    struct entry_reader r;
+    return entry_open(entry, &r) && r.time_ms > at_ms;
+}
+
+/* The command is encoded and decoded, so that it does exactly what its replay will do. */
+static void ask_write(struct offline *o, struct offline_shard *s, const struct command *c,
+                      struct buf *answer)
+{
+    struct batch *spare = NULL, *b = batch_take(&spare);
+    batch_begin_entry(b, o->now_ms);
+    batch_add_own(b, c);
+    if (b->first && apply_requests(s, buf_bytes(&b->entry), answer))
+        buf_put_bytes(&s->written, buf_bytes(&b->entry));
+    batch_free(b);
+}
+
+void offline_ask(struct offline *o, shard_id shard, const struct command *c, struct arena *arena,
+                 struct reply *out)
+{
+    struct offline_shard *s = &o->shards[shard];
+    struct buf answer = {0};
+    struct reply *replies;
+    size_t n;
+    if (command_is_write(c->type)) {
+        ask_write(o, s, c, &answer);
+    } else {
+        machine_read(s->machine, o->now_ms, c, arena, out);
+        reply_encode(out, &answer);
+    }
+    /* A reply may borrow from the machine. Its encoding does not. */
+    struct bytes kept = arena_copy(arena, buf_bytes(&answer));
+    buf_free(&answer);
+    if (kept.data && reply_decode(kept, 1, arena, &replies, &n, NULL) == ERR_OK)
+        *out = *replies;
+    else
+        *out = (struct reply){.status = REPLY_ERROR,
+                              .error = ERR_MALFORMED,
+                              .text = bytes_of_str("the command or its reply does not decode")};
+}
+
+enum error_code offline_error(const struct offline *o, struct error *err)
+{
+    enum error_code rc = ERR_OK;
+    for (size_t i = 0; i < o->n_shards && rc == ERR_OK; i++) {
+        if (o->shards[i].machine)
+            rc = shard_error(&o->shards[i], err);
+    }
+    return rc;
+}

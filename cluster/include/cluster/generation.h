@@ -1,0 +1,26 @@
+/* Generations tell a restored cluster from the one that it came from.
+ *
+ * A cluster that was never restored has generation 0. A restore takes the seconds since 2020, and
+ * more than any generation in its archive. The map's epochs and all logs of a generation begin at
+ * generation_start, so every epoch and log index names its generation, in formats that have no
+ * field for it. */
+#ifndef CLUSTER_GENERATION_H
+#define CLUSTER_GENERATION_H
+
+#include <stdint.h>
+
+enum { GENERATION_SHIFT = 20 };
+
+/* The log index of the restored states. The first epoch is one more. */
+static inline uint64_t generation_start(uint32_t generation)
+{
+    return (uint64_t)generation << GENERATION_SHIFT;
+}
+
+/* Only for epochs: a log may grow beyond its generation's share of numbers. */
+static inline uint32_t generation_of_epoch(uint64_t epoch)
+{
+    return (uint32_t)(epoch >> GENERATION_SHIFT);
+}
+
+#endif
