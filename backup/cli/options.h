@@ -5,6 +5,10 @@
 #include <archive/archive.h>
 #include <cluster/config.h>
 
+#include <limits.h>
+
+#define ARCHIVE_KEY_NAME "backup-archive.secret"
+
 struct options {
     const char *target; /* the URL; for `restore` also the file of a plan */
     const struct cluster_config *config;
@@ -21,10 +25,35 @@ struct options {
     bool is_following, is_plain, is_deep, is_json, is_confirmed, is_rewind;
     atomic_bool *is_stopped; /* set by SIGINT and SIGTERM */
     struct log *log;
+    struct cluster_config *owned_config;
+    char default_key[PATH_MAX];
 };
 
-enum error_code options_open_archive(const struct options *o, bool may_write, struct archive **out,
-                                     struct error *err);
+struct command_row {
+    const char *name; /* NULL ends the list */
+    enum error_code (*run)(const struct options *o, struct error *err);
+    const char *options; /* those that not all commands take, between spaces */
+};
+
+/* Reads the command line and the cluster file, and sets the time zone. Close `o` in any case. */
+enum error_code options_open(struct options *o, int argc, char **argv,
+                             const struct command_row *commands, const struct command_row **command,
+                             struct error *err);
+void options_close(struct options *o);
+
+static inline enum error_code options_open_archive(const struct options *o, bool may_write,
+                                                   struct archive **out, struct error *err)
+{
+    struct archive_options a = {.url = o->target,
+                                .cluster = o->config->name,
+                                .key_file = o->archive_key,
+                                .is_plain = o->is_plain,
+                                .may_write = may_write,
+                                .bytes_per_second = may_write ? o->rate : 0,
+                                .is_stopped = o->is_stopped,
+                                .log = o->log};
+    return archive_open(&a, out, err);
+}
 
 /* Shows "what: 40 % of 1.2 GiB" on standard error: on a terminal in place, else every ten seconds.
  * `total` 0: not known. NULL ends the line. One thread. */
