@@ -18,13 +18,15 @@ target_include_directories(oneid_proto_generated SYSTEM PUBLIC ${generated})
 target_link_libraries(oneid_proto_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
 
 oneid_layer(proto
-    HEADERS include/proto/bookmark.h include/proto/budget.h include/proto/command.h include/proto/command_list.h
+    HEADERS include/proto/batch_clock.h
+            include/proto/bookmark.h include/proto/budget.h include/proto/command.h include/proto/command_list.h
             include/proto/envelope.h include/proto/facts.h include/proto/frame.h include/proto/generated.h
             include/proto/grant.h include/proto/graph.h include/proto/points.h include/proto/records.h
             include/proto/request.h
             include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/status.h
             include/proto/history.h include/proto/ignored.h include/proto/watch.h
-    SOURCES bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c facts_set.c frame.c generated.c grant.c graph.c
+    SOURCES batch_clock.c
+            bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c facts_set.c frame.c generated.c grant.c graph.c
             history.c ignored.c pb.c points.c records.c request.c request_check.c role.c rows.c status.c watch.c
     USES oneid_base oneid_cluster oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -280,7 +280,7 @@ static bool has_item(const struct decoder *d, struct reader *r)
             break;
         r->p = end;
     }
-    return reader_left(r) > 0;
+    return reader_left(r) > 0 && !(d->allows_clock && codec_is_at_clock(r));
 }
 
 void *codec_decode_batch(struct decoder *d, struct bytes body, uint32_t items, size_t size,

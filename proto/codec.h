@@ -13,6 +13,7 @@ struct decoder {
     size_t index;         /* of the item, from 0 */
     bool is_batch;        /* error texts name the index */
     bool is_answer;       /* the batch may have unknown fields beside its items */
+    bool allows_clock;    /* the batch may end with a clock */
     bool has_unknown;     /* a field was skipped */
     enum error_code code; /* the first error */
     uint64_t present;     /* FIELD_BIT of each field in the last command or request */
@@ -34,8 +35,8 @@ void *decoder_array(struct decoder *d, size_t n, size_t size);
 MESSAGE_LIST(M)
 #undef M
 
-/* A batch is a message whose only field is `repeated ... items = 1`. */
-enum { BATCH_FIELD = 1 };
+/* A batch is a message with `repeated ... items = 1`. Inside the cluster a clock may follow. */
+enum { BATCH_FIELD = 1, BATCH_CLOCK_FIELD = 15 };
 
 /* Appends a message to `out`, as it is or as an item of a batch. `at_least`: see pb_open. */
 #define CODEC_ENCODE(message, m, out)                                                              \
@@ -64,6 +65,11 @@ PB_INLINE bool codec_next_item(struct reader *r, struct bytes *item)
         return false;
     *item = reader_bytes(r);
     return r->ok;
+}
+
+PB_INLINE bool codec_is_at_clock(const struct reader *r)
+{
+    return reader_left(r) == 1 + sizeof(uint64_t) && *r->p == PB_TAG(BATCH_CLOCK_FIELD, PB_FIXED64);
 }
 
 /* Clears a field of `*m` unless its bit is in `keep`. For the lists of commands and requests. */

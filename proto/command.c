@@ -255,7 +255,7 @@ static bool take_command(struct decoder *d, struct pb_reader item, void *out)
 enum error_code command_decode(struct bytes body, uint32_t items, struct arena *arena,
                                struct command **out, size_t *n_out, struct error *err)
 {
-    struct decoder d = {.arena = arena, .err = err, .what = "command"};
+    struct decoder d = {.arena = arena, .err = err, .what = "command", .allows_clock = true};
     *out = codec_decode_batch(&d, body, items, sizeof **out, take_command, n_out);
     return d.code;
 }
@@ -263,7 +263,7 @@ enum error_code command_decode(struct bytes body, uint32_t items, struct arena *
 enum error_code command_decode_for_log(struct bytes body, uint32_t items, struct arena *arena,
                                        struct command **out, size_t *n_out, struct error *err)
 {
-    struct decoder d = {.arena = arena, .err = err, .what = "command"};
+    struct decoder d = {.arena = arena, .err = err, .what = "command", .allows_clock = true};
     *out = codec_decode_batch(&d, body, items, sizeof **out, take_command, n_out);
     if (d.code != ERR_OK || !d.has_unknown)
         return d.code;

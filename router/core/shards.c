@@ -3,6 +3,8 @@
 #include "timers.h"
 #include "known.h"
 
+#include <proto/batch_clock.h>
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
@@ -58,6 +60,7 @@ struct shards {
     struct sent *sent;     /* a ring, by request id */
     struct sent_list lost; /* they fail when the turn ends: askers may be within a step before */
     uint64_t last_request;
+    msec_t clock_ms; /* the greatest that a shard has told; 0: none has, and nodes may be older */
 };
 
 static void *must(void *p)
@@ -389,6 +392,8 @@ static void send_batch(struct shards *s, shard_id shard, enum lane lane)
                                                    MESSAGE_SHARD_READ,  MESSAGE_SHARD_QUERY};
     struct outgoing *o = &s->places[shard].lanes[lane];
     node_id node = is_stale(lane) ? next_replica(s, shard) : s->leaders[shard];
+    if (lane == LANE_WRITE)
+        batch_clock_put(&o->buf, s->clock_ms);
     count_batch(o, s->turn->now);
     struct sent *b = remember(s, shard, lane, node);
     struct envelope e = {.type = TYPES[lane],
@@ -534,6 +539,13 @@ static void take_error(struct shards *s, struct sent *b, const struct envelope *
     fail(s, b, &reply);
 }
 
+static void hear_clock(struct shards *s, struct bytes replies)
+{
+    msec_t clock_ms = batch_clock_take(&replies);
+    if (clock_ms > s->clock_ms)
+        s->clock_ms = clock_ms;
+}
+
 static void take_replies(struct shards *s, struct sent *b, const struct envelope *e,
                          struct arena *arena)
 {
@@ -549,7 +561,8 @@ static void take_replies(struct shards *s, struct sent *b, const struct envelope
                   b->shard, err.msg);
         return;
     }
-    n = b->n; /* surplus replies answer nothing */
+    hear_clock(s, e->body); /* before the askers, which may write at once */
+    n = b->n;               /* surplus replies answer nothing */
     struct sent batch = settle(s, b);
     for (size_t i = 0; i < n; i++)
         replies[i].age_ms = e->flags;

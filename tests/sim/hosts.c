@@ -4,6 +4,8 @@
 #include "jobs.h"
 #include "node_lies.h"
 
+#include <proto/batch_clock.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -85,6 +87,7 @@ void hosts_inject(struct sim_node *n, uint32_t shard, const struct command *c)
     p->node = n->number;
     envelope_begin(&p->body);
     command_encode(c, &p->body);
+    batch_clock_put(&p->body, is_read ? 0 : 1);
     envelope_finish(&p->body, 0, &e);
     packet_send(n->world, p, EVENT_TO_NODE);
 }

@@ -4,6 +4,8 @@
 #include "groups.h"
 #include "hosts.h"
 
+#include <proto/batch_clock.h>
+
 #include <stdlib.h>
 
 /* Bytes before the message ids of content, and before the time and message ids of a notice. */
@@ -155,6 +157,7 @@ static void mutate_commands(struct world *w, struct packet *p)
             drop_all(w);
         command_encode(&c, &out);
     }
+    batch_clock_put(&out, batch_clock_take(&p->e.body));
     if (world_lacks(w, MUTATION_STALE_LANE) && p->e.type == MESSAGE_SHARD_READ)
         p->e.flags = ENVELOPE_STALE_OK;
     replace_body(p, out);
@@ -199,5 +202,6 @@ void lies_to_router(struct world *w, struct packet *p)
         mutate_reply(w, r);
         reply_encode(r, &out);
     }
+    batch_clock_put(&out, batch_clock_take(&p->e.body));
     replace_body(p, out);
 }

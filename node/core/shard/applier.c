@@ -1,6 +1,7 @@
 #include "applier.h"
 
 #include <base/alloc.h>
+#include <cluster/rules.h>
 #include <segment_index/watch.h>
 #include <segment/catalogue.h>
 
@@ -10,10 +11,19 @@ enum {
     BEHIND_MEMTABLES = 8 /* twice the size at which a leader refuses writes */
 };
 
+static void raise_clock(struct applier *a, msec_t time_ms)
+{
+    struct board_shard *b = group_board(a->group);
+    if (time_ms > b->clock_ms)
+        b->clock_ms = time_ms;
+}
+
 static void note_state(struct applier *a)
 {
     const struct state *s = a->state;
     a->time_ms = machine_clock(s->machine);
+    if (machine_rules(s->machine) >= RULES_BACKUP)
+        raise_clock(a, a->time_ms > 0 ? a->time_ms : 1);
     a->today = machine_today(s->machine);
     a->has_schema = s->catalogue->schema != NULL;
     a->memtable_bytes = store_active_bytes(s->store);
@@ -26,6 +36,8 @@ void applier_set_state(struct applier *a, struct state *s)
         note_state(a);
 }
 
+/* The clock rises before an entry is applied: a worker shows it to queries before the loop knows.
+ */
 static void take_committed(struct applier *a)
 {
     struct group *g = a->group;
@@ -33,8 +45,11 @@ static void take_committed(struct applier *a)
     if (!g->committed)
         return;
     for (const struct committed *e = g->committed; e; e = e->next) {
+        bool has_header = entry_open(bytes_of(e->data, e->len), &r);
+        if (has_header && group_board(g)->clock_ms > 0)
+            raise_clock(a, r.time_ms);
         a->backlog_bytes += e->len;
-        a->is_slow = a->is_slow || (entry_open(bytes_of(e->data, e->len), &r) && r.is_slow) ||
+        a->is_slow = a->is_slow || (has_header && r.is_slow) ||
                      (g->turn->board->is_cold && !committed_was_read_ahead(e));
     }
     if (a->backlog)
@@ -82,10 +97,10 @@ static void finish(struct applier *a, struct committed *list, enum error_code co
         a->state = NULL;
         return;
     }
+    note_state(a); /* the answers have its clock */
     for (struct committed *e = list; e; e = e->next)
         finish_entry(a, e);
     a->is_published = false;
-    note_state(a);
 }
 
 static bool is_heavy(const struct applier *a)

@@ -1,11 +1,50 @@
 #include "writes.h"
 
+#include <proto/batch_clock.h>
+
 enum {
     FLYING_MAX = 4,
     ENTRY_BYTES = 2 << 20,   /* the request that reaches this ends its entry */
     BACKLOG_BYTES = 8 << 20, /* committed and not applied: no more is submitted */
     MEMTABLE_OVERFLOW = 4    /* times the limit: writes are refused until a checkpoint ends */
 };
+
+/* A router that has not heard a clock yet learns it from this answer, and asks again. One of an
+ * older release never does, so it cannot log an effect before its cause. */
+static void refuse_without_clock(struct writes *w, struct mail *request)
+{
+    struct turn *t = w->group->turn;
+    struct reply again = {.status = REPLY_ERROR,
+                          .error = ERR_BUSY,
+                          .text = bytes_of_str("the router has sent no clock: upgrade it")};
+    struct batch *b = batch_take(&t->spare);
+    struct error err;
+    batch_begin_entry(b, 0);
+    if (batch_add(b, &request->peer, &request->envelope, &err) != ERR_OK) {
+        batch_give(&t->spare, b);
+        turn_refuse(t, request, err.code, err.msg);
+        return;
+    }
+    for (size_t i = 0; i < b->n_commands; i++)
+        batch_put_reply(b->first, &again);
+    metric_bump(&group_board(w->group)->metrics.refused[REFUSED_BUSY], 1);
+    turn_answer_batch(t, b, 0);
+    mail_free(request);
+}
+
+/* The clock stays out of the log: the entry's time stands for it. */
+static void admit(struct writes *w, struct mail *request)
+{
+    msec_t clock_ms = batch_clock_take(&request->envelope.body);
+    if (clock_ms < 0) {
+        turn_refuse(w->group->turn, request, ERR_MALFORMED, "command batch: the clock is no time");
+    } else if (clock_ms == 0 && group_board(w->group)->clock_ms > 0) {
+        refuse_without_clock(w, request);
+    } else {
+        w->cause_ms = clock_ms > w->cause_ms ? clock_ms : w->cause_ms;
+        mails_push(&w->waiting, request);
+    }
+}
 
 void writes_add(struct writes *w, struct mail *request)
 {
@@ -18,13 +57,14 @@ void writes_add(struct writes *w, struct mail *request)
              applier_pressure(w->applier) >= MEMORY_STOP_LEADER)
         turn_refuse(t, request, ERR_BUSY, "a checkpoint is behind");
     else
-        mails_push(&w->waiting, request);
+        admit(w, request);
 }
 
 msec_t writes_time_ms(const struct writes *w)
 {
     msec_t now = board_time_ms(w->group->turn->board, w->group->turn->now);
-    return now > w->applier->time_ms ? now : w->applier->time_ms;
+    msec_t least = w->cause_ms > w->applier->time_ms ? w->cause_ms : w->applier->time_ms;
+    return now > least ? now : least;
 }
 
 static bool is_new_day(const struct writes *w, msec_t time_ms)

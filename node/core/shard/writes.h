@@ -14,6 +14,7 @@ struct writes {
     struct mails waiting;
     struct batch *flying; /* submitted, in log order */
     size_t n_flying;
+    msec_t cause_ms; /* the greatest clock that a router has sent */
 };
 
 /* Takes a SHARD_WRITE. */
@@ -23,7 +24,8 @@ void writes_add(struct writes *w, struct mail *request);
 void writes_step(struct writes *w);
 /* Submits commands of the shard's own. False: not now. */
 bool writes_propose(struct writes *w, const struct command *commands, size_t n);
-/* The time of the next entry: the cluster's, but never before that of an applied entry. */
+/* The time of the next entry: the cluster's, but never before that of an applied entry, or before
+ * the clock of a request. */
 msec_t writes_time_ms(const struct writes *w);
 /* True: the next entry will begin with a new day. */
 bool writes_have_new_day(const struct writes *w);

@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <base/hash.h>
+#include <proto/batch_clock.h>
 
 #include <stdlib.h>
 
@@ -166,8 +167,10 @@ void turn_answer_batch(struct turn *t, struct batch *b, uint16_t age_ms)
                              .epoch = t->epoch,
                              .request_id = q->envelope.request_id,
                              .items = (uint32_t)q->n};
-        if (!q->is_own)
-            mails_push(&t->out->network, mail_answer(&q->peer, &e, &q->answer));
+        if (q->is_own)
+            continue;
+        batch_clock_put(&q->answer, t->board->shards[e.shard].clock_ms);
+        mails_push(&t->out->network, mail_answer(&q->peer, &e, &q->answer));
     }
     batch_give(&t->spare, b);
 }

@@ -2,6 +2,7 @@
 
 #include <base/hash.h>
 #include <net/security.h>
+#include <proto/batch_clock.h>
 #include <segment/catalogue.h>
 
 #include <stdio.h>
@@ -63,6 +64,7 @@ void process_reply(struct process *p, const struct mail *request, struct buf *me
                          .epoch = atomic_load(&p->board->epoch),
                          .request_id = request->envelope.request_id,
                          .items = (uint32_t)n};
+    batch_clock_put(message, atomic_load(&p->board->shards[e.shard].clock_ms));
     process_post(p, mail_answer(&request->peer, &e, message));
 }
 

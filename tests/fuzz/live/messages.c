@@ -8,6 +8,7 @@
 #include "proto/wire_random.h"
 
 #include <base/clock.h>
+#include <proto/batch_clock.h>
 
 enum { TEXT = 64, BATCH_MAX = 4 };
 
@@ -232,6 +233,7 @@ static void make_for_node(struct hostile *h, const struct target *to, struct buf
         e.items = (uint32_t)(1 + below(h, BATCH_MAX));
         for (uint32_t i = 0; i < e.items; i++)
             put_command(h, e.type, out);
+        batch_clock_put(out, e.type == MESSAGE_SHARD_WRITE);
     }
     envelope_finish(out, offset, &e);
 }
@@ -289,5 +291,6 @@ void message_make_wild(struct hostile *h, const struct target *to, struct buf *o
         buf_put_bytes(out, buf_bytes(&item));
         buf_free(&item);
     }
+    batch_clock_put(out, e.type == MESSAGE_SHARD_WRITE);
     envelope_finish(out, offset, &e);
 }

@@ -3,6 +3,7 @@
 
 #include <core/transfer/message.h>
 #include <core/turn/bundle.h>
+#include <proto/batch_clock.h>
 #include <proto/command.h>
 #include <proto/request.h>
 
@@ -256,6 +257,9 @@ static bool are_harmless(struct hostile *h, const struct envelope *e)
     struct command *c;
     size_t n;
     struct error err;
+    struct bytes body = e->body;
+    if (batch_clock_take(&body) > 1) /* legitimately moves the shard's time */
+        return false;
     if (command_decode(e->body, e->items, &h->arena, &c, &n, &err) != ERR_OK)
         return true;
     for (size_t i = 0; i < n; i++) {

@@ -1,5 +1,7 @@
 #include "node_rig.h"
 
+#include <proto/batch_clock.h>
+
 #include <stdio.h>
 
 static const msec_t NOON_MS = INT64_C(1798200000000);
@@ -208,6 +210,12 @@ int rig_close(void **state)
 
 void rig_send(node_id node, shard_id shard, uint16_t flags, struct command c)
 {
+    rig_send_with_clock(node, shard, flags, c, command_is_read(c.type) ? 0 : 1);
+}
+
+void rig_send_with_clock(node_id node, shard_id shard, uint16_t flags, struct command c,
+                         msec_t clock_ms)
+{
     struct mail *m = mail_new(MAIL_REQUEST);
     struct envelope e = {.type = command_is_read(c.type) ? MESSAGE_SHARD_READ : MESSAGE_SHARD_WRITE,
                          .shard = shard,
@@ -215,6 +223,7 @@ void rig_send(node_id node, shard_id shard, uint16_t flags, struct command c)
                          .items = 1};
     (void)envelope_begin(&m->bytes);
     command_encode(&c, &m->bytes);
+    batch_clock_put(&m->bytes, clock_ms);
     envelope_finish(&m->bytes, 0, &e);
     post(node, m);
 }
@@ -240,7 +249,8 @@ struct rig_answer rig_answer(void)
     if (e.type == MESSAGE_ERROR)
         return (struct rig_answer){.code = wire_error_decode(e.body, &err)};
     assert_int_equal(reply_decode(e.body, 1, &rig.arena, &reply, &n, &err), ERR_OK);
-    return (struct rig_answer){.age_ms = e.flags, .reply = *reply};
+    return (struct rig_answer){
+        .age_ms = e.flags, .clock_ms = batch_clock_take(&e.body), .reply = *reply};
 }
 
 Oneid__V1__StatusReplica rig_status(node_id node, shard_id shard)

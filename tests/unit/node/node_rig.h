@@ -54,12 +54,15 @@ void rig_release(node_id node);
 
 /* The next rig_run delivers it. */
 void rig_send(node_id node, shard_id shard, uint16_t flags, struct command c);
+void rig_send_with_clock(node_id node, shard_id shard, uint16_t flags, struct command c,
+                         msec_t clock_ms);
 /* A write that changes nothing. */
 void rig_write(node_id node, shard_id shard);
 /* Takes the oldest answer: ERR_NOT_FOUND if there is none, else the code of its message. */
 struct rig_answer {
     enum error_code code;
     uint16_t age_ms;
+    msec_t clock_ms;
     struct reply reply;
 };
 struct rig_answer rig_answer(void);

@@ -173,16 +173,18 @@ static void test_messages_agree(void **state)
 }
 
 /* The codec handles batches without a field list. Every other message of it is inside one. */
-static void test_batches_have_only_their_items(void **state)
+static void test_batches_have_only_items_and_clocks(void **state)
 {
     (void)state;
-#define BATCH(message, name)                                                                       \
-    compare_message(&oneid__v1__##message##_batch__descriptor, name,                               \
-                    &(struct field){1, "items", KIND_LIST(ANY, message)}, 1)
-    BATCH(request, "RequestBatch");
-    BATCH(response, "ResponseBatch");
-    BATCH(command, "CommandBatch");
-    BATCH(reply, "ReplyBatch");
+#define BATCH(message, name, n)                                                                    \
+    compare_message(                                                                               \
+        &oneid__v1__##message##_batch__descriptor, name,                                           \
+        (struct field[]){{1, "items", KIND_LIST(ANY, message)}, {15, "clock", KIND_FIXED64(ANY)}}, \
+        n)
+    BATCH(request, "RequestBatch", 1);
+    BATCH(response, "ResponseBatch", 1);
+    BATCH(command, "CommandBatch", 2);
+    BATCH(reply, "ReplyBatch", 2);
 }
 
 int main(void)
@@ -190,7 +192,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_enums_agree),
         cmocka_unit_test(test_messages_agree),
-        cmocka_unit_test(test_batches_have_only_their_items),
+        cmocka_unit_test(test_batches_have_only_items_and_clocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
 /* The choice of the replica, and the fate of batches when it changes. */
 #include "shards.h"
 
+#include <proto/batch_clock.h>
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,6 +21,8 @@ static struct {
     bool is_down[NODES];
     struct envelope sent[SENT_LIST]; /* messages sent to shards */
     node_id sent_to[SENT_LIST];
+    msec_t sent_clock[SENT_LIST];
+    msec_t clock_ms; /* of the answers */
     size_t n_sent, n_map_requests;
     uint32_t told[TOLD_LIST]; /* the calls that were answered ... */
     enum error_code told_code[TOLD_LIST];
@@ -34,7 +38,9 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
         return false;
     assert_true(rig.n_sent < SENT_LIST);
     rig.sent_to[rig.n_sent] = node;
-    assert_int_equal(envelope_decode(message, &rig.sent[rig.n_sent++], NULL), ERR_OK);
+    assert_int_equal(envelope_decode(message, &rig.sent[rig.n_sent], NULL), ERR_OK);
+    rig.sent_clock[rig.n_sent] = batch_clock_take(&rig.sent[rig.n_sent].body);
+    rig.n_sent++;
     return true;
 }
 
@@ -154,6 +160,7 @@ static void answer(size_t at)
     struct reply ok = {.status = REPLY_OK};
     for (uint32_t i = 0; i < rig.sent[at].items; i++)
         reply_encode(&ok, &body);
+    batch_clock_put(&body, rig.clock_ms);
     take(rig.sent_to[at],
          &(struct envelope){.type = MESSAGE_SHARD_REPLY,
                             .request_id = rig.sent[at].request_id,
@@ -524,6 +531,24 @@ static void test_surplus_replies_are_ignored(void **state)
     assert_int_equal(rig.n_told, 1);
 }
 
+/* --- times that follow causes --- */
+
+static void test_writes_carry_the_greatest_clock_that_was_heard(void **state)
+{
+    static const msec_t TOLD[] = {0, 500, 400, INT64_MAX, 600}, SENT[] = {0, 500, 500, 500, 600};
+    (void)state;
+    for (size_t i = 0; i < sizeof TOLD / sizeof *TOLD; i++) {
+        ask_and_turn(i % 2 ? LANE_STALE_QUERY : LANE_READ, 1);
+        assert_int_equal(rig.sent_clock[2 * i], 0);
+        ask(LANE_WRITE, 2, 8); /* queued before the clock is heard */
+        rig.clock_ms = TOLD[i];
+        answer(2 * i);
+        turn();
+        assert_int_equal(rig.sent_clock[2 * i + 1], SENT[i]);
+        answer(2 * i + 1);
+    }
+}
+
 int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -553,6 +578,7 @@ int main(void)
         IN_RIG(test_a_forgotten_batch_does_not_answer_its_successor),
         IN_RIG(test_only_the_asked_node_may_answer),
         IN_RIG(test_surplus_replies_are_ignored),
+        IN_RIG(test_writes_carry_the_greatest_clock_that_was_heard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,6 +63,9 @@ struct board_shard {
     _Atomic int phase; /* enum shard_phase */
     _Atomic bool is_leader;
     _Atomic uint64_t settled; /* the newest map_shard.changed that a leader has fulfilled */
+    /* For the shard's replies: no entry that a read can see has a later time. It never falls. 0:
+     * the shard's rules have no such clock. */
+    _Atomic msec_t clock_ms;
     struct shard_metrics metrics;
     msec_t reported_ms; /* under the board's lock, like `report`; monotonic; 0: never */
     struct shard_report report;
