@@ -1,0 +1,12 @@
+/* Reads the erases of a router's audit log (docs/security.md). */
+#ifndef BACKUP_AUDIT_LOG_H
+#define BACKUP_AUDIT_LOG_H
+
+#include <offline/erased.h>
+
+/* Adds each erase that took effect after `after_ms`, or may have. Call it before erased_collect.
+ * ERR_IO; ERR_MALFORMED names the line. */
+enum error_code audit_log_read(const char *path, msec_t after_ms, struct erased *e,
+                               struct error *err);
+
+#endif
