@@ -1,6 +1,7 @@
 #include <cluster/map.h>
 
 #include <base/hash.h>
+#include <cluster/generation.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -45,6 +46,13 @@ void cluster_map_init(struct cluster_map *m, const struct cluster_config *c)
             s->holders[i] = (struct map_replica){.node = c->nodes[(shard + i) % c->n_nodes].id,
                                                  .settled = (uint8_t)(i + 1)};
     }
+}
+
+void cluster_map_restored(struct cluster_map *m, const struct cluster_config *c,
+                          uint32_t generation)
+{
+    cluster_map_init(m, c);
+    m->epoch += generation_start(generation);
 }
 
 const struct map_node *cluster_map_node(const struct cluster_map *m, node_id id)
@@ -314,7 +322,8 @@ static bool shard_fits(const struct cluster_map *m, const struct map_shard *s)
     if (s->changed > m->epoch || s->task > m->last_task)
         return false;
     for (size_t i = 0; i < s->n_holders; i++) {
-        if (s->holders[i].since > m->epoch || !cluster_map_node(m, s->holders[i].node))
+        if (s->holders[i].since > epoch_number(m->epoch) ||
+            !cluster_map_node(m, s->holders[i].node))
             return false;
     }
     return true;

@@ -4,6 +4,24 @@
 
 #include <stdio.h>
 
+/* The epochs that running tasks may still need: each moving shard settles, each task is cancelled.
+ */
+enum { EPOCHS_RESERVED = CLUSTER_SHARDS_MAX + NODE_TASKS_MAX };
+
+/* One more epoch would belong to the next generation. */
+static bool is_last_epoch(const struct cluster_map *m)
+{
+    return epoch_number(m->epoch) == GENERATION_EPOCHS;
+}
+
+static enum error_code refuse_worn_map(struct error *err)
+{
+    return error_set(err, ERR_CONFLICT,
+                     "the cluster map was changed too often: a cluster has %d epochs. Back it up "
+                     "and restore it, which begins them anew",
+                     GENERATION_EPOCHS);
+}
+
 /* --- requests --- */
 
 static enum error_code check_listen(const struct cluster_map *m, node_id id, struct bytes listen,
@@ -133,8 +151,8 @@ static enum error_code check_states(const struct cluster_map *m, const struct no
                                     struct error *err)
 {
     const struct map_node *node = cluster_map_node(m, q->node);
-    if (m->epoch >= UINT32_MAX || m->last_task == UINT32_MAX)
-        return error_set(err, ERR_CONFLICT, "the cluster map was changed too often");
+    if (epoch_number(m->epoch) >= GENERATION_EPOCHS - EPOCHS_RESERVED || m->last_task == UINT32_MAX)
+        return refuse_worn_map(err);
     if (q->kind == NODE_TASK_REBALANCE)
         return check_rebalance(m, q, err);
     if (!node && q->kind != NODE_TASK_ADD)
@@ -337,8 +355,8 @@ enum error_code node_task_cancel(struct cluster_map *m, uint32_t task, msec_t no
     if (t->state == NODE_TASK_DONE)
         return error_set(err, ERR_CONFLICT, "task %u is done, there is nothing left to cancel",
                          task);
-    if (m->epoch == UINT64_MAX)
-        return error_set(err, ERR_CONFLICT, "the cluster map was changed too often");
+    if (is_last_epoch(m))
+        return refuse_worn_map(err);
     next = *m;
     enum error_code rc = undo(&next, t, err);
     if (rc != ERR_OK)
@@ -354,7 +372,7 @@ enum error_code node_task_cancel(struct cluster_map *m, uint32_t task, msec_t no
 bool placement_settle(struct cluster_map *m, shard_id shard, uint64_t changed, msec_t now_ms)
 {
     if (shard >= m->n_shards || !m->shards[shard].is_moving ||
-        m->shards[shard].changed != changed || m->epoch == UINT64_MAX)
+        m->shards[shard].changed != changed || is_last_epoch(m))
         return false;
     struct map_shard *s = &m->shards[shard];
     m->epoch++;
@@ -371,6 +389,22 @@ bool placement_settle(struct cluster_map *m, shard_id shard, uint64_t changed, m
 
 /* --- map changes --- */
 
+static enum error_code begin_generation(struct cluster_map *m, struct bytes encoded,
+                                        struct error *err)
+{
+    struct cluster_map next;
+    enum error_code rc = cluster_map_decode(encoded, &next, err);
+    if (rc != ERR_OK)
+        return rc;
+    if (!epoch_is_restored(next.epoch))
+        return error_set(err, ERR_INVALID, "expected the first map of a restored cluster");
+    if (generation_of_epoch(next.epoch) < generation_of_epoch(m->epoch))
+        return error_set(err, ERR_CONFLICT, "the cluster map is of a later restore");
+    if (generation_of_epoch(next.epoch) > generation_of_epoch(m->epoch))
+        *m = next;
+    return ERR_OK;
+}
+
 enum error_code map_change_apply(struct cluster_map *m, const struct map_change *c, msec_t now_ms,
                                  uint32_t *task, struct error *err)
 {
@@ -384,6 +418,8 @@ enum error_code map_change_apply(struct cluster_map *m, const struct map_change 
     case MAP_CHANGE_SETTLE:
         (void)placement_settle(m, c->shard, c->changed, now_ms);
         return ERR_OK;
+    case MAP_CHANGE_RESTORE:
+        return begin_generation(m, c->map, err);
     case MAP_CHANGE_SEED:
     case MAP_CHANGE_READ:
         return ERR_OK;

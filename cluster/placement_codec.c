@@ -7,7 +7,8 @@
  *           | varint last task (REBALANCE only)
  *   CANCEL  varint task
  *   SETTLE  varint shard | varint changed
- *   READ    nothing */
+ *   READ    nothing
+ *   RESTORE as SEED */
 enum { CHANGE_VERSION = 1 };
 
 static void put_request(const struct node_task_spec *q, struct buf *out)
@@ -26,6 +27,7 @@ void map_change_encode(const struct map_change *c, struct buf *out)
     buf_put_u8(out, (uint8_t)c->op);
     switch (c->op) {
     case MAP_CHANGE_SEED:
+    case MAP_CHANGE_RESTORE:
         buf_put_bytes(out, c->map);
         return;
     case MAP_CHANGE_BEGIN:
@@ -67,6 +69,7 @@ static void read_body(struct reader *r, struct map_change *out)
 {
     switch (out->op) {
     case MAP_CHANGE_SEED:
+    case MAP_CHANGE_RESTORE:
         out->map = reader_bytes(r);
         return;
     case MAP_CHANGE_BEGIN:

@@ -2,6 +2,7 @@
 #ifndef CLUSTER_PLACEMENT_INTERNAL_H
 #define CLUSTER_PLACEMENT_INTERNAL_H
 
+#include <cluster/generation.h>
 #include <cluster/placement.h>
 
 struct plan {

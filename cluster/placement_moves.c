@@ -50,7 +50,7 @@ static struct move move_between(const struct plan *p, int from, int to, size_t s
         int place = cluster_map_place(p->m, i, giver);
         if (place < 0 || cluster_map_place(p->m, i, taker) >= 0)
             continue;
-        int score = 8 * (p->m->shards[i].holders[place].since == p->m->epoch) +
+        int score = 8 * (p->m->shards[i].holders[place].since == epoch_number(p->m->epoch)) +
                     4 * ((place == 0) == to_lead) +
                     2 * (cluster_map_holder(p->m, i, taker) != NULL) + !p->m->shards[i].is_moving;
         if (score > best.score)

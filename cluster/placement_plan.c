@@ -128,15 +128,15 @@ static enum error_code list_holders(const struct plan *p, shard_id shard, const 
                                     size_t n, struct map_shard *out, struct error *err)
 {
     const struct map_shard *s = &p->m->shards[shard];
+    uint32_t now = epoch_number(p->m->epoch);
     *out = (struct map_shard){.n_replicas = (uint8_t)n, .n_holders = (uint8_t)n};
     for (size_t i = 0; i < n; i++) {
         const struct map_replica *had = cluster_map_holder(p->m, shard, nodes[i]);
-        out->holders[i] =
-            had ? *had : (struct map_replica){.node = nodes[i], .since = (uint32_t)p->m->epoch};
+        out->holders[i] = had ? *had : (struct map_replica){.node = nodes[i], .since = now};
     }
     for (size_t i = 0; i < s->n_holders; i++) {
         /* A replica that this same plan assigned does not exist yet. */
-        if (plan_is_among(nodes, n, s->holders[i].node) || s->holders[i].since == p->m->epoch)
+        if (plan_is_among(nodes, n, s->holders[i].node) || s->holders[i].since == now)
             continue;
         if (out->n_holders == MAP_HOLDERS_MAX)
             return error_set(err, ERR_CONFLICT,

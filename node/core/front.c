@@ -24,6 +24,11 @@ void front_close(struct front *f)
     peers_close(&f->peers);
 }
 
+static bool is_foreign(const struct front *f, uint64_t epoch)
+{
+    return generation_of_epoch(epoch) != f->peers.members.generation;
+}
+
 /* --- the map --- */
 
 static void send_map(struct turn *t, const struct peer *to, uint64_t request_id)
@@ -81,13 +86,15 @@ static void take_map(struct front *f, struct bytes encoded)
 {
     const struct board *b = f->turn->board;
     struct error err;
-    if (!f->is_ready && f->turn->epoch <= 1)
+    if (!f->is_ready && epoch_number(f->turn->epoch) <= 1)
         return;
     struct cluster_map *map = alloc_or_abort(sizeof *map);
     enum error_code rc = cluster_map_decode(encoded, map, &err);
     if (rc == ERR_OK &&
         (map->cluster_id != b->slots->cluster_id || map->n_shards != b->slots->n_shards))
         rc = error_set(&err, ERR_MISMATCH, "it is of another cluster");
+    if (rc == ERR_OK && is_foreign(f, map->epoch))
+        rc = error_set(&err, ERR_MISMATCH, "a restore lies between it and this node's folder");
     if (rc != ERR_OK)
         log_event(b->log, LOG_LEVEL_ERROR, "map_refused", "text=\"%s\"", err.msg);
     else if (map->epoch > f->turn->epoch)
@@ -136,7 +143,8 @@ static void take_bundle(struct front *f, struct mail *m)
 {
     struct reader r = reader_of(m->envelope.body);
     node_id from = reader_u16(&r);
-    r.ok = from != 0 && from == m->node && from != f->turn->board->node;
+    r.ok = from != 0 && from == m->node && from != f->turn->board->node &&
+           !is_foreign(f, m->envelope.epoch);
     if (r.ok && f->loop->n_loops == 1) {
         m->envelope.body = reader_take(&r, reader_left(&r));
         give_to_loop(f, 0, MAIL_BUNDLE, m);
@@ -188,10 +196,12 @@ static void take_request(struct front *f, struct mail *m)
         answer_map_request(f, m);
     } else if (type == MESSAGE_STATUS) {
         turn_forward(t, MAIL_STATUS, m);
-    } else if (type == MESSAGE_RECORD_RULES) {
-        peers_record_rules(&f->peers, m);
     } else if (type == MESSAGE_CANCEL) {
         give_to_shard(f, MAIL_CANCEL, m);
+    } else if (is_foreign(f, m->envelope.epoch)) {
+        turn_refuse(t, m, ERR_STALE_EPOCH, "a restore lies between the sender's map and this node");
+    } else if (type == MESSAGE_RECORD_RULES) {
+        peers_record_rules(&f->peers, m);
     } else {
         take_shard_request(f, m);
     }
@@ -206,6 +216,8 @@ static void take_reply(struct front *f, struct mail *m)
         peers_hear(&f->peers, m);
     } else if (e->type == MESSAGE_MAP_REPLY) {
         take_map(f, e->body);
+    } else if (e->type == MESSAGE_SHARD_REPLY && is_foreign(f, e->epoch)) {
+        f->turn->board->refused++;
     } else if ((e->type == MESSAGE_SHARD_REPLY || e->type == MESSAGE_ERROR) && has_shard(f, m)) {
         give_to_shard(f, MAIL_SHARD_REPLY, m);
         return;

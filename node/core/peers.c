@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-enum { HELLO_MS = 1000, HELLO_AT_START_MS = 100, COMPLAIN_MS = 5000 };
+enum { HELLO_MS = 1000, HELLO_AT_START_MS = 100, COMPLAIN_MS = 5000, FOREIGN_MS = 60000 };
 
 void peers_init(struct peers *p, struct turn *t, const struct members *members)
 {
@@ -233,11 +233,40 @@ static enum error_code take_hello(struct peers *p, const struct mail *m, struct 
     return rc;
 }
 
+/* False: the hello is not foreign. A formed node's reply makes an empty folder join, so that is no
+ * cause for complaint. */
+static bool refuse_foreign(struct peers *p, const struct mail *m)
+{
+    struct turn *t = p->turn;
+    struct hello g;
+    struct error why;
+    node_id from;
+    if (hello_decode(m->envelope.body, &g, NULL) != ERR_OK ||
+        members_hello_node(g.members) != m->node)
+        return false;
+    enum member_foreign foreign = members_foreign(&p->members, g.members);
+    if (foreign == FOREIGN_NOT)
+        return false;
+    (void)members_hear(&p->members, g.members, false, &from, &why);
+    board_put_members(t->board, &p->members);
+    if (foreign == FOREIGN_EMPTY && p->members.state != MEMBERS_FORMING)
+        return true;
+    const struct member *sender = members_find(&p->members, m->node);
+    msec_t *next_ms = &p->foreign_ms[sender ? sender - p->members.list : 0];
+    t->board->refused++;
+    if (t->now >= *next_ms) {
+        log_event(t->board->log, LOG_LEVEL_ERROR, "generation_differs", "node=%u text=\"%s\"",
+                  m->node, why.msg);
+        *next_ms = t->now + (p->is_forming ? COMPLAIN_MS : FOREIGN_MS);
+    }
+    return true;
+}
+
 void peers_hear(struct peers *p, const struct mail *m)
 {
     struct turn *t = p->turn;
     struct error err;
-    if (take_hello(p, m, &err) != ERR_OK) {
+    if (!refuse_foreign(p, m) && take_hello(p, m, &err) != ERR_OK) {
         t->board->refused++;
         if (p->members.state == MEMBERS_FORMING)
             log_event(t->board->log, LOG_LEVEL_WARN, "hello_refused", "text=\"%s\"", err.msg);
@@ -277,7 +306,7 @@ static void log_missing_nodes(const struct peers *p)
 {
     const struct board *b = p->turn->board;
     for (const struct member *m = p->members.list; m < p->members.list + p->members.n; m++) {
-        if (!members_waits_for(&p->members, m))
+        if (!members_waits_for(&p->members, m) || m->foreign)
             continue;
         if (m->differs)
             log_event(b->log, LOG_LEVEL_ERROR, "cluster_file_differs",
@@ -296,7 +325,8 @@ static void form(struct peers *p)
     struct turn *t = p->turn;
     if (members_form(&p->members) != MEMBERS_FORMING) {
         p->is_forming = false;
-        if (p->members.state == MEMBERS_FOUNDER) /* a new cluster needs no upgrade */
+        /* A new cluster needs no upgrade. A restored one has the rules of its states. */
+        if (p->members.state == MEMBERS_FOUNDER && p->members.generation == 0)
             members_raise_rules(&p->members, members_common_rules(&p->members));
         board_put_members(t->board, &p->members);
         log_event(t->board->log, LOG_LEVEL_INFO, "formed", "as=%s folder=%llx",

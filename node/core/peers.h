@@ -19,8 +19,9 @@ struct peers {
     bool is_forming;        /* until the step after the node has founded or joined */
     struct mails recording; /* RECORD_RULES that wait for those */
     struct members members;
-    uint64_t links[CLUSTER_NODES_MAX];   /* as members.list: a hash of the endpoint; 0: no link */
-    msec_t folder_ms[CLUSTER_NODES_MAX]; /* likewise: when its folder was first heard */
+    uint64_t links[CLUSTER_NODES_MAX];    /* as members.list: a hash of the endpoint; 0: no link */
+    msec_t folder_ms[CLUSTER_NODES_MAX];  /* likewise: when its folder was first heard */
+    msec_t foreign_ms[CLUSTER_NODES_MAX]; /* likewise, 0 for all others: the next complaint */
     struct clocks clocks;
 };
 

@@ -3,6 +3,7 @@
 #include "machine_internal.h"
 
 #include <cluster/placement.h>
+#include <cluster/rules.h>
 
 #include <stdlib.h>
 
@@ -90,16 +91,29 @@ static enum error_code seed(struct machine *m, struct bytes map, struct error *e
     return rc;
 }
 
+static enum error_code check_restore(const struct machine *m, struct bytes encoded,
+                                     struct error *err)
+{
+    struct cluster_map map;
+    enum error_code rc = rules_require(machine_rules(m), RULES_BACKUP, "a restore", err);
+    return rc == ERR_OK ? decode(m, encoded, &map, err) : rc;
+}
+
 static enum error_code change(struct machine *m, const struct map_change *c, uint32_t *task,
                               struct error *err)
 {
     *task = 0;
     if (c->op == MAP_CHANGE_SEED)
         return seed(m, c->map, err);
-    if (!machine_map(m))
-        return error_set(err, ERR_BUSY, "the cluster has no map yet: retry");
+    enum error_code rc = ERR_OK;
+    if (c->op == MAP_CHANGE_RESTORE)
+        rc = check_restore(m, c->map, err);
+    else if (!machine_map(m))
+        rc = error_set(err, ERR_BUSY, "the cluster has no map yet: retry");
+    if (rc != ERR_OK)
+        return rc;
     uint64_t epoch = m->map->epoch;
-    enum error_code rc = map_change_apply(m->map, c, m->clock, task, err);
+    rc = map_change_apply(m->map, c, m->clock, task, err);
     if (m->map->epoch != epoch)
         put_map(m);
     return rc;

@@ -90,11 +90,12 @@ static void finish(struct status_polls *s, struct task *t)
     buf_free(&self);
 }
 
-static void put_question(const struct task *t, struct buf *out)
+static void put_question(const struct status_polls *s, const struct task *t, struct buf *out)
 {
     const struct polling *p = t->state;
     Oneid__V1__RecordRules record = {GENERATED(record_rules), .rules = p->rules};
     struct envelope e = {.type = p->is_recording ? MESSAGE_RECORD_RULES : MESSAGE_STATUS,
+                         .epoch = s->map_cache->map.epoch,
                          .request_id = id_of(t)};
     size_t at = envelope_begin(out);
     if (p->is_recording)
@@ -116,7 +117,7 @@ static void ask_nodes(struct status_polls *s, struct task *t)
         tasks_fail(s->tasks, t, ERR_NOMEM, NULL);
         return;
     }
-    put_question(t, &question);
+    put_question(s, t, &question);
     for (size_t i = 0; i < n; i++) {
         if (!nodes_send(s->nodes, nodes[i], buf_bytes(&question)))
             status_poll_fail(p->poll, nodes[i], bytes_of_str("no connection"), 0);

@@ -7,9 +7,13 @@
 #ifndef CLUSTER_GENERATION_H
 #define CLUSTER_GENERATION_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
-enum { GENERATION_SHIFT = 20 };
+enum {
+    GENERATION_SHIFT = 20,
+    GENERATION_EPOCHS = (1 << GENERATION_SHIFT) - 1 /* so many maps a generation can have */
+};
 
 /* The log index of the restored states. The first epoch is one more. */
 static inline uint64_t generation_start(uint32_t generation)
@@ -21,6 +25,24 @@ static inline uint64_t generation_start(uint32_t generation)
 static inline uint32_t generation_of_epoch(uint64_t epoch)
 {
     return (uint32_t)(epoch >> GENERATION_SHIFT);
+}
+
+/* The map's number within its generation, from 1; 0: no map. */
+static inline uint32_t epoch_number(uint64_t epoch)
+{
+    return (uint32_t)(epoch & GENERATION_EPOCHS);
+}
+
+/* Is it the first epoch of a restored cluster? */
+static inline bool epoch_is_restored(uint64_t epoch)
+{
+    return generation_of_epoch(epoch) > 0 && epoch_number(epoch) == 1;
+}
+
+/* The time of the restore, in ms since 1970. */
+static inline int64_t generation_time_ms(uint32_t generation)
+{
+    return (INT64_C(1577836800) + generation) * 1000;
 }
 
 #endif

@@ -35,7 +35,7 @@ struct map_node {
  * (membership/members.h). A node that gives a shard up and gets it back is a new replica, with no
  * memory of the old one's promises. */
 struct map_replica {
-    uint32_t since; /* the epoch that assigned the shard; 0: a founder */
+    uint32_t since; /* epoch_number of the map that assigned the shard; 0: a founder */
     node_id node;
     uint8_t settled; /* 1 + its index when the shard last settled; 0: none */
 };
@@ -74,7 +74,7 @@ struct node_task {
 };
 
 struct cluster_map {
-    uint64_t epoch;      /* from 1; rises with every change. 0: no map yet */
+    uint64_t epoch;      /* rises with every change (cluster/generation.h). 0: no map yet */
     uint64_t cluster_id; /* XXH3-64 of the cluster's name */
     uint16_t n_shards;
     uint8_t n_replicas; /* wanted per shard */
@@ -89,6 +89,9 @@ struct cluster_map {
 /* The map of a first start: contiguous, even slot ranges; shards dealt to nodes in turn, further
  * replicas to the nodes that follow. */
 void cluster_map_init(struct cluster_map *m, const struct cluster_config *c);
+/* The first map of a restored cluster: the same layout, at the generation's first epoch. */
+void cluster_map_restored(struct cluster_map *m, const struct cluster_config *c,
+                          uint32_t generation);
 /* NULL: there is none. */
 const struct map_node *cluster_map_node(const struct cluster_map *m, node_id id);
 const struct node_task *cluster_map_task(const struct cluster_map *m, uint32_t id);

@@ -21,7 +21,8 @@
  * - A holder stays listed until the shard settles, wanted or not. If it is wanted again before
  *   that, it is the same replica (`since`).
  *
- * Every function that changes the map raises its epoch by one. A failure changes nothing. */
+ * Every function that changes the map raises its epoch by one. A failure changes nothing. No task
+ * begins unless it can end within the epochs of its generation (cluster/generation.h). */
 #ifndef CLUSTER_PLACEMENT_H
 #define CLUSTER_PLACEMENT_H
 
@@ -62,18 +63,21 @@ enum map_change_op {
     MAP_CHANGE_BEGIN = 2,  /* a task */
     MAP_CHANGE_CANCEL = 3, /* `task` */
     MAP_CHANGE_SETTLE = 4, /* `shard`, as of `changed` */
-    MAP_CHANGE_READ = 5    /* changes nothing: the answer is the map */
+    MAP_CHANGE_READ = 5,   /* changes nothing: the answer is the map */
+    MAP_CHANGE_RESTORE =
+        6 /* the first map of a later generation replaces shard 0's; RULES_BACKUP */
 };
 struct map_change {
     enum map_change_op op;
-    struct bytes map;              /* SEED: an encoded one */
+    struct bytes map;              /* SEED, RESTORE: an encoded one */
     struct node_task_spec request; /* BEGIN */
     uint32_t task;                 /* CANCEL */
     shard_id shard;                /* SETTLE */
     uint64_t changed;
 };
 /* Applies the change. `task` is set for BEGIN and CANCEL, else 0. Errors as above. The epoch shows
- * whether the map changed. SEED and READ change nothing, because `m` already exists. */
+ * whether the map changed. SEED and READ change nothing, because `m` already exists. RESTORE
+ * changes nothing within its own generation; ERR_CONFLICT in a later one. */
 enum error_code map_change_apply(struct cluster_map *m, const struct map_change *c, msec_t now_ms,
                                  uint32_t *task, struct error *err);
 /* Encoding appends to `out`. Decoding borrows from `b`; ERR_MALFORMED. */

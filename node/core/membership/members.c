@@ -1,12 +1,14 @@
 #include <core/membership/members.h>
 
 #include <base/hash.h>
+#include <cluster/generation.h>
 
 #include <inttypes.h>
 
 /* A hello, little-endian:
  *   u8 version | u64 cluster_id | u64 digest | varint node | varint folder | u8 state
  *   | varint n | n × (varint node, varint founder, varint newest folder)
+ *   | u32 generation | u64 plan; left out in generation 0 unless more follows
  * The record in the log has the same format. */
 enum { HELLO_VERSION = 2 };
 
@@ -33,6 +35,7 @@ void members_init(struct members *m, const struct cluster_map *map, node_id self
 {
     *m = (struct members){.cluster_id = map->cluster_id,
                           .digest = cluster_map_digest(map),
+                          .generation = generation_of_epoch(map->epoch),
                           .self = self,
                           .rules = RULES_OLDEST};
     struct member *own = members_add(m, self);
@@ -71,10 +74,15 @@ void members_put_hello(const struct members *m, struct buf *out)
         buf_put_varint(out, m->list[i].founder);
         buf_put_varint(out, m->list[i].folder);
     }
+    if (m->generation) {
+        buf_put_u32(out, m->generation);
+        buf_put_u64(out, m->plan);
+    }
 }
 
 struct member_list {
-    uint64_t digest;
+    uint64_t digest, plan;
+    uint32_t generation;
     node_id node;
     folder_id folder;
     enum members_state state;
@@ -126,7 +134,62 @@ static enum error_code read_hello(const struct members *m, struct bytes b, struc
         h->list[h->n].founder = founder;
         h->list[h->n].folder = folder;
     }
+    if (reader_left(&r) >= sizeof h->generation + sizeof h->plan) {
+        h->generation = reader_u32(&r);
+        h->plan = reader_u64(&r);
+    }
     return ERR_OK; /* further bytes are those of a later release */
+}
+
+static bool is_empty(enum members_state state, uint32_t generation)
+{
+    return state == MEMBERS_FORMING && generation == 0;
+}
+
+static enum member_foreign foreign_of(const struct members *m, const struct member_list *h)
+{
+    if (h->generation == m->generation && (h->generation == 0 || h->plan == m->plan))
+        return FOREIGN_NOT;
+    if (is_empty(m->state, m->generation))
+        return h->state == MEMBERS_FORMING ? FOREIGN_RESTORED : FOREIGN_NOT;
+    if (is_empty(h->state, h->generation))
+        return FOREIGN_EMPTY;
+    if (h->generation == m->generation ||
+        (h->generation && m->generation && m->state == MEMBERS_FORMING && h->state == m->state))
+        return FOREIGN_PLAN;
+    return h->generation < m->generation ? FOREIGN_EARLIER : FOREIGN_LATER;
+}
+
+enum member_foreign members_foreign(const struct members *m, struct bytes hello)
+{
+    struct member_list h = {.n = 0};
+    return read_hello(m, hello, &h, NULL) == ERR_OK ? foreign_of(m, &h) : FOREIGN_NOT;
+}
+
+const char *members_foreign_text(const struct members *m, enum member_foreign foreign)
+{
+    switch (foreign) {
+    case FOREIGN_EMPTY:
+        return "has an empty folder, but a restored cluster begins when all its nodes are "
+               "restored: stop it, and restore it by the same plan";
+    case FOREIGN_RESTORED:
+        return "was restored, but this node's folder is empty: stop this node, and restore it by "
+               "the same plan";
+    case FOREIGN_PLAN:
+        return "was restored by another plan than this node: restore all nodes by one plan";
+    case FOREIGN_EARLIER:
+        return m->state == MEMBERS_FORMING
+                   ? "has a folder from before this node's restore: stop it, and restore it by the "
+                     "same plan"
+                   : "has a folder from before this cluster's restore: stop it, and start it with "
+                     "an empty folder if it is still wanted";
+    case FOREIGN_LATER:
+        return "is of a later restore than this node's folder: stop this node, and restore it by "
+               "that plan, or start it with an empty folder once that cluster serves";
+    case FOREIGN_NOT:
+        break;
+    }
+    return "";
 }
 
 static folder_id founder_in(const struct member_list *h, node_id node)
@@ -233,6 +296,29 @@ static bool is_named_founder(const struct members *m, const struct member_list *
            founder_in(h, m->self) == members_self(m)->folder;
 }
 
+/* A foreign node counts as unknown, so that no group adds it. `from` may be NULL. */
+static enum error_code refuse_foreign(struct members *m, struct member *from,
+                                      const struct member_list *h, struct error *err)
+{
+    enum member_foreign foreign = foreign_of(m, h);
+    if (from && h->node != m->self) {
+        from->foreign = foreign;
+        from->folder = 0;
+        from->agrees = from->is_joiner = from->differs = false;
+    }
+    return error_set(err, ERR_MISMATCH, "node %u %s", h->node, members_foreign_text(m, foreign));
+}
+
+/* An empty folder is never among the founders of a restored cluster. */
+static void join_generation(struct members *m, const struct member_list *h)
+{
+    m->generation = h->generation;
+    m->plan = h->plan;
+    for (size_t i = 1; i < m->n; i++) /* forgets the nodes of generation 0 */
+        m->list[i] = (struct member){.node = m->list[i].node};
+    set_state(m, MEMBERS_JOINER);
+}
+
 enum error_code members_hear(struct members *m, struct bytes hello, bool is_current, node_id *from,
                              struct error *err)
 {
@@ -242,8 +328,15 @@ enum error_code members_hear(struct members *m, struct bytes hello, bool is_curr
         return rc;
     *from = h.node;
     struct member *member = members_find(m, h.node);
+    if (foreign_of(m, &h) != FOREIGN_NOT)
+        return refuse_foreign(m, member, &h, err);
     if (!member || h.node == m->self)
         return ERR_OK;
+    member->foreign = FOREIGN_NOT;
+    if (h.generation != m->generation) {
+        renumber_folder(m, &h);
+        join_generation(m, &h);
+    }
     if (h.folder < member->folder && (!is_current || m->state == MEMBERS_FORMING))
         return ERR_OK; /* ignores a late hello of a former folder */
     member->folder = h.folder;
@@ -259,13 +352,14 @@ enum error_code members_hear(struct members *m, struct bytes hello, bool is_curr
 
 /* True: a cluster exists already. Joining is safe even if this folder is among its founders,
  * because a forming folder has promised nothing. Does not wait for all nodes: once all founders'
- * folders are gone, no node could join while another is down. */
+ * folders are gone, no node could join while another is down. A restored folder does wait while a
+ * founder may be left to list it, because joining deletes its states. */
 static bool must_join(const struct members *m)
 {
-    bool any_joined = false;
+    size_t joined = 0;
     for (size_t i = 1; i < m->n; i++)
-        any_joined = any_joined || m->list[i].is_joiner;
-    return any_joined && !is_adopted(m);
+        joined += m->list[i].is_joiner;
+    return joined > 0 && (m->generation == 0 || joined == m->n - 1) && !is_adopted(m);
 }
 
 enum members_state members_form(struct members *m)
@@ -314,6 +408,8 @@ enum error_code members_decode(struct members *m, struct bytes b, struct error *
     if (read_hello(m, b, &h, &why) != ERR_OK || h.node != m->self)
         return error_set(err, ERR_CORRUPT, "the record of the cluster's nodes is damaged");
     m->state = h.state;
+    m->generation = h.generation;
+    m->plan = h.plan;
     for (size_t i = 0; i < h.n; i++) {
         struct member *of = members_find(m, h.list[i].node);
         if (of) {

@@ -9,8 +9,8 @@ enum error_code meta_put_map(struct wal *w, struct bytes map, struct error *err)
     return wal_put_meta(w, MAP_NAME, map, err);
 }
 
-static enum error_code check_map(const struct cluster_map *m, const struct cluster_config *c,
-                                 struct error *err)
+enum error_code meta_check_map(const struct cluster_map *m, const struct cluster_config *c,
+                               struct error *err)
 {
     if (m->cluster_id != hash64(bytes_of_str(c->name)))
         return error_set(err, ERR_MISMATCH, "the data folder belongs to another cluster than '%s'",
@@ -36,7 +36,7 @@ enum error_code meta_load_map(struct wal *w, const struct cluster_config *c,
     if (rc == ERR_OK)
         rc = cluster_map_decode(buf_bytes(&b), out, err);
     if (rc == ERR_OK)
-        rc = check_map(out, c, err);
+        rc = meta_check_map(out, c, err);
     buf_free(&b);
     return rc;
 }

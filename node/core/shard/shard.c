@@ -83,11 +83,19 @@ static void close_parts(struct shard *s)
     group_close(&s->group);
 }
 
+/* 0: no restore made the folder. */
+static uint64_t restored_at(const struct board *b)
+{
+    return generation_start(generation_of_epoch(b->slots->epoch));
+}
+
 struct shard *shard_open(struct turn *t, shard_id id)
 {
     struct shard *s = zalloc_or_abort(sizeof *s);
     init(s, t, id);
-    s->may_have_files = t->map && cluster_map_holder(t->map, id, t->board->node);
+    s->may_have_files = (t->map && cluster_map_holder(t->map, id, t->board->node)) ||
+                        (!t->map && restored_at(t->board) &&
+                         cluster_map_holder(t->board->slots, id, t->board->node));
     return s;
 }
 
@@ -126,7 +134,7 @@ static void put_first_entry(const struct shard *s, struct buf *out)
     struct board *b = s->turn->board;
     const struct map_shard *p = group_place(&s->group);
     uint64_t voters[CLUSTER_REPLICAS_MAX];
-    if (s->turn->epoch != 1 || !board_founder_of(b, b->node))
+    if (epoch_number(s->turn->epoch) != 1 || !board_founder_of(b, b->node))
         return;
     for (size_t i = 0; i < p->n_replicas; i++)
         voters[i] = replica_id_of(board_founder_of(b, p->holders[i].node), p->holders[i].node, 0);
@@ -142,6 +150,8 @@ static void begin_open(struct shard *s)
     struct opening *o = zalloc_or_abort(sizeof *o);
     s->group.id = replica_id_of(t->board->folder, t->board->node, s->since);
     o->since = s->since;
+    o->restored_at = restored_at(t->board);
+    o->is_joiner = !board_founder_of(t->board, t->board->node);
     o->is_alone = group_is_alone(&s->group);
     o->options = (struct replica_options){
         .id = s->group.id,
@@ -152,7 +162,7 @@ static void begin_open(struct shard *s)
         .joining_bytes = t->limits.log_join,
         .cache_bytes = t->limits.entry_cache};
     put_first_entry(s, &o->first_entry);
-    s->is_unfounded = o->is_alone && t->epoch == 1 && o->first_entry.len == 0;
+    s->is_unfounded = o->is_alone && epoch_number(t->epoch) == 1 && o->first_entry.len == 0;
     turn_job(t, MAIL_OPEN, s->id)->opening = o;
     move(s, SHARD_OPENING);
 }

@@ -59,7 +59,7 @@ static struct bundle *bundle_of(struct bundles *b, node_id node)
 
 static void seal(struct bundles *b, struct bundle *one)
 {
-    struct envelope e = {.type = MESSAGE_PEER};
+    struct envelope e = {.type = MESSAGE_PEER, .epoch = b->epoch};
     if (one->message.len > 0)
         mails_push(&b->full, mail_to_node(one->node, &e, &one->message));
 }

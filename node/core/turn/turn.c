@@ -36,7 +36,7 @@ void turn_follow_map(struct turn *t)
         return;
     board_release_map(t->map);
     t->map = board_hold_map(t->board);
-    t->epoch = t->map ? t->map->epoch : 0;
+    t->epoch = t->bundles.epoch = t->map ? t->map->epoch : 0;
 }
 
 void turn_start(struct turn *t, usec_t now_us, struct effects *out)

@@ -1,6 +1,7 @@
 #include "node_folder.h"
 
 #include <core/membership/meta.h>
+#include <restored/restored.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -67,6 +68,17 @@ enum error_code node_folder_open_log(const struct process *p, struct shared_log 
     return rc == ERR_NOT_FOUND ? ERR_OK : rc;
 }
 
+enum error_code node_folder_load_restore(const struct process *p, struct shared_log *log,
+                                         struct cluster_map *first, uint64_t *plan,
+                                         struct error *err)
+{
+    *plan = 0;
+    enum error_code rc = restored_log_read(log->wal, first, plan, err);
+    if (rc == ERR_OK)
+        rc = meta_check_map(first, p->config, err);
+    return rc == ERR_NOT_FOUND ? ERR_OK : rc;
+}
+
 static enum error_code new_folder(folder_id *out, struct error *err)
 {
     uint64_t seconds = (uint64_t)((clock_wall_ms() - EPOCH_MS) / 1000);
@@ -102,7 +114,7 @@ static enum error_code load_rules(const struct process *p, struct shared_log *lo
 }
 
 enum error_code node_folder_load_members(const struct process *p, struct shared_log *log,
-                                         struct members *out, struct error *err)
+                                         uint64_t plan, struct members *out, struct error *err)
 {
     struct buf b = {0};
     folder_id folder = 0;
@@ -113,6 +125,7 @@ enum error_code node_folder_load_members(const struct process *p, struct shared_
     if (rc != ERR_OK)
         return rc;
     members_init(out, p->slots, p->node, folder);
+    out->plan = plan;
     out->rules = rules;
     rc = wal_get_meta(log->wal, MEMBERS_NAME, &b, err);
     if (rc == ERR_NOT_FOUND)

@@ -73,6 +73,40 @@ static enum error_code bootstrap(struct shared_log *log, shard_id shard, struct 
     return shared_log_finish(log, rc, err);
 }
 
+/* The caller holds the log. The entry stays in it, so a founder that starts late still finds its
+ * last entry at the leader, and needs no copy. */
+static enum error_code begin_restored_log(struct shared_log *log, shard_id shard,
+                                          const struct opening *o, struct error *err)
+{
+    uint64_t at = o->restored_at;
+    struct wal_entry e = {.term = 1, .type = REPLICA_CHANGE, .data = buf_bytes(&o->first_entry)};
+    struct wal_snapshot before = {at - 1, 1, at - 1, e.data}, state = {at, 1, at, e.data};
+    enum error_code rc = wal_begin(log->wal, err);
+    if (rc == ERR_OK)
+        rc = wal_put_vote(log->wal, shard, 1, 0, err);
+    if (rc == ERR_OK)
+        rc = wal_trim(log->wal, shard, at - 1, &before, err);
+    if (rc == ERR_OK)
+        rc = wal_append(log->wal, shard, at, &e, 1, err);
+    if (rc == ERR_OK)
+        rc = wal_trim(log->wal, shard, at - 1, &state, err);
+    return shared_log_finish(log, rc, err);
+}
+
+/* Runs before the state is opened, so that a founder's missing state counts as lost, not as empty.
+ */
+static enum error_code take_up_restored(const struct shard_folder *f, struct shared_log *log,
+                                        const struct opening *o, struct error *err)
+{
+    struct wal_shard w;
+    enum error_code rc = wal_load(shared_log_hold(log), f->shard, &w, err);
+    bool is_new = rc == ERR_OK && w.term == 0;
+    if (is_new && o->first_entry.len > 0)
+        rc = begin_restored_log(log, f->shard, o, err);
+    shared_log_release(log);
+    return is_new && o->is_joiner ? shard_folder_remove(f, err) : rc;
+}
+
 static enum error_code make_replica(struct wal *wal, shard_id shard, uint64_t durable,
                                     struct opening *o, struct error *err)
 {
@@ -143,6 +177,8 @@ enum error_code opening_run(const struct shard_folder *f, struct shared_log *log
     struct state *opened = NULL;
     *state = NULL;
     enum error_code rc = remains_renew(f, log, o->since, err);
+    if (rc == ERR_OK && o->restored_at)
+        rc = take_up_restored(f, log, o, err);
     if (rc == ERR_OK)
         rc = find_log_start(log, f->shard, &o->at_least, err);
     if (rc != ERR_OK)

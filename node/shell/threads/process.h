@@ -16,7 +16,7 @@ struct process_metrics {
 struct process {
     /* The owner sets these; they are constant while threads run. */
     const struct cluster_config *config;
-    const struct cluster_map *slots; /* cluster_map_init of `config` */
+    const struct cluster_map *slots; /* cluster_map_init of `config`, or the restore's first map */
     node_id node;
     uint16_t n_loops;
     uint64_t memory_bytes; /* the node's budget */

@@ -128,7 +128,10 @@ void receiving_checked(struct receiving *r, const struct transfer_job *j)
 static void send_ask(struct receiving *r, const struct transfer_ask *ask)
 {
     struct buf out = {0};
-    struct envelope e = {.type = MESSAGE_FETCH, .shard = r->folder.shard, .request_id = r->asker};
+    struct envelope e = {.type = MESSAGE_FETCH,
+                         .shard = r->folder.shard,
+                         .epoch = atomic_load(&r->folder.process->board->epoch),
+                         .request_id = r->asker};
     size_t at = envelope_begin(&out);
     transfer_ask_encode(ask, &out);
     envelope_finish(&out, at, &e);

@@ -9,7 +9,7 @@
 
 static const struct map_change *examples(size_t *n)
 {
-    static struct map_change list[5];
+    static struct map_change list[6];
     list[0] = (struct map_change){.op = MAP_CHANGE_SEED, .map = bytes_of_str("a map")};
     list[1] = (struct map_change){
         .op = MAP_CHANGE_BEGIN,
@@ -18,7 +18,8 @@ static const struct map_change *examples(size_t *n)
     list[3] = (struct map_change){
         .op = MAP_CHANGE_SETTLE, .shard = CLUSTER_SHARDS_MAX - 1, .changed = UINT64_MAX};
     list[4] = (struct map_change){.op = MAP_CHANGE_READ};
-    *n = 5;
+    list[5] = (struct map_change){.op = MAP_CHANGE_RESTORE, .map = bytes_of_str("a map")};
+    *n = 6;
     return list;
 }
 
@@ -82,7 +83,7 @@ static void expect_malformed(const uint8_t *form, size_t len)
 static void test_change_refuses_what_is_out_of_range(void **state)
 {
     (void)state;
-    static const uint8_t VERSION[] = {2, MAP_CHANGE_READ}, OP_0[] = {1, 0}, OP_6[] = {1, 6};
+    static const uint8_t VERSION[] = {2, MAP_CHANGE_READ}, OP_0[] = {1, 0}, OP_7[] = {1, 7};
     static const uint8_t KIND_0[] = {1, MAP_CHANGE_BEGIN, 0, 1, 0, 0};
     static const uint8_t KIND_5[] = {1, MAP_CHANGE_BEGIN, NODE_TASK_KINDS, 1, 0, 0};
     static const uint8_t NODE[] = {1, MAP_CHANGE_BEGIN, 1, 0x80, 0x80, 0x04, 0, 0};
@@ -91,7 +92,7 @@ static void test_change_refuses_what_is_out_of_range(void **state)
     static const uint8_t SHARD[] = {1, MAP_CHANGE_SETTLE, 0x80, 0x08, 1};
     expect_malformed(VERSION, sizeof VERSION);
     expect_malformed(OP_0, sizeof OP_0);
-    expect_malformed(OP_6, sizeof OP_6);
+    expect_malformed(OP_7, sizeof OP_7);
     expect_malformed(KIND_0, sizeof KIND_0);
     expect_malformed(KIND_5, sizeof KIND_5);
     expect_malformed(NODE, sizeof NODE);

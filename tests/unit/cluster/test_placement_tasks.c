@@ -1,6 +1,8 @@
 /* Tasks that change a placement: asked for again, cancelled, settled, remembered. */
 #include "placement_rig.h"
 
+#include <cluster/generation.h>
+
 /* --- the same request again --- */
 
 static void again(enum node_task_kind kind, node_id node, node_id other, const char *listen,
@@ -272,6 +274,26 @@ static void test_epochs_and_ids_that_are_used_up_are_refused(void **state)
     refuse(NODE_TASK_DRAIN, 1, 0, "", ERR_CONFLICT, "too often");
 }
 
+static void test_a_generation_keeps_its_epochs_and_its_last_task_ends(void **state)
+{
+    (void)state;
+    enum { GENERATION = 220000000 };
+    static struct cluster_map back;
+    struct buf encoded = {0};
+    first_map(8, 3, 1);
+    m.epoch = generation_start(GENERATION + 1) - CLUSTER_SHARDS_MAX - NODE_TASKS_MAX - 2;
+    uint32_t task = fresh(NODE_TASK_DRAIN, 3, 0, "");
+    assert_int_equal(m.shards[2].holders[0].since, epoch_number(m.epoch));
+    cluster_map_encode(&m, &encoded);
+    assert_int_equal(cluster_map_decode(buf_bytes(&encoded), &back, NULL), ERR_OK);
+    assert_int_equal(back.epoch, m.epoch);
+    buf_free(&encoded);
+    refuse(NODE_TASK_DRAIN, 2, 0, "", ERR_CONFLICT, "too often");
+    settle_all();
+    assert_int_equal(state_of(task), NODE_TASK_DONE);
+    assert_int_equal(generation_of_epoch(m.epoch), GENERATION);
+}
+
 static void test_times_are_never_the_not_yet_of_a_task(void **state)
 {
     (void)state;
@@ -399,6 +421,7 @@ int main(void)
         cmocka_unit_test(test_tasks_that_ended_are_forgotten_oldest_first),
         cmocka_unit_test(test_running_tasks_are_never_forgotten),
         cmocka_unit_test(test_epochs_and_ids_that_are_used_up_are_refused),
+        cmocka_unit_test(test_a_generation_keeps_its_epochs_and_its_last_task_ends),
         cmocka_unit_test(test_times_are_never_the_not_yet_of_a_task),
         cmocka_unit_test(test_apply_does_what_a_change_says),
         cmocka_unit_test(test_rebalance_runs_only_on_the_map_it_was_planned_with),

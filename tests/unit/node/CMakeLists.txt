@@ -124,6 +124,7 @@ oneid_test(NAME test_shard_install SOURCES test_shard_install.c process_rig.c US
 
 oneid_test(NAME test_query_pool SOURCES test_query_pool.c USES oneid_node_shell THREADS)
 target_include_directories(test_query_pool PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+oneid_test(NAME test_members_restored SOURCES test_members_restored.c USES oneid_node_core)
 oneid_test(NAME test_members SOURCES test_members.c USES oneid_node_core)
 oneid_test(NAME test_hello SOURCES test_hello.c USES oneid_node_core)
 oneid_test(NAME test_clocks SOURCES test_clocks.c USES oneid_node_core)

@@ -1,7 +1,10 @@
 /* The cluster map in the state of shard 0. */
 #include "machine_rig.h"
 
+#include <cluster/generation.h>
 #include <cluster/placement.h>
+#include <cluster/rules.h>
+#include <segment/catalogue.h>
 
 #include <tempdir.h>
 
@@ -101,6 +104,38 @@ static void test_map_is_seeded_once(void **state)
     map = expect_map(w, seed(w, &later), 0);
     assert_int_equal(map->epoch, 1);
     expect_map(w, read_map(w), 0);
+    world_check(w);
+    world_replay(w);
+}
+
+static struct reply restore(struct world *w, uint64_t epoch, uint64_t cluster_id)
+{
+    struct cluster_map map = *w->map;
+    map.epoch = epoch;
+    map.cluster_id = cluster_id;
+    return change(w, &(struct map_change){.op = MAP_CHANGE_RESTORE, .map = encoded(w, &map)});
+}
+
+static void test_only_a_later_generation_replaces_the_map(void **state)
+{
+    struct world *w = *state;
+    uint64_t id = w->map->cluster_id, first = generation_start(5) + 1;
+    uint64_t later = generation_start(UINT32_MAX) + 1;
+    struct command rules = {.type = COMMAND_RULES,
+                            .rules = RULES_BACKUP,
+                            .catalogue = machine_catalogue(w->machines[0])->version};
+    expect_error(restore(w, first, id), ERR_CONFLICT, "a restore");
+    assert_int_equal(world_run_at(w, 0, &rules).status, REPLY_OK);
+    expect_error(restore(w, 1, id), ERR_INVALID, "first map");
+    expect_error(restore(w, first + 1, id), ERR_INVALID, "first map");
+    expect_error(restore(w, first, id + 1), ERR_MISMATCH, "another cluster");
+    assert_null(machine_map(w->machines[0]));
+    assert_int_equal(expect_map(w, restore(w, first, id), 0)->epoch, first);
+    expect_map(w, begin(w, NODE_TASK_ADD, 9, "tcp://10.0.0.9:1"), 1);
+    assert_int_equal(expect_map(w, restore(w, first, id), 0)->epoch, first + 1);
+    assert_int_equal(expect_map(w, restore(w, later, id), 0)->epoch, later);
+    assert_null(cluster_map_node(machine_map(w->machines[0]), 9));
+    expect_error(restore(w, first, id), ERR_CONFLICT, "later restore");
     world_check(w);
     world_replay(w);
 }
@@ -360,6 +395,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_map_is_seeded_once, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(test_map_of_another_cluster_is_not_taken, world_setup,
+                                        world_teardown),
+        cmocka_unit_test_setup_teardown(test_only_a_later_generation_replaces_the_map, world_setup,
                                         world_teardown),
         cmocka_unit_test_setup_teardown(test_map_changes_by_tasks, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(test_map_is_settled_and_cancelled, world_setup,

@@ -347,6 +347,8 @@ static void test_a_hello_of_another_cluster_or_damaged_is_refused(void **state)
     for (size_t len = 0; len < b.len; len++)
         assert_int_equal(members_hear(&w.nodes[0], bytes_of(b.data, len), false, &from, &err),
                          ERR_MALFORMED);
+    buf_put_u32(&b, 0); /* the generation */
+    buf_put_u64(&b, 0); /* its plan */
     buf_put(&b, "of a later release", 18);
     assert_int_equal(members_hear(&w.nodes[0], buf_bytes(&b), false, &from, &err), ERR_OK);
     w.nodes[0].cluster_id = 8;

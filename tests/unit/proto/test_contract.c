@@ -88,7 +88,7 @@ NAMES(node_task_state,
       V(NODE_TASK_RUNNING) V(NODE_TASK_DONE) V(NODE_TASK_CANCELLING) V(NODE_TASK_CANCELLED))
 NAMES(map_change_op,
       V(MAP_CHANGE_SEED) V(MAP_CHANGE_BEGIN) V(MAP_CHANGE_CANCEL) V(MAP_CHANGE_SETTLE)
-      V(MAP_CHANGE_READ))
+      V(MAP_CHANGE_READ) V(MAP_CHANGE_RESTORE))
 
 #define ENUM_LIST(X)                                                                               \
     X(error_code) X(request_type) X(command_type) X(reply_status) X(refusal) X(message_type)       \

@@ -49,6 +49,7 @@ static void test_check_of_a_change_of_the_map(void **state)
     expect_change(&(struct map_change){.op = MAP_CHANGE_CANCEL, .task = 9}, ERR_OK);
     /* These operations are internal to the cluster. */
     expect_change(&(struct map_change){.op = MAP_CHANGE_SEED, .map = B("map")}, ERR_INVALID);
+    expect_change(&(struct map_change){.op = MAP_CHANGE_RESTORE, .map = B("map")}, ERR_INVALID);
     expect_change(&(struct map_change){.op = MAP_CHANGE_SETTLE, .shard = 1}, ERR_INVALID);
     expect_change(&(struct map_change){.op = MAP_CHANGE_READ}, ERR_INVALID);
     struct request none = {.type = REQUEST_NODE_TASK};

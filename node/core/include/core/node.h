@@ -13,7 +13,7 @@ struct node;
 
 struct node_options {
     const struct cluster_config *config; /* kept */
-    const struct cluster_map *slots;     /* kept: cluster_map_init of `config` */
+    const struct cluster_map *slots;     /* kept: cluster_map_init of `config`, or the restore's */
     /* Copied: members_init, then members_decode of the last SAVE_MEMBERS if there was one. */
     const struct members *members;
     const struct cluster_map *map; /* copied: of the last SAVE_MAP; NULL: none */

@@ -11,6 +11,10 @@
  * folder of this node, or if another node has joined: then a cluster exists, even if all its
  * founders' folders are gone. A joiner becomes a founder if a founder later lists it.
  *
+ * A restored cluster is founded in the same way, by folders of one generation and plan. Nodes that
+ * differ in these are foreign to each other: their hellos count for nothing. An empty folder has no
+ * generation yet. It takes that of the cluster that it joins, and never founds a restored one.
+ *
  * A core: no clock, socket or disk. One owner, one thread. */
 #ifndef MEMBERSHIP_MEMBERS_H
 #define MEMBERSHIP_MEMBERS_H
@@ -40,6 +44,16 @@ enum members_state {
     MEMBERS_JOINER = 2   /* all shards begin empty */
 };
 
+/* Why another node's hello does not count. */
+enum member_foreign {
+    FOREIGN_NOT = 0,
+    FOREIGN_EMPTY,    /* it has an empty folder, and this one is of a restored cluster */
+    FOREIGN_RESTORED, /* it waits for restored founders, and this folder is empty */
+    FOREIGN_PLAN,     /* both were restored, by different plans */
+    FOREIGN_EARLIER,  /* it is from before this cluster's restore */
+    FOREIGN_LATER     /* this folder is from before its restore */
+};
+
 struct member {
     node_id node;
     folder_id folder;      /* the newest one known; 0: none yet */
@@ -49,11 +63,14 @@ struct member {
     bool is_founded;       /* FORMING: has founded, and this folder is among its founders */
     bool is_joiner;        /* FORMING: has joined: there is a cluster already */
     bool differs;          /* FORMING: has another first map, so another cluster file */
+    enum member_foreign foreign; /* by its last hello */
 };
 
 struct members {
     uint64_t cluster_id;
-    uint64_t digest; /* of the map that this node would found from */
+    uint64_t digest;     /* of the map that this node would found from */
+    uint32_t generation; /* cluster/generation.h */
+    uint64_t plan; /* the digest of the plan that restored the generation; 0 in generation 0 */
     node_id self;
     enum members_state state;
     uint32_t rules;  /* that the folder records: no log or state of this node has newer ones */
@@ -63,7 +80,8 @@ struct members {
     struct member list[CLUSTER_NODES_MAX]; /* this node first */
 };
 
-/* Initialises a new folder. `map` is the first map; its nodes become the founders if all agree. */
+/* Initialises a new folder. `map` is the first map; its nodes become the founders if all agree.
+ * The caller sets `plan` if the map is a restored cluster's. */
 void members_init(struct members *m, const struct cluster_map *map, node_id self, folder_id folder);
 /* Adds a node that joined later. NULL: the list is full. */
 struct member *members_add(struct members *m, node_id node);
@@ -76,10 +94,14 @@ void members_put_hello(const struct members *m, struct buf *out);
 /* The node that the hello claims to come from; 0: not a hello. A node may only send its own hello,
  * and the caller of members_hear must check that. */
 node_id members_hello_node(struct bytes hello);
-/* Processes another node's hello. ERR_MISMATCH: of another cluster; ERR_MALFORMED. Sets `*from` on
- * success; an unlisted node changes nothing. A hello with a smaller folder than the known one
- * counts as outdated, unless this node has formed and `is_current` says that the hello was written
- * after the known folder was first heard. */
+/* FOREIGN_NOT also for a hello that members_hear refuses for another reason. */
+enum member_foreign members_foreign(const struct members *m, struct bytes hello);
+/* The cause and the remedy, in words that follow "node N ". */
+const char *members_foreign_text(const struct members *m, enum member_foreign foreign);
+/* Processes another node's hello. ERR_MISMATCH: of another cluster, or foreign; ERR_MALFORMED. Sets
+ * `*from` on success; an unlisted node changes nothing. A hello with a smaller folder than the
+ * known one counts as outdated, unless this node has formed and `is_current` says that the hello
+ * was written after the known folder was first heard. */
 enum error_code members_hear(struct members *m, struct bytes hello, bool is_current, node_id *from,
                              struct error *err);
 /* Leaves FORMING if the hellos so far allow it, and returns the state. A single node needs no

@@ -7,8 +7,11 @@
 #include <cluster/map.h>
 #include <wal/wal.h>
 
-/* ERR_NOT_FOUND: there is none yet. ERR_MISMATCH: it disagrees with the cluster file (name, number
- * of shards, of replicas), the message says how. */
+/* ERR_MISMATCH: the map disagrees with the cluster file (name, number of shards, of replicas), the
+ * message says how. */
+enum error_code meta_check_map(const struct cluster_map *m, const struct cluster_config *c,
+                               struct error *err);
+/* ERR_NOT_FOUND: there is none yet. ERR_MISMATCH: as above. */
 enum error_code meta_load_map(struct wal *w, const struct cluster_config *c,
                               struct cluster_map *out, struct error *err);
 /* An encoded map, in the open transaction. */

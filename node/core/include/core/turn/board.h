@@ -4,6 +4,7 @@
 #define TURN_BOARD_H
 
 #include <base/logger.h>
+#include <cluster/generation.h>
 #include <core/membership/members.h>
 #include <core/turn/memory.h>
 #include <core/turn/mail.h>
@@ -74,7 +75,8 @@ struct board_shard {
 struct board {
     /* Constant. */
     const struct cluster_config *config;
-    const struct cluster_map *slots; /* the map of a first start: cluster id, shards, slots */
+    const struct cluster_map
+        *slots; /* the map that the folder would found from: cluster id, slots */
     node_id node;
     struct log *log;
     struct board_shard *shards; /* by id, slots->n_shards of them */

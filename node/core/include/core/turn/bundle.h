@@ -27,6 +27,7 @@ bool bundle_next_item(struct reader *r, struct bundle_item *out);
 struct bundles {
     node_id self;
     uint64_t releases;     /* so far */
+    uint64_t epoch;        /* for the envelopes */
     size_t deferred_bytes; /* since the last one */
     struct bundle *list;   /* one for each node */
     struct mails full;

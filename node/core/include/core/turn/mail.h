@@ -87,7 +87,9 @@ struct opening {
     bool is_alone;  /* no other node has the shard: a state that was noted as damaged is tried */
     struct replica_options options;
     struct buf first_entry; /* if not empty, a log that has never seen the shard begins with it:
-                               REPLICA_CHANGE, index 1, term 1, no vote */
+                               REPLICA_CHANGE, term 1, no vote; at index 1, or at `restored_at` */
+    uint64_t restored_at; /* the index of the states that a restore put into the folder; 0: none */
+    bool is_joiner;       /* such a state is deleted: the group has gone on without this folder */
     /* → */
     struct replica *replica; /* restored, and not started */
     uint64_t scrubbed;       /* erasures that the last SCRUB_LOG recorded */
