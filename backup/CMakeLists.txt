@@ -1,2 +1,3 @@
+add_subdirectory(archive)
 add_subdirectory(offline)
 add_subdirectory(cli)

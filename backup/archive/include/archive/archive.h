@@ -39,6 +39,7 @@ void archive_close(struct archive *a);
 /* Random, and never 0. */
 uint64_t archive_id(const struct archive *a);
 const char *archive_cluster(const struct archive *a);
+bool archive_is_encrypted(const struct archive *a);
 
 /* A point of one shard's log, and the machine there. */
 struct archive_point {
@@ -54,6 +55,8 @@ struct archive_copy {
     struct archive_point at;
     uint64_t bytes, stored_bytes;
     uint8_t hash[32]; /* of the file */
+    uint64_t token;   /* names its pieces; 0: the base lacks this shard */
+    uint32_t n_pieces;
 };
 
 struct archive_base {
@@ -65,6 +68,7 @@ struct archive_base {
     struct buf map; /* encoded */
     size_t n_shards;
     struct archive_copy *copies; /* malloc */
+    uint64_t first_round;        /* of its log; only archive_get_base sets it */
 };
 void archive_base_free(struct archive_base *b);
 
@@ -100,7 +104,10 @@ struct archive_round {
 /* A writer ends a round at this size. One more entry fits. */
 enum { ARCHIVE_ROUND_BYTES = 16 << 20 };
 
-/* One writer at a time. A part that does not continue its shard's last one begins after a gap. */
+/* One writer at a time; a second one gets ERR_CONFLICT. A part that does not continue its shard's
+ * last one begins after a gap. Entries that are archived already are left out, so a round may be
+ * repeated. A zeroed part leaves its shard as it is. ERR_MISMATCH: the archive has the log of an
+ * earlier cluster with this name. */
 enum error_code archive_put_round(struct archive *a, const struct archive_round *r,
                                   struct error *err);
 /* Fills the last archived point of each shard; zeros if the generation has no round. */
@@ -128,6 +135,7 @@ struct archive_span {
     bool is_salvage;
     msec_t from_ms, to_ms;
     uint64_t bytes, stored_bytes; /* of the copies */
+    uint64_t first_round;
 };
 /* By rising generation, then id. Free `*out`. It reads few objects, however many rounds exist. */
 enum error_code archive_list(struct archive *a, struct archive_span **out, size_t *n,
@@ -135,6 +143,22 @@ enum error_code archive_list(struct archive *a, struct archive_span **out, size_
 /* Deletes all that no restore to `since_ms` or later needs, and the remains of unfinished bases.
  * The newest restorable base stays. An interruption leaves a valid archive. */
 enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *err);
+
+/* Both calls come on the caller's thread, and may be NULL. */
+struct archive_verifier {
+    void *context;
+    void (*progress)(void *context, uint64_t done, uint64_t total); /* objects */
+    /* `is_damage` false: a gap that the writer has left, and that archive_list knows. */
+    void (*finding)(void *context, bool is_damage, const char *text);
+};
+struct archive_verified {
+    uint64_t bases, rounds, bytes; /* that were read */
+    uint64_t damaged, gaps;        /* findings */
+};
+/* Reads and checks all objects that a restore may need. It goes on after a finding, and returns
+ * ERR_OK then too: see `damaged`. `hooks` may be NULL. */
+enum error_code archive_verify(struct archive *a, const struct archive_verifier *hooks,
+                               struct archive_verified *out, struct error *err);
 
 /* Encrypts a text as an object of this archive is, for a file that stays outside. Both append. */
 void archive_seal(const struct archive *a, const char *name, struct bytes plain, struct buf *out);

@@ -1,0 +1,24 @@
+# protobuf-c's code for the manifests. It compiles without our warnings.
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+file(MAKE_DIRECTORY ${generated})
+add_custom_command(
+    OUTPUT ${generated}/archive.pb-c.c ${generated}/archive.pb-c.h
+    COMMAND ${PROTOC_C} --proto_path=. --c_out=${generated} archive.proto
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+    DEPENDS archive.proto
+    VERBATIM)
+add_library(oneid_archive_generated STATIC ${generated}/archive.pb-c.c ${generated}/archive.pb-c.h)
+target_include_directories(oneid_archive_generated SYSTEM PUBLIC ${generated})
+target_link_libraries(oneid_archive_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
+
+oneid_layer(archive
+    HEADERS include/archive/archive.h
+    SOURCES ahead.c archive.c bases.c bucket.c folder.c keys.c log.c manifest.c names.c object.c prune.c rounds.c
+            spans.c verify.c
+    USES oneid_base oneid_cluster
+    OWNS oneid_archive_generated PkgConfig::SODIUM PkgConfig::XXHASH PkgConfig::ZSTD Threads::Threads)
+
+# For the tests and the fuzzer, which reach below archive.h.
+add_library(oneid_archive_inside INTERFACE)
+target_include_directories(oneid_archive_inside INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(oneid_archive_inside INTERFACE oneid_archive PkgConfig::SODIUM)

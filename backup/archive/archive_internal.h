@@ -1,0 +1,79 @@
+/* An open archive, and the calls that the files of this folder share. */
+#ifndef ARCHIVE_ARCHIVE_INTERNAL_H
+#define ARCHIVE_ARCHIVE_INTERNAL_H
+
+#include "manifest.h"
+#include "names.h"
+#include "object.h"
+
+#include <pthread.h>
+
+struct archive {
+    struct bucket *bucket;
+    uint64_t id;
+    char *cluster;
+    struct archive_keys keys;
+    bool may_write;
+    uint64_t bytes_per_second;
+    const atomic_bool *is_stopped;
+
+    pthread_mutex_t lock; /* of the next two */
+    usec_t free_at_us;    /* when the throttle lets the next object pass */
+    struct stem begun;    /* the base whose copies are being stored; id 0: none */
+
+    pthread_mutex_t writing; /* of the next two; held while a round is stored */
+    struct stem series;
+    struct round tail; /* the last round of `series`, without entries; number 0: ask the store */
+};
+
+/* The buffers of one reader, kept from object to object. Zero it to start. */
+struct fetched {
+    struct buf content, sealed, scratch;
+};
+void fetched_free(struct fetched *f);
+
+/* Fills f->content. ERR_NOT_FOUND. */
+enum error_code archive_fetch(struct archive *a, const char *name, struct fetched *f,
+                              struct error *err);
+/* The same for an object that must exist: ERR_CORRUPT if it does not. */
+enum error_code archive_need(struct archive *a, const char *name, struct fetched *f,
+                             struct error *err);
+/* Adds the object's size to `*stored`, which may be NULL. */
+enum error_code archive_store(struct archive *a, const char *name, struct bytes content,
+                              uint64_t *stored, struct error *err);
+enum error_code archive_check_stop(const struct archive *a, struct error *err);
+/* The stems in one of the three folders, rising. Free `*out`, also after an error. */
+enum error_code archive_stems(struct archive *a, const char *folder, struct stem **out, size_t *n,
+                              struct error *err);
+
+static inline struct stem stem_of(const struct archive_base *b)
+{
+    return (struct stem){b->generation, b->id};
+}
+static inline struct stem series_of(const struct archive_base *b)
+{
+    return (struct stem){b->generation, b->is_salvage ? b->id : 0};
+}
+
+/* --- rounds.c --- */
+
+/* 0: the series has no round. */
+enum error_code rounds_find_last(struct archive *a, struct stem series, uint64_t *last,
+                                 struct error *err);
+/* Reads a round without its entries. It must have `n_shards`, unless that is 0. ERR_NOT_FOUND. */
+enum error_code rounds_peek(struct archive *a, struct stem series, uint64_t number, size_t n_shards,
+                            struct round *out, struct error *err);
+/* Decodes a round that must have `n_shards`, unless that is 0. */
+enum error_code rounds_parse(struct bytes content, struct stem series, uint64_t number,
+                             size_t n_shards, struct round *out, struct error *err);
+/* Finds the `first_round` of a new base. */
+enum error_code rounds_find_start(struct archive *a, const struct archive_base *b, uint64_t *first,
+                                  struct error *err);
+/* Is an entry missing between `ends` and the round? */
+bool round_has_gap(const struct round *r, const struct archive_point *ends);
+/* ERR_CORRUPT unless `r` may come directly after `before`. */
+enum error_code round_check_order(struct stem series, const struct round *before,
+                                  const struct round *r, struct error *err);
+enum error_code round_missing(struct stem series, uint64_t number, struct error *err);
+
+#endif

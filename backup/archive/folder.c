@@ -1,0 +1,281 @@
+/* A bucket in a folder. An object is written under a temporary name, synced, and then linked. */
+#define _XOPEN_SOURCE 700 /* NOLINT: libc requires it for realpath */
+#include "bucket.h"
+
+#include <base/alloc.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define TEMPORARY ".oneid-unfinished-"
+enum { READERS = 3, TEMPORARY_DIGITS = 16, ABANDONED_S = 3600 };
+
+struct folder {
+    struct bucket bucket;
+    char root[];
+};
+
+/* Longer than any path that the system takes, so that it refuses one that was cut here. */
+struct path {
+    char text[PATH_MAX + 2 * NAME_BYTES];
+};
+
+static struct path path_of(const char *root, const char *folder, const char *name)
+{
+    struct path p;
+    (void)snprintf(p.text, sizeof p.text, "%.*s/%.*s%.*s", PATH_MAX, root, NAME_BYTES - 1, folder,
+                   NAME_BYTES - 1, name);
+    return p;
+}
+
+static struct path parent_of(const char *path)
+{
+    struct path p = {"."};
+    size_t len = strnlen(path, PATH_MAX);
+    while (len > 1 && path[len - 1] == '/')
+        len--;
+    while (len > 0 && path[len - 1] != '/')
+        len--;
+    while (len > 1 && path[len - 1] == '/')
+        len--;
+    if (len)
+        memcpy(p.text, path, len);
+    return p;
+}
+
+/* Some network file systems cannot sync a folder, and need not. */
+static enum error_code sync_folder(const char *path, struct error *err)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int sys = fd < 0 || fsync(fd) != 0 ? errno : 0;
+    if (fd >= 0)
+        (void)close(fd);
+    return sys && sys != EINVAL ? error_set_sys(err, ERR_IO, sys, "syncing %s", path) : ERR_OK;
+}
+
+enum error_code folder_make_parents(const char *path, struct error *err)
+{
+    struct path parent = parent_of(path);
+    if (access(parent.text, F_OK) == 0)
+        return ERR_OK;
+    if (errno != ENOENT || strcmp(parent.text, path) == 0)
+        return error_set_sys(err, ERR_IO, errno, "%s", parent.text);
+    enum error_code rc = folder_make_parents(parent.text, err);
+    if (rc)
+        return rc;
+    if (mkdir(parent.text, 0700) != 0 && errno != EEXIST)
+        return error_set_sys(err, ERR_IO, errno, "making the folder %s", parent.text);
+    return sync_folder(parent_of(parent.text).text, err);
+}
+
+/* Returns 0 or an errno. */
+static int write_synced(const char *path, struct bytes data)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return errno;
+    int sys = 0;
+    for (size_t done = 0; !sys && done < data.len;) {
+        ssize_t n = write(fd, data.data + done, data.len - done);
+        if (n >= 0)
+            done += (size_t)n;
+        else if (errno != EINTR)
+            sys = errno;
+    }
+    if (!sys && fsync(fd) != 0)
+        sys = errno;
+    if (close(fd) != 0 && !sys)
+        sys = errno;
+    return sys;
+}
+
+/* A link never replaces a file. File systems without links get a check and a rename. */
+static int publish(const char *temporary, const char *path)
+{
+    if (link(temporary, path) == 0)
+        return 0;
+    if (errno == EEXIST || access(path, F_OK) == 0)
+        return EEXIST;
+    return rename(temporary, path) == 0 ? 0 : errno;
+}
+
+static enum error_code write_through(const char *staging, const char *path, struct bytes data,
+                                     struct error *err)
+{
+    enum error_code rc = folder_make_parents(path, err);
+    if (rc)
+        return rc;
+    uint64_t token;
+    struct name name;
+    randombytes_buf(&token, sizeof token);
+    (void)snprintf(name.text, sizeof name.text, TEMPORARY "%016" PRIx64, token);
+    struct path temporary = path_of(staging, "", name.text);
+    int sys = write_synced(temporary.text, data);
+    if (!sys)
+        sys = publish(temporary.text, path);
+    (void)unlink(temporary.text);
+    if (sys)
+        return error_set_sys(err, sys == EEXIST ? ERR_CONFLICT : ERR_IO, sys, "writing %s", path);
+    return sync_folder(parent_of(path).text, err);
+}
+
+enum error_code folder_write_file(const char *path, struct bytes data, struct error *err)
+{
+    return write_through(parent_of(path).text, path, data, err);
+}
+
+static enum error_code put(struct bucket *b, const char *name, struct bytes data, struct error *err)
+{
+    return write_through(b->path, path_of(b->path, "", name).text, data, err);
+}
+
+static enum error_code read_all(int fd, const char *path, struct buf *out, struct error *err)
+{
+    struct stat st;
+    if (fstat(fd, &st) != 0)
+        return error_set_sys(err, ERR_IO, errno, "reading %s", path);
+    if (!S_ISREG(st.st_mode) || st.st_size > OBJECT_BYTES_MAX)
+        return error_set(err, ERR_CORRUPT, "%s is not an object of an archive", path);
+    size_t size = (size_t)st.st_size;
+    buf_reset(out);
+    (void)buf_reserve(out, size);
+    while (out->len < size) {
+        ssize_t n = read(fd, out->data + out->len, size - out->len);
+        if (n == 0)
+            break;
+        if (n > 0)
+            out->len += (size_t)n;
+        else if (errno != EINTR)
+            return error_set_sys(err, ERR_IO, errno, "reading %s", path);
+    }
+    return ERR_OK;
+}
+
+static bool is_absent(int sys)
+{
+    return sys == ENOENT || sys == ENOTDIR;
+}
+
+static enum error_code get(struct bucket *b, const char *name, struct buf *out, struct error *err)
+{
+    struct path path = path_of(b->path, "", name);
+    int fd = open(path.text, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return error_set_sys(err, is_absent(errno) ? ERR_NOT_FOUND : ERR_IO, errno, "reading %s",
+                             path.text);
+    enum error_code rc = read_all(fd, path.text, out, err);
+    (void)close(fd);
+    return rc;
+}
+
+static enum error_code list(struct bucket *b, const char *folder, struct names *out,
+                            struct error *err)
+{
+    struct path path = path_of(b->path, folder, "");
+    DIR *dir = opendir(path.text);
+    if (!dir)
+        return is_absent(errno) ? ERR_OK
+                                : error_set_sys(err, ERR_IO, errno, "listing %s", path.text);
+    for (;;) {
+        errno = 0;
+        const struct dirent *e = readdir(dir); /* NOLINT(concurrency-mt-unsafe): our own stream */
+        if (!e)
+            break;
+        if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
+            names_add(out, bytes_of_str(e->d_name));
+    }
+    int sys = errno;
+    (void)closedir(dir);
+    return sys ? error_set_sys(err, ERR_IO, sys, "listing %s", path.text) : ERR_OK;
+}
+
+/* Deletes the temporary files of writers that crashed. */
+static void sweep(struct bucket *b)
+{
+    struct names all = {0};
+    (void)list(b, "", &all, NULL);
+    for (size_t i = 0; i < all.n; i++) {
+        const char *name = all.items[i].text;
+        struct path path = path_of(b->path, "", name);
+        struct stat st;
+        if (strncmp(name, TEMPORARY, strlen(TEMPORARY)) == 0 &&
+            strlen(name) == strlen(TEMPORARY) + TEMPORARY_DIGITS && lstat(path.text, &st) == 0 &&
+            st.st_mtime < clock_wall_ms() / 1000 - ABANDONED_S)
+            (void)unlink(path.text);
+    }
+    free(all.items);
+}
+
+static enum error_code remove_objects(struct bucket *b, const char *folder,
+                                      const struct names *names, struct error *err)
+{
+    for (size_t i = 0; i < names->n; i++) {
+        struct path path = path_of(b->path, folder, names->items[i].text);
+        if (unlink(path.text) != 0 && errno != ENOENT)
+            return error_set_sys(err, ERR_IO, errno, "deleting %s", path.text);
+    }
+    sweep(b);
+    /* The next deletion must not reach the disk before this one. */
+    struct path path = path_of(b->path, folder, "");
+    enum error_code rc = names->n ? sync_folder(path.text, err) : ERR_OK;
+    /* Folders go once they are empty, except those at the top. */
+    for (const char *p = strchr(folder, '/'); !rc && p && p[1]; p = strchr(p + 1, '/')) {
+        if (rmdir(path.text) != 0)
+            break;
+        path = parent_of(path.text);
+    }
+    return rc;
+}
+
+static void close_folder(struct bucket *b)
+{
+    free(b);
+}
+
+struct bucket *folder_open(const char *path)
+{
+    static const struct bucket_calls calls = {get, put, list, remove_objects, close_folder};
+    size_t size = strlen(path) + 1;
+    struct folder *f = alloc_or_abort(sizeof *f + size);
+    memcpy(f->root, path, size);
+    for (size_t len = size - 1; len > 1 && f->root[len - 1] == '/'; len--)
+        f->root[len - 1] = 0;
+    f->bucket = (struct bucket){.calls = &calls, .path = f->root, .n_readers = READERS};
+    return &f->bucket;
+}
+
+/* The path without links, as far as it exists, and without a final `/`. The root is empty. */
+static struct path resolved(const char *path)
+{
+    struct path p = {""}, parent = parent_of(path);
+    if (realpath(path, p.text) || strcmp(parent.text, path) == 0)
+        return strcmp(p.text, "/") == 0 ? (struct path){""} : p;
+    size_t end = strnlen(path, PATH_MAX);
+    while (end > 0 && path[end - 1] == '/')
+        end--;
+    size_t start = end;
+    while (start > 0 && path[start - 1] != '/')
+        start--;
+    p = resolved(parent.text);
+    size_t len = strlen(p.text);
+    if (end - start != 1 || path[start] != '.')
+        (void)snprintf(p.text + len, sizeof p.text - len, "/%.*s", (int)(end - start),
+                       path + start);
+    return p;
+}
+
+bool folder_holds(const char *folder, const char *path)
+{
+    struct path outer = resolved(folder), inner = resolved(path);
+    size_t len = strlen(outer.text);
+    return strncmp(outer.text, inner.text, len) == 0 &&
+           (inner.text[len] == '/' || inner.text[len] == 0);
+}

@@ -1,0 +1,163 @@
+/* Deletes old bases, and the copies and rounds that no base needs. Manifests go first, so the rest
+ * is unreachable before it goes. Only names of our own shapes are deleted. */
+#include "archive_internal.h"
+
+#include <base/alloc.h>
+
+#include <stdlib.h>
+
+struct kept {
+    struct archive_span *spans;
+    size_t n;
+};
+
+static bool is_restorable(const struct archive_span *s)
+{
+    return s->to_ms >= s->from_ms;
+}
+
+static bool is_needed(const struct archive_span *spans, size_t n, size_t i, msec_t since_ms)
+{
+    const struct archive_span *s = &spans[i];
+    bool is_newest = true;
+    for (size_t k = i + 1; k < n; k++) {
+        const struct archive_span *later = &spans[k];
+        if (!is_restorable(s)) { /* the newest may still get its log */
+            is_newest &= later->is_salvage && !s->is_salvage;
+        } else if (is_restorable(later)) {
+            if (later->generation == s->generation && later->from_ms <= since_ms &&
+                later->to_ms >= s->to_ms)
+                return false;
+            is_newest = false;
+        }
+    }
+    return is_newest || (is_restorable(s) ? s->to_ms : s->base) >= since_ms;
+}
+
+static enum error_code remove_names(struct archive *a, const char *folder, const struct names *list,
+                                    struct error *err)
+{
+    enum error_code rc = archive_check_stop(a, err);
+    return rc ? rc : a->bucket->calls->remove(a->bucket, folder, list, err);
+}
+
+static enum error_code prune_bases(struct archive *a, msec_t since_ms, struct kept *kept,
+                                   struct error *err)
+{
+    enum error_code rc = archive_list(a, &kept->spans, &kept->n, err);
+    struct names old = {0};
+    size_t n = kept->n;
+    kept->n = 0;
+    for (size_t i = 0; i < n; i++) {
+        struct archive_span s = kept->spans[i];
+        struct name name = name_of_stem((struct stem){s.generation, s.base});
+        if (is_needed(kept->spans, n, i, since_ms))
+            kept->spans[kept->n++] = s;
+        else
+            names_add(&old, bytes_of_str(name.text));
+    }
+    if (!rc)
+        rc = remove_names(a, NAME_BASES, &old, err);
+    free(old.items);
+    return rc;
+}
+
+static enum error_code remove_copies(struct archive *a, struct stem base, struct error *err)
+{
+    struct names all = {0};
+    enum error_code rc = bucket_list(a->bucket, name_of_copies(base).text, &all, err);
+    size_t n = all.n;
+    all.n = 0;
+    for (size_t i = 0; i < n; i++)
+        if (name_is_piece(all.items[i].text))
+            all.items[all.n++] = all.items[i];
+    if (!rc)
+        rc = remove_names(a, name_of_copies(base).text, &all, err);
+    free(all.items);
+    return rc;
+}
+
+/* A base that is finished meanwhile was `begun` before the manifests are listed, or is among them.
+ */
+static enum error_code prune_copies(struct archive *a, struct error *err)
+{
+    struct stem *copies, *bases = NULL;
+    size_t n_copies, n_bases = 0;
+    enum error_code rc = archive_stems(a, NAME_COPIES, &copies, &n_copies, err);
+    (void)pthread_mutex_lock(&a->lock);
+    struct stem begun = a->begun;
+    (void)pthread_mutex_unlock(&a->lock);
+    if (!rc)
+        rc = archive_stems(a, NAME_BASES, &bases, &n_bases, err);
+    for (size_t i = 0; !rc && i < n_copies; i++) {
+        bool is_used = stem_equal(copies[i], begun);
+        for (size_t k = 0; k < n_bases; k++)
+            is_used |= stem_equal(copies[i], bases[k]);
+        if (!is_used)
+            rc = remove_copies(a, copies[i], err);
+    }
+    free(copies);
+    free(bases);
+    return rc;
+}
+
+/* The first round of the series that stays. The round before a base's first one stays too: it may
+ * be the last, which the writer continues. A series whose first base is to come stays whole. */
+static uint64_t first_kept(const struct kept *kept, struct stem series)
+{
+    uint64_t first = UINT64_MAX;
+    bool is_superseded = false;
+    for (size_t i = 0; i < kept->n; i++) {
+        const struct archive_span *s = &kept->spans[i];
+        struct stem own = {s->generation, s->is_salvage ? s->base : 0};
+        if (stem_equal(own, series) && s->first_round - 1 < first)
+            first = s->first_round - 1;
+        is_superseded |= series.id ? s->base > series.id : s->generation > series.generation;
+    }
+    return first == UINT64_MAX && !is_superseded ? 0 : first;
+}
+
+static enum error_code remove_rounds(struct archive *a, struct stem series, uint64_t end,
+                                     struct error *err)
+{
+    struct names folders = {0}, rounds = {0};
+    enum error_code rc = bucket_list(a->bucket, name_of_series(series).text, &folders, err);
+    for (size_t i = 0; !rc && i < folders.n; i++) {
+        uint64_t first, offset;
+        if (!name_is_rounds(folders.items[i].text, &first) || first >= end)
+            continue;
+        rc = bucket_list(a->bucket, name_of_rounds(series, first).text, &rounds, err);
+        size_t n = rounds.n;
+        rounds.n = 0;
+        for (size_t k = 0; k < n; k++)
+            if (name_is_round(rounds.items[k].text, &offset) && first + offset < end)
+                rounds.items[rounds.n++] = rounds.items[k];
+        if (!rc)
+            rc = remove_names(a, name_of_rounds(series, first).text, &rounds, err);
+    }
+    free(folders.items);
+    free(rounds.items);
+    return rc;
+}
+
+enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *err)
+{
+    if (!a->may_write)
+        return error_set(err, ERR_USAGE, "the archive is open only for reading");
+    struct kept kept = {0};
+    struct stem *series = NULL;
+    size_t n_series = 0;
+    enum error_code rc = prune_bases(a, since_ms, &kept, err);
+    if (!rc)
+        rc = prune_copies(a, err);
+    if (!rc)
+        rc = archive_stems(a, NAME_ROUNDS, &series, &n_series, err);
+    for (size_t i = 0; !rc && i < n_series; i++) {
+        uint64_t end = first_kept(&kept, series[i]);
+        if (end > 1)
+            rc = remove_rounds(a, series[i], end, err);
+    }
+    free(series);
+    free(kept.spans);
+    return rc;
+}

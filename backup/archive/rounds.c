@@ -1,0 +1,245 @@
+/* Appends rounds to a series, and finds places in it. Rounds are numbered without holes, so a
+ * missing number is damage. A gap in a shard's log is written down as the start of a new chain. */
+#include "archive_internal.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum error_code round_missing(struct stem series, uint64_t number, struct error *err)
+{
+    return error_set(err, ERR_CORRUPT, "%s is missing", name_of_round(series, number).text);
+}
+
+enum error_code rounds_find_last(struct archive *a, struct stem series, uint64_t *last,
+                                 struct error *err)
+{
+    struct names folders = {0}, rounds = {0};
+    enum error_code rc = bucket_list(a->bucket, name_of_series(series).text, &folders, err);
+    *last = 0;
+    for (size_t i = folders.n; !rc && !*last && i-- > 0;) {
+        uint64_t first, offset;
+        if (!name_is_rounds(folders.items[i].text, &first))
+            continue;
+        rc = bucket_list(a->bucket, name_of_rounds(series, first).text, &rounds, err);
+        for (size_t k = rounds.n; !*last && k-- > 0;)
+            if (name_is_round(rounds.items[k].text, &offset))
+                *last = first + offset;
+    }
+    free(folders.items);
+    free(rounds.items);
+    return rc;
+}
+
+enum error_code rounds_parse(struct bytes content, struct stem series, uint64_t number,
+                             size_t n_shards, struct round *out, struct error *err)
+{
+    if (!round_decode(content, number, out))
+        return error_set(err, ERR_CORRUPT, "%s is damaged: it is no round",
+                         name_of_round(series, number).text);
+    if (n_shards && out->n_shards != n_shards)
+        return error_set(err, ERR_MISMATCH, "%s is of a cluster with %zu shards, not %zu",
+                         name_of_round(series, number).text, out->n_shards, n_shards);
+    return ERR_OK;
+}
+
+static void drop_entries(struct round *r)
+{
+    for (size_t s = 0; s < r->n_shards; s++)
+        r->parts[s].entries = bytes_of(NULL, 0);
+}
+
+enum error_code rounds_peek(struct archive *a, struct stem series, uint64_t number, size_t n_shards,
+                            struct round *out, struct error *err)
+{
+    struct fetched f = {0};
+    enum error_code rc = archive_fetch(a, name_of_round(series, number).text, &f, err);
+    if (!rc)
+        rc = rounds_parse(buf_bytes(&f.content), series, number, n_shards, out, err);
+    if (!rc)
+        drop_entries(out);
+    fetched_free(&f);
+    return rc;
+}
+
+/* An empty series gives a round with the number 0, in which no shard has begun. */
+static enum error_code peek_last(struct archive *a, struct stem series, size_t n_shards,
+                                 struct round *out, struct error *err)
+{
+    if (n_shards == 0 || n_shards > CLUSTER_SHARDS_MAX)
+        return error_set(err, ERR_USAGE, "a round cannot have %zu shards", n_shards);
+    uint64_t last;
+    enum error_code rc = rounds_find_last(a, series, &last, err);
+    *out = (struct round){.n_shards = n_shards};
+    if (!rc && last)
+        rc = rounds_peek(a, series, last, n_shards, out, err);
+    return rc == ERR_NOT_FOUND ? round_missing(series, last, err) : rc;
+}
+
+enum error_code archive_get_ends(struct archive *a, uint32_t generation, size_t n_shards,
+                                 struct archive_point *ends, struct error *err)
+{
+    struct round last = {0};
+    enum error_code rc = peek_last(a, (struct stem){generation, 0}, n_shards, &last, err);
+    for (size_t s = 0; !rc && s < n_shards; s++)
+        ends[s] = last.parts[s].last;
+    return rc;
+}
+
+bool round_has_gap(const struct round *r, const struct archive_point *ends)
+{
+    for (size_t s = 0; s < r->n_shards; s++)
+        if (r->parts[s].first > ends[s].index + 1)
+            return true;
+    return false;
+}
+
+enum error_code round_check_order(struct stem series, const struct round *before,
+                                  const struct round *r, struct error *err)
+{
+    bool ok =
+        r->n_shards == before->n_shards && (r->chain == r->number || r->chain == before->chain);
+    for (size_t s = 0; ok && r->chain != r->number && s < r->n_shards; s++)
+        ok = r->parts[s].first == before->parts[s].last.index + 1;
+    return ok ? ERR_OK
+              : error_set(err, ERR_CORRUPT,
+                          "%s does not continue the round before it: two backups wrote at once",
+                          name_of_round(series, r->number).text);
+}
+
+/* A clock never goes back along a log. A cluster that was wiped and founded again has the old name
+ * and generation, but later times at earlier entries. */
+static enum error_code check_history(size_t shard, struct archive_point end, struct archive_point p,
+                                     struct error *err)
+{
+    if (p.index >= end.index || end.clock_ms == 0 || p.clock_ms <= end.clock_ms)
+        return ERR_OK;
+    return error_set(err, ERR_MISMATCH,
+                     "the archive has another history of shard %zu, up to entry %" PRIu64
+                     ": a cluster that was founded anew needs a new URL",
+                     shard, end.index);
+}
+
+/* Entries that the series has already are left out, so a round may be repeated after an error. */
+static enum error_code follow_tail(const struct round *tail, const struct archive_round *r,
+                                   struct round *out, struct error *err)
+{
+    *out = *tail;
+    out->number = tail->number + 1;
+    if (tail->number == 0)
+        out->chain = out->number;
+    for (size_t s = 0; s < r->n_shards; s++) {
+        struct archive_point end = tail->parts[s].last;
+        struct archive_part *p = &out->parts[s];
+        *p = r->parts[s];
+        if (p->last.index == 0 && p->entries.len == 0) {
+            *p = (struct archive_part){.first = end.index + 1, .last = end};
+            continue;
+        }
+        if (!part_is_whole(p) || p->last.clock_ms < 0)
+            return error_set(err, ERR_USAGE, "the entries of shard %zu do not match their range",
+                             s);
+        enum error_code rc = check_history(s, end, p->last, err);
+        if (rc)
+            return rc;
+        if (end.index && p->first >= tail->since[s] && p->first <= end.index + 1) {
+            part_skip_to(p, end);
+        } else {
+            out->since[s] = p->first;
+            out->chain = out->number;
+        }
+    }
+    return ERR_OK;
+}
+
+/* If the last rounds were lost, their numbers must not be used again: a base would skip them. */
+static enum error_code check_tail(struct archive *a, struct stem series, struct error *err)
+{
+    struct stem *bases;
+    size_t n;
+    enum error_code rc = archive_stems(a, NAME_BASES, &bases, &n, err);
+    while (n && bases[n - 1].generation != series.generation)
+        n--;
+    struct archive_base b = {0};
+    if (n && archive_get_base(a, series.generation, bases[n - 1].id, &b, NULL) == ERR_OK &&
+        stem_equal(series_of(&b), series) && a->tail.number + 1 < b.first_round)
+        rc = round_missing(series, b.first_round - 1, err);
+    archive_base_free(&b);
+    free(bases);
+    return rc;
+}
+
+static enum error_code append(struct archive *a, const struct archive_round *r, struct error *err)
+{
+    struct stem series = {r->generation, r->salvage};
+    enum error_code rc = ERR_OK;
+    if (a->tail.number == 0 || !stem_equal(a->series, series) || a->tail.n_shards != r->n_shards) {
+        rc = peek_last(a, series, r->n_shards, &a->tail, err);
+        if (!rc)
+            rc = check_tail(a, series, err);
+    }
+    a->series = series;
+    struct round next;
+    if (!rc)
+        rc = follow_tail(&a->tail, r, &next, err);
+    if (rc)
+        return rc;
+    struct buf content = {0};
+    round_encode(&next, &content);
+    rc = archive_store(a, name_of_round(series, next.number).text, buf_bytes(&content), NULL, err);
+    buf_free(&content);
+    drop_entries(&next);
+    a->tail = next;
+    return rc;
+}
+
+enum error_code archive_put_round(struct archive *a, const struct archive_round *r,
+                                  struct error *err)
+{
+    (void)pthread_mutex_lock(&a->writing);
+    enum error_code rc = append(a, r, err);
+    if (rc) /* the store may have the round all the same */
+        a->tail.number = 0;
+    (void)pthread_mutex_unlock(&a->writing);
+    return rc;
+}
+
+static bool passes_a_copy(const struct round *r, const struct archive_base *b)
+{
+    for (size_t s = 0; s < r->n_shards; s++)
+        if (r->parts[s].last.index > b->copies[s].at.index)
+            return true;
+    return false;
+}
+
+enum error_code rounds_find_start(struct archive *a, const struct archive_base *b, uint64_t *first,
+                                  struct error *err)
+{
+    struct round needed = {0}, probe;
+    struct archive_point copies[CLUSTER_SHARDS_MAX] = {0};
+    enum error_code rc = peek_last(a, series_of(b), b->n_shards, &needed, err);
+    for (size_t s = 0; !rc && s < b->n_shards; s++) {
+        copies[s] = b->copies[s].at;
+        rc = check_history(s, needed.parts[s].last, copies[s], err);
+    }
+    *first = needed.number + 1;
+    if (rc || !passes_a_copy(&needed, b))
+        return rc;
+    /* The copies are recent: go back in growing steps, then halve. Round `low` is not needed. */
+    for (uint64_t low = 0, step = 1; low + 1 < needed.number;) {
+        uint64_t half = (needed.number - low) / 2;
+        step = step < half ? step : half;
+        uint64_t number = needed.number - step;
+        rc = rounds_peek(a, series_of(b), number, b->n_shards, &probe, err);
+        if (rc && rc != ERR_NOT_FOUND)
+            return rc;
+        if (!rc && passes_a_copy(&probe, b))
+            needed = probe;
+        else
+            low = number;
+        step *= 2;
+    }
+    /* If these rounds do not reach back to the copies, later ones still may. */
+    if (!round_has_gap(&needed, copies))
+        *first = needed.number;
+    return ERR_OK;
+}
