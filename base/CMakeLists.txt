@@ -5,7 +5,7 @@ oneid_layer(base
             include/base/heap.h include/base/ram.h
             include/base/notify.h include/base/rng.h include/base/trickle.h include/base/whole_file.h include/base/wide.h
     SOURCES alloc.c arena.c bytes.c character.c clock.c core_dump.c decimal.c descriptors.c error.c hash.c logger.c pages.c restart.c rng.c whole_file.c
-            emit.c heap.c iso_time.c notify.c ram.c trickle.c wide.c
+            emit.c heap.c iso_time.c notify.c ram.c spool.c trickle.c wide.c
     OWNS PkgConfig::XXHASH m)
 # xxhash is inlined there; unoptimised, it would be the largest cost of a debug build.
 set_source_files_properties(hash.c PROPERTIES COMPILE_OPTIONS -O2)

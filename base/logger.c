@@ -1,6 +1,8 @@
 #include <base/iso_time.h>
 #include <base/logger.h>
 
+#include "spool.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -17,7 +19,9 @@ struct log {
     int fd;
     enum log_level least;
     char who[32];
-    char *path; /* NULL: standard error */
+    char *path;          /* NULL: standard error */
+    struct spool *spool; /* NULL: callers write themselves */
+    size_t n_dropped;    /* writes that the spool refused */
     size_t n_buffered;
     char buffer[BUFFER_SIZE];
 };
@@ -47,6 +51,12 @@ enum error_code log_open(const char *path, const char *who, enum log_level least
     return ERR_OK;
 }
 
+enum error_code log_never_block(struct log *log, struct error *err)
+{
+    log->spool = spool_open();
+    return log->spool ? ERR_OK : error_set(err, ERR_NOMEM, "the log's thread");
+}
+
 enum error_code log_reopen(struct log *log, struct error *err)
 {
     if (!log || !log->path)
@@ -58,6 +68,7 @@ enum error_code log_reopen(struct log *log, struct error *err)
     int old = log->fd;
     log->fd = fd;
     (void)pthread_mutex_unlock(&log->mutex);
+    spool_drain(log->spool);
     (void)close(old);
     return ERR_OK;
 }
@@ -67,6 +78,7 @@ void log_close(struct log *log)
     if (!log)
         return;
     log_flush(log);
+    spool_close(log->spool);
     if (log->fd != STDERR_FILENO)
         (void)close(log->fd);
     (void)pthread_mutex_destroy(&log->mutex);
@@ -84,10 +96,27 @@ static size_t put_prefix(const struct log *log, enum log_level level, const char
     return n > 0 ? (size_t)n : 0;
 }
 
+static void report_dropped(struct log *log)
+{
+    char line[LINE_SIZE];
+    size_t n = put_prefix(log, LOG_LEVEL_WARN, "log_lines_dropped", line, sizeof line / 2);
+    n += (size_t)snprintf(line + n, sizeof line - n, " lines=%zu\n", log->n_dropped);
+    if (spool_put(log->spool, log->fd, line, n))
+        log->n_dropped = 0;
+}
+
 static void write_buffer(struct log *log)
 {
-    ssize_t wrote = log->n_buffered ? write(log->fd, log->buffer, log->n_buffered) : 0;
-    (void)wrote; /* a log that cannot be written must not stop the store */
+    if (log->n_buffered == 0)
+        return;
+    if (!log->spool) {
+        ssize_t wrote = write(log->fd, log->buffer, log->n_buffered);
+        (void)wrote; /* a log that cannot be written must not stop the store */
+    } else if (!spool_put(log->spool, log->fd, log->buffer, log->n_buffered)) {
+        log->n_dropped++;
+    } else if (log->n_dropped > 0) {
+        report_dropped(log);
+    }
     log->n_buffered = 0;
 }
 
@@ -139,4 +168,5 @@ void log_flush(struct log *log)
     (void)pthread_mutex_lock(&log->mutex);
     write_buffer(log);
     (void)pthread_mutex_unlock(&log->mutex);
+    spool_drain(log->spool);
 }

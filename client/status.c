@@ -99,6 +99,7 @@ static void fill_node(struct builder *b, const Oneid__V1__StatusNode *n, struct 
     to->map_digest = n->map_digest;
     to->schema_digest = n->schema_digest;
     to->disk_full = n->disk_full;
+    to->disk_hang_ms = n->disk_hang_ms;
     to->is_stopping = n->is_stopping;
     to->has_remains = n->has_remains;
     to->disk_free = n->disk_free;

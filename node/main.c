@@ -102,6 +102,8 @@ static int run(const struct options *o, const struct cluster_config *config, con
         (void)error_wrap(&err, "ONEID_KERNELS");
         return start_failed(o, log, &err);
     }
+    if (log_never_block(log, &err) != ERR_OK) /* its file may be on a disk that hangs */
+        return start_failed(o, log, &err);
     log_event(log, LOG_LEVEL_INFO, "index_kernels", "name=%s", index_kernels());
     if (o->restarts > 0)
         log_event(log, LOG_LEVEL_WARN, "restarted",

@@ -36,6 +36,12 @@ groups:
         annotations:
           summary: "node {{ $labels.instance }} cannot write: its disk is full"
           action: "free space: it goes on by itself"
+      - alert: OneidDiskHangs
+        expr: oneid_node_disk_hang_seconds > 10
+        labels: {severity: critical}
+        annotations:
+          summary: "the disk of node {{ $labels.instance }} does not answer"
+          action: "check the disk (dmesg); the node goes on by itself when it answers"
       - alert: OneidScrubLate
         expr: oneid_shard_scrub_is_late == 1
         for: 15m

@@ -104,14 +104,19 @@ static void take_map(struct front *f, struct bytes encoded)
 
 /* --- dispatch; each of these takes its mail --- */
 
+/* Requests are charged already. All other mail may get lost: Raft repeats its messages, and a
+ * timeout does what a lost CANCEL or NODE_LOST would have done sooner. */
 static void give_to_loop(struct front *f, uint16_t loop, enum mail_kind kind, struct mail *m)
 {
     m->kind = kind;
     m->loop = loop;
     if (loop == 0)
         loop_take(f->loop, m);
-    else
+    else if (kind == MAIL_SHARD_REQUEST ||
+             mail_admit(m, f->turn->board->queues, QUEUE_INCOMING, loop))
         mails_push(&f->turn->out->loops, m);
+    else
+        mail_free(m);
 }
 
 static void give_to_shard(struct front *f, enum mail_kind kind, struct mail *m)
@@ -162,6 +167,15 @@ static bool has_shard(const struct front *f, const struct mail *m)
     return m->envelope.shard < f->turn->board->slots->n_shards;
 }
 
+/* False: it has taken the request, and refused it. */
+static bool admit(struct front *f, struct mail *m, unsigned holder)
+{
+    if (mail_admit(m, f->turn->board->queues, QUEUE_REQUESTS, holder))
+        return true;
+    turn_refuse(f->turn, m, ERR_BUSY, "too many requests wait at the node");
+    return false;
+}
+
 static void take_shard_request(struct front *f, struct mail *m)
 {
     enum message_type type = m->envelope.type;
@@ -172,7 +186,7 @@ static void take_shard_request(struct front *f, struct mail *m)
         turn_refuse(f->turn, m, ERR_DENIED, "only nodes may fetch a state");
     else if (!has_shard(f, m))
         turn_refuse(f->turn, m, ERR_WRONG_SHARD, "the shard is not on this node");
-    else
+    else if (admit(f, m, m->envelope.shard))
         give_to_shard(f, MAIL_SHARD_REQUEST, m);
 }
 
@@ -195,13 +209,15 @@ static void take_request(struct front *f, struct mail *m)
     } else if (type == MESSAGE_MAP_REQUEST) {
         answer_map_request(f, m);
     } else if (type == MESSAGE_STATUS) {
-        turn_forward(t, MAIL_STATUS, m);
+        if (admit(f, m, QUEUE_NODE))
+            turn_forward(t, MAIL_STATUS, m);
     } else if (type == MESSAGE_CANCEL) {
         give_to_shard(f, MAIL_CANCEL, m);
     } else if (is_foreign(f, m->envelope.epoch)) {
         turn_refuse(t, m, ERR_STALE_EPOCH, "a restore lies between the sender's map and this node");
     } else if (type == MESSAGE_RECORD_RULES) {
-        peers_record_rules(&f->peers, m);
+        if (admit(f, m, QUEUE_NODE))
+            peers_record_rules(&f->peers, m);
     } else {
         take_shard_request(f, m);
     }

@@ -15,6 +15,7 @@ enum {
     ENTRY_CACHES_SHARE = 16,
     ENTRY_CACHE_BYTES = 16 << 20,
     ENTRY_CACHES_BYTES = 256 << 20, /* of all shards */
+    QUEUE_BYTES = 128 << 20,        /* one holder gets half, as much as a connection may queue */
     TURN_BYTES = 128 << 10          /* about a thousand commands, some milliseconds */
 };
 
@@ -44,6 +45,7 @@ struct node_limits node_limits_of(const struct cluster_config *c, uint64_t memor
         .log_keep = bytes_or(c->log_keep_mb, LOG_KEEP_BYTES),
         .log_rest = bytes_or(c->log_keep_mb, LOG_REST_BYTES),
         .log_join = (uint64_t)c->log_join_mb << 20,
+        .queue = QUEUE_BYTES,
         .entry_cache = least(ENTRY_CACHE_BYTES, entry_caches / c->n_shards),
         .turn = TURN_BYTES};
 }
@@ -57,6 +59,7 @@ struct node *node_open(const struct node_options *o)
     b->node = o->members->self;
     b->log = o->log;
     b->budget.ration = o->limits.ration;
+    b->queue_bytes = o->limits.queue;
     board_init(b);
     if (o->map) {
         board_put_map(b, o->map);

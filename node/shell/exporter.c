@@ -174,6 +174,21 @@ static void show_latency(struct buf *out, const char *name, const char *help,
     metrics_latency(out, name, "", l);
 }
 
+static void show_queues(const struct queues *q, struct buf *out)
+{
+    static const char BYTES[] = "oneid_node_queue_bytes";
+    static const char REFUSED[] = "oneid_node_queue_refused_total";
+    static const char *const LABELS[] = {"queue=\"requests\"", "queue=\"incoming\"",
+                                         "queue=\"outgoing\"", "queue=\"log\""};
+    _Static_assert(sizeof LABELS / sizeof *LABELS == QUEUE_KINDS, "a queue without a name");
+    metrics_family(out, BYTES, METRIC_GAUGE, "Mail that waits in the node");
+    for (enum queue_kind k = 0; k < QUEUE_KINDS; k++)
+        metrics_value(out, BYTES, LABELS[k], queues_bytes(q, k));
+    metrics_family(out, REFUSED, METRIC_COUNTER, "Messages refused or dropped at a full queue");
+    for (enum queue_kind k = 0; k < QUEUE_KINDS; k++)
+        metrics_value(out, REFUSED, LABELS[k], queues_refused(q, k));
+}
+
 static void show_node(struct process *p, msec_t now, struct buf *out)
 {
     const struct process_metrics *f = &p->metrics;
@@ -186,6 +201,9 @@ static void show_node(struct process *p, msec_t now, struct buf *out)
     show_gauge(out, "oneid_node_shards", "Shards of the whole cluster", p->slots->n_shards);
     show_gauge(out, "oneid_node_disk_full", "1: the log cannot be written, writes are refused",
                atomic_load(&p->board->disk_full));
+    show_gauge(out, "oneid_node_disk_hang_seconds",
+               "Time for which the log has waited for the disk; 0 below 2 s",
+               (uint64_t)atomic_load(&p->board->disk_hang_ms) / 1000);
     show_gauge(out, "oneid_node_disk_free_bytes", "Free space on the data folder's file system",
                free_bytes);
     show_gauge(out, "oneid_node_disk_bytes", "Size of the data folder's file system", total_bytes);
@@ -212,6 +230,9 @@ static void show_node(struct process *p, msec_t now, struct buf *out)
     show_counter(out, "oneid_node_loop_commits_total",
                  "Transactions of the log that a loop synced itself",
                  metric_read(&f->loop_commits));
+    show_counter(out, "oneid_node_loop_stand_ins_total",
+                 "Slow syncs of a loop during which another thread ran it",
+                 metric_read(&f->stand_ins));
     show_latency(out, "oneid_node_query_seconds", "Duration of segment queries, without queueing",
                  &f->query);
     show_latency(out, "oneid_node_log_write_seconds", "Duration of synced log transactions",
@@ -238,6 +259,7 @@ void exporter_show(void *process, struct buf *out)
     for (size_t i = 0; shots && i < p->slots->n_shards; i++)
         n += take(p->board, (shard_id)i, now, &shots[n]);
     show_node(p, now, out);
+    show_queues(p->board->queues, out);
     show_security(p->net, out);
     show_shards(shots, n, out);
     show_ages(shots, n, out);
@@ -270,6 +292,10 @@ bool exporter_is_serving(void *process, struct buf *out)
     }
     if (atomic_load(&p->board->disk_full)) {
         say(out, "the disk is full");
+        return false;
+    }
+    if (atomic_load(&p->board->disk_hang_ms)) {
+        say(out, "the disk does not answer");
         return false;
     }
     for (size_t i = 0; i < p->slots->n_shards; i++) {

@@ -6,6 +6,7 @@
 #include "loop.h"
 #include "readiness.h"
 #include "state_jobs.h"
+#include "watchdog.h"
 
 #include <base/ram.h>
 #include <base/restart.h>
@@ -32,6 +33,7 @@ struct host {
     struct workers workers;
     struct log_writer *log_writer;
     struct loop loops[CLUSTER_LOOPS_MAX];
+    struct watchdog watchdog;
     struct http_server *http; /* NULL: the cluster file has no port for it */
     struct readiness readiness;
 };
@@ -146,7 +148,8 @@ static enum error_code start_threads(struct host *h, struct error *err)
                                     .workers = &h->workers};
         rc = loop_start(&h->loops[i], err);
     }
-    return rc;
+    h->watchdog = (struct watchdog){.process = p, .log = &h->log, .loops = h->loops};
+    return rc == ERR_OK ? watchdog_start(&h->watchdog, err) : rc;
 }
 
 static enum error_code wait_until_ready(struct host *h, struct error *err)
@@ -227,6 +230,7 @@ static void stop_loops(struct host *h)
         loop_wait_drained(&h->loops[i]);
     watch_thread_stop(h->workers.watch);
     transfer_thread_stop(h->workers.transfer);
+    watchdog_stop(&h->watchdog);
     for (size_t i = n; i-- > 0;)
         loop_stop(&h->loops[i]);
 }

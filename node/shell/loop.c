@@ -7,10 +7,10 @@
 
 enum { WAIT_MAX_MS = 1000 };
 
-static void wait_for_events(struct loop *l)
+static void wait_for_events(struct loop *l, msec_t most_ms)
 {
     msec_t left = l->due_ms - clock_mono_ms();
-    long timeout_ms = left < 0 ? 0 : left > WAIT_MAX_MS ? WAIT_MAX_MS : (long)left;
+    long timeout_ms = (long)(left < 0 ? 0 : left > most_ms ? most_ms : left);
     if (l->sockets)
         sockets_receive(l->sockets, timeout_ms, &l->events);
     else if (timeout_ms > 0)
@@ -22,7 +22,7 @@ static void send_all(struct loop *l, struct mails *network)
     if (l->sockets)
         sockets_perform(l->sockets, network);
     else
-        mailbox_put_all(&l->process->loops[0], network);
+        process_send_all(l->process, network);
 }
 
 static void take_mail(struct loop *l)
@@ -46,9 +46,7 @@ static _Noreturn void end_process(struct process *p, const struct mail *fatal)
     process_fatal(p, fatal->event, fatal->shard, fatal->error);
 }
 
-/* The log comes last, so that other nodes and threads work during the sync. `durable` gets the
- * writes that this thread has committed itself. */
-static void step(struct loop *l, struct mails *durable)
+static void step(struct loop *l)
 {
     struct effects effects = {0};
     struct node_time now = {clock_mono_us(), clock_wall_ms()};
@@ -61,7 +59,7 @@ static void step(struct loop *l, struct mails *durable)
     process_post_all(l->process, &effects.loops);
     for (struct mail *m; (m = mails_pop(&effects.work));)
         workers_put(l->workers, m);
-    log_writer_put(l->log, &effects.log, durable);
+    mails_append(&l->for_log, &effects.log);
 }
 
 static void tell_owner(struct loop *l)
@@ -74,23 +72,68 @@ static void tell_owner(struct loop *l)
     }
 }
 
+/* Takes `durable`: writes that the loop's thread has committed itself. */
+static void turn(struct loop *l, struct mails *durable)
+{
+    take_mail(l); /* first: it may hold earlier writes from the log thread */
+    mails_append(&l->events, durable);
+    step(l);
+    readers_look(&l->workers->readers);
+    if (l->no == 0)
+        workers_hurry(l->workers);
+    tell_owner(l);
+}
+
+/* The log comes last in a turn, so that other nodes and threads work during the sync. */
+static void write_log(struct loop *l, struct mails *durable)
+{
+    struct mails jobs = {0};
+    mails_append(&jobs, &l->for_log);
+    if (!jobs.first)
+        return;
+    atomic_store(&l->is_away, true);
+    (void)pthread_mutex_unlock(&l->lock);
+    log_writer_put(l->log, &jobs, durable);
+    atomic_store(&l->is_away, false);
+    if (pthread_mutex_trylock(&l->lock) == 0)
+        return;
+    process_post_all(l->process, durable); /* wakes the stand-in */
+    (void)pthread_mutex_lock(&l->lock);
+}
+
 static void *run(void *loop)
 {
     struct loop *l = loop;
     struct mails durable = {0};
+    (void)pthread_mutex_lock(&l->lock);
     while (l->stops < 2) {
-        if (!durable.first)
-            wait_for_events(l);
-        take_mail(l); /* first: it may hold earlier writes from the log thread */
-        mails_append(&l->events, &durable);
-        step(l, &durable);
-        readers_look(&l->workers->readers);
-        if (l->no == 0)
-            workers_hurry(l->workers);
-        tell_owner(l);
+        if (!durable.first && !l->for_log.first)
+            wait_for_events(l, WAIT_MAX_MS);
+        turn(l, &durable);
+        write_log(l, &durable);
     }
+    (void)pthread_mutex_unlock(&l->lock);
     mails_free(&durable);
     return NULL;
+}
+
+bool loop_borrow(struct loop *l)
+{
+    return atomic_load(&l->is_away) && pthread_mutex_trylock(&l->lock) == 0;
+}
+
+bool loop_stand_in(struct loop *l, msec_t wait_ms)
+{
+    if (!atomic_load(&l->is_away))
+        return false;
+    wait_for_events(l, wait_ms);
+    turn(l, &(struct mails){0});
+    return true;
+}
+
+void loop_give_back(struct loop *l)
+{
+    (void)pthread_mutex_unlock(&l->lock);
 }
 
 enum error_code loop_start(struct loop *l, struct error *err)
@@ -98,6 +141,7 @@ enum error_code loop_start(struct loop *l, struct error *err)
     char name[16];
     (void)snprintf(name, sizeof name, "loop-%u", l->no);
     (void)sem_init(&l->drained, 0, 0);
+    (void)pthread_mutex_init(&l->lock, NULL);
     return thread_start(&l->thread, name, run, l, err);
 }
 
@@ -127,4 +171,5 @@ void loop_stop(struct loop *l)
     post_stop(l);
     thread_join(&l->thread);
     (void)sem_destroy(&l->drained);
+    (void)pthread_mutex_destroy(&l->lock);
 }

@@ -1,4 +1,7 @@
-/* The thread of one loop: it waits for events, steps the core, and performs the effects. */
+/* The thread of one loop: it waits for events, steps the core, and performs the effects.
+ *
+ * While that thread syncs the log, another may borrow the loop and stand in for it. The jobs that
+ * the stand-in makes for the log wait in the loop, so that they keep their order. */
 #ifndef HOST_LOOP_H
 #define HOST_LOOP_H
 
@@ -23,14 +26,22 @@ struct loop {
 
     struct thread thread;
     sem_t drained;
-    /* The thread's own: */
+    _Atomic bool is_away; /* the thread is in log_writer_put */
+    pthread_mutex_t lock; /* of the rest; the thread holds it unless it is away */
     struct mails events;
+    struct mails for_log;
     msec_t due_ms;  /* monotonic: the next turn without events */
     unsigned stops; /* the first STOP drains the core, the second ends the thread */
     bool is_drained;
 };
 
 enum error_code loop_start(struct loop *l, struct error *err);
+
+/* Another thread. False: the loop's own thread is not away. */
+bool loop_borrow(struct loop *l);
+/* One turn, after a wait of at most `wait_ms`. False: there was none; give the loop back. */
+bool loop_stand_in(struct loop *l, msec_t wait_ms);
+void loop_give_back(struct loop *l);
 
 /* The owner calls these three in order. They do nothing unless the loop was started. */
 void loop_drain(struct loop *l);

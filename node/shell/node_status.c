@@ -5,14 +5,16 @@
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
-void node_status_disk(const struct process *p, uint64_t *free_bytes, uint64_t *total_bytes)
+void node_status_disk(struct process *p, uint64_t *free_bytes, uint64_t *total_bytes)
 {
     struct statvfs fs;
-    *free_bytes = *total_bytes = 0;
-    if (statvfs(p->folder, &fs) != 0)
-        return;
-    *free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
-    *total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
+    if (!p->board->disk_hang_ms) {
+        bool is_known = statvfs(p->folder, &fs) == 0;
+        metric_set(&p->metrics.disk_free, is_known ? (uint64_t)fs.f_bavail * fs.f_frsize : 0);
+        metric_set(&p->metrics.disk_total, is_known ? (uint64_t)fs.f_blocks * fs.f_frsize : 0);
+    }
+    *free_bytes = metric_read(&p->metrics.disk_free);
+    *total_bytes = metric_read(&p->metrics.disk_total);
 }
 
 static void encode(struct process *p, struct shared_log *log, struct buf *out)
@@ -34,6 +36,7 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
                                   .map_digest = map ? cluster_map_digest(map) : 0,
                                   .schema_digest = atomic_load(&p->schema_digest),
                                   .disk_full = atomic_load(&p->board->disk_full),
+                                  .disk_hang_ms = atomic_load(&p->board->disk_hang_ms),
                                   .is_stopping = atomic_load(&p->is_stopping),
                                   .log_bytes = atomic_load(&p->metrics.log_bytes),
                                   .refused = atomic_load(&p->board->refused),
@@ -44,7 +47,7 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
         if (board_read_report(p->board, (shard_id)i, now, &reports[i]))
             replicas[node.n_replicas++] = &reports[i].status;
     }
-    node.has_remains = remains_exist(p, log, &node);
+    node.has_remains = node.disk_hang_ms || remains_exist(p, log, &node);
     generated_pack(&node.base, out);
     board_release_map(map);
     free(replicas);

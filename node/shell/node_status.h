@@ -7,7 +7,8 @@
 
 /* On a worker. Takes the request. */
 void node_status_answer(struct process *p, struct shared_log *log, struct mail *request);
-/* The space on the file system of the node's folder; 0: not known. Any thread. */
-void node_status_disk(const struct process *p, uint64_t *free_bytes, uint64_t *total_bytes);
+/* The space on the file system of the node's folder; 0: not known. While the disk hangs, it
+ * is the last reading. Any thread. */
+void node_status_disk(struct process *p, uint64_t *free_bytes, uint64_t *total_bytes);
 
 #endif

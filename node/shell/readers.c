@@ -62,7 +62,7 @@ void readers_look(struct readers *r)
     if (now < due || !atomic_compare_exchange_strong(&r->look_ms, &due, now + LOOK_MS))
         return;
     uint64_t faults = atomic_exchange(&r->faults, 0);
-    if (faults >= COLD_FAULTS)
+    if (faults >= COLD_FAULTS || r->process->board->disk_hang_ms) /* a fault would not end */
         r->cold_ms = now;
     r->process->board->is_cold = r->cold_ms != 0 && now - r->cold_ms < COLD_MS;
     judge_starving(r, faults, now);

@@ -8,7 +8,7 @@ set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|ReplicatedCr
 # ... but for these, so that the sanitizer sees replicas come and go.
 set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere|briefly_away_needs_no_copy")
 # Also under the thread sanitizer.
-set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing")
+set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing|a_sole_node_answers")
 # In `tools/test all` only.
 set(long "one_importer_in_the_generated_order|^test_retail\\.|LongTest")
 
@@ -30,6 +30,10 @@ target_link_libraries(oneid-test-other-rules PRIVATE oneid_warnings oneid_node_s
 add_executable(oneid-test-failing-sync failing_sync.c ${PROJECT_SOURCE_DIR}/router/main.c)
 target_link_libraries(oneid-test-failing-sync PRIVATE oneid_warnings oneid_router_shell Threads::Threads)
 target_link_options(oneid-test-failing-sync PRIVATE LINKER:--wrap=fsync)
+add_executable(oneid-test-hanging-sync hanging_sync.c ${PROJECT_SOURCE_DIR}/node/main.c)
+target_link_libraries(oneid-test-hanging-sync PRIVATE oneid_warnings oneid_node_shell)
+target_link_options(oneid-test-hanging-sync PRIVATE LINKER:--wrap=fsync,--wrap=fdatasync,--wrap=write)
+add_dependencies(threaded_tests oneid-test-hanging-sync)
 
 # Only for the linter: test_old_library.py builds these against an installed tree.
 add_library(oneid-test-old-programs OBJECT EXCLUDE_FROM_ALL old_library/calls.c old_library/example.c)

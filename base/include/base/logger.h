@@ -16,6 +16,9 @@ struct log;
  * copied and starts each line after the time. */
 enum error_code log_open(const char *path, const char *who, enum log_level least, struct log **out,
                          struct error *err);
+/* Before other threads log. From then on a file that blocks delays one line by 100 ms. Later lines
+ * wait in memory; beyond 64 KiB they are dropped and counted. ERR_NOMEM. */
+enum error_code log_never_block(struct log *log, struct error *err);
 /* Opens the same path again (after a rotation); keeps the old file when that fails. */
 enum error_code log_reopen(struct log *log, struct error *err);
 void log_close(struct log *log);
@@ -27,6 +30,7 @@ void log_event(struct log *log, enum log_level level, const char *event, const c
 /* For frequent lines, at level info. The line waits for log_flush, log_event or a full buffer. */
 void log_event_buffered(struct log *log, const char *event, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* Waits until all lines are written. */
 void log_flush(struct log *log);
 
 #endif

@@ -136,6 +136,7 @@ struct oneid_node {
     size_t n_replicas;
     const struct oneid_release *release;
     uint32_t rules; /* that its folder has recorded; only programs that support them open it */
+    int64_t disk_hang_ms; /* its log has waited so long for the disk; 0: less than 2 s */
 };
 
 /* Events that were refused, or parts that were left out; names, never values. */

@@ -135,7 +135,10 @@ static void on_send(struct group *g, const struct replica_send *send)
     struct mail *m = mail_new(MAIL_SEND);
     m->number = send->after_seq;
     bundle_put_item(&m->bytes, &item);
-    mails_push(&g->held, m);
+    if (mail_admit(m, g->turn->board->queues, QUEUE_LOG, g->shard))
+        mails_push(&g->held, m);
+    else
+        mail_free(m);
 }
 
 static void on_write(struct group *g, const struct replica_write *w)
@@ -143,7 +146,9 @@ static void on_write(struct group *g, const struct replica_write *w)
     if (g->written_seq == g->durable_seq)
         g->progress_ms = g->turn->now;
     g->written_seq = w->seq;
-    turn_job(g->turn, MAIL_WRITE, g->shard)->write = *w;
+    struct mail *m = turn_job(g->turn, MAIL_WRITE, g->shard);
+    m->write = *w;
+    mail_charge(m, g->turn->board->queues, QUEUE_LOG, g->shard);
 }
 
 static void on_commit(struct group *g, const struct replica_entry *entry)

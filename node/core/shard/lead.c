@@ -39,7 +39,7 @@ static const struct replica_member *voter_on(const struct sight *v, node_id node
  */
 static bool is_stuck(const struct group *g)
 {
-    return g->turn->board->disk_full ||
+    return g->turn->board->disk_full || g->turn->board->disk_hang_ms ||
            (g->written_seq > g->durable_seq && g->turn->now - g->progress_ms >= STUCK_MS);
 }
 

@@ -530,6 +530,8 @@ bool shard_hear(struct shard *s, node_id from, const struct bundle_item *item)
 {
     if (!is_running(s) || applier_is_behind(&s->applier))
         return false;
+    if (!s->group.role.leader && !queues_admit(s->turn->board->queues, QUEUE_LOG, s->id))
+        return false;
     if (item->type == BUNDLE_BEAT)
         return group_hear_beat(&s->group, from, item->token);
     group_receive(&s->group, item);

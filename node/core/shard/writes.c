@@ -53,6 +53,8 @@ void writes_add(struct writes *w, struct mail *request)
         turn_redirect(t, request, group_leader(w->group));
     else if (t->board->disk_full)
         turn_refuse(t, request, ERR_DISK_FULL, "the node's disk is full");
+    else if (t->board->disk_hang_ms)
+        turn_refuse(t, request, ERR_BUSY, "the node's disk does not answer");
     else if (w->applier->memtable_bytes > MEMTABLE_OVERFLOW * t->limits.memtable ||
              applier_pressure(w->applier) >= MEMORY_STOP_LEADER)
         turn_refuse(t, request, ERR_BUSY, "a checkpoint is behind");
@@ -90,7 +92,8 @@ static struct batch *begin_entry(struct writes *w)
 static bool can_submit(const struct writes *w)
 {
     return w->group->role.leader && w->n_flying < FLYING_MAX && !lead_is_transferring(w->lead) &&
-           w->applier->backlog_bytes < BACKLOG_BYTES;
+           w->applier->backlog_bytes < BACKLOG_BYTES &&
+           queues_have_room(w->group->turn->board->queues, QUEUE_LOG, w->group->shard);
 }
 
 static void push_flying(struct writes *w, struct batch *b)

@@ -26,6 +26,7 @@ void board_init(struct board *b)
 {
     (void)pthread_mutex_init(&b->lock, NULL);
     b->shards = zalloc_or_abort(b->slots->n_shards * sizeof *b->shards);
+    b->queues = queues_open(b->queue_bytes);
     b->time_ahead = TIME_UNKNOWN;
     b->pace.deadline_ms = (msec_t)b->config->scrub_seconds * 1000;
 }
@@ -40,6 +41,7 @@ void board_close(struct board *b)
 {
     release(b->map);
     free(b->shards);
+    queues_close(b->queues);
     (void)pthread_mutex_destroy(&b->lock);
 }
 

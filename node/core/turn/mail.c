@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 struct mail *mail_new(enum mail_kind kind)
@@ -20,11 +21,29 @@ void mail_free(struct mail *m)
         replica_close(m->opening->replica);
         free(m->opening);
     }
+    queues_release(&m->charge);
     buf_free(&m->bytes);
     committed_free(m->committed);
     free(m->entries);
     free(m->error);
     free(m);
+}
+
+void mail_charge(struct mail *m, struct queues *q, enum queue_kind kind, unsigned holder)
+{
+    size_t bytes = sizeof *m + m->bytes.cap;
+    for (size_t i = 0; i < m->write.n_entries; i++)
+        bytes += m->write.entries[i].data.len;
+    assert(!m->charge.queues);
+    m->charge = queues_charge(q, kind, holder, bytes);
+}
+
+bool mail_admit(struct mail *m, struct queues *q, enum queue_kind kind, unsigned holder)
+{
+    if (!queues_admit(q, kind, holder))
+        return false;
+    mail_charge(m, q, kind, holder);
+    return true;
 }
 
 static struct mail *of_message(enum mail_kind kind, const struct envelope *e, struct buf *message)

@@ -57,6 +57,7 @@ void damage_found(struct process *p, const char *event, shard_id shard, const st
               p->node, shard, error_name(why->code), why->msg);
     struct shard_folder f = shard_folder_of(p, shard);
     damage_note(&f, why->msg);
+    log_flush(p->log);
     (void)restart_now();
     process_fatal(p, event, shard, why);
 }

@@ -49,6 +49,14 @@ void shared_log_release(struct shared_log *l)
     (void)pthread_cond_broadcast(&l->released);
 }
 
+uint64_t shared_log_holding(struct shared_log *l)
+{
+    (void)pthread_mutex_lock(&l->lock);
+    uint64_t holding = l->served_ticket == l->next_ticket ? 0 : l->served_ticket + 1;
+    (void)pthread_mutex_unlock(&l->lock);
+    return holding;
+}
+
 enum error_code shared_log_finish(struct shared_log *l, enum error_code rc, struct error *err)
 {
     if (rc == ERR_OK)

@@ -29,6 +29,8 @@ struct wal *shared_log_hold(struct shared_log *l);
 /* False: another thread holds the log. */
 bool shared_log_try_hold(struct shared_log *l);
 void shared_log_release(struct shared_log *l);
+/* A number that stays the same while one thread goes on holding the log. 0: it is free. */
+uint64_t shared_log_holding(struct shared_log *l);
 
 /* The holder. Commits the open transaction if `rc` is ERR_OK; else aborts it and returns `rc`. */
 enum error_code shared_log_finish(struct shared_log *l, enum error_code rc, struct error *err);

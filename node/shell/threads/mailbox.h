@@ -1,4 +1,5 @@
-/* Carries mail from any thread to one receiver, in order. A list costs one wake-up. */
+/* Carries mail from any thread to one receiver, in order. A list costs one wake-up. A mailbox
+ * refuses nothing: mail is bounded where it is made (turn/queues.h). */
 #ifndef PROCESS_MAILBOX_H
 #define PROCESS_MAILBOX_H
 

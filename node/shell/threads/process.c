@@ -40,9 +40,30 @@ void process_close(struct process *p)
     (void)pthread_mutex_destroy(&p->schema_lock);
 }
 
+/* False: it has freed the mail. Only messages may get lost, as they can in the network. */
+static bool admit(struct process *p, struct mail *m)
+{
+    if ((m->kind != MAIL_ANSWER && m->kind != MAIL_SEND) ||
+        mail_admit(m, p->board->queues, QUEUE_OUTGOING, m->kind))
+        return true;
+    mail_free(m);
+    return false;
+}
+
 void process_post(struct process *p, struct mail *m)
 {
-    mailbox_put(&p->loops[m->loop], m);
+    if (admit(p, m))
+        mailbox_put(&p->loops[m->loop], m);
+}
+
+void process_send_all(struct process *p, struct mails *network)
+{
+    struct mails admitted = {0};
+    for (struct mail *m; (m = mails_pop(network));) {
+        if (admit(p, m))
+            mails_push(&admitted, m);
+    }
+    mailbox_put_all(&p->loops[0], &admitted);
 }
 
 void process_post_all(struct process *p, struct mails *list)
@@ -138,5 +159,6 @@ void process_fatal(const struct process *p, const char *event, shard_id shard,
               "node=%u shard=%u code=%s action=stopping text=\"%s\"", p->node, shard,
               error_name(err->code), err->msg);
     (void)fprintf(stderr, "oneid-node %u: %s: %s\n", p->node, event, err->msg);
+    log_flush(p->log);
     _exit(1);
 }

@@ -9,7 +9,8 @@
 
 struct process_metrics {
     struct latency query, log_write, checkpoint;
-    metric queries_failed, checkpoints_failed, log_bytes, loop_commits;
+    metric queries_failed, checkpoints_failed, log_bytes, loop_commits, stand_ins;
+    metric disk_free, disk_total; /* as last read */
     metric folds, folds_failed, read_ahead;
 };
 
@@ -44,10 +45,13 @@ enum error_code process_open(struct process *p, struct error *err);
 /* Closes the states and the net. Accepts a zeroed process. */
 void process_close(struct process *p);
 
-/* Gives a finished job or an ANSWER to the loop `m->loop`. */
+/* Gives a finished job or an ANSWER to the loop `m->loop`. An ANSWER is dropped if too many wait.
+ */
 void process_post(struct process *p, struct mail *m);
-/* The same for a list, with one wake-up for each loop. */
+/* The same for a list without ANSWERs, with one wake-up for each loop. */
 void process_post_all(struct process *p, struct mails *list);
+/* Gives effects.network to loop 0. Messages are dropped if too many wait. */
+void process_send_all(struct process *p, struct mails *network);
 /* Answers with a SHARD_REPLY of `n` replies. Takes `message`, begun with envelope_begin. */
 void process_reply(struct process *p, const struct mail *request, struct buf *message, size_t n);
 void process_refuse(struct process *p, const struct mail *request, enum error_code code,

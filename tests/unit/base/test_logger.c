@@ -2,9 +2,12 @@
 
 #include "tempdir.h"
 
+#include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -69,11 +72,46 @@ static void test_logger_reopen_follows_a_rotation(void **state)
     tempdir_remove(dir);
 }
 
+static void test_logger_outlasts_a_file_that_blocks(void **state)
+{
+    (void)state;
+    enum { LINES = 1000 };
+    static char text[1 << 20];
+    char *dir = tempdir_make();
+    const char *path = tempdir_path(dir, "fifo");
+    struct log *log;
+    size_t len = 0, kept = 0, dropped = 0, more = 0;
+    assert_int_equal(mkfifo(path, 0600), 0);
+    int fd = open(path, O_RDWR);
+    assert_int_equal(log_open(path, "r", LOG_LEVEL_INFO, &log, NULL), ERR_OK);
+    assert_int_equal(log_never_block(log, NULL), ERR_OK);
+    for (int i = 0; i < LINES; i++)
+        log_event(log, LOG_LEVEL_INFO, "line", "n=%0500d", i);
+    for (; more < LINES && !strstr(text, "log_lines_dropped"); more++) {
+        ssize_t n = read(fd, text + len, sizeof text - 1 - len);
+        assert_true(n > 0);
+        len += (size_t)n;
+        log_event(log, LOG_LEVEL_INFO, "line", "n=%0500d", 0);
+    }
+    log_close(log);
+    assert_int_equal(write(fd, "", 1), 1);
+    assert_true(read(fd, text + len, sizeof text - 1 - len) > 0);
+    for (const char *at = text; (at = strstr(at, " line n=")); at++)
+        kept++;
+    for (const char *at = text; (at = strstr(at, " lines=")); at++)
+        dropped += strtoul(at + strlen(" lines="), NULL, 10);
+    assert_true(dropped > 0);
+    assert_int_equal(kept + dropped, LINES + more);
+    (void)close(fd);
+    tempdir_remove(dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_logger_writes_one_line_an_event),
         cmocka_unit_test(test_logger_reopen_follows_a_rotation),
+        cmocka_unit_test(test_logger_outlasts_a_file_that_blocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

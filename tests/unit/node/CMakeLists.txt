@@ -133,6 +133,7 @@ target_include_directories(test_remains PRIVATE $<TARGET_PROPERTY:oneid_node_she
 oneid_test(NAME test_workers SOURCES test_workers.c process_rig.c USES oneid_node_shell THREADS)
 target_include_directories(test_workers PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 target_link_options(test_workers PRIVATE -Wl,--wrap=state_jobs_checkpoint)
-foreach(test test_transfer_thread test_shard_install)
+oneid_test(NAME test_queues SOURCES test_queues.c node_rig.c process_rig.c USES oneid_node_shell)
+foreach(test test_queues test_transfer_thread test_shard_install)
     target_include_directories(${test} PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 endforeach()

@@ -19,6 +19,7 @@ struct rig_node {
     struct mails events[RIG_LOOPS_MAX];
     msec_t due[RIG_LOOPS_MAX];
     bool is_cut_off;
+    bool is_stalled[RIG_LOOPS_MAX];      /* the loop takes no turns */
     bool holds[MAIL_FATAL];              /* jobs of these kinds wait in `held` */
     enum error_code results[MAIL_FATAL]; /* of checkpoints and scrub jobs */
     struct mails held;

@@ -323,6 +323,9 @@ static void test_disks_and_checkpoints(void **state)
     w->nodes[0][0].disk_full = true;
     assert_int_equal(found(w, NULL, 1, FINDING_DISK_FULL).node, 1);
     w->nodes[0][0].disk_full = false;
+    w->nodes[0][0].disk_hang_ms = 3000;
+    assert_int_equal(found(w, NULL, 1, FINDING_DISK_HANGS).node, 1);
+    w->nodes[0][0].disk_hang_ms = 0;
     w->nodes[0][0].disk_free = 4;
     (void)found(w, NULL, 1, FINDING_DISK_NEARLY_FULL);
     w->nodes[0][0].disk_total = UINT64_C(100) << 40; /* four hundredths of that are plenty */

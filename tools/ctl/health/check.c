@@ -198,6 +198,16 @@ struct oneid_result *data_check_run(struct oneid_client *c)
     }
 }
 
+/* The data check would wait for a checkpoint of that node. */
+static bool has_hanging_disk(const struct findings *f)
+{
+    for (size_t i = 0; i < f->n; i++) {
+        if (f->list[i].kind == FINDING_DISK_HANGS)
+            return true;
+    }
+    return false;
+}
+
 int run_check(const struct options *o)
 {
     if (o->quick)
@@ -205,6 +215,14 @@ int run_check(const struct options *o)
     struct findings f = {0};
     struct session s = {0};
     int rc = health_look(o, &f);
+    if (rc == EXIT_OK && has_hanging_disk(&f)) {
+        if (o->json)
+            emit_all(&f, NULL, false);
+        else
+            show_all(&f, NULL);
+        (void)fputs("the data was not checked, because a disk hangs\n", stderr);
+        rc = EXIT_PROBLEM;
+    }
     if (rc == EXIT_OK)
         rc = session_open(&s, o);
     if (rc == EXIT_OK) {

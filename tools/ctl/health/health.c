@@ -307,7 +307,8 @@ static void check_folders(struct look *l, const struct oneid_replica *leader)
 static void check_place(struct look *l, const struct oneid_replica *leader, uint16_t node)
 {
     const struct oneid_node *wanted = cluster_status_node(l->v, leader->wanted);
-    if (node == leader->wanted || leader->led_ms < HEALTH_ELSEWHERE_MS || !wanted)
+    if (node == leader->wanted || leader->led_ms < HEALTH_ELSEWHERE_MS || !wanted ||
+        wanted->disk_hang_ms)
         return;
     struct finding *f = finding_add(l, FINDING_LEADER_ELSEWHERE);
     f->shard = mark_of_shard(leader->shard);
@@ -440,6 +441,14 @@ static void check_disk(struct look *l, const struct oneid_node *n)
         finding_says(f, "node %u cannot write its log: its disk is full, it refuses writes",
                      n->node);
         finding_remedy(f, "free space on node %u: it resumes automatically", n->node);
+    } else if (n->disk_hang_ms) {
+        f = finding_add(l, FINDING_DISK_HANGS);
+        finding_says(f, "the disk of node %u has not answered for %" PRId64 " s: it stores nothing",
+                     n->node, n->disk_hang_ms / 1000);
+        finding_remedy(f,
+                       "check that disk (dmesg, iostat): the node resumes when it answers; if it "
+                       "is broken, stop the node and run oneidctl node replace %u NEW ENDPOINT",
+                       n->node);
     } else if (n->disk_total && n->disk_free < n->disk_total / 100 * HEALTH_DISK_PERCENT &&
                n->disk_free >> 20 < HEALTH_DISK_MIB) {
         f = finding_add(l, FINDING_DISK_NEARLY_FULL);

@@ -23,6 +23,7 @@
     X(REPLICA_LAGS, "replica_lags")                                                                \
     X(LEADER_ELSEWHERE, "leader_elsewhere")                                                        \
     X(DISK_FULL, "disk_full")                                                                      \
+    X(DISK_HANGS, "disk_hangs")                                                                    \
     X(DISK_NEARLY_FULL, "disk_nearly_full")                                                        \
     X(CHECKPOINT_BEHIND, "checkpoint_behind")                                                      \
     X(REPLICA_DIFFERS, "replica_differs")                                                          \

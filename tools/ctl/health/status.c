@@ -112,6 +112,7 @@ static void emit_nodes(struct emit *e, const struct cluster_status *v)
             emit_unsigned(e, "disk_free", n->disk_free);
             emit_unsigned(e, "disk_total", n->disk_total);
             emit_bool(e, "disk_full", n->disk_full);
+            emit_integer(e, "disk_hang_ms", n->disk_hang_ms);
             emit_bool(e, "stopping", n->is_stopping);
             emit_bool(e, "remains", n->has_remains);
             releases_emit(e, n->release);
@@ -224,6 +225,8 @@ static void show_node(const struct cluster_status *v, const struct oneid_node *n
         (void)printf(", disk %.0f %% free", 100 * (double)n->disk_free / (double)n->disk_total);
     if (place && place->state != ONEID_NODE_IN)
         (void)printf(", %s", node_state_name(place->state));
+    if (n->disk_hang_ms)
+        (void)printf(", DISK HANGS");
     (void)printf(", release %s%s%s\n", releases_name(n->release), n->disk_full ? ", DISK FULL" : "",
                  n->is_stopping ? ", shutting down" : "");
 }

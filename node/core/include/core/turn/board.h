@@ -79,9 +79,14 @@ struct board {
         *slots; /* the map that the folder would found from: cluster id, slots */
     node_id node;
     struct log *log;
+    uint64_t queue_bytes;       /* the limit of `queues` */
     struct board_shard *shards; /* by id, slots->n_shards of them */
+    struct queues *queues;
 
     struct memory_budget budget;
+    /* Set by the shell: the log has waited for the disk for so long. 0: it does not hang. */
+    _Atomic msec_t disk_hang_ms;
+
     _Atomic folder_id folder; /* may change until the node has founded or joined */
     _Atomic bool disk_full;   /* set by the shell: the log cannot be written */
     _Atomic bool is_cold;     /* set by the shell: reading rows has lately waited for the disk */
@@ -99,7 +104,7 @@ struct board {
     struct pace pace;
 };
 
-/* The caller sets the constant fields but `shards`,  and zeroes the rest. */
+/* The caller sets the constant fields but `shards` and `queues`, and zeroes the rest. */
 void board_init(struct board *b);
 void board_close(struct board *b);
 

@@ -7,6 +7,7 @@
 #define TURN_MAIL_H
 
 #include <cluster/map.h>
+#include <core/turn/queues.h>
 #include <proto/envelope.h>
 #include <proto/frame.h>
 #include <raft/replica.h>
@@ -115,6 +116,7 @@ struct mail {
     struct replica_write write;
     struct state *state; /* borrowed */
     const char *event;   /* static */
+    struct charge charge;
     /* Owned, from malloc: */
     struct replica_entry *entries; /* one allocation with their data */
     struct committed *committed;
@@ -137,6 +139,11 @@ struct effects {
 struct mail *mail_new(enum mail_kind kind);
 /* Frees all that it owns. Accepts NULL. */
 void mail_free(struct mail *m);
+
+/* Counts the mail, with its bytes or entries, in that queue until it is freed. */
+void mail_charge(struct mail *m, struct queues *q, enum queue_kind kind, unsigned holder);
+/* The same if the holder has room. False: the caller refuses or drops the mail. */
+bool mail_admit(struct mail *m, struct queues *q, enum queue_kind kind, unsigned holder);
 
 /* An ANSWER. Takes `message`, which was begun with envelope_begin, and fills in its envelope. */
 struct mail *mail_answer(const struct peer *to, const struct envelope *e, struct buf *message);

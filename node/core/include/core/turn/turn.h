@@ -18,6 +18,7 @@ struct node_limits {
     uint64_t log_keep;  /* log that a replica keeps below its checkpoint */
     uint64_t log_rest;  /* the same, once all replicas have all entries */
     uint64_t log_join;  /* further log while a state is copied */
+    uint64_t queue;     /* of each kind of waiting mail: queues.h */
     size_t entry_cache; /* applied entries that a replica keeps in memory */
     size_t turn;        /* entries that a turn applies itself; workers apply more */
 };
