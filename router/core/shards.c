@@ -561,8 +561,7 @@ static void take_replies(struct shards *s, struct sent *b, const struct envelope
                   b->shard, err.msg);
         return;
     }
-    hear_clock(s, e->body); /* before the askers, which may write at once */
-    n = b->n;               /* surplus replies answer nothing */
+    n = b->n; /* surplus replies answer nothing */
     struct sent batch = settle(s, b);
     for (size_t i = 0; i < n; i++)
         replies[i].age_ms = e->flags;
@@ -573,6 +572,8 @@ static void take_replies(struct shards *s, struct sent *b, const struct envelope
 void shards_on_answer(struct shards *s, node_id from, const struct envelope *e, struct arena *arena)
 {
     struct sent *b = sent_of(s, e->request_id);
+    if (e->type == MESSAGE_SHARD_REPLY)
+        hear_clock(s, e->body); /* before the askers, which may write at once */
     if (e->request_id == 0 || b->request_id != e->request_id || b->node != from)
         return;
     if (e->type == MESSAGE_SHARD_REPLY && e->shard == b->shard)

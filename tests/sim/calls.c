@@ -2,6 +2,7 @@
  * must answer each request once, on its connection, by its deadline. */
 #include "sim.h"
 
+#include "causes.h"
 #include "upkeep.h"
 
 #include <assert.h>
@@ -104,6 +105,8 @@ static void take_response(struct world *w, struct call *c, const struct response
     c->is_answered = true;
     w->seen.timeouts += a->code == ERR_TIMEOUT;
     check_deadline(w, c);
+    if (c->kind == CALL_MESSAGE && a->code == ERR_OK)
+        causes_on_acked(w, c);
     if (c->kind == CALL_MESSAGE)
         client_on_answer(w, c->number, a);
     else if (c->kind == CALL_READ)

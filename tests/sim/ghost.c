@@ -285,7 +285,8 @@ static bool refresh_one(void *ctx, struct bytes key, struct bytes value)
         load(w, g, &r);
         if (w->plan.changes_people)
             load_graph(w, g, &r);
-        check_change(w, &was, g, f->command);
+        if (f->command)
+            check_change(w, &was, g, f->command);
     } else {
         world_fail(w, "the record of %" PRIx64 " does not decode", g->id);
     }
@@ -313,6 +314,18 @@ static void refresh_index(struct world *w, uint32_t shard, const struct command 
                                      : !is_given_back(w, e, c) && !people_is_ending(w, i)))
             world_fail(w, "the index version of %s falls (7)", w->ids[i].text);
         *e = now;
+    }
+}
+
+void ghost_load_all(struct world *w)
+{
+    while (w->n_ghosts > 0)
+        ghost_clear(&w->ghosts[--w->n_ghosts]);
+    memset(w->index, 0, sizeof w->index);
+    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+        refresh_index(w, s, NULL);
+        store_scan(w->shards[s].store, bytes_of_str("P"), refresh_one,
+                   &(struct refreshing){w, s, NULL});
     }
 }
 

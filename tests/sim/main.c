@@ -45,6 +45,7 @@ static const uint64_t KEPT_SEEDS[] = {72,    86,      361,     1177,    2744,   
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
 #define BOOK_COUNTS(X) X(blocks) X(retirements) X(too_old) X(too_large) X(switches) X(debts)
 #define SALE_COUNTS(X) X(corrections) X(refunds) X(voids) X(reunions) X(partings) BOOK_COUNTS(X)
+#define BACKUP_COUNTS(X) X(restores) X(open_restores) X(resumptions)
 #define NODE_COUNTS(X)                                                                             \
     X(installs)                                                                                    \
     X(trims)                                                                                       \
@@ -58,7 +59,9 @@ static const uint64_t KEPT_SEEDS[] = {72,    86,      361,     1177,    2744,   
 struct totals {
     uint64_t commands;
 #define FIELD(name) uint64_t name;
-    COUNTS(FIELD) ROUTER_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) SALE_COUNTS(FIELD) NODE_COUNTS(FIELD)
+    COUNTS(FIELD)
+    ROUTER_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) SALE_COUNTS(FIELD) NODE_COUNTS(FIELD)
+        BACKUP_COUNTS(FIELD)
 #undef FIELD
 };
 
@@ -73,6 +76,7 @@ static void add(struct totals *t)
     PEOPLE_COUNTS(ADD)
     SALE_COUNTS(ADD)
     NODE_COUNTS(ADD)
+    BACKUP_COUNTS(ADD)
 #undef ADD
 }
 
@@ -122,6 +126,7 @@ static bool is_lively(const struct totals *t, uint64_t seeds)
     ROUTER_COUNTS(SHOW)
     PEOPLE_COUNTS(SHOW)
     SALE_COUNTS(SHOW)
+    BACKUP_COUNTS(SHOW)
 #undef SHOW
     printf("\n");
     return seeds < 1000 || all;

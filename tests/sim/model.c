@@ -1,5 +1,7 @@
 #include "sim.h"
 
+#include "causes.h"
+
 #include <base/hash.h>
 #include <cluster/schema_version.h>
 #include <segment/catalogue.h>
@@ -118,6 +120,7 @@ static void apply_command(struct world *w, uint32_t shard, msec_t now, const str
     trace_command(w, shard, c, &r);
     *answers = model_hash_reply(w, *answers, &r);
     ghost_refresh(w, shard, c, &r);
+    causes_on_command(w, shard, c);
     count_note(w);
     if (!w->failed)
         check_state(w);
@@ -140,6 +143,7 @@ static uint64_t apply_entry(struct world *w, uint32_t shard, struct bytes entry)
 
     check_time(w, shard, r.time_ms);
     while (ok && entry_next(&r, &items, &body)) {
+        causes_on_request(w, shard, r.time_ms, body);
         ok = command_decode(body, items, &w->scratch, &list, &n, NULL) == ERR_OK;
         for (size_t i = 0; ok && i < n && !w->failed; i++)
             apply_command(w, shard, r.time_ms, &list[i], &answers);
@@ -159,6 +163,7 @@ void model_commit(struct world *w, uint32_t shard, const struct replica_entry *e
     s->committed = e->index;
     w->seen.changes += e->type == REPLICA_CHANGE && e->index > 1;
     mark(w, s, e->type == REPLICA_COMMAND ? apply_entry(w, shard, e->data) : 0);
+    causes_on_entry(w, shard, e->type == REPLICA_COMMAND ? e->data : bytes_of(NULL, 0));
     index_set_applied(s->index, e->index);
     (void)index_publish(s->index);
 }

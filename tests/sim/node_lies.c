@@ -94,6 +94,8 @@ WRAP(void, writes_step, struct writes *w)
             return;
         w->flying->term = e->term;
     }
+    if (world_lacks(&the_world, MUTATION_ENTRY_IGNORES_CLOCK))
+        w->cause_ms = 0;
     __real_writes_step(w);
 }
 

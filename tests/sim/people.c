@@ -85,8 +85,26 @@ uint64_t people_owner_of(const struct world *w, uint32_t message)
     return w->lives->under[message]->digest;
 }
 
+bool people_is_erased(const struct world *w, one_id person)
+{
+    for (size_t i = 0; i < w->lives->n; i++) {
+        if (w->lives->all[i].erased_with == person)
+            return true;
+    }
+    return false;
+}
+
+one_id people_erased_with(const struct world *w, uint32_t message)
+{
+    return w->lives->under[message]->erased_with;
+}
+
 bool people_is_ending(const struct world *w, uint32_t id)
 {
+    for (size_t i = 0; w->is_restored && i < w->n_ghosts; i++) {
+        if (w->ghosts[i].state == PROFILE_ERASING && (w->ghosts[i].ids & bit(id)))
+            return true;
+    }
     return w->lives && (w->lives->ending & bit(id));
 }
 

@@ -17,6 +17,11 @@ static bool is_of_replicas(enum mutation m)
     return m >= MUTATION_ACK_UNCOMMITTED && m <= MUTATION_STAY_AT_SILENT;
 }
 
+static bool is_of_backups(enum mutation m)
+{
+    return m >= MUTATION_WRITES_NO_CLOCK && m < MUTATION_EPOCH_OPEN;
+}
+
 /* Large groups are expensive, so they get fewer shards and fewer messages. */
 static void plan_groups(struct world *w)
 {
@@ -132,6 +137,22 @@ static void plan_coups(struct world *w)
     p->election_ms = 200;
 }
 
+/* Routers finish each other's merges, and have few writes of their own that tell them the time. */
+static void plan_helpers(struct world *w)
+{
+    struct plan *p = &w->plan;
+
+    p->n_routers = ROUTERS_MAX;
+    p->n_ids = IDS_MAX;
+    p->n_reads = 10;
+    p->hot = 0;
+    p->issue_ms = 10000;
+    p->loss = 80;
+    p->limits.sweep_ms = 100;
+    p->limits.sweep_quiet = SHARDS_MAX;
+    p->limits.sweep_age_ms = 0;
+}
+
 /* Few identities, so that operators and events collide. */
 static void plan_people(struct world *w)
 {
@@ -179,6 +200,8 @@ void plan_make(struct world *w)
 
     p->changes_people =
         w->mutation == MUTATION_NONE ? world_chance(w, 500) : w->mutation >= MUTATION_EPOCH_OPEN;
+    /* By the seed's number, which no kept seed has. */
+    p->restores = w->mutation == MUTATION_NONE ? w->seed % 8 / 2 == 2 : is_of_backups(w->mutation);
     plan_groups(w);
     plan_routers(w);
     plan_nodes(w);
@@ -213,6 +236,8 @@ void plan_make(struct world *w)
     plan_chaos(w);
     if (is_rough)
         plan_rough(w);
+    if (w->mutation == MUTATION_READS_NO_CLOCK)
+        plan_helpers(w);
     if (w->mutation == MUTATION_ANSWER_BY_INDEX || w->mutation == MUTATION_READ_NO_QUORUM ||
         (p->n_replicas == 3 && w->seed % 7 == 0))
         plan_coups(w);

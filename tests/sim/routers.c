@@ -1,6 +1,8 @@
 /* The simulated shell of the real router core: the counterpart of router/shell. */
 #include "sim.h"
 
+#include "causes.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -29,6 +31,7 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
     *p = (struct packet){.router = r->number, .node = node - 1, .link = node, .life = r->life};
     buf_put(&p->body, message.data, message.len);
     lies_to_node(r->world, p);
+    causes_to_node(r->world, p);
     if (schema_is_held_back(r->world, p))
         packet_free(p);
     else
@@ -142,6 +145,11 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .audit = audit,
                                           .set_timezone = set_timezone};
 
+const struct router_ports *routers_ports(void)
+{
+    return &PORTS;
+}
+
 /* --- turns --- */
 
 static struct router_time time_of(const struct world *w)
@@ -218,6 +226,7 @@ void routers_turn(struct world *w, uint32_t router, enum event_kind cause)
     router_begin_turn(r->core, time_of(w));
     for (struct packet *p; (p = take_packet(r)); packet_free(p)) {
         lies_to_router(w, p);
+        causes_to_router(w, p);
         router_on_node(r->core, p->link, buf_bytes(&p->body));
     }
     if (cause == EVENT_LINKS)

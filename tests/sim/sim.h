@@ -27,6 +27,8 @@
  * shop.c    versions, voids, refunds    sale.c       what they add up to
  * till.c    which of them count         basket.c     people compared with that
  * pages.c   histories and statements    book_lies.c  mutations of records
+ * causes.c  clocks on the wire          restore.c    cuts of the logs
+ * census.c  invariants of a cut         resend.c     a router after a restore
  */
 #ifndef SIM_SIM_H
 #define SIM_SIM_H
@@ -113,6 +115,12 @@ enum mutation {
     MUTATION_NEVER_WAKES,
     MUTATION_AGE_STANDS,
     MUTATION_STUCK_LEADER,
+    /* These need restores. */
+    MUTATION_WRITES_NO_CLOCK,
+    MUTATION_READS_NO_CLOCK,
+    MUTATION_REPEATS_NO_CLOCK,
+    MUTATION_ENTRY_IGNORES_CLOCK,
+    MUTATION_CUT_NO_PREFIX,
     /* These need operators and spends. */
     MUTATION_EPOCH_OPEN,
     MUTATION_FORCE_ALL,
@@ -473,6 +481,7 @@ struct plan { /* the seed's choices */
     uint32_t crash, crash_within, blackout, cut, mend, slow_disk, bad_disk, clock,
         pause; /* of 1000 */
     bool has_admin;
+    bool restores;   /* the logs are kept, and cut at the end */
     bool hears_ends; /* nodes detect closed connections, sometimes wrongly */
     bool changes_schema, changes_people;
     bool keeps_newest; /* of phones */
@@ -525,6 +534,8 @@ struct world {
     struct lives *lives;   /* people.c */
     struct sights *sights; /* sights.c */
     struct till *till;     /* till.c */
+    struct causes *causes; /* causes.c */
+    bool is_restored;      /* it is the view of a census */
     struct ghost *ghosts;
     size_t n_ghosts, cap_ghosts;
     struct ghost_entry index[IDS_MAX];
@@ -546,6 +557,7 @@ struct world {
             old_ids;
         uint64_t corrections, refunds, voids, reunions, partings, blocks, retirements, too_old,
             too_large, switches, debts;
+        uint64_t restores, open_restores, resumptions;
     } seen; /* event counts: a simulation in which nothing happens proves nothing */
 };
 
@@ -624,6 +636,7 @@ void lies_answer(struct world *w, const struct packet *p, enum message_type type
 void book_lies_on_command(struct world *w, struct command *c);
 
 /* routers.c */
+const struct router_ports *routers_ports(void);
 void routers_start(struct world *w, uint32_t router);
 void routers_stop(struct world *w, uint32_t router);
 void routers_crash(struct world *w, uint32_t router);
@@ -658,6 +671,8 @@ void client_on_read(struct world *w, uint32_t read, const struct response *a);
 struct ghost *ghost_find(struct world *w, one_id p);
 /* Copies the command's changes into the shadow, and checks them. */
 void ghost_refresh(struct world *w, uint32_t shard, const struct command *c, const struct reply *r);
+/* Replaces the shadow with that of the machines as they are. */
+void ghost_load_all(struct world *w);
 void ghost_close(struct world *w);
 /* Does this profile hold its identities as of now? */
 bool ghost_is_effective(struct world *w, const struct ghost *g);
@@ -690,6 +705,9 @@ void people_open(struct world *w);
 void people_note(struct world *w, uint32_t shard, const struct command *c, const struct reply *r);
 /* The digest of the identity that a message's data belongs to; it may be a former one. */
 uint64_t people_owner_of(const struct world *w, uint32_t message);
+bool people_is_erased(const struct world *w, one_id person);
+/* The person with whom a committed message was erased; 0: it was not. */
+one_id people_erased_with(const struct world *w, uint32_t message);
 /* Was the identity freed or erased, and is still in the index? */
 bool people_is_ending(const struct world *w, uint32_t id);
 /* The person that an identity or a One-ID leads to; NULL: none. */

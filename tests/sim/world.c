@@ -1,7 +1,9 @@
 #include "sim.h"
 
+#include "causes.h"
 #include "groups.h"
 #include "hosts.h"
+#include "restore.h"
 #include "upkeep.h"
 
 #include <base/hash.h>
@@ -60,6 +62,11 @@ const char *mutation_name(enum mutation m)
         [MUTATION_NEVER_WAKES] = "quiet followers do not miss beats",
         [MUTATION_AGE_STANDS] = "a quiet follower's state does not age",
         [MUTATION_STUCK_LEADER] = "a leader with a stuck disk does not transfer leadership",
+        [MUTATION_WRITES_NO_CLOCK] = "writes without the router's clock",
+        [MUTATION_READS_NO_CLOCK] = "replies to reads without the shard's clock",
+        [MUTATION_REPEATS_NO_CLOCK] = "replies to repeated commands without the shard's clock",
+        [MUTATION_ENTRY_IGNORES_CLOCK] = "an entry's time ignores the routers' clocks",
+        [MUTATION_CUT_NO_PREFIX] = "a cut takes every entry up to its time",
         [MUTATION_NO_SCRUB] = "scrubs never get their turn",
         [MUTATION_NO_SWEEPS] = "sweeps leave merges",
         [MUTATION_AUDIT_UNWRITTEN] = "a change goes on without its audit line",
@@ -232,6 +239,7 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
     plan_ids(w);
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
         model_open(w, i);
+    causes_open(w);
     hosts_open(w);
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
         routers_start(w, i);
@@ -256,6 +264,7 @@ void world_close(struct world *w)
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
         routers_stop(w, i);
     ghost_close(w);
+    causes_close(w);
     free(w->calls.all);
     buf_free(&w->reply);
     free(w->heap);
@@ -598,5 +607,7 @@ void world_run(struct world *w)
         fail_over(w);
     if (!w->failed && !w->plan.changes_people)
         history_check(w);
+    if (!w->failed && w->plan.restores)
+        restore_check(w);
     groups_trace(w);
 }

@@ -1,0 +1,52 @@
+/* Times that follow causes (docs/internals/backup.md), seen on the wire and in the committed logs.
+ * In the seeds with plan.restores the nodes also disagree about the cluster's time. Numbers such as
+ * (B1) are the invariants of backups in docs/internals/protocol.md. */
+#ifndef SIM_CAUSES_H
+#define SIM_CAUSES_H
+
+#include "sim.h"
+
+/* A committed entry. */
+struct logged {
+    struct bytes data; /* empty: one of Raft's own */
+    msec_t clock_ms;   /* of the shard, after the entry */
+};
+
+/* Where a command was committed. */
+struct commit {
+    uint32_t shard;
+    uint64_t index; /* 0: it was not */
+};
+
+struct history {
+    struct shard_log {
+        struct logged *entries; /* by index; 0 is the empty state */
+        size_t n, cap;
+        uint64_t begins; /* the entry that brought RULES_BACKUP; 0: none has */
+    } logs[SHARDS_MAX];
+    struct commit commits[MESSAGES_MAX];
+    bool is_acked[MESSAGES_MAX];
+    msec_t acked_ms[MESSAGES_MAX]; /* the clock that the first acknowledging router had heard */
+    struct erase {
+        one_id person;
+        struct commit at;
+    } erases[CHANGES_MAX];
+    size_t n_erases;
+};
+
+/* All do nothing without plan.restores. */
+void causes_open(struct world *w);
+void causes_close(struct world *w);
+/* These two see each packet, and may falsify it. */
+void causes_to_node(struct world *w, struct packet *p);
+void causes_to_router(struct world *w, struct packet *p);
+void causes_on_acked(struct world *w, const struct call *c);
+/* The model is about to apply a request of an entry; has applied a command; has applied an entry.
+ */
+void causes_on_request(struct world *w, uint32_t shard, msec_t time_ms, struct bytes body);
+void causes_on_command(struct world *w, uint32_t shard, const struct command *c);
+void causes_on_entry(struct world *w, uint32_t shard, struct bytes data);
+
+const struct history *causes_history(const struct world *w);
+
+#endif
