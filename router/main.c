@@ -10,6 +10,7 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,6 +34,9 @@ struct watcher {
     sigset_t set;
     struct serve *serve;
     struct log *log;
+    uint32_t generation;     /* the latest that the process has heard of */
+    atomic_bool is_outdated; /* the cluster was restored: the router begins anew */
+    bool is_told_to_stop;
 };
 
 static bool parse_options(int argc, char **argv, struct options *o)
@@ -62,9 +66,12 @@ static void *watch_signals(void *ctx)
             continue;
         if (sig != SIGHUP) {
             log_event(w->log, LOG_LEVEL_INFO, "stopping", "signal=%d", sig);
+            w->is_told_to_stop = true;
             serve_stop(w->serve);
             return NULL;
         }
+        if (atomic_load(&w->is_outdated))
+            return NULL;
         struct error err;
         if (log_reopen(w->log, &err) != ERR_OK)
             log_event(w->log, LOG_LEVEL_ERROR, "log_reopen_failed", "text=\"%s\"", err.msg);
@@ -83,7 +90,8 @@ static int run(const struct options *o, const struct cluster_config *config, str
         return 1;
     }
     pthread_t thread;
-    enum error_code rc = serve_open(config, (uint16_t)o->router, w->log, &w->serve, &err);
+    enum error_code rc =
+        serve_open(config, (uint16_t)o->router, w->generation, w->log, &w->serve, &err);
     if (rc == ERR_OK && pthread_create(&thread, NULL, watch_signals, w) != 0)
         rc = error_set(&err, ERR_NOMEM, "starting a thread");
     if (rc != ERR_OK) {
@@ -97,12 +105,39 @@ static int run(const struct options *o, const struct cluster_config *config, str
     }
     log_event(w->log, LOG_LEVEL_INFO, "serving", "pid=%ld", (long)getpid());
     notify_send(w->log, true, "listening");
-    serve_run(w->serve);
+    uint32_t later = serve_run(w->serve);
+    if (later) {
+        log_event(w->log, LOG_LEVEL_WARN, "cluster_restored",
+                  "generation=%u text=\"the router drops all that it knows, and begins anew\"",
+                  later);
+        w->generation = later;
+        atomic_store(&w->is_outdated, true);
+        (void)pthread_kill(thread, SIGHUP);
+    }
     (void)pthread_join(thread, NULL);
     serve_close(w->serve);
     log_event(w->log, LOG_LEVEL_INFO, "stopped", "pid=%ld", (long)getpid());
     log_close(w->log);
     return 0;
+}
+
+/* Reads the cluster file each time: a restored cluster may have other nodes. */
+static int run_by_file(const struct options *o, struct watcher *w)
+{
+    struct error err;
+    struct cluster_config *config = NULL;
+    atomic_store(&w->is_outdated, false);
+    if (cluster_config_open(o->config, &config, &err) != ERR_OK) {
+        (void)fprintf(stderr, "%s\n", err.msg);
+        return 1;
+    }
+    int rc = 1;
+    if (clock_set_timezone(config->timezone) == 0)
+        rc = run(o, config, w);
+    else
+        (void)fprintf(stderr, "oneid-router: the system has no time zone %s\n", config->timezone);
+    cluster_config_close(config);
+    return rc;
 }
 
 int main(int argc, char **argv)
@@ -124,18 +159,8 @@ int main(int argc, char **argv)
     (void)sigaddset(&w.set, SIGHUP);
     (void)pthread_sigmask(SIG_BLOCK, &w.set, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
-    struct error err;
-    struct cluster_config *config = NULL;
-    if (cluster_config_open(o.config, &config, &err) != ERR_OK) {
-        (void)fprintf(stderr, "%s\n", err.msg);
-        return 1;
-    }
-    if (clock_set_timezone(config->timezone) != 0) {
-        (void)fprintf(stderr, "oneid-router: the system has no time zone %s\n", config->timezone);
-        cluster_config_close(config);
-        return 1;
-    }
-    int rc = run(&o, config, &w);
-    cluster_config_close(config);
+    int rc = run_by_file(&o, &w);
+    while (atomic_load(&w.is_outdated) && !w.is_told_to_stop)
+        rc = run_by_file(&o, &w);
     return rc;
 }

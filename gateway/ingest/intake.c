@@ -139,7 +139,9 @@ static void on_schema(void *ctx, const struct oneid_result *r)
     struct schema_version *fresh = NULL;
     struct error err;
     const char *why = oneid_result_text(r);
-    bool is_new = live && (!s->schema || s->schema->number != live->version);
+    /* After a restore, a number may come again with another text. */
+    bool is_new = live && (!s->schema || s->schema->number != live->version ||
+                           !bytes_equal(schema_version_text(s->schema), bytes_of_str(live->text)));
     if (is_new && schema_version_open(live->version, bytes_of_str(live->text), &fresh, &err))
         why = err.msg;
     if (live)

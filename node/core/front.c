@@ -53,8 +53,26 @@ static void subscribe(struct front *f, const struct mail *m)
     *place = (struct subscriber){m->peer, m->envelope.request_id, f->turn->now};
 }
 
+/* A subscription's `items` are the newest rules of its router. One from before generations would
+ * take a restored cluster's map, and keep its caches. */
+static bool is_old_router(const struct front *f, const struct envelope *e)
+{
+    return f->peers.members.generation > 0 && e->flags & ENVELOPE_MAP_SUBSCRIBE &&
+           e->items < RULES_BACKUP;
+}
+
 static void answer_map_request(struct front *f, struct mail *m)
 {
+    if (is_old_router(f, &m->envelope)) {
+        if (!f->has_met_old_router)
+            log_event(f->turn->board->log, LOG_LEVEL_ERROR, "router_refused",
+                      "text=\"a router of an earlier release gets no map of a restored cluster: "
+                      "start it with the new release\"");
+        f->has_met_old_router = true;
+        turn_refuse(f->turn, m, ERR_MISMATCH,
+                    "a restored cluster needs routers of a later release");
+        return;
+    }
     if (m->envelope.flags & ENVELOPE_MAP_SUBSCRIBE)
         subscribe(f, m);
     if (!f->turn->map) {

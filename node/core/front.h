@@ -18,6 +18,7 @@ struct subscriber {
 struct front {
     struct loop *loop;
     struct turn *turn;
+    bool has_met_old_router;
     bool is_ready;      /* see node_is_ready */
     struct mails ended; /* LINK_ENDED that the shards have yet to hear of */
     struct peers peers;

@@ -1,6 +1,8 @@
 #include "map_cache.h"
 
 #include <base/hash.h>
+#include <cluster/generation.h>
+#include <cluster/rules.h>
 
 #include <stdlib.h>
 
@@ -20,8 +22,10 @@ void map_cache_close(struct map_cache *a)
 
 void map_cache_subscribe(struct map_cache *a, node_id node)
 {
-    struct envelope e = {
-        .type = MESSAGE_MAP_REQUEST, .flags = ENVELOPE_MAP_SUBSCRIBE, .request_id = MAP_REQUEST_ID};
+    struct envelope e = {.type = MESSAGE_MAP_REQUEST,
+                         .flags = ENVELOPE_MAP_SUBSCRIBE,
+                         .request_id = MAP_REQUEST_ID,
+                         .items = RULES_NEWEST};
     (void)nodes_send_empty(a->nodes, node, &e);
 }
 
@@ -87,6 +91,40 @@ static void adopt(struct map_cache *a, const struct cluster_map *map, struct byt
               (unsigned long long)map->epoch, map->n_shards, map->n_nodes);
 }
 
+uint32_t map_cache_generation(const struct map_cache *a)
+{
+    return a->map.epoch ? generation_of_epoch(a->map.epoch) : a->turn->o.generation;
+}
+
+static bool is_outdated(const struct map_cache *a, uint64_t epoch)
+{
+    return epoch && generation_of_epoch(epoch) < map_cache_generation(a);
+}
+
+bool map_cache_is_foreign(const struct map_cache *a, uint64_t epoch)
+{
+    return is_outdated(a, epoch) ||
+           (a->map.epoch && generation_of_epoch(epoch) > map_cache_generation(a));
+}
+
+void map_cache_hear(struct map_cache *a, struct linked_node *node, uint64_t epoch)
+{
+    if (is_outdated(a, epoch) && !node->is_outdated)
+        log_event(a->turn->o.log, LOG_LEVEL_ERROR, "generation_differs",
+                  "node=%u text=\"it has a folder from before the cluster's restore, and is not "
+                  "used; if the restore was undone on purpose, restart this router\"",
+                  node->id);
+    node->is_outdated = is_outdated(a, epoch);
+    if (epoch > a->map.epoch)
+        map_cache_refresh(a);
+}
+
+static void note_foreign(struct map_cache *a, const struct cluster_map *map)
+{
+    if (!is_outdated(a, map->epoch) && generation_of_epoch(map->epoch) > a->later_generation)
+        a->later_generation = generation_of_epoch(map->epoch);
+}
+
 void map_cache_take(struct map_cache *a, node_id node, struct bytes body)
 {
     struct error err;
@@ -97,6 +135,8 @@ void map_cache_take(struct map_cache *a, node_id node, struct bytes body)
         return; /* it is asked for again */
     if (cluster_map_decode(body, map, &err) != ERR_OK || check_map(a, map, &err) != ERR_OK)
         refuse(a, node, err.msg);
+    else if (map_cache_is_foreign(a, map->epoch))
+        note_foreign(a, map);
     else if (a->turn->now >= a->refused_until && (!a->has_map || map->epoch > a->map.epoch))
         adopt(a, map, body);
     free(map);

@@ -9,12 +9,13 @@ struct map_cache {
     struct turn *turn;
     struct nodes *nodes;
     struct shards *shards;
-    bool has_map;         /* false also while nodes disagree; `map` stays usable then */
-    bool are_links_old;   /* they follow the map at the next tick */
-    msec_t since_ms;      /* when has_map became true */
-    msec_t asked_ms;      /* the last request to all nodes; 0: none */
-    msec_t refused_until; /* no map is taken before */
-    struct buf encoded;   /* `map` on the wire */
+    bool has_map;              /* false also while nodes disagree; `map` stays usable then */
+    bool are_links_old;        /* they follow the map at the next tick */
+    msec_t since_ms;           /* when has_map became true */
+    msec_t asked_ms;           /* the last request to all nodes; 0: none */
+    msec_t refused_until;      /* no map is taken before */
+    uint32_t later_generation; /* see router_later_generation */
+    struct buf encoded;        /* `map` on the wire */
     struct cluster_map map;
 };
 
@@ -25,6 +26,12 @@ void map_cache_subscribe(struct map_cache *a, node_id node);
 void map_cache_refresh(struct map_cache *a);
 /* An encoded map that a node sent; `node` 0: the leader of shard 0. */
 void map_cache_take(struct map_cache *a, node_id node, struct bytes body);
+/* Of the map; without one, the earliest that it would take. */
+uint32_t map_cache_generation(const struct map_cache *a);
+/* Does a restore lie between the router and this epoch? False for 0. */
+bool map_cache_is_foreign(const struct map_cache *a, uint64_t epoch);
+/* Notes the epoch of a node's message. */
+void map_cache_hear(struct map_cache *a, struct linked_node *node, uint64_t epoch);
 void map_cache_tick(struct map_cache *a);
 msec_t map_cache_wake_ms(const struct map_cache *a);
 

@@ -13,6 +13,7 @@ struct linked_node {
     node_id id;
     char *listen;     /* where the link goes; owned */
     bool is_up;       /* the link has a connection */
+    bool is_outdated; /* its last message was from before the cluster's restore */
     msec_t silent_ms; /* since when it owes an answer; 0: it owes none */
     msec_t left_ms;   /* when a shard last left it for its silence */
 };

@@ -158,10 +158,11 @@ void router_on_node(struct router *r, node_id from, struct bytes message)
         map_cache_take(&r->map_cache, from, e.body);
     else if (status_polls_is_answer(&e))
         status_polls_on_answer(&r->status_polls, from, &e);
+    else if (e.type == MESSAGE_SHARD_REPLY && map_cache_is_foreign(&r->map_cache, e.epoch))
+        metric_bump(&r->turn.figures.refused, 1); /* a node of an earlier release has no fence */
     else
         shards_on_answer(r->shards, from, &e, &r->arena);
-    if (e.epoch > r->map_cache.map.epoch)
-        map_cache_refresh(&r->map_cache);
+    map_cache_hear(&r->map_cache, node, e.epoch);
     arena_reset(&r->arena);
 }
 
@@ -230,6 +231,11 @@ msec_t router_end_turn(struct router *r)
     answers_flush(&r->answers);
     publish_figures(r);
     return r->intake.n_waiting > 0 && r->tasks.n_used < n_used ? r->turn.now : wake_ms(r);
+}
+
+uint32_t router_later_generation(const struct router *r)
+{
+    return r->map_cache.later_generation;
 }
 
 const struct router_figures *router_figures(const struct router *r)

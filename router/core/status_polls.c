@@ -180,7 +180,10 @@ void status_polls_on_answer(struct status_polls *s, node_id node, const struct e
     if (!t)
         return; /* it was not waited for */
     const struct polling *p = t->state;
-    if (e->type == MESSAGE_STATUS_REPLY) {
+    if (map_cache_is_foreign(s->map_cache, e->epoch)) { /* its replicas are another cluster's */
+        status_poll_fail(p->poll, node, bytes_of_str("a restore lies between it and the router"),
+                         s->turn->wall_ms);
+    } else if (e->type == MESSAGE_STATUS_REPLY) {
         status_poll_take(p->poll, node, e->body, s->turn->wall_ms);
     } else {
         (void)wire_error_decode(e->body, &err);

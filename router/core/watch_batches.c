@@ -35,6 +35,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
     struct watch_batches *f = owner;
     struct watch_batch_begin begin = {.request = q,
                                       .cluster_id = f->map_cache->map.cluster_id,
+                                      .generation = map_cache_generation(f->map_cache),
                                       .number = turn_random(f->turn) | 1,
                                       .n_shards = f->map_cache->map.n_shards,
                                       .today = clock_day_of_ms(turn_cluster_ms(f->turn)),

@@ -1,5 +1,7 @@
 #include "gather_internal.h"
 
+#include <cluster/generation.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -379,6 +381,7 @@ static struct gather *gather_open(const struct gather_start *s)
     g->fetch_from = s->fetch_from;
     g->versions = s->versions;
     g->answer.map_epoch = s->map_epoch;
+    g->generation = generation_of_epoch(s->map_epoch);
     g->catalogue = s->catalogue ? catalogue_keep(s->catalogue) : NULL;
     if (g->catalogue && g->catalogue->schema)
         g->schema = schema_version_schema(g->catalogue->schema);

@@ -32,6 +32,7 @@ struct gather {
     enum request_type type; /* REQUEST_TYPE_END: there is no client */
     shard_id fetch_from;
     shard_id n_shards;
+    uint32_t generation; /* of the cluster */
     struct part *parts;
     size_t n_answered;
     msec_t began_ms;

@@ -2,6 +2,7 @@
 #include "gather_internal.h"
 
 #include <base/hash.h>
+#include <cluster/generation.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,7 +11,8 @@
 
 enum { PARSE_ARENA_MAX = 16 << 20, CURSOR_VERSION = 2 };
 
-/* --- the cursor of a page: "2-<shard>-<position>-<listing>-<check>" in hex --- */
+/* --- the cursor of a page: "2-<shard>-<position>-<listing>-<check>" in hex; a restored cluster
+ * appends "-<generation>" --- */
 
 static bool has_listings(const struct gather *g)
 {
@@ -26,8 +28,10 @@ static uint32_t cursor_check(const struct gather *g, uint64_t shard, uint64_t po
 
 struct bytes plan_cursor(struct gather *g, shard_id shard, uint64_t position)
 {
-    (void)snprintf(g->cursor, sizeof g->cursor, "%d-%x-%" PRIx64 "-%" PRIx64 "-%08x",
-                   CURSOR_VERSION, shard, position, g->listing, cursor_check(g, shard, position));
+    int n = snprintf(g->cursor, sizeof g->cursor, "%d-%x-%" PRIx64 "-%" PRIx64 "-%08x",
+                     CURSOR_VERSION, shard, position, g->listing, cursor_check(g, shard, position));
+    if (g->generation)
+        (void)snprintf(g->cursor + n, sizeof g->cursor - (size_t)n, "-%x", g->generation);
     return bytes_of_str(g->cursor);
 }
 
@@ -48,7 +52,7 @@ static bool take_hex(const char **p, bool last, uint64_t *out)
 static enum error_code take_cursor(struct gather *g)
 {
     char text[CURSOR_MAX];
-    uint64_t version, shard, position, check;
+    uint64_t version, shard, position, check, generation = 0;
     const char *p = text;
     if (g->given_cursor.len == 0)
         return ERR_OK;
@@ -59,11 +63,16 @@ static enum error_code take_cursor(struct gather *g)
         text[g->given_cursor.len] = '\0';
         ok = take_hex(&p, false, &version) && version == CURSOR_VERSION &&
              take_hex(&p, false, &shard) && take_hex(&p, false, &position) &&
-             take_hex(&p, false, &g->listing) && take_hex(&p, true, &check) && shard < g->n_shards;
+             take_hex(&p, false, &g->listing) && shard < g->n_shards;
+        bool is_restored = ok && strchr(p, '-');
+        ok = ok && take_hex(&p, !is_restored, &check) &&
+             (!is_restored || (take_hex(&p, true, &generation) && generation <= UINT32_MAX));
         g->is_new = false;
     }
     if (!ok || (g->listing && !has_listings(g)))
         return error_set(&g->err, ERR_INVALID, "cursor: not from an earlier page");
+    if (generation_check_cursor((uint32_t)generation, g->generation, &g->err) != ERR_OK)
+        return g->err.code;
     if (check != cursor_check(g, shard, position))
         return error_set(&g->err, ERR_INVALID,
                          "cursor: of another query, or a saved segment in it has changed since");

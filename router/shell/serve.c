@@ -25,6 +25,7 @@ struct node_link {
 struct serve {
     const struct cluster_config *config;
     uint16_t id;
+    uint32_t generation;
     struct router *router;
     struct net *net;
     struct server *server;
@@ -243,12 +244,13 @@ static msec_t run_turn(struct serve *s, const struct waitable *waits)
     return router_end_turn(s->router);
 }
 
-void serve_run(struct serve *s)
+uint32_t serve_run(struct serve *s)
 {
     struct waitable waits[CLUSTER_NODES_MAX + 2] = {{0}};
     msec_t due_ms = 0;
-    while (wait_for_events(s, waits, due_ms))
+    while (!router_later_generation(s->router) && wait_for_events(s, waits, due_ms))
         due_ms = run_turn(s, waits);
+    return router_later_generation(s->router);
 }
 
 void serve_stop(struct serve *s)
@@ -287,6 +289,7 @@ static enum error_code open_core(struct serve *s, const char *metrics, struct lo
                                .ports = &PORTS,
                                .ctx = s,
                                .seed = hash_u64((uint64_t)now.wall_ms << 16 | s->id),
+                               .generation = s->generation,
                                .limits = router_limits_of(s->config)};
     enum error_code rc = router_open(&o, now, &s->router, err);
     if (rc != ERR_OK || !metrics[0])
@@ -297,8 +300,8 @@ static enum error_code open_core(struct serve *s, const char *metrics, struct lo
     return http_start(metrics, &pages, &s->http, err);
 }
 
-enum error_code serve_open(const struct cluster_config *config, uint16_t id, struct log *log,
-                           struct serve **out, struct error *err)
+enum error_code serve_open(const struct cluster_config *config, uint16_t id, uint32_t generation,
+                           struct log *log, struct serve **out, struct error *err)
 {
     size_t at = 0;
     while (at < config->n_routers && config->routers[at].id != id)
@@ -310,6 +313,7 @@ enum error_code serve_open(const struct cluster_config *config, uint16_t id, str
         return error_set(err, ERR_NOMEM, "router");
     s->config = config;
     s->id = id;
+    s->generation = generation;
     enum error_code rc = open_sockets(s, config->routers[at].listen, log, err);
     if (rc == ERR_OK)
         rc = audit_file_open(config->data, id, log, &s->audit, err);

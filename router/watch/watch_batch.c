@@ -3,6 +3,7 @@
 #include <watch/watch_cursor.h>
 
 #include <base/hash.h>
+#include <cluster/generation.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -199,6 +200,9 @@ static enum error_code old_places(struct watch_batch *f, struct bytes text,
         return error_set(&f->err, ERR_INVALID, "cursor: of another cluster");
     if (f->cursor.segment != mine->segment)
         return error_set(&f->err, ERR_INVALID, "cursor: of another segment");
+    code = generation_check_cursor(f->cursor.generation, mine->generation, &f->err);
+    if (code != ERR_OK)
+        return code;
     if (f->cursor.n_shards != f->n_parts)
         return error_set(&f->err, ERR_TOO_OLD,
                          "the cluster's shards have changed since the cursor was issued");
@@ -210,6 +214,7 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
 {
     const struct request *r = b->request;
     struct watch_cursor mine = {.cluster_id = b->cluster_id,
+                                .generation = b->generation,
                                 .segment = hash64(r->name),
                                 .number = b->number,
                                 .day = b->today - 1};

@@ -2,7 +2,8 @@
 
 #include <base/hash.h>
 
-enum { CURSOR_VERSION = 1, SHARDS_MAX = UINT16_MAX, WHOLE_ENTRY = 8 };
+/* Only a restored cluster writes version 2, which has the generation. */
+enum { CURSOR_VERSION = 1, CURSOR_VERSION_RESTORED = 2, SHARDS_MAX = UINT16_MAX, WHOLE_ENTRY = 8 };
 
 static void put_place(struct buf *b, const struct watch_position *p)
 {
@@ -52,7 +53,9 @@ static bool get_hex(struct bytes text, struct buf *out)
 void watch_cursor_put(const struct watch_cursor *t, struct buf *out)
 {
     struct buf b = {0};
-    buf_put_u8(&b, CURSOR_VERSION);
+    buf_put_u8(&b, t->generation ? CURSOR_VERSION_RESTORED : CURSOR_VERSION);
+    if (t->generation)
+        buf_put_u32(&b, t->generation);
     buf_put_u64(&b, t->cluster_id);
     buf_put_u64(&b, t->segment);
     buf_put_u64(&b, t->number);
@@ -70,12 +73,15 @@ static enum error_code get_cursor(struct bytes raw, struct arena *arena, struct 
 {
     struct reader r = reader_of(raw);
     uint8_t version = reader_u8(&r);
+    uint32_t generation = version == CURSOR_VERSION_RESTORED ? reader_u32(&r) : 0;
     *out = (struct watch_cursor){.cluster_id = reader_u64(&r),
+                                 .generation = generation,
                                  .segment = reader_u64(&r),
                                  .number = reader_u64(&r),
                                  .day = (int32_t)reader_zigzag(&r)};
     uint64_t n = reader_varint(&r);
-    if (!r.ok || version != CURSOR_VERSION || n > SHARDS_MAX || n > reader_left(&r))
+    if (!r.ok || (version != CURSOR_VERSION && generation == 0) || n > SHARDS_MAX ||
+        n > reader_left(&r))
         return error_set(err, ERR_INVALID, "cursor: not issued by this version");
     out->places = arena_alloc(arena, (n + 1) * sizeof *out->places);
     if (!out->places)

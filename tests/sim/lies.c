@@ -176,7 +176,7 @@ void lies_to_node(struct world *w, struct packet *p)
         wire_error_encode(ERR_BUSY, "busy", &body);
         lies_answer(w, &echo, MESSAGE_ERROR, &body);
     }
-    if (w->mutation != MUTATION_NONE && p->e.items > 0)
+    if (w->mutation != MUTATION_NONE && p->e.items > 0 && p->e.type != MESSAGE_MAP_REQUEST)
         mutate_commands(w, p);
 }
 

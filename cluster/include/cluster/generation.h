@@ -7,6 +7,8 @@
 #ifndef CLUSTER_GENERATION_H
 #define CLUSTER_GENERATION_H
 
+#include <base/error.h>
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -44,5 +46,9 @@ static inline int64_t generation_time_ms(uint32_t generation)
 {
     return (INT64_C(1577836800) + generation) * 1000;
 }
+
+/* ERR_TOO_OLD: the cursor is from before a restore. ERR_UNAVAILABLE: the router is, and another one
+ * may take the cursor. */
+enum error_code generation_check_cursor(uint32_t of_cursor, uint32_t of_router, struct error *err);
 
 #endif

@@ -34,3 +34,4 @@ set(io_symbols
     " U (clock_(wall|mono|gettime|set_timezone)|link_(open|send|recv|flush)|log_(re)?open)"
     " U (f?open(64)?|read|write|socket|poll|time|gettimeofday|nanosleep|rand|random|getrandom|getenv|emit_init)\n")
 set_tests_properties(router_has_no_io PROPERTIES FAIL_REGULAR_EXPRESSION "${io_symbols}")
+oneid_test(NAME test_router_restored SOURCES test_router_restored.c USES oneid_router_core)

@@ -84,7 +84,7 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
         rig.n_queries++;
         rig.query_flags = e.flags;
     }
-    if (e.items > 0)
+    if (e.items > 0 && e.type != MESSAGE_MAP_REQUEST)
         assert_int_equal(command_decode(e.body, e.items, &rig.arena, &c, &n, NULL), ERR_OK);
     if (e.type != MESSAGE_MAP_REQUEST && e.type != MESSAGE_SHARD_READ)
         return true;

@@ -6,6 +6,8 @@
 #include "session.h"
 #include "show.h"
 
+#include <cluster/generation.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -187,6 +189,13 @@ static void emit_tasks(struct emit *e, const struct cluster_status *v)
     emit_end(e);
 }
 
+static void emit_generation(struct emit *e, uint32_t generation)
+{
+    emit_unsigned(e, "generation", generation);
+    if (generation)
+        emit_integer(e, "restored_ts", generation_time_ms(generation));
+}
+
 static void emit_status(const struct cluster_status *v)
 {
     struct emit e;
@@ -204,11 +213,21 @@ static void emit_status(const struct cluster_status *v)
     emit_tasks(&e, v);
     emit_unsigned(&e, "rules", releases_of(v).active);
     emit_unsigned(&e, "map_epoch", stats ? stats->map_epoch : 0);
+    emit_generation(&e, generation_of_epoch(stats ? stats->map_epoch : 0));
     emit_unsigned(&e, "in_flight_merges", stats ? stats->in_flight_merges : 0);
     emit_end(&e);
 }
 
 /* --- text --- */
+
+static void show_generation(uint32_t generation)
+{
+    if (generation == 0)
+        return;
+    (void)printf("origin  restored at ");
+    show_time(stdout, generation_time_ms(generation));
+    (void)printf(", generation %u\n", generation);
+}
 
 static void show_node(const struct cluster_status *v, const struct oneid_node *named)
 {
@@ -252,13 +271,15 @@ static void show_replicas(const struct cluster_status *v, const struct oneid_rep
     }
 }
 
-static void show_shard(const struct cluster_status *v, const struct oneid_shard *s)
+/* `start`: the log index at which the generation began. */
+static void show_shard(const struct cluster_status *v, const struct oneid_shard *s, uint64_t start)
 {
     uint16_t node = 0;
     const struct oneid_replica *leader = cluster_status_leader(v, s->shard, &node);
     (void)printf("shard   %-4u %s", s->shard, s->reachable ? "serving" : "does not answer");
     if (s->reachable)
-        (void)printf(", %" PRIu64 " profiles, %" PRIu64 " applied", s->profiles, s->applied);
+        (void)printf(", %" PRIu64 " profiles, %" PRIu64 " applied", s->profiles,
+                     s->applied - start);
     if (leader) {
         (void)printf("; leader node %u, term %" PRIu64, node, leader->term);
         show_replicas(v, leader);
@@ -320,10 +341,12 @@ static void show_status(const struct cluster_status *v)
     show_tasks(v);
     if (!stats)
         return;
+    uint32_t generation = generation_of_epoch(stats->map_epoch);
     for (size_t i = 0; i < stats->n_shards; i++)
-        show_shard(v, stats->shards[i]);
-    (void)printf("map     epoch %" PRIu64 ", %" PRIu64 " merges in flight\n", stats->map_epoch,
+        show_shard(v, stats->shards[i], generation_start(generation));
+    (void)printf("map     epoch %u, %" PRIu64 " merges in flight\n", epoch_number(stats->map_epoch),
                  stats->in_flight_merges);
+    show_generation(generation);
     show_rules(v);
 }
 

@@ -52,6 +52,7 @@ struct router_options {
     const struct router_ports *ports;
     void *ctx; /* of the ports */
     uint64_t seed;
+    uint32_t generation; /* it takes no map of an earlier one */
     struct router_limits limits;
 };
 
@@ -82,6 +83,10 @@ msec_t router_end_turn(struct router *r);
 
 /* False: the router is not ready; clients' messages must wait. */
 bool router_is_listening(const struct router *r);
+/* The generation that a restore has begun since the router's map; 0: none. All that the router
+ * knows is then wrong, and no node takes its commands. Close it, and open one of that generation.
+ */
+uint32_t router_later_generation(const struct router *r);
 const struct router_figures *router_figures(const struct router *r);
 
 #endif

@@ -8,11 +8,11 @@
 
 struct serve;
 
-/* Binds the ports of router `id`. Keeps `config` and `log`. */
-enum error_code serve_open(const struct cluster_config *config, uint16_t id, struct log *log,
-                           struct serve **out, struct error *err);
-/* Runs turns until serve_stop. */
-void serve_run(struct serve *s);
+/* Binds the ports of router `id`. Keeps `config` and `log`. `generation`: as in router_options. */
+enum error_code serve_open(const struct cluster_config *config, uint16_t id, uint32_t generation,
+                           struct log *log, struct serve **out, struct error *err);
+/* Runs turns until serve_stop, or until the router is outdated. Returns router_later_generation. */
+uint32_t serve_run(struct serve *s);
 /* Call it once, from any thread. */
 void serve_stop(struct serve *s);
 /* Takes NULL. */

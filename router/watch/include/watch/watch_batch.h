@@ -50,6 +50,7 @@ void watch_batch_effects_free(struct watch_batch_effects *fx);
 struct watch_batch_begin {
     const struct request *request; /* WATCH, UNWATCH; copied */
     uint64_t cluster_id;
+    uint32_t generation;
     uint64_t number; /* for a watcher without a cursor; not 0 */
     shard_id n_shards;
     int32_t today;

@@ -1,5 +1,5 @@
-/* A watcher's position in each shard. It is opaque to clients: hex digits of a version, the cluster
- * and segment, a place for each shard, and a checksum. */
+/* A watcher's position in each shard. It is opaque to clients: hex digits of a version, the
+ * cluster, its generation, the segment, a place for each shard, and a checksum. */
 #ifndef WATCH_WATCH_CURSOR_H
 #define WATCH_WATCH_CURSOR_H
 
@@ -17,9 +17,10 @@ struct watch_position {
 
 struct watch_cursor {
     uint64_t cluster_id;
-    uint64_t segment; /* hash of its name */
-    uint64_t number;  /* of the watcher: never 0, the same in all its cursors */
-    int32_t day;      /* when the shards were last told that the segment is watched */
+    uint32_t generation; /* cluster/generation.h */
+    uint64_t segment;    /* hash of its name */
+    uint64_t number;     /* of the watcher: never 0, the same in all its cursors */
+    int32_t day;         /* when the shards were last told that the segment is watched */
     size_t n_shards;
     struct watch_position *places;
 };
