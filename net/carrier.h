@@ -75,7 +75,9 @@ struct server {
     const struct server_ops *ops;
     struct net *net;
     size_t max_message;
-    unsigned required; /* role */
+    unsigned required;    /* role */
+    unsigned guests;      /* a role that may send `guest_types` without it */
+    uint32_t guest_types; /* a bit for each enum message_type */
     char endpoint[ENDPOINT_SIZE];
     struct sender sender; /* of the last message */
     uint64_t dropped;
@@ -93,6 +95,8 @@ void server_init(struct server *s, const struct server_ops *ops, struct net *n, 
 /* Checks the key of a message, because the list may have changed since the handshake. True: it is
  * the sender now. False: the peer has been sent ERR_DENIED. */
 bool server_admit(struct server *s, const struct peer *from, uint32_t key, struct bytes message);
+/* May this key still be connected? */
+bool server_allows(const struct server *s, uint32_t key);
 /* "tcp://ADDRESS:PORT" */
 void endpoint_format(const struct sockaddr_in *at, char out[ENDPOINT_SIZE]);
 

@@ -342,8 +342,8 @@ static void check_key(struct listener *s, struct client *c)
     char address[INET_ADDRSTRLEN] = "";
     struct zmtp *z = &c->connection.zmtp;
     (void)inet_ntop(AF_INET, &c->address, address, sizeof address);
-    if (!security_admit(s->server.net->security, z->curve.peer, s->server.required, address,
-                        &c->key))
+    if (!security_admit(s->server.net->security, z->curve.peer, s->server.required,
+                        s->server.guests, address, &c->key))
         zmtp_judge(z, false, &c->connection.out.buf);
 }
 
@@ -547,8 +547,7 @@ static msec_t due_ms(const void *server)
  * event, after which server_recv ends the connection as usual. */
 static void hang_up_if_revoked(struct listener *s, struct client *c)
 {
-    bool is_revoked =
-        !security_allows(s->server.net, &(struct sender){.key = c->key}, s->server.required);
+    bool is_revoked = !server_allows(&s->server, c->key);
     if (is_revoked && c->was_revoked)
         (void)shutdown(c->connection.watcher.fd, SHUT_RDWR);
     c->was_revoked = is_revoked;

@@ -97,6 +97,21 @@ static void deny(struct server *s, const struct peer *from, struct bytes request
     s->dropped++;
 }
 
+bool server_allows(const struct server *s, uint32_t key)
+{
+    struct sender from = {.key = key};
+    return security_allows(s->net, &from, s->required) ||
+           (s->guests && security_allows(s->net, &from, s->guests));
+}
+
+static bool is_of_guest(const struct server *s, struct bytes message)
+{
+    struct envelope e;
+    _Static_assert(MESSAGE_TYPE_END <= 32, "a bit for each type");
+    return s->sender.roles & s->guests && envelope_decode(message, &e, NULL) == ERR_OK &&
+           s->guest_types & 1U << e.type;
+}
+
 bool server_admit(struct server *s, const struct peer *from, uint32_t key, struct bytes message)
 {
     struct security *security = s->net->security;
@@ -106,7 +121,7 @@ bool server_admit(struct server *s, const struct peer *from, uint32_t key, struc
         deny(s, from, message, "the key is not allowed any more");
         return false;
     }
-    if ((s->sender.roles & s->required) == s->required)
+    if ((s->sender.roles & s->required) == s->required || is_of_guest(s, message))
         return true;
     security_note_role(security, &s->sender, s->required);
     deny(s, from, message, "the key's role does not allow this");
@@ -128,6 +143,12 @@ void server_require(struct server *s, unsigned role)
     s->required = role;
 }
 
+void server_admit_guests(struct server *s, unsigned role, uint32_t types)
+{
+    s->guests = role;
+    s->guest_types = types;
+}
+
 struct sender server_sender(const struct server *s)
 {
     return s->sender;
@@ -136,7 +157,7 @@ struct sender server_sender(const struct server *s)
 bool server_heard_node(const struct server *s, unsigned node)
 {
     struct security *security = s->net->security;
-    if (!security)
+    if (!security || (node == 0 && s->sender.roles & s->guests))
         return true;
     unsigned named = security_node_of(security, &s->sender);
     bool heard = named != 0 && (node == 0 || node == named);

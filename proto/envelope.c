@@ -65,6 +65,7 @@ static unsigned flags_of_type(enum message_type type)
     case MESSAGE_HELLO_REPLY:
     case MESSAGE_FETCH_REPLY:
     case MESSAGE_STATUS_REPLY:
+    case MESSAGE_PULL_REPLY:
     case MESSAGE_SHARD_QUERY:
         return UINT16_MAX;
     case MESSAGE_SHARD_READ:

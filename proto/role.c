@@ -8,6 +8,7 @@ static const struct {
     {"writer", ROLE_WRITER, ROLE_WRITER | ROLE_READER},
     {"admin", ROLE_ADMIN, ROLE_ADMIN | ROLE_WRITER | ROLE_READER},
     {"node", ROLE_NODE, ROLE_NODE},
+    {"backup", ROLE_BACKUP, ROLE_BACKUP},
 };
 enum { N_ROLES = sizeof ROLES / sizeof *ROLES };
 

@@ -58,9 +58,10 @@ bool security_identify(struct security *s, uint32_t number, struct sender *out);
 unsigned security_node_of(struct security *s, const struct sender *from);
 /* Its role does not allow what it asked for. */
 void security_note_role(struct security *s, const struct sender *from, unsigned role);
-/* Decides a handshake, and counts or logs the outcome. True: the key is listed with the role. */
+/* Decides a handshake, and counts or logs the outcome. True: the key is listed with `role` or with
+ * `guests`. */
 bool security_admit(struct security *s, const uint8_t key[CURVE_KEY], unsigned role,
-                    const char *address, uint32_t *number);
+                    unsigned guests, const char *address, uint32_t *number);
 /* The keys by which the server there is known, as of now. */
 size_t security_server_keys(struct security *s, const char *endpoint, char (*out)[KEY_SIZE],
                             size_t max);

@@ -188,7 +188,7 @@ static void note_unknown(struct security *s, const char *key, const char *addres
 }
 
 bool security_admit(struct security *s, const uint8_t key[CURVE_KEY], unsigned role,
-                    const char *address, uint32_t *number)
+                    unsigned guests, const char *address, uint32_t *number)
 {
     char text[KEY_SIZE];
     z85_encode_key(key, text);
@@ -200,7 +200,7 @@ bool security_admit(struct security *s, const uint8_t key[CURVE_KEY], unsigned r
         note_unknown(s, text, address);
         return false;
     }
-    if ((from.roles & role) != role) {
+    if ((from.roles & role) != role && !(from.roles & guests)) {
         security_note_role(s, &from, role);
         return false;
     }

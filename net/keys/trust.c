@@ -123,6 +123,8 @@ static enum error_code take_option(struct parser *p, struct bytes word, struct t
             continue;
         if (t->roles & ROLE_NODE)
             return mistake(p, "no permissions with the role node, which reads shards directly");
+        if (t->roles & ROLE_BACKUP)
+            return mistake(p, "no permissions with the role backup, which copies all data");
         skip(p, len + 1);
         return take_names(p, list, t);
     }
@@ -153,7 +155,7 @@ static enum error_code take_words(struct parser *p, struct trusted *t)
         return rc;
     skip(p, word.len);
     if (!find_word(p, &word) || (t->roles = roles_of(word)) == 0)
-        return mistake(p, "roles: reader, writer, admin, node, with a ',' between them");
+        return mistake(p, "roles: reader, writer, admin, node, backup, with a ',' between them");
     skip(p, word.len);
     if (!find_word(p, &word) || !key_name_is_valid(word))
         return mistake(p, "a name of a-z, 0-9, '-', '_' and '.'");
@@ -180,10 +182,27 @@ static bool make_room(struct parser *p)
     return true;
 }
 
+/* Other lines that begin like it stay comments. */
+static void skip_backup_prefix(struct parser *p)
+{
+    struct parser ahead = *p;
+    struct bytes words[3];
+    for (size_t i = 0; i < 3; i++) {
+        (void)find_word(&ahead, &words[i]);
+        if (words[i].len == 0)
+            return;
+        skip(&ahead, words[i].len);
+    }
+    if (bytes_equal(words[0], bytes_of_str(TRUST_BACKUP_PREFIX)) &&
+        roles_of(words[2]) & ROLE_BACKUP && words[1].len == KEY_LEN)
+        skip(p, (size_t)(words[1].data - p->line.data));
+}
+
 static enum error_code take_line(struct parser *p)
 {
     struct bytes word;
     struct trusted t = {.key = ""};
+    skip_backup_prefix(p);
     if (!find_word(p, &word) || word.data[0] == '#') /* Z85 never begins with a '#' */
         return ERR_OK;
     if (p->list->n == TRUST_KEYS_MAX)

@@ -182,7 +182,7 @@ static void judge(struct rsock *r, const struct zap_request *q)
     struct net *n = r->server.net;
     struct zap_user user = {.key = SENDER_NO_KEY};
     if (n->security && !(q->has_key && security_admit(n->security, q->key, r->server.required,
-                                                      q->address, &user.key))) {
+                                                      r->server.guests, q->address, &user.key))) {
         zap_answer(&r->zap, q, NULL);
         return;
     }

@@ -198,10 +198,10 @@ static void take_shard_request(struct front *f, struct mail *m)
 {
     enum message_type type = m->envelope.type;
     if (type != MESSAGE_SHARD_WRITE && type != MESSAGE_SHARD_READ && type != MESSAGE_SHARD_QUERY &&
-        type != MESSAGE_SHARD_WATCH && type != MESSAGE_FETCH)
+        type != MESSAGE_SHARD_WATCH && type != MESSAGE_FETCH && type != MESSAGE_PULL)
         turn_refuse(f->turn, m, ERR_MALFORMED, "a node does not take this type of message");
-    else if (type == MESSAGE_FETCH && !m->node)
-        turn_refuse(f->turn, m, ERR_DENIED, "only nodes may fetch a state");
+    else if ((type == MESSAGE_FETCH || type == MESSAGE_PULL) && !m->node)
+        turn_refuse(f->turn, m, ERR_DENIED, "only nodes and backups may fetch a state or a log");
     else if (!has_shard(f, m))
         turn_refuse(f->turn, m, ERR_WRONG_SHARD, "the shard is not on this node");
     else if (admit(f, m, m->envelope.shard))

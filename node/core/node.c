@@ -118,7 +118,8 @@ bool node_claim(struct bytes message, node_id *node)
         *node = reader_u16(&body);
     else if (e.type == MESSAGE_HELLO)
         *node = hello_sender(e.body);
-    return e.type == MESSAGE_PEER || e.type == MESSAGE_HELLO || e.type == MESSAGE_FETCH;
+    return e.type == MESSAGE_PEER || e.type == MESSAGE_HELLO || e.type == MESSAGE_FETCH ||
+           e.type == MESSAGE_PULL;
 }
 
 struct board *node_board(struct node *n)

@@ -286,6 +286,7 @@ static void walk_rows(struct checking *c)
                  {"S", visit_row, true},
                  {"T", visit_row, true},
                  {"f", visit_row, true},
+                 {"A", visit_row, true},
                  {"B", visit_row, true},
                  {"b", visit_row, true},
                  {"d", visit_row, true},

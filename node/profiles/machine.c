@@ -115,6 +115,7 @@ static enum error_code load(struct machine *m, struct error *err)
     watch_rows_load(m);
     tombstones_load(m);
     forgetting_load(m);
+    archives_load(m);
     (void)store_take_written(m->o.store);
     if (store_error(m->o.store, err) != ERR_OK)
         return store_error(m->o.store, err);

@@ -49,6 +49,7 @@ struct machine {
     struct table_memo table_memo;
     struct tombstones tombstones;
     struct forgetting forgetting;
+    struct machine_archives archives;
     struct error error; /* sticky: a row that does not decode */
 };
 
@@ -388,6 +389,10 @@ void segments_answer(const struct machine *m, enum reply_status status, struct a
 /* May the command change the catalogue? If not, fills the reply. */
 bool segments_may_change(const struct machine *m, const struct command *c, struct arena *arena,
                          struct reply *out);
+/* archives.c: the marks of archives ('A' row). */
+void archives_load(struct machine *m);
+void archives_mark(struct machine *m, const struct command *c, struct arena *arena,
+                   struct reply *out);
 /* rules.c: the active rules ('r' row). */
 enum error_code rules_row_load(struct machine *m, uint32_t *out, struct error *err);
 void rules_row_put(struct machine *m);

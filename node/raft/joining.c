@@ -62,6 +62,22 @@ static bool is_over(const struct replica *r, const struct joining *j, uint64_t u
     return has_joined || may_trim(r, j) < least || !member_is_there(r, j->id);
 }
 
+void replica_keep_from(struct replica *r, uint64_t index)
+{
+    r->kept_from = index;
+}
+
+/* A reader that lags beyond the limits gets nothing, like a follower. */
+static uint64_t reader_trim(const struct replica *r, uint64_t upto)
+{
+    if (r->kept_from < r->entries.first || r->kept_from > upto)
+        return upto;
+    uint64_t may = r->kept_from - 1;
+    return replica_walk_back(r, upto, may, JOINING_ENTRIES_MAX, r->options.joining_bytes) == may
+               ? may
+               : upto;
+}
+
 uint64_t joining_trim(struct replica *r, uint64_t upto)
 {
     struct joinings *j = joinings_of(r);
@@ -73,5 +89,5 @@ uint64_t joining_trim(struct replica *r, uint64_t upto)
             j->list[kept++] = j->list[i];
     }
     j->n = kept;
-    return lowest_trim(r, j, upto);
+    return lowest_trim(r, j, reader_trim(r, upto));
 }

@@ -3,7 +3,7 @@
  *
  * A record begins when the leader sends a snapshot. It ends when the normal trim leaves the
  * follower enough entries, the follower leaves the group or lags beyond the limits, or leadership
- * ends. */
+ * ends. Every replica keeps the entries of replica_keep_from within the same limits. */
 #ifndef RAFT_JOINING_H
 #define RAFT_JOINING_H
 

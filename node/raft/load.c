@@ -73,3 +73,12 @@ void load_done(struct replica *r, const struct replica_entry *loaded, size_t n)
         forget(l, i);
     }
 }
+
+bool replica_peek(const struct replica *r, uint64_t index, struct replica_entry *out)
+{
+    struct message_entry e;
+    if (!find_entry(r, index, NULL, 0, &e))
+        return false;
+    *out = (struct replica_entry){.index = index, .term = e.term, .type = e.type, .data = e.data};
+    return true;
+}

@@ -70,6 +70,7 @@ struct replica {
     struct loads loads;
     struct holds holds;
     struct joinings joinings;
+    uint64_t kept_from; /* replica_keep_from */
     uint64_t promoting; /* catches up to become a voter; 0 = nobody */
 
     struct entry_block *step_block; /* handed to the engine in this step */
@@ -111,8 +112,6 @@ void replica_send(struct replica *r, uint64_t to, const struct message *m);
 /* Adds the entries and sends the append; later, if they must be read from the log. */
 void replica_send_append(struct replica *r, struct message *m);
 void replica_write_free(struct pending_write *w);
-/* Term of the entry or of the snapshot at `index`; 0 = not known. */
-uint64_t replica_term_at(const struct replica *r, uint64_t index);
 bool snapshot_copy(struct replica_snapshot *to, const struct replica_snapshot *from);
 void snapshot_free(struct replica_snapshot *s);
 bool replica_is_leader(const struct replica *r);

@@ -32,9 +32,13 @@ enum error_code sockets_open(struct process *p, const char *listen, struct socke
         return error_set(err, ERR_NOMEM, "sockets");
     s->process = p;
     enum error_code rc = server_open(p->net, listen, MESSAGE_SIZE_MAX, &s->server, err);
-    if (rc == ERR_OK)
-        server_require(s->server, ROLE_NODE);
-    return rc;
+    if (rc != ERR_OK)
+        return rc;
+    server_require(s->server, ROLE_NODE);
+    server_admit_guests(s->server, ROLE_BACKUP,
+                        1U << MESSAGE_MAP_REQUEST | 1U << MESSAGE_STATUS | 1U << MESSAGE_FETCH |
+                            1U << MESSAGE_PULL);
+    return ERR_OK;
 }
 
 void sockets_close(struct sockets *s)

@@ -53,6 +53,8 @@ void server_close(struct server *s);
 /* The handshake refuses keys without this role (trust.h). A connected key that loses the role gets
  * ERR_DENIED for each message, and loses its connection after 2 to 4 s. */
 void server_require(struct server *s, unsigned role);
+/* Also admits keys with this role, for the messages whose type has its bit in `types`. */
+void server_admit_guests(struct server *s, unsigned role, uint32_t types);
 /* These two apply to all connections of `key` at a bounded server; on a plain net, to `peer`.
  * A paused key is not read, and its connections that hang up lose their unread messages. */
 void server_pause(struct server *s, uint32_t key, const struct peer *peer, bool is_paused);
@@ -62,7 +64,8 @@ bool server_is_congested(const struct server *s, uint32_t key, const struct peer
  * connection. */
 struct sender server_sender(const struct server *s);
 /* Is that the key of node `node` (its name on the list is node-N; 0: of any node)? Always on a
- * plain net. Routers have the same role, but must not speak for a node's replicas. */
+ * plain net. Routers have the same role, but must not speak for a node's replicas. A guest passes
+ * for any node, and never for a certain one. */
 bool server_heard_node(const struct server *s, unsigned node);
 /* Returns the next message, round robin over the connections. Reads only as fast as it is called.
  * False: nothing more in this turn. Messages of revoked keys are answered with ERR_DENIED. */

@@ -3,6 +3,7 @@
  *   # a comment
  *   <public key> <role>[,<role>] <name> [requests_per_second=N] [in_flight=N] [message_kb=N]
  *                [fields=A,B] [mask=A,B] [write=A,B] [watch=A,B]      (grant.h)
+ *   #+ <public key> backup <name>
  *
  * It says which keys may do what, and by which keys the servers `node-1`, `router-1`, ... are
  * known. Several keys may have one name: while a key is being changed, both the old and the new one
@@ -14,6 +15,10 @@
 #include <proto/role.h>
 
 enum { TRUST_FILE_MAX = 1 << 20, TRUST_KEYS_MAX = 4096 };
+
+/* Begins a line with the role backup. Releases without that role would call the list damaged; so
+ * they see a comment. */
+#define TRUST_BACKUP_PREFIX "#+"
 
 struct trusted {
     char key[KEY_SIZE];

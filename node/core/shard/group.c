@@ -385,8 +385,10 @@ void group_shed(struct group *g, uint64_t durable)
     replica_get_status(g->replica, &st);
     if (st.snapshot == g->shed_index || st.snapshot > durable)
         return;
-    g->shed_index = st.snapshot;
     uint64_t upto = replica_trailing_start(g->replica, g->turn->limits.log_rest);
+    if (group_keeps(g, upto))
+        return;
+    g->shed_index = st.snapshot;
     if (upto < st.first)
         return;
     (void)replica_trim(g->replica, group_wake(g), upto, &effects);

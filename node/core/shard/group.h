@@ -35,6 +35,7 @@ struct group {
     msec_t progress_ms; /* of the log, while writes are pending */
     bool is_loading;
     uint64_t shed_index; /* the checkpoint below which group_shed has trimmed */
+    uint64_t kept_from;  /* set by archives.c: an archive needs the log from here on; 0: none */
 
     /* Results. */
     struct replica_role role;
@@ -86,6 +87,11 @@ static inline const struct map_shard *group_place(const struct group *g)
 static inline bool group_is_alone(const struct group *g)
 {
     return group_place(g)->n_holders <= 1;
+}
+/* True: a trim up to this index would take entries from an archive. */
+static inline bool group_keeps(const struct group *g, uint64_t upto)
+{
+    return g->kept_from != 0 && g->kept_from <= upto;
 }
 /* 0: not known. */
 static inline node_id group_leader(const struct group *g)

@@ -1,5 +1,7 @@
 #include "report.h"
 
+#include "archives.h"
+
 #include <segment/catalogue.h>
 
 #include <stdio.h>
@@ -43,6 +45,9 @@ static void describe_state(struct report *r, struct state *s)
     out->rules = machine_rules(s->machine);
     out->merging = machine_in_flight(s->machine);
     out->erasures = machine_erasures(s->machine);
+    struct machine_archive newest = archives_newest(r->group, s);
+    out->restorable_ms = newest.restorable_ms;
+    out->is_followed = newest.is_following;
     memcpy(r->marks, s->marks, sizeof r->marks);
     count_stuck(r, s);
     const struct shard_stats *stats = read_own(r->group->turn, s, &ask).stats;
@@ -126,11 +131,12 @@ static void put(struct report *r, const struct state_mark *marks, struct shard_r
 }
 
 /* A client that has its erase acknowledged asks next whether the files are clean. Likewise
- * after an upgrade. */
+ * after an upgrade or a backup. */
 static bool has_news(const struct report *r, const struct state *s)
 {
     return r->reported_ms == 0 || r->status.leader != group_leader(r->group) ||
            (s && (r->status.erasures != machine_erasures(s->machine) ||
+                  r->status.restorable_ms != archives_newest(r->group, s).restorable_ms ||
                   r->status.rules != machine_rules(s->machine)));
 }
 

@@ -184,7 +184,7 @@ static void trim(struct scrub *k)
         m->flag = is_urgent(k);
     } else if (st.snapshot < upto) { /* the replica could not take the checkpoint at the time */
         (void)replica_checkpointed(g->replica, group_wake(g), durable, &effects);
-    } else if (!waits_for_follower(k, st.last)) {
+    } else if (!waits_for_follower(k, st.last) && (!group_keeps(g, upto) || is_urgent(k))) {
         (void)replica_trim(g->replica, group_wake(g), upto, &effects);
     }
     group_perform(g, &effects);

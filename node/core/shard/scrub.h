@@ -19,7 +19,7 @@ enum scrub_phase {
     SCRUB_CHECKPOINT, /* checkpoints save the index and delete the rows */
     SCRUB_STATE,      /* a fold writes a base without them */
     SCRUB_REPLACE,    /* waits for checks and copies that read the old files */
-    SCRUB_TRIM,       /* waits for followers and old copies, and trims the log */
+    SCRUB_TRIM,       /* waits for followers, archives and old copies, and trims the log */
     SCRUB_LOG         /* a job replaces all segments of the log and records the round */
 };
 

@@ -1,9 +1,11 @@
 #include "shard.h"
 
 #include "ahead.h"
+#include "archives.h"
 #include "check.h"
 #include "duties.h"
 #include "install.h"
+#include "pulls.h"
 #include "reads.h"
 #include "report.h"
 
@@ -32,6 +34,8 @@ struct shard {
     struct ahead ahead;
     struct writes writes;
     struct reads reads;
+    struct pulls pulls;
+    struct archives archives;
     struct duties duties;
     struct checkpoint checkpoint;
     struct fold fold;
@@ -63,6 +67,8 @@ static void init(struct shard *s, struct turn *t, shard_id id)
         .ahead = {.group = g},
         .writes = {.group = g, .lead = &s->lead, .applier = a},
         .reads = {.group = g},
+        .pulls = {.writes = w, .checkpoint = c},
+        .archives = {.group = g},
         .duties = {.writes = w},
         .checkpoint = {.applier = a},
         .fold = {.checkpoint = c},
@@ -78,6 +84,7 @@ static void close_parts(struct shard *s)
     mails_free(&s->ahead.back);
     writes_close(&s->writes);
     reads_close(&s->reads);
+    mails_free(&s->pulls.waiting);
     check_close(&s->check);
     committed_free(s->applier.backlog);
     group_close(&s->group);
@@ -219,6 +226,7 @@ static void begin_drop(struct shard *s)
     group_board(&s->group)->is_leader = false;
     writes_abandon(&s->writes);
     reads_abandon(&s->reads);
+    pulls_abandon(&s->pulls);
     applier_abandon(&s->applier);
     check_cancel(&s->check);
     if (s->install.phase == INSTALL_FETCHING)
@@ -451,6 +459,7 @@ static void refuse(struct shard *s, struct mail *m)
 
 static void take_request(struct shard *s, struct mail *m)
 {
+    s->pulls.n_writes += m->envelope.type == MESSAGE_SHARD_WRITE && s->group.role.leader;
     if (s->phase != SHARD_RUNNING || s->turn->stopping_ms)
         refuse(s, m);
     else if (m->envelope.type == MESSAGE_SHARD_WRITE)
@@ -459,6 +468,8 @@ static void take_request(struct shard *s, struct mail *m)
         turn_forward(s->turn, MAIL_WATCH, m);
     else if (m->envelope.type == MESSAGE_FETCH)
         turn_forward(s->turn, MAIL_SERVE_COPY, m);
+    else if (m->envelope.type == MESSAGE_PULL)
+        pulls_add(&s->pulls, m);
     else
         reads_add(&s->reads, m);
 }
@@ -478,6 +489,8 @@ static void finish_replica_job(struct shard *s, const struct mail *job)
         return;
     if (job->kind == MAIL_WRITE)
         group_written(&s->group, job->write.seq);
+    else if (job->kind == MAIL_LOAD && job->envelope.type == MESSAGE_PULL)
+        pulls_loaded(&s->pulls, job);
     else if (job->kind == MAIL_LOAD)
         group_loaded(&s->group, job);
     else
@@ -566,10 +579,12 @@ static void tell_budget(struct shard *s)
 static void step_with_state(struct shard *s)
 {
     bool is_installing = s->group.state_from != 0;
+    archives_step(&s->archives, s->applier.state);
     checkpoint_step(&s->checkpoint);
     tell_budget(s);
     check_step(&s->check);
     answer_reads(s);
+    pulls_step(&s->pulls, s->applier.state);
     duties_step(&s->duties, s->applier.state);
     scrub_step(&s->scrub, is_installing || s->turn->stopping_ms);
     fold_advance(&s->fold, is_installing || s->turn->stopping_ms);

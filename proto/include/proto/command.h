@@ -167,6 +167,8 @@ struct skip {
  * DAY     today: the day that the cluster's time zone has. Proposed by the shard itself. → OK
  * EXPIRE  limit: the most handles to visit. One step of the round that deletes old behaviour;
  *         nothing if none is due. Proposed by the shard itself, from rules 7. → OK
+ * ARCHIVE content: an ArchiveMark. Made by the leader of a PULL, from rules 10. → OK (content: a
+ *         Marked), also if the mark is not taken
  * LOCATE  profile, ids[0] (optional: is it here?), want_content, held (optional: of a profile that
  *         wants to be absorbed here).
  *         → HERE (LIVE, holds ids[0]; epoch; gate, held; reason: there is room for the guest, and not

@@ -76,6 +76,7 @@ enum command_flag {
     X(PING, 41, READ, on_ping, , 0, 0, , )                                                         \
     X(BOOKMARKS, 42, READ, bookmarks_read, , 0, 0, , F(name))                                      \
     X(IGNORED, 43, READ, ignored_row_read, , 0, 0, , F(name))                                      \
+    X(ARCHIVE, 60, WRITE, archives_mark, , 0, 0, F(content), )                                     \
     X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
       F(expr), F(explain) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                \
     X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING), 0, 0,                                     \

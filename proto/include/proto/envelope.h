@@ -58,6 +58,8 @@ enum message_type {
     MESSAGE_STATUS,       /* router → node: asks for its status; empty body */
     MESSAGE_STATUS_REPLY, /* the answer: a StatusNode (oneid/v1/status.proto) */
     MESSAGE_RECORD_RULES, /* router → node: a RecordRules; answered like STATUS, when durable */
+    MESSAGE_PULL,         /* archiver → node: a Pull (oneid/v1/cluster.proto) */
+    MESSAGE_PULL_REPLY,   /* the answer: a Pulled. A Pull with a mark gets a SHARD_REPLY */
     MESSAGE_TYPE_END
 };
 

@@ -9,7 +9,8 @@ enum {
     ROLE_WRITER = 1 << 1, /* sends events; a reader as well */
     ROLE_ADMIN = 1 << 2,  /* defines and drops segments, exports, operates; a writer as well */
     ROLE_NODE = 1 << 3,   /* nodes and routers, among themselves */
-    ROLE_ALL = ROLE_READER | ROLE_WRITER | ROLE_ADMIN | ROLE_NODE
+    ROLE_BACKUP = 1 << 4, /* copies states and logs from nodes; nothing at routers */
+    ROLE_ALL = ROLE_READER | ROLE_WRITER | ROLE_ADMIN | ROLE_NODE | ROLE_BACKUP
 };
 enum {
     KEY_NAME_MAX = 64,     /* bytes of a key's name, without the NUL */

@@ -68,6 +68,16 @@ static const char *usual_roles(const char *name)
     return is_process ? "node" : "reader";
 }
 
+static const char *prefix_of(const char *roles)
+{
+    return roles_of(bytes_of_str(roles)) & ROLE_BACKUP ? TRUST_BACKUP_PREFIX " " : "";
+}
+
+static void copy_key_of(const char *line, char key[KEY_SIZE])
+{
+    memcpy(key, line[0] == '#' ? line + strlen(TRUST_BACKUP_PREFIX " ") : line, KEY_LEN);
+}
+
 /* Makes FOLDER/NAME.key and NAME.pub, and the line, which ends with `terms`. */
 static bool make_one(const char *folder, const char *name, const char *roles, const char *terms,
                      char line[LINE_SIZE], struct error *err)
@@ -76,7 +86,8 @@ static bool make_one(const char *folder, const char *name, const char *roles, co
     struct key_pair pair;
     if (key_pair_make(name, &pair, err) != ERR_OK || !keygen_make_folder(folder, err))
         return false;
-    (void)snprintf(line, LINE_SIZE, "%s %s %s%s\n", pair.public_key, roles, name, terms);
+    (void)snprintf(line, LINE_SIZE, "%s%s %s %s%s\n", prefix_of(roles), pair.public_key, roles,
+                   name, terms);
     (void)snprintf(path, sizeof path, "%s/%s.key", folder, name);
     bool ok = key_pair_save(&pair, path, err) == ERR_OK;
     key_pair_wipe(&pair);
@@ -87,7 +98,7 @@ static bool make_one(const char *folder, const char *name, const char *roles, co
 static void show(const char *folder, const char *name, const char *line)
 {
     char key[KEY_SIZE] = "", fingerprint[FINGERPRINT_SIZE];
-    memcpy(key, line, KEY_LEN);
+    copy_key_of(line, key);
     key_fingerprint(key, fingerprint);
     (void)printf("key          %s/%s.key (secret: for %s alone)\npublic key   %s\nfingerprint  %s\n"
                  "line for the list of allowed keys:\n%s",
@@ -149,7 +160,7 @@ static int make_named_for(const struct options *o, const struct cluster_config *
     char line[LINE_SIZE], terms[TERMS_SIZE] = "";
     struct error err;
     if (!roles_of(bytes_of_str(roles))) {
-        complain("--roles: expected reader, writer, admin, node, with a ',' between them");
+        complain("--roles: expected reader, writer, admin, node, backup, with a ',' between them");
         return EXIT_USAGE;
     }
     if (!make_terms(o, terms) || !check_terms(c, roles, terms))
@@ -303,7 +314,7 @@ static bool line_of_file(const char *path, const char *name, const char *roles,
     struct key_pair pair;
     if (key_pair_load(path, &pair, err) != ERR_OK)
         return false;
-    (void)snprintf(line, LINE_SIZE, "%s %s %s\n", pair.public_key, roles, name);
+    (void)snprintf(line, LINE_SIZE, "%s%s %s %s\n", prefix_of(roles), pair.public_key, roles, name);
     key_pair_wipe(&pair);
     return true;
 }
@@ -324,7 +335,7 @@ static bool complete(const struct cluster_config *c, const struct trust_list *t,
                     : make_one(c->security.keys, name, roles, "", line, err);
     if (!ok)
         return false;
-    memcpy(key, line, KEY_LEN);
+    copy_key_of(line, key);
     if (t && trust_find(t, key))
         return true;
     if (t && there) {
@@ -357,7 +368,8 @@ static bool complete_all(const struct cluster_config *c, struct error *err)
         (void)snprintf(name, sizeof name, "gateway-%u", c->gateways[i].id);
         ok = complete(c, t, name, "writer", err);
     }
-    ok = ok && complete(c, t, "admin", "admin", err) && complete_sources(c, err);
+    ok = ok && complete(c, t, "admin", "admin", err) && complete(c, t, "backup", "backup", err) &&
+         complete_sources(c, err);
     trust_free(t);
     return ok;
 }

@@ -36,6 +36,7 @@
  *   'm' / 't' be64 one_id            merges in flight / tombstones, with the time they began
  *   'T'                              the ends of the queues of tombstones
  *   'f'                              how far the round of expiry has come
+ *   'A'                              the last mark of each archive
  *   'S'                              counters, allocators, machine clock
  *
  * A handle is a number of this shard, given to a fragment when it arrives and never reused: a merge
@@ -142,6 +143,23 @@ size_t machine_watched(struct machine *m, struct arena *arena, struct index_watc
 /* Increases with each command that deleted or contained data of an erased person. A replica's files
  * hold such data until they are rewritten from a state with this number. */
 uint64_t machine_erasures(const struct machine *m);
+
+/* The last marks of the archives that were heard of last; cluster.proto describes their fields. */
+enum { ARCHIVES_MAX = 8 };
+struct machine_archives {
+    uint32_t generation;
+    msec_t first_ms; /* of the generation's first mark */
+    bool has_forgotten;
+    size_t n;
+    struct machine_archive {
+        uint64_t id, writer, index;
+        msec_t restorable_ms, heard_ms;
+        uint32_t lease_ms;
+        bool is_holding, is_following;
+    } list[ARCHIVES_MAX];
+};
+/* Borrowed; changes with machine_apply. */
+const struct machine_archives *machine_archives(const struct machine *m);
 
 /* Merges in flight: MERGING and ERASING profiles of this shard. */
 uint64_t machine_in_flight(const struct machine *m);

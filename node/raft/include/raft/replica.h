@@ -221,6 +221,8 @@ uint64_t replica_trailing_start(const struct replica *r, uint64_t bytes);
 void replica_drop_cache(struct replica *r);
 /* Changes the trailing limits of replica_options. */
 void replica_set_trailing(struct replica *r, uint64_t trailing);
+/* Checkpoints keep the entries from `index` on, within `joining_bytes`. 0: none. */
+void replica_keep_from(struct replica *r, uint64_t index);
 /* A linearizable read: READ_READY or READ_FAILED with this token, now or later, exactly once
  * (replica_close drops silently). */
 enum error_code replica_read(struct replica *r, msec_t now, uint64_t token,
@@ -257,6 +259,11 @@ size_t replica_members(const struct replica *r, struct replica_member *list, siz
  * index is applied. False: unknown, at a leader (which uses replica_read) or before any leader was
  * heard. */
 bool replica_age(const struct replica *r, msec_t now, msec_t *out);
+
+/* Borrows the entry until the next event. False: it is not in memory. */
+bool replica_peek(const struct replica *r, uint64_t index, struct replica_entry *out);
+/* Term of the entry or of the snapshot at `index`; 0 = not known. */
+uint64_t replica_term_at(const struct replica *r, uint64_t index);
 
 /* The time of the next replica_tick; later than the last event. */
 msec_t replica_next_timeout(const struct replica *r);

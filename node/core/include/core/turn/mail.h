@@ -40,7 +40,8 @@ enum mail_kind {
     MAIL_WRITE,        /* write, which borrows from the replica */
     MAIL_SAVE_MAP,     /* bytes: cluster_map_encode; number: its epoch */
     MAIL_SAVE_MEMBERS, /* bytes: members_encode; number: the rules to record */
-    MAIL_LOAD,         /* at most `n` entries from index `number` on → entries, n */
+    MAIL_LOAD,         /* at most `n` entries from index `number` on → entries, n. It may
+                          be a PULL, whose other fields stay */
     MAIL_SCRUB_LOG,    /* replaces all segments, then records `number` erasures → code */
     MAIL_OPEN,         /* opening → code, state, opening */
     MAIL_INSTALL, /* The log drops all entries and begins after write.snapshot. Then the fetched

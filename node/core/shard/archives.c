@@ -1,0 +1,50 @@
+#include "archives.h"
+
+#include <cluster/generation.h>
+
+/* A restored state has the marks of the cluster that it came from. */
+static size_t count_valid(const struct group *g, const struct machine_archives *all)
+{
+    return all->generation == generation_of_epoch(g->turn->epoch) ? all->n : 0;
+}
+
+/* The archive's last entry stays too: the archiver recognises its log by that. 0: nothing. */
+static uint64_t first_needed(const struct group *g, const struct machine_archive *mark)
+{
+    struct replica_status st;
+    replica_get_status(g->replica, &st);
+    if (mark->index + 1 < st.first)
+        return 0;
+    return mark->index > st.first ? mark->index : st.first;
+}
+
+void archives_step(struct archives *a, const struct state *s)
+{
+    struct group *g = a->group;
+    const struct machine_archives *all = machine_archives(s->machine);
+    g->kept_from = 0;
+    for (size_t i = 0; i < count_valid(g, all); i++) {
+        const struct machine_archive *mark = &all->list[i];
+        if (a->marks[i].heard_ms != mark->heard_ms) {
+            a->marks[i].heard_ms = mark->heard_ms;
+            a->marks[i].seen_ms = g->turn->now;
+        }
+        if (!mark->is_holding || g->turn->now - a->marks[i].seen_ms >= PACE_AWAY_MS)
+            continue;
+        uint64_t from = first_needed(g, mark);
+        if (from != 0 && !group_keeps(g, from))
+            g->kept_from = from;
+    }
+    replica_keep_from(g->replica, g->kept_from);
+}
+
+struct machine_archive archives_newest(const struct group *g, const struct state *s)
+{
+    const struct machine_archives *all = machine_archives(s->machine);
+    struct machine_archive newest = {0};
+    for (size_t i = 0; i < count_valid(g, all); i++) {
+        if (all->list[i].restorable_ms > newest.restorable_ms)
+            newest = all->list[i];
+    }
+    return newest;
+}
