@@ -1,3 +1,4 @@
 add_subdirectory(archive)
+add_subdirectory(follow)
 add_subdirectory(offline)
 add_subdirectory(cli)

@@ -80,6 +80,8 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .erasures = r->erasures,
                                   .scrubbed = r->scrubbed,
                                   .is_scrub_late = r->is_scrub_late,
+                                  .restorable_ms = r->restorable_ms,
+                                  .is_followed = r->is_followed,
                                   .damage = builder_text(b, bytes_of_binary(r->damage))};
 }
 

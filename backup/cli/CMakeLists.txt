@@ -1,4 +1,4 @@
 add_executable(oneid-backup
-    main.c options.c progress.c)
-target_link_libraries(oneid-backup PRIVATE oneid_warnings oneid_archive oneid_offline Threads::Threads)
+    main.c options.c progress.c run.c salvage.c)
+target_link_libraries(oneid-backup PRIVATE oneid_warnings oneid_archive oneid_follow_shell oneid_offline Threads::Threads)
 add_dependencies(programs oneid-backup)

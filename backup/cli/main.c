@@ -51,6 +51,8 @@ static const char USAGE[] =
     "exit: 0 done, 1 problem, 2 usage\n";
 
 static const struct command_row COMMANDS[] = {
+    {"run", run_command, "key follow every copy-every keep rate"},
+    {"salvage", salvage_command, "key rate yes"},
     {NULL, NULL, NULL},
 };
 
@@ -66,6 +68,7 @@ static void stop(int number)
 static void prepare_process(void)
 {
     struct sigaction on_stop = {.sa_handler = stop};
+    sigset_t none;
     core_dump_disable();
     descriptors_allow_many();
     (void)umask(077);
@@ -73,6 +76,8 @@ static void prepare_process(void)
     (void)signal(SIGPIPE, SIG_IGN);
     (void)sigaction(SIGINT, &on_stop, NULL);
     (void)sigaction(SIGTERM, &on_stop, NULL);
+    (void)sigemptyset(&none);
+    (void)pthread_sigmask(SIG_SETMASK, &none, NULL); /* a parent may have blocked them */
 }
 
 static bool has_argument(int argc, char **argv, const char *text)

@@ -117,6 +117,8 @@ struct oneid_replica {
     bool
         is_scrub_late; /* its last scrub failed, or it has waited for longer than `scrub_seconds` */
     uint32_t rules;    /* the active ones; 0: it has no state */
+    int64_t restorable_ms; /* the newest time that a backup restores; 0: there is none */
+    bool is_followed;      /* that backup follows the log */
 };
 
 /* A node's report to the router. */

@@ -16,8 +16,6 @@ void pulls_add(struct pulls *p, struct mail *request)
     struct turn *t = p->writes->group->turn;
     if (request->envelope.body.len > REQUEST_BYTES_MAX) {
         turn_refuse(t, request, ERR_TOO_LARGE, "the request for a log is too long");
-    } else if (generation_of_epoch(request->envelope.epoch) != generation_of_epoch(t->epoch)) {
-        turn_refuse(t, request, ERR_STALE_EPOCH, "the node is of another generation");
     } else if (p->n_waiting == WAITING_MAX) {
         turn_refuse(t, request, ERR_BUSY, "too many requests for the log are waiting");
     } else {

@@ -137,11 +137,12 @@ static void test_trust_list_mistakes_say_where(void **state)
         const char *text, *msg; /* K: a key */
     } M[] = {
         {"hello\n", "a:1:1: expected a public key of 40 characters"},
-        {"\n  K\n", "a:2:43: expected roles: reader, writer, admin, node, with a ',' between them"},
+        {"\n  K\n",
+         "a:2:43: expected roles: reader, writer, admin, node, backup, with a ',' between them"},
         {"K boss x\n",
-         "a:1:42: expected roles: reader, writer, admin, node, with a ',' between them"},
+         "a:1:42: expected roles: reader, writer, admin, node, backup, with a ',' between them"},
         {"K reader, x\n",
-         "a:1:42: expected roles: reader, writer, admin, node, with a ',' between them"},
+         "a:1:42: expected roles: reader, writer, admin, node, backup, with a ',' between them"},
         {"K reader\n", "a:1:48: expected a name of a-z, 0-9, '-', '_' and '.'"},
         {"K reader Sh\n", "a:1:49: expected a name of a-z, 0-9, '-', '_' and '.'"},
         {"K reader x y\n", "a:1:51: expected requests_per_second=N, in_flight=N, message_kb=N, "

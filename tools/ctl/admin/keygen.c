@@ -368,7 +368,7 @@ static bool complete_all(const struct cluster_config *c, struct error *err)
         (void)snprintf(name, sizeof name, "gateway-%u", c->gateways[i].id);
         ok = complete(c, t, name, "writer", err);
     }
-    ok = ok && complete(c, t, "admin", "admin", err) && complete(c, t, "backup", "backup", err) &&
+    ok = ok && complete(c, t, "backup", "backup", err) && complete(c, t, "admin", "admin", err) &&
          complete_sources(c, err);
     trust_free(t);
     return ok;

@@ -1,0 +1,135 @@
+/* run: backs up the serving cluster, once or for good. */
+#include "copying.h"
+#include "options.h"
+
+#include <base/alloc.h>
+#include <base/emit.h>
+#include <base/iso_time.h>
+#include <base/notify.h>
+#include <follow/archiver.h>
+
+#include <stdlib.h>
+
+enum { NOTIFY_MS = 10000 };
+
+struct run {
+    const struct options *o;
+    struct nodes nodes;
+    struct cluster_map map;
+    atomic_bool ends_archive;
+    msec_t notified_ms; /* 0: not ready yet */
+    msec_t restorable_ms;
+};
+
+static void tell_manager(struct run *r, const struct follow_status *status)
+{
+    char text[80];
+    msec_t now = clock_mono_ms();
+    bool is_news = r->notified_ms == 0 || (r->restorable_ms == 0 && status->restorable_ms != 0);
+    if (!status->is_ready || (!is_news && now - r->notified_ms < NOTIFY_MS))
+        return;
+    if (r->notified_ms == 0 && r->o->is_following)
+        log_event(r->o->log, LOG_LEVEL_INFO, "following", "shards=%u", r->map.n_shards);
+    r->notified_ms = now;
+    r->restorable_ms = status->restorable_ms;
+    (void)snprintf(text, sizeof text, "restorable to %s",
+                   iso_time_stamp(status->restorable_ms, ISO_SECONDS).text);
+    notify_send(r->o->log, true, status->restorable_ms ? text : "taking the first copies");
+}
+
+static void show(void *run, const struct follow_status *status, shard_id shard,
+                 const struct copy_progress *copying)
+{
+    struct run *r = run;
+    tell_manager(r, status);
+    if (copying)
+        copying_show(&r->map, shard, copying);
+    else
+        progress_show(NULL, 0, 0);
+}
+
+/* A following backup may start before its cluster. */
+static enum error_code find_map(struct run *r, struct error *err)
+{
+    for (bool is_first = true;; is_first = false) {
+        enum error_code rc = nodes_find_map(&r->nodes, &r->map, err);
+        if (!r->o->is_following || !error_is_retryable(rc))
+            return rc;
+        if (is_first)
+            log_event(r->o->log, LOG_LEVEL_WARN, "backup_delayed", "code=%s text=\"%s\"",
+                      error_name(rc), err->msg);
+        notify_send(r->o->log, true, err->msg);
+        nodes_wait(&r->nodes, -1, 200);
+    }
+}
+
+static void print_result(const struct options *o, msec_t restorable_ms)
+{
+    struct iso_text time = iso_time_stamp(restorable_ms, ISO_MILLISECONDS);
+    struct emit e;
+    progress_show(NULL, 0, 0);
+    if (!o->is_json) {
+        if (restorable_ms)
+            (void)printf("restorable to %s\n", time.text);
+        else
+            (void)printf("stopped before the first copies were stored\n");
+        return;
+    }
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    if (restorable_ms)
+        emit_string(&e, "restorable", time.text);
+    else
+        emit_null(&e, "restorable");
+    emit_integer(&e, "restorable_ms", restorable_ms);
+    emit_end(&e);
+}
+
+static enum error_code back_up(struct run *r, struct error *err)
+{
+    const struct options *o = r->o;
+    struct options later = *o; /* the last round follows the signal */
+    struct archive *archive;
+    struct follow_status status;
+    later.is_stopped = &r->ends_archive;
+    enum error_code rc = options_open_archive(&later, true, &archive, err);
+    if (rc != ERR_OK)
+        return rc;
+    struct archiver_options archiver = {.follow = {.map = &r->map,
+                                                   .config = o->config,
+                                                   .archive = archive_id(archive),
+                                                   .is_following = o->is_following,
+                                                   .every_ms = o->every_ms,
+                                                   .copy_every_ms = o->copy_every_ms,
+                                                   .keep_ms = o->keep_ms,
+                                                   .log = o->log},
+                                        .nodes = &r->nodes,
+                                        .archive = archive,
+                                        .ends_archive = &r->ends_archive,
+                                        .rate = o->rate,
+                                        .show = show,
+                                        .context = r};
+    rc = archiver_run(&archiver, &status, err);
+    archive_close(archive);
+    if (rc == ERR_OK)
+        print_result(o, status.restorable_ms);
+    return rc;
+}
+
+enum error_code run_command(const struct options *o, struct error *err)
+{
+    struct nodes_access access = {.config = o->config, .log = o->log, .is_stopped = o->is_stopped};
+    enum error_code rc = nodes_access_open(&access, o->key, err);
+    if (rc != ERR_OK)
+        return rc;
+    struct run *r = zalloc_or_abort(sizeof *r);
+    r->o = o;
+    r->nodes.access = &access;
+    rc = find_map(r, err);
+    if (rc == ERR_OK)
+        rc = back_up(r, err);
+    nodes_close(&r->nodes);
+    net_close(access.net);
+    free(r);
+    return rc == ERR_CANCELLED && o->is_following ? ERR_OK : rc;
+}

@@ -1,0 +1,299 @@
+/* Takes a base when the logs continue none, or the newest is old. Its manifest comes last, when the
+ * rounds have passed all copies: so every base in the archive is restorable. */
+#include "follow_internal.h"
+
+#include <base/alloc.h>
+#include <base/iso_time.h>
+
+#include <stdlib.h>
+
+enum {
+    CHECKPOINT_MS = 60000, /* then another replica is asked */
+    BEHIND_MS = 5000,      /* the same, if it has not applied the index */
+    ALL_FAILED_MS = 2000,  /* a pause, after all replicas were asked */
+    PROBE_MS = 20,
+    ATTEMPTS_MAX = 3, /* at a base, by a run that does not follow */
+    FAILURE_MS = 500, /* doubles with each failure in a row, ... */
+    DOUBLINGS_MAX = 10,
+    PRUNE_MS = 3600000,
+    CLOCKS_APART_MS = 120000 /* a run that does not follow waits no longer for its cut */
+};
+
+void bases_close(struct bases *b)
+{
+    free(b->base.copies);
+    buf_free(&b->base.map);
+    b->base = (struct archive_base){0};
+}
+
+void bases_cut_off(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    b->newest_id = 0;
+    b->phase = BASES_IDLE;
+    ask_end(f, &b->ask, 0);
+    f->jobs[LANE_BASES].is_void = true;
+}
+
+/* --- copies --- */
+
+/* Followers come first. */
+static node_id source_of(const struct follow *f)
+{
+    const struct bases *b = &f->bases;
+    const struct map_shard *place = &f->map.shards[b->shard];
+    node_id followers[MAP_HOLDERS_MAX], leader = f->tails[b->shard].leader;
+    size_t n = 0;
+    for (size_t i = 0; i < place->n_holders; i++) {
+        if (place->holders[i].node != leader)
+            followers[n++] = place->holders[i].node;
+    }
+    size_t turn = b->n_sources % (n + 1);
+    return turn == n ? leader : followers[turn];
+}
+
+static void begin_shard(struct follow *f, shard_id shard)
+{
+    struct bases *b = &f->bases;
+    b->phase = BASES_PROBING;
+    b->shard = shard;
+    b->at_least = f->tails[shard].pulled.index;
+    b->n_sources = 0;
+    b->probing_ms = f->now;
+}
+
+static void begin_base(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    struct error err;
+    if (++b->n_begun > ATTEMPTS_MAX && !f->o.is_following) {
+        (void)error_set(&err, ERR_TOO_OLD,
+                        "the nodes trim their logs faster than they are stored: raise --rate, or "
+                        "limits.log_join_mb");
+        follow_fail(f, &err);
+        return;
+    }
+    bases_close(b);
+    b->base = (struct archive_base){.generation = f->generation,
+                                    .id = ++f->newest_ms,
+                                    .n_shards = f->n_tails,
+                                    .copies = zalloc_or_abort(f->n_tails * sizeof *b->base.copies)};
+    cluster_map_encode(&f->map, &b->base.map);
+    begin_shard(f, 0);
+}
+
+static void try_next_source(struct follow *f, const struct error *why)
+{
+    struct bases *b = &f->bases;
+    b->phase = BASES_PROBING;
+    b->probing_ms = f->now;
+    if (++b->n_sources < 2U * f->map.shards[b->shard].n_holders || f->o.is_following)
+        return;
+    struct error err = *why;
+    (void)error_wrap(&err, "cannot copy shard %u", b->shard);
+    follow_fail(f, &err);
+}
+
+void bases_refused(struct follow *f, const struct error *why)
+{
+    struct bases *b = &f->bases;
+    bool is_last = (b->n_sources + 1) % f->map.shards[b->shard].n_holders == 0;
+    if (is_last)
+        log_event(f->o.log, LOG_LEVEL_WARN, "backup_delayed",
+                  "code=%s text=\"no replica of shard %u gives a copy: %s\"", error_name(why->code),
+                  b->shard, why->msg);
+    ask_end(f, &b->ask, is_last ? ALL_FAILED_MS : 0);
+    try_next_source(f, why);
+}
+
+void bases_receive(struct follow *f, const struct envelope *e)
+{
+    struct bases *b = &f->bases;
+    struct error err;
+    const Oneid__V1__Pulled *p = ask_read_pulled(f, e, &err);
+    if (!p) {
+        bases_refused(f, &err);
+    } else if (p->durable >= b->at_least) {
+        ask_end(f, &b->ask, 0);
+        b->phase = BASES_COPYING;
+    } else if (f->now - b->probing_ms < (p->applied < b->at_least ? BEHIND_MS : CHECKPOINT_MS)) {
+        ask_end(f, &b->ask, PROBE_MS);
+    } else {
+        (void)error_set(&err, ERR_TIMEOUT, "node %u is behind, or cannot write a checkpoint",
+                        b->ask.node);
+        bases_refused(f, &err);
+    }
+}
+
+static void probe(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    struct error err;
+    if (ask_is_late(f, &b->ask, &err))
+        bases_refused(f, &err);
+    if (b->ask.id == 0 && follow_is_due(f, b->ask.due_ms))
+        ask_send(f, &b->ask, source_of(f), b->shard,
+                 &(Oneid__V1__Pull){GENERATED(pull), .durable = b->at_least});
+}
+
+static void queue_copy(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    struct follow_job *job = follow_queue(f, FOLLOW_COPY);
+    job->base = &b->base;
+    job->shard = b->shard;
+    job->node = b->ask.node;
+    job->at_least = b->at_least;
+}
+
+static void on_copied(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    if (b->shard + 1U < f->n_tails) {
+        begin_shard(f, b->shard + 1);
+        return;
+    }
+    b->phase = BASES_CUTTING;
+    b->goal_ms = f->newest_ms;
+    for (size_t i = 0; i < f->n_tails; i++) {
+        if (b->base.copies[i].at.clock_ms > b->goal_ms)
+            b->goal_ms = b->base.copies[i].at.clock_ms;
+    }
+    rounds_begin_cycle(f);
+}
+
+static void await_cut(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    struct error err;
+    if (rounds_cut_ms(f) >= b->goal_ms) {
+        follow_queue(f, FOLLOW_PUT_BASE)->base = &b->base;
+        return;
+    }
+    for (const struct tail *t = f->tails; t < f->tails + f->n_tails && !f->o.is_following; t++) {
+        if (t->clock_ms < b->goal_ms - CLOCKS_APART_MS) {
+            (void)error_set(&err, ERR_UNAVAILABLE,
+                            "shard %u has not reached the time of the others, %s: check the clocks",
+                            t->shard, iso_time_stamp(b->goal_ms, ISO_SECONDS).text);
+            follow_fail(f, &err);
+        }
+    }
+}
+
+static void on_base_stored(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    b->newest_id = b->base.id;
+    b->phase = BASES_PRUNING;
+    f->restorable_ms = rounds_cut_ms(f);
+    for (size_t i = 0; i < f->n_tails; i++)
+        f->tails[i].wants_mark = true;
+    if (f->o.is_following)
+        log_event(f->o.log, LOG_LEVEL_INFO, "copies_stored", "restorable=%s",
+                  iso_time_stamp(f->restorable_ms, ISO_MILLISECONDS).text);
+}
+
+/* --- the archive's bases --- */
+
+/* Only a listing after all logs have grown tells a base behind a gap from one that goes on. */
+static void look_for_base(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    b->goal_ms = rounds_cut_ms(f);
+    if (b->goal_ms >= f->claimed_ms)
+        (void)follow_queue(f, FOLLOW_LIST);
+}
+
+static void on_listed(struct follow *f, const struct follow_job *job)
+{
+    struct bases *b = &f->bases;
+    for (size_t i = 0; i < job->n_spans; i++) {
+        const struct archive_span *s = &job->spans[i];
+        if (s->generation == f->generation && !s->is_salvage && s->from_ms <= b->goal_ms &&
+            s->to_ms >= b->goal_ms)
+            b->newest_id = s->base;
+    }
+    b->phase = BASES_IDLE;
+    if (b->newest_id != 0)
+        f->restorable_ms = rounds_cut_ms(f);
+}
+
+static void on_pruned(struct follow *f)
+{
+    f->bases.phase = BASES_IDLE;
+    f->bases.prune_ms = f->now + PRUNE_MS;
+    if (!f->o.is_following)
+        follow_finish(f);
+}
+
+static bool are_logs_followed(const struct follow *f)
+{
+    for (size_t i = 0; i < f->n_tails; i++) {
+        if (f->tails[i].phase != TAIL_FOLLOWING || !f->tails[i].is_proven)
+            return false;
+    }
+    return true;
+}
+
+static void choose_work(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    if (b->newest_id == 0 || f->newest_ms - b->newest_id >= f->o.copy_every_ms) {
+        if (are_logs_followed(f))
+            begin_base(f);
+    } else if (follow_is_due(f, b->prune_ms)) {
+        b->phase = BASES_PRUNING;
+    }
+}
+
+void bases_step(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    if (f->lanes[LANE_BASES] != LANE_FREE || f->now >= f->lease_end_ms ||
+        !follow_is_due(f, b->again_ms))
+        return;
+    if (b->phase == BASES_IDLE)
+        choose_work(f);
+    if (b->phase == BASES_UNKNOWN)
+        look_for_base(f);
+    else if (b->phase == BASES_PROBING)
+        probe(f);
+    else if (b->phase == BASES_COPYING)
+        queue_copy(f);
+    else if (b->phase == BASES_CUTTING)
+        await_cut(f);
+    else if (b->phase == BASES_PRUNING && f->o.keep_ms != 0)
+        follow_queue(f, FOLLOW_PRUNE)->since_ms = f->restorable_ms - f->o.keep_ms;
+    else if (b->phase == BASES_PRUNING)
+        on_pruned(f);
+}
+
+static void on_failure(struct follow *f, const struct follow_job *job)
+{
+    struct bases *b = &f->bases;
+    b->again_ms = f->now + ((msec_t)FAILURE_MS << b->n_failures);
+    b->n_failures += b->n_failures < DOUBLINGS_MAX;
+    if (job->kind == FOLLOW_COPY)
+        try_next_source(f, &job->error);
+    else if (job->kind == FOLLOW_PRUNE) /* it must not hold up the next base */
+        on_pruned(f);
+    else if (!error_is_retryable(job->error.code)) /* a new base needs neither of the two */
+        b->phase = BASES_IDLE;
+}
+
+void bases_job_done(struct follow *f, struct follow_job *job)
+{
+    if (job->error.code != ERR_OK) {
+        on_failure(f, job);
+        return;
+    }
+    f->bases.n_failures = 0;
+    if (job->kind == FOLLOW_LIST)
+        on_listed(f, job);
+    else if (job->kind == FOLLOW_COPY)
+        on_copied(f);
+    else if (job->kind == FOLLOW_PUT_BASE)
+        on_base_stored(f);
+    else
+        on_pruned(f);
+}

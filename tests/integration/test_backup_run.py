@@ -1,0 +1,117 @@
+"""oneid-backup takes backups of a serving cluster, and salvages its surviving replicas."""
+import json
+import os
+import re
+import shutil
+import subprocess
+import time
+import unittest
+
+from harness import BIN, WAIT_S, Cluster
+
+
+def people(first, n):
+    return [{"message_id": f"m{i}", "ids": {"member": f"m{i}", "phone": f"138{i:08}"}, "counters": {"points": 1}}
+            for i in range(first, first + n)]
+
+
+class BackupCase(unittest.TestCase):
+    def start(self, **options):
+        self.cluster = Cluster(shards=2, metrics=True, **options)
+        self.addCleanup(self.cluster.stop)
+        self.url = os.path.join(self.cluster.folder, "archive")
+        self.tmp = os.path.join(self.cluster.folder, "tmp")
+        os.mkdir(self.tmp)
+        self.cluster.start().events(people(0, 20))
+        return self.cluster
+
+    def command(self, *args):
+        return ["env", f"TMPDIR={self.tmp}", f"{BIN}/oneid-backup", args[0], self.url, "-c", self.cluster.file, *args[1:]]
+
+    def backup(self, *args, status=0):
+        out = subprocess.run(self.command(*args), capture_output=True, text=True, timeout=WAIT_S, check=False)
+        self.assertEqual(out.returncode, status, out.stdout + out.stderr + self.cluster.log_tails())
+        self.assertNotIn("Sanitizer", out.stderr)
+        self.assertEqual(os.listdir(self.tmp), [])
+        return out
+
+    def follow(self):
+        self.cluster._start("backup", self.command("run", "--follow", "--every", "100ms"))
+
+    def metric(self, name, node=1):
+        page = self.cluster.http("GET", "/metrics", key=None, port=self.cluster.metrics_ports[f"node-{node}"])
+        return [int(v) for v in re.findall(rf"^{name}{{.*}} (\d+)$", page.body.decode(), re.M)]
+
+    def wait_until_now_is_restorable(self):
+        now = time.time()
+        self.cluster.wait(lambda: min(self.metric("oneid_shard_restorable_timestamp_seconds"), default=0) > now,
+                          "the backup has passed this moment")
+
+    def erase_and_wait_for_scrubs(self, member):
+        c = self.cluster
+        c.ctl("erase", f"member:{member}", "--yes")
+
+        def is_clean():
+            replicas = [r for shard in c.json("status", check=False)["shards"] for r in shard["replicas"]]
+            return any(r.get("erasures") for r in replicas) and all(r.get("scrubbed", -1) == r.get("erasures")
+                                                                    for r in replicas)
+
+        c.wait(is_clean, "all files are scrubbed")
+
+
+class FollowTest(BackupCase):
+    def test_follows_across_an_erase_and_a_restart_with_the_role_backup_alone(self):
+        c = self.start(nodes=3, replicas=3, secure=True, transport="mixed")
+        keys = os.path.join(c.folder, "keys")
+        self.assertEqual(self.metric("oneid_shard_restorable_timestamp_seconds"), [0, 0])
+        self.assertIn("role backup", self.backup("run", "--key", f"{keys}/admin.key", status=1).stderr)
+        self.assertFalse(os.path.exists(self.url))
+        refused = c.ctl("count", "all", "--key", f"{keys}/backup.key", check=False)
+        self.assertIn("role reader", refused.stderr)
+
+        self.follow()
+        c.wait(lambda: "copies_stored" in c.log("backup"), "the first copies")
+        self.assertIn("another oneid-backup", self.backup("run", status=1).stderr)
+        c.terminate("node-2")
+        c.start_node(2)
+        c.events(people(20, 20))
+        c.terminate("backup")
+        c.ctl("erase", "member:m3", "--yes")
+        self.follow()
+        self.erase_and_wait_for_scrubs("m4")
+        self.wait_until_now_is_restorable()
+        self.assertEqual(self.metric("oneid_shard_is_followed"), [1, 1])
+        c.terminate("backup")
+        self.assertNotIn("log_gap", c.log("backup"))
+        self.assertEqual(c.log("backup").count("copies_stored"), 1)
+
+        c.terminate("router-1")
+        c.kill("node-2")
+        c.kill("node-3")
+        shards = json.loads(self.backup("salvage", "--json").stdout)["shards"]
+        self.assertEqual([(s["survivors"], s["node"], s["may_lose"]) for s in shards], [(1, 1, True)] * 2)
+
+
+class RunTest(BackupCase):
+    def test_runs_again_after_a_gap_and_refuses_a_cluster_that_was_founded_anew(self):
+        c = self.start(nodes=1)
+        began = time.time()
+        first = json.loads(self.backup("run", "--json").stdout)["restorable_ms"]
+        self.assertGreater(first / 1000, began - 0.01)
+        self.assertEqual(self.metric("oneid_shard_is_followed"), [0, 0])
+        c.wait(lambda: self.metric("oneid_shard_restorable_timestamp_seconds") == [first // 1000] * 2, "the metric")
+
+        self.erase_and_wait_for_scrubs("m3")
+        again = self.backup("run")
+        self.assertIn("log_gap", again.stderr)
+        self.assertRegex(again.stdout, r"^restorable to 20\S+Z\n$")
+
+        c.terminate(*c.processes)
+        shutil.rmtree(os.path.join(c.folder, "data"))
+        c.start()
+        for _ in range(2):
+            self.assertIn("does not continue the archive", self.backup("run", status=1).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
