@@ -49,6 +49,20 @@ groups:
         annotations:
           summary: "the files of shard {{ $labels.shard }} on {{ $labels.instance }} may still hold erased people"
           action: "see scrub_postponed in its log, and free space"
+      - alert: OneidBackupBehind
+        expr: time() - max(oneid_shard_restorable_timestamp_seconds and oneid_shard_is_followed == 1) > 300
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "the following backup lacks the last {{ $value | humanizeDuration }}"
+          action: "start oneid-backup run --follow, or see its log"
+      - alert: OneidBackupOld
+        expr: time() - max(oneid_shard_restorable_timestamp_seconds > 0) > 26 * 3600
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "the newest backup is {{ $value | humanizeDuration }} old"
+          action: "oneid-backup run; see why the last one failed"
       - alert: OneidDiskNearlyFull
         expr: oneid_node_disk_free_bytes / oneid_node_disk_bytes < 0.1
         for: 5m

@@ -100,6 +100,7 @@ class RunTest(BackupCase):
         self.assertGreater(first / 1000, began - 0.01)
         self.assertEqual(self.metric("oneid_shard_is_followed"), [0, 0])
         c.wait(lambda: self.metric("oneid_shard_restorable_timestamp_seconds") == [first // 1000] * 2, "the metric")
+        self.assertEqual(c.json("status")["backup"], {"restorable_ms": first, "following": False})
 
         self.erase_and_wait_for_scrubs("m3")
         again = self.backup("run")

@@ -68,3 +68,22 @@ tests:
           - {labels: '{alertname="OneidWebhookStalled"}', value: 1}
           - {labels: '{alertname="OneidWebhookUnattended"}', value: 1}
           - {labels: '{alertname="OneidTransitionsAside"}', value: 1}
+
+  - name: a following backup stops after ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'oneid_shard_restorable_timestamp_seconds{instance="a",shard="0"}', values: 1+60x10 601x20}
+      - {series: 'oneid_shard_is_followed{instance="a",shard="0"}', values: 1x31}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 19m, exp_samples: []}
+      - {expr: *firing, eval_time: 22m, exp_samples: [{labels: '{alertname="OneidBackupBehind"}', value: 1}]}
+
+  - name: there is no backup for a day and a half, then a nightly one that is not repeated
+    interval: 4m
+    input_series:
+      - {series: 'oneid_shard_restorable_timestamp_seconds{instance="a",shard="0"}', values: 0x539 129600x420}
+      - {series: 'oneid_shard_is_followed{instance="a",shard="0"}', values: 0x960}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 35h, exp_samples: []}
+      - {expr: *firing, eval_time: 61h, exp_samples: []}
+      - {expr: *firing, eval_time: 63h, exp_samples: [{labels: '{alertname="OneidBackupOld"}', value: 1}]}

@@ -6,6 +6,7 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/iso_time.h>
 #include <cluster/generation.h>
 
 #include <inttypes.h>
@@ -62,7 +63,35 @@ static bool is_running(const struct oneid_task *t)
     return t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
 }
 
+/* The replica that knows the newest backup; NULL: none knows any. */
+static const struct oneid_replica *newest_backup(const struct cluster_status *v)
+{
+    const struct oneid_reports *any = cluster_status_any(v);
+    const struct oneid_replica *newest = NULL;
+    for (size_t i = 0; any && i < any->n_nodes; i++) {
+        const struct oneid_node *n = cluster_status_node(v, any->nodes[i]->node);
+        for (size_t k = 0; n && k < n->n_replicas; k++) {
+            if (n->replicas[k]->restorable_ms > (newest ? newest->restorable_ms : 0))
+                newest = n->replicas[k];
+        }
+    }
+    return newest;
+}
+
 /* --- JSON --- */
+
+static void emit_backup(struct emit *e, const struct cluster_status *v)
+{
+    const struct oneid_replica *r = newest_backup(v);
+    if (!r) {
+        emit_null(e, "backup");
+        return;
+    }
+    emit_object(e, "backup");
+    emit_integer(e, "restorable_ms", r->restorable_ms);
+    emit_bool(e, "following", r->is_followed);
+    emit_end(e);
+}
 
 static void emit_routers(struct emit *e, const struct cluster_status *v)
 {
@@ -211,6 +240,7 @@ static void emit_status(const struct cluster_status *v)
         emit_shard(&e, v, stats->shards[i]);
     emit_end(&e);
     emit_tasks(&e, v);
+    emit_backup(&e, v);
     emit_unsigned(&e, "rules", releases_of(v).active);
     emit_unsigned(&e, "map_epoch", stats ? stats->map_epoch : 0);
     emit_generation(&e, generation_of_epoch(stats ? stats->map_epoch : 0));
@@ -315,6 +345,16 @@ static void show_gateway(const struct cluster_status *v, const struct cluster_ga
                  release ? release : "");
 }
 
+static void show_backup(const struct cluster_status *v)
+{
+    const struct oneid_replica *r = newest_backup(v);
+    if (r)
+        (void)printf("backup  restorable to %s, %" PRId64 " min ago%s\n",
+                     iso_time_stamp(r->restorable_ms, ISO_SECONDS).text,
+                     (clock_wall_ms() - r->restorable_ms) / MINUTE_MS,
+                     r->is_followed ? "; taken with --follow" : "");
+}
+
 static void show_rules(const struct cluster_status *v)
 {
     struct releases all = releases_of(v);
@@ -347,6 +387,7 @@ static void show_status(const struct cluster_status *v)
     (void)printf("map     epoch %u, %" PRIu64 " merges in flight\n", epoch_number(stats->map_epoch),
                  stats->in_flight_merges);
     show_generation(generation);
+    show_backup(v);
     show_rules(v);
 }
 
