@@ -1,4 +1,5 @@
 add_executable(oneid-backup
-    main.c options.c progress.c run.c salvage.c)
-target_link_libraries(oneid-backup PRIVATE oneid_warnings oneid_archive oneid_follow_shell oneid_offline Threads::Threads)
+    audit_log.c main.c options.c progress.c run.c salvage.c)
+target_link_libraries(oneid-backup PRIVATE oneid_warnings oneid_archive oneid_follow_shell oneid_offline
+    PkgConfig::JANSSON Threads::Threads)
 add_dependencies(programs oneid-backup)

@@ -15,10 +15,14 @@ struct barrier_key barrier_key_of(struct identity id)
 
 struct identity former_of(struct machine *m, struct identity id, one_id number)
 {
-    struct barrier_key key = barrier_key_of(id);
+    return former_of_key(m, id.ns, barrier_key_of(id), number);
+}
+
+struct identity former_of_key(struct machine *m, name_id ns, struct barrier_key key, one_id number)
+{
     char name[NAME_MAX_LEN + FORMER_TAIL + 2];
     (void)snprintf(name, sizeof name, "%s-%016" PRIx64 "-%016" PRIx64 "%016" PRIx64,
-                   view_namespace(m, id.ns), number, key.digest, key.check);
+                   view_namespace(m, ns), number, key.digest, key.check);
     return (struct identity){NAMESPACE_FORMER, arena_must_copy(&m->scratch, bytes_of_str(name))};
 }
 
@@ -77,6 +81,13 @@ void barrier_put(struct machine *m, struct barrier_key key, const struct barrier
     m->dirty = true;
 }
 
+static void put_messages(struct machine *m, one_id number, const struct memory *memory)
+{
+    buf_reset(&m->row);
+    memory_put(&m->row, memory);
+    store_put(m->o.store, key_of_number(m, 'z', number), buf_bytes(&m->row));
+}
+
 void barrier_put_messages(struct machine *m, one_id number, struct bytes entries)
 {
     struct memory memory;
@@ -84,9 +95,7 @@ void barrier_put_messages(struct machine *m, one_id number, struct bytes entries
     if (store_get(m->o.store, key_of_number(m, 'z', number), &value))
         return;
     memory_import(m, entries, &memory);
-    buf_reset(&m->row);
-    memory_put(&m->row, &memory);
-    store_put(m->o.store, key_of_number(m, 'z', number), buf_bytes(&m->row));
+    put_messages(m, number, &memory);
 }
 
 static bool get_messages(struct machine *m, const struct barrier *b, struct memory *out)
@@ -100,6 +109,22 @@ static bool get_messages(struct machine *m, const struct barrier *b, struct memo
         return true;
     machine_damaged(m, "message ids of a barrier");
     return false;
+}
+
+bool barrier_find_messages(struct machine *m, one_id number, struct memory *out)
+{
+    struct bytes value;
+    *out = (struct memory){0};
+    return store_get(m->o.store, key_of_number(m, 'z', number), &value) &&
+           get_messages(m, &(struct barrier){.messages = number}, out);
+}
+
+void barrier_join_messages(struct machine *m, one_id number, struct memory *more)
+{
+    struct memory memory;
+    (void)barrier_find_messages(m, number, &memory);
+    (void)memory_join(m, &memory, more);
+    put_messages(m, number, &memory);
 }
 
 uint64_t barrier_count_messages(struct machine *m, const struct barrier *b)

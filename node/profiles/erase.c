@@ -138,6 +138,18 @@ void erase_person(struct machine *m, struct profile *p, const struct command *c)
     begin(m, p, &n, &p->memory);
 }
 
+void erase_again(struct machine *m, struct profile *p, Oneid__V1__Receipt receipt)
+{
+    overflow_fetch_ids(m, &p->rec);
+    if (receipt.identities == 0 && receipt.messages == 0) {
+        receipt.identities = p->rec.n_ids - record_count(&p->rec, NAMESPACE_FORMER);
+        receipt.messages = memory_count(&p->memory);
+    }
+    receipt.n_marks = 0;
+    put_receipt(m, p->id, &receipt);
+    begin(m, p, &(struct notice){.cause = CAUSE_ERASED, .owner = p->id}, &p->memory);
+}
+
 void erase_discard(struct machine *m, struct profile *p)
 {
     begin(m, p, &(struct notice){.cause = CAUSE_DISCARDED, .owner = p->id}, &NO_MESSAGES);
@@ -362,4 +374,15 @@ void erase_pack_receipt(struct machine *m, one_id id, struct arena *arena, struc
     out->content = arena_copy(arena, row);
     if (!out->content.data)
         reply_fail(out, ERR_NOMEM, "no memory for the receipt");
+}
+
+bool erase_read_notice(struct machine *m, one_id id, struct record *ids, struct bytes *messages)
+{
+    struct bytes row;
+    struct notice n;
+    if (!notice_get(m, id, &row, &n) || !notice_decode(m, arena_must_copy(&m->scratch, row), &n))
+        return false;
+    *ids = n.rec;
+    *messages = n.messages;
+    return true;
 }

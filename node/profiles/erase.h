@@ -8,6 +8,8 @@
 
 #include "machine_internal.h"
 
+#include <proto/graph.h>
+
 /* --- barrier.c --- */
 
 /* The history of an identity, kept permanently under its hash. All zero: no history. */
@@ -30,6 +32,7 @@ struct barrier_key barrier_key_of(struct identity id);
 /* The name of a former identity contains the number of its free and its barrier key, so that an
  * erase can find the barrier. In the scratch arena. */
 struct identity former_of(struct machine *m, struct identity id, one_id number);
+struct identity former_of_key(struct machine *m, name_id ns, struct barrier_key key, one_id number);
 bool former_parse(struct identity former, one_id *number, struct barrier_key *key);
 
 /* Zeroes `out` if there is no barrier. */
@@ -41,6 +44,10 @@ bool barrier_has_message(struct machine *m, const struct barrier *b, const struc
 void barrier_put(struct machine *m, struct barrier_key key, const struct barrier *b);
 /* `entries` as memory_import takes them. */
 void barrier_put_messages(struct machine *m, one_id number, struct bytes entries);
+/* False, and `out` is empty: this shard has no such set of message ids. */
+bool barrier_find_messages(struct machine *m, one_id number, struct memory *out);
+/* Moves `more` into the set, which is made if it is missing. */
+void barrier_join_messages(struct machine *m, one_id number, struct memory *more);
 /* May the event of an APPLY or CLAIM take the identity? REFUSAL_NONE, ERASED or FREED. */
 enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const struct command *c);
 /* Binds `id` as the first identity of a new profile, which inherits tags and message ids. */
@@ -53,6 +60,9 @@ void barrier_bind(struct machine *m, const struct barrier *b, struct profile *p,
 void erase_mark_files(struct machine *m);
 /* `p` is LIVE and saved, its view loaded. */
 void erase_person(struct machine *m, struct profile *p, const struct command *c);
+/* Like erase_person with the receipt of an earlier erase. `p` may be new and empty. Its barriers
+ * refuse no event for its time, until a BAR says so. */
+void erase_again(struct machine *m, struct profile *p, Oneid__V1__Receipt receipt);
 /* Like erase_person without a receipt, for a profile that has no counted event. */
 void erase_discard(struct machine *m, struct profile *p);
 /* Makes and saves `freed`, a new record of identities without fragments. Their barriers get
@@ -68,5 +78,14 @@ void erase_reply(struct machine *m, const struct profile *p, bool want_notice, s
                  struct reply *out);
 /* Copies the receipt, if any, into the reply's content. */
 void erase_pack_receipt(struct machine *m, one_id id, struct arena *arena, struct reply *out);
+/* The identities and message ids in the notice of an ERASING record, in the scratch arena. */
+bool erase_read_notice(struct machine *m, one_id id, struct record *ids, struct bytes *messages);
+
+/* --- reerase.c --- */
+
+void reerase_profile(struct machine *m, const struct command *c, struct arena *arena,
+                     struct reply *out);
+void reerase_bar(struct machine *m, const struct command *c, struct arena *arena,
+                 struct reply *out);
 
 #endif

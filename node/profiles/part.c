@@ -222,7 +222,8 @@ static void list_holders(const struct record *r, struct arena *arena, struct rep
     }
 }
 
-/* Fragments move by handle. Both sides keep all message ids, whose owner is unknown. */
+/* Fragments move by handle. Both sides keep all message ids, whose owner is unknown. Without
+ * `c` no identity gets a tag. */
 static one_id unlink_side(struct machine *m, struct profile *p, const bool *leaves,
                           const struct command *c, struct arena *arena, struct reply *out)
 {
@@ -230,8 +231,9 @@ static one_id unlink_side(struct machine *m, struct profile *p, const bool *leav
     if (q.id == 0)
         return 0;
     keep_others(m, p, leaves);
-    move_identities(m, p, &q, attempt_of(c), false);
-    mark_named(m, p, &q, c);
+    move_identities(m, p, &q, c ? attempt_of(c) : 0, false);
+    if (c)
+        mark_named(m, p, &q, c);
     memory_copy(m, &p->memory, &q.memory);
     profile_set_view(&q, profile_fold(m, &q.rec));
     records_part(m, p, &q);
@@ -243,6 +245,26 @@ static one_id unlink_side(struct machine *m, struct profile *p, const bool *leav
     profile_save_all(m, &q);
     list_holders(&q.rec, arena, out);
     return q.id;
+}
+
+one_id part_split(struct machine *m, struct profile *p, const bool *leaves, struct bytes by,
+                  struct arena *arena, struct reply *out)
+{
+    struct record *r = &p->rec;
+    struct evidence evidence = {.source = by, .ts = m->clock, .mandate = MANDATE_OPERATOR};
+    for (int side = 0; side < 2; side++) {
+        bool *cut = flags_new(m, r->n_ids);
+        for (size_t i = 0; i < r->n_ids; i++)
+            cut[i] = leaves[i] != side;
+        uint32_t *parent = components_of(m, r, cut);
+        for (uint32_t i = 0, first = UINT32_MAX; i < r->n_ids; i++) {
+            if (!cut[i] && first == UINT32_MAX)
+                first = i;
+            if (!cut[i] && unite(parent, first, i))
+                record_add_edge(r, &m->scratch, &(struct record_edge){first, i, evidence});
+        }
+    }
+    return unlink_side(m, p, leaves, NULL, arena, out);
 }
 
 /* --- FREE --- */

@@ -26,6 +26,11 @@ struct bytes part_former_facts(struct machine *m, struct bytes facts);
 /* UNLINK, FREE, ERASE. */
 void part_change(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
+/* Moves exactly `leaves` to a new profile, and saves both. Edges of the operator `by` connect each
+ * side, neither of which is empty. Returns the new One-ID, and sets the reply's holders; 0: there
+ * is no One-ID left. */
+one_id part_split(struct machine *m, struct profile *p, const bool *leaves, struct bytes by,
+                  struct arena *arena, struct reply *out);
 /* Frees identities and saves the profile. `by`: the operator's FREE; NULL: a limit frees them, and
  * the person may get them again. Returns their ERASING record; 0: there is no One-ID left. */
 one_id part_free(struct machine *m, struct profile *p, const bool *leaves,

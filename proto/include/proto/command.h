@@ -140,6 +140,10 @@ struct skip {
  * FORGET  content: the notice of an ERASING record. Empty: this shard's log has received data of an
  *         erased person. → OK (cursor: machine_erasures), BUSY (other: finish this merge first;
  *         the ERASING record itself: this shard lacks the notice's schema)
+ * REERASE profile, content: a Reerasure. Only a restore sends it, from rules 10. The profile may be
+ *         absent or a tombstone. → ERASING (profile: the erased record; other, holders: the spared
+ *         part), ERASED: it was erased before; STALE: it is merging
+ * BAR     content: a Barring. Likewise only from a restore. → OK
  * SCHEMA  content: the text of a schema (cluster/schema_version.h), catalogue = the version that the
  *         asker saw; 0: the first one, of a cluster file; convert: traits may change their
  *         policy; version: of the schema that it replaces, 0: any. At shard 0. → as SEGMENT_DEFINE

@@ -52,6 +52,8 @@ enum command_flag {
     X(ERASE, 15, WRITE, part_change, IS(AT_PROFILE), 0, 0,                                         \
       F(profile), F(epoch) F(cursor) F(source) F(forever))                                         \
     X(FORGET, 16, WRITE, erase_forget, , 0, 0, , F(content))                                       \
+    X(REERASE, 20, WRITE, reerase_profile, IS(AT_PROFILE), 0, 0, F(profile) F(content), )          \
+    X(BAR, 21, WRITE, reerase_bar, , 0, 0, F(content), )                                           \
     X(IGNORED_ADD, 22, WRITE, ignored_row_add, , 0, 0, F(content), )                               \
     X(IGNORED_CLEAR, 23, WRITE, ignored_row_clear, , 0, 0, , F(name))                              \
     X(WATCH_START, 24, WRITE, watch_start, IS(SLOW), 0, 0, F(name), )                              \

@@ -1,0 +1,145 @@
+#include "erased_internal.h"
+
+#include <base/alloc.h>
+#include <base/hash.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* --- memory --- */
+
+void *erased_alloc(struct arena *arena, size_t size)
+{
+    void *p = arena_zalloc(arena, size ? size : 1);
+    if (!p) {
+        (void)fputs("oneid: out of memory\n", stderr);
+        abort();
+    }
+    return p;
+}
+
+static uint32_t *slot_of(const struct lookup *c, uint64_t number)
+{
+    size_t mask = 2 * c->cap - 1, i = (size_t)hash_u64(number) & mask;
+    while (c->slots[i] && c->items[c->slots[i] - 1].number != number)
+        i = (i + 1) & mask;
+    return &c->slots[i];
+}
+
+void *lookup_find(const struct lookup *c, uint64_t number)
+{
+    uint32_t slot = c->n ? *slot_of(c, number) : 0;
+    return slot ? c->items[slot - 1].value : NULL;
+}
+
+static void append(struct lookup *c, struct lookup_item item)
+{
+    uint32_t *slot = slot_of(c, item.number);
+    c->items[c->n++] = item;
+    *slot = (uint32_t)c->n;
+}
+
+void *lookup_take(struct lookup *c, struct arena *arena, uint64_t number, size_t size)
+{
+    void *value = lookup_find(c, number);
+    if (value)
+        return value;
+    if (c->n == c->cap) {
+        struct lookup old = *c;
+        *c = (struct lookup){.cap = old.cap ? 2 * old.cap : 4};
+        c->items = erased_alloc(arena, c->cap * sizeof *c->items);
+        c->slots = erased_alloc(arena, 2 * c->cap * sizeof *c->slots);
+        for (size_t i = 0; i < old.n; i++)
+            append(c, old.items[i]);
+    }
+    value = erased_alloc(arena, size);
+    append(c, (struct lookup_item){number, value});
+    return value;
+}
+
+struct erased *erased_new(void)
+{
+    return zalloc_or_abort(sizeof(struct erased));
+}
+
+void erased_free(struct erased *e)
+{
+    if (e)
+        arena_close(&e->arena);
+    free(e);
+}
+
+/* --- people --- */
+
+void erased_add(struct erased *e, one_id id, msec_t at_ms, bool forever)
+{
+    struct person *p = id ? lookup_take(&e->people, &e->arena, id, sizeof *p) : NULL;
+    if (!p || p->witness > WITNESS_AUDIT)
+        return;
+    p->id = id;
+    p->witness = WITNESS_AUDIT;
+    p->receipt = (Oneid__V1__Receipt){GENERATED(receipt),
+                                      .at = at_ms > p->receipt.at ? at_ms : p->receipt.at,
+                                      .forever = forever || p->receipt.forever};
+}
+
+msec_t person_until(const struct person *p)
+{
+    return p->receipt.forever ? INT64_MAX : p->receipt.at;
+}
+
+struct machine *machine_of_one_id(const struct offline *o, one_id id)
+{
+    return o->shards[o->map->shard_of_slot[slot_of_one_id(id)]].machine;
+}
+
+/* --- trails --- */
+
+bool forebear_is_complete(const struct forebear *f)
+{
+    uint8_t state = f->record.state;
+    if (state == PROFILE_LIVE || state == PROFILE_MERGING)
+        return !f->next && !f->person;
+    return state != 0;
+}
+
+/* A free leaves the data in the record, under a former identity. */
+bool trail_leaves(struct trail *t, const struct lineage_record *r)
+{
+    const struct lineage_move *move = lineage_find_move(r, t->digest);
+    if (move && move->version >= t->version && move->is_freed) {
+        *t = (struct trail){t->at, move->former, 0, time_of_one_id(move->to)};
+        move = lineage_find_move(r, t->digest);
+    }
+    if (!move || move->version < t->version)
+        return false;
+    t->at = move->to;
+    t->version = move->version + 1;
+    return true;
+}
+
+/* An incomplete record may have lost the identity by an unlink. So the erased record must name it.
+ */
+static bool is_confirmed(const struct trail *t, const struct forebear *end)
+{
+    return !forebear_is_complete(end) || t->freed_ms || lineage_find_id(&end->record, t->digest) ||
+           lookup_find(&end->bars, t->digest);
+}
+
+struct forebear *trail_follow(struct trail *t, const struct generation *g)
+{
+    bool is_sure = true;
+    for (size_t hops = 0; hops < TRAIL_HOPS_MAX; hops++) {
+        struct forebear *f = lookup_find(&g->forebears, t->at);
+        if (!f)
+            return NULL;
+        if (trail_leaves(t, &f->record))
+            continue;
+        if (f->is_end)
+            return is_sure || is_confirmed(t, f) ? f : NULL;
+        is_sure = is_sure && forebear_is_complete(f);
+        t->at = f->next;
+        t->version++;
+    }
+    return NULL;
+}

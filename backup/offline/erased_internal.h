@@ -1,0 +1,99 @@
+/* Shared by the files of offline/erased.h.
+ *
+ * Data lies under identities, and moves with them. So each identity of the cut is followed through
+ * the records of a later state, from tombstone to target and along unlinks. Its data was erased if
+ * the trail ends at an erased record. */
+#ifndef OFFLINE_ERASED_INTERNAL_H
+#define OFFLINE_ERASED_INTERNAL_H
+
+#include <offline/erased.h>
+#include <profiles/lineage.h>
+
+/* Pointers by number, in the order of their arrival. It lives in an arena. Zero it at first. */
+struct lookup {
+    struct lookup_item {
+        uint64_t number;
+        void *value;
+    } * items;
+    uint32_t *slots; /* 2 * cap of them: index + 1 */
+    size_t n, cap;
+};
+/* NULL: there is none. */
+void *lookup_find(const struct lookup *c, uint64_t number);
+/* Adds a zeroed value of `size` bytes if there is none. */
+void *lookup_take(struct lookup *c, struct arena *arena, uint64_t number, size_t size);
+/* Zeroed; aborts when memory is out. */
+void *erased_alloc(struct arena *arena, size_t size);
+
+/* How an erase is known; later ones are better. */
+enum witness { WITNESS_NONE, WITNESS_AUDIT, WITNESS_BARRIER, WITNESS_RECEIPT };
+
+struct person {
+    one_id id;
+    enum witness witness;
+    Oneid__V1__Receipt receipt;    /* only `at` and `forever` without WITNESS_RECEIPT */
+    const struct generation *home; /* WITNESS_AUDIT: the last one that ended before the erase */
+};
+msec_t person_until(const struct person *p);
+
+/* An identity to bar. */
+struct bar {
+    struct lineage_key key;
+    const struct person *person;
+    msec_t until;
+    one_id messages; /* the number of its message ids */
+    bool is_former;  /* it was freed before the erase */
+};
+
+/* A record from which data may have reached an erased person. */
+struct forebear {
+    struct lineage_record record;
+    one_id next;           /* the profile that absorbed it; 0: none */
+    struct person *person; /* it was erased itself */
+    enum witness witness;  /* of that, in this generation */
+    bool is_end;           /* trails end here */
+    struct lookup bars;    /* of the person, by digest */
+};
+/* False: the shard is missing or behind, or the tombstone was dropped. */
+bool forebear_is_complete(const struct forebear *f);
+
+struct generation {
+    struct lookup forebears; /* by One-ID */
+    struct generation *next;
+};
+
+/* Message ids, all different, as lineage_messages gives them. */
+struct messages {
+    struct bytes entries;
+    struct messages *next;
+};
+
+struct erased {
+    struct arena arena;
+    struct lookup people;   /* by One-ID */
+    struct lookup messages; /* by number: the head of a list of struct messages */
+    struct generation *first, *last;
+    size_t n_shards; /* the most that a generation had */
+};
+
+/* The data of one identity on its way. */
+struct trail {
+    one_id at;
+    uint64_t digest; /* after a free: of the former identity, or 0 */
+    uint32_t version;
+    msec_t freed_ms; /* 0: it was not freed */
+};
+enum { TRAIL_HOPS_MAX = 1 << 16 };
+/* Moves on if the data left `r` by an unlink, and says so. */
+bool trail_leaves(struct trail *t, const struct lineage_record *r);
+/* The erased record at which it ends; NULL: the data lives on. */
+struct forebear *trail_follow(struct trail *t, const struct generation *g);
+
+static inline msec_t time_of_one_id(one_id id)
+{
+    return ONE_ID_EPOCH_MS + (msec_t)one_id_lamport(id);
+}
+/* NULL: its shard is closed. */
+struct machine *machine_of_one_id(const struct offline *o, one_id id);
+
+#endif
