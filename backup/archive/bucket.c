@@ -55,9 +55,11 @@ enum error_code bucket_wait(const atomic_bool *is_stopped, msec_t until_ms, stru
 enum error_code bucket_open(const struct archive_options *o, struct bucket **out, struct error *err)
 {
     const char *url = o->url;
+    if (strncmp(url, "s3://", 5) == 0)
+        return s3_open(url + 5, o, out, err);
     if (strncmp(url, "file:///", 8) == 0)
         url += 7;
-    else if (!*url || strstr(url, "://")) /* not shown: it may have a password */
+    else if (!*url || strstr(url, ":/")) /* not shown: it may have a password */
         return error_set(err, ERR_USAGE,
                          "the archive's URL must be a path, file:///PATH or s3://BUCKET/PREFIX");
     *out = folder_open(url);

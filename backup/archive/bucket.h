@@ -51,6 +51,10 @@ enum error_code bucket_list(struct bucket *b, const char *folder, struct names *
 /* Sleeps until clock_mono_ms reaches `until_ms`. ERR_CANCELLED: `*is_stopped` came first. */
 enum error_code bucket_wait(const atomic_bool *is_stopped, msec_t until_ms, struct error *err);
 
+/* `place` is BUCKET/PREFIX. It sends nothing yet. */
+enum error_code s3_open(const char *place, const struct archive_options *o, struct bucket **out,
+                        struct error *err);
+
 /* The first put makes the folder. */
 struct bucket *folder_open(const char *path);
 /* Makes the missing folders above `path`, with mode 0700, and syncs them. */

@@ -32,10 +32,20 @@ static void report(struct verifying *v, bool is_damage, const char *text)
         v->hooks->finding(v->hooks->context, is_damage, text);
 }
 
+static bool is_store_well(struct verifying *v)
+{
+    struct bucket *b = v->archive->bucket;
+    struct buf label = {0};
+    enum error_code rc = b->calls->get(b, NAME_LABEL, &label, NULL);
+    buf_free(&label);
+    return rc == ERR_OK;
+}
+
 /* A fault of one object is a finding. A fault of the store ends the check. */
 static enum error_code judge(struct verifying *v, enum error_code rc, const struct error *why)
 {
-    if (rc == ERR_CORRUPT || rc == ERR_MISMATCH || rc == ERR_DENIED)
+    if (rc == ERR_CORRUPT || rc == ERR_MISMATCH ||
+        ((rc == ERR_DENIED || rc == ERR_IO) && is_store_well(v)))
         report(v, true, why->msg);
     else if (rc)
         return error_set(v->err, rc, "%s", why->msg);

@@ -53,6 +53,7 @@ static const char USAGE[] =
 static const struct command_row COMMANDS[] = {
     {"run", run_command, "key follow every copy-every keep rate"},
     {"salvage", salvage_command, "key rate yes"},
+    {"list", list_command, ""},
     {NULL, NULL, NULL},
 };
 

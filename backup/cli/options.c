@@ -1,5 +1,7 @@
 #include "options.h"
 
+#include "rotation.h"
+
 #include <base/iso_time.h>
 
 #include <getopt.h>
@@ -207,13 +209,13 @@ enum error_code options_open(struct options *o, int argc, char **argv,
     if (rc == ERR_OK && at && (!iso_time_parse(bytes_of_str(at), &o->at_ms) || o->at_ms <= 0))
         rc = error_set(err, ERR_USAGE,
                        "--at takes a time such as '2026-12-01 09:30' or 2026-12-01T01:30:00.250Z");
-    return rc == ERR_OK ? log_open(g.log, "backup", LOG_LEVEL_INFO, &o->log, err) : rc;
+    return rc == ERR_OK ? rotation_open(g.log, LOG_LEVEL_INFO, &o->log, err) : rc;
 }
 
 void options_close(struct options *o)
 {
     if (o->log)
-        log_close(o->log);
+        rotation_close(o->log);
     if (o->owned_config)
         cluster_config_close(o->owned_config);
 }

@@ -19,6 +19,8 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_executable(oneid-test-digest digest.c)
 target_link_libraries(oneid-test-digest PRIVATE oneid_warnings oneid_store oneid_cluster)
+add_executable(oneid-test-archive archive_writer.c)
+target_link_libraries(oneid-test-archive PRIVATE oneid_warnings oneid_archive)
 add_executable(oneid-test-crowd crowd.c)
 target_link_libraries(oneid-test-crowd PRIVATE oneid_warnings oneid_client oneid_formats)
 add_library(oneid-test-probe OBJECT ../releases/probe.c) # for the linter; test_releases.py builds frozen copies

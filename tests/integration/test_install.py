@@ -63,6 +63,7 @@ class InstallTest(FolderTest):
         lib = setting("CMAKE_INSTALL_LIBDIR")
         expected = {
             "servers": [*(f"bin/{name}" for name in SERVERS), "bin/oneid-convert", "share/man/man1/oneid-node.1",
+                        "bin/oneid-backup", "share/man/man1/oneid-backup.1",
                         "share/oneid/monitoring/alerts.yml", "share/oneid/monitoring/grafana.json"],
             "tools": ["bin/oneidctl", "bin/oneid-load", "share/doc/oneid/docs/upgrades.md",
                       "share/bash-completion/completions/oneidctl"],

@@ -12,7 +12,7 @@ import unittest
 from harness import BIN, WAIT_S
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROGRAMS = ["oneidctl", "oneid-load", "oneid-node", "oneid-router", "oneid-gateway"]
+PROGRAMS = ["oneidctl", "oneid-load", "oneid-node", "oneid-router", "oneid-gateway", "oneid-backup"]
 ENV = {**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}"}
 
 
@@ -45,12 +45,16 @@ class CompletionTest(unittest.TestCase):
             self.assertLessEqual(described_options(command), options, command)
             offered |= options
         parsed = re.findall(r'\{"([a-z-]+)", OPTION_', (ROOT / "tools/ctl/options.c").read_text())
-        self.assertEqual(offered, {f"--{name}" for name in parsed})
+        handed_over = described_options("backup") | described_options("restore")
+        self.assertEqual(offered, {f"--{name}" for name in parsed} | handed_over)
+        theirs = set(re.findall(r"^  (--[a-z-]+)", output("oneid-backup", "--help"), re.M))
+        self.assertEqual(handed_over - {"--config"}, theirs - {"--version"})
 
     def test_bash_offers_only_what_fits(self):
         for line, words in (("era", "erase erased"), ("-c status --json era", "erase erased"), ("init --p", "--port"),
                             ("count --p", ""), ("schema ", "show diff apply"), ("node re", "remove replace"),
-                            ("schema show ", ""), ("import ", ""), ("-c ", ""), ("count -- -", "")):
+                            ("schema show ", ""), ("import ", ""), ("-c ", ""), ("count -- -", ""),
+                            ("backup --keep 1d ver", "verify"), ("restore --a", "--at --audit-log --archive-key")):
             self.assertEqual(self.bash(line), words.split(), line)
 
     @unittest.skipUnless(shutil.which("zsh"), "zsh is not installed")

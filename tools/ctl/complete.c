@@ -1,4 +1,5 @@
 /* The candidates for the shells' completion, from the tables that the parser uses. */
+#include "admin/backup.h"
 #include "options.h"
 
 #include <stdio.h>
@@ -16,6 +17,8 @@ static void offer_options(const char *typed, const struct command *c)
     const char *name;
     for (size_t i = 0; (name = options_name(c, i)); i++)
         offer(typed, word, (size_t)snprintf(word, sizeof word, "--%s", name));
+    for (name = backup_is_command(c) ? c->help : ""; (name = strstr(name, "\n  --")); name++)
+        offer(typed, name + 3, strcspn(name + 3, " "));
 }
 
 /* The help has a line for each verb, such as "  segment define NAME EXPR". */
@@ -47,7 +50,8 @@ void complete_print(const struct command *commands, int n_words, char **words)
         if (strcmp(words[i], "--") == 0)
             return;
         if (words[i][0] == '-')
-            i += options_needs_value(words[i]);
+            i +=
+                backup_is_command(c) ? backup_needs_value(words[i]) : options_needs_value(words[i]);
         else if (c)
             has_argument = true;
         else

@@ -1,4 +1,5 @@
 /* oneidctl: the command-line client. */
+#include "admin/backup.h"
 #include "commands.h"
 #include "terminal.h"
 
@@ -254,6 +255,11 @@ static const struct command COMMANDS[] = {
     {"upgrade", "", 0, TAKES_ROUTER | TAKES_YES,
      "Switch the cluster to the newest rules that all its processes support", UPGRADE_HELP,
      run_upgrade},
+    /* backup_hand_over runs these two. */
+    {"backup", "[VERB] URL", 1, TAKES_MORE, "Backups: run, list, verify, plan, salvage",
+     BACKUP_HELP, NULL},
+    {"restore", "URL", 1, TAKES_MORE,
+     "Found a new cluster from a backup, at any time that it covers", RESTORE_HELP, NULL},
     {"keygen", "", 0, TAKES_KEYGEN | TAKES_FIELDS | TAKES_OUT,
      "Generate keys for people, applications and processes", KEYGEN_HELP, run_keygen},
     {"source-key", "NAME public|write,read,...", 2, TAKES_KEYGEN | TAKES_FIELDS,
@@ -269,7 +275,7 @@ static int run(const struct options *o)
         (void)printf("oneidctl %s\n", oneid_version());
         return EXIT_OK;
     }
-    if (!o->help)
+    if (!o->help && o->command->run)
         return o->command->run(o);
     if (o->command)
         usage_print_command(o->command);
@@ -288,6 +294,7 @@ int main(int argc, char **argv)
         complete_print(COMMANDS, argc - 2, argv + 2);
         return EXIT_OK;
     }
+    backup_hand_over(argc, argv);
     if (options_parse(argc, argv, COMMANDS, &o, &err) != ERR_OK) {
         (void)fprintf(stderr, "oneidctl: %s\nTry: oneidctl %s%s--help\n", err.msg,
                       o.command ? o.command->name : "", o.command ? " " : "");

@@ -23,6 +23,7 @@ function(oneid_manuals)
     oneid_manual(oneid-node servers "hold shards of a oneid cluster")
     oneid_manual(oneid-router servers "take the requests of clients to the shards of a oneid cluster")
     oneid_manual(oneid-gateway servers "serve a oneid cluster over HTTP")
+    oneid_manual(oneid-backup servers "back up a oneid cluster, and restore it")
     oneid_manual(oneid-convert servers "convert the data of a stopped cluster of oneid 0.1")
 endfunction()
 

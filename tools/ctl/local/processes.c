@@ -180,8 +180,7 @@ static bool is_beside(const char *other, const char *program, char out[PATH_MAX]
            access(out, X_OK) == 0;
 }
 
-/* Beside oneidctl as it was called, or beside its real file. Otherwise the bare name, for PATH. */
-static void find_program(const char *program, char out[PATH_MAX])
+void process_find_program(const char *program, char out[PATH_MAX])
 {
     char self[PATH_MAX] = "";
     if (is_beside(program_invocation_name, program, out))
@@ -229,7 +228,7 @@ bool process_start(struct process *p, const char *config_path)
     char config_option[] = "-c", id_option[] = {'-', p->name[0], '\0'}, log_option[] = "-l";
     char *argv[] = {file, config_option, config, id_option, id, log_option, log, NULL};
     program_of(p, program);
-    find_program(program, file);
+    process_find_program(program, file);
     process_path(p, "log", log);
     (void)snprintf(config, sizeof config, "%s", config_path);
     (void)snprintf(id, sizeof id, "%u", p->id);

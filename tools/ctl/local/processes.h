@@ -45,6 +45,8 @@ void process_path(const struct process *p, const char *suffix, char out[PATH_MAX
 bool process_read_pid(struct process *p);
 /* A pid that now belongs to another program is GONE. */
 enum process_state process_look(struct process *p);
+/* Beside oneidctl as it was called, or beside its real file. Otherwise the bare name, for PATH. */
+void process_find_program(const char *program, char out[PATH_MAX]);
 /* Starts it in a session of its own, and writes its pid file. After a failure it may be running. */
 bool process_start(struct process *p, const char *config_path);
 /* Stops gateways, then routers, then nodes, waits for them and removes their pid files. Kills those
