@@ -5,6 +5,14 @@ pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
 add_library(oneid_test_relaxed INTERFACE)
 target_compile_options(oneid_test_relaxed INTERFACE -Wno-null-dereference)
 
+# Tests start these thousands of times, and two shared runtimes give the leak check more memory to scan.
+# Without -rdynamic, libzmq would get the sanitizer's `new` but not its `delete`.
+if(ONEID_SANITIZE STREQUAL "address,undefined" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    foreach(program oneidctl oneid-gateway oneid-node oneid-router)
+        target_link_options(${program} PRIVATE -static-libasan -static-libubsan -rdynamic)
+    endforeach()
+endif()
+
 # Fakes and helpers that tests of several folders share.
 add_subdirectory(support)
 

@@ -28,6 +28,7 @@ from lib.system import Answer  # noqa: E402
 
 TODAY = 20000
 PERSONS, LINES = 300, 1000
+long_only = unittest.skipUnless(os.environ.get("ONEID_TEST_LONG"), "in tools/test all only")
 
 
 def slow_profiles(lines):
@@ -246,38 +247,51 @@ class RunTest(unittest.TestCase):
         for b in beginnings:
             self.assertTrue(any(n.startswith(b) for n in names), f"{b}: not among {names}")
 
-    def test_every_suite_of_oneid_gives_rows(self):
-        suites = ("ingest", "get", "segments", "memory", "restart", "mixed", "import", "rejoin", "shared", "people", "threads", "index",
-                  "gateway")
+    def test_the_main_suites_give_rows(self):
+        suites = ("ingest", "get", "segments", "memory", "restart", "import", "gateway")
         names = self.run_bench("--no-peers", *[x for n in suites for x in ("--only", n)])
         self.expect(names, "ingest of JSON lines", "ingest from memory", "profile by identity, 1 in flight", "segment, ten terms",
                     "100 saved segments", "import of", "memory of the index", "disk", "restart to serving after kill -9",
-                    "ingest beside 20 counts a second", "a node without its folder", "  ingest meanwhile", "300 members that name one phone", "  events of that person",
-                    "16 threads through one client: descriptors", "index alone", "HTTP, events in batches", "HTTP, profile by identity")
+                    "HTTP, events in batches", "HTTP, profile by identity")
 
+    @long_only
+    def test_the_other_suites_of_oneid_give_rows(self):
+        suites = ("mixed", "rejoin", "shared", "people", "threads", "index")
+        names = self.run_bench("--no-peers", *[x for n in suites for x in ("--only", n)])
+        self.expect(names, "ingest beside 20 counts a second", "a node without its folder", "  ingest meanwhile",
+                    "300 members that name one phone", "  events of that person",
+                    "16 threads through one client: descriptors", "index alone")
+
+    @long_only
     def test_carriers_gives_rows(self):
         self.assertIn("events in bulk, CPU of the servers: libzmq to builtin", self.run_bench("--only", "carriers"))
 
+    @long_only
     def test_sdks_give_rows(self):
         self.assertIn("SDK routes, rate: Sensors' /sa to /v1/events", self.run_bench("--only", "sdks"))
 
+    @long_only
     def test_orders_give_rows(self):
         names = self.run_bench("--only", "orders", "--only", "history", "--only", "baseline", "--baseline", os.environ["ONEID_BIN"])
         self.expect(names, "ingest, orders with lines to plain orders", "disk without the log, orders with changes",
                     "a page of 20 orders of 200, 1 in flight, p50, to a profile", "events without history, rate, to the baseline")
 
+    @long_only
     def test_single_gives_rows(self):
         names = self.run_bench("--only", "single", "--parts", "events", "floor")
         self.expect(names, "100 events/s one by one")
 
+    @long_only
     def test_single_creates_and_merges_people(self):
         names = self.run_bench("--no-peers", "--only", "single", "--parts", "people")
         self.expect(names, "100 events/s that create people, 1 s, p99", "100 events/s that merge people, 1 s, p99")
 
+    @long_only
     def test_quarters_give_rows(self):
         names = self.run_bench("--no-peers", "--only", "growth", "--parts", "quarters", "--events", "8000")
         self.expect(names, *(f"1,000 members, 8,000 events, {row}" for row in ("quarter 4, written", "p99: quarter 4 to 2")))
 
+    @long_only
     def test_large_goes_on_with_a_kept_folder(self):
         large = ("--only", "growth", "--parts", "large", "--keep", "--steps")
         with tempfile.TemporaryDirectory(prefix="oneid-bench-", dir="/var/tmp") as folder:
@@ -289,13 +303,13 @@ class RunTest(unittest.TestCase):
         self.assertRegex(second, "(?s)beside cold reads to alone.*serves after kill -9")
         self.assertNotIn("tenth", second)
 
-    @unittest.skipUnless(os.environ.get("ONEID_TEST_LONG"), "in tools/test all only")
+    @long_only
     def test_all_parts_of_single_and_hands_give_rows(self):
         names = self.run_bench("--only", "single", "--only", "hands")
         self.expect(names, "100 events/s one by one, 1 s, p99: 8 shards to 6", "profile, 1 in flight", "idle, threads",
                     "hands" if suite_hands.missing() else "an event, leader: system calls")
 
-    @unittest.skipUnless(os.environ.get("ONEID_TEST_LONG"), "in tools/test all only")
+    @long_only
     def test_peers_that_are_installed_are_right(self):
         names = self.run_bench("--only", "ingest", "--only", "segments", "--only", "gateway")
         self.expect(names, "ingest of JSON lines", "segment, by city")

@@ -1,7 +1,7 @@
 # Fault tests with real processes; see run. Two programs: the ledger, and a network that injects
 # faults.
 add_executable(oneid-fault-ledger ledger.c)
-target_link_libraries(oneid-fault-ledger PRIVATE oneid_warnings oneid_client)
+target_link_libraries(oneid-fault-ledger PRIVATE oneid_warnings oneid)
 add_executable(oneid-fault-wire wire.c)
 target_link_libraries(oneid-fault-wire PRIVATE oneid_warnings)
 

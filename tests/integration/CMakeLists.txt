@@ -91,7 +91,9 @@ foreach(case ${cases})
     if(case MATCHES "${long}")
         list(APPEND labels long)
     endif()
-    add_test(NAME ${case} COMMAND Python3::Interpreter -B -m unittest -v ${case} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    # Hundreds of cases share the compiled modules. -E ignores PYTHONDONTWRITEBYTECODE.
+    add_test(NAME ${case} COMMAND Python3::Interpreter -E -X pycache_prefix=${CMAKE_CURRENT_BINARY_DIR}/pycache -m unittest -v ${case}
+        WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(${case} PROPERTIES TIMEOUT 900 LABELS "${labels}" PROCESSORS ${weight} COST ${weight}00
         SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin")
     if(ONEID_SANITIZE AND case MATCHES "^test_check\\.") # few people take as long as many do in a fast build

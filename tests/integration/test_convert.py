@@ -17,7 +17,7 @@ import time
 import unittest
 
 import released
-from harness import BIN, PATIENT, WAIT_S, Cluster, free_ports
+from harness import BIN, LONG, PATIENT, WAIT_S, Cluster, free_ports
 
 sys.path.append(str(released.ROOT / "tests/releases"))
 import rows  # noqa: E402
@@ -226,17 +226,24 @@ def replace_row(shard, key, value):
 
 class InterruptionTest(FrozenTest):
     def sweep(self, variable, status, first, step):
-        """Lets every `step`th change of a folder fail in turn, and converts again. Returns the states it has seen."""
+        """Lets every `step`th change of a folder fail in turn, and converts again. Returns the states it has seen.
+        Before the first folder is renamed, only the long form tries them all."""
         old = {node: contents(self.data / node) for node in NODES}
         self.convert()
         wanted, file, seen = self.new_rows(), self.file.read_text(), set()
-        for n in itertools.count(first, step):
+        stride = step if LONG else 4 * step
+        n = first - stride
+        while True:
+            n += stride
             self.thaw()
             done = convert(self.file, "oneid-test-failing-convert", env=os.environ | {variable: str(n)})
+            kept = [node for node in NODES if (self.data / f"{node}.v0.1").exists()]
+            if kept and stride > step:
+                n, stride = n - stride, step
+                continue
             if done.returncode == 0:
                 return seen
             self.assertEqual(done.returncode, status, done.stderr)
-            kept = [node for node in NODES if (self.data / f"{node}.v0.1").exists()]
             serving = [node for node in NODES if (self.data / node / "log/manifest").exists()
                        and not (self.data / node / "log/data.mdb").exists()]
             self.assertTrue(not serving or kept == NODES, "a node could start before all are converted")

@@ -23,6 +23,8 @@ endforeach()
 oneid_test(NAME test_index SOURCES test_index.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_containers SOURCES test_index_containers.c USES oneid_segment_index)
 target_include_directories(test_index_containers PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+# Most of the time of the random tests goes to the model.
+set_source_files_properties(index_model.c test_index_random.c PROPERTIES COMPILE_OPTIONS -O1)
 oneid_test(NAME test_index_random SOURCES test_index_random.c index_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 target_link_options(test_index_random PRIVATE -Wl,--wrap=rename)

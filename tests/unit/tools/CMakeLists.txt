@@ -16,10 +16,12 @@ oneid_test(NAME test_processes SOURCES test_processes.c load_rig.c USES oneid_lo
 oneid_test(NAME test_workload SOURCES test_workload.c USES oneid_load)
 
 if(NOT ONEID_FUZZ AND NOT ONEID_COVERAGE)
-    add_test(NAME test_hardened COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_hardened.sh ${oneid_is_fortified}
-        $<TARGET_FILE:oneid-node> $<TARGET_FILE:oneid-router> $<TARGET_FILE:oneid-gateway> $<TARGET_FILE:oneidctl> $<TARGET_FILE:oneid-load>
-        $<TARGET_FILE:oneid>)
-    set_tests_properties(test_hardened PROPERTIES TIMEOUT 60 LABELS release)
+    if(NOT ONEID_SANITIZE)
+        add_test(NAME test_hardened COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_hardened.sh ${oneid_is_fortified}
+            $<TARGET_FILE:oneid-node> $<TARGET_FILE:oneid-router> $<TARGET_FILE:oneid-gateway> $<TARGET_FILE:oneidctl> $<TARGET_FILE:oneid-load>
+            $<TARGET_FILE:oneid>)
+        set_tests_properties(test_hardened PROPERTIES TIMEOUT 60 LABELS release)
+    endif()
     add_test(NAME test_cluster_script COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_cluster_script.sh
         ${CMAKE_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
     set_tests_properties(test_cluster_script PROPERTIES TIMEOUT 300 LABELS integration)
@@ -31,4 +33,4 @@ if(CMAKE_GENERATOR STREQUAL Ninja)
 endif()
 
 add_test(NAME test_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py)
-set_tests_properties(test_lint PROPERTIES TIMEOUT 600 LABELS release)
+set_tests_properties(test_lint PROPERTIES TIMEOUT 600 LABELS "release;long")
