@@ -120,7 +120,7 @@ enum error_code audit_log_read(const char *path, msec_t after_ms, struct erased 
     size_t cap = 0, number = 0;
     FILE *file = fopen(path, "re");
     if (!file)
-        return error_set(err, ERR_IO, "cannot open the audit log %s: %s", path, strerror(errno));
+        return error_set_sys(err, ERR_IO, errno, "cannot open the audit log %s", path);
     for (ssize_t n; rc == ERR_OK && (n = getline(&line, &cap, file)) >= 0;) {
         number++;
         if (!take_line(&r, bytes_of(line, (size_t)n)))
@@ -130,7 +130,7 @@ enum error_code audit_log_read(const char *path, msec_t after_ms, struct erased 
                            path, number);
     }
     if (rc == ERR_OK && !feof(file))
-        rc = error_set(err, ERR_IO, "cannot read the audit log %s: %s", path, strerror(errno));
+        rc = error_set_sys(err, ERR_IO, errno, "cannot read the audit log %s", path);
     for (size_t at = 0; rc == ERR_OK && at < r.begun.len; at += sizeof(struct erase_line)) {
         struct erase_line l = begun_at(&r, at);
         add(&r, &l);

@@ -99,7 +99,7 @@ static void choose_end(struct applying *a, const struct generation *g, struct fo
 {
     const struct person *p = f->person;
     struct duty *d = p ? lookup_find(&a->duties, p->id) : NULL;
-    f->is_end = d && (f->witness > WITNESS_AUDIT || (p->witness == WITNESS_AUDIT && p->home == g));
+    f->is_end = d && (f->witness > WITNESS_AUDIT || (p->home == g && p->witness < WITNESS_RECEIPT));
     if (!f->is_end)
         return;
     d->has_record = d->has_record || f->record.state != 0;
@@ -143,7 +143,7 @@ static void list_strangers(struct applying *a, const struct lineage_record *r,
         if (lineage_has_absorbed(&f->record, r->absorbed[i]))
             continue;
         const struct lineage_record *loser = record_of(a, r->absorbed[i]);
-        for (size_t k = 0; k < loser->n_ids && !loser->born_merging; k++)
+        for (size_t k = 0; k < loser->n_ids; k++)
             (void)lookup_take(out, &a->arena, loser->ids[k].key.digest, 0);
     }
 }

@@ -32,7 +32,7 @@ struct person {
     one_id id;
     enum witness witness;
     Oneid__V1__Receipt receipt;    /* only `at` and `forever` without WITNESS_RECEIPT */
-    const struct generation *home; /* WITNESS_AUDIT: the last one that ended before the erase */
+    const struct generation *home; /* of an audit log's erase: the last one that ended before it */
 };
 msec_t person_until(const struct person *p);
 

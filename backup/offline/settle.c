@@ -40,7 +40,7 @@ static void ask(struct offline *o, shard_id shard, const struct command *c, stru
 
 /* --- the catalogue --- */
 
-static uint64_t catalogue_at(const struct offline *o, shard_id shard)
+static uint64_t catalogue_at(const struct offline *o, size_t shard)
 {
     return machine_catalogue(o->shards[shard].machine)->version;
 }
@@ -54,9 +54,9 @@ static void spread_catalogue(struct offline *o)
         return;
     catalogue_encode(machine_catalogue(o->shards[0].machine), &whole);
     struct command sync = {.type = COMMAND_SEGMENT_SYNC, .content = buf_bytes(&whole)};
-    for (shard_id i = 1; i < o->n_shards; i++) {
+    for (size_t i = 1; i < o->n_shards; i++) {
         if (o->shards[i].machine && catalogue_at(o, i) < catalogue_at(o, 0))
-            ask(o, i, &sync, &arena, &reply);
+            ask(o, (shard_id)i, &sync, &arena, &reply);
     }
     arena_close(&arena);
     buf_free(&whole);
@@ -160,8 +160,8 @@ enum error_code offline_settle(struct offline *o, struct error *err)
     spread_catalogue(o);
     /* Help opens nothing, so each round but the last one lowers the count. */
     for (uint64_t was = UINT64_MAX, n; (n = count_open(o)) > 0 && n < was; was = n) {
-        for (shard_id i = 0; i < o->n_shards; i++)
-            sweep(&s, i);
+        for (size_t i = 0; i < o->n_shards; i++)
+            sweep(&s, (shard_id)i);
     }
     saga_free(s.saga);
     saga_effects_free(&s.fx);

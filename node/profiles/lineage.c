@@ -100,7 +100,6 @@ void lineage_load(struct machine *m, one_id id, struct arena *arena, struct line
     out->target = p.rec.target;
     out->state = p.rec.state;
     out->epoch = p.rec.epoch;
-    out->born_merging = p.rec.born_merging;
     copy_pointers(&p.rec, arena, out);
     if (p.rec.state == PROFILE_ERASING) /* only its notice still has the values */
         (void)erase_read_notice(m, id, &p.rec, &messages);

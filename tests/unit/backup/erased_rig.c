@@ -124,9 +124,9 @@ static void assert_replays(const struct offline *o, struct world *twin)
 {
     struct error err;
     struct offline *again = offline_of(twin);
-    for (shard_id i = 0; i < WORLD_SHARDS; i++) {
+    for (unsigned i = 0; i < WORLD_SHARDS; i++) {
         for (struct reader r = reader_of(buf_bytes(&o->shards[i].written)); reader_left(&r) > 0;)
-            assert_int_equal(offline_apply(again, i, reader_bytes(&r), &err), ERR_OK);
+            assert_int_equal(offline_apply(again, (shard_id)i, reader_bytes(&r), &err), ERR_OK);
         assert_true(machine_digest(twin->machines[i]) == machine_digest(o->shards[i].machine));
         assert_true(store_digest(twin->stores[i]) == store_digest(o->shards[i].store));
     }

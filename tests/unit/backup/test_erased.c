@@ -3,7 +3,7 @@
 
 #include <cluster/rules.h>
 #include <oneid/v1/cluster.pb-c.h>
-#include <proto/graph.h>
+#include <profiles/lineage.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -46,6 +46,33 @@ static struct restored *restore_by(struct world *w, msec_t cut, struct world *la
     struct erased *e = erased_new();
     collect(e, later, absent, cut);
     return restore_with(w, cut, e);
+}
+
+static void link_by_hand(struct world *w, const struct identity pair[2], enum mandate mandate)
+{
+    struct saga_ingest in = {.ids = pair,
+                             .n_ids = 2,
+                             .n_bridging = 2,
+                             .message_id = bytes_of_str("link"),
+                             .ts = w->now,
+                             .mandate = mandate};
+    struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000, .in.ingest = in};
+    assert_int_equal(run_saga(w, &start).code, ERR_OK);
+    assert_int_equal(holder_of(w, pair[0]), holder_of(w, pair[1]));
+}
+
+static void keep_if_same(void *ctx, const struct lineage_barrier *b)
+{
+    struct lineage_barrier *out = ctx;
+    if (b->key.digest == out->key.digest)
+        *out = *b;
+}
+
+static struct lineage_barrier barrier_of(struct world *w, struct identity id)
+{
+    struct lineage_barrier b = {.key.digest = identity_digest(id)};
+    lineage_each_barrier(w->machines[shard_of_id(w, id)], keep_if_same, &b);
+    return b;
 }
 
 /* --- whole people --- */
@@ -206,6 +233,21 @@ static void test_a_large_person_is_parted(void **state)
         assert_int_equal(who(back, i) != 0, i >= 2 && i < 25);
 }
 
+static void test_a_departure_before_the_cut_does_not_count(void **state)
+{
+    struct world *w = *state;
+    struct identity pair[] = {id_of(w, 1), id_of(w, 2)};
+    SEND("1 2 id=a");
+    SEND("1 3 id=b");
+    unlink_people(w, 1, 2);
+    SEND("2 id=c likes=erased");
+    link_by_hand(w, pair, MANDATE_OPERATOR);
+    msec_t cut = w->now;
+    unlink_people(w, 1, 3);
+    (void)erase(w, 1, false);
+    assert_false(has_text(restore(w, cut)->w, "erased"));
+}
+
 /* --- frees --- */
 
 static void test_the_earlier_owner_of_an_identity_is_only_reported(void **state)
@@ -272,6 +314,68 @@ static void test_a_displaced_number_without_data_is_not_barred(void **state)
     struct world *back = restore(w, cut)->w;
     assert_sends(back, ERR_OK, "mail=box-0 id=next ago=1");
     assert_sends(back, ERR_ERASED, "mail=box-1 id=next");
+}
+
+static void test_a_number_that_came_back_before_the_cut_is_the_person_s(void **state)
+{
+    struct world *w = *state;
+    for (unsigned i = 0; i < 5; i++)
+        SEND("1 mail=box-%u id=a%u", i % 4, i);
+    assert_int_equal(holder_of(w, mail(w, "box-0")), who(w, 1));
+    msec_t cut = w->now;
+    (void)erase(w, 1, true);
+    unsigned shard = shard_of_id(w, mail(w, "box-0"));
+    struct world *back = restore_by(w, cut, w, shard)->w;
+    assert_sends(back, ERR_ERASED, "mail=box-0 id=b");
+}
+
+static void test_a_forced_link_ends_forever(void **state)
+{
+    struct world *w = *state;
+    struct identity pair[] = {id_of(w, 2), id_of(w, 1)};
+    SEND("1 id=a");
+    SEND("2 id=b");
+    msec_t cut = w->now;
+    (void)erase(w, 1, true);
+    link_by_hand(w, pair, MANDATE_FORCE);
+    free_identity(w, pair[1]);
+    assert_sends(restore(w, cut)->w, ERR_OK, "1 id=next");
+}
+
+/* Two generations have erased two owners of one identity. */
+static void test_a_barrier_never_loses_time_or_message_ids(void **state)
+{
+    struct world *w = *state;
+    msec_t began = w->now;
+    SEND("1 id=a");
+    struct world *other = copy_at(w, w->now);
+    other->now = w->now;
+    (void)erase(other, 1, false);
+    free_identity(w, id_of(w, 1));
+    SEND("1 id=b");
+    (void)erase(w, 1, true);
+    struct erased *e = erased_new();
+    collect(e, other, WORLD_SHARDS, began);
+    struct world *back = restore_with(w, w->now, e)->w;
+    struct identity id = id_of(w, 1);
+    struct command c = world_event(back, 0, 1, &id, 1, 0);
+    assert_int_equal(world_run(back, &c).status, REPLY_REFUSED);
+    assert_int_equal(
+        lineage_messages(back->machines[1], barrier_of(back, id).messages, &w->arena).len,
+        2 * LINEAGE_MESSAGE_SIZE);
+}
+
+static void test_a_holder_keeps_the_message_ids_of_its_barrier(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=a");
+    msec_t cut = w->now;
+    free_identity(w, id_of(w, 1));
+    SEND("1 4 id=b");
+    (void)erase(w, 1, false);
+    struct world *back = restore(w, cut)->w;
+    struct lineage_barrier held = barrier_of(back, id_of(w, 1));
+    assert_true(held.erased != 0 && held.messages == 0);
 }
 
 /* --- later states that are not whole --- */
@@ -357,6 +461,102 @@ static void test_a_merge_that_only_the_restore_finishes(void **state)
     back = restore_by(w, cut, other, WORLD_SHARDS)->w;
     assert_true(!has_text(back, "loser") && has_text(back, "winner"));
     assert_non_null(receipt_of(back, loser));
+    assert_int_equal(world_locate(back, loser, pair[0], false).status, REPLY_GOTO);
+}
+
+static void test_a_lost_tombstone_s_former_identity_is_erased(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=a");
+    SEND("2 3 id=b likes=erased");
+    one_id loser = who(w, 2);
+    msec_t cut = w->now;
+    SEND("2 id=c likes=erased");
+    free_identity(w, id_of(w, 2));
+    SEND("1 3 id=d");
+    (void)world_simple(w, COMMAND_DROP, loser, 0);
+    (void)erase(w, 1, true);
+    struct world *back = restore(w, cut)->w;
+    assert_false(has_text(back, "erased"));
+    assert_sends(back, ERR_ERASED, "2 id=c");
+    assert_sends(back, ERR_OK, "2 id=next");
+}
+
+static void test_a_free_counts_without_the_identity_s_shard(void **state)
+{
+    struct world *w = *state;
+    SEND("1 2 id=a");
+    msec_t cut = w->now;
+    free_identity(w, id_of(w, 2));
+    (void)erase(w, 1, true);
+    struct world *back = restore_by(w, cut, w, 2)->w;
+    assert_int_equal(send_at(back, 2, cut), ERR_ERASED);
+    assert_int_equal(send_at(back, 2, w->now), ERR_OK);
+}
+
+static void test_a_missing_shard_of_one_generation_erases_no_more(void **state)
+{
+    struct world *w = *state;
+    SEND("1 3 id=a");
+    SEND("2 1 id=b likes=lives");
+    msec_t cut = w->now;
+    unlink_people(w, 1, 2);
+    struct world *before = copy_at(w, w->now);
+    struct erased *e = erased_new();
+    erased_add(e, erase(w, 1, false), w->now, false);
+    collect(e, before, WORLD_SHARDS, cut);
+    collect(e, w, 1, cut);
+    struct world *back = restore_with(w, cut, e)->w;
+    assert_true(who(back, 1) == 0 && who(back, 2) != 0);
+}
+
+/* The second generation began before the cut, and has never seen identity 4 with the person. */
+static void test_an_erase_is_taken_from_its_first_generation(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=a");
+    msec_t first_cut = w->now;
+    SEND("1 4 id=b");
+    msec_t cut = w->now;
+    unlink_people(w, 1, 4);
+    (void)erase(w, 1, false);
+    struct erased *e = erased_new();
+    collect(e, w, WORLD_SHARDS, cut);
+    collect(e, restore(w, first_cut)->w, WORLD_SHARDS, cut);
+    assert_int_not_equal(who(restore_with(w, cut, e)->w, 4), 0);
+}
+
+static void test_a_tombstone_leads_to_a_winner_that_is_behind(void **state)
+{
+    struct world *w = *state;
+    SEND("1 3 id=a");
+    SEND("2 id=b likes=erased");
+    msec_t cut = w->now;
+    SEND("1 2 id=c");
+    msec_t merged = w->now;
+    (void)erase(w, 1, false);
+    struct world *later = copy_ragged(w, (const msec_t[]){w->now, cut, merged});
+    assert_false(has_text(restore_by(w, cut, later, WORLD_SHARDS)->w, "erased"));
+}
+
+/* The merge that settling finishes was refused, and made again after an unlink. */
+static void test_a_loser_that_was_parted_before_its_merge(void **state)
+{
+    struct world *w = *state;
+    struct identity pair[] = {id_of(w, 2), id_of(w, 1)};
+    SEND("1 id=a");
+    SEND("2 id=b likes=lives");
+    SEND("3 2 id=c likes=erased");
+    one_id loser = who(w, 2);
+    struct command freeze = world_pair(COMMAND_FREEZE, loser, who(w, 1), 0, pair);
+    assert_int_equal(world_run(w, &freeze).status, REPLY_FROZEN);
+    msec_t cut = w->now;
+    (void)world_simple(w, COMMAND_ABORT, loser, 1);
+    unlink_people(w, 2, 3);
+    SEND("1 2 id=d");
+    (void)erase(w, 3, false);
+    struct world *back = restore(w, cut)->w;
+    assert_true(who(back, 3) == 0 && who(back, 2) != 0);
 }
 
 /* --- the audit log --- */
@@ -479,15 +679,26 @@ int main(void)
         TEST(test_the_rest_of_an_erased_one_id_gets_a_new_one),
         TEST(test_a_one_id_is_erased_even_if_all_its_data_lives_on),
         TEST(test_a_large_person_is_parted),
+        TEST(test_a_departure_before_the_cut_does_not_count),
         TEST(test_the_earlier_owner_of_an_identity_is_only_reported),
         TEST(test_a_freed_identity_is_barred_only_until_its_free),
         TEST(test_data_under_a_former_identity_follows_it),
         TEST(test_a_displaced_number_without_data_is_not_barred),
+        TEST(test_a_number_that_came_back_before_the_cut_is_the_person_s),
+        TEST(test_a_forced_link_ends_forever),
+        TEST(test_a_barrier_never_loses_time_or_message_ids),
+        TEST(test_a_holder_keeps_the_message_ids_of_its_barrier),
         TEST(test_an_erase_that_only_its_own_shard_saw),
         TEST(test_an_erase_that_only_another_shard_saw),
         TEST(test_a_shard_that_missed_the_erase_has_the_identity),
         TEST(test_a_dropped_tombstone_gives_only_what_the_person_had),
         TEST(test_a_merge_that_only_the_restore_finishes),
+        TEST(test_a_lost_tombstone_s_former_identity_is_erased),
+        TEST(test_a_free_counts_without_the_identity_s_shard),
+        TEST(test_a_missing_shard_of_one_generation_erases_no_more),
+        TEST(test_an_erase_is_taken_from_its_first_generation),
+        TEST(test_a_tombstone_leads_to_a_winner_that_is_behind),
+        TEST(test_a_loser_that_was_parted_before_its_merge),
         TEST(test_an_added_erase_uses_the_archive_s_last_state),
         TEST(test_an_added_erase_without_a_later_state),
         TEST(test_an_added_erase_belongs_to_the_generation_of_its_time),

@@ -1,6 +1,6 @@
 /* Random histories, restored at a random time. Each event leaves a mark of its own, so the state at
  * the history's end says which data was erased. ONEID_SIM_FIRST and ONEID_SIM_SEEDS choose others,
- * and ONEID_SIM_TRACE prints them. */
+ * and ONEID_SIM_TRACE=1 prints them. */
 #include "erased_rig.h"
 
 #include <base/rng.h>
@@ -31,6 +31,12 @@ struct history {
 };
 
 static size_t seen[ERASED_UNBARRED + 1], n_resent;
+
+static uint64_t setting(const char *name, uint64_t otherwise)
+{
+    const char *text = getenv(name); /* NOLINT(concurrency-mt-unsafe): nobody changes it */
+    return text ? strtoull(text, NULL, 10) : otherwise;
+}
 
 static unsigned below(struct history *h, uint64_t n)
 {
@@ -75,7 +81,7 @@ static void add_event(struct history *h)
                    h->n_events, mark, below(h, 4) == 0 ? " ago=1" : "", order);
     (void)send_event(h->w, "%s", e->text);
     e->has_counted = has_text(h->w, e->mark);
-    if (getenv("ONEID_SIM_TRACE"))
+    if (setting("ONEID_SIM_TRACE", 0))
         print_message("%lld %s: %d\n", (long long)(h->w->now - h->began), e->text, e->has_counted);
 }
 
@@ -91,7 +97,7 @@ static void add_change(struct history *h, enum command_type type)
     c.ids = ids;
     c.n_ids = type == COMMAND_UNLINK ? 2 : type == COMMAND_FREE;
     bool is_done = change(h->w, c, ids[0]);
-    if (is_done && getenv("ONEID_SIM_TRACE"))
+    if (is_done && setting("ONEID_SIM_TRACE", 0))
         print_message("%lld %s %.*s %.*s\n", (long long)(h->w->now - h->began),
                       command_type_name(type), (int)ids[0].value.len,
                       (const char *)ids[0].value.data, (int)ids[1].value.len,
@@ -175,16 +181,10 @@ static void check_ragged(struct history *h)
     for (unsigned i = 0; i < WORLD_SHARDS; i++)
         ends[i] = time_between(h, at_ms, h->w->now);
     struct world *later = copy_ragged(h->w, ends);
-    collect(e, later, below(h, 2 * WORLD_SHARDS), at_ms);
+    collect(e, later, below(h, WORLD_SHARDS + 3), at_ms);
     (void)restore_with(h->w, at_ms, e);
     enum error_code rc = settle(later);
     assert_true(rc == ERR_OK || rc == ERR_CONFLICT);
-}
-
-static uint64_t setting(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name);
-    return text ? strtoull(text, NULL, 10) : otherwise;
 }
 
 static void test_restores_keep_exactly_what_was_not_erased(void **unused)

@@ -33,7 +33,6 @@ struct lineage_record {
     one_id id, target;
     uint8_t state; /* of machine_profile; 0: there is no record */
     uint32_t epoch;
-    bool born_merging;
     struct lineage_id *ids; /* these three are sorted, by digest or One-ID */
     struct lineage_move *moved;
     one_id *absorbed;
