@@ -8,9 +8,10 @@
 #include <base/notify.h>
 #include <follow/archiver.h>
 
+#include <poll.h>
 #include <stdlib.h>
 
-enum { NOTIFY_MS = 10000 };
+enum { NOTIFY_MS = 10000, AGAIN_MS = 1000 };
 
 struct run {
     const struct options *o;
@@ -48,18 +49,30 @@ static void show(void *run, const struct follow_status *status, shard_id shard,
         progress_show(NULL, 0, 0);
 }
 
-/* A following backup may start before its cluster. */
-static enum error_code find_map(struct run *r, struct error *err)
+/* Makes the archive only for a cluster that answers. */
+static enum error_code reach_both(struct run *r, struct error *err)
+{
+    struct archive *archive;
+    enum error_code rc = nodes_find_map(&r->nodes, &r->map, err);
+    if (rc == ERR_OK)
+        rc = options_open_archive(r->o, true, &archive, err);
+    if (rc == ERR_OK)
+        archive_close(archive);
+    return rc;
+}
+
+/* A following backup may start before its cluster or its store. */
+static enum error_code await_both(struct run *r, struct error *err)
 {
     for (bool is_first = true;; is_first = false) {
-        enum error_code rc = nodes_find_map(&r->nodes, &r->map, err);
+        enum error_code rc = reach_both(r, err);
         if (!r->o->is_following || !error_is_retryable(rc))
             return rc;
         if (is_first)
             log_event(r->o->log, LOG_LEVEL_WARN, "backup_delayed", "code=%s text=\"%s\"",
                       error_name(rc), err->msg);
         notify_send(r->o->log, true, err->msg);
-        nodes_wait(&r->nodes, -1, 200);
+        (void)poll(NULL, 0, AGAIN_MS);
     }
 }
 
@@ -88,7 +101,7 @@ static void print_result(const struct options *o, msec_t restorable_ms)
 static enum error_code back_up(struct run *r, struct error *err)
 {
     const struct options *o = r->o;
-    struct options later = *o; /* the last round follows the signal */
+    struct options later = *o; /* its archive outlasts the signal, for the last round */
     struct archive *archive;
     struct follow_status status;
     later.is_stopped = &r->ends_archive;
@@ -125,7 +138,7 @@ enum error_code run_command(const struct options *o, struct error *err)
     struct run *r = zalloc_or_abort(sizeof *r);
     r->o = o;
     r->nodes.access = &access;
-    rc = find_map(r, err);
+    rc = await_both(r, err);
     if (rc == ERR_OK)
         rc = back_up(r, err);
     nodes_close(&r->nodes);

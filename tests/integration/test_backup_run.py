@@ -114,5 +114,45 @@ class RunTest(BackupCase):
             self.assertIn("does not continue the archive", self.backup("run", status=1).stderr)
 
 
+class BackupRunLongTest(BackupCase):
+    def test_follows_an_import_while_a_node_is_drained_and_salvages_after_a_power_cut(self):
+        c = self.start(nodes=4, replicas=3, limits="limits: {memtable_mb: 1, log_keep_mb: 1}")
+        path = os.path.join(c.folder, "events.jsonl")
+        with open(path, "w", encoding="utf-8") as f:
+            f.writelines(json.dumps(e) + "\n" for e in people(20, 15000))
+        self.follow()
+        c.wait(lambda: "copies_stored" in c.log("backup"), "the first copies")
+        importer = c.importer(path)
+        c.ctl("node", "drain", "2", "--wait")
+        c.finish([importer])
+        self.wait_until_now_is_restorable()
+        c.kill("backup")
+        self.assertNotIn("log_gap", c.log("backup"))
+        self.assertNotIn("log_gap", self.backup("run", "--rate", "2").stderr)
+
+        importer = c.importer(path)
+        self.addCleanup(importer.communicate)
+        self.addCleanup(importer.kill)
+        before = sum(self.metric("oneid_shard_duplicates_total"))
+        c.wait(lambda: sum(self.metric("oneid_shard_duplicates_total")) > before, "the second import runs")
+        for key in list(c.processes):
+            c.kill(key)
+        c.start_node(1)
+        c.wait(lambda: c.log("node-1").count(" serving ") == 2, "node 1 is back")
+        self.assertEqual(self.backup("salvage").stdout.count("1 of 3 replicas survive; writes after 20"), 2)
+
+    def test_salvage_is_refused_while_writes_go_on(self):
+        c = self.start(nodes=2)
+        salvage = subprocess.Popen(self.command("salvage"), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        numbers = iter(range(20, 10**6))
+        c.wait(lambda: c.events(people(next(numbers), 1)) and salvage.poll() is not None, "salvage ends")
+        self.assertIn("stop the routers", salvage.communicate()[1])
+        c.terminate("router-1")
+        c.kill("node-2")
+        out = self.backup("salvage").stdout
+        self.assertIn("shard 0: 1 of 1 replicas survive; no acknowledged write is lost", out)
+        self.assertIn("shard 1: 0 of 1 replicas survive", out)
+
+
 if __name__ == "__main__":
     unittest.main()

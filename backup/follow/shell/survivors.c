@@ -69,7 +69,7 @@ static enum error_code pull(struct survivors *s, shard_id shard, const Oneid__V1
 struct survey {
     struct survivor *shards; /* NULL: only the writes are wanted */
     uint64_t writes;
-    node_id opening; /* a node that has a replica in the making; 0: none */
+    bool is_unready[CLUSTER_NODES_MAX]; /* by link: it runs, but a replica does not answer */
     struct error error;
 };
 
@@ -99,11 +99,11 @@ static void note_replica(struct survey *v, const struct nodes_question *q,
 }
 
 /* A node that runs must not be taken for dead: its replica may be the best. */
-static void note_refusal(struct survey *v, const struct nodes_question *q)
+static void note_refusal(struct survey *v, size_t link, const struct nodes_question *q)
 {
     enum error_code code = q->error.code;
     if (code == ERR_NOT_LEADER || code == ERR_BUSY || (q->is_sent && !q->frame.full))
-        v->opening = q->node;
+        v->is_unready[link] = true;
     if (code == ERR_MALFORMED)
         (void)error_set(&v->error, ERR_MISMATCH,
                         "node %u has a release without salvage: start it with this one", q->node);
@@ -127,7 +127,7 @@ static void take_survey(struct survivors *s, struct survey *v)
         if (p)
             note_replica(v, q, p);
         else
-            note_refusal(v, q);
+            note_refusal(v, (size_t)(q - list) / s->map.n_shards, q);
         frame_close(&q->frame);
     }
     arena_close(&arena);
@@ -177,25 +177,37 @@ static bool has_only_damage_left(struct survivors *s, node_id node)
     return is_all;
 }
 
+/* 0: none is. */
+static node_id find_opening(struct survivors *s, const struct survey *v)
+{
+    for (size_t i = 0; i < s->nodes->n; i++) {
+        if (v->is_unready[i] && !has_only_damage_left(s, s->nodes->links[i].node))
+            return s->nodes->links[i].node;
+    }
+    return 0;
+}
+
 static enum error_code find_replicas(struct survivors *s, struct error *err)
 {
-    for (msec_t began = clock_mono_ms(), told = 0;; wait_a_while(s, CONNECT_MS)) {
+    bool has_told = false;
+    for (msec_t began = clock_mono_ms();; has_told = true, wait_a_while(s, CONNECT_MS)) {
         struct survey v = {.shards = s->shards};
         memset(s->shards, 0, sizeof s->shards);
         take_survey(s, &v);
         s->writes = v.writes;
         *err = v.error;
-        if (err->code != ERR_OK || v.opening == 0 || has_only_damage_left(s, v.opening))
+        node_id opening = err->code == ERR_OK ? find_opening(s, &v) : 0;
+        if (opening == 0)
             return err->code;
         if (clock_mono_ms() - began >= OPENING_MS)
             return error_set(err, ERR_TIMEOUT,
                              "node %u runs, but does not open its replicas: stop it to go on "
                              "without it",
-                             v.opening);
-        if (told++ == 0)
+                             opening);
+        if (!has_told)
             log_event(s->nodes->access->log, LOG_LEVEL_INFO, "waiting",
                       "node=%u text=\"it is opening its replicas; stop it to go on without it\"",
-                      v.opening);
+                      opening);
     }
 }
 

@@ -13,3 +13,7 @@ endforeach()
 oneid_test(NAME test_audit_log SOURCES test_audit_log.c ${PROJECT_SOURCE_DIR}/backup/cli/audit_log.c
     USES oneid_erased_rig PkgConfig::JANSSON)
 target_include_directories(test_audit_log PRIVATE ${PROJECT_SOURCE_DIR}/backup/cli)
+set(node_tests ${PROJECT_SOURCE_DIR}/tests/unit/node)
+oneid_test(NAME test_follow SOURCES test_follow.c ${node_tests}/node_rig.c USES oneid_follow oneid_node_core)
+target_include_directories(test_follow PRIVATE ${node_tests})
+target_link_options(test_follow PRIVATE -Wl,--wrap=replica_drop_cache)

@@ -311,6 +311,27 @@ static void test_curve_a_role_that_is_missing_is_told_so(void **state)
     close_caller(&node);
 }
 
+static void test_curve_a_guest_may_send_only_its_types(void **state)
+{
+    struct fixture *f = *state;
+    struct frame frame = {.full = false}, heard = {.full = false};
+    struct buf status = {0};
+    server_require(f->server, ROLE_NODE);
+    server_admit_guests(f->server, ROLE_READER, 1U << MESSAGE_STATUS);
+    struct caller c = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
+    envelope_encode(&(struct envelope){.type = MESSAGE_STATUS}, 0, &status);
+    assert_int_equal(frame_of_buf(&frame, &status), ERR_OK);
+    assert_true(link_send(c.link, &frame));
+    for (msec_t end = clock_mono_ms() + PATIENCE_MS; !turn(f, &c, &heard);)
+        assert_true(clock_mono_ms() < end);
+    assert_true(server_heard_node(f->server, 0) && !server_heard_node(f->server, 1));
+    frame_close(&heard);
+    close_caller(&c);
+    c = open_caller(f, READER, f->port, f->keys[SERVER].public_key);
+    assert_int_equal(await_error(f, &c, 77), ERR_DENIED);
+    close_caller(&c);
+}
+
 static void test_curve_the_handshake_checks_the_role(void **state)
 {
     struct fixture *f = *state;
@@ -663,6 +684,7 @@ int main(void)
         CURVE_TEST(test_curve_a_plain_server_hears_nothing),
         CURVE_TEST(test_curve_another_server_hears_nothing),
         CURVE_TEST(test_curve_a_role_that_is_missing_is_told_so),
+        CURVE_TEST(test_curve_a_guest_may_send_only_its_types),
         CURVE_TEST(test_curve_the_handshake_checks_the_role),
         CURVE_TEST(test_curve_a_revoked_key_is_refused_although_connected),
         CURVE_TEST(test_curve_a_server_changes_its_key),

@@ -130,6 +130,25 @@ static void test_trust_list_skips_a_byte_order_mark_and_comments(void **state)
     assert_false(key_is_valid(bytes_of_str("#000000000000000000000000000000000000000")));
 }
 
+static void test_trust_list_has_backup_keys_in_lines_that_older_releases_skip(void **state)
+{
+    (void)state;
+    struct key_pair a, b;
+    struct trust_list *t;
+    char text[400];
+    assert_int_equal(key_pair_make("a", &a, NULL), ERR_OK);
+    assert_int_equal(key_pair_make("b", &b, NULL), ERR_OK);
+    (void)snprintf(text, sizeof text,
+                   "#+ %s backup a\n#+ a note\n#+ %s admin b\n##+ %s backup b\n# %s backup b\n",
+                   a.public_key, b.public_key, b.public_key, b.public_key);
+    assert_int_equal(trust_parse("f", bytes_of_str(text), &t, NULL), ERR_OK);
+    assert_int_equal(t->n, 1);
+    assert_int_equal(trust_find(t, a.public_key)->roles, ROLE_BACKUP);
+    trust_free(t);
+    (void)snprintf(text, sizeof text, "#+ %s backup a mask=phone\n", a.public_key);
+    assert_int_equal(trust_parse("f", bytes_of_str(text), &t, NULL), ERR_CONFIG);
+}
+
 static void test_trust_list_mistakes_say_where(void **state)
 {
     (void)state;
@@ -203,6 +222,7 @@ int main(void)
         cmocka_unit_test(test_key_fingerprints_differ_and_stay),
         cmocka_unit_test(test_trust_list_says_roles_names_and_limits),
         cmocka_unit_test(test_trust_list_skips_a_byte_order_mark_and_comments),
+        cmocka_unit_test(test_trust_list_has_backup_keys_in_lines_that_older_releases_skip),
         cmocka_unit_test(test_trust_list_mistakes_say_where),
         cmocka_unit_test(test_trust_list_survives_any_damage),
     };

@@ -106,10 +106,11 @@ foreach(name roster lead)
 endforeach()
 target_link_options(test_lead PRIVATE -Wl,--wrap=replica_get_status -Wl,--wrap=replica_members
     -Wl,--wrap=replica_transfer)
-foreach(name node node_ahead node_check node_cut node_generation node_memory node_rules node_scrub)
+foreach(name node node_ahead node_check node_cut node_generation node_memory node_pull node_rules node_scrub)
     oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_node_core)
 endforeach()
 target_link_options(test_node_memory PRIVATE -Wl,--wrap=store_active_bytes)
+target_link_options(test_node_pull PRIVATE -Wl,--wrap=machine_erasures)
 target_link_options(test_node_rules PRIVATE -Wl,--wrap=index_allow_row_files)
 target_link_options(test_node_scrub PRIVATE -Wl,--wrap=machine_erasures -Wl,--wrap=store_wants_fold
     -Wl,--wrap=index_has_stale_files)
