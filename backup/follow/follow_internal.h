@@ -39,11 +39,13 @@ struct tail {
     struct ask ask;
     bool is_marking; /* the ask is a mark */
     bool wants_mark, wants_pull;
-    node_id leader;    /* a guess */
-    msec_t marked_ms;  /* when `leader` last took a mark; 0: it has failed since */
-    msec_t clock_ms;   /* the shard's, at the last mark */
-    size_t n_trimmed;  /* replicas that lack the next entry */
-    msec_t failing_ms; /* since when; 0: it does not fail */
+    bool has_new_cycle; /* no mark has left since it began */
+    bool owes_pull;     /* to the last mark: cycles that come fast must not starve the pulls */
+    node_id leader;     /* a guess */
+    msec_t marked_ms;   /* when `leader` last took a mark; 0: it has failed since */
+    msec_t clock_ms;    /* the shard's, at the last mark */
+    size_t n_trimmed;   /* replicas that lack the next entry */
+    msec_t failing_ms;  /* since when; 0: it does not fail */
     bool has_warned;
 
     uint64_t rival;        /* the writer that the claim found */

@@ -64,10 +64,8 @@ void rounds_begin_cycle(struct follow *f)
 {
     f->cycle_ms = f->now;
     f->cycle_bytes = 0;
-    for (struct tail *t = f->tails; t < f->tails + f->n_tails; t++) {
-        t->wants_mark = true;
-        t->wants_pull = true;
-    }
+    for (struct tail *t = f->tails; t < f->tails + f->n_tails; t++)
+        t->wants_mark = t->wants_pull = t->has_new_cycle = true;
     f->due_ms = f->now;
 }
 

@@ -118,7 +118,8 @@ static void send_mark(struct follow *f, struct tail *t)
                                    .is_claim = t->phase == TAIL_CLAIMING,
                                    .replaces = t->rival};
     t->is_marking = true;
-    t->wants_mark = false;
+    t->wants_mark = t->has_new_cycle = false;
+    t->owes_pull = t->wants_pull;
     ask_send(f, &t->ask, t->leader, t->shard, &(Oneid__V1__Pull){GENERATED(pull), .mark = &mark});
 }
 
@@ -187,7 +188,7 @@ static void send_pull(struct follow *f, struct tail *t)
     node_id node =
         t->n_trimmed > 0 ? place->holders[(t->n_trimmed - 1) % place->n_holders].node : t->leader;
     uint64_t from = t->phase == TAIL_BEGINNING ? 0 : t->pulled.index + t->is_checked;
-    t->is_marking = false;
+    t->is_marking = t->owes_pull = false;
     f->n_pulls++;
     ask_send(f, &t->ask, node, t->shard, &(Oneid__V1__Pull){GENERATED(pull), .from = from});
 }
@@ -263,8 +264,9 @@ static void on_pulled(struct follow *f, struct tail *t, const Oneid__V1__Pulled 
         take_entries(f, t, p, &r);
         t->n_trimmed = 0;
         t->is_proven = t->is_proven || (t->is_checked && t->marked_index != 0);
-        t->wants_pull = t->pulled.index < p->applied || t->pulled.clock_ms < t->clock_ms;
-        if (t->wants_pull && p->entries.len == 0) {
+        bool is_behind = t->pulled.index < p->applied || t->pulled.clock_ms < t->clock_ms;
+        t->wants_pull = is_behind || t->has_new_cycle;
+        if (is_behind && p->entries.len == 0) {
             t->wants_mark = true;
             t->ask.due_ms = f->now + FOLLOW_AGAIN_MS;
         }
@@ -316,7 +318,7 @@ void tail_step(struct follow *f, struct tail *t)
         tail_refused(f, t, &err, 0);
     if (t->ask.id != 0 || !follow_is_due(f, t->ask.due_ms))
         return;
-    bool is_pulls_turn = t->is_marking && t->marked_ms != 0 && may_pull(f, t);
+    bool is_pulls_turn = t->owes_pull && t->marked_ms != 0 && may_pull(f, t);
     if (must_mark(f, t) && !is_pulls_turn)
         send_mark(f, t);
     else if (may_pull(f, t))

@@ -26,7 +26,7 @@ class BackupCase(unittest.TestCase):
         return self.cluster
 
     def command(self, *args):
-        return ["env", f"TMPDIR={self.tmp}", f"{BIN}/oneid-backup", args[0], self.url, "-c", self.cluster.file, *args[1:]]
+        return ["env", f"TMPDIR={self.tmp}", f"{BIN}/oneid-backup", *args, self.url, "-c", self.cluster.file]
 
     def backup(self, *args, status=0):
         out = subprocess.run(self.command(*args), capture_output=True, text=True, timeout=WAIT_S, check=False)
@@ -53,8 +53,8 @@ class BackupCase(unittest.TestCase):
 
         def is_clean():
             replicas = [r for shard in c.json("status", check=False)["shards"] for r in shard["replicas"]]
-            return any(r.get("erasures") for r in replicas) and all(r.get("scrubbed", -1) == r.get("erasures")
-                                                                    for r in replicas)
+            counts = [(r.get("erasures", 1), r.get("scrubbed")) for r in replicas]
+            return any(erased for erased, _ in counts) and all(erased == scrubbed for erased, scrubbed in counts)
 
         c.wait(is_clean, "all files are scrubbed")
 

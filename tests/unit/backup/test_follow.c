@@ -200,7 +200,7 @@ static msec_t cluster_ms(void)
 static void assert_keeps_up(const struct follow *f)
 {
     assert_false(follow_get_status(f).is_done);
-    assert_true(follow_get_status(f).restorable_ms >= cluster_ms() - 2 * EVERY_MS);
+    assert_true(follow_get_status(f).restorable_ms >= cluster_ms() - EVERY_MS - 10 * STEP_MS);
 }
 
 /* Shard 0 gets entries of about that size. */
