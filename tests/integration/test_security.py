@@ -196,7 +196,7 @@ class SecurityTest(SecuredTest):
 
     def test_keygen_makes_what_is_missing_and_replaces_nothing(self):
         before = {name: read(os.path.join(self.keys, name)) for name in os.listdir(self.keys)}
-        self.assertEqual(sorted(before), sorted(["allowed"] + [f"{n}.{end}" for n in ["node-1", "node-2", "router-1", "admin"]
+        self.assertEqual(sorted(before), sorted(["allowed"] + [f"{n}.{end}" for n in ["node-1", "node-2", "router-1", "admin", "backup"]
                                                                for end in ["key", "pub"]]))
         self.assertEqual(self.cluster.ctl("keygen", "--all").stdout, "")
         self.assertEqual({name: read(os.path.join(self.keys, name)) for name in os.listdir(self.keys)}, before)
