@@ -1,6 +1,9 @@
 /* The statistics and the check of the shards (admin.h). */
 #include "client.h"
 
+#include <oneid/v1/cross.pb-c.h>
+#include <proto/generated.h>
+
 enum { PAUSE_MIN_MS = 25, PAUSE_MAX_MS = 1000 };
 
 static struct oneid_shard shard_of(struct builder *b, const struct shard_status *s)
@@ -63,12 +66,21 @@ static enum error_code read_findings(struct oneid_result *out, const struct resp
                                      struct arena *scratch)
 {
     struct builder *b = &out->memory;
+    struct error err;
+    const Oneid__V1__CrossResult *cross =
+        generated_unpack(&oneid__v1__cross_result__descriptor, r->rows, scratch, &err);
+    if (!cross)
+        return err.code;
+    const char *left_out =
+        r->n_rows > 0 || r->n_pending > 0 ? cross->left_out : "the router is of an earlier release";
     struct oneid_findings findings = {.findings = builder_texts(b, r->findings, r->n_findings),
                                       .n_findings = r->n_findings,
                                       .checked_rows = r->count,
                                       .rows = r->population,
                                       .pending = builder_pending(b, r),
-                                      .n_pending = r->n_pending};
+                                      .n_pending = r->n_pending,
+                                      .n_across = (size_t)cross->found,
+                                      .left_out = builder_text(b, bytes_of_str(left_out))};
     out->stats.findings = builder_copy(b, &findings, 1, sizeof findings);
     return read_figures(out, r, scratch);
 }

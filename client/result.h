@@ -37,7 +37,8 @@ enum result_part {
     PART_MAP = 1 << 21,
     PART_BOOKMARKS = 1 << 22,
     PART_HISTORY = 1 << 23,
-    PART_IGNORED = 1 << 24
+    PART_IGNORED = 1 << 24,
+    PART_MENDS = 1 << 25
 };
 
 /* An ingest's event, decoded on demand. */
@@ -99,6 +100,7 @@ struct oneid_result {
         } stats;
         struct oneid_bookmarks bookmarks;
         struct oneid_ignored_list ignored;
+        struct oneid_mends mends;
         struct oneid_reports reports;
         struct {
             const struct oneid_map *map;

@@ -1,5 +1,6 @@
 # The messages and their codecs. No sockets: those are in net/.
-set(contract oneid/v1/envelope.proto oneid/v1/client.proto oneid/v1/status.proto oneid/v1/cluster.proto)
+set(contract oneid/v1/envelope.proto oneid/v1/client.proto oneid/v1/status.proto oneid/v1/cluster.proto
+    oneid/v1/cross.proto)
 install(FILES ${contract} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/oneid/v1 COMPONENT headers)
 
 # protobuf-c's code for the contract. It compiles without our warnings.
@@ -24,9 +25,9 @@ oneid_layer(proto
             include/proto/grant.h include/proto/graph.h include/proto/points.h include/proto/records.h
             include/proto/request.h
             include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/status.h
-            include/proto/history.h include/proto/ignored.h include/proto/watch.h
+            include/proto/history.h include/proto/ignored.h include/proto/link_sums.h include/proto/watch.h
     SOURCES batch_clock.c
             bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c facts_set.c frame.c generated.c grant.c graph.c
-            history.c ignored.c pb.c points.c records.c request.c request_check.c role.c rows.c status.c watch.c
+            history.c ignored.c link_sums.c pb.c points.c records.c request.c request_check.c role.c rows.c status.c watch.c
     USES oneid_base oneid_cluster oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -5,6 +5,6 @@ oneid_layer(profiles
             barrier.c bookmarks.c erase.c ignored.c newest.c number_set.c part.c preview.c refused.c watches.c causes.c
             ledger.c lots.c spend.c statement.c forgetting.c tombstones.c
             book.c filing.c records_apply.c records_move.c records_statement.c records_upkeep.c refunds.c sheet.c
-            standing.c history.c history_item.c aliases.c lineage.c reerase.c archives.c
+            standing.c history.c history_item.c aliases.c lineage.c reerase.c archives.c inspect.c mend.c
     USES oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
 target_include_directories(oneid_profiles PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -47,7 +47,27 @@ static struct bytes row_key(struct machine *m, struct barrier_key key)
 bool barrier_get(struct machine *m, struct identity id, struct barrier *out)
 {
     *out = (struct barrier){0};
-    return m->barriers > 0 && barrier_get_by_key(m, barrier_key_of(id), out);
+    return m->barriers > 0 && barrier_find(m, barrier_key_of(id), out);
+}
+
+bool barrier_find(struct machine *m, struct barrier_key key, struct barrier *out)
+{
+    return barrier_get_by_key(m, key, out) ||
+           (m->has_digest_barriers &&
+            barrier_get_by_key(m, (struct barrier_key){key.digest, 0}, out));
+}
+
+void barrier_expect_digests(struct machine *m)
+{
+    if (!m->has_digest_barriers)
+        barrier_put(m, (struct barrier_key){0}, &(struct barrier){0});
+    m->has_digest_barriers = true;
+}
+
+void barrier_load(struct machine *m)
+{
+    struct barrier b;
+    m->has_digest_barriers = m->barriers > 0 && barrier_get_by_key(m, (struct barrier_key){0}, &b);
 }
 
 bool barrier_get_by_key(struct machine *m, struct barrier_key key, struct barrier *out)

@@ -1,7 +1,11 @@
 /* CHECK: scans the state and reports broken invariants. Findings name One-IDs, never values. */
 #include "points.h"
+#include "cross.h"
+#include "erase.h"
 #include "part.h"
 #include "records.h"
+
+#include <proto/link_sums.h>
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -23,6 +27,8 @@ struct checking {
     uint64_t ledger_blocks, ledger_blocks_found; /* ledger blocks: expected, and found */
     struct records_rows of_books;                /* expected */
     uint64_t book_rows_found;
+    bool has_sums; /* they are wanted, and no row is damaged */
+    struct link_sums sums;
 };
 
 static void found(struct checking *c, one_id p, const char *fmt, ...)
@@ -56,6 +62,15 @@ static bool go_on(struct checking *c)
     c->walked++;
     c->is_cancelled = c->is_cancelled || (c->walk && !c->walk->go_on(c->walk->ctx, c->walked));
     return !c->is_cancelled;
+}
+
+static void sum_link(struct checking *c, struct identity id, struct entry e, bool is_entry)
+{
+    if (!c->has_sums || id.ns == NAMESPACE_FORMER)
+        return;
+    struct barrier_key key = barrier_key_of(id);
+    link_sums_add(&c->sums, &(struct summed_link){key.digest, key.check, slot_of_identity(id),
+                                                  e.profile, e.version, is_entry});
 }
 
 /* --- one profile --- */
@@ -145,8 +160,10 @@ static void check_content(struct checking *c, struct profile *p)
     check_view(c, p);
     c->table_entries += table_entries_of(c, p);
     c->identities += p->rec.n_ids;
-    for (size_t i = 0; i < p->rec.n_ids; i++)
+    for (size_t i = 0; i < p->rec.n_ids; i++) {
         check_entry(c, p, &p->rec.ids[i]);
+        sum_link(c, p->rec.ids[i].id, (struct entry){p->id, p->rec.ids[i].version}, false);
+    }
     if (limits_has_both_sides(c->m, &p->rec))
         found(c, p->id, "holds both sides of an unlink");
     if (!part_is_connected(c->m, &p->rec))
@@ -191,12 +208,15 @@ static bool check_index(void *ctx, struct bytes key, struct bytes value)
 {
     struct checking *c = ctx;
     struct entry e;
-    (void)key;
     if (!go_on(c))
         return false;
-    if (!entry_decode(value, &e))
+    if (!entry_decode(value, &e)) {
         found(c, 0, "an index entry is damaged");
-    else if (machine_owns(c->m, slot_of_one_id(e.profile)) && !has_row(c->m, 'P', e.profile))
+        c->has_sums = false;
+        return true;
+    }
+    sum_link(c, inspect_identity_of(key), e, true);
+    if (machine_owns(c->m, slot_of_one_id(e.profile)) && !has_row(c->m, 'P', e.profile))
         found(c, e.profile, "is missing, but an index entry points to it");
     return true;
 }
@@ -257,6 +277,7 @@ static void on_damaged(void *ctx, struct bytes key)
     struct reader k = reader_of(key);
     char kind = row_kind(key);
     (void)go_on(c);
+    c->has_sums = false;
     if (reader_u8(&k) == 'P' && key.len >= 9)
         found(c, reader_be64(&k), "the checksum of its %s is wrong",
               kind == 'V' ? "view" : "record");
@@ -332,14 +353,27 @@ static void report_errors(struct checking *c)
         found(c, 0, "some rows cannot be read: %s", err.msg);
 }
 
+static void give_sums(struct checking *c, struct reply *out)
+{
+    struct bytes sums = buf_bytes(&c->sums.encoded);
+    if (c->has_sums && !c->is_cancelled && machine_error(c->m, NULL) == ERR_OK &&
+        store_error(c->m->o.store, NULL) == ERR_OK) {
+        out->content = arena_copy(c->arena, sums);
+        out->version = out->content.len == sums.len;
+    }
+    link_sums_free(&c->sums);
+}
+
 bool machine_check(struct machine *m, const struct machine_walk *walk, struct arena *arena,
                    struct reply *out)
 {
     struct checking c = {.m = m, .arena = arena, .walk = walk};
+    c.has_sums = walk && machine_rules(m) >= RULES_BACKUP;
     *out = (struct reply){.status = REPLY_OK};
     store_view_on_damage(m->o.store, on_damaged, &c);
     walk_rows(&c);
     store_view_on_damage(m->o.store, NULL, NULL);
+    give_sums(&c, out);
     if (c.is_cancelled)
         return false;
     check_totals(&c);

@@ -141,8 +141,9 @@ void erase_person(struct machine *m, struct profile *p, const struct command *c)
 void erase_again(struct machine *m, struct profile *p, Oneid__V1__Receipt receipt)
 {
     overflow_fetch_ids(m, &p->rec);
+    receipt.repeated_for = 1 + p->rec.n_ids - record_count(&p->rec, NAMESPACE_FORMER);
     if (receipt.identities == 0 && receipt.messages == 0) {
-        receipt.identities = p->rec.n_ids - record_count(&p->rec, NAMESPACE_FORMER);
+        receipt.identities = receipt.repeated_for - 1;
         receipt.messages = memory_count(&p->memory);
     }
     receipt.n_marks = 0;

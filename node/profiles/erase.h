@@ -38,6 +38,12 @@ bool former_parse(struct identity former, one_id *number, struct barrier_key *ke
 /* Zeroes `out` if there is no barrier. */
 bool barrier_get(struct machine *m, struct identity id, struct barrier *out);
 bool barrier_get_by_key(struct machine *m, struct barrier_key key, struct barrier *out);
+/* Like barrier_get_by_key, but also finds a barrier that has only the digest. */
+bool barrier_find(struct machine *m, struct barrier_key key, struct barrier *out);
+/* A mend that knows only a digest puts a barrier with `check` 0. The barrier of the key 0 says that
+ * the shard has such barriers; other shards are spared the second look-up. */
+void barrier_expect_digests(struct machine *m);
+void barrier_load(struct machine *m);
 uint64_t barrier_count_messages(struct machine *m, const struct barrier *b);
 /* Did an earlier owner have the message of this APPLY or CLAIM? */
 bool barrier_has_message(struct machine *m, const struct barrier *b, const struct command *c);

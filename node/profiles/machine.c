@@ -1,3 +1,4 @@
+#include "cross.h"
 #include "erase.h"
 #include "part.h"
 
@@ -116,6 +117,7 @@ static enum error_code load(struct machine *m, struct error *err)
     tombstones_load(m);
     forgetting_load(m);
     archives_load(m);
+    barrier_load(m);
     (void)store_take_written(m->o.store);
     if (store_error(m->o.store, err) != ERR_OK)
         return store_error(m->o.store, err);

@@ -35,6 +35,7 @@ struct machine {
     uint32_t last_seq;
     uint64_t next_handle, next_refused;
     uint64_t barriers;           /* ever written; without any, new identities need no look-up */
+    bool has_digest_barriers;    /* barrier_expect_digests */
     uint64_t erasures;           /* machine_erasures */
     struct shard_stats counters; /* only the fields that the machine maintains */
     bool dirty;                  /* a field above has changed and must be written */

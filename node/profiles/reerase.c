@@ -1,6 +1,7 @@
 /* REERASE and BAR: a restore repeats an erase that came after its cut (docs/internals/backup.md).
  * REERASE begins an erase, which ends as any other. BAR then gives the barriers their time and
  * message ids. It has only hashes, so it also bars identities that this state has never seen. */
+#include "cross.h"
 #include "erase.h"
 #include "part.h"
 
@@ -95,8 +96,10 @@ void reerase_profile(struct machine *m, const struct command *c, struct arena *a
         reply_fail(out, ERR_MALFORMED, "the receipt is missing or malformed");
         return;
     }
-    if (!profile_load(m, c->profile, &p))
+    if (!profile_load(m, c->profile, &p)) {
         p = (struct profile){.id = c->profile, .rec.created = m->clock};
+        mend_pass_one_id(m, p.id);
+    }
     if (p.rec.state == PROFILE_MERGING) {
         *out = (struct reply){.status = REPLY_STALE, .profile = p.id};
         return;
@@ -140,7 +143,9 @@ static void bar(struct machine *m, const Oneid__V1__Barring *in,
 {
     struct barrier_key key = {id->digest, id->check};
     struct barrier b;
-    (void)barrier_get_by_key(m, key, &b);
+    if (key.check == 0)
+        barrier_expect_digests(m);
+    (void)barrier_find(m, key, &b);
     if (b.until <= in->until) {
         b.until = in->until;
         b.erased = in->person;

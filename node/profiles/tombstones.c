@@ -268,6 +268,12 @@ size_t tombstones_list_due(struct machine *m, msec_t now, size_t limit, one_id *
 
 /* --- checking --- */
 
+msec_t tombstone_due(struct machine *m, one_id p)
+{
+    struct tombstone t;
+    return find(m, p, &t) ? due_of(m, &t) : INT64_MAX;
+}
+
 bool tombstone_is_linked(struct machine *m, one_id p)
 {
     struct tombstone t, other;

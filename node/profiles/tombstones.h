@@ -25,6 +25,9 @@ void tombstones_adopt_rules(struct machine *m, uint32_t was);
 /* Lists at most `limit` that may be dropped at `now`, and returns their number. */
 size_t tombstones_list_due(struct machine *m, msec_t now, size_t limit, one_id *out);
 
+/* When a tombstone may be dropped; INT64_MAX: never. */
+msec_t tombstone_due(struct machine *m, one_id p);
+
 /* For CHECK: do the tombstone's neighbours lead to it? Do the queues end at tombstones? */
 bool tombstone_is_linked(struct machine *m, one_id p);
 bool tombstones_have_ends(struct machine *m);

@@ -52,12 +52,12 @@ static int move(struct merge *m, struct merge_source *s, MDB_val k, MDB_cursor_o
 }
 
 /* Sources are added from the oldest to the newest. */
-static int add_source(struct merge *m, int level, unsigned run)
+static int add_source(struct merge *m, int level, unsigned run, struct bytes first)
 {
     const struct reading *r = m->reading;
     struct merge_source *s = &m->sources[m->n_sources];
     uint8_t room[RUN_BYTES + STORE_KEY_MAX];
-    struct bytes start = level == BASE ? m->prefix : run_key(room, run, m->prefix);
+    struct bytes start = level == BASE ? first : run_key(room, run, first);
     *s = (struct merge_source){.level = level, .run = run};
     int rc = mdb_cursor_open(r->txn[level], mdb_cursor_dbi(r->cursor[level]), &s->cursor);
     if (rc != 0)
@@ -71,16 +71,21 @@ static int add_source(struct merge *m, int level, unsigned run)
 
 int merge_open(struct merge *m, struct reading *r, struct bytes prefix)
 {
+    return merge_open_at(m, r, prefix, prefix);
+}
+
+int merge_open_at(struct merge *m, struct reading *r, struct bytes prefix, struct bytes first)
+{
     const struct level *levels = r->stack.level;
     size_t most = 1 + (size_t)levels[OLD].runs + levels[YOUNG].runs;
     *m = (struct merge){.reading = r,
                         .prefix = prefix,
                         .sources = alloc_or_abort(most * sizeof *m->sources),
                         .heap = alloc_or_abort(most * sizeof(struct merge_source *))};
-    int rc = add_source(m, BASE, 0);
+    int rc = add_source(m, BASE, 0, first);
     for (int level = OLD; level <= r->top; level++) {
         for (unsigned run = 1; run <= levels[level].runs && rc == 0; run++)
-            rc = add_source(m, level, run);
+            rc = add_source(m, level, run, first);
     }
     for (size_t i = m->n_heap / 2; i-- > 0;)
         sift(m, i);

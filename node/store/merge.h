@@ -29,6 +29,8 @@ struct merge {
 
 /* The rows with this prefix. Borrows both. Close it after a failure, too. */
 int merge_open(struct merge *m, struct reading *r, struct bytes prefix);
+/* The same from the key `first` on, which has the prefix. */
+int merge_open_at(struct merge *m, struct reading *r, struct bytes prefix, struct bytes first);
 /* Accepts a zeroed one. */
 void merge_close(struct merge *m);
 /* The next key that some level has. `*state` is 0 if `*value` is its value, MDB_NOTFOUND if it is

@@ -3,6 +3,7 @@
 #include "fold.h"
 #include "run.h"
 
+#include <base/alloc.h>
 #include <base/hash.h>
 #include <base/restart.h>
 
@@ -302,13 +303,13 @@ static int visit_next(const struct scan *c, struct merge *rows)
     return s->is_view ? 0 : state;
 }
 
-static void scan_files(const struct scan *c)
+static void scan_files(const struct scan *c, struct bytes first)
 {
     struct reading *r = &c->s->reading;
     const struct loan *before = r->loans;
     struct merge rows;
     restart_on_fault(true);
-    int rc = merge_open(&rows, r, c->prefix);
+    int rc = merge_open_at(&rows, r, c->prefix, first);
     while (rc == 0) {
         rc = visit_next(c, &rows);
         reading_return(r, before);
@@ -327,9 +328,80 @@ void store_scan(struct store *s, struct bytes prefix, store_scan_cb cb, void *ct
     if (!scan_memtable(&c, &s->active) || (s->has_frozen && !scan_memtable(&c, &s->frozen)))
         return;
     if (s->files)
-        scan_files(&c);
+        scan_files(&c, prefix);
     else
         (void)scan_memtable(&c, &s->base);
+}
+
+/* Has room for twice the limit, and is cut back to the smallest keys when that is full. */
+struct paging {
+    struct store_page page;
+    struct bytes after, last; /* last: of a full page; empty: it is not full yet */
+    size_t limit;
+};
+
+static int by_key(const void *a, const void *b)
+{
+    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+static void cut_page(struct paging *p)
+{
+    qsort(p->page.keys, p->page.n, sizeof *p->page.keys, by_key);
+    if (p->page.n < p->limit)
+        return;
+    p->page.n = p->limit;
+    p->last = p->page.keys[p->limit - 1];
+}
+
+static bool offer_key(void *ctx, struct bytes key, struct bytes value)
+{
+    struct paging *p = ctx;
+    (void)value;
+    if (bytes_compare(key, p->after) <= 0 || (p->last.len && bytes_compare(key, p->last) > 0))
+        return true;
+    p->page.keys[p->page.n++] = key;
+    if (p->page.n == 2 * p->limit)
+        cut_page(p);
+    return true;
+}
+
+static bool offer_key_of_file(void *ctx, struct bytes key, struct bytes value)
+{
+    struct paging *p = ctx;
+    (void)offer_key(p, key, value);
+    if (p->page.n == p->limit)
+        p->last = key;
+    return p->page.n < p->limit;
+}
+
+/* Keys in the files and memtables stay in place until the next write. */
+struct store_page store_keys(struct store *s, struct bytes prefix, struct bytes after, size_t limit,
+                             struct arena *arena)
+{
+    struct paging p = {.after = after, .limit = limit};
+    struct scan c = {s, prefix, offer_key, &p};
+    assert(limit > 0 && after.len <= STORE_KEY_MAX);
+    p.page.keys = alloc_or_abort(2 * limit * sizeof *p.page.keys);
+    if (s->files)
+        scan_files(&(struct scan){s, prefix, offer_key_of_file, &p},
+                   bytes_compare(after, prefix) > 0 ? after : prefix);
+    else
+        (void)scan_memtable(&c, &s->base);
+    (void)scan_memtable(&c, &s->active);
+    if (s->has_frozen)
+        (void)scan_memtable(&c, &s->frozen);
+    cut_page(&p);
+    struct store_page out = {arena_alloc(arena, (p.page.n + 1) * sizeof *out.keys), p.page.n};
+    for (size_t i = 0; out.keys && i < out.n; i++) {
+        out.keys[i] = arena_copy(arena, p.page.keys[i]);
+        if (!out.keys[i].data)
+            abort();
+    }
+    if (!out.keys)
+        abort();
+    free(p.page.keys);
+    return out;
 }
 
 enum error_code store_error(const struct store *s, struct error *err)

@@ -20,7 +20,10 @@ static void finish(struct gathers *g, struct task *t, const struct response *ans
     }
     if (resp.n_explain)
         resp.nanos = (uint64_t)took_us * 1000;
-    tasks_end(g->tasks, t, &resp);
+    if (t->type == REQUEST_CHECK && resp.code == ERR_OK && resp.n_pending == 0)
+        g->on_checked(g->checked_ctx, t, &resp);
+    else
+        tasks_end(g->tasks, t, &resp);
 }
 
 /* A restricted key, such as a till's, has no more claim to the query threads than a reader. */
@@ -87,6 +90,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct gathers *g = owner;
     struct grant *grant = gate_grant(g->tasks->gate, t->caller);
+    t->asked_ms = g->turn->now - q->asked_ms;
     begin(g, t, (struct gather_start){.request = q, .grant = grant});
 }
 

@@ -14,6 +14,9 @@ struct gathers {
     struct shards *shards;
     struct map_cache *map_cache;
     struct schemas *schemas;
+    /* Answers a CHECK for which no shard is still walking, now or later. */
+    void (*on_checked)(void *ctx, struct task *t, const struct response *gathered);
+    void *checked_ctx;
     struct gather_effects effects; /* of one step */
     msec_t mismatch_ms;            /* the next log line about a catalogue of a later release */
 };

@@ -1,5 +1,6 @@
 #include <core/router.h>
 
+#include "cross_checks.h"
 #include "map_requests.h"
 #include "watch_batches.h"
 #include "gate.h"
@@ -30,6 +31,7 @@ struct router {
     struct tasks tasks;
     struct gathers gathers;
     struct listing listing;
+    struct cross_checks cross_checks;
     struct watch_batches watch_batches;
     struct map_requests map_requests;
     struct status_polls status_polls;
@@ -47,6 +49,7 @@ struct router {
 #define TASK_SAGAS &SAGAS_KIND, &r->sagas
 #define TASK_GATHERS &GATHERS_KIND, &r->gathers
 #define TASK_LISTING &LISTING_KIND, &r->listing
+#define TASK_CROSS_CHECKS &CROSS_CHECKS_KIND, &r->cross_checks
 #define TASK_WATCH_BATCHES &WATCH_BATCHES_KIND, &r->watch_batches
 #define TASK_STATUS_POLLS &STATUS_POLLS_KIND, &r->status_polls
 #define TASK_MAP_REQUESTS &MAP_REQUESTS_KIND, &r->map_requests
@@ -266,8 +269,10 @@ static void wire_kinds(struct router *r)
                                   .tasks = &r->tasks,
                                   .shards = r->shards,
                                   .map_cache = &r->map_cache,
-                                  .schemas = &r->schemas};
-    r->listing.gathers = &r->gathers;
+                                  .schemas = &r->schemas,
+                                  .on_checked = cross_checks_follow,
+                                  .checked_ctx = &r->cross_checks};
+    r->listing.gathers = r->cross_checks.gathers = &r->gathers;
     r->watch_batches = (struct watch_batches){
         .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .map_cache = &r->map_cache};
     r->map_requests = (struct map_requests){
@@ -337,6 +342,7 @@ void router_close(struct router *r)
     sagas_close(&r->sagas);
     catalogue_sync_close(&r->catalogue_sync);
     watch_batches_close(&r->watch_batches);
+    cross_checks_close(&r->cross_checks);
     listing_close(&r->listing);
     gathers_close(&r->gathers);
     gate_stop(&r->gate);

@@ -41,6 +41,7 @@ struct task {
     struct demand demand;          /* as booked in the share */
     usec_t began_us;
     msec_t deadline_ms;
+    msec_t asked_ms; /* CHECK: when its client first asked */
     LIST_ENTRY(task) cancellable;
 };
 

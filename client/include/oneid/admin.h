@@ -56,14 +56,39 @@ struct oneid_findings {
     uint64_t checked_rows, rows;
     const uint16_t *pending; /* shards that are still checking */
     size_t n_pending;
+    size_t n_across;      /* of the findings: those of the cross-check, which oneid_mend mends */
+    const char *left_out; /* why the cross-check did not run, or did not end; "": it did */
 };
 
-/* Each shard's leader checks all its rows, which may take minutes. So a result with `pending`
+/* Each shard's leader checks all its rows, and the router then compares the shards with each other.
+ * That may take minutes. So a result with `pending`
  * shards only reports progress: call again, with `elapsed_ms` since the first call, which passes 0.
  * A repeated call pauses for up to a second before it asks. Callers share a running check. */
 ONEID_CALL struct oneid_call *oneid_check(struct oneid_client *c, uint32_t elapsed_ms,
                                           uint32_t deadline_ms);
 ONEID_API const struct oneid_findings *oneid_result_findings(const struct oneid_result *r);
+
+struct oneid_mended {
+    const char *kind; /* a stable name, such as "merge_lost" */
+    const char *text;
+    uint64_t one_id, other; /* 0: none */
+    bool is_mended;
+    bool is_lost;             /* data of the person is gone: send its events again */
+    struct oneid_identity id; /* ns NULL: unknown, or of an erased person */
+};
+struct oneid_mends {
+    const struct oneid_mended *const *mends;
+    size_t n_mends;
+    const char *left_out; /* why the mending has stopped early; "": it has not */
+};
+
+/* Runs the cross-check and mends what it finds; needs the role admin. Begin without a cursor, and
+ * call again with oneid_result_cursor until that is empty. Each result has the next findings, and
+ * the mending ends a minute after the last call. ONEID_ERR_TOO_OLD: another router has answered;
+ * begin again. ONEID_ERR_CONFLICT: the cluster is not upgraded, or another caller has begun. */
+ONEID_CALL struct oneid_call *oneid_mend(struct oneid_client *c, const char *cursor,
+                                         uint32_t deadline_ms);
+ONEID_API const struct oneid_mends *oneid_result_mends(const struct oneid_result *r);
 
 /* --- status --- */
 

@@ -89,6 +89,8 @@ void check_answer(struct check *k, const struct command *c, struct arena *arena,
     *out = (struct reply){.status = REPLY_OK};
     if (is_found)
         answer_found(k, since, arena, out);
+    if (!c->want_content)
+        out->content = bytes_of(NULL, 0);
     bool has_peers = !k->is_leader || check_peers_collect(&k->peers, since, arena, out);
     if (is_found && has_peers)
         return;

@@ -199,6 +199,9 @@ struct skip {
  *         → BUSY (other: which walk it is, for this process; cursor: rows looked at, of population
  *         rows): ask again; OK (counts: findings as text rows; cursor: the log index up to which it
  *         looked; population: rows)
+ *         want_content: an OK has the link sums in content (proto/link_sums.h), and version 1 if so
+ * INSPECT content: a CrossQuestion (cross.proto). → OK (content: a CrossAnswer)
+ * MEND    content: a Mend (cross.proto), from rules 10. → OK, STALE (its condition does not hold)
  * SEGMENTS catalogue: the version that the asker has. → OK (catalogue; content unless it is that)
  * LEAD    other = the node that shall lead the shard. Answered by the shard's shell, not the machine.
  *         → OK: the leadership transfer has begun, or that node leads; ERROR (NOT_FOUND: no voter there)

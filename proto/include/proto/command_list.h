@@ -52,6 +52,7 @@ enum command_flag {
     X(ERASE, 15, WRITE, part_change, IS(AT_PROFILE), 0, 0,                                         \
       F(profile), F(epoch) F(cursor) F(source) F(forever))                                         \
     X(FORGET, 16, WRITE, erase_forget, , 0, 0, , F(content))                                       \
+    X(MEND, 17, WRITE, mend_apply, , 0, 0, F(content), )                                           \
     X(REERASE, 20, WRITE, reerase_profile, IS(AT_PROFILE), 0, 0, F(profile) F(content), )          \
     X(BAR, 21, WRITE, reerase_bar, , 0, 0, F(content), )                                           \
     X(IGNORED_ADD, 22, WRITE, ignored_row_add, , 0, 0, F(content), )                               \
@@ -71,13 +72,14 @@ enum command_flag {
     X(SWEEP, 34, READ, on_sweep, , 0, 0, , F(limit) F(age_ms))                                     \
     X(STATS, 35, READ, on_stats, , 0, 0, , )                                                       \
     X(REFUSED, 36, READ, on_refused, , 0, 0, , F(cursor) F(limit))                                 \
-    X(CHECK, 37, SHELL, on_check, , 0, 0, , F(age_ms))                                             \
+    X(CHECK, 37, SHELL, on_check, , 0, 0, , F(age_ms) F(want_content))                             \
     X(SEGMENTS, 38, READ, on_segments, , 0, 0, , F(catalogue))                                     \
     X(LEAD, 39, SHELL, on_lead, , 0, 0, F(other), )                                                \
     X(RESYNC, 40, SHELL, on_resync, , 0, 0, F(other), )                                            \
     X(PING, 41, READ, on_ping, , 0, 0, , )                                                         \
     X(BOOKMARKS, 42, READ, bookmarks_read, , 0, 0, , F(name))                                      \
     X(IGNORED, 43, READ, ignored_row_read, , 0, 0, , F(name))                                      \
+    X(INSPECT, 44, READ, inspect_read, , 0, 0, F(content), )                                       \
     X(ARCHIVE, 60, WRITE, archives_mark, , 0, 0, F(content), )                                     \
     X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
       F(expr), F(explain) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                \

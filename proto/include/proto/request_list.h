@@ -90,7 +90,8 @@ enum request_flag {
       IS(OPEN) IS(ABOUT_CLUSTER), F(change))                                                       \
     X(IGNORED_CLEAR, 36, "ignored_clear", ADMIN, LISTING, COMMAND_IGNORED_CLEAR, check_source,     \
       IS(AUDITED), F(name))                                                                        \
-    X(LINK_HASHES, 37, "link_hashes", WRITER, SAGAS, 0, check_resolve, IS(POINT), F(ns) F(value))
+    X(LINK_HASHES, 37, "link_hashes", WRITER, SAGAS, 0, check_resolve, IS(POINT), F(ns) F(value)) \
+    X(MEND, 38, "mend", ADMIN, CROSS_CHECKS, 0, check_nothing, IS(AUDITED), F(cursor))
 /* clang-format on */
 
 #endif

@@ -17,3 +17,13 @@ set(node_tests ${PROJECT_SOURCE_DIR}/tests/unit/node)
 oneid_test(NAME test_follow SOURCES test_follow.c ${node_tests}/node_rig.c USES oneid_follow oneid_node_core)
 target_include_directories(test_follow PRIVATE ${node_tests})
 target_link_options(test_follow PRIVATE -Wl,--wrap=replica_drop_cache)
+
+set(race_rigs machine_rig.c saga_rig.c saga_race.c)
+list(TRANSFORM race_rigs PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/node/)
+add_library(oneid_cross_rig STATIC cross_rig.c ${race_rigs})
+target_include_directories(oneid_cross_rig PUBLIC ${PROJECT_SOURCE_DIR}/tests/unit)
+target_link_libraries(oneid_cross_rig PUBLIC oneid_offline oneid_prepare
+    PRIVATE oneid_warnings oneid_test_relaxed oneid_test_support PkgConfig::CMOCKA)
+foreach(name test_cross_check test_cross_check_random)
+    oneid_test(NAME ${name} SOURCES ${name}.c USES oneid_cross_rig)
+endforeach()

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* NOLINT: libc requires it for memmem */
 #include "erased_rig.h"
 
+#include <offline/cross_check.h>
 #include <offline/settle.h>
 
 #include <setjmp.h>
@@ -146,6 +147,12 @@ static void assert_idempotent(struct erased *e, struct restored *r)
     offline_return(o);
 }
 
+static void fail_on_finding(void *ctx, const struct cross_report *r)
+{
+    (void)ctx;
+    fail_msg("the cross-check finds %s", r->kind);
+}
+
 struct restored *restore_with(const struct world *w, msec_t at_ms, struct erased *e)
 {
     struct error err;
@@ -156,6 +163,7 @@ struct restored *restore_with(const struct world *w, msec_t at_ms, struct erased
     if (offline_settle(o, &err) != ERR_OK || erased_apply(e, o, keep_report, r, &err) != ERR_OK)
         fail_msg("%s", err.msg);
     assert_replays(o, copy_at(w, at_ms));
+    assert_int_equal(offline_cross_check(o, false, fail_on_finding, NULL, &err), ERR_OK);
     offline_return(o);
     world_check(cut);
     assert_idempotent(e, r);

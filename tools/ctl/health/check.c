@@ -103,6 +103,8 @@ void data_check_emit(struct emit *e, const struct oneid_result *data)
     for (size_t i = 0; f && i < f->n_findings; i++)
         emit_string(e, NULL, f->findings[i]);
     emit_end(e);
+    if (f && f->left_out[0])
+        emit_string(e, "cross_check_left_out", f->left_out);
 }
 
 void data_check_show(const struct oneid_result *data)
@@ -110,6 +112,12 @@ void data_check_show(const struct oneid_result *data)
     const struct oneid_findings *f = findings_of(data);
     for (size_t i = 0; f && i < f->n_findings; i++)
         (void)printf("data: %s\n", f->findings[i]);
+    if (f && f->n_across > 0)
+        (void)printf(
+            "    remedy: the shards disagree, as after a lost log or copies of different age. "
+            "`oneidctl fix` mends this; see docs/recovery.md#data-checks\n");
+    if (f && f->left_out[0])
+        (void)printf("note: the check across shards was left out: %s\n", f->left_out);
 }
 
 /* `quick`: the row check was skipped. */

@@ -1,6 +1,7 @@
 /* fix, leader: commands that resolve findings. */
 #include "commands.h"
 #include "health.h"
+#include "mends.h"
 #include "session.h"
 #include "show.h"
 
@@ -77,45 +78,64 @@ static size_t act_on_all(const struct options *o, const struct findings *f)
     return n;
 }
 
-/* NULL: skipped, or no router answers. */
-static struct oneid_result *look_at_copies(const struct options *o)
+/* Checks the data, and again after mending it. Begins the JSON object if there is something to
+ * mend, because that list may be long. NULL: skipped, or no router answers. */
+static struct oneid_result *look_at_data(const struct options *o, struct emit *e, size_t *n_mended,
+                                         bool *has_begun)
 {
     struct session s = {0};
     struct oneid_result *data = NULL;
     if (!o->quick && session_open(&s, o) == EXIT_OK)
         data = data_check_run(s.client);
+    const struct oneid_findings *f = data ? oneid_result_findings(data) : NULL;
+    if (f && f->n_across > 0) {
+        *has_begun = o->json;
+        if (o->json) {
+            emit_object(e, NULL);
+            emit_array(e, "mended");
+        }
+        *n_mended = mends_run(s.client, o->json ? e : NULL);
+        if (o->json)
+            emit_end(e);
+        oneid_result_free(data);
+        data = data_check_run(s.client);
+    }
     session_close(&s);
     return data;
 }
 
-static void emit_left(size_t n_done, const struct findings *left, const struct oneid_result *data,
-                      bool is_well)
+static void emit_left(struct emit *e, size_t n_done, const struct findings *left,
+                      const struct oneid_result *data, bool is_well)
 {
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_bool(&e, "ok", is_well);
-    emit_unsigned(&e, "acts", n_done);
-    emit_array(&e, "left");
+    emit_bool(e, "ok", is_well);
+    emit_unsigned(e, "acts", n_done);
+    emit_array(e, "left");
     for (size_t i = 0; i < left->n; i++)
-        finding_emit(&e, &left->list[i]);
-    emit_end(&e);
-    data_check_emit(&e, data);
-    emit_end(&e);
+        finding_emit(e, &left->list[i]);
+    emit_end(e);
+    data_check_emit(e, data);
 }
 
 int run_fix(const struct options *o)
 {
     struct findings f = {0}, left = {0};
-    struct oneid_result *data = look_at_copies(o);
+    struct emit e;
+    size_t n_mended = 0;
+    bool has_begun = false;
+    emit_init(&e, stdout);
+    struct oneid_result *data = look_at_data(o, &e, &n_mended, &has_begun);
     int rc = health_look(o, &f);
     size_t n = rc == EXIT_OK && f.n > 0 ? act_on_all(o, &f) : 0;
     if (n > 0)
         rc = health_look(o, &left);
     const struct findings *now = n > 0 ? &left : &f;
     bool is_well = now->n == 0 && (o->quick || is_consistent(data));
-    if (rc == EXIT_OK && o->json)
-        emit_left(n, now, data, is_well);
+    if (o->json && (rc == EXIT_OK || has_begun)) {
+        if (!has_begun)
+            emit_object(&e, NULL);
+        emit_left(&e, n + n_mended, now, data, is_well && rc == EXIT_OK);
+        emit_end(&e);
+    }
     if (rc == EXIT_OK && !o->json) {
         if (is_well)
             (void)printf("ok: nothing is left to fix\n");

@@ -17,6 +17,7 @@
 #ifndef STORE_STORE_H
 #define STORE_STORE_H
 
+#include <base/arena.h>
 #include <base/bytes.h>
 #include <base/error.h>
 
@@ -72,6 +73,16 @@ uint64_t store_take_written(struct store *s);
  * however narrow the prefix. */
 typedef bool (*store_scan_cb)(void *ctx, struct bytes key, struct bytes value);
 void store_scan(struct store *s, struct bytes prefix, store_scan_cb cb, void *ctx);
+
+/* The first `limit` present keys with this prefix that are beyond `after`, in their order. `after`
+ * may be empty. A page walks all memtables, like a scan. It lives in the arena; the
+ * function aborts when memory runs out. */
+struct store_page {
+    struct bytes *keys;
+    size_t n;
+};
+struct store_page store_keys(struct store *s, struct bytes prefix, struct bytes after, size_t limit,
+                             struct arena *arena);
 
 /* The first error, or ERR_OK. */
 enum error_code store_error(const struct store *s, struct error *err);

@@ -1,0 +1,60 @@
+/* Every merge is on both sides: the winner lists the loser as absorbed, and the loser is a
+ * tombstone, or is about to become one, or is gone. */
+#include "cross_internal.h"
+
+static bool is_erased(const Record *r)
+{
+    return r->state == STATE(ERASING) || r->state == STATE(ERASED);
+}
+
+void judge_absorbed(struct inquiry *q)
+{
+    one_id winner = q->item.profile, loser = q->item.other;
+    const Record *l = inquiry_record(q, loser, 0, 0);
+    if (!has_content(l) || l->target == winner)
+        return;
+    const Record *w = inquiry_record(q, winner, 0, loser);
+    if (!w->has_absorbed)
+        return;
+    bool was_erased = is_erased(w);
+    if (w->state == STATE(REDIRECT)) {
+        struct path_end end = identities_follow(q, winner, l->digest);
+        if (end.kind == END_NOWHERE || end.profile == loser)
+            return; /* the winner's data is lost, so this copy is the last one */
+        was_erased = end.kind == END_ERASING || end.kind == END_ERASED;
+    }
+    q->verdict = (struct verdict){.kind = KIND_FREEZE_LOST, .profile = loser, .other = winner};
+    if (!was_erased)
+        q->verdict.id = identity_in(l);
+    inquiry_mend(q, shard_of_profile(q, loser),
+                 MEND(BURY, .profile = loser, .epoch = l->epoch, .other = winner,
+                      .erased = was_erased ? winner : 0));
+}
+
+/* A tombstone may outlive its target. So a missing target counts as lost only if the shards' counts
+ * of merges say that something is. */
+void judge_tombstone(struct inquiry *q)
+{
+    one_id loser = q->item.profile, winner = q->item.other;
+    const Record *w = inquiry_record(q, winner, 0, loser);
+    if (w->has_absorbed || (w->state == STATE(ABSENT) && q->x->balance != BALANCE_UNEVEN))
+        return;
+    const Record *l = inquiry_record(q, loser, 0, 0);
+    if (l->state != STATE(REDIRECT) || l->target != winner ||
+        (w->state == STATE(ABSENT) && (l->is_due || l->is_claim)))
+        return;
+    /* The winner may have taken the data on to a shard that still has it. */
+    struct path_end end = {0};
+    if (w->state == STATE(REDIRECT))
+        end = identities_follow(q, winner, l->digest);
+    bool has_gone_on = end.kind != END_NOWHERE && end.version > l->version + 1;
+    q->verdict = (struct verdict){.kind = KIND_MERGE_LOST,
+                                  .profile = loser,
+                                  .other = winner,
+                                  .is_lost = !has_gone_on && !l->is_claim && !is_erased(w)};
+    if (has_gone_on)
+        inquiry_mend(q, shard_of_profile(q, winner),
+                     MEND(ADOPT, .profile = winner, .epoch = w->epoch, .other = loser));
+    else
+        inquiry_command(q, COMMAND_DROP, loser, 0);
+}

@@ -1,0 +1,84 @@
+#include "mends.h"
+
+#include "session.h"
+#include "show.h"
+
+#include <cluster/slot.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* A router that dies takes its run with it, and the next one begins again. */
+enum { RESTARTS_MAX = 3, CURSOR_BYTES = 64 };
+
+static void emit_profile(struct emit *e, const char *key, uint64_t id)
+{
+    char text[17];
+    one_id_format(id, text);
+    if (id)
+        emit_string(e, key, text);
+}
+
+static void emit_mended(struct emit *e, const struct oneid_mended *m)
+{
+    emit_object(e, NULL);
+    emit_string(e, "kind", m->kind);
+    emit_string(e, "text", m->text);
+    emit_profile(e, "one_id", m->one_id);
+    emit_profile(e, "other", m->other);
+    emit_bool(e, "mended", m->is_mended);
+    emit_bool(e, "lost", m->is_lost);
+    if (m->id.ns) {
+        emit_string(e, "namespace", m->id.ns);
+        emit_text(e, "value", bytes_of(m->id.value.data, m->id.value.len));
+    }
+    emit_end(e);
+}
+
+static void show_mended(const struct oneid_mended *m)
+{
+    (void)printf("%s: %s", m->is_mended ? "mended" : "not mended", m->kind);
+    if (m->one_id)
+        (void)printf(" %016" PRIx64, m->one_id);
+    if (m->other)
+        (void)printf(" (%016" PRIx64 ")", m->other);
+    if (m->id.ns) {
+        (void)putchar(' ');
+        show_identity(stdout, &m->id);
+    }
+    (void)puts(m->is_lost ? ", its data is gone" : "");
+}
+
+size_t mends_run(struct oneid_client *c, struct emit *json)
+{
+    char cursor[CURSOR_BYTES] = "";
+    size_t n_mended = 0, n_lost = 0;
+    for (int restarts = 0;;) {
+        struct oneid_result *r = session_wait(oneid_mend(c, cursor, 0));
+        const struct oneid_mends *page = oneid_result_mends(r);
+        bool restarts_now = oneid_result_code(r) == ONEID_ERR_TOO_OLD && restarts++ < RESTARTS_MAX;
+        for (size_t i = 0; page && i < page->n_mends; i++) {
+            n_mended += page->mends[i]->is_mended;
+            n_lost += page->mends[i]->is_lost;
+            if (json)
+                emit_mended(json, page->mends[i]);
+            else
+                show_mended(page->mends[i]);
+        }
+        (void)fflush(stdout); /* the next request lets the router forget these */
+        if (restarts_now)
+            complain("the router has changed; its log names the mends that are not listed here");
+        else if (!page || page->left_out[0])
+            complain("mending has stopped: %s", page ? page->left_out : oneid_result_text(r));
+        (void)snprintf(cursor, sizeof cursor, "%s", oneid_result_cursor(r));
+        oneid_result_free(r);
+        if (!cursor[0] && !restarts_now)
+            break;
+    }
+    if (n_mended > 0 && !json)
+        (void)printf(
+            "%zu findings were mended, %zu of them with data that is gone. Send the events "
+            "of these people again, and repeat their unlinks and frees\n",
+            n_mended, n_lost);
+    return n_mended;
+}

@@ -1,0 +1,12 @@
+/* The part of `fix` that mends what the cross-check has found. */
+#ifndef CTL_MENDS_H
+#define CTL_MENDS_H
+
+#include <base/emit.h>
+#include <oneid/admin.h>
+
+/* Mends, and lists each finding as it comes: into the open array of `json`, or as text if that is
+ * NULL. Returns how many were mended. It complains if it cannot finish. */
+size_t mends_run(struct oneid_client *c, struct emit *json);
+
+#endif
