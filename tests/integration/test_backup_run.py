@@ -4,10 +4,15 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import time
 import unittest
 
 from harness import BIN, WAIT_S, Cluster
+from released import ROOT
+
+sys.path.append(str(ROOT / "tests/releases"))
+from pinned import HERE, OPENED_AT, PinnedCluster  # noqa: E402
 
 
 def people(first, n):
@@ -19,11 +24,14 @@ class BackupCase(unittest.TestCase):
     def start(self, **options):
         self.cluster = Cluster(shards=2, metrics=True, **options)
         self.addCleanup(self.cluster.stop)
+        self.name_folders()
+        self.cluster.start().events(people(0, 20))
+        return self.cluster
+
+    def name_folders(self):
         self.url = os.path.join(self.cluster.folder, "archive")
         self.tmp = os.path.join(self.cluster.folder, "tmp")
         os.mkdir(self.tmp)
-        self.cluster.start().events(people(0, 20))
-        return self.cluster
 
     def command(self, *args):
         return ["env", f"TMPDIR={self.tmp}", f"{BIN}/oneid-backup", *args, self.url, "-c", self.cluster.file]
@@ -60,8 +68,10 @@ class BackupCase(unittest.TestCase):
 
 
 class FollowTest(BackupCase):
+    nodes = 1
+
     def test_follows_across_an_erase_and_a_restart_with_the_role_backup_alone(self):
-        c = self.start(nodes=3, replicas=3, secure=True, transport="mixed")
+        c = self.start(nodes=self.nodes, replicas=self.nodes, secure=True, transport="mixed")
         keys = os.path.join(c.folder, "keys")
         self.assertEqual(self.metric("oneid_shard_restorable_timestamp_seconds"), [0, 0])
         self.assertIn("role backup", self.backup("run", "--key", f"{keys}/admin.key", status=1).stderr)
@@ -72,8 +82,8 @@ class FollowTest(BackupCase):
         self.follow()
         c.wait(lambda: "copies_stored" in c.log("backup"), "the first copies")
         self.assertIn("another oneid-backup", self.backup("run", status=1).stderr)
-        c.terminate("node-2")
-        c.start_node(2)
+        c.terminate("node-1")
+        c.start_node(1)
         c.events(people(20, 20))
         c.terminate("backup")
         c.ctl("erase", "member:m3", "--yes")
@@ -86,10 +96,14 @@ class FollowTest(BackupCase):
         self.assertEqual(c.log("backup").count("copies_stored"), 1)
 
         c.terminate("router-1")
-        c.kill("node-2")
-        c.kill("node-3")
+        for node in range(2, self.nodes + 1):
+            c.kill(f"node-{node}")
         shards = json.loads(self.backup("salvage", "--json").stdout)["shards"]
-        self.assertEqual([(s["survivors"], s["node"], s["may_lose"]) for s in shards], [(1, 1, True)] * 2)
+        self.assertEqual([(s["survivors"], s["node"], s["may_lose"]) for s in shards], [(1, 1, self.nodes > 1)] * 2)
+
+
+class ReplicatedFollowLongTest(FollowTest):
+    nodes = 3
 
 
 class RunTest(BackupCase):
@@ -140,6 +154,18 @@ class BackupRunLongTest(BackupCase):
         c.start_node(1)
         c.wait(lambda: c.log("node-1").count(" serving ") == 2, "node 1 is back")
         self.assertEqual(self.backup("salvage").stdout.count("1 of 3 replicas survive; writes after 20"), 2)
+
+    def test_rules_6_have_no_backups_but_can_be_salvaged(self):
+        c = self.cluster = self.enterContext(PinnedCluster(OPENED_AT))
+        c.command = lambda key, args: args  # the date does not matter here
+        c.thaw(HERE / "0.2/killed.tar.xz")
+        self.name_folders()
+        for node in (1, 2):
+            c.start_node(node)
+        c.wait(lambda: all(" serving " in c.log(key) for key in c.logs), "the nodes serve")
+        self.assertIn("run 'oneidctl upgrade'", self.backup("run", status=1).stderr)
+        shards = json.loads(self.backup("salvage", "--json").stdout)["shards"]
+        self.assertEqual({(s["survivors"], s["may_lose"]) for s in shards}, {(2, False)})
 
     def test_salvage_is_refused_while_writes_go_on(self):
         c = self.start(nodes=2)

@@ -10,7 +10,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-enum { POLL_MS = 50, MAP_CONNECT_MS = 1000, MAP_PATIENCE_MS = 5000 };
+enum { POLL_MS = 50, MAP_CONNECT_MS = 1000, MAP_RECONNECT_MS = 2000, MAP_PATIENCE_MS = 5000 };
 
 uint64_t nodes_random(void)
 {
@@ -294,7 +294,7 @@ enum error_code nodes_find_map(struct nodes *n, struct cluster_map *out, struct 
     nodes_connect(n, NULL, 0);
     ask_for_maps(n, MAP_CONNECT_MS, out, err);
     if (out->epoch == 0 && error_is_retryable(err->code))
-        ask_for_maps(n, 2 * MAP_CONNECT_MS, out, err);
+        ask_for_maps(n, MAP_RECONNECT_MS, out, err);
     if (out->epoch == 0)
         return error_is_retryable(err->code) ? error_wrap(err, "no node gives the cluster map")
                                              : err->code;

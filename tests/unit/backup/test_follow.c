@@ -30,6 +30,7 @@ static struct world {
 } w;
 
 /* The rig has no log on a disk. */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's name */
 void __wrap_replica_drop_cache(struct replica *r);
 
 void __wrap_replica_drop_cache(struct replica *r)
@@ -200,7 +201,7 @@ static msec_t cluster_ms(void)
 static void assert_keeps_up(const struct follow *f)
 {
     assert_false(follow_get_status(f).is_done);
-    assert_true(follow_get_status(f).restorable_ms >= cluster_ms() - EVERY_MS - 10 * STEP_MS);
+    assert_true(follow_get_status(f).restorable_ms >= cluster_ms() - EVERY_MS - 50);
 }
 
 /* Shard 0 gets entries of about that size. */
@@ -232,7 +233,7 @@ static void open_world(uint64_t log_join)
     rig_send(1, 0, 0, (struct command){.type = COMMAND_SEGMENTS});
     rig_run(10);
     struct bytes catalogue = rig_answer().reply.content;
-    for (shard_id i = 1; i < SHARDS; i++)
+    for (shard_id i = 1; i < rig.slots.n_shards; i++)
         rig_send(rig.slots.shards[i].holders[0].node, i, 0,
                  (struct command){.type = COMMAND_SEGMENT_SYNC, .content = catalogue});
     rig_run(200);

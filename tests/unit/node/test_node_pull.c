@@ -8,8 +8,10 @@
 
 enum { SCRUB_MS = 600000 }; /* of the rig */
 
+static const node_id LAST_NODE = RIG_NODES;
 static uint64_t erasures;
 
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's name */
 uint64_t __wrap_machine_erasures(const struct machine *m);
 
 uint64_t __wrap_machine_erasures(const struct machine *m)
@@ -106,7 +108,7 @@ static void leap(msec_t ms)
 static void checkpoint(void)
 {
     rig_run(200);
-    for (node_id node = 1; node <= RIG_NODES; node++) {
+    for (node_id node = 1; node <= LAST_NODE; node++) {
         if (rig.nodes[node].states[0])
             (void)pull(node, (Oneid__V1__Pull){.durable = applied()});
     }
@@ -130,7 +132,7 @@ static void erase(void)
     write_entries(1);
     rig_run(200);
     erasures++;
-    for (node_id node = 1; node <= RIG_NODES; node++) {
+    for (node_id node = 1; node <= LAST_NODE; node++) {
         if (rig.nodes[node].states[0])
             rig.nodes[node].states[0]->erased_at = applied();
     }
@@ -146,7 +148,7 @@ static void test_every_replica_gives_its_applied_entries_and_their_point(void **
     uint64_t from = applied() + 1;
     write_entries(3);
     rig_run(150);
-    for (node_id node = 1; node <= RIG_NODES; node++) {
+    for (node_id node = 1; node <= LAST_NODE; node++) {
         const Oneid__V1__Pulled *p = pull(node, (Oneid__V1__Pull){.from = from});
         assert_int_equal(count_entries(p), 3);
         assert_int_equal(p->applied, from + 2);
@@ -273,11 +275,11 @@ static void test_quiet_replicas_keep_the_log_until_the_release(void **state)
     uint64_t index = hold(applied(), true);
     write_entries(5);
     checkpoint();
-    for (node_id node = 1; node <= RIG_NODES; node++)
+    for (node_id node = 1; node <= LAST_NODE; node++)
         assert_true(rig_status(node, 0).first <= index);
     (void)hold(index, false);
     rig_run(5000);
-    for (node_id node = 1; node <= RIG_NODES; node++)
+    for (node_id node = 1; node <= LAST_NODE; node++)
         assert_int_equal(refusal(node, (Oneid__V1__Pull){.from = index}), ERR_TOO_OLD);
 }
 
@@ -313,11 +315,11 @@ static void test_scrubs_wait_for_the_archive(void **state)
     open_cluster(3, 1 << 20);
     (void)hold(applied(), true);
     erase();
-    for (node_id node = 1; node <= RIG_NODES; node++)
+    for (node_id node = 1; node <= LAST_NODE; node++)
         assert_int_equal(rig_status(node, 0).scrubbed, 0);
     (void)hold(applied(), true);
     rig_run(3000);
-    for (node_id node = 1; node <= RIG_NODES; node++)
+    for (node_id node = 1; node <= LAST_NODE; node++)
         assert_int_equal(rig_status(node, 0).scrubbed, 1);
 }
 
