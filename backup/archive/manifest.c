@@ -28,7 +28,8 @@ static void *unconst(const void *p)
 
 void label_encode(const char *cluster, bool is_encrypted, struct buf *out)
 {
-    Stored__Label m = STORED__LABEL__INIT;
+    Stored__Label m;
+    stored__label__init(&m);
     m.cluster = unconst(cluster);
     m.is_encrypted = is_encrypted;
     pack(&m.base, out);

@@ -216,6 +216,16 @@ class SeaweedLongTest(AnyServer, StoreTest):
         self.server = SeaweedFS.start_for(self)
         self.use(self.server.port)
 
+    def test_a_cluster_is_backed_up_while_the_store_fails(self):
+        self.cluster.start()
+        self.proxy.disturb(s3_server.cut_request, "PUT", PIECE)
+        self.proxy.disturb(s3_server.lose_answer, "PUT", "/rounds/")
+        self.proxy.disturb(s3_server.slow, times=math.inf)
+        done = json.loads(self.run_program(f"{BIN}/oneidctl", "backup", self.url, "--json").stdout)
+        listed = json.loads(self.run_program(f"{BIN}/oneidctl", "backup", "list", self.url, "--json").stdout)
+        self.assertEqual([r["to_ms"] for r in listed["ranges"]], [done["restorable_ms"]])
+        self.assertRegex(self.steps("verify:0").stdout, " 0\n")
+
     def test_a_slow_store_and_a_stalled_one(self):
         self.proxy.disturb(s3_server.stall, "GET", PIECE)
         self.proxy.disturb(s3_server.slow, times=math.inf)

@@ -1,0 +1,1 @@
+oneid_fuzz(NAME fuzz_archive CORPUS corpus/archive USES oneid_archive_inside)
