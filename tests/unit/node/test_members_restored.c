@@ -18,7 +18,7 @@ static void make_folder(node_id node, uint32_t generation, uint64_t plan)
     static struct cluster_map map = {.cluster_id = 7, .n_nodes = NODES};
     static folder_id next_folder = 100;
     map.epoch = generation_start(generation) + 1;
-    for (node_id i = 0; i < NODES; i++)
+    for (node_id i = 0; i < (node_id)NODES; i++)
         map.nodes[i].id = i + 1;
     members_init(&nodes[node], &map, node, next_folder++);
     nodes[node].plan = plan;
@@ -26,7 +26,7 @@ static void make_folder(node_id node, uint32_t generation, uint64_t plan)
 
 static void make_folders(uint32_t generation, uint64_t plan)
 {
-    for (node_id i = 1; i <= NODES; i++)
+    for (node_id i = 1; i <= (node_id)NODES; i++)
         make_folder(i, generation, plan);
 }
 
@@ -44,7 +44,7 @@ static enum error_code tell(node_id from, node_id to)
 static void talk(void)
 {
     for (int round = 0; round < 3; round++) {
-        for (node_id from = 1; from <= NODES; from++) {
+        for (node_id from = 1; from <= (node_id)NODES; from++) {
             (void)tell(from, from % NODES + 1);
             (void)tell(from % NODES + 1, from);
         }

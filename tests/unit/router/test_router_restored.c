@@ -57,7 +57,9 @@ static int setup(void **state)
     (void)state;
     memset(&rig, 0, sizeof rig);
     rig.now = ONE_ID_EPOCH_MS;
-    return cluster_config_parse("test.yml", bytes_of_str(FILE_TEXT), &rig.config, NULL);
+    return cluster_config_parse("test.yml", bytes_of_str(FILE_TEXT), &rig.config, NULL) == ERR_OK
+               ? 0
+               : -1;
 }
 
 static int teardown(void **state)
