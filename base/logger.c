@@ -99,6 +99,8 @@ static size_t put_prefix(const struct log *log, enum log_level level, const char
 static void report_dropped(struct log *log)
 {
     char line[LINE_SIZE];
+    if (log->n_dropped == 0)
+        return;
     size_t n = put_prefix(log, LOG_LEVEL_WARN, "log_lines_dropped", line, sizeof line / 2);
     n += (size_t)snprintf(line + n, sizeof line - n, " lines=%zu\n", log->n_dropped);
     if (spool_put(log->spool, log->fd, line, n))
@@ -114,7 +116,7 @@ static void write_buffer(struct log *log)
         (void)wrote; /* a log that cannot be written must not stop the store */
     } else if (!spool_put(log->spool, log->fd, log->buffer, log->n_buffered)) {
         log->n_dropped++;
-    } else if (log->n_dropped > 0) {
+    } else {
         report_dropped(log);
     }
     log->n_buffered = 0;
@@ -167,6 +169,13 @@ void log_flush(struct log *log)
         return;
     (void)pthread_mutex_lock(&log->mutex);
     write_buffer(log);
+    bool has_dropped = log->n_dropped > 0;
+    (void)pthread_mutex_unlock(&log->mutex);
+    spool_drain(log->spool);
+    if (!has_dropped)
+        return;
+    (void)pthread_mutex_lock(&log->mutex); /* the process may end before it has another line */
+    report_dropped(log);
     (void)pthread_mutex_unlock(&log->mutex);
     spool_drain(log->spool);
 }

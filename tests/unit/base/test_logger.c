@@ -3,6 +3,7 @@
 #include "tempdir.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -106,12 +107,57 @@ static void test_logger_outlasts_a_file_that_blocks(void **state)
     tempdir_remove(dir);
 }
 
+struct drain {
+    int fd;
+    char text[1 << 20];
+};
+
+static void *read_to_the_end(void *drain)
+{
+    struct drain *d = drain;
+    size_t len = 0;
+    for (ssize_t n; (n = read(d->fd, d->text + len, sizeof d->text - 1 - len)) > 0;)
+        len += (size_t)n;
+    return NULL;
+}
+
+static void test_logger_counts_dropped_lines_at_its_end(void **state)
+{
+    (void)state;
+    enum { LINES = 1000 };
+    static struct drain d;
+    char *dir = tempdir_make();
+    const char *path = tempdir_path(dir, "fifo");
+    struct log *log;
+    pthread_t thread;
+    size_t n = 0;
+    assert_int_equal(mkfifo(path, 0600), 0);
+    d.fd = open(path, O_RDONLY | O_NONBLOCK);
+    assert_int_equal(fcntl(d.fd, F_SETFL, 0), 0);
+    assert_int_equal(log_open(path, "r", LOG_LEVEL_INFO, &log, NULL), ERR_OK);
+    assert_int_equal(log_never_block(log, NULL), ERR_OK);
+    for (int i = 0; i < LINES; i++)
+        log_event(log, LOG_LEVEL_INFO, "line", "n=%0500d", i);
+    assert_int_equal(pthread_create(&thread, NULL, read_to_the_end, &d), 0);
+    log_close(log);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    for (const char *at = d.text; (at = strstr(at, " line n=")); at++)
+        n++;
+    assert_true(n < LINES);
+    for (const char *at = d.text; (at = strstr(at, " lines=")); at++)
+        n += strtoul(at + strlen(" lines="), NULL, 10);
+    assert_int_equal(n, LINES);
+    (void)close(d.fd);
+    tempdir_remove(dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_logger_writes_one_line_an_event),
         cmocka_unit_test(test_logger_reopen_follows_a_rotation),
         cmocka_unit_test(test_logger_outlasts_a_file_that_blocks),
+        cmocka_unit_test(test_logger_counts_dropped_lines_at_its_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
