@@ -31,7 +31,7 @@ void mail_free(struct mail *m)
 
 void mail_charge(struct mail *m, struct queues *q, enum queue_kind kind, unsigned holder)
 {
-    size_t bytes = sizeof *m + m->bytes.cap;
+    size_t bytes = sizeof *m + m->bytes.len; /* spare capacity is not touched */
     for (size_t i = 0; i < m->write.n_entries; i++)
         bytes += m->write.entries[i].data.len;
     assert(!m->charge.queues);
@@ -50,6 +50,7 @@ static struct mail *of_message(enum mail_kind kind, const struct envelope *e, st
 {
     struct mail *m = mail_new(kind);
     envelope_finish(message, 0, e);
+    m->envelope.type = e->type;
     m->bytes = *message;
     *message = (struct buf){0};
     return m;

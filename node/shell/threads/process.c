@@ -40,11 +40,21 @@ void process_close(struct process *p)
     (void)pthread_mutex_destroy(&p->schema_lock);
 }
 
+enum outgoing { OUTGOING_ANSWERS, OUTGOING_SENDS, OUTGOING_COPIES };
+
+/* Pieces of states and logs come by the megabyte, and must not crowd out the answers to routers. */
+static enum outgoing holder_of(const struct mail *m)
+{
+    if (m->envelope.type == MESSAGE_FETCH_REPLY || m->envelope.type == MESSAGE_PULL_REPLY)
+        return OUTGOING_COPIES;
+    return m->kind == MAIL_ANSWER ? OUTGOING_ANSWERS : OUTGOING_SENDS;
+}
+
 /* False: it has freed the mail. Only messages may get lost, as they can in the network. */
 static bool admit(struct process *p, struct mail *m)
 {
     if ((m->kind != MAIL_ANSWER && m->kind != MAIL_SEND) ||
-        mail_admit(m, p->board->queues, QUEUE_OUTGOING, m->kind))
+        mail_admit(m, p->board->queues, QUEUE_OUTGOING, holder_of(m)))
         return true;
     mail_free(m);
     return false;

@@ -182,6 +182,34 @@ static void test_messages_to_a_stuck_loop_0_are_dropped_but_no_job(void **state)
     process_rig_close(&r);
 }
 
+static void post_answer(struct process *p, enum message_type type, size_t len)
+{
+    struct buf message = {0};
+    (void)envelope_begin(&message);
+    memset(buf_reserve(&message, len), 0, len);
+    message.len += len;
+    process_post(p, mail_answer(&(struct peer){0}, &(struct envelope){.type = type}, &message));
+}
+
+static void test_pieces_of_states_and_logs_leave_room_for_other_answers(void **state)
+{
+    (void)state;
+    enum { CHUNK = 1 << 20, CHUNKS = 8 };
+    static struct process_rig r;
+    rig_open(SHARDS, 1, 1);
+    r.slots = rig.slots;
+    process_rig_open(&r, rig.config, 1, "unused");
+    queues_close(r.board.queues);
+    r.board.queues = queues_open((uint64_t)CHUNKS * CHUNK);
+    for (int i = 0; i < CHUNKS; i++)
+        post_answer(&r.process, i % 2 ? MESSAGE_FETCH_REPLY : MESSAGE_PULL_REPLY, CHUNK);
+    assert_int_equal(queues_refused(r.board.queues, QUEUE_OUTGOING), CHUNKS / 2);
+    for (int i = 0; i < FLOOD; i++)
+        post_answer(&r.process, MESSAGE_SHARD_REPLY, 100);
+    assert_int_equal(queues_refused(r.board.queues, QUEUE_OUTGOING), CHUNKS / 2);
+    process_rig_close(&r);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, rig_close)
 
 int main(void)
@@ -194,6 +222,7 @@ int main(void)
         TEST(test_the_mailbox_of_a_stuck_loop_stops_growing),
         TEST(test_a_hanging_disk_costs_the_leaderships_of_quiet_shards_too),
         TEST(test_messages_to_a_stuck_loop_0_are_dropped_but_no_job),
+        TEST(test_pieces_of_states_and_logs_leave_room_for_other_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,7 +30,7 @@ enum mail_kind {
     MAIL_MAP,           /* bytes: a cluster map that shard 0 has committed */
 
     /* effects.network: performed in order. Messages may get lost. */
-    MAIL_ANSWER,     /* bytes, through the server to `peer` */
+    MAIL_ANSWER,     /* bytes and envelope.type, through the server to `peer` */
     MAIL_SEND,       /* bytes, through the link to `node` */
     MAIL_OPEN_LINK,  /* to `node`, in place of an earlier one; bytes: its endpoint, with a NUL */
     MAIL_CLOSE_LINK, /* to `node` */

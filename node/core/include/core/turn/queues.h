@@ -17,7 +17,7 @@
 enum queue_kind {
     QUEUE_REQUESTS, /* by shard, or QUEUE_NODE: from the front until they are served */
     QUEUE_INCOMING, /* by loop: other mail from the front */
-    QUEUE_OUTGOING, /* by enum mail_kind: ANSWERs and SENDs on their way to loop 0 */
+    QUEUE_OUTGOING, /* by kind of message: ANSWERs and SENDs on their way to loop 0 */
     QUEUE_LOG,      /* by shard: WRITEs, and the messages that wait for them */
     QUEUE_KINDS
 };
