@@ -26,6 +26,9 @@ routers:
 # Optional, and advised beyond loopback: the only addresses that nodes accept connections from.
 # cluster_network: ["10.0.0.0/24"]
 
+# Optional: debug, info, warn or error. The flag -L of a server overrides it.
+# log_level: info
+
 # HTTP for applications (docs/gateway.md); any number. Beyond this machine, give each one TLS:
 # listen: "https://0.0.0.0:443", tls: {certificate: FILE, key: FILE}
 gateways:

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +18,7 @@ enum { LINE_SIZE = 1024, BUFFER_SIZE = 32 * 1024 };
 struct log {
     pthread_mutex_t mutex; /* guards the buffer, and fd against a reopening */
     int fd;
-    enum log_level least;
+    _Atomic enum log_level least;
     char who[32];
     char *path;          /* NULL: standard error */
     struct spool *spool; /* NULL: callers write themselves */
@@ -25,6 +26,30 @@ struct log {
     size_t n_buffered;
     char buffer[BUFFER_SIZE];
 };
+
+const char *const LOG_LEVEL_NAMES[LOG_LEVELS] = {"debug", "info", "warn", "error"};
+
+bool log_level_parse(const char *name, enum log_level *out)
+{
+    for (int level = 0; level < LOG_LEVELS; level++) {
+        if (strcmp(name, LOG_LEVEL_NAMES[level]) == 0) {
+            *out = (enum log_level)level;
+            return true;
+        }
+    }
+    return false;
+}
+
+void log_set_level(struct log *log, enum log_level least)
+{
+    if (log)
+        log->least = least;
+}
+
+bool log_wants(const struct log *log, enum log_level level)
+{
+    return log && level >= atomic_load_explicit(&log->least, memory_order_relaxed);
+}
 
 static int open_file(const char *path)
 {
@@ -89,10 +114,9 @@ void log_close(struct log *log)
 static size_t put_prefix(const struct log *log, enum log_level level, const char *event, char *line,
                          size_t cap)
 {
-    static const char *const LEVELS[] = {"debug", "info", "warn", "error"};
     int n =
         snprintf(line, cap, "%s %s %s %s", iso_time_stamp(clock_wall_ms(), ISO_MILLISECONDS).text,
-                 LEVELS[level], log->who, event);
+                 LOG_LEVEL_NAMES[level], log->who, event);
     return n > 0 ? (size_t)n : 0;
 }
 
@@ -126,7 +150,7 @@ __attribute__((format(printf, 5, 0))) static void put_line(struct log *log, enum
                                                            bool may_wait, const char *event,
                                                            const char *fmt, va_list ap)
 {
-    if (!log || level < log->least)
+    if (!log_wants(log, level))
         return;
     char line[LINE_SIZE];
     size_t n = put_prefix(log, level, event, line, sizeof line / 2);

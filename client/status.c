@@ -36,6 +36,42 @@ static const struct oneid_mark *const *marks_of(struct builder *b,
     return POINTERS_TO(b, to, r->n_marks);
 }
 
+_Static_assert((int)ONEID_NOT_MET == ONEID__V1__STATUS_TROUBLE__STATUS_NOT_MET &&
+                   (int)ONEID_OTHER_FILE == ONEID__V1__STATUS_TROUBLE__STATUS_OTHER_FILE &&
+                   (int)ONEID_KEY_UNLISTED == ONEID__V1__STATUS_TROUBLE__STATUS_KEY_UNLISTED &&
+                   (int)ONEID_KEY_REFUSED == ONEID__V1__STATUS_TROUBLE__STATUS_KEY_REFUSED &&
+                   (int)ONEID_NO_HANDSHAKE == ONEID__V1__STATUS_TROUBLE__STATUS_NO_HANDSHAKE &&
+                   (int)ONEID_OTHER_RESTORE == ONEID__V1__STATUS_TROUBLE__STATUS_OTHER_RESTORE,
+               "links_of casts troubles");
+
+static const struct oneid_link *const *
+links_of(struct builder *b, Oneid__V1__StatusLink *const *from, size_t n, size_t *n_known)
+{
+    struct oneid_link *to = builder_array(b, n, sizeof *to);
+    *n_known = 0;
+    for (size_t i = 0; to && i < n; i++) {
+        if (from[i]->node <= UINT16_MAX && (unsigned)from[i]->trouble <= ONEID_OTHER_RESTORE)
+            to[(*n_known)++] =
+                (struct oneid_link){(uint16_t)from[i]->node, (enum oneid_trouble)from[i]->trouble,
+                                    builder_text(b, bytes_of_binary(from[i]->text))};
+    }
+    return POINTERS_TO(b, to, *n_known);
+}
+
+static const struct oneid_setup *setup_of(struct builder *b, const Oneid__V1__StatusSetup *s)
+{
+    if (!s)
+        return NULL;
+    struct oneid_setup to = {.cluster = builder_text(b, bytes_of_binary(s->cluster)),
+                             .network = builder_text(b, bytes_of_binary(s->network)),
+                             .fingerprint = builder_text(b, bytes_of_binary(s->fingerprint)),
+                             .keys_digest = s->keys_digest,
+                             .keys_mistake = builder_text(b, bytes_of_binary(s->keys_mistake)),
+                             .are_keys_stale = s->are_keys_stale};
+    to.links = links_of(b, s->links, s->n_links, &to.n_links);
+    return builder_copy(b, &to, 1, sizeof to);
+}
+
 static const struct oneid_release *release_of(struct builder *b, const Oneid__V1__Release *r)
 {
     struct oneid_release to = {"", RULES_OLDEST, RULES_OLDEST};
@@ -123,11 +159,18 @@ static struct oneid_node node_of(struct builder *b, const struct node_answer *fr
         return to;
     }
     const Oneid__V1__StatusNode *status = status_node_decode(from->status, scratch, &err);
-    to.answers = status != NULL;
-    if (status)
+    if (!status) {
+        to.text = "its answer cannot be read: it is of another version";
+        return to;
+    }
+    to.setup = setup_of(b, status->setup);
+    to.is_forming = status->is_forming;
+    to.awaited = links_of(b, status->awaited, status->n_awaited, &to.n_awaited);
+    to.answers = !to.is_forming;
+    if (to.answers)
         fill_node(b, status, &to);
     else
-        to.text = "its answer cannot be read: it is of another version";
+        to.text = "the node waits for the others of a new cluster";
     return to;
 }
 
@@ -172,6 +215,8 @@ static const struct oneid_router *router_of(struct builder *b,
                               .ignored_others = status->ignored_others,
                               .gateways = gateways_of(b, status),
                               .n_gateways = status->n_gateways,
+                              .setup = setup_of(b, status->setup),
+                              .waits = builder_text(b, bytes_of_binary(status->waits)),
                               .release = release_of(b, status->release),
                               .rules = status->release ? status->rules : RULES_OLDEST};
     return builder_copy(b, &to, 1, sizeof to);

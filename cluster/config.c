@@ -40,6 +40,7 @@ static const struct section {
     {{"levels", false}, config_read_levels, true},
     {{"transport", false}, config_read_transport, false},
     {{"cluster_network", false}, config_read_cluster_network, false},
+    {{"log_level", false}, config_read_log_level, false},
     {{"mapping", false}, config_read_mapping, false},
     {{"webhooks", false}, config_read_webhooks, false},
     {{"limits", false}, config_read_limits, true}, /* only some limits: config_put_limits */

@@ -60,6 +60,11 @@ void config_read_timezone(struct config_node n, struct cluster_config *c)
     }
 }
 
+void config_read_log_level(struct config_node n, struct cluster_config *c)
+{
+    c->log_level = (enum log_level)config_choice(n, LOG_LEVEL_NAMES, LOG_LEVELS, LOG_LEVEL_INFO);
+}
+
 void config_read_strict(struct config_node n, struct cluster_config *c)
 {
     c->is_strict = config_bool(n, false);

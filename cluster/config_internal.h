@@ -37,6 +37,7 @@ void config_read_gateways(struct config_node n, struct cluster_config *c);
 void config_read_gateway_sources(struct config_node n, struct cluster_config *c);
 void config_read_source_list(struct config_node n, struct cluster_config *c);
 void config_read_timezone(struct config_node n, struct cluster_config *c);
+void config_read_log_level(struct config_node n, struct cluster_config *c);
 void config_read_strict(struct config_node n, struct cluster_config *c);
 void config_read_earliest(struct config_node n, struct cluster_config *c);
 void config_read_limits(struct config_node n, struct cluster_config *c);

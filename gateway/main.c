@@ -12,17 +12,20 @@
 #include <unistd.h>
 
 static const char USAGE[] =
-    "usage: oneid-gateway -c FILE -g ID [-l LOGFILE]\n"
+    "usage: oneid-gateway -c FILE -g ID [-l LOGFILE] [-L LEVEL]\n"
     "       oneid-gateway -R | --version\n"
     "  -c FILE     the cluster file (cluster.yml)\n"
     "  -g ID       which of its gateways this is\n"
     "  -l LOGFILE  append log lines to it (default: standard error); SIGHUP opens it again\n"
+    "  -L LEVEL    debug, info, warn or error (default: log_level of the cluster file, else info)\n"
     "  -R          list the routes with their permissions\n"
     "SIGTERM and SIGINT end it, after the requests in progress.\n"
     "exit: 0 ended as told, 1 problem, 2 usage\n";
 
 struct options {
     const char *config, *log;
+    bool has_level;
+    enum log_level level;
     long gateway;
     bool routes;
 };
@@ -31,13 +34,15 @@ static bool parse_options(int argc, char **argv, struct options *o)
 {
     int c;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
-    while ((c = getopt(argc, argv, "c:g:l:Rh")) != -1) {
+    while ((c = getopt(argc, argv, "c:g:l:L:Rh")) != -1) {
         if (c == 'c')
             o->config = optarg;
         else if (c == 'g')
             o->gateway = strtol(optarg, NULL, 10);
         else if (c == 'l')
             o->log = optarg;
+        else if (c == 'L' && log_level_parse(optarg, &o->level))
+            o->has_level = true;
         else if (c == 'R')
             o->routes = true;
         else
@@ -63,7 +68,7 @@ static int run(const struct options *o, const struct cluster_config *config)
     struct log *log = NULL;
     char who[32];
     (void)snprintf(who, sizeof who, "gateway-%ld", o->gateway);
-    enum error_code rc = log_open(o->log, who, LOG_LEVEL_INFO, &log, &err);
+    enum error_code rc = log_open(o->log, who, log_level_of_start(config->log_level), &log, &err);
     if (rc == ERR_OK)
         rc = run_gateway(config, (uint16_t)o->gateway, &SERVICE, log, &err);
     if (rc == ERR_OK)
@@ -97,6 +102,8 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "%s\n", err.msg);
         return 1;
     }
+    if (o.has_level)
+        config->log_level = o.level;
     int rc = 1;
     if (clock_set_timezone(config->timezone) == 0)
         rc = run(&o, config);

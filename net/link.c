@@ -11,7 +11,8 @@ enum {
     RETRY_MS = 50, /* between attempts; doubles with each failure */
     LOOKUP_POLL_MS = 2,
     LOOKUP_EVERY_MS = 1000,
-    RELOAD_EVERY_MS = 500
+    RELOAD_EVERY_MS = 500,
+    TROUBLE_ATTEMPTS = 3 /* fewer fail while a server stops, or has two keys on the list */
 };
 
 struct policy {
@@ -47,7 +48,17 @@ struct link {
     uint64_t keys_epoch; /* at which `key` was last found trusted */
     unsigned endings;
     enum link_trouble trouble;
+    unsigned n_troubled; /* attempts in a row, up to TROUBLE_ATTEMPTS */
 };
+
+static void set_trouble(struct link *l, enum link_trouble trouble)
+{
+    bool was_noted = l->n_troubled == TROUBLE_ATTEMPTS;
+    l->trouble = trouble;
+    l->n_troubled = trouble == LINK_NO_TROUBLE ? 0 : l->n_troubled + !was_noted;
+    if (l->security && (l->n_troubled == 0 || l->n_troubled == TROUBLE_ATTEMPTS))
+        security_note_link(l->security, l->endpoint, trouble);
+}
 
 static void close_channel(struct link *l)
 {
@@ -139,6 +150,8 @@ static void start_attempt(struct link *l, msec_t now)
         l->state = TRYING;
         l->due_ms = now + l->policy->connect_ms;
     } else {
+        if (l->n_troubled == TROUBLE_ATTEMPTS) /* without a key or a socket, nobody refuses it */
+            security_note_link(l->security, l->endpoint, LINK_NO_TROUBLE);
         disconnect(l);
     }
 }
@@ -147,7 +160,7 @@ static void come_up(struct link *l, msec_t now)
 {
     l->state = UP;
     l->source.has_news = true;
-    l->trouble = LINK_NO_TROUBLE;
+    set_trouble(l, LINK_NO_TROUBLE);
     l->retry_ms = RETRY_MS;
     l->due_ms = now + TRIM_MS;
     for (struct reader r = reader_of(buf_bytes(&l->backlog)); reader_left(&r) > 0;)
@@ -158,7 +171,7 @@ static void come_up(struct link *l, msec_t now)
 static void fail_handshake(struct link *l, bool is_refused)
 {
     if (l->security)
-        l->trouble = is_refused ? LINK_KEY_REFUSED : LINK_NO_HANDSHAKE;
+        set_trouble(l, is_refused ? LINK_KEY_REFUSED : LINK_NO_HANDSHAKE);
     if (is_refused)
         buf_free(&l->backlog);
     else
@@ -175,7 +188,7 @@ static void drive_attempt(struct link *l, msec_t now)
     if (state == CHANNEL_OPEN) {
         come_up(l, now);
     } else if (state == CHANNEL_ENDED || (state == CHANNEL_CONNECTING && now >= l->due_ms)) {
-        l->trouble = LINK_NO_TROUBLE;
+        set_trouble(l, LINK_NO_TROUBLE);
         disconnect(l);
     } else if (now >= l->due_ms) {
         disconnect(l); /* says nothing about keys: the owner itself may have been idle */

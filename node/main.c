@@ -18,11 +18,12 @@
 #include <unistd.h>
 
 static const char USAGE[] =
-    "usage: oneid-node -c FILE -n ID [-l LOGFILE]\n"
+    "usage: oneid-node -c FILE -n ID [-l LOGFILE] [-L LEVEL]\n"
     "       oneid-node --version\n"
     "  -c FILE     the cluster file (cluster.yml)\n"
     "  -n ID       which of its nodes this is\n"
     "  -l LOGFILE  append log lines to it (default: standard error); SIGHUP opens it again\n"
+    "  -L LEVEL    debug, info, warn or error (default: log_level of the cluster file, else info)\n"
     "environment: ONEID_KERNELS=auto|avx512|avx2|plain, how segments are counted.\n"
     "SIGTERM and SIGINT drain, checkpoint and end.\n"
     "exit: 0 ended as told, 1 problem, 2 usage\n";
@@ -31,6 +32,8 @@ enum { REPORT_EVERY_NS = 200 * 1000 * 1000 };
 
 struct options {
     const char *config, *log;
+    bool has_level;
+    enum log_level level;
     long node;
     unsigned restarts; /* recent automatic restarts */
 };
@@ -39,13 +42,15 @@ static bool parse_options(int argc, char **argv, struct options *o)
 {
     int c;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
-    while ((c = getopt(argc, argv, "c:n:l:h")) != -1) {
+    while ((c = getopt(argc, argv, "c:n:l:L:h")) != -1) {
         if (c == 'c')
             o->config = optarg;
         else if (c == 'n')
             o->node = strtol(optarg, NULL, 10);
         else if (c == 'l')
             o->log = optarg;
+        else if (c == 'L' && log_level_parse(optarg, &o->level))
+            o->has_level = true;
         else
             return false;
     }
@@ -91,7 +96,7 @@ static int run(const struct options *o, const struct cluster_config *config, con
     struct host *host = NULL;
     char who[16];
     (void)snprintf(who, sizeof who, "node-%ld", o->node);
-    if (log_open(o->log, who, LOG_LEVEL_INFO, &log, &err) != ERR_OK) {
+    if (log_open(o->log, who, log_level_of_start(config->log_level), &log, &err) != ERR_OK) {
         (void)fprintf(stderr, "oneid-node: %s\n", err.msg);
         return 1;
     }
@@ -118,6 +123,7 @@ static int run(const struct options *o, const struct cluster_config *config, con
     if (rc != ERR_OK)
         return start_failed(o, log, &err);
     log_event(log, LOG_LEVEL_INFO, "serving", "pid=%ld", (long)getpid());
+    log_set_level(log, config->log_level);
     wait_for_end(set, host, log);
     notify_send(log, false, "stopping");
     host_close(host);
@@ -153,6 +159,8 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "%s\n", err.msg);
         return 1;
     }
+    if (o.has_level)
+        config->log_level = o.level;
     if (clock_set_timezone(config->timezone) != 0) {
         (void)fprintf(stderr, "oneid-node: the system has no time zone %s\n", config->timezone);
         cluster_config_close(config);

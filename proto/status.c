@@ -1,12 +1,26 @@
 #include <proto/status.h>
 
 #include <base/release.h>
+#include <cluster/config.h>
 #include <cluster/rules.h>
 
 Oneid__V1__Release status_own_release(void)
 {
     return (Oneid__V1__Release){GENERATED(release), .name = binary_of_bytes(bytes_of_str(RELEASE)),
                                 .oldest_rules = RULES_OLDEST, .newest_rules = RULES_NEWEST};
+}
+
+void status_add_link(Oneid__V1__StatusLink ***list, size_t *n, struct arena *arena, uint32_t node,
+                     Oneid__V1__StatusTrouble trouble, const char *text)
+{
+    if (!*list)
+        *list = arena_zalloc(arena, CLUSTER_NODES_MAX * sizeof **list);
+    Oneid__V1__StatusLink *link = arena_zalloc(arena, sizeof *link);
+    if (!*list || !link || *n == CLUSTER_NODES_MAX)
+        return;
+    *link = (Oneid__V1__StatusLink){GENERATED(status_link), .node = node, .trouble = trouble,
+                                    .text = binary_of_bytes(bytes_of_str(text))};
+    (*list)[(*n)++] = link;
 }
 
 static bool has_valid_ids(const Oneid__V1__StatusReplica *r)

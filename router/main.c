@@ -17,16 +17,19 @@
 #include <unistd.h>
 
 static const char USAGE[] =
-    "usage: oneid-router -c FILE -r ID [-l LOGFILE]\n"
+    "usage: oneid-router -c FILE -r ID [-l LOGFILE] [-L LEVEL]\n"
     "       oneid-router --version\n"
     "  -c FILE     the cluster file (cluster.yml)\n"
     "  -r ID       which of its routers this is\n"
     "  -l LOGFILE  append log lines to it (default: standard error); SIGHUP opens it again\n"
+    "  -L LEVEL    debug, info, warn or error (default: log_level of the cluster file, else info)\n"
     "SIGTERM and SIGINT end it; clients go on with another router.\n"
     "exit: 0 ended as told, 1 problem, 2 usage\n";
 
 struct options {
     const char *config, *log;
+    bool has_level;
+    enum log_level level;
     long router;
 };
 
@@ -43,13 +46,15 @@ static bool parse_options(int argc, char **argv, struct options *o)
 {
     int c;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
-    while ((c = getopt(argc, argv, "c:r:l:h")) != -1) {
+    while ((c = getopt(argc, argv, "c:r:l:L:h")) != -1) {
         if (c == 'c')
             o->config = optarg;
         else if (c == 'r')
             o->router = strtol(optarg, NULL, 10);
         else if (c == 'l')
             o->log = optarg;
+        else if (c == 'L' && log_level_parse(optarg, &o->level))
+            o->has_level = true;
         else
             return false;
     }
@@ -85,7 +90,7 @@ static int run(const struct options *o, const struct cluster_config *config, str
     struct error err;
     char who[24];
     (void)snprintf(who, sizeof who, "router-%ld", o->router);
-    if (log_open(o->log, who, LOG_LEVEL_INFO, &w->log, &err) != ERR_OK) {
+    if (log_open(o->log, who, log_level_of_start(config->log_level), &w->log, &err) != ERR_OK) {
         (void)fprintf(stderr, "oneid-router: %s\n", err.msg);
         return 1;
     }
@@ -104,6 +109,7 @@ static int run(const struct options *o, const struct cluster_config *config, str
         return 1;
     }
     log_event(w->log, LOG_LEVEL_INFO, "serving", "pid=%ld", (long)getpid());
+    log_set_level(w->log, config->log_level);
     notify_send(w->log, true, "listening");
     uint32_t later = serve_run(w->serve);
     if (later) {
@@ -132,6 +138,8 @@ static int run_by_file(const struct options *o, struct watcher *w)
         return 1;
     }
     int rc = 1;
+    if (o->has_level)
+        config->log_level = o->level;
     if (clock_set_timezone(config->timezone) == 0)
         rc = run(o, config, w);
     else

@@ -71,12 +71,12 @@ groups:
           summary: "node {{ $labels.instance }} has less than a tenth of its disk left"
           action: "free space"
       - alert: OneidTooFewVoters
-        expr: (oneid_shard_voters < oneid_shard_wanted_voters) and oneid_shard_is_leader == 1
+        expr: ((oneid_shard_live_voters or oneid_shard_voters) < oneid_shard_wanted_voters) and oneid_shard_is_leader == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "shard {{ $labels.shard }} has fewer voting replicas than wanted"
-          action: "start the missing node: the leader takes it in by itself"
+          summary: "shard {{ $labels.shard }} has fewer live voters than wanted"
+          action: "oneidctl check names the missing node: start or replace it"
       - alert: OneidReplicaLags
         expr: oneid_shard_peer_lag_entries > 10000
         for: 1m
@@ -159,8 +159,8 @@ groups:
         expr: increase(oneid_security_failed_reloads_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot read the file of allowed keys: it keeps the old list"
-          action: "its log says where the file is damaged"
+          summary: "{{ $labels.instance }} cannot read the file of allowed keys, or has left out a bad line"
+          action: "oneidctl key check on its machine says where"
       - alert: OneidGatewayCutOff
         expr: oneid_gateway_healthy == 0
         for: 30s

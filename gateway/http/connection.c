@@ -86,7 +86,7 @@ void connection_cut(struct connection *c, enum cut_reason reason)
     dequeue(c);
     s->n_connections--;
     s->n_cut++;
-    s->cuts[reason]++;
+    tally_cut(s, reason);
     s->has_work = true;
     loop_timer_stop(s->gateway->loop, &c->deadline);
     if (c->exchange && reason == CUT_SLOW) { /* frees unsent bytes in the kernel */

@@ -174,5 +174,6 @@ void listing_note_failure(const struct exchange *x, unsigned status, const char 
 /* --- tally.c --- */
 /* Counts and logs an exchange that is over. */
 void tally_exchange(const struct exchange *x);
+void tally_cut(struct server *s, enum cut_reason reason);
 
 #endif

@@ -1,6 +1,16 @@
 /* The access log and the metrics. Both name a route by its pattern: paths hold personal data. */
 #include "shell.h"
 
+static const char *const REASONS[CUT_REASONS] = {"reason=\"slow\"",     "reason=\"idle\"",
+                                                 "reason=\"crowded\"",  "reason=\"revoked\"",
+                                                 "reason=\"stopping\"", "reason=\"left\""};
+
+void tally_cut(struct server *s, enum cut_reason reason)
+{
+    s->cuts[reason]++;
+    log_event(s->gateway->log, LOG_LEVEL_DEBUG, "connection_cut", "%s", REASONS[reason]);
+}
+
 void tally_exchange(const struct exchange *x)
 {
     const struct server *s = x->server;
@@ -12,7 +22,7 @@ void tally_exchange(const struct exchange *x)
     t->answers[status / 100 % STATUS_CLASSES]++;
     if (!x->is_stream)
         latency_add(&t->latency, us);
-    if (!s->limits->access_log)
+    if (!s->limits->access_log && !log_wants(s->gateway->log, LOG_LEVEL_DEBUG))
         return;
     const char *method = r ? r->method : "-";
     log_event_buffered(s->gateway->log, "request",
@@ -58,9 +68,6 @@ void server_metrics(const struct server *s, struct buf *out)
 {
     static const char OPEN[] = "oneid_gateway_connections", HELD[] = "oneid_gateway_buffered_bytes",
                       CUT[] = "oneid_gateway_connections_cut_total";
-    static const char *const REASONS[CUT_REASONS] = {"reason=\"slow\"",     "reason=\"idle\"",
-                                                     "reason=\"crowded\"",  "reason=\"revoked\"",
-                                                     "reason=\"stopping\"", "reason=\"left\""};
     put_routes(s, out);
     sources_metrics(&s->sources, out);
     metrics_family(out, OPEN, METRIC_GAUGE, "Open connections.");

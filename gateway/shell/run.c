@@ -294,6 +294,7 @@ enum error_code run_gateway(const struct cluster_config *config, uint16_t id,
     if (rc == ERR_OK) {
         log_event(log, LOG_LEVEL_INFO, "serving", "pid=%ld listen=%s", (long)getpid(),
                   r.g.self->listen);
+        log_set_level(log, config->log_level);
         notify_send(log, true, "listening");
         loop_timer_start(r.g.loop, &r.tick, TICK_MS);
         serve(&r);

@@ -23,10 +23,12 @@ struct known {
     char *endpoint, *name;
     char (*keys)[KEY_SIZE]; /* where there is no name */
     size_t n_keys;
+    enum link_trouble trouble; /* as its links have last reported */
 };
 
 struct security {
     struct curve_keys own;
+    char fingerprint[FINGERPRINT_SIZE]; /* of `own` */
     struct log *log;
     char *allowed; /* NULL: none */
     bool serves;
@@ -34,6 +36,7 @@ struct security {
     struct known *servers;
     size_t n_servers;
     struct trust_list *trust;
+    struct error failure; /* of the last reload; its code is ERR_OK if `trust` is of that file */
     struct key_state *keys;
     size_t n_keys, cap_keys;
     msec_t logged_ms[REFUSALS]; /* 0: never */
@@ -65,6 +68,8 @@ bool security_admit(struct security *s, const uint8_t key[CURVE_KEY], unsigned r
 /* The keys by which the server there is known, as of now. */
 size_t security_server_keys(struct security *s, const char *endpoint, char (*out)[KEY_SIZE],
                             size_t max);
+/* Keeps a link's trouble for the status, and logs a new one. */
+void security_note_link(struct security *s, const char *endpoint, enum link_trouble trouble);
 /* Reads the allowed-keys file; the first time, or when it has changed. */
 enum error_code security_load(struct security *s, struct error *err);
 void security_reload(struct security *s);

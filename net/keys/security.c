@@ -99,22 +99,10 @@ void security_note_role(struct security *s, const struct sender *from, unsigned 
                   role ? why : "beyond the permissions of the key");
 }
 
-static unsigned node_of_name(const char *name)
-{
-    static const char PREFIX[] = "node-";
-    const char *digit = name + sizeof PREFIX - 1;
-    unsigned node = 0;
-    if (strncmp(name, PREFIX, sizeof PREFIX - 1) != 0 || *digit == '0')
-        return 0;
-    for (; *digit >= '0' && *digit <= '9' && node <= UINT16_MAX; digit++)
-        node = node * 10 + (unsigned)(*digit - '0');
-    return *digit == '\0' ? node : 0;
-}
-
 unsigned security_node_of(struct security *s, const struct sender *from)
 {
     lock(s);
-    unsigned node = from->key < s->n_keys ? node_of_name(s->keys[from->key].who.name) : 0;
+    unsigned node = from->key < s->n_keys ? trust_node_of_name(s->keys[from->key].who.name) : 0;
     unlock(s);
     return node;
 }
@@ -205,6 +193,10 @@ bool security_admit(struct security *s, const uint8_t key[CURVE_KEY], unsigned r
         return false;
     }
     count(&s->counters.accepted);
+    struct trusted who;
+    if (log_wants(s->log, LOG_LEVEL_DEBUG) && state_of(s, *number, &who))
+        log_event(s->log, LOG_LEVEL_DEBUG, "key_accepted", "fingerprint=%s name=%s from=%s",
+                  who.fingerprint, who.name, address);
     return true;
 }
 
@@ -324,6 +316,22 @@ size_t security_server_keys(struct security *s, const char *endpoint, char (*out
     return n;
 }
 
+void security_note_link(struct security *s, const char *endpoint, enum link_trouble trouble)
+{
+    lock(s);
+    struct known *k = find_server(s, endpoint);
+    bool is_new = k && k->trouble != trouble;
+    if (k)
+        k->trouble = trouble;
+    unlock(s);
+    if (is_new && trouble != LINK_NO_TROUBLE)
+        log_event(s->log, LOG_LEVEL_WARN, "link_refused", "endpoint=%s text=\"%s\"", endpoint,
+                  trouble == LINK_KEY_REFUSED
+                      ? "its list of allowed keys lacks this process's key"
+                      : "it has another key than the list here says, speaks plain text, or its "
+                        "cluster_network lacks this address");
+}
+
 /* NULL: no memory. */
 static struct known *add_server(struct security *s, const char *endpoint)
 {
@@ -420,15 +428,29 @@ static bool sign(const char *path, uint64_t out[4])
     return true;
 }
 
+static void note_bad_lines(struct security *s, const struct trust_list *list)
+{
+    if (list->n_mistakes > 0)
+        count(&s->counters.failed_reloads);
+    for (size_t i = 0; i < list->n_mistakes && i < TRUST_MISTAKES_KEPT; i++)
+        log_event(s->log, LOG_LEVEL_ERROR, "allowed_keys_damaged",
+                  "action=\"the line is left out\" text=\"%s\"", list->mistakes[i].msg);
+}
+
 enum error_code security_load(struct security *s, struct error *err)
 {
     struct trust_list *list = NULL;
     (void)sign(s->allowed, s->signature); /* before it is read: a change meanwhile shows later */
     enum error_code rc = trust_read(s->allowed, &list, err);
     if (rc == ERR_OK && list->n == 0) {
+        rc = list->n_mistakes
+                 ? error_set(err, ERR_CONFIG, "%s", list->mistakes[0].msg)
+                 : error_set(err, ERR_CONFIG, "%s: expected at least one key", s->allowed);
         trust_free(list);
-        return error_set(err, ERR_CONFIG, "%s: expected at least one key", s->allowed);
+        return rc;
     }
+    if (rc == ERR_OK)
+        note_bad_lines(s, list);
     if (rc == ERR_OK && !take_list(s, list))
         rc = error_set(err, ERR_NOMEM, "%s: out of memory", s->allowed);
     return rc;
@@ -444,12 +466,14 @@ void security_reload(struct security *s)
         return;
     enum error_code rc = security_load(s, &err);
     s->must_retry = rc == ERR_IO || rc == ERR_NOMEM;
+    lock(s);
+    s->failure = rc == ERR_OK ? (struct error){0} : err;
+    size_t n = s->trust->n, n_bad = s->trust->n_mistakes;
+    unlock(s);
     if (rc == ERR_OK) {
         count(&s->counters.reloads);
-        lock(s);
-        size_t n = s->trust->n;
-        unlock(s);
-        log_event(s->log, LOG_LEVEL_INFO, "allowed_keys_loaded", "keys=%zu", n);
+        log_event(s->log, LOG_LEVEL_INFO, "allowed_keys_loaded", "keys=%zu bad_lines=%zu", n,
+                  n_bad);
         return;
     }
     if (!has_changed)
@@ -499,6 +523,7 @@ static enum error_code open_security(struct security *s, const struct security_o
         return error_set(err, ERR_CONFIG,
                          "the key pair is damaged: expected keys of 40 characters");
     s->log = o->log;
+    key_fingerprint(o->own->public_key, s->fingerprint);
     enum error_code rc = take_servers(s, o, err);
     if (rc != ERR_OK || !o->allowed)
         return rc;

@@ -108,8 +108,10 @@ static enum error_code name_of_router(const struct cluster_config *c, const stru
         return error_set(err, ERR_USAGE, "%s is no router of %s: its key must be given", endpoint,
                          c->path);
     if (trust_server_keys(t, name, key, 1) == 0)
-        return error_set(err, ERR_CONFIG, "%s: has no key of %s with the role node",
-                         c->security.allowed, name);
+        return t->n_mistakes ? error_set(err, ERR_CONFIG, "no key of %s is in force: %s", name,
+                                         t->mistakes[0].msg)
+                             : error_set(err, ERR_CONFIG, "%s: has no key of %s with the role node",
+                                         c->security.allowed, name);
     *out = strdup(name);
     return *out ? ERR_OK : error_set(err, ERR_NOMEM, "keys of routers");
 }
@@ -181,9 +183,12 @@ static enum error_code keys_of_file(const char *path, char **out, struct error *
         if (t->keys[i].roles & ROLE_NODE)
             memcpy(keys[n++], t->keys[i].key, KEY_SIZE);
     }
-    trust_free(t);
     if (n == 0)
-        return error_set(err, ERR_CONFIG, "%s: has no key with the role node", path);
+        rc = t->n_mistakes ? error_set(err, ERR_CONFIG, "%s", t->mistakes[0].msg)
+                           : error_set(err, ERR_CONFIG, "%s: has no key with the role node", path);
+    trust_free(t);
+    if (rc != ERR_OK)
+        return rc;
     *out = join_keys(keys, n);
     return *out ? ERR_OK : error_set(err, ERR_NOMEM, "keys of routers");
 }

@@ -1,5 +1,7 @@
 #include <net/trust.h>
 
+#include <base/hash.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,12 +12,13 @@ enum { NUMBER_DIGITS = 9 };
 
 struct parser {
     const char *path;
-    struct error *err;
+    struct error *err; /* of this line */
     struct bytes line; /* what is left of it */
     unsigned number, column;
-    unsigned limits_given; /* on this line; a bit for each */
-    struct trust_list *list;
+    unsigned limits_given;   /* on this line; a bit for each */
+    struct trust_list *list; /* until the end also with the keys that are left out, as roles 0 */
     size_t cap;
+    size_t above; /* 1 + the place of the key whose line a bad line may continue; 0: none */
 };
 
 static enum error_code mistake(const struct parser *p, const char *expected)
@@ -139,10 +142,6 @@ static enum error_code take_key(struct parser *p, struct bytes word, struct trus
         return mistake(p, "a public key of 40 characters");
     memcpy(t->key, word.data, word.len);
     key_fingerprint(t->key, t->fingerprint);
-    for (size_t i = 0; i < p->list->n; i++) {
-        if (strcmp(p->list->keys[i].key, t->key) == 0)
-            return mistake(p, "another key: this one is already listed above");
-    }
     return ERR_OK;
 }
 
@@ -198,23 +197,109 @@ static void skip_backup_prefix(struct parser *p)
         skip(p, (size_t)(words[1].data - p->line.data));
 }
 
+static uint64_t digest_of(const struct trusted *t)
+{
+    const uint64_t parts[] = {
+        hash64(bytes_of_str(t->key)),  hash64(bytes_of_str(t->name)), t->roles,
+        t->limits.requests_per_second, t->limits.in_flight,           t->limits.message_kb,
+        grant_digest(t->grant)};
+    return hash64(bytes_of(parts, sizeof parts));
+}
+
+/* `also`: another line that this one puts out of force; may be NULL. */
+static void note_mistake(struct parser *p, struct trusted *also)
+{
+    struct trust_list *l = p->list;
+    if (l->n_mistakes < TRUST_MISTAKES_KEPT && also && also->roles)
+        (void)error_set(&l->mistakes[l->n_mistakes], ERR_CONFIG, "%.200s; line %u is left out, too",
+                        p->err->msg, also->line);
+    else if (l->n_mistakes < TRUST_MISTAKES_KEPT)
+        l->mistakes[l->n_mistakes] = *p->err;
+    l->n_mistakes++;
+    if (also)
+        also->roles = 0;
+}
+
+/* A line without a key may hold restrictions that an editor has wrapped off the line above. */
+static bool may_continue(struct parser *p, struct bytes line)
+{
+    struct bytes first, second;
+    p->line = line;
+    (void)find_word(p, &first);
+    skip(p, first.len);
+    if (find_word(p, &second) && roles_of(second))
+        return false; /* a line of its own, with a mistyped key */
+    for (enum grant_list list = GRANT_FIELDS; list < GRANT_LISTS; list++) {
+        if (bytes_equal(first, bytes_of_str(grant_list_name(list))))
+            return true;
+    }
+    for (const char *sign = "=:,[]"; *sign; sign++) {
+        if (memchr(line.data, *sign, line.len))
+            return true;
+    }
+    return false;
+}
+
+static void take_keyless(struct parser *p, struct bytes line)
+{
+    struct trusted *above = p->above ? &p->list->keys[p->above - 1] : NULL;
+    bool may_restrict = above && !(above->roles & ROLE_NODE) && may_continue(p, line);
+    note_mistake(p, may_restrict ? above : NULL);
+}
+
+/* Either line may be the one that was meant, so only an exact repetition leaves the key in force.
+ */
+static void take_repeated(struct parser *p, const struct trusted *t, struct trusted *first)
+{
+    bool is_same = t->roles && digest_of(t) == digest_of(first);
+    p->column = 1;
+    if (t->roles)
+        (void)mistake(p, "another key: this one is already listed above");
+    p->above = (size_t)(first - p->list->keys) + 1;
+    note_mistake(p, is_same ? NULL : first);
+}
+
+/* Fails only for what is no fault of this line. */
 static enum error_code take_line(struct parser *p)
 {
-    struct bytes word;
-    struct trusted t = {.key = ""};
+    struct bytes word, line = p->line;
+    struct trusted t = {.line = p->number};
     skip_backup_prefix(p);
     if (!find_word(p, &word) || word.data[0] == '#') /* Z85 never begins with a '#' */
         return ERR_OK;
-    if (p->list->n == TRUST_KEYS_MAX)
-        return mistake(p, "fewer keys");
     if (!make_room(p))
         return error_set(p->err, ERR_NOMEM, "%s: out of memory", p->path);
     enum error_code rc = take_words(p, &t);
-    if (rc == ERR_OK)
+    if (rc != ERR_OK)
+        t.roles = 0;
+    const struct trusted *first = trust_find(p->list, t.key);
+    if (!t.key[0]) {
+        take_keyless(p, line);
+    } else if (first) {
+        take_repeated(p, &t, &p->list->keys[first - p->list->keys]);
+    } else {
         p->list->keys[p->list->n++] = t;
-    else
-        grant_drop(t.grant);
-    return rc;
+        p->above = p->list->n;
+        t.grant = NULL;
+        if (rc != ERR_OK)
+            note_mistake(p, NULL);
+    }
+    grant_drop(t.grant);
+    if (p->list->n > TRUST_KEYS_MAX)
+        return mistake(p, "fewer keys");
+    return rc == ERR_NOMEM ? rc : ERR_OK;
+}
+
+static void drop_left_out(struct trust_list *l)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < l->n; i++) {
+        if (l->keys[i].roles)
+            l->keys[kept++] = l->keys[i];
+        else
+            grant_drop(l->keys[i].grant);
+    }
+    l->n = kept;
 }
 
 static enum error_code take_lines(struct parser *p, struct bytes text)
@@ -238,20 +323,34 @@ static enum error_code take_lines(struct parser *p, struct bytes text)
     return ERR_OK;
 }
 
-enum error_code trust_parse(const char *path, struct bytes text, struct trust_list **out,
-                            struct error *err)
+enum error_code trust_scan(const char *path, struct bytes text, struct trust_list **out,
+                           struct error *err)
 {
+    struct error why;
     *out = NULL;
-    struct parser p = {.path = path, .err = err, .list = calloc(1, sizeof *p.list)};
+    struct parser p = {.path = path, .err = &why, .list = calloc(1, sizeof *p.list)};
     if (!p.list)
         return error_set(err, ERR_NOMEM, "%s: out of memory", path);
     enum error_code rc = take_lines(&p, text);
     if (rc != ERR_OK) {
         trust_free(p.list);
-        return rc;
+        return error_set(err, rc, "%s", why.msg);
     }
+    drop_left_out(p.list);
     *out = p.list;
     return ERR_OK;
+}
+
+enum error_code trust_parse(const char *path, struct bytes text, struct trust_list **out,
+                            struct error *err)
+{
+    enum error_code rc = trust_scan(path, text, out, err);
+    if (!*out || (*out)->n_mistakes == 0)
+        return rc;
+    rc = error_set(err, ERR_CONFIG, "%s", (*out)->mistakes[0].msg);
+    trust_free(*out);
+    *out = NULL;
+    return rc;
 }
 
 enum error_code trust_read(const char *path, struct trust_list **out, struct error *err)
@@ -260,7 +359,7 @@ enum error_code trust_read(const char *path, struct trust_list **out, struct err
     *out = NULL;
     enum error_code rc = key_read_file(path, TRUST_FILE_MAX, &text, err);
     if (rc == ERR_OK)
-        rc = trust_parse(path, buf_bytes(&text), out, err);
+        rc = trust_scan(path, buf_bytes(&text), out, err);
     buf_free(&text);
     return rc;
 }
@@ -273,6 +372,26 @@ void trust_free(struct trust_list *t)
         grant_drop(t->keys[i].grant);
     free(t->keys);
     free(t);
+}
+
+uint64_t trust_digest(const struct trust_list *t)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < t->n; i++)
+        sum += digest_of(&t->keys[i]);
+    return sum;
+}
+
+unsigned trust_node_of_name(const char *name)
+{
+    static const char PREFIX[] = "node-";
+    const char *digit = name + sizeof PREFIX - 1;
+    unsigned node = 0;
+    if (strncmp(name, PREFIX, sizeof PREFIX - 1) != 0 || *digit == '0')
+        return 0;
+    for (; *digit >= '0' && *digit <= '9' && node <= UINT16_MAX; digit++)
+        node = node * 10 + (unsigned)(*digit - '0');
+    return *digit == '\0' && node <= UINT16_MAX ? node : 0;
 }
 
 const struct trusted *trust_find(const struct trust_list *t, const char *key)

@@ -222,13 +222,13 @@ static void take_request(struct front *f, struct mail *m)
     } else if (type == MESSAGE_HELLO && m->node) {
         peers_hear(&f->peers, m);
         mail_free(m);
+    } else if (type == MESSAGE_STATUS) {
+        if (admit(f, m, QUEUE_NODE))
+            turn_forward(t, MAIL_STATUS, m);
     } else if (f->peers.members.state == MEMBERS_FORMING) {
         turn_refuse(t, m, ERR_UNAVAILABLE, "the node waits for the others of a new cluster");
     } else if (type == MESSAGE_MAP_REQUEST) {
         answer_map_request(f, m);
-    } else if (type == MESSAGE_STATUS) {
-        if (admit(f, m, QUEUE_NODE))
-            turn_forward(t, MAIL_STATUS, m);
     } else if (type == MESSAGE_CANCEL) {
         give_to_shard(f, MAIL_CANCEL, m);
     } else if (is_foreign(f, m->envelope.epoch)) {

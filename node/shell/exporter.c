@@ -66,7 +66,9 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
     X("oneid_shard_restorable_timestamp_seconds", GAUGE,                                           \
       "Newest time that a backup restores; 0: none", x->st.restorable_ms / 1000)                   \
     X("oneid_shard_is_followed", GAUGE, "1: that backup follows the log", x->st.is_followed)       \
-    X("oneid_shard_voters", GAUGE, "Voting replicas, at the leader", x->voters)                    \
+    X("oneid_shard_live_voters", GAUGE, "Voting replicas that answer, at the leader",              \
+      x->st.is_leader ? metric_read(&x->f->live_voters) : 0)                                       \
+    X("oneid_shard_voters", GAUGE, "Voting replicas, up or down, at the leader", x->voters)        \
     X("oneid_shard_wanted_voters", GAUGE, "Voting replicas in the cluster map", x->st.wanted_voters)
 
 /* The values of one shard. */

@@ -2,6 +2,8 @@
 
 #include "files/remains.h"
 
+#include <net/setup.h>
+
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
@@ -17,6 +19,25 @@ void node_status_disk(struct process *p, uint64_t *free_bytes, uint64_t *total_b
     *total_bytes = metric_read(&p->metrics.disk_total);
 }
 
+static void describe_forming(struct board *b, struct arena *arena, Oneid__V1__StatusNode *node)
+{
+    struct members members;
+    board_read_members(b, &members);
+    node->is_forming = members.state == MEMBERS_FORMING;
+    for (const struct member *m = members.list; m < members.list + members.n; m++) {
+        /* An empty folder joins a cluster that has formed. */
+        if (m->foreign && (node->is_forming || m->foreign != FOREIGN_EMPTY))
+            status_add_link(&node->awaited, &node->n_awaited, arena, m->node,
+                            ONEID__V1__STATUS_TROUBLE__STATUS_OTHER_RESTORE,
+                            members_foreign_text(&members, m->foreign));
+        else if (members_waits_for(&members, m))
+            status_add_link(&node->awaited, &node->n_awaited, arena, m->node,
+                            m->differs ? ONEID__V1__STATUS_TROUBLE__STATUS_OTHER_FILE
+                                       : ONEID__V1__STATUS_TROUBLE__STATUS_NOT_MET,
+                            "");
+    }
+}
+
 static void encode(struct process *p, struct shared_log *log, struct buf *out)
 {
     size_t n = p->slots->n_shards;
@@ -24,6 +45,7 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
     Oneid__V1__StatusReplica **replicas = calloc(n + 1, sizeof *replicas);
     struct shard_report *reports = calloc(n + 1, sizeof *reports);
     msec_t now = clock_mono_ms();
+    struct arena arena = {0};
     Oneid__V1__Release release = status_own_release();
     Oneid__V1__StatusNode node = {GENERATED(status_node),
                                   .release = &release,
@@ -41,7 +63,9 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
                                   .log_bytes = atomic_load(&p->metrics.log_bytes),
                                   .refused = atomic_load(&p->board->refused),
                                   .checkpoint_seconds = p->config->checkpoint_seconds,
+                                  .setup = net_setup(p->net, p->config, &arena),
                                   .replicas = replicas};
+    describe_forming(p->board, &arena, &node);
     node_status_disk(p, &node.disk_free, &node.disk_total);
     for (size_t i = 0; replicas && reports && i < n; i++) {
         if (board_read_report(p->board, (shard_id)i, now, &reports[i]))
@@ -50,6 +74,7 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
     node.has_remains = node.disk_hang_ms || remains_exist(p, log, &node);
     generated_pack(&node.base, out);
     board_release_map(map);
+    arena_close(&arena);
     free(replicas);
     free(reports);
 }

@@ -49,6 +49,8 @@ void state_jobs_checkpoint(struct process *p, struct mail *m)
         latency_add(&p->metrics.checkpoint, clock_mono_us() - began);
     else
         metric_add(&p->metrics.checkpoints_failed, 1);
+    log_event(p->log, LOG_LEVEL_DEBUG, "checkpoint", "shard=%u code=%s us=%lld", m->shard,
+              error_name(m->code), (long long)(clock_mono_us() - began));
 }
 
 void state_jobs_fold(struct process *p, struct mail *m)

@@ -232,6 +232,7 @@ static enum error_code open_or_create_base(struct fileset *f, unsigned flags, bo
         return rc;
     if (has_runs)
         return error_set(err, ERR_CORRUPT, "%s: is missing or empty", path.text);
+    (void)snprintf(f->absent, sizeof f->absent, FILESET_BASE);
     rc = create(f, path.text, 0, NULL, err);
     return rc == ERR_OK ? open_base(f, FILESET_BASE, flags, base, err) : rc;
 }
@@ -242,6 +243,8 @@ static enum error_code open_all_runs(struct fileset *f, unsigned flags, struct e
     struct listing list;
     uint64_t generation = level[BASE].file->disk.generation;
     enum error_code rc = remove_remains(f, generation, &list, err);
+    if (generation > 0 && list.newest == 0)
+        (void)snprintf(f->absent, sizeof f->absent, "%s%" PRIu64 ".mdb", RUNS, generation);
     if (rc != ERR_OK || list.newest == 0)
         return rc;
     if (list.newest > generation + 1)

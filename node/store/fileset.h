@@ -41,6 +41,7 @@ struct fileset {
     struct disk_options base_options, run_options;
     int lock_fd;
     bool is_checked;      /* every page was validated when it was opened */
+    char absent[48];      /* see store_absent_file */
     pthread_mutex_t lock; /* of the rest, and of all `refs` and `older` */
     struct stack now;
     struct file *replaced; /* deleted, and still open */

@@ -169,6 +169,11 @@ uint64_t store_durable_index(const struct store *s)
     return s->durable_index;
 }
 
+const char *store_absent_file(const struct store *s)
+{
+    return s->files ? s->files->absent : "";
+}
+
 static bool get_written(struct store *s, uint64_t hash, struct bytes key, struct bytes *value)
 {
     if (!s->files)

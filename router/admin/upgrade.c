@@ -18,6 +18,7 @@ static struct node_rules rules_of(const struct node_answer *a)
     arena_init(&arena, STATUS_ARENA_MAX);
     const Oneid__V1__StatusNode *s =
         a->answers ? status_node_decode(a->status, &arena, &err) : NULL;
+    s = s && s->is_forming ? NULL : s; /* it cannot record rules yet */
     if (s && s->release)
         of = (struct node_rules){s->rules, s->release->newest_rules};
     else if (s)

@@ -4,6 +4,7 @@
 #include <cluster/generation.h>
 #include <cluster/rules.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -73,6 +74,7 @@ static void refuse(struct map_cache *a, node_id node, const char *text)
     if (a->turn->now >= a->refused_until)
         log_event(a->turn->o.log, LOG_LEVEL_ERROR, "map_refused", "node=%u text=\"%s\"", node,
                   text);
+    (void)snprintf(a->refusal, sizeof a->refusal, "node %u: %s", node, text);
     metric_bump(&a->turn->figures.maps_refused, 1);
     a->refused_until = a->turn->now + MAP_REFUSED_MS;
     a->has_map = false;

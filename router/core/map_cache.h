@@ -15,6 +15,7 @@ struct map_cache {
     msec_t asked_ms;           /* the last request to all nodes; 0: none */
     msec_t refused_until;      /* no map is taken before */
     uint32_t later_generation; /* see router_later_generation */
+    char refusal[256];         /* of the last refused map, with its node */
     struct buf encoded;        /* `map` on the wire */
     struct cluster_map map;
 };

@@ -41,6 +41,8 @@ struct router {
     struct intake intake;
     struct arena arena;      /* of one message */
     uint64_t refused_logged; /* the count in the last log line */
+    msec_t mapless_ms;       /* since when it lacks a map; 0: it has one */
+    bool is_stranded;        /* it has lacked a map for PATIENCE_MS, and is not ready again yet */
 };
 
 /* --- messages of clients --- */
@@ -83,6 +85,12 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
     struct router *r = ctx;
     struct caller *caller = NULL;
     char *subject = NULL;
+    if (r->is_stranded && q->type != REQUEST_STATUS) {
+        /* Clients of all releases take this code to the next router, and stay there. */
+        (void)error_set(err, ERR_SHUTDOWN,
+                        "the router has no cluster map; oneidctl check says why");
+        return NULL;
+    }
     if (request_check(q, err) != ERR_OK ||
         gate_check(&r->gate, &c->from, q, &caller, &subject, err) != ERR_OK) {
         if (q->type == REQUEST_INGEST)
@@ -100,7 +108,7 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
 
 void router_on_client(struct router *r, const struct router_client *from, struct bytes message)
 {
-    assert(r->map_cache.has_map);
+    assert(r->map_cache.has_map || r->is_stranded);
     intake_take(&r->intake, from, message);
 }
 
@@ -126,6 +134,23 @@ static msec_t ready_ms(const struct router *r)
 bool router_is_listening(const struct router *r)
 {
     return ready_ms(r) <= r->turn.now;
+}
+
+bool router_takes_messages(const struct router *r)
+{
+    return router_is_listening(r) || (r->is_stranded && !r->map_cache.has_map);
+}
+
+static void watch_map(struct router *r)
+{
+    if (r->map_cache.has_map)
+        r->mapless_ms = 0;
+    else if (!r->mapless_ms)
+        r->mapless_ms = r->turn.now;
+    if (router_is_listening(r))
+        r->is_stranded = false;
+    else if (r->mapless_ms && r->turn.now - r->mapless_ms >= PATIENCE_MS)
+        r->is_stranded = true;
 }
 
 /* --- messages of nodes --- */
@@ -224,6 +249,7 @@ msec_t router_end_turn(struct router *r)
 {
     callers_tick(&r->gate.callers);
     map_cache_tick(&r->map_cache);
+    watch_map(r);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
     listing_tick(&r->listing);

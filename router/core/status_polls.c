@@ -48,6 +48,14 @@ static void set_ignored(Oneid__V1__StatusRouter *self, Oneid__V1__IgnoredList li
     }
 }
 
+static const char *why_it_waits(const struct status_polls *s)
+{
+    const struct map_cache *m = s->map_cache;
+    if (m->has_map)
+        return "";
+    return s->turn->now < m->refused_until ? m->refusal : "no node has given it a cluster map";
+}
+
 static void put_self(const struct status_polls *s, struct buf *out)
 {
     const struct catalogue *c = s->schemas->catalogue;
@@ -70,6 +78,9 @@ static void put_self(const struct status_polls *s, struct buf *out)
                                     .in_flight = s->tasks->n_used,
                                     .gateways = gateways,
                                     .n_gateways = gateways_list(s->gateways, s->turn->now, heard)};
+    self.waits = binary_of_bytes(bytes_of_str(why_it_waits(s)));
+    if (s->turn->o.ports->setup)
+        self.setup = s->turn->o.ports->setup(s->turn->o.ctx, &arena);
     listing_own(s->listing, &ignored);
     set_ignored(&self, ignored_rows(&ignored, &arena));
     for (size_t i = 0; i < self.n_gateways; i++)
@@ -108,9 +119,10 @@ static void ask_nodes(struct status_polls *s, struct task *t)
     struct polling *p = t->state;
     struct buf question = {0};
     node_id nodes[CLUSTER_NODES_MAX] = {0};
-    size_t n = s->map_cache->map.n_nodes;
+    const struct cluster_map *map = &s->map_cache->map;
+    size_t n = map->n_nodes ? map->n_nodes : s->nodes->n; /* before its first map: of the file */
     for (size_t i = 0; i < n; i++)
-        nodes[i] = s->map_cache->map.nodes[i].id;
+        nodes[i] = map->n_nodes ? map->nodes[i].id : s->nodes->all[i].id;
     status_poll_free(p->poll);
     p->poll = status_poll_new(nodes, n, s->turn->now, t->deadline_ms);
     if (!p->poll) {

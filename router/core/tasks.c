@@ -74,6 +74,16 @@ void tasks_wake_at(struct tasks *ts, const struct task *t, msec_t wake_ms)
     timers_set(&ts->timers, t->number, wake_ms);
 }
 
+/* The text of an error may quote the request, so only its code is logged. */
+static void log_answer(const struct turn *turn, const struct task *t, const struct response *resp)
+{
+    struct router_key_name key = {.name = "-"};
+    turn->o.ports->name_key(turn->o.ctx, &t->client->from, &key);
+    log_event(turn->o.log, LOG_LEVEL_DEBUG, "answer", "request=%s name=%s code=%s us=%lld",
+              request_name(t->type), key.name, error_name(resp->code),
+              (long long)(turn->now_us - t->began_us));
+}
+
 void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
 {
     if (!t->client)
@@ -86,6 +96,8 @@ void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
         t->subject = NULL;
     }
     latency_add(&ts->turn->figures.latency[t->type], ts->turn->now_us - t->began_us);
+    if (log_wants(ts->turn->o.log, LOG_LEVEL_DEBUG))
+        log_answer(ts->turn, t, resp);
     resp->item = t->item;
     size_t size = answers_add(ts->answers, t->client, t->type, resp);
     share_note_answer(t->share, t->demand, size, ts->turn->now);

@@ -8,6 +8,7 @@
 #include <net/hash_key.h>
 #include <net/libzmq.h>
 #include <net/security.h>
+#include <net/setup.h>
 
 #include <assert.h>
 #include <stdio.h>
@@ -134,6 +135,12 @@ static struct key_terms key_terms(void *ctx, const struct router_client *c)
     return security_terms(s->net, &(struct sender){c->roles, c->key});
 }
 
+static Oneid__V1__StatusSetup *setup(void *ctx, struct arena *arena)
+{
+    struct serve *s = ctx;
+    return net_setup(s->net, s->config, arena);
+}
+
 static int audit(void *ctx, struct bytes line, enum audit_sync sync)
 {
     struct serve *s = ctx;
@@ -165,6 +172,7 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .note_denied = note_denied,
                                           .name_key = name_key,
                                           .key_terms = key_terms,
+                                          .setup = setup,
                                           .audit = audit,
                                           .read_hash_key = read_hash_key,
                                           .set_timezone = set_timezone};
@@ -201,7 +209,7 @@ static void take_requests(struct serve *s)
 {
     struct peer peer;
     struct frame f = {0};
-    for (int i = 0; i < TURN_MESSAGES && router_is_listening(s->router); i++) {
+    for (int i = 0; i < TURN_MESSAGES && router_takes_messages(s->router); i++) {
         if (!server_recv(s->server, &peer, &f))
             break;
         struct sender sender = server_sender(s->server);
@@ -223,7 +231,7 @@ static bool wait_for_events(struct serve *s, struct waitable *waits, msec_t unti
         waits[i] = (struct waitable){.link = s->links[i].link};
     waits[n] = (struct waitable){.inbox = s->stop_inbox};
     waits[n + 1] = (struct waitable){.server = s->server};
-    (void)endpoint_wait(waits, router_is_listening(s->router) ? n + 2 : n + 1,
+    (void)endpoint_wait(waits, router_takes_messages(s->router) ? n + 2 : n + 1,
                         left_ms > 0 ? left_ms : 0);
     return !waits[n].ready || !inbox_take(s->stop_inbox);
 }

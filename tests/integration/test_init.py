@@ -206,6 +206,16 @@ class FailedStartTest(FolderTest):
             self.assertRegex(said, rf"(?s){name} has exited.*{self.port + offset}.*in use")
             self.assert_nothing_runs()
 
+    def test_a_damaged_shard_does_not_stop_the_others(self):
+        self.init()
+        self.ctl("up")
+        self.ctl("down")
+        (runs,) = self.folder.glob("data/node-1/shard-1/runs-*.mdb")
+        runs.unlink()
+        self.assertIn("shard 1 does not serve: its state is damaged on node 1", self.ctl("up", status=1).stderr)
+        self.assertEqual(len(self.servers()), 3)
+        self.assertIn(f"shard-1/{runs.name} is missing", self.ctl("check", "--quick", "--deadline", "1000", status=1).stdout)
+
     def test_processes_that_ran_before_go_on(self):
         self.init()
         self.ctl("up")

@@ -130,6 +130,11 @@ class MetricsTest(unittest.TestCase):
         def lags():
             return [k for n in (1, 2) for k in self.figures(f"node-{n}")[1].get("oneid_shard_peer_lag_entries", {})]
         self.cluster.wait(lambda: any('peer="3"' in labels for labels in lags()), "leaders tell of node 3")
+
+        def voters(name):
+            return sum(v for n in (1, 2) for v in self.figures(f"node-{n}")[1][name].values())
+        self.cluster.wait(lambda: (voters("oneid_shard_live_voters"), voters("oneid_shard_voters")) == (6, 9),
+                          "each shard has two live voters of three")
         self.cluster.start_node(3)
         self.cluster.wait_serving()
 

@@ -136,19 +136,22 @@ class SecurityTest(SecuredTest):
         self.assertNotIn("one_id", out)
         self.assertIn("not allowed", err)
 
-    def test_a_damaged_list_changes_nothing_and_is_named(self):
-        good = read(self.allowed)
-        self.write_allowed(good + "what is this\n")
+    def test_a_bad_line_is_named_and_stops_nothing(self):
+        good, line = read(self.allowed), self.make_key("ann", "reader")
+        self.allow(good + line)
+        self.allow(good + "what is this\n")  # a revocation beside a mistake
         where = f"{self.allowed}:{len(good.splitlines()) + 1}:1: expected a public key"
         for key in ["node-1", "node-2", "router-1"]:
-            self.cluster.wait(lambda key=key: where in self.cluster.log(key), f"{key} names the mistake")
-        # A tool that reads the list is refused too; clients that know the router's key keep
-        # working.
-        self.refused(self.cluster.ctl("stats", check=False), where)
-        self.cluster.ctl("import", "-", "--server-key", f"{self.keys}/router-1.pub", "--key", f"{self.keys}/admin.key", router=1,
-                         data='{"message_id":"m","ids":{"openid":"o1"}}\n')
+            self.assertIn(where, self.cluster.log(key))
+        self.refused(self.as_key("ann", "stats", "--deadline", "1000"), "not allowed")
+        self.cluster.terminate("node-2")
+        self.cluster.start_node(2)
+        self.cluster.events([{"ids": {"openid": "o1"}}])
+        self.cluster.wait_serving()
+        found = json.loads(self.cluster.ctl("check", "--quick", "--json", check=False).stdout)["cluster"]
+        self.assertEqual([(f["finding"], where in f["text"]) for f in found], [("keys_damaged", True)])
         self.allow("# mended\n" + good)
-        self.assertEqual(self.cluster.count("true"), 1)
+        self.cluster.ctl("check", "--quick")
 
     def test_a_router_that_is_not_trusted_gets_nothing_of_nodes(self):
         self.cluster.events([{"ids": {"openid": "o1"}}])

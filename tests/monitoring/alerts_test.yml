@@ -26,6 +26,20 @@ tests:
           - {labels: '{alertname="OneidShardsDown"}', value: 1}
           - {labels: '{alertname="OneidShardWithoutLeader"}', value: 1}
 
+  - name: a voter is down, at a leader of this release and at one without that figure
+    interval: 1m
+    input_series:
+      - {series: 'oneid_shard_is_leader{instance="a",shard="0"}', values: 1x9}
+      - {series: 'oneid_shard_wanted_voters{instance="a",shard="0"}', values: 3x9}
+      - {series: 'oneid_shard_voters{instance="a",shard="0"}', values: 3x9}
+      - {series: 'oneid_shard_live_voters{instance="a",shard="0"}', values: 3x2 2x6}
+      - {series: 'oneid_shard_is_leader{instance="b",shard="1"}', values: 1x9}
+      - {series: 'oneid_shard_wanted_voters{instance="b",shard="1"}', values: 3x9}
+      - {series: 'oneid_shard_voters{instance="b",shard="1"}', values: 3x2 2x6}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+      - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="OneidTooFewVoters"}', value: 2}]}
+
   - name: gateways with rare failures, of which one delivers the webhook
     interval: 1m
     input_series:

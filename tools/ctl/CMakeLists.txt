@@ -10,8 +10,11 @@ file(CONFIGURE OUTPUT shipped.c
 add_library(oneid_ctl STATIC
     complete.c interrupt.c lines.c options.c session.c show.c terminal.c usage.c
     admin/backup.c admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
+    admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c
     admin/rebalance.c admin/schema.c admin/upgrade.c
     health/check.c health/cluster_status.c health/fix.c health/mends.c health/health.c health/health_map.c
+    health/health_keys.c health/health_links.c health/health_nodes.c health/majority.c
+    health/node_set.c health/reporters.c health/warnings.c
     health/health_replicas.c health/health_sources.c health/health_webhooks.c health/ping.c health/releases.c health/stats.c health/status.c
     import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c import/table.c
     import/input.c import/sequel.c import/table_preview.c import/tally.c

@@ -21,7 +21,8 @@ static const char UP_HELP[] =
     "Starts the processes whose addresses belong to this machine, unless they run already.\n"
     "On a single machine it also makes missing keys, and waits until every shard answers.\n"
     "Logs and pid files are in the data folder: node-1.log, node-1.pid, ...\n"
-    "After a failure or Ctrl-C it stops the processes that it has started.\n\n"
+    "After a failure or Ctrl-C it stops the processes that it has started. After damaged\n"
+    "files it fails too, but lets the sound shards serve.\n\n"
     "  --deadline MS      the time that the start may take (default: 120000)\n";
 
 static const char DOWN_HELP[] = "Stops gateways, then routers, then nodes. Kills a process that "
@@ -127,6 +128,17 @@ static const char WEBHOOK_HELP[] =
     "  webhook resend NAME [ONE_ID]    has a gateway send them again\n"
     "  webhook discard NAME [ONE_ID]   drops them\n\n"
     "  --yes              do not ask for confirmation\n";
+
+static const char KEY_HELP[] =
+    "  key list                     shows the allowed keys: name, roles, fingerprint, terms\n"
+    "  key check [FILE]             finds mistakes in the list, or in a FILE that is to replace "
+    "it\n"
+    "  key add FILE                 adds the keys in FILE, such as NAME.pub\n"
+    "  key add --name NAME          makes a key pair, with the options of keygen, and adds it\n"
+    "  key revoke NAME|FINGERPRINT  turns its line into a comment\n"
+    "These work on this machine's list. Copy it to the other machines after a change.\n\n"
+    "  --all              revoke all keys of that name\n"
+    "  --force            revoke the last admin, or a key in use; add a revoked key again\n";
 
 static const char KEYGEN_HELP[] =
     "  --all              the missing keys of all the processes of the cluster file, and\n"
@@ -259,6 +271,9 @@ static const struct command COMMANDS[] = {
      BACKUP_HELP, NULL},
     {"restore", "URL", 1, TAKES_MORE,
      "Found a new cluster from a backup, at any time that it covers", RESTORE_HELP, NULL},
+    {"key", "VERB", 1,
+     TAKES_ROUTER | TAKES_MORE | TAKES_KEYGEN | TAKES_FIELDS | TAKES_OUT | TAKES_FORCE,
+     "The list of allowed keys: list, check, add, revoke", KEY_HELP, run_key},
     {"keygen", "", 0, TAKES_KEYGEN | TAKES_FIELDS | TAKES_OUT,
      "Generate keys for people, applications and processes", KEYGEN_HELP, run_keygen},
     {"source-key", "NAME public|write,read,...", 2, TAKES_KEYGEN | TAKES_FIELDS,

@@ -10,6 +10,17 @@
 
 enum log_level { LOG_LEVEL_DEBUG, LOG_LEVEL_INFO, LOG_LEVEL_WARN, LOG_LEVEL_ERROR };
 
+/* As flags and the cluster file name them. */
+enum { LOG_LEVELS = LOG_LEVEL_ERROR + 1 };
+extern const char *const LOG_LEVEL_NAMES[LOG_LEVELS];
+/* False: no level has this name. */
+bool log_level_parse(const char *name, enum log_level *out);
+/* A server logs its start at `info` or below, because tools and operators wait for those lines. */
+static inline enum log_level log_level_of_start(enum log_level level)
+{
+    return level < LOG_LEVEL_INFO ? level : LOG_LEVEL_INFO;
+}
+
 struct log;
 
 /* Opens `path` for appending, mode 0600, or standard error when `path` is NULL. `who` ("node-1") is
@@ -22,6 +33,10 @@ enum error_code log_never_block(struct log *log, struct error *err);
 /* Opens the same path again (after a rotation); keeps the old file when that fails. */
 enum error_code log_reopen(struct log *log, struct error *err);
 void log_close(struct log *log);
+/* Drops later lines below `least`. Any thread. */
+void log_set_level(struct log *log, enum log_level least);
+/* True if lines of this level are written. For lines whose fields take work. */
+bool log_wants(const struct log *log, enum log_level level);
 
 /* One line: time, level, who, `event`, then the formatted fields ("shard=%u index=%lu").
  * `log` may be NULL: then nothing is written. */

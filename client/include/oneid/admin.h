@@ -146,6 +146,34 @@ struct oneid_replica {
     bool is_followed;      /* that backup follows the log */
 };
 
+/* Why a process does not work with a node. Those of a later server are left out. */
+enum oneid_trouble {
+    ONEID_NOT_MET,      /* they have not agreed on the founders yet */
+    ONEID_OTHER_FILE,   /* the node's cluster file has other nodes, shards or replicas */
+    ONEID_KEY_UNLISTED, /* the process's list has no key of the node */
+    ONEID_KEY_REFUSED,  /* the node does not allow the process's key */
+    ONEID_NO_HANDSHAKE, /* the node hangs up: it has another key or none, or refuses the address */
+    ONEID_OTHER_RESTORE /* their folders are not of the same restore */
+};
+
+struct oneid_link {
+    uint16_t node;
+    enum oneid_trouble trouble;
+    const char *text; /* of ONEID_OTHER_RESTORE: cause and remedy, after "node N "; else "" */
+};
+
+/* The settings that decide whom a process talks to, as it runs with them. */
+struct oneid_setup {
+    const char *cluster;      /* the name in its cluster file */
+    const char *network;      /* its cluster_network: "10.0.0.0/24,10.0.1.7/32"; "": any address */
+    const char *fingerprint;  /* of its own key; "": security is none */
+    uint64_t keys_digest;     /* of the allowed keys in force, without comments and order */
+    const char *keys_mistake; /* the first mistake of that file; "": none */
+    bool are_keys_stale;      /* the whole file is unusable, so an earlier list is in force */
+    const struct oneid_link *const *links; /* nodes that it cannot connect to for a known reason */
+    size_t n_links;
+};
+
 /* A node's report to the router. */
 struct oneid_node {
     uint16_t node;
@@ -164,6 +192,11 @@ struct oneid_node {
     const struct oneid_release *release;
     uint32_t rules; /* that its folder has recorded; only programs that support them open it */
     int64_t disk_hang_ms; /* its log has waited so long for the disk; 0: less than 2 s */
+    /* These are valid also if `answers` is false. */
+    const struct oneid_setup *setup; /* NULL: it is silent, or of release 0.2 */
+    bool is_forming; /* it runs, but has neither founded nor joined a cluster; `answers` is false */
+    const struct oneid_link *const *awaited; /* that it then waits for, or finds foreign */
+    size_t n_awaited;
 };
 
 /* Events that were refused, or parts that were left out; names, never values. */
@@ -205,10 +238,12 @@ struct oneid_router {
     uint32_t rules; /* the active ones, as far as it knows; 0: it does not know yet */
     const struct oneid_gateway *const *gateways;
     size_t n_gateways;
+    const struct oneid_setup *setup; /* NULL: it is of release 0.2 */
+    const char *waits;               /* why it answers only oneid_status; "": it serves */
 };
 
 struct oneid_reports {
-    const struct oneid_node *const *nodes; /* all in the router's cluster map */
+    const struct oneid_node *const *nodes; /* all in the router's map, or else in its file */
     size_t n_nodes;
     const struct oneid_router *router; /* the one that answered */
 };

@@ -3,6 +3,7 @@
 #define CLUSTER_CONFIG_H
 
 #include <base/error.h>
+#include <base/logger.h>
 #include <cluster/gateways.h>
 #include <cluster/mapping.h>
 #include <cluster/schema.h>
@@ -53,6 +54,7 @@ struct cluster_config {
     struct cluster_router *routers;
     size_t n_routers;
     enum cluster_transport transport;
+    enum log_level log_level;
     struct subnet *subnets; /* `cluster_network:` the addresses that nodes accept */
     size_t n_subnets;       /* 0: any */
     struct cluster_gateway *gateways;

@@ -97,7 +97,7 @@ bool security_describe(struct net *n, const struct sender *from, char name[KEY_N
     X(over_share, "times a key was paused, or its requests had waited too long")                   \
     X(violations, "client connections closed for a broken or oversized frame")                     \
     X(reloads, "reloads of the allowed-keys file")                                                 \
-    X(failed_reloads, "failed reloads, which kept the old list")
+    X(failed_reloads, "reads of that file that failed, or left out a bad line")
 
 struct security_counters {
 #define X(name, what) _Atomic uint64_t name;

@@ -94,6 +94,16 @@ static void describe_group(const struct group *g, Oneid__V1__StatusReplica *out,
             .match = list[i].match};
 }
 
+static uint64_t count_live_voters(const struct group *g)
+{
+    struct replica_member list[GROUP_MEMBERS_MAX];
+    size_t n = g->role.leader ? replica_members(g->replica, list, GROUP_MEMBERS_MAX) : 0;
+    uint64_t live = 0;
+    for (size_t i = 0; i < n; i++)
+        live += list[i].role == REPLICA_VOTER && group_is_near(g, list[i].id);
+    return live;
+}
+
 static void describe_work(struct report *r)
 {
     const struct turn *t = r->group->turn;
@@ -108,6 +118,7 @@ static void describe_work(struct report *r)
         held++;
     metric_set(&f->sends_held, held);
     metric_set(&f->in_flight, r->writes->n_flying);
+    metric_set(&f->live_voters, count_live_voters(r->group));
     metric_set(&f->is_quiet, r->group->is_quiet);
     metric_set(&f->unscrubbed_s, (uint64_t)scrub_age_ms(r->scrub) / 1000);
 }

@@ -85,6 +85,13 @@ void board_put_members(struct board *b, const struct members *m)
     unlock(b);
 }
 
+void board_read_members(struct board *b, struct members *out)
+{
+    lock(b);
+    *out = b->members;
+    unlock(b);
+}
+
 folder_id board_folder_of(struct board *b, node_id node)
 {
     lock(b);

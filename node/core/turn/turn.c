@@ -142,6 +142,8 @@ static void refuse(struct turn *t, struct mail *m, enum error_code code, const c
 {
     if (m->kind == MAIL_SHARD_REQUEST && reason_of(code) != REFUSED_KINDS)
         metric_bump(&t->board->shards[m->shard].metrics.refused[reason_of(code)], 1);
+    log_event(t->board->log, LOG_LEVEL_DEBUG, "refused", "type=%u shard=%u code=%s leader=%u",
+              (unsigned)m->envelope.type, m->envelope.shard, error_name(code), leader);
     mails_push(&t->out->network, mail_error(&m->peer, &m->envelope, t->epoch, code, text, leader));
     mail_free(m);
 }

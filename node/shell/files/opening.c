@@ -40,11 +40,14 @@ static enum error_code open_state(const struct shard_folder *f, struct shared_lo
         *out = state;
         return ERR_OK;
     }
-    state_close(state);
-    return error_set(
+    (void)error_set(
         err, ERR_CORRUPT,
         "the state is at %llu but the log begins after %llu: the state was replaced or lost",
         (unsigned long long)durable, (unsigned long long)o->at_least);
+    if (store_absent_file(state->store)[0])
+        (void)error_wrap(err, "shard-%u/%s is missing", f->shard, store_absent_file(state->store));
+    state_close(state);
+    return ERR_CORRUPT;
 }
 
 static void lose(const struct shard_folder *f, struct opening *o, const char *why)

@@ -82,6 +82,8 @@ static void answer_one(struct query_thread *t, const struct mail *m, struct quer
             (struct reply){.status = REPLY_ERROR, .error = rc, .text = bytes_of_str(r->err.msg)};
     usec_t took = clock_mono_us() - began;
     latency_add(&p->metrics.query, took);
+    log_event(p->log, LOG_LEVEL_DEBUG, "query", "shard=%u code=%s us=%lld", m->envelope.shard,
+              error_name(rc), (long long)took);
     if (rc != ERR_OK)
         metric_add(&p->metrics.queries_failed, 1);
     reply.nanos = (uint64_t)took * 1000;

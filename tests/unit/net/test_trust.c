@@ -174,7 +174,8 @@ static void test_trust_list_mistakes_say_where(void **state)
         {"K reader x in_flight=1000000000\n",
          "a:1:51: expected a number from 1 to 999999999 or 'unlimited' after the '='"},
         {"K reader x in_flight=5 in_flight=unlimited\n", "a:1:63: expected each limit only once"},
-        {"K reader x\nK node y\n", "a:2:1: expected another key: this one is already listed above"},
+        {"K reader x\nK node y\n",
+         "a:2:1: expected another key: this one is already listed above; line 1 is left out, too"},
     };
     struct key_pair p;
     assert_int_equal(key_pair_make("x", &p, NULL), ERR_OK);
@@ -189,6 +190,51 @@ static void test_trust_list_mistakes_say_where(void **state)
         assert_string_equal(err.msg, M[i].msg);
         assert_null(t);
     }
+}
+
+#define A "0000000000000000000000000000000000000001"
+#define B "0000000000000000000000000000000000000002"
+
+static void test_a_bad_line_is_left_out_and_grants_nothing(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text, *left; /* the names of the keys in force */
+    } CASES[] = {{A " raeder a\n" B " reader b\n", "b"},
+                 {A " reader a msak=phone\n" B " reader b\n", "b"},
+                 {A " reader a\nwhat is this\n" B " reader b\n", "ab"},
+                 {A " reader a\n123 reader c mask=phone\n" B " reader b\n", "ab"},
+                 {A " reader a\n  mask=phone\n" B " reader b\n", "b"},
+                 {A " reader a\n# hides\nmask phone\n" B " reader b\n", "b"},
+                 {A " reader a mask=phone\n,birth\n" B " reader b\n", "b"},
+                 {A " node a\nmask=phone\n" B " reader b\n", "ab"},
+                 {A " admin a\n" B " reader b\n" A " reader a\n", "b"},
+                 {A " admin a\n" B " reader b\n" A " raeder a\n", "b"},
+                 {A " raeder a\n" B " reader b\n" A " admin a\n", "b"},
+                 {A " admin a\n" B " reader b\n" A "  admin a\n", "ab"}};
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct trust_list *t = NULL;
+        char left[4] = "";
+        assert_int_equal(trust_scan("f", bytes_of_str(CASES[i].text), &t, NULL), ERR_OK);
+        for (size_t k = 0; k < t->n; k++)
+            left[k] = t->keys[k].name[0];
+        if (strcmp(left, CASES[i].left) != 0 || t->n_mistakes == 0)
+            fail_msg("%s leaves %s", CASES[i].text, left);
+        trust_free(t);
+    }
+}
+
+static void test_the_digest_is_of_what_a_list_allows(void **state)
+{
+    (void)state;
+    struct trust_list *one = parse(A " reader a mask=x\n" B " admin b\n");
+    struct trust_list *same = parse("# all\n" B "\tadmin b\r\n" A " reader a mask=x");
+    struct trust_list *other = parse(A " reader a mask=y\n" B " admin b\n");
+    assert_true(trust_digest(one) == trust_digest(same));
+    assert_true(trust_digest(one) != trust_digest(other));
+    trust_free(one);
+    trust_free(same);
+    trust_free(other);
 }
 
 /* Any damage to a list's bytes gives a list or a mistake, never a crash, and never more rights: a
@@ -224,6 +270,8 @@ int main(void)
         cmocka_unit_test(test_trust_list_skips_a_byte_order_mark_and_comments),
         cmocka_unit_test(test_trust_list_has_backup_keys_in_lines_that_older_releases_skip),
         cmocka_unit_test(test_trust_list_mistakes_say_where),
+        cmocka_unit_test(test_a_bad_line_is_left_out_and_grants_nothing),
+        cmocka_unit_test(test_the_digest_is_of_what_a_list_allows),
         cmocka_unit_test(test_trust_list_survives_any_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

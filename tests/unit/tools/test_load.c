@@ -482,6 +482,13 @@ static void test_drive_answers_each_request_once_in_an_open_loop(void **state)
     check_drive(5000);
 }
 
+static void test_every_code_of_the_library_has_its_own_count(void **state)
+{
+    (void)state;
+    assert_string_not_equal(oneid_code_text((enum oneid_code)(MEASURE_CODES - 1)), "unknown error");
+    assert_string_equal(oneid_code_text((enum oneid_code)MEASURE_CODES), "unknown error");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -490,6 +497,7 @@ int main(void)
         cmocka_unit_test(test_json_goes_to_a_file_or_to_standard_output),
         cmocka_unit_test(test_one_kind_is_a_mix_of_one),
         cmocka_unit_test(test_report_takes_files),
+        cmocka_unit_test(test_every_code_of_the_library_has_its_own_count),
         cmocka_unit_test(test_help_names_every_option),
         cmocka_unit_test(test_options_that_make_no_sense_are_refused),
         cmocka_unit_test(test_day_start_is_where_the_day_begins),

@@ -1,22 +1,10 @@
 #include "guard.h"
 
+#include "health/majority.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-enum { SILENT_MAX = 16 };
-
-/* A shard's replicas, as one of them reports them. */
-struct group {
-    const struct oneid_replica *by; /* NULL: no replica answers */
-    bool is_led;
-};
-
-/* Nodes that do not answer, each once. */
-struct silent {
-    uint16_t nodes[SILENT_MAX];
-    size_t n;
-};
 
 static void put(char *text, size_t size, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
@@ -29,32 +17,6 @@ static void put(char *text, size_t size, const char *fmt, ...)
     va_end(args);
 }
 
-static void add_silent(struct silent *s, uint16_t node)
-{
-    for (size_t i = 0; i < s->n; i++) {
-        if (s->nodes[i] == node)
-            return;
-    }
-    if (s->n < SILENT_MAX)
-        s->nodes[s->n++] = node;
-}
-
-/* The leader, else the replica that knows the newest term. */
-static struct group group_of(const struct cluster_status *v, uint16_t shard)
-{
-    const struct oneid_reports *any = cluster_status_any(v);
-    uint16_t node = 0;
-    struct group g = {.by = cluster_status_leader(v, shard, &node)};
-    g.is_led = g.by != NULL;
-    for (size_t i = 0; any && !g.is_led && i < any->n_nodes; i++) {
-        const struct oneid_replica *r =
-            cluster_status_replica(cluster_status_node(v, any->nodes[i]->node), shard);
-        if (r && (!g.by || r->term > g.by->term))
-            g.by = r;
-    }
-    return g;
-}
-
 static bool answers_for(const struct cluster_status *v, uint16_t node, uint16_t shard)
 {
     return cluster_status_replica(cluster_status_node(v, node), shard) != NULL;
@@ -62,25 +24,25 @@ static bool answers_for(const struct cluster_status *v, uint16_t node, uint16_t 
 
 /* True if the shard stays available without the node. */
 static bool stays_available(const struct cluster_status *v, uint16_t node, uint16_t shard,
-                            struct silent *silent)
+                            struct node_set *silent)
 {
-    struct group g = group_of(v, shard);
+    const struct oneid_replica *witness = majority_witness(v, shard);
     size_t n_remain = 0, n_answer = 0;
-    for (size_t i = 0; g.by && i < g.by->n_peers; i++) {
-        const struct oneid_peer *m = g.by->peers[i];
+    for (size_t i = 0; witness && i < witness->n_peers; i++) {
+        const struct oneid_peer *m = witness->peers[i];
         if (m->role != ONEID_VOTER || m->node == node)
             continue;
         n_remain++;
         if (answers_for(v, m->node, shard))
             n_answer++;
         else
-            add_silent(silent, m->node);
+            node_set_add(silent, m->node);
     }
     if (n_remain > 0)
         return 2 * n_answer > n_remain;
-    if (g.is_led && answers_for(v, node, shard))
+    if (witness && witness->is_leader && answers_for(v, node, shard))
         return true; /* its data moves first */
-    add_silent(silent, node);
+    node_set_add(silent, node);
     return false;
 }
 
@@ -99,14 +61,26 @@ static size_t n_named(const struct guard *g)
     return g->n_shards < most ? g->n_shards : most;
 }
 
-static void describe(const struct cluster_status *v, uint16_t node, const struct silent *silent,
-                     struct guard *g)
+static void add_shard(struct guard *g, uint16_t shard)
+{
+    size_t at = g->n_shards++;
+    if (at < n_named(g))
+        g->shards[at] = shard;
+}
+
+static void name_shards(struct guard *g)
 {
     put(g->what, sizeof g->what, "shard%s", g->n_shards == 1 ? "" : "s");
     for (size_t i = 0; i < n_named(g); i++)
         put(g->what, sizeof g->what, "%s %u", i ? "," : "", g->shards[i]);
     if (g->n_shards > n_named(g))
         put(g->what, sizeof g->what, " and %zu more", g->n_shards - n_named(g));
+}
+
+static void describe(const struct cluster_status *v, uint16_t node, const struct node_set *silent,
+                     struct guard *g)
+{
+    name_shards(g);
     put(g->what, sizeof g->what, " would have no majority without node %u", node);
     for (size_t i = 0; i < silent->n; i++) {
         const struct oneid_node *n = cluster_status_node(v, silent->nodes[i]);
@@ -125,18 +99,39 @@ static void describe(const struct cluster_status *v, uint16_t node, const struct
         put(g->help, sizeof g->help, "see oneidctl check");
 }
 
+bool guard_task(const struct cluster_status *v, uint16_t node, struct guard *out)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    struct majority worst = {0}, of_shard;
+    *out = (struct guard){.n_shards = 0};
+    for (size_t i = 0; m && i < m->n_shards; i++) {
+        if (!majority_is_needed(m->shards[i], node))
+            continue;
+        majority_of(v, m->shards[i]->shard, &of_shard);
+        if (!majority_is_lost(&of_shard))
+            continue;
+        if (out->n_shards == 0 || of_shard.n_usable < worst.n_usable)
+            worst = of_shard;
+        add_shard(out, m->shards[i]->shard);
+    }
+    if (out->n_shards == 0)
+        return true;
+    name_shards(out);
+    put(out->what, sizeof out->what, " %s no majority, so the task could never end",
+        out->n_shards == 1 ? "has" : "have");
+    majority_advise(&worst, out->help, sizeof out->help);
+    return false;
+}
+
 bool guard_removal(const struct cluster_status *v, uint16_t node, struct guard *out)
 {
     const struct oneid_map *m = cluster_status_map(v);
-    struct silent silent = {.n = 0};
+    struct node_set silent = {.n = 0};
     *out = (struct guard){.n_shards = 0};
     for (size_t i = 0; m && i < m->n_shards; i++) {
         uint16_t shard = m->shards[i]->shard;
-        if (!holds(m->shards[i], node) || stays_available(v, node, shard, &silent))
-            continue;
-        size_t at = out->n_shards++;
-        if (at < n_named(out))
-            out->shards[at] = shard;
+        if (holds(m->shards[i], node) && !stays_available(v, node, shard, &silent))
+            add_shard(out, shard);
     }
     if (out->n_shards > 0)
         describe(v, node, &silent, out);

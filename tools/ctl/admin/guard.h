@@ -9,9 +9,12 @@ struct guard {
     size_t n_shards;
     uint16_t shards[8]; /* the first ones */
     char what[400];     /* which, and why */
-    char help[300];
+    char help[512];
 };
 
+/* A task that moves this node's replicas can end only while its shards and shard 0 have their
+ * majorities. True: they have. */
+bool guard_task(const struct cluster_status *v, uint16_t node, struct guard *out);
 /* A shard stays available if a majority of the remaining voters answers. If no voter remains, the
  * node must be up until its data has moved. True: no shard is at risk. */
 bool guard_removal(const struct cluster_status *v, uint16_t node, struct guard *out);

@@ -151,8 +151,8 @@ static bool make_terms(const struct options *o, char terms[TERMS_SIZE])
     return ok;
 }
 
-/* `c` may be NULL. */
-static int make_named_for(const struct options *o, const struct cluster_config *c)
+/* `c` may be NULL. `out` NULL: the line is shown. */
+int keygen_make_named(const struct options *o, const struct cluster_config *c, struct buf *out)
 {
     const char *roles = o->roles ? o->roles : usual_roles(o->name);
     const char *usual_folder = c && !c->security.plain ? c->security.keys : ".";
@@ -167,7 +167,12 @@ static int make_named_for(const struct options *o, const struct cluster_config *
         return EXIT_USAGE;
     if (!make_one(folder, o->name, roles, terms, line, &err))
         return problem(&err);
-    show(folder, o->name, line);
+    if (!out) {
+        show(folder, o->name, line);
+        return EXIT_OK;
+    }
+    buf_put(out, line, strlen(line));
+    complain("note: the secret key is %s/%s.key, for %s alone", folder, o->name, o->name);
     return EXIT_OK;
 }
 
@@ -176,7 +181,7 @@ static int make_named(const struct options *o)
     struct cluster_config *c = NULL;
     struct error err;
     (void)cluster_config_open(o->config, &c, &err); /* a key can be made without one */
-    int rc = make_named_for(o, c);
+    int rc = keygen_make_named(o, c, NULL);
     cluster_config_close(c);
     return rc;
 }
@@ -348,14 +353,18 @@ static bool complete(const struct cluster_config *c, const struct trust_list *t,
     return append(c->security.allowed, line, O_APPEND, err);
 }
 
-static bool complete_all(const struct cluster_config *c, struct error *err)
+/* A bad line may be that of a key on another machine, so then no key is made. */
+static bool complete_all(const struct cluster_config *c, bool *has_bad_line, struct error *err)
 {
     struct trust_list *t = NULL;
     char name[24];
     bool there = access(c->security.allowed, F_OK) == 0;
     if (there && trust_read(c->security.allowed, &t, err) != ERR_OK)
         return false;
-    bool ok = keygen_make_folder(c->security.keys, err);
+    *has_bad_line = t && t->n_mistakes > 0;
+    if (*has_bad_line)
+        (void)error_set(err, ERR_CONFIG, "%s", t->mistakes[0].msg);
+    bool ok = !*has_bad_line && keygen_make_folder(c->security.keys, err);
     for (size_t i = 0; i < c->n_nodes && ok; i++) {
         (void)snprintf(name, sizeof name, "node-%u", c->nodes[i].id);
         ok = complete(c, t, name, "node", err);
@@ -377,10 +386,11 @@ static bool complete_all(const struct cluster_config *c, struct error *err)
 bool keygen_complete(const struct cluster_config *c)
 {
     struct error err;
-    if (c->security.plain || complete_all(c, &err))
+    bool has_bad_line = false;
+    if (c->security.plain || complete_all(c, &has_bad_line, &err))
         return true;
-    complain("%s", err.msg);
-    return false;
+    complain("%s%s", has_bad_line ? "warning: a bad line is left out: " : "", err.msg);
+    return has_bad_line;
 }
 
 static int make_all(const struct options *o)
@@ -389,10 +399,12 @@ static int make_all(const struct options *o)
     if (!c)
         return EXIT_PROBLEM;
     int rc = EXIT_OK;
+    bool has_bad_line;
+    struct error err;
     if (c->security.plain)
         (void)printf("%s says security: none, so that no key is needed\n", c->path);
-    else if (!keygen_complete(c))
-        rc = EXIT_PROBLEM;
+    else if (!complete_all(c, &has_bad_line, &err))
+        rc = problem(&err);
     cluster_config_close(c);
     return rc;
 }

@@ -4,13 +4,14 @@
 #include "commands.h"
 #include "guard.h"
 #include "interrupt.h"
+#include "key.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-enum { POLLS = 5, POLL_MS = 400 }; /* the router may still be connecting to the node */
+enum { POLLS = 5, LOOKS = 2, POLL_MS = 400 }; /* the router may still be connecting to the node */
 
 /* How to react if the node's shards would lose their majority without it. */
 enum caution { CAUTION_NONE, CAUTION_WARN, CAUTION_REFUSE };
@@ -20,6 +21,7 @@ struct node_args {
     const struct options *o;
     uint16_t node, other;
     const char *endpoint; /* NULL: neither given nor known */
+    bool is_lost;         /* `node` did not answer before the task began */
 };
 
 /* Parses a whole number from 1. Reports an error and returns 0 otherwise. */
@@ -78,18 +80,44 @@ static int endpoint_is_missing(const struct node_args *w, uint16_t node)
     return EXIT_USAGE;
 }
 
+static void rest(void)
+{
+    struct timespec t = {.tv_sec = 0, .tv_nsec = POLL_MS * 1000000L};
+    (void)nanosleep(&t, NULL);
+}
+
+/* Looks again before it believes in a lost majority. False: reported. */
+static bool look(struct cluster_status *v, const struct node_args *w)
+{
+    struct guard g;
+    for (int i = 1; cluster_status_open(v, w->o, false) == EXIT_OK; i++) {
+        if (!cluster_status_map(v)) {
+            complain("no router answers with a cluster map: nothing was done; see oneidctl check");
+            return false;
+        }
+        if (guard_task(v, w->node, &g))
+            return true;
+        if (i == LOOKS) {
+            complain("%s", g.what);
+            complain("nothing was done: %s", g.help);
+            return false;
+        }
+        cluster_status_close(v);
+        rest();
+    }
+    return false;
+}
+
 /* True if the node may leave. A task that keeps the data until it has moved only gets a warning. */
-static bool may_leave(const struct node_args *w, enum caution caution)
+static bool may_leave(struct node_args *w, enum caution caution)
 {
     static struct cluster_status v; /* large */
     struct guard g;
     if (caution == CAUTION_NONE)
         return true;
-    bool ok = cluster_status_open(&v, w->o, false) == EXIT_OK, warns = caution == CAUTION_WARN;
-    if (ok && !cluster_status_map(&v)) {
-        complain("no router answers with a cluster map: nothing was done");
-        ok = false;
-    } else if (ok && !guard_removal(&v, w->node, &g)) {
+    bool ok = look(&v, w), warns = caution == CAUTION_WARN;
+    w->is_lost = cluster_status_place(&v, w->node) && !cluster_status_heard(&v, w->node);
+    if (ok && !guard_removal(&v, w->node, &g)) {
         complain("%s%s", warns ? "note: " : "", g.what);
         complain(
             "%s%s",
@@ -113,14 +141,13 @@ static bool answers(struct session *s, uint16_t node)
 
 static void warn_if_down(struct session *s, uint16_t node)
 {
-    struct timespec rest = {.tv_sec = 0, .tv_nsec = POLL_MS * 1000000L};
     for (int i = 0; i < POLLS && !interrupted(); i++) {
         if (answers(s, node))
             return;
-        (void)nanosleep(&rest, NULL);
+        rest();
     }
     complain("note: node %u does not answer yet, the task waits for it; start it: oneid-node -c "
-             "FILE -n %u, with a cluster file that names it",
+             "FILE -n %u, with a cluster file that names it; if it runs, oneidctl check says why",
              node, node);
 }
 
@@ -159,20 +186,18 @@ static int submit(struct session *s, const struct options *o, struct oneid_call 
         oneid_result_free(r);
         return rc;
     }
-    bool prints_later = o->json && o->wait; /* one value on standard output */
-    if (!prints_later)
+    struct oneid_result *newest = NULL;
+    if (!o->json || !o->wait) /* JSON is one value */
         print_task(o, m, task, outer);
     (void)fflush(stdout);
     if (new_node)
         warn_if_down(s, new_node);
     if (o->wait)
-        rc = node_wait(s, m, task, cancelled);
+        rc = node_wait(s, m, task, cancelled, &newest);
+    if (o->wait && (o->json || newest)) /* also after Ctrl-C */
+        print_task(o, newest ? oneid_result_map(newest) : m, task, outer);
+    oneid_result_free(newest);
     oneid_result_free(r);
-    if (prints_later) { /* also after Ctrl-C */
-        r = oneid_wait(oneid_nodes(s->client, true, 0));
-        print_task(o, oneid_result_map(r), task, outer);
-        oneid_result_free(r);
-    }
     return rc;
 }
 
@@ -197,15 +222,24 @@ static int run_drain(struct session *s, struct node_args *w)
 
 static int run_remove(struct session *s, struct node_args *w)
 {
-    return submit(s, w->o, oneid_node_remove(s->client, w->node, 0), 0, false, NULL);
+    int rc = submit(s, w->o, oneid_node_remove(s->client, w->node, 0), 0, false, NULL);
+    if (rc == EXIT_OK)
+        key_advise_revoking(s->config, w->node, w->o->wait);
+    return rc;
 }
 
 static int run_replace(struct session *s, struct node_args *w)
 {
     if (!find_endpoint(s, w, w->other))
         return endpoint_is_missing(w, w->other);
-    return submit(s, w->o, oneid_node_replace(s->client, w->node, w->other, w->endpoint, 0),
-                  w->other, false, NULL);
+    int rc = submit(s, w->o, oneid_node_replace(s->client, w->node, w->other, w->endpoint, 0),
+                    w->other, false, NULL);
+    /* A node that runs needs its key to hear the last map, and then deletes its shards. */
+    if (rc == EXIT_OK && w->o->wait && w->is_lost)
+        key_revoke_lost(s->config, w->node);
+    else if (rc == EXIT_OK)
+        key_advise_revoking(s->config, w->node, w->o->wait);
+    return rc;
 }
 
 static int run_cancel(struct session *s, const struct options *o, uint32_t task)
@@ -281,6 +315,23 @@ static void print_moves(const struct options *o, const struct oneid_map *m,
     emit_end(&e);
 }
 
+static int show_and_wait(struct session *s, const struct options *o, const struct oneid_map *m,
+                         const struct oneid_task *t)
+{
+    struct oneid_result *newest = NULL;
+    if (!o->json || !o->wait)
+        print_moves(o, m, t);
+    (void)fflush(stdout);
+    if (!o->wait)
+        return EXIT_OK;
+    int rc = node_wait(s, m, t->id, false, &newest);
+    m = newest ? oneid_result_map(newest) : m;
+    if (o->json || newest)
+        print_moves(o, m, task_find(m, t->id));
+    oneid_result_free(newest);
+    return rc;
+}
+
 static int run_task(struct session *s, const struct options *o, uint32_t task)
 {
     struct oneid_result *r = session_wait(oneid_nodes(s->client, false, 0));
@@ -291,9 +342,7 @@ static int run_task(struct session *s, const struct options *o, uint32_t task)
         complain("there is no task %u: oneidctl node tasks", task);
         rc = EXIT_PROBLEM;
     } else if (rc == EXIT_OK) {
-        print_moves(o, m, t);
-        (void)fflush(stdout);
-        rc = o->wait ? node_wait(s, m, task, false) : EXIT_OK;
+        rc = show_and_wait(s, o, m, t);
     }
     oneid_result_free(r);
     return rc;

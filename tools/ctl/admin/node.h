@@ -33,7 +33,9 @@ void node_emit_nodes(struct emit *e, const struct oneid_map *m, const struct one
 
 /* --- node_wait.c --- */
 /* Waits until the task ends. EXIT_OK if it is done or, with `cancelled`, cancelled. `m` must
- * contain the task. */
-int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool cancelled);
+ * contain the task. `*newest`: the result with the newest map that has it, which the caller frees;
+ * NULL: that is `m`. */
+int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool cancelled,
+              struct oneid_result **newest);
 
 #endif

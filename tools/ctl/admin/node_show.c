@@ -1,5 +1,6 @@
 #include "node.h"
 
+#include "health/reporters.h"
 #include "show.h"
 
 #include <inttypes.h>
@@ -164,7 +165,12 @@ void node_show_nodes(const struct oneid_map *m, const struct oneid_reports *stat
                      node_state_name(n->state), n->replicas, n->leads);
         if (n->leaving)
             (void)printf(", %u to give up", n->leaving);
-        if (heard && !heard->answers)
+        const char *why = heard && !heard->answers ? reporters_why_silent(status, heard) : NULL;
+        if (why)
+            (void)printf(", %s", why);
+        else if (heard && !heard->answers && n->state == ONEID_NODE_DRAINED && !n->leaving)
+            (void)printf(", stopped");
+        else if (heard && !heard->answers)
             (void)printf(", does not answer: %s", heard->text);
         (void)printf("\n");
     }

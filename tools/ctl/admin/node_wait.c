@@ -70,8 +70,10 @@ static bool may_retry(struct wait_state *t, const struct oneid_result *r)
     return oneid_is_retryable(oneid_result_code(r));
 }
 
-int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool cancelled)
+int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool cancelled,
+              struct oneid_result **newest)
 {
+    *newest = NULL;
     struct wait_state t = {.task = task, .epoch = m->epoch};
     int rc = EXIT_PROBLEM;
     bool over = is_over(&t, m, cancelled, &rc);
@@ -85,7 +87,9 @@ int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool 
         } else if (!interrupted() && !may_retry(&t, r)) {
             over = true;
         }
-        oneid_result_free(r);
+        bool is_newest = now && now->epoch == t.epoch && task_find(now, task);
+        oneid_result_free(is_newest ? *newest : r);
+        *newest = is_newest ? r : *newest;
     }
     if (!over)
         complain("task %u is still running: oneidctl node task %u --wait", task, task);

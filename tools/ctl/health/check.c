@@ -40,32 +40,13 @@ int health_look(const struct options *o, struct findings *out)
         findings_close(&again);
     }
     if (rc == EXIT_OK)
-        health_note_exposed(&status_polls[0], out);
+        warnings_note(&status_polls[0], out);
     cluster_status_close(&status_polls[0]);
     cluster_status_close(&status_polls[1]);
     return rc;
 }
 
 /* --- telling --- */
-
-#define EXPOSED "source_not_public"
-#define EXPOSED_TEXT "browsers use the keys of these sources, so anybody can write for any person: "
-#define EXPOSED_REMEDY "give their lines public: true and a list write; see docs/public-keys.md"
-
-static void emit_warnings(struct emit *e, const struct findings *f)
-{
-    char text[sizeof EXPOSED_TEXT + sizeof f->exposed];
-    emit_array(e, "warnings");
-    if (f->exposed[0]) {
-        (void)snprintf(text, sizeof text, EXPOSED_TEXT "%s", f->exposed);
-        emit_object(e, NULL);
-        emit_string(e, "warning", EXPOSED);
-        emit_string(e, "text", text);
-        emit_string(e, "remedy", EXPOSED_REMEDY);
-        emit_end(e);
-    }
-    emit_end(e);
-}
 
 void finding_emit(struct emit *e, const struct finding *f)
 {
@@ -131,7 +112,7 @@ static void emit_all(const struct findings *f, const struct oneid_result *data, 
     for (size_t i = 0; i < f->n; i++)
         finding_emit(&e, &f->list[i]);
     emit_end(&e);
-    emit_warnings(&e, f);
+    warnings_emit(&e, f);
     data_check_emit(&e, data);
     emit_bool(&e, "partial", !quick && (!findings_of(data) || oneid_result_is_partial(data)));
     emit_end(&e);
@@ -149,9 +130,7 @@ static void show_all(const struct findings *f, const struct oneid_result *data)
     health_show(f);
     if (f->n == 0)
         (void)printf("ok: routers, nodes and shards are healthy\n");
-    if (f->exposed[0])
-        (void)printf("warning: " EXPOSED ": " EXPOSED_TEXT "%s\n    remedy: " EXPOSED_REMEDY "\n",
-                     f->exposed);
+    warnings_show(f);
     data_check_show(data);
     if (is_consistent(data))
         (void)printf("ok: the data of all shards is consistent\n");

@@ -29,12 +29,14 @@ static bool probe(struct cluster_status *v, const struct options *o, struct rout
     r->status = oneid_result_reports(r->results[0]);
     r->answers = r->status != NULL;
     (void)snprintf(r->text, sizeof r->text, "%s", oneid_result_text(r->results[0]));
-    if (r->answers) {
-        v->n_answers++;
+    r->is_denied = oneid_result_code(r->results[0]) == ONEID_ERR_DENIED;
+    v->n_answers += r->answers;
+    bool has_map = r->answers && !router_state_waits(r);
+    if (has_map) {
         r->results[1] = session_wait(oneid_nodes(s.client, true, 0));
         r->map = oneid_result_map(r->results[1]);
     }
-    if (r->answers && stats) {
+    if (has_map && stats) {
         r->results[2] = session_wait(oneid_stats(s.client, 0));
         r->stats = oneid_result_figures(r->results[2]);
         r->serves = r->stats && !oneid_result_is_partial(r->results[2]);
@@ -56,6 +58,8 @@ int cluster_status_open(struct cluster_status *v, const struct options *o, bool 
         v->config = session_config(o);
         if (!v->config)
             return EXIT_PROBLEM;
+        if (!v->config->security.plain) /* a probe reports a failure */
+            (void)trust_read(v->config->security.allowed, &v->allowed, NULL);
         for (size_t i = 0; i < v->config->n_routers; i++)
             v->routers[v->n_routers++].endpoint = v->config->routers[i].listen;
     }
@@ -77,6 +81,7 @@ void cluster_status_close(struct cluster_status *v)
         oneid_result_free(v->routers[i].results[3]);
     }
     cluster_config_close(v->config);
+    trust_free(v->allowed);
     *v = (struct cluster_status){0};
 }
 
@@ -94,6 +99,52 @@ const struct oneid_node *cluster_status_node(const struct cluster_status *v, uin
     return best;
 }
 
+const struct oneid_node *cluster_status_heard(const struct cluster_status *v, uint16_t node)
+{
+    const struct oneid_node *n = cluster_status_node(v, node);
+    for (size_t i = 0; !n && i < v->n_routers; i++) {
+        const struct oneid_reports *r = v->routers[i].status;
+        for (size_t k = 0; r && k < r->n_nodes; k++)
+            n = r->nodes[k]->node == node && r->nodes[k]->is_forming ? r->nodes[k] : n;
+    }
+    return n;
+}
+
+const struct oneid_map_node *cluster_status_place(const struct cluster_status *v, uint16_t node)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    for (size_t i = 0; m && i < m->n_nodes; i++) {
+        if (m->nodes[i]->node == node)
+            return m->nodes[i];
+    }
+    return NULL;
+}
+
+bool cluster_status_is_idle(const struct cluster_status *v, uint16_t node)
+{
+    const struct oneid_map_node *n = cluster_status_place(v, node);
+    return n && n->state == ONEID_NODE_DRAINED && n->replicas == 0 && n->leaving == 0;
+}
+
+const struct oneid_task *cluster_status_removal(const struct cluster_status *v, uint16_t node)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    for (size_t i = m ? m->n_tasks : 0; i-- > 0;) {
+        const struct oneid_task *t = m->tasks[i];
+        bool removes = t->kind == ONEID_TASK_REMOVE || t->kind == ONEID_TASK_REPLACE;
+        if (t->node == node && removes &&
+            (t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_DONE))
+            return t;
+    }
+    return NULL;
+}
+
+const char *router_state_waits(const struct router_state *r)
+{
+    const char *why = r->status && r->status->router ? r->status->router->waits : NULL;
+    return why && why[0] ? why : NULL;
+}
+
 const struct oneid_replica *cluster_status_replica(const struct oneid_node *n, uint16_t shard)
 {
     for (size_t i = 0; n && i < n->n_replicas; i++) {
@@ -105,11 +156,13 @@ const struct oneid_replica *cluster_status_replica(const struct oneid_node *n, u
 
 const struct oneid_reports *cluster_status_any(const struct cluster_status *v)
 {
-    for (size_t i = 0; i < v->n_routers; i++) {
-        if (v->routers[i].status)
-            return v->routers[i].status;
+    const struct oneid_reports *waiting = NULL;
+    for (const struct router_state *r = v->routers; r < v->routers + v->n_routers; r++) {
+        if (r->status && !router_state_waits(r))
+            return r->status;
+        waiting = waiting ? waiting : r->status;
     }
-    return NULL;
+    return waiting;
 }
 
 const struct oneid_map *cluster_status_map(const struct cluster_status *v)

@@ -5,12 +5,14 @@
 #include "options.h"
 
 #include <cluster/config.h>
+#include <net/trust.h>
 #include <oneid/admin.h>
 #include <oneid/segments.h>
 
 struct router_state {
     const char *endpoint;
     bool answers;
+    bool is_denied;                          /* it does not answer because of keys */
     bool serves;                             /* `stats` has all shards */
     char text[200];                          /* when it does not answer */
     int64_t asked_ms, heard_ms;              /* this machine's wall clock */
@@ -23,6 +25,7 @@ struct router_state {
 
 struct cluster_status {
     struct cluster_config *config; /* NULL: --router was given */
+    struct trust_list *allowed;    /* the list of that file; NULL: none */
     struct router_state routers[CLUSTER_ROUTERS_MAX];
     size_t n_routers, n_answers;
 };
@@ -34,12 +37,22 @@ void cluster_status_close(struct cluster_status *v);
 
 /* The node's latest status from any router; NULL if no router reached it. */
 const struct oneid_node *cluster_status_node(const struct cluster_status *v, uint16_t node);
+/* The same, or else the report of a node that runs but is still forming. */
+const struct oneid_node *cluster_status_heard(const struct cluster_status *v, uint16_t node);
+/* The node in the newest map; NULL: there is no map, or it does not have the node. */
+const struct oneid_map_node *cluster_status_place(const struct cluster_status *v, uint16_t node);
+/* True if the node is drained and empty, so that it may be stopped. */
+bool cluster_status_is_idle(const struct cluster_status *v, uint16_t node);
+/* The newest task that has removed the node, or is removing it; NULL: the map has none. */
+const struct oneid_task *cluster_status_removal(const struct cluster_status *v, uint16_t node);
+/* Why a router that answers serves nothing; NULL: it serves, or does not answer. */
+const char *router_state_waits(const struct router_state *r);
 /* The replica that leads by the newest term, and its node; NULL: none does. */
 const struct oneid_replica *cluster_status_leader(const struct cluster_status *v, uint16_t shard,
                                                   uint16_t *node);
 /* The newest cluster map of any router; NULL if there is none. */
 const struct oneid_map *cluster_status_map(const struct cluster_status *v);
-/* One router's list of nodes; NULL if no router answers. */
+/* One router's list of nodes, if possible that of a map; NULL if no router answers. */
 const struct oneid_reports *cluster_status_any(const struct cluster_status *v);
 const struct oneid_replica *cluster_status_replica(const struct oneid_node *n, uint16_t shard);
 

@@ -1,6 +1,8 @@
 #include "health_internal.h"
+#include "majority.h"
 #include "releases.h"
 
+#include <base/alloc.h>
 #include <base/clock.h>
 #include <base/hash.h>
 
@@ -96,21 +98,6 @@ static uint16_t mark_of_shard(uint16_t shard)
 
 /* --- processes --- */
 
-static void check_routers(struct look *l)
-{
-    for (size_t i = 0; i < l->v->n_routers; i++) {
-        const struct router_state *r = &l->v->routers[i];
-        if (r->answers)
-            continue;
-        struct finding *f = finding_add(l, FINDING_ROUTER_AWAY);
-        f->router = (uint16_t)(i + 1);
-        finding_says(f, "router %s does not answer: %.120s", r->endpoint, r->text);
-        finding_remedy(
-            f, "start it: oneid-router -c FILE -r ID; if it runs, see its log (map_refused, "
-               "refused_messages)");
-    }
-}
-
 /* A node with too old a release does not start, but such a router does. */
 static void check_router_releases(struct look *l)
 {
@@ -125,60 +112,6 @@ static void check_router_releases(struct look *l)
         finding_says(f, "router %s runs release %.40s, which lacks the cluster's rules %u",
                      r->endpoint, releases_name(release), rules);
         finding_remedy(f, "restart it with the new release");
-    }
-}
-
-static void say_away(const struct look *l, struct finding *f, const struct oneid_node *named)
-{
-    const char *endpoint = "";
-    for (size_t i = 0; l->map && i < l->map->n_nodes; i++) {
-        if (l->map->nodes[i]->node == named->node)
-            endpoint = l->map->nodes[i]->endpoint;
-    }
-    f->node = named->node;
-    finding_says(f, "node %u does not answer: %.80s%s%.80s", named->node, named->text,
-                 endpoint[0] ? ", at " : "", endpoint);
-    finding_remedy(f,
-                   "start it: oneid-node -c FILE -n %u; if it runs, see its log; if it is lost "
-                   "permanently: oneidctl node replace %u NEW ENDPOINT, or oneidctl node remove %u",
-                   named->node, named->node, named->node);
-}
-
-static void check_nodes(struct look *l)
-{
-    for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *named = l->any->nodes[i];
-        const struct oneid_node *n = cluster_status_node(l->v, named->node);
-        struct finding *f;
-        if (!n) {
-            f = finding_add(l, FINDING_NODE_AWAY);
-            say_away(l, f, named);
-        } else if (n->is_stopping) {
-            f = finding_add(l, FINDING_NODE_STOPPING);
-            f->node = n->node;
-            finding_says(f, "node %u is shutting down", n->node);
-            finding_remedy(f, "restart it once it has stopped: oneid-node -c FILE -n %u", n->node);
-        }
-    }
-}
-
-/* Finds a node that only some routers reach. */
-static void check_links(struct look *l)
-{
-    for (size_t i = 0; i < l->v->n_routers; i++) {
-        const struct router_state *r = &l->v->routers[i];
-        for (size_t k = 0; r->status && k < r->status->n_nodes; k++) {
-            const struct oneid_node *n = r->status->nodes[k];
-            if (n->answers || !cluster_status_node(l->v, n->node))
-                continue;
-            struct finding *f = finding_add(l, FINDING_NODE_CUT_OFF);
-            f->node = n->node;
-            f->router = (uint16_t)(i + 1);
-            finding_says(f, "router %s does not reach node %u, which others reach: %.80s",
-                         r->endpoint, n->node, n->text);
-            finding_remedy(f, "check the network between the two, and the node's address in the "
-                              "router's cluster file");
-        }
     }
 }
 
@@ -211,24 +144,19 @@ static void check_served(struct look *l, uint16_t shard)
 
 static void no_leader(struct look *l, uint16_t shard)
 {
-    size_t n_here = 0, n_wanted = 0;
-    for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_replica *r =
-            cluster_status_replica(cluster_status_node(l->v, l->any->nodes[i]->node), shard);
-        n_here += r != NULL;
-        n_wanted = r ? r->wanted_voters : n_wanted;
-    }
+    struct majority m;
+    majority_of(l->v, shard, &m);
     struct finding *f = finding_add(l, FINDING_NO_LEADER);
     f->shard = mark_of_shard(shard);
     finding_says(f, "shard %u has no leader: it serves nothing", shard);
-    if (n_here == 0)
-        finding_remedy(f, "start the nodes that hold it: none of them answers");
-    else if (2 * n_here <= n_wanted)
-        finding_remedy(f, "start its nodes: %zu of %zu replicas answer, a majority is needed",
-                       n_here, n_wanted);
+    if (m.n_voters == 0)
+        finding_remedy(f, "none of its nodes answers: see the findings on them. If they cannot "
+                          "return: " MAJORITY_RESTORE);
+    else if (majority_is_lost(&m))
+        majority_advise(&m, f->remedy, sizeof f->remedy);
     else
         finding_remedy(f, "an election takes about 2 s; if this persists, the nodes do not reach "
-                          "each other: see `role` in their logs");
+                          "each other: see `role` and `link_refused` in their logs");
 }
 
 /* True while a node task changes the shard's replicas. A blocked task is a separate finding. */
@@ -367,7 +295,7 @@ static void check_shard(struct look *l, uint16_t shard)
 /* Covers every shard that any process knows. */
 static void check_shards(struct look *l)
 {
-    uint32_t n = l->v->config ? l->v->config->n_shards : 0;
+    uint32_t n = l->v->config ? l->v->config->n_shards : l->map ? (uint32_t)l->map->n_shards : 0;
     for (size_t i = 0; i < l->any->n_nodes; i++) {
         const struct oneid_node *node = cluster_status_node(l->v, l->any->nodes[i]->node);
         for (size_t k = 0; node && k < node->n_replicas; k++) {
@@ -404,8 +332,8 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
                 n->node);
         else
             finding_remedy(f,
-                           "no other node has a copy: restore all nodes from the same backup, "
-                           "never node %u alone (docs/recovery.md)",
+                           "no other node has a copy: restore the cluster from a backup, never "
+                           "node %u alone: " MAJORITY_RESTORE,
                            n->node);
     } else if (r->checkpoint_fails) {
         f = finding_add(l, FINDING_DISK_FULL);
@@ -500,7 +428,7 @@ static size_t list_processes(const struct look *l, struct process *list)
     for (size_t i = 0; i < l->v->n_routers; i++) {
         const struct router_state *r = &l->v->routers[i];
         const struct oneid_router *self = r->status ? r->status->router : NULL;
-        if (!self)
+        if (!self || router_state_waits(r))
             continue;
         list[n] = (struct process){.router = (uint16_t)(i + 1),
                                    .clock_ms = self->wall_ms - r->heard_ms,
@@ -627,24 +555,35 @@ static void check_agreement(struct look *l)
     free(list);
 }
 
+static void check_cluster(struct look *l)
+{
+    check_router_releases(l);
+    health_check_nodes(l);
+    health_check_links(l);
+    if (health_is_forming(l))
+        return; /* it has no shards yet */
+    check_shards(l);
+    check_insides(l);
+    health_check_map(l);
+    health_check_webhooks(l);
+    health_check_replicas(l);
+    check_agreement(l);
+}
+
 void health_check(const struct cluster_status *v, const struct cluster_status *before,
                   struct findings *out)
 {
+    struct reporters *reporters = alloc_or_abort(sizeof *reporters);
     struct look l = {.v = v,
                      .before = before,
                      .any = cluster_status_any(v),
                      .map = cluster_status_map(v),
+                     .reporters = reporters,
                      .out = out};
-    check_routers(&l);
-    if (!l.any)
-        return; /* no data for the other checks */
-    check_router_releases(&l);
-    check_nodes(&l);
-    check_links(&l);
-    check_shards(&l);
-    check_insides(&l);
-    health_check_map(&l);
-    health_check_webhooks(&l);
-    health_check_replicas(&l);
-    check_agreement(&l);
+    reporters_list(v, reporters);
+    health_check_routers(&l);
+    health_check_keys(&l);
+    if (l.any)
+        check_cluster(&l);
+    free(reporters);
 }

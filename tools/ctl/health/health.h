@@ -42,6 +42,17 @@
     X(WEBHOOK_REFUSED, "webhook_refused")                                                          \
     X(WEBHOOK_SET_ASIDE, "webhook_set_aside")                                                      \
     X(NODE_NOT_ADDED, "node_not_added")                                                            \
+    X(ROUTER_WAITS, "router_waits")                                                                \
+    X(ROUTER_REFUSES, "router_refuses")                                                            \
+    X(CLUSTER_WAITS, "cluster_waits")                                                              \
+    X(CLUSTER_FILE_DIFFERS, "cluster_file_differs")                                                \
+    X(OTHER_CLUSTER, "other_cluster")                                                              \
+    X(GENERATION_DIFFERS, "generation_differs")                                                    \
+    X(KEY_NOT_LISTED, "key_not_listed")                                                            \
+    X(KEY_REFUSED, "key_refused")                                                                  \
+    X(HANDSHAKE_FAILS, "handshake_fails")                                                          \
+    X(ADDRESS_REFUSED, "address_refused")                                                          \
+    X(KEYS_DAMAGED, "keys_damaged")                                                                \
     X(RELEASE_TOO_OLD, "release_too_old")
 
 enum finding_kind {
@@ -68,16 +79,23 @@ struct finding {
     enum finding_kind kind;
     uint16_t shard, node, router; /* `router`: index + 1; `shard`: number + 1; 0: not applicable */
     enum finding_fix fix;
-    char what[256];
-    char remedy[256];
+    char what[512];
+    char remedy[512];
+};
+
+/* Not a finding: the cluster works, and scripts that wait for `check` must go on. */
+enum warning_kind {
+    WARNING_SOURCE_NOT_PUBLIC,
+    WARNING_KEYS_DIFFER,
+    WARNING_KEY_UNUSED,
+    WARNING_KINDS
 };
 
 struct findings {
     struct finding *list;
     size_t n, cap;
-    /* Sources that should be public, with ", " between them. A warning, not a finding: the cluster
-     * works, and scripts that wait for `check` must go on. Only health_look sets it. */
-    char exposed[1024];
+    /* The names that each warning is about, with ", " between them. Only health_look sets them. */
+    char warned[WARNING_KINDS][1024];
 };
 void findings_close(struct findings *f);
 
@@ -89,8 +107,10 @@ void health_check(const struct cluster_status *v, const struct cluster_status *b
  * becomes `again`, and the caller must check once more. */
 bool findings_confirm(struct findings *f, struct findings *again);
 
-/* Collects the gateways' reports into `f->exposed`. */
-void health_note_exposed(const struct cluster_status *v, struct findings *f);
+/* Fills `f->warned`. */
+void warnings_note(const struct cluster_status *v, struct findings *f);
+void warnings_emit(struct emit *e, const struct findings *f);
+void warnings_show(const struct findings *f);
 
 /* Does a gateway deliver the webhook of this bookmark, or is one about to? Fills `s` if so. */
 bool webhook_is_attended(const struct oneid_bookmark *b, struct webhook_state *s);

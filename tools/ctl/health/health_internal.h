@@ -3,18 +3,42 @@
 #define HEALTH_INTERNAL_H
 
 #include "health.h"
+#include "reporters.h"
 
 /* The input and output of one health check. */
 struct look {
     const struct cluster_status *v, *before;
     const struct oneid_reports *any; /* names the nodes */
     const struct oneid_map *map;     /* NULL: no router shows one */
+    const struct reporters *reporters;
     struct findings *out;
 };
 
 struct finding *finding_add(struct look *l, enum finding_kind kind);
 void finding_says(struct finding *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void finding_remedy(struct finding *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* --- health_nodes.c --- */
+/* Routers and nodes that do not answer or do not serve. */
+void health_check_routers(struct look *l);
+void health_check_nodes(struct look *l);
+/* True if nodes wait to found the cluster, and none serves. */
+bool health_is_forming(const struct look *l);
+
+/* --- health_links.c --- */
+/* Processes that run, but are kept apart by keys, addresses or cluster files. */
+void health_check_links(struct look *l);
+
+/* --- health_keys.c --- */
+void health_check_keys(struct look *l);
+void health_warn_of_keys(const struct cluster_status *v, struct findings *f);
+
+/* --- health_sources.c --- */
+void health_warn_of_sources(const struct cluster_status *v, struct findings *f);
+
+/* --- warnings.c --- */
+/* Adds a name to the warning, once, if it fits. */
+void warning_add(struct findings *f, enum warning_kind kind, struct bytes name);
 
 /* --- health_replicas.c --- */
 void health_check_replicas(struct look *l);

@@ -18,14 +18,13 @@ static void task_waits(struct look *l, const struct oneid_task *t, uint16_t node
     struct finding *f = finding_add(l, FINDING_TASK_WAITS);
     f->node = node;
     task_describe(t, what, sizeof what);
-    finding_says(f, "task %u (%s) waits with %zu of its shards for node %u, which does not answer",
-                 t->id, what, n_shards, node);
+    finding_says(f, "task %u (%s) waits with %zu of its shards for node %u", t->id, what, n_shards,
+                 node);
     if (t->state == ONEID_TASK_RUNNING)
-        finding_remedy(
-            f, "start it: oneid-node -c FILE -n %u; or cancel the task: oneidctl node cancel %u",
-            node, t->id);
+        finding_remedy(f, "see the finding on node %u; or cancel the task: oneidctl node cancel %u",
+                       node, t->id);
     else
-        finding_remedy(f, "start it: oneid-node -c FILE -n %u", node);
+        finding_remedy(f, "see the finding on node %u", node);
 }
 
 /* Shards that the task still moves and that want this node. */
@@ -120,8 +119,12 @@ static void check_file(struct look *l)
         f->node = c->nodes[i].id;
         finding_says(f, "the cluster file names node %u, which the cluster does not have",
                      c->nodes[i].id);
-        finding_remedy(f, "oneidctl node add %u %.100s; or take it out of the file", c->nodes[i].id,
-                       c->nodes[i].listen);
+        const struct oneid_task *removal = cluster_status_removal(l->v, f->node);
+        if (removal)
+            finding_remedy(f, "task %u has removed it: take it out of the file", removal->id);
+        else
+            finding_remedy(f, "oneidctl node add %u %.100s; or take it out of the file", f->node,
+                           c->nodes[i].listen);
     }
 }
 

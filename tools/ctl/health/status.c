@@ -3,6 +3,7 @@
 #include "cluster_status.h"
 #include "commands.h"
 #include "releases.h"
+#include "reporters.h"
 #include "session.h"
 #include "show.h"
 
@@ -47,17 +48,6 @@ static const char *peer_role_name(enum oneid_role role)
     return NAMES[role];
 }
 
-/* NULL: no map is known, or it does not have the node. */
-static const struct oneid_map_node *place_of(const struct cluster_status *v, uint16_t node)
-{
-    const struct oneid_map *m = cluster_status_map(v);
-    for (size_t i = 0; m && i < m->n_nodes; i++) {
-        if (m->nodes[i]->node == node)
-            return m->nodes[i];
-    }
-    return NULL;
-}
-
 static bool is_running(const struct oneid_task *t)
 {
     return t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
@@ -100,6 +90,8 @@ static void emit_routers(struct emit *e, const struct cluster_status *v)
         emit_object(e, NULL);
         emit_string(e, "endpoint", v->routers[i].endpoint);
         emit_bool(e, "answers", v->routers[i].answers);
+        if (router_state_waits(&v->routers[i]))
+            emit_string(e, "waits", router_state_waits(&v->routers[i]));
         if (v->routers[i].status)
             releases_emit(e, v->routers[i].status->router->release);
         emit_end(e);
@@ -132,7 +124,7 @@ static void emit_nodes(struct emit *e, const struct cluster_status *v)
         emit_object(e, NULL);
         emit_unsigned(e, "node", any->nodes[i]->node);
         emit_bool(e, "up", n != NULL);
-        const struct oneid_map_node *place = place_of(v, any->nodes[i]->node);
+        const struct oneid_map_node *place = cluster_status_place(v, any->nodes[i]->node);
         if (place) {
             emit_string(e, "endpoint", place->endpoint);
             emit_string(e, "state", node_state_name(place->state));
@@ -149,7 +141,8 @@ static void emit_nodes(struct emit *e, const struct cluster_status *v)
             releases_emit(e, n->release);
             emit_unsigned(e, "rules", n->rules);
         } else {
-            emit_string(e, "text", any->nodes[i]->text);
+            const char *why = reporters_why_silent(any, any->nodes[i]);
+            emit_string(e, "text", why ? why : any->nodes[i]->text);
         }
         emit_end(e);
     }
@@ -262,7 +255,14 @@ static void show_generation(uint32_t generation)
 static void show_node(const struct cluster_status *v, const struct oneid_node *named)
 {
     const struct oneid_node *n = cluster_status_node(v, named->node);
-    const struct oneid_map_node *place = place_of(v, named->node);
+    const struct oneid_map_node *place = cluster_status_place(v, named->node);
+    const char *why = cluster_status_is_idle(v, named->node)
+                          ? "is drained and stopped"
+                          : reporters_why_silent(cluster_status_any(v), named);
+    if (!n && why) {
+        (void)printf("node    %-4u %s\n", named->node, why);
+        return;
+    }
     if (!n) {
         (void)printf("node    %-4u does not answer: %s%s%s\n", named->node, named->text,
                      place ? ", at " : "", place ? place->endpoint : "");
@@ -330,11 +330,14 @@ static void show_tasks(const struct cluster_status *v)
 
 static void show_router(const struct router_state *r)
 {
-    if (r->status)
+    if (router_state_waits(r))
+        (void)printf("router  %s  serves nothing: %s\n", r->endpoint, router_state_waits(r));
+    else if (r->status)
         (void)printf("router  %s  answers, release %s\n", r->endpoint,
                      releases_name(r->status->router->release));
     else
-        (void)printf("router  %s  does not answer\n", r->endpoint);
+        (void)printf("router  %s  %s\n", r->endpoint,
+                     r->is_denied ? "refuses oneidctl" : "does not answer");
 }
 
 static void show_gateway(const struct cluster_status *v, const struct cluster_gateway *g)
@@ -400,7 +403,7 @@ static int judge(const struct cluster_status *v)
         if (!r->answers)
             complain("router %s: %s", r->endpoint, r->text);
         else if (!r->serves)
-            complain("router %s: not every shard answers", r->endpoint);
+            complain("router %s: not every shard answers; oneidctl check says why", r->endpoint);
     }
     return EXIT_PROBLEM;
 }

@@ -1,6 +1,7 @@
 /* up, down, ps: the processes of this machine. */
 #include "admin/keygen.h"
 #include "commands.h"
+#include "health/majority.h"
 #include "here.h"
 #include "interrupt.h"
 #include "session.h"
@@ -18,12 +19,14 @@
 #include <unistd.h>
 
 enum { SERVING_MS = 120000, PING_MS = 1000, LOG_LINES = 15, LINE_SIZE = 1100 };
+enum { DAMAGED_PINGS = 3 }; /* damaged replicas get this long to fetch a sound state */
 
 struct start {
     const struct options *o;
     const struct cluster_config *config;
     struct processes here;
     bool is_spread;    /* other machines have processes too */
+    bool is_damaged;   /* some files are; that is no reason to stop the rest */
     msec_t end_ms;     /* monotonic */
     char awaited[300]; /* what is still missing, for the message at the deadline */
 };
@@ -91,6 +94,15 @@ static void show_log(const struct process *p, const char *what)
 
 /* --- up --- */
 
+static bool has_other_node(struct start *s, const struct process *gone)
+{
+    for (struct process *p = s->here.list; p < s->here.list + s->here.n; p++) {
+        if (p != gone && p->kind == PROCESS_NODE && process_look(p) == PROCESS_RUNS)
+            return true;
+    }
+    return false;
+}
+
 /* False: it is no use to wait any longer, and the reason was reported. */
 static bool may_wait(struct start *s)
 {
@@ -99,10 +111,13 @@ static bool may_wait(struct start *s)
         return false;
     }
     for (struct process *p = s->here.list; p < s->here.list + s->here.n; p++) {
-        if (p->is_child && process_look(p) == PROCESS_GONE) {
-            show_log(p, "has exited");
+        if (!p->is_child || process_look(p) != PROCESS_GONE)
+            continue;
+        show_log(p, "has exited");
+        if (!has_logged(p, " code=CORRUPT ") || !has_other_node(s, p))
             return false;
-        }
+        p->is_child = false;
+        s->is_damaged = true;
     }
     if (clock_mono_ms() >= s->end_ms) {
         complain("%s; --deadline MS allows more time", s->awaited);
@@ -136,7 +151,7 @@ static bool wait_for_process(struct start *s, const struct process *p)
 {
     (void)snprintf(s->awaited, sizeof s->awaited, "%s does not serve in time: see %s/%s.log",
                    p->name, p->data, p->name);
-    while (!has_logged(p, " serving pid=")) {
+    while (p->is_child && !has_logged(p, " serving pid=")) {
         if (has_logged(p, " cluster_file_differs ")) {
             show_log(p, "cannot join the other nodes");
             return false;
@@ -149,6 +164,25 @@ static bool wait_for_process(struct start *s, const struct process *p)
     return true;
 }
 
+/* Reports the shards that have no majority because of damaged states. */
+static bool find_damage(const struct start *s, const struct options *o)
+{
+    static struct cluster_status v; /* large */
+    struct majority m;
+    bool found = false;
+    (void)cluster_status_open(&v, o, false);
+    for (uint16_t shard = 0; shard < s->config->n_shards; shard++) {
+        majority_of(&v, shard, &m);
+        if (m.damaged.n == 0 || !majority_is_lost(&m))
+            continue;
+        complain("shard %u does not serve: its state is damaged on %s", shard,
+                 node_set_names(&m.damaged).text);
+        found = true;
+    }
+    cluster_status_close(&v);
+    return found;
+}
+
 static bool wait_for_router(struct start *s, const struct process *p)
 {
     struct options o = *s->o;
@@ -157,7 +191,7 @@ static bool wait_for_router(struct start *s, const struct process *p)
     o.n_routers = 1;
     o.deadline_ms = PING_MS;
     bool ok = session_open(&session, &o) == EXIT_OK, is_done = false;
-    while (ok && !is_done) {
+    for (int pings = 1; ok && !is_done && !s->is_damaged; pings++) {
         struct oneid_result *r = oneid_wait(oneid_ping(session.client, PING_MS));
         bool is_denied = oneid_result_code(r) == ONEID_ERR_DENIED; /* no reason to stop a cluster */
         if (is_denied)
@@ -166,6 +200,8 @@ static bool wait_for_router(struct start *s, const struct process *p)
         (void)snprintf(s->awaited, sizeof s->awaited, "the shards do not answer through %s: %s",
                        p->name, oneid_result_text(r));
         oneid_result_free(r);
+        if (!is_done && pings % DAMAGED_PINGS == 0)
+            s->is_damaged = find_damage(s, &o);
         ok = is_done || may_wait(s);
     }
     session_close(&session);
@@ -217,6 +253,10 @@ static int start_all(struct start *s)
     interrupt_catch();
     if (!start_missing(s) || !wait_until_serving(s)) {
         undo(&s->here);
+        return EXIT_PROBLEM;
+    }
+    if (s->is_damaged) {
+        complain("the other shards and processes go on; oneidctl check names the remedy");
         return EXIT_PROBLEM;
     }
     (void)printf("logs and pid files: %s\n%s\n", s->config->data,

@@ -51,6 +51,9 @@ void store_close(struct store *s);
 
 /* The applied index in the files (0: none yet); store_release_frozen updates it. */
 uint64_t store_durable_index(const struct store *s);
+/* The name of the base or of its runs, if the folder lacked it at the opening; else "". That is
+ * normal for a new state or base, and explains a state that is older than its log. */
+const char *store_absent_file(const struct store *s);
 
 /* Is there a value? `*value` borrows: valid until the same key is written or deleted, or until the
  * next store_return_values, store_freeze, store_release_frozen or store_refresh. In a callback of

@@ -10,6 +10,7 @@
 #include <cluster/config.h>
 #include <proto/budget.h>
 #include <proto/role.h>
+#include <proto/status.h>
 
 #define ROUTER_NO_KEY UINT32_MAX /* of all clients on a plain net */
 
@@ -56,6 +57,8 @@ struct router_ports {
     void (*name_key)(void *ctx, const struct router_client *c, struct router_key_name *out);
     /* The core takes the grant. */
     struct key_terms (*key_terms)(void *ctx, const struct router_client *c);
+    /* As net_setup (net/setup.h). The port may be NULL. */
+    Oneid__V1__StatusSetup *(*setup)(void *ctx, struct arena *arena);
 
     /* Appends a line to the audit log. Returns 0, or an errno. */
     int (*audit)(void *ctx, struct bytes line, enum audit_sync sync);

@@ -68,7 +68,7 @@ enum error_code router_open(const struct router_options *o, struct router_time n
 void router_close(struct router *r);
 
 void router_begin_turn(struct router *r, struct router_time now);
-/* Messages are borrowed, and may be any bytes. Only while router_is_listening. */
+/* Messages are borrowed, and may be any bytes. Only while router_takes_messages. */
 void router_on_client(struct router *r, const struct router_client *from, struct bytes message);
 /* The connection has closed. */
 void router_on_gone(struct router *r, const struct router_client *gone);
@@ -83,6 +83,9 @@ msec_t router_end_turn(struct router *r);
 
 /* False: the router is not ready; clients' messages must wait. */
 bool router_is_listening(const struct router *r);
+/* Also true once it has lacked a map for a second. It then answers STATUS, so that an operator
+ * learns the cause, and sends all other requests to the next router. */
+bool router_takes_messages(const struct router *r);
 /* The generation that a restore has begun since the router's map; 0: none. All that the router
  * knows is then wrong, and no node takes its commands. Close it, and open one of that generation.
  */

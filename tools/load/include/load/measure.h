@@ -9,7 +9,8 @@
 #include <load/series.h>
 #include <oneid/oneid.h>
 
-enum { MEASURE_CODES = ONEID_ERR_INTERNAL + 1 };
+/* test_load fails if the library names a later code. */
+enum { MEASURE_CODES = ONEID_ERR_SHORT + 1 };
 
 /* The answered requests of one kind. */
 struct tally {

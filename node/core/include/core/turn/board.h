@@ -55,6 +55,7 @@ struct shard_metrics {
     metric in_flight;      /* entries submitted and not committed */
     metric sends_held;     /* messages to others that wait for the disk */
     metric unscrubbed_s;   /* age of the oldest erasure that its files may still hold */
+    metric live_voters;    /* at the leader: those heard within an election timeout */
     metric is_quiet;       /* 1: beats stand in for its Raft heartbeats */
     metric events, duplicates, merges, refused_links, profiles, identities; /* of the state */
 };
@@ -116,6 +117,7 @@ const struct cluster_map *board_hold_map(struct board *b);
 void board_release_map(const struct cluster_map *map);
 
 void board_put_members(struct board *b, const struct members *m);
+void board_read_members(struct board *b, struct members *out);
 /* The newest folder of a node; 0: not heard of. */
 folder_id board_folder_of(struct board *b, node_id node);
 /* The folder with which a node founded the cluster; 0: this node is no founder. */

@@ -1,0 +1,158 @@
+/* Health findings about routers and nodes that do not answer, or do not serve. */
+#include "health_internal.h"
+#include "majority.h"
+
+/* --- routers --- */
+
+static bool answers_any_node(const struct look *l)
+{
+    for (size_t i = 0; l->any && i < l->any->n_nodes; i++) {
+        if (cluster_status_node(l->v, l->any->nodes[i]->node))
+            return true;
+    }
+    return false;
+}
+
+void health_check_routers(struct look *l)
+{
+    for (size_t i = 0; i < l->v->n_routers; i++) {
+        const struct router_state *r = &l->v->routers[i];
+        struct finding *f;
+        if (r->is_denied) {
+            f = finding_add(l, FINDING_ROUTER_REFUSES);
+            finding_says(f, "router %s runs, but refuses oneidctl: %s", r->endpoint, r->text);
+            finding_remedy(f, "use a key of its list (--key FILE); run oneidctl key check here and "
+                              "on its machine, and give both the same list");
+        } else if (!r->answers) {
+            f = finding_add(l, FINDING_ROUTER_AWAY);
+            finding_says(f, "router %s does not answer: %.120s", r->endpoint, r->text);
+            finding_remedy(f, "start it: oneid-router -c FILE -r ID; if it runs, see its log "
+                              "(map_refused, refused_messages)");
+        } else if (router_state_waits(r) && answers_any_node(l)) { /* else nodes are the cause */
+            f = finding_add(l, FINDING_ROUTER_WAITS);
+            finding_says(f, "router %s serves nothing: %s", r->endpoint, router_state_waits(r));
+            finding_remedy(f, "it needs a node of its own cluster, and none of another: compare "
+                              "its cluster file with theirs, and see map_refused in its log");
+        } else {
+            continue;
+        }
+        f->router = (uint16_t)(i + 1);
+    }
+}
+
+/* --- nodes --- */
+
+bool health_is_forming(const struct look *l)
+{
+    bool any_forms = false;
+    for (size_t i = 0; i < l->any->n_nodes; i++)
+        any_forms |= cluster_status_heard(l->v, l->any->nodes[i]->node) != NULL;
+    return any_forms && !l->map && !answers_any_node(l);
+}
+
+/* True if a router knows why it has no connection; health_links.c reports that. */
+static bool is_kept_out(const struct look *l, uint16_t node)
+{
+    for (size_t i = 0; i < l->reporters->n; i++) {
+        const struct reporter *r = &l->reporters->list[i];
+        if (r->router && setup_link(r->setup, node))
+            return true;
+    }
+    return false;
+}
+
+/* NULL: a node task could move its replicas. */
+static const char *last_resort(const struct look *l, uint16_t node)
+{
+    const char *way = NULL;
+    struct majority m;
+    for (size_t i = 0; i < l->map->n_shards; i++) {
+        if (!majority_is_needed(l->map->shards[i], node))
+            continue;
+        majority_of(l->v, l->map->shards[i]->shard, &m);
+        if (majority_is_lost(&m) && m.n_usable == 0)
+            return MAJORITY_RESTORE;
+        way = majority_is_lost(&m) ? MAJORITY_SALVAGE : way;
+    }
+    return way;
+}
+
+#define START_IT "start it: oneid-node -c FILE -n %u; if it runs, see its log"
+
+static void advise_on_away(const struct look *l, struct finding *f)
+{
+    const struct oneid_task *task = cluster_status_removal(l->v, f->node);
+    const char *way = l->map ? last_resort(l, f->node) : NULL;
+    if (!l->map)
+        finding_remedy(f, START_IT, f->node);
+    else if (way)
+        finding_remedy(f,
+                       START_IT "; no node can be replaced or removed while a shard lacks its "
+                                "majority, so if too few can return: %s",
+                       f->node, way);
+    else if (task && task->state == ONEID_TASK_RUNNING)
+        finding_remedy(f, "none: task %u is removing it; see oneidctl node task %u --wait",
+                       task->id, task->id);
+    else
+        finding_remedy(f,
+                       START_IT "; if it is lost permanently: oneidctl node replace %u NEW "
+                                "ENDPOINT, or oneidctl node remove %u",
+                       f->node, f->node, f->node);
+}
+
+static void say_away(struct look *l, const struct oneid_node *named)
+{
+    const struct oneid_map_node *place = cluster_status_place(l->v, named->node);
+    bool is_founder = health_is_forming(l);
+    struct finding *f = finding_add(l, is_founder ? FINDING_CLUSTER_WAITS : FINDING_NODE_AWAY);
+    f->node = named->node;
+    if (is_founder) {
+        finding_says(f, "a new cluster waits for node %u, which does not answer: %.80s", f->node,
+                     named->text);
+        finding_remedy(f, START_IT "; a cluster begins once all nodes of its file have met",
+                       f->node);
+        return;
+    }
+    finding_says(f, "node %u does not answer: %.80s%s%.80s", f->node, named->text,
+                 place ? ", at " : "", place ? place->endpoint : "");
+    advise_on_away(l, f);
+}
+
+/* Finds a node that only some routers reach. */
+static void check_reach(struct look *l, size_t router)
+{
+    const struct router_state *r = &l->v->routers[router];
+    for (size_t k = 0; r->status && k < r->status->n_nodes; k++) {
+        const struct oneid_node *n = r->status->nodes[k];
+        if (n->answers || !cluster_status_node(l->v, n->node) ||
+            cluster_status_is_idle(l->v, n->node) || setup_link(r->status->router->setup, n->node))
+            continue;
+        struct finding *f = finding_add(l, FINDING_NODE_CUT_OFF);
+        f->node = n->node;
+        f->router = (uint16_t)(router + 1);
+        finding_says(f, "router %s does not reach node %u, which others reach: %.80s", r->endpoint,
+                     n->node, n->text);
+        finding_remedy(f, "check the network between the two, and the node's address in the "
+                          "router's cluster file");
+    }
+}
+
+void health_check_nodes(struct look *l)
+{
+    for (size_t i = 0; i < l->any->n_nodes; i++) {
+        const struct oneid_node *named = l->any->nodes[i];
+        const struct oneid_node *n = cluster_status_heard(l->v, named->node);
+        if (cluster_status_is_idle(l->v, named->node))
+            continue;
+        if (!n && !is_kept_out(l, named->node)) {
+            say_away(l, named);
+        } else if (n && n->is_stopping) {
+            struct finding *f = finding_add(l, FINDING_NODE_STOPPING);
+            f->node = n->node;
+            finding_says(f, "node %u is shutting down", n->node);
+            finding_remedy(f, "restart it once it has stopped: oneid-node -c FILE -n %u", n->node);
+        }
+    }
+    for (size_t i = 0; i < l->v->n_routers; i++)
+        check_reach(l, i);
+}

@@ -1,0 +1,33 @@
+/* The routers and nodes that have reported their setup, as one list. */
+#ifndef CTL_REPORTERS_H
+#define CTL_REPORTERS_H
+
+#include "cluster_status.h"
+
+struct reporter {
+    uint16_t node, router; /* one is set; router: index + 1 */
+    char name[24];         /* "node 2", "router 1" */
+    const char *endpoint;  /* "": not known */
+    const struct oneid_setup *setup;
+};
+
+/* Borrows from the cluster status. */
+struct reporters {
+    struct reporter list[CLUSTER_ROUTERS_MAX + CLUSTER_NODES_MAX];
+    size_t n;
+};
+
+/* Some of them, for a text: "router 1, node 2, node 3, node 4 and 5 more". Zeroed: none. */
+struct roll {
+    char text[128];
+    size_t n, named_len;
+};
+
+void reporters_list(const struct cluster_status *v, struct reporters *out);
+void roll_add(struct roll *r, const char *name);
+/* The process's trouble with this node. NULL: none. `s` may be NULL. */
+const struct oneid_link *setup_link(const struct oneid_setup *s, uint16_t node);
+/* Why a node of `status` gave none, as words after its name. NULL: it just does not answer. */
+const char *reporters_why_silent(const struct oneid_reports *status, const struct oneid_node *n);
+
+#endif

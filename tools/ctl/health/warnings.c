@@ -1,0 +1,71 @@
+/* Warnings: collecting and printing them. */
+#include "health_internal.h"
+
+#include <stdio.h>
+
+static const struct {
+    const char *name, *text, *remedy;
+} WARNINGS[WARNING_KINDS] = {
+    [WARNING_SOURCE_NOT_PUBLIC] =
+        {"source_not_public",
+         "browsers use the keys of these sources, so anybody can write for any person: ",
+         "give their lines public: true and a list write; see docs/public-keys.md"},
+    [WARNING_KEYS_DIFFER] = {"keys_differ",
+                             "these have another list of allowed keys than this machine, so they "
+                             "may trust a revoked key or lack a new one: ",
+                             "compare oneidctl key list on the machines, and copy the right list "
+                             "to all of them"},
+    [WARNING_KEY_UNUSED] = {"key_unused",
+                            "these keys reach all data, but are of no process of the cluster: ",
+                            "oneidctl key revoke NAME, and copy the list to all machines"}};
+
+static bool has_name(const char *list, struct bytes name)
+{
+    for (size_t n; *list; list += n + strspn(list + n, ", ")) {
+        n = strcspn(list, ",");
+        if (bytes_equal(bytes_of(list, n), name))
+            return true;
+    }
+    return false;
+}
+
+void warning_add(struct findings *f, enum warning_kind kind, struct bytes name)
+{
+    char *list = f->warned[kind];
+    size_t len = strlen(list), size = sizeof f->warned[kind];
+    if (len + 2 + name.len < size && !has_name(list, name))
+        (void)snprintf(list + len, size - len, "%s%.*s", len ? ", " : "", (int)name.len,
+                       (const char *)name.data);
+}
+
+void warnings_note(const struct cluster_status *v, struct findings *f)
+{
+    health_warn_of_sources(v, f);
+    health_warn_of_keys(v, f);
+}
+
+void warnings_emit(struct emit *e, const struct findings *f)
+{
+    char text[2 * sizeof f->warned[0]];
+    emit_array(e, "warnings");
+    for (size_t i = 0; i < WARNING_KINDS; i++) {
+        if (!f->warned[i][0])
+            continue;
+        (void)snprintf(text, sizeof text, "%s%.1023s", WARNINGS[i].text, f->warned[i]);
+        emit_object(e, NULL);
+        emit_string(e, "warning", WARNINGS[i].name);
+        emit_string(e, "text", text);
+        emit_string(e, "remedy", WARNINGS[i].remedy);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+void warnings_show(const struct findings *f)
+{
+    for (size_t i = 0; i < WARNING_KINDS; i++) {
+        if (f->warned[i][0])
+            (void)printf("warning: %s: %s%s\n    remedy: %s\n", WARNINGS[i].name, WARNINGS[i].text,
+                         f->warned[i], WARNINGS[i].remedy);
+    }
+}
