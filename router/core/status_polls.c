@@ -56,6 +56,18 @@ static const char *why_it_waits(const struct status_polls *s)
     return s->turn->now < m->refused_until ? m->refusal : "no node has given it a cluster map";
 }
 
+static void add_outdated_nodes(const struct nodes *ns, struct arena *arena,
+                               Oneid__V1__StatusSetup *setup)
+{
+    for (const struct linked_node *n = ns->all; n < ns->all + ns->n; n++) {
+        if (n->is_up && n->is_outdated)
+            status_add_link(&setup->links, &setup->n_links, arena, n->id,
+                            ONEID__V1__STATUS_TROUBLE__STATUS_OTHER_RESTORE,
+                            "has a folder from before this cluster's restore: stop it, and start "
+                            "it with an empty folder if it is still wanted");
+    }
+}
+
 static void put_self(const struct status_polls *s, struct buf *out)
 {
     const struct catalogue *c = s->schemas->catalogue;
@@ -81,6 +93,8 @@ static void put_self(const struct status_polls *s, struct buf *out)
     self.waits = binary_of_bytes(bytes_of_str(why_it_waits(s)));
     if (s->turn->o.ports->setup)
         self.setup = s->turn->o.ports->setup(s->turn->o.ctx, &arena);
+    if (self.setup)
+        add_outdated_nodes(s->nodes, &arena, self.setup);
     listing_own(s->listing, &ignored);
     set_ignored(&self, ignored_rows(&ignored, &arena));
     for (size_t i = 0; i < self.n_gateways; i++)

@@ -122,6 +122,20 @@ static void test_the_odd_cluster_file_name_or_restore_is_named(void **state)
     assert_has(found(w, NULL, 1, FINDING_GENERATION_DIFFERS).remedy, "node 3 is foreign: stop it");
 }
 
+static void test_a_node_from_before_the_restore_is_not_away(void **state)
+{
+    struct world *w = *state;
+    struct findings all = {0};
+    lose(w, 2);
+    trouble(NODES, 3, ONEID_OTHER_RESTORE);
+    assert_int_equal(first_of(w, FINDING_GENERATION_DIFFERS).node, 3);
+    health_check(&w->cluster_status, NULL, &all);
+    for (size_t i = 0; i < all.n; i++)
+        assert_true(all.list[i].kind != FINDING_NODE_AWAY &&
+                    all.list[i].kind != FINDING_HANDSHAKE_FAILS);
+    findings_close(&all);
+}
+
 static void test_routers_that_run_are_not_away(void **state)
 {
     struct world *w = *state;
@@ -288,6 +302,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_a_new_cluster_names_its_missing_founder),
         T(test_the_odd_cluster_file_name_or_restore_is_named),
+        T(test_a_node_from_before_the_restore_is_not_away),
         T(test_routers_that_run_are_not_away),
         T(test_a_node_that_keys_keep_out_is_not_away),
         T(test_an_address_outside_the_running_network),

@@ -5,6 +5,7 @@
 #include <base/alloc.h>
 #include <base/clock.h>
 #include <base/hash.h>
+#include <cluster/generation.h>
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -515,14 +516,17 @@ static uint64_t epoch_before(const struct look *l)
 static void check_maps(struct look *l, const struct process *list, size_t n)
 {
     uint64_t due = epoch_before(l), newest = newest_epoch(list, n);
+    uint64_t start = generation_start(generation_of_epoch(newest));
     const struct process *first = NULL; /* with the newest map */
     for (size_t i = 0; i < n; i++) {
         if (list[i].map_epoch >= (due ? due : newest))
             continue;
         struct finding *f = add_about(l, FINDING_MAP_BEHIND, &list[i]);
-        finding_says(f,
-                     "%s has the cluster map of epoch %" PRIu64 ", there is one of epoch %" PRIu64,
-                     list[i].name, list[i].map_epoch, newest);
+        finding_says(f, "%s has the cluster map of epoch %u%s, there is one of epoch %u",
+                     list[i].name, epoch_number(list[i].map_epoch),
+                     list[i].map_epoch && list[i].map_epoch < start ? " from before the restore"
+                                                                    : "",
+                     epoch_number(newest));
         finding_remedy(f, "nodes and routers exchange newer maps automatically; if this persists, "
                           "check its log and its network");
     }
@@ -534,8 +538,8 @@ static void check_maps(struct look *l, const struct process *list, size_t n)
         if (list[i].map == first->map)
             continue;
         struct finding *f = add_about(l, FINDING_MAP_DIFFERS, &list[i]);
-        finding_says(f, "%s has another cluster map of epoch %" PRIu64 " than %s", list[i].name,
-                     newest, first->name);
+        finding_says(f, "%s has another cluster map of epoch %u than %s", list[i].name,
+                     epoch_number(newest), first->name);
         finding_remedy(f,
                        "the cluster files that they were founded with name other nodes or shards: "
                        "give both the same, and restart the one that is wrong");

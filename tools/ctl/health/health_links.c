@@ -57,6 +57,8 @@ static enum finding_kind kind_of(const struct look *l, const struct reporter *wh
         return FINDING_KEY_NOT_LISTED;
     if (link->trouble == ONEID_KEY_REFUSED)
         return FINDING_KEY_REFUSED;
+    if (link->trouble == ONEID_OTHER_RESTORE)
+        return FINDING_GENERATION_DIFFERS; /* check_founding reports it */
     return is_outside(l, who, link->node) ? FINDING_ADDRESS_REFUSED : FINDING_HANDSHAKE_FAILS;
 }
 
@@ -163,6 +165,22 @@ static bool is_blamed(const struct look *l, uint16_t node, enum oneid_trouble tr
     return by->nodes.n > 0;
 }
 
+/* A router may be the only one that has met the node. */
+static void check_outdated(struct look *l, uint16_t node)
+{
+    for (size_t i = 0; i < l->reporters->n; i++) {
+        const struct reporter *r = &l->reporters->list[i];
+        const struct oneid_link *link = setup_link(r->setup, node);
+        if (!link || link->trouble != ONEID_OTHER_RESTORE)
+            continue;
+        struct finding *f = finding_add(l, FINDING_GENERATION_DIFFERS);
+        f->node = node;
+        finding_says(f, "the folder of node %u is from before the cluster's restore", node);
+        finding_remedy(f, "%s reports: node %u %s", r->name, node, link->text);
+        return;
+    }
+}
+
 static void check_founding(struct look *l, uint16_t node)
 {
     struct objectors by = {.text = ""};
@@ -181,6 +199,7 @@ static void check_founding(struct look *l, uint16_t node)
                      node_set_names(&by.nodes).text);
         finding_remedy(f, "node %u reports: node %u %s", by.nodes.nodes[0], node, by.text);
     } else {
+        check_outdated(l, node);
         return;
     }
     f->node = node;

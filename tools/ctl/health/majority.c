@@ -24,7 +24,7 @@ static bool refuses_router(const struct cluster_status *v, uint16_t node)
 {
     for (const struct router_state *r = v->routers; r < v->routers + v->n_routers; r++) {
         const struct oneid_link *l = r->status ? setup_link(r->status->router->setup, node) : NULL;
-        if (l && l->trouble != ONEID_KEY_UNLISTED)
+        if (l && l->trouble != ONEID_KEY_UNLISTED && l->trouble != ONEID_OTHER_RESTORE)
             return true;
     }
     return false;

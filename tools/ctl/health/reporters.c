@@ -65,6 +65,8 @@ const char *reporters_why_silent(const struct oneid_reports *status, const struc
         return "runs, and waits for other nodes (see oneidctl check)";
     if (!link)
         return NULL;
+    if (link->trouble == ONEID_OTHER_RESTORE)
+        return "has a folder from before the restore (see oneidctl check)";
     return link->trouble == ONEID_KEY_UNLISTED  ? "has no key on the router's list"
            : link->trouble == ONEID_KEY_REFUSED ? "does not allow the router's key"
                                                 : "hangs up on the router (see oneidctl check)";
