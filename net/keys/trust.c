@@ -262,9 +262,10 @@ static void take_repeated(struct parser *p, const struct trusted *t, struct trus
 /* Fails only for what is no fault of this line. */
 static enum error_code take_line(struct parser *p)
 {
-    struct bytes word, line = p->line;
+    struct bytes word;
     struct trusted t = {.line = p->number};
     skip_backup_prefix(p);
+    struct bytes line = p->line;
     if (!find_word(p, &word) || word.data[0] == '#') /* Z85 never begins with a '#' */
         return ERR_OK;
     if (!make_room(p))

@@ -216,6 +216,16 @@ class FailedStartTest(FolderTest):
         self.assertEqual(len(self.servers()), 3)
         self.assertIn(f"shard-1/{runs.name} is missing", self.ctl("check", "--quick", "--deadline", "1000", status=1).stdout)
 
+    def test_a_damaged_log_does_not_stop_the_other_nodes(self):
+        self.init(nodes=2)
+        self.ctl("up")
+        self.ctl("down")
+        for file in (self.folder / "data/node-2/log").iterdir():
+            with file.open("r+b") as f:
+                f.write(b"damage" * 1000)
+        self.assertRegex(self.ctl("up", status=1).stderr, "(?s)node-2 has exited.*CORRUPT.*go on")
+        self.assertEqual(sorted(self.servers()), ["gateway-1", "node-1", "router-1"])
+
     def test_processes_that_ran_before_go_on(self):
         self.init()
         self.ctl("up")

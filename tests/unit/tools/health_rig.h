@@ -49,9 +49,11 @@ struct world {
     } lists;
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): `array` is a member's name */
 #define FILL_LIST(w, array)                                                                        \
     for (size_t at = 0; at < sizeof((w)->array) / sizeof((w)->array[0]); at++)                     \
     (w)->lists.array[at] = &(w)->array[at]
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 static void fill_replica(struct world *w, uint16_t node, uint16_t shard)
 {
@@ -84,7 +86,7 @@ static void fill_router(struct world *w, int r)
 {
     FILL_LIST(w, nodes[r]);
     FILL_LIST(w, shards[r]);
-    for (uint16_t i = 0; i < NODES; i++)
+    for (uint16_t i = 0; i < (uint16_t)NODES; i++)
         w->nodes[r][i] = (struct oneid_node){.node = (uint16_t)(i + 1),
                                              .answers = true,
                                              .text = "",
@@ -103,7 +105,7 @@ static void fill_router(struct world *w, int r)
         (struct oneid_router){.wall_ms = AT, .map_epoch = 1, .map_digest = 11, .schema_digest = 22};
     w->status[r] =
         (struct oneid_reports){.nodes = w->lists.nodes[r], .n_nodes = NODES, .router = &w->self[r]};
-    for (uint16_t s = 0; s < SHARDS; s++)
+    for (uint16_t s = 0; s < (uint16_t)SHARDS; s++)
         w->shards[r][s] = (struct oneid_shard){.shard = s, .reachable = true};
     w->stats[r] = (struct oneid_figures){.shards = w->lists.shards[r], .n_shards = SHARDS};
     w->cluster_status.routers[r] = (struct router_state){.endpoint = r ? "tcp://b:1" : "tcp://a:1",
@@ -120,13 +122,13 @@ static void fill_map(struct world *w)
     FILL_LIST(w, map_nodes);
     FILL_LIST(w, placements);
     w->lists.task = &w->task;
-    for (uint16_t i = 0; i <= NODES; i++) {
+    for (uint16_t i = 0; i <= (uint16_t)NODES; i++) {
         w->map_nodes[i] =
             (struct oneid_map_node){.node = (uint16_t)(i + 1), .endpoint = ENDPOINTS[i]};
         w->named[i] = (struct cluster_node){(node_id)(i + 1), ENDPOINTS[i], "", 0};
     }
-    for (uint16_t s = 0; s < SHARDS; s++) {
-        for (uint16_t i = 0; i < NODES; i++)
+    for (uint16_t s = 0; s < (uint16_t)SHARDS; s++) {
+        for (uint16_t i = 0; i < (uint16_t)NODES; i++)
             w->holders[s][i] = (struct oneid_holder){(uint16_t)(i + 1), true, true};
         w->placements[s] = (struct oneid_placement){
             .shard = s, .holders = w->lists.holders[s], .n_holders = NODES};
@@ -146,8 +148,8 @@ static void fill_map(struct world *w)
 static int setup(void **state)
 {
     struct world *w = calloc(1, sizeof *w);
-    for (uint16_t n = 0; n < NODES; n++)
-        for (uint16_t s = 0; s < SHARDS; s++)
+    for (uint16_t n = 0; n < (uint16_t)NODES; n++)
+        for (uint16_t s = 0; s < (uint16_t)SHARDS; s++)
             fill_replica(w, n, s);
     fill_router(w, 0);
     fill_router(w, 1);
