@@ -220,10 +220,31 @@ static void on_listed(struct follow *f, const struct follow_job *job)
 
 static void on_pruned(struct follow *f)
 {
-    f->bases.phase = BASES_IDLE;
-    f->bases.prune_ms = f->now + PRUNE_MS;
+    struct bases *b = &f->bases;
+    b->needs_room = false;
+    b->prune_ms = f->now + PRUNE_MS;
+    if (b->phase != BASES_PRUNING)
+        return;
+    b->phase = BASES_IDLE;
     if (!f->o.is_following)
         follow_finish(f);
+}
+
+bool bases_make_room(struct follow *f)
+{
+    struct bases *b = &f->bases;
+    b->needs_room = f->o.keep_ms != 0 && f->now >= b->prune_ms;
+    return b->needs_room;
+}
+
+/* While a shard is down, a salvage may be running. A prune would take its copies for remains. */
+static bool are_shards_up(const struct follow *f)
+{
+    for (size_t i = 0; i < f->n_tails; i++) {
+        if (f->tails[i].failing_ms != 0)
+            return false;
+    }
+    return true;
 }
 
 static bool are_logs_followed(const struct follow *f)
@@ -241,7 +262,7 @@ static void choose_work(struct follow *f)
     if (b->newest_id == 0 || f->newest_ms - b->newest_id >= f->o.copy_every_ms) {
         if (are_logs_followed(f))
             begin_base(f);
-    } else if (follow_is_due(f, b->prune_ms)) {
+    } else if (follow_is_due(f, b->prune_ms) && are_shards_up(f)) {
         b->phase = BASES_PRUNING;
     }
 }
@@ -249,8 +270,13 @@ static void choose_work(struct follow *f)
 void bases_step(struct follow *f)
 {
     struct bases *b = &f->bases;
-    if (f->lanes[LANE_BASES] != LANE_FREE || f->now >= f->lease_end_ms ||
-        !follow_is_due(f, b->again_ms))
+    if (f->lanes[LANE_BASES] != LANE_FREE || f->now >= f->lease_end_ms)
+        return;
+    if (b->needs_room && are_shards_up(f)) { /* the restorable time stands still without it */
+        follow_queue(f, FOLLOW_PRUNE)->since_ms = f->newest_ms - f->o.keep_ms;
+        return;
+    }
+    if (!follow_is_due(f, b->again_ms))
         return;
     if (b->phase == BASES_IDLE)
         choose_work(f);

@@ -7,13 +7,10 @@
 
 enum { MAP_MS = 1000, ENDING_MS = 4000, RELEASING_MS = 2000, LOOK_AGAIN_MS = 2000 };
 
-static const char *const JOB_TEXTS[] = {[FOLLOW_GET_ENDS] = "cannot read the archive",
-                                        [FOLLOW_PUT_ROUND] = "cannot store the logs",
-                                        [FOLLOW_LIST] = "cannot list the archive",
-                                        [FOLLOW_COPY] = "cannot copy a shard",
-                                        [FOLLOW_PUT_BASE] = "cannot store the copies",
-                                        [FOLLOW_PRUNE] =
-                                            "the backup is stored, but old ones are not deleted"};
+static const char *const JOB_TEXTS[] = {
+    [FOLLOW_GET_ENDS] = "cannot read the archive", [FOLLOW_PUT_ROUND] = "cannot store the logs",
+    [FOLLOW_LIST] = "cannot list the archive",     [FOLLOW_COPY] = "cannot copy a shard",
+    [FOLLOW_PUT_BASE] = "cannot store the copies", [FOLLOW_PRUNE] = "cannot delete old backups"};
 
 bool follow_is_due(struct follow *f, msec_t at)
 {
@@ -198,8 +195,13 @@ static void note_failed_job(struct follow *f, const struct follow_job *job)
     struct error err = job->error;
     bool is_hopeless =
         job->lane == LANE_LOG && (err.code == ERR_MISMATCH || err.code == ERR_CORRUPT);
+    bool is_write =
+        job->kind == FOLLOW_PUT_ROUND || job->kind == FOLLOW_COPY || job->kind == FOLLOW_PUT_BASE;
+    bool gets_room = is_write && err.code == ERR_DISK_FULL && bases_make_room(f);
     (void)error_wrap(&err, "%s", JOB_TEXTS[job->kind]);
-    if (is_hopeless || (!f->o.is_following && job->kind != FOLLOW_COPY))
+    if (job->kind == FOLLOW_PRUNE && f->bases.phase == BASES_PRUNING)
+        (void)error_wrap(&err, "the backup is stored");
+    if (is_hopeless || (!f->o.is_following && job->kind != FOLLOW_COPY && !gets_room))
         follow_fail(f, &err);
     else
         log_event(f->o.log, LOG_LEVEL_WARN, "backup_delayed", "code=%s text=\"%s\"",

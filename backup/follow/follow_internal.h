@@ -50,6 +50,7 @@ struct tail {
 
     uint64_t rival;        /* the writer that the claim found */
     msec_t rival_heard_ms; /* of its mark */
+    msec_t rival_met_ms;   /* when the claim first found that */
     uint64_t marked_index; /* as the shard has it */
     msec_t forgets_from_ms;
     bool is_checked; /* the shard's log has the entry at `pulled` */
@@ -81,6 +82,7 @@ struct bases {
     unsigned n_begun;               /* bases */
     msec_t probing_ms;              /* since when */
     msec_t again_ms, prune_ms;      /* no job, no prune before then */
+    bool needs_room;                /* the store is full, and a prune may help */
     /* By the shards' clocks: */
     msec_t goal_ms;   /* CUTTING: must become restorable. UNKNOWN: the listing must reach it */
     msec_t newest_id; /* of a base that the logs continue; 0: there is none */
@@ -180,6 +182,8 @@ void bases_step(struct follow *f);
 void bases_receive(struct follow *f, const struct envelope *e);
 void bases_refused(struct follow *f, const struct error *why);
 void bases_job_done(struct follow *f, struct follow_job *job);
+/* The store is full. False: no prune will follow. */
+bool bases_make_room(struct follow *f);
 /* The logs continue no base any more, not even one in the making. */
 void bases_cut_off(struct follow *f);
 void bases_close(struct bases *b);

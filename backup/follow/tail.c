@@ -123,11 +123,19 @@ static void send_mark(struct follow *f, struct tail *t)
     ask_send(f, &t->ask, t->leader, t->shard, &(Oneid__V1__Pull){GENERATED(pull), .mark = &mark});
 }
 
+/* The shard's clock hardly moves while it is ahead, so the archiver measures too. */
+static bool is_lease_over(const struct tail *t, const Oneid__V1__ArchiveMark *mark)
+{
+    return mark->heard_ms + mark->lease_ms <= t->clock_ms ||
+           (t->rival_heard_ms == mark->heard_ms &&
+            t->ask.sent_ms - t->rival_met_ms >= mark->lease_ms);
+}
+
 /* Shard 0 decides who writes the archive. The others follow. */
 static void meet_rival(struct follow *f, struct tail *t, const Oneid__V1__ArchiveMark *mark)
 {
     struct error err;
-    if (t->shard != 0 || mark->heard_ms + mark->lease_ms <= t->clock_ms) {
+    if (t->shard != 0 || is_lease_over(t, mark)) {
         t->rival = mark->writer;
         return;
     }
@@ -137,6 +145,7 @@ static void meet_rival(struct follow *f, struct tail *t, const Oneid__V1__Archiv
             "another oneid-backup is writing this archive: stop it, or use another URL");
         follow_fail(f, &err);
     } else if (t->rival_heard_ms == 0) {
+        t->rival_met_ms = f->now;
         log_event(f->o.log, LOG_LEVEL_INFO, "archive_taken",
                   "text=\"waiting up to %u s to see whether its last writer still runs\"",
                   mark->lease_ms / 1000);
@@ -308,7 +317,9 @@ static bool may_pull(const struct follow *f, const struct tail *t)
         return false;
     if (t->phase == TAIL_BEGINNING) /* the entries before the gap go first */
         return t->entries.len == 0 && t->storing.len == 0;
-    return t->phase == TAIL_FOLLOWING && t->wants_pull && f->buffered_bytes < ARCHIVE_ROUND_BYTES;
+    /* No round makes room until all tails are proven, and the proof needs none. */
+    return t->phase == TAIL_FOLLOWING && t->wants_pull &&
+           (f->buffered_bytes < ARCHIVE_ROUND_BYTES || !t->is_proven);
 }
 
 void tail_step(struct follow *f, struct tail *t)

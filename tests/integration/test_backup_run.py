@@ -1,4 +1,5 @@
 """oneid-backup takes backups of a serving cluster, and salvages its surviving replicas."""
+import glob
 import json
 import os
 import re
@@ -154,6 +155,32 @@ class BackupRunLongTest(BackupCase):
         c.start_node(1)
         c.wait(lambda: c.log("node-1").count(" serving ") == 2, "node 1 is back")
         self.assertEqual(self.backup("salvage").stdout.count("1 of 3 replicas survive; writes after 20"), 2)
+
+    def test_salvage_ignores_a_lease_and_leaves_out_damaged_replicas(self):
+        c = self.start(nodes=3, replicas=3, sections="cluster_network: [127.0.0.1]")
+        c.is_damaged = True
+        self.follow()
+        self.wait_until_now_is_restorable()
+        c.terminate("backup")
+        self.assertEqual(self.backup("run").stderr, "")  # no wait and no gap
+        self.follow()
+        self.wait_until_now_is_restorable()
+        c.kill("backup")
+        c.terminate(*c.processes)
+
+        def damage(shard):
+            for path in glob.glob(f"{c.folder}/data/node-1/shard-{shard}/*.mdb"):
+                with open(path, "r+b") as f:
+                    f.seek(8192)
+                    f.write(b"U" * (os.path.getsize(path) - 8192))
+
+        damage(0)
+        c.start_node(1)
+        c.wait(lambda: c.log("node-1").count(" serving ") >= 2, "node 1 is back")
+        shards = json.loads(self.backup("salvage", "--json").stdout)["shards"]
+        self.assertEqual([s["survivors"] for s in shards], [0, 1])
+        damage(1)
+        self.assertIn("salvage again", self.backup("salvage", status=1).stderr)
 
     def test_rules_6_have_no_backups_but_can_be_salvaged(self):
         c = self.cluster = self.enterContext(PinnedCluster(OPENED_AT))

@@ -69,7 +69,7 @@ static enum error_code pull(struct survivors *s, shard_id shard, const Oneid__V1
 struct survey {
     struct survivor *shards; /* NULL: only the writes are wanted */
     uint64_t writes;
-    bool is_unready[CLUSTER_NODES_MAX]; /* by link: it runs, but a replica does not answer */
+    node_id opening; /* it runs, but a replica does not answer; 0: none */
     struct error error;
 };
 
@@ -98,12 +98,30 @@ static void note_replica(struct survey *v, const struct nodes_question *q,
                               .last_ms = p->clock_ms};
 }
 
+/* A damaged replica refuses as one does that is being opened. Only the status tells them apart. */
+static bool is_damaged(struct survivors *s, node_id node, shard_id shard)
+{
+    struct nodes_question q = {.node = node, .request.type = MESSAGE_STATUS};
+    struct arena arena = {0};
+    struct error err;
+    bool has_damage = false;
+    nodes_ask(s->nodes, &q, 1, CONNECT_MS, ANSWER_MS);
+    const Oneid__V1__StatusNode *st =
+        q.error.code == ERR_OK ? status_node_decode(q.answer.body, &arena, &err) : NULL;
+    for (size_t i = 0; st && i < st->n_replicas; i++)
+        has_damage |= st->replicas[i]->shard == shard && st->replicas[i]->damage.len > 0;
+    frame_close(&q.frame);
+    arena_close(&arena);
+    return has_damage;
+}
+
 /* A node that runs must not be taken for dead: its replica may be the best. */
-static void note_refusal(struct survey *v, size_t link, const struct nodes_question *q)
+static void note_refusal(struct survivors *s, struct survey *v, const struct nodes_question *q)
 {
     enum error_code code = q->error.code;
-    if (code == ERR_NOT_LEADER || code == ERR_BUSY || (q->is_sent && !q->frame.full))
-        v->is_unready[link] = true;
+    bool is_unready = code == ERR_NOT_LEADER || code == ERR_BUSY || (q->is_sent && !q->frame.full);
+    if (is_unready && v->shards && v->opening == 0 && !is_damaged(s, q->node, q->request.shard))
+        v->opening = q->node;
     if (code == ERR_MALFORMED)
         (void)error_set(&v->error, ERR_MISMATCH,
                         "node %u has a release without salvage: start it with this one", q->node);
@@ -127,7 +145,7 @@ static void take_survey(struct survivors *s, struct survey *v)
         if (p)
             note_replica(v, q, p);
         else
-            note_refusal(v, (size_t)(q - list) / s->map.n_shards, q);
+            note_refusal(s, v, q);
         frame_close(&q->frame);
     }
     arena_close(&arena);
@@ -156,37 +174,6 @@ static void wait_a_while(struct survivors *s, msec_t ms)
     }
 }
 
-/* A damaged replica refuses as one does that is being opened. Only the status tells them apart. */
-static bool has_only_damage_left(struct survivors *s, node_id node)
-{
-    struct nodes_question q = {.node = node, .request.type = MESSAGE_STATUS};
-    struct arena arena = {0};
-    struct error err;
-    size_t held = 0;
-    nodes_ask(s->nodes, &q, 1, CONNECT_MS, ANSWER_MS);
-    const Oneid__V1__StatusNode *st =
-        q.error.code == ERR_OK ? status_node_decode(q.answer.body, &arena, &err) : NULL;
-    for (shard_id i = 0; i < s->map.n_shards; i++)
-        held += cluster_map_holder(&s->map, i, node) != NULL;
-    bool has_damage = false;
-    for (size_t i = 0; st && i < st->n_replicas; i++)
-        has_damage |= st->replicas[i]->damage.len > 0;
-    bool is_all = st && st->n_replicas >= held && has_damage;
-    frame_close(&q.frame);
-    arena_close(&arena);
-    return is_all;
-}
-
-/* 0: none is. */
-static node_id find_opening(struct survivors *s, const struct survey *v)
-{
-    for (size_t i = 0; i < s->nodes->n; i++) {
-        if (v->is_unready[i] && !has_only_damage_left(s, s->nodes->links[i].node))
-            return s->nodes->links[i].node;
-    }
-    return 0;
-}
-
 static enum error_code find_replicas(struct survivors *s, struct error *err)
 {
     bool has_told = false;
@@ -196,18 +183,17 @@ static enum error_code find_replicas(struct survivors *s, struct error *err)
         take_survey(s, &v);
         s->writes = v.writes;
         *err = v.error;
-        node_id opening = err->code == ERR_OK ? find_opening(s, &v) : 0;
-        if (opening == 0)
+        if (err->code != ERR_OK || v.opening == 0)
             return err->code;
         if (clock_mono_ms() - began >= OPENING_MS)
             return error_set(err, ERR_TIMEOUT,
                              "node %u runs, but does not open its replicas: stop it to go on "
                              "without it",
-                             opening);
+                             v.opening);
         if (!has_told)
             log_event(s->nodes->access->log, LOG_LEVEL_INFO, "waiting",
                       "node=%u text=\"it is opening its replicas; stop it to go on without it\"",
-                      opening);
+                      v.opening);
     }
 }
 
@@ -326,6 +312,11 @@ static enum error_code copy(struct survivors *s, const struct survivors_order *o
     }
     (void)pthread_join(thread, NULL);
     *err = c.error;
+    if (err->code == ERR_NOT_LEADER)
+        (void)error_set(
+            err, ERR_UNAVAILABLE,
+            "node %u has restarted, or found its replica damaged: see its log, and salvage again",
+            c.order.node);
     if (s->shards[shard].rules > base->rules)
         base->rules = s->shards[shard].rules;
     return err->code == ERR_OK ? ERR_OK : error_wrap(err, "cannot copy shard %u", shard);
@@ -339,7 +330,7 @@ static enum error_code fill_part(struct survivors *s, shard_id shard, struct arc
 {
     const struct survivor *best = &s->shards[shard];
     enum error_code rc = ERR_OK;
-    while (rc == ERR_OK && part->last.index<best->last && * room> 0) {
+    while (rc == ERR_OK && *room > 0 && part->last.index < best->last) {
         Oneid__V1__Pull request = {GENERATED(pull), .from = part->last.index + 1,
                                    .with_uncommitted = true};
         struct pulling p;

@@ -49,14 +49,20 @@ static enum error_code check_rules(const struct turn *t, const struct state *s, 
     return rules_require(machine_rules(s->machine), RULES_BACKUP, "a backup", err);
 }
 
-/* A mark moves the clock even while that is ahead of the cluster's time. */
-static msec_t time_of_mark(const struct board *b)
+/* A mark moves the clock even while that is ahead of the cluster's time. The marks of all shards
+ * together add at most half of the time that passes, so no archiver can drive it away. */
+static msec_t time_of_mark(struct pulls *p)
 {
+    const struct turn *t = p->writes->group->turn;
+    const struct board *b = t->board;
     msec_t latest = 0;
     for (size_t i = 0; i < b->slots->n_shards; i++) {
         msec_t clock_ms = b->shards[i].clock_ms;
         latest = clock_ms > latest ? clock_ms : latest;
     }
+    if (t->now < p->next_move_ms)
+        return latest;
+    p->next_move_ms = t->now + 2 * (msec_t)b->slots->n_shards;
     return latest + 1;
 }
 
@@ -75,7 +81,7 @@ static void write_mark(struct pulls *p, const struct state *s, struct mail *requ
     buf_reset(&request->bytes);
     command_encode(&(struct command){.type = COMMAND_ARCHIVE, .content = buf_bytes(&content)},
                    &request->bytes);
-    batch_clock_put(&request->bytes, time_of_mark(t->board));
+    batch_clock_put(&request->bytes, time_of_mark(p));
     buf_free(&content);
     request->envelope.type = MESSAGE_SHARD_WRITE;
     request->envelope.items = 1;

@@ -14,7 +14,8 @@ struct pulls {
     struct checkpoint *checkpoint;
     struct mails waiting; /* for the state, or for the job */
     size_t n_waiting;
-    uint64_t n_writes; /* of routers; the shard counts them */
+    uint64_t n_writes;   /* of routers; the shard counts them */
+    msec_t next_move_ms; /* no mark moves the clock beyond the others' before then */
     bool is_loading;
     Oneid__V1__Pulled answer; /* of the request that is loading, without its entries */
 };

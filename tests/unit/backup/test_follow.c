@@ -19,6 +19,9 @@ static struct world {
     unsigned n_rounds, n_gaps, n_bases, n_prunes, n_from_leaders;
     size_t largest_round;
     enum error_code store_error;
+    bool is_full;           /* until a prune */
+    unsigned silent_shards; /* a bit for each one whose answers to pulls get lost */
+    bool loses_marks;       /* those to marks too */
     node_id failing_source;
     msec_t copy_every_ms;
     uint64_t seed;
@@ -36,6 +39,11 @@ void __wrap_replica_drop_cache(struct replica *r);
 void __wrap_replica_drop_cache(struct replica *r)
 {
     (void)r;
+}
+
+static msec_t cluster_ms(void)
+{
+    return board_time_ms(node_board(rig.nodes[1].core), rig.now);
 }
 
 /* --- the archive --- */
@@ -101,6 +109,8 @@ static void perform(struct follow_job *job)
 {
     if (w.store_error != ERR_OK) {
         (void)error_set(&job->error, w.store_error, "the store is down");
+    } else if (w.is_full && job->kind == FOLLOW_PUT_ROUND) {
+        (void)error_set(&job->error, ERR_DISK_FULL, "the store is full");
     } else if (job->kind == FOLLOW_GET_ENDS) {
         memcpy(job->ends, w.ends, sizeof w.ends);
     } else if (job->kind == FOLLOW_PUT_ROUND) {
@@ -113,7 +123,10 @@ static void perform(struct follow_job *job)
     } else if (job->kind == FOLLOW_PUT_BASE) {
         put_base(job->base);
     } else {
-        assert_true(job->since_ms <= w.span.to_ms - MSEC_PER_DAY);
+        bool needs_room = w.is_full || w.failing_source != 0;
+        assert_true(job->since_ms + MSEC_PER_DAY <=
+                    (needs_room ? cluster_ms() + EVERY_MS : w.span.to_ms));
+        w.is_full = false;
         w.n_prunes++;
     }
 }
@@ -139,6 +152,8 @@ static void deliver(const struct mail *m)
     struct envelope e;
     node_id from = 0;
     assert_int_equal(envelope_decode(buf_bytes(&m->bytes), &e, NULL), ERR_OK);
+    if ((e.type == MESSAGE_PULL_REPLY || w.loses_marks) && w.silent_shards & 1U << e.shard)
+        return;
     for (size_t i = 0; i < ASKS; i++)
         from = w.asks[i].id == e.request_id ? w.asks[i].node : from;
     for (struct archiver *a = archivers; a < archivers + ARCHIVERS; a++) {
@@ -191,11 +206,6 @@ static enum error_code run_to_end(const struct follow *f)
     for (msec_t end = rig.now + 60000; !follow_get_status(f).is_done; run(STEP_MS))
         assert_true(rig.now < end);
     return follow_get_status(f).error.code;
-}
-
-static msec_t cluster_ms(void)
-{
-    return board_time_ms(node_board(rig.nodes[1].core), rig.now);
 }
 
 static void assert_keeps_up(const struct follow *f)
@@ -346,6 +356,68 @@ static void test_logs_wait_at_the_nodes_while_the_store_is_down(void **state)
     assert_in_range(w.largest_round, ARCHIVE_ROUND_BYTES / 2, ARCHIVE_ROUND_BYTES + (2 << 20));
 }
 
+static void test_a_backlog_leaves_room_for_a_shard_that_answers_late(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    struct follow *f = start(0, true);
+    run(1000);
+    follow_stop(f, rig.now);
+    assert_int_equal(run_to_end(f), ERR_OK);
+    write_entries(20, 1 << 20);
+    w.silent_shards = 1U << 1;
+    f = start(0, true);
+    run(1000);
+    w.silent_shards = 0;
+    run(7000);
+    assert_keeps_up(f);
+    assert_true(w.n_bases == 1 && w.n_gaps == 0);
+}
+
+static void test_a_full_store_is_pruned(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    w.is_full = true;
+    assert_int_equal(run_to_end(start(0, false)), ERR_OK);
+    assert_true(w.n_bases == 1 && w.n_prunes == 2);
+    w.is_full = true;
+    struct follow *f = start(0, true);
+    run(4000);
+    assert_keeps_up(f);
+    assert_true(w.n_bases == 1 && w.n_prunes == 3);
+    w.is_full = true;
+    run(5000);
+    assert_int_equal(w.n_prunes, 3); /* once an hour */
+}
+
+static void test_nothing_is_pruned_while_a_shard_is_down(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    (void)start(0, true);
+    run(1000);
+    w.silent_shards = 1U << 1;
+    w.loses_marks = true;
+    run(6000);
+    rig.now += 3600000;
+    run(12000);
+    assert_int_equal(w.n_prunes, 1);
+    w.silent_shards = 0;
+    run(7000);
+    assert_int_equal(w.n_prunes, 2);
+}
+
+static void test_a_lease_ends_while_the_clocks_of_the_shards_are_ahead(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    node_board(rig.nodes[1].core)->shards[0].clock_ms = cluster_ms() + 3600000;
+    (void)start(0, true);
+    run(1000);
+    assert_int_equal(run_to_end(start(0, false)), ERR_OK); /* after a crash */
+}
+
 static void test_a_gap_is_not_restorable_and_brings_new_copies(void **state)
 {
     (void)state;
@@ -415,6 +487,10 @@ int main(void)
         IN_WORLD(test_following_survives_a_failover_and_its_own_restarts),
         IN_WORLD(test_following_copies_again_when_the_base_is_old),
         IN_WORLD(test_logs_wait_at_the_nodes_while_the_store_is_down),
+        IN_WORLD(test_a_backlog_leaves_room_for_a_shard_that_answers_late),
+        IN_WORLD(test_a_full_store_is_pruned),
+        IN_WORLD(test_nothing_is_pruned_while_a_shard_is_down),
+        IN_WORLD(test_a_lease_ends_while_the_clocks_of_the_shards_are_ahead),
         IN_WORLD(test_a_gap_is_not_restorable_and_brings_new_copies),
         IN_WORLD(test_a_second_writer_is_refused_and_a_replaced_one_gives_up),
         IN_WORLD(test_another_history_is_refused),

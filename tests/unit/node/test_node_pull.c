@@ -220,11 +220,24 @@ static void test_a_shard_takes_marks_from_one_writer_and_moves_its_clock(void **
     m = (Oneid__V1__ArchiveMark){.archive = 5, .writer = 2, .is_claim = true};
     assert_int_equal(mark(m)->mark->writer, 1);
     m.replaces = 1;
+    rig_run(2);
     const Oneid__V1__Marked *taken = mark(m);
     assert_true(taken->mark->writer == 2 && taken->mark->index == 3 && taken->clock_ms > clock_ms);
     assert_int_equal(mark((Oneid__V1__ArchiveMark){.archive = 5, .writer = 1})->mark->writer, 2);
     rig_run(200);
     assert_int_equal(rig_status(3, 0).restorable_ms, 7);
+}
+
+static void test_marks_do_not_drive_the_clock_ahead(void **state)
+{
+    (void)state;
+    open_cluster(1, 1 << 20);
+    Oneid__V1__ArchiveMark m = {.archive = 5, .writer = 1, .is_claim = true};
+    msec_t clock_ms = mark(m)->clock_ms, began = rig.now;
+    for (unsigned i = 1; i <= 100; i++) {
+        assert_true(mark(m)->clock_ms <= clock_ms + rig.now - began);
+        rig_run(i % 10 == 0);
+    }
 }
 
 static void test_marks_are_stored_and_the_oldest_makes_room(void **state)
@@ -345,6 +358,7 @@ int main(void)
         IN_RIG(test_entries_on_the_disk_come_by_a_job_while_the_shard_serves),
         IN_RIG(test_a_mark_needs_rules_10_and_the_leader),
         IN_RIG(test_a_shard_takes_marks_from_one_writer_and_moves_its_clock),
+        IN_RIG(test_marks_do_not_drive_the_clock_ahead),
         IN_RIG(test_marks_are_stored_and_the_oldest_makes_room),
         IN_RIG(test_marks_of_another_generation_are_void),
         IN_RIG(test_quiet_replicas_keep_the_log_until_the_release),
