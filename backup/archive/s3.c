@@ -81,7 +81,7 @@ static void take_keys(struct bytes keys, struct bytes prefix, struct names *out)
     }
 }
 
-/* The parameters are in the order of the alphabet: Debian 12's libcurl signs them as they come. */
+/* The parameters are in the order of the alphabet, as the signature needs them. */
 static void make_query(struct bytes prefix, struct bytes token, struct buf *query)
 {
     buf_reset(query);

@@ -75,4 +75,10 @@ enum error_code s3_perform(struct s3_client *c, struct s3_call *call, struct err
 /* Appends the text as Signature Version 4 wants it. A path keeps its `/`. */
 void s3_escape(struct buf *out, struct bytes text, bool is_path);
 
+/* --- s3_sign.c --- */
+
+/* Appends the call's headers, each with a final 0. `url` has a path, which is escaped. */
+void s3_sign(const struct s3_settings *s, const struct s3_call *call, const char *url,
+             msec_t now_ms, struct buf *headers);
+
 #endif

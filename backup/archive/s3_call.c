@@ -1,9 +1,8 @@
-/* Signs and sends one call, judges its answer, and repeats it. Of an answer, only the status and
+/* Sends one call, judges its answer, and repeats it. Of an answer, only the status and
  * the code reach a message: the rest may quote the credentials. */
 #include "s3.h"
 
 #include <curl/curl.h>
-#include <md5.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +17,7 @@ enum {
 
 #define ADVICE_REGION "check AWS_REGION and AWS_ENDPOINT_URL"
 #define ADVICE_TOKEN "renew AWS_SESSION_TOKEN"
-#define ADVICE_FULL "the store is full: make room, or shorten --keep"
+#define ADVICE_FULL "the store is full: make room, or raise its quota"
 
 /* The first row that fits decides. ERR_UNAVAILABLE is repeated. */
 static const struct verdict {
@@ -133,41 +132,23 @@ static void make_url(const struct s3_settings *s, const struct s3_call *call, st
     buf_put_u8(url, 0);
 }
 
-static bool add_header(struct transfer *t, const char *name, const char *value)
+/* Each attempt is signed anew, because a signature expires. */
+static bool set_headers(struct transfer *t)
 {
-    struct buf line = {0};
-    buf_put(&line, name, strlen(name));
-    buf_put(&line, ": ", 2);
-    buf_put(&line, value, strlen(value) + 1);
-    struct curl_slist *longer = curl_slist_append(t->headers, (const char *)line.data);
-    buf_free(&line);
-    if (longer)
-        t->headers = longer;
-    return longer != NULL;
-}
-
-/* Debian 12's libcurl signs the body's hash, but does not send it. Deletions and buckets with an
- * object lock need the MD5. */
-static bool add_headers(struct transfer *t)
-{
-    struct bytes body = t->call->body.len ? t->call->body : bytes_of("", 0);
-    uint8_t sha[crypto_hash_sha256_BYTES], md5[MD5_DIGEST_LENGTH];
-    char sha_text[2 * sizeof sha + 1], md5_text[2 * sizeof md5];
-    MD5_CTX context;
-    (void)crypto_hash_sha256(sha, body.data, body.len);
-    MD5Init(&context);
-    MD5Update(&context, body.data, body.len);
-    MD5Final(md5, &context);
-    (void)sodium_bin2hex(sha_text, sizeof sha_text, sha, sizeof sha);
-    (void)sodium_bin2base64(md5_text, sizeof md5_text, md5, sizeof md5,
-                            sodium_base64_VARIANT_ORIGINAL);
-    const char *token = t->client->settings.token;
-    const char *type = t->call->query ? "application/xml" : "application/octet-stream";
-    return add_header(t, "x-amz-content-sha256", sha_text) &&
-           (!token || add_header(t, "x-amz-security-token", token)) &&
-           (!t->call->is_only_new || add_header(t, "If-None-Match", "*")) &&
-           (!body.len ||
-            (add_header(t, "Content-MD5", md5_text) && add_header(t, "Content-Type", type)));
+    struct buf lines = {0};
+    s3_sign(&t->client->settings, t->call, (const char *)t->url.data, clock_wall_ms(), &lines);
+    curl_slist_free_all(t->headers);
+    t->headers = NULL;
+    bool ok = true;
+    for (size_t at = 0; ok && at < lines.len;) {
+        const char *line = (const char *)lines.data + at;
+        struct curl_slist *longer = curl_slist_append(t->headers, line);
+        ok = longer != NULL;
+        t->headers = ok ? longer : t->headers;
+        at += strlen(line) + 1;
+    }
+    buf_free(&lines);
+    return ok && curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, t->headers) == CURLE_OK;
 }
 
 static size_t on_data(char *data, size_t size, size_t n, void *context)
@@ -191,18 +172,14 @@ static bool set_options(struct transfer *t)
 {
     const struct s3_settings *s = &t->client->settings;
     const struct s3_call *call = t->call;
-    char signing[128];
-    (void)snprintf(signing, sizeof signing, "aws:amz:%s:s3", s->region);
 #define SET(option, value) (curl_easy_setopt(t->easy, CURLOPT_##option, value) == CURLE_OK)
     return SET(URL, (const char *)t->url.data) && SET(PROTOCOLS_STR, "http,https") &&
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && SET(CUSTOMREQUEST, call->method) &&
-           SET(AWS_SIGV4, signing) && SET(USERNAME, s->access_key) && SET(PASSWORD, s->secret) &&
-           SET(HTTPHEADER, t->headers) && SET(USERAGENT, "oneid-backup") && SET(NOSIGNAL, 1L) &&
-           SET(QUICK_EXIT, 1L) && SET(CONNECTTIMEOUT, s->stall_s) &&
-           SET(LOW_SPEED_TIME, s->stall_s) && SET(LOW_SPEED_LIMIT, (long)STALL_BYTES_PER_S) &&
-           SET(BUFFERSIZE, (long)RECEIVE_BYTES) && SET(WRITEFUNCTION, on_data) &&
-           SET(WRITEDATA, t) && SET(XFERINFOFUNCTION, on_progress) && SET(XFERINFODATA, t) &&
-           SET(NOPROGRESS, 0L) &&
+           SET(USERAGENT, "oneid-backup") && SET(NOSIGNAL, 1L) && SET(QUICK_EXIT, 1L) &&
+           SET(CONNECTTIMEOUT, s->stall_s) && SET(LOW_SPEED_TIME, s->stall_s) &&
+           SET(LOW_SPEED_LIMIT, (long)STALL_BYTES_PER_S) && SET(BUFFERSIZE, (long)RECEIVE_BYTES) &&
+           SET(WRITEFUNCTION, on_data) && SET(WRITEDATA, t) && SET(XFERINFOFUNCTION, on_progress) &&
+           SET(XFERINFODATA, t) && SET(NOPROGRESS, 0L) &&
            (!call->body.len || (SET(POSTFIELDSIZE, (long)call->body.len) &&
                                 SET(POSTFIELDS, (const char *)call->body.data))) &&
            (!s->ca_file || (SET(CAINFO, s->ca_file) && SET(CAPATH, NULL)));
@@ -250,6 +227,8 @@ static enum error_code judge_answer(struct s3_call *call, long status, struct er
 static enum error_code attempt(struct transfer *t, struct error *why)
 {
     long status = 0;
+    if (!set_headers(t))
+        return error_set(why, ERR_INTERNAL, "libcurl refuses the headers");
     buf_reset(t->call->answer);
     t->began_ms = clock_mono_ms();
     CURLcode code = curl_easy_perform(t->easy);
@@ -280,7 +259,7 @@ enum error_code s3_perform(struct s3_client *c, struct s3_call *call, struct err
     struct transfer t = {.client = c, .call = call, .easy = take_handle(c)};
     struct error why = {0};
     make_url(&c->settings, call, &t.url);
-    enum error_code rc = t.easy && add_headers(&t) && set_options(&t)
+    enum error_code rc = t.easy && set_options(&t)
                              ? repeat(&t, &why)
                              : error_set(&why, ERR_INTERNAL, "libcurl refuses the call");
     if (t.easy)
