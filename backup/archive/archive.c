@@ -144,6 +144,29 @@ static enum error_code read_keys(struct archive *a, const struct archive_options
     return rc ? rc : archive_keys_read(o->key_file, o->log, &a->keys, err);
 }
 
+static enum error_code check_cluster(const struct archive *a, const struct archive_options *o,
+                                     struct error *err)
+{
+    if (o->cluster && strcmp(o->cluster, a->cluster) != 0)
+        return error_set(err, ERR_MISMATCH, "the archive belongs to the cluster '%s', not to '%s'",
+                         a->cluster, o->cluster);
+    return ERR_OK;
+}
+
+static enum error_code take_keys(struct archive *a, const struct archive_options *o,
+                                 bool is_encrypted, struct error *err)
+{
+    if (is_encrypted && o->is_plain)
+        return error_set(err, ERR_DENIED, "the archive is encrypted: leave out --plain");
+    /* The owner of a key expects authentic objects, and anyone can forge a plain archive. */
+    if (!is_encrypted && !o->is_plain &&
+        (o->may_write || (o->key_file && access(o->key_file, F_OK) == 0)))
+        return error_set(err, ERR_DENIED,
+                         "the archive is not encrypted: add --plain if it was made that way");
+    a->keys.n = 0;
+    return is_encrypted ? read_keys(a, o, false, err) : ERR_OK;
+}
+
 static enum error_code open_existing(struct archive *a, const struct archive_options *o,
                                      struct fetched *f, struct error *err)
 {
@@ -155,20 +178,31 @@ static enum error_code open_existing(struct archive *a, const struct archive_opt
     bool is_encrypted;
     if (!label_decode(buf_bytes(&f->content), &a->cluster, &is_encrypted))
         return error_set(err, ERR_CORRUPT, NAME_LABEL " is damaged");
-    if (o->cluster && strcmp(o->cluster, a->cluster) != 0)
-        return error_set(err, ERR_MISMATCH, "the archive belongs to the cluster '%s', not to '%s'",
-                         a->cluster, o->cluster);
-    if (is_encrypted && o->is_plain)
-        return error_set(err, ERR_DENIED, "the archive is encrypted: leave out --plain");
-    /* The owner of a key expects authentic objects, and anyone can forge a plain archive. */
-    if (!is_encrypted && !o->is_plain &&
-        (o->may_write || (o->key_file && access(o->key_file, F_OK) == 0)))
-        return error_set(err, ERR_DENIED,
-                         "the archive is not encrypted: add --plain if it was made that way");
-    if (!is_encrypted)
-        return ERR_OK;
-    rc = read_keys(a, o, false, err);
-    return rc ? rc : check_keys(a, o->key_file, buf_bytes(&f->content), err);
+    rc = check_cluster(a, o, err);
+    if (!rc)
+        rc = take_keys(a, o, is_encrypted, err);
+    return rc || !is_encrypted ? rc : check_keys(a, o->key_file, buf_bytes(&f->content), err);
+}
+
+/* The label and its sealed copies are the oldest objects, and are never written again. The last
+ * manifest says all that they say, and shows as well that a key belongs to the archive. */
+static bool open_by_manifest(struct archive *a, const struct archive_options *o)
+{
+    struct stem *bases;
+    size_t n;
+    struct fetched f = {0};
+    bool ok = archive_stems(a, NAME_BASES, &bases, &n, NULL) == ERR_OK && n > 0;
+    struct name name = name_of_base(ok ? bases[n - 1] : (struct stem){0});
+    ok = ok && a->bucket->calls->get(a->bucket, name.text, &f.sealed, NULL) == ERR_OK;
+    a->id = object_archive(buf_bytes(&f.sealed));
+    free(a->cluster);
+    a->cluster = NULL;
+    ok = ok && take_keys(a, o, object_is_encrypted(buf_bytes(&f.sealed)), NULL) == ERR_OK &&
+         archive_unseal(a, name.text, buf_bytes(&f.sealed), &f.content, NULL) == ERR_OK &&
+         base_decode_cluster(buf_bytes(&f.content), &a->cluster);
+    fetched_free(&f);
+    free(bases);
+    return ok;
 }
 
 /* A new archive would prune the objects of one that has lost its label. */
@@ -232,6 +266,22 @@ static enum error_code open_or_make(struct archive *a, const struct archive_opti
     return rc;
 }
 
+static enum error_code open_somehow(struct archive *a, const struct archive_options *o,
+                                    struct error *err)
+{
+    struct error why = {0};
+    enum error_code rc = open_or_make(a, o, &why);
+    if (!rc)
+        return ERR_OK;
+    if (o->may_write || rc == ERR_MISMATCH || !may_be_damage(rc) || !open_by_manifest(a, o))
+        return error_set(err, rc, "%s", why.msg);
+    (void)error_set(&a->label_damage, ERR_CORRUPT,
+                    NAME_LABEL " or its copy under keys/ is damaged or missing: the archive can "
+                               "be read, but a backup needs a new URL");
+    log_event(o->log, LOG_LEVEL_WARN, "archive_damaged", "text=\"%s\"", a->label_damage.msg);
+    return check_cluster(a, o, err);
+}
+
 enum error_code archive_open(const struct archive_options *o, struct archive **out,
                              struct error *err)
 {
@@ -246,7 +296,7 @@ enum error_code archive_open(const struct archive_options *o, struct archive **o
     (void)pthread_mutex_init(&a->writing, NULL);
     enum error_code rc = bucket_open(o, &a->bucket, err);
     if (!rc)
-        rc = open_or_make(a, o, err);
+        rc = open_somehow(a, o, err);
     if (rc)
         archive_close(a);
     else

@@ -13,6 +13,7 @@ struct archive {
     uint64_t id;
     char *cluster;
     struct archive_keys keys;
+    struct error label_damage; /* why a reader has done without the label; code 0: it has not */
     bool may_write;
     uint64_t bytes_per_second;
     const atomic_bool *is_stopped;
@@ -45,6 +46,13 @@ enum error_code archive_check_stop(const struct archive *a, struct error *err);
 /* The stems in one of the three folders, rising. Free `*out`, also after an error. */
 enum error_code archive_stems(struct archive *a, const char *folder, struct stem **out, size_t *n,
                               struct error *err);
+
+/* Can the fault be that of one object? ERR_IO is also a bad sector or a cold storage class, and
+ * ERR_DENIED a key that was given up. */
+static inline bool may_be_damage(enum error_code rc)
+{
+    return rc == ERR_CORRUPT || rc == ERR_MISMATCH || rc == ERR_IO || rc == ERR_DENIED;
+}
 
 static inline struct stem stem_of(const struct archive_base *b)
 {

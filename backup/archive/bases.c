@@ -120,7 +120,7 @@ enum error_code archive_put_base(struct archive *a, const struct archive_base *b
     if (rc)
         return rc;
     struct buf manifest = {0};
-    base_encode(&whole, &manifest);
+    base_encode(&whole, a->cluster, &manifest);
     rc = archive_store(a, name_of_base(stem_of(b)).text, buf_bytes(&manifest), NULL, err);
     buf_free(&manifest);
     return rc;

@@ -58,7 +58,9 @@ static enum error_code sync_folder(const char *path, struct error *err)
     int sys = fd < 0 || fsync(fd) != 0 ? errno : 0;
     if (fd >= 0)
         (void)close(fd);
-    return sys && sys != EINVAL ? error_set_sys(err, ERR_IO, sys, "syncing %s", path) : ERR_OK;
+    if (sys == EINVAL || sys == ENOTSUP)
+        return ERR_OK;
+    return sys ? error_set_sys(err, ERR_IO, sys, "syncing %s", path) : ERR_OK;
 }
 
 enum error_code folder_make_parents(const char *path, struct error *err)
@@ -97,12 +99,22 @@ static int write_synced(const char *path, struct bytes data)
     return sys;
 }
 
-/* A link never replaces a file. File systems without links get a check and a rename. */
+static bool is_same_file(const char *a, const char *b)
+{
+    struct stat x, y;
+    return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_nlink == 2 && x.st_ino == y.st_ino;
+}
+
+/* A link never replaces a file. NFS may report a failure for a link that it has made. File systems
+ * without links get a check and a rename. */
 static int publish(const char *temporary, const char *path)
 {
     if (link(temporary, path) == 0)
         return 0;
-    if (errno == EEXIST || access(path, F_OK) == 0)
+    int sys = errno;
+    if (is_same_file(temporary, path))
+        return 0;
+    if (sys == EEXIST || access(path, F_OK) == 0)
         return EEXIST;
     return rename(temporary, path) == 0 ? 0 : errno;
 }

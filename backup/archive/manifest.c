@@ -35,13 +35,18 @@ void label_encode(const char *cluster, bool is_encrypted, struct buf *out)
     pack(&m.base, out);
 }
 
+static char *copy_text(const char *text)
+{
+    size_t size = strlen(text) + 1;
+    return memcpy(alloc_or_abort(size), text, size);
+}
+
 bool label_decode(struct bytes in, char **cluster, bool *is_encrypted)
 {
     Stored__Label *m = unpack(&stored__label__descriptor, in);
     if (!m)
         return false;
-    size_t size = strlen(m->cluster) + 1;
-    *cluster = memcpy(alloc_or_abort(size), m->cluster, size);
+    *cluster = copy_text(m->cluster);
     *is_encrypted = m->is_encrypted;
     stored__label__free_unpacked(m, NULL);
     return true;
@@ -65,7 +70,7 @@ static bool point_decode(const Stored__Point *m, struct archive_point *out)
     return true;
 }
 
-void base_encode(const struct archive_base *b, struct buf *out)
+void base_encode(const struct archive_base *b, const char *cluster, struct buf *out)
 {
     Stored__Point points[CLUSTER_SHARDS_MAX];
     Stored__Copy copies[CLUSTER_SHARDS_MAX], *list[CLUSTER_SHARDS_MAX];
@@ -88,6 +93,7 @@ void base_encode(const struct archive_base *b, struct buf *out)
     m.n_copies = b->n_shards;
     m.copies = list;
     m.first_round = b->first_round;
+    m.cluster = unconst(cluster);
     pack(&m.base, out);
 }
 
@@ -126,6 +132,16 @@ bool base_decode(struct bytes in, struct archive_base *out)
     if (!ok)
         archive_base_free(out);
     return ok;
+}
+
+bool base_decode_cluster(struct bytes in, char **cluster)
+{
+    Stored__Base *m = unpack(&stored__base__descriptor, in);
+    if (!m)
+        return false;
+    *cluster = copy_text(m->cluster);
+    stored__base__free_unpacked(m, NULL);
+    return true;
 }
 
 void archive_base_free(struct archive_base *b)

@@ -13,8 +13,10 @@ void label_encode(const char *cluster, bool is_encrypted, struct buf *out);
 bool label_decode(struct bytes in, char **cluster, bool *is_encrypted);
 
 /* Without the generation and the id, which are in the name. */
-void base_encode(const struct archive_base *b, struct buf *out);
+void base_encode(const struct archive_base *b, const char *cluster, struct buf *out);
 bool base_decode(struct bytes in, struct archive_base *out);
+/* Free `*cluster`. */
+bool base_decode_cluster(struct bytes in, char **cluster);
 
 /* A round as it is stored. The rounds of a *chain* continue each other in all shards. */
 struct round {

@@ -132,6 +132,11 @@ uint64_t object_archive(struct bytes sealed)
     return sealed.len < OBJECT_HEAD_BYTES ? 0 : bytes_load_u64(sealed.data + AT_ARCHIVE);
 }
 
+bool object_is_encrypted(struct bytes sealed)
+{
+    return sealed.len >= OBJECT_HEAD_BYTES && bytes_load_u64(sealed.data + AT_KEY) != 0;
+}
+
 /* The head's checksum tells damage from another format, archive or key. */
 static enum error_code check_head(const struct object_reader *r, const char *name,
                                   struct bytes sealed, const struct archive_key **key,

@@ -30,5 +30,7 @@ enum error_code object_unseal(const struct object_reader *r, const char *name, s
                               struct buf *out, struct error *err);
 /* The archive that the head names, unchecked; 0: none. */
 uint64_t object_archive(struct bytes sealed);
+/* Does the head name a key? Unchecked too. */
+bool object_is_encrypted(struct bytes sealed);
 
 #endif

@@ -16,9 +16,20 @@ static bool is_restorable(const struct archive_span *s)
     return s->to_ms >= s->from_ms;
 }
 
+/* A damaged base may be put back, so it stays for as long as an intact one might. */
+static bool is_damaged_needed(const struct archive_span *spans, size_t n, size_t i, msec_t since_ms)
+{
+    for (size_t k = i + 1; k < n && spans[i].base < since_ms; k++)
+        if (is_restorable(&spans[k]) && spans[k].from_ms <= since_ms)
+            return false;
+    return true;
+}
+
 static bool is_needed(const struct archive_span *spans, size_t n, size_t i, msec_t since_ms)
 {
     const struct archive_span *s = &spans[i];
+    if (s->is_damaged)
+        return is_damaged_needed(spans, n, i, since_ms);
     bool is_newest = true;
     for (size_t k = i + 1; k < n; k++) {
         const struct archive_span *later = &spans[k];
@@ -78,7 +89,7 @@ static enum error_code remove_copies(struct archive *a, struct stem base, struct
 }
 
 /* A base that is finished meanwhile was `begun` before the manifests are listed, or is among them.
- */
+ * The last one may be that of another process: a salvage runs beside a following backup. */
 static enum error_code prune_copies(struct archive *a, struct error *err)
 {
     struct stem *copies, *bases = NULL;
@@ -89,7 +100,7 @@ static enum error_code prune_copies(struct archive *a, struct error *err)
     (void)pthread_mutex_unlock(&a->lock);
     if (!rc)
         rc = archive_stems(a, NAME_BASES, &bases, &n_bases, err);
-    for (size_t i = 0; !rc && i < n_copies; i++) {
+    for (size_t i = 0; !rc && i + 1 < n_copies; i++) {
         bool is_used = stem_equal(copies[i], begun);
         for (size_t k = 0; k < n_bases; k++)
             is_used |= stem_equal(copies[i], bases[k]);
@@ -110,7 +121,11 @@ static uint64_t first_kept(const struct kept *kept, struct stem series)
     for (size_t i = 0; i < kept->n; i++) {
         const struct archive_span *s = &kept->spans[i];
         struct stem own = {s->generation, s->is_salvage ? s->base : 0};
-        if (stem_equal(own, series) && s->first_round - 1 < first)
+        bool is_unread = s->first_round == 0; /* it needs no more than the bases before it */
+        if (is_unread && first == UINT64_MAX && s->generation == series.generation &&
+            (series.id == 0 || series.id == s->base))
+            first = 0;
+        if (!is_unread && stem_equal(own, series) && s->first_round - 1 < first)
             first = s->first_round - 1;
         is_superseded |= series.id ? s->base > series.id : s->generation > series.generation;
     }

@@ -38,8 +38,8 @@ static enum error_code load_chains(struct archive *a, const struct archive_base 
     if (!c->is_listed || !stem_equal(c->series, series_of(b))) {
         buf_reset(&c->ends);
         c->series = series_of(b);
-        c->is_listed = true;
         rc = rounds_find_last(a, c->series, &c->last, err);
+        c->is_listed = rc == ERR_OK;
     }
     if (!rc && c->last + 1 < b->first_round)
         rc = round_missing(c->series, b->first_round - 1, err);
@@ -102,11 +102,13 @@ static enum error_code span_of(struct archive *a, const struct archive_base *b, 
     if (b->is_salvage)
         return ERR_OK;
     enum error_code rc = follow(a, b, c, ends, err);
+    if (rc)
+        return rc;
     out->to_ms = INT64_MAX;
     for (size_t s = 0; s < b->n_shards; s++)
         if (ends[s].clock_ms - 1 < out->to_ms)
             out->to_ms = ends[s].clock_ms - 1;
-    return rc;
+    return ERR_OK;
 }
 
 /* ERR_NOT_FOUND: a writer has pruned the base since it was listed. */
@@ -114,6 +116,7 @@ static enum error_code read_span(struct archive *a, struct stem base, struct cha
                                  struct archive_span *out, struct error *err)
 {
     struct archive_base b;
+    *out = (struct archive_span){.generation = base.generation, .base = base.id, .to_ms = -1};
     enum error_code rc = archive_get_base(a, base.generation, base.id, &b, err);
     if (!rc)
         rc = span_of(a, &b, c, out, err);
@@ -135,7 +138,11 @@ enum error_code archive_list(struct archive *a, struct archive_span **out, size_
     *out = alloc_or_abort((n_bases + 1) * sizeof **out);
     *n = 0;
     for (size_t i = 0; !rc && i < n_bases; i++) {
-        rc = read_span(a, bases[i], &chains, &(*out)[*n], err);
+        struct archive_span *span = &(*out)[*n];
+        rc = read_span(a, bases[i], &chains, span, err);
+        span->is_damaged = may_be_damage(rc) && i + 1 < n_bases;
+        if (span->is_damaged)
+            rc = ERR_OK;
         *n += rc == ERR_OK;
         if (rc == ERR_NOT_FOUND)
             rc = ERR_OK;

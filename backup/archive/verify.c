@@ -38,7 +38,7 @@ static bool is_store_well(struct verifying *v)
     struct buf label = {0};
     enum error_code rc = b->calls->get(b, NAME_LABEL, &label, NULL);
     buf_free(&label);
-    return rc == ERR_OK;
+    return rc == ERR_OK || rc == ERR_NOT_FOUND;
 }
 
 /* A fault of one object is a finding. A fault of the store ends the check. */
@@ -195,6 +195,8 @@ enum error_code archive_verify(struct archive *a, const struct archive_verifier 
 {
     *out = (struct archive_verified){0};
     struct verifying v = {.archive = a, .hooks = hooks, .totals = out, .err = err};
+    if (a->label_damage.code)
+        report(&v, true, a->label_damage.msg);
     enum error_code rc = read_manifests(&v);
     struct stretch *stretches = alloc_or_abort((v.n_bases + 1) * sizeof *stretches);
     size_t n_stretches = 0;

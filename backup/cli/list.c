@@ -96,7 +96,8 @@ static void print_text(const struct options *o, const struct archive *a, const s
     for (const struct archive_span *s = l->spans; s < l->spans + l->n_spans; s++)
         (void)printf("%-10" PRIu32 "  %s  %10s  %10s%s\n", s->generation, local_time(s->base).text,
                      size_text(s->bytes).text, size_text(s->stored_bytes).text,
-                     s->is_salvage      ? "  salvage"
+                     s->is_damaged      ? "  damaged: see verify"
+                     : s->is_salvage    ? "  salvage"
                      : is_restorable(s) ? ""
                                         : "  its logs are missing");
 }
@@ -135,6 +136,7 @@ static void print_json(const struct archive *a, const struct listing *l)
         emit_unsigned(&e, "generation", s->generation);
         emit_time(&e, "begun", s->base);
         emit_bool(&e, "salvage", s->is_salvage);
+        emit_bool(&e, "damaged", s->is_damaged);
         emit_unsigned(&e, "bytes", s->bytes);
         emit_unsigned(&e, "stored_bytes", s->stored_bytes);
         emit_bool(&e, "restorable", is_restorable(s));

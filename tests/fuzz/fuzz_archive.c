@@ -71,7 +71,7 @@ static void read_base(struct bytes in)
         free(cluster);
     if (!base_decode(in, &b))
         return;
-    base_encode(&b, &encoded);
+    base_encode(&b, "shop", &encoded);
     bool is_read = base_decode(buf_bytes(&encoded), &again);
     assert(is_read && again.n_shards == b.n_shards && again.first_round == b.first_round);
     archive_base_free(&b);

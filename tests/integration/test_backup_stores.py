@@ -70,6 +70,9 @@ class ListTest(StoreTest):
         text = self.run_program(f"{BIN}/oneid-backup", "list", self.url).stdout
         self.assertRegex(text, r"\n0 +2026-12-01 08:00:01.000\+08:00  2026-12-01 08:00:03.999\+08:00\n")
         self.assertRegex(text, r"08:00:20.000\+08:00 +48.8 KiB +4\d.\d KiB  its logs are missing\n")
+        min((self.folder / "archive/bases").iterdir()).write_bytes(b"rot")
+        self.assertEqual(self.ranges(), [(0, 3, 4), (0, 8, 9), (7, 5, 6)])
+        self.assertRegex(self.run_program(f"{BIN}/oneid-backup", "list", self.url).stdout, "08:00:01.000.* damaged")
 
     def test_oneidctl_hands_over(self):
         self.steps()
@@ -150,7 +153,7 @@ class FakeS3Test(AnyServer, StoreTest):
         for fault, method, pattern, text in (
                 (reply(b"<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"), "GET", r"\?",
                  "does not continue its listing"),
-                (refusal(404, ""), "GET", "/bases/", "check AWS_ENDPOINT_URL"),
+                (refusal(404, ""), "GET", "/bases/.*3000$", "check AWS_ENDPOINT_URL"),
                 (refusal(301, "PermanentRedirect"), "GET", "", "check AWS_REGION"),
                 (reply(b"<DeleteResult><Error><Code>AccessDenied</Code></Error></DeleteResult>"), "POST", "",
                  "DENIED")):

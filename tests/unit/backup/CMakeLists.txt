@@ -1,5 +1,6 @@
 # Tests of backup/.
 oneid_test(NAME test_archive SOURCES test_archive.c archive_rig.c USES oneid_archive_inside THREADS)
+target_link_options(test_archive PRIVATE -Wl,--wrap=link)
 oneid_test(NAME test_archive_history SOURCES test_archive_history.c archive_rig.c USES oneid_archive_inside)
 
 set(node_rigs machine_rig.c records_rig.c saga_rig.c)

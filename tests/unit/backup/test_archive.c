@@ -4,6 +4,7 @@
 #include <file_search.h>
 #include <tempdir.h>
 
+#include <errno.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -278,6 +279,124 @@ static void test_a_later_base_shows_lost_last_rounds(void **state)
     expect(r, rig_round(r, 51, 80, 61, 80), ERR_CORRUPT, "005 is missing");
 }
 
+/* Returns a bit for each base that the listing calls damaged. All others must restore. */
+static unsigned damaged_bases(struct rig *r, size_t n_expected)
+{
+    struct archive_span *spans;
+    size_t n;
+    unsigned bits = 0;
+    assert_int_equal(archive_list(r->archive, &spans, &n, &r->err), ERR_OK);
+    assert_int_equal(n, n_expected);
+    for (size_t i = 0; i < n; i++) {
+        uint64_t ends[RIG_SHARDS];
+        bits |= (unsigned)spans[i].is_damaged << i;
+        assert_int_equal(spans[i].to_ms < spans[i].from_ms, spans[i].is_damaged);
+        if (!spans[i].is_damaged)
+            assert_int_equal(rig_restore(r, spans[i].generation, spans[i].base, ends), ERR_OK);
+    }
+    free(spans);
+    return bits;
+}
+
+static void test_old_damage_blocks_neither_newer_bases_nor_pruning(void **state)
+{
+    struct rig *r = *state;
+    struct buf intact = {0};
+    struct archive_span *spans;
+    size_t n;
+    fill(r);
+    assert_int_equal(rig_base(r, 2, 40, 50), ERR_OK);
+    const struct name old[] = {name_of_base((struct stem){0, 1}), name_of_round(SERIES, 1)};
+    for (size_t i = 0; i < 2; i++) {
+        rig_read(rig_file(r, old[i].text), &intact);
+        rig_write(rig_file(r, old[i].text), bytes_of_str("rot"));
+        assert_int_equal(damaged_bases(r, 2), 1);
+        assert_int_equal(archive_prune(r->archive, 300, &r->err), ERR_OK);
+        rig_write(rig_file(r, old[i].text), buf_bytes(&intact));
+        assert_int_equal(damaged_bases(r, 2), 0);
+    }
+    struct name newest = name_of_base((struct stem){0, 2});
+    rig_write(rig_file(r, newest.text), bytes_of_str("rot"));
+    expect(r, archive_list(r->archive, &spans, &n, &r->err), ERR_CORRUPT, newest.text);
+
+    r->generation = 7;
+    assert_int_equal(rig_base(r, 3, 100, 100), ERR_OK);
+    assert_int_equal(rig_round(r, 101, 110, 101, 110), ERR_OK);
+    assert_int_equal(damaged_bases(r, 3), 2);
+    assert_int_equal(archive_prune(r->archive, 1000, &r->err), ERR_OK);
+    assert_int_equal(damaged_bases(r, 1), 0);
+    assert_int_not_equal(access(rig_file(r, name_of_series(SERIES).text), F_OK), 0);
+    assert_int_not_equal(access(rig_file(r, name_of_copies((struct stem){0, 2}).text), F_OK), 0);
+    buf_free(&intact);
+}
+
+static void read_without(struct rig *r, struct archive_options o, const char *name)
+{
+    struct buf intact = {0};
+    uint64_t id = archive_id(r->archive);
+    rig_read(rig_file(r, name), &intact);
+    rig_write(rig_file(r, name), bytes_of_str("rot"));
+    for (size_t i = 0; i < 2; i++) {
+        o.may_write = true;
+        assert_int_not_equal(rig_reopen(r, o), ERR_OK);
+        o.may_write = false;
+        o.cluster = "other";
+        expect(r, rig_reopen(r, o), ERR_MISMATCH, "'shop', not to 'other'");
+        o.cluster = "shop";
+        assert_int_equal(rig_reopen(r, o), ERR_OK);
+        assert_int_equal(archive_id(r->archive), id);
+        assert_int_equal(rig_check_list(r), 1);
+        assert_int_equal(verified(r).damaged, 1);
+        (void)unlink(rig_file(r, name));
+    }
+    rig_write(rig_file(r, name), buf_bytes(&intact));
+    buf_free(&intact);
+}
+
+static void test_a_reader_does_without_the_label(void **state)
+{
+    struct rig *r = *state;
+    struct archive_options o = rig_options(r);
+    fill(r);
+    read_without(r, o, name_of_key(archive_id(r->archive), r->archive->keys.keys[0].id).text);
+    read_without(r, o, NAME_LABEL);
+    o.may_write = false;
+    rig_write(r->key, bytes_of_str(OTHER_KEY));
+    expect(r, rig_reopen(r, o), ERR_DENIED, "wrong key");
+
+    make_plain(r);
+    fill(r);
+    o.is_plain = true;
+    read_without(r, o, NAME_LABEL);
+    assert_int_equal(unlink(rig_file(r, NAME_LABEL)), 0);
+    o.is_plain = false;
+    assert_int_equal(rig_reopen(r, o), ERR_CORRUPT);
+}
+
+/* EPERM: there are no links, as on many CIFS shares. EEXIST: NFS has repeated the call. */
+static int link_fault;
+int __real_link(const char *from, const char *to);
+int __wrap_link(const char *from, const char *to);
+int __wrap_link(const char *from, const char *to)
+{
+    int rc = link_fault == EPERM ? -1 : __real_link(from, to);
+    if (link_fault)
+        errno = link_fault;
+    return link_fault ? -1 : rc;
+}
+
+static void test_links_may_fail_as_on_network_folders(void **state)
+{
+    struct rig *r = *state;
+    for (r->generation = 0; r->generation < 2; r->generation++) {
+        link_fault = r->generation ? EEXIST : EPERM;
+        fill(r);
+        expect(r, rig_base(r, 1, 10, 20), ERR_CONFLICT, "exists already");
+    }
+    link_fault = 0;
+    assert_int_equal(rig_check_list(r), 2);
+}
+
 static void test_foreign_objects_are_noticed(void **state)
 {
     struct rig *r = *state;
@@ -404,6 +523,9 @@ int main(void)
         RIG_TEST(test_absent_archives),
         RIG_TEST(test_a_lost_round_is_damage_and_a_gap_is_not),
         RIG_TEST(test_a_later_base_shows_lost_last_rounds),
+        RIG_TEST(test_old_damage_blocks_neither_newer_bases_nor_pruning),
+        RIG_TEST(test_a_reader_does_without_the_label),
+        RIG_TEST(test_links_may_fail_as_on_network_folders),
         RIG_TEST(test_foreign_objects_are_noticed),
         RIG_TEST(test_a_second_writer_and_another_history_are_refused),
         RIG_TEST(test_pruning_leaves_other_files),

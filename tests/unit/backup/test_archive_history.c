@@ -268,7 +268,7 @@ static void test_pruning_frees_all_but_the_newest_base(void **state)
         assert_int_equal(rig_round(r, i + 1, i + 10, i + 1, i + 10), ERR_OK);
     }
     m->fails_in = 2;
-    assert_int_equal(rig_base(r, 50, 50, 50), ERR_DISK_FULL);
+    assert_int_equal(rig_base(r, 35, 50, 50), ERR_DISK_FULL);
     assert_int_equal(archive_prune(r->archive, 100000, &r->err), ERR_OK);
     assert_int_equal(rig_check_list(r), 1);
     assert_int_equal(m->n, 1 + RIG_SHARDS + 2);
@@ -283,13 +283,16 @@ static void test_pruning_spares_the_base_that_is_being_written(void **state)
     assert_int_equal(archive_put_copy(r->archive, &b, 1, r->copy, NULL, &r->err), ERR_OK);
     assert_int_equal(archive_prune(r->archive, 100000, &r->err), ERR_OK);
     assert_int_equal(archive_get_copy(r->archive, &b, 0, NULL, NULL, &r->err), ERR_OK);
-    /* Another process does not know of it. Then the base must not be finished. */
+    /* Another process spares it until a later one is begun. Then it must not be finished. */
     other.archive = NULL;
     assert_int_equal(rig_reopen(&other, rig_options(r)), ERR_OK);
     assert_int_equal(archive_prune(other.archive, 100000, &r->err), ERR_OK);
+    assert_int_equal(archive_get_copy(r->archive, &b, 0, NULL, NULL, &r->err), ERR_OK);
+    assert_int_equal(rig_base(&other, 2, 5, 5), ERR_OK);
+    assert_int_equal(archive_prune(other.archive, 100000, &r->err), ERR_OK);
     archive_close(other.archive);
     assert_int_equal(archive_put_base(r->archive, &b, &r->err), ERR_CORRUPT);
-    assert_int_equal(rig_check_list(r), 0);
+    assert_int_equal(rig_check_list(r), 1);
 }
 
 static uint64_t calls_since(struct memory *m)

@@ -133,15 +133,20 @@ struct archive_span {
     uint32_t generation;
     msec_t base;
     bool is_salvage;
+    /* Its manifest, or a round that tells its times, cannot be read. It restores no time. Without
+     * the manifest, only `generation` and `base` are known. */
+    bool is_damaged;
     msec_t from_ms, to_ms;
     uint64_t bytes, stored_bytes; /* of the copies */
     uint64_t first_round;
 };
-/* By rising generation, then id. Free `*out`. It reads few objects, however many rounds exist. */
+/* By rising generation, then id. Free `*out`. It reads few objects, however many rounds exist.
+ * Damage to the last base is an error, so that no older time passes for the newest. */
 enum error_code archive_list(struct archive *a, struct archive_span **out, size_t *n,
                              struct error *err);
-/* Deletes all that no restore to `since_ms` or later needs, and the remains of unfinished bases.
- * The newest restorable base stays. An interruption leaves a valid archive. */
+/* Deletes all that no restore to `since_ms` or later needs, and the remains of unfinished bases
+ * but for the last one begun. The newest restorable base stays. An interruption leaves a valid
+ * archive. */
 enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *err);
 
 /* Both calls come on the caller's thread, and may be NULL. */
