@@ -20,7 +20,7 @@ struct archive {
 
     pthread_mutex_t lock; /* of the next two */
     usec_t free_at_us;    /* when the throttle lets the next object pass */
-    struct stem begun;    /* the base whose copies are being stored; id 0: none */
+    struct stem begun;    /* the last base of which a copy was begun; id 0: none */
 
     pthread_mutex_t writing; /* of the next two; held while a round is stored */
     struct stem series;

@@ -77,9 +77,7 @@ enum error_code archive_put_copy(struct archive *a, struct archive_base *b, shar
     set_begun(a, stem_of(b));
     rc = put_pieces(a, stem_of(b), shard, f, &c, done, err);
     (void)fclose(f);
-    if (rc)
-        set_begun(a, (struct stem){0});
-    else
+    if (!rc)
         b->copies[shard] = c;
     return rc;
 }

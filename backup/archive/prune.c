@@ -89,7 +89,7 @@ static enum error_code remove_copies(struct archive *a, struct stem base, struct
 }
 
 /* A base that is finished meanwhile was `begun` before the manifests are listed, or is among them.
- * The last one may be that of another process: a salvage runs beside a following backup. */
+ * A later one may be that of another process: a salvage runs beside a following backup. */
 static enum error_code prune_copies(struct archive *a, struct error *err)
 {
     struct stem *copies, *bases = NULL;
@@ -100,8 +100,9 @@ static enum error_code prune_copies(struct archive *a, struct error *err)
     (void)pthread_mutex_unlock(&a->lock);
     if (!rc)
         rc = archive_stems(a, NAME_BASES, &bases, &n_bases, err);
-    for (size_t i = 0; !rc && i + 1 < n_copies; i++) {
-        bool is_used = stem_equal(copies[i], begun);
+    for (size_t i = 0; !rc && i < n_copies; i++) {
+        bool is_used =
+            stem_equal(copies[i], begun) || (i + 1 == n_copies && copies[i].id > begun.id);
         for (size_t k = 0; k < n_bases; k++)
             is_used |= stem_equal(copies[i], bases[k]);
         if (!is_used)

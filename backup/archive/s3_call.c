@@ -17,7 +17,7 @@ enum {
 
 #define ADVICE_REGION "check AWS_REGION and AWS_ENDPOINT_URL"
 #define ADVICE_TOKEN "renew AWS_SESSION_TOKEN"
-#define ADVICE_FULL "the store is full: make room, or raise its quota"
+#define ADVICE_FULL "the store is full: make room, or shorten --keep"
 
 /* The first row that fits decides. ERR_UNAVAILABLE is repeated. */
 static const struct verdict {

@@ -86,7 +86,7 @@ static void authorize(struct signing *g, const struct s3_settings *s, const char
     char scope[128];
     (void)snprintf(scope, sizeof scope, "%s/%s/s3/aws4_request", day, s->region);
     struct hex request = sha256_of(buf_bytes(&g->canonical));
-    PUT(&text, ALGORITHM "\n", stamp, "\n", scope, "\n", request.text);
+    PUT(&text, ALGORITHM, "\n", stamp, "\n", scope, "\n", request.text);
     PUT(&secret, "AWS4", s->secret);
     hmac(buf_bytes(&secret), bytes_of_str(day), key);
     hmac(bytes_of(key, sizeof key), bytes_of_str(s->region), key);
@@ -94,7 +94,7 @@ static void authorize(struct signing *g, const struct s3_settings *s, const char
     hmac(bytes_of(key, sizeof key), bytes_of_str("aws4_request"), key);
     hmac(bytes_of(key, sizeof key), buf_bytes(&text), key);
     struct hex signature = hex_of(key);
-    PUT(g->headers, "Authorization: " ALGORITHM " Credential=", s->access_key, "/", scope,
+    PUT(g->headers, "Authorization: ", ALGORITHM, " Credential=", s->access_key, "/", scope,
         ", SignedHeaders=");
     buf_put(g->headers, g->names.data, g->names.len);
     PUT(g->headers, ", Signature=", signature.text);

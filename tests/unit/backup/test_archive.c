@@ -375,8 +375,11 @@ static void test_a_reader_does_without_the_label(void **state)
 
 /* EPERM: there are no links, as on many CIFS shares. EEXIST: NFS has repeated the call. */
 static int link_fault;
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 int __real_link(const char *from, const char *to);
 int __wrap_link(const char *from, const char *to);
+/* NOLINTEND(bugprone-reserved-identifier) */
+
 int __wrap_link(const char *from, const char *to)
 {
     int rc = link_fault == EPERM ? -1 : __real_link(from, to);

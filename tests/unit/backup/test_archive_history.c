@@ -268,7 +268,9 @@ static void test_pruning_frees_all_but_the_newest_base(void **state)
         assert_int_equal(rig_round(r, i + 1, i + 10, i + 1, i + 10), ERR_OK);
     }
     m->fails_in = 2;
-    assert_int_equal(rig_base(r, 35, 50, 50), ERR_DISK_FULL);
+    assert_int_equal(rig_base(r, 50, 50, 50), ERR_DISK_FULL);
+    m->fails_in = 1; /* the next attempt needs the room of these remains */
+    assert_int_equal(rig_base(r, 51, 50, 50), ERR_DISK_FULL);
     assert_int_equal(archive_prune(r->archive, 100000, &r->err), ERR_OK);
     assert_int_equal(rig_check_list(r), 1);
     assert_int_equal(m->n, 1 + RIG_SHARDS + 2);
