@@ -1,4 +1,5 @@
 add_subdirectory(archive)
 add_subdirectory(follow)
 add_subdirectory(offline)
+add_subdirectory(restore)
 add_subdirectory(cli)

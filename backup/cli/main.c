@@ -52,8 +52,11 @@ static const char USAGE[] =
 
 static const struct command_row COMMANDS[] = {
     {"run", run_command, "key follow every copy-every keep rate"},
-    {"salvage", salvage_command, "key rate yes"},
     {"list", list_command, ""},
+    {"salvage", rescue_command, "key rate yes audit-log"},
+    {"verify", verify_command, "deep"},
+    {"plan", plan_command, "at rewind audit-log out"},
+    {"restore", restore_command, "at rewind audit-log out n yes"},
     {NULL, NULL, NULL},
 };
 

@@ -62,9 +62,14 @@ void progress_show(const char *what, uint64_t done, uint64_t total);
 /* The commands. main prints the error. */
 enum error_code run_command(const struct options *o, struct error *err);
 enum error_code salvage_command(const struct options *o, struct error *err);
+/* A salvage, and with --yes the restore from it. */
+enum error_code rescue_command(const struct options *o, struct error *err);
 enum error_code list_command(const struct options *o, struct error *err);
 enum error_code verify_command(const struct options *o, struct error *err);
 enum error_code plan_command(const struct options *o, struct error *err);
 enum error_code restore_command(const struct options *o, struct error *err);
+/* The node of -n, or else those with an address of this machine; at least one. */
+enum error_code restore_find_nodes(const struct options *o, node_id *nodes, size_t *n,
+                                   struct error *err);
 
 #endif

@@ -71,6 +71,11 @@ void erased_free(struct erased *e)
 
 /* --- people --- */
 
+bool erased_has_people(const struct erased *e)
+{
+    return e->people.n > 0;
+}
+
 void erased_add(struct erased *e, one_id id, msec_t at_ms, bool forever)
 {
     struct person *p = id ? lookup_take(&e->people, &e->arena, id, sizeof *p) : NULL;

@@ -28,7 +28,8 @@ void offline_free(struct offline *o)
 enum error_code offline_open(struct offline *o, shard_id shard, struct store *store,
                              struct error *err)
 {
-    struct machine_options options = {.store = store, .map = o->map, .shard = shard};
+    struct machine_options options = {
+        .store = store, .map = o->map, .shard = shard, .is_offline = true};
     o->shards[shard].store = store;
     return machine_open(&options, &o->shards[shard].machine, err);
 }

@@ -192,7 +192,7 @@ void segments_sync(struct machine *m, const struct command *c, struct arena *are
     (void)arena;
     struct error err;
     struct catalogue *next = NULL;
-    if (m->o.shard == SEGMENTS_AUTHORITY) {
+    if (m->o.shard == SEGMENTS_AUTHORITY && !m->o.is_offline) {
         reply_fail(out, ERR_INVALID, "shard 0 owns the catalogue and accepts no copy");
         return;
     }

@@ -70,7 +70,8 @@ struct machine_options {
     uint32_t watch_idle_days;
     uint32_t content_max; /* size limit of a profile that moves between shards; 0: 32 MiB */
     uint32_t book_block_bytes, book_bytes_max; /* 0: the usual; tests make them small */
-    machine_emit_cb emit;                      /* NULL: none */
+    bool is_offline; /* no replica: shard 0 may then get a newer catalogue from another shard */
+    machine_emit_cb emit; /* NULL: none */
     void *emit_ctx;
 };
 

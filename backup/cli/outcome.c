@@ -1,0 +1,284 @@
+#include "outcome.h"
+
+#include <base/emit.h>
+#include <base/iso_time.h>
+#include <base/whole_file.h>
+#include <cluster/generation.h>
+
+#include <inttypes.h>
+#include <time.h>
+
+enum { RESEND_MARGIN_MS = 60000, ONE_ID_TEXT = 17 };
+
+/* --- the affected people --- */
+
+static void emit_one_id(struct emit *e, const char *key, one_id id)
+{
+    char text[ONE_ID_TEXT];
+    if (!id)
+        return;
+    one_id_format(id, text);
+    emit_string(e, key, text);
+}
+
+static void emit_identities(struct emit *e, const struct cross_report *r)
+{
+    struct buf text = {0};
+    emit_array(e, "identities");
+    for (size_t i = 0; i < r->n_ids; i++) {
+        buf_reset(&text);
+        buf_put(&text, r->ids[i].ns, strlen(r->ids[i].ns));
+        buf_put_u8(&text, ':');
+        buf_put(&text, r->ids[i].value.data, r->ids[i].value.len);
+        emit_text(e, NULL, buf_bytes(&text));
+    }
+    emit_end(e);
+    buf_free(&text);
+}
+
+void outcome_note_finding(void *outcome, const struct cross_report *r)
+{
+    struct outcome *out = outcome;
+    struct emit e;
+    out->n_mended += r->is_mended;
+    out->n_lost += r->is_lost;
+    emit_init_buf(&e, &out->affected);
+    emit_object(&e, NULL);
+    emit_string(&e, "kind", r->kind);
+    emit_one_id(&e, "one_id", r->profile);
+    emit_one_id(&e, "other", r->other);
+    emit_bool(&e, "data_lost", r->is_lost);
+    emit_identities(&e, r);
+    emit_string(&e, "text", r->text);
+    emit_end(&e);
+}
+
+void outcome_note_erased(void *outcome, const struct erased_report *r)
+{
+    static const struct {
+        const char *kind, *text;
+        bool is_to_judge;
+    } ROWS[] = {
+        [ERASED_WHOLE] = {"erased", "erased again", false},
+        [ERASED_PART] = {"erased_part", "an unlinked part was erased again; `other` is the rest",
+                         false},
+        [ERASED_BARRED] = {"erased_barred", "came and was erased after this time; stays barred",
+                           false},
+        [ERASED_HELD] = {"erased_identity_held",
+                         "holds an identity that the erased person had later; erase it if it is "
+                         "the same person, else free the identity",
+                         true},
+        [ERASED_UNBARRED] = {"erased_unbarred",
+                             "the archive lacks identities of the erased person; repeat the erase "
+                             "after sending events again",
+                             true}};
+    struct outcome *out = outcome;
+    struct emit e;
+    out->n_to_judge += ROWS[r->outcome].is_to_judge;
+    out->n_erased += r->outcome == ERASED_WHOLE || r->outcome == ERASED_PART;
+    emit_init_buf(&e, &out->affected);
+    emit_object(&e, NULL);
+    emit_string(&e, "kind", ROWS[r->outcome].kind);
+    emit_one_id(&e, "one_id", r->profile);
+    emit_one_id(&e, "other", r->rest);
+    emit_one_id(&e, "erased", r->person);
+    emit_string(&e, "erased_at", iso_time_stamp(r->at_ms, ISO_MILLISECONDS).text);
+    emit_string(&e, "text", ROWS[r->outcome].text);
+    emit_end(&e);
+}
+
+void outcome_count_people(struct outcome *out, struct offline *o)
+{
+    struct arena arena = {0};
+    struct reply reply;
+    for (shard_id i = 0; i < o->n_shards; i++) {
+        offline_ask(o, i, &(struct command){.type = COMMAND_STATS}, &arena, &reply);
+        out->people += reply.stats ? reply.stats->profiles : 0;
+    }
+    arena_close(&arena);
+}
+
+enum error_code outcome_save_affected(struct outcome *out, const char *path, struct error *err)
+{
+    struct whole_file file = {0};
+    if (out->affected.len == 0)
+        return ERR_OK;
+    out->affected_path = work_path("%s.affected.jsonl", path);
+    enum error_code rc = whole_file_open(&file, out->affected_path.text, 0600, err);
+    if (rc != ERR_OK)
+        return rc;
+    (void)fwrite(out->affected.data, 1, out->affected.len, file.out);
+    return whole_file_keep(&file, err);
+}
+
+/* --- text --- */
+
+struct local_text {
+    char text[64];
+};
+
+/* In the cluster's zone, and as --at takes it. */
+static struct local_text local_time(msec_t ms)
+{
+    struct local_text out;
+    char day[32], zone[8];
+    struct tm parts;
+    time_t seconds = ms / 1000;
+    (void)localtime_r(&seconds, &parts);
+    (void)strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &parts);
+    (void)strftime(zone, sizeof zone, "%z", &parts);
+    (void)snprintf(out.text, sizeof out.text, "%s.%03u%s", day, (unsigned)(ms % 1000), zone);
+    return out;
+}
+
+static const char *source_of(const struct plan *p, size_t shard)
+{
+    msec_t base = p->message->shards[shard]->base_id;
+    return !base ? "nothing" : base == p->salvage ? "survivor" : "backup";
+}
+
+static void show_salvage(const struct outcome *out, const struct plan *p)
+{
+    (void)printf("restores   all that the salvage of %s has\n", local_time(p->salvage).text);
+    for (size_t i = 0; i < p->message->n_shards; i++) {
+        if (p->message->shards[i]->base_id)
+            (void)printf("shard %-4zu from the %s, last written %s\n", i, source_of(p, i),
+                         local_time(p->clocks_ms[i]).text);
+        else
+            (void)printf("shard %-4zu ALL LOST: neither a replica nor a backup has it\n", i);
+    }
+    (void)printf("mends      %" PRIu64 " findings across shards; %" PRIu64
+                 " of them name data that is gone\n"
+                 "may lose   later events of each shard; points that these spent come back\n",
+                 out->n_mended, out->n_lost);
+    if (p->newest_ms)
+        (void)printf("or         --rewind: exact, but all shards go back to %s\n",
+                     local_time(p->newest_ms).text);
+}
+
+void outcome_show_plan(const struct outcome *out, const struct plan *p)
+{
+    if (p->salvage)
+        show_salvage(out, p);
+    else
+        (void)printf("restores   %s\nloses      all changes after that, but for erases\n",
+                     local_time(p->message->at).text);
+    if (!p->salvage && p->newest_ms > p->message->at)
+        (void)printf("newest     the archive could restore %s\n", local_time(p->newest_ms).text);
+    (void)printf("people     %" PRIu64 "\n", out->people);
+    if (out->n_erased)
+        (void)printf("erases     %" PRIu64 " profiles again, for later erases\n", out->n_erased);
+    if (out->n_to_judge)
+        (void)printf(
+            "to judge   %" PRIu64
+            " later erases cannot be repeated exactly; see to them before events are sent again\n",
+            out->n_to_judge);
+    (void)printf("cluster    shards: %u, replicas: %u, nodes: %u\n", p->map.n_shards,
+                 p->map.n_replicas, p->map.n_nodes);
+}
+
+/* 0: all events, or this is not known on this machine. */
+static msec_t resend_from_ms(const struct plan *p)
+{
+    msec_t whole = plan_whole_until_ms(p);
+    return whole > RESEND_MARGIN_MS ? whole - RESEND_MARGIN_MS : 0;
+}
+
+static void show_next_steps(const struct outcome *out, const struct plan *p)
+{
+    if (out->plan_path.text[0])
+        (void)printf("\nOn each %smachine, run: oneid-backup restore %s --yes\n",
+                     out->is_restored ? "other " : "", out->plan_path.text);
+    if (!out->is_restored)
+        return;
+    (void)printf("\nOnce all nodes are restored: start the cluster, run 'oneidctl check', restart "
+                 "the webhooks,\nand take a backup.\n");
+    if (resend_from_ms(p))
+        (void)printf("Send the events since %s again; none counts twice.\n",
+                     local_time(resend_from_ms(p)).text);
+}
+
+static void show_text(const struct outcome *out, const struct plan *p, const struct folders *f)
+{
+    bool has_kept = false;
+    if (out->affected_path.text[0])
+        (void)printf("affected   listed in %s\n", out->affected_path.text);
+    for (size_t i = 0; out->is_restored && i < f->n; i++) {
+        has_kept = has_kept || f->kept[i].text[0];
+        (void)printf("node %-5u restored%s%s\n", f->nodes[i],
+                     f->kept[i].text[0] ? "; its old folder is " : "", f->kept[i].text);
+    }
+    show_next_steps(out, p);
+    if (has_kept)
+        (void)printf("Delete the old folders when all is well: no erase reaches them.\n");
+}
+
+/* --- JSON --- */
+
+static void emit_time(struct emit *e, const char *key, msec_t ms)
+{
+    if (ms)
+        emit_string(e, key, iso_time_stamp(ms, ISO_MILLISECONDS).text);
+    else
+        emit_null(e, key);
+}
+
+static void emit_path(struct emit *e, const char *key, const struct work_path *path)
+{
+    if (path->text[0])
+        emit_string(e, key, path->text);
+    else
+        emit_null(e, key);
+}
+
+static void emit_made_plan(struct emit *e, const struct outcome *out, const struct plan *p)
+{
+    emit_time(e, "newest", p->newest_ms);
+    emit_unsigned(e, "people", out->people);
+    emit_unsigned(e, "mended", out->n_mended);
+    emit_unsigned(e, "data_lost", out->n_lost);
+    emit_unsigned(e, "erased", out->n_erased);
+    emit_unsigned(e, "to_judge", out->n_to_judge);
+    emit_path(e, "affected", &out->affected_path);
+    emit_path(e, "plan", &out->plan_path);
+    emit_array(e, "shards");
+    for (size_t i = 0; i < p->message->n_shards; i++) {
+        emit_object(e, NULL);
+        emit_unsigned(e, "shard", i);
+        emit_string(e, "from", source_of(p, i));
+        emit_time(e, "last_written", p->clocks_ms[i]);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void show_json(const struct outcome *out, const struct plan *p, const struct folders *f)
+{
+    struct emit e;
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    emit_time(&e, "at", p->message->at);
+    emit_bool(&e, "salvage", p->message->at == 0);
+    emit_unsigned(&e, "generation", generation_of_epoch(p->map.epoch));
+    emit_time(&e, "resend_from", resend_from_ms(p));
+    if (p->spans.n > 0)
+        emit_made_plan(&e, out, p);
+    emit_array(&e, "restored");
+    for (size_t i = 0; out->is_restored && i < f->n; i++) {
+        emit_object(&e, NULL);
+        emit_unsigned(&e, "node", f->nodes[i]);
+        emit_path(&e, "old_folder", &f->kept[i]);
+        emit_end(&e);
+    }
+    emit_end(&e);
+    emit_end(&e);
+}
+
+void outcome_show_end(const struct outcome *out, const struct plan *p, const struct folders *f,
+                      bool is_json)
+{
+    if (is_json)
+        show_json(out, p, f);
+    else
+        show_text(out, p, f);
+}

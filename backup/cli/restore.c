@@ -1,0 +1,216 @@
+/* plan and restore. */
+#include "audit_log.h"
+#include "outcome.h"
+
+#include <base/alloc.h>
+#include <base/own_address.h>
+#include <cluster/generation.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <ifaddrs.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* A router writes its line by its own clock. */
+enum { AUDIT_MARGIN_MS = 60000 };
+
+struct restoring {
+    const struct options *o;
+    struct work work;
+    struct plan plan;
+    struct folders folders;
+    struct outcome outcome;
+};
+
+static enum error_code open_work(struct restoring *r, const char *url, struct error *err)
+{
+    struct options o = *r->o;
+    o.target = url;
+    r->work.config = o.config;
+    r->work.is_stopped = o.is_stopped;
+    r->work.progress = progress_show;
+    enum error_code rc = options_open_archive(&o, false, &r->work.archive, err);
+    return rc == ERR_OK ? work_open(&r->work, err) : rc;
+}
+
+static enum error_code finish(struct restoring *r, enum error_code rc)
+{
+    progress_show(NULL, 0, 0);
+    if (rc == ERR_OK)
+        outcome_show_end(&r->outcome, &r->plan, &r->folders, r->o->is_json);
+    folders_unlock(&r->folders);
+    plan_close(&r->plan);
+    work_close(&r->work);
+    if (r->work.archive)
+        archive_close(r->work.archive);
+    buf_free(&r->outcome.affected);
+    free(r);
+    return rc;
+}
+
+/* --- making a plan --- */
+
+/* `path`: one audit log, or a folder with those of routers. */
+static enum error_code read_audit_logs(const char *path, msec_t after_ms, struct erased *erased,
+                                       struct error *err)
+{
+    DIR *dir = opendir(path);
+    if (!dir)
+        return audit_log_read(path, after_ms, erased, err);
+    enum error_code rc = ERR_OK;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is this thread's */
+    for (const struct dirent *e; rc == ERR_OK && (e = readdir(dir)) != NULL;) {
+        if (fnmatch("*.audit.jsonl", e->d_name, 0) == 0)
+            rc = audit_log_read(work_path("%s/%s", path, e->d_name).text, after_ms, erased, err);
+    }
+    (void)closedir(dir);
+    return rc;
+}
+
+static enum error_code refound(struct restoring *r, struct error *err)
+{
+    struct refounding how = {.erased = erased_new(),
+                             .on_finding = outcome_note_finding,
+                             .on_erased = outcome_note_erased,
+                             .ctx = &r->outcome};
+    msec_t after_ms = plan_whole_until_ms(&r->plan) - AUDIT_MARGIN_MS;
+    enum error_code rc = read_audit_logs(r->o->config->data, after_ms, how.erased, err);
+    if (rc == ERR_OK && r->o->audit_log)
+        rc = read_audit_logs(r->o->audit_log, after_ms, how.erased, err);
+    if (rc == ERR_OK)
+        rc = plan_finish(&r->plan, &r->work, &how, clock_wall_ms(), err);
+    erased_free(how.erased);
+    return rc;
+}
+
+static enum error_code make_plan(struct restoring *r, struct error *err)
+{
+    const struct options *o = r->o;
+    if (o->at_ms && o->is_rewind)
+        return error_set(err, ERR_USAGE, "give --at or --rewind, not both");
+    enum error_code rc = open_work(r, o->target, err);
+    if (rc == ERR_OK)
+        rc = plan_cut(&r->plan, &r->work, o->at_ms, o->is_rewind, err);
+    if (rc == ERR_OK)
+        rc = refound(r, err);
+    if (rc != ERR_OK)
+        return rc;
+    outcome_count_people(&r->outcome, r->plan.replay->offline);
+    progress_show(NULL, 0, 0);
+    if (!o->is_json)
+        outcome_show_plan(&r->outcome, &r->plan);
+    return ERR_OK;
+}
+
+static enum error_code save_plan(struct restoring *r, const char *path, struct error *err)
+{
+    r->outcome.plan_path = work_path("%s", path);
+    return plan_save(&r->plan, &r->work, r->o->target, path, err);
+}
+
+enum error_code plan_command(const struct options *o, struct error *err)
+{
+    struct restoring *r = zalloc_or_abort(sizeof *r);
+    r->o = o;
+    enum error_code rc = make_plan(r, err);
+    if (rc == ERR_OK && o->out)
+        rc = save_plan(r, o->out, err);
+    if (rc == ERR_OK && o->out)
+        rc = outcome_save_affected(&r->outcome, o->out, err);
+    return finish(r, rc);
+}
+
+/* --- restoring --- */
+
+enum error_code restore_find_nodes(const struct options *o, node_id *nodes, size_t *n,
+                                   struct error *err)
+{
+    const struct cluster_config *c = o->config;
+    struct ifaddrs *own;
+    *n = 0;
+    if (getifaddrs(&own) != 0)
+        return error_set_sys(err, ERR_IO, errno, "cannot get this machine's addresses");
+    for (size_t i = 0; i < c->n_nodes; i++) {
+        if (o->node ? c->nodes[i].id == o->node : own_address_has(own, c->nodes[i].listen))
+            nodes[(*n)++] = c->nodes[i].id;
+    }
+    freeifaddrs(own);
+    if (*n > 0)
+        return ERR_OK;
+    if (o->node)
+        return error_set(err, ERR_USAGE, "%s has no node %u", c->path, o->node);
+    return error_set(err, ERR_CONFIG,
+                     "%s has no node with an address of this machine; correct it, or give -n",
+                     c->path);
+}
+
+static bool can_go_on(const struct options *o)
+{
+    return o->is_confirmed || (!o->is_json && isatty(STDIN_FILENO) == 1);
+}
+
+static enum error_code confirm(const struct restoring *r, struct error *err)
+{
+    char answer[16];
+    if (r->o->is_confirmed)
+        return ERR_OK;
+    (void)fflush(stdout);
+    if (!can_go_on(r->o))
+        return error_set(err, ERR_CANCELLED, "nothing was changed: --yes is needed");
+    (void)fprintf(stderr, "\nRestore node");
+    for (size_t i = 0; i < r->folders.n; i++)
+        (void)fprintf(stderr, "%s %u", i ? "," : "", r->folders.nodes[i]);
+    (void)fprintf(stderr, "? Old folders are kept. [y/N] ");
+    if (fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y'))
+        return ERR_OK;
+    return error_set(err, ERR_CANCELLED, "nothing was changed");
+}
+
+/* The nodes of other machines must get the same plan. */
+static enum error_code restore_from_archive(struct restoring *r, struct error *err)
+{
+    const struct options *o = r->o;
+    enum error_code rc = make_plan(r, err);
+    if (rc == ERR_OK)
+        rc = confirm(r, err);
+    if (rc != ERR_OK)
+        return rc;
+    struct work_path stem =
+        work_path("%s/restore-%u", o->config->data, generation_of_epoch(r->plan.map.epoch));
+    if (o->out || r->folders.n < o->config->n_nodes)
+        rc = save_plan(r, o->out ? o->out : work_path("%s.plan", stem.text).text, err);
+    return rc == ERR_OK ? outcome_save_affected(&r->outcome, stem.text, err) : rc;
+}
+
+static enum error_code restore_from_plan(struct restoring *r, const char *url, struct error *err)
+{
+    const struct options *o = r->o;
+    if (o->at_ms || o->is_rewind || o->audit_log || o->out)
+        return error_set(err, ERR_USAGE, "%s is a plan, which has fixed all but -n", o->target);
+    enum error_code rc = open_work(r, url, err);
+    if (rc == ERR_OK)
+        rc = plan_load(&r->plan, &r->work, o->target, err);
+    if (rc == ERR_OK)
+        rc = confirm(r, err);
+    return rc == ERR_OK ? plan_repeat(&r->plan, &r->work, r->folders.nodes, r->folders.n, err) : rc;
+}
+
+enum error_code restore_command(const struct options *o, struct error *err)
+{
+    struct restoring *r = zalloc_or_abort(sizeof *r);
+    struct work_path url;
+    r->o = o;
+    enum error_code rc = restore_find_nodes(o, r->folders.nodes, &r->folders.n, err);
+    if (rc == ERR_OK && can_go_on(o))
+        rc = folders_lock(&r->folders, o->config, err);
+    if (rc == ERR_OK)
+        rc = plan_read_url(o->target, &url) ? restore_from_plan(r, url.text, err)
+                                            : restore_from_archive(r, err);
+    if (rc == ERR_OK)
+        rc = folders_fill(&r->folders, &r->work, &r->plan, err);
+    r->outcome.is_restored = rc == ERR_OK;
+    return finish(r, rc);
+}

@@ -1,0 +1,88 @@
+#include <offline/refound.h>
+
+#include <cluster/placement.h>
+#include <cluster/rules.h>
+#include <offline/settle.h>
+#include <segment/catalogue.h>
+
+static enum error_code demand(struct offline *o, shard_id shard, const struct command *c,
+                              struct error *err)
+{
+    struct arena arena;
+    struct reply reply;
+    arena_init(&arena, 0);
+    offline_ask(o, shard, c, &arena, &reply);
+    enum error_code rc = ERR_OK;
+    if (reply.status != REPLY_OK)
+        rc = error_set(err, reply.error ? reply.error : ERR_INTERNAL,
+                       "shard %u answers %s to %s: %.*s", shard, reply_status_name(reply.status),
+                       command_type_name(c->type), (int)reply.text.len,
+                       reply.text.len ? (const char *)reply.text.data : "");
+    arena_close(&arena);
+    return rc;
+}
+
+static const struct catalogue *catalogue_at(const struct offline *o, size_t shard)
+{
+    return machine_catalogue(o->shards[shard].machine);
+}
+
+/* After a salvage, shard 0 may be the one that is behind. */
+static enum error_code spread_catalogue(struct offline *o, struct error *err)
+{
+    const struct catalogue *newest = catalogue_at(o, 0);
+    for (size_t i = 1; i < o->n_shards; i++) {
+        if (catalogue_at(o, i)->version > newest->version)
+            newest = catalogue_at(o, i);
+    }
+    if (!newest->schema)
+        return error_set(err, ERR_NOT_FOUND, "no shard has a schema: the cluster has never served");
+    struct buf whole = {0};
+    enum error_code rc = ERR_OK;
+    catalogue_encode(newest, &whole);
+    struct command sync = {.type = COMMAND_SEGMENT_SYNC, .content = buf_bytes(&whole)};
+    for (shard_id i = 0; i < o->n_shards && rc == ERR_OK; i++) {
+        if (catalogue_at(o, i)->version < newest->version)
+            rc = demand(o, i, &sync, err);
+    }
+    buf_free(&whole);
+    return rc;
+}
+
+static enum error_code align_catalogues(struct offline *o, struct error *err)
+{
+    enum error_code rc = spread_catalogue(o, err);
+    if (rc != ERR_OK || catalogue_at(o, 0)->rules >= RULES_BACKUP)
+        return rc;
+    struct command rules = {
+        .type = COMMAND_RULES, .rules = RULES_BACKUP, .catalogue = catalogue_at(o, 0)->version};
+    rc = demand(o, 0, &rules, err);
+    return rc == ERR_OK ? spread_catalogue(o, err) : rc;
+}
+
+static enum error_code put_map(struct offline *o, const struct cluster_map *map, struct error *err)
+{
+    struct buf encoded = {0}, change = {0};
+    cluster_map_encode(map, &encoded);
+    map_change_encode(&(struct map_change){.op = MAP_CHANGE_RESTORE, .map = buf_bytes(&encoded)},
+                      &change);
+    enum error_code rc =
+        demand(o, 0, &(struct command){.type = COMMAND_MAP, .content = buf_bytes(&change)}, err);
+    buf_free(&encoded);
+    buf_free(&change);
+    return rc;
+}
+
+enum error_code offline_refound(struct offline *o, const struct refounding *r, struct error *err)
+{
+    enum error_code rc = align_catalogues(o, err);
+    if (rc == ERR_OK && r->is_salvage)
+        rc = offline_cross_check(o, true, r->on_finding, r->ctx, err);
+    if (rc == ERR_OK)
+        rc = offline_settle(o, err);
+    if (rc == ERR_OK)
+        rc = erased_apply(r->erased, o, r->on_erased, r->ctx, err);
+    if (rc == ERR_OK)
+        rc = put_map(o, r->map, err);
+    return rc == ERR_OK ? offline_error(o, err) : rc;
+}

@@ -1,0 +1,21 @@
+/* Chooses the base that a restore begins with, from the list of an archive. No I/O. */
+#ifndef RESTORE_CHOICE_H
+#define RESTORE_CHOICE_H
+
+#include <archive/archive.h>
+
+struct spans {
+    struct archive_span *list; /* as archive_list gives them */
+    size_t n;
+};
+
+/* The span for `at_ms`; for 0, the one with the newest time. That is a salvage if nothing was
+ * archived after it, unless `is_rewind`. ERR_NOT_FOUND names the nearest restorable times. */
+enum error_code choice_of_span(struct spans s, msec_t at_ms, bool is_rewind,
+                               const struct archive_span **out, struct error *err);
+/* The generation's newest base of one kind; NULL: none. */
+const struct archive_span *choice_newest(struct spans s, uint32_t generation, bool is_salvage);
+/* The generation of a restore at `now_ms`. */
+uint32_t choice_of_generation(struct spans s, msec_t now_ms);
+
+#endif

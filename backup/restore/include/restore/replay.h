@@ -1,0 +1,47 @@
+/* Builds the states of shards in a folder: it fetches their copies, and applies their logs. */
+#ifndef RESTORE_REPLAY_H
+#define RESTORE_REPLAY_H
+
+#include <offline/offline.h>
+#include <restore/work.h>
+
+#define REPLAY_TO_THE_END UINT64_MAX
+
+struct replay_source {
+    bool is_wanted;
+    msec_t base;    /* 0: the shard begins empty */
+    uint64_t until; /* the last entry, or REPLAY_TO_THE_END */
+};
+
+struct replay_order {
+    const char *name; /* of its folder in that of the work */
+    uint32_t generation;
+    msec_t at_ms; /* the cut, which every log must pass; 0: none */
+    /* The replay must pass each of its copies, with the same digest. May be NULL. */
+    const struct archive_base *later;
+    struct replay_source sources[CLUSTER_SHARDS_MAX];
+};
+
+struct replay {
+    struct offline *offline; /* has the wanted shards */
+    struct work_path folder;
+    struct cluster_map slots;
+    uint64_t index[CLUSTER_SHARDS_MAX]; /* the last entry that each shard has applied */
+};
+
+/* ERR_MISMATCH: the cluster file has other shards, or a replayed digest is not the archived one.
+ * Other errors are those of the archive, the disk and the machines. */
+enum error_code replay_run(struct work *w, const struct replay_order *order, struct replay **out,
+                           struct error *err);
+/* Deletes what is left of its folder. Accepts NULL. */
+void replay_free(struct replay *r);
+
+/* Fills the last entry that the base and its logs have of each shard; 0: it lacks the shard. */
+enum error_code replay_find_ends(struct work *w, uint32_t generation, msec_t base, uint64_t *ends,
+                                 struct error *err);
+/* Makes a shard's files durable as the state at log index `index`, and closes them. One thread for
+ * each shard. */
+enum error_code replay_finish(struct replay *r, shard_id shard, uint64_t index, struct error *err);
+struct work_path replay_shard_folder(const struct replay *r, shard_id shard);
+
+#endif
