@@ -267,6 +267,10 @@ class RunTest(unittest.TestCase):
         self.assertIn("events in bulk, CPU of the servers: libzmq to builtin", self.run_bench("--only", "carriers"))
 
     @long_only
+    def test_backup_gives_rows(self):
+        self.expect(self.run_bench("--only", "backup"), "restore of", "ingest with a following backup")
+
+    @long_only
     def test_sdks_give_rows(self):
         self.assertIn("SDK routes, rate: Sensors' /sa to /v1/events", self.run_bench("--only", "sdks"))
 
