@@ -1,4 +1,5 @@
-"""Runs the commands of docs/tutorial.md in one shell, and compares what they print with the page.
+"""Runs the commands of docs/tutorial.md and the drills of docs/recovery.md, each page in one shell, and compares what
+they print with the page.
 
 A block `sh` is a step, and a block `text` right after it is its whole output. Only the ports are replaced.
 """
@@ -42,12 +43,12 @@ def matches(shown, printed):
 
 
 class TutorialTest(unittest.TestCase):
-    def make_repository(self):
+    def make_repository(self, folder):
         """A folder that looks like the repository after a build."""
         top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="oneid-it-")))
         (top / "build/release").mkdir(parents=True)
         (top / "build/release/bin").symlink_to(os.path.abspath(BIN))
-        self.addCleanup(self.stop_cluster, top / "build/tutorial/cluster.yml")
+        self.addCleanup(self.stop_cluster, top / f"build/{folder}/cluster.yml")
         return top
 
     def stop_cluster(self, file):
@@ -56,12 +57,19 @@ class TutorialTest(unittest.TestCase):
             subprocess.run([f"{BIN}/oneidctl", "down", "-c", file], check=False)
 
     def test_the_commands_print_what_the_page_shows(self):
-        page = with_free_ports((ROOT / "docs/tutorial.md").read_text(encoding="utf-8"))
+        self.follow("tutorial.md", "tutorial")
+
+    def test_the_drills_of_recovery(self):
+        self.follow("recovery.md", "drills")
+
+    def follow(self, name, folder):
+        page = with_free_ports((ROOT / "docs" / name).read_text(encoding="utf-8"))
         steps = STEP.findall(page)
         self.assertGreater(len(steps), 0)
         self.assertNotIn("```", STEP.sub("", page), "a block of the page is neither a step nor its output")
-        script = "".join(f"{commands}echo {END_OF_STEP}" for commands, _ in steps)
-        done = subprocess.run(["bash", "-e", "-o", "pipefail", "-c", script], cwd=self.make_repository(),
+        script = "trap 'jobs -p | xargs -r kill' EXIT\n"
+        script += "".join(f"{commands}echo {END_OF_STEP}" for commands, _ in steps)
+        done = subprocess.run(["bash", "-e", "-o", "pipefail", "-c", script], cwd=self.make_repository(folder),
                               env={**os.environ, "no_proxy": "127.0.0.1"}, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8",
                               timeout=WAIT_S * 2, check=False)
