@@ -3,7 +3,6 @@
 #include "fold.h"
 #include "run.h"
 
-#include <base/alloc.h>
 #include <base/hash.h>
 #include <base/restart.h>
 
@@ -338,11 +337,12 @@ void store_scan(struct store *s, struct bytes prefix, store_scan_cb cb, void *ct
         (void)scan_memtable(&c, &s->base);
 }
 
-/* Has room for twice the limit, and is cut back to the smallest keys when that is full. */
+/* Collects keys, and keeps only the first `limit` whenever it has twice as many. They borrow from
+ * the files and memtables. */
 struct paging {
-    struct store_page page;
+    struct buf keys;          /* struct bytes */
     struct bytes after, last; /* last: of a full page; empty: it is not full yet */
-    size_t limit;
+    size_t n, limit;
 };
 
 static int by_key(const void *a, const void *b)
@@ -350,13 +350,17 @@ static int by_key(const void *a, const void *b)
     return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
 }
 
-static void cut_page(struct paging *p)
+static struct bytes *cut_page(struct paging *p)
 {
-    qsort(p->page.keys, p->page.n, sizeof *p->page.keys, by_key);
-    if (p->page.n < p->limit)
-        return;
-    p->page.n = p->limit;
-    p->last = p->page.keys[p->limit - 1];
+    struct bytes *keys = (void *)p->keys.data;
+    if (p->n > 0)
+        qsort(keys, p->n, sizeof *keys, by_key);
+    if (p->n >= p->limit) {
+        p->n = p->limit;
+        p->keys.len = p->n * sizeof *keys;
+        p->last = keys[p->n - 1];
+    }
+    return keys;
 }
 
 static bool offer_key(void *ctx, struct bytes key, struct bytes value)
@@ -365,29 +369,28 @@ static bool offer_key(void *ctx, struct bytes key, struct bytes value)
     (void)value;
     if (bytes_compare(key, p->after) <= 0 || (p->last.len && bytes_compare(key, p->last) > 0))
         return true;
-    p->page.keys[p->page.n++] = key;
-    if (p->page.n == 2 * p->limit)
-        cut_page(p);
+    buf_put(&p->keys, &key, sizeof key);
+    if (++p->n == 2 * p->limit)
+        (void)cut_page(p);
     return true;
 }
 
+/* The files' keys come in order. */
 static bool offer_key_of_file(void *ctx, struct bytes key, struct bytes value)
 {
     struct paging *p = ctx;
     (void)offer_key(p, key, value);
-    if (p->page.n == p->limit)
+    if (p->n == p->limit)
         p->last = key;
-    return p->page.n < p->limit;
+    return p->n < p->limit;
 }
 
-/* Keys in the files and memtables stay in place until the next write. */
 struct store_page store_keys(struct store *s, struct bytes prefix, struct bytes after, size_t limit,
                              struct arena *arena)
 {
     struct paging p = {.after = after, .limit = limit};
     struct scan c = {s, prefix, offer_key, &p};
     assert(limit > 0 && after.len <= STORE_KEY_MAX);
-    p.page.keys = alloc_or_abort(2 * limit * sizeof *p.page.keys);
     if (s->files)
         scan_files(&(struct scan){s, prefix, offer_key_of_file, &p},
                    bytes_compare(after, prefix) > 0 ? after : prefix);
@@ -396,17 +399,17 @@ struct store_page store_keys(struct store *s, struct bytes prefix, struct bytes 
     (void)scan_memtable(&c, &s->active);
     if (s->has_frozen)
         (void)scan_memtable(&c, &s->frozen);
-    cut_page(&p);
-    struct store_page out = {arena_alloc(arena, (p.page.n + 1) * sizeof *out.keys), p.page.n};
-    for (size_t i = 0; out.keys && i < out.n; i++) {
-        out.keys[i] = arena_copy(arena, p.page.keys[i]);
-        if (!out.keys[i].data)
-            abort();
+    const struct bytes *keys = cut_page(&p);
+    struct store_page page = {arena_alloc(arena, (p.n + 1) * sizeof *keys), 0};
+    for (; page.keys && page.n < p.n; page.n++) {
+        page.keys[page.n] = arena_copy(arena, keys[page.n]);
+        if (!page.keys[page.n].data)
+            break;
     }
-    if (!out.keys)
+    if (!page.keys || page.n < p.n)
         abort();
-    free(p.page.keys);
-    return out;
+    buf_free(&p.keys);
+    return page;
 }
 
 enum error_code store_error(const struct store *s, struct error *err)

@@ -91,7 +91,7 @@ struct cross {
     uint32_t spare[CROSS_CALLS], ready[CROSS_CALLS]; /* free places; those with an unsent call */
     size_t n_spare, n_ready;
 
-    size_t phase;
+    unsigned phase;
     size_t at;             /* the phase's next shard, suspect or erased identity */
     bool is_drawn;         /* the phase has no more subjects */
     uint64_t found_before; /* the phase */

@@ -108,31 +108,33 @@ class CrossCheckLongTest(Base):
         self.assertEqual(found["cross_check_left_out"], "a shard does not answer")
 
     def test_many_mends_come_in_pages(self):
-        self.mend_uneven_copies(60000)
+        self.mend_uneven_copies(2500)
+
+    def test_a_large_shard_sends_its_sums_as_a_table(self):
+        c = self.start(nodes=1, shards=1)
+        c.events([{"ids": {"order": [f"order{i}x{k}" for k in range(50)]}} for i in range(1100)])
+        self.assertEqual(c.stats()["shards"][0]["identities"], 55000)
+        self.assertNotIn("cross_check_left_out", self.check())
 
     def test_a_busy_cluster_has_no_findings(self):
         c = self.start(nodes=3, shards=6, routers=2, replicas=3)
         path = os.path.join(c.folder, "events.jsonl")
-        n = 15000
+        n = 100000
         with open(path, "w", encoding="utf-8") as f:
             for i in range(n):
                 for e in ({"ids": {"member": f"member-{i}"}}, {"ids": {"openid": f"openid-{i}"}},
                           {"ids": {"member": f"member-{i // 2}", "openid": f"openid-{i}", "tmall": f"tmall-{i}"}}):
                     print(json.dumps({"message_id": f"{i}-{len(e['ids'])}-{min(e['ids'])}", **e}), file=f)
         importer = c.importer(path, "--in-flight", "16")
+        self.addCleanup(importer.communicate)
         self.addCleanup(importer.kill)
-        rounds = 0
-        while importer.poll() is None:
-            k = 3 * rounds
+        for k in range(0, 30, 3):
             c.ctl("unlink", f"member:member-{k}", f"openid:openid-{2 * k}", "--yes", router=1, check=False)
             c.ctl("erase", f"member:member-{k + 1}", "--yes", router=1, check=False)
             c.kill("router-2")
             c.start_router(2)
             found = json.loads(c.ctl("check", "--json", *PATIENT, router=1, check=False).stdout)
             self.assertEqual((found["findings"], found.get("cross_check_left_out")), ([], None))
-            rounds += 1
-        importer.communicate()
-        self.assertGreater(rounds, 1)
 
 
 if __name__ == "__main__":

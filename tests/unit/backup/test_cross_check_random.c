@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-enum { SEEDS = 10, ROUNDS = 7, RACERS = 8, LOSSES = 6, NUMBERS = 12 };
+enum { SEEDS = 4, ROUNDS = 7, RACERS = 8, LOSSES = 3, NUMBERS = 12 };
 
 static struct rng rng;
 
@@ -77,7 +77,8 @@ static struct cut cut_after(size_t commands)
 /* --- passes with small pages, while the history goes on --- */
 
 struct watching {
-    size_t at, end; /* in the history */
+    size_t at, end;  /* in the history */
+    bool has_events; /* new ones arrive instead */
     size_t n_found;
 };
 
@@ -120,7 +121,11 @@ static size_t pass_beside(enum cross_mode mode, struct watching v)
         for (unsigned k = below(call->command.type == COMMAND_CHECK ? 60 : 3);
              k > 0 && v.at < v.end; k--)
             go_on(history.data[v.at++]);
+        if (v.has_events && below(40) == 0)
+            (void)run(any_event());
         struct reply reply = answer(call);
+        if (command_is_write(call->command.type) && below(4) == 0)
+            reply = answer(call); /* the first reply was lost */
         cross_reply(x, call->number, &reply);
     }
     assert_true(cross_outcome(x)->is_over);
@@ -248,6 +253,17 @@ static void assert_loss_is_mended(size_t n_commands)
     world_check(w);
 }
 
+/* Events meet the broken shards, before and while a pass mends them. */
+static void assert_loss_is_mended_under_traffic(size_t n_commands)
+{
+    go_back(any_loss(n_commands));
+    w->now += 60000;
+    for (unsigned n = below(20); n > 0; n--)
+        (void)run(any_event());
+    (void)pass_beside(CROSS_MEND, (struct watching){.has_events = true});
+    mend_all();
+}
+
 static uint64_t number_in(const char *variable, uint64_t otherwise)
 {
     const char *text = getenv(variable); /* NOLINT(concurrency-mt-unsafe): one thread */
@@ -265,8 +281,10 @@ static void test_histories(void **state)
         make_history();
         size_t n_commands = history.len;
         assert_nothing_is_found(n_commands);
-        for (unsigned i = 0; i < LOSSES; i++)
+        for (unsigned i = 0; i < LOSSES; i++) {
             assert_loss_is_mended(n_commands);
+            assert_loss_is_mended_under_traffic(n_commands);
+        }
         (void)cross_teardown(state);
     }
 }

@@ -342,6 +342,22 @@ static bool model_scan_cb(void *ctx, struct bytes key, struct bytes value)
     return true;
 }
 
+static int count_in_pages(struct store *s, const struct model *m, size_t limit)
+{
+    struct model_scan c = {.m = m};
+    struct arena arena = {0};
+    struct bytes after = {0}, v;
+    for (struct store_page p; (p = store_keys(s, b("a"), after, limit, &arena)).n > 0;) {
+        assert_true(p.n <= limit);
+        for (size_t i = 0; i < p.n; after = p.keys[i++]) {
+            assert_true(bytes_compare(after, p.keys[i]) < 0 && store_get(s, p.keys[i], &v));
+            model_scan_cb(&c, p.keys[i], v);
+        }
+    }
+    arena_close(&arena);
+    return c.n;
+}
+
 static void model_compare(struct store *s, const struct model *m)
 {
     int present = 0, odd = 0;
@@ -361,6 +377,7 @@ static void model_compare(struct store *s, const struct model *m)
     c = (struct model_scan){.m = m};
     store_scan(s, b("a"), model_scan_cb, &c);
     assert_int_equal(c.n, odd);
+    assert_int_equal(count_in_pages(s, m, 1 + (size_t)present / 7), odd);
     assert_int_equal(store_error(s, NULL), ERR_OK);
 }
 
