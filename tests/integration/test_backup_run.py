@@ -182,6 +182,20 @@ class BackupRunLongTest(BackupCase):
         damage(1)
         self.assertIn("salvage again", self.backup("salvage", status=1).stderr)
 
+    def test_a_following_backup_goes_on_into_a_restored_cluster(self):
+        c = self.start(nodes=1)
+        self.follow()
+        for n in (40, 60):
+            c.events(people(n - 20, 20))
+            now = time.time()
+            c.wait(lambda now=now: (c.json("status")["backup"] or {}).get("restorable_ms", 0) > now * 1000, "a round")
+            c.terminate("router-1", "node-1")
+            self.backup("restore", "--yes")
+            c.start()
+            self.assertEqual(c.count("all"), n)
+        self.wait_until_now_is_restorable()
+        self.assertEqual(c.log("backup").count("starting_over"), 2)
+
     def test_rules_6_have_no_backups_but_can_be_salvaged(self):
         c = self.cluster = self.enterContext(PinnedCluster(OPENED_AT))
         c.command = lambda key, args: args  # the date does not matter here
