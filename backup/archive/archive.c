@@ -331,3 +331,15 @@ bool archive_is_encrypted(const struct archive *a)
 {
     return a->keys.n > 0;
 }
+
+enum error_code archive_check_presence(struct archive *a, struct error *err)
+{
+    struct buf label = {0};
+    enum error_code rc = a->bucket->calls->get(a->bucket, NAME_LABEL, &label, err);
+    if (rc == ERR_NOT_FOUND || (!rc && object_archive(buf_bytes(&label)) != a->id))
+        rc = error_set(err, ERR_UNAVAILABLE,
+                       "the archive is gone from its URL: mount it or put it back, or start the "
+                       "backup again for a new one");
+    buf_free(&label);
+    return rc;
+}

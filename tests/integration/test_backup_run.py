@@ -192,9 +192,23 @@ class BackupRunLongTest(BackupCase):
             c.terminate("router-1", "node-1")
             self.backup("restore", "--yes")
             c.start()
-            self.assertEqual(c.count("all"), n)
+            self.assertEqual(c.count("points >= 1"), n)
         self.wait_until_now_is_restorable()
         self.assertEqual(c.log("backup").count("starting_over"), 2)
+
+    def test_a_following_backup_waits_for_an_archive_that_is_gone(self):
+        c = self.start(nodes=1)
+        self.follow()
+        self.wait_until_now_is_restorable()
+        label = os.path.join(self.url, "oneid-archive")
+        os.rename(label, f"{self.url}.label")
+        c.wait(lambda: "the archive is gone" in c.log("backup"), "the first failure")
+        now = time.time()
+        c.wait(lambda: c.log("backup").count("the archive is gone") >= 3, "more failures")
+        self.assertLess(max(self.metric("oneid_shard_restorable_timestamp_seconds")), now)
+        os.rename(f"{self.url}.label", label)
+        self.wait_until_now_is_restorable()
+        self.assertEqual(c.log("backup").count("copies_stored"), 1)
 
     def test_rules_6_have_no_backups_but_can_be_salvaged(self):
         c = self.cluster = self.enterContext(PinnedCluster(OPENED_AT))

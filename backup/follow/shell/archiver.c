@@ -52,6 +52,8 @@ static enum error_code perform(struct archiver *a, struct follow_job *job)
 {
     struct archive *archive = a->o->archive;
     struct error *err = &job->error;
+    if (archive_check_presence(archive, err) != ERR_OK)
+        return err->code;
     switch (job->kind) {
     case FOLLOW_GET_ENDS:
         return archive_get_ends(archive, job->round.generation, job->round.n_shards, job->ends,

@@ -40,6 +40,8 @@ void archive_close(struct archive *a);
 uint64_t archive_id(const struct archive *a);
 const char *archive_cluster(const struct archive *a);
 bool archive_is_encrypted(const struct archive *a);
+/* ERR_UNAVAILABLE: the URL does not have this archive any more. A write would not notice. */
+enum error_code archive_check_presence(struct archive *a, struct error *err);
 
 /* A point of one shard's log, and the machine there. */
 struct archive_point {
