@@ -10,10 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Lines have a router's time, the cut has the shards', and an erase may outlive its answer. An
- * erase too many does no harm if the cut has it. */
-enum { SLACK_MS = 60 * 1000 };
-
 static const char LINE_START[] = "{\"time\":\"";
 static const char ERASE[] = "\"action\":\"erase\"";
 static const char FOREVER[] = " forever";
@@ -32,7 +28,7 @@ struct reading {
 
 static void add(const struct reading *r, const struct erase_line *l)
 {
-    if (l->at_ms + SLACK_MS > r->after_ms)
+    if (l->at_ms + AUDIT_SLACK_MS > r->after_ms)
         erased_add(r->e, l->person, l->at_ms, l->forever);
 }
 

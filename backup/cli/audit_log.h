@@ -4,6 +4,10 @@
 
 #include <offline/erased.h>
 
+/* Lines have a router's time, the cut has the shards', and an erase may outlive its answer. An
+ * erase too many does no harm if the cut has it. */
+enum { AUDIT_SLACK_MS = 60 * 1000 };
+
 /* Adds each erase that took effect after `after_ms`, or may have. Call it before erased_collect.
  * ERR_IO; ERR_MALFORMED names the line. */
 enum error_code audit_log_read(const char *path, msec_t after_ms, struct erased *e,

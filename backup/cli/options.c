@@ -54,6 +54,10 @@ static enum error_code read_arguments(int argc, char **argv, struct given *g, st
     opterr = 0;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
     for (int c; (c = getopt_long(argc, argv, ":c:l:n:", LONG, NULL)) != -1;) {
+        if (c >= FIRST_LONG && optarg && g->values[c - FIRST_LONG])
+            return error_set(err, ERR_USAGE, "--%s is given twice", LONG[c - FIRST_LONG].name);
+        if (c == 'n' && g->node)
+            return error_set(err, ERR_USAGE, "-n is given twice");
         if (c >= FIRST_LONG)
             g->values[c - FIRST_LONG] = optarg ? optarg : "";
         else if (c == 'c')

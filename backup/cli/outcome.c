@@ -173,14 +173,17 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p)
             "to judge   %" PRIu64
             " later erases cannot be repeated exactly; see to them before events are sent again\n",
             out->n_to_judge);
+    if (!p->salvage)
+        (void)printf("audit      erases after %s may be only in audit logs; see --audit-log\n",
+                     local_time(p->newest_ms).text);
     (void)printf("cluster    shards: %u, replicas: %u, nodes: %u\n", p->map.n_shards,
                  p->map.n_replicas, p->map.n_nodes);
 }
 
-/* 0: all events, or this is not known on this machine. */
+/* 0: all events. */
 static msec_t resend_from_ms(const struct plan *p)
 {
-    msec_t whole = plan_whole_until_ms(p);
+    msec_t whole = p->message->whole_until;
     return whole > RESEND_MARGIN_MS ? whole - RESEND_MARGIN_MS : 0;
 }
 
@@ -194,8 +197,10 @@ static void show_next_steps(const struct outcome *out, const struct plan *p)
     (void)printf("\nOnce all nodes are restored: start the cluster, run 'oneidctl check', restart "
                  "the webhooks,\nand take a backup.\n");
     if (resend_from_ms(p))
-        (void)printf("Send the events since %s again; none counts twice.\n",
+        (void)printf("Send the events since %s again, with the same message ids.\n",
                      local_time(resend_from_ms(p)).text);
+    else
+        (void)printf("Send all events again, with the same message ids.\n");
 }
 
 static void show_text(const struct outcome *out, const struct plan *p, const struct folders *f)

@@ -12,10 +12,8 @@
 #include <ifaddrs.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
-
-/* A router writes its line by its own clock. */
-enum { AUDIT_MARGIN_MS = 60000 };
 
 struct restoring {
     const struct options *o;
@@ -53,20 +51,36 @@ static enum error_code finish(struct restoring *r, enum error_code rc)
 
 /* --- making a plan --- */
 
+/* An old log that was rotated may be compressed, and need not be read. */
+static bool was_rotated_before(const char *path, msec_t ms)
+{
+    struct stat status;
+    return fnmatch("*.jsonl", path, 0) != 0 && stat(path, &status) == 0 &&
+           (msec_t)status.st_mtime * 1000 < ms - MSEC_PER_DAY;
+}
+
 /* `path`: one audit log, or a folder with those of routers. */
-static enum error_code read_audit_logs(const char *path, msec_t after_ms, struct erased *erased,
-                                       struct error *err)
+static enum error_code read_audit_logs(const char *path, bool may_be_empty, msec_t after_ms,
+                                       struct erased *erased, struct error *err)
 {
     DIR *dir = opendir(path);
     if (!dir)
         return audit_log_read(path, after_ms, erased, err);
     enum error_code rc = ERR_OK;
+    bool has_log = false;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is this thread's */
     for (const struct dirent *e; rc == ERR_OK && (e = readdir(dir)) != NULL;) {
-        if (fnmatch("*.audit.jsonl", e->d_name, 0) == 0)
-            rc = audit_log_read(work_path("%s/%s", path, e->d_name).text, after_ms, erased, err);
+        if (fnmatch("*audit*.jsonl*", e->d_name, FNM_PERIOD) != 0)
+            continue;
+        struct work_path file = work_path("%s/%s", path, e->d_name);
+        has_log = true;
+        if (!was_rotated_before(file.text, after_ms))
+            rc = audit_log_read(file.text, after_ms, erased, err);
     }
     (void)closedir(dir);
+    if (!has_log && !may_be_empty)
+        return error_set(err, ERR_NOT_FOUND, "%s has no audit log: no file is named *audit*.jsonl*",
+                         path);
     return rc;
 }
 
@@ -76,10 +90,10 @@ static enum error_code refound(struct restoring *r, struct error *err)
                              .on_finding = outcome_note_finding,
                              .on_erased = outcome_note_erased,
                              .ctx = &r->outcome};
-    msec_t after_ms = plan_whole_until_ms(&r->plan) - AUDIT_MARGIN_MS;
-    enum error_code rc = read_audit_logs(r->o->config->data, after_ms, how.erased, err);
+    msec_t after_ms = r->plan.message->whole_until;
+    enum error_code rc = read_audit_logs(r->o->config->data, true, after_ms, how.erased, err);
     if (rc == ERR_OK && r->o->audit_log)
-        rc = read_audit_logs(r->o->audit_log, after_ms, how.erased, err);
+        rc = read_audit_logs(r->o->audit_log, false, after_ms, how.erased, err);
     if (rc == ERR_OK)
         rc = plan_finish(&r->plan, &r->work, &how, clock_wall_ms(), err);
     erased_free(how.erased);
@@ -185,6 +199,18 @@ static enum error_code restore_from_archive(struct restoring *r, struct error *e
     return rc == ERR_OK ? outcome_save_affected(&r->outcome, stem.text, err) : rc;
 }
 
+/* Only erases after the cut count: the plan does not list those that the cut has. */
+static enum error_code check_age(struct restoring *r, struct error *err)
+{
+    struct erased *audited = erased_new();
+    enum error_code rc = read_audit_logs(
+        r->o->config->data, true, r->plan.message->whole_until + AUDIT_SLACK_MS, audited, err);
+    if (rc == ERR_OK)
+        rc = plan_check_age(&r->plan, &r->work, audited, err);
+    erased_free(audited);
+    return rc;
+}
+
 static enum error_code restore_from_plan(struct restoring *r, const char *url, struct error *err)
 {
     const struct options *o = r->o;
@@ -193,6 +219,8 @@ static enum error_code restore_from_plan(struct restoring *r, const char *url, s
     enum error_code rc = open_work(r, url, err);
     if (rc == ERR_OK)
         rc = plan_load(&r->plan, &r->work, o->target, err);
+    if (rc == ERR_OK)
+        rc = check_age(r, err);
     if (rc == ERR_OK)
         rc = confirm(r, err);
     return rc == ERR_OK ? plan_repeat(&r->plan, &r->work, r->folders.nodes, r->folders.n, err) : rc;

@@ -71,9 +71,14 @@ void erased_free(struct erased *e)
 
 /* --- people --- */
 
-bool erased_has_people(const struct erased *e)
+size_t erased_count(const struct erased *e)
 {
-    return e->people.n > 0;
+    return e->people.n;
+}
+
+one_id erased_person(const struct erased *e, size_t i)
+{
+    return e->people.items[i].number;
 }
 
 void erased_add(struct erased *e, one_id id, msec_t at_ms, bool forever)

@@ -9,18 +9,19 @@ static bool is_restorable(const struct archive_span *s)
     return !s->is_salvage && s->from_ms <= s->to_ms;
 }
 
-static msec_t end_of(const struct archive_span *s)
+msec_t choice_end_of(const struct archive_span *s)
 {
     return s->is_salvage ? s->base : s->to_ms;
 }
 
-/* Of two bases with the same end, the later one has less to replay. */
+/* Of two bases with the same end, the later one has less to replay. The generation does not decide,
+ * because an earlier one goes on when a restore is taken back. */
 static const struct archive_span *find_newest(struct spans s, bool is_rewind)
 {
     const struct archive_span *best = NULL;
     for (const struct archive_span *p = s.list; p < s.list + s.n; p++) {
         bool fits = is_restorable(p) || (p->is_salvage && !is_rewind);
-        if (fits && (!best || p->generation > best->generation || end_of(p) >= end_of(best)))
+        if (fits && (!best || choice_end_of(p) >= choice_end_of(best)))
             best = p;
     }
     return best;

@@ -4,6 +4,7 @@
 #include <base/hash.h>
 #include <proto/generated.h>
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 void plan_close(struct plan *p)
@@ -69,6 +70,7 @@ static void begin_message(struct plan *p, const struct work *w, const struct rep
     m->archive = archive_id(w->archive);
     m->generation = order->generation;
     m->at = order->at_ms;
+    m->whole_until = m->at ? m->at : INT64_MAX;
     m->n_shards = w->config->n_shards;
     m->shards = take(p, m->n_shards * sizeof(Oneid__Restore__Shard *));
     for (size_t i = 0; i < m->n_shards; i++) {
@@ -77,6 +79,8 @@ static void begin_message(struct plan *p, const struct work *w, const struct rep
         m->shards[i]->base_id = order->sources[i].base;
         m->shards[i]->index = p->replay->index[i];
         p->clocks_ms[i] = machine_clock(p->replay->offline->shards[i].machine);
+        if (!m->at && p->clocks_ms[i] < m->whole_until)
+            m->whole_until = p->clocks_ms[i];
     }
 }
 
@@ -108,19 +112,46 @@ enum error_code plan_cut(struct plan *p, struct work *w, msec_t at_ms, bool is_r
     return rc;
 }
 
-msec_t plan_whole_until_ms(const struct plan *p)
-{
-    msec_t least = p->message->at ? p->message->at : INT64_MAX;
-    for (size_t i = 0; !p->message->at && i < p->message->n_shards; i++)
-        least = p->clocks_ms[i] < least ? p->clocks_ms[i] : least;
-    return least;
-}
-
 /* --- later erases --- */
 
-static bool counts_more(const struct plan *p, size_t shard, const struct archive_point *at)
+/* Fills the most that each shard has counted in a generation's backups. */
+static enum error_code count_erasures(struct work *w, struct spans spans, uint32_t generation,
+                                      uint64_t *counts, struct error *err)
 {
-    return at->erasures > machine_erasures(p->replay->offline->shards[shard].machine);
+    size_t n = w->config->n_shards;
+    struct archive_base base = {0};
+    struct archive_point *ends = zalloc_or_abort(n * sizeof *ends);
+    enum error_code rc = archive_get_ends(w->archive, generation, n, ends, err);
+    if (rc == ERR_OK)
+        rc = archive_get_base(w->archive, generation, choice_newest(spans, generation, false)->base,
+                              &base, err);
+    for (size_t i = 0; i < n; i++) {
+        uint64_t copied = rc == ERR_OK && i < base.n_shards ? base.copies[i].at.erasures : 0;
+        counts[i] = copied > ends[i].erasures ? copied : ends[i].erasures;
+    }
+    archive_base_free(&base);
+    free(ends);
+    return rc;
+}
+
+static enum error_code find_edge(struct work *w, struct spans spans, Oneid__Restore__Edge *out,
+                                 struct error *err)
+{
+    const struct archive_span *newest;
+    uint64_t counts[CLUSTER_SHARDS_MAX];
+    oneid__restore__edge__init(out);
+    enum error_code rc = choice_of_span(spans, 0, false, &newest, err);
+    if (rc != ERR_OK)
+        return rc;
+    out->generation = newest->generation;
+    if (newest->is_salvage) {
+        out->salvage = newest->base;
+        return ERR_OK;
+    }
+    rc = count_erasures(w, spans, newest->generation, counts, err);
+    for (size_t i = 0; i < w->config->n_shards; i++)
+        out->erasures += counts[i];
+    return rc;
 }
 
 /* Most restores need no second replay, because no shard has counted an erasure since the cut. */
@@ -128,18 +159,11 @@ static enum error_code find_later_erasures(const struct plan *p, struct work *w,
                                            struct error *err)
 {
     uint32_t generation = p->message->generation;
-    size_t n = p->message->n_shards;
-    struct archive_base base = {0};
-    struct archive_point *ends = zalloc_or_abort(n * sizeof *ends);
-    enum error_code rc = archive_get_ends(w->archive, generation, n, ends, err);
-    if (rc == ERR_OK)
-        rc = archive_get_base(w->archive, generation,
-                              choice_newest(p->spans, generation, false)->base, &base, err);
+    uint64_t counts[CLUSTER_SHARDS_MAX];
+    enum error_code rc = count_erasures(w, p->spans, generation, counts, err);
     *is_found = choice_newest(p->spans, generation, true) != NULL;
-    for (size_t i = 0; rc == ERR_OK && i < n && i < base.n_shards; i++)
-        *is_found |= counts_more(p, i, &ends[i]) || counts_more(p, i, &base.copies[i].at);
-    archive_base_free(&base);
-    free(ends);
+    for (size_t i = 0; i < p->message->n_shards; i++)
+        *is_found |= counts[i] > machine_erasures(p->replay->offline->shards[i].machine);
     return rc;
 }
 
@@ -153,27 +177,43 @@ static enum error_code collect_generation(const struct plan *p, struct work *w, 
     if (rc == ERR_OK)
         rc = replay_run(w, order, &later, err);
     if (rc == ERR_OK)
-        rc = erased_collect(erased, later->offline, plan_whole_until_ms(p), err);
+        rc = erased_collect(erased, later->offline, p->message->whole_until, err);
     replay_free(later);
     free(order);
     return rc == ERR_OK ? rc : error_wrap(err, "while looking for later erases");
 }
 
+static enum error_code collect_own(const struct plan *p, struct work *w, struct erased *erased,
+                                   struct error *err)
+{
+    bool is_needed;
+    if (p->salvage) /* it is the newest state itself */
+        return erased_collect(erased, p->replay->offline, p->message->whole_until, err);
+    enum error_code rc = find_later_erasures(p, w, &is_needed, err);
+    if (rc == ERR_OK && (is_needed || erased_count(erased) > 0))
+        rc = collect_generation(p, w, p->message->generation, erased, err);
+    return rc;
+}
+
+/* An earlier generation goes on when a restore is taken back. */
+static bool is_of_later_cluster(const struct plan *p, const struct archive_span *s)
+{
+    if (s->generation >= p->message->generation)
+        return s->generation > p->message->generation;
+    return !p->salvage && choice_end_of(s) > p->message->at;
+}
+
 static enum error_code collect_erases(const struct plan *p, struct work *w, struct erased *erased,
                                       struct error *err)
 {
-    uint32_t generation = p->message->generation;
-    bool is_needed = false;
-    enum error_code rc = p->salvage ? ERR_OK : find_later_erasures(p, w, &is_needed, err);
-    if (rc == ERR_OK && !p->salvage && (is_needed || erased_has_people(erased)))
-        rc = collect_generation(p, w, generation, erased, err);
-    else if (rc == ERR_OK && p->salvage) /* it is the newest state itself */
-        rc = erased_collect(erased, p->replay->offline, plan_whole_until_ms(p), err);
+    const struct archive_span *last = NULL;
+    enum error_code rc = collect_own(p, w, erased, err);
     for (size_t i = 0; rc == ERR_OK && i < p->spans.n; i++) {
-        if (p->spans.list[i].generation <= generation)
+        const struct archive_span *s = &p->spans.list[i];
+        if (!is_of_later_cluster(p, s) || (last && last->generation == s->generation))
             continue;
-        generation = p->spans.list[i].generation;
-        rc = collect_generation(p, w, generation, erased, err);
+        last = s;
+        rc = collect_generation(p, w, s->generation, erased, err);
     }
     return rc;
 }
@@ -188,7 +228,7 @@ static ProtobufCBinaryData keep(struct plan *p, const struct buf *b)
     return copy;
 }
 
-static void end_message(struct plan *p)
+static void end_message(struct plan *p, const struct erased *erased)
 {
     const struct offline *o = p->replay->offline;
     struct buf b = {0};
@@ -199,6 +239,10 @@ static void end_message(struct plan *p)
         p->message->shards[i]->entries = keep(p, &o->shards[i].written);
         p->message->shards[i]->digest = machine_digest(o->shards[i].machine);
     }
+    p->message->n_erased = erased_count(erased);
+    p->message->erased = take(p, (p->message->n_erased + 1) * sizeof *p->message->erased);
+    for (size_t i = 0; i < p->message->n_erased; i++)
+        p->message->erased[i] = erased_person(erased, i);
     buf_reset(&b);
     generated_pack(&p->message->base, &b);
     p->digest = hash64(buf_bytes(&b));
@@ -212,15 +256,56 @@ enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r
     r->map = &p->map;
     r->is_salvage = p->salvage != 0;
     p->replay->offline->now_ms = now_ms;
-    enum error_code rc = collect_erases(p, w, r->erased, err);
+    p->message->edge = take(p, sizeof *p->message->edge);
+    enum error_code rc = find_edge(w, p->spans, p->message->edge, err);
+    if (rc == ERR_OK)
+        rc = collect_erases(p, w, r->erased, err);
     if (rc == ERR_OK)
         rc = offline_refound(p->replay->offline, r, err);
     if (rc == ERR_OK)
-        end_message(p);
+        end_message(p, r->erased);
     return rc;
 }
 
 /* --- on another machine --- */
+
+static bool knows_erase(const struct plan *p, one_id person)
+{
+    for (size_t i = 0; i < p->message->n_erased; i++) {
+        if (p->message->erased[i] == person)
+            return true;
+    }
+    return false;
+}
+
+enum error_code plan_check_age(const struct plan *p, struct work *w, const struct erased *audited,
+                               struct error *err)
+{
+    const Oneid__Restore__Edge *was = p->message->edge;
+    Oneid__Restore__Edge now;
+    struct spans spans = {0};
+    enum error_code rc = archive_list(w->archive, &spans.list, &spans.n, err);
+    if (rc == ERR_OK)
+        rc = find_edge(w, spans, &now, err);
+    free(spans.list);
+    if (rc != ERR_OK)
+        return rc;
+    if (!was || now.generation != was->generation || now.salvage != was->salvage ||
+        now.erasures > was->erasures)
+        return error_set(err, ERR_TOO_OLD,
+                         "the archive may have erases that came after the plan; make a new plan, "
+                         "and restore all nodes from it");
+    for (size_t i = 0; i < erased_count(audited); i++) {
+        if (!knows_erase(p, erased_person(audited, i)))
+            return error_set(err, ERR_TOO_OLD,
+                             "the plan lacks the erase of %016" PRIx64
+                             ", which an audit log in the "
+                             "data folder has; make a new plan with --audit-log, and restore all "
+                             "nodes from it",
+                             erased_person(audited, i));
+    }
+    return ERR_OK;
+}
 
 static enum error_code repeat_entries(void *ctx, size_t shard, struct error *err)
 {

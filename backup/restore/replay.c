@@ -4,6 +4,7 @@
 #include <base/iso_time.h>
 #include <base/ram.h>
 #include <cluster/rules.h>
+#include <segment/catalogue.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -59,6 +60,18 @@ enum error_code replay_finish(struct replay *r, shard_id shard, uint64_t index, 
 
 /* --- copies --- */
 
+/* The nodes would take the stored zone, but --at is read in that of the file. */
+static enum error_code check_zone(const struct cluster_config *c, const struct machine *m,
+                                  struct error *err)
+{
+    const struct schema_version *stored = machine_catalogue(m)->schema;
+    if (!stored || strcmp(stored->config->timezone, c->timezone) == 0)
+        return ERR_OK;
+    return error_set(err, ERR_MISMATCH,
+                     "the backup has the timezone %s and %s has %s; a restore keeps it",
+                     stored->config->timezone, c->path, c->timezone);
+}
+
 /* The archive has authenticated a copy, and the node has checked its rows while making it. */
 static enum error_code open_shard(void *ctx, size_t i, struct error *err)
 {
@@ -82,7 +95,8 @@ static enum error_code open_shard(void *ctx, size_t i, struct error *err)
         return rc;
     r->index[shard] = store_durable_index(store);
     p->is_done[shard] = !p->base.id || r->index[shard] >= p->order->sources[shard].until;
-    return offline_open(r->offline, shard, store, err);
+    rc = offline_open(r->offline, shard, store, err);
+    return rc == ERR_OK ? check_zone(p->work->config, r->offline->shards[shard].machine, err) : rc;
 }
 
 static enum error_code open_shards(struct pass *p, struct error *err)

@@ -234,7 +234,8 @@ class RestoreTest(ArchiveCase):
         self.backup(c, "restore", "--yes", status=1)
         os.rename(f"{self.top}/away", largest)
         for other, text in ((self.new_cluster(nodes=1, shards=2, name="other"), "other"),
-                            (self.new_cluster(nodes=1, shards=3), "has 2 shards")):
+                            (self.new_cluster(nodes=1, shards=3), "has 2 shards"),
+                            (self.new_cluster(nodes=1, shards=2, timezone="UTC"), "timezone Asia/Shanghai")):
             self.assertIn(text, self.backup(other, "restore", "--yes", status=1).stderr)
             self.assertEqual(glob.glob(f"{other.folder}/data/*"), [])
         own_key, self.key = self.key, f"{self.top}/another.secret"
@@ -261,6 +262,48 @@ class RestoreTest(ArchiveCase):
             self.assertEqual(len(glob.glob(f"{new.folder}/data/node-{node}/shard-*")), 1)
         self.assertEqual(self.growth(new.start()), {10: 59})
         self.assert_clean(new)
+
+    def test_a_plan_that_lacks_an_erase_is_refused(self):
+        old, plan = self.backed_up(), f"{self.top}/restore.plan"
+        self.backup(old, "plan", "--out", plan)
+        old.ctl("erase", "member:k0", "--yes")
+        old.terminate(*old.processes)
+        self.assertIn("lacks the erase", self.backup(old, "restore", "--yes", target=plan, status=1).stderr)
+        new = self.new_cluster(nodes=1, shards=2)
+        self.backup(new, "plan", "--out", plan)
+        self.backup(old.start(), "run")
+        self.assertIn("came after the plan", self.backup(new, "restore", "--yes", target=plan, status=1).stderr)
+        self.assertEqual(glob.glob(f"{new.folder}/data/*"), [])
+        self.backup(old, "plan", "--out", plan)
+        old.terminate(*old.processes)
+        self.restore(old, target=plan)
+
+    def test_no_audit_log_is_left_out_silently(self):
+        c, logs = self.backed_up(), pathlib.Path(self.top, "logs")
+        c.ctl("erase", "member:k0", "--yes")
+        c.terminate(*c.processes)
+        logs.mkdir()
+        self.assertIn("no audit log", self.backup(c, "plan", "--audit-log", logs, status=1).stderr)
+        self.assertIn("twice", self.backup(c, "plan", "--audit-log", logs, "--audit-log", logs, status=2).stderr)
+        os.rename(f"{c.folder}/data/router-1.audit.jsonl", logs / "router-1.audit.jsonl.1")
+        (logs / "router-1.audit.jsonl.2.gz").write_bytes(b"\x1f\x8b")
+        self.assertIn("not compressed", self.backup(c, "plan", "--audit-log", logs, status=1).stderr)
+        os.utime(logs / "router-1.audit.jsonl.2.gz", (0, 0))
+        self.assertEqual(json.loads(self.backup(c, "plan", "--audit-log", logs, "--json").stdout)["erased"], 1)
+
+    def test_the_old_cluster_counts_again_after_a_restore_was_taken_back(self):
+        old = self.backed_up()
+        old.terminate(*old.processes)
+        new = self.new_cluster(nodes=1, shards=2)
+        self.restore(new)
+        self.backup(new.start(), "run")
+        at = json.loads(self.backup(new, "plan", "--json").stdout)["at"]
+        new.terminate(*new.processes)
+        old.start().events(links(30))
+        old.ctl("erase", "member:k0", "--yes")
+        self.backup(old, "run")
+        self.assertEqual(json.loads(self.backup(new, "plan", "--json").stdout)["people"], 29)
+        self.assertEqual(json.loads(self.backup(new, "plan", "--at", at, "--json").stdout)["people"], 58)
 
     def test_an_erase_in_a_later_generation_holds_for_an_earlier_one(self):
         c = self.backed_up()
@@ -323,7 +366,8 @@ class SalvageTest(ArchiveCase):
     def lose(self, node, with_backup):
         """Each of two nodes has one shard. One is lost after all people were linked."""
         c = self.new_cluster(nodes=2, shards=2).start()
-        c.events(people(40))
+        c.events(people(40)[::2])  # the older profile wins, so each shard gets winners
+        c.events(people(40)[1::2])
         if with_backup:
             self.backup(c, "run")
         c.events(links(40))

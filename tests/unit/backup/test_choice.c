@@ -34,7 +34,7 @@ static void a_time_takes_the_latest_base_that_has_it(void **state)
         assert_int_equal(chosen(6, CASES[i][0], false), CASES[i][1]);
 }
 
-static void the_newest_is_of_the_latest_generation(void **state)
+static void the_newest_is_by_time_in_any_generation(void **state)
 {
     (void)state;
     assert_int_equal(chosen(0, 0, false), 0);
@@ -42,7 +42,8 @@ static void the_newest_is_of_the_latest_generation(void **state)
     assert_int_equal(chosen(4, 0, false), 490);
     assert_int_equal(chosen(5, 0, false), 800);
     assert_int_equal(chosen(5, 0, true), 490);
-    assert_int_equal(chosen(6, 0, false), 540);
+    assert_int_equal(chosen(6, 0, false), 800);
+    assert_int_equal(chosen(6, 0, true), 490);
 }
 
 static void a_salvage_is_void_if_the_cluster_went_on(void **state)
@@ -78,7 +79,7 @@ static void generations_rise_whatever_the_clock_says(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_time_takes_the_latest_base_that_has_it),
-                                       cmocka_unit_test(the_newest_is_of_the_latest_generation),
+                                       cmocka_unit_test(the_newest_is_by_time_in_any_generation),
                                        cmocka_unit_test(a_salvage_is_void_if_the_cluster_went_on),
                                        cmocka_unit_test(a_refusal_names_the_nearest_times),
                                        cmocka_unit_test(generations_rise_whatever_the_clock_says)};

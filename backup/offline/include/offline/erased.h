@@ -18,7 +18,9 @@ void erased_free(struct erased *e);
  * person's identities, message ids and merges if the erase came after the archive's end. */
 void erased_add(struct erased *e, one_id id, msec_t at_ms, bool forever);
 
-bool erased_has_people(const struct erased *e);
+/* The erased people that were added or found so far. */
+size_t erased_count(const struct erased *e);
+one_id erased_person(const struct erased *e, size_t i);
 
 /* Notes the erases after `after_ms`, the time of the cut. `later` is the newest state of a
  * generation. It need not be a cut, shards may be closed, and it is only read. Errors as

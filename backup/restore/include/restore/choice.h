@@ -13,6 +13,8 @@ struct spans {
  * archived after it, unless `is_rewind`. ERR_NOT_FOUND names the nearest restorable times. */
 enum error_code choice_of_span(struct spans s, msec_t at_ms, bool is_rewind,
                                const struct archive_span **out, struct error *err);
+/* The newest time of a backup, or the time of a salvage. */
+msec_t choice_end_of(const struct archive_span *s);
 /* The generation's newest base of one kind; NULL: none. */
 const struct archive_span *choice_newest(struct spans s, uint32_t generation, bool is_salvage);
 /* The generation of a restore at `now_ms`. */

@@ -27,13 +27,15 @@ void plan_close(struct plan *p);
 /* Step 1: replays the archive up to `at_ms`; see choice_of_span. */
 enum error_code plan_cut(struct plan *p, struct work *w, msec_t at_ms, bool is_rewind,
                          struct error *err);
-/* The time up to which all shards have their entries. */
-msec_t plan_whole_until_ms(const struct plan *p);
 /* Step 2: adds the archive's later erases to r->erased, and makes the states those of a new
  * cluster. It sets `map` and `is_salvage` of `r` itself. */
 enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r, msec_t now_ms,
                             struct error *err);
 
+/* ERR_TOO_OLD: a restore from the plan may revive somebody, because the archive has got erases
+ * since it was made, or `audited` has one that it lacks. */
+enum error_code plan_check_age(const struct plan *p, struct work *w, const struct erased *audited,
+                               struct error *err);
 /* On another machine: builds the states of these nodes' shards. ERR_MISMATCH: they are not the
  * planned ones. */
 enum error_code plan_repeat(struct plan *p, struct work *w, const node_id *nodes, size_t n,
