@@ -91,8 +91,8 @@ void outcome_count_people(struct outcome *out, struct offline *o)
 {
     struct arena arena = {0};
     struct reply reply;
-    for (shard_id i = 0; i < o->n_shards; i++) {
-        offline_ask(o, i, &(struct command){.type = COMMAND_STATS}, &arena, &reply);
+    for (size_t i = 0; i < o->n_shards; i++) {
+        offline_ask(o, (shard_id)i, &(struct command){.type = COMMAND_STATS}, &arena, &reply);
         out->people += reply.stats ? reply.stats->profiles : 0;
     }
     arena_close(&arena);

@@ -237,6 +237,13 @@ static one_id first_to_ask(struct machine *m, const struct command *c)
     return c->aspect == ASPECT_RECEIPT && barrier_get(m, c->ids[0], &barrier) ? barrier.erased : 0;
 }
 
+/* An erase that a restore has repeated also bars identities that its record never had. A reader
+ * that has come through a merge has a version. */
+static bool is_receipt_of_barrier(const struct profile *p, const struct command *c)
+{
+    return c->aspect == ASPECT_RECEIPT && c->version == 0 && p->rec.state == PROFILE_ERASED;
+}
+
 /* Follows pointers inside the shard. Stops early for a reader by One-ID, which must learn its
  * witness, and when the identity was freed. */
 void read_get(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
@@ -252,6 +259,8 @@ void read_get(struct machine *m, const struct command *c, struct arena *arena, s
         if (!profile_load_with(m, at, c->ids, c->n_ids, &p))
             return;
         reply_locate(m, &p, c, arena, out);
+        if (out->status == REPLY_ELSE && is_receipt_of_barrier(&p, c))
+            erase_reply(m, &p, false, arena, out);
         pack(m, &p, c, arena, out);
         if (out->status != REPLY_GOTO || c->n_ids == 0 || out->reason == REFUSAL_FREED)
             return;

@@ -3,6 +3,7 @@
 import collections
 import datetime
 import glob
+import hashlib
 import json
 import os
 import pathlib
@@ -31,7 +32,8 @@ def now_ms():
 
 
 def iso(ms):
-    return (datetime.datetime(1970, 1, 1) + datetime.timedelta(milliseconds=ms)).isoformat(timespec="milliseconds") + "Z"
+    moment = datetime.datetime(1970, 1, 1) + datetime.timedelta(milliseconds=ms)
+    return moment.isoformat(timespec="milliseconds") + "Z"
 
 
 def ms_of(text):
@@ -316,6 +318,32 @@ class RestoreTest(ArchiveCase):
         self.assertEqual(self.restore(new, "--at", at)["erased"], 2)
         new.start().events(people(30), check=False)
         self.assertEqual(self.growth(new), {10: 58})
+
+    def test_a_repeated_erase_covers_hashes_and_the_files(self):
+        schema = """identities:
+  - {name: phone, limit: 3, normalize: phone}
+  - {name: sha, hash: {of: phone, recipe: "sha256(value)"}}
+traits: [{name: growth, type: counter}]
+"""
+        phone = "+8613912345678"
+        digest = hashlib.sha256(phone.encode()).hexdigest()
+        events = [{"message_id": ns, "ids": {ns: value}, "counters": {"growth": 1}}
+                  for ns, value in (("sha", digest), ("phone", phone))]
+        c = self.new_cluster(nodes=1, shards=2, schema=schema).start()
+        c.events(events[:1])
+        self.backup(c, "run")
+        at = json.loads(self.backup(c, "plan", "--json").stdout)["at"]
+        c.events(events[1:])
+        receipt = c.json("erase", f"phone:{phone}", "--yes")
+        self.backup(c, "run")
+        new = self.new_cluster(nodes=1, shards=2, schema=schema)
+        self.assertEqual(self.restore(new, "--at", at)["erased"], 1)
+        new.start().wait(lambda: new.json("erased", f"phone:{phone}")["files_clean"], "the files are clean")
+        self.assertEqual([new.json("erased", f"sha:{digest}")[key] for key in ("one_id", "ts", "identities")],
+                         [receipt["one_id"], receipt["ts"], 2])
+        self.assertEqual([p for p, b in files_of(f"{new.folder}/data").items() if digest.encode() in b], [])
+        new.events(events, check=False)
+        self.assertEqual(new.count("true"), 0)
 
     def test_the_archives_of_releases_restore(self):
         frozen = sorted(FROZEN.glob("*.tar.xz"))
