@@ -77,7 +77,8 @@ static void put_cursor(enum watch_from from, uint64_t log_index, one_id member, 
     static struct watch_position places[CLUSTER_SHARDS_MAX];
     for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++)
         places[i] = (struct watch_position){from, log_index, member};
-    watch_cursor_put(&(struct watch_cursor){1, 2, 3, 20000, CLUSTER_SHARDS_MAX, places}, out);
+    watch_cursor_put(&(struct watch_cursor){1, UINT32_MAX, 2, 3, 20000, CLUSTER_SHARDS_MAX, places},
+                     out);
 }
 
 static void test_id_of_the_most_shards_fits_a_header_of_8_kib(void **state)
