@@ -95,6 +95,7 @@ static int run(const struct options *o, const struct cluster_config *config, str
         return 1;
     }
     pthread_t thread;
+    w->serve = NULL; /* that of an earlier generation is closed */
     enum error_code rc =
         serve_open(config, (uint16_t)o->router, w->generation, w->log, &w->serve, &err);
     if (rc == ERR_OK && pthread_create(&thread, NULL, watch_signals, w) != 0)

@@ -87,6 +87,22 @@ class GenerationTest(Restoring, unittest.TestCase):
         self.assertRegex(c.ctl("status").stdout, r"map     epoch 1, .*\norigin  restored at 20")
         c.ctl("check")
 
+    def test_a_router_that_the_restored_cluster_lacks_ends_with_the_cause(self):
+        c = self.cluster = Cluster(nodes=1, shards=1).start()
+        self.addCleanup(c.stop)
+        self.back_up()
+        self.plan()
+        with open(c.file, "r+", encoding="utf-8") as f:
+            before, after = f.read().split("routers:")
+            f.seek(0)
+            f.write(before + "routers:" + after.replace("id: 1", "id: 2", 1))
+        router = c.processes.pop("router-1")
+        self.addCleanup(router.kill)
+        self.restore(1)
+        self.assertEqual(router.wait(WAIT_S), 1)
+        self.assertIn("names no router 1", c.log("router-1"))
+        self.assertNotIn("Sanitizer", c.log("router-1"))
+
 
 class GenerationLongTest(Restoring, unittest.TestCase):
     def setUp(self):
