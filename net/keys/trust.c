@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 enum { NUMBER_DIGITS = 9 };
 
@@ -221,17 +222,14 @@ static void note_mistake(struct parser *p, struct trusted *also)
 }
 
 /* A line without a key may hold restrictions that an editor has wrapped off the line above. */
-static bool may_continue(struct parser *p, struct bytes line)
+static bool may_continue(struct bytes line)
 {
-    struct bytes first, second;
-    p->line = line;
-    (void)find_word(p, &first);
-    skip(p, first.len);
-    if (find_word(p, &second) && roles_of(second))
-        return false; /* a line of its own, with a mistyped key */
     for (enum grant_list list = GRANT_FIELDS; list < GRANT_LISTS; list++) {
-        if (bytes_equal(first, bytes_of_str(grant_list_name(list))))
-            return true;
+        const char *name = grant_list_name(list);
+        for (size_t at = 0, len = strlen(name); at + len <= line.len; at++) {
+            if (strncasecmp((const char *)line.data + at, name, len) == 0)
+                return true;
+        }
     }
     for (const char *sign = "=:,[]"; *sign; sign++) {
         if (memchr(line.data, *sign, line.len))
@@ -240,11 +238,32 @@ static bool may_continue(struct parser *p, struct bytes line)
     return false;
 }
 
+/* True for a line of its own, with a mistyped key. */
+static bool has_roles_second(struct parser *p, struct bytes line)
+{
+    struct bytes word;
+    p->line = line;
+    (void)find_word(p, &word);
+    bool is_option = word.len < KEY_LEN / 2 && may_continue(word); /* "watch: backup" */
+    skip(p, word.len);
+    return !is_option && find_word(p, &word) && roles_of(word);
+}
+
 static void take_keyless(struct parser *p, struct bytes line)
 {
+    if (has_roles_second(p, line))
+        p->above = 0;
     struct trusted *above = p->above ? &p->list->keys[p->above - 1] : NULL;
-    bool may_restrict = above && !(above->roles & ROLE_NODE) && may_continue(p, line);
+    bool may_restrict = above && !(above->roles & ROLE_NODE) && may_continue(line);
     note_mistake(p, may_restrict ? above : NULL);
+}
+
+/* A bad line below a revoked key belongs to that key, so a revocation takes no other key along. */
+static void take_comment(struct parser *p)
+{
+    static const char REVOKED[] = "# revoked "; /* as oneidctl writes it */
+    if (p->line.len >= strlen(REVOKED) && memcmp(p->line.data, REVOKED, strlen(REVOKED)) == 0)
+        p->above = 0;
 }
 
 /* Either line may be the one that was meant, so only an exact repetition leaves the key in force.
@@ -266,8 +285,10 @@ static enum error_code take_line(struct parser *p)
     struct trusted t = {.line = p->number};
     skip_backup_prefix(p);
     struct bytes line = p->line;
-    if (!find_word(p, &word) || word.data[0] == '#') /* Z85 never begins with a '#' */
+    if (!find_word(p, &word) || word.data[0] == '#') { /* Z85 never begins with a '#' */
+        take_comment(p);
         return ERR_OK;
+    }
     if (!make_room(p))
         return error_set(p->err, ERR_NOMEM, "%s: out of memory", p->path);
     enum error_code rc = take_words(p, &t);
