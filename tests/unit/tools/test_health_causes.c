@@ -233,9 +233,11 @@ static void test_keys_in_use_are_not_revoked(void **state)
     assert_false(may_become(w, SERVERS ADMIN, SERVERS KEY("5") " admin ann mask=phone\n"));
     assert_true(may_become(w, SERVERS ADMIN, SERVERS KEY("5") " admin ann\n"));
     assert_false(may_become(w, SERVERS ADMIN, ADMIN));
+    assert_false(may_become(w, SERVERS KEY("5") " node node-1\n", SERVERS)); /* it may be either */
+    key_fingerprint(KEY("1"), fingerprint);
+    setups.of[0].fingerprint = fingerprint;
     assert_true(may_become(w, SERVERS KEY("5") " node node-1\n", SERVERS));
     key_fingerprint(KEY("5"), fingerprint);
-    setups.of[0].fingerprint = fingerprint;
     assert_false(may_become(w, SERVERS KEY("5") " node node-1\n", SERVERS));
     w->config.n_nodes = NODES + 1;
     assert_true(may_become(w, SERVERS KEY("6") " node node-4\n", SERVERS));
@@ -282,6 +284,22 @@ static void test_a_lost_majority_leads_to_salvage(void **state)
     assert_has(first_of(w, FINDING_NO_LEADER).remedy, "oneid-backup restore");
 }
 
+static void test_a_leader_speaks_against_a_lost_majority(void **state)
+{
+    struct world *w = *state;
+    struct guard g;
+    lose(w, 1);
+    lose(w, 2);
+    w->replicas[0][1].is_leader = w->replicas[0][2].is_leader = false; /* it follows the others */
+    assert_false(guard_task(&w->cluster_status, 3, &g));
+    assert_true(g.is_led);
+    assert_has(first_of(w, FINDING_NO_LEADER).remedy, "check the network first");
+    w->replicas[0][1].leader = 0;
+    assert_false(guard_task(&w->cluster_status, 3, &g));
+    assert_false(g.is_led);
+    assert_null(strstr(first_of(w, FINDING_NO_LEADER).remedy, "network"));
+}
+
 static void test_damage_and_lost_folders_are_not_blamed_on_the_network(void **state)
 {
     struct world *w = *state;
@@ -311,6 +329,7 @@ int main(void)
         T(test_keys_in_use_are_not_revoked),
         T(test_a_drained_node_may_be_stopped_once_it_is_empty),
         T(test_a_lost_majority_leads_to_salvage),
+        T(test_a_leader_speaks_against_a_lost_majority),
         T(test_damage_and_lost_folders_are_not_blamed_on_the_network),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -112,6 +112,7 @@ bool guard_task(const struct cluster_status *v, uint16_t node, struct guard *out
             continue;
         if (out->n_shards == 0 || of_shard.n_usable < worst.n_usable)
             worst = of_shard;
+        out->is_led = of_shard.is_led && (out->n_shards == 0 || out->is_led);
         add_shard(out, m->shards[i]->shard);
     }
     if (out->n_shards == 0)

@@ -10,6 +10,7 @@ struct guard {
     uint16_t shards[8]; /* the first ones */
     char what[400];     /* which, and why */
     char help[512];
+    bool is_led; /* of guard_task: all these shards still have a leader */
 };
 
 /* A task that moves this node's replicas can end only while its shards and shard 0 have their

@@ -65,6 +65,16 @@ static bool is_running_with(const struct cluster_status *v, const struct trusted
     return is_used;
 }
 
+static bool is_running_with_other(const struct cluster_status *v, const struct trust_list *after,
+                                  const char *name)
+{
+    for (const struct trusted *t = after->keys; t < after->keys + after->n; t++) {
+        if (strcmp(t->name, name) == 0 && is_running_with(v, t))
+            return true;
+    }
+    return false;
+}
+
 static enum error_code check_key(const struct trusted *t, const struct trust_list *after,
                                  const struct cluster_config *c, const struct cluster_status *v,
                                  struct error *err)
@@ -75,13 +85,20 @@ static enum error_code check_key(const struct trusted *t, const struct trust_lis
     if (key_list_has_name(after, t->name) && (t->roles & ROLE_NODE) && is_running_with(v, t))
         return error_set(err, ERR_CONFLICT,
                          "%s runs with this key: restart it with its other key first", t->name);
-    if (key_list_has_name(after, t->name))
+    bool is_in_map = node && cluster_status_place(v, node);
+    bool is_named = (!node || !cluster_status_map(v)) && is_in_file(c, t->name);
+    if (key_list_has_name(after, t->name)) {
+        if ((t->roles & ROLE_NODE) && (is_in_map || is_named) &&
+            !is_running_with_other(v, after, t->name))
+            return error_set(err, ERR_CONFLICT,
+                             "%s does not say which key it runs with: see oneidctl check", t->name);
         return ERR_OK;
-    if (node && cluster_status_place(v, node))
+    }
+    if (is_in_map)
         return error_set(
             err, ERR_CONFLICT,
             "node %u is in the cluster: remove or replace it first, or add its new key", node);
-    if ((!node || !cluster_status_map(v)) && is_in_file(c, t->name))
+    if (is_named)
         return error_set(err, ERR_CONFLICT,
                          "%s is in the cluster file: take it out first, or add its new key",
                          t->name);

@@ -6,12 +6,15 @@
 #include "interrupt.h"
 #include "key.h"
 
+#include <base/clock.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 enum { POLLS = 5, LOOKS = 2, POLL_MS = 400 }; /* the router may still be connecting to the node */
+enum { ELECTION_MS = 1000 };                  /* assumed without a cluster file */
 
 /* How to react if the node's shards would lose their majority without it. */
 enum caution { CAUTION_NONE, CAUTION_WARN, CAUTION_REFUSE };
@@ -86,25 +89,38 @@ static void rest(void)
     (void)nanosleep(&t, NULL);
 }
 
-/* Looks again before it believes in a lost majority. False: reported. */
+/* A leader without a majority steps down, and its followers notice, in two election timeouts each.
+ */
+static msec_t leaderless_ms(const struct cluster_status *v)
+{
+    return 5 * (msec_t)(v->config ? v->config->election_ms : ELECTION_MS);
+}
+
+/* Looks again before it believes in a lost majority. Shards that keep their leaders have one, even
+ * if the routers do not reach it. False: reported. */
 static bool look(struct cluster_status *v, const struct node_args *w)
 {
     struct guard g;
-    for (int i = 1; cluster_status_open(v, w->o, false) == EXIT_OK; i++) {
+    msec_t since_ms = 0;
+    for (int looks = 0; !interrupted(); rest()) {
+        msec_t asked_ms = clock_mono_ms();
+        cluster_status_close(v);
+        if (cluster_status_open(v, w->o, false) != EXIT_OK)
+            return false;
         if (!cluster_status_map(v)) {
             complain("no router answers with a cluster map: nothing was done; see oneidctl check");
             return false;
         }
-        if (guard_task(v, w->node, &g))
+        since_ms = since_ms ? since_ms : clock_mono_ms();
+        if (guard_task(v, w->node, &g) || (g.is_led && asked_ms - since_ms >= leaderless_ms(v)))
             return true;
-        if (i == LOOKS) {
+        if (!g.is_led && ++looks == LOOKS) {
             complain("%s", g.what);
             complain("nothing was done: %s", g.help);
             return false;
         }
-        cluster_status_close(v);
-        rest();
     }
+    complain("interrupted: nothing was done");
     return false;
 }
 

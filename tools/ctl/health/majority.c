@@ -30,6 +30,12 @@ static bool refuses_router(const struct cluster_status *v, uint16_t node)
     return false;
 }
 
+static void count_usable(const struct oneid_replica *r, struct majority *m)
+{
+    m->n_usable++;
+    m->is_led |= r && (r->is_leader || r->leader);
+}
+
 /* `folder` 0: not known. A node that answers without the replica is still opening it. */
 static void count_voter(const struct cluster_status *v, uint16_t shard, uint16_t node,
                         uint64_t folder, struct majority *m)
@@ -44,7 +50,7 @@ static void count_voter(const struct cluster_status *v, uint16_t shard, uint16_t
     else if (n->is_forming || (r && (folder ? r->folder != folder : r->n_peers == 0)))
         node_set_add(&m->emptied, node);
     else
-        m->n_usable++;
+        count_usable(r, m);
 }
 
 void majority_of(const struct cluster_status *v, uint16_t shard, struct majority *out)
@@ -73,7 +79,7 @@ bool majority_is_lost(const struct majority *m)
 
 void majority_advise(const struct majority *m, char *out, size_t size)
 {
-    char damaged[128] = "", emptied[128] = "", first[160] = "";
+    char damaged[128] = "", emptied[128] = "", first[224] = "";
     if (m->kept_out.n > 0) { /* nothing may be lost, so no advice that loses data */
         (void)snprintf(out, size,
                        "keys or addresses keep out %s: mend that first, as oneidctl check says",
@@ -87,7 +93,8 @@ void majority_advise(const struct majority *m, char *out, size_t size)
         (void)snprintf(emptied, sizeof emptied, "; the folder was lost on %s",
                        node_set_names(&m->emptied).text);
     if (m->silent.n > 0)
-        (void)snprintf(first, sizeof first, "Start %s if %s can return; otherwise",
+        (void)snprintf(first, sizeof first, "%sStart %s if %s can return; otherwise",
+                       m->is_led ? "A voter still has a leader: check the network first. " : "",
                        node_set_names(&m->silent).text, m->silent.n == 1 ? "it" : "they");
     else if (m->damaged.n > 0 && m->n_usable > 0)
         (void)snprintf(first, sizeof first, "Damaged replicas fetch a sound one; if that fails");

@@ -13,6 +13,7 @@
 struct majority {
     size_t n_voters; /* 0: neither a replica nor a map names them */
     size_t n_usable;
+    bool is_led; /* a usable voter leads, or follows a leader: the others may only be cut off */
     struct node_set silent, damaged;
     struct node_set kept_out; /* they run, but refuse a router */
     struct node_set emptied;  /* they run with a new folder, which does not vote */
