@@ -74,7 +74,7 @@ struct ahead *ahead_start(struct archive *a, struct ahead_range range)
     return h;
 }
 
-enum error_code ahead_next(struct ahead *h, struct bytes *out, struct error *err)
+enum error_code ahead_wait(struct ahead *h, struct bytes *out, struct error *err)
 {
     assert(h->next < h->range.end);
     enum error_code rc = archive_check_stop(h->archive, err);

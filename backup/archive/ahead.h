@@ -16,7 +16,7 @@ struct ahead;
 struct ahead *ahead_start(struct archive *a, struct ahead_range range);
 /* Gives the next object, which must be in the range. `out` borrows until the next call. A missing
  * object is ERR_CORRUPT. After an error, the next call goes on with the object behind it. */
-enum error_code ahead_next(struct ahead *h, struct bytes *out, struct error *err);
+enum error_code ahead_wait(struct ahead *h, struct bytes *out, struct error *err);
 /* Accepts NULL. */
 void ahead_stop(struct ahead *h);
 

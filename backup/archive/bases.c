@@ -171,7 +171,7 @@ enum error_code archive_get_copy(struct archive *a, const struct archive_base *b
     enum error_code rc = ERR_OK;
     for (uint32_t i = 0; !rc && i < c->n_pieces; i++) {
         struct bytes piece;
-        rc = ahead_next(h, &piece, err);
+        rc = ahead_wait(h, &piece, err);
         if (rc)
             break;
         hash_piece(&state, piece);

@@ -48,7 +48,7 @@ static enum error_code read_round(struct archive_log *l, struct error *err)
     if (l->next > l->last)
         return error_set(err, ERR_NOT_FOUND, "the archived log ends");
     struct bytes content;
-    enum error_code rc = ahead_next(l->ahead, &content, err);
+    enum error_code rc = ahead_wait(l->ahead, &content, err);
     if (!rc)
         rc = rounds_parse(content, l->series, l->next++, l->n_shards, &l->round, err);
     if (!rc && l->before.number)

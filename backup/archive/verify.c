@@ -167,7 +167,7 @@ static enum error_code check_rounds(struct verifying *v, const struct stretch *s
     for (uint64_t number = s->first; !rc && number <= s->last; number++) {
         struct round *r = &pair[number % 2], *before = &pair[(number + 1) % 2];
         struct bytes content;
-        rc = ahead_next(h, &content, &why);
+        rc = ahead_wait(h, &content, &why);
         if (!rc)
             rc = rounds_parse(content, s->series, number, s->n_shards, r, &why);
         if (rc) {
