@@ -69,7 +69,7 @@ static enum error_code result_of(const struct cross_outcome *outcome, struct err
  * It is over when a pass and its settling have written nothing. */
 static enum error_code mend_all(struct offline *o, struct listener *l, struct error *err)
 {
-    struct cross_outcome outcome;
+    struct cross_outcome outcome = {0};
     enum error_code settled = ERR_OK;
     size_t written = SIZE_MAX;
     for (int pass = 0; pass < PASSES_MAX && written != count_written(o); pass++) {

@@ -194,7 +194,7 @@ void causes_on_command(struct world *w, uint32_t shard, const struct command *c)
     if (!w->causes)
         return;
     struct history *h = &w->causes->history;
-    struct commit here = {shard, w->shards[shard].committed};
+    struct commit here = {shard, h->logs[shard].n};
 
     for (uint32_t k = 0; k < w->plan.n_messages && c->type == COMMAND_APPLY; k++) {
         if (w->messages[k].committed && !h->commits[k].index)

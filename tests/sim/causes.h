@@ -15,12 +15,12 @@ struct logged {
 /* Where a command was committed. */
 struct commit {
     uint32_t shard;
-    uint64_t index; /* 0: it was not */
+    uint64_t index; /* in `entries`; 0: it was not */
 };
 
 struct history {
     struct shard_log {
-        struct logged *entries; /* by index; 0 is the empty state */
+        struct logged *entries; /* by model_slot */
         size_t n, cap;
         uint64_t begins; /* the entry that brought RULES_BACKUP; 0: none has */
     } logs[SHARDS_MAX];

@@ -14,7 +14,7 @@ struct census *census_open(struct world *w)
     v->plan = w->plan;
     v->config = w->config;
     v->map = w->map;
-    v->is_restored = true;
+    v->is_census = true;
     memcpy(v->schemas, w->schemas, sizeof v->schemas);
     memcpy(v->ids, w->ids, sizeof v->ids);
     memcpy(v->of_namespace, w->of_namespace, sizeof v->of_namespace);

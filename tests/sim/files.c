@@ -55,6 +55,22 @@ static void use_fetched(struct hosted *h)
     h->rewritten = h->saved.applied;
 }
 
+/* As opening.c of the real shell does. */
+static void begin_log(struct hosted *h, const struct opening *o)
+{
+    struct bytes first = buf_bytes(&o->first_entry);
+    uint64_t at = o->restored_at;
+
+    fake_disk_close(&h->log);
+    fake_disk_format(&h->log, first);
+    if (at && first.len > 0) {
+        h->log.first = at;
+        h->log.snapshot = (struct replica_snapshot){at, 1, at, fake_copy(first)};
+    }
+    if (at && o->is_joiner)
+        image_clear(&h->saved);
+}
+
 void files_prepare(struct hosted *h, const struct opening *o)
 {
     h->world->seen.reopenings += h->live.state != NULL;
@@ -63,10 +79,8 @@ void files_prepare(struct hosted *h, const struct opening *o)
         files_remove(h);
     if (h->id && h->id != o->options.id)
         world_fail(h->world, "n%u s%u opens its log under another id", h->node, h->shard);
-    if (h->log.term == 0) {
-        fake_disk_close(&h->log);
-        fake_disk_format(&h->log, buf_bytes(&o->first_entry));
-    }
+    if (h->log.term == 0)
+        begin_log(h, o);
     h->since = o->since;
     h->id = o->options.id;
     if (is_lost(h) && h->has_fetched)
@@ -77,13 +91,14 @@ static struct state *open_state(struct hosted *h)
 {
     struct world *w = h->world;
     struct state_options o = {.slots = &w->map, .shard = h->shard, .watch_transitions = 16};
-    uint64_t applied = h->saved.applied;
+    const struct model *s = &w->shards[h->shard];
+    uint64_t applied = h->saved.applied, slot = model_slot(s, applied);
     struct error err;
 
     if (state_open(&o, image_open(&h->saved), NULL, &h->live.state, &err) != ERR_OK)
         abort();
     h->live.handed = applied;
-    h->live.history = applied ? w->shards[h->shard].group.indexes[applied].history : 0;
+    h->live.history = slot > (w->plan.generation != 0) ? s->group.indexes[slot].history : 0;
     model_compare_state(h, applied);
     return h->live.state;
 }

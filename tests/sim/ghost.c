@@ -247,13 +247,14 @@ static void load(struct world *w, struct ghost *g, const struct record *r)
     for (size_t i = 0; i < r->n_ids; i++) {
         uint32_t id = world_id_of(w, r->ids[i].id);
         if (id == IDS_MAX) {
-            if (!w->plan.changes_people) /* else people.c knows the former ones */
+            if (!w->plan.changes_people && !w->is_census) /* else it is a former one */
                 world_fail(w, "%" PRIx64 " holds an identity from nowhere", g->id);
             continue;
         }
         g->ids |= UINT64_C(1) << id;
         g->version[id] = r->ids[i].version;
     }
+    g->ever |= g->ids;
     g->n_absorbed = r->n_absorbed;
     g->absorbed = malloc((r->n_absorbed + 1) * sizeof *g->absorbed);
     assert(g->absorbed);

@@ -1,6 +1,8 @@
 #include "hosts.h"
 
+#include "archivers.h"
 #include "files.h"
+#include "generation.h"
 #include "jobs.h"
 #include "node_lies.h"
 
@@ -62,8 +64,11 @@ void hosts_on_packet(struct world *w, struct packet *p, enum event_kind kind)
         packet_free(p);
         return;
     }
+    generation_at_node(n, p, kind);
     struct mail *m = mail_new(kind == EVENT_TO_LINK ? MAIL_LINK_REPLY : MAIL_REQUEST);
-    if (kind == EVENT_TO_NODE)
+    if (kind == EVENT_TO_NODE && p->link >= ARCHIVERS_LINK)
+        m->node = p->link; /* as for a key that may fetch */
+    else if (kind == EVENT_TO_NODE)
         node_lies_on_request(n, p);
     else if (kind == EVENT_TO_LINK)
         m->node = w->nodes[p->from].id;
@@ -81,6 +86,7 @@ void hosts_inject(struct sim_node *n, uint32_t shard, const struct command *c)
     struct envelope e = {.type = is_read ? MESSAGE_SHARD_READ : MESSAGE_SHARD_WRITE,
                          .flags = is_read ? ENVELOPE_STALE_OK : 0,
                          .shard = (uint16_t)shard,
+                         .epoch = generation_start(n->world->plan.generation),
                          .items = 1};
     struct packet *p = packet_new();
 
@@ -166,7 +172,8 @@ static void perform(struct sim_node *n, struct effects *fx)
     if (fx->fatal)
         world_fail(n->world, "n%u s%u: %s: %s", n->number, fx->fatal->shard, fx->fatal->event,
                    fx->fatal->error->msg);
-    if (node_board(n->core)->refused > 0)
+    generation_after_turn(n);
+    if (node_board(n->core)->refused > 0 && !n->world->plan.generation)
         world_fail(n->world, "n%u has refused a message as malformed", n->number);
     mail_free(fx->fatal);
     perform_all(n, &fx->network, use_network);
@@ -249,14 +256,14 @@ void hosts_start(struct sim_node *n)
         return;
     n->n_loops = (uint16_t)world_between(w, 1, w->plan.loops_max);
     world_trace(w, "start n%u with %u loops", n->number, n->n_loops);
-    members_init(&members, &w->map, n->id, n->folder);
+    const struct cluster_map *first = generation_init_members(n, &members);
     if (n->members.len > 0 && members_decode(&members, buf_bytes(&n->members), NULL) != ERR_OK)
         abort();
     if (n->members.len > 0)
         members.rules = n->rules;
     struct node_options o = {.config =
                                  w->mutation == MUTATION_BRIDGE_ALL ? w->schemas[0] : w->config,
-                             .slots = &w->map,
+                             .slots = first,
                              .members = &members,
                              .map = files_map(n),
                              .n_loops = n->n_loops,
@@ -350,6 +357,9 @@ void hosts_wipe(struct sim_node *n)
     /* The first new folder may come from a clock that is behind. */
     bool is_behind = w->seen.wipes++ == 0 && world_chance(w, 300);
     n->folder = is_behind ? 1 : FIRST_FOLDER + 10 * w->seen.wipes;
+    n->is_restored = false;
+    if (w->plan.generation && world_chance(w, 500))
+        generation_restore(n);
 }
 
 void hosts_damage(struct sim_node *n)
@@ -374,6 +384,7 @@ void hosts_open(struct world *w)
         n->skew = world_between(w, 0, 200);
         for (shard_id s = 0; s < SHARDS_MAX; s++)
             n->hosted[s] = (struct hosted){.world = w, .node = i, .shard = s};
+        generation_restore(n);
         hosts_schedule(n, world_between(w, 0, 50), EVENT_RESTART);
     }
 }

@@ -88,9 +88,10 @@ static void load(struct hosted *h, struct mail *m)
 
 static void record_scrub(struct hosted *h, uint64_t erasures)
 {
-    const struct mark *marks = h->world->shards[h->shard].marks;
+    const struct model *s = &h->world->shards[h->shard];
 
-    if (marks[h->rewritten].erasures < erasures || marks[h->log.first - 1].erasures < erasures)
+    if (model_mark(s, h->rewritten)->erasures < erasures ||
+        model_mark(s, h->log.first - 1)->erasures < erasures)
         fail(h, "it records a scrub while its files hold erased data");
     h->scrubbed = erasures;
     h->world->seen.scrubs++;

@@ -45,7 +45,9 @@ static const uint64_t KEPT_SEEDS[] = {72,    86,      361,     1177,    2744,   
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
 #define BOOK_COUNTS(X) X(blocks) X(retirements) X(too_old) X(too_large) X(switches) X(debts)
 #define SALE_COUNTS(X) X(corrections) X(refunds) X(voids) X(reunions) X(partings) BOOK_COUNTS(X)
-#define BACKUP_COUNTS(X) X(restores) X(open_restores) X(resumptions)
+#define ARCHIVE_COUNTS(X) X(backups) X(spans) X(gaps) X(holds) X(reerases) X(mends) X(losses)
+#define BACKUP_COUNTS(X)                                                                           \
+    X(restores) X(open_restores) X(resumptions) X(old_nodes) X(old_routers) ARCHIVE_COUNTS(X)
 #define NODE_COUNTS(X)                                                                             \
     X(installs)                                                                                    \
     X(trims)                                                                                       \
@@ -60,8 +62,8 @@ struct totals {
     uint64_t commands;
 #define FIELD(name) uint64_t name;
     COUNTS(FIELD)
-    ROUTER_COUNTS(FIELD) PEOPLE_COUNTS(FIELD) SALE_COUNTS(FIELD) NODE_COUNTS(FIELD)
-        BACKUP_COUNTS(FIELD)
+    ROUTER_COUNTS(FIELD)
+    PEOPLE_COUNTS(FIELD) SALE_COUNTS(FIELD) NODE_COUNTS(FIELD) BACKUP_COUNTS(FIELD)
 #undef FIELD
 };
 

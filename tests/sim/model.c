@@ -32,14 +32,24 @@ struct machine *model_machine(struct world *w, uint32_t shard, struct store *sto
     return m;
 }
 
+uint64_t model_slot(const struct model *s, uint64_t index)
+{
+    return index > s->group.origin ? index - s->group.origin : 0;
+}
+
+const struct mark *model_mark(const struct model *s, uint64_t index)
+{
+    return &s->marks[model_slot(s, index)];
+}
+
 static void mark(struct world *w, struct model *s, uint64_t answers)
 {
-    if (s->committed >= s->cap_marks) {
+    if (model_slot(s, s->committed) >= s->cap_marks) {
         s->cap_marks = 2 * s->cap_marks + 64;
         s->marks = realloc(s->marks, s->cap_marks * sizeof *s->marks);
         assert(s->marks);
     }
-    s->marks[s->committed] = (struct mark){
+    s->marks[model_slot(s, s->committed)] = (struct mark){
         .state = s->committed % w->plan.digest_every == 0 ? image_digest(s->store) : 0,
         .written = machine_digest(s->machine),
         .answers = answers,
@@ -68,8 +78,8 @@ void model_close(struct model *s)
     free(s->marks);
 }
 
-static void trace_command(struct world *w, uint32_t shard, const struct command *c,
-                          const struct reply *r)
+void model_trace_command(struct world *w, uint32_t shard, const struct command *c,
+                         const struct reply *r)
 {
     uint32_t id = c->n_ids ? world_id_of(w, c->ids[0]) : IDS_MAX;
 
@@ -117,7 +127,7 @@ static void apply_command(struct world *w, uint32_t shard, msec_t now, const str
     machine_apply(w->shards[shard].machine, now, c, &w->scratch, &r);
     if (w->plan.has_sales)
         follow_schema(&w->shards[shard]);
-    trace_command(w, shard, c, &r);
+    model_trace_command(w, shard, c, &r);
     *answers = model_hash_reply(w, *answers, &r);
     ghost_refresh(w, shard, c, &r);
     causes_on_command(w, shard, c);
@@ -179,7 +189,7 @@ static void compare(const struct hosted *h, uint64_t index, uint64_t rows)
 {
     const struct state *state = h->live.state;
 
-    if (machine_digest(state->machine) != h->world->shards[h->shard].marks[index].written ||
+    if (machine_digest(state->machine) != model_mark(&h->world->shards[h->shard], index)->written ||
         (rows && rows != image_digest(state->store)))
         differ(h, "has another state", index);
 }
@@ -191,7 +201,8 @@ void model_compare_state(const struct hosted *h, uint64_t index)
     if (index > s->committed)
         differ(h, "is ahead of the committed log", index);
     else
-        compare(h, index, index == s->committed ? image_digest(s->store) : s->marks[index].state);
+        compare(h, index,
+                index == s->committed ? image_digest(s->store) : model_mark(s, index)->state);
 }
 
 void model_compare_entry(const struct hosted *h, uint64_t index, uint64_t answers)
@@ -200,8 +211,8 @@ void model_compare_entry(const struct hosted *h, uint64_t index, uint64_t answer
 
     if (index > s->committed)
         differ(h, "is ahead of the committed log", index);
-    else if (answers != s->marks[index].answers)
+    else if (answers != model_mark(s, index)->answers)
         differ(h, "answers otherwise", index);
     else
-        compare(h, index, s->marks[index].state);
+        compare(h, index, model_mark(s, index)->state);
 }

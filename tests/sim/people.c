@@ -101,7 +101,7 @@ one_id people_erased_with(const struct world *w, uint32_t message)
 
 bool people_is_ending(const struct world *w, uint32_t id)
 {
-    for (size_t i = 0; w->is_restored && i < w->n_ghosts; i++) {
+    for (size_t i = 0; w->is_census && i < w->n_ghosts; i++) {
         if (w->ghosts[i].state == PROFILE_ERASING && (w->ghosts[i].ids & bit(id)))
             return true;
     }

@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+enum { GENERATION = 210000000 };
+
 static const char *const namespaces[] = {"member", "phone", "openid", "device"};
 
 static uint32_t pick(struct world *w, const uint32_t *list, size_t n)
@@ -14,12 +16,29 @@ static uint32_t pick(struct world *w, const uint32_t *list, size_t n)
 
 static bool is_of_replicas(enum mutation m)
 {
-    return m >= MUTATION_ACK_UNCOMMITTED && m <= MUTATION_STAY_AT_SILENT;
+    return (m >= MUTATION_ACK_UNCOMMITTED && m <= MUTATION_STAY_AT_SILENT) ||
+           m == MUTATION_PULLS_UNCOMMITTED;
 }
 
 static bool is_of_backups(enum mutation m)
 {
-    return m >= MUTATION_WRITES_NO_CLOCK && m < MUTATION_EPOCH_OPEN;
+    return (m >= MUTATION_WRITES_NO_CLOCK && m < MUTATION_EPOCH_OPEN) ||
+           (m >= MUTATION_SCRUB_WAITS_FOR_ARCHIVE && m < MUTATION_KEY_HIDES_VERSIONS);
+}
+
+static bool has_archivers(const struct world *w)
+{
+    if (w->mutation == MUTATION_NONE)
+        return w->plan.restores && w->seed % 32 >= 16;
+    return (w->mutation >= MUTATION_PULLS_UNCOMMITTED && w->mutation < MUTATION_EPOCH_OPEN) ||
+           w->mutation == MUTATION_SCRUB_WAITS_FOR_ARCHIVE;
+}
+
+static bool is_restored(const struct world *w)
+{
+    if (w->mutation == MUTATION_NONE)
+        return w->plan.restores && w->seed % 16 >= 8;
+    return w->mutation >= MUTATION_OLD_HELLOS_COUNT && w->mutation <= MUTATION_OLD_REPLIES_COUNT;
 }
 
 /* Large groups are expensive, so they get fewer shards and fewer messages. */
@@ -186,6 +205,18 @@ static void plan_sales(struct world *w)
     p->jump_days = PICK(w, 4, 8);
 }
 
+/* The tiny limits of logs make gaps frequent, and a large one lets holds last. */
+static void plan_archives(struct world *w)
+{
+    struct plan *p = &w->plan;
+
+    p->archives = true;
+    p->issue_ms += 8000; /* a new archiver waits for the lease of the last one */
+    p->archiver_dies = p->changes_people && world_chance(w, 500);
+    if (p->archiver_dies || world_chance(w, 500))
+        p->node_limits.log_join = 1 << 20;
+}
+
 void plan_books(const struct world *w, struct machine_options *o)
 {
     o->book_block_bytes = w->plan.book_block_bytes;
@@ -226,6 +257,10 @@ void plan_make(struct world *w)
                                                 : w->mutation >= MUTATION_KEY_HIDES_VERSIONS;
     if (p->has_sales)
         plan_sales(w);
+    if (is_restored(w) && !p->switches_rules)
+        p->generation = GENERATION;
+    if (has_archivers(w))
+        plan_archives(w);
     if (!faults)
         return;
     p->loss = world_between(w, 0, 80);

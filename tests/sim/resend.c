@@ -27,6 +27,8 @@ static void answer_commands(struct resend *r, const struct envelope *e, struct b
     for (size_t i = 0; i < n; i++) {
         struct reply reply;
         offline_ask(r->offline, e->shard, &list[i], arena, &reply);
+        if (command_is_write(list[i].type))
+            model_trace_command(r->shell.world, e->shard, &list[i], &reply);
         reply_encode(&reply, out);
     }
 }

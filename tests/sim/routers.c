@@ -2,6 +2,7 @@
 #include "sim.h"
 
 #include "causes.h"
+#include "generation.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -32,6 +33,7 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
     buf_put(&p->body, message.data, message.len);
     lies_to_node(r->world, p);
     causes_to_node(r->world, p);
+    generation_to_node(r, p);
     if (schema_is_held_back(r->world, p))
         packet_free(p);
     else
@@ -215,6 +217,15 @@ static bool can_deliver(const struct sim_router *r)
     return r->waiting.n > 0 && r->n_paused == 0 && router_is_listening(r->core);
 }
 
+static void begin_anew(struct world *w, uint32_t router)
+{
+    uint32_t generation = router_later_generation(w->routers[router].core);
+
+    world_trace(w, "r%u notices the restore", router);
+    routers_stop(w, router);
+    routers_start(w, router, generation);
+}
+
 /* The core gets turns only for its events and its timer, so a forgotten timer shows. */
 void routers_turn(struct world *w, uint32_t router, enum event_kind cause)
 {
@@ -224,9 +235,11 @@ void routers_turn(struct world *w, uint32_t router, enum event_kind cause)
         return;
     r->is_woken = r->is_woken && cause != EVENT_TURN;
     router_begin_turn(r->core, time_of(w));
+    generation_at_router(r);
     for (struct packet *p; (p = take_packet(r)); packet_free(p)) {
         lies_to_router(w, p);
         causes_to_router(w, p);
+        generation_to_router(r, p);
         router_on_node(r->core, p->link, buf_bytes(&p->body));
     }
     if (cause == EVENT_LINKS)
@@ -238,7 +251,9 @@ void routers_turn(struct world *w, uint32_t router, enum event_kind cause)
     if (at != r->timer_at)
         world_schedule(w, at - w->now, EVENT_TIMER)->a = router;
     r->timer_at = at;
-    if (can_deliver(r))
+    if (router_later_generation(r->core))
+        begin_anew(w, router);
+    else if (can_deliver(r))
         routers_wake(w, router);
 }
 
@@ -254,7 +269,7 @@ bool routers_are_idle(const struct world *w)
 
 /* --- life --- */
 
-void routers_start(struct world *w, uint32_t router)
+void routers_start(struct world *w, uint32_t router, uint32_t generation)
 {
     struct sim_router *r = &w->routers[router];
     struct router_options o = {.config = w->config,
@@ -262,10 +277,12 @@ void routers_start(struct world *w, uint32_t router)
                                .ports = &PORTS,
                                .ctx = r,
                                .seed = rng_u64(&w->rng),
+                               .generation = generation,
                                .limits = w->plan.limits};
     struct error err;
 
-    *r = (struct sim_router){.world = w, .number = (uint16_t)router, .life = r->life + 1};
+    *r = (struct sim_router){
+        .world = w, .number = (uint16_t)router, .life = r->life + 1, .generation = generation};
     if (router_open(&o, time_of(w), &r->core, &err) != ERR_OK)
         abort();
     world_schedule(w, 1, EVENT_LINKS)->a = router;
@@ -279,7 +296,7 @@ void routers_stop(struct world *w, uint32_t router)
     w->seen.helped += metric_read(&f->helped);
     w->seen.dropped += metric_read(&f->dropped);
     w->seen.moves += metric_read(&f->moves);
-    if (metric_read(&f->refused) + metric_read(&f->maps_refused) > 0)
+    if ((metric_read(&f->refused) > 0 && !w->plan.generation) || metric_read(&f->maps_refused) > 0)
         world_fail(w, "r%u has refused a message as malformed", router);
     r->is_dying = true;
     router_close(r->core);
@@ -293,5 +310,5 @@ void routers_crash(struct world *w, uint32_t router)
     world_trace(w, "crash r%u", router);
     w->seen.crashes++;
     routers_stop(w, router);
-    routers_start(w, router);
+    routers_start(w, router, 0);
 }

@@ -27,13 +27,20 @@
  * shop.c    versions, voids, refunds    sale.c       what they add up to
  * till.c    which of them count         basket.c     people compared with that
  * pages.c   histories and statements    book_lies.c  mutations of records
- * causes.c  clocks on the wire          restore.c    cuts of the logs
- * census.c  invariants of a cut         resend.c     a router after a restore
+ *
+ * Backups:
+ * causes.c      clocks on the wire      cut.c         replays of the logs
+ * restore.c     checks of cuts          census.c      their shadow and counts
+ * resend.c      a router after them     going_back.c  erases after a cut
+ * salvage.c     logs that end anywhere  generation.c  a restored cluster
+ * archivers.c   the archiver's shell    shelf.c       its store
+ * spans.c       the times that it lists
  */
 #ifndef SIM_SIM_H
 #define SIM_SIM_H
 
 #include "image.h"
+#include "mutation.h"
 #include "sale.h"
 
 #include <fake_disk.h>
@@ -75,92 +82,6 @@ enum {
     ENDS_MAX = NODES_MAX + ROUTERS_MAX /* of the network: nodes, then routers */
 };
 
-/* A mutation disables a guard, or falsifies a message between saga and machine. The checks must
- * catch each one. */
-enum mutation {
-    MUTATION_NONE,
-    MUTATION_ACK_EARLY,       /* the router answers before APPLY */
-    MUTATION_FORGET_IDS,      /* shards forget message ids at once */
-    MUTATION_ABORT_FIRST,     /* an ABORT overtakes the ABSORB of the same attempt */
-    MUTATION_DONE_FOR_ABORT,  /* a refused loser is closed as if it had been absorbed */
-    MUTATION_BRIDGE_ALL,      /* shared keys merge profiles */
-    MUTATION_REPAIR_WRONG,    /* index entries are sent to a version too high */
-    MUTATION_DROP_EARLY,      /* tombstones are dropped unchecked */
-    MUTATION_EMPTY_CONTENT,   /* message ids stay behind when a profile is absorbed */
-    MUTATION_SKIP_ANY,        /* an identity that is missing is left out without a refusal */
-    MUTATION_GATE_OPEN,       /* an ABSORB names the current gate, not the one that was read */
-    MUTATION_ACK_UNCOMMITTED, /* a leader acknowledges entries that only it has */
-    MUTATION_ANSWER_BY_INDEX, /* a leader answers with any entry committed at its entry's index */
-    MUTATION_READ_LOCAL,      /* a replica that believes it leads answers reads at once */
-    MUTATION_READ_NO_QUORUM,  /* reads ask no majority */
-    MUTATION_SEND_EARLY,      /* replicas acknowledge entries that are not on disk */
-    MUTATION_LOSE_LOG,        /* a crash loses a synced entry */
-    MUTATION_OLD_ID,          /* a wiped replica returns under its old id */
-    MUTATION_INSTALL_NOTHING, /* a snapshot counts as installed without its state */
-    MUTATION_OWN_CLOCK,       /* replicas apply by their own clocks */
-    MUTATION_LEADER_CLOCK,    /* a leader's own clock decides the log's time */
-    /* Decisions of the router; mutation_name describes these and the following. */
-    MUTATION_STALE_LANE,
-    MUTATION_STAY_AT_SILENT,
-    MUTATION_OTHER_ASKER,
-    MUTATION_FIRST_ITEM,
-    MUTATION_ANY_ROLE,
-    MUTATION_FIRST_MAP,
-    MUTATION_FIRST_SCHEMA,
-    MUTATION_NO_SWEEPS,
-    /* Decisions of the node. */
-    MUTATION_MAP_UNSAVED,
-    MUTATION_MEMBERS_UNSAVED,
-    MUTATION_READ_BEFORE_BACKLOG,
-    MUTATION_NEVER_WAKES,
-    MUTATION_AGE_STANDS,
-    MUTATION_STUCK_LEADER,
-    /* These need restores. */
-    MUTATION_WRITES_NO_CLOCK,
-    MUTATION_READS_NO_CLOCK,
-    MUTATION_REPEATS_NO_CLOCK,
-    MUTATION_ENTRY_IGNORES_CLOCK,
-    MUTATION_CUT_NO_PREFIX,
-    /* These need operators and spends. */
-    MUTATION_EPOCH_OPEN,
-    MUTATION_FORCE_ALL,
-    MUTATION_NO_EVIDENCE,
-    MUTATION_NO_WITNESS,
-    MUTATION_BARRIER_NO_MESSAGES,
-    MUTATION_BARRIER_NO_TIME,
-    MUTATION_FORGET_NOTHING,
-    MUTATION_LEFTOVER_STAYS,
-    MUTATION_SPEND_UNTESTED,
-    MUTATION_AUDIT_UNWRITTEN,
-    MUTATION_NO_SCRUB,
-    /* These need sales. */
-    MUTATION_KEY_HIDES_VERSIONS,
-    MUTATION_PLAIN_ID_UNKNOWN,
-    MUTATION_ANY_VERSION_REVIVES,
-    MUTATION_ANY_TS_DATES,
-    MUTATION_ORIGINAL_WINS,
-    MUTATION_ARRIVAL_DECIDES,
-    MUTATION_REFUND_WITHOUT_ID,
-    MUTATION_COPY_IS_FILED,
-    MUTATION_CORRECTION_UNSEEN,
-    MUTATION_OLD_PLACE_STAYS,
-    MUTATION_BOOK_STAYS_BEHIND,
-    MUTATION_LAGGARD_ABSORBS,
-    MUTATION_BOOKS_NOT_UNITED,
-    MUTATION_SHEETS_NOT_PARTED,
-    MUTATION_BOOK_NOT_INDEXED,
-    MUTATION_BOOK_NOT_DROPPED,
-    MUTATION_BARRIER_NO_KEYS,
-    MUTATION_RECORD_SPEND_UNTESTED,
-    MUTATION_WHOLE_SPEND_TESTED,
-    MUTATION_SPEND_TAKES_NO_LOT,
-    MUTATION_NO_COVER,
-    MUTATION_NEVER_RETIRES,
-    MUTATION_NO_GRACE,
-    MUTATION_NO_MARK,
-    MUTATION_END
-};
-
 /* One bit per identity. */
 typedef uint64_t id_set;
 
@@ -189,7 +110,7 @@ struct ghost {
     uint32_t epoch, gate;
     one_id target;
     bool born_merging;
-    id_set ids;
+    id_set ids, ever;
     uint32_t version[IDS_MAX];
     one_id moved_to[IDS_MAX];
     uint64_t *held; /* digests of its identities, former ones too; in the world's arena */
@@ -312,6 +233,7 @@ enum event_kind {
     EVENT_COUNT,       /* a: count that begins */
     EVENT_COUNT_SHARD, /* a: count, b: shard that is read, c: its call */
     EVENT_CHANGE,      /* a: change that is sent, b: also if it was answered */
+    EVENT_ARCHIVER,    /* a: archiver, b: what is due, c: its life */
     EVENT_SCHEMA       /* it changes */
 };
 
@@ -340,7 +262,7 @@ struct model {
     struct index *index;
     struct schema_version *indexed; /* the index's schema; NULL: the file's */
     struct group_check group;
-    struct mark *marks; /* by index */
+    struct mark *marks; /* see model_mark */
     size_t cap_marks;
     uint64_t committed; /* last applied index */
 };
@@ -391,6 +313,7 @@ struct sim_node {
     folder_id folder; /* proposed while `members` is empty */
     struct buf members, map;
     uint32_t rules; /* recorded with the members */
+    bool is_restored;
     struct hosted hosted[SHARDS_MAX];
     uint32_t slow_ms;
     msec_t full_until, hangs_until;
@@ -436,7 +359,8 @@ struct sim_router {
     struct world *world;
     struct router *core;
     uint16_t number;
-    uint32_t life; /* from 1 */
+    uint32_t life;       /* from 1 */
+    uint32_t generation; /* that its process has met */
     struct sim_link links[NODES_MAX];
     struct packet *inbox; /* of nodes, for the next turn */
     struct calls waiting; /* of clients, until it listens */
@@ -481,8 +405,10 @@ struct plan { /* the seed's choices */
     uint32_t crash, crash_within, blackout, cut, mend, slow_disk, bad_disk, clock,
         pause; /* of 1000 */
     bool has_admin;
-    bool restores;   /* the logs are kept, and cut at the end */
-    bool hears_ends; /* nodes detect closed connections, sometimes wrongly */
+    bool archives, archiver_dies;
+    uint32_t generation; /* 0: the cluster is new */
+    bool restores;       /* the logs are kept, and cut at the end */
+    bool hears_ends;     /* nodes detect closed connections, sometimes wrongly */
     bool changes_schema, changes_people;
     bool keeps_newest; /* of phones */
     uint32_t n_changes;
@@ -531,11 +457,13 @@ struct world {
     struct read_op reads[READS_MAX];
     uint32_t n_reads, acks;
     struct change changes[CHANGES_MAX];
-    struct lives *lives;   /* people.c */
-    struct sights *sights; /* sights.c */
-    struct till *till;     /* till.c */
-    struct causes *causes; /* causes.c */
-    bool is_restored;      /* it is the view of a census */
+    struct lives *lives;           /* people.c */
+    struct sights *sights;         /* sights.c */
+    struct till *till;             /* till.c */
+    struct causes *causes;         /* causes.c */
+    struct archivers *archivers;   /* archivers.c */
+    struct generation *generation; /* generation.c */
+    bool is_census;                /* it is the view of census.c */
     struct ghost *ghosts;
     size_t n_ghosts, cap_ghosts;
     struct ghost_entry index[IDS_MAX];
@@ -557,7 +485,8 @@ struct world {
             old_ids;
         uint64_t corrections, refunds, voids, reunions, partings, blocks, retirements, too_old,
             too_large, switches, debts;
-        uint64_t restores, open_restores, resumptions;
+        uint64_t restores, open_restores, resumptions, old_nodes, old_routers;
+        uint64_t backups, spans, gaps, holds, reerases, mends, losses;
     } seen; /* event counts: a simulation in which nothing happens proves nothing */
 };
 
@@ -580,7 +509,6 @@ uint32_t world_id_of(const struct world *w, struct identity id); /* IDS_MAX: not
 struct named_identity world_name_of(const struct world *w, struct identity id);
 /* Is this guard disabled? Most mutations end when the faults end. */
 bool world_lacks(const struct world *w, enum mutation m);
-const char *mutation_name(enum mutation m);
 
 /* plan.c */
 void plan_make(struct world *w);
@@ -601,11 +529,16 @@ bool schema_is_held_back(struct world *w, struct packet *p);
 /* model.c */
 void model_open(struct world *w, uint32_t shard);
 void model_close(struct model *s);
+/* The number of a log index among the marks: 0 is the empty state. */
+uint64_t model_slot(const struct model *s, uint64_t index);
+const struct mark *model_mark(const struct model *s, uint64_t index);
 /* `index` receives the changes; may be NULL. */
 struct machine *model_machine(struct world *w, uint32_t shard, struct store *store,
                               struct index *index);
 /* A replica knows that this entry is committed: the model applies it, if it is new. */
 void model_commit(struct world *w, uint32_t shard, const struct replica_entry *e);
+void model_trace_command(struct world *w, uint32_t shard, const struct command *c,
+                         const struct reply *r);
 uint64_t model_hash_reply(struct world *w, uint64_t before, const struct reply *r);
 /* The replica has just applied entry `index`, with replies of this hash. */
 void model_compare_entry(const struct hosted *h, uint64_t index, uint64_t answers);
@@ -637,7 +570,7 @@ void book_lies_on_command(struct world *w, struct command *c);
 
 /* routers.c */
 const struct router_ports *routers_ports(void);
-void routers_start(struct world *w, uint32_t router);
+void routers_start(struct world *w, uint32_t router, uint32_t generation);
 void routers_stop(struct world *w, uint32_t router);
 void routers_crash(struct world *w, uint32_t router);
 void routers_wake(struct world *w, uint32_t router);

@@ -1,6 +1,7 @@
 /* Observes the real nodes from inside (wrap.h): each effect of a replica, each command that it
  * applies, and each read that it serves. */
 #include "node_lies.h"
+#include "generation.h"
 #include "hosts.h"
 #include "wrap.h"
 
@@ -95,6 +96,7 @@ EVENT(replica_persisted, uint64_t seq, struct replica_effects *fx)
 
 EVENT(replica_receive, uint64_t from, struct bytes message, struct replica_effects *fx)
 {
+    generation_check_raft(owner_of(r), message);
     return see(r, fx, __real_replica_receive(r, now, from, message, fx));
 }
 
@@ -110,6 +112,12 @@ EVENT(replica_checkpointed, uint64_t index, struct replica_effects *fx)
 
 EVENT(replica_trim, uint64_t upto, struct replica_effects *fx)
 {
+    if (the_world.mutation == MUTATION_SCRUB_WAITS_FOR_ARCHIVE &&
+        group_keeps(owner_of(r)->live.group, upto)) {
+        *fx = (struct replica_effects){0};
+        return ERR_OK;
+    }
+    the_world.seen.holds += group_keeps(owner_of(r)->live.group, upto);
     return see(r, fx, __real_replica_trim(r, now, upto, fx));
 }
 
@@ -170,7 +178,10 @@ WRAP(void, machine_apply, struct machine *m, msec_t now, const struct command *c
 
     if (h && world_lacks(h->world, MUTATION_OWN_CLOCK))
         now = world_wall(h->world) + h->world->running->skew;
-    __real_machine_apply(m, now, c, arena, out);
+    if (the_world.mutation == MUTATION_REPEAT_BARS_NOTHING && c->type == COMMAND_BAR)
+        *out = (struct reply){.status = REPLY_OK};
+    else
+        __real_machine_apply(m, now, c, arena, out);
     if (h)
         h->live.answers = model_hash_reply(h->world, h->live.answers, out);
 }
@@ -228,7 +239,7 @@ static void check_fresh(struct hosted *h, const struct mail *read)
     uint64_t next = h->live.state->applied + 1;
     msec_t arrived_ms = w->now - (hosts_mono_ms(w->running) - read->received_ms);
 
-    if (next <= s->committed && s->marks[next].committed_ms < arrived_ms)
+    if (next <= s->committed && model_mark(s, next)->committed_ms < arrived_ms)
         world_fail(w, "n%u s%u serves a read without entry %" PRIu64, h->node, h->shard, next);
 }
 

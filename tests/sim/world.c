@@ -1,6 +1,8 @@
 #include "sim.h"
 
+#include "archivers.h"
 #include "causes.h"
+#include "generation.h"
 #include "groups.h"
 #include "hosts.h"
 #include "restore.h"
@@ -15,88 +17,6 @@
 #include <string.h>
 
 struct world the_world;
-
-const char *mutation_name(enum mutation m)
-{
-    static const char *const names[] = {
-        [MUTATION_NONE] = "none",
-        [MUTATION_ACK_EARLY] = "ack before APPLY",
-        [MUTATION_FORGET_IDS] = "message ids forgotten",
-        [MUTATION_ABORT_FIRST] = "ABORT overtakes ABSORB",
-        [MUTATION_DONE_FOR_ABORT] = "DONE instead of ABORT",
-        [MUTATION_BRIDGE_ALL] = "shared keys bridge",
-        [MUTATION_ACK_UNCOMMITTED] = "ack before commit",
-        [MUTATION_ANSWER_BY_INDEX] = "answer to another leader's entry",
-        [MUTATION_READ_LOCAL] = "read without read-index",
-        [MUTATION_READ_NO_QUORUM] = "read-index without a majority",
-        [MUTATION_SEND_EARLY] = "promises before they are durable",
-        [MUTATION_LOSE_LOG] = "synced entry lost",
-        [MUTATION_OLD_ID] = "wiped replica under its old id",
-        [MUTATION_INSTALL_NOTHING] = "snapshot without its state",
-        [MUTATION_OWN_CLOCK] = "replicas apply by their own clocks",
-        [MUTATION_LEADER_CLOCK] = "a leader's own clock decides the log's time",
-        [MUTATION_REPAIR_WRONG] = "REPAIR to a wrong version",
-        [MUTATION_DROP_EARLY] = "tombstones dropped unchecked",
-        [MUTATION_EMPTY_CONTENT] = "content without message ids",
-        [MUTATION_SKIP_ANY] = "missing identity left out silently",
-        [MUTATION_GATE_OPEN] = "gate always open",
-        [MUTATION_EPOCH_OPEN] = "a change names the epoch as it is",
-        [MUTATION_FORCE_ALL] = "events pass over unlinks",
-        [MUTATION_NO_EVIDENCE] = "a merge does not keep its message",
-        [MUTATION_NO_WITNESS] = "old One-IDs follow redirects only",
-        [MUTATION_BARRIER_NO_MESSAGES] = "barriers without message ids",
-        [MUTATION_BARRIER_NO_TIME] = "barriers without the time of the erase",
-        [MUTATION_FORGET_NOTHING] = "FORGET without its notice",
-        [MUTATION_LEFTOVER_STAYS] = "an erase does not wait for unfinished merges",
-        [MUTATION_SPEND_UNTESTED] = "spends without their condition",
-        [MUTATION_STALE_LANE] = "reads go in the stale lane",
-        [MUTATION_STAY_AT_SILENT] = "a router stays with a silent node",
-        [MUTATION_OTHER_ASKER] = "replies go to other callers in the batch",
-        [MUTATION_FIRST_ITEM] = "answers name the wrong request",
-        [MUTATION_ANY_ROLE] = "roles are not checked",
-        [MUTATION_FIRST_MAP] = "routers keep the first map",
-        [MUTATION_FIRST_SCHEMA] = "routers ignore catalogue versions",
-        [MUTATION_MAP_UNSAVED] = "a shard is dropped before the map is durable",
-        [MUTATION_MEMBERS_UNSAVED] = "a node sends its hello before its members are durable",
-        [MUTATION_READ_BEFORE_BACKLOG] = "reads do not wait for the backlog",
-        [MUTATION_NEVER_WAKES] = "quiet followers do not miss beats",
-        [MUTATION_AGE_STANDS] = "a quiet follower's state does not age",
-        [MUTATION_STUCK_LEADER] = "a leader with a stuck disk does not transfer leadership",
-        [MUTATION_WRITES_NO_CLOCK] = "writes without the router's clock",
-        [MUTATION_READS_NO_CLOCK] = "replies to reads without the shard's clock",
-        [MUTATION_REPEATS_NO_CLOCK] = "replies to repeated commands without the shard's clock",
-        [MUTATION_ENTRY_IGNORES_CLOCK] = "an entry's time ignores the routers' clocks",
-        [MUTATION_CUT_NO_PREFIX] = "a cut takes every entry up to its time",
-        [MUTATION_NO_SCRUB] = "scrubs never get their turn",
-        [MUTATION_NO_SWEEPS] = "sweeps leave merges",
-        [MUTATION_AUDIT_UNWRITTEN] = "a change goes on without its audit line",
-        [MUTATION_KEY_HIDES_VERSIONS] = "a record's key hides its later versions",
-        [MUTATION_PLAIN_ID_UNKNOWN] = "a message counts again once its event has a key",
-        [MUTATION_ANY_VERSION_REVIVES] = "a version without `updated` ends a void",
-        [MUTATION_ANY_TS_DATES] = "the time of a message dates its record",
-        [MUTATION_ORIGINAL_WINS] = "an original competes like any version",
-        [MUTATION_ARRIVAL_DECIDES] = "the version that arrives last wins",
-        [MUTATION_REFUND_WITHOUT_ID] = "each version of a refund counts",
-        [MUTATION_COPY_IS_FILED] = "a known version is filed under another identity",
-        [MUTATION_CORRECTION_UNSEEN] = "a correction leaves the sums",
-        [MUTATION_OLD_PLACE_STAYS] = "a book finds a record at its old time",
-        [MUTATION_BOOK_STAYS_BEHIND] = "content without its book",
-        [MUTATION_LAGGARD_ABSORBS] = "a shard with an older schema absorbs a book",
-        [MUTATION_BOOKS_NOT_UNITED] = "a merge inside a shard leaves the loser's book",
-        [MUTATION_SHEETS_NOT_PARTED] = "an unlink gives both sides all versions",
-        [MUTATION_BOOK_NOT_INDEXED] = "a profile is indexed without its records",
-        [MUTATION_BOOK_NOT_DROPPED] = "a book outlives its person",
-        [MUTATION_BARRIER_NO_KEYS] = "barriers without the keys of records",
-        [MUTATION_RECORD_SPEND_UNTESTED] = "a record spends without a test",
-        [MUTATION_WHOLE_SPEND_TESTED] = "a correction is tested for its whole spend",
-        [MUTATION_SPEND_TAKES_NO_LOT] = "a record's spend leaves the lots",
-        [MUTATION_NO_COVER] = "a debt expires with its lot",
-        [MUTATION_NEVER_RETIRES] = "rounds pass books by",
-        [MUTATION_NO_GRACE] = "an old record retires as soon as it arrives",
-        [MUTATION_NO_MARK] = "a retired record leaves no mark",
-    };
-    return names[m];
-}
 
 /* --- small things --- */
 
@@ -240,15 +160,16 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
         model_open(w, i);
     causes_open(w);
-    hosts_open(w);
-    for (uint32_t i = 0; i < w->plan.n_routers; i++)
-        routers_start(w, i);
-    if (!w->plan.changes_people)
-        return;
-    people_open(w);
-    sights_open(w);
+    if (w->plan.changes_people) {
+        people_open(w);
+        sights_open(w);
+    }
     if (w->plan.has_sales)
         till_open(w);
+    generation_open(w);
+    hosts_open(w);
+    for (uint32_t i = 0; i < w->plan.n_routers; i++)
+        routers_start(w, i, 0);
 }
 
 void world_close(struct world *w)
@@ -257,6 +178,7 @@ void world_close(struct world *w)
         packet_free(w->heap[i].packet);
         mail_free(w->heap[i].mail);
     }
+    archivers_close(w);
     hosts_close(w);
     count_close(w);
     for (uint32_t i = 0; i < w->plan.n_shards; i++)
@@ -265,6 +187,7 @@ void world_close(struct world *w)
         routers_stop(w, i);
     ghost_close(w);
     causes_close(w);
+    generation_close(w);
     free(w->calls.all);
     buf_free(&w->reply);
     free(w->heap);
@@ -292,6 +215,8 @@ static void handle_packet(struct world *w, const struct event *e)
 {
     if (!packet_arrives(w, e->packet, e->kind))
         packet_free(e->packet);
+    else if (e->kind == EVENT_TO_ROUTER && e->packet->link >= ARCHIVERS_LINK)
+        archivers_on_packet(w, e->packet);
     else if (e->kind == EVENT_TO_ROUTER)
         routers_on_packet(w, e->packet);
     else
@@ -356,6 +281,9 @@ static void handle(struct world *w, const struct event *e)
         break;
     case EVENT_CHANGE:
         operator_send(w, e->a, e->b != 0);
+        break;
+    case EVENT_ARCHIVER:
+        archivers_on_event(w, e);
         break;
     case EVENT_SCHEMA:
         schema_visit(w);
@@ -422,6 +350,9 @@ static void heal(struct world *w)
     w->plan.loss = w->plan.dup = w->plan.slow = 0;
     w->plan.delay_max = 5;
     chaos_end(w);
+    archivers_heal(w);
+    await(w, archivers_have_caught_up, "an archiver does not catch up without faults (B5)");
+    archivers_end(w);
     for (int i = 0; i < 1000 && !w->failed && is_busy(w); i++)
         run_until(w, w->now + 100);
     if (!w->failed && !is_all_acked(w))
@@ -432,6 +363,20 @@ static void heal(struct world *w)
         world_fail(w, "a shard was left with an old schema");
     if (!w->failed && !groups_are_whole(w))
         world_fail(w, "a group has not recovered in %d s without faults", 100);
+}
+
+/* A dead archiver's hold lasts ten minutes, but a scrub waits only for half of its deadline. */
+static void outlast_holds(struct world *w)
+{
+    enum { SLACK_MS = 10000 }; /* for jobs that fail and are repeated */
+
+    if (!w->plan.archives)
+        return;
+    msec_t end = w->now + w->plan.scrub_seconds * 1000 / 2 + SLACK_MS;
+    while (!w->failed && !groups_are_clean(w) && w->now < end)
+        run_until(w, w->now + 20);
+    if (!groups_are_clean(w))
+        world_fail(w, "a dead archiver delays a scrub beyond its bound (B6)");
 }
 
 static void bury(struct world *w)
@@ -496,7 +441,7 @@ static void fail_over(struct world *w)
 static void settle_groups(struct world *w)
 {
     await(w, groups_are_whole, "the replicas of a group do not converge");
-    w->seen.maps += groups_map(w)->epoch - 1;
+    w->seen.maps += epoch_number(groups_map(w)->epoch) - 1;
     for (uint32_t n = 0; n < w->plan.n_nodes; n++) {
         for (uint32_t s = 0; s < w->plan.n_shards; s++) {
             const struct hosted *h = &w->nodes[n].hosted[s];
@@ -578,6 +523,7 @@ static void begin(struct world *w)
     client_plan(w);
     plan_faults(w);
     count_open(w);
+    archivers_open(w);
     if (w->plan.changes_people)
         operator_plan(w);
 }
@@ -589,6 +535,7 @@ void world_run(struct world *w)
     heal(w);
     if (!w->failed)
         check_at_rest(w);
+    outlast_holds(w);
     bury(w);
     forget(w);
     if (!w->failed)

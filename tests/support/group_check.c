@@ -33,6 +33,7 @@ void group_check_fail(struct group_check *g, const char *fmt, ...)
 
 static struct group_index *index_info(struct group_check *g, uint64_t index)
 {
+    index = index > g->origin ? index - g->origin : 0;
     if (index >= g->n_indexes) {
         size_t n = (size_t)index * 2 + 256;
         g->indexes = realloc(g->indexes, n * sizeof *g->indexes);
@@ -146,7 +147,8 @@ void group_check_leader(struct group_check *g, uint64_t replica, uint64_t term,
 {
     if (!note_leader(g, replica, term))
         return;
-    for (uint64_t i = r->entries.first; i <= g->committed; i++) {
+    for (uint64_t i = r->entries.first > g->origin ? r->entries.first : g->origin;
+         i <= g->committed; i++) {
         const struct group_index *x = index_info(g, i);
         if (!x->committed || x->seen_in >= term || entries_term(&r->entries, i) == x->term)
             continue;

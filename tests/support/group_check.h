@@ -21,7 +21,8 @@ struct group_index {
 };
 
 struct group_check {
-    struct group_index *indexes;
+    uint64_t origin;             /* the index before the group's first entry */
+    struct group_index *indexes; /* from `origin` on */
     size_t n_indexes;
     uint64_t committed; /* highest committed index known */
     uint64_t *leaders;  /* by term: the replica that leads it; 0 = none was seen */

@@ -1,0 +1,108 @@
+/* A mutation disables a guard, or falsifies a message between saga and machine. The checks must
+ * catch each one. */
+#ifndef SIM_MUTATION_H
+#define SIM_MUTATION_H
+
+enum mutation {
+    MUTATION_NONE,
+    MUTATION_ACK_EARLY,       /* the router answers before APPLY */
+    MUTATION_FORGET_IDS,      /* shards forget message ids at once */
+    MUTATION_ABORT_FIRST,     /* an ABORT overtakes the ABSORB of the same attempt */
+    MUTATION_DONE_FOR_ABORT,  /* a refused loser is closed as if it had been absorbed */
+    MUTATION_BRIDGE_ALL,      /* shared keys merge profiles */
+    MUTATION_REPAIR_WRONG,    /* index entries are sent to a version too high */
+    MUTATION_DROP_EARLY,      /* tombstones are dropped unchecked */
+    MUTATION_EMPTY_CONTENT,   /* message ids stay behind when a profile is absorbed */
+    MUTATION_SKIP_ANY,        /* an identity that is missing is left out without a refusal */
+    MUTATION_GATE_OPEN,       /* an ABSORB names the current gate, not the one that was read */
+    MUTATION_ACK_UNCOMMITTED, /* a leader acknowledges entries that only it has */
+    MUTATION_ANSWER_BY_INDEX, /* a leader answers with any entry committed at its entry's index */
+    MUTATION_READ_LOCAL,      /* a replica that believes it leads answers reads at once */
+    MUTATION_READ_NO_QUORUM,  /* reads ask no majority */
+    MUTATION_SEND_EARLY,      /* replicas acknowledge entries that are not on disk */
+    MUTATION_LOSE_LOG,        /* a crash loses a synced entry */
+    MUTATION_OLD_ID,          /* a wiped replica returns under its old id */
+    MUTATION_INSTALL_NOTHING, /* a snapshot counts as installed without its state */
+    MUTATION_OWN_CLOCK,       /* replicas apply by their own clocks */
+    MUTATION_LEADER_CLOCK,    /* a leader's own clock decides the log's time */
+    /* Decisions of the router; mutation_name describes these and the following. */
+    MUTATION_STALE_LANE,
+    MUTATION_STAY_AT_SILENT,
+    MUTATION_OTHER_ASKER,
+    MUTATION_FIRST_ITEM,
+    MUTATION_ANY_ROLE,
+    MUTATION_FIRST_MAP,
+    MUTATION_FIRST_SCHEMA,
+    MUTATION_NO_SWEEPS,
+    /* Decisions of the node. */
+    MUTATION_MAP_UNSAVED,
+    MUTATION_MEMBERS_UNSAVED,
+    MUTATION_READ_BEFORE_BACKLOG,
+    MUTATION_NEVER_WAKES,
+    MUTATION_AGE_STANDS,
+    MUTATION_STUCK_LEADER,
+    /* These need restores. */
+    MUTATION_WRITES_NO_CLOCK,
+    MUTATION_READS_NO_CLOCK,
+    MUTATION_REPEATS_NO_CLOCK,
+    MUTATION_ENTRY_IGNORES_CLOCK,
+    MUTATION_CUT_NO_PREFIX,
+    MUTATION_SALVAGE_ONLY_SETTLES,
+    MUTATION_LOSSES_UNREPORTED,
+    /* These need a restored cluster. */
+    MUTATION_OLD_HELLOS_COUNT,
+    MUTATION_OLD_BUNDLES_COUNT,
+    MUTATION_OLD_ROUTERS_COUNT,
+    MUTATION_OLD_REPLIES_COUNT,
+    /* These need archivers. */
+    MUTATION_PULLS_UNCOMMITTED,
+    MUTATION_TRIM_UNSEEN,
+    MUTATION_FAILED_PUT_COUNTS,
+    MUTATION_LAST_CLOCK_LISTED,
+    /* These need operators and spends. */
+    MUTATION_EPOCH_OPEN,
+    MUTATION_FORCE_ALL,
+    MUTATION_NO_EVIDENCE,
+    MUTATION_NO_WITNESS,
+    MUTATION_BARRIER_NO_MESSAGES,
+    MUTATION_BARRIER_NO_TIME,
+    MUTATION_FORGET_NOTHING,
+    MUTATION_LEFTOVER_STAYS,
+    MUTATION_SPEND_UNTESTED,
+    MUTATION_AUDIT_UNWRITTEN,
+    MUTATION_NO_SCRUB,
+    /* These also need restores, and the first one archivers. */
+    MUTATION_SCRUB_WAITS_FOR_ARCHIVE,
+    MUTATION_ERASES_NOT_REPEATED,
+    MUTATION_REPEAT_BARS_NOTHING,
+    /* These need sales. */
+    MUTATION_KEY_HIDES_VERSIONS,
+    MUTATION_PLAIN_ID_UNKNOWN,
+    MUTATION_ANY_VERSION_REVIVES,
+    MUTATION_ANY_TS_DATES,
+    MUTATION_ORIGINAL_WINS,
+    MUTATION_ARRIVAL_DECIDES,
+    MUTATION_REFUND_WITHOUT_ID,
+    MUTATION_COPY_IS_FILED,
+    MUTATION_CORRECTION_UNSEEN,
+    MUTATION_OLD_PLACE_STAYS,
+    MUTATION_BOOK_STAYS_BEHIND,
+    MUTATION_LAGGARD_ABSORBS,
+    MUTATION_BOOKS_NOT_UNITED,
+    MUTATION_SHEETS_NOT_PARTED,
+    MUTATION_BOOK_NOT_INDEXED,
+    MUTATION_BOOK_NOT_DROPPED,
+    MUTATION_BARRIER_NO_KEYS,
+    MUTATION_RECORD_SPEND_UNTESTED,
+    MUTATION_WHOLE_SPEND_TESTED,
+    MUTATION_SPEND_TAKES_NO_LOT,
+    MUTATION_NO_COVER,
+    MUTATION_NEVER_RETIRES,
+    MUTATION_NO_GRACE,
+    MUTATION_NO_MARK,
+    MUTATION_END
+};
+
+const char *mutation_name(enum mutation m);
+
+#endif
