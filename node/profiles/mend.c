@@ -214,6 +214,13 @@ static bool bar_digest(struct machine *m, const Mend *d)
     return true;
 }
 
+static bool forget_refused(struct machine *m, const Mend *d)
+{
+    for (size_t i = 0; i < d->n_digests; i++)
+        refused_forget(m, d->digests[i]);
+    return true;
+}
+
 /* --- counters --- */
 
 void mend_pass_one_id(struct machine *m, one_id p)
@@ -263,7 +270,8 @@ void mend_apply(struct machine *m, const struct command *c, struct arena *arena,
         [ONEID__V1__MEND_ACTION__MEND_RELEASE] = release,
         [ONEID__V1__MEND_ACTION__MEND_BAR] = bar_digest,
         [ONEID__V1__MEND_ACTION__MEND_CATCH_UP] = catch_up,
-        [ONEID__V1__MEND_ACTION__MEND_BALANCE] = balance};
+        [ONEID__V1__MEND_ACTION__MEND_BALANCE] = balance,
+        [ONEID__V1__MEND_ACTION__MEND_FORGET] = forget_refused};
     struct error err;
     if (rules_require(machine_rules(m), RULES_BACKUP, "mending", &err) != ERR_OK) {
         reply_fail_copy(out, err.code, err.msg, arena);

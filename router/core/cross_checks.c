@@ -14,6 +14,9 @@
 enum { WAIT_MS = 1000, LOOK_MS = 2 };
 /* The failure of a run answers the next request of all who have waited for it, and no later one. */
 enum { FAILURE_KEPT_MS = 2500 };
+/* Readers take the outcome of a run for this many times its length, so that they cannot keep the
+ * shards reading all their rows. */
+enum { READER_REST = 9 };
 enum { HEX = 16, LINE_BYTES = 256 };
 
 typedef Oneid__V1__CrossFinding Finding;
@@ -179,11 +182,15 @@ static void on_free(void *state)
 }
 
 /* Like a shard's walk, a run answers all who asked before it ended. */
-static bool can_answer(const struct cross_checks *c, const struct cross_run *r, msec_t since_ms)
+static bool can_answer(const struct cross_checks *c, const struct cross_run *r,
+                       const struct task *t)
 {
-    return r &&
-           (r->task || (r->ended_ms > since_ms &&
-                        (r->error.code == ERR_OK || now_of(c) - r->ended_ms < FAILURE_KEPT_MS)));
+    if (!r || r->task)
+        return r != NULL;
+    msec_t age = now_of(c) - r->ended_ms;
+    if (t->share->budget.is_reader && age < READER_REST * (r->ended_ms - r->began_ms))
+        return true;
+    return r->ended_ms > t->asked_ms && (r->error.code == ERR_OK || age < FAILURE_KEPT_MS);
 }
 
 void cross_checks_follow(void *ctx, struct task *t, const struct response *gathered)
@@ -200,7 +207,7 @@ void cross_checks_follow(void *ctx, struct task *t, const struct response *gathe
         leave_out(c, t, gathered, err.msg);
         return;
     }
-    if (!can_answer(c, c->check, t->asked_ms)) {
+    if (!can_answer(c, c->check, t)) {
         cross_run_free(c->check);
         c->check = cross_run_start(c->gathers, false, t->asked_ms);
     }

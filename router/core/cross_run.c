@@ -174,7 +174,7 @@ struct cross_run *cross_run_start(struct gathers *g, bool mends, msec_t since_ms
     r->mends = mends;
     r->mode = mends ? CROSS_MEND : CROSS_SCREEN;
     r->since_ms = since_ms;
-    r->asked_ms = g->turn->now;
+    r->began_ms = r->asked_ms = g->turn->now;
     r->catalogue = catalogue_keep(g->schemas->catalogue);
     on_tick(r, r->task);
     return r;

@@ -28,7 +28,7 @@ struct cross_run {
     struct cross *pass; /* NULL: the next one begins at pass_ms */
     enum cross_mode mode;
     unsigned passes;
-    msec_t pass_ms, ended_ms;
+    msec_t began_ms, pass_ms, ended_ms;
     struct cross_flight flights[CROSS_CALLS];
 
     struct buf

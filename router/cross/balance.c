@@ -83,5 +83,7 @@ void judge_shard(struct inquiry *q)
     if (!t || (t->last_one_id >= s->last_one_id && t->erasures >= s->erasures))
         return;
     q->verdict = (struct verdict){.kind = KIND_SHARD_BEHIND, .is_certain = true};
+    if (t->erasures < s->erasures) /* first, because the raised count makes the shard scrub */
+        erases_forget_refused(q);
     inquiry_mend(q, q->shard, MEND(CATCH_UP, .totals = &least));
 }

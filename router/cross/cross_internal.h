@@ -179,6 +179,8 @@ void erases_see_barrier(struct cross *x, shard_id shard, const Item *barrier);
 void erases_regroup(struct cross *x);
 /* Opens an inquiry for the next record that lacks a barrier. False: there is none. */
 bool erases_open_next(struct cross *x);
+/* Plans the mends that take all erased identities out of the refused rows of its shard. */
+void erases_forget_refused(struct inquiry *q);
 void judge_barrier(struct inquiry *q);
 
 /* --- balance.c --- */

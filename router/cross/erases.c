@@ -11,6 +11,7 @@
 
 /* Later ones are left out. */
 enum { DIGESTS_MAX = 1 << 21 };
+enum { DIGESTS_A_MEND = 1024 };
 
 struct erased {
     uint64_t digest, check; /* check: of an older barrier at `shard`; 0: there is none */
@@ -121,6 +122,18 @@ bool erases_open_next(struct cross *x)
         }
     }
     return false;
+}
+
+void erases_forget_refused(struct inquiry *q)
+{
+    const struct erased *all = LIST_AT(q->x->erased, struct erased);
+    uint64_t digests[DIGESTS_A_MEND];
+    for (size_t at = 0; at < count_of(q->x);) {
+        size_t n = 0;
+        while (n < DIGESTS_A_MEND && at < count_of(q->x))
+            digests[n++] = all[at++].digest;
+        inquiry_mend(q, q->shard, MEND(FORGET, .digests = digests, .n_digests = n));
+    }
 }
 
 void judge_barrier(struct inquiry *q)

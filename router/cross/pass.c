@@ -148,7 +148,8 @@ static enum draw draw(struct cross *x)
     case PHASE_UNBARRED:
         return erases_open_next(x) ? DRAW_OPENED : DRAW_EMPTY;
     case PHASE_SHARDS:
-        return draw_shard(x, judge_shard, n_shards);
+        /* One at a time: its mends may have the digests of all erased identities. */
+        return count_open(x) == 0 ? draw_shard(x, judge_shard, n_shards) : DRAW_WAITS;
     case PHASE_UNBALANCED:
         return draw_shard(x, judge_balance, x->balance == BALANCE_UNEVEN);
     default:
@@ -196,7 +197,6 @@ static enum phase end_phase(struct cross *x)
         erases_regroup(x);
         break;
     case PHASE_HOLDERS:
-        buf_free(&x->erased);
         identities_seal(x);
         break;
     case PHASE_BALANCE_AGAIN:

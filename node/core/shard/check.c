@@ -81,6 +81,13 @@ static void answer_found(struct check *k, msec_t since, struct arena *arena, str
         add_damage(k, "and was replaced", arena, out);
 }
 
+static void add_sums(const struct check *k, struct arena *arena, struct reply *out)
+{
+    out->content = arena_copy(arena, buf_bytes(&k->sums));
+    if (out->content.len != k->sums.len)
+        *out = (struct reply){.status = REPLY_ERROR, .error = ERR_NOMEM};
+}
+
 void check_answer(struct check *k, const struct command *c, struct arena *arena, struct reply *out)
 {
     const struct turn *t = k->peers.group->turn;
@@ -89,8 +96,8 @@ void check_answer(struct check *k, const struct command *c, struct arena *arena,
     *out = (struct reply){.status = REPLY_OK};
     if (is_found)
         answer_found(k, since, arena, out);
-    if (!c->want_content)
-        out->content = bytes_of(NULL, 0);
+    if (is_found && c->want_content && out->status == REPLY_OK)
+        add_sums(k, arena, out);
     bool has_peers = !k->is_leader || check_peers_collect(&k->peers, since, arena, out);
     if (is_found && has_peers)
         return;
@@ -106,6 +113,28 @@ void check_answer(struct check *k, const struct command *c, struct arena *arena,
                           .population = state_of(k)->walk_rows};
 }
 
+static void forget_found(struct check *k)
+{
+    buf_free(&k->found);
+    buf_free(&k->sums);
+}
+
+/* The sums take megabytes, and any reader may ask for the findings many times a second. */
+static void keep_found(struct check *k, struct bytes encoded)
+{
+    struct arena arena = {0};
+    struct reply *found;
+    struct error err;
+    size_t n;
+    forget_found(k);
+    if (reply_decode(encoded, 1, &arena, &found, &n, &err) == ERR_OK) {
+        buf_put(&k->sums, found->content.data, found->content.len);
+        found->content = bytes_of(NULL, 0);
+        reply_encode(found, &k->found);
+    }
+    arena_close(&arena);
+}
+
 void check_walked(struct check *k, struct mail *job)
 {
     if (k->phase != CHECK_WALKING || job->number != k->walk)
@@ -115,9 +144,7 @@ void check_walked(struct check *k, struct mail *job)
         k->due_ms = k->peers.group->turn->now + WALK_EVERY_MS;
     if (job->bytes.len == 0 || (k->is_leader && !job->flag))
         return; /* the next request begins another one */
-    buf_free(&k->found);
-    k->found = job->bytes;
-    job->bytes = (struct buf){0};
+    keep_found(k, buf_bytes(&job->bytes));
     k->found_ms = k->asked_ms = k->peers.group->turn->now;
 }
 
@@ -145,7 +172,7 @@ void check_step(struct check *k)
         start_walk(k, false, ERR_OK);
     }
     if (k->found.len > 0 && now - k->asked_ms >= FORGET_MS)
-        buf_free(&k->found);
+        forget_found(k);
 }
 
 void check_cancel(struct check *k)
@@ -158,6 +185,6 @@ void check_cancel(struct check *k)
 
 void check_close(struct check *k)
 {
-    buf_free(&k->found);
+    forget_found(k);
     check_peers_forget(&k->peers);
 }

@@ -24,6 +24,7 @@ struct check {
     uint64_t walk;    /* number of the newest one */
     msec_t due_ms;    /* of the next unasked one; 0: not planned yet */
     struct buf found; /* by the last whole walk: an encoded reply; empty: none */
+    struct buf sums;  /* its content, which few askers want */
     msec_t found_ms, asked_ms;
     struct check_peers peers;
     msec_t damaged_ms;         /* when the replica last lost its state; 0: never */

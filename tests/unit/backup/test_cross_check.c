@@ -209,6 +209,30 @@ static void test_erase_after_a_lost_unlink_spares_the_rest(void **state)
     assert_int_equal(points_of("m0"), 1);
 }
 
+static size_t count_refused(unsigned shard)
+{
+    return world_run_at(w, shard, &(struct command){.type = COMMAND_REFUSED, .limit = 10})
+        .n_refusals;
+}
+
+static void test_lost_forget_leaves_no_refused_row(void **state)
+{
+    (void)state;
+    send("m0 +1");
+    send("m1 +1");
+    send("m2 +1");
+    send("m1 m0");
+    send("m1 m2");
+    assert_int_equal(count_refused(1), 2);
+    struct cut before = cut_now();
+    change(REQUEST_ERASE, "m0");
+    lose(1, before);
+    assert_int_equal(count_refused(1), 2);
+    mend_all();
+    assert_int_equal(count_found("shard_behind", false), 1);
+    assert_int_equal(count_refused(1), 1);
+}
+
 static void test_forgotten_one_ids_are_not_given_out_again(void **state)
 {
     (void)state;
@@ -294,6 +318,7 @@ int main(void)
         TEST(test_lost_free_is_made_again_with_its_hash),
         TEST(test_erased_person_stays_erased),
         TEST(test_erase_after_a_lost_unlink_spares_the_rest),
+        TEST(test_lost_forget_leaves_no_refused_row),
         TEST(test_forgotten_one_ids_are_not_given_out_again),
         TEST(test_late_and_malformed_mends_change_nothing),
         cmocka_unit_test(test_link_sums_give_back_their_differences),

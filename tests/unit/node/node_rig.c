@@ -31,7 +31,8 @@ static void open_replica(struct rig_node *n, struct mail *m)
 static void do_job(struct rig_node *n, struct mail *m)
 {
     if (m->kind == MAIL_CHECK) {
-        reply_encode(&(struct reply){.status = REPLY_OK, .cursor = m->number}, &m->bytes);
+        struct reply r = {.status = REPLY_OK, .cursor = m->number, .content = bytes_of_str("sums")};
+        reply_encode(&r, &m->bytes);
         return;
     }
     m->code = n->results[m->kind];

@@ -46,6 +46,17 @@ static void test_findings_answer_only_checks_that_began_before(void **state)
     assert_int_equal(ask(999).cursor, 2);
 }
 
+static void test_sums_go_only_to_those_who_want_them(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    (void)ask(0);
+    assert_int_equal(ask(10).content.len, 0);
+    rig_send(1, 3, 0, (struct command){.type = COMMAND_CHECK, .age_ms = 10, .want_content = true});
+    rig_run(0);
+    assert_true(bytes_equal(rig_answer().reply.content, bytes_of_str("sums")));
+}
+
 static void test_walk_waits_for_a_checkpoint_of_the_present_state(void **state)
 {
     (void)state;
@@ -120,6 +131,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_clean_shard_is_walked_at_once_and_once_for_all, rig_close),
         cmocka_unit_test_teardown(test_findings_answer_only_checks_that_began_before, rig_close),
+        cmocka_unit_test_teardown(test_sums_go_only_to_those_who_want_them, rig_close),
         cmocka_unit_test_teardown(test_walk_waits_for_a_checkpoint_of_the_present_state, rig_close),
         cmocka_unit_test_teardown(test_full_disk_has_the_last_checkpoint_walked, rig_close),
         cmocka_unit_test_teardown(test_stop_ends_the_walk, rig_close),

@@ -4,6 +4,7 @@
 
 #include <base/hash.h>
 #include <cluster/map.h>
+#include <cluster/rules.h>
 #include <cluster/schema_version.h>
 #include <proto/envelope.h>
 #include <segment/catalogue.h>
@@ -35,7 +36,7 @@ static struct {
     struct buf replies; /* of the node, for the next turn */
     bool has_merge;     /* the next sweep finds one */
     bool is_busy;       /* the node refuses reads of people */
-    size_t sweeps[SHARDS], n_sweeps, n_answers;
+    size_t sweeps[SHARDS], n_sweeps, n_answers, n_sums;
     size_t n_queries, n_cancels; /* messages to the node */
     uint16_t query_flags;
     struct key_limits limits;
@@ -62,6 +63,8 @@ static void put_reply(shard_id shard, const struct command *c, struct buf *out)
         r.content = buf_bytes(&rig.catalogue);
     } else if (c->type == COMMAND_CHECK) {
         rig.check_age_ms = c->age_ms;
+        rig.n_sums += c->want_content;
+        r.status = c->want_content ? REPLY_BUSY : REPLY_OK;
     } else if (rig.is_busy) {
         r = (struct reply){.status = REPLY_ERROR, .error = ERR_BUSY};
     } else {
@@ -141,6 +144,11 @@ static void note_excess(void *ctx, const struct router_client *c, enum excess ex
 {
     (void)ctx, (void)c;
     rig.excesses |= 1U << excess;
+}
+
+static void note_denied(void *ctx, const struct router_client *c, unsigned role)
+{
+    (void)ctx, (void)c, (void)role;
 }
 
 static void pause_key(void *ctx, const struct router_client *c, bool is_paused)
@@ -256,13 +264,14 @@ static void cancel(uint64_t connection, uint32_t item)
     send_message(connection, MESSAGE_CANCEL, 0, &body);
 }
 
-static void make_catalogue(void)
+static void make_catalogue(const uint32_t *rules)
 {
     struct catalogue *empty = catalogue_new(), *first;
     struct schema_version *schema;
     struct error err;
     assert_int_equal(schema_version_open(1, rig.config->schema_text, &schema, &err), ERR_OK);
     assert_int_equal(catalogue_take_schema(empty, schema, &first, &err), ERR_OK);
+    first->rules = rules ? *rules : first->rules;
     catalogue_encode(first, &rig.catalogue);
     rig.version = first->version;
     catalogue_drop(first);
@@ -278,6 +287,7 @@ static int setup(void **state)
                                               .close_link = close_link,
                                               .budget_of = budget_of_client,
                                               .note_excess = note_excess,
+                                              .note_denied = note_denied,
                                               .pause_key = pause_key,
                                               .is_congested = is_congested,
                                               .is_allowed = is_allowed,
@@ -286,14 +296,13 @@ static int setup(void **state)
                                               .audit = audit,
                                               .set_timezone = set_timezone};
     struct error err;
-    (void)state;
     memset(&rig, 0, sizeof rig);
     rig.roles = ROLE_ALL;
     rig.now = rig.wake_ms = ONE_ID_EPOCH_MS;
     assert_int_equal(cluster_config_parse("test.yml", bytes_of_str(FILE_TEXT), &rig.config, &err),
                      ERR_OK);
     cluster_map_init(&rig.map, rig.config);
-    make_catalogue();
+    make_catalogue(*state);
     struct router_options o = {
         .config = rig.config, .ports = &PORTS, .limits = router_limits_of(rig.config)};
     assert_int_equal(router_open(&o, now(), &rig.router, &err), ERR_OK);
@@ -692,6 +701,22 @@ static void test_a_readers_check_accepts_recent_findings(void **state)
     assert_true(rig.check_age_ms > 300000);
 }
 
+static void test_a_reader_cannot_keep_cross_checks_running(void **state)
+{
+    (void)state;
+    rig.roles = ROLE_READER;
+    assert_int_equal(ask((struct request){.type = REQUEST_MEND}), ERR_DENIED);
+    assert_int_equal(ask((struct request){.type = REQUEST_CHECK}), ERR_OK);
+    for (msec_t end = rig.now + 70000; rig.now < end;) /* the run ends after a minute */
+        run_timer();
+    size_t before = rig.n_sums;
+    assert_int_equal(ask((struct request){.type = REQUEST_CHECK}), ERR_OK);
+    assert_true(before > 0 && rig.n_sums == before);
+    rig.roles = ROLE_ALL;
+    assert_int_equal(ask((struct request){.type = REQUEST_CHECK}), ERR_OK);
+    assert_true(rig.n_sums > before);
+}
+
 static void test_a_cancel_does_not_falsify_the_audit_log(void **state)
 {
     (void)state;
@@ -761,6 +786,8 @@ int main(void)
         IN_RIG(test_a_forged_cursor_gives_refused_links_no_listing),
         IN_RIG(test_broken_framing_stops_a_batch_and_a_broken_item_only_itself),
         IN_RIG(test_a_readers_check_accepts_recent_findings),
+        cmocka_unit_test_prestate_setup_teardown(test_a_reader_cannot_keep_cross_checks_running,
+                                                 setup, teardown, &(uint32_t){RULES_BACKUP}),
         IN_RIG(test_a_cancel_does_not_falsify_the_audit_log),
         IN_RIG(test_queries_of_a_restricted_writer_give_way),
         IN_RIG(test_a_cancelled_watch_costs_ten_requests),
