@@ -25,7 +25,7 @@ MESSAGE_ID = re.compile(r'"message_id":"m(\d+)(?:-(\d+))?"')
 
 
 def write_members(members: Members, path: str) -> None:
-    """PostgreSQL's tables want a UUID and a category."""
+    """PostgreSQL's tables want a UUID, points and a category."""
 
     def as_uuid(m: re.Match[str]) -> str:
         return f'"message_id":"{int(m[1]):024x}{int(m[2] or -1) + 1:08x}"'
@@ -33,6 +33,7 @@ def write_members(members: Members, path: str) -> None:
     with open(path, "w", encoding="ascii", buffering=1 << 20) as out:
         for i in range(members.copies):
             for line in members.copy(i):
+                line = line.replace('"source":"pos",', '"source":"pos","add":{"points":1},')
                 out.write(MESSAGE_ID.sub(as_uuid, line, 1).replace('"order",', '"order","category":"c0",'))
 
 
