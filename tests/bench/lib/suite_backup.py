@@ -46,6 +46,7 @@ class Backed:
 
     def __init__(self, ctx: Context) -> None:
         self.ctx, self.system, self.archive = ctx, ctx.oneid(), ctx.scratch("archive")
+        self.command_s: list[float] = []  # of each restore, without the start
 
     def command(self, verb: str, *options: str) -> list[str]:
         return [f"{self.ctx.programs}/oneid-backup", verb, self.archive, "-c", self.system.cluster.file, *options]
@@ -61,7 +62,7 @@ class Backed:
         shutil.rmtree(f"{cluster.folder}/data")
         os.sync()
         began = time.monotonic()
-        machine.run(self.command("restore", "--yes"))
+        self.command_s.append(machine.run(self.command("restore", "--yes")).wall_s)
         found = cluster.start().count("true")
         took = time.monotonic() - began
         if found != members:
@@ -147,6 +148,7 @@ def restores(ctx: Context, ours: Backed, members: Members, path: str, import_s: 
         shutil.rmtree(folder, ignore_errors=True)
     name = f"restore of {label}, until a count answers"
     ctx.rows.add(name, "s", Sample(rounds), {p.name: Sample(theirs) for p in peers})
+    ctx.rows.add("  of which oneid-backup restore; then the node builds its segment index", "s", Sample(ours.command_s))
     if peers:
         ctx.rows.add(f"{name}, to PostgreSQL", "times", ratio(Sample(rounds), Sample(theirs)), at_most=1)
     ctx.rows.add(f"{name}, to their import of {import_s:.1f} s", "times", Sample([s / import_s for s in rounds]),
