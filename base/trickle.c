@@ -66,3 +66,8 @@ void trickle_close(int fd)
         shrink(fd, st.st_size);
     (void)close(fd);
 }
+
+void trickle_start_all(int fd)
+{
+    (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+}

@@ -2,6 +2,7 @@
 #include "ahead.h"
 
 #include <base/alloc.h>
+#include <base/trickle.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -177,6 +178,8 @@ enum error_code archive_get_copy(struct archive *a, const struct archive_base *b
         hash_piece(&state, piece);
         if (path)
             rc = write_all(fd, path, piece, err);
+        if (path)
+            trickle_start_all(fd);
         if (done)
             atomic_fetch_add(done, piece.len);
     }

@@ -1,6 +1,7 @@
 #include <restore/folders.h>
 
 #include <base/iso_time.h>
+#include <base/trickle.h>
 #include <cluster/generation.h>
 #include <restored/restored.h>
 
@@ -13,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { COPY_STEP_BYTES = 64 << 20 };
+enum { COPY_STEP_BYTES = 8 << 20 };
 
 static struct work_path node_folder(const char *parent, node_id node)
 {
@@ -90,8 +91,11 @@ static enum error_code copy_file(const void *folder, const char *path, const cha
     int in = open(path, O_RDONLY | O_CLOEXEC);
     int out = in < 0 ? -1 : open(to.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     ssize_t n = out < 0 ? -1 : 1;
-    while (n > 0 || (n < 0 && out >= 0 && errno == EINTR))
+    while (n > 0 || (n < 0 && out >= 0 && errno == EINTR)) {
+        if (n > 0)
+            trickle_start_all(out);
         n = sendfile(out, in, NULL, COPY_STEP_BYTES);
+    }
     enum error_code rc =
         n == 0 ? ERR_OK : error_set_sys(err, ERR_IO, errno, "cannot write %s", to.text);
     if (in >= 0)

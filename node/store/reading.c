@@ -45,6 +45,10 @@ void reading_close(struct reading *r)
     if (!r->files)
         return;
     reading_return(r, NULL);
+    for (size_t i = 0; i < BASE_CURSORS - 1; i++) {
+        if (r->more[i])
+            mdb_cursor_close(r->more[i]);
+    }
     for (int level = BASE; level < LEVELS; level++) {
         if (r->cursor[level])
             mdb_cursor_close(r->cursor[level]);
@@ -116,9 +120,20 @@ static int seek(MDB_cursor *cursor, struct bytes key, struct bytes *value)
     return is_neighbour(k, v, key, -1) ? MDB_NOTFOUND : MDB_CORRUPTED;
 }
 
+static MDB_cursor *cursor_for(struct reading *r, int level, struct bytes key)
+{
+    size_t kind = level == BASE && key.len > 0 ? key.data[0] % BASE_CURSORS : 0;
+    if (kind == 0)
+        return r->cursor[level];
+    MDB_cursor **own = &r->more[kind - 1];
+    if (!*own && mdb_cursor_open(r->txn[BASE], mdb_cursor_dbi(r->cursor[BASE]), own) != 0)
+        return r->cursor[BASE];
+    return *own;
+}
+
 static int find(struct reading *r, int level, struct bytes key, struct bytes *value)
 {
-    int rc = seek(r->cursor[level], key, value);
+    int rc = seek(cursor_for(r, level, key), key, value);
     return rc == 0 || rc == MDB_NOTFOUND ? rc : reading_damaged(r, level);
 }
 

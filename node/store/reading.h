@@ -12,7 +12,7 @@
 #include "fileset.h"
 
 enum change_kind { CHANGE_GONE, CHANGE_WHOLE, CHANGE_PATCH };
-enum { RUN_BYTES = 2 };
+enum { RUN_BYTES = 2, BASE_CURSORS = 4 };
 
 struct loan;
 
@@ -22,8 +22,11 @@ struct reading {
     int top;
     MDB_txn *txn[LEVELS];
     MDB_cursor *cursor[LEVELS]; /* of look-ups */
-    struct locator *own;        /* see reading_copy_locator */
-    struct loan *loans;         /* patched values, the newest first */
+    /* The base has more, chosen by a key's first byte and opened at need: a walk alternates between
+     * kinds of rows, and each cursor stays at the page of its kind. */
+    MDB_cursor *more[BASE_CURSORS - 1];
+    struct locator *own; /* see reading_copy_locator */
+    struct loan *loans;  /* patched values, the newest first */
     const struct disk *failed;
 };
 

@@ -15,6 +15,9 @@ enum { TRICKLE_PIECE_BYTES = 128 << 10 };
  * which also writes the rest. Stops early once `*is_urgent` (may be NULL) is true. Returns 0 or an
  * errno. An error counts as a failed sync, because Linux reports it only once. */
 int trickle_write_back(int fd, const atomic_bool *is_urgent);
+/* For a writer that shares the disk with no log: starts to write back the dirty pages, and does not
+ * wait. A later sync then has less to do, and reports any error. */
+void trickle_start_all(int fd);
 /* Takes `fd`; accepts -1. An unlinked file that is open for writing is first truncated step by
  * step. The unlink must already be durable. */
 void trickle_close(int fd);
