@@ -214,7 +214,8 @@ class FailedStartTest(FolderTest):
         runs.unlink()
         self.assertIn("shard 1 does not serve: its state is damaged on node 1", self.ctl("up", status=1).stderr)
         self.assertEqual(len(self.servers()), 3)
-        self.assertIn(f"shard-1/{runs.name} is missing", self.ctl("check", "--quick", "--deadline", "1000", status=1).stdout)
+        self.assertIn(f"shard-1/{runs.name} is missing", self.ctl("check", "--quick", "--deadline", "1000",
+                      status=1).stdout)
 
     def test_a_damaged_log_does_not_stop_the_other_nodes(self):
         self.init(nodes=2)

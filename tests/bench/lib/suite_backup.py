@@ -105,8 +105,9 @@ class BaseBackup(PostgreSQL):
     def take(self, folder: str) -> None:
         shutil.rmtree(folder, ignore_errors=True)
         self._sql("checkpoint")
-        machine.run([f"{self.bin}/pg_basebackup", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "-D", folder,
-                     "--format=tar", "--compress=client-zstd:1", "--wal-method=fetch", "--checkpoint=fast"], folder="/")
+        machine.run([f"{self.bin}/pg_basebackup", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres",
+                     "-D", folder, "--format=tar", "--compress=client-zstd:1", "--wal-method=fetch",
+                     "--checkpoint=fast"], folder="/")
 
     def restore_s(self, folder: str, members: int) -> float:
         """The server syncs the unpacked files itself, at its recovery."""

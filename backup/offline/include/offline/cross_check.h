@@ -14,7 +14,7 @@ struct cross_report {
     const struct cross_identity {
         const char *ns; /* the namespace's name */
         struct bytes value;
-    } *ids; /* personal data. Never those of an erased person */
+    } * ids; /* personal data. Never those of an erased person */
     size_t n_ids;
 };
 typedef void (*cross_report_cb)(void *ctx, const struct cross_report *r);
