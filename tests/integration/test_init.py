@@ -214,8 +214,17 @@ class FailedStartTest(FolderTest):
         runs.unlink()
         self.assertIn("shard 1 does not serve: its state is damaged on node 1", self.ctl("up", status=1).stderr)
         self.assertEqual(len(self.servers()), 3)
-        self.assertIn(f"shard-1/{runs.name} is missing", self.ctl("check", "--quick", "--deadline", "1000",
-                      status=1).stdout)
+        found = self.ctl("check", "--quick", "--deadline", "1000", status=1).stdout
+        self.assertIn(f"shard-1/{runs.name} is missing", found)
+
+    def test_up_leaves_the_survivor_of_a_lost_majority_running(self):
+        self.init(nodes=3)
+        self.ctl("up")
+        self.ctl("down")
+        for node in (2, 3):
+            shutil.rmtree(self.folder / f"data/node-{node}")
+        self.assertIn("shard 0 does not serve: its state is lost on", self.ctl("up", status=1).stderr)
+        self.assertIn("node-1", self.servers())
 
     def test_a_damaged_log_does_not_stop_the_other_nodes(self):
         self.init(nodes=2)

@@ -152,7 +152,8 @@ static bool wait_for_process(struct start *s, const struct process *p)
     (void)snprintf(s->awaited, sizeof s->awaited, "%s does not serve in time: see %s/%s.log",
                    p->name, p->data, p->name);
     while (p->is_child && !has_logged(p, " serving pid=")) {
-        if (has_logged(p, " cluster_file_differs ")) {
+        if (has_logged(p, " cluster_file_differs ") ||
+            (!s->is_spread && has_logged(p, " generation_differs "))) {
             show_log(p, "cannot join the other nodes");
             return false;
         }
@@ -164,7 +165,7 @@ static bool wait_for_process(struct start *s, const struct process *p)
     return true;
 }
 
-/* Reports the shards that have no majority because of damaged states. */
+/* Reports the shards that have no majority because of damaged states or lost folders. */
 static bool find_damage(const struct start *s, const struct options *o)
 {
     static struct cluster_status v; /* large */
@@ -173,10 +174,11 @@ static bool find_damage(const struct start *s, const struct options *o)
     (void)cluster_status_open(&v, o, false);
     for (uint16_t shard = 0; shard < s->config->n_shards; shard++) {
         majority_of(&v, shard, &m);
-        if (m.damaged.n == 0 || !majority_is_lost(&m))
+        if (m.damaged.n + m.emptied.n == 0 || !majority_is_lost(&m))
             continue;
-        complain("shard %u does not serve: its state is damaged on %s", shard,
-                 node_set_names(&m.damaged).text);
+        complain("shard %u does not serve: its state is %s on %s", shard,
+                 m.damaged.n ? "damaged" : "lost",
+                 node_set_names(m.damaged.n ? &m.damaged : &m.emptied).text);
         found = true;
     }
     cluster_status_close(&v);
