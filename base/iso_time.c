@@ -176,3 +176,17 @@ struct iso_text iso_time_stamp(msec_t wall_ms, enum iso_precision precision)
     (void)snprintf(out.text + n, sizeof out.text - n, "Z");
     return out;
 }
+
+struct iso_text iso_time_local(msec_t wall_ms)
+{
+    struct iso_text out = {"?"};
+    char day[20], zone[6];
+    time_t seconds = (time_t)(wall_ms / 1000);
+    struct tm tm;
+    if (wall_ms >= 0 && localtime_r(&seconds, &tm) &&
+        strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &tm) &&
+        strftime(zone, sizeof zone, "%z", &tm))
+        (void)snprintf(out.text, sizeof out.text, "%s.%03u%.3s:%.2s", day,
+                       (unsigned)((uint64_t)wall_ms % 1000), zone, zone + 3);
+    return out;
+}

@@ -7,7 +7,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <time.h>
 
 struct range {
     uint32_t generation;
@@ -56,20 +55,6 @@ static void merge_ranges(struct listing *l)
     }
 }
 
-/* As --at takes it. The offset tells the two hours at the end of summer time apart. */
-static struct cell local_time(msec_t ms)
-{
-    struct cell c = {"?"};
-    char day[32], zone[8];
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm tm;
-    if (localtime_r(&seconds, &tm) && strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &tm) &&
-        strftime(zone, sizeof zone, "%z", &tm))
-        (void)snprintf(c.text, sizeof c.text, "%s.%03d%.3s:%s", day, (int)(ms % 1000), zone,
-                       zone + 3);
-    return c;
-}
-
 static struct cell size_text(uint64_t bytes)
 {
     struct cell c;
@@ -88,14 +73,15 @@ static void print_text(const struct options *o, const struct archive *a, const s
     else
         (void)printf("%-10s  %-29s  %s\n", "generation", "restorable from", "to");
     for (const struct range *r = l->ranges; r < l->ranges + l->n_ranges; r++)
-        (void)printf("%-10" PRIu32 "  %s  %s\n", r->generation, local_time(r->from_ms).text,
-                     local_time(r->to_ms).text);
+        (void)printf("%-10" PRIu32 "  %s  %s\n", r->generation, iso_time_local(r->from_ms).text,
+                     iso_time_local(r->to_ms).text);
     if (l->n_spans)
         (void)printf("\n%-10s  %-29s  %10s  %10s\n", "generation", "shards copied at", "size",
                      "stored");
     for (const struct archive_span *s = l->spans; s < l->spans + l->n_spans; s++)
-        (void)printf("%-10" PRIu32 "  %s  %10s  %10s%s\n", s->generation, local_time(s->base).text,
-                     size_text(s->bytes).text, size_text(s->stored_bytes).text,
+        (void)printf("%-10" PRIu32 "  %s  %10s  %10s%s\n", s->generation,
+                     iso_time_local(s->base).text, size_text(s->bytes).text,
+                     size_text(s->stored_bytes).text,
                      s->is_damaged      ? "  damaged: see verify"
                      : s->is_salvage    ? "  salvage"
                      : is_restorable(s) ? ""

@@ -202,6 +202,11 @@ enum error_code options_open(struct options *o, int argc, char **argv,
         rc = find_command(commands, optind < argc ? argv[optind] : "", &g, command, err);
     if (rc != ERR_OK)
         return rc;
+    if (argc - optind > 2)
+        return error_set(err, ERR_USAGE,
+                         "%s takes one URL, not '%s' and '%s'; see --help. A time with a space "
+                         "needs quotes",
+                         argv[optind], argv[optind + 1], argv[optind + 2]);
     if (argc - optind != 2 || !*argv[optind + 1])
         return error_set(err, ERR_USAGE, "%s takes one URL: a folder, or s3://BUCKET/PREFIX",
                          argv[optind]);

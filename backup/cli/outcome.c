@@ -6,7 +6,6 @@
 #include <cluster/generation.h>
 
 #include <inttypes.h>
-#include <time.h>
 
 enum { RESEND_MARGIN_MS = 60000, ONE_ID_TEXT = 17 };
 
@@ -113,24 +112,6 @@ enum error_code outcome_save_affected(struct outcome *out, const char *path, str
 
 /* --- text --- */
 
-struct local_text {
-    char text[64];
-};
-
-/* In the cluster's zone, and as --at takes it. */
-static struct local_text local_time(msec_t ms)
-{
-    struct local_text out;
-    char day[32], zone[8];
-    struct tm parts;
-    time_t seconds = ms / 1000;
-    (void)localtime_r(&seconds, &parts);
-    (void)strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &parts);
-    (void)strftime(zone, sizeof zone, "%z", &parts);
-    (void)snprintf(out.text, sizeof out.text, "%s.%03u%s", day, (unsigned)(ms % 1000), zone);
-    return out;
-}
-
 static const char *source_of(const struct plan *p, size_t shard)
 {
     msec_t base = p->message->shards[shard]->base_id;
@@ -139,11 +120,11 @@ static const char *source_of(const struct plan *p, size_t shard)
 
 static void show_salvage(const struct outcome *out, const struct plan *p)
 {
-    (void)printf("restores   all that the salvage of %s has\n", local_time(p->salvage).text);
+    (void)printf("restores   all that the salvage of %s has\n", iso_time_local(p->salvage).text);
     for (size_t i = 0; i < p->message->n_shards; i++) {
         if (p->message->shards[i]->base_id)
             (void)printf("shard %-4zu from the %s, last written %s\n", i, source_of(p, i),
-                         local_time(p->clocks_ms[i]).text);
+                         iso_time_local(p->clocks_ms[i]).text);
         else
             (void)printf("shard %-4zu ALL LOST: neither a replica nor a backup has it\n", i);
     }
@@ -153,7 +134,7 @@ static void show_salvage(const struct outcome *out, const struct plan *p)
                  out->n_mended, out->n_lost);
     if (p->newest_ms)
         (void)printf("or         --rewind: exact, but all shards go back to %s\n",
-                     local_time(p->newest_ms).text);
+                     iso_time_local(p->newest_ms).text);
 }
 
 void outcome_show_plan(const struct outcome *out, const struct plan *p)
@@ -162,9 +143,10 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p)
         show_salvage(out, p);
     else
         (void)printf("restores   %s\nloses      all changes after that, but for erases\n",
-                     local_time(p->message->at).text);
+                     iso_time_local(p->message->at).text);
     if (!p->salvage && p->newest_ms > p->message->at)
-        (void)printf("newest     the archive could restore %s\n", local_time(p->newest_ms).text);
+        (void)printf("newest     the archive could restore %s\n",
+                     iso_time_local(p->newest_ms).text);
     (void)printf("people     %" PRIu64 "\n", out->people);
     if (out->n_erased)
         (void)printf("erases     %" PRIu64 " profiles again, for later erases\n", out->n_erased);
@@ -175,7 +157,7 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p)
             out->n_to_judge);
     if (!p->salvage)
         (void)printf("audit      erases after %s may be only in audit logs; see --audit-log\n",
-                     local_time(p->newest_ms).text);
+                     iso_time_local(p->newest_ms).text);
     (void)printf("cluster    shards: %u, replicas: %u, nodes: %u\n", p->map.n_shards,
                  p->map.n_replicas, p->map.n_nodes);
 }
@@ -198,7 +180,7 @@ static void show_next_steps(const struct outcome *out, const struct plan *p)
                  "the webhooks,\nand take a backup.\n");
     if (resend_from_ms(p))
         (void)printf("Send the events since %s again, with the same message ids.\n",
-                     local_time(resend_from_ms(p)).text);
+                     iso_time_local(resend_from_ms(p)).text);
     else
         (void)printf("Send all events again, with the same message ids.\n");
 }

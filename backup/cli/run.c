@@ -83,7 +83,7 @@ static void print_result(const struct options *o, msec_t restorable_ms)
     progress_show(NULL, 0, 0);
     if (!o->is_json) {
         if (restorable_ms)
-            (void)printf("restorable to %s\n", time.text);
+            (void)printf("restorable to %s\n", iso_time_local(restorable_ms).text);
         else
             (void)printf("stopped before the first copies were stored\n");
         return;

@@ -22,7 +22,7 @@ static void print_shard(const struct survivors *s, shard_id shard)
         (void)printf("node %u has none of its writes\n", best->node);
     else
         (void)printf("writes after %s, the last one that node %u has, may be lost\n",
-                     iso_time_stamp(best->last_ms, ISO_MILLISECONDS).text, best->node);
+                     iso_time_local(best->last_ms).text, best->node);
 }
 
 static void print_json(const struct survivors *s)

@@ -96,7 +96,7 @@ static void show_success(const struct verifying *v)
                  v->read.bases, v->read.rounds, v->read.gaps);
     if (v->deep.at_ms)
         (void)printf("consistent: %" PRIu64 " people at %s%s\n", v->deep.people,
-                     iso_time_stamp(v->deep.at_ms, ISO_MILLISECONDS).text,
+                     iso_time_local(v->deep.at_ms).text,
                      v->deep.has_compared_copies ? "; the replay equals the newest copies" : "");
     else if (v->o->is_deep)
         (void)printf("not replayed: the archive has only a salvage; see 'oneid-backup plan'\n");

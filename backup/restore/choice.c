@@ -39,9 +39,8 @@ static enum error_code refuse_time(struct spans s, msec_t at_ms, struct error *e
     return error_set(err, ERR_NOT_FOUND,
                      "the archive cannot restore %s; its nearest earlier time is %s, and its "
                      "nearest later one %s; see 'oneid-backup list'",
-                     iso_time_stamp(at_ms, ISO_MILLISECONDS).text,
-                     before ? iso_time_stamp(before, ISO_MILLISECONDS).text : "none",
-                     after ? iso_time_stamp(after, ISO_MILLISECONDS).text : "none");
+                     iso_time_local(at_ms).text, before ? iso_time_local(before).text : "none",
+                     after ? iso_time_local(after).text : "none");
 }
 
 enum error_code choice_of_span(struct spans s, msec_t at_ms, bool is_rewind,

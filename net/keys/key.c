@@ -98,7 +98,8 @@ enum error_code key_pair_save(const struct key_pair *pair, const char *path, str
     char text[512];
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0 && errno == EEXIST)
-        return error_set(err, ERR_USAGE, "%s: already exists, and is not replaced", path);
+        return error_set(err, ERR_USAGE,
+                         "%s: already exists, and is not replaced; move it away first", path);
     if (fd < 0)
         return error_set_sys(err, ERR_IO, errno, "%s: cannot be created", path);
     int n = snprintf(text, sizeof text,

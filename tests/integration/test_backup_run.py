@@ -120,7 +120,7 @@ class RunTest(BackupCase):
         self.erase_and_wait_for_scrubs("m3")
         again = self.backup("run")
         self.assertIn("log_gap", again.stderr)
-        self.assertRegex(again.stdout, r"^restorable to 20\S+Z\n$")
+        self.assertRegex(again.stdout, r"^restorable to 20\S+ \S+\+08:00\n$")
 
         c.terminate(*c.processes)
         shutil.rmtree(os.path.join(c.folder, "data"))

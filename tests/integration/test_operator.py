@@ -46,14 +46,14 @@ class KeyTest(unittest.TestCase):
         now = self.allowed.stat()
         self.assertEqual((now.st_mode & 0o777, now.st_uid, now.st_gid), (0o640, *owner))
         self.key("check")
-        self.key("revoke", "backup")  # its line has a prefix
+        self.key("revoke", "backup", "--force")  # its line has a prefix
         self.assertNotIn("backup", self.key("list").stdout)
         self.key("add", self.keys / "backup.pub", "--force")
         self.assertRegex(self.key("list").stdout, r"backup +backup +\w{20}\n")
 
     def test_refusals_change_nothing(self):
         for args, status, text in ((("revoke", "admin"), 1, "last admin"), (("revoke", "node-1"), 1, "cluster file"),
-                                   (("revoke", "nobody"), 1, "no key"),
+                                   (("revoke", "nobody"), 1, "no key"), (("revoke", "backup"), 1, "for backups"),
                                    (("add", self.keys / "admin.key"), 1, "expected a public key"),
                                    (("add", self.keys / "admin.pub", "--mask", "phone"), 2, "usage")):
             self.assertIn(text, self.key(*args, status=status).stderr)

@@ -233,6 +233,8 @@ enum error_code survivors_find(struct survivors *s, struct error *err)
 {
     size_t n = 0;
     enum error_code rc = nodes_find_map(s->nodes, &s->map, err);
+    if (error_is_retryable(rc))
+        return error_wrap(err, "start the surviving nodes, or else restore what the archive has");
     if (rc == ERR_OK)
         rc = find_replicas(s, err);
     if (rc != ERR_OK)

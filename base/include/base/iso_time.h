@@ -29,5 +29,8 @@ struct iso_text iso_time_date(int32_t day);
 /* Writes an instant in UTC, as "2026-12-15T12:00:00Z" or "2026-12-15T12:00:00.000Z". Rounds down.
  */
 struct iso_text iso_time_stamp(msec_t wall_ms, enum iso_precision precision);
+/* Writes an instant in the zone of clock_set_timezone, as "2026-12-15 20:00:00.000+08:00". The
+ * offset tells the two hours at the end of summer time apart. */
+struct iso_text iso_time_local(msec_t wall_ms);
 
 #endif

@@ -61,10 +61,11 @@ static void a_refusal_names_the_nearest_times(void **state)
     (void)state;
     const struct archive_span *span;
     struct error err;
+    assert_int_equal(clock_set_timezone("Asia/Shanghai"), 0);
     assert_int_equal(choice_of_span((struct spans){SPANS, 6}, 400, false, &span, &err),
                      ERR_NOT_FOUND);
-    assert_non_null(strstr(err.msg, "earlier time is 1970-01-01T00:00:00.300Z"));
-    assert_non_null(strstr(err.msg, "later one 1970-01-01T00:00:00.500Z"));
+    assert_non_null(strstr(err.msg, "earlier time is 1970-01-01 08:00:00.300+08:00"));
+    assert_non_null(strstr(err.msg, "later one 1970-01-01 08:00:00.500+08:00"));
 }
 
 static void generations_rise_whatever_the_clock_says(void **state)

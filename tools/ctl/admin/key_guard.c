@@ -75,6 +75,15 @@ static bool is_running_with_other(const struct cluster_status *v, const struct t
     return false;
 }
 
+static bool has_backup_key(const struct trust_list *t)
+{
+    for (size_t i = 0; i < t->n; i++) {
+        if (t->keys[i].roles & ROLE_BACKUP)
+            return true;
+    }
+    return false;
+}
+
 static enum error_code check_key(const struct trusted *t, const struct trust_list *after,
                                  const struct cluster_config *c, const struct cluster_status *v,
                                  struct error *err)
@@ -82,6 +91,9 @@ static enum error_code check_key(const struct trusted *t, const struct trust_lis
     uint16_t node = (uint16_t)trust_node_of_name(t->name);
     if (key_is_operator(t) && !key_list_has_operator(after))
         return error_set(err, ERR_CONFLICT, "%s is the last admin: add another one first", t->name);
+    if ((t->roles & ROLE_BACKUP) && !has_backup_key(after))
+        return error_set(err, ERR_CONFLICT, "%s is the last key for backups: add another one first",
+                         t->name);
     if (key_list_has_name(after, t->name) && (t->roles & ROLE_NODE) && is_running_with(v, t))
         return error_set(err, ERR_CONFLICT,
                          "%s runs with this key: restart it with its other key first", t->name);
