@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include <base/hash.h>
+#include <cluster/generation.h>
 #include <cluster/map.h>
 
 #include <string.h>
@@ -94,7 +95,7 @@ static void test_map_round_trips(void **state)
     m.last_task = UINT32_MAX;
     m.shards[1022] = (struct map_shard){
         .n_replicas = 1, .n_holders = 1, .task = UINT32_MAX, .changed = UINT64_MAX};
-    m.shards[1022].holders[0] = (struct map_replica){UINT32_MAX, UINT16_MAX, 1};
+    m.shards[1022].holders[0] = (struct map_replica){GENERATION_EPOCHS, UINT16_MAX, 1};
     m.shards[1023] = (struct map_shard){
         .n_replicas = CLUSTER_REPLICAS_MAX, .n_holders = MAP_HOLDERS_MAX, .is_moving = true};
     for (int i = 0; i < MAP_HOLDERS_MAX; i++)
