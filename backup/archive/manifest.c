@@ -86,7 +86,8 @@ void base_encode(const struct archive_base *b, const char *cluster, struct buf *
         m->token = c->token;
         m->pieces = c->n_pieces;
     }
-    Stored__Base m = STORED__BASE__INIT;
+    Stored__Base m;
+    stored__base__init(&m);
     m.rules = b->rules;
     m.is_salvage = b->is_salvage;
     m.map = (ProtobufCBinaryData){b->map.len, b->map.data};

@@ -65,9 +65,9 @@ static enum error_code check_rows(struct checking *k, struct deep_result *out, s
 {
     work_begin_step(k->work, "checking the rows", 0);
     enum error_code rc = work_for_each(k->work, k->offline->n_shards, walk_shard, k, err);
-    for (shard_id i = 0; i < k->offline->n_shards; i++) {
+    for (size_t i = 0; i < k->offline->n_shards; i++) {
         if (rc == ERR_OK)
-            tell_shard(k, i, out);
+            tell_shard(k, (shard_id)i, out);
         arena_close(&k->arenas[i]);
     }
     return rc == ERR_OK ? offline_cross_check(k->offline, false, tell_across, k, err) : rc;
