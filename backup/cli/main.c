@@ -3,6 +3,7 @@
 
 #include <base/core_dump.h>
 #include <base/descriptors.h>
+#include <base/heap.h>
 #include <base/release.h>
 
 #include <signal.h>
@@ -75,6 +76,7 @@ static void prepare_process(void)
     sigset_t none;
     core_dump_disable();
     descriptors_allow_many();
+    heap_keep_while_busy();
     (void)umask(077);
     (void)signal(SIGXFSZ, SIG_IGN);
     (void)signal(SIGPIPE, SIG_IGN);

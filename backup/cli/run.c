@@ -10,8 +10,9 @@
 
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 
-enum { NOTIFY_MS = 10000, AGAIN_MS = 1000 };
+enum { NOTIFY_MS = 10000, AGAIN_MS = 1000, NICE = 5 };
 
 struct run {
     const struct options *o;
@@ -132,6 +133,8 @@ static enum error_code back_up(struct run *r, struct error *err)
 enum error_code run_command(const struct options *o, struct error *err)
 {
     struct nodes_access access = {.config = o->config, .log = o->log, .is_stopped = o->is_stopped};
+    /* Beside a busy node, requests go first. The threads that start later inherit this. */
+    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICE);
     enum error_code rc = nodes_access_open(&access, o->key, err);
     if (rc != ERR_OK)
         return rc;
