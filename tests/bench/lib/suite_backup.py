@@ -159,14 +159,15 @@ def restores(ctx: Context, ours: Backed, members: Members, path: str, import_s: 
 def loads(ctx: Context, system: Oneid, seed: int) -> tuple[float, float]:
     """The rate of a bulk ingest, and the p99 of single events in ms."""
     seconds = 1 if ctx.size.is_trial else LATENCY_ROUNDS_S
-    single, _ = system.load("ingest", *population(RATE * seconds, 2 * seed), "--rate", RATE)
-    bulk, _ = system.load("ingest", *population(2 * ctx.size.load_requests, 2 * seed + 1), "--in-flight", 2048)
+    single, _ = system.load("ingest", *population(RATE * seconds, 2 * seed + 1), "--rate", RATE)
+    bulk, _ = system.load("ingest", *population(2 * ctx.size.load_requests, 2 * seed + 2), "--in-flight", 2048)
     return bulk["requests_per_s"], single["latency_us"]["p99"] / 1e3
 
 
 def costs(ctx: Context, ours: Backed) -> None:
     figures: dict[bool, list[tuple[float, float]]] = {True: [], False: []}
     behind: list[float] = []
+    loads(ctx, ours.system, 0)  # a restored node's first checkpoint saves its whole index
     for i in range(2 * (2 * ctx.size.rounds - 1)):
         is_followed = i % 4 in (0, 3)
         ours.system.settle(ctx.size.quiet_seconds)
