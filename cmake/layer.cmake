@@ -8,3 +8,19 @@ function(oneid_layer name)
     target_sources(oneid_${name} PUBLIC FILE_SET HEADERS BASE_DIRS ${CMAKE_CURRENT_SOURCE_DIR}/include FILES ${L_HEADERS})
     target_link_libraries(oneid_${name} PRIVATE oneid_warnings ${L_OWNS} PUBLIC ${L_USES})
 endfunction()
+
+# oneid_messages(NAME): protobuf-c's code for this folder's NAME.proto, as oneid_NAME_generated. It compiles without
+# our warnings.
+function(oneid_messages name)
+    set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+    file(MAKE_DIRECTORY ${generated})
+    add_custom_command(
+        OUTPUT ${generated}/${name}.pb-c.c ${generated}/${name}.pb-c.h
+        COMMAND ${PROTOC_C} --proto_path=. --c_out=${generated} ${name}.proto
+        WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+        DEPENDS ${name}.proto
+        VERBATIM)
+    add_library(oneid_${name}_generated STATIC ${generated}/${name}.pb-c.c ${generated}/${name}.pb-c.h)
+    target_include_directories(oneid_${name}_generated SYSTEM PUBLIC ${generated})
+    target_link_libraries(oneid_${name}_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
+endfunction()

@@ -1,15 +1,4 @@
-# protobuf-c's code for the manifests. It compiles without our warnings.
-set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
-file(MAKE_DIRECTORY ${generated})
-add_custom_command(
-    OUTPUT ${generated}/archive.pb-c.c ${generated}/archive.pb-c.h
-    COMMAND ${PROTOC_C} --proto_path=. --c_out=${generated} archive.proto
-    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
-    DEPENDS archive.proto
-    VERBATIM)
-add_library(oneid_archive_generated STATIC ${generated}/archive.pb-c.c ${generated}/archive.pb-c.h)
-target_include_directories(oneid_archive_generated SYSTEM PUBLIC ${generated})
-target_link_libraries(oneid_archive_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
+oneid_messages(archive)
 
 oneid_layer(archive
     HEADERS include/archive/archive.h
