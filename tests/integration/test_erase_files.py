@@ -111,6 +111,9 @@ class EraseFilesTest(unittest.TestCase):
     def test_node_that_is_briefly_away_needs_no_copy_and_kills_do_no_harm(self):
         self.open()
         c = self.cluster
+        # Only a leader keeps its log for an absent follower, so no transfer may be pending.
+        c.wait(lambda: all(s["leader"] and s["wanted"] in (0, s["leader"]) for s in c.json("status")["shards"]),
+               "the map's choices lead")
         c.kill("node-3")
         states = [self.opened(f"node-{n}/shard-{s}/data.mdb") for n in (1, 2) for s in range(SHARDS)]
         own = [self.opened("node-3/shard-*/data.mdb"), self.opened("node-3/log/*.seg")]
