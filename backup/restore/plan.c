@@ -249,13 +249,22 @@ static void end_message(struct plan *p, const struct erased *erased)
     buf_free(&b);
 }
 
+/* A log's time never goes back, so this one machine's clock must not reach it. */
+static msec_t latest_log_time_ms(const struct plan *p)
+{
+    msec_t latest = p->newest_ms;
+    for (size_t i = 0; i < p->message->n_shards; i++)
+        latest = p->clocks_ms[i] > latest ? p->clocks_ms[i] : latest;
+    return latest;
+}
+
 enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r, msec_t now_ms,
                             struct error *err)
 {
     cluster_map_restored(&p->map, w->config, choice_of_generation(p->spans, now_ms));
     r->map = &p->map;
     r->is_salvage = p->salvage != 0;
-    p->replay->offline->now_ms = now_ms;
+    p->replay->offline->now_ms = latest_log_time_ms(p);
     p->message->edge = take(p, sizeof *p->message->edge);
     enum error_code rc = find_edge(w, p->spans, p->message->edge, err);
     if (rc == ERR_OK)

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import random
+import resource
 import shutil
 import subprocess
 import tarfile
@@ -19,7 +20,7 @@ import unittest
 import model
 import s3_server
 import test_model
-from harness import BIN, LONG, PATIENT, WAIT_S, Cluster
+from harness import BIN, LONG, PATIENT, WAIT_S, Cluster, faketime_library, with_clock, write_clock
 
 SEED = int(os.environ.get("ONEID_RESTORE_SEED", "1"))
 FROZEN = pathlib.Path(__file__).resolve().parents[1] / "releases" / "archives"
@@ -249,6 +250,24 @@ class RestoreTest(ArchiveCase):
         self.assertEqual(sorted(files_of(kept).values()), sorted(b for p, b in before.items() if "node-1" in p.parts))
         self.assertEqual(self.growth(c.start()), {10: 60})
 
+    def test_a_failed_write_changes_nothing_and_the_remains_of_a_kill_are_cleared(self):
+        c = self.backed_up()
+        c.terminate(*c.processes)
+        before = files_of(f"{c.folder}/data")
+        for limit in (1 << 10, 1 << 19):  # a copy, and the new log
+            out = subprocess.run(self.command(c, "restore", "--yes"), capture_output=True, text=True, timeout=WAIT_S,
+                                 preexec_fn=lambda n=limit: resource.setrlimit(resource.RLIMIT_FSIZE, (n, n)),
+                                 check=False)
+            self.assertEqual(out.returncode, 1, out.stderr)
+            self.assertIn("too large", out.stderr)
+            self.assertEqual(files_of(f"{c.folder}/data"), before)
+        remains = pathlib.Path(c.folder, "data/restoring/cut/shard-0/data.mdb")
+        remains.parent.mkdir(parents=True)
+        remains.write_bytes(b"half of a copy")
+        self.restore(c)
+        self.assertFalse(os.path.exists(f"{c.folder}/data/restoring"))
+        self.assertEqual(self.growth(c.start()), {10: 60})
+
     def test_a_plan_restores_one_machine_at_a_time(self):
         old = self.backed_up()
         old.ctl("erase", "member:k0", "--yes")  # after the archive's end
@@ -358,6 +377,22 @@ traits: [{name: growth, type: counter}]
             self.restore(c, "--at", pathlib.Path(f"{self.top}/before-the-erase").read_text(encoding="ascii"))
             self.assertEqual(self.growth(c.start()), {20: 19, 10: 20})
             self.wipe(c)
+
+
+class WrongClockTest(ArchiveCase):
+    @unittest.skipUnless(faketime_library(), "libfaketime is not installed")
+    def test_the_restoring_machine_does_not_move_the_clusters_time(self):
+        c = self.new_cluster(nodes=1, shards=2).start()
+        c.events(people(3))
+        self.backup(c, "run")
+        c.terminate(*c.processes)
+        write_clock(f"{self.top}/clock", 400 * 86400)
+        subprocess.run(with_clock(self.command(c, "restore", "--yes"), f"{self.top}/clock"), capture_output=True,
+                       timeout=WAIT_S, check=True)
+        c.start().events(links(3))
+        erased_at = c.json("erase", "member:k0", "--yes", *PATIENT)["ts"]
+        self.assertLess(erased_at, now_ms() + 86400000)
+        self.assertEqual(self.growth(c), {20: 2})
 
 
 class StoreLongTest(ArchiveCase):

@@ -55,8 +55,9 @@ struct erased_report {
 typedef void (*erased_report_cb)(void *ctx, const struct erased_report *r);
 
 /* Repeats the erases in `cut`, which is settled, has RULES_BACKUP, and stays settled. Its `now_ms`
- * should be the present. An erase that it has already changes nothing and is not reported. `cb` may
- * be NULL. The written entries name identities of erased people, as the log of any erase does.
+ * should be the latest known time. An erase that it has already changes nothing and is not
+ * reported. `cb` may be NULL. The written entries name identities of erased people, as the log of
+ * any erase does.
  *
  * ERR_CONFLICT: `cut` is not as described. Other errors as offline_error. */
 enum error_code erased_apply(struct erased *e, struct offline *cut, erased_report_cb cb, void *ctx,
