@@ -1,6 +1,7 @@
 oneid_layer(segment HEADERS include/segment/catalogue.h include/segment/expand.h include/segment/expr.h
-                            include/segment/spelling.h
+                            include/segment/measure.h include/segment/period.h
+                            include/segment/report.h include/segment/spelling.h include/segment/value.h
     SOURCES amount.c catalogue.c check.c event_name.c expand.c expiring.c format.c hint.c lexer.c parser.c saved.c
-            spelling.c
-    USES oneid_base oneid_cluster)
+            period.c spelling.c value.c
+    USES oneid_base oneid_cluster m)
 target_include_directories(oneid_segment PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -228,5 +228,7 @@ void expr_format(const struct expr *e, struct buf *out)
     case EXPR_LAST:
         put_metric(out, e);
         break;
+    case EXPR_COMPARE:
+        break;
     }
 }

@@ -295,6 +295,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     case INDEX_LAPSE:
     case INDEX_CAUSE:
     case INDEX_LEAVING:
+    case INDEX_TOTAL:
         return;
     }
 }

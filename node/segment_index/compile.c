@@ -561,6 +561,8 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     case EXPR_FIRST:
     case EXPR_LAST:
         return compile_day(k, e, out);
+    case EXPR_COMPARE:
+        break;
     }
     return error_set(k->err, ERR_INTERNAL, "an expression of an unknown kind");
 }

@@ -26,7 +26,10 @@ struct trait_index {
 
 struct event_index {
     const struct schema_event *schema;
-    struct column first, last;
+    struct column first, last;               /* days */
+    struct column first_second, last_second; /* the same in seconds since 1970 */
+    struct column count;                     /* over all time; absent: 0 */
+    struct column sums[EVENT_FIELDS_MAX];    /* likewise, by the metric's sum columns */
     struct metric metric;
     bool is_refilling;
 };

@@ -42,6 +42,7 @@ uint64_t facets_of_op(const struct index_op *op)
         return facet_of_name(FACET_TRAIT, op->name);
     case INDEX_FIRST:
     case INDEX_LAST:
+    case INDEX_TOTAL:
     case INDEX_EVENT:
         return facet_of_name(FACET_EVENT, op->name);
     case INDEX_AWAY:
@@ -87,6 +88,8 @@ static uint64_t facets_of_term(const struct expr *e, const struct schema *s)
     case EXPR_CONST:
     case EXPR_SEGMENT:
         return 0;
+    case EXPR_COMPARE:
+        break;
     }
     return UINT64_MAX;
 }

@@ -176,6 +176,8 @@ static bool sees_term(struct permit_view *v, const struct expr *e)
     case EXPR_FIRST:
     case EXPR_LAST:
         return sees(g, DATUM_EVENT, e->event->name);
+    case EXPR_COMPARE:
+        break;
     }
     return false;
 }

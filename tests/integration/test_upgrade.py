@@ -55,16 +55,16 @@ class NewClusterTest(ClusterTest):
         c = self.cluster
         release = subprocess.check_output([f"{BIN}/oneid-node", "--version"], text=True).split()[1]
         c.events([tagged(p, "vip") for p in range(20)])
-        c.wait(lambda: active_rules(c) == {10}, "all replicas have rules 10")
+        c.wait(lambda: active_rules(c) == {11}, "all replicas have rules 11")
         status = c.json("status")
         self.assertEqual([(p["release"], p["oldest_rules"], p["newest_rules"])
-                          for p in status["routers"] + status["nodes"]], [(release, 6, 10)] * 4)
+                          for p in status["routers"] + status["nodes"]], [(release, 6, 11)] * 4)
         self.assertEqual(c.ctl("status").stdout.count(f"release {release}"), 6)
         c.kill("gateway-2")
         gateways = [{"gateway": 1, "release": release}, {"gateway": 2, "release": None}]
         c.wait(lambda: c.json("status")["gateways"] == gateways, "the router misses gateway 2")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
-        self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 10, "rules": 10, "pending": []})
+        self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 11, "rules": 11, "pending": []})
 
 
 class RebuildTest(ClusterTest):
@@ -163,7 +163,7 @@ class RollingLongTest(unittest.TestCase):
         c = self.cluster
         self.watcher.change()
         self.watcher.catch_up()
-        c.wait(lambda: active_rules(c) == {10}, "all replicas have rules 10")
+        c.wait(lambda: active_rules(c) == {11}, "all replicas have rules 11")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
         end = self.ledger.ask("end")
         self.assertGreater(end["persons"], 0)
@@ -198,7 +198,7 @@ class RollingLongTest(unittest.TestCase):
         self.replace_all(is_old=True)
         self.assertEqual(active_rules(c), {6})
         self.replace_all(is_old=False)
-        self.assertIn("all processes support 10", c.ctl("status").stdout)
+        self.assertIn("all processes support 11", c.ctl("status").stdout)
         self.assertIn("oneidctl upgrade", c.ctl("history", "member:ann", check=False).stderr)
         self.assert_last_events()
         self.assertEqual(c.json("upgrade", "--yes")["switched"], True)
@@ -207,7 +207,7 @@ class RollingLongTest(unittest.TestCase):
         c.terminate("node-2")
         refused = c.run_old("oneid-node", "-c", c.file, "-n", "2")
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("was written by rules 10", refused.stderr)
+        self.assertIn("was written by rules 11", refused.stderr)
         c.start_node(2)
         self.assert_whole()
         c.terminate("router-2")
@@ -230,7 +230,7 @@ class RollingLongTest(unittest.TestCase):
         c.kill(victim)
         upgrade.wait()
         if "rules_recorded" in c.log(victim):
-            self.assertIn("was written by rules 10", c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
+            self.assertIn("was written by rules 11", c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
         c.start_key(victim)
         c.wait(lambda: c.ctl("upgrade", "--yes", check=False).returncode == 0, "the switch is finished")
         self.assert_whole()

@@ -11,6 +11,7 @@
  *      shard 0 lists what was refused or ignored;
  *      a key cannot change a record with counters that it may not write
  *  10  backups: times follow causes, shards wait for archives, generations, mends
+ *  11  measures, computed traits, reports, watches on fields, writes by One-ID
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -29,7 +30,8 @@ enum {
     RULES_CAUSES = 9,
     RULES_IGNORED = 9,
     RULES_BACKUP = 10,
-    RULES_NEWEST = 10,
+    RULES_MEASURES = 11,
+    RULES_NEWEST = 11,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */

@@ -56,15 +56,29 @@ enum expr_kind {
     EXPR_SUM,   /* lo <= sum(event.field where, window) <= hi, in millionths */
     EXPR_FIRST, /* as EXPR_LAST, of first(event) */
     EXPR_LAST,  /* lo <= day of last(event) <= hi; days relative to today or absolute */
+    /* `subject` passes (negate: fails) `test` with `others`. False if one of them has no value. */
+    EXPR_COMPARE,
 };
 
-/* A condition on an enum field of an event: the field is present and is (negate: is not) one of
- * `values`. */
+enum expr_test {
+    TEST_IN,      /* equals one of the others; also `=` and `!=` */
+    TEST_BETWEEN, /* others[0] <= subject <= others[1] */
+    TEST_LESS,    /* than others[0], like the next three */
+    TEST_AT_MOST,
+    TEST_GREATER,
+    TEST_AT_LEAST,
+};
+
+struct measure; /* segment/measure.h */
+
+/* A condition on a field of an event: the field is present and is (negate: is not) one of `values`,
+ * or a number in lo..hi. Only a measure has conditions on numbers. */
 struct expr_where {
     const struct schema_field *field;
     bool negate;
     struct bytes *values;
     size_t n_values;
+    int64_t lo, hi; /* millionths, inclusive */
 };
 
 struct expr {
@@ -92,6 +106,11 @@ struct expr {
     size_t n_wheres;
     uint32_t window_days; /* 0: everything that is kept */
     bool relative;        /* FIRST, LAST: lo and hi are offsets to today (-14: 14 days ago) */
+    /* EXPR_COMPARE. All have one type, but whole and decimal numbers mix. */
+    enum expr_test test;
+    const struct measure *subject;
+    const struct measure **others;
+    size_t n_others;
 };
 
 /* Parses and checks. The result lives in `arena`; strings may borrow from `text` and from the
@@ -103,6 +122,18 @@ struct expr {
  * depth is at most 2 * SEGMENT_DEPTH_MAX + 2, so recursion is safe. */
 enum error_code expr_parse(struct bytes text, const struct schema *schema, struct arena *arena,
                            struct expr **out, struct error *err);
+
+/* What the names of a text refer to. */
+struct expr_scope {
+    const struct schema *schema;
+    /* A computed trait's definition, which the result then points to; NULL: there is none. It is
+     * asked only for names that the schema lacks. May be NULL. */
+    const struct measure *(*computed)(const void *ctx, struct bytes name);
+    const void *ctx;
+};
+/* expr_parse with computed traits. */
+enum error_code expr_parse_in(struct bytes text, const struct expr_scope *scope,
+                              struct arena *arena, struct expr **out, struct error *err);
 
 /* A measure is a count, sum, expiring, first or last without its comparison, such as `count(order,
  * 30d)`. The bounds of the result are open. Memory and errors as with expr_parse. */

@@ -80,6 +80,7 @@ enum index_op_kind {
     INDEX_LEAVING, /* after AWAY: watches still see what this entry has made of the member */
     INDEX_GUEST,   /* the member is another shard's loser of a merge, added only for the watches to
                       judge it: hidden, and removed when the entry ends */
+    INDEX_TOTAL,   /* name: event; field; number: its count or sum over all time */
 };
 
 enum index_cause {
@@ -92,7 +93,8 @@ enum index_cause {
 
 struct index_event {
     int32_t day;
-    int32_t count; /* may be negative */
+    int32_t count;  /* may be negative */
+    int64_t second; /* since 1970; 0: unknown, as in the sum of a day's events without history */
     /* Per field in the schema's order of the event: an enum's value or a number's sum (millionths).
      * n_fields is that of the schema's event. */
     struct {
@@ -106,8 +108,10 @@ struct index_op {
     enum index_op_kind kind;
     one_id member;
     name_id name;
+    name_id field; /* TOTAL: of the sum; 0: the count */
     struct bytes text;
     int64_t number;
+    int64_t second; /* FIRST, LAST: since 1970 */
     bool on;
     const struct index_event *event;
     struct crossings crossings;
@@ -170,6 +174,7 @@ struct index_query {
     const struct schema *schema;
     const struct expr *expr;
     int32_t today;           /* day number that windows and `ago` count from */
+    int64_t now;             /* as in struct moment */
     msec_t deadline_mono_ms; /* 0: none; checked between chunks */
     const bool *cancelled;   /* may be NULL; checked between chunks (relaxed atomic load) */
     index_segment_cb segment;

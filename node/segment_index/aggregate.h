@@ -1,0 +1,34 @@
+/* One MEASURE_EVENTS or MEASURE_EXPIRING, compiled for a query: a number for each member, from the
+ * rows of a metric, from the event's columns, or from what the index keeps for saved definitions.
+ */
+#ifndef SEGMENT_INDEX_AGGREGATE_H
+#define SEGMENT_INDEX_AGGREGATE_H
+
+#include "program_internal.h"
+#include "values.h"
+
+#include <segment/measure.h>
+
+struct aggregate;
+
+/* It lives in `arena`, and is valid while the query is inside the gate. The errors of
+ * period_resolve and refill_check; ERR_UNKNOWN_NAME, ERR_NOMEM. */
+enum error_code aggregate_compile(const struct core *c, const struct measure *m,
+                                  const struct moment *moment, struct arena *arena,
+                                  struct aggregate **out, struct error *err);
+/* Do both always give the same numbers? */
+bool aggregate_equal(const struct aggregate *a, const struct aggregate *b);
+/* COST_COLUMN if it reads no rows. */
+enum node_cost aggregate_cost(const struct aggregate *a);
+/* About how many rows it reads for all members. */
+uint64_t aggregate_rows(const struct aggregate *a);
+
+/* Fills `out` for at least the positions in `among`. Sums are millionths, clamped to 64 bits.
+ * FOLD_TOP gives the number of a value in aggregate_texts. It checks whether the run must stop. */
+void aggregate_chunk(struct run *r, struct aggregate *a, uint32_t chunk, const uint64_t *among,
+                     struct values *out);
+/* The same for one member, who may be away. False: no value. */
+bool aggregate_member(struct aggregate *a, uint32_t ordinal, int64_t *out, uint64_t *rows_read);
+const struct dict *aggregate_texts(const struct aggregate *a);
+
+#endif

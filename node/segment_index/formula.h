@@ -1,0 +1,37 @@
+/* A measure compiled for one query, for all that needs its values: reports, top lists, exports and
+ * watches on fields. It lives in the query's arena, and is valid while the query is inside the
+ * gate.
+ *
+ * A value is the number that value_shown gives, or the code of a text. Two codes may stand for the
+ * same text, if they come from different traits or cases. */
+#ifndef SEGMENT_INDEX_FORMULA_H
+#define SEGMENT_INDEX_FORMULA_H
+
+#include "program_internal.h"
+#include "values.h"
+
+#include <segment/measure.h>
+
+/* The formulas of one query. They share their scratch space, and read equal aggregates once. */
+struct formulas;
+
+/* Uses the query's moment and saved segments. Errors as with program_compile; ERR_TOO_LARGE if they
+ * would cost too much. */
+enum error_code formulas_compile(const struct core *c, const struct index_query *q,
+                                 const struct measure *const *measures, size_t n,
+                                 struct arena *arena, struct formulas **out, struct error *err);
+/* COST_METRIC if one of them reads event rows. */
+enum node_cost formulas_cost(const struct formulas *f);
+
+/* Fills out[i] with measure i, for the positions in `among`; no other one is present. `r` is any
+ * run of the same query, whose `result` stays. Afterwards, run_check tells whether it was stopped.
+ */
+void formulas_chunk(struct run *r, struct formulas *f, uint32_t chunk, const uint64_t *among,
+                    struct values *const *out);
+/* Measure `i` of one member, who may be away. False: no value. */
+bool formulas_member(struct formulas *f, size_t i, uint32_t ordinal, int64_t *out,
+                     uint64_t *rows_read);
+/* The text of a code of measure `i`. It borrows from the index or the measure. */
+struct bytes formulas_text(const struct formulas *f, size_t i, int64_t code);
+
+#endif

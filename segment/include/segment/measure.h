@@ -1,0 +1,121 @@
+/* A measure: a typed value that is a function of one person's joined data and the moment.
+ * segment/value.h has the arithmetic, and docs/measures.md is the user guide. */
+#ifndef SEGMENT_MEASURE_H
+#define SEGMENT_MEASURE_H
+
+#include <segment/expr.h>
+#include <segment/period.h>
+
+enum measure_type {
+    AS_WHOLE,   /* counters, counts and days, and their sums and products */
+    AS_DECIMAL, /* any other number: an exact fraction, shown in millionths */
+    AS_DATE,    /* a day number */
+    AS_TIME,    /* seconds since 1970; only on both sides of a comparison */
+    AS_TEXT,
+    AS_TRUTH, /* 0 or 1 */
+};
+
+/* Unless its line says otherwise, a measure has no value if one of its operands has none. */
+enum measure_kind {
+    MEASURE_CONSTANT,  /* `number` (millionths if AS_DECIMAL) or `text` */
+    MEASURE_TODAY,     /* today + `number` days */
+    MEASURE_NOW,       /* now + `number` seconds */
+    MEASURE_TRAIT,     /* `trait`, which is no set. An absent counter is 0 */
+    MEASURE_LEVEL,     /* its name; "none" below the first */
+    MEASURE_EXPIRING,  /* the points that `condition`, an EXPR_EXPIRING with open bounds, adds up */
+    MEASURE_EVENTS,    /* `events` */
+    MEASURE_BUCKET,    /* value_bucket with the salt `text` */
+    MEASURE_CONDITION, /* whether `condition` holds */
+    MEASURE_COMPUTED,  /* the computed trait `text`; operands[0] is its definition */
+    MEASURE_AT,        /* operands[0] as of `day`; it reads only behaviour */
+    /* The first operand whose entry of `conditions` holds; a NULL entry is `else`. No value if none
+     * holds, or if the operand is NULL. */
+    MEASURE_CASE,
+    MEASURE_TOTAL, /* only in a report: the result of its total `number` (segment/report.h) */
+
+    /* The rest depend on their operands alone: value_apply. */
+    MEASURE_ADD, /* of two numbers, or of a date and whole days */
+    MEASURE_SUBTRACT,
+    MEASURE_MULTIPLY,
+    MEASURE_DIVIDE, /* no value for a divisor of 0 */
+    MEASURE_ABS,
+    MEASURE_FLOOR,
+    MEASURE_COALESCE, /* the first operand that has a value */
+    MEASURE_LEAST,    /* of the operands that have a value; numbers or dates */
+    MEASURE_GREATEST,
+    MEASURE_YEAR, /* of a date */
+    MEASURE_MONTH,
+    MEASURE_DAY,
+    MEASURE_ANNIVERSARY, /* days until the date's next one; 0 on the day itself */
+    MEASURE_AGE,         /* whole years since the date; no value before it */
+    MEASURE_DISTANCE,    /* latitude, longitude, latitude, longitude: kilometres, to the metre */
+};
+
+/* A day, value or number "occurs" if the matching events that have it, less their corrections,
+ * count at least 1. Without any, COUNT, SUM, DAYS and DISTINCT are 0, and the rest have no value.
+ */
+enum events_fold {
+    FOLD_COUNT,
+    FOLD_SUM,      /* of `field`. avg() is written as a sum divided by a count */
+    FOLD_MIN,      /* the least number in `field` that occurs */
+    FOLD_MAX,      /* the greatest */
+    FOLD_DAYS,     /* how many days occur */
+    FOLD_DISTINCT, /* how many values of the enum `field` occur */
+    FOLD_TOP,      /* of those, the one with the greatest sum of `by`; ties: the least by bytes */
+    /* The earliest and the latest day that occurs. With PERIOD_EVER, which takes no conditions,
+     * they are those of the profile, and may be AS_TIME. Such a FOLD_LAST at a past moment is the
+     * last day up to then; if that is older than keep_days, the first day stands in for it. */
+    FOLD_FIRST,
+    FOLD_LAST,
+};
+
+/* PERIOD_EVER goes only with COUNT, SUM, FIRST and LAST, and without conditions. */
+struct measure_events {
+    enum events_fold fold;
+    const struct schema_event *event;
+    const struct schema_field *field;
+    const struct schema_field *by; /* FOLD_TOP; NULL: the count */
+    struct expr_where *wheres;
+    size_t n_wheres;
+    struct period period;
+    /* It looks at single events: MIN, MAX, a condition on a number, or PERIOD_SECONDS. */
+    bool needs_history;
+};
+
+struct measure {
+    enum measure_kind kind;
+    enum measure_type type;
+    uint32_t column; /* where it begins, from 1 */
+    const struct measure **operands;
+    size_t n_operands;
+    const struct expr **conditions; /* MEASURE_CASE: one for each operand */
+    const struct expr *condition;
+    int64_t number;
+    struct bytes text;
+    const struct schema_trait *trait;
+    struct measure_events events;
+    struct period_day day;
+};
+
+/* Parses a measure, or a condition as MEASURE_CONDITION. Memory and errors as with expr_parse. */
+enum error_code measure_parse(struct bytes text, const struct expr_scope *scope,
+                              struct arena *arena, struct measure **out, struct error *err);
+/* Appends the canonical text, as expr_format does. */
+void measure_format(const struct measure *m, struct buf *out);
+
+/* A walk over all terms and measures, parents first. Either callback may be NULL. One that returns
+ * false ends the walk, which then returns false. It does not enter saved segments. */
+struct measure_walk {
+    bool (*term)(void *ctx, const struct expr *e);
+    bool (*measure)(void *ctx, const struct measure *m);
+    void *ctx;
+    bool enters_computed;
+};
+bool expr_walk(const struct expr *e, const struct measure_walk *w);
+bool measure_walk(const struct measure *m, const struct measure_walk *w);
+
+/* Splits "a, f(b, c), case x: 1, else 2" at the commas between measures, without a schema. The
+ * parts are trimmed, and borrow from `text`. Returns their number, which may exceed `max`. */
+size_t measure_split(struct bytes text, struct bytes *out, size_t max);
+
+#endif

@@ -1,0 +1,71 @@
+/* The times that a measure looks at, as they are written and as they are on one day. */
+#ifndef SEGMENT_PERIOD_H
+#define SEGMENT_PERIOD_H
+
+#include <base/clock.h>
+#include <base/error.h>
+#include <cluster/schema.h>
+
+/* When an expression is evaluated. */
+struct moment {
+    int32_t today;      /* `at` moves it back */
+    int32_t real_today; /* the day of the query, or of a watch's log */
+    int64_t now;        /* seconds since 1970 at which the current minute began */
+};
+
+static inline struct moment moment_of(int32_t today, int64_t now)
+{
+    return (struct moment){.today = today, .real_today = today, .now = now};
+}
+static inline bool moment_is_past(const struct moment *m)
+{
+    return m->today < m->real_today;
+}
+static inline int64_t moment_now_of_ms(msec_t wall_ms)
+{
+    return wall_ms / 60000 * 60;
+}
+
+/* A date, or a distance from today: -14 is `14d ago`. */
+struct period_day {
+    bool is_relative;
+    int32_t day;
+};
+
+static inline int32_t period_day_at(struct period_day d, const struct moment *m)
+{
+    return d.is_relative ? m->today + d.day : d.day;
+}
+
+enum period_kind {
+    PERIOD_KEPT,    /* no window: all days within keep_days, also those after today */
+    PERIOD_EVER,    /* also beyond keep_days */
+    PERIOD_DAYS,    /* from..to, inclusive. `30d` is -29..0, and `180d..90d` is -179..-90 */
+    PERIOD_MONTH,   /* of the calendar, `back` months ago, up to today */
+    PERIOD_YEAR,    /* likewise */
+    PERIOD_SECONDS, /* from `back` seconds before now, until just before `back_to`; 0: no end */
+};
+
+struct period {
+    enum period_kind kind;
+    struct period_day from, to;
+    uint32_t back, back_to;
+};
+
+/* An event counts if both its day and its second lie within these inclusive bounds. Open ones are
+ * INT64_MIN and INT64_MAX. For PERIOD_EVER, take the total less the events after `day_to`. */
+struct period_span {
+    int64_t day_from, day_to;
+    int64_t second_from, second_to;
+};
+
+/* ERR_INVALID, with the column: the period begins before the days that the cluster keeps of the
+ * event. `needs_history`: the measure looks at single events. */
+enum error_code period_resolve(const struct period *p, const struct schema_event *event,
+                               bool needs_history, const struct moment *m, uint32_t column,
+                               struct period_span *out, struct error *err);
+/* The moment within `at`. ERR_INVALID: the day is after today. */
+enum error_code moment_at(const struct moment *m, struct period_day day, uint32_t column,
+                          struct moment *out, struct error *err);
+
+#endif
