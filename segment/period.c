@@ -30,8 +30,8 @@ enum error_code period_resolve(const struct period *p, const struct schema_event
                                bool needs_history, const struct moment *m, uint32_t column,
                                struct period_span *out, struct error *err)
 {
-    bool by_history = needs_history && event->history_days < event->keep_days;
-    uint32_t days = by_history ? event->history_days : event->keep_days;
+    bool by_history = needs_history && period_history_days(event) < event->keep_days;
+    uint32_t days = by_history ? period_history_days(event) : event->keep_days;
     int64_t oldest = (int64_t)m->real_today - days + 1, needed = oldest;
     *out = (struct period_span){INT64_MIN, INT64_MAX, INT64_MIN, INT64_MAX};
     switch (p->kind) {

@@ -1,27 +1,15 @@
 /* The segment language: text to an expression that is checked against the schema.
  *
- *   expr     = and { "or" and } ;  and = not { "and" not } ;  not = { "not" } primary
- *   primary  = "(" expr ")" | "true" | "false" | "tag" "(" name ")"
- *            | "channel" "(" name [ "," days ] ")"
- *            | "has" "(" namespace ")" | "exists" "(" trait ")" | "segment" "(" name ")"
- *            | trait compare | "level" compare | ( "first" | "last" ) "(" event ")" compare
- *            | "count" "(" event [ where ] [ "," days ] ")" compare
- *            | "sum" "(" event "." field [ where ] [ "," days ] ")" compare
- *            | "expiring" "(" counter "," ( days | "this_month" | "next_month" ) ")" compare
- *   event    = name [ "." "line" ]
- *   where    = "where" field compare { "and" field compare }                     (enum fields)
- *   compare  = ( "=" | "!=" | "<" | "<=" | ">" | ">=" ) literal
- *            | [ "not" ] "in" "(" literal { "," literal } ")"
- *            | [ "not" ] "between" literal "and" literal
- *   literal  = name | number | date | days "ago"
- *   days     = digits "d"                   (whole days of the cluster's time zone, today included)
+ * docs/segment-language.md has the grammar. A comparison of a trait, the level, count, sum,
+ * expiring, first or last with literals has a kind of its own, which the index answers directly.
+ * Every other comparison is an EXPR_COMPARE of measures (segment/measure.h).
  *
  * An absent trait satisfies no comparison, not even `!=` or `not in`. Absent counters, counts and
  * sums are 0. Keywords are case-insensitive. A name is bare ([A-Za-z_][A-Za-z0-9_]* and any
  * non-ASCII letters, no keyword) or quoted "..." with \" and \\. Levels are ordered; `none` is
  * below the first. Columns in errors count characters from 1. SEGMENT_*_MAX limit the size, the
  * nesting (parentheses, `not`s, lists of numbers or dates) and the terms (one per number in a list,
- * one per `where` condition). The user guide is docs/segment-language.md.
+ * one per `where` condition, one per part of a measure). Computed traits count as written out.
  */
 #ifndef SEGMENT_EXPR_H
 #define SEGMENT_EXPR_H
@@ -89,6 +77,7 @@ struct expr {
      * number or last day is not outside either; an absent counter, count or sum is 0. */
     bool negate;
     bool is_next_month; /* EXPR_EXPIRING without window_days; false: this month */
+    bool is_new;        /* only in the root: expr_is_new */
     struct expr **children;
     size_t n_children;
     struct bytes name; /* EXPR_TAG, EXPR_CHANNEL, EXPR_SEGMENT */
@@ -157,5 +146,14 @@ bool expr_is_field(struct bytes text);
 /* Appends the expression's canonical text. It contains values, so never log it. Parsing it with the
  * same schema gives an equal expression. */
 void expr_format(const struct expr *e, struct buf *out);
+/* The same with computed traits written out, so that it parses without them and means the same. The
+ * text may exceed SEGMENT_TEXT_MAX. */
+void expr_format_full(const struct expr *e, struct buf *out);
+
+/* Does the text that was parsed into `e` need RULES_MEASURES? An older node cannot read it. */
+static inline bool expr_is_new(const struct expr *e)
+{
+    return e->is_new;
+}
 
 #endif

@@ -6,6 +6,9 @@
 #include <segment/expr.h>
 #include <segment/period.h>
 
+/* Different MEASURE_EVENTS in one text or report. */
+enum { MEASURE_AGGREGATES_MAX = 64 };
+
 enum measure_type {
     AS_WHOLE,   /* counters, counts and days, and their sums and products */
     AS_DECIMAL, /* any other number: an exact fraction, shown in millionths */
@@ -86,6 +89,7 @@ struct measure {
     enum measure_kind kind;
     enum measure_type type;
     uint32_t column; /* where it begins, from 1 */
+    bool is_new;     /* only in the root: measure_is_new */
     const struct measure **operands;
     size_t n_operands;
     const struct expr **conditions; /* MEASURE_CASE: one for each operand */
@@ -102,6 +106,15 @@ enum error_code measure_parse(struct bytes text, const struct expr_scope *scope,
                               struct arena *arena, struct measure **out, struct error *err);
 /* Appends the canonical text, as expr_format does. */
 void measure_format(const struct measure *m, struct buf *out);
+/* As expr_format_full. */
+void measure_format_full(const struct measure *m, struct buf *out);
+
+/* Does the text that was parsed into `m` need RULES_MEASURES? An older node exports only a trait,
+ * the level, and the count, sum, expiring, first and last that its conditions have. */
+static inline bool measure_is_new(const struct measure *m)
+{
+    return m->is_new;
+}
 
 /* A walk over all terms and measures, parents first. Either callback may be NULL. One that returns
  * false ends the walk, which then returns false. It does not enter saved segments. */

@@ -59,6 +59,12 @@ struct period_span {
     int64_t second_from, second_to;
 };
 
+/* Lines have the history of their parent, which precedes them in the schema. */
+static inline uint32_t period_history_days(const struct schema_event *event)
+{
+    return event->parent ? event[-1].history_days : event->history_days;
+}
+
 /* ERR_INVALID, with the column: the period begins before the days that the cluster keeps of the
  * event. `needs_history`: the measure looks at single events. */
 enum error_code period_resolve(const struct period *p, const struct schema_event *event,
