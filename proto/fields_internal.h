@@ -115,7 +115,8 @@
     FIELD(X, 45, BYTES, origins, EVENT_IDENTITIES_MAX)                                             \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
     FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
-    FIELD(X, 60, S64, day, ANY)
+    FIELD(X, 60, S64, day, ANY)                                                                    \
+    FIELD(X, 61, S64, now, ANY)
 
 #define FIELDS_missing(X)                                                                          \
     FIELD(X, 1, U32, index, EVENT_IDENTITIES_MAX - 1)                                              \
@@ -391,7 +392,8 @@
 #define FIELDS_segment_row(X)                                                                      \
     FIELD(X, 1, BYTES, name, ANY)                                                                  \
     FIELD(X, 2, BYTES, expr, ANY)                                                                  \
-    FIELD(X, 3, CODE, code, ANY)
+    FIELD(X, 3, CODE, code, ANY)                                                                   \
+    FIELD(X, 4, BYTES, type, ANY)
 
 #define FIELDS_explain_shard(X)                                                                    \
     FIELD(X, 1, U32, shard, UINT16_MAX)                                                            \

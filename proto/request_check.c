@@ -334,6 +334,23 @@ static bool check_segments(struct checker *c, const struct request *r)
     return r->name.len == 0 || check_name(c, r);
 }
 
+static bool check_trait_name(struct checker *c, const struct request *r)
+{
+    if (r->name.len == 0)
+        return fail(c, ERR_INVALID, "missing name of a computed trait");
+    return check_text(c, r->name, NAME_MAX_LEN, "name of a computed trait: more than 64 bytes");
+}
+
+static bool check_trait_define(struct checker *c, const struct request *r)
+{
+    return check_trait_name(c, r) && check_query(c, r);
+}
+
+static bool check_traits(struct checker *c, const struct request *r)
+{
+    return r->name.len == 0 || check_trait_name(c, r);
+}
+
 static bool check_watch(struct checker *c, const struct request *r)
 {
     return check_name(c, r) &&

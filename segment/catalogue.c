@@ -104,6 +104,33 @@ const struct expr *catalogue_expr(void *catalogue, struct bytes name)
     return e && e->code == ERR_OK ? segment_expr(e->segment) : NULL;
 }
 
+const struct catalogue_entry *catalogue_find_trait(const struct catalogue *c, struct bytes name)
+{
+    for (size_t i = 0; i < c->n_traits; i++) {
+        if (bytes_equal(segment_name(c->traits[i].segment), name))
+            return &c->traits[i];
+    }
+    return NULL;
+}
+
+const struct measure *catalogue_trait(const struct catalogue *c, struct bytes name)
+{
+    const struct catalogue_entry *e = catalogue_find_trait(c, name);
+    return e && e->code == ERR_OK ? segment_measure(e->segment) : NULL;
+}
+
+static const struct measure *computed_of(const void *catalogue, struct bytes name)
+{
+    return catalogue_trait(catalogue, name);
+}
+
+struct expr_scope catalogue_scope(const struct catalogue *c, const struct schema *fallback)
+{
+    if (!c)
+        return (struct expr_scope){.schema = fallback};
+    return (struct expr_scope){schema_of(c->schema, fallback), computed_of, c};
+}
+
 /* --- references between segments --- */
 
 /* Computes a segment's depth and size. The segments it refers to must be measured already. */
@@ -446,7 +473,7 @@ enum error_code catalogue_take_schema(struct catalogue *c, struct schema_version
         return nomem(err);
     for (size_t i = 0; i < c->n; i++)
         rows[i] = (struct catalogue_row){segment_name(c->entries[i].segment),
-                                         segment_text(c->entries[i].segment)};
+                                         segment_text(c->entries[i].segment), false};
     enum error_code rc =
         catalogue_of_rows(c->version + 1, schema, rows, c->n, NULL, NULL, &next, err);
     free(rows);

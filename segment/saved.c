@@ -17,6 +17,11 @@ const struct expr *segment_expr(const struct segment *s)
     return s->expr;
 }
 
+const struct measure *segment_measure(const struct segment *s)
+{
+    return s->measure;
+}
+
 enum error_code segment_error(const struct segment *s, struct error *err)
 {
     if (err)

@@ -15,8 +15,9 @@ struct segment {
     uint32_t refs; /* atomic */
     struct arena arena;
     struct bytes name, text;
-    struct expr *expr;  /* NULL: see `error` */
-    struct error error; /* the parse error */
+    struct expr *expr;       /* NULL: see `error` */
+    struct measure *measure; /* of a computed trait, in place of `expr` */
+    struct error error;      /* the parse error */
     uint64_t nodes;
     struct segment_use *uses; /* each name once */
     size_t n_uses;

@@ -73,7 +73,7 @@ static bool load_row(void *ctx, struct bytes key, struct bytes value)
     }
     l->rows[l->n++] =
         (struct catalogue_row){arena_must_copy(&l->arena, bytes_of(key.data + 1, key.len - 1)),
-                               arena_must_copy(&l->arena, value)};
+                               arena_must_copy(&l->arena, value), false};
     return true;
 }
 
@@ -145,6 +145,10 @@ bool segments_may_change(const struct machine *m, const struct command *c, struc
 {
     if (m->o.shard != SEGMENTS_AUTHORITY) {
         *out = (struct reply){.status = REPLY_WRONG_SHARD};
+        return false;
+    }
+    if (c->type == COMMAND_TRAIT_DEFINE || c->type == COMMAND_TRAIT_DROP) {
+        reply_fail(out, ERR_INVALID, "the shard keeps no computed traits");
         return false;
     }
     if (c->catalogue == m->catalogue->version)

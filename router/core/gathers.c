@@ -71,6 +71,7 @@ static void begin(struct gathers *g, struct task *t, struct gather_start start)
     start.map_epoch = g->map_cache->map.epoch;
     start.n_shards = g->map_cache->map.n_shards;
     start.today = clock_day_of_ms(turn_cluster_ms(g->turn));
+    start.now = moment_now_of_ms(turn_cluster_ms(g->turn));
     start.listing = turn_random(g->turn) | 1;
     start.deadline_ms = t->deadline_ms;
     g->effects.n = 0;

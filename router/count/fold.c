@@ -333,8 +333,8 @@ enum error_code fold_segments(struct gather *g)
         const struct segment *s = c->entries[i].segment;
         bool is_asked = g->name.len == 0 || bytes_equal(segment_name(s), g->name);
         if (is_asked && permit_segment(&view, segment_name(s)))
-            a->segments[a->n_segments++] =
-                (struct segment_row){segment_name(s), segment_text(s), c->entries[i].code};
+            a->segments[a->n_segments++] = (struct segment_row){
+                .name = segment_name(s), .expr = segment_text(s), .code = c->entries[i].code};
     }
     a->catalogue = c->version;
     if (g->name.len && a->n_segments == 0)

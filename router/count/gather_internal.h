@@ -39,6 +39,7 @@ struct gather {
     uint32_t asked_ms; /* CHECK: as the request says */
     msec_t deadline_ms, carry_until_ms, settle_until_ms;
     struct crossings crossings; /* of all shards, as they were read */
+    int64_t now;                /* for the commands, from RULES_MEASURES */
     uint64_t listing;           /* of this query's pages; 0: none */
     bool is_new;                /* it has not begun: the shards are asked to hold it */
     unsigned n_holds;           /* that failed because of a merge in flight */

@@ -197,6 +197,7 @@ static void plan_listing(struct gather *g)
                                .other = g->listing,
                                .expr = g->command.expr,
                                .today = g->command.today,
+                               .now = g->command.now,
                                .catalogue = g->command.catalogue,
                                .version = g->command.version};
     g->keep =
@@ -232,6 +233,8 @@ enum error_code plan_check(struct gather *g)
     if (g->query)
         g->command.version =
             g->catalogue && g->catalogue->schema ? g->catalogue->schema->number : 0;
+    if (g->query && g->catalogue && g->catalogue->rules >= RULES_MEASURES)
+        g->command.now = g->now;
     plan_listing(g);
     return rc;
 }
@@ -285,6 +288,7 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     g->asked_ms = r->asked_ms;
     c->limit = g->wanted;
     c->today = s->today;
+    g->now = s->now;
     g->given_cursor = arena_copy(&g->arena, r->cursor);
     copy_arguments(&g->arena, *r, c);
     g->name = c->name;

@@ -7,6 +7,7 @@
 
 struct query_run {
     const struct schema *schema;
+    struct expr_scope scope; /* for parsing the command's texts */
     struct state *state;
     const struct command *command;
     struct catalogue *catalogue; /* of the shard, for as long as the query runs */

@@ -41,6 +41,7 @@ static enum error_code run_query(struct query_thread *t, const struct mail *m, s
     r->query = (struct index_query){
         .schema = r->catalogue->schema ? r->schema : NULL,
         .today = c->today,
+        .now = c->now,
         .deadline_mono_ms = c->deadline_ms ? r->received_ms + c->deadline_ms : 0,
         .cancelled = r->cancelled,
         .segment = catalogue_expr,
@@ -50,6 +51,8 @@ static enum error_code run_query(struct query_thread *t, const struct mail *m, s
         .must_yield = m->envelope.flags & ENVELOPE_READER ? must_yield : NULL,
         .yield_ctx = t,
     };
+    /* A name means a computed trait only if the router has checked it as one. */
+    r->scope = catalogue_scope(c->catalogue ? r->catalogue : NULL, r->schema);
     out->status = REPLY_OK;
     out->in_flight = atomic_load_explicit(&r->state->merging, memory_order_acquire);
     return query_run(r, out);

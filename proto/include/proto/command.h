@@ -154,6 +154,7 @@ struct skip {
  *         → OK (catalogue, content: the whole of it afterwards), STALE (the same: it has changed
  *         since, look and ask again), ERROR (why it is invalid)
  * SEGMENT_DROP    name, catalogue. At shard 0. → as DEFINE
+ * TRAIT_DEFINE, TRAIT_DROP  the same for a computed trait, from rules 11.
  * SEGMENT_SYNC    content: a whole catalogue (segment/catalogue.h). At any shard but 0.
  *         → OK (catalogue: the version here now, which may be a newer one)
  * WATCH_START  name. The segment is watched from here on, and was asked for on this day. → OK,
@@ -221,8 +222,9 @@ struct skip {
  *         asker's number: a read that waits under the same number is answered at once.
  *         → OK (rows, n_rows: proto/watch.h; the place to go on from in version, cursor, profile),
  *           ERROR (NOT_FOUND: not watched, TOO_OLD: the place is not kept any more)
- *         All queries: catalogue, where saved segments are named: the version that defines them.
- *         → STALE (catalogue: the version here) where that is another one
+ *         All queries: catalogue, where saved segments or computed traits are named: the version
+ *         that defines them. → STALE (catalogue: the version here) where that is another one
+ *         now, from rules 11: as in struct moment (segment/period.h).
  */
 /* clang-format on */
 struct command {
@@ -262,12 +264,13 @@ struct command {
     struct bytes expr;
     struct bytes by;
     int32_t today;
+    int64_t now;
     uint64_t cursor;
     uint32_t limit;
     uint32_t age_ms;
     uint32_t deadline_ms; /* time left when it was sent; 0: none */
     struct bytes name;
-    uint64_t catalogue; /* 0: names no saved segment */
+    uint64_t catalogue; /* 0: names no saved segment or computed trait */
     struct bytes *exprs;
     size_t n_exprs;
     struct bytes by2; /* empty: by one trait */

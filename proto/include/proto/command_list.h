@@ -53,6 +53,8 @@ enum command_flag {
       F(profile), F(epoch) F(cursor) F(source) F(forever))                                         \
     X(FORGET, 16, WRITE, erase_forget, , 0, 0, , F(content))                                       \
     X(MEND, 17, WRITE, mend_apply, , 0, 0, F(content), )                                           \
+    X(TRAIT_DEFINE, 18, WRITE, segments_define, IS(SLOW), 0, 0, F(name) F(expr) F(catalogue), )    \
+    X(TRAIT_DROP, 19, WRITE, segments_drop, IS(SLOW), 0, 0, F(name) F(catalogue), )                \
     X(REERASE, 20, WRITE, reerase_profile, IS(AT_PROFILE), 0, 0, F(profile) F(content), )          \
     X(BAR, 21, WRITE, reerase_bar, , 0, 0, F(content), )                                           \
     X(IGNORED_ADD, 22, WRITE, ignored_row_add, , 0, 0, F(content), )                               \
@@ -82,20 +84,20 @@ enum command_flag {
     X(INSPECT, 44, READ, inspect_read, , 0, 0, F(content), )                                       \
     X(ARCHIVE, 60, WRITE, archives_mark, , 0, 0, F(content), )                                     \
     X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
-      F(expr), F(explain) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                \
+      F(expr), F(explain) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))         \
     X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING), 0, 0,                                     \
-      F(expr), F(other) F(cursor) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))        \
+      F(expr), F(other) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)) \
     X(BREAKDOWN, 66, QUERY, run_breakdown, IS(PARSED), 0, 0,                                       \
-      F(expr) F(by), F(by2) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))              \
+      F(expr) F(by), F(by2) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))       \
     X(REFRESH, 67, QUERY, run_refresh, , 0, 0,                                                     \
-      F(catalogue), F(version) F(today) F(limit) F(deadline_ms))                                   \
+      F(catalogue), F(version) F(today) F(now) F(limit) F(deadline_ms))                            \
     X(OVERLAP, 68, QUERY, run_overlap, , 0, 0,                                                     \
-      F(exprs), F(version) F(today) F(limit) F(deadline_ms) F(catalogue))                          \
+      F(exprs), F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))                   \
     X(ROWS, 69, QUERY, run_rows, IS(PARSED) IS(LISTING), 0, 0,                                     \
-      F(expr), F(fields) F(other) F(cursor) F(version) F(today) F(limit) F(deadline_ms)            \
+      F(expr), F(fields) F(other) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms)     \
       F(catalogue))                                                                                \
     X(HOLD, 70, QUERY, run_hold, IS(LISTING), 0, 0,                                                \
-      F(other), F(expr) F(cursor) F(version) F(today) F(limit) F(deadline_ms) F(catalogue))        \
+      F(other), F(expr) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)) \
     X(WATCH_READ, 96, WATCH, none, , 0, 0,                                                         \
       F(name), F(profile) F(other) F(version) F(cursor) F(limit) F(age_ms))
 /* clang-format on */

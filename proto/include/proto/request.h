@@ -117,7 +117,7 @@ struct request {
                             WATCH: likewise; empty or `now`: transitions from now on; `start`: the
                             current members, then transitions; `mark`: only a cursor for `start` */
     uint32_t limit;
-    struct bytes name;   /* of a saved segment, a bookmark or a source */
+    struct bytes name;   /* of a saved segment, a computed trait, a bookmark or a source */
     struct bytes *exprs; /* OVERLAP */
     size_t n_exprs;
     struct bytes by2;     /* BREAKDOWN: the second trait; empty: none */
@@ -217,6 +217,7 @@ struct node_answer {
 struct segment_row {
     struct bytes name, expr;
     enum error_code code; /* not OK: it does not fit the cluster file any more */
+    struct bytes type;    /* of a usable computed trait: integer, number, date, text or boolean */
 };
 struct explain_shard {
     shard_id shard;
@@ -254,7 +255,7 @@ struct response {
     uint64_t map_epoch;
     struct bytes *findings; /* CHECK; `count` of `population` rows have been looked at */
     size_t n_findings;
-    struct segment_row *segments; /* SEGMENTS */
+    struct segment_row *segments; /* SEGMENTS, TRAITS */
     size_t n_segments;
     uint64_t catalogue; /* version of the saved segments; 0: not set */
     uint64_t *combos;   /* OVERLAP: as in a reply */

@@ -91,7 +91,13 @@ enum request_flag {
     X(IGNORED_CLEAR, 36, "ignored_clear", ADMIN, LISTING, COMMAND_IGNORED_CLEAR, check_source,     \
       IS(AUDITED), F(name))                                                                        \
     X(LINK_HASHES, 37, "link_hashes", WRITER, SAGAS, 0, check_resolve, IS(POINT), F(ns) F(value)) \
-    X(MEND, 38, "mend", ADMIN, CROSS_CHECKS, 0, check_nothing, IS(AUDITED), F(cursor))
+    X(MEND, 38, "mend", ADMIN, CROSS_CHECKS, 0, check_nothing, IS(AUDITED), F(cursor))           \
+    X(TRAIT_DEFINE, 39, "trait_define", ADMIN, GATHERS, COMMAND_TRAIT_DEFINE, check_trait_define,  \
+      IS(AUDITED) IS(ON_CATALOGUE), F(name) F(expr))                                               \
+    X(TRAIT_DROP, 40, "trait_drop", ADMIN, GATHERS, COMMAND_TRAIT_DROP, check_trait_name,          \
+      IS(AUDITED) IS(ON_CATALOGUE), F(name))                                                       \
+    X(TRAITS, 41, "traits", READER, GATHERS, COMMAND_SEGMENTS, check_traits,                       \
+      IS(OPEN) IS(ON_CATALOGUE), F(name))
 /* clang-format on */
 
 #endif

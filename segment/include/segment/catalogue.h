@@ -1,8 +1,9 @@
-/* The catalogue: a cluster's saved segments, the schema they are parsed with, and its active rules,
- * under one increasing version.
+/* The catalogue: a cluster's saved segments and computed traits, the schema they are parsed with,
+ * and its active rules, under one increasing version.
  *
  * A catalogue is immutable and reference-counted. A change creates a new catalogue that shares the
- * unchanged segments, so a query keeps the one it started with. Any thread may read, keep and drop.
+ * unchanged definitions, so a query keeps the one it started with. Any thread may read, keep and
+ * drop.
  *
  * A definition that no longer fits the schema, or refers to one that does not, stays in the
  * catalogue with its error. Queries and new definitions that use it are refused. */
@@ -11,23 +12,25 @@
 
 #include <cluster/rules.h>
 #include <cluster/schema_version.h>
-#include <segment/expr.h>
+#include <segment/measure.h>
 
 enum {
     CATALOGUE_SEGMENTS_MAX = 1000,
+    CATALOGUE_TRAITS_MAX = 1000,
     CATALOGUE_BYTES_MAX = 4 << 20, /* all names and texts, so that it fits one message */
-    CATALOGUE_DEPTH_MAX = 16,      /* nesting of saved segments */
-    CATALOGUE_NODES_MAX = 50000,   /* per segment, with all references expanded */
+    CATALOGUE_DEPTH_MAX = 16,      /* nesting of definitions */
+    CATALOGUE_NODES_MAX = 50000,   /* per definition, with all references expanded */
     SEGMENT_NAME_MAX = NAME_MAX_LEN
 };
 
-struct segment; /* may be shared by several catalogues */
+/* The definition of a saved segment or a computed trait. Several catalogues may share it. */
+struct segment;
 
-/* One segment as this catalogue sees it. */
+/* One definition as this catalogue sees it. */
 struct catalogue_entry {
     struct segment *segment;
-    enum error_code code; /* ERR_OK: it and all segments it refers to are usable */
-    uint32_t depth;       /* 1: it refers to no other segment */
+    enum error_code code; /* ERR_OK: it and all that it refers to are usable */
+    uint32_t depth;       /* 1: it refers to no other definition */
     uint64_t nodes;       /* with all references expanded */
 };
 
@@ -35,8 +38,10 @@ struct catalogue {
     uint64_t version;                /* the initial, empty catalogue has 1 */
     uint32_t rules;                  /* cluster/rules.h */
     struct schema_version *schema;   /* NULL: the log has none yet */
-    struct catalogue_entry *entries; /* sorted by name */
+    struct catalogue_entry *entries; /* saved segments, sorted by name */
     size_t n;
+    struct catalogue_entry *traits; /* computed traits, likewise */
+    size_t n_traits;
     size_t bytes;  /* of names and texts */
     uint32_t refs; /* atomic */
 };
@@ -45,6 +50,8 @@ struct bytes segment_name(const struct segment *s);
 struct bytes segment_text(const struct segment *s);
 /* NULL: it does not fit the schema. */
 const struct expr *segment_expr(const struct segment *s);
+/* The same of a computed trait. */
+const struct measure *segment_measure(const struct segment *s);
 
 /* Version 1 without segments and schema; NULL when out of memory. */
 struct catalogue *catalogue_new(void);
@@ -59,13 +66,27 @@ const struct catalogue_entry *catalogue_find(const struct catalogue *c, struct b
 /* For index_query: the expression of a usable segment. `catalogue` is a struct catalogue. */
 const struct expr *catalogue_expr(void *catalogue, struct bytes name);
 
-/* Does the expression refer to saved segments? */
+/* The computed trait, NULL: there is none. */
+const struct catalogue_entry *catalogue_find_trait(const struct catalogue *c, struct bytes name);
+/* The definition of a usable computed trait, or NULL. */
+const struct measure *catalogue_trait(const struct catalogue *c, struct bytes name);
+/* For parsing: the usable computed traits, and the catalogue's schema or else `fallback`. `c` may
+ * be NULL. Keep it for as long as a tree that was parsed in this scope. */
+struct expr_scope catalogue_scope(const struct catalogue *c, const struct schema *fallback);
+
+/* Does it refer to saved segments or computed traits? */
 bool catalogue_is_needed(const struct expr *e);
+bool catalogue_is_needed_by_measure(const struct measure *m);
 /* Checks that all referenced segments exist and are usable, and that the expanded expression is not
  * too large. ERR_UNKNOWN_NAME, ERR_INVALID, ERR_TOO_LARGE with the column. */
 enum error_code catalogue_check(const struct catalogue *c, const struct expr *e, struct error *err);
-/* A hash of the expression's text and of all segments it refers to, directly or indirectly. */
+enum error_code catalogue_check_measure(const struct catalogue *c, const struct measure *m,
+                                        struct error *err);
+/* A hash of its text and of all definitions it refers to, directly or indirectly. */
 uint64_t catalogue_digest(const struct catalogue *c, const struct expr *e);
+uint64_t catalogue_digest_measure(const struct catalogue *c, const struct measure *m);
+/* ERR_CONFLICT: the expression has a form that `rules` lack, so that some nodes may not know it. */
+enum error_code catalogue_require_rules(uint32_t rules, const struct expr *e, struct error *err);
 
 /* --- changes: a new catalogue with the next version; `c` stays as it is ---
  *
@@ -76,12 +97,19 @@ uint64_t catalogue_digest(const struct catalogue *c, const struct expr *e);
 enum error_code catalogue_define(struct catalogue *c, struct bytes name, struct bytes text,
                                  const struct schema *schema, struct catalogue **out,
                                  struct error *err);
-/* ERR_NOT_FOUND; ERR_INVALID if other segments use it (the message names them). */
+/* ERR_NOT_FOUND; ERR_INVALID if other definitions use it (the message names them). */
 enum error_code catalogue_remove(struct catalogue *c, struct bytes name, struct catalogue **out,
                                  struct error *err);
+/* The same for a computed trait. ERR_CONFLICT: the rules are too old, or another definition would
+ * stop fitting or change its meaning. */
+enum error_code catalogue_define_trait(struct catalogue *c, struct bytes name, struct bytes text,
+                                       const struct schema *schema, struct catalogue **out,
+                                       struct error *err);
+enum error_code catalogue_remove_trait(struct catalogue *c, struct bytes name,
+                                       struct catalogue **out, struct error *err);
 
-/* Reparses all segments with another schema, and keeps that schema. ERR_CONFLICT names a segment
- * that would no longer fit. */
+/* Reparses all definitions with another schema, and keeps that schema. ERR_CONFLICT names one that
+ * would no longer fit. */
 enum error_code catalogue_take_schema(struct catalogue *c, struct schema_version *schema,
                                       struct catalogue **out, struct error *err);
 
@@ -102,6 +130,7 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
 
 struct catalogue_row {
     struct bytes name, text;
+    bool is_trait;
 };
 /* Rows in any order; keeps `own`, which may be NULL. The rules are RULES_OLDEST. The same errors as
  * catalogue_decode. */

@@ -10,5 +10,10 @@
 enum error_code catalogue_expand(const struct catalogue *c, struct bytes name,
                                  const struct schema *schema, struct arena *arena,
                                  struct bytes *out, struct error *err);
+/* The same for the text of a measure, which may name computed traits and saved segments. Also the
+ * errors of measure_parse and catalogue_check_measure. */
+enum error_code catalogue_expand_measure(const struct catalogue *c, struct bytes text,
+                                         const struct schema *schema, struct arena *arena,
+                                         struct bytes *out, struct error *err);
 
 #endif

@@ -78,8 +78,8 @@ static struct bytes FINDINGS[] = {{(const uint8_t *)"shard 1: odd", 12}};
 
 static uint32_t CARRYING[] = {1, 4};
 static struct segment_row SEGMENTS[] = {
-    {{(const uint8_t *)"a", 1}, {(const uint8_t *)"tag(a)", 6}, ERR_OK},
-    {{(const uint8_t *)"b", 1}, {(const uint8_t *)"gone = 1", 8}, ERR_UNKNOWN_NAME}};
+    {{(const uint8_t *)"a", 1}, {(const uint8_t *)"tag(a)", 6}, ERR_OK, {0}},
+    {{(const uint8_t *)"b", 1}, {(const uint8_t *)"gone = 1", 8}, ERR_UNKNOWN_NAME, {0}}};
 
 /* One row with a value of each kind; cut short when the cursor says so. */
 static struct response export_page(const struct request *q)

@@ -81,6 +81,7 @@ static inline struct command full_command(const struct fixture *f, enum command_
         .expr = B("tag(vip)"),
         .by = B("city"),
         .today = -19000,
+        .now = 1798329600,
         .cursor = UINT64_MAX - 1,
         .limit = COMMAND_LIMIT_MAX,
         .age_ms = 1000,

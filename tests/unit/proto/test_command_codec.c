@@ -30,6 +30,7 @@ static void assert_command(const struct command *a, const struct command *b)
     assert_bytes(a->expr, b->expr);
     assert_bytes(a->by, b->by);
     assert_int_equal(a->today, b->today);
+    assert_int_equal(a->now, b->now);
     assert_true(a->cursor == b->cursor);
     assert_int_equal(a->limit, b->limit);
     assert_int_equal(a->age_ms, b->age_ms);
@@ -148,13 +149,14 @@ static void test_command_required_fields(void **state)
             refuse(f, c, "too many identities for its type");
         c = full_command(f, t);
         c.expr = c.by = (struct bytes){0};
-        bool wants_expr = t == COMMAND_SEGMENT_DEFINE || t == COMMAND_ROWS ||
-                          (t >= COMMAND_COUNT && t <= COMMAND_BREAKDOWN);
+        bool wants_expr = t == COMMAND_SEGMENT_DEFINE || t == COMMAND_TRAIT_DEFINE ||
+                          t == COMMAND_ROWS || (t >= COMMAND_COUNT && t <= COMMAND_BREAKDOWN);
         if (wants_expr)
             refuse(f, c, "missing expr");
         else
             assert_int_equal(decode_one(f, &c, &got, NULL), ERR_OK);
-        bool changes = t == COMMAND_SEGMENT_DEFINE || t == COMMAND_SEGMENT_DROP;
+        bool changes = t == COMMAND_SEGMENT_DEFINE || t == COMMAND_SEGMENT_DROP ||
+                       t == COMMAND_TRAIT_DEFINE || t == COMMAND_TRAIT_DROP;
         c = full_command(f, t);
         c.name = (struct bytes){0};
         if (changes || t == COMMAND_WATCH_START || t == COMMAND_WATCH_STOP || command_is_watch(t))

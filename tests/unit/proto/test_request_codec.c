@@ -22,8 +22,8 @@ static struct response full_response(void)
                                              15,
                                              16,
                                              {17, -18, 19}};
-    static struct segment_row segments[] = {{B("s"), B("tag(a)"), ERR_OK},
-                                            {B("t"), B("tag(b)"), ERR_UNKNOWN_NAME}};
+    static struct segment_row segments[] = {{B("s"), B("tag(a)"), ERR_OK, B("text")},
+                                            {B("t"), B("tag(b)"), ERR_UNKNOWN_NAME, {0}}};
     static struct explain_row terms[] = {{B("tag(a)"), 1, B("set"), 2, 3, 4, 5, 6, 7, 8}};
     static struct explain_shard explain[] = {{UINT16_MAX, 1, 2, 3, terms, 1}, {0}};
     static uint32_t carrying[] = {0, UINT16_MAX};

@@ -81,6 +81,7 @@ struct gather_start {
     shard_id fetch_from; /* the shard to fetch the catalogue from; 0 if there is a request */
     shard_id n_shards;
     int32_t today;
+    int64_t now;      /* as in struct moment */
     uint64_t listing; /* LIST, EXPORT: its random number; 0: each page shows the current members */
     msec_t deadline_ms; /* monotonic */
 };

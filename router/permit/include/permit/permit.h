@@ -28,10 +28,17 @@ struct permit_view {
     const struct grant *grant;
     const struct catalogue *catalogue;        /* NULL: no saved segment is visible */
     uint8_t verdicts[CATALOGUE_SEGMENTS_MAX]; /* by entry, so that each is walked once */
+    uint8_t trait_verdicts[CATALOGUE_TRAITS_MAX];
+    bool has_named_hidden; /* a text that was parsed in permit_scope */
 };
-/* Every term must be visible, also in the saved segments that the expression leads to. */
+/* Every term must be visible, also in the saved segments and computed traits that it leads to. */
 enum error_code permit_expr(struct permit_view *v, const struct expr *e, struct error *err);
+enum error_code permit_measure(struct permit_view *v, const struct measure *m, struct error *err);
 bool permit_segment(struct permit_view *v, struct bytes name);
+bool permit_trait(struct permit_view *v, struct bytes name); /* a computed one */
+/* catalogue_scope for the key's texts. It borrows `v`. A computed trait that the key may not see is
+ * unknown in it, so that no error tells its type or its values. */
+struct expr_scope permit_scope(struct permit_view *v, const struct schema *fallback);
 
 /* The number of a listing at the shards. A client can forge the number in its cursor, so each grant
  * gets a range of its own: a key cannot page through a listing that another made by hidden data. */
