@@ -142,6 +142,7 @@ static void read_lines(struct events_reading *r, struct config_node key, struct 
     *e = (struct schema_event){.name = name_of_lines(key, parent->name),
                                .counted = true,
                                .keep_days = parent->keep_days,
+                               .history_days = parent->history_days,
                                .parent = parent->id};
     parent->lines = e->id = config_names_add(&r->events, key, e->name, false);
     refuse_reserved(config_get(n, "fields"), RESERVED, "lines");

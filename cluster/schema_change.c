@@ -294,7 +294,8 @@ static void compare_event(const struct comparing *c, const struct schema_event *
                           const struct schema_event *now)
 {
     compare_fields(c, was, now);
-    compare_history(c, was, now);
+    if (!now->parent)
+        compare_history(c, was, now);
     if (now->keep_days > was->keep_days && !now->parent)
         say(c, SCHEMA_CHANGES,
             "event %s: kept for %u days, not %u. Days beyond the old limit may be incomplete.",

@@ -58,8 +58,8 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
         metric_drop_chunk(&c->mem, &t->lots, chunk, gone);
     }
     for (size_t i = 0; i < c->schema->n_events; i++) {
-        column_drop_chunk(&c->mem, &c->events[i].first, chunk, gone);
-        column_drop_chunk(&c->mem, &c->events[i].last, chunk, gone);
+        for (uint32_t k = 0; k < EVENT_COLUMNS; k++)
+            column_drop_chunk(&c->mem, event_column(&c->events[i], k), chunk, gone);
         metric_drop_chunk(&c->mem, &c->events[i].metric, chunk, gone);
     }
     windows_clean_chunk(&c->windows, chunk, gone);
@@ -209,13 +209,33 @@ static void apply_value(struct core *c, const struct index_op *op, uint32_t ordi
         apply_single(c, t, op->text, ordinal, op->on);
 }
 
-static void apply_number(struct core *c, struct column *column, const struct index_op *op,
-                         uint32_t ordinal)
+static void apply_number(struct core *c, struct column *column, uint32_t ordinal, bool exists,
+                         int64_t number)
 {
-    if (op->on)
-        column_put(&c->mem, column, ordinal, op->number);
+    if (exists)
+        column_put(&c->mem, column, ordinal, number);
     else
         (void)column_drop(&c->mem, column, ordinal);
+}
+
+static void apply_end(struct core *c, const struct index_op *op, uint32_t ordinal)
+{
+    struct event_index *e = core_event(c, op->name);
+    bool is_first = op->kind == INDEX_FIRST;
+    if (!e)
+        return;
+    apply_number(c, is_first ? &e->first : &e->last, ordinal, op->on, op->number);
+    apply_number(c, is_first ? &e->first_second : &e->last_second, ordinal,
+                 op->on && op->second != 0, op->second);
+}
+
+static void apply_total(struct core *c, const struct index_op *op, uint32_t ordinal)
+{
+    struct event_index *e = core_event(c, op->name);
+    int sum = e && op->field ? core_sum_column(e, op->field) : -1;
+    if (e && (op->field == 0 || sum >= 0))
+        apply_number(c, op->field ? &e->sums[sum] : &e->count, ordinal, op->number != 0,
+                     op->number);
 }
 
 static void apply_event(struct core *c, const struct index_op *op, uint32_t ordinal)
@@ -225,25 +245,29 @@ static void apply_event(struct core *c, const struct index_op *op, uint32_t ordi
         return;
     struct metric *x = &e->metric;
     uint32_t tuple[EVENT_FIELDS_MAX] = {0};
-    int64_t sums[EVENT_FIELDS_MAX] = {0};
+    struct metric_row row = {.count = op->event->count};
+    uint32_t lacks = (1u << x->n_sums) - 1;
     for (size_t i = 0; i < e->schema->n_fields; i++) {
         if (!op->event->fields[i].present)
             continue;
-        if (x->enum_of[i] >= 0)
+        if (x->enum_of[i] >= 0) {
             tuple[x->enum_of[i]] =
                 1 + dict_find_or_add(&c->mem, &x->values[x->enum_of[i]], op->event->fields[i].text);
-        else if (x->sum_of[i] >= 0)
-            sums[x->sum_of[i]] = op->event->fields[i].sum;
+        } else if (x->sum_of[i] >= 0) {
+            row.sums[x->sum_of[i]] = op->event->fields[i].sum;
+            lacks &= ~(1u << x->sum_of[i]);
+        }
     }
-    uint32_t combo = metric_combo_of(&c->mem, x, tuple);
-    metric_add(&c->mem, x, ordinal, op->event->day, combo, op->event->count, sums);
-    windows_add(&c->mem, &c->windows, x, ordinal, op->event->day, op->event->count, sums);
+    row.combo = metric_combo_of(&c->mem, x, tuple);
+    if (x->has_singles && row.count != 0)
+        row.detail = metric_detail_of(op->event->day, op->event->second, lacks);
+    metric_add(&c->mem, x, ordinal, op->event->day, &row);
+    windows_add(&c->mem, &c->windows, x, ordinal, op->event->day, row.count, row.sums);
 }
 
 static void apply_to_member(struct core *c, const struct index_op *op, uint32_t ordinal)
 {
     struct trait_index *t;
-    struct event_index *e;
     struct set *s;
     switch (op->kind) {
     case INDEX_TAG:
@@ -265,13 +289,14 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     case INDEX_NUMBER:
         t = core_trait(c, op->name);
         if (t && !trait_is_text(t->schema->type))
-            apply_number(c, &t->column, op, ordinal);
+            apply_number(c, &t->column, ordinal, op->on, op->number);
         return;
     case INDEX_FIRST:
     case INDEX_LAST:
-        e = core_event(c, op->name);
-        if (e)
-            apply_number(c, op->kind == INDEX_FIRST ? &e->first : &e->last, op, ordinal);
+        apply_end(c, op, ordinal);
+        return;
+    case INDEX_TOTAL:
+        apply_total(c, op, ordinal);
         return;
     case INDEX_EVENT:
         apply_event(c, op, ordinal);
@@ -295,7 +320,6 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     case INDEX_LAPSE:
     case INDEX_CAUSE:
     case INDEX_LEAVING:
-    case INDEX_TOTAL:
         return;
     }
 }

@@ -5,13 +5,15 @@ enum {
     HEAD_ON = 32,
     HEAD_EVENT = 64,
     HEAD_MEMBER = 128,
+    HEAD_FIELD = HEAD_ON, /* these two in a total */
+    HEAD_SAME_NAME = HEAD_EVENT,
     KEEP_BYTES = 1 << 20,
     WATCHES_A_CHANGE = 4, /* these two cost about as much as one change */
     ROWS_A_CHANGE = 400,
     BATCH = 32, /* changes whose members are prefetched together */
 };
 
-_Static_assert((int)INDEX_GUEST < (int)CHANGE_END_ENTRY, "the kinds share five bits");
+_Static_assert((int)INDEX_TOTAL < (int)CHANGE_END_ENTRY, "the kinds share five bits");
 _Static_assert(EVENT_FIELDS_MAX <= 8, "one byte says which fields are present");
 
 static void apply_watches(struct core *c, struct bytes text)
@@ -81,19 +83,53 @@ static void put_event(struct buf *b, const struct index_event *e)
     }
 }
 
+static void put_head(struct changes *list, const struct index_op *op, unsigned flags)
+{
+    bool has_member = op->member != list->member;
+    buf_put_u8(&list->bytes,
+               (uint8_t)((unsigned)op->kind | flags | (has_member ? HEAD_MEMBER : 0U)));
+    if (has_member)
+        buf_put_u64(&list->bytes, op->member);
+    list->member = op->member;
+    list->name = op->name;
+}
+
+/* Each event brings some, so they are short. */
+static void put_total(struct changes *list, const struct index_op *op)
+{
+    bool is_same = op->name == list->name;
+    put_head(list, op, (op->field ? HEAD_FIELD : 0U) | (is_same ? HEAD_SAME_NAME : 0U));
+    if (!is_same)
+        buf_put_u32(&list->bytes, op->name);
+    if (op->field)
+        buf_put_u32(&list->bytes, op->field);
+    buf_put_zigzag(&list->bytes, op->number);
+}
+
+static bool is_end(const struct index_op *op)
+{
+    return op->kind == INDEX_FIRST || op->kind == INDEX_LAST;
+}
+
+/* A second takes the place of an event's number, and of the text of a first or last. */
 void changes_put(struct changes *list, const struct index_op *op)
 {
     struct buf *b = &list->bytes;
     bool has_event = (op->kind == INDEX_EVENT || op->kind == INDEX_LOT) && op->event;
-    bool has_member = op->member != list->member;
-    buf_put_u8(b, (uint8_t)((unsigned)op->kind | (op->on ? HEAD_ON : 0U) |
-                            (has_event ? HEAD_EVENT : 0U) | (has_member ? HEAD_MEMBER : 0U)));
-    if (has_member)
-        buf_put_u64(b, op->member);
-    list->member = op->member;
+    if (op->kind == INDEX_TOTAL) {
+        put_total(list, op);
+        return;
+    }
+    put_head(list, op, (op->on ? HEAD_ON : 0U) | (has_event ? HEAD_EVENT : 0U));
     buf_put_u32(b, op->name);
-    buf_put_zigzag(b, op->number);
-    buf_put_bytes(b, op->text);
+    if (op->kind == INDEX_EVENT && has_event)
+        buf_put_zigzag(b, metric_detail_of(op->event->day, op->event->second, 0));
+    else
+        buf_put_zigzag(b, op->number);
+    if (is_end(op))
+        buf_put_zigzag(b, op->second);
+    else
+        buf_put_bytes(b, op->text);
     if (has_event)
         put_event(b, op->event);
     if (op->kind == INDEX_CROSSED) {
@@ -109,6 +145,7 @@ void changes_clear(struct changes *list)
         buf_free(&list->bytes);
     buf_reset(&list->bytes);
     list->member = 0;
+    list->name = 0;
 }
 
 /* --- decoding --- */
@@ -116,6 +153,7 @@ void changes_clear(struct changes *list)
 struct decoder {
     struct reader r;
     one_id member;
+    name_id name;
 };
 
 struct change {
@@ -137,6 +175,15 @@ static void get_event(struct reader *r, struct index_event *e)
     }
 }
 
+static void get_total(struct decoder *d, uint8_t head, struct index_op *op)
+{
+    if (!(head & HEAD_SAME_NAME))
+        d->name = reader_u32(&d->r);
+    *op = (struct index_op){.kind = INDEX_TOTAL, .member = d->member, .name = d->name};
+    op->field = head & HEAD_FIELD ? reader_u32(&d->r) : 0;
+    op->number = reader_zigzag(&d->r);
+}
+
 /* False: the list has ended, or does not decode. */
 static bool next_change(struct decoder *d, struct change *out)
 {
@@ -148,14 +195,22 @@ static bool next_change(struct decoder *d, struct change *out)
     if (head & HEAD_MEMBER)
         d->member = reader_u64(r);
     op->kind = (enum index_op_kind)(head & HEAD_KIND);
+    if (op->kind == INDEX_TOTAL) {
+        get_total(d, head, op);
+        return r->ok;
+    }
     op->on = head & HEAD_ON;
     op->member = d->member;
-    op->name = reader_u32(r);
+    op->name = d->name = reader_u32(r);
     op->number = reader_zigzag(r);
-    op->text = reader_bytes(r);
+    op->second = is_end(op) ? reader_zigzag(r) : 0;
+    op->text = is_end(op) ? bytes_of(NULL, 0) : reader_bytes(r);
     op->event = head & HEAD_EVENT ? &out->event : NULL;
-    if (op->event)
+    if (op->event) {
         get_event(r, &out->event);
+        out->event.second =
+            op->kind == INDEX_EVENT ? metric_second_of(out->event.day, (uint32_t)op->number) : 0;
+    }
     if (op->kind == INDEX_CROSSED) {
         op->crossings.begun = reader_varint(r);
         op->crossings.open = reader_zigzag(r);

@@ -18,6 +18,7 @@ enum {
 struct changes {
     struct buf bytes;
     one_id member; /* of the last change */
+    name_id name;
 };
 
 void change_apply(struct core *c, const struct index_op *op);

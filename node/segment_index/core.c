@@ -15,8 +15,15 @@ static void open_columns(struct core *c, const struct schema *schema)
     }
     for (size_t i = 0; i < schema->n_events; i++) {
         c->events[i].schema = &schema->events[i];
-        metric_init(&c->events[i].metric, &schema->events[i]);
+        metric_init(&c->events[i].metric, &schema->events[i], schema->events[i].history_days > 0);
     }
+}
+
+void core_close_event(struct mem *m, struct event_index *e)
+{
+    for (uint32_t i = 0; i < EVENT_COLUMNS; i++)
+        column_close(m, event_column(e, i));
+    metric_close(m, &e->metric);
 }
 
 /* `m` counts their memory. */
@@ -30,11 +37,8 @@ static void close_columns(struct core *c, struct mem *m)
         column_close(m, &c->traits[i].column);
         metric_close(m, &c->traits[i].lots);
     }
-    for (size_t i = 0; i < s->n_events; i++) {
-        column_close(m, &c->events[i].first);
-        column_close(m, &c->events[i].last);
-        metric_close(m, &c->events[i].metric);
-    }
+    for (size_t i = 0; i < s->n_events; i++)
+        core_close_event(m, &c->events[i]);
     (void)mem_resize(m, c->namespaces, s->n_namespaces * sizeof *c->namespaces, 0);
     (void)mem_resize(m, c->traits, s->n_traits * sizeof *c->traits, 0);
     (void)mem_resize(m, c->events, s->n_events * sizeof *c->events, 0);
@@ -86,7 +90,7 @@ static void move_columns(const struct core *from, struct core *to)
             to->events[i] = *old;
             to->events[i].schema = to->events[i].metric.event = &to->schema->events[i];
             *old = (struct event_index){.schema = old->schema};
-            metric_init(&old->metric, old->schema);
+            metric_init(&old->metric, old->schema, false);
         }
     }
 }
@@ -179,8 +183,7 @@ void core_expire(struct core *c, int32_t today)
     }
 }
 
-/* The sum column of a field, or -1. */
-static int sum_column_of(const struct event_index *e, name_id field)
+int core_sum_column(const struct event_index *e, name_id field)
 {
     size_t k = 0;
     while (k < e->schema->n_fields && e->schema->fields[k].id != field)
@@ -194,7 +197,7 @@ void core_set_windows(struct core *c, const struct index_window *windows, size_t
     uint32_t known = 0;
     for (size_t i = 0; i < n && known < INDEX_WINDOWS_MAX; i++) {
         const struct event_index *e = core_event(c, windows[i].event);
-        int sum = e ? sum_column_of(e, windows[i].field) : -1;
+        int sum = e ? core_sum_column(e, windows[i].field) : -1;
         if (e && (windows[i].field == 0 || sum >= 0))
             wanted[known++] =
                 (struct window){.metric = &e->metric, .sum = sum, .days = windows[i].days};

@@ -34,6 +34,16 @@ struct event_index {
     bool is_refilling;
 };
 
+enum { EVENT_COLUMNS = 5 + EVENT_FIELDS_MAX };
+/* Each of its columns, by a number below EVENT_COLUMNS. Files store these numbers. */
+static inline struct column *event_column(struct event_index *e, uint32_t i)
+{
+    struct column *const named[] = {&e->last, &e->first, &e->last_second, &e->first_second,
+                                    &e->count};
+    return i < EVENT_COLUMNS - EVENT_FIELDS_MAX ? named[i]
+                                                : &e->sums[i - (EVENT_COLUMNS - EVENT_FIELDS_MAX)];
+}
+
 struct core {
     const struct schema *schema;
     struct mem mem;
@@ -77,6 +87,11 @@ void core_set_windows(struct core *c, const struct index_window *windows, size_t
 void core_clean_chunk(struct core *c, uint32_t chunk);
 /* See index_scrub. */
 enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force);
+
+/* Frees the event's columns and metric. */
+void core_close_event(struct mem *m, struct event_index *e);
+/* The sum column of a field, or -1. */
+int core_sum_column(const struct event_index *e, name_id field);
 
 /* The last-seen days of a channel; empty if the channel is new. */
 struct recency *core_ensure_seen(struct core *c, uint32_t channel);

@@ -3,7 +3,8 @@
 #include <base/hash.h>
 
 /* The digest is a sum of hashes of (member, name, value), so order does not matter. Metric hashes
- * are weighted by their counts and sums, so the split into rows does not matter either. */
+ * are weighted by their counts and sums, so the split into rows does not matter either. A single
+ * event of the history is hashed with its second and its numbers. */
 
 static uint64_t mix(uint64_t a, uint64_t b)
 {
@@ -98,6 +99,7 @@ static uint64_t digest_block(const struct core *c, const struct metric *x, uint3
                              const struct metric_block *b, uint64_t family)
 {
     uint64_t sum = 0, day = mix(family, (uint64_t)(int64_t)b->day);
+    int64_t single_from = (int64_t)x->kept_from + x->event->keep_days - x->event->history_days;
     for (uint32_t i = 0; i < b->n; i++) {
         struct metric_row row = {0};
         metric_block_row(b, i, &row);
@@ -106,6 +108,11 @@ static uint64_t digest_block(const struct core *c, const struct metric *x, uint3
             continue;
         uint64_t h = mix(mix(day, digest_combo(x, metric_combo_below(b, i, x->combos.n))),
                          ids_member(&c->ids, ordinal));
+        if (row.detail != 0 && b->day >= single_from) {
+            h = mix(h, row.detail);
+            for (uint32_t k = 0; k < x->n_sums; k++)
+                h = mix(h, (uint64_t)metric_number_at(b, k, i));
+        }
         sum += h * (uint64_t)(int64_t)row.count;
         for (uint32_t k = 0; k < x->n_sums; k++)
             sum += mix(h, k) * (uint64_t)row.sums[k];
@@ -141,10 +148,12 @@ static uint64_t digest_core(const struct core *c)
         sum += digest_metric(c, &t->lots, mix(20, t->schema->id));
     }
     for (size_t i = 0; i < s->n_events; i++) {
-        const struct event_index *e = &c->events[i];
+        struct event_index *e = &c->events[i];
         sum += digest_column(c, &e->last, NULL, mix(7, e->schema->id));
         sum += digest_metric(c, &e->metric, mix(8, e->schema->id));
         sum += digest_column(c, &e->first, NULL, mix(9, e->schema->id));
+        for (uint32_t k = 2; k < EVENT_COLUMNS; k++)
+            sum += digest_column(c, event_column(e, k), NULL, mix(30 + k, e->schema->id));
     }
     return sum;
 }

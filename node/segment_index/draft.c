@@ -155,8 +155,8 @@ static void save_namespaces(struct saver *s)
     }
 }
 
-static void save_column_chunk(struct saver *s, enum column_family family, uint32_t place,
-                              uint32_t chunk, const struct column_chunk *c)
+static void save_column_chunk(struct saver *s, uint32_t family, uint32_t place, uint32_t chunk,
+                              const struct column_chunk *c)
 {
     buf_put_u8(&s->part, (uint8_t)family);
     buf_put_u32(&s->part, place);
@@ -169,7 +169,7 @@ static void save_column_chunk(struct saver *s, enum column_family family, uint32
     end_part(s, PART_COLUMN);
 }
 
-static void save_column(struct saver *s, enum column_family family, uint32_t place,
+static void save_column(struct saver *s, uint32_t family, uint32_t place,
                         const struct column *column)
 {
     for (uint32_t i = 0; i < column->n_chunks; i++) {
@@ -227,8 +227,8 @@ static void save_columns(struct saver *s)
             save_column(s, COLUMN_TRAIT, i, &t->column);
     }
     for (uint32_t i = 0; i < schema->n_events; i++) {
-        save_column(s, COLUMN_FIRST, i, &s->core->events[i].first);
-        save_column(s, COLUMN_LAST, i, &s->core->events[i].last);
+        for (uint32_t k = 0; k < EVENT_COLUMNS; k++)
+            save_column(s, COLUMN_EVENT + k, i, event_column(&s->core->events[i], k));
     }
 }
 

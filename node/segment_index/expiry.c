@@ -6,14 +6,15 @@ void expiry_init(struct metric *lots)
 {
     static const struct schema_event ONE_SUM = {.fields = {{.type = FIELD_NUMBER, .summed = true}},
                                                 .n_fields = 1};
-    metric_init(lots, &ONE_SUM);
+    metric_init(lots, &ONE_SUM, false);
 }
 
 void expiry_add(struct core *c, const struct index_op *op, uint32_t ordinal)
 {
     struct trait_index *t = core_trait(c, op->name);
     if (t && t->schema->type == TRAIT_COUNTER && op->event)
-        metric_add(&c->mem, &t->lots, ordinal, op->event->day, 0, 0, &op->number);
+        metric_add(&c->mem, &t->lots, ordinal, op->event->day,
+                   &(struct metric_row){.sums = {op->number}});
 }
 
 static void lapse_block(struct mem *m, struct column *balances, uint32_t chunk,

@@ -38,7 +38,7 @@ enum { FILE_HAS_DEAD = 1, FILE_HAS_AWAY = 2 };
 #define FILE_FREE_COMBO UINT32_MAX
 
 enum dict_family { DICT_TAGS, DICT_CHANNELS, DICT_TRAIT };
-enum column_family { COLUMN_TRAIT, COLUMN_LAST, COLUMN_FIRST };
+enum column_family { COLUMN_TRAIT, COLUMN_EVENT /* plus the number for event_column */ };
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
                "the file holds arrays as they lie in RAM");

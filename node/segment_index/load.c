@@ -182,10 +182,9 @@ static struct column *column_of(const struct loader *l, uint8_t family, uint32_t
 {
     if (family == COLUMN_TRAIT && place < l->core->schema->n_traits)
         return &l->core->traits[place].column;
-    if (family == COLUMN_FIRST && place < l->core->schema->n_events)
-        return &l->core->events[place].first;
-    if (family == COLUMN_LAST && place < l->core->schema->n_events)
-        return &l->core->events[place].last;
+    if (family >= COLUMN_EVENT && family < COLUMN_EVENT + EVENT_COLUMNS &&
+        place < l->core->schema->n_events)
+        return event_column(&l->core->events[place], (uint32_t)family - COLUMN_EVENT);
     return NULL;
 }
 

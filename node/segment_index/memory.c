@@ -95,8 +95,8 @@ void index_get_memory(const struct index *ix, struct index_memory *out)
         add_metric(&c->traits[i].lots, out);
     }
     for (size_t i = 0; i < c->schema->n_events; i++) {
-        add_column(&c->events[i].first, out);
-        add_column(&c->events[i].last, out);
+        for (uint32_t k = 0; k < EVENT_COLUMNS; k++)
+            add_column(event_column(&c->events[i], k), out);
         add_metric(&c->events[i].metric, out);
     }
     add_windows(&c->windows, out);

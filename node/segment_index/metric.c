@@ -1,21 +1,26 @@
 #include "metric.h"
 
 #include <base/hash.h>
+#include <base/wide.h>
 
 #include <stdlib.h>
 #include <string.h>
 
 enum { METRIC_MERGE_MIN = 256 };
 
-void metric_init(struct metric *x, const struct schema_event *event)
+void metric_init(struct metric *x, const struct schema_event *event, bool has_singles)
 {
-    *x = (struct metric){.event = event, .kept_from = INT32_MIN};
+    *x = (struct metric){.event = event, .kept_from = INT32_MIN, .has_singles = has_singles};
     for (size_t i = 0; i < EVENT_FIELDS_MAX; i++)
         x->enum_of[i] = x->sum_of[i] = -1;
     for (size_t i = 0; i < event->n_fields; i++) {
         if (event->fields[i].type == FIELD_ENUM)
             x->enum_of[i] = (int8_t)x->n_enums++;
         else if (event->fields[i].summed)
+            x->sum_of[i] = (int8_t)x->n_sums++;
+    }
+    for (size_t i = 0; i < event->n_fields && has_singles; i++) {
+        if (x->enum_of[i] < 0 && x->sum_of[i] < 0)
             x->sum_of[i] = (int8_t)x->n_sums++;
     }
 }
@@ -38,7 +43,7 @@ const uint8_t *metric_sum_column(const struct metric_block *b, uint32_t i)
 
 size_t metric_block_bytes(const struct metric_block *b, uint32_t cap)
 {
-    size_t row = 2u + b->combo_width + b->count_width;
+    size_t row = 2u + b->combo_width + b->count_width + b->detail_width;
     for (uint32_t i = 0; i < b->n_sums; i++)
         row += metric_sum_width(b, i);
     return row * cap;
@@ -57,6 +62,7 @@ void metric_block_row(const struct metric_block *b, uint32_t i, struct metric_ro
     out->low = metric_positions(b)[i];
     out->combo = metric_combo_at(b, i);
     out->count = metric_count_at(b, i);
+    out->detail = metric_detail_at(b, i);
     for (uint32_t k = 0; k < b->n_sums; k++)
         out->sums[k] = metric_sum_at(b, k, i);
 }
@@ -91,6 +97,8 @@ static void block_store(struct metric_block *b, uint32_t i, const struct metric_
             ((int32_t *)(void *)p)[at] = (int32_t)(row->sums[k] / METRIC_CENT);
         p += (size_t)b->cap * metric_sum_width(b, k);
     }
+    for (uint32_t k = 0; k < b->detail_width; k++)
+        p[at * b->detail_width + k] = (uint8_t)(row->detail >> 8 * k);
 }
 
 /* The widths needed for the rows of `b` and the new row. */
@@ -105,6 +113,8 @@ static struct metric_block widths_for(const struct metric_block *b, const struct
         w.combo_width = combo;
     if (row->count < INT8_MIN || row->count > INT8_MAX)
         w.count_width = 4;
+    if (row->detail != 0 && w.detail_width < 4)
+        w.detail_width = row->detail >> 24 ? 4 : 3;
     for (uint32_t k = 0; k < b->n_sums; k++) {
         int64_t cents = row->sums[k] / METRIC_CENT;
         if (row->sums[k] % METRIC_CENT != 0 || cents < INT32_MIN || cents > INT32_MAX)
@@ -116,7 +126,7 @@ static struct metric_block widths_for(const struct metric_block *b, const struct
 static bool same_widths(const struct metric_block *a, const struct metric_block *b)
 {
     return a->combo_width == b->combo_width && a->count_width == b->count_width &&
-           a->wide_sums == b->wide_sums;
+           a->wide_sums == b->wide_sums && a->detail_width == b->detail_width;
 }
 
 void metric_block_close(struct mem *m, struct metric_block *b)
@@ -129,10 +139,11 @@ void metric_block_close(struct mem *m, struct metric_block *b)
 /* Appends all rows of a block with the same widths. */
 static void copy_columns(struct metric_block *to, const struct metric_block *from)
 {
-    size_t widths[3 + EVENT_FIELDS_MAX] = {2, to->combo_width, to->count_width}, before = 0;
+    size_t widths[4 + EVENT_FIELDS_MAX] = {2, to->combo_width, to->count_width}, before = 0;
     for (uint32_t k = 0; k < to->n_sums; k++)
         widths[3 + k] = metric_sum_width(to, k);
-    for (uint32_t k = 0; k < 3u + to->n_sums && from->n > 0; before += widths[k++])
+    widths[3 + to->n_sums] = to->detail_width;
+    for (uint32_t k = 0; k < 4u + to->n_sums && from->n > 0; before += widths[k++])
         memcpy(to->data + before * to->cap + widths[k] * to->n, from->data + before * from->cap,
                widths[k] * from->n);
     to->n += from->n;
@@ -175,6 +186,7 @@ struct metric_block metric_blocks_join(struct mem *m, const struct metric_block 
         to.combo_width = b->combo_width > to.combo_width ? b->combo_width : to.combo_width;
         to.count_width = b->count_width > to.count_width ? b->count_width : to.count_width;
         to.wide_sums |= b->wide_sums;
+        to.detail_width = b->detail_width > to.detail_width ? b->detail_width : to.detail_width;
     }
     to.cap = mem_grow_cap(0, rows);
     to.data = mem_resize(m, NULL, 0, metric_block_bytes(&to, to.cap));
@@ -193,15 +205,37 @@ void metric_block_push(struct mem *m, struct metric_block *b, const struct metri
 
 struct sort_key {
     uint64_t key;
+    uint32_t event; /* a hash of a single event; 0: bulk */
     uint32_t row;
 };
+
+static struct sort_key sort_key_of(const struct metric_block *b, uint32_t i)
+{
+    uint64_t hash = metric_detail_at(b, i);
+    for (uint32_t k = 0; k < b->n_sums && hash != 0; k++)
+        hash = hash_u64(hash) ^ (uint64_t)metric_number_at(b, k, i);
+    return (struct sort_key){.key = (uint64_t)metric_positions(b)[i] << 32 | metric_combo_at(b, i),
+                             .event = hash ? (uint32_t)hash_u64(hash) : 0,
+                             .row = i};
+}
 
 static int compare_keys(const void *a, const void *b)
 {
     const struct sort_key *x = a, *y = b;
     if (x->key != y->key)
         return x->key < y->key ? -1 : 1;
+    if (x->event != y->event)
+        return x->event < y->event ? -1 : 1;
     return x->row < y->row ? -1 : x->row > y->row;
+}
+
+/* Are both bulk, or of equal events? Both are of one member and combination. */
+static bool rows_are_alike(const struct metric_row *a, const struct metric_row *b, uint32_t n_sums)
+{
+    bool same = a->detail == b->detail;
+    for (uint32_t k = 0; k < n_sums && same && a->detail != 0; k++)
+        same = (wide_t)a->sums[k] * b->count == (wide_t)b->sums[k] * a->count;
+    return same;
 }
 
 /* Adds `from` to `into`. On overflow returns false and changes nothing. */
@@ -229,15 +263,14 @@ void metric_block_merge(struct mem *m, struct metric_block *b)
 {
     struct sort_key *keys = mem_resize(m, NULL, 0, b->n * sizeof *keys);
     for (uint32_t i = 0; i < b->n; i++)
-        keys[i] =
-            (struct sort_key){(uint64_t)metric_positions(b)[i] << 32 | metric_combo_at(b, i), i};
+        keys[i] = sort_key_of(b, i);
     qsort(keys, b->n, sizeof *keys, compare_keys);
     struct metric_block to = {.day = b->day, .n_sums = b->n_sums, .count_width = 1};
     struct metric_row row = {0}, next = {0};
     for (uint32_t i = 0; i < b->n; i++) {
         metric_block_row(b, keys[i].row, &next);
         bool same = i > 0 && keys[i].key == keys[i - 1].key;
-        if (same && row_join(&row, &next, b->n_sums))
+        if (same && rows_are_alike(&row, &next, b->n_sums) && row_join(&row, &next, b->n_sums))
             continue;
         if (i > 0 && !row_is_zero(&row, b->n_sums))
             metric_block_push(m, &to, &row);
@@ -304,16 +337,20 @@ struct metric_block *metric_block_at(struct mem *m, struct metric *x, uint32_t c
     return b;
 }
 
-void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, uint32_t combo,
-                int32_t count, const int64_t *sums)
+uint32_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks)
 {
-    if (day < x->kept_from)
-        return;
-    struct metric_row row = {.low = (uint16_t)low_of(ordinal), .combo = combo, .count = count};
-    memcpy(row.sums, sums, x->n_sums * sizeof *sums);
-    if (row_is_zero(&row, x->n_sums))
-        return;
-    block_append(m, metric_block_at(m, x, chunk_of(ordinal), day), &row);
+    int64_t from = ((int64_t)day - 1) * METRIC_DAY_SECONDS;
+    if (second == 0 || second <= from || second > from + METRIC_SECOND_MASK)
+        return 0;
+    return (uint32_t)(second - from) | lacks << METRIC_SECOND_BITS;
+}
+
+void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,
+                struct metric_row *row)
+{
+    row->low = (uint16_t)low_of(ordinal);
+    if (day >= x->kept_from && !row_is_zero(row, x->n_sums))
+        block_append(m, metric_block_at(m, x, chunk_of(ordinal), day), row);
 }
 
 static void chunk_drop_blocks(struct mem *m, struct metric_chunk *c, uint32_t n)

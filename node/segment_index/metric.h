@@ -2,7 +2,12 @@
  * is one addition: position, combination of enum values, count, and a sum per summed field. A
  * correction is a row with negative numbers. Rows of one member and combination are merged when a
  * block grows, and when one with corrections is saved. A day's saved rows are a further block, in a
- * mapped file (metric_saved.h). */
+ * mapped file (metric_saved.h).
+ *
+ * A metric may keep single events. A row with a second then stands for |count| equal events, each
+ * with the numbers sum / count, and is merged only with its equals. A row without one is bulk: a
+ * sum of unknown events, which has no part in a minimum, a condition on a number or a window in
+ * hours. */
 #ifndef SEGMENT_INDEX_METRIC_H
 #define SEGMENT_INDEX_METRIC_H
 
@@ -13,6 +18,11 @@
 
 enum { METRIC_CENT = 10000 }; /* a sum column of 4 bytes counts hundredths */
 
+/* A row's detail is 0 for bulk. Else its low bits are the event's second, counted from the UTC day
+ * before the block's, and above them bit i says that the event lacks the number of sum column i. */
+enum { METRIC_SECOND_BITS = 18, METRIC_SECOND_MASK = (1 << METRIC_SECOND_BITS) - 1 };
+enum { METRIC_DAY_SECONDS = 86400 };
+
 /* The columns of a mapped block are not aligned. */
 typedef uint16_t loose_u16 __attribute__((aligned(1)));
 typedef uint32_t loose_u32 __attribute__((aligned(1)));
@@ -21,7 +31,7 @@ typedef int64_t loose_i64 __attribute__((aligned(1)));
 
 struct metric_block {
     union {
-        uint8_t *data; /* positions u16 | combinations | counts | sums, each `cap` long */
+        uint8_t *data; /* positions u16 | combinations | counts | sums | details, each `cap` long */
         const uint8_t *mapped;
     };
     const uint64_t *gone; /* the positions whose rows do not count; NULL unless it is mapped */
@@ -32,6 +42,7 @@ struct metric_block {
     uint8_t count_width; /* 1 or 4, signed */
     uint8_t wide_sums;   /* bit i: sum column i has 8 bytes of millionths, else 4 of hundredths */
     uint8_t n_sums;
+    uint8_t detail_width; /* 0 (all are bulk, as in a total), 3 or 4 */
     bool is_mapped;
     bool is_sealed; /* it takes no new rows */
 };
@@ -94,6 +105,9 @@ struct metric {
     struct metric_combos combos;
     struct metric_sweep sweep;
     int32_t kept_from; /* days before it were dropped and are ignored */
+    /* It keeps single events, and has a sum column for each number field, summed or not. Before
+     * the event's history_days, only the rows' sums mean anything: a rebuild makes them bulk. */
+    bool has_singles;
     struct metric_chunk *chunks;
     uint32_t n_chunks;
 };
@@ -102,10 +116,11 @@ struct metric_row {
     uint16_t low;
     uint32_t combo;
     int32_t count;
+    uint32_t detail;
     int64_t sums[EVENT_FIELDS_MAX];
 };
 
-void metric_init(struct metric *x, const struct schema_event *event);
+void metric_init(struct metric *x, const struct schema_event *event, bool has_singles);
 void metric_close(struct mem *m, struct metric *x);
 /* The field's index in the metric's event, -1 if unknown. */
 int metric_field_place(const struct metric *x, const struct schema_field *f);
@@ -117,8 +132,11 @@ void metric_reuse_combos(struct metric *x);
 /* Its number is given again after metric_reuse_combos. */
 void metric_free_combo(struct metric *x, uint32_t combo);
 void metric_rehash_combos(struct mem *m, struct metric *x, uint32_t n_slots);
-void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day, uint32_t combo,
-                int32_t count, const int64_t *sums);
+/* `lacks` has a bit for each sum column. 0: the second is not of that day in any time zone. */
+uint32_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks);
+/* The ordinal gives the row its position. */
+void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,
+                struct metric_row *row);
 /* Drops the days before `from`. */
 void metric_expire(struct mem *m, struct metric *x, int32_t from);
 /* Drops the rows of the positions in `gone`. */
@@ -146,8 +164,8 @@ uint64_t metric_chunk_bytes(const struct metric_chunk *c, bool is_mapped);
 struct metric_block metric_blocks_join(struct mem *m, const struct metric_block *blocks,
                                        uint32_t n);
 void metric_block_close(struct mem *m, struct metric_block *b);
-/* Joins the rows of one member and combination, and drops those that cancel out. The block is in
- * RAM and not empty. */
+/* Joins the bulk, and the equal events, of one member and combination, and drops the rows that
+ * cancel out. The block is in RAM and not empty. */
 void metric_block_merge(struct mem *m, struct metric_block *b);
 /* Appends a row to a block in RAM. */
 void metric_block_push(struct mem *m, struct metric_block *b, const struct metric_row *row);
@@ -207,6 +225,44 @@ static inline int32_t metric_count_at(const struct metric_block *b, uint32_t i)
 {
     const uint8_t *p = metric_count_column(b);
     return b->count_width == 1 ? (int8_t)p[i] : ((const loose_i32 *)(const void *)p)[i];
+}
+
+static inline const uint8_t *metric_detail_column(const struct metric_block *b)
+{
+    size_t before = 4u * (b->n_sums + (uint32_t)__builtin_popcount(b->wide_sums));
+    return metric_count_column(b) + (size_t)b->cap * (b->count_width + before);
+}
+static inline uint32_t metric_detail_at(const struct metric_block *b, uint32_t i)
+{
+    if (b->detail_width == 0)
+        return 0;
+    const uint8_t *p = metric_detail_column(b) + (size_t)i * b->detail_width;
+    uint32_t low = *(const loose_u16 *)(const void *)p | (uint32_t)p[2] << 16;
+    return b->detail_width == 3 ? low : low | (uint32_t)p[3] << 24;
+}
+/* Seconds since 1970; 0: the row is bulk. */
+static inline int64_t metric_second_of(int32_t day, uint32_t detail)
+{
+    return detail ? ((int64_t)day - 1) * METRIC_DAY_SECONDS + (detail & METRIC_SECOND_MASK) : 0;
+}
+static inline int64_t metric_second_at(const struct metric_block *b, uint32_t i)
+{
+    return metric_second_of(b->day, metric_detail_at(b, i));
+}
+/* Do the row's events have the number of this sum column? False for bulk. */
+static inline bool metric_has_number_at(const struct metric_block *b, uint32_t column, uint32_t i)
+{
+    uint32_t detail = metric_detail_at(b, i);
+    return detail != 0 && !(detail >> (METRIC_SECOND_BITS + column) & 1);
+}
+/* The number of each of the row's events, in millionths. Not for bulk. */
+static inline int64_t metric_number_at(const struct metric_block *b, uint32_t column, uint32_t i)
+{
+    int64_t sum = metric_sum_at(b, column, i);
+    int32_t count = metric_count_at(b, i);
+    if (count == -1)
+        return (int64_t)(0 - (uint64_t)sum);
+    return count == 0 || count == 1 ? sum : sum / count;
 }
 
 #endif

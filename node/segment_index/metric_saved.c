@@ -30,7 +30,7 @@ static void put_head(struct buf *out, const struct metric_block *b)
     buf_put_u32(out, (uint32_t)b->day);
     buf_put_u32(out, b->n);
     buf_put_u8(out, b->combo_width);
-    buf_put_u8(out, b->count_width);
+    buf_put_u8(out, (uint8_t)(b->detail_width << 4 | b->count_width));
     buf_put_u8(out, b->wide_sums);
 }
 
@@ -44,6 +44,7 @@ uint32_t metric_block_put(struct buf *out, const struct metric_block *b)
     buf_put(out, metric_count_column(b), (size_t)b->n * b->count_width);
     for (uint32_t i = 0; i < b->n_sums; i++)
         buf_put(out, metric_sum_column(b, i), (size_t)b->n * metric_sum_width(b, i));
+    buf_put(out, metric_detail_column(b), (size_t)b->n * b->detail_width);
     return 1;
 }
 
@@ -89,10 +90,13 @@ static bool get_head(struct reader *r, uint8_t n_sums, struct metric_block *out)
     out->day = (int32_t)reader_u32(r);
     out->n = out->cap = reader_u32(r);
     out->combo_width = reader_u8(r);
-    out->count_width = reader_u8(r);
+    uint8_t widths = reader_u8(r);
+    out->count_width = widths & 15;
+    out->detail_width = widths >> 4;
     out->wide_sums = reader_u8(r);
     return r->ok && out->n > 0 && (out->combo_width <= 2 || out->combo_width == 4) &&
-           (out->count_width == 1 || out->count_width == 4) && out->wide_sums >> n_sums == 0;
+           (out->count_width == 1 || out->count_width == 4) && out->wide_sums >> n_sums == 0 &&
+           (out->detail_width == 0 || out->detail_width == 3 || out->detail_width == 4);
 }
 
 bool metric_block_get(struct reader *r, uint8_t n_sums, struct metric_block *out)

@@ -18,11 +18,9 @@ static void empty_trait(struct core *c, struct trait_index *t)
 static void empty_event(struct core *c, struct event_index *e, const struct schema_event *as)
 {
     windows_clear(&c->mem, &c->windows, &e->metric);
-    column_close(&c->mem, &e->first);
-    column_close(&c->mem, &e->last);
-    metric_close(&c->mem, &e->metric);
+    core_close_event(&c->mem, e);
     *e = (struct event_index){.schema = e->schema, .is_refilling = true};
-    metric_init(&e->metric, as);
+    metric_init(&e->metric, as, as->history_days > 0);
 }
 
 /* A refill that is under way starts again. Listings end: their removed members have no profile. */
@@ -72,7 +70,8 @@ bool refill_covers(const struct core *c, const struct index_op *op)
         const struct trait_index *t = core_trait(c, op->name);
         return t && t->is_refilling;
     }
-    if (op->kind == INDEX_FIRST || op->kind == INDEX_LAST || op->kind == INDEX_EVENT) {
+    if (op->kind == INDEX_FIRST || op->kind == INDEX_LAST || op->kind == INDEX_EVENT ||
+        op->kind == INDEX_TOTAL) {
         const struct event_index *e = core_event(c, op->name);
         return e && e->is_refilling;
     }
