@@ -42,6 +42,11 @@ const char *request_name(enum request_type type)
     return row_of(type)->name;
 }
 
+bool request_is_known(enum request_type type)
+{
+    return row_of(type) != ROWS;
+}
+
 unsigned request_role(enum request_type type)
 {
     return row_of(type)->role;

@@ -14,6 +14,7 @@ enum {
     IGNORED_TEXT_MAX = 1024
 };
 
+enum { SIDEBAR_FIELDS_BYTES = 128 << 10 };
 enum { FIELD_TEXT_MAX = 1024 }; /* bytes of a field to export or to break down by */
 
 /* Worded like the segment parser's errors. */
@@ -248,6 +249,8 @@ static bool check_profile(struct checker *c, const struct request *r)
         return fail(c, ERR_INVALID, "unknown aspect");
     if (r->aspect == ASPECT_HISTORY)
         return fail(c, ERR_INVALID, "a history needs a request of the type HISTORY");
+    if (r->aspect == ASPECT_SIDEBAR)
+        return fail(c, ERR_INVALID, "a sidebar needs a request of the type SIDEBAR");
     if (r->id.ns.len == 0 && (r->profile == 0 || parts))
         return fail(c, ERR_INVALID, parts ? "missing identity" : "missing identity or One-ID");
     if (r->aspect == ASPECT_UNLINK)
@@ -279,6 +282,18 @@ static bool check_history(struct checker *c, const struct request *r)
         return fail(c, ERR_INVALID, "cursor: not of a history; pass that of the page before");
     return check_event_names(c, r->events, r->n_events) &&
            check_event_names(c, r->excluded, r->n_excluded);
+}
+
+static bool check_sidebar(struct checker *c, const struct request *r)
+{
+    if (r->id.ns.len == 0 && r->profile == 0)
+        return fail(c, ERR_INVALID, "missing identity or One-ID");
+    if (r->n_fields > COMMAND_FIELDS_MAX)
+        return fail(c, ERR_TOO_LARGE, "fields: more than 64");
+    size_t bytes = 0;
+    for (size_t i = 0; i < r->n_fields; i++)
+        bytes += r->fields[i].len;
+    return bytes <= SIDEBAR_FIELDS_BYTES || fail(c, ERR_TOO_LARGE, "fields: more than 128 KiB");
 }
 
 static bool check_person(struct checker *c, const struct request *r, size_t least_ids,

@@ -185,6 +185,7 @@ static bool pack_aspect(struct machine *m, struct profile *p, const struct comma
     case ASPECT_STATEMENT:
         return statement_pack(m, p, arena, out);
     case ASPECT_HISTORY:
+    case ASPECT_SIDEBAR:
     case ASPECT_RECEIPT:
     case ASPECT_END:
         break;

@@ -139,6 +139,8 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
         return start_history(s, w, q, err);
     if (q->type == REQUEST_LINK_HASHES)
         return start_link_hashes(s, w, q, err);
+    if (!request_changes_person(q->type))
+        return error_set(err, ERR_INVALID, "unknown type");
     enum error_code rc = start_change(s, w, q, err);
     if (rc == ERR_OK && !audit_begin(s->turn, &w->task->caller->who, q->type, w->task->subject))
         return error_set(err, ERR_IO, "nothing was changed: the router cannot write its audit log");

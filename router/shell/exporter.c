@@ -35,6 +35,8 @@ static void show_requests(const struct router_figures *f, struct buf *out)
     char type[32], outcome[32], labels[96];
     metrics_family(out, NAME, METRIC_COUNTER, "Answered requests of clients");
     for (unsigned t = 1; t < REQUEST_TYPE_END; t++) {
+        if (!request_is_known((enum request_type)t))
+            continue;
         lower(request_name((enum request_type)t), type, sizeof type);
         for (unsigned code = 0; code < ERROR_CODES; code++) {
             uint64_t n = metric_read(&f->requests[t][code]);
@@ -54,6 +56,8 @@ static void show_latencies(const struct router_figures *f, struct buf *out)
     metrics_family(out, NAME, METRIC_HISTOGRAM,
                    "Time from a request's arrival to its answer, accurate to one loop turn");
     for (unsigned t = 1; t < REQUEST_TYPE_END; t++) {
+        if (!request_is_known((enum request_type)t))
+            continue;
         lower(request_name((enum request_type)t), type, sizeof type);
         (void)snprintf(labels, sizeof labels, "type=\"%s\"", type);
         metrics_latency(out, NAME, labels, &f->latency[t]);

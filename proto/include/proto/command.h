@@ -82,6 +82,7 @@ enum aspect {
     ASPECT_RECEIPT,   /* proto/graph.h; nothing if the person is not erased */
     ASPECT_STATEMENT, /* proto/points.h */
     ASPECT_HISTORY,   /* proto/history.h; only for a HISTORY request */
+    ASPECT_SIDEBAR,   /* proto/sidebar.h; only for a SIDEBAR request */
     ASPECT_END
 };
 
@@ -190,7 +191,8 @@ struct skip {
  *         with profile 0 it starts at the index entry and goes on as far as this shard can.
  *         MERGING carries the snapshot as well. aspect: what is packed; more ids: as in UNLINK or FREE.
  *         limit: ERR_BUSY for a profile that is estimated at more bytes; 0: any size.
- *         content: the query of ASPECT_HISTORY, from rules 8.
+ *         content: the query of ASPECT_HISTORY, from rules 8; of ASPECT_SIDEBAR, from rules 11.
+ *         The latter also → STALE (catalogue: the version here), as sidebar.proto says.
  * SWEEP   limit, age_ms. → OK: sweep rows: merges left behind for longer than age_ms, tombstones
  *         that may go; cursor: the cluster's time in ms, 0: the shard's node does not know it yet
  * STATS   → OK, stats

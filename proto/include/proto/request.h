@@ -21,6 +21,7 @@ enum request_type {
 /* The columns of request_list.h. An unknown type needs an admin, is audited, and has no other flag.
  */
 const char *request_name(enum request_type type); /* "segment_define" */
+bool request_is_known(enum request_type type);    /* numbers may be left out */
 unsigned request_role(enum request_type type);
 bool request_is(enum request_type type, unsigned flags); /* any of enum request_flag */
 bool request_may_be_stale(enum request_type type);

@@ -97,7 +97,9 @@ enum request_flag {
     X(TRAIT_DROP, 40, "trait_drop", ADMIN, GATHERS, COMMAND_TRAIT_DROP, check_trait_name,          \
       IS(AUDITED) IS(ON_CATALOGUE), F(name))                                                       \
     X(TRAITS, 41, "traits", READER, GATHERS, COMMAND_SEGMENTS, check_traits,                       \
-      IS(OPEN) IS(ON_CATALOGUE), F(name))
+      IS(OPEN) IS(ON_CATALOGUE), F(name))                                                          \
+    X(SIDEBAR, 46, "sidebar", READER, SAGAS, 0, check_sidebar,                                     \
+      IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(fields) F(stale_ok))
 /* clang-format on */
 
 #endif

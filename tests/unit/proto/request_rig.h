@@ -54,6 +54,13 @@ static const struct event_message sample_event = {
 
 static struct bytes two_texts[] = {B("tag(a)"), B("tag(b)")};
 
+static const enum request_type ALL_TYPES[] = {
+#define X(name, ...) REQUEST_##name,
+    REQUEST_TYPE_LIST(X)
+#undef X
+};
+enum { N_TYPES = sizeof ALL_TYPES / sizeof *ALL_TYPES };
+
 static inline struct request full_request(enum request_type t)
 {
     return (struct request){

@@ -5,7 +5,8 @@
 static void test_every_request_has_a_name_and_a_role(void **state)
 {
     (void)state;
-    for (int t = REQUEST_INGEST; t < REQUEST_TYPE_END; t++) {
+    for (size_t i = 0; i < N_TYPES; i++) {
+        int t = ALL_TYPES[i];
         unsigned role = request_role((enum request_type)t);
         assert_true(role == ROLE_READER || role == ROLE_WRITER || role == ROLE_ADMIN);
         assert_string_not_equal(request_name((enum request_type)t), "other");
@@ -67,8 +68,8 @@ static void expect_verdict(const struct event_message *e, enum error_code code, 
 static void test_check_takes_the_samples(void **state)
 {
     (void)state;
-    for (int t = 1; t < REQUEST_TYPE_END; t++) {
-        struct request r = full_request((enum request_type)t);
+    for (size_t i = 0; i < N_TYPES; i++) {
+        struct request r = full_request(ALL_TYPES[i]);
         assert_int_equal(request_check(&r, NULL), ERR_OK);
         assert_string_not_equal(request_name(r.type), "other");
     }

@@ -319,13 +319,13 @@ static struct request own_fields(struct request full)
 static void test_request_round_trip_of_every_type(void **state)
 {
     (void)state;
-    enum { N = REQUEST_TYPE_END };
+    enum { N = N_TYPES + 1 };
     struct arena arena = {0};
     struct request sent[N], *got;
     struct buf body = {0};
     size_t n;
     for (size_t i = 0; i < N - 1; i++)
-        sent[i] = full_request((enum request_type)(i + 1));
+        sent[i] = full_request(ALL_TYPES[i]);
     sent[N - 1] = (struct request){.type = REQUEST_STATS};
     for (size_t i = 0; i < N; i++)
         request_encode(&sent[i], &body);
