@@ -4,6 +4,7 @@
 #include <proto/facts.h>
 #include <proto/history.h>
 #include <proto/request.h>
+#include <proto/watch.h>
 
 #include <math.h>
 
@@ -366,10 +367,23 @@ static bool check_traits(struct checker *c, const struct request *r)
     return r->name.len == 0 || check_trait_name(c, r);
 }
 
+static bool check_watch_cursor(struct checker *c, const struct request *r)
+{
+    return r->cursor.len <= WATCH_CURSOR_MAX || fail(c, ERR_TOO_LARGE, "cursor: more than 2 MiB");
+}
+
 static bool check_watch(struct checker *c, const struct request *r)
 {
-    return check_name(c, r) &&
-           (r->cursor.len <= WATCH_CURSOR_MAX || fail(c, ERR_TOO_LARGE, "cursor: more than 2 MiB"));
+    return check_name(c, r) && check_watch_cursor(c, r);
+}
+
+static bool check_watch_fields(struct checker *c, const struct request *r)
+{
+    if (r->n_fields == 0)
+        return fail(c, ERR_INVALID, "missing fields to watch");
+    if (r->n_fields > WATCH_FIELDS_MAX)
+        return fail(c, ERR_TOO_LARGE, "a watch has at most 16 fields");
+    return check_fields(c, r) && check_watch_cursor(c, r);
 }
 
 static bool check_source(struct checker *c, const struct request *r)
@@ -426,7 +440,7 @@ static bool check_identities_and_cursor(struct checker *c, const struct request 
         bytes += r->ids[i].ns.len + r->ids[i].value.len;
     if (bytes > EVENT_MAX_SIZE)
         return fail(c, ERR_TOO_LARGE, "identities: more than 32 KiB");
-    return r->type == REQUEST_WATCH || r->cursor.len <= CURSOR_TEXT_MAX ||
+    return request_reads_watch(r->type) || r->cursor.len <= CURSOR_TEXT_MAX ||
            fail(c, ERR_TOO_LARGE, "cursor: more than 1024 bytes");
 }
 

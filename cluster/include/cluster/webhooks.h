@@ -13,13 +13,17 @@ enum {
     WEBHOOK_NAME_MAX = 56,
     WEBHOOK_BOOKMARK_SIZE = sizeof WEBHOOK_PREFIX + WEBHOOK_NAME_MAX,
     WEBHOOK_IDS_MAX = 16,
+    WEBHOOK_FIELDS_MAX = 16,
     WEBHOOK_PARALLEL_MAX = 32,
     WEBHOOK_ASIDE_MAX = 200, /* they fit a bookmark beside the cursor of the most shards */
     WEBHOOK_LEASE_MS = 10000 /* another gateway takes a bookmark that stays unchanged this long */
 };
 
 struct cluster_webhook {
-    const char *name, *segment, *url;
+    const char *name, *url;
+    const char *segment; /* NULL: it watches `fields` */
+    const char *fields[WEBHOOK_FIELDS_MAX];
+    size_t n_fields;
     const char *secret_file;          /* absolute */
     const char *ca_file;              /* absolute; NULL: the system's authorities */
     const char *ids[WEBHOOK_IDS_MAX]; /* namespaces */

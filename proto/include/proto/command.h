@@ -160,6 +160,7 @@ struct skip {
  *         → OK (catalogue: the version here now, which may be a newer one)
  * WATCH_START  name. The segment is watched from here on, and was asked for on this day. → OK,
  *         ERROR (NOT_FOUND: no such segment; BUSY: this shard does not have it yet; or another reason)
+ *         From rules 11 with fields: a watch on those, named by watch_name_of_fields.
  * WATCH_STOP   name. → OK
  * BOOKMARK_SET name, content, version: the one that it replaces, 0: none. At shard 0.
  *         → OK (rows: the bookmark, proto/bookmark.h), also for a retry; ERROR (CONFLICT, TOO_LARGE)
@@ -170,7 +171,8 @@ struct skip {
  * MAP     content: a change of the cluster map (cluster/placement.h). At shard 0.
  *         → OK (content: the encoded map afterwards; version: the task that was begun or cancelled,
  *           else 0), ERROR (the reason; the map is unchanged; BUSY: there is none yet)
- * DAY     today: the day that the cluster's time zone has. Proposed by the shard itself. → OK
+ * DAY     today: the day that the cluster's time zone has. Proposed by the shard itself, also at
+ *         each new minute while a watch reads the minute. → OK
  * EXPIRE  limit: the most handles to visit. One step of the round that deletes old behaviour;
  *         nothing if none is due. Proposed by the shard itself, from rules 7. → OK
  * ARCHIVE content: an ArchiveMark. Made by the leader of a PULL, from rules 10. → OK (content: a
@@ -223,7 +225,8 @@ struct skip {
  *         log index, profile = One-ID; age_ms = how long to wait for a transition, other = the
  *         asker's number: a read that waits under the same number is answered at once.
  *         → OK (rows, n_rows: proto/watch.h; the place to go on from in version, cursor, profile),
- *           ERROR (NOT_FOUND: not watched, TOO_OLD: the place is not kept any more)
+ *           ERROR (NOT_FOUND: not watched, TOO_OLD: the place is not kept any more; BUSY: catalogue
+ *           is not 0, and the watch has the definitions of another version)
  *         All queries: catalogue, where saved segments or computed traits are named: the version
  *         that defines them. → STALE (catalogue: the version here) where that is another one
  *         now, from rules 11: as in struct moment (segment/period.h).

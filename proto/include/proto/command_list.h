@@ -59,7 +59,7 @@ enum command_flag {
     X(BAR, 21, WRITE, reerase_bar, , 0, 0, F(content), )                                           \
     X(IGNORED_ADD, 22, WRITE, ignored_row_add, , 0, 0, F(content), )                               \
     X(IGNORED_CLEAR, 23, WRITE, ignored_row_clear, , 0, 0, , F(name))                              \
-    X(WATCH_START, 24, WRITE, watch_start, IS(SLOW), 0, 0, F(name), )                              \
+    X(WATCH_START, 24, WRITE, watch_start, IS(SLOW), 0, 0, F(name), F(fields))                     \
     X(WATCH_STOP, 25, WRITE, watch_stop, , 0, 0, F(name), )                                        \
     X(MAP, 26, WRITE, map_change, , 0, 0, F(content), )                                            \
     X(SCHEMA, 27, WRITE, schema_set, IS(SLOW), 0, 0,                                               \
@@ -99,7 +99,7 @@ enum command_flag {
     X(HOLD, 70, QUERY, run_hold, IS(LISTING), 0, 0,                                                \
       F(other), F(expr) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)) \
     X(WATCH_READ, 96, WATCH, none, , 0, 0,                                                         \
-      F(name), F(profile) F(other) F(version) F(cursor) F(limit) F(age_ms))
+      F(name), F(profile) F(other) F(version) F(cursor) F(limit) F(age_ms) F(catalogue))
 /* clang-format on */
 
 /* Initializes an array, indexed by type, with the handlers of one place. */

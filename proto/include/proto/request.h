@@ -30,6 +30,10 @@ static inline bool request_is_audited(enum request_type type)
 {
     return request_is(type, REQUEST_IS_AUDITED);
 }
+static inline bool request_reads_watch(enum request_type type)
+{
+    return type == REQUEST_WATCH || type == REQUEST_WATCH_FIELDS;
+}
 static inline bool request_changes_person(enum request_type type)
 {
     return request_is(type, REQUEST_IS_PERSON_CHANGE);

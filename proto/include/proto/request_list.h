@@ -98,6 +98,10 @@ enum request_flag {
       IS(AUDITED) IS(ON_CATALOGUE), F(name))                                                       \
     X(TRAITS, 41, "traits", READER, GATHERS, COMMAND_SEGMENTS, check_traits,                       \
       IS(OPEN) IS(ON_CATALOGUE), F(name))                                                          \
+    X(WATCH_FIELDS, 44, "watch_fields", READER, WATCH_BATCHES, 0, check_watch_fields,              \
+      IS(OPEN), F(fields) F(cursor) F(limit) F(wait_ms))                                           \
+    X(UNWATCH_FIELDS, 45, "unwatch_fields", ADMIN, WATCH_BATCHES, 0, check_watch_fields,           \
+      IS(AUDITED), F(fields))                                                                      \
     X(SIDEBAR, 46, "sidebar", READER, SAGAS, 0, check_sidebar,                                     \
       IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(fields) F(stale_ok))
 /* clang-format on */

@@ -7,6 +7,8 @@
 #include <base/clock.h>
 #include <cluster/slot.h>
 
+enum { WATCH_FIELDS_MAX = 16 };
+
 /* The position where a read continues: segment_index/watch.h says what they mean. */
 enum watch_from { WATCH_NOW, WATCH_ALL, WATCH_LISTING, WATCH_AFTER };
 
