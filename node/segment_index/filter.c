@@ -41,15 +41,29 @@ enum error_code filter_new(const struct metric *x, const struct expr *term, stru
         return ERR_NOMEM;
     *f = (struct filter){.metric = x,
                          .conditions = conditions,
-                         .n_conditions = term->n_wheres,
                          .arena = arena,
                          .n_combos = x->combos.n,
                          .tests_left = 1 + x->combos.n / COMBOS_A_TEST};
     *out = f;
     enum error_code code = ERR_OK;
-    for (size_t i = 0; i < term->n_wheres && code == ERR_OK; i++)
-        code = resolve(x, &term->wheres[i], arena, &conditions[i]);
+    for (size_t i = 0; i < term->n_wheres && code == ERR_OK; i++) {
+        if (term->wheres[i].field->type != FIELD_NUMBER)
+            code = resolve(x, &term->wheres[i], arena, &conditions[f->n_conditions++]);
+    }
     return code;
+}
+
+bool filter_equal(const struct filter *a, const struct filter *b)
+{
+    if (!a || !b)
+        return a == b;
+    bool same = a->metric == b->metric && a->n_conditions == b->n_conditions;
+    for (size_t i = 0; same && i < a->n_conditions; i++) {
+        const struct filter_condition *x = &a->conditions[i], *y = &b->conditions[i];
+        same = x->place == y->place && x->negate == y->negate && x->n_values == y->n_values &&
+               memcmp(x->values, y->values, x->n_values * sizeof *x->values) == 0;
+    }
+    return same;
 }
 
 /* --- the table --- */

@@ -27,9 +27,12 @@ struct filter {
     const uint64_t *table; /* a bit for each combination, or NULL */
 };
 
-/* It lives in `arena`, and so will its table. ERR_NOMEM, or ERR_UNKNOWN_NAME for a field. */
+/* It lives in `arena`, and so will its table. ERR_NOMEM, or ERR_UNKNOWN_NAME for a field.
+ * Conditions on numbers are left out. */
 enum error_code filter_new(const struct metric *x, const struct expr *term, struct arena *arena,
                            struct filter **out);
+/* Do both take the same rows? NULL takes all. */
+bool filter_equal(const struct filter *a, const struct filter *b);
 /* A hint: about so many rows will be tested. */
 void filter_expect(struct filter *f, uint64_t rows);
 bool filter_test(struct filter *f, uint32_t combo);

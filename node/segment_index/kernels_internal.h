@@ -276,6 +276,46 @@ static uint32_t kernel_select(const uint8_t *positions, uint32_t n, const uint64
     return found;
 }
 
+static uint32_t kernel_find(const uint8_t *positions, uint32_t n, uint16_t low, uint16_t *out)
+{
+    enum { RUN = 64 }; /* a fixed length lets the compiler use vector instructions */
+    typedef uint16_t unaligned __attribute__((aligned(1)));
+    const unaligned *at = (const unaligned *)(const void *)positions;
+    uint32_t found = 0;
+    for (size_t from = 0; from < n; from += RUN) {
+        const size_t end = from + RUN < n ? from + RUN : n;
+        uint16_t any = n < RUN;
+        if (n >= RUN) { /* the last run overlaps the one before */
+            const unaligned *run = at + end - RUN;
+            for (size_t i = 0; i < RUN; i++)
+                any |= run[i] == low ? UINT16_MAX : 0;
+        }
+        for (size_t i = from; any && i < end; i++) {
+            if (at[i] == low)
+                out[found++] = (uint16_t)i;
+        }
+    }
+    return found;
+}
+
+#define WIDEN(type)                                                                                \
+    for (uint64_t i = 0; i < 64; i++)                                                              \
+    out[i] = (int64_t)(((uint64_t)((const type *)v)[i] * unit + from) & (0 - (exists >> i & 1)))
+
+static void kernel_widen(const void *restrict v, uint8_t width, uint64_t base, uint32_t unit,
+                         uint64_t exists, int64_t *restrict out)
+{
+    const uint64_t from = base * unit;
+    if (width == 1)
+        WIDEN(uint8_t);
+    else if (width == 2)
+        WIDEN(uint16_t);
+    else if (width == 4)
+        WIDEN(uint32_t);
+    else
+        WIDEN(uint64_t);
+}
+
 const struct kernels KERNELS = {
     .name = KERNELS_NAME,
     .and = kernel_and,
@@ -289,4 +329,6 @@ const struct kernels KERNELS = {
     .range32 = kernel_range32,
     .range64 = kernel_range64,
     .select = kernel_select,
+    .find = kernel_find,
+    .widen = kernel_widen,
 };

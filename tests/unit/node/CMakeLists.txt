@@ -44,6 +44,9 @@ target_include_directories(test_index_row_files PRIVATE $<TARGET_PROPERTY:oneid_
 oneid_test(NAME test_index_corrections SOURCES test_index_corrections.c index_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 target_include_directories(test_index_corrections PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_aggregates SOURCES test_index_aggregates.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_aggregates PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_scrub SOURCES test_index_scrub.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_threads SOURCES test_index_threads.c index_rig.c

@@ -1,0 +1,68 @@
+/* Folds the selected rows of each member into one number, as segment/measure.h defines it. */
+#ifndef SEGMENT_INDEX_FOLD_H
+#define SEGMENT_INDEX_FOLD_H
+
+#include "scan.h"
+#include "values.h"
+
+#include <base/wide.h>
+#include <segment/measure.h>
+
+struct fold {
+    enum events_fold kind;
+    struct selection rows;
+    int sum;       /* the sum column of SUM, MIN and MAX, and of TOP's `by`; -1: the count */
+    uint8_t place; /* DISTINCT, TOP: of the field in a tuple */
+    /* Out: some day or number of a member was corrected more often than it came. */
+    bool has_debts;
+};
+
+/* Goes through the positions in a bitmap. */
+struct positions {
+    const uint64_t *words;
+    uint64_t bits;
+    uint32_t word, low;
+};
+
+static inline struct positions positions_of(const uint64_t *words)
+{
+    return (struct positions){.words = words, .bits = words[0]};
+}
+static inline bool positions_next(struct positions *p)
+{
+    while (!p->bits) {
+        if (++p->word == CHUNK_WORDS)
+            return false;
+        p->bits = p->words[p->word];
+    }
+    p->low = p->word * 64 + (uint32_t)__builtin_ctzll(p->bits);
+    p->bits &= p->bits - 1;
+    return true;
+}
+
+/* Do members without rows have the value 0? Else they have none. */
+static inline bool fold_is_total(enum events_fold kind)
+{
+    return kind == FOLD_COUNT || kind == FOLD_SUM || kind == FOLD_DAYS || kind == FOLD_DISTINCT;
+}
+static inline bool fold_is_additive(enum events_fold kind)
+{
+    return kind == FOLD_COUNT || kind == FOLD_SUM;
+}
+static inline bool fold_is_extreme(enum events_fold kind)
+{
+    return kind == FOLD_MIN || kind == FOLD_MAX || kind == FOLD_FIRST || kind == FOLD_LAST;
+}
+static inline bool fold_seeks_least(enum events_fold kind)
+{
+    return kind == FOLD_MIN || kind == FOLD_FIRST;
+}
+
+/* Fills `out` for the positions in `scope->among`; no other one is present. */
+void fold_chunk(struct fold *f, const struct scan_scope *scope, struct values *out);
+/* For `scope->low`. False: no value. */
+bool fold_member(struct fold *f, const struct scan_scope *scope, int64_t *out);
+/* The same for an additive fold, without clamping. */
+wide_t fold_total(const struct fold *f, const struct scan_scope *scope);
+
+#endif

@@ -1,0 +1,269 @@
+#include "scan.h"
+
+#include "program_internal.h"
+
+enum {
+    FEW_MAX = CHUNK_SIZE / 4, /* up to this many members, their rows are selected first */
+    ROWS_A_CHECK = 1 << 20,
+};
+
+static struct metric_walk walk_of(const struct selection *s, uint32_t chunk)
+{
+    static const struct metric_chunk EMPTY;
+    return metric_walk_of(chunk < s->metric->n_chunks ? &s->metric->chunks[chunk] : &EMPTY,
+                          s->span.day_from, s->span.day_to, !s->takes_totals);
+}
+
+uint64_t selection_rows(const struct selection *s, uint32_t chunk)
+{
+    struct metric_walk walk = walk_of(s, chunk);
+    uint64_t rows = 0;
+    for (const struct metric_block *b; (b = metric_walk_next(&walk));)
+        rows += b->n;
+    return rows;
+}
+
+void scan_begin(struct scan *s, const struct selection *selection, const struct scan_scope *scope)
+{
+    s->selection = selection;
+    s->scope = *scope;
+    s->kernels = kernels_get();
+    s->walk = walk_of(selection, scope->chunk);
+    s->block = NULL;
+    s->are_few = s->has_gone = false;
+    if (!scope->among)
+        return;
+    const uint64_t *gone = s->walk.chunk->gone;
+    s->are_few = scope->is_exact || s->kernels->count(scope->among) <= FEW_MAX;
+    s->has_gone = gone && s->kernels->and_count(scope->among, gone) > 0;
+    if (s->has_gone)
+        (void)s->kernels->and_not(memcpy(s->not_gone, scope->among, CHUNK_BYTES), gone);
+    if (selection->filter && !selection->filter->table && !s->are_few)
+        filter_expect(selection->filter,
+                      selection_rows(selection, scope->chunk) * selection->metric->n_chunks);
+}
+
+/* --- columns --- */
+
+/* Sets `out` to `value` of each `cell` of a column. */
+#define DECODE(s, type, column, out, value)                                                        \
+    do {                                                                                           \
+        const type *restrict cells = (const type *)(const void *)(column) + (s)->from;             \
+        const size_t n = (s)->n;                                                                   \
+        if ((s)->is_whole) {                                                                       \
+            for (size_t i = 0; i < n; i++) {                                                       \
+                const type cell = cells[i];                                                        \
+                (s)->out[i] = (value);                                                             \
+            }                                                                                      \
+        } else {                                                                                   \
+            for (size_t i = 0; i < n; i++) {                                                       \
+                const type cell = cells[(s)->rows[i]];                                             \
+                (s)->out[i] = (value);                                                             \
+            }                                                                                      \
+        }                                                                                          \
+    } while (0)
+
+const int32_t *scan_counts(struct scan *s)
+{
+    if (s->block->count_width == 1)
+        DECODE(s, int8_t, metric_count_column(s->block), counts, (int32_t)cell);
+    else
+        DECODE(s, loose_i32, metric_count_column(s->block), counts, cell);
+    return s->counts;
+}
+
+static const int64_t *wide_counts(struct scan *s)
+{
+    if (s->block->count_width == 1)
+        DECODE(s, int8_t, metric_count_column(s->block), numbers, (int64_t)cell);
+    else
+        DECODE(s, loose_i32, metric_count_column(s->block), numbers, cell);
+    return s->numbers;
+}
+
+const int64_t *scan_sums(struct scan *s, int column)
+{
+    if (column < 0)
+        return wide_counts(s);
+    const uint8_t *sums = metric_sum_column(s->block, (uint32_t)column);
+    if (metric_sum_width(s->block, (uint32_t)column) == 8)
+        DECODE(s, loose_i64, sums, numbers, cell);
+    else
+        DECODE(s, loose_i32, sums, numbers, (int64_t)cell * METRIC_CENT);
+    return s->numbers;
+}
+
+static uint32_t row_at(const struct scan *s, uint32_t i)
+{
+    return s->from + (s->is_whole ? i : s->rows[i]);
+}
+
+const int64_t *scan_numbers(struct scan *s, int column)
+{
+    const int32_t *counts = scan_counts(s);
+    int32_t others = 0;
+    (void)scan_sums(s, column);
+    for (size_t i = 0, n = s->n; i < n; i++)
+        others |= counts[i] ^ 1;
+    for (uint32_t i = 0; others && i < s->n; i++) {
+        if (counts[i] != 1)
+            s->numbers[i] = metric_number_at(s->block, (uint32_t)column, row_at(s, i));
+    }
+    return s->numbers;
+}
+
+static void decode_combos(struct scan *s)
+{
+    const uint8_t *combos = metric_combo_column(s->block);
+    if (s->block->combo_width == 0)
+        memset(s->values, 0, s->n * sizeof *s->values);
+    else if (s->block->combo_width == 1)
+        DECODE(s, uint8_t, combos, values, cell);
+    else if (s->block->combo_width == 2)
+        DECODE(s, loose_u16, combos, values, cell);
+    else
+        DECODE(s, loose_u32, combos, values, cell);
+}
+
+/* A damaged file may give any number as a row's combination. */
+const uint32_t *scan_values(struct scan *s, uint8_t place)
+{
+    const struct metric *x = s->selection->metric;
+    const uint32_t *tuples = x->combos.tuples, n_combos = x->combos.n;
+    const size_t stride = x->n_enums;
+    decode_combos(s);
+    for (size_t i = 0, n = s->n; i < n; i++)
+        s->values[i] = s->values[i] < n_combos ? tuples[s->values[i] * stride + place] : 0;
+    return s->values;
+}
+
+/* --- conditions --- */
+
+/* Leaves the rows `i` of the piece for which `test` holds. */
+#define KEEP(s, test)                                                                              \
+    do {                                                                                           \
+        const bool is_whole = (s)->is_whole;                                                       \
+        size_t left = 0;                                                                           \
+        for (size_t i = 0, n = (s)->n; i < n; i++) {                                               \
+            const bool holds = (test);                                                             \
+            (s)->rows[left] = is_whole ? (uint16_t)i : (s)->rows[i];                               \
+            left += holds;                                                                         \
+        }                                                                                          \
+        (s)->is_whole = is_whole && left == (s)->n;                                                \
+        (s)->n = (uint32_t)left;                                                                   \
+    } while (0)
+
+static void keep_members(struct scan *s)
+{
+    const uint8_t *positions = s->block->data + (size_t)s->from * 2;
+    const bool has_gone = s->has_gone && s->block->gone;
+    s->is_whole = false;
+    if (!s->scope.among)
+        s->n = s->kernels->find(positions, s->n, s->scope.low, s->rows);
+    else if (s->are_few || has_gone)
+        s->n =
+            s->kernels->select(positions, s->n, has_gone ? s->not_gone : s->scope.among, s->rows);
+    else
+        s->is_whole = true;
+}
+
+static void keep_values(struct scan *s, struct filter *f)
+{
+    const uint64_t *table = f->table;
+    const uint32_t n_combos = f->n_combos, *combos = s->values;
+    decode_combos(s);
+    if (table)
+        KEEP(s, bit_get(table, combos[i] < n_combos ? combos[i] : 0));
+    else
+        KEEP(s, combos[i] < n_combos && filter_test(f, combos[i]));
+}
+
+static void keep_numbers(struct scan *s, const struct number_condition *condition)
+{
+    const struct number_condition c = *condition;
+    if (c.lo == INT64_MIN && c.hi == INT64_MAX && !c.negate)
+        return;
+    const int64_t *numbers = scan_numbers(s, c.column);
+    KEEP(s, number_passes(&c, numbers[i]));
+}
+
+static void decode_details(struct scan *s)
+{
+    const uint8_t *details = metric_detail_column(s->block);
+    if (s->block->detail_width == 4) {
+        DECODE(s, loose_u32, details, values, cell);
+        return;
+    }
+    /* Reads the byte before each of them too: the block has other columns before this one. */
+    for (uint32_t i = 0, n = s->n; i < n; i++)
+        s->values[i] =
+            *(const loose_u32 *)(const void *)(details + (size_t)row_at(s, i) * 3 - 1) >> 8;
+}
+
+static void keep_singles(struct scan *s)
+{
+    const struct selection *sel = s->selection;
+    const uint32_t *details = s->values;
+    const int32_t day = s->day;
+    uint32_t lacks = 0, unfit = 0;
+    for (size_t i = 0; i < sel->n_numbers; i++)
+        lacks |= 1U << (METRIC_SECOND_BITS + sel->numbers[i].column);
+    decode_details(s);
+    if (sel->span.second_from != INT64_MIN || sel->span.second_to != INT64_MAX) {
+        const struct number_condition time = {.lo = sel->span.second_from,
+                                              .hi = sel->span.second_to};
+        KEEP(s, details[i] != 0 && !(details[i] & lacks) &&
+                    number_passes(&time, metric_second_of(day, details[i])));
+        return;
+    }
+    for (size_t i = 0, n = s->n; i < n; i++)
+        unfit |= (details[i] == 0) | (details[i] & lacks);
+    if (unfit)
+        KEEP(s, details[i] != 0 && !(details[i] & lacks));
+}
+
+/* --- pieces --- */
+
+static bool is_of_use(const struct scan *s, const struct metric_block *b)
+{
+    return !(s->scope.skipped_days & scan_day_bit(b->day)) &&
+           !(s->selection->needs_singles && b->detail_width == 0) &&
+           (s->scope.among || !metric_is_gone(b, s->scope.low));
+}
+
+static bool next_block(struct scan *s)
+{
+    struct run *r = s->scope.run;
+    do
+        s->block = metric_walk_next(&s->walk);
+    while (s->block && (s->block->n == 0 || !is_of_use(s, s->block)));
+    if (!s->block)
+        return false;
+    s->day = s->block->day;
+    s->next = 0;
+    *s->scope.rows_read += s->block->n;
+    if (r && (r->work += s->block->n) > ROWS_A_CHECK)
+        (void)run_check(r, NULL);
+    return !r || r->stopped == ERR_OK;
+}
+
+bool scan_next(struct scan *s)
+{
+    const struct selection *sel = s->selection;
+    do {
+        if ((!s->block || s->next == s->block->n) && !next_block(s))
+            return false;
+        s->from = s->next;
+        s->n = s->block->n - s->from < SCAN_PIECE ? s->block->n - s->from : SCAN_PIECE;
+        s->next += s->n;
+        keep_members(s);
+        if (sel->filter && s->n > 0)
+            keep_values(s, sel->filter);
+        for (size_t i = 0; i < sel->n_numbers && s->n > 0; i++)
+            keep_numbers(s, &sel->numbers[i]);
+        if (sel->needs_singles && s->n > 0)
+            keep_singles(s);
+    } while (s->n == 0);
+    DECODE(s, loose_u16, s->block->data, lows, cell);
+    return true;
+}

@@ -1,0 +1,90 @@
+/* Reads the rows of one chunk that meet a measure's conditions, a piece at a time and by rising
+ * day. A piece's columns are decoded only when they are asked for. */
+#ifndef SEGMENT_INDEX_SCAN_H
+#define SEGMENT_INDEX_SCAN_H
+
+#include "filter.h"
+#include "metric_totals.h"
+
+#include <segment/period.h>
+
+struct run;
+
+/* The event has the number, and it is within (negate: outside) lo..hi. */
+struct number_condition {
+    uint8_t column;
+    bool negate;
+    int64_t lo, hi;
+};
+
+static inline bool number_passes(const struct number_condition *c, int64_t number)
+{
+    return ((c->lo <= number) & (number <= c->hi)) != c->negate;
+}
+
+/* The rows that a measure looks at. */
+struct selection {
+    const struct metric *metric;
+    struct period_span span;
+    struct filter *filter; /* NULL: no condition on an enum */
+    struct number_condition *numbers;
+    size_t n_numbers;
+    bool needs_singles; /* bulk does not count */
+    bool takes_totals;
+};
+
+/* The members and days to read, and where the work is counted. */
+struct scan_scope {
+    uint32_t chunk;
+    const uint64_t *among; /* other positions may be read too; NULL: only `low` */
+    uint16_t low;
+    bool is_exact;         /* no other positions are read */
+    uint64_t skipped_days; /* by scan_day_bit */
+    struct run *run;       /* is asked whether to stop; may be NULL */
+    uint64_t *rows_read;
+};
+
+static inline uint64_t scan_day_bit(int32_t day)
+{
+    return UINT64_C(1) << ((uint32_t)day % 64);
+}
+
+enum { SCAN_PIECE = 1024 };
+
+struct scan {
+    uint32_t n; /* rows in the piece */
+    int32_t day;
+    uint16_t lows[SCAN_PIECE];
+
+    const struct selection *selection;
+    struct scan_scope scope;
+    const struct kernels *kernels;
+    struct metric_walk walk;
+    const struct metric_block *block;
+    uint32_t from, next;       /* the block's rows at which this piece and the next begin */
+    bool is_whole;             /* no row of the piece was left out, and `rows` is not filled */
+    bool are_few;              /* rows are first selected by their positions */
+    bool has_gone;             /* among the wanted positions, or all if they are not selected */
+    uint16_t rows[SCAN_PIECE]; /* counted from `from` */
+    int32_t counts[SCAN_PIECE];
+    int64_t numbers[SCAN_PIECE];
+    uint32_t values[SCAN_PIECE];
+    _Alignas(64) uint64_t not_gone[CHUNK_WORDS];
+};
+
+/* The rows that a scan of all members and days goes through. */
+uint64_t selection_rows(const struct selection *s, uint32_t chunk);
+
+void scan_begin(struct scan *s, const struct selection *selection, const struct scan_scope *scope);
+/* False: there are no more rows, or the run has stopped. A piece is never empty. */
+bool scan_next(struct scan *s);
+
+const int32_t *scan_counts(struct scan *s);
+/* In millionths; the counts for the column -1. It shares its array with scan_numbers. */
+const int64_t *scan_sums(struct scan *s, int column);
+/* The number of each of a row's events. */
+const int64_t *scan_numbers(struct scan *s, int column);
+/* Of the enum field at `place` in a tuple: a value's number + 1, or 0 for none. */
+const uint32_t *scan_values(struct scan *s, uint8_t place);
+
+#endif

@@ -1,0 +1,481 @@
+/* Random measures over random rows, against a plain list of the rows. */
+#include "aggregate.h"
+#include "watch_rig.h"
+
+#include <base/wide.h>
+#include <effort.h>
+
+static const char YAML[] =
+    "cluster: test\ndata: ./data\nshards: 1\nreplicas: 1\nsecurity: none\n"
+    "nodes: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}]\n"
+    "routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}]\n"
+    "timezone: UTC\nidentities: [{name: member, limit: 1}]\n"
+    "traits: [{name: points, type: counter}]\n"
+    "events:\n"
+    "  order: {fields: {shop: enum, sku: enum, amount: number, qty: number},\n"
+    "          metrics: [count, sum(amount), sum(qty)], keep_days: 100, history_days: 70}\n";
+
+enum { SHOP, SKU, AMOUNT, QTY, FIELDS };
+enum {
+    PEOPLE = 24,
+    ROWS_MAX = 400,
+    KEEP_DAYS = 100,
+    HISTORY_DAYS = 70,
+    QUESTIONS = 24,
+    DAY = 86400
+};
+enum { VALUES = 90, WHERES_MAX = 2, NONE = -1 };
+
+/* `count` equal events. */
+struct row {
+    int32_t day, count;
+    int64_t second; /* 0: bulk */
+    bool has[FIELDS];
+    int64_t at[FIELDS]; /* a value, or the number of each event */
+};
+
+struct person {
+    one_id id;
+    struct row rows[ROWS_MAX];
+    size_t n;
+};
+
+struct question {
+    struct measure m;
+    int32_t days_ago; /* of `at` */
+    struct expr_where wheres[WHERES_MAX];
+    struct bytes values[WHERES_MAX][2];
+};
+
+struct world {
+    struct rig *rig;
+    const struct schema_event *event;
+    struct rng rng;
+    int32_t today;
+    one_id next_id;
+    bool is_extreme; /* numbers overflow, and corrections come before their events */
+    struct person people[PEOPLE];
+    struct question questions[QUESTIONS];
+    char texts[VALUES][8];
+    struct values values;
+    unsigned n_present[FOLD_LAST + 1];
+};
+
+static int setup(void **state)
+{
+    struct rig *r = *state = calloc(1, sizeof *r);
+    if (!r || cluster_config_parse("test.yml", bytes_of_str(YAML), &r->config, &r->err))
+        return -1;
+    r->schema = &r->config->schema;
+    rig_renew(r);
+    return 0;
+}
+
+static uint32_t below(struct world *w, uint32_t n)
+{
+    return (uint32_t)rng_below(&w->rng, n);
+}
+
+static struct moment moment_in(const struct world *w, const struct question *q)
+{
+    return (struct moment){w->today - q->days_ago, w->today, (int64_t)w->today * DAY + DAY / 2};
+}
+
+/* --- the model --- */
+
+static bool meets(const struct world *w, const struct expr_where *c, const struct row *r)
+{
+    size_t f = (size_t)(c->field - w->event->fields);
+    bool is_in = f >= AMOUNT && c->lo <= r->at[f] && r->at[f] <= c->hi;
+    for (size_t i = 0; r->has[f] && i < c->n_values; i++)
+        is_in |= bytes_equal(c->values[i], bytes_of_str(w->texts[r->at[f]]));
+    return r->has[f] && is_in != c->negate;
+}
+
+static bool takes(const struct world *w, const struct measure_events *e,
+                  const struct period_span *span, const struct row *r)
+{
+    bool is_taken = span->day_from <= r->day && r->day <= span->day_to &&
+                    span->second_from <= r->second && r->second <= span->second_to &&
+                    (r->second != 0 || !e->needs_history) &&
+                    (!e->field || r->has[e->field - w->event->fields]);
+    for (size_t i = 0; i < e->n_wheres; i++)
+        is_taken = is_taken && meets(w, &e->wheres[i], r);
+    return is_taken;
+}
+
+static int64_t key_of(const struct world *w, const struct measure_events *e, const struct row *r)
+{
+    return e->field ? r->at[e->field - w->event->fields] : r->day;
+}
+
+static wide_t weight_of(const struct world *w, const struct schema_field *f, const struct row *r)
+{
+    size_t place = f ? (size_t)(f - w->event->fields) : 0;
+    return !f ? r->count : r->has[place] ? (wide_t)r->at[place] * r->count : 0;
+}
+
+static bool beats(const struct world *w, enum events_fold fold, int64_t key, int64_t best,
+                  wide_t lead)
+{
+    if (fold == FOLD_TOP)
+        return lead > 0 || (lead == 0 && strcmp(w->texts[key], w->texts[best]) < 0);
+    return fold == FOLD_MIN || fold == FOLD_FIRST ? key < best : key > best;
+}
+
+static bool fold_rows(const struct world *w, const struct measure_events *e,
+                      const struct period_span *span, const struct person *p, int64_t *out)
+{
+    const struct row *rows[ROWS_MAX];
+    wide_t total = 0, best_weight = 0;
+    int64_t n_keys = 0;
+    size_t n = 0;
+    for (const struct row *r = p->rows; r < p->rows + p->n; r++) {
+        if (takes(w, e, span, r)) {
+            rows[n++] = r;
+            total += weight_of(w, e->fold == FOLD_SUM ? e->field : NULL, r);
+        }
+    }
+    *out = wide_bounded(total);
+    if (e->fold == FOLD_COUNT || e->fold == FOLD_SUM)
+        return true;
+    while (n > 0) {
+        int64_t key = key_of(w, e, rows[0]), count = 0;
+        wide_t weight = 0;
+        for (size_t i = n; i-- > 0;) {
+            if (key_of(w, e, rows[i]) != key)
+                continue;
+            count += rows[i]->count;
+            weight += weight_of(w, e->by, rows[i]);
+            rows[i] = rows[--n];
+        }
+        if (count > 0 && (n_keys++ == 0 || beats(w, e->fold, key, *out, weight - best_weight))) {
+            *out = key;
+            best_weight = weight;
+        }
+    }
+    if (e->fold == FOLD_DAYS || e->fold == FOLD_DISTINCT)
+        *out = n_keys;
+    return n_keys > 0 || e->fold == FOLD_DAYS || e->fold == FOLD_DISTINCT;
+}
+
+static bool over_all_time(const struct world *w, const struct person *p, enum events_fold fold,
+                          const struct schema_field *field, int64_t *out)
+{
+    const struct period_span all = {INT64_MIN, INT64_MAX, INT64_MIN, INT64_MAX};
+    return fold_rows(w, &(struct measure_events){.fold = fold, .field = field}, &all, p, out);
+}
+
+static bool expected(const struct world *w, const struct question *q, const struct person *p,
+                     int64_t *out)
+{
+    const struct measure_events *e = &q->m.events;
+    const struct moment moment = moment_in(w, q);
+    struct period_span span;
+    int64_t last;
+    assert_int_equal(
+        period_resolve(&e->period, w->event, e->needs_history, &moment, 1, &span, NULL), ERR_OK);
+    if (!fold_rows(w, e, &span, p, out))
+        return false;
+    if (e->period.kind == PERIOD_EVER && e->fold == FOLD_LAST && *out <= w->today - KEEP_DAYS &&
+        over_all_time(w, p, FOLD_LAST, NULL, &last) && last != *out)
+        return over_all_time(w, p, FOLD_FIRST, NULL, out);
+    return true;
+}
+
+/* --- changes --- */
+
+static void put_columns(struct world *w, const struct person *p)
+{
+    struct index_op op = {.member = p->id, .name = w->event->id};
+    for (int i = 0; i < 2; i++) {
+        op.kind = i ? INDEX_LAST : INDEX_FIRST;
+        op.on = over_all_time(w, p, i ? FOLD_LAST : FOLD_FIRST, NULL, &op.number);
+        index_apply(w->rig->ix, &op);
+    }
+    op.kind = INDEX_TOTAL;
+    for (int f = SKU; f < FIELDS; f++) {
+        const struct schema_field *field = f >= AMOUNT ? &w->event->fields[f] : NULL;
+        op.field = field ? field->id : 0;
+        (void)over_all_time(w, p, field ? FOLD_SUM : FOLD_COUNT, field, &op.number);
+        index_apply(w->rig->ix, &op);
+    }
+}
+
+static void put_row(struct world *w, const struct person *p, const struct row *r)
+{
+    struct index_event e = {.day = r->day, .count = r->count, .second = r->second};
+    for (size_t f = 0; f < FIELDS; f++) {
+        e.fields[f].present = r->has[f];
+        if (f >= AMOUNT)
+            e.fields[f].sum = r->at[f] * r->count;
+        else
+            e.fields[f].text = bytes_of_str(w->texts[r->at[f]]);
+    }
+    index_apply(w->rig->ix,
+                &(struct index_op){
+                    .kind = INDEX_EVENT, .member = p->id, .name = w->event->id, .event = &e});
+}
+
+static int64_t some_number(struct world *w)
+{
+    int64_t n = ((int64_t)below(w, 12) - 2) * DECIMAL_ONE;
+    return below(w, 300) == 0 ? n + 1 : below(w, 100) == 0 ? n * 100000 : n;
+}
+
+static struct row some_row(struct world *w)
+{
+    struct row r = {.day = w->today + 1 - (int32_t)below(w, below(w, 2) ? 4 : KEEP_DAYS + 5)};
+    r.count = below(w, 8) ? 1 : below(w, 20) ? 2 : 200;
+    r.second = below(w, 8) ? (int64_t)r.day * DAY + (int64_t)below(w, 24) * 3600 : 0;
+    r.at[SHOP] = below(w, 4);
+    r.at[SKU] = below(w, below(w, 2) ? 4 : VALUES);
+    r.at[AMOUNT] = some_number(w);
+    r.at[QTY] = some_number(w);
+    for (size_t f = 0; f < FIELDS; f++)
+        r.has[f] = below(w, 8) != 0;
+    if (w->is_extreme && below(w, 6) == 0) {
+        r.count = below(w, 2) ? 1 : -1;
+        r.at[AMOUNT] = below(w, 2) ? r.at[AMOUNT] : below(w, 2) ? INT64_MAX : -INT64_MAX;
+    }
+    return r;
+}
+
+static void change_a_person(struct world *w)
+{
+    struct person *p = &w->people[below(w, 1 + below(w, PEOPLE))];
+    struct row r = some_row(w);
+    if (p->n == ROWS_MAX || (p->n > 0 && below(w, 4) == 0)) {
+        struct row *old = &p->rows[below(w, (uint32_t)p->n)];
+        r = *old;
+        r.count = -r.count;
+        *old = p->rows[--p->n];
+    } else {
+        p->rows[p->n++] = r;
+    }
+    put_row(w, p, &r);
+}
+
+/* The new member may get the position of the old one, whose rows may lie in a file. */
+static void replace_a_person(struct world *w)
+{
+    struct person *p = &w->people[below(w, PEOPLE)];
+    uint32_t cursor = 0;
+    rig_remove(w->rig, p->id);
+    while (index_scrub(w->rig->ix, &cursor, false) != INDEX_SCRUB_DONE)
+        ;
+    p->id = ++w->next_id;
+    p->n = 0;
+    rig_add(w->rig, p->id);
+}
+
+static void pass_days(struct world *w, int32_t days)
+{
+    w->today += days;
+    index_expire(w->rig->ix, w->today);
+    index_set_today(w->rig->ix, w->today);
+}
+
+/* --- questions --- */
+
+static void make_where(struct world *w, struct question *q)
+{
+    struct measure_events *e = &q->m.events;
+    struct bytes *values = q->values[e->n_wheres];
+    struct expr_where *c = &q->wheres[e->n_wheres++];
+    uint32_t f = below(w, FIELDS);
+    *c = (struct expr_where){.field = &w->event->fields[f], .negate = below(w, 3) == 0};
+    if (f >= AMOUNT) {
+        c->lo = below(w, 3) ? some_number(w) : INT64_MIN;
+        c->hi = below(w, 3) && c->lo != INT64_MIN ? c->lo + below(w, 5) * DECIMAL_ONE : INT64_MAX;
+        e->needs_history = true;
+        return;
+    }
+    c->values = values;
+    c->n_values = 1 + below(w, 2);
+    values[0] = bytes_of_str(w->texts[below(w, 2)]);
+    values[1] = bytes_of_str(w->texts[2 + below(w, 8)]);
+}
+
+static struct period some_period(struct world *w)
+{
+    const int32_t back = (int32_t)below(w, below(w, 2) ? 5 : HISTORY_DAYS - 20);
+    struct period p = {.kind = PERIOD_DAYS, .from = {true, -back}, .to = {true, 0}};
+    switch (below(w, 8)) {
+    case 0:
+        return (struct period){.kind = PERIOD_KEPT};
+    case 1:
+        return (struct period){.kind = PERIOD_MONTH};
+    case 2:
+        return (struct period){
+            .kind = PERIOD_SECONDS, .back = 30 * 3600, .back_to = below(w, 2) * 3600};
+    case 3:
+        p.from = (struct period_day){false, w->today - back};
+        p.to = (struct period_day){false, w->today + 5};
+        return p;
+    case 4:
+        p.to.day = -back / 2;
+        return p;
+    default:
+        return p;
+    }
+}
+
+/* A clamped total cannot be taken back to a past moment, and a debt has no first day. */
+static void make_question(struct world *w, struct question *q)
+{
+    struct measure_events *e = &q->m.events;
+    *q = (struct question){.m.kind = MEASURE_EVENTS};
+    *e = (struct measure_events){.event = w->event, .wheres = q->wheres, .period = some_period(w)};
+    e->fold = (enum events_fold)below(w, FOLD_LAST + 1);
+    if (e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX)
+        e->field = &w->event->fields[AMOUNT + (below(w, 4) == 0)];
+    if (e->fold == FOLD_DISTINCT || e->fold == FOLD_TOP)
+        e->field = &w->event->fields[below(w, 2)];
+    if (e->fold == FOLD_TOP && below(w, 3))
+        e->by = &w->event->fields[AMOUNT];
+    q->days_ago = e->period.kind != PERIOD_SECONDS && below(w, 3) == 0 ? (int32_t)below(w, 20) : 0;
+    if ((e->fold <= FOLD_SUM || e->fold >= FOLD_FIRST) && !w->is_extreme && below(w, 4) == 0) {
+        e->period = (struct period){.kind = PERIOD_EVER};
+        q->days_ago = (int32_t)below(w, KEEP_DAYS) * (below(w, 4) > 0);
+        return;
+    }
+    e->needs_history =
+        e->fold == FOLD_MIN || e->fold == FOLD_MAX || e->period.kind == PERIOD_SECONDS;
+    while (e->n_wheres < WHERES_MAX && below(w, 5) < 2)
+        make_where(w, q);
+}
+
+static void assert_value(struct world *w, const struct question *q, const struct aggregate *a,
+                         const struct person *p, bool is_present, int64_t value)
+{
+    int64_t wanted;
+    assert_int_equal(is_present, expected(w, q, p, &wanted));
+    if (!is_present)
+        return;
+    w->n_present[q->m.events.fold] += value != 0;
+    if (q->m.events.fold == FOLD_TOP)
+        assert_true(bytes_equal(dict_text(aggregate_texts(a), (uint32_t)value),
+                                bytes_of_str(w->texts[wanted])));
+    else
+        assert_int_equal(value, wanted);
+}
+
+static void check_chunk(struct world *w, const struct question *q, struct aggregate *a,
+                        uint32_t chunk)
+{
+    const struct core *c = &w->rig->ix->core;
+    _Alignas(64) uint64_t among[CHUNK_WORDS] = {0};
+    uint32_t ordinals[PEOPLE];
+    struct run run;
+    if (below(w, 3) == 0)
+        memcpy(among, c->ids.chunks[chunk].live, sizeof among);
+    for (size_t i = 0; i < PEOPLE; i++) {
+        assert_true(ids_find(&c->ids, w->people[i].id, &ordinals[i]));
+        if (chunk_of(ordinals[i]) == chunk && below(w, 4))
+            bit_set(among, low_of(ordinals[i]));
+    }
+    assert_int_equal(run_init(&run, c, &(struct index_query){0}, NULL, 0, NULL), ERR_OK);
+    aggregate_chunk(&run, a, chunk, among, &w->values);
+    run_close(&run);
+    for (size_t i = 0; i < PEOPLE; i++) {
+        uint32_t low = low_of(ordinals[i]);
+        if (chunk_of(ordinals[i]) == chunk && bit_get(among, low))
+            assert_value(w, q, a, &w->people[i], bit_get(w->values.present, low),
+                         w->values.at[low]);
+    }
+}
+
+static void check_question(struct world *w, struct question *q)
+{
+    const struct core *c = &w->rig->ix->core;
+    const struct moment moment = moment_in(w, q);
+    struct aggregate *a, *again;
+    enum error_code code = aggregate_compile(c, &q->m, &moment, &w->rig->arena, &a, NULL);
+    if (code == ERR_INVALID && !q->m.events.period.from.is_relative)
+        return; /* its dates have expired */
+    assert_int_equal(code, ERR_OK);
+    assert_int_equal(aggregate_compile(c, &q->m, &moment, &w->rig->arena, &again, NULL), ERR_OK);
+    assert_true(aggregate_equal(a, again));
+    for (uint32_t chunk = 0; chunk < c->ids.n_chunks; chunk++) {
+        if (below(w, 2))
+            check_chunk(w, q, a, chunk);
+    }
+    for (const struct person *p = w->people; p < w->people + PEOPLE; p += 1 + below(w, 3)) {
+        uint32_t ordinal;
+        int64_t value;
+        assert_true(ids_find(&c->ids, p->id, &ordinal));
+        bool is_present = aggregate_member(again, ordinal, &value, &(uint64_t){0});
+        assert_value(w, q, again, p, is_present, value);
+    }
+}
+
+/* --- the game --- */
+
+/* The people lie on both sides of the border between two chunks. */
+static struct world *open_world(struct rig *r, unsigned seed)
+{
+    struct world *w = memset(aligned_alloc(64, sizeof *w), 0, sizeof *w);
+    w->rig = r;
+    w->event = &r->schema->events[0];
+    w->rng = rng_of_seed(seed);
+    w->is_extreme = seed % 2 == 0;
+    for (int i = 0; i < VALUES; i++)
+        (void)snprintf(w->texts[i], sizeof *w->texts, "v%d", i);
+    rig_renew(r);
+    pass_days(w, RIG_TODAY);
+    while (w->next_id < CHUNK_SIZE + PEOPLE)
+        rig_add(r, ++w->next_id);
+    for (one_id i = 0; i < PEOPLE; i++)
+        w->people[i].id = i % 2 ? CHUNK_SIZE + i : CHUNK_SIZE - i * 100;
+    for (size_t i = 0; i < QUESTIONS; i++)
+        make_question(w, &w->questions[i]);
+    return w;
+}
+
+static void play_round(struct world *w, const char *path)
+{
+    struct rig *r = w->rig;
+    if (below(w, 4) == 0)
+        pass_days(w, below(w, 4) ? 1 : (int32_t)below(w, 40));
+    if (below(w, 6) == 0)
+        replace_a_person(w);
+    for (uint32_t n = below(w, 2) ? below(w, 8) : 150; n > 0; n--)
+        change_a_person(w);
+    for (size_t i = 0; i < PEOPLE; i++)
+        put_columns(w, &w->people[i]);
+    for (int n = 0; n < 3; n++)
+        make_question(w, &w->questions[below(w, QUESTIONS)]);
+    rig_publish(r);
+    if (below(w, 6) == 0)
+        assert_int_equal(index_save(r->ix, path, 1, 2, 0, NULL), ERR_OK);
+    for (size_t i = 0; i < QUESTIONS; i += 1 + below(w, 2))
+        check_question(w, &w->questions[i]);
+    arena_reset(&r->arena);
+}
+
+static void test_aggregates_agree_with_the_rows(void **state)
+{
+    unsigned n_present[FOLD_LAST + 1] = {0};
+    for (unsigned seed = 1; seed <= effort(4); seed++) {
+        struct world *w = open_world(*state, seed);
+        char *dir = tempdir_make();
+        print_message("seed %u\n", seed);
+        for (int round = 0; round < 30; round++)
+            play_round(w, tempdir_path(dir, "index"));
+        for (size_t i = 0; i <= FOLD_LAST; i++)
+            n_present[i] += w->n_present[i];
+        tempdir_remove(dir);
+        free(w);
+    }
+    for (size_t i = 0; i <= FOLD_LAST; i++)
+        assert_true(n_present[i] > 100);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_aggregates_agree_with_the_rows, setup, rig_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
