@@ -340,6 +340,18 @@ static bool check_export(struct checker *c, const struct request *r)
     return check_query(c, r) && check_fields(c, r);
 }
 
+static bool check_figures(struct checker *c, const struct request *r)
+{
+    return check_query(c, r) &&
+           (r->change.len <= COMMAND_TEXT_MAX ||
+            fail(c, ERR_TOO_LARGE, "by, measure and sort: more than 64 KiB together"));
+}
+
+static bool check_top(struct checker *c, const struct request *r)
+{
+    return check_figures(c, r) && check_fields(c, r);
+}
+
 static bool check_define(struct checker *c, const struct request *r)
 {
     return check_name(c, r) && check_query(c, r);

@@ -1,5 +1,7 @@
 #include "query.h"
 
+#include "reports.h"
+
 #include <base/iso_time.h>
 #include <proto/rows.h>
 

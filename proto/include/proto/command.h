@@ -221,6 +221,9 @@ struct skip {
  *         same. Without expr the listing is kept for longer. LIST and ROWS with this `other` are of
  *         these members. cursor: an earlier attempt, which ends.
  *         → OK, counts, ERROR (TOO_OLD: it is not kept here)
+ * REPORT  expr, content: a ReportRound (report.proto), from rules 11. → OK (content: a ReportShare)
+ * TOP     expr, content: a ReportQuery, fields, limit, from rules 11. → OK (rows as of ROWS, without
+ *         fields with the measure's value; content: a TopShare; counts)
  * WATCH_READ name, limit, and the place to read on from: version = enum index_watch_from, cursor =
  *         log index, profile = One-ID; age_ms = how long to wait for a transition, other = the
  *         asker's number: a read that waits under the same number is answered at once.

@@ -4,7 +4,7 @@
  *
  * role       the role that a key needs (trust.h). EXPORT needs ADMIN because it returns all data of
  *            all members; UNWATCH, because it also ends the watches of others. A forced LINK needs
- *            ADMIN as well (router/core/gate.c).
+ *            ADMIN as well, and a TOP with fields is an export (router/core/gate.c).
  * task kind  the router's handler (router/core/router.c)
  * command    the command that the shards get from a gather
  * check      validates the fields (proto/request_check.c)
@@ -98,6 +98,10 @@ enum request_flag {
       IS(AUDITED) IS(ON_CATALOGUE), F(name))                                                       \
     X(TRAITS, 41, "traits", READER, GATHERS, COMMAND_SEGMENTS, check_traits,                       \
       IS(OPEN) IS(ON_CATALOGUE), F(name))                                                          \
+    X(REPORT, 42, "report", READER, GATHERS, COMMAND_REPORT, check_figures,                        \
+      IS(OPEN), F(expr) F(change) F(limit) F(stale_ok))                                            \
+    X(TOP, 43, "top", READER, GATHERS, COMMAND_TOP, check_top,                                     \
+      IS(OPEN), F(expr) F(change) F(fields) F(limit) F(stale_ok))                                  \
     X(WATCH_FIELDS, 44, "watch_fields", READER, WATCH_BATCHES, 0, check_watch_fields,              \
       IS(OPEN), F(fields) F(cursor) F(limit) F(wait_ms))                                           \
     X(UNWATCH_FIELDS, 45, "unwatch_fields", ADMIN, WATCH_BATCHES, 0, check_watch_fields,           \

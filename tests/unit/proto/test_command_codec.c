@@ -150,7 +150,8 @@ static void test_command_required_fields(void **state)
         c = full_command(f, t);
         c.expr = c.by = (struct bytes){0};
         bool wants_expr = t == COMMAND_SEGMENT_DEFINE || t == COMMAND_TRAIT_DEFINE ||
-                          t == COMMAND_ROWS || (t >= COMMAND_COUNT && t <= COMMAND_BREAKDOWN);
+                          t == COMMAND_REPORT || t == COMMAND_TOP || t == COMMAND_ROWS ||
+                          (t >= COMMAND_COUNT && t <= COMMAND_BREAKDOWN);
         if (wants_expr)
             refuse(f, c, "missing expr");
         else
