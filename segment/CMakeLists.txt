@@ -3,5 +3,7 @@ oneid_layer(segment HEADERS include/segment/catalogue.h include/segment/expand.h
                             include/segment/report.h include/segment/spelling.h include/segment/value.h
     SOURCES amount.c catalogue.c check.c event_name.c expand.c expiring.c format.c hint.c lexer.c parser.c saved.c
             period.c spelling.c value.c
+            arithmetic.c audit.c case.c comparison.c events.c format_measure.c function.c operand.c parser_steps.c
+            report.c split.c walk.c window.c
     USES oneid_base oneid_cluster m)
 target_include_directories(oneid_segment PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -37,20 +37,18 @@ static size_t edit_distance(struct bytes a, struct bytes b)
     return row[b.len] <= EDIT_DISTANCE_MAX ? row[b.len] : EDIT_DISTANCE_MAX + 1;
 }
 
-/* The declared name closest to the input. */
-struct suggestion {
-    struct bytes wanted;
-    const char *best;
-    size_t distance;
-};
-
-static void suggest(struct suggestion *s, const char *name)
+void suggestion_add(struct suggestion *s, struct bytes name)
 {
-    size_t d = edit_distance(s->wanted, bytes_of_str(name));
-    if (d <= EDIT_DISTANCE_MAX && d < s->wanted.len && (!s->best || d < s->distance)) {
+    size_t d = edit_distance(s->wanted, name);
+    if (d <= EDIT_DISTANCE_MAX && d < s->wanted.len && (!s->best.len || d < s->distance)) {
         s->best = name;
         s->distance = d;
     }
+}
+
+static void suggest(struct suggestion *s, const char *name)
+{
+    suggestion_add(s, bytes_of_str(name));
 }
 
 static bool is_safe_to_echo(const struct token *name)
@@ -64,16 +62,16 @@ static bool is_safe_to_echo(const struct token *name)
     return true;
 }
 
-static enum error_code unknown_name(struct parser *p, const struct token *name, const char *what,
-                                    const struct suggestion *s)
+enum error_code check_unknown_name(struct parser *p, const struct token *name, const char *what,
+                                   const struct suggestion *s)
 {
     char shown[NAME_MAX_LEN + 4] = "";
     if (is_safe_to_echo(name))
         snprintf(shown, sizeof shown, " '%.*s'", (int)name->text.len,
                  (const char *)name->text.data);
-    if (s->best)
-        return error_set(p->err, ERR_UNKNOWN_NAME, "column %u: unknown %s%s; did you mean '%s'?",
-                         name->column, what, shown, s->best);
+    if (s->best.len)
+        return error_set(p->err, ERR_UNKNOWN_NAME, "column %u: unknown %s%s; did you mean '%.*s'?",
+                         name->column, what, shown, (int)s->best.len, (const char *)s->best.data);
     return error_set(p->err, ERR_UNKNOWN_NAME, "column %u: unknown %s%s", name->column, what,
                      shown);
 }
@@ -100,19 +98,7 @@ enum error_code check_namespace(struct parser *p, const struct token *name,
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_namespaces; i++)
         suggest(&s, p->schema->namespaces[i].name);
-    return unknown_name(p, name, "identity namespace", &s);
-}
-
-enum error_code check_no_function(struct parser *p, const struct token *name)
-{
-    struct suggestion s = {.wanted = name->text};
-    for (int k = KEYWORD_TAG; k <= KEYWORD_LAST; k++) {
-        if (k != KEYWORD_LEVEL)
-            suggest(&s, keyword_text((enum keyword)k));
-    }
-    suggest(&s, "first");
-    suggest(&s, "expiring");
-    return unknown_name(p, name, "function", &s);
+    return check_unknown_name(p, name, "identity namespace", &s);
 }
 
 enum error_code check_trait(struct parser *p, const struct token *name,
@@ -135,7 +121,7 @@ enum error_code check_trait(struct parser *p, const struct token *name,
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_traits; i++)
         suggest(&s, p->schema->traits[i].name);
-    return unknown_name(p, name, "trait", &s);
+    return check_unknown_name(p, name, "trait", &s);
 }
 
 enum error_code check_event(struct parser *p, const struct token *name,
@@ -147,7 +133,7 @@ enum error_code check_event(struct parser *p, const struct token *name,
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_events; i++)
         suggest(&s, p->schema->events[i].name);
-    return unknown_name(p, name, "event", &s);
+    return check_unknown_name(p, name, "event", &s);
 }
 
 enum error_code check_field(struct parser *p, const struct schema_event *event,
@@ -166,7 +152,7 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
     snprintf(what, sizeof what, "field of event '%s':", event->name);
     if (!is_safe_to_echo(name))
         what[strlen(what) - 1] = '\0';
-    return unknown_name(p, name, what, &s);
+    return check_unknown_name(p, name, what, &s);
 }
 
 enum error_code check_enum_field(struct parser *p, const struct schema_field *field,
@@ -181,7 +167,8 @@ enum error_code check_enum_field(struct parser *p, const struct schema_field *fi
 
 /* --- metrics --- */
 
-enum error_code check_counted(struct parser *p, const struct expr *e, const struct token *name)
+enum error_code check_counted(struct parser *p, const struct measure_events *e,
+                              const struct token *name)
 {
     if (e->event->counted)
         return ERR_OK;
@@ -191,21 +178,23 @@ enum error_code check_counted(struct parser *p, const struct expr *e, const stru
                      name->column, e->event->name);
 }
 
-enum error_code check_summed(struct parser *p, const struct expr *e, const struct token *name)
+enum error_code check_summed(struct parser *p, const struct schema_event *event,
+                             const struct schema_field *field, const struct token *name)
 {
-    if (e->field->type != FIELD_NUMBER)
+    if (field->type != FIELD_NUMBER)
         return error_set(p->err, ERR_INVALID,
                          "column %u: expected a number field, found enum field '%s'", name->column,
-                         e->field->name);
-    if (e->field->summed)
+                         field->name);
+    if (field->summed)
         return ERR_OK;
     return error_set(p->err, ERR_INVALID,
                      "column %u: expected a field that is summed; event '%s' does not keep the "
                      "metric sum(%s)",
-                     name->column, e->event->name, e->field->name);
+                     name->column, event->name, field->name);
 }
 
-enum error_code check_window(struct parser *p, const struct token *window, struct expr *e)
+enum error_code check_window(struct parser *p, const struct token *window,
+                             const struct schema_event *event, uint32_t *out)
 {
     if (window->kind != TOKEN_DAYS)
         return parser_expected(p, window, "a window such as 30d");
@@ -216,14 +205,14 @@ enum error_code check_window(struct parser *p, const struct token *window, struc
         return error_set(p->err, ERR_INVALID,
                          "column %u: expected a window of at least 1d (1d is today)",
                          window->column);
-    if (!e->event && days > CHANNEL_DAYS_MAX)
+    if (!event && days > CHANNEL_DAYS_MAX)
         return error_set(p->err, ERR_INVALID, "column %u: expected a window of at most %dd",
                          window->column, CHANNEL_DAYS_MAX);
-    if (e->event && days > e->event->keep_days)
+    if (event && days > event->keep_days)
         return error_set(p->err, ERR_INVALID,
                          "column %u: expected a window of at most %ud, the retention of event '%s'",
-                         window->column, e->event->keep_days, e->event->name);
-    e->window_days = (uint32_t)days;
+                         window->column, event->keep_days, event->name);
+    *out = (uint32_t)days;
     return ERR_OK;
 }
 
@@ -265,13 +254,13 @@ static enum error_code wrong_literal(struct parser *p, const struct token *t, co
 static enum error_code text_values(struct parser *p, const struct comparison *cmp, const char *what,
                                    const char *name, struct bytes **out, size_t *n_out)
 {
-    if (cmp->kind == COMPARE_BETWEEN || cmp->op.kind >= TOKEN_LT)
+    if (comparison_is_ordered(cmp))
         return wrong_operator(p, cmp, what, name);
-    struct bytes *values = arena_alloc(p->arena, cmp->n_literals * sizeof *values);
+    struct bytes *values = arena_alloc(p->arena, cmp->values.n * sizeof *values);
     if (!values)
         return parser_nomem(p);
-    for (size_t i = 0; i < cmp->n_literals; i++) {
-        const struct token *t = &cmp->literals[i].token;
+    for (size_t i = 0; i < cmp->values.n; i++) {
+        const struct token *t = &cmp->values.items[i].token;
         if (t->kind != TOKEN_WORD && t->kind != TOKEN_STRING) {
             char expected[NAME_MAX_LEN + 64];
             snprintf(expected, sizeof expected, "a text in quotes for %s '%s'", what, name);
@@ -282,25 +271,8 @@ static enum error_code text_values(struct parser *p, const struct comparison *cm
         values[i] = t->text;
     }
     *out = values;
-    *n_out = sort_distinct(values, cmp->n_literals);
+    *n_out = sort_distinct(values, cmp->values.n);
     return ERR_OK;
-}
-
-static bool is_negative(const struct comparison *cmp)
-{
-    return cmp->negate || cmp->op.kind == TOKEN_NE;
-}
-
-enum error_code check_where(struct parser *p, const struct token *name,
-                            const struct comparison *cmp, struct expr_where *out)
-{
-    if (out->field->type != FIELD_ENUM)
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: expected a condition on an enum field, found number field "
-                         "'%s'",
-                         name->column, out->field->name);
-    out->negate = is_negative(cmp);
-    return text_values(p, cmp, "enum field", out->field->name, &out->values, &out->n_values);
 }
 
 static const char *trait_type_text(enum trait_type type)
@@ -334,7 +306,7 @@ static enum error_code level_rank(struct parser *p, const struct token *t, size_
             return ERR_OK;
         }
     }
-    return unknown_name(p, t, "level", &s);
+    return check_unknown_name(p, t, "level", &s);
 }
 
 static bool level_satisfies(const struct comparison *cmp, const size_t *ranks, size_t rank)
@@ -351,7 +323,7 @@ static bool level_satisfies(const struct comparison *cmp, const size_t *ranks, s
     case TOKEN_GE:
         return rank >= ranks[0];
     default:
-        for (size_t i = 0; i < cmp->n_literals; i++) {
+        for (size_t i = 0; i < cmp->values.n; i++) {
             if (ranks[i] == rank)
                 return true;
         }
@@ -361,18 +333,18 @@ static bool level_satisfies(const struct comparison *cmp, const size_t *ranks, s
 
 static enum error_code level_ranks(struct parser *p, const struct comparison *cmp, size_t **out)
 {
-    size_t *ranks = arena_alloc(p->arena, cmp->n_literals * sizeof *ranks);
+    size_t *ranks = arena_alloc(p->arena, cmp->values.n * sizeof *ranks);
     if (!ranks)
         return parser_nomem(p);
-    for (size_t i = 0; i < cmp->n_literals; i++) {
-        enum error_code rc = level_rank(p, &cmp->literals[i].token, &ranks[i]);
+    for (size_t i = 0; i < cmp->values.n; i++) {
+        enum error_code rc = level_rank(p, &cmp->values.items[i].token, &ranks[i]);
         if (rc)
             return rc;
     }
     *out = ranks;
     if (cmp->kind == COMPARE_BETWEEN && ranks[0] > ranks[1])
         return error_set(p->err, ERR_INVALID, "column %u: expected the lower level first",
-                         cmp->literals[0].token.column);
+                         cmp->values.items[0].token.column);
     return ERR_OK;
 }
 
@@ -380,10 +352,6 @@ enum error_code check_level_comparison(struct parser *p, const struct token *nam
                                        const struct comparison *cmp, struct expr **out)
 {
     const struct schema *s = p->schema;
-    if (!s->level_by)
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: expected a condition; this cluster declares no levels",
-                         name->column);
     size_t *ranks = NULL;
     enum error_code rc = level_ranks(p, cmp, &ranks);
     if (!rc)
@@ -395,7 +363,7 @@ enum error_code check_level_comparison(struct parser *p, const struct token *nam
     if (!e->values)
         return parser_nomem(p);
     for (size_t rank = 0; rank <= s->n_levels; rank++) {
-        if (level_satisfies(cmp, ranks, rank) != is_negative(cmp))
+        if (level_satisfies(cmp, ranks, rank) != comparison_is_negative(cmp))
             e->values[e->n_values++] = bytes_of_str(level_name(s, rank));
     }
     if (e->n_values == 0)
@@ -417,8 +385,8 @@ static const char *unit_text(enum unit unit)
     return texts[unit];
 }
 
-static enum error_code read_amount(struct parser *p, enum unit unit, const struct literal *literal,
-                                   struct amount *out)
+enum error_code check_amount(struct parser *p, enum unit unit, const struct operand *literal,
+                             struct amount *out)
 {
     const struct token *t = &literal->token;
     switch (amount_of_token(unit, t, out)) {
@@ -440,7 +408,39 @@ static enum error_code read_amount(struct parser *p, enum unit unit, const struc
             "column %u: expected a date such as 2026-01-31, found a day that does not exist",
             t->column);
     }
+    if (unit == UNIT_DAY && t->kind == TOKEN_STRING && t->text.len == 5 && t->text.data[2] == '-')
+        return parser_invalid(
+            p, t->column,
+            "expected a date such as 2026-01-31, found a text; for a day of every year, "
+            "write month(birth) = 1 and day(birth) = 31, or anniversary(birth) = 0");
     return wrong_literal(p, t, unit_text(unit));
+}
+
+enum error_code check_wrong_order(struct parser *p, uint32_t column)
+{
+    return parser_invalid(p, column, "expected the lower end first, found the upper one");
+}
+
+enum error_code check_where(struct parser *p, const struct comparison *cmp, struct expr_where *out)
+{
+    const struct operand *values = cmp->values.items;
+    struct amount first = {0}, last = {0};
+    out->negate = comparison_is_negative(cmp);
+    if (out->field->type == FIELD_ENUM)
+        return text_values(p, cmp, "enum field", out->field->name, &out->values, &out->n_values);
+    if (cmp->kind == COMPARE_IN && cmp->values.n > 1)
+        return parser_invalid(p, cmp->op.column,
+                              "expected a sign or 'between' after a number field, found a list");
+    enum error_code rc = check_amount(p, UNIT_MILLIONTH, &values[0], &first);
+    if (!rc)
+        rc = check_amount(p, UNIT_MILLIONTH, &values[cmp->values.n - 1], &last);
+    if (rc)
+        return rc;
+    struct bounds b = cmp->kind == COMPARE_SIGN ? bounds_of_comparison(cmp->op.kind, first)
+                                                : bounds_of_between(first, last);
+    out->lo = b.lo;
+    out->hi = b.hi;
+    return b.lo <= b.hi ? ERR_OK : check_wrong_order(p, values[0].token.column);
 }
 
 /* A copy of `term` with these bounds. Bounds can be empty (= 1.5) only for whole numbers. Those are
@@ -480,8 +480,8 @@ static enum error_code amounts_in(struct parser *p, const struct expr *term,
 {
     struct expr_list list = {0};
     enum error_code rc = ERR_OK;
-    qsort(amounts, cmp->n_literals, sizeof *amounts, compare_amounts);
-    for (size_t i = 0; !rc && i < cmp->n_literals; i++) {
+    qsort(amounts, cmp->values.n, sizeof *amounts, compare_amounts);
+    for (size_t i = 0; !rc && i < cmp->values.n; i++) {
         struct expr *e;
         if (i > 0 && amount_compare(amounts[i], amounts[i - 1]) == 0)
             continue;
@@ -495,22 +495,20 @@ static enum error_code amounts_in(struct parser *p, const struct expr *term,
 static enum error_code check_amounts(struct parser *p, const struct expr *term, enum unit unit,
                                      const struct comparison *cmp, struct expr **out)
 {
-    struct amount *amounts = arena_alloc(p->arena, cmp->n_literals * sizeof *amounts);
+    struct amount *amounts = arena_alloc(p->arena, cmp->values.n * sizeof *amounts);
     if (!amounts)
         return parser_nomem(p);
-    for (size_t i = 0; i < cmp->n_literals; i++) {
-        enum error_code rc = read_amount(p, unit, &cmp->literals[i], &amounts[i]);
+    for (size_t i = 0; i < cmp->values.n; i++) {
+        enum error_code rc = check_amount(p, unit, &cmp->values.items[i], &amounts[i]);
         if (rc)
             return rc;
     }
     if (cmp->kind == COMPARE_SIGN)
         return bounded_term(p, term, bounds_of_comparison(cmp->op.kind, amounts[0]),
-                            is_negative(cmp), out);
+                            comparison_is_negative(cmp), out);
     if (cmp->kind == COMPARE_BETWEEN) {
         if (amount_compare(amounts[0], amounts[1]) > 0)
-            return error_set(p->err, ERR_INVALID,
-                             "column %u: expected the lower end first, found the upper one",
-                             cmp->literals[0].token.column);
+            return check_wrong_order(p, cmp->values.items[0].token.column);
         return bounded_term(p, term, bounds_of_between(amounts[0], amounts[1]), cmp->negate, out);
     }
     enum error_code rc = parser_enter(p, cmp->op.column);
@@ -530,10 +528,10 @@ enum error_code check_last_comparison(struct parser *p, const struct expr *term,
                                       const struct comparison *cmp, struct expr **out)
 {
     struct expr e = *term;
-    e.relative = cmp->literals[0].token.kind == TOKEN_DAYS;
-    if (!e.relative && cmp->literals[0].token.kind != TOKEN_DATE &&
-        cmp->literals[0].token.kind != TOKEN_STRING)
-        return wrong_literal(p, &cmp->literals[0].token, "a date or days such as 14d ago");
+    e.relative = cmp->values.items[0].token.kind == TOKEN_DAYS;
+    if (!e.relative && cmp->values.items[0].token.kind != TOKEN_DATE &&
+        cmp->values.items[0].token.kind != TOKEN_STRING)
+        return wrong_literal(p, &cmp->values.items[0].token, "a date or days such as 14d ago");
     return check_amounts(p, &e, e.relative ? UNIT_DAYS_AGO : UNIT_DAY, cmp, out);
 }
 
@@ -546,7 +544,7 @@ static enum error_code check_text_trait(struct parser *p, const struct schema_tr
         return rc;
     struct expr *e = *out;
     e->trait = trait;
-    e->negate = is_negative(cmp);
+    e->negate = comparison_is_negative(cmp);
     return text_values(p, cmp, trait_type_text(trait->type), trait->name, &e->values, &e->n_values);
 }
 

@@ -7,23 +7,11 @@ static bool is_spelt(const struct token *t, const char *name)
            bytes_equal(t->text, bytes_of_str(name));
 }
 
-/* The n-th token after the current one. An error is met again when the parser gets there. */
-static struct token peek(const struct parser *p, int n)
-{
-    struct lexer lexer = p->lexer;
-    struct token t = p->token;
-    while (n-- > 0) {
-        if (lexer_next(&lexer, &t, NULL) != ERR_OK)
-            return (struct token){.kind = TOKEN_END};
-    }
-    return t;
-}
-
 /* An event may have a field that is called `line`. Where a field follows, the word means the lines
  * only if another dot comes, or if it cannot be the field. */
 static bool means_lines(const struct parser *p, const struct schema_event *e, bool before_field)
 {
-    return !before_field || peek(p, 2).kind == TOKEN_DOT ||
+    return !before_field || lexer_peek(&p->lexer, 2).kind == TOKEN_DOT ||
            (e->lines && !schema_any_field_by_name(e, bytes_of_str("line")));
 }
 
@@ -32,7 +20,7 @@ enum error_code parse_lines(struct parser *p, bool before_field, const struct sc
     const struct schema_event *e = *event;
     if (p->token.kind != TOKEN_DOT)
         return ERR_OK;
-    struct token word = peek(p, 1);
+    struct token word = lexer_peek(&p->lexer, 1);
     if (e->lines && is_spelt(&word, "lines"))
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          "column %u: unknown name 'lines'; did you mean '%s" LINE_SUFFIX "'?",

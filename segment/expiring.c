@@ -3,12 +3,8 @@
 
 enum { PERIOD_DAYS_MAX = 36600 };
 
-bool token_is_word(const struct token *t, const char *word)
-{
-    return t->kind == TOKEN_WORD && lexer_is_word(t->text, word);
-}
-
-enum error_code check_expiring_counter(struct parser *p, const struct token *name, struct expr *e)
+static enum error_code check_expiring_counter(struct parser *p, const struct token *name,
+                                              struct expr *e)
 {
     enum error_code rc = check_trait(p, name, &e->trait);
     if (rc || e->trait->expires.months)
@@ -16,7 +12,7 @@ enum error_code check_expiring_counter(struct parser *p, const struct token *nam
     return parser_refuse(p, ERR_INVALID, name, "a counter that is declared with 'expires'");
 }
 
-enum error_code check_period(struct parser *p, const struct token *period, struct expr *e)
+static enum error_code check_period(struct parser *p, const struct token *period, struct expr *e)
 {
     e->is_next_month = token_is_word(period, "next_month");
     if (e->is_next_month || token_is_word(period, "this_month"))
@@ -29,4 +25,19 @@ enum error_code check_period(struct parser *p, const struct token *period, struc
         return ERR_OK;
     return error_set(p->err, ERR_INVALID, "column %u: expected 1d to %dd (1d is today)",
                      period->column, PERIOD_DAYS_MAX);
+}
+
+enum error_code parse_expiring(struct parser *p, struct expr *term)
+{
+    struct token name;
+    enum error_code rc = parser_take_name(p, "a counter", &name);
+    if (!rc)
+        rc = check_expiring_counter(p, &name, term);
+    if (!rc)
+        rc = parser_take(p, TOKEN_COMMA, "',' and a period");
+    if (!rc)
+        rc = check_period(p, &p->token, term);
+    if (!rc)
+        rc = parser_advance(p);
+    return rc ? rc : parser_take(p, TOKEN_CLOSE, "')'");
 }

@@ -1,4 +1,4 @@
-#include "amount.h"
+#include "format.h"
 
 #include <base/clock.h>
 #include <base/decimal.h>
@@ -8,12 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static void put(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
-static void put_text(struct buf *out, struct bytes text)
+void format_text(struct buf *out, struct bytes text)
 {
     buf_put_u8(out, '"');
     for (size_t i = 0; i < text.len; i++) {
@@ -24,23 +19,23 @@ static void put_text(struct buf *out, struct bytes text)
     buf_put_u8(out, '"');
 }
 
-static void put_name(struct buf *out, struct bytes name)
+void format_name(struct buf *out, struct bytes name)
 {
     if (lexer_is_plain_name(name))
         buf_put(out, name.data, name.len);
     else
-        put_text(out, name);
+        format_text(out, name);
 }
 
 static void put_call(struct buf *out, const char *function, struct bytes name)
 {
     put(out, function);
     put(out, "(");
-    put_name(out, name);
+    format_name(out, name);
     put(out, ")");
 }
 
-static void put_amount(struct buf *out, enum unit unit, int64_t v)
+void format_amount(struct buf *out, enum unit unit, int64_t v)
 {
     char text[64];
     switch (unit) {
@@ -63,23 +58,28 @@ static void put_amount(struct buf *out, enum unit unit, int64_t v)
 static void put_signed(struct buf *out, const char *sign, enum unit unit, int64_t v)
 {
     put(out, sign);
-    put_amount(out, unit, v);
+    format_amount(out, unit, v);
 }
 
 /* A bound just outside the range of literals can only be written with < or >. */
-static void put_bounds(struct buf *out, const struct expr *e, enum unit unit)
+static void put_range(struct buf *out, struct bounds b, bool negate, enum unit unit)
 {
     int64_t max = amount_max(unit), min = amount_min(unit);
-    if (e->lo == e->hi) {
-        put_signed(out, e->negate ? " != " : " = ", unit, e->lo);
-    } else if (e->hi == INT64_MAX) {
-        put_signed(out, e->lo > max ? " > " : " >= ", unit, e->lo > max ? max : e->lo);
-    } else if (e->lo == INT64_MIN) {
-        put_signed(out, e->hi < min ? " < " : " <= ", unit, e->hi < min ? min : e->hi);
+    if (b.lo == b.hi) {
+        put_signed(out, negate ? " != " : " = ", unit, b.lo);
+    } else if (b.hi == INT64_MAX) {
+        put_signed(out, b.lo > max ? " > " : " >= ", unit, b.lo > max ? max : b.lo);
+    } else if (b.lo == INT64_MIN) {
+        put_signed(out, b.hi < min ? " < " : " <= ", unit, b.hi < min ? min : b.hi);
     } else {
-        put_signed(out, e->negate ? " not between " : " between ", unit, e->lo);
-        put_signed(out, " and ", unit, e->hi);
+        put_signed(out, negate ? " not between " : " between ", unit, b.lo);
+        put_signed(out, " and ", unit, b.hi);
     }
+}
+
+static void put_bounds(struct buf *out, const struct expr *e, enum unit unit)
+{
+    put_range(out, (struct bounds){e->lo, e->hi}, e->negate, unit);
 }
 
 static void put_values(struct buf *out, const struct bytes *values, size_t n, bool negate,
@@ -98,16 +98,35 @@ static void put_values(struct buf *out, const struct bytes *values, size_t n, bo
     put(out, ")");
 }
 
+void format_wheres(struct buf *out, const struct expr_where *wheres, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const struct expr_where *w = &wheres[i];
+        put(out, i ? " and " : " where ");
+        format_name(out, bytes_of_str(w->field->name));
+        if (w->field->type == FIELD_ENUM)
+            put_values(out, w->values, w->n_values, w->negate, format_text);
+        else
+            put_range(out, (struct bounds){w->lo, w->hi}, w->negate, UNIT_MILLIONTH);
+    }
+}
+
+void format_event(struct buf *out, const struct schema_event *event,
+                  const struct schema_field *field)
+{
+    format_name(out, schema_event_stem(bytes_of_str(event->name)));
+    put(out, event->parent ? LINE_SUFFIX : "");
+    if (field) {
+        put(out, ".");
+        format_name(out, bytes_of_str(field->name));
+    }
+}
+
 /* The conditions, the window and the closing parenthesis of a function. */
 static void put_metric_rest(struct buf *out, const struct expr *e)
 {
     char window[32];
-    for (size_t i = 0; i < e->n_wheres; i++) {
-        const struct expr_where *w = &e->wheres[i];
-        put(out, i ? " and " : " where ");
-        put_name(out, bytes_of_str(w->field->name));
-        put_values(out, w->values, w->n_values, w->negate, put_text);
-    }
+    format_wheres(out, e->wheres, e->n_wheres);
     if (e->window_days) {
         snprintf(window, sizeof window, ", %" PRIu32 "d", e->window_days);
         put(out, window);
@@ -121,12 +140,7 @@ static void put_metric(struct buf *out, const struct expr *e)
              : e->kind == EXPR_SUM   ? "sum("
              : e->kind == EXPR_FIRST ? "first("
                                      : "last(");
-    put_name(out, schema_event_stem(bytes_of_str(e->event->name)));
-    put(out, e->event->parent ? LINE_SUFFIX : "");
-    if (e->kind == EXPR_SUM) {
-        put(out, ".");
-        put_name(out, bytes_of_str(e->field->name));
-    }
+    format_event(out, e->event, e->field);
     put_metric_rest(out, e);
     if (e->kind == EXPR_FIRST || e->kind == EXPR_LAST)
         put_bounds(out, e, e->relative ? UNIT_DAYS_AGO : UNIT_DAY);
@@ -138,12 +152,12 @@ static void put_trait_term(struct buf *out, const struct expr *e)
 {
     if (!e->trait) {
         put(out, "level");
-        put_values(out, e->values, e->n_values, e->negate, put_name);
+        put_values(out, e->values, e->n_values, e->negate, format_name);
         return;
     }
-    put_name(out, bytes_of_str(e->trait->name));
+    format_name(out, bytes_of_str(e->trait->name));
     if (e->kind == EXPR_VALUES)
-        put_values(out, e->values, e->n_values, e->negate, put_text);
+        put_values(out, e->values, e->n_values, e->negate, format_text);
     else
         put_bounds(out, e,
                    e->trait->type == TRAIT_DATE      ? UNIT_DAY
@@ -151,14 +165,13 @@ static void put_trait_term(struct buf *out, const struct expr *e)
                                                      : UNIT_MILLIONTH);
 }
 
-static void put_expiring(struct buf *out, const struct expr *e)
+void format_expiring(struct buf *out, const struct expr *e)
 {
     put(out, "expiring(");
-    put_name(out, bytes_of_str(e->trait->name));
+    format_name(out, bytes_of_str(e->trait->name));
     if (!e->window_days)
         put(out, e->is_next_month ? ", next_month" : ", this_month");
     put_metric_rest(out, e);
-    put_bounds(out, e, UNIT_WHOLE);
 }
 
 /* A child with lower precedence than its parent needs parentheses. */
@@ -167,33 +180,34 @@ static int precedence(const struct expr *e)
     return e->kind == EXPR_OR ? 0 : e->kind == EXPR_AND ? 1 : 2;
 }
 
-static void put_child(struct buf *out, const struct expr *parent, const struct expr *child)
+static void put_child(struct buf *out, const struct expr *parent, const struct expr *child,
+                      bool in_full)
 {
     bool parentheses = precedence(child) < precedence(parent);
     put(out, parentheses ? "(" : "");
-    expr_format(child, out);
+    format_condition(out, child, in_full);
     put(out, parentheses ? ")" : "");
 }
 
-static void put_children(struct buf *out, const struct expr *e)
+static void put_children(struct buf *out, const struct expr *e, bool in_full)
 {
     for (size_t i = 0; i < e->n_children; i++) {
         if (i > 0)
             put(out, e->kind == EXPR_AND ? " and " : " or ");
-        put_child(out, e, e->children[i]);
+        put_child(out, e, e->children[i], in_full);
     }
 }
 
-void expr_format(const struct expr *e, struct buf *out)
+void format_condition(struct buf *out, const struct expr *e, bool in_full)
 {
     switch (e->kind) {
     case EXPR_AND:
     case EXPR_OR:
-        put_children(out, e);
+        put_children(out, e, in_full);
         break;
     case EXPR_NOT:
         put(out, "not ");
-        put_child(out, e, e->children[0]);
+        put_child(out, e, e->children[0], in_full);
         break;
     case EXPR_CONST:
         put(out, e->truth ? "true" : "false");
@@ -203,7 +217,7 @@ void expr_format(const struct expr *e, struct buf *out)
         break;
     case EXPR_CHANNEL:
         put(out, "channel(");
-        put_name(out, e->name);
+        format_name(out, e->name);
         put_metric_rest(out, e);
         break;
     case EXPR_SEGMENT:
@@ -216,7 +230,8 @@ void expr_format(const struct expr *e, struct buf *out)
         put_call(out, "exists", bytes_of_str(e->trait->name));
         break;
     case EXPR_EXPIRING:
-        put_expiring(out, e);
+        format_expiring(out, e);
+        put_bounds(out, e, UNIT_WHOLE);
         break;
     case EXPR_VALUES:
     case EXPR_RANGE:
@@ -229,6 +244,17 @@ void expr_format(const struct expr *e, struct buf *out)
         put_metric(out, e);
         break;
     case EXPR_COMPARE:
+        format_comparison(out, e, in_full);
         break;
     }
+}
+
+void expr_format(const struct expr *e, struct buf *out)
+{
+    format_condition(out, e, false);
+}
+
+void expr_format_full(const struct expr *e, struct buf *out)
+{
+    format_condition(out, e, true);
 }

@@ -96,6 +96,17 @@ static size_t word_char(const uint8_t *p, const uint8_t *end)
     return is_unicode_symbol(c) ? 0 : n;
 }
 
+bool lexer_is_bare_name(struct bytes name)
+{
+    if (name.len == 0 || is_digit(name.data[0]) || !bytes_is_utf8(name))
+        return false;
+    for (size_t i = 0; i < name.len; i += char_size(name.data[i])) {
+        if (!word_char(name.data + i, name.data + name.len))
+            return false;
+    }
+    return keyword_of(name) == KEYWORD_NONE;
+}
+
 enum error_code lexer_init(struct lexer *lx, struct bytes text, struct arena *arena,
                            struct error *err)
 {
@@ -144,6 +155,37 @@ static bool is_date(const uint8_t *p, const uint8_t *end)
            count_digits(p + 5, end) == 2 && count_digits(p + 8, end) == 2;
 }
 
+/* 2026-1-31 and 31-01-2026 are meant as dates, and must not be subtracted. */
+static bool is_like_date(const uint8_t *p, const uint8_t *end)
+{
+    size_t digits[3];
+    for (int i = 0; i < 3; i++) {
+        digits[i] = count_digits(p, end);
+        p += digits[i];
+        if (digits[i] == 0 || (i < 2 && (p == end || *p++ != '-')))
+            return false;
+    }
+    return digits[1] <= 2 &&
+           ((digits[0] == 4 && digits[2] <= 2) || (digits[0] <= 2 && digits[2] == 4));
+}
+
+/* The length of the unit at `p`, which gives the token its kind. */
+static size_t lex_unit(const uint8_t *p, const uint8_t *end, struct token *out)
+{
+    static const struct {
+        const char *text;
+        enum token_kind kind;
+    } units[] = {{"d", TOKEN_DAYS}, {"h", TOKEN_HOURS}, {"min", TOKEN_MINUTES}};
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        size_t n = strlen(units[i].text);
+        if (end - p >= (ptrdiff_t)n && memcmp(p, units[i].text, n) == 0) {
+            out->kind = units[i].kind;
+            return n;
+        }
+    }
+    return 0;
+}
+
 static enum error_code lex_number(struct lexer *lx, struct token *out, struct error *err)
 {
     const uint8_t *start = lx->text.data + lx->at, *end = lx->text.data + lx->text.len;
@@ -157,13 +199,11 @@ static enum error_code lex_number(struct lexer *lx, struct token *out, struct er
         n += count_digits(start + n, end);
         if (end - start > (ptrdiff_t)n + 1 && start[n] == '.' && is_digit(start[n + 1]))
             n += 1 + count_digits(start + n + 1, end);
-        else if (start[0] != '-' && start + n < end && start[n] == 'd') {
-            out->kind = TOKEN_DAYS;
-            left_out = 1;
-        }
+        else if (start[0] != '-')
+            left_out = lex_unit(start + n, end, out);
     }
     out->text = bytes_of(start, n);
-    bool runs_on = end - start > (ptrdiff_t)n && start[n] == '-';
+    bool runs_on = out->kind == TOKEN_NUMBER && is_like_date(start, end);
     if (out->kind == TOKEN_NUMBER && start + n < end && start[n] == 'D' &&
         !word_char(start + n + 1, end))
         return error_set(err, ERR_SYNTAX, "column %u: found 'D'; write days as 30d, in lower case",
@@ -251,9 +291,10 @@ static enum error_code lex_sign(struct lexer *lx, struct token *out, struct erro
         char text[3];
         enum token_kind kind;
     } signs[] = {
-        {"!=", TOKEN_NE},   {"<=", TOKEN_LE},   {">=", TOKEN_GE}, {"(", TOKEN_OPEN},
-        {")", TOKEN_CLOSE}, {",", TOKEN_COMMA}, {".", TOKEN_DOT}, {"=", TOKEN_EQ},
-        {"<", TOKEN_LT},    {">", TOKEN_GT},
+        {"!=", TOKEN_NE},   {"<=", TOKEN_LE},   {">=", TOKEN_GE},   {"(", TOKEN_OPEN},
+        {")", TOKEN_CLOSE}, {",", TOKEN_COMMA}, {"..", TOKEN_DOTS}, {".", TOKEN_DOT},
+        {"=", TOKEN_EQ},    {"<", TOKEN_LT},    {">", TOKEN_GT},    {":", TOKEN_COLON},
+        {"+", TOKEN_PLUS},  {"-", TOKEN_MINUS}, {"*", TOKEN_TIMES}, {"/", TOKEN_SLASH},
     };
     static const char *const foreign[][2] = {
         {"!==", "!="}, {"==", "="}, {"<>", "!="}, {"=>", ">="}, {"=<", "<="}};
@@ -275,7 +316,7 @@ static enum error_code lex_sign(struct lexer *lx, struct token *out, struct erro
     return wrong_sign(lx, lx->text.data[lx->at], err);
 }
 
-enum error_code lexer_next(struct lexer *lx, struct token *out, struct error *err)
+static enum error_code lex_token(struct lexer *lx, struct token *out, struct error *err)
 {
     skip_space(lx);
     *out = (struct token){.kind = TOKEN_END, .column = lx->column};
@@ -284,11 +325,69 @@ enum error_code lexer_next(struct lexer *lx, struct token *out, struct error *er
     const uint8_t *p = lx->text.data + lx->at, *end = lx->text.data + lx->text.len;
     if (*p == '"')
         return lex_string(lx, out, err);
-    if (is_digit(*p) || (*p == '-' && end - p > 1 && is_digit(p[1])))
+    if (is_digit(*p) || (*p == '-' && !lx->is_after_value && end - p > 1 && is_digit(p[1])))
         return lex_number(lx, out, err);
     if (word_char(p, end)) {
         lex_word(lx, out);
         return ERR_OK;
     }
     return lex_sign(lx, out, err);
+}
+
+static bool ends_value(const struct token *t)
+{
+    if (t->kind == TOKEN_WORD)
+        return t->keyword != KEYWORD_AND && t->keyword != KEYWORD_OR && t->keyword != KEYWORD_NOT &&
+               t->keyword != KEYWORD_BETWEEN;
+    return t->kind <= TOKEN_DATE || t->kind == TOKEN_CLOSE;
+}
+
+enum error_code lexer_next(struct lexer *lx, struct token *out, struct error *err)
+{
+    enum error_code rc = lex_token(lx, out, err);
+    lx->is_after_value = ends_value(out);
+    return rc;
+}
+
+struct token lexer_peek(const struct lexer *lx, int n)
+{
+    struct lexer ahead = *lx;
+    struct token t = {.kind = TOKEN_END};
+    while (n-- > 0) {
+        if (lexer_next(&ahead, &t, NULL) != ERR_OK)
+            return (struct token){.kind = TOKEN_END};
+    }
+    return t;
+}
+
+void lexer_select(struct lexer *lx, size_t from, size_t to)
+{
+    lx->text.len = to;
+    lx->is_after_value = false;
+    skip(lx, from - lx->at);
+}
+
+bool token_is_name(const struct token *t)
+{
+    return t->kind == TOKEN_STRING || (t->kind == TOKEN_WORD && t->keyword == KEYWORD_NONE);
+}
+
+bool token_is_word(const struct token *t, const char *word)
+{
+    return t->kind == TOKEN_WORD && lexer_is_word(t->text, word);
+}
+
+bool lexer_continues_name(const struct lexer *lx)
+{
+    struct token next = lexer_peek(lx, 1);
+    if (next.kind != TOKEN_WORD)
+        return next.kind == TOKEN_END || (next.kind >= TOKEN_CLOSE && next.kind != TOKEN_MINUS);
+    struct token then = lexer_peek(lx, 2);
+    if (next.keyword == KEYWORD_NOT)
+        return then.keyword == KEYWORD_IN || then.keyword == KEYWORD_BETWEEN;
+    if (token_is_word(&next, "at"))
+        return then.kind == TOKEN_DAYS || then.kind == TOKEN_DATE ||
+               token_is_word(&then, "today") || token_is_word(&then, "yesterday");
+    return next.keyword == KEYWORD_AND || next.keyword == KEYWORD_OR ||
+           next.keyword == KEYWORD_IN || next.keyword == KEYWORD_BETWEEN;
 }

@@ -14,16 +14,24 @@
 
 enum token_kind {
     TOKEN_END,
-    TOKEN_WORD,   /* a bare word; see `keyword` */
-    TOKEN_STRING, /* "..." without the quotes, escapes resolved */
-    TOKEN_NUMBER, /* -12.5 as written */
-    TOKEN_DAYS,   /* 30d: the digits */
-    TOKEN_DATE,   /* 2026-01-31 as written: the form is right, the date may not exist */
+    TOKEN_WORD,    /* a bare word; see `keyword` */
+    TOKEN_STRING,  /* "..." without the quotes, escapes resolved */
+    TOKEN_NUMBER,  /* -12.5 as written */
+    TOKEN_DAYS,    /* 30d: the digits */
+    TOKEN_HOURS,   /* 3h: the digits */
+    TOKEN_MINUTES, /* 30min: the digits */
+    TOKEN_DATE,    /* 2026-01-31 as written: the form is right, the date may not exist */
     TOKEN_OPEN,
     TOKEN_CLOSE,
     TOKEN_COMMA,
     TOKEN_DOT,
-    TOKEN_EQ,
+    TOKEN_DOTS,
+    TOKEN_COLON,
+    TOKEN_PLUS,
+    TOKEN_MINUS,
+    TOKEN_TIMES,
+    TOKEN_SLASH,
+    TOKEN_EQ, /* the signs of comparisons come last */
     TOKEN_NE,
     TOKEN_LT,
     TOKEN_LE,
@@ -68,8 +76,9 @@ struct token {
 
 struct lexer {
     struct bytes text;
-    size_t at;       /* the next byte */
-    uint32_t column; /* of the next character, from 1 */
+    size_t at;           /* the next byte */
+    uint32_t column;     /* of the next character, from 1 */
+    bool is_after_value; /* then a '-' subtracts, and is no part of a number */
     struct arena *arena;
 };
 
@@ -79,6 +88,19 @@ enum error_code lexer_init(struct lexer *lx, struct bytes text, struct arena *ar
 /* ERR_SYNTAX or ERR_NOMEM; after TOKEN_END it gives TOKEN_END again. */
 enum error_code lexer_next(struct lexer *lx, struct token *out, struct error *err);
 
+/* The n-th token from here on, from 1. An error gives TOKEN_END; lexer_next meets it again. */
+struct token lexer_peek(const struct lexer *lx, int n);
+/* Moves on to the byte `from`, and lets the text end before the byte `to`. */
+void lexer_select(struct lexer *lx, size_t from, size_t to);
+
+/* Is it a word that is no keyword, or a quoted text? */
+bool token_is_name(const struct token *t);
+/* Is it this lower-case word, bare and in any case? */
+bool token_is_word(const struct token *t, const char *word);
+/* `case` and `else` are also names. `lx` stands after such a word: does the text go on as it could
+ * after a name? A '-' could follow both, and gives false. */
+bool lexer_continues_name(const struct lexer *lx);
+
 /* Compares, ignoring ASCII case. */
 bool lexer_is_word(struct bytes word, const char *lower_case);
 /* The keyword for a word, ignoring case. */
@@ -87,5 +109,7 @@ enum keyword keyword_of(struct bytes word);
 const char *keyword_text(enum keyword k);
 /* Is it an ASCII word that may stand without quotes: [A-Za-z_][A-Za-z0-9_]*, not a keyword? */
 bool lexer_is_plain_name(struct bytes name);
+/* The same, with letters of any script. */
+bool lexer_is_bare_name(struct bytes name);
 
 #endif

@@ -1,22 +1,30 @@
-/* Shared by parser.c (grammar) and check.c (names, types, bounds). Private to segment/.
+/* Shared by the files of the parser. Private to segment/.
  *
- * The parser reads a comparison without knowing types: an operator and literals. The checks turn it
- * into terms, so that a type error is reported at the value's column. */
+ * One descent without backtracking reads conditions and measures alike, and each rule gives an
+ * operand. A literal stays a token until its place says what it is, so `gold` can become a text, a
+ * level or a trait, and a type error is reported at the value's column. audit.c then checks what
+ * only the whole tree shows. */
 #ifndef SEGMENT_PARSER_H
 #define SEGMENT_PARSER_H
 
+#include "amount.h"
 #include "lexer.h"
+#include "words.h"
 
-#include <segment/expr.h>
+#include <segment/report.h>
 
 struct parser {
     struct lexer lexer;
     struct token token; /* the lookahead */
     const struct schema *schema;
+    const struct expr_scope *scope; /* may be NULL */
     struct arena *arena;
     struct error *err;
-    size_t n_terms; /* terms and `where` conditions so far */
-    size_t depth;   /* open parentheses, `not`s and number lists around the token */
+    size_t n_terms;        /* terms, `where` conditions and measures so far */
+    size_t depth;          /* open parentheses, `not`s, cases and number lists around the token */
+    struct measure *spare; /* its memory is used again */
+    bool is_new;           /* expr_is_new */
+    bool takes_totals;     /* the text is a column of a report */
 };
 
 /* A growing list of nodes in the arena. */
@@ -25,41 +33,189 @@ struct expr_list {
     size_t n, cap;
 };
 
-struct literal {
-    struct token token;
-    bool ago; /* TOKEN_DAYS followed by "ago" */
+/* A condition, a measure, or else the literal `token`. */
+struct operand {
+    struct token token; /* its first */
+    struct expr *condition;
+    struct measure *measure;
+    bool ago;         /* days, hours or minutes followed by "ago" */
+    bool is_enclosed; /* in parentheses */
+};
+
+struct operand_list {
+    struct operand *items;
+    size_t n, cap;
 };
 
 enum comparison_kind { COMPARE_SIGN, COMPARE_IN, COMPARE_BETWEEN };
 
-/* The comparison after a trait, level, field or function. */
+/* The comparison after a measure or a field. */
 struct comparison {
     enum comparison_kind kind;
-    struct token op;          /* the operator's first token; errors point here */
-    bool negate;              /* "not in", "not between" */
-    struct literal *literals; /* COMPARE_SIGN: 1, COMPARE_BETWEEN: 2, COMPARE_IN: any number */
-    size_t n_literals;
+    struct token op;            /* the operator's first token; errors point here */
+    bool negate;                /* "not in", "not between" */
+    struct operand_list values; /* COMPARE_SIGN: 1, COMPARE_BETWEEN: 2, COMPARE_IN: any number */
 };
 
-/* parser.c */
+static inline bool operand_is_literal(const struct operand *o)
+{
+    return !o->condition && !o->measure;
+}
+static inline bool operand_is_word(const struct operand *o)
+{
+    return operand_is_literal(o) && o->token.kind == TOKEN_WORD;
+}
+static inline bool comparison_is_negative(const struct comparison *cmp)
+{
+    return cmp->negate || cmp->op.kind == TOKEN_NE;
+}
+static inline bool comparison_is_ordered(const struct comparison *cmp)
+{
+    return cmp->kind == COMPARE_BETWEEN || cmp->op.kind >= TOKEN_LT;
+}
+static inline bool token_is_time(const struct token *t)
+{
+    return t->kind == TOKEN_HOURS || t->kind == TOKEN_MINUTES;
+}
+static inline bool type_is_number(enum measure_type type)
+{
+    return type == AS_WHOLE || type == AS_DECIMAL;
+}
+
+/* parser_steps.c */
+/* The first token is read by parser_advance. */
+enum error_code parser_begin(struct parser *p, struct bytes text);
+/* Adds a hint to an error, and returns `rc`. */
+enum error_code parser_end(const struct parser *p, enum error_code rc);
+enum error_code parser_advance(struct parser *p);
+bool parser_at(const struct parser *p, enum keyword k);
+enum error_code parser_take(struct parser *p, enum token_kind kind, const char *expected);
+/* Takes a name, bare or quoted. A keyword that is meant as a name needs quotes. */
+enum error_code parser_take_name(struct parser *p, const char *expected, struct token *out);
 /* "column N: expected X, found Y" at a token; Y never shows a value. */
 enum error_code parser_expected(const struct parser *p, const struct token *found,
                                 const char *expected);
 /* The same with another code. */
 enum error_code parser_refuse(const struct parser *p, enum error_code code,
                               const struct token *found, const char *expected);
+/* ERR_INVALID with "column N: TEXT". */
+enum error_code parser_invalid(const struct parser *p, uint32_t column, const char *text);
 enum error_code parser_nomem(const struct parser *p);
 /* Enters one nesting level at `column`; the caller leaves it with `depth--`. */
 enum error_code parser_enter(struct parser *p, uint32_t column);
 /* Counts a term or condition; ERR_TOO_LARGE beyond SEGMENT_TERMS_MAX. */
 enum error_code parser_count_term(struct parser *p, uint32_t column);
+enum error_code parser_new_node(struct parser *p, enum expr_kind kind, uint32_t column,
+                                struct expr **out);
 /* A term's node, counted against SEGMENT_TERMS_MAX. */
 enum error_code parser_new_term(struct parser *p, enum expr_kind kind, uint32_t column,
                                 struct expr **out);
+/* Replaces `*e` with its negation. */
+enum error_code parser_new_not(struct parser *p, uint32_t column, struct expr **e);
+/* A counted copy of `like` with its own array of operands, zeroed if `like` has none. */
+enum error_code parser_new_measure(struct parser *p, const struct measure *like,
+                                   struct measure **out);
+/* Takes back a measure that nothing points to. */
+void parser_drop_measure(struct parser *p, struct measure *m);
+/* Makes room for one more item of `size` bytes in an array of the arena. */
+enum error_code parser_grow(struct parser *p, void **items, size_t n, size_t *cap, size_t size);
+enum error_code parser_add_operand(struct parser *p, struct operand_list *list,
+                                   struct operand **out);
 enum error_code parser_list_add(struct parser *p, struct expr_list *list, struct expr *e);
 /* The list as one node: its only item, or an AND / OR with items of the same kind flattened. */
 enum error_code parser_list_join(struct parser *p, enum expr_kind kind, struct expr_list *list,
                                  struct expr **out);
+
+/* parser.c */
+/* A whole condition or measure. `what` names it, if the text has none here. */
+enum error_code parse_expression(struct parser *p, const char *what, struct operand *out);
+enum error_code parse_measure(struct parser *p, struct measure **out);
+
+/* comparison.c */
+/* Makes the operand a condition, if a comparison follows it. */
+enum error_code parse_compared(struct parser *p, struct operand *o);
+/* A comparison with literals only. */
+enum error_code parse_field_comparison(struct parser *p, struct comparison *cmp);
+/* The term that compares this measure with literals, with open bounds; false if there is none. */
+bool term_of_measure(const struct measure *m, struct expr *out);
+/* The condition that the measure has a value. */
+enum error_code comparison_of_presence(struct parser *p, struct measure *m, struct expr **out);
+
+/* arithmetic.c */
+bool parser_at_operand(const struct parser *p);
+enum error_code parse_literal(struct parser *p, struct operand *out);
+enum error_code parse_arithmetic(struct parser *p, struct operand *out);
+/* `kind` is MEASURE_ADD to MEASURE_DIVIDE. */
+enum error_code arithmetic_of(struct parser *p, enum measure_kind kind, const struct measure *left,
+                              const struct measure *right, struct measure **out);
+
+/* operand.c. The operand_to_ functions set `measure` or `condition`. */
+const char *type_text(enum measure_type type);
+enum error_code type_refuse(const struct parser *p, const struct measure *m, const char *expected);
+/* The definition of a computed trait that no trait of the schema hides, or NULL. */
+const struct measure *parser_computed(const struct parser *p, struct bytes name);
+/* Is it the name of a trait or a computed trait? `type` may be NULL. */
+bool parser_knows(const struct parser *p, struct bytes name, enum measure_type *type);
+enum error_code measure_of_name(struct parser *p, const struct token *name, struct measure **out);
+/* Turns `today` and `yesterday` into `0d ago` and `1d ago`, unless they are traits. */
+void operand_read_day(struct parser *p, struct operand *o);
+/* Bare and quoted names are traits. */
+enum error_code operand_to_measure(struct parser *p, struct operand *o);
+/* Bare and quoted names are texts. */
+enum error_code operand_to_text(struct parser *p, struct operand *o);
+/* A bare name is a trait. A quoted one is a date if `among` is AS_DATE, and else a text. */
+enum error_code operand_to_value(struct parser *p, struct operand *o, enum measure_type among);
+enum error_code operand_to_condition(struct parser *p, struct operand *o);
+/* Widens `*type` so that it also holds `m`. */
+enum error_code type_join(struct parser *p, const struct measure *m, enum measure_type *type);
+
+/* case.c */
+bool parser_at_case(const struct parser *p);
+enum error_code parse_case(struct parser *p, struct operand *out);
+
+/* function.c */
+/* After the function's name, which is `out->token`. */
+enum error_code parse_function(struct parser *p, struct operand *out);
+
+/* events.c */
+/* After the "(" of a function of events. */
+enum error_code parse_events(struct parser *p, enum events_fold fold, struct operand *out);
+enum error_code parse_average(struct parser *p, struct operand *out);
+/* event "." field; `name` gets the token of the latter. */
+enum error_code parse_event_field(struct parser *p, struct measure_events *e, struct token *name);
+
+/* window.c */
+/* days ")", from the token before them. `event` is NULL for a channel. */
+enum error_code parse_last_days(struct parser *p, const struct schema_event *event, uint32_t *out);
+enum error_code parse_period(struct parser *p, struct measure_events *e);
+/* A date, `30d ago`, `today` or `yesterday`. */
+enum error_code parse_day(struct parser *p, struct period_day *out);
+/* Of TOKEN_HOURS or TOKEN_MINUTES. */
+enum error_code check_seconds(struct parser *p, const struct token *t, uint32_t *out);
+/* The days, today included, that must be kept for a PERIOD_SECONDS. */
+uint32_t period_days_of_seconds(const struct period *period);
+
+/* report.c */
+/* After the "(" of a function: does it make a total of members, and not one of events? */
+bool parser_at_total(const struct parser *p, const struct token *function);
+enum error_code parse_total(struct parser *p, struct operand *out);
+/* A bare `count`. */
+enum error_code total_of_members(struct parser *p, struct operand *out);
+
+/* audit.c */
+/* Days from today; or, within an `at` with a date, from 1970. */
+struct audit_read {
+    struct measure_events events;
+    struct period_day day;
+};
+/* Zero it to start. The measures of one report share one. */
+struct audit {
+    size_t n_terms, n_bytes;
+    struct audit_read reads[MEASURE_AGGREGATES_MAX];
+    size_t n_reads;
+};
+enum error_code audit_condition(struct parser *p, struct audit *a, const struct expr *e);
+enum error_code audit_measure(struct parser *p, struct audit *a, const struct measure *m);
 
 /* hint.c */
 /* Appends to the error what was probably meant, if the text near its column tells that. */
@@ -74,18 +230,22 @@ enum error_code check_misplaced_field(struct parser *p, const struct schema_even
                                       const struct token *name);
 
 /* expiring.c */
-/* Is it this lower-case word, bare and in any case? */
-bool token_is_word(const struct token *t, const char *word);
-enum error_code check_expiring_counter(struct parser *p, const struct token *name, struct expr *e);
-enum error_code check_period(struct parser *p, const struct token *period, struct expr *e);
+/* After the "(". */
+enum error_code parse_expiring(struct parser *p, struct expr *term);
 
 /* check.c. `name` is the token that has the name. */
+/* The known name that is closest to `wanted`; `best` is empty if none is close. */
+struct suggestion {
+    struct bytes wanted, best;
+    size_t distance;
+};
+void suggestion_add(struct suggestion *s, struct bytes name);
+enum error_code check_unknown_name(struct parser *p, const struct token *name, const char *what,
+                                   const struct suggestion *s);
 enum error_code check_text(struct parser *p, const struct token *name, const char *what,
                            size_t max_len);
 enum error_code check_namespace(struct parser *p, const struct token *name,
                                 const struct schema_namespace **out);
-/* ERR_UNKNOWN_NAME: a word before "(" that is no function. */
-enum error_code check_no_function(struct parser *p, const struct token *name);
 enum error_code check_trait(struct parser *p, const struct token *name,
                             const struct schema_trait **out);
 enum error_code check_event(struct parser *p, const struct token *name,
@@ -94,13 +254,19 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
                             const struct token *name, const struct schema_field **out);
 enum error_code check_enum_field(struct parser *p, const struct schema_field *field,
                                  const struct token *name);
-/* Does e->event keep counts (sums of e->field), and for this window? */
-enum error_code check_counted(struct parser *p, const struct expr *e, const struct token *name);
-enum error_code check_summed(struct parser *p, const struct expr *e, const struct token *name);
-enum error_code check_window(struct parser *p, const struct token *window, struct expr *e);
-enum error_code check_where(struct parser *p, const struct token *name,
-                            const struct comparison *cmp, struct expr_where *out);
-/* A comparison of a trait; of the level; of the count, sum or last day that `term` describes. */
+/* Does the event keep counts, sums of the field, and this window? */
+enum error_code check_counted(struct parser *p, const struct measure_events *e,
+                              const struct token *name);
+enum error_code check_summed(struct parser *p, const struct schema_event *event,
+                             const struct schema_field *field, const struct token *name);
+enum error_code check_window(struct parser *p, const struct token *window,
+                             const struct schema_event *event, uint32_t *out);
+enum error_code check_amount(struct parser *p, enum unit unit, const struct operand *literal,
+                             struct amount *out);
+enum error_code check_wrong_order(struct parser *p, uint32_t column);
+enum error_code check_where(struct parser *p, const struct comparison *cmp, struct expr_where *out);
+/* A comparison with literals: of a trait; of the level; of the count, sum or last day that `term`
+ * describes. */
 enum error_code check_trait_comparison(struct parser *p, const struct schema_trait *trait,
                                        const struct token *name, const struct comparison *cmp,
                                        struct expr **out);

@@ -8,11 +8,6 @@ struct piece {
     size_t from, to;
 };
 
-static bool is_name(const struct token *t)
-{
-    return t->kind == TOKEN_STRING || (t->kind == TOKEN_WORD && t->keyword == KEYWORD_NONE);
-}
-
 size_t spelling_find(struct bytes text, struct spelling *out, size_t max)
 {
     struct arena arena = {0};
@@ -28,9 +23,9 @@ size_t spelling_find(struct bytes text, struct spelling *out, size_t max)
         enum keyword k = last[0].token.keyword;
         bool is_call =
             (k == KEYWORD_TAG || k == KEYWORD_CHANNEL) && last[3].token.kind == TOKEN_CLOSE;
-        bool is_equality = is_name(&last[1].token) && last[2].token.kind == TOKEN_EQ;
+        bool is_equality = token_is_name(&last[1].token) && last[2].token.kind == TOKEN_EQ;
         const struct piece *first = &last[!is_call], *value = &last[is_call ? 2 : 3];
-        if (is_sound && (is_call || is_equality) && is_name(&value->token))
+        if (is_sound && (is_call || is_equality) && token_is_name(&value->token))
             out[n++] = (struct spelling){
                 value->token.column, bytes_of(text.data + first->from, lx.at - first->from),
                 bytes_of(text.data + value->from, value->to - value->from)};

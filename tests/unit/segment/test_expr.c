@@ -2,6 +2,7 @@
 
 #include <base/clock.h>
 #include <retail_yaml.h>
+#include <segment/measure.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -263,7 +264,7 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
         {"tag(13800138000)", ERR_SYNTAX, "column 5: expected a tag, found a number"},
         {"tag(last)", ERR_SYNTAX,
          "column 5: expected a tag, found 'last' (quote a keyword to use it as a name)"},
-        {"12 = qty", ERR_SYNTAX, "column 1: expected a condition, found a number"},
+        {"12", ERR_SYNTAX, "column 1: expected a condition, found a number"},
         {"city", ERR_SYNTAX,
          "column 5: expected a comparison (= != < <= > >= in between), found the end"},
         {"city =", ERR_SYNTAX, "column 7: expected a value, found the end"},
@@ -296,7 +297,6 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
          "column 14: expected a window such as 30d, found a number"},
         {"count(order, 1.5d) > 1", ERR_SYNTAX, "column 14: expected a number, a date as"},
         {"sum(order) > 1", ERR_SYNTAX, "column 10: expected '.' and a field, found ')'"},
-        {"last(order, 30d) > 1d ago", ERR_SYNTAX, "column 11: expected ')', found ','"},
         {"count(order, 30d)", ERR_SYNTAX, "column 18: expected a comparison"},
         /* names */
         {"citi = a", ERR_UNKNOWN_NAME, "column 1: unknown trait 'citi'; did you mean 'city'?"},
@@ -310,7 +310,6 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
         {"has(fone)", ERR_UNKNOWN_NAME,
          "column 5: unknown identity namespace 'fone'; did you mean 'phone'?"},
         {"tags(vip)", ERR_UNKNOWN_NAME, "column 1: unknown function 'tags'; did you mean 'tag'?"},
-        {"avg(order.amount) > 1", ERR_UNKNOWN_NAME, "column 1: unknown function 'avg'"},
         {"count(ordr) > 1", ERR_UNKNOWN_NAME,
          "column 7: unknown event 'ordr'; did you mean 'order'?"},
         {"sum(order.amont) > 1", ERR_UNKNOWN_NAME,
@@ -348,15 +347,12 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
          "column 9: expected a date such as 2026-01-31, found a day that does not exist"},
         {"birth = \"2026\"", ERR_INVALID,
          "column 9: expected a date such as 2026-01-31, found a text"},
-        {"birth > 14d ago", ERR_INVALID,
-         "column 9: expected a date such as 2026-01-31, found a window"},
         {"level = 3", ERR_INVALID, "column 9: expected a level, found a number"},
         {"level between gold and silver", ERR_INVALID, "column 15: expected the lower level first"},
         {"channel(a, 0d)", ERR_INVALID, "column 12: expected a window of at least 1d"},
         {"channel(a, 3661d)", ERR_INVALID, "column 12: expected a window of at most 3660d"},
         {"channel(a, 30)", ERR_SYNTAX, "column 12: expected a window such as 30d"},
         {"tag(a, 30d)", ERR_SYNTAX, "column 6: expected ')'"},
-        {"first(order, 30d) > 1d ago", ERR_SYNTAX, "column 12: expected ')'"},
         {"frist(order) > 1d ago", ERR_UNKNOWN_NAME,
          "column 1: unknown function 'frist'; did you mean 'first'?"},
         {"last(order) > 14", ERR_INVALID,
@@ -365,10 +361,6 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
          "column 15: expected days such as 14d ago, found a window"},
         {"last(order) > 36601d ago", ERR_INVALID,
          "column 15: expected days such as 14d ago within"},
-        {"last(order) between 14d ago and 2026-01-31", ERR_INVALID,
-         "column 33: expected days such as 14d ago, found a date"},
-        {"last(order) between 2026-01-31 and 14d ago", ERR_INVALID,
-         "column 36: expected a date such as 2026-01-31, found a window"},
         {"last(order) between 7d ago and 14d ago", ERR_INVALID,
          "column 21: expected the lower end first"},
         /* what is kept */
@@ -380,7 +372,8 @@ static void test_expr_invalid_text_is_refused_with_column_and_reason(void **stat
         {"sum(order.category) > 1", ERR_INVALID,
          "column 11: expected a number field, found enum field 'category'"},
         {"count(order where amount = 5) > 1", ERR_INVALID,
-         "column 19: expected a condition on an enum field, found number field 'amount'"},
+         "column 1: a condition on a number needs single events; give event 'order' history_days: "
+         "400"},
         {"count(order where category > a) > 1", ERR_INVALID,
          "column 28: expected =, != or in after enum field 'category', found '>'"},
         {"count(order, 0d) > 1", ERR_INVALID, "column 14: expected a window of at least 1d"},
@@ -606,25 +599,27 @@ static void test_expr_measures_and_fields_stand_alone(void **state)
     } cases[] = {
         {"sum(order.amount where category = a, 9d)", ERR_OK, ERR_SYNTAX},
         {"first(order)", ERR_OK, ERR_UNKNOWN_NAME},
-        {"count(order) > 1", ERR_SYNTAX, ERR_SYNTAX},
+        {"count(order) > 1", ERR_OK, ERR_SYNTAX},
         {"count(order, 401d)", ERR_INVALID, ERR_SYNTAX},
         {"count(refund)", ERR_INVALID, ERR_SYNTAX},
-        {"tag(a)", ERR_SYNTAX, ERR_SYNTAX},
+        {"tag(a)", ERR_OK, ERR_SYNTAX},
         {"", ERR_SYNTAX, ERR_SYNTAX},
-        {"order.category", ERR_SYNTAX, ERR_OK},
-        {"order.\"where\"(400d)", ERR_SYNTAX, ERR_OK},
-        {"order.category(401d)", ERR_SYNTAX, ERR_INVALID},
-        {"order.category(1d) x", ERR_SYNTAX, ERR_SYNTAX},
-        {"order.amount", ERR_SYNTAX, ERR_INVALID},
-        {"order.colour", ERR_SYNTAX, ERR_UNKNOWN_NAME},
+        {"order.category", ERR_UNKNOWN_NAME, ERR_OK},
+        {"order.\"where\"(400d)", ERR_UNKNOWN_NAME, ERR_OK},
+        {"order.category(401d)", ERR_UNKNOWN_NAME, ERR_INVALID},
+        {"order.category(1d) x", ERR_UNKNOWN_NAME, ERR_SYNTAX},
+        {"order.amount", ERR_UNKNOWN_NAME, ERR_INVALID},
+        {"order.colour", ERR_UNKNOWN_NAME, ERR_UNKNOWN_NAME},
     };
     struct fixture *f = *state;
     const struct schema *s = &f->config->schema;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct bytes text = bytes_of_str(cases[i].text);
-        struct expr *e;
+        struct measure *m;
         struct expr_field field;
-        assert_int_equal(expr_parse_measure(text, s, &f->arena, &e, &f->err), cases[i].as_measure);
+        assert_int_equal(
+            measure_parse(text, &(struct expr_scope){.schema = s}, &f->arena, &m, &f->err),
+            cases[i].as_measure);
         assert_int_equal(expr_parse_field(text, s, &f->arena, &field, &f->err), cases[i].as_field);
     }
 }

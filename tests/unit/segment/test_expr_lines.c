@@ -1,7 +1,7 @@
 /* The lines of an event in expressions, measures and breakdowns. */
 #include <cluster/config.h>
 #include <lines_yaml.h>
-#include <segment/expr.h>
+#include <segment/measure.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -109,11 +109,12 @@ static void test_measures_and_breakdowns_take_lines(void **state)
 {
     (void)state;
     const struct schema *s = &config->schema;
-    struct expr *e;
+    struct measure *m;
     struct expr_field f;
-    assert_int_equal(expr_parse_measure(bytes_of_str("sum(order.line.qty)"), s, &arena, &e, &err),
+    assert_int_equal(measure_parse(bytes_of_str("sum(order.line.qty)"),
+                                   &(struct expr_scope){.schema = s}, &arena, &m, &err),
                      ERR_OK);
-    assert_string_equal(e->field->name, "qty");
+    assert_string_equal(m->events.field->name, "qty");
     assert_int_equal(expr_parse_field(bytes_of_str("order.line.sku(30d)"), s, &arena, &f, &err),
                      ERR_OK);
     assert_string_equal(f.event->name, "order.line");

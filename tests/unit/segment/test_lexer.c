@@ -69,9 +69,9 @@ static void test_lexer_splits_signs_and_words(void **state)
 static void test_lexer_tells_numbers_windows_and_dates_apart(void **state)
 {
     struct fixture *f = *state;
-    start(f, "12 -3.50 30d 2026-01-31 0.5");
-    assert_token(f, TOKEN_NUMBER, 1, "12");
-    assert_token(f, TOKEN_NUMBER, 4, "-3.50");
+    start(f, "-3.50 12 30d 2026-01-31 0.5");
+    assert_token(f, TOKEN_NUMBER, 1, "-3.50");
+    assert_token(f, TOKEN_NUMBER, 7, "12");
     assert_token(f, TOKEN_DAYS, 10, "30");
     assert_token(f, TOKEN_DATE, 14, "2026-01-31");
     assert_token(f, TOKEN_NUMBER, 25, "0.5");
@@ -144,7 +144,9 @@ static void test_lexer_refuses_with_a_column(void **state)
         {"2026-01-31x", "column 1: expected a number, a date as"},
         {"2026-1-31", "column 1: expected a number, a date as"},
         {"-5d", "column 1: expected a number, a date as"},
-        {"- 5", "column 1: found '-', which is not valid here"},
+        {"31-01-2026", "column 1: expected a number, a date as"},
+        {"3hours", "column 1: expected a number, a date as"},
+        {"a：b", "column 2: found '：' (U+FF1A); write ':'"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct token t = {0};

@@ -1,0 +1,342 @@
+/* The checks that need the whole tree, with computed traits written out: its size, what stands
+ * within `at`, whether the cluster keeps the days that it reads, and the labels of cases.
+ * Every step is counted, so no definition can make the audit long or deep. */
+#include "parser.h"
+
+#include <base/character.h>
+
+/* Where a node stands. */
+struct place {
+    struct parser *p;
+    struct audit *audit;
+    size_t depth;
+    uint32_t column;       /* of the node; within a computed trait, of its name */
+    bool is_in_definition; /* its own columns belong to another text */
+    bool is_in_at;
+    struct period_day day; /* "today" here */
+};
+
+static enum error_code visit_condition(struct place at, const struct expr *e);
+static enum error_code visit_measure(struct place at, const struct measure *m);
+
+/* --- size --- */
+
+static enum error_code too_large(const struct place *at, int max, const char *what)
+{
+    return error_set(at->p->err, ERR_TOO_LARGE, "column %u: expected at most %d %s%s", at->column,
+                     max, what, at->is_in_definition ? ", with computed traits written out" : "");
+}
+
+static enum error_code enter(struct place *at, uint32_t column, size_t levels, size_t terms)
+{
+    if (!at->is_in_definition)
+        at->column = column;
+    at->depth += levels;
+    at->audit->n_terms += terms;
+    if (at->depth > SEGMENT_DEPTH_MAX)
+        return too_large(at, SEGMENT_DEPTH_MAX, "levels of nesting (each + - * / is one)");
+    if (at->audit->n_terms > SEGMENT_TERMS_MAX)
+        return too_large(at, SEGMENT_TERMS_MAX, "terms");
+    return ERR_OK;
+}
+
+static enum error_code count_texts(const struct place *at, const struct bytes *texts, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        at->audit->n_bytes += texts[i].len ? texts[i].len + 2 : n > 1;
+    return at->audit->n_bytes <= SEGMENT_TEXT_MAX ? ERR_OK
+                                                  : too_large(at, SEGMENT_TEXT_MAX, "bytes");
+}
+
+static enum error_code count_wheres(const struct place *at, const struct expr_where *wheres,
+                                    size_t n)
+{
+    enum error_code rc = ERR_OK;
+    for (size_t i = 0; !rc && i < n; i++)
+        rc = count_texts(at, wheres[i].values, wheres[i].n_values);
+    return rc;
+}
+
+static bool is_same_day(struct period_day a, struct period_day b)
+{
+    return a.is_relative == b.is_relative && a.day == b.day;
+}
+
+static bool is_same_where(const struct expr_where *a, const struct expr_where *b)
+{
+    bool same = a->field == b->field && a->negate == b->negate && a->n_values == b->n_values &&
+                a->lo == b->lo && a->hi == b->hi;
+    for (size_t i = 0; same && i < a->n_values; i++)
+        same = bytes_equal(a->values[i], b->values[i]);
+    return same;
+}
+
+static bool is_same_events(const struct measure_events *a, const struct measure_events *b)
+{
+    const struct period *x = &a->period, *y = &b->period;
+    bool same = a->fold == b->fold && a->event == b->event && a->field == b->field &&
+                a->by == b->by && a->n_wheres == b->n_wheres && x->kind == y->kind &&
+                is_same_day(x->from, y->from) && is_same_day(x->to, y->to) && x->back == y->back &&
+                x->back_to == y->back_to;
+    for (size_t i = 0; same && i < a->n_wheres; i++)
+        same = is_same_where(&a->wheres[i], &b->wheres[i]);
+    return same;
+}
+
+static enum error_code count_read(const struct place *at, const struct measure_events *e)
+{
+    struct audit *a = at->audit;
+    for (size_t i = 0; i < a->n_reads; i++) {
+        if (is_same_day(a->reads[i].day, at->day) && is_same_events(&a->reads[i].events, e))
+            return ERR_OK;
+    }
+    if (a->n_reads == MEASURE_AGGREGATES_MAX)
+        return too_large(at, MEASURE_AGGREGATES_MAX, "different functions of events in measures");
+    a->reads[a->n_reads++] = (struct audit_read){*e, at->day};
+    return ERR_OK;
+}
+
+/* --- the days that are kept --- */
+
+/* The most days, today included, that the function can reach back. 0: only the day of the query
+ * tells, and period_resolve checks it. */
+static int64_t days_needed(const struct place *at, const struct measure_events *e)
+{
+    const struct period *period = &e->period;
+    int64_t moved = -(int64_t)at->day.day;
+    if (period->kind == PERIOD_SECONDS)
+        return period_days_of_seconds(period);
+    if (period->kind == PERIOD_KEPT && e->needs_history)
+        return moved < e->event->keep_days || !at->day.is_relative ? e->event->keep_days
+                                                                   : moved + 1;
+    if (!at->day.is_relative)
+        return 0;
+    if (period->kind == PERIOD_MONTH)
+        return moved + (period->back ? 62 : 31);
+    if (period->kind == PERIOD_YEAR)
+        return moved + (period->back ? 731 : 366);
+    if (period->kind == PERIOD_DAYS)
+        return period->from.is_relative ? moved + 1 - period->from.day : 0;
+    return moved + 1;
+}
+
+static const char *history_use(const struct measure_events *e)
+{
+    if (e->period.kind == PERIOD_SECONDS)
+        return "a window in hours or minutes";
+    return e->fold == FOLD_MIN   ? "min()"
+           : e->fold == FOLD_MAX ? "max()"
+                                 : "a condition on a number";
+}
+
+static enum error_code check_kept(const struct place *at, const struct measure_events *e)
+{
+    struct bytes stem = schema_event_stem(bytes_of_str(e->event->name));
+    uint32_t history = period_history_days(e->event);
+    long long days = days_needed(at, e);
+    if (days > e->event->keep_days)
+        return error_set(
+            at->p->err, ERR_INVALID,
+            "column %u: this can reach back %lld days, but event '%.*s' has keep_days: "
+            "%u; choose later days, or raise keep_days in cluster.yml",
+            at->column, days, (int)stem.len, (const char *)stem.data, e->event->keep_days);
+    if (!e->needs_history || (history > 0 && days <= history))
+        return ERR_OK;
+    return error_set(at->p->err, ERR_INVALID,
+                     "column %u: %s needs single events; give event '%.*s' history_days: %lld or "
+                     "more in cluster.yml%s",
+                     at->column, history_use(e), (int)stem.len, (const char *)stem.data,
+                     days ? days : e->event->keep_days,
+                     history ? ", or choose a shorter window" : "");
+}
+
+static enum error_code visit_events(const struct place *at, const struct measure_events *e)
+{
+    if (at->is_in_at && e->period.kind == PERIOD_SECONDS)
+        return parser_invalid(at->p, at->column,
+                              "'at' moves whole days, so it takes no hours or minutes");
+    enum error_code rc = check_kept(at, e);
+    return rc ? rc : count_read(at, e);
+}
+
+/* --- at --- */
+
+static enum error_code has_no_past(const struct place *at, const char *what)
+{
+    return error_set(at->p->err, ERR_INVALID,
+                     "column %u: 'at' takes only events, constants and bucket(), but %s %s",
+                     at->column, at->is_in_definition ? "this computed trait reads" : "found",
+                     what);
+}
+
+/* Within `at`, a term of events is read as a measure is. */
+static enum error_code visit_past_term(const struct place *at, const struct expr *e)
+{
+    struct measure_events events = {
+        .event = e->event, .field = e->field, .wheres = e->wheres, .n_wheres = e->n_wheres};
+    if (e->kind == EXPR_SEGMENT)
+        return has_no_past(at, "a saved segment; write its condition out");
+    if (!e->event)
+        return has_no_past(at, "a trait, tag, channel or identity, whose past is not kept");
+    events.fold = e->kind == EXPR_COUNT   ? FOLD_COUNT
+                  : e->kind == EXPR_SUM   ? FOLD_SUM
+                  : e->kind == EXPR_FIRST ? FOLD_FIRST
+                                          : FOLD_LAST;
+    events.period.kind = period_unwritten(&events);
+    if (e->window_days)
+        events.period = (struct period){
+            .kind = PERIOD_DAYS, .from = {true, 1 - (int32_t)e->window_days}, .to = {true, 0}};
+    return visit_events(at, &events);
+}
+
+/* --- labels --- */
+
+struct labels {
+    struct suggestion suggestion;
+    bool has_case, is_given;
+};
+
+static void add_label(struct labels *l, struct bytes label)
+{
+    l->is_given = l->is_given || bytes_equal(label, l->suggestion.wanted);
+}
+
+/* Calls `add` with each text that the measure can give. False: it can give any. */
+static bool each_label(const struct schema *s, const struct measure *m, struct labels *l,
+                       void (*add)(struct labels *, struct bytes))
+{
+    l->has_case = l->has_case || m->kind == MEASURE_CASE || m->kind == MEASURE_LEVEL;
+    if (m->kind == MEASURE_CONSTANT)
+        add(l, m->text);
+    for (size_t i = 0; m->kind == MEASURE_LEVEL && i <= s->n_levels; i++)
+        add(l, bytes_of_str(i ? s->levels[i - 1].name : "none"));
+    for (size_t i = 0; i < m->n_operands; i++) {
+        if (m->operands[i] && !each_label(s, m->operands[i], l, add))
+            return false;
+    }
+    return m->kind != MEASURE_TRAIT && m->kind != MEASURE_EVENTS;
+}
+
+static void suggest_label(struct labels *l, struct bytes label)
+{
+    for (size_t i = 0; i < label.len; i += character_at(label, i).len) {
+        if (character_is_control(character_at(label, i).code))
+            return;
+    }
+    suggestion_add(&l->suggestion, label);
+}
+
+static enum error_code check_label(const struct place *at, const struct measure *subject,
+                                   const struct measure *other)
+{
+    const struct measure *text = measure_defined(other);
+    const struct schema *s = at->p->schema;
+    struct labels l = {.suggestion = {.wanted = text->text}};
+    if (text->kind != MEASURE_CONSTANT || !each_label(s, subject, &l, add_label) || !l.has_case ||
+        l.is_given)
+        return ERR_OK;
+    (void)each_label(s, subject, &l, suggest_label);
+    const struct token value = {.kind = TOKEN_STRING,
+                                .column = at->is_in_definition ? at->column : other->column};
+    return check_unknown_name(at->p, &value, "label: the other side never gives it", &l.suggestion);
+}
+
+/* --- nodes --- */
+
+static enum error_code visit_comparison(const struct place *at, const struct expr *e)
+{
+    if (e->subject->type == AS_TIME && at->is_in_at)
+        return parser_invalid(at->p, at->column,
+                              "'at' moves whole days, so it takes no comparison by the second; to "
+                              "compare days, write last(a) - last(b) > 0");
+    enum error_code rc = visit_measure(*at, e->subject);
+    for (size_t i = 0; !rc && i < e->n_others; i++) {
+        rc = visit_measure(*at, e->others[i]);
+        if (!rc && e->subject->type == AS_TEXT)
+            rc = check_label(at, e->subject, e->others[i]);
+    }
+    return rc;
+}
+
+static enum error_code visit_condition(struct place at, const struct expr *e)
+{
+    bool is_term = e->n_children == 0;
+    enum error_code rc = enter(&at, e->column, 1, is_term ? 1 + e->n_wheres : 0);
+    for (size_t i = 0; !rc && i < e->n_children; i++)
+        rc = visit_condition(at, e->children[i]);
+    if (rc || !is_term || e->kind == EXPR_CONST)
+        return rc;
+    if (e->kind == EXPR_COMPARE)
+        return visit_comparison(&at, e);
+    rc = count_texts(&at, e->values, e->n_values);
+    if (!rc)
+        rc = count_wheres(&at, e->wheres, e->n_wheres);
+    return rc || !at.is_in_at ? rc : visit_past_term(&at, e);
+}
+
+static enum error_code check_measure(const struct place *at, const struct measure *m)
+{
+    if (m->kind == MEASURE_TOTAL)
+        return parser_invalid(at->p, at->column,
+                              "expected a measure of one member, found a total; totals stand only "
+                              "in arithmetic, not in a condition, a case or another total");
+    if (m->kind == MEASURE_TRAIT && m->trait->type == TRAIT_SET)
+        return error_set(
+            at->p->err, ERR_INVALID,
+            "column %u: set trait '%s' has several values, so it is no measure; compare "
+            "it with texts, or count by its values with 'breakdown'",
+            at->column, m->trait->name);
+    if (at->is_in_at &&
+        (m->kind == MEASURE_TRAIT || m->kind == MEASURE_LEVEL || m->kind == MEASURE_EXPIRING))
+        return has_no_past(at, "a trait, whose past is not kept");
+    enum error_code rc = m->kind == MEASURE_COMPUTED ? ERR_OK : count_texts(at, &m->text, 1);
+    if (rc || m->kind != MEASURE_EVENTS)
+        return rc;
+    rc = count_wheres(at, m->events.wheres, m->events.n_wheres);
+    return rc ? rc : visit_events(at, &m->events);
+}
+
+static enum error_code refuse_time(struct parser *p, uint32_t column)
+{
+    return parser_invalid(p, column,
+                          "a time such as 3h ago stands only alone on one side of a comparison");
+}
+
+static enum error_code visit_measure(struct place at, const struct measure *m)
+{
+    /* In canonical text, a case has parentheses too. */
+    enum error_code rc =
+        enter(&at, m->column, m->kind == MEASURE_CASE ? 2 : 1, 1 + m->events.n_wheres);
+    if (!rc)
+        rc = check_measure(&at, m);
+    if (!rc && m->type == AS_TIME && m->n_operands > 0 && m->kind != MEASURE_COMPUTED)
+        rc = refuse_time(at.p, at.column);
+    if (!rc && m->kind == MEASURE_CONDITION)
+        rc = visit_condition(at, m->condition);
+    at.is_in_definition = at.is_in_definition || m->kind == MEASURE_COMPUTED;
+    if (m->kind == MEASURE_AT) {
+        at.is_in_at = true;
+        at.day = m->day.is_relative
+                     ? (struct period_day){at.day.is_relative, at.day.day + m->day.day}
+                     : m->day;
+    }
+    for (size_t i = 0; !rc && i < m->n_operands; i++) {
+        if (m->conditions && m->conditions[i])
+            rc = visit_condition(at, m->conditions[i]);
+        if (!rc && m->operands[i])
+            rc = visit_measure(at, m->operands[i]);
+    }
+    return rc;
+}
+
+enum error_code audit_condition(struct parser *p, struct audit *a, const struct expr *e)
+{
+    return visit_condition((struct place){.p = p, .audit = a, .day = {.is_relative = true}}, e);
+}
+
+enum error_code audit_measure(struct parser *p, struct audit *a, const struct measure *m)
+{
+    if (m->type == AS_TIME)
+        return refuse_time(p, m->column);
+    return visit_measure((struct place){.p = p, .audit = a, .day = {.is_relative = true}}, m);
+}

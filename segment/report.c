@@ -1,0 +1,407 @@
+/* The groups and columns of a report. A column is first parsed as a measure in which totals may
+ * stand, and is then taken apart into a formula and the totals that it reads. */
+#include "parser.h"
+
+/* A total in a column that is not yet taken apart. */
+struct written_total {
+    struct measure measure; /* MEASURE_TOTAL; comes first */
+    struct report_total total;
+};
+
+/* The `at`s around a part of a column, from the innermost. */
+struct moved {
+    struct period_day day;
+    const struct moved *outer;
+};
+
+struct reading {
+    struct parser parser;
+    struct audit audit;
+    struct report *report;
+    struct bytes texts[REPORT_TOTALS_MAX]; /* the canonical text of each total's measure */
+};
+
+/* --- totals as they are written --- */
+
+static bool is_percentile(const struct token *function)
+{
+    return token_is_word(function, "percentile") || token_is_word(function, "median");
+}
+
+bool parser_at_total(const struct parser *p, const struct token *function)
+{
+    bool is_count = function->keyword == KEYWORD_COUNT;
+    if (!p->takes_totals)
+        return false;
+    if (!is_count && function->keyword != KEYWORD_SUM && !token_is_word(function, "avg") &&
+        !token_is_word(function, "min") && !token_is_word(function, "max"))
+        return is_percentile(function);
+    if (!token_is_name(&p->token))
+        return true;
+    struct token next = lexer_peek(&p->lexer, 1);
+    bool is_event = schema_event_by_name(p->schema, p->token.text) != NULL;
+    bool is_trait = parser_knows(p, p->token.text, NULL);
+    if (next.kind == TOKEN_DOT ||
+        (is_event && !is_trait && next.kind != TOKEN_OPEN && !parser_at_case(p)))
+        return false;
+    if (!is_count || (is_trait && !is_event))
+        return true;
+    return next.kind != TOKEN_CLOSE && next.kind != TOKEN_COMMA && next.keyword != KEYWORD_WHERE;
+}
+
+static enum measure_type type_of_total(const struct report_total *t)
+{
+    return t->fold == TOTAL_MEMBERS || t->measure->type == AS_TRUTH ? AS_WHOLE : t->measure->type;
+}
+
+static enum error_code check_total(struct parser *p, const struct report_total *t)
+{
+    if (t->fold == TOTAL_MEMBERS)
+        return ERR_OK;
+    if (t->measure->type == AS_TEXT)
+        return parser_invalid(p, t->measure->column,
+                              "expected a number, found a text; group by it, or count a condition "
+                              "on it, as in count(city = x)");
+    if (t->fold == TOTAL_SUM && t->measure->type == AS_DATE)
+        return parser_invalid(p, t->measure->column,
+                              "dates cannot be added up; write min(), max() or median() around it");
+    return ERR_OK;
+}
+
+static enum error_code write_total(struct parser *p, struct report_total t, uint32_t column,
+                                   struct measure **out)
+{
+    enum error_code rc = check_total(p, &t);
+    if (!rc)
+        rc = parser_count_term(p, column);
+    if (rc)
+        return rc;
+    struct written_total *w = arena_alloc(p->arena, sizeof *w);
+    if (!w)
+        return parser_nomem(p);
+    *w = (struct written_total){
+        {.kind = MEASURE_TOTAL, .type = type_of_total(&t), .column = column}, t};
+    *out = &w->measure;
+    return ERR_OK;
+}
+
+enum error_code total_of_members(struct parser *p, struct operand *out)
+{
+    return write_total(p, (struct report_total){.fold = TOTAL_MEMBERS}, out->token.column,
+                       &out->measure);
+}
+
+static enum error_code parse_percent(struct parser *p, decimal_t *out)
+{
+    struct operand o = {0};
+    struct amount a = {0};
+    enum error_code rc = parser_take(p, TOKEN_COMMA, "',' and a percentage such as 90");
+    if (!rc)
+        rc = parse_literal(p, &o);
+    if (!rc)
+        rc = check_amount(p, UNIT_MILLIONTH, &o, &a);
+    *out = a.floor;
+    if (rc || (a.floor > 0 && a.floor <= INT64_C(100) * DECIMAL_ONE))
+        return rc;
+    return parser_invalid(p, o.token.column, "expected a percentage above 0 and at most 100");
+}
+
+/* The sum over the number of members that have a value. */
+static enum error_code divide_by_members(struct parser *p, const struct measure *m,
+                                         struct operand *sum)
+{
+    struct measure *members = NULL;
+    enum error_code rc = write_total(p, (struct report_total){.fold = TOTAL_MEMBERS, .measure = m},
+                                     sum->token.column, &members);
+    return rc ? rc : arithmetic_of(p, MEASURE_DIVIDE, sum->measure, members, &sum->measure);
+}
+
+enum error_code parse_total(struct parser *p, struct operand *out)
+{
+    const struct token *function = &out->token;
+    struct measure *m = NULL;
+    enum error_code rc = parser_enter(p, function->column);
+    if (!rc)
+        rc = parse_measure(p, &m);
+    if (rc)
+        return rc;
+    p->depth--;
+    struct report_total t = {.fold = TOTAL_SUM, .measure = m};
+    if (function->keyword == KEYWORD_COUNT && m->type != AS_TRUTH)
+        t.fold = TOTAL_MEMBERS;
+    else if (token_is_word(function, "min") || token_is_word(function, "max"))
+        t.fold = token_is_word(function, "min") ? TOTAL_MIN : TOTAL_MAX;
+    else if (is_percentile(function))
+        t = (struct report_total){TOTAL_PERCENTILE, m, INT64_C(50) * DECIMAL_ONE};
+    if (token_is_word(function, "percentile"))
+        rc = parse_percent(p, &t.percent);
+    if (!rc)
+        rc = parser_take(p, TOKEN_CLOSE, "an operator or ')'");
+    if (!rc)
+        rc = write_total(p, t, function->column, &out->measure);
+    return rc || !token_is_word(function, "avg") ? rc : divide_by_members(p, m, out);
+}
+
+/* --- columns --- */
+
+static enum error_code move(struct parser *p, const struct moved *at, const struct measure **m)
+{
+    for (; at && *m; at = at->outer) {
+        struct measure *moved = NULL;
+        const struct measure like = {.kind = MEASURE_AT,
+                                     .type = (*m)->type,
+                                     .column = (*m)->column,
+                                     .operands = m,
+                                     .n_operands = 1,
+                                     .day = at->day};
+        enum error_code rc = parser_new_measure(p, &like, &moved);
+        if (rc)
+            return rc;
+        *m = moved;
+    }
+    return ERR_OK;
+}
+
+/* Adds the total to the report, unless it is there. `text` is that of its measure. */
+static enum error_code find_total(struct reading *r, const struct report_total *t,
+                                  struct bytes text, struct measure *out)
+{
+    struct report *report = r->report;
+    size_t i = 0;
+    while (i < report->n_totals &&
+           (report->totals[i].fold != t->fold || report->totals[i].percent != t->percent ||
+            !bytes_equal(r->texts[i], text)))
+        i++;
+    out->number = (int64_t)i;
+    if (i < report->n_totals)
+        return ERR_OK;
+    if (i == REPORT_TOTALS_MAX)
+        return error_set(r->parser.err, ERR_TOO_LARGE,
+                         "column %u: expected at most %d different totals", out->column,
+                         REPORT_TOTALS_MAX - 1);
+    r->texts[i] = arena_copy(r->parser.arena, text);
+    report->totals[report->n_totals++] = *t;
+    return r->texts[i].data ? ERR_OK : parser_nomem(&r->parser);
+}
+
+static enum error_code read_total(struct reading *r, struct report_total t, const struct moved *at,
+                                  uint32_t column, struct measure **out)
+{
+    struct parser *p = &r->parser;
+    struct buf text = {0};
+    if (at && !t.measure)
+        return parser_invalid(
+            p, column, "'at' cannot move the number of members; count a condition on events");
+    enum error_code rc = check_total(p, &t);
+    if (!rc)
+        rc = move(p, at, &t.measure);
+    if (!rc && t.measure)
+        rc = audit_measure(p, &r->audit, t.measure);
+    if (!rc)
+        rc = parser_new_measure(
+            p,
+            &(struct measure){.kind = MEASURE_TOTAL, .type = type_of_total(&t), .column = column},
+            out);
+    if (rc)
+        return rc;
+    if (t.measure)
+        measure_format(t.measure, &text);
+    rc = find_total(r, &t, buf_bytes(&text), *out);
+    buf_free(&text);
+    return rc;
+}
+
+/* The total of a measure that is written without one. */
+static enum report_fold fold_of(const struct measure *m)
+{
+    enum events_fold fold = m->kind == MEASURE_EVENTS ? m->events.fold : FOLD_SUM;
+    if (fold == FOLD_MIN || fold == FOLD_FIRST)
+        return TOTAL_MIN;
+    return fold == FOLD_MAX || fold == FOLD_LAST || m->kind == MEASURE_TODAY ? TOTAL_MAX
+                                                                             : TOTAL_SUM;
+}
+
+/* Beyond the bound it gives true, and read_formula refuses the depth. */
+static bool has_total(const struct measure *m, size_t depth)
+{
+    bool has = m->kind == MEASURE_TOTAL || depth > SEGMENT_DEPTH_MAX;
+    for (size_t i = 0; !has && i < m->n_operands; i++)
+        has = m->operands[i] && has_total(m->operands[i], depth + 1);
+    return has;
+}
+
+/* Arithmetic is between totals. A function of dates or places is so only if it has totals. */
+static bool is_between_totals(const struct measure *m)
+{
+    return m->kind >= MEASURE_ADD && m->type != AS_TEXT &&
+           (m->kind <= MEASURE_GREATEST || has_total(m, 0));
+}
+
+static enum error_code read_formula(struct reading *r, const struct measure *m,
+                                    const struct moved *at, const struct measure **out);
+
+static enum error_code read_operands(struct reading *r, const struct measure *m,
+                                     const struct moved *at, struct measure **out)
+{
+    enum error_code rc = parser_new_measure(&r->parser, m, out);
+    for (size_t i = 0; !rc && i < m->n_operands; i++)
+        rc = read_formula(r, m->operands[i], at, &(*out)->operands[i]);
+    if (!rc && m->type == AS_TRUTH)
+        (*out)->type = AS_WHOLE;
+    return rc;
+}
+
+static enum error_code read_formula(struct reading *r, const struct measure *m,
+                                    const struct moved *at, const struct measure **out)
+{
+    struct parser *p = &r->parser;
+    struct measure *formula = NULL;
+    enum error_code rc = parser_enter(p, m->column);
+    if (rc)
+        return rc;
+    *out = m;
+    if (m->kind == MEASURE_AT)
+        rc = read_formula(r, m->operands[0], &(struct moved){m->day, at}, out);
+    else if (m->kind == MEASURE_TOTAL)
+        rc = read_total(r, ((const struct written_total *)m)->total, at, m->column, &formula);
+    else if (is_between_totals(m))
+        rc = read_operands(r, m, at, &formula);
+    else if (m->kind != MEASURE_CONSTANT || m->type == AS_TEXT || m->type == AS_TRUTH)
+        rc = read_total(r, (struct report_total){.fold = fold_of(m), .measure = m}, at, m->column,
+                        &formula);
+    if (formula)
+        *out = formula;
+    p->depth--;
+    return rc;
+}
+
+static enum error_code parse_column(struct reading *r, struct bytes text)
+{
+    struct report_column *column = &r->report->columns[r->report->n_columns++];
+    struct measure *m = NULL;
+    column->text = text;
+    enum error_code rc = parse_measure(&r->parser, &m);
+    if (!rc)
+        rc = parser_take(&r->parser, TOKEN_END, "an operator, ',' or the end");
+    return rc ? rc : read_formula(r, m, NULL, &column->formula);
+}
+
+/* --- groups --- */
+
+static enum error_code parse_bound(struct parser *p, const struct measure *m, int64_t *out)
+{
+    struct operand o;
+    struct amount a = {0};
+    enum unit unit = m->type == AS_DATE    ? UNIT_DAY
+                     : m->type == AS_WHOLE ? UNIT_WHOLE
+                                           : UNIT_MILLIONTH;
+    enum error_code rc = parse_literal(p, &o);
+    if (!rc)
+        rc = check_amount(p, unit, &o, &a);
+    *out = a.floor;
+    if (!rc && a.fraction)
+        return parser_invalid(p, o.token.column, "expected a whole number, as the measure is one");
+    return rc;
+}
+
+static enum error_code parse_bounds(struct parser *p, struct report_key *key)
+{
+    int64_t *bounds = arena_alloc(p->arena, REPORT_BOUNDS_MAX * sizeof *bounds);
+    if (!bounds)
+        return parser_nomem(p);
+    key->bounds = bounds;
+    do {
+        size_t n = key->n_bounds;
+        enum error_code rc = parser_take(p, TOKEN_COMMA, "',' and the start of a range");
+        uint32_t column = p->token.column;
+        if (!rc && n == REPORT_BOUNDS_MAX)
+            return error_set(p->err, ERR_TOO_LARGE, "column %u: expected at most %d bounds", column,
+                             REPORT_BOUNDS_MAX);
+        if (!rc)
+            rc = parse_bound(p, key->measure, &bounds[n]);
+        if (rc)
+            return rc;
+        if (n > 0 && bounds[n] <= bounds[n - 1])
+            return parser_invalid(p, column, "expected a bound above the one before it");
+        key->n_bounds++;
+    } while (p->token.kind == TOKEN_COMMA);
+    return parser_take(p, TOKEN_CLOSE, "',' or ')'");
+}
+
+static enum error_code parse_ranges(struct parser *p, struct report_key *key)
+{
+    struct measure *m = NULL;
+    enum error_code rc = parser_advance(p);
+    if (!rc)
+        rc = parser_advance(p);
+    if (!rc)
+        rc = parse_measure(p, &m);
+    if (rc)
+        return rc;
+    key->measure = m;
+    if (!type_is_number(m->type) && m->type != AS_DATE)
+        return type_refuse(p, m, "a number or a date");
+    return parse_bounds(p, key);
+}
+
+static enum error_code parse_key(struct reading *r, struct bytes text)
+{
+    struct parser *p = &r->parser;
+    struct report_key *key = &r->report->keys[r->report->n_keys++];
+    enum token_kind next = lexer_peek(&p->lexer, 1).kind;
+    struct measure *m = NULL;
+    enum error_code rc;
+    key->text = text;
+    if (next == TOKEN_DOT && schema_event_by_name(p->schema, p->token.text))
+        return parser_invalid(p, p->token.column,
+                              "a member has many values of an event's field; group by "
+                              "top(EVENT.field), or count by each value with 'breakdown'");
+    if (next == TOKEN_OPEN && token_is_word(&p->token, "ranges")) {
+        rc = parse_ranges(p, key);
+    } else {
+        rc = parse_measure(p, &m);
+        key->measure = m;
+    }
+    if (!rc)
+        rc = parser_take(p, TOKEN_END, "an operator, ',' or the end");
+    return rc ? rc : audit_measure(p, &r->audit, key->measure);
+}
+
+/* --- lists --- */
+
+static enum error_code parse_list(struct reading *r, struct bytes text, bool is_columns)
+{
+    struct parser *p = &r->parser;
+    struct bytes parts[REPORT_COLUMNS_MAX + 1];
+    size_t max = is_columns ? REPORT_COLUMNS_MAX : REPORT_KEYS_MAX;
+    p->takes_totals = is_columns;
+    enum error_code rc = parser_begin(p, text);
+    size_t n = rc ? 0 : measure_split(text, parts, max + 1);
+    for (size_t i = 0; !rc && i < n; i++) {
+        size_t from = (size_t)(parts[i].data - text.data);
+        lexer_select(&p->lexer, from, from + parts[i].len);
+        if (i == max)
+            rc = error_set(p->err, ERR_TOO_LARGE, "column %u: expected at most %zu measures",
+                           p->lexer.column, max);
+        if (!rc)
+            rc = parser_advance(p);
+        if (!rc)
+            rc = is_columns ? parse_column(r, parts[i]) : parse_key(r, parts[i]);
+    }
+    if (parser_end(p, rc) && p->err)
+        (void)error_wrap(p->err, "%s", is_columns ? "measure" : "by");
+    return rc;
+}
+
+enum error_code report_parse(struct bytes by, struct bytes measures, const struct expr_scope *scope,
+                             struct arena *arena, struct report *out, struct error *err)
+{
+    struct reading r = {
+        .parser = {.schema = scope->schema, .scope = scope, .arena = arena, .err = err},
+        .report = out};
+    *out = (struct report){.totals = {{.fold = TOTAL_MEMBERS}}, .n_totals = 1};
+    enum error_code rc = parse_list(&r, by, false);
+    if (!rc)
+        rc = parse_list(&r, measures, true);
+    return rc || out->n_columns ? rc : parse_list(&r, bytes_of_str("count"), true);
+}

@@ -1,0 +1,64 @@
+/* The words of measures, for the parser and for the canonical text. Private to segment/. */
+#ifndef SEGMENT_WORDS_H
+#define SEGMENT_WORDS_H
+
+#include <segment/measure.h>
+
+/* X(kind, name, least and most arguments) */
+#define FUNCTION_LIST(X)                                                                           \
+    X(MEASURE_ABS, "abs", 1, 1)                                                                    \
+    X(MEASURE_FLOOR, "floor", 1, 1)                                                                \
+    X(MEASURE_COALESCE, "coalesce", 2, SEGMENT_TERMS_MAX)                                          \
+    X(MEASURE_LEAST, "least", 2, SEGMENT_TERMS_MAX)                                                \
+    X(MEASURE_GREATEST, "greatest", 2, SEGMENT_TERMS_MAX)                                          \
+    X(MEASURE_YEAR, "year", 1, 1)                                                                  \
+    X(MEASURE_MONTH, "month", 1, 1)                                                                \
+    X(MEASURE_DAY, "day", 1, 1)                                                                    \
+    X(MEASURE_ANNIVERSARY, "anniversary", 1, 1)                                                    \
+    X(MEASURE_AGE, "age", 1, 1)                                                                    \
+    X(MEASURE_DISTANCE, "distance", 4, 4)
+
+static inline const char *fold_word(enum events_fold fold)
+{
+    static const char *const words[] = {
+        [FOLD_COUNT] = "count", [FOLD_SUM] = "sum",     [FOLD_MIN] = "min",
+        [FOLD_MAX] = "max",     [FOLD_DAYS] = "days",   [FOLD_DISTINCT] = "distinct",
+        [FOLD_TOP] = "top",     [FOLD_FIRST] = "first", [FOLD_LAST] = "last",
+    };
+    return words[fold];
+}
+
+static inline bool fold_is_day(enum events_fold fold)
+{
+    return fold == FOLD_FIRST || fold == FOLD_LAST;
+}
+
+/* For PERIOD_MONTH and PERIOD_YEAR. */
+static inline const char *calendar_word(const struct period *p)
+{
+    if (p->kind == PERIOD_MONTH)
+        return p->back ? "last_month" : "this_month";
+    return p->back ? "last_year" : "this_year";
+}
+
+/* The period of a function without a window. */
+static inline enum period_kind period_unwritten(const struct measure_events *e)
+{
+    return fold_is_day(e->fold) && e->n_wheres == 0 ? PERIOD_EVER : PERIOD_KEPT;
+}
+
+/* Can it be written as `30d`? */
+static inline bool period_ends_today(const struct period *p)
+{
+    return p->kind == PERIOD_DAYS && p->from.is_relative && p->to.is_relative && p->to.day == 0;
+}
+
+/* The measure itself, or the definition behind its name. */
+static inline const struct measure *measure_defined(const struct measure *m)
+{
+    while (m->kind == MEASURE_COMPUTED)
+        m = m->operands[0];
+    return m;
+}
+
+#endif
