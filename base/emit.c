@@ -171,6 +171,12 @@ void emit_integer(struct emit *e, const char *key, int64_t v)
     put_digits(e, v < 0 ? 0 - (uint64_t)v : (uint64_t)v);
 }
 
+void emit_digits(struct emit *e, const char *key, struct bytes number)
+{
+    begin(e, key);
+    put_bytes(e, number.data, number.len);
+}
+
 void emit_unsigned(struct emit *e, const char *key, uint64_t v)
 {
     begin(e, key);

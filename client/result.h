@@ -9,6 +9,7 @@
 #include <oneid/admin.h>
 #include <oneid/history.h>
 #include <oneid/people.h>
+#include <oneid/report.h>
 #include <oneid/segments.h>
 
 /* One bit for each accessor. */
@@ -38,7 +39,8 @@ enum result_part {
     PART_BOOKMARKS = 1 << 22,
     PART_HISTORY = 1 << 23,
     PART_IGNORED = 1 << 24,
-    PART_MENDS = 1 << 25
+    PART_MENDS = 1 << 25,
+    PART_TABLE = 1 << 28
 };
 
 /* An ingest's event, decoded on demand. */
@@ -75,6 +77,7 @@ struct oneid_result {
                 struct oneid_combos combos;
                 struct oneid_members members;
                 struct oneid_rows rows;
+                struct oneid_table table;
             };
         } query;
         struct {

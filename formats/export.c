@@ -179,8 +179,7 @@ static void put_number(struct buf *out, const struct oneid_value *v)
     put(out, text);
 }
 
-static void put_csv_value(struct buf *out, const struct export_plan *plan,
-                          const struct oneid_value *v)
+void export_put_value(struct buf *out, const struct export_plan *plan, const struct oneid_value *v)
 {
     if (v->type == ONEID_TEXT)
         put_cell(out, plan, v->text);
@@ -198,7 +197,7 @@ static void write_csv_row(struct buf *out, const struct export_plan *plan,
     put_cell(out, plan, oneid_str_of(id));
     for (size_t i = 0; i < plan->fields.n; i++) {
         buf_put_u8(out, ',');
-        put_csv_value(out, plan, &row->values[i]);
+        export_put_value(out, plan, &row->values[i]);
     }
     for (size_t i = 0; i < plan->ids.n; i++) {
         buf_put_u8(out, ',');

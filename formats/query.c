@@ -23,7 +23,8 @@ static const struct parameter {
     ROW(key, TEXT) ROW(expr, TEXT) ROW(cursor, TEXT) ROW(format, TEXT) ROW(next, TEXT)
     ROW(class, TEXT) ROW(fields, LIST) ROW(ids, LIST) ROW(by, LIST) ROW(include, LIST)
     ROW(exclude, LIST) ROW(limit, LIMIT) ROW(raw, FLAG) ROW(counts, FLAG) ROW(event, LIST)
-    ROW(excel, FLAG) ROW(bom, FLAG) ROW(encoding, TEXT)
+    ROW(excel, FLAG) ROW(bom, FLAG) ROW(encoding, TEXT) ROW(measure, LIST) ROW(sort, TEXT)
+    ROW(ascending, FLAG)
     /* clang-format on */
 };
 
@@ -61,9 +62,21 @@ static void *place_of(struct query *q, const struct parameter *p)
     return (char *)q + p->offset;
 }
 
+/* Only the router knows which commas part the measures of a report. */
+static bool keep_whole(struct query *q, struct names *list, const char *text)
+{
+    const char *copy = (const char *)arena_copy(q->arena, bytes_of(text, strlen(text) + 1)).data;
+    if (!copy || list->n == NAMES_MAX)
+        return false;
+    list->names[list->n++] = copy;
+    return true;
+}
+
 static bool set_list(struct query *q, struct names *list, const char *text)
 {
     list->is_given = *text != '\0';
+    if (list == &q->measure || (list == &q->by && is_allowed(q->allowed, "measure")))
+        return !list->is_given || keep_whole(q, list, text);
     return !list->is_given || names_split(q->arena, text, list->names, NAMES_MAX, &list->n);
 }
 

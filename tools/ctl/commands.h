@@ -24,6 +24,8 @@ int run_erase(const struct options *o);
 int run_erased(const struct options *o);
 int run_count(const struct options *o);
 int run_list(const struct options *o);
+int run_list_or_top(const struct options *o);
+int run_report(const struct options *o);
 int run_breakdown(const struct options *o);
 int run_export(const struct options *o);
 int run_segment(const struct options *o);

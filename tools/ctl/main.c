@@ -28,8 +28,30 @@ static const char UP_HELP[] =
 static const char DOWN_HELP[] = "Stops gateways, then routers, then nodes. Kills a process that "
                                 "takes more than 30 seconds.\n\n";
 
-static const char PAGE_HELP[] = "  --limit N          at most N members (default: 100)\n"
-                                "  --cursor C         continue where an earlier answer ended\n";
+#define TABLE_HELP                                                                                 \
+    "  --format FORMAT    table (default), csv or json\n"                                          \
+    "  --excel            csv that Excel opens as it is\n"                                         \
+    "  --bom              csv: begin with a byte order mark, as --excel does\n"                    \
+    "  --encoding NAME    csv: utf-8 (default) or gbk\n"                                           \
+    "  --raw              csv: no ' before text that a spreadsheet would run as a formula\n"
+
+static const char LIST_HELP[] =
+    "  --limit N          at most N members (default: 100)\n"
+    "  --cursor C         continue where an earlier answer ended\n"
+    "  --sort MEASURE     a table of those with the greatest values, at most 10000; it takes\n"
+    "                     the next options, and no cursor\n"
+    "  --ascending        the least values\n"
+    "  --fields A,B,...   the columns, as in an export (default: the measure)\n"
+    "  --ids NS,NS,...    identities of these namespaces as well\n" TABLE_HELP;
+
+static const char REPORT_HELP[] =
+    "  --by A,B,...       up to 4 measures to group by: city, 'stage at 30d ago',\n"
+    "                     'ranges(net, 0, 1000)' (default: one group)\n"
+    "  --measure A,B,...  count (default), 'count(COND)', 'sum(order.amount, 90d)', 'avg(M)',\n"
+    "                     'min(M)', 'max(M)', 'median(M)', 'percentile(M, 90)', and their ratios\n"
+    "  --sort COLUMN      as it is written, or its number; the greatest come first\n"
+    "  --ascending        the least come first\n"
+    "  --limit N          at most N rows (default: all)\n" TABLE_HELP;
 
 static const char HISTORY_HELP[] =
     "KEY is ns:value or a One-ID. Amounts, lines and points are what is left after refunds.\n\n"
@@ -226,8 +248,13 @@ static const struct command COMMANDS[] = {
     {"count", "EXPR", 1, TAKES_ROUTER | TAKES_EXPLAIN | TAKES_STALE,
      "Count the members that match a segment expression",
      "  --explain          show how the query ran: terms, strategies, times\n", run_count},
-    {"list", "EXPR", 1, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_STALE,
-     "List the One-IDs of matching members", PAGE_HELP, run_list},
+    {"list", "EXPR", 1,
+     TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_STALE | TAKES_SORT | TAKES_FIELDS |
+         TAKES_IDS | TAKES_EXPORT,
+     "List the One-IDs of matching members, or the best by a measure", LIST_HELP, run_list_or_top},
+    {"report", "EXPR", 1,
+     TAKES_ROUTER | TAKES_REPORT | TAKES_SORT | TAKES_LIMIT | TAKES_EXPORT | TAKES_STALE,
+     "Group matching members, and count, add up and rank them", REPORT_HELP, run_report},
     {"breakdown", "EXPR", 1, TAKES_ROUTER | TAKES_BY | TAKES_STALE,
      "Count matching members per value of a trait or event field",
      "  --by TRAIT[,TRAIT] one or two traits of the cluster file, level, or enum fields of\n"

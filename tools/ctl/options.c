@@ -27,7 +27,7 @@ struct option {
     const char *name; /* without dashes */
     enum option_type type;
     size_t field;   /* offset in struct options */
-    unsigned takes; /* a command needs one of these bits; 0: every command takes it */
+    uint64_t takes; /* a command needs one of these bits; 0: every command takes it */
     uint32_t max;   /* of a number */
 };
 
@@ -42,7 +42,10 @@ static const struct option OPTIONS[] = {
     {"version", OPTION_FLAG, AT(version), 0, 0},
     {"limit", OPTION_NUMBER, AT(limit), TAKES_LIMIT, LIMIT_MAX},
     {"cursor", OPTION_TEXT, AT(cursor), TAKES_CURSOR, 0},
-    {"by", OPTION_TEXT, AT(by), TAKES_BY, 0},
+    {"by", OPTION_TEXT, AT(by), TAKES_BY | TAKES_REPORT, 0},
+    {"measure", OPTION_TEXT_ONCE, AT(measure), TAKES_REPORT, 0},
+    {"sort", OPTION_TEXT_ONCE, AT(sort), TAKES_SORT, 0},
+    {"ascending", OPTION_FLAG, AT(ascending), TAKES_SORT, 0},
     {"rejects", OPTION_TEXT, AT(rejects), TAKES_REJECTS, 0},
     {"in-flight", OPTION_NUMBER, AT(in_flight), TAKES_IN_FLIGHT, IN_FLIGHT_MAX},
     {"map", OPTION_TEXT_ONCE, AT(map), TAKES_TABLE, 0},
@@ -118,7 +121,7 @@ static const struct option *find_option(const char *arg, const char **value)
     return NULL;
 }
 
-static bool is_taken(const struct option *o, unsigned takes)
+static bool is_taken(const struct option *o, uint64_t takes)
 {
     return o->takes == 0 || (o->takes & takes) != 0;
 }
@@ -172,7 +175,9 @@ static bool apply(struct parser *p, const struct option *o, const char *value)
         return add_router(p, value);
     if (o->type == OPTION_NUMBER)
         return parse_number(p, o->name, value, o->max, field);
-    if (o->type == OPTION_TEXT_ONCE && *(const char **)field) {
+    bool is_by_of_report =
+        field == &p->out->by && p->out->command && p->out->command->takes & TAKES_REPORT;
+    if ((o->type == OPTION_TEXT_ONCE || is_by_of_report) && *(const char **)field) {
         (void)error_set(p->err, ERR_USAGE, "--%s is given twice; give it once", o->name);
         return false;
     }

@@ -46,6 +46,9 @@ enum {
     TAKES_TABLE = 1 << 30,    /* --map, --guess, --encoding, --sheet, --correct */
     TAKES_SIMULATE = 1 << 26
 };
+/* An enum has no room for more. */
+#define TAKES_SORT (UINT64_C(1) << 40)   /* --sort, --ascending */
+#define TAKES_REPORT (UINT64_C(1) << 41) /* --measure, and --by as an option */
 
 struct options;
 
@@ -53,7 +56,7 @@ struct command {
     const char *name;
     const char *args; /* as the usage line shows them */
     size_t n_args;
-    unsigned takes;
+    uint64_t takes;
     const char *summary; /* one line */
     const char *help;    /* describes the options; may be NULL */
     int (*run)(const struct options *o);
@@ -75,6 +78,8 @@ struct options {
     const char *event;       /* of history */
     const char *map, *sheet; /* of import */
     const char *encoding;
+    const char *measure, *sort; /* of report and list */
+    bool ascending;
     bool guess, correct;
     const char *from, *cursor_file;
     const char *key, *server_key; /* --key FILE, --server-key KEY */

@@ -32,6 +32,8 @@ void emit_text(struct emit *e, const char *key, struct bytes text);
 void emit_string(struct emit *e, const char *key, const char *text);
 void emit_integer(struct emit *e, const char *key, int64_t v);
 void emit_unsigned(struct emit *e, const char *key, uint64_t v);
+/* A number that the caller has written, such as "-12.5". */
+void emit_digits(struct emit *e, const char *key, struct bytes number);
 /* Whole numbers without a point; null when it is not finite. */
 void emit_real(struct emit *e, const char *key, double v);
 void emit_bool(struct emit *e, const char *key, bool v);

@@ -40,6 +40,9 @@ struct export_id_list {
 bool export_take_ids(struct export_id_list *lists, const struct export_plan *plan,
                      const struct oneid_profile *p, struct arena *arena);
 
+/* Appends one cell of CSV, in UTF-8. */
+void export_put_value(struct buf *out, const struct export_plan *plan, const struct oneid_value *v);
+
 /* These append to `out`. `lists` has those of all rows; NULL if the plan has no namespaces. */
 void export_write_head(struct buf *out, const struct export_plan *plan);
 void export_write_page(struct buf *out, const struct export_plan *plan,

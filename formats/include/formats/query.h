@@ -11,10 +11,10 @@ enum { QUERY_LIMIT_MAX = 10000, QUERY_BODY_MAX = 128 * 1024 };
 struct query {
     const char *allowed; /* the names that the route takes, such as "expr, limit" */
     struct arena *arena; /* holds the texts */
-    const char *key, *expr, *cursor, *format, *next, *class, *encoding;
-    struct names fields, ids, by, include, exclude, event;
+    const char *key, *expr, *cursor, *format, *next, *class, *encoding, *sort;
+    struct names fields, ids, by, include, exclude, event, measure;
     uint32_t limit; /* 1 to QUERY_LIMIT_MAX */
-    bool raw, counts, excel, bom;
+    bool raw, counts, excel, bom, ascending;
     unsigned given; /* private */
 };
 

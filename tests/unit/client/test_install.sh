@@ -58,6 +58,7 @@ cat >app.c <<'END'
 #include <oneid/admin.h>
 #include <oneid/history.h>
 #include <oneid/people.h>
+#include <oneid/report.h>
 #include <oneid/segments.h>
 #include <stdio.h>
 int main(void)

@@ -5,8 +5,9 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ._ffi import ARRAYS, CODES, STATES, ffi, lib
+from ._reports import Table, joined, table_of
 
-__all__ = ["Client", "Error"]
+__all__ = ["Client", "Error", "Table"]
 
 
 class Error(Exception):
@@ -309,6 +310,31 @@ class Client:
             if lib.oneid_result_is_partial(r):
                 raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
             return lib.oneid_result_totals(r).count
+
+    def _table(self, operation: str, expression: Any, query: Any, deadline_ms: int) -> Table:
+        if not hasattr(lib, operation):
+            raise Error(lib.ONEID_ERR_USAGE, "reports and top lists need liboneid 0.5 or later")
+        with self._call(getattr(lib, operation), expression, query, deadline_ms) as r:
+            if lib.oneid_result_is_partial(r):
+                raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
+            return table_of(r)
+
+    def report(self, expression: str, by: str | Iterable[str] | None = None,
+               measure: str | Iterable[str] | None = None, *, sort: str | None = None, ascending: bool = False,
+               limit: int = 0, deadline_ms: int = 0) -> Table:
+        """Groups members and computes measures (docs/reports.md). A partial answer raises UNAVAILABLE."""
+        a = _Arguments()
+        query = a.sized("report_query", by=a.name(joined(by)), measures=a.name(joined(measure)), sort=a.name(sort),
+                        ascending=ascending, limit=limit)
+        return self._table("oneid_report", a.name(expression), query, deadline_ms)
+
+    def top(self, expression: str, sort: str, *, ascending: bool = False, limit: int = 100,
+            fields: str | Iterable[str] | None = None, deadline_ms: int = 0) -> Table:
+        """Returns the members with the greatest values of `sort`, with that value or else with `fields`."""
+        a = _Arguments()
+        query = a.sized("top_query", sort=a.name(sort), ascending=ascending, limit=limit,
+                        **a.counted("fields", "char *", [a.name(f) for f in _many(fields)]))
+        return self._table("oneid_top", a.name(expression), query, deadline_ms)
 
     def watch(self, segment: str, cursor: str = "now", *, ids: str | Iterable[str] | None = None, limit: int = 0,
               wait_ms: int = 5000, deadline_ms: int = 0) -> dict[str, Any]:

@@ -192,6 +192,40 @@ struct oneid_watch_options {
     const char *const *namespaces;
     size_t n_namespaces;
 };
+struct oneid_row {
+    uint64_t one_id;
+    const struct oneid_value *values;
+};
+struct oneid_table {
+    const char *const *names;
+    size_t n_columns;
+    size_t n_keys;
+    const struct oneid_row *const *rows;
+    size_t n_rows;
+    uint64_t n_all;
+    bool has_one_ids;
+};
+struct oneid_report_query {
+    size_t size;
+    uint32_t limit;
+    bool ascending;
+    const char *by;
+    const char *measures;
+    const char *sort;
+};
+struct oneid_top_query {
+    size_t size;
+    uint32_t limit;
+    bool ascending;
+    const char *sort;
+    const char *const *fields;
+    size_t n_fields;
+};
+struct oneid_call *oneid_report(struct oneid_client *c, const char *expr, const struct oneid_report_query *query,
+    uint32_t deadline_ms);
+struct oneid_call *oneid_top(struct oneid_client *c, const char *expr, const struct oneid_top_query *query,
+    uint32_t deadline_ms);
+const struct oneid_table *oneid_result_table(const struct oneid_result *r);
 const char *oneid_cause_name(enum oneid_cause cause);
 struct oneid_call *oneid_watch(struct oneid_client *c, const char *segment, const char *cursor,
     const struct oneid_watch_options *options, uint32_t deadline_ms);
@@ -235,7 +269,7 @@ except OSError as error:
 lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library) if hasattr(_library, name)})
 ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
           for name in ("str", "identity", "value", "line", "options", "event", "history_query", "watch_options",
-                       "client *")}
+                       "report_query", "top_query", "client *")}
 ARRAYS.update({name: ffi.typeof(f"{name}[]") for name in ("char", "char *")})
 CODES = {number: name.removeprefix("ONEID_ERR_") for number, name in ffi.typeof("enum oneid_code").elements.items()}
 STATES = {number: name.removeprefix("ONEID_HISTORY_").lower()

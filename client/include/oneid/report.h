@@ -1,0 +1,63 @@
+/* liboneid: reports and top lists (docs/reports.md). oneid.h has the rules for calls and results.
+ *
+ * As with counts, check oneid_result_is_partial. oneid_result_totals has the members that match. */
+#ifndef ONEID_REPORT_H
+#define ONEID_REPORT_H
+
+#include <oneid/segments.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* A value is ONEID_NULL, a number, a text (also a date or a range), or in a top list ONEID_LIST. A
+ * number also has its exact digits in `text`, such as "-12.5". A whole number beyond 64 bits is
+ * ONEID_REAL. A condition is the integer 1 or 0. */
+struct oneid_table {
+    const char *const *names; /* of the columns */
+    size_t n_columns;
+    size_t n_keys; /* the first columns, which a report is grouped by */
+    const struct oneid_row *const *rows;
+    size_t n_rows;
+    uint64_t n_all;   /* the groups or members before the limit */
+    bool has_one_ids; /* the rows are members */
+};
+
+/* Fields that are 0 have their defaults. */
+struct oneid_report_query {
+    size_t size;          /* sizeof(struct oneid_report_query) */
+    uint32_t limit;       /* of rows; all */
+    bool ascending;       /* by `sort`, or else by the first of `measures` */
+    const char *by;       /* such as "city, ranges(net, 0, 1000)"; one group */
+    const char *measures; /* such as "count, median(net)"; "count" */
+    const char *sort;     /* a column as it is written, or its number from 1 */
+};
+
+/* Groups the members of `expr`, and computes the measures of each group. `query` may be NULL. */
+ONEID_CALL struct oneid_call *oneid_report(struct oneid_client *c, const char *expr,
+                                           const struct oneid_report_query *query,
+                                           uint32_t deadline_ms);
+
+struct oneid_top_query {
+    size_t size;    /* sizeof(struct oneid_top_query) */
+    uint32_t limit; /* 0: 100; at most 10,000 */
+    bool ascending;
+    const char *sort; /* a number, a date or a condition */
+    /* As in oneid_export, and they need its role. Without any, `sort` is the only column. */
+    const char *const *fields;
+    size_t n_fields;
+};
+
+/* Gets the members of `expr` that have the greatest values. Ties go by One-ID, and those without a
+ * value come last. */
+ONEID_CALL struct oneid_call *oneid_top(struct oneid_client *c, const char *expr,
+                                        const struct oneid_top_query *query, uint32_t deadline_ms);
+
+/* Of these two. */
+ONEID_API const struct oneid_table *oneid_result_table(const struct oneid_result *r);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,47 @@
+"""Reports and top lists. See docs/reports.md."""
+from collections.abc import Iterable
+from decimal import Decimal
+from typing import Any, TypedDict
+
+from ._ffi import ffi, lib
+
+Cell = int | Decimal | str | list[str] | None
+
+
+class Table(TypedDict):
+    """Whole numbers are int, and others Decimal. Dates and ranges are texts; a condition is 1 or 0."""
+
+    columns: list[str]
+    rows: list[list[Cell]]
+    groups: int  # the rows before the limit
+    count: int  # the members that match
+    in_flight_merges: int
+
+
+def joined(measures: str | Iterable[str] | None) -> str | None:
+    return measures if measures is None or isinstance(measures, str) else ", ".join(measures)
+
+
+def _text(text: Any) -> str:
+    return str(ffi.unpack(text.data, text.len), errors="replace") if text.len else ""
+
+
+def _cell(value: Any) -> Cell:
+    if value.type == lib.ONEID_INTEGER:
+        return int(value.integer)
+    if value.type == lib.ONEID_REAL:
+        return Decimal(_text(value.text))
+    if value.type == lib.ONEID_LIST:
+        return [_text(value.list[i]) for i in range(value.n_list)]
+    return _text(value.text) if value.type == lib.ONEID_TEXT else None
+
+
+def table_of(result: Any) -> Table:
+    table, totals = lib.oneid_result_table(result), lib.oneid_result_totals(result)
+    columns = [str(ffi.string(table.names[k]), errors="replace") for k in range(table.n_columns)]
+    rows = [[_cell(table.rows[i].values[k]) for k in range(table.n_columns)] for i in range(table.n_rows)]
+    if table.has_one_ids:
+        columns = ["one_id", *columns]
+        rows = [[table.rows[i].one_id, *row] for i, row in enumerate(rows)]
+    return {"columns": columns, "rows": rows, "groups": table.n_all, "count": totals.count,
+            "in_flight_merges": totals.in_flight_merges}

@@ -1,0 +1,171 @@
+/* report, and list with --sort: one answer, printed as a table. */
+#include "commands.h"
+#include "export.h"
+#include "other_case.h"
+#include "table.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* An empty expression is refused locally. */
+static int open_for(struct session *s, const struct options *o)
+{
+    if (o->args[0][0] != '\0')
+        return session_open_interruptible(s, o);
+    complain_code(ONEID_ERR_SYNTAX, "column 1: an expression is expected");
+    return EXIT_PROBLEM;
+}
+
+/* The column that --sort names, unless it is a key; else `otherwise`. */
+static size_t find_bars(const struct oneid_table *t, const char *sort, size_t otherwise)
+{
+    for (size_t k = t->n_keys; sort && k < t->n_columns; k++) {
+        char number[24];
+        (void)snprintf(number, sizeof number, "%zu", k + 1);
+        if (strcmp(t->names[k], sort) == 0 || strcmp(number, sort) == 0)
+            return k;
+    }
+    return otherwise;
+}
+
+static int conclude(const struct options *o, const struct table_form *form, struct session *s,
+                    const struct oneid_result *r)
+{
+    uint64_t uncertain = result_totals(r).in_flight_merges;
+    (void)fflush(stdout);
+    if (uncertain && form->format != TABLE_JSON)
+        complain("people merged meanwhile: at most %" PRIu64 " of them are missing or twice",
+                 uncertain);
+    int rc = result_check(r);
+    if (rc == EXIT_OK && result_totals(r).count == 0)
+        other_case_tell(o, s->client);
+    return rc;
+}
+
+int run_report(const struct options *o)
+{
+    struct table_form form;
+    struct session s = {0};
+    struct oneid_report_query query = {.size = sizeof query,
+                                       .limit = o->limit,
+                                       .ascending = o->ascending,
+                                       .by = o->by,
+                                       .measures = o->measure,
+                                       .sort = o->sort};
+    int rc = table_choose_form(o, &form);
+    if (rc == EXIT_OK)
+        rc = open_for(&s, o);
+    if (rc == EXIT_OK) {
+        struct oneid_result *r = session_wait(oneid_report(s.client, o->args[0], &query, 0));
+        const struct oneid_table *t = oneid_result_table(r);
+        if (t)
+            table_print(&form, t, find_bars(t, o->sort, t->n_keys), r);
+        rc = conclude(o, &form, &s, r);
+        oneid_result_free(r);
+    }
+    session_close(&s);
+    return rc;
+}
+
+/* --- top lists --- */
+
+struct top {
+    const struct options *o;
+    struct table_form form;
+    struct session session;
+    struct export_plan plan; /* only its names */
+    struct export_ids ids;
+    struct arena arena;
+};
+
+/* Adds a column for each namespace. False: no memory. */
+static bool add_ids(struct top *x, struct oneid_table *t)
+{
+    size_t n_ids = x->plan.ids.n, width = t->n_columns + n_ids, n = t->n_rows;
+    const char **names = arena_alloc(&x->arena, width * sizeof *names);
+    const struct oneid_row **pointers = arena_alloc(&x->arena, n * sizeof(void *));
+    struct oneid_row *rows = arena_alloc(&x->arena, n * sizeof *rows);
+    struct oneid_value *values = arena_alloc(&x->arena, n * width * sizeof *values);
+    if (!names || !pointers || !rows || !values)
+        return false;
+    for (size_t k = 0; k < width; k++)
+        names[k] = k < t->n_columns ? t->names[k] : x->plan.ids.names[k - t->n_columns];
+    for (size_t i = 0; i < n; i++, values += width) {
+        memcpy(values, t->rows[i]->values, t->n_columns * sizeof *values);
+        for (size_t k = 0; k < n_ids; k++) {
+            const struct export_id_list *ids = &x->ids.lists[i * n_ids + k];
+            values[t->n_columns + k] =
+                (struct oneid_value){.type = ONEID_LIST, .list = ids->values, .n_list = ids->n};
+        }
+        rows[i] = (struct oneid_row){t->rows[i]->one_id, values};
+        pointers[i] = &rows[i];
+    }
+    t->names = names;
+    t->n_columns = width;
+    t->rows = pointers;
+    return true;
+}
+
+static int print_top(struct top *x, const struct oneid_result *r)
+{
+    struct oneid_table t = *oneid_result_table(r);
+    const struct oneid_rows page = {t.rows, t.n_rows, t.n_columns};
+    size_t bars = find_bars(&t, x->o->sort, SIZE_MAX);
+    if (x->plan.ids.n > 0 && !export_ids_load(&x->ids, x->session.client, &x->plan, &page)) {
+        complain_code(x->ids.code, x->ids.text);
+        return EXIT_PROBLEM;
+    }
+    if (x->plan.ids.n > 0 && !add_ids(x, &t)) {
+        complain("out of memory");
+        return EXIT_PROBLEM;
+    }
+    table_print(&x->form, &t, bars, r);
+    return conclude(x->o, &x->form, &x->session, r);
+}
+
+static int plan_top(struct top *x)
+{
+    const struct options *o = x->o;
+    struct names *fields = &x->plan.fields;
+    if (!o->sort)
+        complain("list: these options need --sort MEASURE; export has fields of all members");
+    else if (o->cursor)
+        complain("--cursor: a sorted list has no pages; raise --limit");
+    else if (!names_split(&x->arena, o->fields, fields->names, NAMES_MAX, &fields->n))
+        complain("--fields: expected up to %d names with commas between them", NAMES_MAX);
+    else if (table_choose_form(o, &x->form) == EXIT_OK)
+        return namespaces_parse(&x->plan.ids, o->ids, &x->arena);
+    return EXIT_USAGE;
+}
+
+static int run_top(const struct options *o)
+{
+    struct top x = {.o = o};
+    int rc = plan_top(&x);
+    if (rc == EXIT_OK)
+        rc = open_for(&x.session, o);
+    if (rc == EXIT_OK)
+        rc = namespaces_check(&x.plan.ids, x.session.config);
+    if (rc == EXIT_OK) {
+        struct oneid_top_query query = {.size = sizeof query,
+                                        .limit = o->limit,
+                                        .ascending = o->ascending,
+                                        .sort = o->sort,
+                                        .fields = x.plan.fields.names,
+                                        .n_fields = x.plan.fields.n};
+        struct oneid_result *r = session_wait(oneid_top(x.session.client, o->args[0], &query, 0));
+        rc = oneid_result_table(r) ? print_top(&x, r) : result_check(r);
+        oneid_result_free(r);
+    }
+    session_close(&x.session);
+    export_ids_close(&x.ids);
+    arena_close(&x.arena);
+    return rc;
+}
+
+int run_list_or_top(const struct options *o)
+{
+    bool is_top = o->sort || o->ascending || o->fields || o->ids || o->format || o->encoding ||
+                  o->raw || o->excel || o->bom;
+    return is_top ? run_top(o) : run_list(o);
+}

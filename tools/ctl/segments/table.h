@@ -1,0 +1,24 @@
+/* Prints a table in the form that the options ask for: aligned text, CSV or JSON. */
+#ifndef CTL_TABLE_H
+#define CTL_TABLE_H
+
+#include "options.h"
+
+#include <formats/table.h>
+
+struct table_form {
+    enum table_format format;
+    struct export_plan csv;
+};
+
+/* Reads --json and the options of TAKES_EXPORT. Reports a mistake, and returns an exit status. */
+int table_choose_form(const struct options *o, struct table_form *out);
+/* To standard output. A number needs its digits in `text`. JSON also gets the totals of `r`, which
+ * may be NULL. On a terminal, the numbers of the column `bars` get bars. */
+void table_print(const struct table_form *form, const struct oneid_table *t, size_t bars,
+                 const struct oneid_result *r);
+
+/* The aligned text alone. Bars fill the lines up to `width` columns; 0: there are none. */
+void table_write_text(FILE *out, const struct oneid_table *t, size_t bars, size_t width);
+
+#endif
