@@ -440,18 +440,25 @@ bool schema_changes_trait(const struct schema *was, const struct schema_trait *t
                    !is_same_list(old->sources, old->n_sources, t->sources, t->n_sources));
 }
 
-bool schema_changes_event(const struct schema *was, const struct schema_event *e)
+/* A longer history would show single events whose sheets are gone. */
+static bool changes_singles(const struct schema_event *was, const struct schema_event *now)
 {
-    const struct schema_event *old = schema_event_by_id(was, e->id);
-    return old && (!has_same_fields(old, e) || e->keep_days > old->keep_days);
+    return now->history_days > was->history_days || (was->history_days && !now->history_days);
 }
 
-bool schema_changes_index(const struct schema *was, const struct schema *now)
+bool schema_changes_event(const struct schema *was, const struct schema_event *e, bool has_singles)
+{
+    const struct schema_event *old = schema_event_by_id(was, e->id);
+    return old && (!has_same_fields(old, e) || e->keep_days > old->keep_days ||
+                   (has_singles && changes_singles(old, e)));
+}
+
+bool schema_changes_index(const struct schema *was, const struct schema *now, bool has_singles)
 {
     bool changes = false;
     for (size_t i = 0; i < now->n_traits && !changes; i++)
         changes = schema_changes_trait(was, &now->traits[i]);
     for (size_t i = 0; i < now->n_events && !changes; i++)
-        changes = schema_changes_event(was, &now->events[i]);
+        changes = schema_changes_event(was, &now->events[i], has_singles);
     return changes;
 }

@@ -1,6 +1,6 @@
 oneid_layer(profiles
     HEADERS include/profiles/machine.h include/profiles/lineage.h
-    SOURCES ahead.c apply.c behaviour.c bounds.c check.c content.c emit.c flight.c limits.c machine.c map.c
+    SOURCES ahead.c apply.c behaviour.c bounds.c check.c content.c emit.c emit_rows.c flight.c limits.c machine.c map.c
             memory.c merge.c overflow.c profile.c read.c record.c rows.c rules.c schema.c segments.c table.c view.c walk.c
             barrier.c bookmarks.c erase.c ignored.c newest.c number_set.c part.c preview.c refused.c watches.c causes.c
             ledger.c lots.c spend.c statement.c forgetting.c tombstones.c

@@ -481,12 +481,12 @@ static void mark_link(struct applying *a)
     }
 }
 
-static void add_behaviour(struct applying *a, uint64_t handle)
+static void add_behaviour(struct applying *a, uint64_t handle, bool has_sheet)
 {
     struct machine *m = a->m;
     bool is_whole = behaviour_add(m, handle, &a->fragment, &a->behaviour, 1);
-    emit_behaviour(m, a->p.id, &a->behaviour);
-    if (a->record && !records_add_lines(m, a->p.id, handle, &a->fragment, a->record))
+    emit_behaviour(m, a->p.id, &a->behaviour, has_sheet);
+    if (a->record && !records_add_lines(m, a->p.id, handle, &a->fragment, a->record, has_sheet))
         is_whole = false;
     if (!is_whole)
         on_left_out(a, bytes_of_str("event fields"), REFUSAL_VALUE_LIMIT);
@@ -509,7 +509,7 @@ static void count_event(struct applying *a, struct records_plan *plan)
     emit_join(m, p, a->facts);
     f->facts = alone ? p->view : facts_joined(m, f->facts, a->facts);
     if (a->has_behaviour)
-        add_behaviour(a, handle);
+        add_behaviour(a, handle, records_adds_version(plan));
     memory_add(m, &p->memory, a->message);
     f->memory = alone ? p->memory : (struct memory){0};
     fragment_put(m, handle, f);

@@ -333,23 +333,27 @@ static bool has_bucket(const struct fragment *f, int16_t bucket)
     return false;
 }
 
-/* False: enum fields were removed. */
-static bool fit_into(struct machine *m, struct bytes row, struct behaviour *b)
+bool behaviour_drop_enums(struct behaviour *b)
 {
-    struct bytes before, value, behind;
     size_t had = b->n_fields;
-    if (row.len < ROW_BYTES_MAX)
-        return true;
-    buf_reset(&m->join);
-    put_cell_key(&m->join, b);
-    if (find_cell(row, buf_bytes(&m->join), &before, &value, &behind))
-        return true;
     b->n_fields = 0;
     for (size_t i = 0; i < had; i++) {
         if (b->fields[i].type != FIELD_ENUM)
             b->fields[b->n_fields++] = b->fields[i];
     }
-    return b->n_fields == had;
+    return b->n_fields < had;
+}
+
+/* False: enum fields were removed. */
+static bool fit_into(struct machine *m, struct bytes row, struct behaviour *b)
+{
+    struct bytes before, value, behind;
+    if (row.len < ROW_BYTES_MAX)
+        return true;
+    buf_reset(&m->join);
+    put_cell_key(&m->join, b);
+    return find_cell(row, buf_bytes(&m->join), &before, &value, &behind) ||
+           !behaviour_drop_enums(b);
 }
 
 /* Leaves the new row in m->row. */

@@ -1,5 +1,5 @@
 #include "causes.h"
-#include "filing.h"
+#include "records.h"
 
 static bool is_watched(const struct machine *m)
 {
@@ -39,7 +39,7 @@ void causes_freeze(struct machine *m, one_id loser)
  * cannot read. So this shard judges the same data again. */
 static void emit_guest(struct machine *m, struct profile *loser, struct bytes book)
 {
-    emit_profile(m, loser);
+    emit_content(m, loser, records_sheets_of(book));
     if (book.len > 0) {
         struct reader r = reader_of(book);
         (void)reader_u8(&r);

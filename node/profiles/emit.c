@@ -160,22 +160,55 @@ static void diff_trait(struct view_diff *d, const struct fact *before, const str
         emit_trait(d, t, before, after);
 }
 
-static void diff_span(const struct view_diff *d, const struct fact *before,
-                      const struct fact *after)
+/* The index has no seconds under older rules. */
+static struct index_op end_of(const struct view_diff *d, const struct fact *span, bool is_last)
+{
+    struct index_op op = {.kind = INDEX_CHANNEL,
+                          .member = d->p->id,
+                          .name = span->name,
+                          .text = span->sub,
+                          .number = is_last ? span->last_day : span->first_day};
+    if (span->kind != FACT_EVENT)
+        return op;
+    op.kind = is_last ? INDEX_LAST : INDEX_FIRST;
+    if (machine_rules(d->m) >= RULES_MEASURES)
+        op.second = emit_second_of(is_last ? span->number : span->ts);
+    return op;
+}
+
+static void diff_end(const struct view_diff *d, const struct fact *before, const struct fact *after,
+                     bool is_last)
+{
+    struct index_op op = end_of(d, after ? after : before, is_last);
+    op.on = after != NULL;
+    if (before && after) {
+        struct index_op was = end_of(d, before, is_last);
+        if (was.number == op.number && was.second == op.second)
+            return;
+    }
+    emit(d->m, &op);
+}
+
+static bool is_summed(const struct schema *s, name_id event, name_id field)
+{
+    const struct schema_event *e = schema_event_by_id(s, event);
+    const struct schema_field *f = e ? schema_any_field_by_id(e, field) : NULL;
+    return f && f->summed;
+}
+
+/* A view has the total of each number field, so a sum that is declared later has its past. */
+static void diff_total(const struct view_diff *d, const struct fact *before,
+                       const struct fact *after)
 {
     const struct fact *f = after ? after : before;
-    struct index_op op = {.member = d->p->id, .name = f->name, .text = f->sub, .on = after != NULL};
-    bool has_both = before && after;
-    if (!has_both || before->last_day != after->last_day) {
-        op.kind = f->kind == FACT_EVENT ? INDEX_LAST : INDEX_CHANNEL;
-        op.number = f->last_day;
+    struct index_op op = {.kind = INDEX_TOTAL,
+                          .member = d->p->id,
+                          .name = f->name,
+                          .field = f->sub.len == sizeof op.field ? bytes_load_u32(f->sub.data) : 0,
+                          .number = after ? after->number : 0};
+    if (machine_rules(d->m) >= RULES_MEASURES && op.number != (before ? before->number : 0) &&
+        (f->sub.len == 0 || is_summed(d->m->o.schema, op.name, op.field)))
         emit(d->m, &op);
-    }
-    if (f->kind == FACT_EVENT && (!has_both || before->first_day != after->first_day)) {
-        op.kind = INDEX_FIRST;
-        op.number = f->first_day;
-        emit(d->m, &op);
-    }
 }
 
 /* The index has the lots that are still valid; the others are out of the balance already. */
@@ -214,7 +247,12 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
         break;
     case FACT_CHANNEL:
     case FACT_EVENT:
-        diff_span(d, before, after);
+        diff_end(d, before, after, true);
+        if (f->kind == FACT_EVENT)
+            diff_end(d, before, after, false);
+        return;
+    case FACT_TOTAL:
+        diff_total(d, before, after);
         return;
     case FACT_LATEST:
     case FACT_FIRST:
@@ -229,7 +267,6 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
     case FACT_LOT:
         diff_lot(d, before, after);
         return;
-    case FACT_TOTAL:
     case FACT_FIELDS:
     case FACT_KIND_END:
     default:
@@ -259,82 +296,9 @@ void emit_join(struct machine *m, struct profile *p, struct bytes facts)
     p->shown = p->view;
 }
 
-/* --- behaviour --- */
+/* --- whole profiles --- */
 
-static void emit_event(struct machine *m, one_id member, name_id event, int32_t day, int64_t count,
-                       const struct behaviour_field *fields, size_t n)
-{
-    const struct schema_event *e = schema_event_by_id(m->o.schema, event);
-    if (!e)
-        return;
-    struct index_event totals = {.day = day,
-                                 .count = (int32_t)(count > INT32_MAX   ? INT32_MAX
-                                                    : count < INT32_MIN ? INT32_MIN
-                                                                        : count)};
-    for (size_t i = 0; i < e->n_fields; i++) {
-        for (size_t k = 0; k < n; k++) {
-            if (fields[k].id != e->fields[i].id || fields[k].type != e->fields[i].type)
-                continue;
-            totals.fields[i].present = true;
-            totals.fields[i].text = fields[k].text;
-            totals.fields[i].sum = fields[k].number;
-        }
-    }
-    struct index_op op = {
-        .kind = INDEX_EVENT, .member = member, .name = event, .on = true, .event = &totals};
-    emit(m, &op);
-}
-
-void emit_behaviour(struct machine *m, one_id member, const struct behaviour *b)
-{
-    if (m->o.emit)
-        emit_event(m, member, b->event, b->day, b->count, b->fields, b->n_fields);
-}
-
-/* The index adds at most 64 bits at a time. */
-static void emit_cell(struct machine *m, one_id member, struct behaviour_cell *cell)
-{
-    bool more = true;
-    for (int64_t count = cell->count; more; count = 0) {
-        emit_event(m, member, cell->event, cell->day, count, cell->fields, cell->n_fields);
-        more = false;
-        for (size_t i = 0; i < cell->n_fields; i++) {
-            cell->sums[i] -= cell->fields[i].number;
-            cell->fields[i].number = wide_bounded(cell->sums[i]);
-            more = more || cell->sums[i] != 0;
-        }
-    }
-}
-
-static void emit_row(struct machine *m, one_id member, struct bytes row)
-{
-    struct behaviour_iter it;
-    struct behaviour_cell cell;
-    if (!behaviour_iter_init(&it, row)) {
-        machine_damaged(m, "behaviour");
-        return;
-    }
-    while (behaviour_next(&it, &cell))
-        emit_cell(m, member, &cell);
-    if (!it.r.ok)
-        machine_damaged(m, "behaviour");
-}
-
-void emit_fragment(struct machine *m, one_id member, uint64_t handle)
-{
-    struct fragment f;
-    if (!m->o.emit || !fragment_get(m, handle, &f))
-        return;
-    for (size_t i = 0; i < f.n_buckets; i++) {
-        struct bytes row;
-        if (behaviour_row_get(m, handle, f.buckets[i], &row))
-            emit_row(m, member, row);
-        else
-            machine_damaged(m, "behaviour");
-    }
-}
-
-void emit_profile(struct machine *m, struct profile *p)
+void emit_content(struct machine *m, struct profile *p, struct bytes sheets)
 {
     if (!m->o.emit)
         return;
@@ -343,7 +307,11 @@ void emit_profile(struct machine *m, struct profile *p)
     emit_view(m, p);
     struct record all = p->rec;
     overflow_fetch_ids(m, &all);
-    for (size_t i = 0; i < all.n_ids; i++)
-        emit_fragment(m, p->id, all.ids[i].handle);
+    emit_fragments(m, p->id, &all, p->rec.book ? p->rec.book : p->shared_book, sheets);
     records_emit(m, p);
+}
+
+void emit_profile(struct machine *m, struct profile *p)
+{
+    emit_content(m, p, bytes_of(NULL, 0));
 }

@@ -158,7 +158,7 @@ static void emit_standing(struct machine *m, one_id member, const struct standin
 {
     for (size_t i = 0; member && m->o.emit && s->state == STANDING_STANDS && i <= s->n_lines; i++) {
         struct behaviour b = standing_behaviour(s, i, sign);
-        emit_behaviour(m, member, &b);
+        emit_behaviour(m, member, &b, true);
     }
 }
 

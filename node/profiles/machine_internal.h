@@ -219,6 +219,8 @@ void bounds_forget(struct machine *m, struct profile *p, struct bytes event);
  * combination of values, so an event counts without its enum fields, which are removed from it. */
 bool behaviour_add(struct machine *m, uint64_t handle, struct fragment *f, struct behaviour *events,
                    size_t n);
+/* False: it had no enum field. */
+bool behaviour_drop_enums(struct behaviour *b);
 /* The day on which a cell may go. An event that the schema no longer has is kept like the longest.
  */
 int64_t behaviour_expiry_day(const struct schema *s, name_id event, int64_t day);
@@ -300,11 +302,20 @@ void emit_view(struct machine *m, struct profile *p);
 /* Joins an event's facts into p->view and emits the changes. Equals profile_set_view plus
  * emit_view, but does not compare two whole views. */
 void emit_join(struct machine *m, struct profile *p, struct bytes facts);
-void emit_behaviour(struct machine *m, one_id member, const struct behaviour *b);
-/* All cells of a fragment. */
-void emit_fragment(struct machine *m, one_id member, uint64_t handle);
 /* Emits a whole profile that the index does not have. */
 void emit_profile(struct machine *m, struct profile *p);
+/* The same for installed content, with the sheets of its book. It leaves out their records. */
+void emit_content(struct machine *m, struct profile *p, struct bytes sheets);
+static inline int64_t emit_second_of(msec_t ts)
+{
+    return ts / 1000 - (ts % 1000 < 0);
+}
+/* emit_rows.c. `has_sheet`: the book has the event, so it can be emitted singly again. */
+void emit_behaviour(struct machine *m, one_id member, const struct behaviour *b, bool has_sheet);
+/* The events that count in the fragments of a fully fetched record. Their sheets lie in the stored
+ * `book` (0: none), or are the valid `sheets` of its content. */
+void emit_fragments(struct machine *m, one_id member, const struct record *r, uint64_t book,
+                    struct bytes sheets);
 
 /* --- limits.c --- */
 

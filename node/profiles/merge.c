@@ -61,10 +61,9 @@ void merge_local(struct machine *m, struct profile *w, struct profile *l)
     take_over(m, w, &l->rec);
     join_memory(m, w, &l->memory, false, records_merge(m, w, &l->rec));
     record_add_absorbed(&w->rec, &m->scratch, l->id);
-    for (size_t i = 0; i < l->rec.n_ids; i++) {
-        emit_fragment(m, w->id, l->rec.ids[i].handle);
+    emit_fragments(m, w->id, &l->rec, l->rec.book, bytes_of(NULL, 0));
+    for (size_t i = 0; i < l->rec.n_ids; i++)
         l->rec.ids[i].handle = 0;
-    }
     l->rec.epoch++;
     l->rec.target = w->id;
     profile_move(m, l, PROFILE_REDIRECT);
@@ -354,8 +353,7 @@ static void absorb(struct machine *m, struct profile *w, const struct command *c
     if (content->evidence.mandate != MANDATE_EVENT)
         limits_lift(m, w);
     emit_view(m, w);
-    for (size_t i = 0; i < l.n_ids; i++)
-        emit_fragment(m, w->id, l.ids[i].handle);
+    emit_fragments(m, w->id, &l, 0, records_sheets_of(content->book));
     profile_save(m, w);
     m->counters.identities += l.n_ids;
     /* A claim's One-ID was never given out, so this does not count as a merge. */

@@ -24,6 +24,11 @@ static inline bool records_is_keyed(const struct record_message *r)
 {
     return r && r->key.len > 0;
 }
+/* Does the book get the message as a further version? It may have an earlier copy. */
+static inline bool records_adds_version(const struct records_plan *plan)
+{
+    return plan && plan->is_kept && plan->now.n > (plan->has_was ? plan->was.n : 0);
+}
 /* Adds the facts that the message gives its fragment. */
 void records_add_facts(struct machine *m, const struct record_message *r,
                        struct facts_builder *out);
@@ -34,7 +39,7 @@ struct records_plan records_plan(struct machine *m, const struct profile *p,
 int64_t records_spends_more(struct machine *m, const struct records_plan *plan, name_id counter);
 /* Adds the lines of a plain event to its fragment, as behaviour_add does. */
 bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct fragment *f,
-                       const struct record_message *r);
+                       const struct record_message *r, bool has_sheet);
 /* After the event's fragment is written. Emits the changes. */
 void records_file(struct machine *m, struct profile *p, uint64_t handle, struct records_plan *plan);
 
@@ -47,6 +52,8 @@ uint64_t records_import(struct machine *m, struct profile *winner, const struct 
                         struct bytes book);
 /* For the content of a fully fetched record that has a book. */
 void records_export(struct machine *m, const struct record *r, struct buf *out);
+/* The sheets of such a book, which may be empty. */
+struct bytes records_sheets_of(struct bytes book);
 bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids);
 /* Gives each side of an unlink its part of the book that `stays` has. Then it settles the lots of
  * both. Their identities must be fully fetched, and their views loaded. */

@@ -56,7 +56,7 @@ void records_add_facts(struct machine *m, const struct record_message *r, struct
 }
 
 bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct fragment *f,
-                       const struct record_message *r)
+                       const struct record_message *r, bool has_sheet)
 {
     if (r->version.lines.len == 0)
         return true;
@@ -66,7 +66,7 @@ bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct
         lines[i] = standing_behaviour(&s, i + 1, 1);
     bool is_whole = behaviour_add(m, handle, f, lines, s.n_lines);
     for (size_t i = 0; i < s.n_lines; i++)
-        emit_behaviour(m, member, &lines[i]);
+        emit_behaviour(m, member, &lines[i], has_sheet);
     return is_whole;
 }
 

@@ -101,6 +101,14 @@ void records_export(struct machine *m, const struct record *r, struct buf *out)
     }
 }
 
+struct bytes records_sheets_of(struct bytes book)
+{
+    struct reader r = reader_of(book);
+    (void)reader_u8(&r);
+    (void)reader_bytes(&r);
+    return r.ok ? reader_take(&r, reader_left(&r)) : bytes_of(NULL, 0);
+}
+
 bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids)
 {
     struct arena_mark mark = arena_mark(&m->scratch);

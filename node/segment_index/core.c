@@ -15,15 +15,15 @@ static void open_columns(struct core *c, const struct schema *schema)
     }
     for (size_t i = 0; i < schema->n_events; i++) {
         c->events[i].schema = &schema->events[i];
-        metric_init(&c->events[i].metric, &schema->events[i], schema->events[i].history_days > 0);
+        metric_init(&c->events[i].metric, &schema->events[i],
+                    core_keeps_singles(c, &schema->events[i]));
     }
 }
 
-void core_close_event(struct mem *m, struct event_index *e)
+void core_close_event_columns(struct mem *m, struct event_index *e)
 {
     for (uint32_t i = 0; i < EVENT_COLUMNS; i++)
         column_close(m, event_column(e, i));
-    metric_close(m, &e->metric);
 }
 
 /* `m` counts their memory. */
@@ -37,16 +37,18 @@ static void close_columns(struct core *c, struct mem *m)
         column_close(m, &c->traits[i].column);
         metric_close(m, &c->traits[i].lots);
     }
-    for (size_t i = 0; i < s->n_events; i++)
-        core_close_event(m, &c->events[i]);
+    for (size_t i = 0; i < s->n_events; i++) {
+        core_close_event_columns(m, &c->events[i]);
+        metric_close(m, &c->events[i].metric);
+    }
     (void)mem_resize(m, c->namespaces, s->n_namespaces * sizeof *c->namespaces, 0);
     (void)mem_resize(m, c->traits, s->n_traits * sizeof *c->traits, 0);
     (void)mem_resize(m, c->events, s->n_events * sizeof *c->events, 0);
 }
 
-void core_init(struct core *c, const struct schema *schema)
+void core_init(struct core *c, const struct schema *schema, bool has_measures)
 {
-    *c = (struct core){.schema = schema};
+    *c = (struct core){.schema = schema, .has_measures = has_measures};
     watches_init(&c->watches);
     open_columns(c, schema);
 }

@@ -32,6 +32,7 @@ struct event_index {
     struct column sums[EVENT_FIELDS_MAX];    /* likewise, by the metric's sum columns */
     struct metric metric;
     bool is_refilling;
+    bool keeps_rows; /* only its columns are being refilled */
 };
 
 enum { EVENT_COLUMNS = 5 + EVENT_FIELDS_MAX };
@@ -58,6 +59,7 @@ struct core {
     uint64_t applied;  /* 0: being rebuilt */
     bool is_torn;      /* published with a part of the next entry, so it must not be saved */
     bool is_refilling; /* a trait or an event is */
+    bool has_measures; /* the rules are RULES_MEASURES or newer */
     bool may_sweep;    /* an event may have a step of metric_sweep_step left */
     uint32_t refilled; /* the ordinals below it are done */
     struct crossings crossings;
@@ -69,7 +71,7 @@ struct core {
 };
 
 /* Borrows the schema for as long as the core lives. */
-void core_init(struct core *c, const struct schema *schema);
+void core_init(struct core *c, const struct schema *schema, bool has_measures);
 void core_close(struct core *c);
 /* Begins a refill of what has another meaning in the new schema. */
 void core_switch_schema(struct core *c, const struct schema *schema);
@@ -88,8 +90,11 @@ void core_clean_chunk(struct core *c, uint32_t chunk);
 /* See index_scrub. */
 enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force);
 
-/* Frees the event's columns and metric. */
-void core_close_event(struct mem *m, struct event_index *e);
+static inline bool core_keeps_singles(const struct core *c, const struct schema_event *e)
+{
+    return c->has_measures && e->history_days > 0;
+}
+void core_close_event_columns(struct mem *m, struct event_index *e);
 /* The sum column of a field, or -1. */
 int core_sum_column(const struct event_index *e, name_id field);
 

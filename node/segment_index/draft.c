@@ -4,8 +4,9 @@
 #include "recency_file.h"
 #include "watch_file.h"
 
-uint64_t file_schema_digest(const struct schema *s)
+uint64_t file_schema_digest(const struct core *c)
 {
+    const struct schema *s = c->schema;
     struct buf b = {0};
     buf_put_varint(&b, s->n_namespaces);
     for (size_t i = 0; i < s->n_namespaces; i++)
@@ -20,6 +21,8 @@ uint64_t file_schema_digest(const struct schema *s)
         const struct schema_event *e = &s->events[i];
         buf_put_u32(&b, e->id);
         buf_put_u32(&b, e->keep_days);
+        if (c->has_measures)
+            buf_put_u32(&b, e->history_days);
         buf_put_varint(&b, e->n_fields);
         for (size_t k = 0; k < e->n_fields; k++) {
             buf_put_u32(&b, e->fields[k].id);
@@ -347,7 +350,7 @@ static void save_watches(struct saver *s)
 void draft_make(struct draft *d, const struct core *c, const struct row_files *rows)
 {
     struct saver *s = &(struct saver){.core = c, .rows = rows, .draft = d};
-    *d = (struct draft){.schema_digest = file_schema_digest(c->schema)};
+    *d = (struct draft){.version = file_version(c), .schema_digest = file_schema_digest(c)};
     save_meta(s);
     save_ids(s);
     save_dicts(s);

@@ -11,6 +11,7 @@ struct draft_part {
 };
 
 struct draft {
+    uint32_t version;
     uint64_t schema_digest;
     struct draft_part *parts;
     uint32_t n, cap;

@@ -9,6 +9,7 @@
 #include <base/hash.h>
 
 enum {
+    FILE_VERSION_BEFORE_MEASURES = 4,
     FILE_HEADER_BYTES = 48,
     FILE_PART_HEADER_BYTES = 24,
     FILE_PART_TARGET_BYTES = 4 << 20, /* a splittable part ends after this size */
@@ -60,7 +61,11 @@ static inline uint64_t file_chain(uint64_t checksum, uint64_t part_checksum)
 }
 
 /* A digest of the schema properties that the file depends on. */
-uint64_t file_schema_digest(const struct schema *s);
+uint64_t file_schema_digest(const struct core *c);
+static inline uint32_t file_version(const struct core *c)
+{
+    return c->has_measures ? INDEX_FORMAT_VERSION : FILE_VERSION_BEFORE_MEASURES;
+}
 static inline uint64_t file_part_seed(uint32_t kind, uint32_t place)
 {
     return (uint64_t)kind << 32 | place;

@@ -3,6 +3,8 @@
 #include "spill.h"
 #include "watch_keep.h"
 
+#include <cluster/rules.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,7 +13,7 @@ struct index *index_new(const struct schema *schema)
     struct index *ix = calloc(1, sizeof *ix);
     if (!ix)
         return NULL;
-    core_init(&ix->core, schema);
+    core_init(&ix->core, schema, true);
     holds_init(&ix->holds);
     ix->core.holds = &ix->holds;
     gate_init(&ix->gate);
@@ -64,6 +66,18 @@ bool index_switch_schema(struct index *ix, const struct schema *schema)
         return false;
     stop_recording(ix);
     core_switch_schema(&ix->core, schema);
+    ix->core.is_torn = ix->is_in_entry;
+    return index_publish(ix);
+}
+
+bool index_switch_rules(struct index *ix, uint32_t rules)
+{
+    if (ix->core.has_measures == (rules >= RULES_MEASURES))
+        return true;
+    if (!writer_catch_up(ix))
+        return false;
+    stop_recording(ix);
+    refill_switch_measures(&ix->core);
     ix->core.is_torn = ix->is_in_entry;
     return index_publish(ix);
 }

@@ -486,14 +486,14 @@ static enum error_code load_header(struct loader *l, uint64_t cluster_id, uint16
     uint64_t hash = reader_u64(&r);
     if (memcmp(magic.data, file_magic(), 8) != 0 || hash64(bytes_of(head, sizeof head - 8)) != hash)
         return error_set(l->err, ERR_CORRUPT, "the saved index has a damaged header");
-    if (version != INDEX_FORMAT_VERSION)
+    if (version != file_version(l->core))
         return error_set(l->err, ERR_MISMATCH, "the saved index has format version %u", version);
     if (its_cluster != cluster_id || its_shard != shard)
         return error_set(l->err, ERR_MISMATCH,
                          "the saved index belongs to another cluster or shard");
     if (its_store != store_index)
         return error_set(l->err, ERR_MISMATCH, "the saved index belongs to another checkpoint");
-    if (its_schema != file_schema_digest(l->core->schema))
+    if (its_schema != file_schema_digest(l->core))
         return error_set(l->err, ERR_MISMATCH, "the saved index belongs to another schema");
     l->saved->changes.checksum = hash;
     return ERR_OK;
@@ -552,7 +552,7 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
     struct saved saved = {.is_continued = true};
     if (ix->mode != WRITER_IDLE || ix->core.ids.n_chunks != 0)
         return error_set(err, ERR_INVALID, "cannot load: the index is not empty");
-    core_init(&fresh, ix->core.schema);
+    core_init(&fresh, ix->core.schema, ix->core.has_measures);
     saved.rows = row_files_new();
     enum error_code code = load_core(&fresh, &saved, path, cluster_id, shard, store_index, err);
     if (code == ERR_NOT_FOUND) { /* they may hold people whom a copied state has erased */

@@ -18,9 +18,10 @@ static void empty_trait(struct core *c, struct trait_index *t)
 static void empty_event(struct core *c, struct event_index *e, const struct schema_event *as)
 {
     windows_clear(&c->mem, &c->windows, &e->metric);
-    core_close_event(&c->mem, e);
+    core_close_event_columns(&c->mem, e);
+    metric_close(&c->mem, &e->metric);
     *e = (struct event_index){.schema = e->schema, .is_refilling = true};
-    metric_init(&e->metric, as, as->history_days > 0);
+    metric_init(&e->metric, as, core_keeps_singles(c, as));
 }
 
 /* A refill that is under way starts again. Listings end: their removed members have no profile. */
@@ -39,9 +40,18 @@ static void restart(struct core *c)
     c->refilled = 0;
 }
 
+static void end_refill(struct core *c)
+{
+    for (size_t i = 0; i < c->schema->n_traits; i++)
+        c->traits[i].is_refilling = false;
+    for (size_t i = 0; i < c->schema->n_events; i++)
+        c->events[i].is_refilling = c->events[i].keeps_rows = false;
+    c->is_refilling = false;
+}
+
 void refill_begin(struct core *c, const struct schema *next)
 {
-    if (!schema_changes_index(c->schema, next))
+    if (!schema_changes_index(c->schema, next, c->has_measures))
         return;
     restart(c);
     for (size_t i = 0; i < next->n_traits; i++) {
@@ -49,7 +59,7 @@ void refill_begin(struct core *c, const struct schema *next)
             empty_trait(c, core_trait(c, next->traits[i].id));
     }
     for (size_t i = 0; i < next->n_events; i++) {
-        if (schema_changes_event(c->schema, &next->events[i]))
+        if (schema_changes_event(c->schema, &next->events[i], c->has_measures))
             empty_event(c, core_event(c, next->events[i].id), &next->events[i]);
     }
 }
@@ -64,6 +74,27 @@ void refill_begin_events(struct core *c)
         core_expire(c, c->today);
 }
 
+/* Rows without history stay, since they are most of an index, and mostly lie in files. */
+void refill_switch_measures(struct core *c)
+{
+    c->has_measures = !c->has_measures;
+    restart(c);
+    for (size_t i = 0; i < c->schema->n_events; i++) {
+        struct event_index *e = &c->events[i];
+        if (e->is_refilling || e->schema->history_days > 0) {
+            empty_event(c, e, e->schema);
+            continue;
+        }
+        core_close_event_columns(&c->mem, e);
+        e->is_refilling = e->keeps_rows = true;
+    }
+    if (c->ids.next == 0)
+        end_refill(c);
+    watches_switch_schema(c);
+    if (c->today != 0)
+        core_expire(c, c->today);
+}
+
 bool refill_covers(const struct core *c, const struct index_op *op)
 {
     if (op->kind == INDEX_VALUE || op->kind == INDEX_NUMBER || op->kind == INDEX_LOT) {
@@ -73,7 +104,7 @@ bool refill_covers(const struct core *c, const struct index_op *op)
     if (op->kind == INDEX_FIRST || op->kind == INDEX_LAST || op->kind == INDEX_EVENT ||
         op->kind == INDEX_TOTAL) {
         const struct event_index *e = core_event(c, op->name);
-        return e && e->is_refilling;
+        return e && e->is_refilling && !(e->keeps_rows && op->kind == INDEX_EVENT);
     }
     return false;
 }
@@ -87,11 +118,7 @@ bool refill_next(struct core *c, one_id *member)
             return true;
         }
     }
-    for (size_t i = 0; i < c->schema->n_traits; i++)
-        c->traits[i].is_refilling = false;
-    for (size_t i = 0; i < c->schema->n_events; i++)
-        c->events[i].is_refilling = false;
-    c->is_refilling = false;
+    end_refill(c);
     return false;
 }
 

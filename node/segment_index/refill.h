@@ -10,6 +10,8 @@
 void refill_begin(struct core *c, const struct schema *next);
 /* Empties all events. */
 void refill_begin_events(struct core *c);
+/* Flips `has_measures`, and empties what that changes. */
+void refill_switch_measures(struct core *c);
 /* Is it a change of a trait or event that is being refilled? */
 bool refill_covers(const struct core *c, const struct index_op *op);
 /* The next live or away member, which then counts as done. False: the refill has ended. */

@@ -16,16 +16,16 @@ static void write_bytes(struct writer *w, struct bytes data)
     w->bytes += data.len;
 }
 
-static void write_header(struct writer *w, const struct file_owner *owner, uint64_t schema_digest)
+static void write_header(struct writer *w, const struct file_owner *owner, const struct draft *d)
 {
     struct buf b = {0};
     buf_put(&b, file_magic(), 8);
-    buf_put_u32(&b, INDEX_FORMAT_VERSION);
+    buf_put_u32(&b, d->version);
     buf_put_u16(&b, owner->shard);
     buf_put_u16(&b, 0);
     buf_put_u64(&b, owner->cluster_id);
     buf_put_u64(&b, owner->store_index);
-    buf_put_u64(&b, schema_digest);
+    buf_put_u64(&b, d->schema_digest);
     w->checksum = hash64(buf_bytes(&b));
     buf_put_u64(&b, w->checksum);
     write_bytes(w, buf_bytes(&b));
@@ -83,7 +83,7 @@ static enum error_code write_draft(struct index *ix, struct draft *d, const char
     if (code != ERR_OK)
         return code;
     struct writer w = {.fd = file.fd, .err = err};
-    write_header(&w, owner, d->schema_digest);
+    write_header(&w, owner, d);
     for (uint32_t i = 0; i < d->n && w.code == ERR_OK; i++)
         write_part(&w, d, i);
     int old = fileio_hold(path);

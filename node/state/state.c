@@ -111,15 +111,27 @@ static void notify_schema(const struct state *s, const struct schema_version *v)
         s->options.on_schema(s->options.ctx, v);
 }
 
+static void note_refill(struct state *s, const char *what)
+{
+    if (!index_is_refilling(s->index))
+        return;
+    s->watch_generation = 0; /* so that the refill begins before the entry ends */
+    log_event(s->options.log, LOG_LEVEL_INFO, "index_rebuild", "shard=%u why=\"the %s changed\"",
+              s->options.shard, what);
+}
+
 static void sync_schema(struct state *s)
 {
     while (!index_switch_schema(s->index, machine_schema(s->machine)))
         wait_for_queries();
-    if (!index_is_refilling(s->index))
-        return;
-    s->watch_generation = 0; /* so that the refill begins before the entry ends */
-    log_event(s->options.log, LOG_LEVEL_INFO, "index_rebuild",
-              "shard=%u why=\"the schema changed\"", s->options.shard);
+    note_refill(s, "schema");
+}
+
+static void sync_rules(struct state *s)
+{
+    while (!index_switch_rules(s->index, machine_rules(s->machine)))
+        wait_for_queries();
+    note_refill(s, "rules");
 }
 
 static void sync_catalogue(struct state *s)
@@ -131,6 +143,8 @@ static void sync_catalogue(struct state *s)
         notify_schema(s, now->schema);
         sync_schema(s);
     }
+    if (now->rules != was->rules)
+        sync_rules(s);
     (void)catalogue_keep(now);
     (void)pthread_mutex_lock(&s->catalogue_lock);
     s->catalogue = now;
@@ -155,6 +169,7 @@ static enum error_code new_index(struct state *s, struct error *err)
     s->index = index_new(machine_schema(s->machine));
     if (!s->index)
         return error_set(err, ERR_NOMEM, "index");
+    (void)index_switch_rules(s->index, machine_rules(s->machine));
     index_set_transitions_max(s->index, s->options.watch_transitions);
     set_windows(s); /* the watches use them while the saved changes are applied */
     (void)index_publish(s->index);

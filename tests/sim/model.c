@@ -194,6 +194,25 @@ static void compare(const struct hosted *h, uint64_t index, uint64_t rows)
         differ(h, "has another state", index);
 }
 
+/* The replica's index has come about by entries, files and refills. */
+static void compare_index(const struct hosted *h, uint64_t index)
+{
+    const struct state *state = h->live.state;
+
+    if (state->index_loaded >= index || index_is_refilling(state->index) ||
+        !index_publish(state->index))
+        return;
+    struct index *fresh = index_new(machine_schema(state->machine));
+    assert(fresh);
+    (void)index_switch_rules(fresh, machine_rules(state->machine));
+    machine_rebuild(state->machine, emit_to_index, fresh);
+    index_expire(fresh, machine_today(state->machine));
+    (void)index_publish(fresh);
+    if (index_digest(fresh) != index_digest(state->index))
+        differ(h, "has another index than a rebuild gives", index);
+    index_free(fresh);
+}
+
 void model_compare_state(const struct hosted *h, uint64_t index)
 {
     const struct model *s = &h->world->shards[h->shard];
@@ -203,6 +222,8 @@ void model_compare_state(const struct hosted *h, uint64_t index)
     else
         compare(h, index,
                 index == s->committed ? image_digest(s->store) : model_mark(s, index)->state);
+    if (h->world->plan.has_sales && !h->world->failed)
+        compare_index(h, index);
 }
 
 void model_compare_entry(const struct hosted *h, uint64_t index, uint64_t answers)

@@ -24,10 +24,11 @@ void schema_compare(const struct cluster_config *was, const struct cluster_confi
 enum error_code schema_check_change(const struct cluster_config *was,
                                     const struct cluster_config *now, bool may_convert,
                                     struct error *err);
-/* True if the segment index must be rebuilt from the profiles. */
-bool schema_changes_index(const struct schema *was, const struct schema *now);
+/* True if the segment index must be rebuilt from the profiles. `has_singles`: the rules let it keep
+ * single events. */
+bool schema_changes_index(const struct schema *was, const struct schema *now, bool has_singles);
 /* The same for one trait or event of the new schema. */
 bool schema_changes_trait(const struct schema *was, const struct schema_trait *t);
-bool schema_changes_event(const struct schema *was, const struct schema_event *e);
+bool schema_changes_event(const struct schema *was, const struct schema_event *e, bool has_singles);
 
 #endif

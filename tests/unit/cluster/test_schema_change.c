@@ -140,7 +140,7 @@ static void test_schema_changes_are_said(void **state)
         assert_int_equal(schema_check_change(was->config, now->config, false, &err) != ERR_OK,
                          refused || CASES[i].effect == SCHEMA_CONVERTS);
         assert_int_equal(
-            schema_changes_index(schema_version_schema(was), schema_version_schema(now)),
+            schema_changes_index(schema_version_schema(was), schema_version_schema(now), true),
             CASES[i].index);
         schema_version_drop(now);
     }

@@ -83,9 +83,10 @@ oneid_test(NAME test_aliases SOURCES test_aliases.c machine_rig.c saga_rig.c sag
     USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_points SOURCES test_points.c machine_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
 foreach(name test_changing_values test_history test_records test_records_corners test_records_life
-        test_watch_causes)
+        test_single_events test_watch_causes)
     oneid_test(NAME ${name} SOURCES ${name}.c machine_rig.c records_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
 endforeach()
+target_include_directories(test_single_events PRIVATE ${PROJECT_SOURCE_DIR}/node/segment_index)
 
 oneid_test(NAME test_engine_check SOURCES test_engine_check.c USES oneid_raft PkgConfig::RAFT)
 target_link_options(test_engine_check PRIVATE LINKER:--wrap=raft_step)

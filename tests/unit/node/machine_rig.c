@@ -2,6 +2,7 @@
 
 #include <retail_yaml.h>
 #include <base/hash.h>
+#include <cluster/rules.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -140,6 +141,22 @@ static void keep(struct world *w, unsigned shard, struct bytes data)
     w->last[shard] = &l->next;
 }
 
+static void emit_member(void *ctx, one_id member)
+{
+    machine_emit_member(ctx, member);
+}
+
+/* A test's indexes all have the newest rules, but were filled under the older ones. */
+static void follow_rules(struct world *w, unsigned shard, uint32_t was)
+{
+    struct index *ix = w->indexes[shard];
+    struct machine *m = w->machines[shard];
+    if (was < RULES_MEASURES && machine_rules(m) >= RULES_MEASURES)
+        assert_true(index_switch_rules(ix, was) && index_refill(ix, UINT32_MAX, emit_member, m) &&
+                    index_switch_rules(ix, machine_rules(m)) &&
+                    index_refill(ix, UINT32_MAX, emit_member, m));
+}
+
 struct reply world_run_at(struct world *w, unsigned shard, const struct command *c)
 {
     struct buf wire = {0}, back = {0};
@@ -157,7 +174,9 @@ struct reply world_run_at(struct world *w, unsigned shard, const struct command 
         if (w->before_write)
             w->before_write(w, shard, got);
         keep(w, shard, data);
+        uint32_t rules = machine_rules(w->machines[shard]);
         machine_apply(w->machines[shard], w->now, got, &w->arena, &out);
+        follow_rules(w, shard, rules);
         machine_end_entry(w->machines[shard]);
         index_publish(w->indexes[shard]);
     }

@@ -36,6 +36,9 @@ static const char YAML[] =
     "          lines: {sku: enum, category: enum, qty: number, amount: number}}\n"
     "  gift: {key: gift_no, keep_days: 90, metrics: [count], fields: {gift_no: text}}\n"
     "  cart: {keep_days: 30, metrics: [count], lines: {sku: enum, amount: number}}\n"
+    "  browse: {history_days: 20, keep_days: 40, metrics: [count, sum(price)],\n"
+    "           fields: {seconds: number, price: number, page: enum},\n"
+    "           lines: {sku: enum, amount: number}}\n"
     "currency: CNY\n"
     "rates: {JPY: 0.05, USD: 7}\n"
     "levels: {by: growth, steps: {silver: 1000}}\n";
@@ -44,14 +47,19 @@ uint32_t records_ignored, records_rules;
 
 int records_setup(void **state)
 {
+    return records_setup_with(state, RULES_NEWEST);
+}
+
+int records_setup_with(void **state, uint32_t rules)
+{
     if (world_setup_with(state, YAML) != 0 || clock_set_timezone("UTC") != 0)
         return -1;
     struct world *w = *state;
-    records_rules = RULES_NEWEST;
+    records_rules = rules;
     w->options.book_block_bytes = 300;
     world_reopen(w);
     struct command c = {.type = COMMAND_RULES,
-                        .rules = RULES_NEWEST,
+                        .rules = rules,
                         .catalogue = machine_catalogue(w->machines[0])->version};
     c = (struct command){.type = COMMAND_SEGMENT_SYNC, .content = world_run_at(w, 0, &c).content};
     for (unsigned i = 1; i < WORLD_SHARDS; i++)

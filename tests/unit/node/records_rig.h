@@ -6,6 +6,7 @@
 
 /* It is 2026-11-10, points last for two months, and a book's blocks take two or three orders. */
 int records_setup(void **state);
+int records_setup_with(void **state, uint32_t rules);
 
 /* "WHO... NAME=VALUE... | FIELD=VALUE... | LINE'S FIELD=VALUE... | ...". The names are id (of the
  * message), ago (days), event, spend, city, counters, the set likes (-likes removes, !likes

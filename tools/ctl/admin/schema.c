@@ -118,7 +118,7 @@ static int compare(struct comparison *c)
     if (c->n_changes == 0)
         (void)printf("Nothing changes but the way it is written.\n");
     if (c->n_refused == 0 &&
-        schema_changes_index(schema_version_schema(c->running), schema_version_schema(next)))
+        schema_changes_index(schema_version_schema(c->running), schema_version_schema(next), true))
         (void)printf("The segment index is rebuilt from the profiles for the changed traits and "
                      "events. Questions about them wait some seconds per million people. If a "
                      "watch reads them, each shard pauses that long. Listings must restart.\n");

@@ -26,7 +26,7 @@
 
 struct index;
 
-enum { INDEX_FORMAT_VERSION = 4, INDEX_CHUNK_BITS = 16 };
+enum { INDEX_FORMAT_VERSION = 5, INDEX_CHUNK_BITS = 16 };
 
 /* Borrows the schema until index_switch_schema gives it another. NULL: out of memory. */
 struct index *index_new(const struct schema *schema);
@@ -44,6 +44,9 @@ void index_free(struct index *ix);
  * both stay. The others are emptied, and listings end: see index_refill. The caller must register
  * windows again. False: queries are running; retry. */
 bool index_switch_schema(struct index *ix, const struct schema *schema);
+/* The same for the shard's rules; a new index has the newest. Before RULES_MEASURES it keeps no
+ * single events, and its files are those of older releases. Crossing that refills the events. */
+bool index_switch_rules(struct index *ix, uint32_t rules);
 
 /* True: traits or events wait for index_refill, after a schema change or damage to the file.
  * Queries that read them get ERR_BUSY, and so does a save. Other queries and all changes go on. */
