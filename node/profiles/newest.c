@@ -30,7 +30,7 @@ static int oldest_first(const void *a, const void *b)
     return x->place < y->place ? -1 : x->place > y->place;
 }
 
-static msec_t moment_of(msec_t ms)
+static msec_t fact_moment_of(msec_t ms)
 {
     return wide_bounded((wide_t)ms * MOMENTS_A_MS);
 }
@@ -57,7 +57,7 @@ static size_t sort_by_age(struct machine *m, const struct record *r, struct byte
         ages[i] = (struct aged){.linked = INT64_MAX, .place = SIZE_MAX};
     for (size_t i = 0; i < r->n_edges; i++) {
         const struct record_edge *e = &r->edges[i];
-        msec_t at = moment_of(e->by.ts);
+        msec_t at = fact_moment_of(e->by.ts);
         struct aged *a = &ages[heads[e->a]], *b = &ages[heads[e->b]];
         if (a != b && at < a->linked)
             a->linked = at;
@@ -66,7 +66,7 @@ static size_t sort_by_age(struct machine *m, const struct record *r, struct byte
     }
     for (size_t i = 0; c && i < c->n_ids; i++) {
         ptrdiff_t at = record_find(r, c->ids[i]);
-        msec_t now = moment_of(c->ts);
+        msec_t now = fact_moment_of(c->ts);
         if (at < 0)
             continue;
         struct aged *named = &ages[heads[at]];
