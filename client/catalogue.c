@@ -1,4 +1,4 @@
-/* Saved segments (segments.h), schema and rules (admin.h), which share one catalogue. */
+/* Saved segments and computed traits (segments.h), schema and rules (admin.h): one catalogue. */
 #include "client.h"
 
 static const struct oneid_segment *const *segments_of(struct builder *b, const struct response *r)
@@ -54,6 +54,53 @@ struct oneid_call *oneid_segments(struct oneid_client *c, const char *name, uint
 const struct oneid_catalogue *oneid_result_catalogue(const struct oneid_result *r)
 {
     return result_has(r, PART_CATALOGUE) ? &r->saved.catalogue : NULL;
+}
+
+struct oneid_call *oneid_trait_define(struct oneid_client *c, const char *name, const char *measure,
+                                      uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_TRAIT_DEFINE,
+                                 .name = bytes_of_str(name),
+                                 .expr = bytes_of_str(measure)},
+                     .type = &CATALOGUE};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
+struct oneid_call *oneid_trait_drop(struct oneid_client *c, const char *name, uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_TRAIT_DROP, .name = bytes_of_str(name)},
+                     .type = &CATALOGUE};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
+static enum error_code read_computed(struct oneid_result *out, const struct response *r,
+                                     struct arena *scratch)
+{
+    (void)scratch;
+    struct builder *b = &out->memory;
+    struct oneid_computed_trait *to = builder_array(b, r->n_segments, sizeof *to);
+    for (size_t i = 0; to && i < r->n_segments; i++)
+        to[i] = (struct oneid_computed_trait){builder_str(b, r->segments[i].name),
+                                              builder_str(b, r->segments[i].expr),
+                                              builder_text(b, r->segments[i].type)};
+    out->computed = (struct oneid_computed_traits){r->catalogue, POINTERS_TO(b, to, r->n_segments),
+                                                   r->n_segments};
+    return ERR_OK;
+}
+
+static const struct result_type COMPUTED = {PART_COMPUTED, read_computed};
+
+struct oneid_call *oneid_computed_traits(struct oneid_client *c, const char *name,
+                                         uint32_t deadline_ms)
+{
+    struct step s = {.request = {.type = REQUEST_TRAITS, .name = bytes_of_str(name)},
+                     .type = &COMPUTED};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
+const struct oneid_computed_traits *oneid_result_computed_traits(const struct oneid_result *r)
+{
+    return result_has(r, PART_COMPUTED) ? &r->computed : NULL;
 }
 
 static enum error_code read_schema(struct oneid_result *out, const struct response *r,

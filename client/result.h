@@ -40,6 +40,7 @@ enum result_part {
     PART_HISTORY = 1 << 23,
     PART_IGNORED = 1 << 24,
     PART_MENDS = 1 << 25,
+    PART_COMPUTED = 1 << 26,
     PART_TABLE = 1 << 28
 };
 
@@ -101,6 +102,7 @@ struct oneid_result {
             struct oneid_figures figures;
             const struct oneid_findings *findings;
         } stats;
+        struct oneid_computed_traits computed;
         struct oneid_bookmarks bookmarks;
         struct oneid_ignored_list ignored;
         struct oneid_mends mends;

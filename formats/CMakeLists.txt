@@ -10,7 +10,7 @@ oneid_layer(formats
             sdk_sensors.c sdk_slim.c sdk_time.c sdk_values.c
             json_table.c segments.c table.c token.c value.c
             csv_guess_person.c csv_guess_text.c csv_list.c csv_status.c
-    USES oneid_client oneid_cluster
+    USES oneid_client oneid_cluster oneid_segment
     OWNS PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::ZLIB)
 
 # What files to import are wrapped in. Only oneidctl links it, so that no server loads libzip and expat.

@@ -1,6 +1,9 @@
 #include <formats/names.h>
 
+#include <segment/measure.h>
+
 #include <string.h>
+#include <strings.h>
 
 bool names_has(const struct names *list, const char *name)
 {
@@ -40,9 +43,23 @@ static const char *end_of_name(const char *p)
     return p;
 }
 
+/* The commas between the arms of a case belong to it. Other names may have colons too. */
+static const char *end_of_measure(const char *p)
+{
+    const char *end = end_of_name(p);
+    bool has_case = false;
+    struct bytes whole;
+    for (const char *at = p; at < end && !has_case; at++)
+        has_case = strncasecmp(at, "case", 4) == 0 && at[4] && strchr(" \t\r\n(\"", at[4]);
+    if (!has_case || measure_split(bytes_of_str(p), &whole, 1) == 0)
+        return end;
+    end = (const char *)whole.data + whole.len;
+    return end + strcspn(end, ",");
+}
+
 const char *names_next(const char **list, struct arena *arena)
 {
-    const char *end = end_of_name(*list);
+    const char *end = end_of_measure(*list);
     struct bytes name = names_trim(bytes_of(*list, (size_t)(end - *list)));
     char *copy = name.len ? arena_zalloc(arena, name.len + 1) : NULL;
     *list = *end ? end + 1 : NULL;

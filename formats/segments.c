@@ -135,6 +135,26 @@ void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c,
     emit_end(e);
 }
 
+void segments_emit_traits(struct emit *e, const struct oneid_computed_traits *all)
+{
+    emit_object(e, NULL);
+    emit_unsigned(e, "catalogue", all->catalogue);
+    emit_array(e, "traits");
+    for (size_t i = 0; i < all->n_traits; i++) {
+        const struct oneid_computed_trait *t = all->traits[i];
+        emit_object(e, NULL);
+        emit_text(e, "name", bytes_of_str_of(t->name));
+        emit_text(e, "measure", bytes_of_str_of(t->measure));
+        if (t->type[0])
+            emit_string(e, "type", t->type);
+        else
+            emit_bool(e, "usable", false);
+        emit_end(e);
+    }
+    emit_end(e);
+    emit_end(e);
+}
+
 void segments_emit_refresh(struct emit *e, const struct oneid_result *r)
 {
     const struct oneid_groups *counts = oneid_result_groups(r);

@@ -2,70 +2,121 @@
 
 enum { SCRATCH_MAX = 32 << 20 };
 
+/* A copy of a tree without its references to saved segments. Computed traits stay in it, because the
+ * formatter writes them out. Recursion is bounded: a usable definition nests at most
+ * CATALOGUE_DEPTH_MAX deep. */
 struct expansion {
     const struct catalogue *catalogue;
     struct arena arena; /* for the copied nodes; its limit bounds the expansion */
+    size_t bytes;       /* of their values; the text has more */
+    bool has_failed;
 };
 
-static struct expr *expanded(struct expansion *x, const struct expr *e);
-
-static struct expr *expanded_children(struct expansion *x, const struct expr *e)
+static void *copy_of(struct expansion *x, const void *from, size_t size)
 {
-    struct expr *copy = arena_alloc(&x->arena, sizeof *copy);
-    struct expr **children = arena_alloc(&x->arena, (e->n_children + 1) * sizeof(struct expr *));
-    if (!copy || !children)
-        return NULL;
-    *copy = *e;
-    copy->children = children;
-    for (size_t i = 0; i < e->n_children; i++)
-        if (!(children[i] = expanded(x, e->children[i])))
-            return NULL;
+    void *to = size && !x->has_failed ? arena_alloc(&x->arena, size) : NULL;
+    x->has_failed |= (size && !to) || x->bytes > SEGMENT_TEXT_MAX;
+    return to ? memcpy(to, from, size) : NULL;
+}
+
+static void count_values(struct expansion *x, const struct bytes *values, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        x->bytes += values[i].len;
+}
+
+static void count_wheres(struct expansion *x, const struct expr_where *wheres, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        count_values(x, wheres[i].values, wheres[i].n_values);
+}
+
+static struct expr *expanded(struct expansion *x, const struct expr *e);
+static const struct measure *expanded_measure(struct expansion *x, const struct measure *m);
+
+static const struct measure **expanded_list(struct expansion *x, const struct measure **list,
+                                            size_t n)
+{
+    const struct measure **copy = copy_of(x, (const void *)list, n * sizeof(struct measure *));
+    for (size_t i = 0; copy && i < n; i++)
+        copy[i] = expanded_measure(x, list[i]);
     return copy;
 }
 
-/* Recursion is bounded: a usable segment nests at most CATALOGUE_DEPTH_MAX deep. */
+static const struct measure *expanded_measure(struct expansion *x, const struct measure *m)
+{
+    struct measure *copy = m ? copy_of(x, m, sizeof *m) : NULL;
+    if (!copy)
+        return NULL;
+    x->bytes += m->kind == MEASURE_COMPUTED ? 0 : m->text.len;
+    count_wheres(x, m->events.wheres, m->events.n_wheres);
+    copy->operands = expanded_list(x, m->operands, m->n_operands);
+    copy->condition = expanded(x, m->condition);
+    if (m->conditions)
+        copy->conditions = copy_of(x, (const void *)m->conditions, m->n_operands * sizeof(struct expr *));
+    for (size_t i = 0; copy->conditions && i < m->n_operands; i++)
+        copy->conditions[i] = expanded(x, m->conditions[i]);
+    return copy;
+}
+
 static struct expr *expanded(struct expansion *x, const struct expr *e)
 {
-    if (e->kind != EXPR_SEGMENT)
-        return expanded_children(x, e);
-    const struct catalogue_entry *inner = catalogue_find(x->catalogue, e->name);
-    return inner && inner->code == ERR_OK ? expanded(x, segment_expr(inner->segment)) : NULL;
-}
-
-static enum error_code too_large(struct error *err)
-{
-    return error_set(err, ERR_TOO_LARGE,
-                     "the segment is too large after expanding the segments that it uses");
-}
-
-/* Checks that the text is within the limits of an expression. */
-static enum error_code check_text(struct bytes text, const struct schema *schema, struct error *err)
-{
-    struct arena scratch;
-    struct expr *e = NULL;
-    if (text.len > SEGMENT_TEXT_MAX)
-        return too_large(err);
-    arena_init(&scratch, SCRATCH_MAX);
-    enum error_code code = expr_parse(text, schema, &scratch, &e, NULL);
-    arena_close(&scratch);
-    return code == ERR_OK ? ERR_OK : too_large(err);
-}
-
-static enum error_code write_out(struct expansion *x, const struct segment *s,
-                                 const struct schema *schema, struct arena *arena,
-                                 struct bytes *out, struct error *err)
-{
-    struct buf text = {0};
-    const struct expr *e = expanded(x, segment_expr(s));
-    if (!e)
-        return too_large(err);
-    expr_format(e, &text);
-    enum error_code code = check_text(buf_bytes(&text), schema, err);
-    if (code == ERR_OK) {
-        *out = arena_copy(arena, buf_bytes(&text));
-        if (!out->data)
-            code = error_set(err, ERR_NOMEM, "no memory for the segment");
+    if (e && e->kind == EXPR_SEGMENT) {
+        const struct catalogue_entry *inner = catalogue_find(x->catalogue, e->name);
+        x->has_failed |= !inner || inner->code != ERR_OK;
+        return inner && !x->has_failed ? expanded(x, segment_expr(inner->segment)) : NULL;
     }
+    struct expr *copy = e ? copy_of(x, e, sizeof *e) : NULL;
+    if (!copy)
+        return NULL;
+    count_values(x, e->values, e->n_values);
+    count_wheres(x, e->wheres, e->n_wheres);
+    copy->children = copy_of(x, (const void *)e->children, e->n_children * sizeof(struct expr *));
+    for (size_t i = 0; copy->children && i < e->n_children; i++)
+        copy->children[i] = expanded(x, e->children[i]);
+    copy->subject = expanded_measure(x, e->subject);
+    copy->others = expanded_list(x, e->others, e->n_others);
+    return copy;
+}
+
+/* Formats `e`, or `m` if that is NULL. False: the text passes a limit of the language. */
+static bool format(struct expansion *x, const struct expr *e, const struct measure *m,
+                   const struct schema *schema, struct buf *text)
+{
+    struct expr_scope scope = {.schema = schema};
+    struct expr *again;
+    struct measure *measure_again;
+    e = expanded(x, e);
+    m = expanded_measure(x, m);
+    if (x->has_failed)
+        return false;
+    if (e)
+        expr_format_full(e, text);
+    else
+        measure_format_full(m, text);
+    arena_reset(&x->arena);
+    if (e)
+        return expr_parse_in(buf_bytes(text), &scope, &x->arena, &again, NULL) == ERR_OK;
+    return measure_parse(buf_bytes(text), &scope, &x->arena, &measure_again, NULL) == ERR_OK;
+}
+
+static enum error_code write_out(const struct catalogue *c, const struct expr *e,
+                                 const struct measure *m, const struct schema *schema,
+                                 struct arena *arena, struct bytes *out, struct error *err)
+{
+    struct expansion x = {.catalogue = c};
+    struct buf text = {0};
+    enum error_code code = ERR_OK;
+    arena_init(&x.arena, SCRATCH_MAX);
+    if (format(&x, e, m, schema, &text))
+        *out = arena_copy(arena, buf_bytes(&text));
+    else
+        code = error_set(err, ERR_TOO_LARGE,
+                         "the %s is too large after expanding the definitions that it uses",
+                         e ? "segment" : "measure");
+    if (code == ERR_OK && !out->data)
+        code = error_set(err, ERR_NOMEM, "no memory for the expanded text");
+    arena_close(&x.arena);
     buf_free(&text);
     return code;
 }
@@ -79,9 +130,22 @@ enum error_code catalogue_expand(const struct catalogue *c, struct bytes name,
         return error_set(err, ERR_NOT_FOUND, "no such saved segment");
     if (entry->code != ERR_OK)
         return error_set(err, ERR_INVALID, "the saved segment does not fit the schema");
-    struct expansion x = {.catalogue = c};
-    arena_init(&x.arena, SCRATCH_MAX);
-    enum error_code code = write_out(&x, entry->segment, schema, arena, out, err);
-    arena_close(&x.arena);
+    return write_out(c, segment_expr(entry->segment), NULL, schema, arena, out, err);
+}
+
+enum error_code catalogue_expand_measure(const struct catalogue *c, struct bytes text,
+                                         const struct schema *schema, struct arena *arena,
+                                         struct bytes *out, struct error *err)
+{
+    struct expr_scope scope = catalogue_scope(c, schema);
+    struct arena scratch;
+    struct measure *m = NULL;
+    arena_init(&scratch, SCRATCH_MAX);
+    enum error_code code = measure_parse(text, &scope, &scratch, &m, err);
+    if (code == ERR_OK)
+        code = catalogue_check_measure(c, m, err);
+    if (code == ERR_OK)
+        code = write_out(c, NULL, m, scope.schema, arena, out, err);
+    arena_close(&scratch);
     return code;
 }

@@ -29,10 +29,10 @@ enum error_code segment_error(const struct segment *s, struct error *err)
     return s->error.code;
 }
 
-bool segment_uses(const struct segment *s, struct bytes name)
+bool segment_uses(const struct segment *s, bool is_trait, struct bytes name)
 {
-    for (size_t i = 0; i < s->n_uses; i++) {
-        if (bytes_equal(s->uses[i].name, name))
+    for (size_t i = 0; i < s->uses.n; i++) {
+        if (s->uses.list[i].is_trait == is_trait && bytes_equal(s->uses.list[i].name, name))
             return true;
     }
     return false;
@@ -51,34 +51,49 @@ enum error_code segment_check_name(struct bytes name, struct error *err)
                      SEGMENT_NAME_MAX);
 }
 
-/* --- references in an expression --- */
+/* --- references in a tree --- */
 
-struct collecting {
-    struct segment_use *uses;
-    size_t n;
-};
-
-static size_t count_nodes(const struct expr *e, size_t *n_named)
+bool segment_walk(const struct expr *e, const struct measure *m, const struct measure_walk *w)
 {
-    size_t n = 1;
-    *n_named += e->kind == EXPR_SEGMENT;
-    for (size_t i = 0; i < e->n_children; i++)
-        n += count_nodes(e->children[i], n_named);
-    return n;
+    return e ? expr_walk(e, w) : measure_walk(m, w);
 }
 
-static void collect(const struct expr *e, struct collecting *c)
+/* Without a list it only counts. */
+static void note_use(struct segment_uses *uses, struct bytes name, bool is_trait, uint32_t column)
 {
+    if (uses->list)
+        uses->list[uses->n] = (struct segment_use){name, is_trait, column, 1};
+    uses->n++;
+}
+
+static bool note_term(void *ctx, const struct expr *e)
+{
+    struct segment_uses *uses = ctx;
+    uses->nodes++;
     if (e->kind == EXPR_SEGMENT)
-        c->uses[c->n++] = (struct segment_use){e->name, e->column, 1};
-    for (size_t i = 0; i < e->n_children; i++)
-        collect(e->children[i], c);
+        note_use(uses, e->name, false, e->column);
+    return true;
 }
 
-static int by_name_and_column(const void *a, const void *b)
+static bool note_measure(void *ctx, const struct measure *m)
+{
+    struct segment_uses *uses = ctx;
+    uses->nodes++;
+    uses->names += m->kind == MEASURE_TRAIT || m->kind == MEASURE_COMPUTED;
+    if (m->kind == MEASURE_COMPUTED)
+        note_use(uses, m->text, true, m->column);
+    return true;
+}
+
+static int by_target(const struct segment_use *x, const struct segment_use *y)
+{
+    return x->is_trait != y->is_trait ? x->is_trait - y->is_trait : bytes_compare(x->name, y->name);
+}
+
+static int by_target_and_column(const void *a, const void *b)
 {
     const struct segment_use *x = a, *y = b;
-    int order = bytes_compare(x->name, y->name);
+    int order = by_target(x, y);
     if (order)
         return order;
     return x->column < y->column ? -1 : x->column > y->column;
@@ -87,9 +102,9 @@ static int by_name_and_column(const void *a, const void *b)
 static size_t fold(struct segment_use *uses, size_t n)
 {
     size_t kept = 0;
-    qsort(uses, n, sizeof *uses, by_name_and_column);
+    qsort(uses, n, sizeof *uses, by_target_and_column);
     for (size_t i = 1; i < n; i++) {
-        if (bytes_equal(uses[i].name, uses[kept].name))
+        if (by_target(&uses[i], &uses[kept]) == 0)
             uses[kept].times++;
         else
             uses[++kept] = uses[i];
@@ -97,54 +112,107 @@ static size_t fold(struct segment_use *uses, size_t n)
     return kept + 1;
 }
 
-bool segment_collect_uses(const struct expr *e, struct arena *arena, struct segment_use **out,
-                          size_t *n_out)
+bool segment_collect_uses(const struct expr *e, const struct measure *m, struct arena *arena,
+                          struct segment_uses *out)
 {
-    size_t named = 0;
-    (void)count_nodes(e, &named);
-    *n_out = 0;
-    if (named == 0)
+    struct measure_walk walk = {.term = note_term, .measure = note_measure, .ctx = out};
+    *out = (struct segment_uses){0};
+    (void)segment_walk(e, m, &walk);
+    if (out->n == 0)
         return true;
-    struct collecting c = {.uses = arena_alloc(arena, named * sizeof *c.uses)};
-    if (!c.uses)
+    *out = (struct segment_uses){.list = arena_alloc(arena, out->n * sizeof *out->list)};
+    if (!out->list)
         return false;
-    collect(e, &c);
-    *out = c.uses;
-    *n_out = fold(c.uses, c.n);
+    (void)segment_walk(e, m, &walk);
+    out->n = fold(out->list, out->n);
     return true;
 }
 
-/* --- one segment --- */
+/* --- the words that the parser looks up --- */
 
-static enum error_code fill(struct segment *s, struct bytes name, struct bytes text,
-                            const struct schema *schema)
+struct parsing {
+    struct segment *segment;
+    const struct catalogue *catalogue;
+    struct buf *words; /* of struct segment_word, as they are asked for */
+};
+
+static const struct measure *look_up(const void *ctx, struct bytes name)
 {
-    s->name = arena_copy(&s->arena, name);
-    s->text = arena_copy(&s->arena, text);
-    if (!s->name.data || (text.len && !s->text.data))
-        return ERR_NOMEM;
-    enum error_code rc = expr_parse(s->text, schema, &s->arena, &s->expr, &s->error);
-    if (rc != ERR_OK) {
-        s->expr = NULL;
-        return rc == ERR_NOMEM ? rc : ERR_OK;
-    }
-    size_t named = 0;
-    s->nodes = count_nodes(s->expr, &named);
-    return segment_collect_uses(s->expr, &s->arena, &s->uses, &s->n_uses) ? ERR_OK : ERR_NOMEM;
+    const struct parsing *p = ctx;
+    const struct catalogue_entry *e = catalogue_find_trait(p->catalogue, name);
+    struct segment_word word = {.name = name};
+    if (e && e->code == ERR_OK && !segment_is(p->segment, true, name))
+        word.trait = e->segment;
+    buf_put(p->words, &word, sizeof word);
+    return word.trait ? word.trait->measure : NULL;
 }
 
-enum error_code segment_new(struct bytes name, struct bytes text, const struct schema *schema,
-                            struct segment **out, struct error *err)
+static int by_word(const void *a, const void *b)
+{
+    const struct segment_word *x = a, *y = b;
+    return bytes_compare(x->name, y->name);
+}
+
+static bool keep_words(struct segment *s, struct bytes asked)
+{
+    size_t n = asked.len / sizeof *s->words;
+    if (n == 0)
+        return true;
+    s->words = arena_alloc(&s->arena, asked.len);
+    if (!s->words)
+        return false;
+    memcpy(s->words, asked.data, asked.len);
+    qsort(s->words, n, sizeof *s->words, by_word);
+    for (size_t i = 0; i < n; i++) {
+        if (s->n_words > 0 && by_word(&s->words[i], &s->words[s->n_words - 1]) == 0)
+            continue;
+        if (s->words[i].trait)
+            (void)segment_keep(s->words[i].trait);
+        s->words[s->n_words++] = s->words[i];
+    }
+    return true;
+}
+
+bool segment_has_label(const struct segment *s, struct bytes word)
+{
+    struct segment_word key = {.name = word};
+    return s->n_words > 0 && bsearch(&key, s->words, s->n_words, sizeof key, by_word) &&
+           !segment_uses(s, true, word);
+}
+
+/* --- one definition --- */
+
+struct segment *segment_new(const struct catalogue_row *row)
 {
     struct segment *s = calloc(1, sizeof *s);
-    if (s)
-        s->refs = 1;
-    if (!s || fill(s, name, text, schema) != ERR_OK) {
-        segment_drop(s);
-        return error_set(err, ERR_NOMEM, "no memory for a saved segment");
-    }
-    *out = s;
-    return ERR_OK;
+    if (!s)
+        return NULL;
+    s->refs = 1;
+    s->is_trait = row->is_trait;
+    s->name = arena_copy(&s->arena, row->name);
+    s->text = arena_copy(&s->arena, row->text);
+    if (s->name.data && (row->text.len == 0 || s->text.data))
+        return s;
+    segment_drop(s);
+    return NULL;
+}
+
+bool segment_parse(struct segment *s, const struct catalogue *c, const struct schema *schema)
+{
+    struct buf words = {0};
+    struct expr_scope scope = {schema, look_up, &(struct parsing){s, c, &words}};
+    enum error_code rc = s->is_trait
+                             ? measure_parse(s->text, &scope, &s->arena, &s->measure, &s->error)
+                             : expr_parse_in(s->text, &scope, &s->arena, &s->expr, &s->error);
+    bool ok = rc != ERR_NOMEM && keep_words(s, buf_bytes(&words));
+    buf_free(&words);
+    s->is_parsed = true;
+    s->error.code = rc;
+    if (rc == ERR_OK)
+        return ok && segment_collect_uses(s->expr, s->measure, &s->arena, &s->uses);
+    s->expr = NULL;
+    s->measure = NULL;
+    return ok;
 }
 
 struct segment *segment_keep(struct segment *s)
@@ -153,10 +221,13 @@ struct segment *segment_keep(struct segment *s)
     return s;
 }
 
+/* Recursion is bounded: a word keeps only a usable trait. */
 void segment_drop(struct segment *s)
 {
     if (!s || __atomic_sub_fetch(&s->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
+    for (size_t i = 0; i < s->n_words; i++)
+        segment_drop(s->words[i].trait);
     arena_close(&s->arena);
     free(s);
 }

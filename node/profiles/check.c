@@ -303,6 +303,7 @@ static void walk_rows(struct checking *c)
                  {"y", visit_row, true},
                  {"X", visit_row, true},
                  {"G", visit_row, true},
+                 {"C", visit_row, true},
                  {"M", visit_row, true},
                  {"S", visit_row, true},
                  {"T", visit_row, true},

@@ -1,4 +1,5 @@
-/* State that all shards agree on: the day, and the catalogue (segments, schema and rules).
+/* State that all shards agree on: the day, and the catalogue (saved segments, computed traits,
+ * schema and rules).
  *
  * Shard 0 is the authority: it checks and numbers changes. Other shards accept only whole, newer
  * catalogues, so any router may send them, repeatedly and in any order. */
@@ -8,10 +9,10 @@ enum { ROW_VERSION = 1 };
 
 /* --- rows --- */
 
-static struct bytes key_of_segment(struct machine *m, struct bytes name)
+static struct bytes key_of(struct machine *m, bool is_trait, struct bytes name)
 {
     buf_reset(&m->key);
-    buf_put_u8(&m->key, 'G');
+    buf_put_u8(&m->key, is_trait ? 'C' : 'G');
     buf_put(&m->key, name.data, name.len);
     return buf_bytes(&m->key);
 }
@@ -22,24 +23,35 @@ static void put_version(struct machine *m)
     buf_put_u8(&m->row, ROW_VERSION);
     buf_put_varint(&m->row, m->catalogue->version);
     buf_put_varint(&m->row, m->catalogue->n);
+    if (m->catalogue->n_traits > 0)
+        buf_put_varint(&m->row, m->catalogue->n_traits);
     store_put(m->o.store, bytes_of_str("g"), buf_bytes(&m->row));
 }
 
-/* Writes only the rows of changed segments. */
+/* Writes only the rows of changed definitions. */
+static void put_rows(struct machine *m, const struct catalogue *next, bool is_trait)
+{
+    const struct catalogue *was = m->catalogue;
+    const struct catalogue_entry *(*find)(const struct catalogue *, struct bytes) =
+        is_trait ? catalogue_find_trait : catalogue_find;
+    for (size_t i = 0; i < (is_trait ? was->n_traits : was->n); i++) {
+        struct bytes name = segment_name((is_trait ? was->traits : was->entries)[i].segment);
+        if (!find(next, name))
+            store_del(m->o.store, key_of(m, is_trait, name));
+    }
+    for (size_t i = 0; i < (is_trait ? next->n_traits : next->n); i++) {
+        const struct segment *s = (is_trait ? next->traits : next->entries)[i].segment;
+        const struct catalogue_entry *old = find(was, segment_name(s));
+        if (!old || !bytes_equal(segment_text(old->segment), segment_text(s)))
+            store_put(m->o.store, key_of(m, is_trait, segment_name(s)), segment_text(s));
+    }
+}
+
 void segments_adopt(struct machine *m, struct catalogue *next)
 {
     struct catalogue *was = m->catalogue;
-    for (size_t i = 0; i < was->n; i++) {
-        struct bytes name = segment_name(was->entries[i].segment);
-        if (!catalogue_find(next, name))
-            store_del(m->o.store, key_of_segment(m, name));
-    }
-    for (size_t i = 0; i < next->n; i++) {
-        struct segment *s = next->entries[i].segment;
-        const struct catalogue_entry *old = catalogue_find(was, segment_name(s));
-        if (!old || !bytes_equal(segment_text(old->segment), segment_text(s)))
-            store_put(m->o.store, key_of_segment(m, segment_name(s)), segment_text(s));
-    }
+    put_rows(m, next, false);
+    put_rows(m, next, true);
     m->catalogue = next;
     put_version(m);
     if (next->rules != was->rules)
@@ -59,7 +71,7 @@ void segments_adopt(struct machine *m, struct catalogue *next)
 
 struct loading {
     struct arena arena;
-    struct catalogue_row rows[CATALOGUE_SEGMENTS_MAX];
+    struct catalogue_row rows[CATALOGUE_SEGMENTS_MAX + CATALOGUE_TRAITS_MAX];
     size_t n;
     bool too_many;
 };
@@ -67,13 +79,13 @@ struct loading {
 static bool load_row(void *ctx, struct bytes key, struct bytes value)
 {
     struct loading *l = ctx;
-    if (l->n == CATALOGUE_SEGMENTS_MAX) {
+    if (l->n == sizeof l->rows / sizeof *l->rows) {
         l->too_many = true;
         return false;
     }
     l->rows[l->n++] =
         (struct catalogue_row){arena_must_copy(&l->arena, bytes_of(key.data + 1, key.len - 1)),
-                               arena_must_copy(&l->arena, value), false};
+                               arena_must_copy(&l->arena, value), key.data[0] == 'C'};
     return true;
 }
 
@@ -88,9 +100,11 @@ static enum error_code load_catalogue(struct machine *m, struct bytes head, stru
         return rc;
     uint8_t form = reader_u8(&r);
     uint64_t version = reader_varint(&r), n = reader_varint(&r);
+    n += reader_left(&r) > 0 ? reader_varint(&r) : 0; /* computed traits */
     struct loading *l = arena_must(&m->scratch, sizeof *l);
     memset(l, 0, sizeof *l);
     store_scan(m->o.store, bytes_of_str("G"), load_row, l);
+    store_scan(m->o.store, bytes_of_str("C"), load_row, l);
     struct catalogue *c = NULL;
     rc = ERR_CORRUPT;
     if (r.ok && form == ROW_VERSION && !l->too_many && l->n == n)
@@ -147,10 +161,6 @@ bool segments_may_change(const struct machine *m, const struct command *c, struc
         *out = (struct reply){.status = REPLY_WRONG_SHARD};
         return false;
     }
-    if (c->type == COMMAND_TRAIT_DEFINE || c->type == COMMAND_TRAIT_DROP) {
-        reply_fail(out, ERR_INVALID, "the shard keeps no computed traits");
-        return false;
-    }
     if (c->catalogue == m->catalogue->version)
         return true;
     segments_answer(m, REPLY_STALE, arena, out);
@@ -164,7 +174,7 @@ void segments_define(struct machine *m, const struct command *c, struct arena *a
     struct catalogue *next = NULL;
     if (!segments_may_change(m, c, arena, out))
         return;
-    if (catalogue_define(m->catalogue, c->name, c->expr, m->o.schema, &next, &err) != ERR_OK) {
+    if ((c->type == COMMAND_TRAIT_DEFINE ? catalogue_define_trait : catalogue_define)(m->catalogue, c->name, c->expr, m->o.schema, &next, &err) != ERR_OK) {
         reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }
@@ -182,7 +192,7 @@ void segments_drop(struct machine *m, const struct command *c, struct arena *are
     struct catalogue *next = NULL;
     if (!segments_may_change(m, c, arena, out))
         return;
-    if (catalogue_remove(m->catalogue, c->name, &next, &err) != ERR_OK) {
+    if ((c->type == COMMAND_TRAIT_DROP ? catalogue_remove_trait : catalogue_remove)(m->catalogue, c->name, &next, &err) != ERR_OK) {
         reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }

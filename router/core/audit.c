@@ -48,6 +48,8 @@ static const char *subject_name(enum request_type type)
         return type == REQUEST_LINK ? "message" : "person";
     if (type == REQUEST_UPGRADE)
         return "rules";
+    if (type == REQUEST_TRAIT_DEFINE || type == REQUEST_TRAIT_DROP)
+        return "trait";
     return type == REQUEST_NODE_TASK ? "task" : "segment";
 }
 

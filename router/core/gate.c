@@ -51,6 +51,7 @@ static void describe_node_task(const struct request *q, char *out, size_t size)
 static bool names_segment(const struct request *q)
 {
     return q->type == REQUEST_SEGMENT_DEFINE || q->type == REQUEST_SEGMENT_DROP ||
+           q->type == REQUEST_TRAIT_DEFINE || q->type == REQUEST_TRAIT_DROP ||
            q->type == REQUEST_UNWATCH;
 }
 

@@ -321,23 +321,37 @@ void fold_finish(struct gather *g)
     }
 }
 
+/* Empty for a saved segment, and for a definition that does not fit. */
+static struct bytes type_of(const struct catalogue_entry *e)
+{
+    static const char *const NAMES[] = {
+        [AS_WHOLE] = "integer", [AS_DECIMAL] = "number", [AS_DATE] = "date",
+        [AS_TIME] = "time",     [AS_TEXT] = "text",      [AS_TRUTH] = "boolean"};
+    const struct measure *m = segment_measure(e->segment);
+    return bytes_of_str(m && e->code == ERR_OK ? NAMES[m->type] : "");
+}
+
 enum error_code fold_segments(struct gather *g)
 {
     struct response *a = &g->answer;
     const struct catalogue *c = g->catalogue;
     struct permit_view view = {.grant = g->grant, .catalogue = c};
-    a->segments = arena_alloc(&g->arena, (c->n + 1) * sizeof *a->segments);
+    bool of_traits = gather_is_of_traits(g);
+    const struct catalogue_entry *entries = of_traits ? c->traits : c->entries;
+    size_t n = of_traits ? c->n_traits : c->n;
+    a->segments = arena_alloc(&g->arena, (n + 1) * sizeof *a->segments);
     if (!a->segments)
         return error_set(&g->err, ERR_NOMEM, "answer");
-    for (size_t i = 0; i < c->n; i++) {
-        const struct segment *s = c->entries[i].segment;
-        bool is_asked = g->name.len == 0 || bytes_equal(segment_name(s), g->name);
-        if (is_asked && permit_segment(&view, segment_name(s)))
-            a->segments[a->n_segments++] = (struct segment_row){
-                .name = segment_name(s), .expr = segment_text(s), .code = c->entries[i].code};
+    for (size_t i = 0; i < n; i++) {
+        const struct catalogue_entry *e = &entries[i];
+        struct bytes name = segment_name(e->segment);
+        bool is_asked = g->name.len == 0 || bytes_equal(name, g->name);
+        if (is_asked && (of_traits ? permit_trait : permit_segment)(&view, name))
+            a->segments[a->n_segments++] =
+                (struct segment_row){name, segment_text(e->segment), e->code, type_of(e)};
     }
     a->catalogue = c->version;
     if (g->name.len && a->n_segments == 0)
-        return error_set(&g->err, ERR_NOT_FOUND, "no such saved segment");
+        return error_set(&g->err, ERR_NOT_FOUND, "%s", gather_not_found_text(g));
     return ERR_OK;
 }

@@ -252,6 +252,11 @@ static void carry(struct gather *g, msec_t now, struct gather_effects *fx)
         finish(g, fx);
 }
 
+static bool is_drop(const struct gather *g)
+{
+    return g->type == REQUEST_SEGMENT_DROP || g->type == REQUEST_TRAIT_DROP;
+}
+
 /* Does the catalogue already have the requested change? */
 static bool is_reached(const struct gather *g)
 {
@@ -260,8 +265,10 @@ static bool is_reached(const struct gather *g)
     if (g->type == REQUEST_SCHEMA_APPLY)
         return g->catalogue->schema &&
                bytes_equal(schema_version_text(g->catalogue->schema), g->command.content);
-    const struct catalogue_entry *e = catalogue_find(g->catalogue, g->name);
-    if (g->type == REQUEST_SEGMENT_DROP)
+    const struct catalogue_entry *e = gather_is_of_traits(g)
+                                          ? catalogue_find_trait(g->catalogue, g->name)
+                                          : catalogue_find(g->catalogue, g->name);
+    if (is_drop(g))
         return !e;
     return e && e->code == ERR_OK && bytes_equal(segment_text(e->segment), g->command.expr);
 }
@@ -270,10 +277,15 @@ static void change(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     g->answer.catalogue = g->catalogue->version;
     if (is_reached(g)) {
-        if (g->type == REQUEST_SEGMENT_DROP && !g->wanted_there)
-            fail_with(g, ERR_NOT_FOUND, "no such saved segment", fx);
+        if (is_drop(g) && !g->wanted_there)
+            fail_with(g, ERR_NOT_FOUND, gather_not_found_text(g), fx);
         else
             carry(g, now, fx);
+        return;
+    }
+    if (gather_is_of_traits(g) && /* an older node would refuse the whole batch */
+        rules_require(g->catalogue->rules, RULES_MEASURES, "a computed trait", &g->err) != ERR_OK) {
+        fail(g, g->err.code, fx);
         return;
     }
     g->wanted_there = true;
@@ -300,6 +312,8 @@ static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx
         return;
     case REQUEST_SEGMENT_DEFINE:
     case REQUEST_SEGMENT_DROP:
+    case REQUEST_TRAIT_DEFINE:
+    case REQUEST_TRAIT_DROP:
     case REQUEST_SCHEMA_APPLY:
     case REQUEST_UPGRADE:
         change(g, now, fx);
@@ -308,6 +322,7 @@ static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx
         finish(g, fx);
         return;
     case REQUEST_SEGMENTS:
+    case REQUEST_TRAITS:
         rc = fold_segments(g);
         break;
     default:
@@ -581,6 +596,11 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
     }
     if (g->phase == PHASE_SETTLING) { /* the error bound never exceeds the total */
         settled(g, g->answer.population + g->held, now, fx);
+        return;
+    }
+    if (g->phase == PHASE_FETCHING && g->err.code != ERR_OK) { /* by the cached catalogue */
+        (void)error_wrap(&g->err, "shard 0, which may have newer definitions, does not answer");
+        fail(g, ERR_TIMEOUT, fx);
         return;
     }
     if (g->phase != PHASE_ASKING) {

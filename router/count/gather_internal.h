@@ -52,7 +52,7 @@ struct gather {
     struct buf sync_content;
     bool query, done;
     bool names_segments; /* the catalogue matters */
-    bool wanted_there;   /* SEGMENT_DROP: the segment existed at the first lookup */
+    bool wanted_there;   /* a drop: the definition existed at the first lookup */
     struct bytes name;
     shard_id at; /* paged: the shard whose turn it is; LEAD: the only one */
     uint32_t wanted;
@@ -69,6 +69,17 @@ struct gather {
 static inline bool gather_is_paged(const struct gather *g)
 {
     return g->type == REQUEST_LIST || g->type == REQUEST_EXPORT || g->type == REQUEST_REFUSED;
+}
+
+static inline bool gather_is_of_traits(const struct gather *g)
+{
+    return g->type == REQUEST_TRAIT_DEFINE || g->type == REQUEST_TRAIT_DROP ||
+           g->type == REQUEST_TRAITS;
+}
+
+static inline const char *gather_not_found_text(const struct gather *g)
+{
+    return gather_is_of_traits(g) ? "no such computed trait" : "no such saved segment";
 }
 
 /* --- plan.c: from a request to commands --- */

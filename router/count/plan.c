@@ -1,5 +1,5 @@
 /* From a request to the commands that go to the shards. */
-#include "gather_internal.h"
+#include "texts.h"
 
 #include <base/hash.h>
 #include <cluster/generation.h>
@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { PARSE_ARENA_MAX = 16 << 20, CURSOR_VERSION = 2 };
+enum { CURSOR_VERSION = 2 };
 
 /* --- the cursor of a page: "2-<shard>-<position>-<listing>-<check>" in hex; a restored cluster
  * appends "-<generation>" --- */
@@ -74,8 +74,9 @@ static enum error_code take_cursor(struct gather *g)
     if (generation_check_cursor((uint32_t)generation, g->generation, &g->err) != ERR_OK)
         return g->err.code;
     if (check != cursor_check(g, shard, position))
-        return error_set(&g->err, ERR_INVALID,
-                         "cursor: of another query, or a saved segment in it has changed since");
+        return error_set(
+            &g->err, ERR_INVALID,
+            "cursor: of another query, or a definition that it uses has changed since");
     g->at = (shard_id)shard;
     g->command.cursor = position;
     return ERR_OK;
@@ -83,61 +84,40 @@ static enum error_code take_cursor(struct gather *g)
 
 /* --- expressions --- */
 
-static enum error_code check_one(struct gather *g, struct bytes text, struct arena *arena,
-                                 bool *names)
+static enum error_code check_exprs(struct texts *t)
 {
-    struct expr *e = NULL;
-    enum error_code rc = expr_parse(text, g->schema, arena, &e, &g->err);
-    if (rc != ERR_OK)
-        return rc;
-    bool asked = catalogue_is_needed(e);
-    *names |= asked;
-    if (asked && !g->catalogue)
-        return ERR_OK; /* checked again with the catalogue */
-    if (asked)
-        rc = catalogue_check(g->catalogue, e, &g->err);
-    if (rc == ERR_OK)
-        rc = permit_expr(&(struct permit_view){.grant = g->grant, .catalogue = g->catalogue}, e,
-                         &g->err);
-    if (rc == ERR_OK)
-        g->digest = asked ? hash_u64(g->digest ^ catalogue_digest(g->catalogue, e))
-                          : hash64_seed(text, g->digest);
-    return rc;
-}
-
-static enum error_code check_exprs(struct gather *g)
-{
-    struct arena scratch;
-    bool names = g->type == REQUEST_REFRESH;
-    arena_init(&scratch, PARSE_ARENA_MAX);
-    enum error_code rc = ERR_OK;
-    g->digest = 0;
-    if (g->command.expr.len)
-        rc = check_one(g, g->command.expr, &scratch, &names);
+    struct gather *g = t->g;
+    enum error_code rc = g->command.expr.len ? texts_take_expr(t, g->command.expr) : ERR_OK;
     for (size_t i = 0; i < g->command.n_exprs && rc == ERR_OK; i++) {
-        arena_reset(&scratch);
-        rc = check_one(g, g->command.exprs[i], &scratch, &names);
+        rc = texts_take_expr(t, g->command.exprs[i]);
         if (rc != ERR_OK)
             (void)error_wrap(&g->err, "segment %zu", i + 1);
     }
-    arena_close(&scratch);
-    g->names_segments = names;
     return rc;
 }
 
-static enum error_code check_by(struct gather *g, struct bytes by)
+static enum error_code check_by(struct texts *t, struct bytes by)
 {
-    if (bytes_equal(by, bytes_of_str("level")) && g->schema->level_by)
-        return ERR_OK;
-    if (schema_trait_by_name(g->schema, by))
-        return ERR_OK;
-    if (!expr_is_field(by))
-        return error_set(&g->err, ERR_UNKNOWN_NAME,
-                         "breakdown: unknown trait, expected one of the cluster file's, level, or "
-                         "an event's field such as order.category(30d)");
+    struct gather *g = t->g;
     struct expr_field field;
-    enum error_code rc = expr_parse_field(by, g->schema, &g->arena, &field, &g->err);
-    return rc == ERR_OK ? rc : error_wrap(&g->err, "breakdown");
+    struct measure *m;
+    struct error why;
+    if (schema_trait_by_name(g->schema, by) ||
+        (bytes_equal(by, bytes_of_str("level")) && g->schema->level_by) ||
+        expr_parse_field(by, g->schema, &t->scratch, &field, &why) == ERR_OK)
+        return permit_column(g->grant, g->schema, by, &g->err);
+    bool is_misspelt_field = expr_is_field(by) && why.code != ERR_SYNTAX;
+    enum error_code rc = is_misspelt_field ? why.code : texts_parse_measure(t, by, &m);
+    if (rc == ERR_DENIED)
+        return rc;
+    if (rc == ERR_OK)
+        return error_set(&g->err, ERR_INVALID,
+                         "breakdown: to group by a computed trait or a measure, ask for a report");
+    if (expr_is_field(by))
+        return error_set(&g->err, why.code, "breakdown: %s", why.msg);
+    return error_set(&g->err, ERR_UNKNOWN_NAME,
+                     "breakdown: unknown trait, expected one of the cluster file's, level, or "
+                     "an event's field such as order.category(30d)");
 }
 
 static bool is_field(const struct schema *s, struct bytes name)
@@ -151,39 +131,31 @@ static bool is_field(const struct schema *s, struct bytes name)
            (s->level_by && bytes_equal(name, bytes_of_str("level")));
 }
 
-static enum error_code check_field(struct gather *g, struct bytes text)
+static enum error_code check_field(struct texts *t, struct bytes text)
 {
+    struct gather *g = t->g;
+    struct measure *m;
     if (is_field(g->schema, text))
-        return ERR_OK;
-    if (!expr_is_measure(text))
+        return permit_column(g->grant, g->schema, text, &g->err);
+    enum error_code rc = texts_parse_measure(t, text, &m);
+    if (rc != ERR_OK && rc != ERR_DENIED && !expr_is_measure(text) &&
+        !memchr(text.data, ' ', text.len))
         return error_set(&g->err, ERR_UNKNOWN_NAME,
                          "expected a trait of the cluster file, level, tags, channels, or a "
-                         "measure such as count(order, 30d)");
-    struct arena scratch;
-    struct expr *measure;
-    arena_init(&scratch, PARSE_ARENA_MAX);
-    enum error_code rc = expr_parse_measure(text, g->schema, &scratch, &measure, &g->err);
-    arena_close(&scratch);
-    return rc;
+                         "measure such as count(order, 30d) or a computed trait");
+    return rc == ERR_OK ? texts_take_measure(t, m) : rc;
 }
 
-static enum error_code check_fields(struct gather *g)
+static enum error_code check_columns(struct texts *t)
 {
-    for (size_t i = 0; i < g->command.n_fields; i++) {
-        if (check_field(g, g->command.fields[i]) != ERR_OK)
-            return error_wrap(&g->err, "field %zu", i + 1);
-    }
-    return ERR_OK;
-}
-
-static enum error_code permit_columns(struct gather *g)
-{
-    const struct command *c = &g->command;
-    enum error_code rc = c->by.len ? permit_column(g->grant, g->schema, c->by, &g->err) : ERR_OK;
+    const struct command *c = &t->g->command;
+    enum error_code rc = c->by.len ? check_by(t, c->by) : ERR_OK;
     if (rc == ERR_OK && c->by2.len)
-        rc = permit_column(g->grant, g->schema, c->by2, &g->err);
-    for (size_t i = 0; i < c->n_fields && rc == ERR_OK; i++)
-        rc = permit_column(g->grant, g->schema, c->fields[i], &g->err);
+        rc = check_by(t, c->by2);
+    for (size_t i = 0; i < c->n_fields && rc == ERR_OK; i++) {
+        if (check_field(t, c->fields[i]) != ERR_OK)
+            rc = error_wrap(&t->g->err, "field %zu", i + 1);
+    }
     return rc;
 }
 
@@ -214,15 +186,14 @@ void plan_new_listing(struct gather *g)
 
 enum error_code plan_check(struct gather *g)
 {
-    enum error_code rc = check_exprs(g);
-    if (rc == ERR_OK && g->type == REQUEST_BREAKDOWN)
-        rc = check_by(g, g->command.by);
-    if (rc == ERR_OK && g->type == REQUEST_BREAKDOWN && g->command.by2.len)
-        rc = check_by(g, g->command.by2);
-    if (rc == ERR_OK && g->type == REQUEST_EXPORT)
-        rc = check_fields(g);
+    struct texts texts;
+    g->names_segments = g->type == REQUEST_REFRESH;
+    g->digest = 0;
+    texts_open(&texts, g);
+    enum error_code rc = check_exprs(&texts);
     if (rc == ERR_OK)
-        rc = permit_columns(g);
+        rc = check_columns(&texts);
+    texts_close(&texts);
     g->at = 0;
     g->command.cursor = 0;
     g->command.limit = g->wanted;

@@ -157,6 +157,7 @@ static bool sees_term(struct permit_view *v, const struct expr *e)
     case EXPR_OR:
     case EXPR_NOT:
     case EXPR_CONST:
+    case EXPR_COMPARE:
         return true;
     case EXPR_TAG:
         return grant_may_see(g, DATUM_TAG, e->name);
@@ -176,19 +177,92 @@ static bool sees_term(struct permit_view *v, const struct expr *e)
     case EXPR_FIRST:
     case EXPR_LAST:
         return sees(g, DATUM_EVENT, e->event->name);
-    case EXPR_COMPARE:
-        break;
     }
     return false;
 }
 
-/* NULL: all terms are visible. */
-static const struct expr *find_hidden(struct permit_view *v, const struct expr *e)
+/* Of the node alone, without its operands. */
+static bool sees_part(struct permit_view *v, const struct measure *m)
 {
-    const struct expr *hidden = sees_term(v, e) ? NULL : e;
-    for (size_t i = 0; !hidden && i < e->n_children; i++)
-        hidden = find_hidden(v, e->children[i]);
-    return hidden;
+    switch (m->kind) {
+    case MEASURE_TRAIT:
+        return sees(v->grant, DATUM_TRAIT, m->trait->name);
+    case MEASURE_LEVEL:
+        return sees(v->grant, DATUM_LEVEL, "");
+    case MEASURE_EXPIRING:
+        return sees_term(v, m->condition);
+    case MEASURE_EVENTS:
+        return sees(v->grant, DATUM_EVENT, m->events.event->name);
+    case MEASURE_COMPUTED:
+        return permit_trait(v, m->text);
+    case MEASURE_BUCKET: /* a hash of the One-ID, which every key sees */
+    case MEASURE_CONSTANT:
+    case MEASURE_TODAY:
+    case MEASURE_NOW:
+    case MEASURE_CONDITION:
+    case MEASURE_AT:
+    case MEASURE_CASE:
+    case MEASURE_TOTAL:
+    case MEASURE_ADD:
+    case MEASURE_SUBTRACT:
+    case MEASURE_MULTIPLY:
+    case MEASURE_DIVIDE:
+    case MEASURE_ABS:
+    case MEASURE_FLOOR:
+    case MEASURE_COALESCE:
+    case MEASURE_LEAST:
+    case MEASURE_GREATEST:
+    case MEASURE_YEAR:
+    case MEASURE_MONTH:
+    case MEASURE_DAY:
+    case MEASURE_ANNIVERSARY:
+    case MEASURE_AGE:
+    case MEASURE_DISTANCE:
+        return true;
+    }
+    return false;
+}
+
+struct search {
+    struct permit_view *view;
+    uint32_t column; /* of the node that was looked at last */
+};
+
+static bool visit_term(void *ctx, const struct expr *e)
+{
+    struct search *s = ctx;
+    s->column = e->column;
+    return sees_term(s->view, e);
+}
+
+static bool visit_part(void *ctx, const struct measure *m)
+{
+    struct search *s = ctx;
+    s->column = m->column;
+    return sees_part(s->view, m);
+}
+
+/* Of `e`, or of `m` if that is NULL. */
+static enum error_code check_tree(struct permit_view *v, const struct expr *e,
+                                  const struct measure *m, struct error *err)
+{
+    struct search s = {.view = v};
+    struct measure_walk walk = {.term = visit_term, .measure = visit_part, .ctx = &s};
+    if (!grant_hides(v->grant) || (e ? expr_walk(e, &walk) : measure_walk(m, &walk)))
+        return ERR_OK;
+    return error_set(err, ERR_DENIED, "column %u: the term uses data that the key may not see",
+                     s.column);
+}
+
+static bool sees_entry(struct permit_view *v, const struct catalogue_entry *e, uint8_t *verdict)
+{
+    const struct segment *s = e->segment;
+    if (*verdict == UNDECIDED)
+        *verdict =
+            e->code == ERR_OK && check_tree(v, segment_expr(s), segment_measure(s), NULL) == ERR_OK
+                ? VISIBLE
+                : HIDDEN;
+    return *verdict == VISIBLE;
 }
 
 bool permit_segment(struct permit_view *v, struct bytes name)
@@ -196,37 +270,60 @@ bool permit_segment(struct permit_view *v, struct bytes name)
     if (!grant_hides(v->grant))
         return true;
     const struct catalogue_entry *e = v->catalogue ? catalogue_find(v->catalogue, name) : NULL;
-    if (!e || e->code != ERR_OK)
-        return false;
-    uint8_t *verdict = &v->verdicts[e - v->catalogue->entries];
-    if (*verdict == UNDECIDED)
-        *verdict = find_hidden(v, segment_expr(e->segment)) ? HIDDEN : VISIBLE;
-    return *verdict == VISIBLE;
+    return e && sees_entry(v, e, &v->verdicts[e - v->catalogue->entries]);
+}
+
+bool permit_trait(struct permit_view *v, struct bytes name)
+{
+    if (!grant_hides(v->grant))
+        return true;
+    const struct catalogue_entry *e =
+        v->catalogue ? catalogue_find_trait(v->catalogue, name) : NULL;
+    return e && sees_entry(v, e, &v->trait_verdicts[e - v->catalogue->traits]);
+}
+
+static const struct measure *visible_trait(const void *ctx, struct bytes name)
+{
+    struct permit_view *v = (struct permit_view *)(uintptr_t)ctx;
+    const struct measure *m = v->catalogue ? catalogue_trait(v->catalogue, name) : NULL;
+    if (!m || permit_trait(v, name))
+        return m;
+    v->has_named_hidden = true;
+    return NULL;
+}
+
+struct expr_scope permit_scope(struct permit_view *v, const struct schema *fallback)
+{
+    return (struct expr_scope){catalogue_scope(v->catalogue, fallback).schema, visible_trait, v};
+}
+
+enum error_code permit_parsed(const struct permit_view *v, enum error_code code, struct error *err)
+{
+    if (!v->has_named_hidden)
+        return code;
+    return error_set(err, ERR_DENIED,
+                     "a computed trait in the text uses data that the key may not see");
 }
 
 enum error_code permit_expr(struct permit_view *v, const struct expr *e, struct error *err)
 {
-    const struct expr *hidden = grant_hides(v->grant) ? find_hidden(v, e) : NULL;
-    if (!hidden)
-        return ERR_OK;
-    return error_set(err, ERR_DENIED, "column %u: the term uses data that the key may not see",
-                     hidden->column);
+    return permit_parsed(v, check_tree(v, e, NULL, err), err);
+}
+
+enum error_code permit_measure(struct permit_view *v, const struct measure *m, struct error *err)
+{
+    return permit_parsed(v, check_tree(v, NULL, m, err), err);
 }
 
 /* --- columns --- */
 
-static bool sees_computed(const struct grant *g, const struct schema *schema, struct bytes text)
+static bool sees_event_field(const struct grant *g, const struct schema *schema, struct bytes text)
 {
     struct arena scratch;
-    struct error err;
     struct expr_field field;
-    struct expr *measure;
-    bool is_visible = false;
     arena_init(&scratch, PARSE_ARENA_MAX);
-    if (expr_parse_measure(text, schema, &scratch, &measure, &err) == ERR_OK)
-        is_visible = !find_hidden(&(struct permit_view){.grant = g}, measure);
-    else if (expr_parse_field(text, schema, &scratch, &field, &err) == ERR_OK)
-        is_visible = sees(g, DATUM_EVENT, field.event->name);
+    bool is_visible = expr_parse_field(text, schema, &scratch, &field, NULL) == ERR_OK &&
+                      sees(g, DATUM_EVENT, field.event->name);
     arena_close(&scratch);
     return is_visible;
 }
@@ -243,7 +340,7 @@ static bool sees_column(const struct grant *g, const struct schema *schema, stru
         return sees(g, DATUM_TAG, "");
     if (bytes_equal(text, bytes_of_str("channels")))
         return sees(g, DATUM_CHANNELS, "");
-    return trait || sees_computed(g, schema, text);
+    return trait || sees_event_field(g, schema, text);
 }
 
 enum error_code permit_column(const struct grant *g, const struct schema *schema, struct bytes text,

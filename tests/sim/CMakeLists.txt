@@ -27,7 +27,7 @@ if(ONEID_LTO)
     get_target_property(callers oneid_node_core SOURCES)
     list(FILTER callers INCLUDE REGEX "^shard/")
     list(TRANSFORM callers PREPEND node/core/)
-    list(APPEND callers node/core/peers.c node/state/state.c node/profiles/schema.c segment/catalogue.c
+    list(APPEND callers node/core/peers.c node/state/state.c node/profiles/schema.c segment/catalogue_build.c
         backup/offline/offline.c backup/archive/archive.c)
     foreach(name book content emit erase filing forgetting merge profile records_apply records_move
             records_upkeep spend)

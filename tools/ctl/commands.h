@@ -29,6 +29,7 @@ int run_report(const struct options *o);
 int run_breakdown(const struct options *o);
 int run_export(const struct options *o);
 int run_segment(const struct options *o);
+int run_trait(const struct options *o);
 int run_watch(const struct options *o);
 int run_webhook(const struct options *o);
 int run_refused(const struct options *o);

@@ -64,8 +64,7 @@ static const char CHECK_HELP[] =
     "  --quick            skip the row check, which reads every row at low priority\n";
 static const char EXPORT_HELP[] =
     "  --fields A,B,...   traits, level, tags, channels; one_id always comes first\n"
-    "                     Also count(order, 30d), sum(order.amount, 90d), first(order), "
-    "last(order)\n"
+    "                     Also computed traits, and measures such as count(order, 30d)\n"
     "  --ids NS,NS,...    identities of these namespaces as well (slower: they are not indexed)\n"
     "  --format FORMAT    jsonl or csv (default: csv if --out ends in .csv, else jsonl)\n"
     "  --excel            csv that Excel opens as it is: Chinese, phones and long ids stay whole\n"
@@ -79,9 +78,17 @@ static const char SEGMENT_HELP[] =
     "  segment define NAME EXPR   saves the expression under the name, or replaces it\n"
     "  segment show NAME          shows its expression\n"
     "  segment list [--counts]    lists all segments, optionally with counts\n"
-    "  segment drop NAME          deletes it, unless other segments use it\n"
+    "  segment drop NAME          deletes it, unless other definitions use it\n"
     "  segment refresh            counts all segments in one pass\n"
     "  segment overlap A B ...    2 to 8 names or expressions: counts each combination\n\n";
+
+static const char TRAIT_HELP[] =
+    "A computed trait is a named measure. It stands wherever a trait can, and holds for all old\n"
+    "data at once. For example: trait define tier 'case points >= 5000: gold, else silver'\n\n"
+    "  trait define NAME MEASURE  saves the measure under the name, or replaces it\n"
+    "  trait show NAME            shows its measure\n"
+    "  trait list                 lists all computed traits with their types\n"
+    "  trait drop NAME            deletes it, unless other definitions use it\n\n";
 
 static const char REFUSED_HELP[] =
     "  --keys             group by identity, to find identities that people share\n"
@@ -266,6 +273,8 @@ static const struct command COMMANDS[] = {
      "Export matching members with chosen fields, as JSON lines or CSV", EXPORT_HELP, run_export},
     {"segment", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_COUNTS,
      "Saved segments: define, show, list, drop, refresh, overlap", SEGMENT_HELP, run_segment},
+    {"trait", "VERB", 1, TAKES_ROUTER | TAKES_MORE, "Computed traits: define, show, list, drop",
+     TRAIT_HELP, run_trait},
     {"watch", "NAME", 1, TAKES_ROUTER | TAKES_WATCH | TAKES_IDS,
      "Stream the members that enter and exit a saved segment", WATCH_HELP, run_watch},
     {"webhook", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_YES,

@@ -111,8 +111,8 @@ struct oneid_rows {
 };
 
 /* Role admin. As oneid_list, with `limit` from 1 to 10,000, and with fields: traits, "level",
- * "tags", "channels", or terms such as "count(order, 30d)". A count is ONEID_INTEGER, a sum
- * ONEID_REAL, a day ONEID_TEXT. */
+ * "tags", "channels", computed traits, or measures such as "count(order, 30d)". A count is
+ * ONEID_INTEGER, a sum ONEID_REAL, a day ONEID_TEXT. */
 ONEID_CALL struct oneid_call *oneid_export(struct oneid_client *c, const char *expr,
                                            const char *const *fields, size_t n_fields,
                                            const char *cursor, uint32_t limit,
@@ -138,7 +138,7 @@ struct oneid_catalogue {
 /* Role admin. Defines or replaces segment(name). A name has 1 to 64 bytes. */
 ONEID_CALL struct oneid_call *oneid_segment_define(struct oneid_client *c, const char *name,
                                                    const char *expr, uint32_t deadline_ms);
-/* Role admin. ONEID_ERR_INVALID: other segments use it. */
+/* Role admin. ONEID_ERR_INVALID: other definitions use it. */
 ONEID_CALL struct oneid_call *oneid_segment_drop(struct oneid_client *c, const char *name,
                                                  uint32_t deadline_ms);
 /* Gets one definition, or with NULL all. */
@@ -146,6 +146,33 @@ ONEID_CALL struct oneid_call *oneid_segments(struct oneid_client *c, const char 
                                              uint32_t deadline_ms);
 /* Of these three, and of oneid_schema_apply. */
 ONEID_API const struct oneid_catalogue *oneid_result_catalogue(const struct oneid_result *r);
+
+/* --- computed traits (docs/computed-traits.md) --- */
+
+struct oneid_computed_trait {
+    struct oneid_str name, measure;
+    /* "integer", "number", "date", "text" or "boolean"; empty: it no longer fits the schema */
+    const char *type;
+};
+
+struct oneid_computed_traits {
+    uint64_t catalogue;                               /* the version */
+    const struct oneid_computed_trait *const *traits; /* by name */
+    size_t n_traits;
+};
+
+/* Role admin. Defines or replaces a computed trait. ONEID_ERR_CONFLICT: another definition would
+ * stop fitting, or the cluster lacks rules 11. The result of this and the next is a catalogue. */
+ONEID_CALL struct oneid_call *oneid_trait_define(struct oneid_client *c, const char *name,
+                                                 const char *measure, uint32_t deadline_ms);
+/* Role admin. ONEID_ERR_INVALID: other definitions use it. */
+ONEID_CALL struct oneid_call *oneid_trait_drop(struct oneid_client *c, const char *name,
+                                               uint32_t deadline_ms);
+/* Gets one definition, or with NULL all that the key may see. */
+ONEID_CALL struct oneid_call *oneid_computed_traits(struct oneid_client *c, const char *name,
+                                                    uint32_t deadline_ms);
+ONEID_API const struct oneid_computed_traits *
+oneid_result_computed_traits(const struct oneid_result *r);
 
 /* --- watching a saved segment (docs/watch.md) --- */
 

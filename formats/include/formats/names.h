@@ -17,8 +17,8 @@ bool names_has(const struct names *list, const char *name);
 /* The text without spaces and tabs at its ends. */
 struct bytes names_trim(struct bytes text);
 /* Removes the next name from `*list`, which becomes NULL after the last one. A comma inside
- * parentheses or quotes belongs to the name. The name lives in `arena`; NULL: empty, or out of
- * memory. */
+ * parentheses, quotes or a `case` belongs to the name. The name lives in `arena`; NULL: empty, or
+ * out of memory. */
 const char *names_next(const char **list, struct arena *arena);
 
 /* Takes all names except "one_id", which every output has. `list` may be NULL. False: an empty

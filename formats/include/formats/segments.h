@@ -24,6 +24,7 @@ void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_catal
 /* `counts`: a refresh that followed the list, or NULL. */
 void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c,
                              const struct oneid_result *counts);
+void segments_emit_traits(struct emit *e, const struct oneid_computed_traits *all);
 void segments_emit_refresh(struct emit *e, const struct oneid_result *r);
 /* The segment's group in a refresh; NULL: it has none, or `counts` is NULL. */
 const struct oneid_group *segments_find_count(const struct oneid_groups *counts,

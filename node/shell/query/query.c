@@ -17,7 +17,7 @@ static enum error_code nomem(struct query_run *r)
 static enum error_code parse(struct query_run *r, struct bytes text, const struct expr **out)
 {
     struct expr *e = NULL;
-    enum error_code rc = expr_parse(text, r->schema, r->arena, &e, &r->err);
+    enum error_code rc = expr_parse_in(text, &r->scope, r->arena, &e, &r->err);
     *out = e;
     return rc;
 }

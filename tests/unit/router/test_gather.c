@@ -212,8 +212,8 @@ static void test_gather_refuses_bad_questions_at_once(void **state)
         enum error_code code;
     } rows[] = {
         {REQUEST_COUNT, "tag(", "", "", 0, ERR_SYNTAX},
-        {REQUEST_COUNT, "nothing = 1", "", "", 0, ERR_UNKNOWN_NAME},
-        {REQUEST_BREAKDOWN, "true", "nothing", "", 0, ERR_UNKNOWN_NAME},
+        {REQUEST_COUNT, "count(nothing) = 1", "", "", 0, ERR_UNKNOWN_NAME},
+        {REQUEST_BREAKDOWN, "true", "order.nothing", "", 0, ERR_UNKNOWN_NAME},
         {REQUEST_LIST, "true", "", "1-9-0-00000000", 0, ERR_INVALID},
         {REQUEST_LIST, "true", "", "1-1-", 0, ERR_INVALID},
         {REQUEST_LIST, "true", "", "1-1-5-0000000x", 0, ERR_INVALID},

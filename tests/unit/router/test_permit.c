@@ -52,8 +52,7 @@ static void test_each_term_needs_its_field(void **state)
 
 static void test_each_column_needs_its_field(void **state)
 {
-    static const char *const COLUMNS[] = {"city",     "level",           "tags",
-                                          "channels", "count(view, 3d)", "view.category(3d)"};
+    static const char *const COLUMNS[] = {"city", "level", "tags", "channels", "view.category(3d)"};
     const struct schema *s = &config->schema;
     (void)state;
     for (size_t i = 0; i < sizeof COLUMNS / sizeof *COLUMNS; i++) {

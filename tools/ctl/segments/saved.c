@@ -1,6 +1,6 @@
 /* segment: the saved segments of the cluster. */
 #include "commands.h"
-#include "session.h"
+#include "definitions.h"
 #include "show.h"
 #include "webhook.h"
 
@@ -15,35 +15,10 @@ enum { OVERLAP_MAX = 8, NAME_WIDTH = 24 };
 
 /* --- define, drop --- */
 
-/* Reports a completed change and the shards that are still pending. */
-static void print_change(const struct options *o, const char *done, const struct oneid_catalogue *c)
-{
-    if (o->json) {
-        struct emit e;
-        emit_init(&e, stdout);
-        segments_emit_change_with_old_keys(&e, c);
-        return;
-    }
-    (void)printf("%s (version %" PRIu64 ")", done, c->version);
-    for (size_t i = 0; i < c->n_pending; i++)
-        (void)printf("%s%u", i ? ", " : "; still syncing to shards ", c->pending[i]);
-    (void)printf("\n");
-}
-
-static int change(const struct options *o, const char *done, struct oneid_call *call)
-{
-    struct oneid_result *r = session_wait(call);
-    const struct oneid_catalogue *c = oneid_result_catalogue(r);
-    if (c)
-        print_change(o, done, c);
-    int rc = result_check(r);
-    oneid_result_free(r);
-    return rc;
-}
-
 static int define(struct session *s, const struct options *o)
 {
-    int rc = change(o, "defined", oneid_segment_define(s->client, o->args[1], o->args[2], 0));
+    int rc = definitions_change(o, "defined", segments_emit_change_with_old_keys,
+                                oneid_segment_define(s->client, o->args[1], o->args[2], 0));
     if (rc == EXIT_OK)
         webhooks_begin(s, o->args[1]);
     return rc;
@@ -51,7 +26,8 @@ static int define(struct session *s, const struct options *o)
 
 static int drop(struct session *s, const struct options *o)
 {
-    return change(o, "dropped", oneid_segment_drop(s->client, o->args[1], 0));
+    return definitions_change(o, "dropped", segments_emit_change_with_old_keys,
+                              oneid_segment_drop(s->client, o->args[1], 0));
 }
 
 /* --- show, list, refresh --- */
@@ -265,36 +241,13 @@ static int overlap(struct session *s, const struct options *o)
 
 /* --- the verbs --- */
 
-static const struct verb {
-    const char *name;
-    size_t least, most; /* number of arguments */
-    int (*run)(struct session *s, const struct options *o);
-} VERBS[] = {
+static const struct definitions_verb VERBS[] = {
     {"define", 2, 2, define}, {"show", 1, 1, show},       {"list", 0, 0, list},
     {"drop", 1, 1, drop},     {"refresh", 0, 0, refresh}, {"overlap", 2, OVERLAP_MAX, overlap},
+    {NULL, 0, 0, NULL},
 };
 
 int run_segment(const struct options *o)
 {
-    const struct verb *v = NULL;
-    for (size_t i = 0; i < sizeof VERBS / sizeof *VERBS; i++) {
-        if (strcmp(VERBS[i].name, o->args[0]) == 0)
-            v = &VERBS[i];
-    }
-    if (!v) {
-        complain("segment: expected define, show, list, drop, refresh or overlap");
-        return EXIT_USAGE;
-    }
-    size_t n = o->n_args - 1;
-    if (n < v->least || n > v->most) {
-        complain("segment %s: %s (quote names and expressions; see segment --help)", v->name,
-                 n < v->least ? "something is missing" : "too many arguments");
-        return EXIT_USAGE;
-    }
-    struct session s;
-    int rc = session_open_interruptible(&s, o);
-    if (rc == EXIT_OK)
-        rc = v->run(&s, o);
-    session_close(&s);
-    return rc;
+    return definitions_run(o, VERBS, "define, show, list, drop, refresh or overlap");
 }

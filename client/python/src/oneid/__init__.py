@@ -4,10 +4,11 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ._computed import ComputedTrait, computed_traits_of
 from ._ffi import ARRAYS, CODES, STATES, ffi, lib
 from ._reports import Table, joined, table_of
 
-__all__ = ["Client", "Error", "Table"]
+__all__ = ["Client", "ComputedTrait", "Error", "Table"]
 
 
 class Error(Exception):
@@ -310,6 +311,28 @@ class Client:
             if lib.oneid_result_is_partial(r):
                 raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
             return lib.oneid_result_totals(r).count
+
+    def _call_on_traits(self, operation: str, *texts: str | None,
+                        deadline_ms: int) -> contextlib.AbstractContextManager[Any]:
+        if not hasattr(lib, operation):
+            raise Error(lib.ONEID_ERR_USAGE, "computed traits need liboneid 0.5 or later")
+        a = _Arguments()
+        return self._call(getattr(lib, operation), *map(a.name, texts), deadline_ms)
+
+    def define_trait(self, name: str, measure: str, *, deadline_ms: int = 0) -> None:
+        """Defines or replaces a computed trait (docs/computed-traits.md). It needs an admin key."""
+        with self._call_on_traits("oneid_trait_define", name, measure, deadline_ms=deadline_ms):
+            pass
+
+    def drop_trait(self, name: str, *, deadline_ms: int = 0) -> None:
+        """Deletes a computed trait, unless other definitions use it. It needs an admin key."""
+        with self._call_on_traits("oneid_trait_drop", name, deadline_ms=deadline_ms):
+            pass
+
+    def computed_traits(self, *, deadline_ms: int = 0) -> dict[str, ComputedTrait]:
+        """Returns the computed traits that the key may see, by name."""
+        with self._call_on_traits("oneid_computed_traits", None, deadline_ms=deadline_ms) as r:
+            return computed_traits_of(r)
 
     def _table(self, operation: str, expression: Any, query: Any, deadline_ms: int) -> Table:
         if not hasattr(lib, operation):

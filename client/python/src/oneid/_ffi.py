@@ -192,6 +192,20 @@ struct oneid_watch_options {
     const char *const *namespaces;
     size_t n_namespaces;
 };
+struct oneid_computed_trait {
+    struct oneid_str name, measure;
+    const char *type;
+};
+struct oneid_computed_traits {
+    uint64_t catalogue;
+    const struct oneid_computed_trait *const *traits;
+    size_t n_traits;
+};
+struct oneid_call *oneid_trait_define(struct oneid_client *c, const char *name, const char *measure,
+    uint32_t deadline_ms);
+struct oneid_call *oneid_trait_drop(struct oneid_client *c, const char *name, uint32_t deadline_ms);
+struct oneid_call *oneid_computed_traits(struct oneid_client *c, const char *name, uint32_t deadline_ms);
+const struct oneid_computed_traits *oneid_result_computed_traits(const struct oneid_result *r);
 struct oneid_row {
     uint64_t one_id;
     const struct oneid_value *values;

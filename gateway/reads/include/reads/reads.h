@@ -24,6 +24,12 @@ void reads_saved(struct exchange *x);
 void reads_define(struct exchange *x);
 void reads_drop(struct exchange *x);
 
+/* --- computed.c --- */
+/* The computed trait {name}, or without one all. */
+void reads_computed(struct exchange *x);
+void reads_computed_define(struct exchange *x);
+void reads_computed_drop(struct exchange *x);
+
 /* --- export.c --- */
 void reads_export(struct exchange *x);
 extern const struct module EXPORT_MODULE;

@@ -27,7 +27,7 @@
  *   'X' be64 number                  refused pairs
  *   'x' be64 hash                    where the row of such a pair is
  *   'y' be64 digest                  the newest such row that names an identity
- *   'G' name, 'g'                    saved segments; the version of these and the schema
+ *   'G' name, 'C' name, 'g'          saved segments, computed traits; the catalogue's version
  *   's'                              the schema, under its number
  *   'r'                              the active rules
  *   'd'                              the day of the shard's log

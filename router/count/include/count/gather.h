@@ -14,11 +14,12 @@
  * members (command HOLD). HOLD is retried until no merge overlaps it; then `in_flight` is 0. Under
  * constant merging the retries end, and `in_flight` bounds the missing or duplicate people.
  *
- * Saved segments (segment/catalogue.h) live under one version. A query that names some goes out
- * with the version that it was checked by, and only shards that have exactly that version answer
- * it: one that is behind is brought up to date first and asked again; where one is ahead, the
- * catalogue is fetched from the authority (shard 0) and all shards are asked again. So an answer
- * never mixes two meanings of a name.
+ * Saved segments and computed traits (segment/catalogue.h) live under one version. A query that
+ * names some goes out with the version that it was checked by, and only shards that have exactly
+ * that version answer it: one that is behind is brought up to date first and asked again; where one
+ * is ahead, the catalogue is fetched from the authority (shard 0) and all shards are asked again.
+ * So an answer never mixes two meanings of a name. It is also fetched before a name is called
+ * unknown.
  *
  *   FETCHING ──> ASKING ──> done         (queries that need no catalogue start at ASKING)
  *       │          │  └───> SETTLING ──> done   (counts with a merge in between)

@@ -19,14 +19,14 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
 bool permit_barred(const struct grant *g, const struct schema *schema, struct arena *arena,
                    struct bytes *out);
 
-/* A column of a breakdown or an export. */
+/* A trait, a built-in field or an event's field, as a column. Measures go to permit_measure. */
 enum error_code permit_column(const struct grant *g, const struct schema *schema, struct bytes text,
                               struct error *err);
 
 /* A catalogue as one key sees it. Set the two pointers, which it borrows, and zero the rest. */
 struct permit_view {
     const struct grant *grant;
-    const struct catalogue *catalogue;        /* NULL: no saved segment is visible */
+    const struct catalogue *catalogue;        /* NULL: no definition is visible */
     uint8_t verdicts[CATALOGUE_SEGMENTS_MAX]; /* by entry, so that each is walked once */
     uint8_t trait_verdicts[CATALOGUE_TRAITS_MAX];
     bool has_named_hidden; /* a text that was parsed in permit_scope */
@@ -39,6 +39,8 @@ bool permit_trait(struct permit_view *v, struct bytes name); /* a computed one *
 /* catalogue_scope for the key's texts. It borrows `v`. A computed trait that the key may not see is
  * unknown in it, so that no error tells its type or its values. */
 struct expr_scope permit_scope(struct permit_view *v, const struct schema *fallback);
+/* Passes on the code of a parse in that scope, or denies a text that has named such a trait. */
+enum error_code permit_parsed(const struct permit_view *v, enum error_code code, struct error *err);
 
 /* The number of a listing at the shards. A client can forge the number in its cursor, so each grant
  * gets a range of its own: a key cannot page through a listing that another made by hidden data. */

@@ -1,0 +1,48 @@
+/* The definitions of computed traits. */
+#include "ask.h"
+
+#include <formats/segments.h>
+#include <reads/reads.h>
+
+static void write_traits(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    (void)a;
+    segments_emit_traits(e, oneid_result_computed_traits(r));
+}
+
+void reads_computed(struct exchange *x)
+{
+    struct ask *a = ask_begin(x, "");
+    if (a)
+        ask_call(a, oneid_computed_traits(exchange_client(x), exchange_param(x, "name"), 0),
+                 write_traits);
+}
+
+static void write_change(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    (void)a;
+    segments_emit_change(e, oneid_result_catalogue(r));
+}
+
+void reads_computed_define(struct exchange *x)
+{
+    struct ask *a = ask_begin(x, "measure");
+    if (!a)
+        return;
+    const struct names *measure = &a->query.measure;
+    if (measure->n == 1)
+        ask_call(
+            a,
+            oneid_trait_define(exchange_client(x), exchange_param(x, "name"), measure->names[0], 0),
+            write_change);
+    else
+        exchange_fail(x, 400, "invalid", "measure: expected one text");
+}
+
+void reads_computed_drop(struct exchange *x)
+{
+    struct ask *a = ask_begin(x, "");
+    if (a)
+        ask_call(a, oneid_trait_drop(exchange_client(x), exchange_param(x, "name"), 0),
+                 write_change);
+}

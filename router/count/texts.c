@@ -1,0 +1,87 @@
+#include "texts.h"
+
+#include <base/hash.h>
+
+enum { PARSE_ARENA_MAX = 16 << 20 };
+
+/* Also a word that names no computed trait: a newer catalogue may have one. */
+static const struct measure *look_up(const void *ctx, struct bytes name)
+{
+    const struct texts *t = ctx;
+    t->g->names_segments = true;
+    return t->permitted.computed(t->permitted.ctx, name);
+}
+
+void texts_open(struct texts *t, struct gather *g)
+{
+    *t = (struct texts){.g = g, .view = {.grant = g->grant, .catalogue = g->catalogue}};
+    t->permitted = permit_scope(&t->view, g->schema);
+    t->scope = (struct expr_scope){g->schema, look_up, t};
+    arena_init(&t->scratch, PARSE_ARENA_MAX);
+}
+
+void texts_close(struct texts *t)
+{
+    arena_close(&t->scratch);
+}
+
+enum error_code texts_require_rules(struct texts *t, const char *feature)
+{
+    const struct catalogue *c = t->g->catalogue;
+    if (c && c->rules >= RULES_MEASURES)
+        return ERR_OK;
+    t->g->names_segments = true;
+    return c ? rules_require(c->rules, RULES_MEASURES, feature, &t->g->err) : ERR_OK;
+}
+
+enum error_code texts_parsed(struct texts *t, enum error_code code)
+{
+    return permit_parsed(&t->view, code, &t->g->err);
+}
+
+enum error_code texts_take_expr(struct texts *t, struct bytes text)
+{
+    struct gather *g = t->g;
+    struct expr *e = NULL;
+    arena_reset(&t->scratch);
+    enum error_code rc = texts_parsed(t, expr_parse_in(text, &t->scope, &t->scratch, &e, &g->err));
+    if (rc == ERR_OK && expr_is_new(e))
+        rc = texts_require_rules(t, "an expression with measures");
+    if (rc != ERR_OK)
+        return rc;
+    bool asked = catalogue_is_needed(e);
+    g->names_segments |= asked;
+    if (asked && !g->catalogue)
+        return ERR_OK; /* checked again with the catalogue */
+    if (asked)
+        rc = catalogue_check(g->catalogue, e, &g->err);
+    if (rc == ERR_OK)
+        rc = permit_expr(&t->view, e, &g->err);
+    if (rc == ERR_OK)
+        g->digest = asked ? hash_u64(g->digest ^ catalogue_digest(g->catalogue, e))
+                          : hash64_seed(text, g->digest);
+    return rc;
+}
+
+enum error_code texts_parse_measure(struct texts *t, struct bytes text, struct measure **out)
+{
+    arena_reset(&t->scratch);
+    return texts_parsed(t, measure_parse(text, &t->scope, &t->scratch, out, &t->g->err));
+}
+
+enum error_code texts_take_measure(struct texts *t, const struct measure *m)
+{
+    struct gather *g = t->g;
+    enum error_code rc = measure_is_new(m) ? texts_require_rules(t, "this measure") : ERR_OK;
+    bool asked = catalogue_is_needed_by_measure(m);
+    g->names_segments |= asked;
+    if (rc != ERR_OK || (asked && !g->catalogue))
+        return rc;
+    if (asked)
+        rc = catalogue_check_measure(g->catalogue, m, &g->err);
+    if (rc == ERR_OK)
+        rc = permit_measure(&t->view, m, &g->err);
+    if (rc == ERR_OK && asked) /* all pages of an export have one meaning */
+        g->digest = hash_u64(g->digest ^ catalogue_digest_measure(g->catalogue, m));
+    return rc;
+}

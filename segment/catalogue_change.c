@@ -1,0 +1,370 @@
+/* Derives the next catalogue from one, and refuses a change that would break a definition. */
+#include "catalogue_internal.h"
+#include "lexer.h"
+
+#include <stdlib.h>
+
+/* The arguments for "%.*s". */
+#define SHOWN(text) (int)(text).len, (const char *)(text).data
+
+/* --- the next version --- */
+
+struct change {
+    struct schema_version *own;
+    const struct schema *fallback;
+    const struct catalogue_entry *leaves; /* may be NULL, like the next */
+    const struct catalogue_row *comes;
+};
+
+static enum error_code build(const struct catalogue *c, const struct change *change,
+                             struct catalogue **out, struct error *err)
+{
+    size_t n = 0;
+    struct catalogue_row *rows = calloc(catalogue_size(c) + 1, sizeof *rows);
+    if (!rows)
+        return catalogue_nomem(err);
+    for (size_t i = 0; i < catalogue_size(c); i++) {
+        if (&c->entries[i] != change->leaves)
+            rows[n++] = segment_row(c->entries[i].segment);
+    }
+    if (change->comes)
+        rows[n++] = *change->comes;
+    /* Only another schema or a new definition makes it parse, and then the caller has one. */
+    const struct schema *fallback = change->fallback ? change->fallback : catalogue_schema(c);
+    enum error_code rc =
+        catalogue_of_rows(c->version + 1, change->own, rows, n, fallback, c, out, err);
+    free(rows);
+    if (rc == ERR_OK)
+        (*out)->rules = c->rules;
+    return rc;
+}
+
+static enum error_code refuse_unfit(const struct segment *s, const char *why, bool is_of_schema,
+                                    struct error *err)
+{
+    return error_set(
+        err, ERR_CONFLICT, "the %s %.*s would no longer fit%s (%s): change or drop it first",
+        segment_kind_text(s->is_trait), SHOWN(s->name), is_of_schema ? " the schema" : "", why);
+}
+
+/* Of a definition that was usable, and has the same text. One that is unusable only because of
+ * another passes: the other has the better message. */
+static enum error_code check_kept(const struct catalogue *next, const struct segment *was,
+                                  const struct segment *now, bool is_of_schema, struct error *err)
+{
+    struct error why;
+    if (was == now)
+        return ERR_OK;
+    for (size_t i = 0; i < was->n_words; i++) {
+        const struct catalogue_entry *u = catalogue_find_trait(next, was->words[i].name);
+        if (u && u->code != ERR_OK && u->segment != now)
+            return ERR_OK;
+    }
+    if (segment_error(now, &why) != ERR_OK ||
+        (now->expr && catalogue_require_rules(next->rules, now->expr, &why) != ERR_OK))
+        return refuse_unfit(now, why.msg, is_of_schema, err);
+    if (was->uses.names == now->uses.names)
+        return ERR_OK;
+    return refuse_unfit(now, "a bare word in it would change between a trait and a text",
+                        is_of_schema, err);
+}
+
+/* Does every definition that was usable, or is new, fit and stay within the limits? */
+static enum error_code check_all(const struct catalogue *c, const struct catalogue *next,
+                                 const struct change *change, struct error *err)
+{
+    const struct catalogue_entry *unfit = NULL;
+    for (size_t i = 0; i < catalogue_size(next); i++) {
+        const struct catalogue_entry *e = &next->entries[i];
+        const struct catalogue_entry *old =
+            catalogue_entry(c, e->segment->is_trait, e->segment->name);
+        bool is_kept = old && old != change->leaves;
+        if (is_kept && old->code != ERR_OK)
+            continue;
+        if (is_kept && check_kept(next, old->segment, e->segment, c->schema != next->schema, err))
+            return ERR_CONFLICT;
+        if (e->code != ERR_OK && !unfit)
+            unfit = e;
+    }
+    if (!unfit)
+        return ERR_OK;
+    if (unfit->code != ERR_TOO_LARGE || c->schema != next->schema)
+        return refuse_unfit(unfit->segment, "a definition that it uses does not fit",
+                            c->schema != next->schema, err);
+    return error_set(err, ERR_TOO_LARGE,
+                     "expected at most %d segments within segments and %d terms in total, also in "
+                     "the definitions that use this one; a computed trait counts like a segment",
+                     CATALOGUE_DEPTH_MAX, CATALOGUE_NODES_MAX);
+}
+
+static enum error_code derive(const struct catalogue *c, const struct change *change,
+                              struct catalogue **out, struct error *err)
+{
+    struct catalogue *next = NULL;
+    enum error_code rc = build(c, change, &next, err);
+    if (rc == ERR_OK)
+        rc = check_all(c, next, change, err);
+    if (rc == ERR_OK)
+        *out = next;
+    else
+        catalogue_drop(next);
+    return rc;
+}
+
+/* --- the name of a computed trait --- */
+
+/* Words of the language, and the fields of exports and profiles. */
+static bool is_reserved(struct bytes name)
+{
+    static const char *const WORDS[] = {"at",        "by",      "case",  "channels", "else",
+                                        "ever",      "history", "none",  "one_id",   "segments",
+                                        "statement", "tags",    "today", "yesterday"};
+    for (size_t i = 0; i < sizeof WORDS / sizeof *WORDS; i++) {
+        if (lexer_is_word(name, WORDS[i]))
+            return true;
+    }
+    return keyword_of(name) != KEYWORD_NONE;
+}
+
+static bool is_bare(struct bytes name)
+{
+    struct arena scratch = {0};
+    struct lexer lexer;
+    struct token first;
+    bool ok = lexer_init(&lexer, name, &scratch, NULL) == ERR_OK &&
+              lexer_next(&lexer, &first, NULL) == ERR_OK && first.kind == TOKEN_WORD &&
+              first.text.len == name.len;
+    arena_close(&scratch);
+    return ok;
+}
+
+/* All three stand for themselves among the fields of a profile. NULL: the name is free. */
+static const char *kind_in_schema(const struct schema *schema, struct bytes name)
+{
+    if (schema_trait_by_name(schema, name))
+        return "a trait";
+    if (schema_namespace_by_name(schema, name))
+        return "an identity";
+    return schema_event_by_name(schema, name) ? "an event" : NULL;
+}
+
+static enum error_code check_trait_name(struct bytes name, const struct schema *schema,
+                                        struct error *err)
+{
+    if (segment_check_name(name, NULL) != ERR_OK || !is_bare(name))
+        return error_set(err, ERR_INVALID,
+                         "name of a computed trait: expected 1 to %d bytes of letters, digits and "
+                         "_, with no digit first",
+                         SEGMENT_NAME_MAX);
+    if (is_reserved(name))
+        return error_set(err, ERR_INVALID,
+                         "%.*s is a keyword or a built-in field: choose another name", SHOWN(name));
+    const char *kind = kind_in_schema(schema, name);
+    if (kind)
+        return error_set(err, ERR_INVALID, "the schema has %s named %.*s: choose another name",
+                         kind, SHOWN(name));
+    return ERR_OK;
+}
+
+/* A definition with the name as a label of a case is parsed after the trait, which therefore cannot
+ * use it. That explains a conflict better than its consequences do. */
+static void explain_label(const struct catalogue *c, struct bytes name, struct error *err)
+{
+    for (size_t i = 0; i < catalogue_size(c); i++) {
+        const struct segment *s = c->entries[i].segment;
+        if (c->entries[i].code != ERR_OK || segment_is(s, true, name) ||
+            !segment_has_label(s, name))
+            continue;
+        (void)error_set(err, ERR_CONFLICT,
+                        "the %s %.*s has this name as a label: put it in double quotes there, or "
+                        "choose another name",
+                        segment_kind_text(s->is_trait), SHOWN(s->name));
+        return;
+    }
+}
+
+/* --- defining --- */
+
+/* Is the definition `goal` reachable from the entry? */
+static bool leads_to(const struct catalogue *c, const struct catalogue_entry *e,
+                     const struct segment *goal)
+{
+    const struct segment_uses *uses = &e->segment->uses;
+    if (segment_is(e->segment, goal->is_trait, goal->name))
+        return true;
+    for (size_t i = 0; i < uses->n; i++) {
+        if (leads_to(c, catalogue_entry(c, uses->list[i].is_trait, uses->list[i].name), goal))
+            return true;
+    }
+    return false;
+}
+
+/* Looks its references up in the old catalogue. */
+static enum error_code check_references(const struct catalogue *c, const struct segment *s,
+                                        struct error *err)
+{
+    for (size_t i = 0; i < s->uses.n; i++) {
+        const struct segment_use *use = &s->uses.list[i];
+        if (segment_is(s, use->is_trait, use->name))
+            return error_set(err, ERR_INVALID, "column %u: the segment would refer to itself",
+                             use->column);
+    }
+    /* After this, all that the walks below reach is usable, and they are bounded. */
+    enum error_code rc = s->is_trait ? catalogue_check_measure(c, s->measure, err)
+                                     : catalogue_check(c, s->expr, err);
+    for (size_t i = 0; i < s->uses.n && rc == ERR_OK; i++) {
+        const struct segment_use *use = &s->uses.list[i];
+        if (leads_to(c, catalogue_entry(c, use->is_trait, use->name), s))
+            return error_set(
+                err, ERR_INVALID,
+                "column %u: this %s refers to the one being defined, which would form a cycle",
+                use->column, use->is_trait ? "computed trait" : "segment");
+    }
+    return rc;
+}
+
+static enum error_code check_parsed(const struct catalogue *c, const struct segment *s,
+                                    struct error *err)
+{
+    if (segment_code(s) == ERR_UNKNOWN_NAME && s->is_trait && segment_has_label(s, s->name))
+        return error_set(err, ERR_UNKNOWN_NAME, "%s (a computed trait cannot refer to itself)",
+                         s->error.msg);
+    if (segment_code(s) != ERR_OK)
+        return segment_error(s, err);
+    enum error_code rc = s->is_trait ? ERR_OK : catalogue_require_rules(c->rules, s->expr, err);
+    return rc == ERR_OK ? check_references(c, s, err) : rc;
+}
+
+static enum error_code check_text(const struct catalogue *c, const struct catalogue_row *row,
+                                  const struct schema *schema, struct error *err)
+{
+    struct segment *s = segment_new(row);
+    enum error_code rc =
+        s && segment_parse(s, c, schema) ? check_parsed(c, s, err) : catalogue_nomem(err);
+    segment_drop(s);
+    return rc;
+}
+
+static enum error_code define(struct catalogue *c, const struct catalogue_row *row,
+                              const struct schema *fallback, struct catalogue **out,
+                              struct error *err)
+{
+    const struct schema *schema = catalogue_scope(c, fallback).schema;
+    const struct catalogue_entry *old = catalogue_entry(c, row->is_trait, row->name);
+    int most = row->is_trait ? CATALOGUE_TRAITS_MAX : CATALOGUE_SEGMENTS_MAX;
+    if (old && old->code == ERR_OK && bytes_equal(segment_text(old->segment), row->text)) {
+        *out = catalogue_keep(c);
+        return ERR_OK;
+    }
+    enum error_code rc = row->is_trait ? check_trait_name(row->name, schema, err)
+                                       : segment_check_name(row->name, err);
+    if (rc == ERR_OK)
+        rc = check_text(c, row, schema, err);
+    if (rc != ERR_OK)
+        return rc;
+    if (!old && (row->is_trait ? c->n_traits : c->n) == (size_t)most)
+        return error_set(err, ERR_TOO_LARGE, "expected at most %d %ss", most,
+                         segment_kind_text(row->is_trait));
+    rc = derive(c, &(struct change){c->schema, fallback, old, row}, out, err);
+    if (rc == ERR_CONFLICT && row->is_trait)
+        explain_label(c, row->name, err);
+    return rc;
+}
+
+enum error_code catalogue_define(struct catalogue *c, struct bytes name, struct bytes text,
+                                 const struct schema *schema, struct catalogue **out,
+                                 struct error *err)
+{
+    return define(c, &(struct catalogue_row){name, text, false}, schema, out, err);
+}
+
+enum error_code catalogue_define_trait(struct catalogue *c, struct bytes name, struct bytes text,
+                                       const struct schema *schema, struct catalogue **out,
+                                       struct error *err)
+{
+    enum error_code rc = rules_require(c->rules, RULES_MEASURES, "a computed trait", err);
+    return rc == ERR_OK ? define(c, &(struct catalogue_row){name, text, true}, schema, out, err)
+                        : rc;
+}
+
+/* --- removing --- */
+
+/* Lists the entries that use it as "a, b, c, ...". False: there are none. */
+static bool list_users(const struct catalogue_entry *entries, size_t n, const struct segment *used,
+                       char *out, size_t size)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < n; i++) {
+        const struct segment *s = entries[i].segment;
+        if (!segment_uses(s, used->is_trait, used->name))
+            continue;
+        if (len + s->name.len + 8 > size) {
+            memcpy(out + len, ", ...", 6);
+            break;
+        }
+        if (len) {
+            memcpy(out + len, ", ", 2);
+            len += 2;
+        }
+        memcpy(out + len, s->name.data, s->name.len);
+        len += s->name.len;
+        out[len] = '\0';
+    }
+    return len > 0;
+}
+
+static enum error_code remove_named(struct catalogue *c, bool is_trait, struct bytes name,
+                                    struct catalogue **out, struct error *err)
+{
+    char users[160];
+    const struct catalogue_entry *e = catalogue_entry(c, is_trait, name);
+    if (!e)
+        return error_set(err, ERR_NOT_FOUND, "no such %s", segment_kind_text(is_trait));
+    if (list_users(c->entries, c->n, e->segment, users, sizeof users))
+        return error_set(err, ERR_INVALID, "%s segments use it: %s", is_trait ? "saved" : "other",
+                         users);
+    if (list_users(c->traits, c->n_traits, e->segment, users, sizeof users))
+        return error_set(err, ERR_INVALID, "computed traits use it: %s", users);
+    return derive(c, &(struct change){.own = c->schema, .leaves = e}, out, err);
+}
+
+enum error_code catalogue_remove(struct catalogue *c, struct bytes name, struct catalogue **out,
+                                 struct error *err)
+{
+    return remove_named(c, false, name, out, err);
+}
+
+enum error_code catalogue_remove_trait(struct catalogue *c, struct bytes name,
+                                       struct catalogue **out, struct error *err)
+{
+    return remove_named(c, true, name, out, err);
+}
+
+/* --- schema and rules --- */
+
+enum error_code catalogue_take_schema(struct catalogue *c, struct schema_version *schema,
+                                      struct catalogue **out, struct error *err)
+{
+    for (size_t i = 0; i < c->n_traits; i++) {
+        struct bytes name = segment_name(c->traits[i].segment);
+        const char *kind = kind_in_schema(schema_version_schema(schema), name);
+        if (kind)
+            return error_set(
+                err, ERR_CONFLICT,
+                "the schema has %s named %.*s, like a computed trait: drop that first, "
+                "or choose another name",
+                kind, SHOWN(name));
+    }
+    return derive(c, &(struct change){.own = schema}, out, err);
+}
+
+enum error_code catalogue_take_rules(struct catalogue *c, uint32_t rules, struct catalogue **out,
+                                     struct error *err)
+{
+    enum error_code rc = rules_check(rules, "the command", err);
+    if (rc == ERR_OK)
+        rc = build(c, &(struct change){.own = c->schema}, out, err);
+    if (rc == ERR_OK)
+        (*out)->rules = rules;
+    return rc;
+}

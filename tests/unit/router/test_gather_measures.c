@@ -1,0 +1,271 @@
+/* Queries with measures and computed traits: the catalogue that they need, rules and permissions.
+ */
+#include "proto/grant_rig.h"
+
+#include <count/gather.h>
+
+enum { NOW = 1800000000 };
+
+/* What the router has, and what shard 0 has. */
+static struct catalogue *cached, *newest;
+static const char *key;
+
+static struct outcome {
+    enum error_code code;
+    char text[240], names[100], cursor[100];
+    unsigned fetches;
+    uint64_t catalogue; /* of the last query command, like the next */
+    int64_t now;
+} got;
+
+static void adopt(enum error_code rc, struct catalogue **next)
+{
+    assert_int_equal(rc, ERR_OK);
+    catalogue_drop(newest);
+    newest = *next;
+}
+
+static void define(bool is_trait, const char *name, const char *text)
+{
+    struct catalogue *next;
+    adopt((is_trait ? catalogue_define_trait : catalogue_define)(newest, B(name), B(text),
+                                                                 &config->schema, &next, &err),
+          &next);
+}
+
+static void switch_rules(uint32_t rules)
+{
+    struct catalogue *next;
+    adopt(catalogue_take_rules(newest, rules, &next, &err), &next);
+}
+
+static void refresh_cache(void)
+{
+    catalogue_drop(cached);
+    cached = catalogue_keep(newest);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    key = "";
+    newest = catalogue_new();
+    switch_rules(RULES_MEASURES - 1);
+    cached = catalogue_keep(newest);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    catalogue_drop(cached);
+    catalogue_drop(newest);
+    return 0;
+}
+
+static struct reply answer_to(const struct command *c, struct buf *whole)
+{
+    if (c->type == COMMAND_SEGMENTS) {
+        got.fetches++;
+        buf_reset(whole);
+        catalogue_encode(newest, whole);
+        return (struct reply){
+            .status = REPLY_OK, .catalogue = newest->version, .content = buf_bytes(whole)};
+    }
+    assert_true(command_is_query(c->type));
+    if (c->catalogue && c->catalogue != newest->version)
+        return (struct reply){.status = REPLY_STALE, .catalogue = newest->version};
+    got.catalogue = c->catalogue;
+    got.now = c->now;
+    return (struct reply){.status = REPLY_OK, .n_rows = c->type == COMMAND_ROWS, .cursor = 1};
+}
+
+static void put_text(char *to, size_t size, struct bytes text)
+{
+    size_t len = strlen(to);
+    (void)snprintf(to + len, size - len, "%.*s", (int)text.len,
+                   text.len ? (const char *)text.data : "");
+}
+
+static enum error_code ask(struct request q)
+{
+    struct gather_start start = {.request = &q,
+                                 .grant = grant_of(key),
+                                 .schema = &config->schema,
+                                 .catalogue = cached,
+                                 .n_shards = 1,
+                                 .now = NOW,
+                                 .deadline_ms = 9000};
+    struct gather_effects fx = {0};
+    struct buf whole = {0};
+    struct gather *g = gather_new(&start, 1, &fx);
+    got = (struct outcome){0};
+    while (fx.items[fx.n - 1].kind == GATHER_SEND) {
+        struct gather_effect e = fx.items[fx.n - 1];
+        struct reply reply = answer_to(e.command, &whole);
+        gather_reply(g, 0, e.call, &reply, 1, &fx);
+    }
+    const struct response *a = fx.items[fx.n - 1].answer;
+    got.code = a->code;
+    put_text(got.text, sizeof got.text, a->text);
+    put_text(got.cursor, sizeof got.cursor, a->cursor);
+    for (size_t i = 0; i < a->n_segments; i++) {
+        put_text(got.names, sizeof got.names, a->segments[i].name);
+        put_text(got.names, sizeof got.names, B(":"));
+        put_text(got.names, sizeof got.names, a->segments[i].type);
+        put_text(got.names, sizeof got.names, B(" "));
+    }
+    gather_free(g);
+    gather_effects_free(&fx);
+    buf_free(&whole);
+    return got.code;
+}
+
+static enum error_code count(const char *expr)
+{
+    return ask((struct request){.type = REQUEST_COUNT, .expr = B(expr)});
+}
+
+static enum error_code export_page(const char *field, const char *cursor)
+{
+    struct bytes fields[] = {B(field)};
+    return ask((struct request){.type = REQUEST_EXPORT,
+                                .expr = B("true"),
+                                .fields = fields,
+                                .n_fields = 1,
+                                .cursor = B(cursor)});
+}
+
+static enum error_code breakdown(const char *by)
+{
+    return ask((struct request){.type = REQUEST_BREAKDOWN, .expr = B("true"), .by = B(by)});
+}
+
+static void test_new_forms_wait_for_the_rules(void **state)
+{
+    (void)state;
+    assert_int_equal(count("points > 1"), ERR_OK);
+    assert_true(got.now == 0 && got.fetches == 0);
+    assert_int_equal(export_page("count(order, 30d)", ""), ERR_OK);
+    assert_int_equal(count("points > growth"), ERR_CONFLICT);
+    assert_int_equal(export_page("points * 2", ""), ERR_CONFLICT);
+    assert_int_equal(
+        ask((struct request){.type = REQUEST_TRAIT_DEFINE, .name = B("a"), .expr = B("1")}),
+        ERR_CONFLICT);
+    switch_rules(RULES_MEASURES);
+    assert_int_equal(count("points > growth"), ERR_OK);
+    assert_true(got.now == NOW && got.fetches == 1);
+    refresh_cache();
+    assert_int_equal(count("points > growth"), ERR_OK);
+    assert_true(got.fetches == 0 && got.catalogue == 0);
+}
+
+static void test_a_stale_router_finds_new_definitions(void **state)
+{
+    (void)state;
+    switch_rules(RULES_MEASURES);
+    refresh_cache();
+    assert_int_equal(count("net > 1"), ERR_UNKNOWN_NAME);
+    assert_int_equal(got.fetches, 1);
+    define(true, "net", "city");
+    assert_int_equal(count("net = x"), ERR_OK);
+    assert_int_equal(got.catalogue, newest->version);
+    assert_int_equal(export_page("net", ""), ERR_OK);
+    assert_int_equal(got.catalogue, newest->version);
+    assert_int_equal(breakdown("net"), ERR_INVALID);
+    assert_non_null(strstr(got.text, "report"));
+    refresh_cache();
+    define(true, "net", "points");
+    assert_int_equal(count("net > 1"), ERR_OK);
+    assert_int_equal(count("net = x"), ERR_UNKNOWN_NAME);
+    assert_int_equal(count("city = net"), ERR_OK);
+    assert_true(got.fetches == 0 && got.catalogue == 0);
+}
+
+static void test_an_export_keeps_one_meaning_of_a_field(void **state)
+{
+    char cursor[sizeof got.cursor];
+    (void)state;
+    switch_rules(RULES_MEASURES);
+    define(true, "net", "points");
+    assert_int_equal(export_page("net + 1", ""), ERR_OK);
+    memcpy(cursor, got.cursor, sizeof cursor);
+    define(true, "other", "growth");
+    assert_int_equal(export_page("net + 1", cursor), ERR_OK);
+    define(true, "net", "growth");
+    assert_int_equal(export_page("net + 1", cursor), ERR_INVALID);
+}
+
+static void test_each_measure_needs_its_field(void **state)
+{
+    static const char *const MEASURES[][2] = {
+        {"view", "count(view, 3d)"},
+        {"view", "top(view.category, 3d)"},
+        {"view", "1 + days(view, 3d) at 5d ago"},
+        {"birth", "anniversary(birth)"},
+        {"score", "coalesce(2, score)"},
+        {"level", "case bucket(\"a\") < 5: level"},
+        {"phone", "case has(phone): 1, else 0"},
+        {"tags", "case today > 2026-01-01: tag(a)"},
+        {"points", "5 between 1 and points"},
+    };
+    char terms[40];
+    (void)state;
+    switch_rules(RULES_MEASURES);
+    key = terms;
+    for (size_t i = 0; i < sizeof MEASURES / sizeof *MEASURES; i++) {
+        (void)snprintf(terms, sizeof terms, "fields=%s", MEASURES[i][0]);
+        if (export_page(MEASURES[i][1], "") != ERR_OK)
+            fail_msg("%s: %s", MEASURES[i][1], got.text);
+        (void)snprintf(terms, sizeof terms, "mask=%s", MEASURES[i][0]);
+        assert_int_equal(export_page(MEASURES[i][1], ""), ERR_DENIED);
+    }
+}
+
+static void test_permissions_hold_through_definitions(void **state)
+{
+    static const char *const HIDDEN[] = {
+        "net > 1",      "tier = gold",   "tier = golt",    "tier > 1",
+        "exists(tier)", "segment(rich)", "growth < bonus", "(case segment(rich): 1, else 0) = 1"};
+    (void)state;
+    switch_rules(RULES_MEASURES);
+    define(true, "net", "points + 1");
+    define(true, "tier", "case net > 5: gold, else none");
+    define(false, "rich", "tier = gold");
+    define(true, "bonus", "case segment(rich): 2, else 1");
+    define(true, "half", "growth / 2");
+    assert_int_equal(ask((struct request){.type = REQUEST_TRAITS}), ERR_OK);
+    assert_string_equal(got.names, "bonus:integer half:number net:integer tier:text ");
+    key = "mask=points";
+    for (size_t i = 0; i < sizeof HIDDEN / sizeof *HIDDEN; i++) {
+        assert_int_equal(count(HIDDEN[i]), ERR_DENIED);
+        assert_null(strstr(got.text, "gold"));
+    }
+    assert_int_equal(count("tiar = gold"), ERR_UNKNOWN_NAME);
+    assert_null(strstr(got.text, "tier"));
+    assert_int_equal(export_page("tier", ""), ERR_DENIED);
+    assert_int_equal(breakdown("tier"), ERR_DENIED);
+    assert_int_equal(count("half > 1"), ERR_OK);
+    assert_int_equal(ask((struct request){.type = REQUEST_TRAITS}), ERR_OK);
+    assert_string_equal(got.names, "half:number ");
+    assert_int_equal(ask((struct request){.type = REQUEST_TRAITS, .name = B("net")}),
+                     ERR_NOT_FOUND);
+    assert_int_equal(ask((struct request){.type = REQUEST_SEGMENTS}), ERR_OK);
+    assert_string_equal(got.names, "");
+    refresh_cache();
+    define(true, "half", "points / 2");
+    assert_int_equal(count("half > 1"), ERR_DENIED);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(test_new_forms_wait_for_the_rules),
+        TEST(test_a_stale_router_finds_new_definitions),
+        TEST(test_an_export_keeps_one_meaning_of_a_field),
+        TEST(test_each_measure_needs_its_field),
+        TEST(test_permissions_hold_through_definitions),
+    };
+    return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);
+}

@@ -1,0 +1,65 @@
+/* trait: the computed traits of the cluster. */
+#include "commands.h"
+#include "definitions.h"
+#include "show.h"
+
+#include <stdio.h>
+
+static int define(struct session *s, const struct options *o)
+{
+    return definitions_change(o, "defined", segments_emit_change,
+                              oneid_trait_define(s->client, o->args[1], o->args[2], 0));
+}
+
+static int drop(struct session *s, const struct options *o)
+{
+    return definitions_change(o, "dropped", segments_emit_change,
+                              oneid_trait_drop(s->client, o->args[1], 0));
+}
+
+static void show_table(const struct oneid_computed_traits *all)
+{
+    size_t widest = 0;
+    for (size_t i = 0; i < all->n_traits; i++) {
+        size_t width = show_text_width(all->traits[i]->name);
+        widest = width > widest ? width : widest;
+    }
+    for (size_t i = 0; i < all->n_traits; i++) {
+        const struct oneid_computed_trait *t = all->traits[i];
+        show_text(stdout, t->name);
+        (void)printf("%*s  %-7s  ", (int)(widest - show_text_width(t->name)), "",
+                     t->type[0] ? t->type : "-");
+        show_text(stdout, t->measure);
+        (void)printf("%s\n", t->type[0] ? "" : "  (does not fit the schema)");
+    }
+}
+
+/* Shows the trait that the argument names, or lists all. */
+static int show(struct session *s, const struct options *o)
+{
+    const char *name = o->n_args > 1 ? o->args[1] : NULL;
+    struct oneid_result *r = session_wait(oneid_computed_traits(s->client, name, 0));
+    const struct oneid_computed_traits *all = oneid_result_computed_traits(r);
+    if (all && o->json) {
+        struct emit e;
+        emit_init(&e, stdout);
+        segments_emit_traits(&e, all);
+    } else if (all && name && *name && all->n_traits > 0) {
+        show_text(stdout, all->traits[0]->measure);
+        (void)printf("\n");
+    } else if (all) {
+        show_table(all);
+    }
+    int rc = result_check(r);
+    oneid_result_free(r);
+    return rc;
+}
+
+int run_trait(const struct options *o)
+{
+    static const struct definitions_verb VERBS[] = {
+        {"define", 2, 2, define}, {"show", 1, 1, show}, {"list", 0, 0, show},
+        {"drop", 1, 1, drop},     {NULL, 0, 0, NULL},
+    };
+    return definitions_run(o, VERBS, "define, show, list or drop");
+}

@@ -1,0 +1,25 @@
+/* Shared by `segment` and `trait`, the two commands for the definitions in the catalogue. */
+#ifndef CTL_DEFINITIONS_H
+#define CTL_DEFINITIONS_H
+
+#include "session.h"
+
+#include <formats/segments.h>
+
+struct definitions_verb {
+    const char *name;   /* NULL ends a table */
+    size_t least, most; /* number of arguments */
+    int (*run)(struct session *s, const struct options *o);
+};
+
+/* Runs the verb that the first argument names. `expected` lists them all. Returns the exit status.
+ */
+int definitions_run(const struct options *o, const struct definitions_verb *verbs,
+                    const char *expected);
+
+/* Waits for a define or a drop, and reports it with the shards that are still pending. */
+int definitions_change(const struct options *o, const char *done,
+                       void (*emit)(struct emit *e, const struct oneid_catalogue *c),
+                       struct oneid_call *call);
+
+#endif
