@@ -1,24 +1,13 @@
+#include "compile_internal.h"
 #include "estimate.h"
 #include "expiry.h"
-#include "program_internal.h"
 #include "refill.h"
 
 #include <stdlib.h>
 
 enum { COMPILE_NODES_MAX = 1 << 17, COMPILE_DEPTH_MAX = 1000 };
 
-struct compiler {
-    const struct core *core;
-    const struct index_query *query;
-    struct arena *arena;
-    struct error *err;
-    uint32_t nodes, depth;
-    uint32_t next_id;
-};
-
-static enum error_code compile(struct compiler *k, const struct expr *e, struct node **out);
-
-static enum error_code nomem(struct compiler *k)
+enum error_code compiler_nomem(struct compiler *k)
 {
     return error_set(k->err, ERR_NOMEM, "no memory left for the query");
 }
@@ -28,7 +17,7 @@ static uint64_t population(const struct compiler *k)
     return k->core->ids.n_live;
 }
 
-static struct node *node_new(struct compiler *k, enum node_kind kind)
+struct node *compile_node(struct compiler *k, enum node_kind kind)
 {
     struct node *n = arena_zalloc(k->arena, sizeof *n);
     if (n) {
@@ -40,9 +29,9 @@ static struct node *node_new(struct compiler *k, enum node_kind kind)
 
 static enum error_code make_const(struct compiler *k, bool truth, struct node **out)
 {
-    struct node *n = node_new(k, NODE_CONST);
+    struct node *n = compile_node(k, NODE_CONST);
     if (!n)
-        return nomem(k);
+        return compiler_nomem(k);
     n->truth = truth;
     n->estimate = truth ? population(k) : 0;
     *out = n;
@@ -51,10 +40,10 @@ static enum error_code make_const(struct compiler *k, bool truth, struct node **
 
 static enum error_code make_not(struct compiler *k, struct node *child, struct node **out)
 {
-    struct node *n = node_new(k, NODE_NOT);
+    struct node *n = compile_node(k, NODE_NOT);
     struct node **children = arena_alloc(k->arena, sizeof *children);
     if (!n || !children)
-        return nomem(k);
+        return compiler_nomem(k);
     children[0] = child;
     n->children = children;
     n->n_children = 1;
@@ -70,6 +59,8 @@ static int compare_nodes(const void *a, const void *b)
     const struct node *x = *(struct node *const *)a, *y = *(struct node *const *)b;
     if (x->cost != y->cost)
         return x->cost < y->cost ? -1 : 1;
+    if ((x->kind == NODE_MEASURE) != (y->kind == NODE_MEASURE))
+        return x->kind == NODE_MEASURE ? 1 : -1;
     if (x->estimate != y->estimate)
         return x->estimate < y->estimate ? -1 : 1;
     return x->id < y->id ? -1 : x->id > y->id;
@@ -79,9 +70,9 @@ static int compare_nodes(const void *a, const void *b)
 static enum error_code make_group(struct compiler *k, enum node_kind kind, struct node **children,
                                   size_t n_children, struct node **out)
 {
-    struct node *n = node_new(k, kind);
+    struct node *n = compile_node(k, kind);
     if (!n)
-        return nomem(k);
+        return compiler_nomem(k);
     bool is_and = kind == NODE_AND;
     n->children = children;
     n->n_children = n_children;
@@ -109,7 +100,7 @@ static enum error_code make_pair(struct compiler *k, struct node *a, struct node
 {
     struct node **children = arena_alloc(k->arena, 2 * sizeof(struct node *));
     if (!children)
-        return nomem(k);
+        return compiler_nomem(k);
     children[0] = a;
     children[1] = b;
     return make_group(k, NODE_AND, children, 2, out);
@@ -120,9 +111,9 @@ static enum error_code make_sets(struct compiler *k, const struct set **sets, si
 {
     if (n == 0)
         return make_const(k, false, out);
-    struct node *node = node_new(k, n == 1 ? NODE_SET : NODE_UNION);
+    struct node *node = compile_node(k, n == 1 ? NODE_SET : NODE_UNION);
     if (!node)
-        return nomem(k);
+        return compiler_nomem(k);
     node->sets = sets;
     node->n_sets = n;
     node->regs = n == 1 ? 0 : 1;
@@ -139,7 +130,7 @@ static enum error_code make_set(struct compiler *k, const struct set *s, struct 
         return make_const(k, false, out);
     const struct set **sets = arena_alloc(k->arena, sizeof(struct set *));
     if (!sets)
-        return nomem(k);
+        return compiler_nomem(k);
     sets[0] = s;
     return make_sets(k, sets, 1, out);
 }
@@ -156,7 +147,7 @@ static enum error_code make_texts(struct compiler *k, const struct dict *d,
 {
     const struct set **sets = arena_alloc(k->arena, (2 * n_texts + 1) * sizeof(struct set *));
     if (!sets)
-        return nomem(k);
+        return compiler_nomem(k);
     size_t n = 0;
     for (size_t i = 0; i < n_texts; i++) {
         uint32_t ids[2] = {are_labels ? DICT_NONE : dict_find(d, texts[i])};
@@ -170,9 +161,9 @@ static enum error_code make_texts(struct compiler *k, const struct dict *d,
 static enum error_code make_exists(struct compiler *k, const struct column *column,
                                    struct node **out)
 {
-    struct node *n = node_new(k, NODE_EXISTS);
+    struct node *n = compile_node(k, NODE_EXISTS);
     if (!n)
-        return nomem(k);
+        return compiler_nomem(k);
     n->column = column;
     n->estimate = column->n;
     *out = n;
@@ -184,12 +175,12 @@ static bool in_range(int64_t v, int64_t lo, int64_t hi, bool negate)
     return (lo <= v && v <= hi) != negate;
 }
 
-static enum error_code make_range(struct compiler *k, const struct column *column, int64_t lo,
-                                  int64_t hi, bool negate, bool absent, struct node **out)
+enum error_code compile_column_range(struct compiler *k, const struct column *column, int64_t lo,
+                                     int64_t hi, bool negate, bool absent, struct node **out)
 {
-    struct node *n = node_new(k, NODE_RANGE);
+    struct node *n = compile_node(k, NODE_RANGE);
     if (!n)
-        return nomem(k);
+        return compiler_nomem(k);
     n->column = column;
     n->cost = COST_COLUMN;
     n->regs = 1;
@@ -220,8 +211,7 @@ static int64_t level_threshold(const struct schema *s, size_t i)
     return v;
 }
 
-/* Level `i`; i == n_levels means below the first level. */
-static enum error_code make_level(struct compiler *k, size_t i, struct node **out)
+enum error_code compile_level(struct compiler *k, size_t i, struct node **out)
 {
     const struct schema *s = k->core->schema;
     const struct trait_index *t = core_trait(k->core, s->level_by->id);
@@ -238,7 +228,7 @@ static enum error_code make_level(struct compiler *k, size_t i, struct node **ou
         hi--;
     }
     bool absent = t->schema->type == TRAIT_COUNTER ? in_range(0, lo, hi, false) : none;
-    return make_range(k, &t->column, lo, hi, false, absent, out);
+    return compile_column_range(k, &t->column, lo, hi, false, absent, out);
 }
 
 static enum error_code find_level(struct compiler *k, struct bytes name, size_t *out)
@@ -260,12 +250,12 @@ static enum error_code compile_levels(struct compiler *k, const struct expr *e, 
         return unknown(k, "level");
     struct node **children = arena_alloc(k->arena, (e->n_values + 1) * sizeof(struct node *));
     if (!children)
-        return nomem(k);
+        return compiler_nomem(k);
     for (size_t i = 0; i < e->n_values; i++) {
         size_t level = 0;
         enum error_code code = find_level(k, e->values[i], &level);
         if (code == ERR_OK)
-            code = make_level(k, level, &children[i]);
+            code = compile_level(k, level, &children[i]);
         if (code != ERR_OK)
             return code;
     }
@@ -278,17 +268,13 @@ static enum error_code compile_levels(struct compiler *k, const struct expr *e, 
     return make_not(k, any, out);
 }
 
-static enum error_code compile_values(struct compiler *k, const struct expr *e, struct node **out)
+enum error_code compile_texts(struct compiler *k, const struct trait_index *t,
+                              const struct bytes *texts, size_t n, bool are_labels, bool negate,
+                              struct node **out)
 {
-    if (!e->trait)
-        return compile_levels(k, e, out);
-    const struct trait_index *t = core_trait(k->core, e->trait->id);
-    if (!t || !trait_is_text(t->schema->type))
-        return unknown(k, "trait");
     struct node *any = NULL, *others = NULL, *exists = NULL;
-    enum error_code code =
-        make_texts(k, &t->dict, e->values, e->n_values, t->schema->type != TRAIT_STRING, &any);
-    if (code != ERR_OK || !e->negate) {
+    enum error_code code = make_texts(k, &t->dict, texts, n, are_labels, &any);
+    if (code != ERR_OK || !negate) {
         *out = any;
         return code;
     }
@@ -296,6 +282,17 @@ static enum error_code compile_values(struct compiler *k, const struct expr *e, 
     if (code == ERR_OK)
         code = make_exists(k, &t->column, &exists);
     return code == ERR_OK ? make_pair(k, exists, others, out) : code;
+}
+
+static enum error_code compile_values(struct compiler *k, const struct expr *e, struct node **out)
+{
+    if (!e->trait)
+        return compile_levels(k, e, out);
+    const struct trait_index *t = core_trait(k->core, e->trait->id);
+    if (!t || !trait_is_text(t->schema->type))
+        return unknown(k, "trait");
+    return compile_texts(k, t, e->values, e->n_values, t->schema->type != TRAIT_STRING, e->negate,
+                         out);
 }
 
 static enum error_code compile_channel(struct compiler *k, const struct expr *e, struct node **out)
@@ -306,9 +303,9 @@ static enum error_code compile_channel(struct compiler *k, const struct expr *e,
     uint32_t id = dict_find(&c->channels, e->name);
     if (id == DICT_NONE || id >= c->n_seen)
         return make_const(k, false, out);
-    struct node *n = node_new(k, NODE_SEEN);
+    struct node *n = compile_node(k, NODE_SEEN);
     if (!n)
-        return nomem(k);
+        return compiler_nomem(k);
     n->seen = &c->seen[id];
     n->day_from = (int64_t)k->query->today - e->window_days + 1;
     n->cost = COST_COLUMN;
@@ -324,7 +321,7 @@ static enum error_code compile_range(struct compiler *k, const struct expr *e, s
     if (!t || trait_is_text(t->schema->type))
         return unknown(k, "trait");
     bool absent = t->schema->type == TRAIT_COUNTER && in_range(0, e->lo, e->hi, e->negate);
-    return make_range(k, &t->column, e->lo, e->hi, e->negate, absent, out);
+    return compile_column_range(k, &t->column, e->lo, e->hi, e->negate, absent, out);
 }
 
 static enum error_code compile_day(struct compiler *k, const struct expr *e, struct node **out)
@@ -337,8 +334,8 @@ static enum error_code compile_day(struct compiler *k, const struct expr *e, str
         lo = int64_add_saturating(lo, k->query->today);
     if (e->relative && hi != INT64_MIN && hi != INT64_MAX)
         hi = int64_add_saturating(hi, k->query->today);
-    return make_range(k, e->kind == EXPR_FIRST ? &x->first : &x->last, lo, hi, e->negate, false,
-                      out);
+    return compile_column_range(k, e->kind == EXPR_FIRST ? &x->first : &x->last, lo, hi, e->negate,
+                                false, out);
 }
 
 static enum error_code compile_wheres(struct compiler *k, const struct expr *e, struct node *n)
@@ -346,17 +343,17 @@ static enum error_code compile_wheres(struct compiler *k, const struct expr *e, 
     enum error_code code = e->n_wheres ? filter_new(n->metric, e, k->arena, &n->filter) : ERR_OK;
     if (code == ERR_UNKNOWN_NAME)
         return unknown(k, "field");
-    return code == ERR_OK ? code : nomem(k);
+    return code == ERR_OK ? code : compiler_nomem(k);
 }
 
-static enum error_code compile_metric(struct compiler *k, const struct expr *e, struct node **out)
+enum error_code compile_metric(struct compiler *k, const struct expr *e, struct node **out)
 {
     const struct event_index *x = e->event ? core_event(k->core, e->event->id) : NULL;
     if (!x)
         return unknown(k, "event");
-    struct node *n = node_new(k, NODE_METRIC);
+    struct node *n = compile_node(k, NODE_METRIC);
     if (!n)
-        return nomem(k);
+        return compiler_nomem(k);
     n->cost = COST_METRIC;
     n->metric = &x->metric;
     n->sum = -1;
@@ -391,9 +388,9 @@ static enum error_code compile_expiring(struct compiler *k, const struct expr *e
     const struct trait_index *t = e->trait ? core_trait(k->core, e->trait->id) : NULL;
     if (!t)
         return unknown(k, "trait");
-    struct node *n = node_new(k, NODE_METRIC);
+    struct node *n = compile_node(k, NODE_METRIC);
     if (!n)
-        return nomem(k);
+        return compiler_nomem(k);
     n->cost = COST_METRIC;
     n->metric = &t->lots;
     n->estimate = population(k) / 2;
@@ -419,10 +416,10 @@ static enum error_code unite_sets(struct compiler *k, struct node **children, si
         return ERR_OK;
     const struct set **sets = arena_alloc(k->arena, n_sets * sizeof(struct set *));
     if (!sets)
-        return nomem(k);
+        return compiler_nomem(k);
     struct node **united = arena_alloc(k->arena, n_terms * sizeof(struct node *));
     if (!united)
-        return nomem(k);
+        return compiler_nomem(k);
     n_sets = n_terms = 0;
     for (size_t i = 0; i < *n; i++) {
         struct node *c = children[i];
@@ -453,11 +450,11 @@ static enum error_code join_pair(struct compiler *k, struct node *a, struct node
                                  struct node **out)
 {
     enum error_code code =
-        make_range(k, a->column, a->lo > b->lo ? a->lo : b->lo, a->hi < b->hi ? a->hi : b->hi,
-                   false, a->absent && b->absent, out);
+        compile_column_range(k, a->column, a->lo > b->lo ? a->lo : b->lo,
+                             a->hi < b->hi ? a->hi : b->hi, false, a->absent && b->absent, out);
     struct node **both = arena_alloc(k->arena, 2 * sizeof(struct node *));
     if (code != ERR_OK || !both)
-        return nomem(k);
+        return compiler_nomem(k);
     both[0] = a;
     both[1] = b;
     (*out)->children = both;
@@ -489,9 +486,9 @@ static enum error_code compile_group(struct compiler *k, const struct expr *e, s
 {
     struct node **children = arena_alloc(k->arena, (e->n_children + 1) * sizeof(struct node *));
     if (!children)
-        return nomem(k);
+        return compiler_nomem(k);
     for (size_t i = 0; i < e->n_children; i++) {
-        enum error_code code = compile(k, e->children[i], &children[i]);
+        enum error_code code = compile_condition(k, e->children[i], &children[i]);
         if (code != ERR_OK)
             return code;
     }
@@ -510,7 +507,7 @@ static enum error_code compile_group(struct compiler *k, const struct expr *e, s
 static enum error_code compile_not(struct compiler *k, const struct expr *e, struct node **out)
 {
     struct node *child = NULL;
-    enum error_code code = compile(k, e->children[0], &child);
+    enum error_code code = compile_condition(k, e->children[0], &child);
     return code == ERR_OK ? make_not(k, child, out) : code;
 }
 
@@ -520,7 +517,7 @@ static enum error_code compile_segment(struct compiler *k, const struct expr *e,
         k->query->segment ? k->query->segment(k->query->segment_ctx, e->name) : NULL;
     if (!inner)
         return error_set(k->err, ERR_UNKNOWN_NAME, "column %u: no such saved segment", e->column);
-    return compile(k, inner, out);
+    return compile_condition(k, inner, out);
 }
 
 static enum error_code compile_term(struct compiler *k, const struct expr *e, struct node **out)
@@ -530,6 +527,8 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     if (refill_check(k->core, is_level ? k->core->schema->level_by : e->trait, e->event, k->err) !=
         ERR_OK)
         return ERR_BUSY;
+    if (e->event && moment_is_past(&k->moment))
+        return compile_as_comparison(k, e, out);
     switch (e->kind) {
     case EXPR_AND:
     case EXPR_OR:
@@ -562,22 +561,30 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     case EXPR_LAST:
         return compile_day(k, e, out);
     case EXPR_COMPARE:
-        break;
+        return compile_comparison(k, e, out);
     }
     return error_set(k->err, ERR_INTERNAL, "an expression of an unknown kind");
 }
 
 /* Saved segments may refer to each other. The depth limit stops cycles; the node limit stops
  * exponential growth. */
-static enum error_code compile(struct compiler *k, const struct expr *e, struct node **out)
+enum error_code compiler_descend(struct compiler *k)
 {
     if (k->depth >= COMPILE_DEPTH_MAX)
         return error_set(k->err, ERR_TOO_LARGE,
-                         "saved segments are nested too deeply or form a cycle");
+                         "saved segments or measures are nested too deeply, or form a cycle");
     if (++k->nodes > COMPILE_NODES_MAX)
         return error_set(k->err, ERR_TOO_LARGE, "too many terms after expanding saved segments");
     k->depth++;
-    enum error_code code = compile_term(k, e, out);
+    return ERR_OK;
+}
+
+enum error_code compile_condition(struct compiler *k, const struct expr *e, struct node **out)
+{
+    enum error_code code = compiler_descend(k);
+    if (code != ERR_OK)
+        return code;
+    code = compile_term(k, e, out);
     k->depth--;
     bool is_term =
         e->kind != EXPR_AND && e->kind != EXPR_OR && e->kind != EXPR_NOT && e->kind != EXPR_SEGMENT;
@@ -586,11 +593,19 @@ static enum error_code compile(struct compiler *k, const struct expr *e, struct 
     return code;
 }
 
+struct compiler compiler_of(const struct core *c, const struct index_query *q, struct arena *arena,
+                            struct error *err)
+{
+    return (struct compiler){
+        .core = c, .query = q, .moment = moment_of(q->today, q->now), .arena = arena, .err = err};
+}
+
 enum error_code program_compile(const struct core *c, const struct index_query *q,
                                 struct arena *arena, struct node **out, struct error *err)
 {
-    struct compiler k = {.core = c, .query = q, .arena = arena, .err = err};
-    return compile(&k, q->expr, out);
+    struct compiler k = compiler_of(c, q, arena, err);
+    enum error_code code = compile_condition(&k, q->expr, out);
+    return code == ERR_OK ? compiler_check_cost(&k) : code;
 }
 
 uint32_t program_size(const struct node *root)

@@ -1,5 +1,5 @@
+#include "formula_scratch.h"
 #include "metric_totals.h"
-#include "program_internal.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,20 +24,14 @@ enum error_code run_init(struct run *r, const struct core *c, const struct index
     r->must_yield = q->must_yield;
     r->yield_ctx = q->yield_ctx;
     size_t n_regs = 1;
-    bool totals = false;
     for (size_t i = 0; i < n_roots; i++) {
         if (!roots[i])
             continue;
         n_regs = roots[i]->regs + 1 > n_regs ? roots[i]->regs + 1 : n_regs;
-        totals = totals || roots[i]->cost == COST_METRIC;
     }
     r->result = aligned_alloc(64, n_regs * sizeof(struct reg));
     r->regs = r->result ? r->result + 1 : NULL;
-    if (totals) {
-        r->totals = calloc(CHUNK_SIZE, sizeof *r->totals);
-        r->carries = calloc(CHUNK_SIZE, sizeof *r->carries);
-    }
-    if (!r->result || (totals && (!r->totals || !r->carries)))
+    if (!r->result)
         return error_set(err, ERR_NOMEM, "no memory left for the query");
     return ERR_OK;
 }
@@ -47,6 +41,7 @@ void run_close(struct run *r)
     free(r->result);
     free(r->totals);
     free(r->carries);
+    scratch_free(r->formulas);
     *r = (struct run){0};
 }
 
@@ -68,11 +63,12 @@ enum error_code run_check(struct run *r, struct error *err)
         return error_set(err, ERR_CANCELLED, "the query was cancelled");
     if (r->stopped == ERR_TIMEOUT)
         return error_set(err, ERR_TIMEOUT, "the query timed out");
+    if (r->stopped == ERR_NOMEM)
+        return error_set(err, ERR_NOMEM, "no memory left for the query");
     return ERR_OK;
 }
 
-/* Counts work done; true if evaluation must stop. */
-static inline bool is_stopped(struct run *r, uint32_t work)
+bool run_is_stopped(struct run *r, uint32_t work)
 {
     r->work += work;
     if (r->work > RUN_WORK_MAX)
@@ -409,7 +405,7 @@ static void total_days(struct run *r, const struct node *n, const struct metric_
     if (n->filter && !n->filter->table && !are_few)
         filter_expect(n->filter, rows_ahead(walk) * n->metric->n_chunks);
     for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
-        if (is_stopped(r, b->n))
+        if (run_is_stopped(r, b->n))
             return;
         r->rows_read += b->n;
         if (are_few || b->gone)
@@ -463,8 +459,21 @@ static void total_clear(struct run *r)
     r->has_overflow = false;
 }
 
+static bool has_totals(struct run *r)
+{
+    if (!r->totals)
+        r->totals = calloc(CHUNK_SIZE, sizeof *r->totals);
+    if (!r->carries)
+        r->carries = calloc(CHUNK_SIZE, sizeof *r->carries);
+    if (!r->totals || !r->carries)
+        r->stopped = ERR_NOMEM;
+    return r->totals && r->carries;
+}
+
 static bool eval_metric(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg)
 {
+    if (!has_totals(r))
+        return false;
     if (chunk < n->metric->n_chunks)
         total_days(r, n, &n->metric->chunks[chunk], reg);
     bool any = reg->is_list ? metric_keep_list(r, n, reg) : metric_keep_words(r, n, reg);
@@ -533,6 +542,8 @@ static bool eval_node(struct run *r, const struct node *n, uint32_t chunk, struc
     case NODE_SEEN:
         recency_since(n->seen, chunk, recency_day(n->day_from), r->kernels, scratch->words);
         return reg_and_words(reg, scratch->words, r->kernels);
+    case NODE_MEASURE:
+        return test_refine(r, n->test, chunk, reg, scratch);
     case NODE_AND:
         return eval_and(r, n, chunk, reg, scratch);
     case NODE_OR:
@@ -562,7 +573,7 @@ static void note(struct run *r, const struct node *n, uint64_t since, bool any)
 static bool eval(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
                  struct reg *scratch)
 {
-    if (is_stopped(r, CHUNK_WORDS))
+    if (run_is_stopped(r, CHUNK_WORDS))
         return false;
     if (!r->trace)
         return eval_node(r, n, chunk, reg, scratch);
@@ -570,6 +581,12 @@ static bool eval(struct run *r, const struct node *n, uint32_t chunk, struct reg
     bool any = eval_node(r, n, chunk, reg, scratch);
     note(r, n, since, any);
     return any;
+}
+
+bool run_refine(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
+                struct reg *scratch)
+{
+    return eval(r, n, chunk, reg, scratch);
 }
 
 static bool start_chunk(struct run *r, uint32_t chunk)

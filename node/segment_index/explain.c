@@ -24,6 +24,8 @@ static enum index_strategy strategy_of(const struct node *n)
         return INDEX_BY_EVENTS;
     case NODE_WINDOW:
         return INDEX_BY_WINDOW;
+    case NODE_MEASURE:
+        return n->cost == COST_METRIC ? INDEX_BY_EVENTS : INDEX_BY_COLUMN;
     case NODE_AND:
     case NODE_OR:
     case NODE_NOT: /* may be one expanded term: levels, or excluded values */

@@ -4,6 +4,7 @@
 #include "watch.h"
 
 #include <base/hash.h>
+#include <segment/measure.h>
 
 enum facet_kind { FACET_TAG = 1, FACET_CHANNEL, FACET_NAMESPACE, FACET_TRAIT, FACET_EVENT };
 enum { FACET_BITS = 63 };
@@ -87,27 +88,83 @@ static uint64_t facets_of_term(const struct expr *e, const struct schema *s)
     case EXPR_NOT:
     case EXPR_CONST:
     case EXPR_SEGMENT:
-        return 0;
     case EXPR_COMPARE:
-        break;
+        return 0;
     }
     return UINT64_MAX;
 }
 
+/* All that the terms and measures of a tree depend on. */
+struct needs {
+    const struct schema *schema; /* NULL: the facets are not wanted */
+    uint64_t facets;
+    bool day, minute;
+};
+
+static bool note_term(void *ctx, const struct expr *e)
+{
+    struct needs *n = ctx;
+    n->facets |= n->schema ? facets_of_term(e, n->schema) : 0;
+    n->day |= e->kind == EXPR_COUNT || e->kind == EXPR_SUM || e->kind == EXPR_EXPIRING ||
+              e->relative || e->window_days > 0;
+    return true;
+}
+
+static bool note_measure(void *ctx, const struct measure *m)
+{
+    struct needs *n = ctx;
+    const struct schema_trait *trait = m->kind == MEASURE_TRAIT ? m->trait : NULL;
+    if (m->kind == MEASURE_LEVEL && n->schema)
+        trait = n->schema->level_by;
+    if (m->kind == MEASURE_EXPIRING)
+        trait = m->condition->trait;
+    n->facets |= trait ? facet_of_name(FACET_TRAIT, trait->id) : 0;
+    if (m->kind == MEASURE_EVENTS) {
+        n->facets |= facet_of_name(FACET_EVENT, m->events.event->id);
+        n->day |= m->events.period.kind != PERIOD_EVER;
+        n->minute |= m->events.period.kind == PERIOD_SECONDS;
+    }
+    n->day |= m->kind == MEASURE_TODAY || m->kind == MEASURE_AT || m->kind == MEASURE_EXPIRING ||
+              m->kind == MEASURE_ANNIVERSARY || m->kind == MEASURE_AGE || m->kind == MEASURE_NOW;
+    n->minute |= m->kind == MEASURE_NOW;
+    return true;
+}
+
+/* One of `e` and `m` is NULL. */
+static struct needs needs_of(const struct expr *e, const struct measure *m, const struct schema *s)
+{
+    struct needs n = {.schema = s, .facets = FACET_LIFE};
+    const struct measure_walk walk = {note_term, note_measure, &n, .enters_computed = true};
+    (void)(e ? expr_walk(e, &walk) : measure_walk(m, &walk));
+    return n;
+}
+
 uint64_t facets_of_expr(const struct expr *e, const struct schema *s)
 {
-    uint64_t facets = FACET_LIFE | facets_of_term(e, s);
-    for (size_t i = 0; i < e->n_children; i++)
-        facets |= facets_of_expr(e->children[i], s);
-    return facets;
+    return needs_of(e, NULL, s).facets;
+}
+
+uint64_t facets_of_measure(const struct measure *m, const struct schema *s)
+{
+    return needs_of(NULL, m, s).facets;
 }
 
 bool expr_is_timed(const struct expr *e)
 {
-    if (e->kind == EXPR_COUNT || e->kind == EXPR_SUM || e->relative || e->window_days > 0)
-        return true;
-    for (size_t i = 0; i < e->n_children; i++)
-        if (expr_is_timed(e->children[i]))
-            return true;
-    return e->kind == EXPR_EXPIRING;
+    return needs_of(e, NULL, NULL).day;
+}
+
+bool measure_is_timed(const struct measure *m)
+{
+    return needs_of(NULL, m, NULL).day;
+}
+
+bool expr_reads_minute(const struct expr *e)
+{
+    return needs_of(e, NULL, NULL).minute;
+}
+
+bool measure_reads_minute(const struct measure *m)
+{
+    return needs_of(NULL, m, NULL).minute;
 }

@@ -1,6 +1,6 @@
 /* A measure compiled for one query, for all that needs its values: reports, top lists, exports and
  * watches on fields. It lives in the query's arena, and is valid while the query is inside the
- * gate.
+ * gate. It remembers values, so the index must not change between its uses.
  *
  * A value is the number that value_shown gives, or the code of a text. Two codes may stand for the
  * same text, if they come from different traits or cases. */
@@ -16,7 +16,7 @@
 struct formulas;
 
 /* Uses the query's moment and saved segments. Errors as with program_compile; ERR_TOO_LARGE if they
- * would cost too much. */
+ * would cost too much, but only for a query that has a deadline or can be cancelled. */
 enum error_code formulas_compile(const struct core *c, const struct index_query *q,
                                  const struct measure *const *measures, size_t n,
                                  struct arena *arena, struct formulas **out, struct error *err);
@@ -25,9 +25,13 @@ enum node_cost formulas_cost(const struct formulas *f);
 
 /* Fills out[i] with measure i, for the positions in `among`; no other one is present. `r` is any
  * run of the same query, whose `result` stays. Afterwards, run_check tells whether it was stopped.
+ * Once `f` is gone, the run may only be closed.
  */
 void formulas_chunk(struct run *r, struct formulas *f, uint32_t chunk, const uint64_t *among,
                     struct values *const *out);
+/* The same for measure `i` alone. */
+void formulas_chunk_of(struct run *r, struct formulas *f, size_t i, uint32_t chunk,
+                       const uint64_t *among, struct values *out);
 /* Measure `i` of one member, who may be away. False: no value. */
 bool formulas_member(struct formulas *f, size_t i, uint32_t ordinal, int64_t *out,
                      uint64_t *rows_read);

@@ -1,5 +1,6 @@
 #include "match.h"
 
+#include "formula_internal.h"
 #include "metric_totals.h"
 
 #include <base/wide.h>
@@ -85,6 +86,8 @@ static bool matches(const struct node *n, uint32_t ordinal, uint64_t *rows_read)
         return in_range(n, window_get(n->window, ordinal));
     case NODE_SEEN:
         return recency_get(n->seen, ordinal) >= recency_day(n->day_from);
+    case NODE_MEASURE:
+        return test_matches(n->test, &(struct member){n->test->all, ordinal, rows_read, NULL});
     case NODE_NOT:
         return !matches(n->children[0], ordinal, rows_read);
     case NODE_AND:

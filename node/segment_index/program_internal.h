@@ -9,14 +9,15 @@
 #include "reg.h"
 
 enum node_kind {
-    NODE_CONST,  /* truth */
-    NODE_SET,    /* in `sets[0]` */
-    NODE_UNION,  /* in any of `sets` */
-    NODE_EXISTS, /* `column` has a value */
-    NODE_RANGE,  /* the column's value is in (negate: outside) lo..hi; absent ones: `absent` */
-    NODE_METRIC, /* likewise count or sum over days; absent rows count as 0 */
-    NODE_WINDOW, /* the same, from a registered window */
-    NODE_SEEN,   /* `seen` has day_from or a later day */
+    NODE_CONST,   /* truth */
+    NODE_SET,     /* in `sets[0]` */
+    NODE_UNION,   /* in any of `sets` */
+    NODE_EXISTS,  /* `column` has a value */
+    NODE_RANGE,   /* the column's value is in (negate: outside) lo..hi; absent ones: `absent` */
+    NODE_METRIC,  /* likewise count or sum over days; absent rows count as 0 */
+    NODE_WINDOW,  /* the same, from a registered window */
+    NODE_SEEN,    /* `seen` has day_from or a later day */
+    NODE_MEASURE, /* `test` holds */
     NODE_AND,
     NODE_OR,
     NODE_NOT,
@@ -24,6 +25,9 @@ enum node_kind {
 
 /* The cost of a node per chunk, by order of magnitude. */
 enum node_cost { COST_SET, COST_COLUMN, COST_METRIC };
+
+struct measure_test;
+struct formula_scratch;
 
 struct node {
     enum node_kind kind;
@@ -43,6 +47,7 @@ struct node {
     struct filter *filter; /* which rows count; NULL: all */
     const struct window *window;
     const struct recency *seen;
+    struct measure_test *test;
     const struct expr *source; /* the source term; NULL for an operator, or for combined terms,
                                   which are then its children */
     uint32_t id;               /* below the program's number of nodes */
@@ -70,7 +75,7 @@ struct run {
     const struct kernels *kernels;
     struct reg *result; /* of the last chunk */
     struct reg *regs;
-    int64_t *totals; /* per position; 0 between uses */
+    int64_t *totals; /* per position; 0 between uses; NULL before the first */
     /* Per position: overflows minus underflows of the total. Nonzero means that the sum is outside
      * 64 bits. Valid if `has_overflow`. */
     int32_t *carries;
@@ -81,10 +86,11 @@ struct run {
     const bool *cancelled;
     bool (*must_yield)(void *ctx);
     void *yield_ctx;
-    uint64_t rows_read;       /* of event metrics, in all */
-    uint32_t work;            /* since the last check; see RUN_WORK_MAX */
-    enum error_code stopped;  /* why evaluation stopped; the result is then undefined */
-    struct node_trace *trace; /* by node id; NULL: no tracing */
+    uint64_t rows_read;               /* of event metrics, in all */
+    uint32_t work;                    /* since the last check; see RUN_WORK_MAX */
+    enum error_code stopped;          /* why evaluation stopped; the result is then undefined */
+    struct formula_scratch *formulas; /* NULL before the first measure */
+    struct node_trace *trace;         /* by node id; NULL: no tracing */
 };
 
 /* Uses the query's deadline and cancellation, and skips NULL roots. ERR_NOMEM. run_close accepts a
@@ -92,7 +98,9 @@ struct run {
 enum error_code run_init(struct run *r, const struct core *c, const struct index_query *q,
                          struct node *const *roots, size_t n_roots, struct error *err);
 void run_close(struct run *r);
-/* ERR_OK, or ERR_TIMEOUT or ERR_CANCELLED if the query must stop. */
+/* Counts words and rows that were read; true if evaluation must stop. */
+bool run_is_stopped(struct run *r, uint32_t work);
+/* ERR_OK, or ERR_TIMEOUT, ERR_CANCELLED or ERR_NOMEM if the query must stop. */
 enum error_code run_check(struct run *r, struct error *err);
 /* The live members of a chunk that satisfy the program, in r->result; false: none. */
 bool run_chunk(struct run *r, const struct node *root, uint32_t chunk);
@@ -100,5 +108,8 @@ bool run_chunk(struct run *r, const struct node *root, uint32_t chunk);
 uint32_t run_count_chunk(struct run *r, const struct node *root, uint32_t chunk);
 /* Like run_chunk, for the positions in `among` alone. */
 bool run_chunk_among(struct run *r, const struct node *root, uint32_t chunk, const uint64_t *among);
+/* Keeps those of any candidates that satisfy the node; false: none. Uses n->regs of `scratch`. */
+bool run_refine(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
+                struct reg *scratch);
 
 #endif

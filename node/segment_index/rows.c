@@ -1,6 +1,6 @@
 /* A page of members with selected fields, for exports. The result is a copy, because the index must
  * not be read after the query leaves the gate. */
-#include "metric_totals.h"
+#include "formula.h"
 #include "page.h"
 #include "refill.h"
 
@@ -15,7 +15,7 @@ struct hit {
 struct rows {
     struct session s;
     struct page page;
-    int32_t today;
+    const struct index_query *query;
     uint32_t *by_ordinal; /* the page's rows, sorted by ordinal */
     struct arena *arena;
     struct index_rows *out;
@@ -250,73 +250,75 @@ static enum error_code fill_lists(struct rows *r, size_t field, const struct dic
     return ERR_OK;
 }
 
-/* --- measures of events --- */
+/* --- measures --- */
 
-static void total_block(const struct rows *r, const struct group *g, const struct node *n,
-                        const struct metric_block *b, wide_t *totals)
+/* The fields that are measures. They are evaluated together, chunk by chunk. */
+struct measured {
+    const struct measure **measures;
+    size_t *fields;
+    size_t n;
+    struct formulas *formulas;
+    struct values *values;
+};
+
+static bool put_values(struct rows *r, const struct measured *m, size_t i, size_t from, size_t to)
 {
-    for (uint32_t i = 0; i < b->n; i++) {
-        uint16_t low = metric_positions(b)[i];
-        if (!bit_get(g->words, low) || metric_is_gone(b, low) || !node_takes_row(n, b, i))
+    for (const uint32_t *row = r->by_ordinal + from; row < r->by_ordinal + to; row++) {
+        struct index_cell *cell = cell_of(r, *row, m->fields[i]);
+        uint32_t low = low_of(r->page.rows[*row].ordinal);
+        cell->present = bit_get(m->values->present, low);
+        if (!cell->present)
             continue;
-        totals[row_at(r, g, low)] +=
-            n->sum < 0 ? metric_count_at(b, i) : metric_sum_at(b, (uint32_t)n->sum, i);
+        if (m->measures[i]->type != AS_TEXT)
+            cell->number = m->values->at[low];
+        else if (!copy_text(r, formulas_text(m->formulas, i, m->values->at[low]), &cell->text))
+            return false;
     }
+    return true;
 }
 
-/* Reads the events of each chunk once for all rows of the page. */
-static enum error_code total_events(struct rows *r, const struct node *n, wide_t *totals)
+static enum error_code fill_measured(struct rows *r, const struct measured *m)
 {
     enum error_code code = ERR_OK;
-    for (size_t at = 0; at < r->page.n && code == ERR_OK;) {
+    for (size_t at = 0, end; at < r->page.n && code == ERR_OK; at = end) {
         struct group g;
-        at = make_group(r, at, &g);
-        if (g.chunk >= n->metric->n_chunks)
-            break;
-        const struct metric_chunk *c = &n->metric->chunks[g.chunk];
-        struct metric_walk walk = metric_walk_of(c, n->day_from, n->day_to, n->filter != NULL);
-        for (const struct metric_block *b; (b = metric_walk_next(&walk));)
-            total_block(r, &g, n, b, totals);
-        code = run_check(&r->s.run, r->err);
+        end = make_group(r, at, &g);
+        for (size_t i = 0; i < m->n && code == ERR_OK; i++) {
+            formulas_chunk_of(&r->s.run, m->formulas, i, g.chunk, g.words, m->values);
+            code = run_check(&r->s.run, r->err);
+            if (code == ERR_OK && !put_values(r, m, i, at, end))
+                code = nomem(r);
+        }
     }
     return code;
 }
 
-static enum error_code fill_totals(struct rows *r, size_t field, const struct node *n)
+static enum error_code fill_measures(struct rows *r, const struct index_field *fields)
 {
-    wide_t *totals = calloc(r->page.n + 1, sizeof *totals);
-    if (!totals)
+    struct arena *arena = &r->s.arena;
+    struct measured m = {.measures = arena_alloc(arena, r->n_fields * sizeof(struct measure *)),
+                         .fields = arena_alloc(arena, r->n_fields * sizeof *m.fields)};
+    if (!m.measures || !m.fields)
         return nomem(r);
-    enum error_code code = total_events(r, n, totals);
-    for (size_t i = 0; i < r->page.n; i++)
-        *cell_of(r, i, field) =
-            (struct index_cell){.present = true, .number = wide_bounded(totals[i])};
-    free(totals);
-    return code;
-}
-
-static void fill_window(struct rows *r, size_t field, const struct window *w)
-{
-    for (size_t i = 0; i < r->page.n; i++)
-        *cell_of(r, i, field) =
-            (struct index_cell){.present = true, .number = window_get(w, r->page.rows[i].ordinal)};
-}
-
-/* The measure is compiled like a condition, so both read the same data. */
-static enum error_code fill_measure(struct rows *r, size_t field, const struct expr *measure)
-{
-    const struct index_query q = {.expr = measure, .today = r->today};
-    struct node *n = NULL;
-    enum error_code code = program_compile(&r->s.ix->core, &q, &r->s.arena, &n, r->err);
+    for (size_t i = 0; i < r->n_fields; i++) {
+        m.measures[m.n] = fields[i].measure;
+        m.fields[m.n] = i;
+        m.n += fields[i].kind == INDEX_FIELD_MEASURE;
+    }
+    if (m.n == 0)
+        return ERR_OK;
+    /* A page is not the whole shard, so only the run's deadline limits its cost. */
+    struct index_query q = *r->query;
+    q.cancelled = NULL;
+    q.deadline_mono_ms = 0;
+    enum error_code code =
+        formulas_compile(&r->s.ix->core, &q, m.measures, m.n, arena, &m.formulas, r->err);
     if (code != ERR_OK)
         return code;
-    if (n->kind == NODE_METRIC)
-        return fill_totals(r, field, n);
-    if (n->kind == NODE_WINDOW)
-        fill_window(r, field, n->window);
-    else
-        fill_numbers(r, field, n->column);
-    return ERR_OK;
+    m.values = aligned_alloc(64, sizeof *m.values);
+    code = m.values ? fill_measured(r, &m) : nomem(r);
+    free(m.values);
+    return code;
 }
 
 /* --- the page --- */
@@ -342,7 +344,7 @@ static enum error_code fill_field(struct rows *r, size_t field, const struct ind
     case INDEX_FIELD_TRAIT:
         return fill_trait(r, field, f->trait);
     case INDEX_FIELD_MEASURE:
-        return fill_measure(r, field, f->measure);
+        return ERR_OK; /* see fill_measures */
     case INDEX_FIELD_LEVEL:
         return fill_levels(r, field);
     case INDEX_FIELD_TAGS:
@@ -389,6 +391,8 @@ static enum error_code fill_rows(struct rows *r, const struct index_field *field
     enum error_code code = order_rows(r);
     for (size_t i = 0; i < r->n_fields && code == ERR_OK; i++)
         code = fill_field(r, i, &fields[i]);
+    if (code == ERR_OK)
+        code = fill_measures(r, fields);
     out->n = r->page.n;
     out->next = r->page.next;
     return code;
@@ -398,8 +402,7 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
                                 size_t limit, const struct index_field *fields, size_t n_fields,
                                 struct arena *arena, struct index_rows *out, struct error *err)
 {
-    struct rows r = {
-        .today = q->today, .arena = arena, .out = out, .n_fields = n_fields, .err = err};
+    struct rows r = {.query = q, .arena = arena, .out = out, .n_fields = n_fields, .err = err};
     struct node *root = NULL;
     *out = (struct index_rows){0};
     enum error_code code = session_open(&r.s, ix, q, &root, err);

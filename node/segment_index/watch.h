@@ -96,5 +96,11 @@ uint64_t facets_of_expr(const struct expr *e, const struct schema *s);
 uint64_t facets_of_op(const struct index_op *op);
 /* Can a new day alone change the result? Also true for counts without a window: days expire. */
 bool expr_is_timed(const struct expr *e);
+/* Can a new minute alone change it? */
+bool expr_reads_minute(const struct expr *e);
+/* The same three for a measure. All of them enter computed traits, but no saved segments. */
+uint64_t facets_of_measure(const struct measure *m, const struct schema *s);
+bool measure_is_timed(const struct measure *m);
+bool measure_reads_minute(const struct measure *m);
 
 #endif

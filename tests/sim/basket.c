@@ -6,6 +6,8 @@
 #include "machine_internal.h"
 #include "points.h"
 
+#include <segment/measure.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -227,12 +229,14 @@ static struct index_cell measure(const struct question *q, const char *text)
 {
     struct world *w = q->w;
     const struct schema *schema = schema_of(w, q->g);
-    struct expr *all = NULL, *e = NULL;
+    struct expr *all = NULL;
+    struct measure *e = NULL;
     struct index_rows rows = {0};
     struct error err;
 
     if (expr_parse(bytes_of_str("true"), schema, &w->scratch, &all, &err) != ERR_OK ||
-        expr_parse_measure(bytes_of_str(text), schema, &w->scratch, &e, &err) != ERR_OK ||
+        measure_parse(bytes_of_str(text), &(struct expr_scope){.schema = schema}, &w->scratch, &e,
+                      &err) != ERR_OK ||
         index_list_rows(w->shards[q->g->shard].index,
                         &(struct index_query){.expr = all, .today = q->today}, q->g->id - 1, 1,
                         &(struct index_field){.kind = INDEX_FIELD_MEASURE, .measure = e}, 1,

@@ -126,8 +126,8 @@ static enum error_code run_list(struct query_run *r, struct reply *out)
 
 static enum error_code find_measure(struct query_run *r, struct bytes text, struct index_field *out)
 {
-    struct expr *measure = NULL;
-    enum error_code rc = expr_parse_measure(text, r->schema, r->arena, &measure, &r->err);
+    struct measure *measure = NULL;
+    enum error_code rc = measure_parse(text, &r->scope, r->arena, &measure, &r->err);
     *out = (struct index_field){.kind = INDEX_FIELD_MEASURE, .measure = measure};
     return rc;
 }
@@ -150,9 +150,7 @@ static enum error_code find_field(struct query_run *r, struct bytes name, struct
     out->kind = INDEX_FIELD_LEVEL;
     if (bytes_equal(name, bytes_of_str("level")) && r->schema->level_by)
         return ERR_OK;
-    if (expr_is_measure(name))
-        return find_measure(r, name, out);
-    return error_set(&r->err, ERR_UNKNOWN_NAME, "there is no such field to export");
+    return find_measure(r, name, out);
 }
 
 static void put_date(struct buf *out, int64_t day)
@@ -182,14 +180,16 @@ static void put_trait(struct buf *out, enum trait_type type, const struct index_
     }
 }
 
-static void put_measure(struct buf *out, const struct expr *measure, int64_t number)
+static void put_measure(struct buf *out, enum measure_type type, const struct index_cell *c)
 {
-    if (measure->kind == EXPR_FIRST || measure->kind == EXPR_LAST)
-        put_date(out, number);
-    else if (measure->kind == EXPR_SUM)
-        rows_put_decimal(out, number);
+    if (type == AS_TEXT)
+        rows_put_text(out, c->text);
+    else if (type == AS_DATE)
+        put_date(out, c->number);
+    else if (type == AS_DECIMAL)
+        rows_put_decimal(out, c->number);
     else
-        rows_put_integer(out, number);
+        rows_put_integer(out, c->number);
 }
 
 static void put_cell(struct buf *out, const struct index_field *f, const struct index_cell *c)
@@ -200,7 +200,7 @@ static void put_cell(struct buf *out, const struct index_field *f, const struct 
     else if (!c->present)
         rows_put_none(out);
     else if (f->kind == INDEX_FIELD_MEASURE)
-        put_measure(out, f->measure, c->number);
+        put_measure(out, f->measure->type, c);
     else if (f->kind == INDEX_FIELD_LEVEL)
         rows_put_text(out, c->text);
     else

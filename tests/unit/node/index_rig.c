@@ -1,6 +1,7 @@
 #include "index_rig.h"
 
 #include <retail_yaml.h>
+#include <segment/measure.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -170,6 +171,22 @@ const struct expr *rig_parse(struct rig *r, const char *text)
     if (expr_parse(bytes_of_str(text), r->schema, &r->arena, &e, &r->err) != ERR_OK)
         fail_msg("%s: %s", text, r->err.msg);
     return e;
+}
+
+const struct measure *rig_measure_of(struct rig *r, const struct expr *term)
+{
+    struct buf text = {0};
+    struct measure *m = NULL;
+    struct expr plain = *term;
+    plain.lo = plain.hi = 0;
+    expr_format(&plain, &text);
+    while (text.data[text.len - 1] != ')')
+        text.len--;
+    struct bytes kept = arena_copy(&r->arena, buf_bytes(&text));
+    buf_free(&text);
+    if (measure_parse(kept, &(struct expr_scope){.schema = r->schema}, &r->arena, &m, &r->err))
+        fail_msg("%.*s: %s", (int)kept.len, kept.data, r->err.msg);
+    return m;
 }
 
 struct index_query rig_query(const struct expr *e)

@@ -41,6 +41,8 @@ void rig_publish(struct rig *r);
 
 /* Parses or fails the test; lives until the rig's arena is reset. */
 const struct expr *rig_parse(struct rig *r, const char *text);
+/* The measure that a count, sum, expiring, first or last compares. */
+const struct measure *rig_measure_of(struct rig *r, const struct expr *term);
 struct index_query rig_query(const struct expr *e);
 uint64_t rig_count(struct rig *r, const char *text);
 

@@ -182,7 +182,8 @@ static void check_answers(struct shop *s)
         const struct question *q = &QUESTIONS[i];
         struct index_query all = {.expr = rig_parse(r, "true"), .today = s->today};
         struct index_query some = {.expr = rig_parse(r, text_of(i)), .today = s->today};
-        struct index_field field = {.kind = INDEX_FIELD_MEASURE, .measure = some.expr};
+        struct index_field field = {.kind = INDEX_FIELD_MEASURE,
+                                    .measure = rig_measure_of(r, some.expr)};
         struct index_rows rows;
         struct index_count count;
         assert_int_equal(index_list_rows(r->ix, &all, 0, PEOPLE, &field, 1, &r->arena, &rows, NULL),

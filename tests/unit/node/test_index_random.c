@@ -274,7 +274,7 @@ static void check_measure(struct model *m, const struct expr *e, const struct ex
 {
     struct rig *r = m->rig;
     struct index_query q = model_query(m, e);
-    struct index_field field = {.kind = INDEX_FIELD_MEASURE, .measure = measure};
+    struct index_field field = {.kind = INDEX_FIELD_MEASURE, .measure = rig_measure_of(r, measure)};
     struct index_rows rows;
     assert_int_equal(index_list_rows(r->ix, &q, rng_below(&m->rng, m->n), 30, &field, 1, &r->arena,
                                      &rows, &r->err),

@@ -283,12 +283,12 @@ enum index_field_kind {
 struct index_field {
     enum index_field_kind kind;
     const struct schema_trait *trait; /* INDEX_FIELD_TRAIT */
-    const struct expr *measure;       /* INDEX_FIELD_MEASURE: see expr_parse_measure */
+    const struct measure *measure;    /* INDEX_FIELD_MEASURE */
 };
 struct index_cell {
     bool present;       /* false: no value (for the level: below the first) */
-    int64_t number;     /* number, sum (millionths); date, first, last (day); counter, count */
-    struct bytes text;  /* enum, string, level */
+    int64_t number;     /* number (millionths), date (day), counter; a measure's value_shown */
+    struct bytes text;  /* enum, string, level; a measure's text */
     struct bytes *list; /* set trait, tags, channels: sorted by bytes */
     size_t n_list;
 };

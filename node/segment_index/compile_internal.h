@@ -1,0 +1,56 @@
+/* The compiler of one program, or of one list of formulas. compile.c has the conditions,
+ * formula_compile.c the measures, and formula_compare.c their comparisons. */
+#ifndef SEGMENT_INDEX_COMPILE_INTERNAL_H
+#define SEGMENT_INDEX_COMPILE_INTERNAL_H
+
+#include "formula_internal.h"
+
+struct known_step;
+
+struct compiler {
+    const struct core *core;
+    const struct index_query *query;
+    struct moment moment; /* `at` moves it for its operand */
+    struct arena *arena;
+    struct error *err;
+    uint32_t nodes, depth;
+    uint32_t next_id;
+    struct steps *steps;      /* NULL until there is one */
+    struct known_step *known; /* the aggregates and computed traits so far */
+    uint32_t n_steps, n_kept;
+};
+
+struct compiler compiler_of(const struct core *c, const struct index_query *q, struct arena *arena,
+                            struct error *err);
+enum error_code compiler_nomem(struct compiler *k);
+/* Counts a term or a measure against the limits. After ERR_OK, lower `depth` when it is done. */
+enum error_code compiler_descend(struct compiler *k);
+/* ERR_TOO_LARGE: the steps so far would take too long. */
+enum error_code compiler_check_cost(const struct compiler *k);
+
+enum error_code compile_condition(struct compiler *k, const struct expr *e, struct node **out);
+/* NULL: no memory. */
+struct node *compile_node(struct compiler *k, enum node_kind kind);
+/* Level `i`; i == n_levels means below the first level. */
+enum error_code compile_level(struct compiler *k, size_t i, struct node **out);
+enum error_code compile_column_range(struct compiler *k, const struct column *column, int64_t lo,
+                                     int64_t hi, bool negate, bool absent, struct node **out);
+/* An EXPR_COUNT or EXPR_SUM, at the present moment. */
+enum error_code compile_metric(struct compiler *k, const struct expr *e, struct node **out);
+/* The members whose value of a text trait is (negate: is another one than) one of `texts`. */
+enum error_code compile_texts(struct compiler *k, const struct trait_index *t,
+                              const struct bytes *texts, size_t n, bool are_labels, bool negate,
+                              struct node **out);
+
+/* The step of a measure. Call step_is_read unless only some arms of a case matter. */
+enum error_code compile_measure(struct compiler *k, const struct measure *m, struct step **out);
+static inline void step_is_read(struct step *s)
+{
+    s->n_arms_used = s->n_operands;
+}
+/* An EXPR_COMPARE. */
+enum error_code compile_comparison(struct compiler *k, const struct expr *e, struct node **out);
+/* An EXPR_COUNT, SUM, FIRST or LAST as a comparison of measures, which a past moment needs. */
+enum error_code compile_as_comparison(struct compiler *k, const struct expr *e, struct node **out);
+
+#endif

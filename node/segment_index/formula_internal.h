@@ -1,0 +1,138 @@
+/* Measures as they are compiled: steps, which equal aggregates and the uses of a computed trait
+ * share. docs/internals/measures.md describes their evaluation. */
+#ifndef SEGMENT_INDEX_FORMULA_INTERNAL_H
+#define SEGMENT_INDEX_FORMULA_INTERNAL_H
+
+#include "aggregate.h"
+#include "formula_kernels.h"
+
+#include <segment/value.h>
+
+/* Limits of one program. They bound its scratch space, and depend only on its text. */
+enum {
+    FORMULA_KEPT_MAX = 256,    /* steps whose values are kept for a chunk */
+    FORMULA_BITMAPS_MAX = 4096 /* one for each case, and one for each of its arms */
+};
+
+enum { STEP_SIZE_MAX = 1 << 16 };
+
+enum step_kind {
+    STEP_CONSTANT,
+    STEP_COLUMN,
+    STEP_AGGREGATE,
+    STEP_BUCKET,
+    STEP_CASE,  /* also the level, and the truth of a condition */
+    STEP_APPLY, /* value_apply */
+};
+
+/* A member's value is above / (unit * below). A text's `above` is its code. */
+struct step {
+    enum step_kind kind;
+    enum measure_type type;
+    enum node_cost cost;
+    int64_t unit;
+    bool has_below; /* false: it is 1 */
+    bool is_wide;   /* 64 bits cannot hold its unit: all members are evaluated one by one */
+    bool is_shared;
+    uint32_t regs, vectors; /* scratch space that it needs at once */
+    uint32_t size;          /* steps in its tree, up to STEP_SIZE_MAX */
+    struct step **operands;
+    size_t n_operands;
+
+    int64_t number; /* CONSTANT: above. COLUMN, AGGREGATE: the code of text 0. BUCKET: the salt */
+    const struct column *column;
+    bool is_zero_if_absent;
+    const struct trait_index *text_trait; /* COLUMN, if it has texts */
+    struct aggregate *aggregate;
+    const struct measure *events; /* AGGREGATE: as it is written */
+    struct node **conditions;     /* CASE: one for each operand; NULL is `else` */
+    size_t n_arms_used;           /* CASE: the later arms matter to nobody */
+    uint32_t first_bitmap;        /* CASE: the evaluated positions; then those of each arm */
+    enum measure_kind function;   /* APPLY */
+    int32_t today;                /* APPLY, AGGREGATE */
+    struct calendar calendar;     /* of a function of a date */
+    const struct rings *rings;    /* of a distance that is only compared with constants, or NULL */
+
+    uint32_t slot; /* where a run may keep its values */
+    /* The constant, or the value of the member that was evaluated last. */
+    struct measure_value value;
+    uint64_t valued;                 /* that member's ordinal + 1 */
+    struct measure_value *arguments; /* APPLY: room for the operands' values */
+};
+
+static inline bool step_is_kept(const struct step *s)
+{
+    return s->kind == STEP_AGGREGATE || s->is_shared;
+}
+
+/* The part that all steps of a program, or of a list of formulas, have in common. */
+struct steps {
+    const struct core *core;
+    uint32_t n_bitmaps, vectors;
+    /* The code of a text is its place among the labels, or (1 + its dictionary's place) << 32 | its
+     * number. */
+    struct bytes *labels;
+    const struct dict **dicts;
+    size_t n_labels, n_dicts;
+};
+
+static inline struct bytes steps_text(const struct steps *all, int64_t code)
+{
+    return code >> 32 ? dict_text(all->dicts[(code >> 32) - 1], (uint32_t)code) : all->labels[code];
+}
+
+struct range {
+    int64_t lo, hi;
+};
+
+/* A NODE_MEASURE. */
+struct measure_test {
+    const struct steps *all;
+    struct expr test; /* only `test`, `negate` and `n_others` count */
+    struct step *subject, **others;
+    struct measure_value *arguments; /* room for the values of the others */
+    enum {
+        BY_ORDER,  /* of the subject and each other one */
+        BY_RANGES, /* the subject's `above` is in one of them, before any negation */
+        BY_ARMS,   /* the subject is a case of constants, and `passes` tells which pass */
+    } way;
+    struct range *ranges;
+    size_t n_ranges;
+    bool *passes;
+    uint32_t size; /* as that of a step */
+};
+
+static inline int64_t common_divisor_of(int64_t a, int64_t positive)
+{
+    while (a != 0) {
+        int64_t rest = a == -1 ? 0 : positive % a;
+        positive = a;
+        a = rest;
+    }
+    return positive < 0 ? -positive : positive;
+}
+
+/* --- one member (formula_member.c) --- */
+
+struct member {
+    const struct steps *all;
+    uint32_t ordinal;
+    uint64_t *rows_read;
+    const struct formula_scratch *scratch; /* of a run that is in the member's chunk, or NULL */
+};
+
+const struct measure_value *step_value(struct step *s, const struct member *m);
+/* The number that a formula gives for a present value. */
+int64_t step_shown(const struct step *s, const struct measure_value *v);
+bool test_matches(struct measure_test *t, const struct member *m);
+
+/* --- one chunk (formula_chunk.c) --- */
+
+/* As a node does: keeps the candidates that pass, and tells whether there are any. */
+bool test_refine(struct run *r, struct measure_test *t, uint32_t chunk, struct reg *reg,
+                 struct reg *regs);
+/* As formulas_chunk. */
+void step_fill(struct run *r, const struct steps *all, struct step *s, uint32_t chunk,
+               const uint64_t *among, struct values *out);
+
+#endif
