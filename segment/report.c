@@ -225,7 +225,7 @@ static enum report_fold fold_of(const struct measure *m)
 static bool has_total(const struct measure *m, size_t depth)
 {
     bool has = m->kind == MEASURE_TOTAL || depth > SEGMENT_DEPTH_MAX;
-    for (size_t i = 0; !has && i < m->n_operands; i++)
+    for (size_t i = 0; !has && m->kind != MEASURE_COMPUTED && i < m->n_operands; i++)
         has = m->operands[i] && has_total(m->operands[i], depth + 1);
     return has;
 }

@@ -1,9 +1,11 @@
-/* Fuzzes the segment language. An accepted expression has a canonical text that parses to itself;
- * an error has a column. */
+/* Fuzzes the segment language. An accepted expression or measure has a canonical text that parses
+ * to itself, and one that needs no computed traits; an error has a column. */
 #include <cluster/config.h>
 #include <segment/catalogue.h>
+#include <segment/report.h>
 
 #include <lines_yaml.h>
+#include <measures_scope.h>
 #include <retail_yaml.h>
 
 #include <stdio.h>
@@ -36,17 +38,81 @@ static void check_tree(const struct expr *e, size_t depth)
     }
 }
 
-static void check_canonical(const struct expr *e, const struct schema *schema, struct arena *arena)
+static void check_error(const struct error *err, struct bytes text)
 {
-    struct buf once = {0}, twice = {0};
-    struct expr *again;
-    struct error err;
+    const char *at = strstr(err->msg, "column ");
+    unsigned column = 0;
+    REQUIRE(at && at - err->msg <= (ptrdiff_t)strlen("measure: "));
+    REQUIRE(sscanf(at, "column %u: ", &column) == 1);
+    REQUIRE(column >= 1 && column <= text.len + 1);
+}
+
+static void check_condition(struct bytes text, const struct expr_scope *scope, struct arena *arena)
+{
+    struct buf once = {0}, twice = {0}, full = {0};
+    struct expr *e, *again;
+    struct error err = {0};
+    if (expr_parse_in(text, scope, arena, &e, &err) != ERR_OK) {
+        check_error(&err, text);
+        return;
+    }
+    check_tree(e, 1);
     expr_format(e, &once);
-    REQUIRE(!expr_parse(buf_bytes(&once), schema, arena, &again, &err));
+    REQUIRE(!expr_parse_in(buf_bytes(&once), scope, arena, &again, &err));
+    REQUIRE(expr_is_new(e) || !expr_is_new(again));
     expr_format(again, &twice);
     REQUIRE(bytes_equal(buf_bytes(&once), buf_bytes(&twice)));
+    expr_format_full(e, &full);
+    enum error_code rc = expr_parse(buf_bytes(&full), scope->schema, arena, &again, &err);
+    REQUIRE(rc == ERR_OK || rc == ERR_TOO_LARGE);
     buf_free(&once);
     buf_free(&twice);
+    buf_free(&full);
+}
+
+static void check_measure(struct bytes text, const struct expr_scope *scope, struct arena *arena)
+{
+    const struct expr_scope bare = {.schema = scope->schema};
+    struct buf once = {0}, twice = {0}, full = {0};
+    struct measure *m, *again;
+    struct error err = {0};
+    if (measure_parse(text, scope, arena, &m, &err) != ERR_OK) {
+        check_error(&err, text);
+        return;
+    }
+    measure_format(m, &once);
+    REQUIRE(measure_split(buf_bytes(&once), NULL, 0) == 1);
+    REQUIRE(!measure_parse(buf_bytes(&once), scope, arena, &again, &err));
+    measure_format(again, &twice);
+    REQUIRE(again->type == m->type && bytes_equal(buf_bytes(&once), buf_bytes(&twice)));
+    measure_format_full(m, &full);
+    enum error_code rc = measure_parse(buf_bytes(&full), &bare, arena, &again, &err);
+    REQUIRE(rc == ERR_OK ? again->type == m->type : rc == ERR_TOO_LARGE);
+    buf_free(&once);
+    buf_free(&twice);
+    buf_free(&full);
+}
+
+static bool is_formula(void *report, const struct measure *m)
+{
+    if (m->kind == MEASURE_TOTAL)
+        return (size_t)m->number < ((const struct report *)report)->n_totals;
+    return m->type != AS_TEXT && m->type != AS_TIME &&
+           (m->kind == MEASURE_CONSTANT || m->kind >= MEASURE_ADD);
+}
+
+static void check_report(struct bytes by, struct bytes measures, const struct expr_scope *scope,
+                         struct arena *arena)
+{
+    struct report r;
+    struct error err = {0};
+    if (report_parse(by, measures, scope, arena, &r, &err) != ERR_OK) {
+        check_error(&err, by.len ? by : measures);
+        return;
+    }
+    const struct measure_walk walk = {.measure = is_formula, .ctx = &r};
+    for (size_t i = 0; i < r.n_columns; i++)
+        REQUIRE(measure_walk(r.columns[i].formula, &walk));
 }
 
 /* Tries any bytes as a catalogue, and any text as a definition among others. */
@@ -74,27 +140,29 @@ static void check_catalogue(struct bytes in, const struct schema *schema)
     buf_free(&twice);
 }
 
-static void check_text(const uint8_t *data, size_t size, const struct schema *schema)
+static void check_text(struct bytes text, const struct expr_scope *scope)
 {
     struct arena arena = {0};
-    struct expr *e;
-    struct error err = {0};
-    if (expr_parse(bytes_of(data, size), schema, &arena, &e, &err) == ERR_OK) {
-        check_tree(e, 1);
-        check_canonical(e, schema, &arena);
-    } else {
-        unsigned column = 0;
-        REQUIRE(sscanf(err.msg, "column %u: ", &column) == 1);
-        REQUIRE(column >= 1 && column <= size + 1);
-    }
+    check_condition(text, scope, &arena);
+    check_measure(text, scope, &arena);
+    check_report(text, bytes_of_str(""), scope, &arena);
+    check_report(bytes_of_str(""), text, scope, &arena);
     arena_close(&arena);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct cluster_config *retail, *lines;
-    check_text(data, size, schema_of(RETAIL_YAML, &retail));
-    check_text(data, size, schema_of(LINES_YAML, &lines));
-    check_catalogue(bytes_of(data, size), &retail->schema);
+    static struct measures_scope plain, awkward;
+    struct bytes text = bytes_of(data, size);
+    struct error err;
+    if (!plain.config)
+        REQUIRE(!measures_open(&plain, MEASURES_YAML, &err) &&
+                !measures_open(&awkward, AWKWARD_YAML, &err));
+    check_text(text, &(struct expr_scope){.schema = schema_of(RETAIL_YAML, &retail)});
+    check_text(text, &(struct expr_scope){.schema = schema_of(LINES_YAML, &lines)});
+    check_text(text, &plain.scope);
+    check_text(text, &awkward.scope);
+    check_catalogue(text, &retail->schema);
     return 0;
 }

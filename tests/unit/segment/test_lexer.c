@@ -77,6 +77,21 @@ static void test_lexer_tells_numbers_windows_and_dates_apart(void **state)
     assert_token(f, TOKEN_NUMBER, 25, "0.5");
 }
 
+static void test_lexer_subtracts_only_after_a_value(void **state)
+{
+    struct fixture *f = *state;
+    start(f, "a -5>=-5-3h..30min");
+    assert_token(f, TOKEN_WORD, 1, "a");
+    assert_token(f, TOKEN_MINUS, 3, "");
+    assert_token(f, TOKEN_NUMBER, 4, "5");
+    assert_token(f, TOKEN_GE, 5, "");
+    assert_token(f, TOKEN_NUMBER, 7, "-5");
+    assert_token(f, TOKEN_MINUS, 9, "");
+    assert_token(f, TOKEN_HOURS, 10, "3");
+    assert_token(f, TOKEN_DOTS, 12, "");
+    assert_token(f, TOKEN_MINUTES, 14, "30");
+}
+
 static void test_lexer_counts_columns_in_characters(void **state)
 {
     struct fixture *f = *state;
@@ -167,6 +182,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_lexer_splits_signs_and_words, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lexer_tells_numbers_windows_and_dates_apart, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_lexer_subtracts_only_after_a_value, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lexer_counts_columns_in_characters, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lexer_resolves_escapes, setup, teardown),
         cmocka_unit_test(test_lexer_knows_keywords_in_any_case),
