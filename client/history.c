@@ -1,5 +1,6 @@
 /* A person's history (history.h). */
 #include "client.h"
+#include "profile.h"
 
 #include <proto/history.h>
 
@@ -66,25 +67,30 @@ static struct oneid_history_item item_of(struct builder *b, const struct history
     return to;
 }
 
-static enum error_code read_history(struct oneid_result *out, const struct response *r,
-                                    struct arena *scratch)
+enum error_code history_unpack(struct builder *b, struct bytes packed, struct arena *scratch,
+                               struct oneid_history_page *out, const char **cursor)
 {
-    struct builder *b = &out->memory;
     struct history_page page;
-    if (r->aspect != ASPECT_HISTORY)
-        return ERR_MALFORMED;
-    enum error_code rc = history_decode(r->view, scratch, &page, NULL);
+    enum error_code rc = history_decode(packed, scratch, &page, NULL);
     if (rc != ERR_OK)
         return rc;
     struct oneid_history_item *items = builder_array(b, page.n_items, sizeof *items);
     for (size_t i = 0; items && i < page.n_items; i++)
         items[i] = item_of(b, &page.items[i]);
-    out->history = (struct oneid_history_page){
+    *out = (struct oneid_history_page){
         .items = POINTERS_TO(b, items, page.n_items),
         .n_items = page.n_items,
         .currency = page.currency.len ? builder_text(b, page.currency) : NULL};
-    out->cursor = builder_text(b, page.cursor);
+    *cursor = builder_text(b, page.cursor);
     return ERR_OK;
+}
+
+static enum error_code read_history(struct oneid_result *out, const struct response *r,
+                                    struct arena *scratch)
+{
+    if (r->aspect != ASPECT_HISTORY)
+        return ERR_MALFORMED;
+    return history_unpack(&out->memory, r->view, scratch, &out->history, &out->cursor);
 }
 
 static const struct result_type HISTORY = {PART_HISTORY, read_history};

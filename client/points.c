@@ -1,5 +1,6 @@
 /* Statements of points (oneid.h). */
 #include "client.h"
+#include "profile.h"
 
 #include <proto/points.h>
 
@@ -52,19 +53,24 @@ static enum error_code take_accounts(struct builder *b, struct bytes packed, str
     return ERR_OK;
 }
 
+enum error_code statement_unpack(struct builder *b, struct bytes packed, struct arena *scratch,
+                                 struct oneid_statement *out)
+{
+    struct buf list = {0};
+    enum error_code rc = take_accounts(b, packed, scratch, &list);
+    size_t n = list.len / sizeof(struct oneid_account);
+    struct oneid_account *accounts = builder_copy(b, list.data, n, sizeof *accounts);
+    *out = (struct oneid_statement){POINTERS_TO(b, accounts, n), n};
+    buf_free(&list);
+    return rc;
+}
+
 static enum error_code read_statement(struct oneid_result *out, const struct response *r,
                                       struct arena *scratch)
 {
-    struct builder *b = &out->memory;
-    struct buf list = {0};
     if (r->view.len > 0 && r->aspect != ASPECT_STATEMENT)
         return ERR_MALFORMED;
-    enum error_code rc = take_accounts(b, r->view, scratch, &list);
-    size_t n = list.len / sizeof(struct oneid_account);
-    struct oneid_account *accounts = builder_copy(b, list.data, n, sizeof *accounts);
-    out->statement = (struct oneid_statement){POINTERS_TO(b, accounts, n), n};
-    buf_free(&list);
-    return rc;
+    return statement_unpack(&out->memory, r->view, scratch, &out->statement);
 }
 
 static const struct result_type STATEMENT = {PART_STATEMENT, read_statement};

@@ -11,6 +11,7 @@
 #include <oneid/people.h>
 #include <oneid/report.h>
 #include <oneid/segments.h>
+#include <oneid/sidebar.h>
 
 /* One bit for each accessor. */
 enum result_part {
@@ -38,6 +39,7 @@ enum result_part {
     PART_MAP = 1 << 21,
     PART_BOOKMARKS = 1 << 22,
     PART_HISTORY = 1 << 23,
+    PART_SIDEBAR = 1 << 30,
     PART_IGNORED = 1 << 24,
     PART_MENDS = 1 << 25,
     PART_COMPUTED = 1 << 26,
@@ -70,6 +72,7 @@ struct oneid_result {
         const struct oneid_profile *profile;
         struct oneid_statement statement;
         struct oneid_history_page history;
+        struct oneid_sidebar sidebar;
         struct {
             struct oneid_totals totals;
             union {

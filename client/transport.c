@@ -333,7 +333,8 @@ struct exchange *transport_start(struct transport *c, struct request *r, uint32_
     struct exchange *x = flight_take(&c->flight);
     if (!x)
         return NULL;
-    x->is_narrowed = r->permissions.len > 0;
+    /* A later type is unknown also to some routers that know permissions. */
+    x->is_narrowed = r->permissions.len > 0 && r->type <= REQUEST_MEND;
     x->start_ms = now;
     x->deadline_ms = deadline_ms;
     x->patience_ms = (msec_t)c->retry_ms + r->wait_ms;

@@ -12,6 +12,7 @@
 #include "words.h"
 
 #include <segment/report.h>
+#include <segment/suggestion.h>
 
 struct parser {
     struct lexer lexer;
@@ -234,12 +235,6 @@ enum error_code check_misplaced_field(struct parser *p, const struct schema_even
 enum error_code parse_expiring(struct parser *p, struct expr *term);
 
 /* check.c. `name` is the token that has the name. */
-/* The known name that is closest to `wanted`; `best` is empty if none is close. */
-struct suggestion {
-    struct bytes wanted, best;
-    size_t distance;
-};
-void suggestion_add(struct suggestion *s, struct bytes name);
 enum error_code check_unknown_name(struct parser *p, const struct token *name, const char *what,
                                    const struct suggestion *s);
 enum error_code check_text(struct parser *p, const struct token *name, const char *what,

@@ -5,6 +5,7 @@
 #include <formats/history.h>
 #include <formats/profile_api.h>
 #include <formats/sdk.h>
+#include <formats/sidebar.h>
 #include <reads/reads.h>
 
 #include <stdlib.h>
@@ -58,9 +59,35 @@ static struct oneid_call *start_get(const struct ask *a, const struct person *p)
 
 static void write_profile(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
+    const struct names *fields = &a->query.fields;
     emit_object(e, NULL);
-    profile_emit(e, oneid_result_profile(r), a->query.fields.is_given ? &a->query.fields : NULL);
+    if (oneid_result_sidebar(r))
+        sidebar_emit(e, oneid_result_sidebar(r), fields);
+    else if (fields->is_given)
+        sidebar_emit_profile(e, oneid_result_profile(r), fields);
+    else
+        profile_emit(e, oneid_result_profile(r), NULL);
     emit_end(e);
+}
+
+/* A router of an earlier release gives only the profile. */
+static bool get_only_profile(struct ask *a, enum oneid_code code)
+{
+    struct person person;
+    if (code != ONEID_ERR_CONFLICT)
+        return false;
+    a->recover = NULL;
+    if (find_person(a, &person))
+        ask_call(a, start_get(a, &person), write_profile);
+    return true;
+}
+
+static struct oneid_call *start_sidebar(struct ask *a, const struct person *p)
+{
+    const struct names *fields = &a->query.fields;
+    a->recover = get_only_profile;
+    return oneid_get_sidebar(exchange_client(a->x), p->id.ns ? &p->id : NULL, p->one_id,
+                             fields->names, fields->n, 0);
 }
 
 void reads_profile(struct exchange *x)
@@ -72,7 +99,8 @@ void reads_profile(struct exchange *x)
     }
     struct ask *a = ask_begin(x, exchange_param(x, "key") ? "fields" : "key, fields");
     if (a && find_person(a, &person))
-        ask_call(a, start_get(a, &person), write_profile);
+        ask_call(a, a->query.fields.n ? start_sidebar(a, &person) : start_get(a, &person),
+                 write_profile);
 }
 
 /* --- the history --- */

@@ -375,8 +375,7 @@ static void on_stats(struct machine *m, msec_t now_ms, const struct command *c, 
 static void on_get(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                    struct reply *out)
 {
-    (void)now_ms;
-    read_get(m, c, arena, out);
+    read_get(m, now_ms ? now_ms : m->clock, c, arena, out);
 }
 
 static void on_sweep(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,

@@ -451,7 +451,8 @@ void day_set(struct machine *m, const struct command *c, struct arena *arena, st
 
 void read_locate(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                  struct reply *out);
-void read_get(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+void read_get(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+              struct reply *out);
 void read_sweep(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                 struct reply *out);
 void read_refused(struct machine *m, const struct command *c, struct arena *arena,

@@ -38,7 +38,7 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves,
 
 /* preview.c: the packed graph, with a preview if the command's aspect asks for one. False: no
  * memory. */
-bool preview_pack(struct machine *m, struct profile *p, const struct command *c,
+bool preview_pack(struct machine *m, msec_t now_ms, struct profile *p, const struct command *c,
                   struct arena *arena, struct bytes *out);
 
 #endif

@@ -1,5 +1,6 @@
 /* The graph of a profile, and the preview of a change. Writes nothing. */
 #include "part.h"
+#include "person.h"
 #include "records.h"
 
 #include <proto/graph.h>
@@ -79,75 +80,38 @@ static struct profile after_free(struct machine *m, const struct profile *p, con
     return out;
 }
 
-/* --- saved segments: evaluated on an index of this one member --- */
+/* --- saved segments --- */
 
-static void on_index_op(void *ctx, const struct index_op *op)
+/* For each entry of the catalogue. A segment that cannot be evaluated has nobody. */
+static const bool *find_segments(struct machine *m, const struct profile *p, msec_t now_ms)
 {
-    index_apply(ctx, op);
+    const struct catalogue *cat = m->catalogue;
+    bool *is_in = arena_must(&m->scratch, cat->n + 1);
+    struct person *person = person_open(m, p, moment_of(m->today, moment_now_of_ms(now_ms)), NULL);
+    for (size_t i = 0; i < cat->n; i++) {
+        is_in[i] = false;
+        if (p->rec.n_ids > 0 && cat->entries[i].code == ERR_OK)
+            (void)person_matches(person, segment_expr(cat->entries[i].segment), &is_in[i], NULL);
+    }
+    person_close(person);
+    return is_in;
 }
 
-static void fill_index(struct machine *m, struct profile *p, struct index *ix)
+static void shape_segments(struct machine *m, const struct profile people[3], msec_t now_ms,
+                           Oneid__V1__Graph *g)
 {
-    struct machine_options was = m->o;
-    m->o.emit = on_index_op;
-    m->o.emit_ctx = ix;
-    if (p->rec.n_ids > 0)
-        emit_profile(m, p);
-    m->o = was;
-    (void)index_publish(ix);
-}
-
-/* NULL: no memory. */
-static struct index_answer *ask_segments(struct machine *m, struct profile *p,
-                                         const struct index_query *queries, size_t n)
-{
-    struct index_answer *answers = arena_must(&m->scratch, n * sizeof *answers);
-    struct index *ix = index_new(m->o.schema);
-    struct error err;
-    if (!ix)
-        return NULL;
-    index_set_today(ix, m->today);
-    fill_index(m, p, ix);
-    enum error_code rc = index_count_many(ix, queries, n, answers, &err);
-    index_free(ix);
-    return rc == ERR_OK ? answers : NULL;
-}
-
-static bool is_in(const struct index_answer *a)
-{
-    return a->err.code == ERR_OK && a->count.members > 0;
-}
-
-static bool shape_segments(struct machine *m, struct profile people[3], Oneid__V1__Graph *g)
-{
-    struct catalogue *cat = m->catalogue;
-    struct index_query *queries = arena_must(&m->scratch, cat->n * sizeof *queries);
-    struct bytes *names = arena_must(&m->scratch, cat->n * sizeof *names);
-    const struct index_answer *in[3] = {NULL};
-    size_t n = 0;
+    const struct catalogue *cat = m->catalogue;
+    const bool *in[3];
+    for (size_t k = 0; k < 3; k++)
+        in[k] = find_segments(m, &people[k], now_ms);
     g->segments = arena_must(&m->scratch, cat->n * sizeof *g->segments);
     for (size_t i = 0; i < cat->n; i++) {
-        if (cat->entries[i].code != ERR_OK)
-            continue;
-        names[n] = segment_name(cat->entries[i].segment);
-        queries[n++] = (struct index_query){.expr = segment_expr(cat->entries[i].segment),
-                                            .today = m->today,
-                                            .segment = catalogue_expr,
-                                            .segment_ctx = cat};
-    }
-    for (size_t k = 0; k < 3 && n > 0; k++) {
-        in[k] = ask_segments(m, &people[k], queries, n);
-        if (!in[k])
-            return false;
-    }
-    for (size_t i = 0; i < n; i++) {
-        Oneid__V1__GraphSegment s = {GENERATED(graph_segment), .name = binary_of_bytes(names[i]),
-                                     .now = is_in(&in[0][i]), .stays = is_in(&in[1][i]),
-                                     .leaves = is_in(&in[2][i])};
+        Oneid__V1__GraphSegment s = {GENERATED(graph_segment),
+                                     .name = binary_of_bytes(segment_name(cat->entries[i].segment)),
+                                     .now = in[0][i], .stays = in[1][i], .leaves = in[2][i]};
         if (s.now || s.stays || s.leaves)
             g->segments[g->n_segments++] = keep(m, &s, sizeof s);
     }
-    return true;
 }
 
 static bool pack_person(struct machine *m, struct profile *p, ProtobufCBinaryData *out)
@@ -159,7 +123,7 @@ static bool pack_person(struct machine *m, struct profile *p, ProtobufCBinaryDat
 }
 
 static bool shape_preview(struct machine *m, const struct profile *p, const struct command *c,
-                          Oneid__V1__Graph *g)
+                          msec_t now_ms, Oneid__V1__Graph *g)
 {
     struct parting plan = part_plan(m, &p->rec, c->aspect, c);
     struct profile people[3] = {*p}, *stays = &people[1], *leaves = &people[2];
@@ -170,19 +134,18 @@ static bool shape_preview(struct machine *m, const struct profile *p, const stru
     g->fingerprint = plan.fingerprint;
     for (size_t i = 0; i < g->n_nodes; i++)
         g->nodes[i]->leaves = plan.leaves[i];
-    if (c->aspect == ASPECT_ERASE)
-        return pack_person(m, &people[0], &g->leaves) && shape_segments(m, people, g);
     if (c->aspect == ASPECT_FREE) {
         *stays = after_free(m, p, plan.leaves);
-    } else {
+    } else if (c->aspect == ASPECT_UNLINK) {
         *stays = side_of(m, p, plan.leaves, false);
         *leaves = side_of(m, p, plan.leaves, true);
     }
-    return pack_person(m, stays, &g->stays) && pack_person(m, leaves, &g->leaves) &&
-           shape_segments(m, people, g);
+    shape_segments(m, people, now_ms, g);
+    return pack_person(m, stays, &g->stays) &&
+           pack_person(m, c->aspect == ASPECT_ERASE ? &people[0] : leaves, &g->leaves);
 }
 
-bool preview_pack(struct machine *m, struct profile *p, const struct command *c,
+bool preview_pack(struct machine *m, msec_t now_ms, struct profile *p, const struct command *c,
                   struct arena *arena, struct bytes *out)
 {
     overflow_fetch_all(m, &p->rec);
@@ -190,7 +153,7 @@ bool preview_pack(struct machine *m, struct profile *p, const struct command *c,
     Oneid__V1__Graph g = {GENERATED(graph), .asked = asked > 0 ? (uint32_t)asked : 0};
     shape_nodes(m, p, &g);
     shape_edges(m, &p->rec, &g);
-    if (c->aspect != ASPECT_GRAPH && !shape_preview(m, p, c, &g))
+    if (c->aspect != ASPECT_GRAPH && !shape_preview(m, p, c, now_ms, &g))
         return false;
     struct buf packed = {0};
     generated_pack(&g.base, &packed);

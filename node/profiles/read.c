@@ -3,6 +3,7 @@
 #include "erase.h"
 #include "history.h"
 #include "part.h"
+#include "sidebar.h"
 
 #include <stdlib.h>
 
@@ -171,8 +172,8 @@ void read_locate(struct machine *m, msec_t now_ms, const struct command *c, stru
     }
 }
 
-static bool pack_aspect(struct machine *m, struct profile *p, const struct command *c,
-                        struct arena *arena, struct bytes *out)
+static bool pack_aspect(struct machine *m, msec_t now_ms, struct profile *p,
+                        const struct command *c, struct arena *arena, struct bytes *out)
 {
     switch ((enum aspect)c->aspect) {
     case ASPECT_PROFILE:
@@ -181,7 +182,7 @@ static bool pack_aspect(struct machine *m, struct profile *p, const struct comma
     case ASPECT_UNLINK:
     case ASPECT_FREE:
     case ASPECT_ERASE:
-        return preview_pack(m, p, c, arena, out);
+        return preview_pack(m, now_ms, p, c, arena, out);
     case ASPECT_STATEMENT:
         return statement_pack(m, p, arena, out);
     case ASPECT_HISTORY:
@@ -203,25 +204,27 @@ static size_t packed_bytes(const struct profile *p)
     return p->view.len + n_ids * IDENTITY_BYTES;
 }
 
-static void pack_content(struct machine *m, struct profile *p, const struct command *c,
-                         struct arena *arena, struct reply *out)
+static void pack_content(struct machine *m, msec_t now_ms, struct profile *p,
+                         const struct command *c, struct arena *arena, struct reply *out)
 {
     profile_load_view(m, p);
     if (c->limit && packed_bytes(p) > c->limit)
         reply_fail(out, ERR_BUSY, "the answer has no room for a large profile");
-    else if (!pack_aspect(m, p, c, arena, &out->content))
+    else if (c->aspect == ASPECT_SIDEBAR)
+        sidebar_pack(m, p, c, arena, out);
+    else if (!pack_aspect(m, now_ms, p, c, arena, &out->content))
         reply_fail(out, ERR_NOMEM, "no memory for the profile");
 }
 
-static void pack(struct machine *m, struct profile *p, const struct command *c, struct arena *arena,
-                 struct reply *out)
+static void pack(struct machine *m, msec_t now_ms, struct profile *p, const struct command *c,
+                 struct arena *arena, struct reply *out)
 {
     bool has_content = out->status == REPLY_HERE || out->status == REPLY_MERGING;
     bool is_erased = out->status == REPLY_ERASING || out->status == REPLY_ERASED;
     if (has_content && c->aspect == ASPECT_HISTORY)
         history_pack(m, p, c, arena, out);
     else if (has_content)
-        pack_content(m, p, c, arena, out);
+        pack_content(m, now_ms, p, c, arena, out);
     if (is_erased && c->aspect == ASPECT_RECEIPT)
         erase_pack_receipt(m, p->id, arena, out);
 }
@@ -247,7 +250,8 @@ static bool is_receipt_of_barrier(const struct profile *p, const struct command 
 
 /* Follows pointers inside the shard. Stops early for a reader by One-ID, which must learn its
  * witness, and when the identity was freed. */
-void read_get(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
+void read_get(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+              struct reply *out)
 {
     one_id at = first_to_ask(m, c);
     for (int hops = 0; hops < LOCAL_HOPS_MAX; hops++) {
@@ -262,7 +266,7 @@ void read_get(struct machine *m, const struct command *c, struct arena *arena, s
         reply_locate(m, &p, c, arena, out);
         if (out->status == REPLY_ELSE && is_receipt_of_barrier(&p, c))
             erase_reply(m, &p, false, arena, out);
-        pack(m, &p, c, arena, out);
+        pack(m, now_ms, &p, c, arena, out);
         if (out->status != REPLY_GOTO || c->n_ids == 0 || out->reason == REFUSAL_FREED)
             return;
         at = out->profile;

@@ -233,7 +233,8 @@ static uint32_t people_in(enum request_type type, const struct response *resp)
 static uint32_t count_read(struct gate *g, struct caller *c, enum request_type type,
                            const struct response *resp)
 {
-    bool is_look_up = type == REQUEST_PROFILE || type == REQUEST_RESOLVE || type == REQUEST_HISTORY;
+    bool is_look_up = type == REQUEST_PROFILE || type == REQUEST_RESOLVE ||
+                      type == REQUEST_HISTORY || type == REQUEST_SIDEBAR;
     if (is_look_up && resp->code == ERR_NOT_FOUND)
         callers_count_read(&g->callers, c, type, 0, true);
     if (resp->code != ERR_OK || request_is(type, REQUEST_IS_ABOUT_CLUSTER))

@@ -25,6 +25,7 @@ void sagas_close(struct sagas *s)
         buf_free(&s->places[i].ignored);
     }
     free(s->places);
+    buf_free(&s->sidebar);
     idcache_free(s->cache);
     firsts_close(&s->firsts);
     arena_close(&s->starts.scratch);
@@ -128,6 +129,8 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     }
     if (t->type == REQUEST_INGEST && resp.code != ERR_OK)
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
+    if (t->type == REQUEST_SIDEBAR)
+        sidebar_finish(p->sidebar, &s->sidebar, &resp);
     tasks_answer(s->tasks, t, &resp);
 }
 
@@ -309,7 +312,7 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
                      const struct reply *reply)
 {
     struct sagas *s = owner;
-    if (reply->catalogue) { /* of a sweep, or of an event that has another schema */
+    if (reply->catalogue) { /* of a sweep, or of a command that was prepared with another */
         catalogue_sync_note(s->catalogue_sync, shard, reply->catalogue);
         turn_learn_time(s->turn, reply->cursor);
     }

@@ -89,6 +89,28 @@ static enum error_code start_history(struct starts *s, struct starting *w, const
                            saga_arena(w->place->saga), &w->start.in.read.query, err);
 }
 
+static enum error_code start_sidebar(struct starts *s, struct starting *w, const struct request *q,
+                                     struct error *err)
+{
+    struct arena *arena = saga_arena(w->place->saga);
+    struct sidebar_plan *plan = w->place->sidebar = arena_alloc(arena, sizeof *plan);
+    msec_t now_ms = turn_cluster_ms(s->turn);
+    const struct sidebar_rules rules = {
+        .catalogue = schemas_number(s->schemas) ? s->schemas->catalogue : NULL,
+        .schema = schemas_current(s->schemas),
+        .grant = gate_grant(s->gate, w->task->caller),
+        .moment = moment_of(clock_day_of_ms(now_ms), moment_now_of_ms(now_ms))};
+    enum error_code rc = plan ? prepare_sidebar(q, &rules, &s->scratch, arena, plan, err)
+                              : error_set(err, ERR_NOMEM, "request");
+    if (rc == ERR_OK)
+        rc = start_read(s, w, q, err);
+    if (rc == ERR_OK && plan->query.len > 0) {
+        w->start.in.read.aspect = ASPECT_SIDEBAR;
+        w->start.in.read.query = plan->query;
+    }
+    return rc;
+}
+
 static enum error_code start_change(struct starts *s, struct starting *w, const struct request *q,
                                     struct error *err)
 {
@@ -130,6 +152,8 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
     arena_reset(&s->scratch);
     if (q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE)
         return start_read(s, w, q, err);
+    if (q->type == REQUEST_SIDEBAR)
+        return start_sidebar(s, w, q, err);
     if (schemas_number(s->schemas) ==
         0) /* the cluster file's schema could refuse valid events for good */
         return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");

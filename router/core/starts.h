@@ -8,14 +8,16 @@
 #include "tasks.h"
 
 #include <merge/saga.h>
+#include <prepare/sidebar.h>
 
 /* The saga of a place in the task table. */
 struct saga_place {
-    struct saga *saga;        /* kept over uses; NULL: none yet */
-    uint32_t n_ignored;       /* parts of its event that were left out */
-    struct buf ignored;       /* the text of each */
-    struct bytes source;      /* as listing_source says; in the saga's arena */
-    struct starting *waiting; /* while it waits for a first meeting; in the saga's arena */
+    struct saga *saga;            /* kept over uses; NULL: none yet */
+    uint32_t n_ignored;           /* parts of its event that were left out */
+    struct buf ignored;           /* the text of each */
+    struct bytes source;          /* as listing_source says; in the saga's arena */
+    struct starting *waiting;     /* while it waits for a first meeting; in the saga's arena */
+    struct sidebar_plan *sidebar; /* of a SIDEBAR; in the saga's arena */
 };
 
 /* A saga that only lacks its identity cache lookups. The next events are prepared during the

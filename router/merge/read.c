@@ -214,6 +214,17 @@ static void on_lost(struct saga *s, const struct reply *r)
     restart(s);
 }
 
+/* The query was made with another catalogue. The client asks again, and the router learns. */
+static void on_stale(struct saga *s)
+{
+    if (s->u.read.is_stale_ok) {
+        restart(s);
+        return;
+    }
+    s->answer.text = bytes_of_str("the schema or a definition has just changed; ask again");
+    saga_fail(s, ERR_BUSY);
+}
+
 /* The requested profile is merging, and its witness has moved more than this one step. The merge
  * may have been aborted, and an unlink may have moved the witness. */
 static bool is_in_doubt(const struct read *d, const struct reply *r)
@@ -251,6 +262,9 @@ void read_on_reply(struct saga *s, const struct reply *r)
         break;
     case REPLY_MERGING:
         on_merging(s, r);
+        break;
+    case REPLY_STALE:
+        on_stale(s);
         break;
     default:
         on_lost(s, r);

@@ -2,6 +2,7 @@
 
 #include <proto/history.h>
 #include <proto/points.h>
+#include <proto/sidebar.h>
 
 enum { ARENA_KEPT = 1 << 20 };
 
@@ -151,6 +152,53 @@ static enum error_code put_history(struct redactor *r, const struct grant *g, st
     return ERR_OK;
 }
 
+/* Moves the part that has just been rewritten out of `r->view`. */
+static enum error_code keep_part(struct redactor *r, enum error_code rc, ProtobufCBinaryData *out)
+{
+    *out = binary_of_bytes(arena_copy(&r->arena, buf_bytes(&r->view)));
+    bool is_whole = out->len == r->view.len;
+    buf_reset(&r->view);
+    return rc == ERR_OK && !is_whole ? ERR_NOMEM : rc;
+}
+
+/* The shard was asked only for visible measures and segments. Starts from an empty sidebar, as
+ * visible_part does. */
+static enum error_code put_sidebar(struct redactor *r, const struct grant *g,
+                                   const struct schema *schema, struct bytes packed)
+{
+    struct error err;
+    const Oneid__V1__Sidebar *all =
+        generated_unpack(&oneid__v1__sidebar__descriptor, packed, &r->arena, &err);
+    if (!all)
+        return err.code;
+    Oneid__V1__Sidebar v = {GENERATED(sidebar),
+                            .values = all->values,
+                            .n_values = all->n_values,
+                            .has_segments = all->has_segments,
+                            .segments = all->segments,
+                            .n_segments = all->n_segments,
+                            .histories = all->histories,
+                            .n_histories = all->n_histories,
+                            .has_statement = all->has_statement,
+                            .unknown_fields = all->unknown_fields,
+                            .n_unknown_fields = all->n_unknown_fields,
+                            .failed_fields = all->failed_fields,
+                            .n_failed_fields = all->n_failed_fields,
+                            .failed_segments = all->failed_segments,
+                            .n_failed_segments = all->n_failed_segments};
+    enum error_code rc =
+        keep_part(r, put_profile(r, g, schema, bytes_of_binary(all->profile)), &v.profile);
+    if (rc == ERR_OK)
+        rc = keep_part(r, put_statement(r, g, bytes_of_binary(all->statement)), &v.statement);
+    for (size_t i = 0; i < v.n_histories && rc == ERR_OK; i++) {
+        ProtobufCBinaryData *page = &v.histories[i]->page;
+        rc = keep_part(r, put_history(r, g, bytes_of_binary(*page)), page);
+    }
+    if (rc == ERR_OK)
+        generated_pack(&v.base, &r->view);
+    return rc;
+}
+
 /* A repeated message id gets the balance of another key's refused spend, and the reason for a
  * refused link tells of the person's other identities. */
 static void strip_outcome(const struct grant *g, const struct schema *schema, struct response *resp)
@@ -184,6 +232,8 @@ enum error_code redact_answer(struct redactor *r, const struct grant *g,
         rc = put_statement(r, g, resp->view);
     else if (resp->aspect == ASPECT_HISTORY)
         rc = put_history(r, g, resp->view);
+    else if (resp->aspect == ASPECT_SIDEBAR)
+        rc = put_sidebar(r, g, schema, resp->view);
     resp->view = buf_bytes(&r->view);
     return rc;
 }

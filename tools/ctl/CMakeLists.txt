@@ -20,7 +20,7 @@ add_library(oneid_ctl STATIC
     import/input.c import/sequel.c import/table_preview.c import/tally.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
-    people/hash.c people/hash_link.c
+    people/hash.c people/hash_link.c people/sidebar.c
     people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
     segments/computed.c segments/definitions.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c

@@ -230,9 +230,12 @@ static const struct command COMMANDS[] = {
      "                     on them (the file holds personal data: mode 0600)\n"
      "  --in-flight N      maximum events in flight (default: 1024)\n",
      run_import},
-    {"get", "KEY", 1, TAKES_ROUTER | TAKES_STALE | TAKES_IN_FLIGHT,
+    {"get", "KEY", 1, TAKES_ROUTER | TAKES_STALE | TAKES_IN_FLIGHT | TAKES_FIELDS,
      "Show a profile, by ns:value or One-ID; - reads keys from standard input",
-     "  --in-flight N      with -: maximum keys in flight (default: 1024)\n", run_get},
+     "  --fields A,B,...   only these: parts of the profile, measures, computed traits, segments,\n"
+     "                     history(EVENT, N), statement\n"
+     "  --in-flight N      with -: maximum keys in flight (default: 1024)\n",
+     run_get},
     {"why", "A B", 2, TAKES_ROUTER, "Explain why two identities are one person, or are kept apart",
      NULL, run_why},
     {"graph", "KEY", 1, TAKES_ROUTER | TAKES_DOT,

@@ -22,6 +22,8 @@ enum {
 /* A long answer takes only small profiles, so that reads of large ones cannot occupy the loop for
  * seconds. The router asks for the others again. */
 enum { LONG_ANSWER_BYTES = 4 << 20, SMALL_PROFILE_BYTES = 16 << 10 };
+/* The same after sidebars that took much work. */
+enum { LONG_BATCH_NANOS = 20000000 };
 
 struct shard {
     struct turn *turn;
@@ -392,13 +394,16 @@ static void answer_read(struct shard *s, struct mail *request)
         turn_refuse(t, request, err.code, err.msg);
         return;
     }
+    uint64_t nanos = 0; /* as the reads estimate them */
     for (size_t i = 0; i < b->n_commands; i++) {
         struct reply reply = {0};
         struct command *c = &b->first->commands[i];
-        if (c->type == COMMAND_GET && b->first->answer.len > LONG_ANSWER_BYTES)
+        bool is_long = b->first->answer.len > LONG_ANSWER_BYTES || nanos > LONG_BATCH_NANOS;
+        if (c->type == COMMAND_GET && is_long)
             c->limit = SMALL_PROFILE_BYTES;
         arena_reset(&t->scratch);
         read_command(s, c, &t->scratch, &reply);
+        nanos += reply.nanos;
         batch_put_reply(b->first, &reply);
     }
     if (state_error(s->applier.state, &err) != ERR_OK)

@@ -60,6 +60,7 @@ cat >app.c <<'END'
 #include <oneid/people.h>
 #include <oneid/report.h>
 #include <oneid/segments.h>
+#include <oneid/sidebar.h>
 #include <stdio.h>
 int main(void)
 {

@@ -6,6 +6,7 @@
 #include "lines.h"
 #include "person.h"
 #include "session.h"
+#include "sidebar.h"
 
 #include <formats/names.h>
 
@@ -28,39 +29,39 @@ struct lookup {
 
 struct getting {
     const struct options *o;
+    const struct names *fields;
     struct session session;
     struct lines lines;
     struct lookup *batch; /* room for o->in_flight */
     size_t n, n_waiting;
     uint64_t found, unknown, invalid;
     uint32_t age_ms; /* of the oldest answer of a replica */
+    bool has_gaps;   /* an answer has lacked a field or a segment */
     bool failed;     /* the run ends before the input does */
 };
 
 /* --- answers --- */
 
-static void emit_answer(FILE *out, const struct lookup *l, const struct oneid_profile *p)
+static void emit_answer(FILE *out, const struct lookup *l, const struct oneid_result *r)
 {
     struct emit e;
     emit_init(&e, out);
     emit_object(&e, NULL);
     emit_unsigned(&e, "line", l->line);
     emit_text(&e, "key", l->key);
-    if (p) {
-        profile_emit(&e, p, NULL);
-        profile_emit_old_keys(&e, p);
-    } else {
+    if (r)
+        sidebar_print_json(&e, r, l->getting->fields);
+    else
         emit_string(&e, "error", l->code == ONEID_ERR_NOT_FOUND ? "not_found" : "invalid");
-    }
     emit_end(&e);
 }
 
-static void show_answer(FILE *out, const struct lookup *l, const struct oneid_profile *p)
+static void show_answer(FILE *out, const struct lookup *l, const struct oneid_result *r)
 {
     (void)fprintf(out, "%-10s ", "key");
     show_text(out, (struct oneid_str){(const char *)l->key.data, l->key.len});
     (void)fputc('\n', out);
-    person_show(out, p);
+    sidebar_print(out, r, l->getting->fields);
     (void)fputc('\n', out);
 }
 
@@ -70,15 +71,15 @@ static void refuse(struct lookup *l, enum oneid_code code, const char *reason)
     (void)snprintf(l->reason, sizeof l->reason, "%s", reason[0] ? reason : oneid_code_text(code));
 }
 
-static bool keep_answer(struct lookup *l, const struct oneid_profile *p)
+static bool keep_answer(struct lookup *l, const struct oneid_result *r)
 {
     FILE *out = open_memstream(&l->answer, &l->answer_len);
     if (!out)
         return false;
     if (l->getting->o->json)
-        emit_answer(out, l, p);
+        emit_answer(out, l, r);
     else
-        show_answer(out, l, p);
+        show_answer(out, l, r);
     bool ok = !ferror(out);
     return fclose(out) == 0 && ok;
 }
@@ -90,10 +91,10 @@ static void on_profile(void *ctx, const struct oneid_result *r)
     g->n_waiting--;
     if (oneid_result_age_ms(r) > g->age_ms)
         g->age_ms = oneid_result_age_ms(r);
-    const struct oneid_profile *p = oneid_result_profile(r);
-    if (!p)
+    g->has_gaps |= !sidebar_is_whole(r, !g->has_gaps);
+    if (oneid_result_code(r) != ONEID_OK)
         refuse(l, oneid_result_code(r), oneid_result_text(r));
-    else if (!keep_answer(l, p))
+    else if (!keep_answer(l, r))
         refuse(l, ONEID_ERR_NOMEM, "");
 }
 
@@ -143,7 +144,8 @@ static struct lookup *add_lookup(struct getting *g, struct bytes key)
 static void submit(struct lookup *l, const struct oneid_identity *id, uint64_t person)
 {
     struct oneid_client *client = l->getting->session.client;
-    enum oneid_code rc = oneid_then(oneid_get(client, id, person, 0), on_profile, l);
+    enum oneid_code rc =
+        oneid_then(sidebar_ask(client, id, person, l->getting->fields), on_profile, l);
     if (rc == ONEID_OK)
         l->getting->n_waiting++;
     else
@@ -211,12 +213,12 @@ static int run(struct getting *g)
     if (g->unknown || g->invalid)
         complain("%" PRIu64 " found, %" PRIu64 " not found, %" PRIu64 " invalid", g->found,
                  g->unknown, g->invalid);
-    return g->failed || g->unknown || g->invalid ? EXIT_PROBLEM : EXIT_OK;
+    return g->failed || g->unknown || g->invalid || g->has_gaps ? EXIT_PROBLEM : EXIT_OK;
 }
 
-int get_many(const struct options *o)
+int get_many(const struct options *o, const struct names *fields)
 {
-    struct getting g = {.o = o};
+    struct getting g = {.o = o, .fields = fields};
     int rc = session_open(&g.session, o);
     if (rc == EXIT_OK)
         rc = run(&g);

@@ -4,7 +4,9 @@
 
 #include "options.h"
 
+#include <formats/names.h>
+
 /* Reads keys from standard input; returns the exit status. */
-int get_many(const struct options *o);
+int get_many(const struct options *o, const struct names *fields);
 
 #endif

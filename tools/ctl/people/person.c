@@ -4,6 +4,7 @@
 #include "get_many.h"
 #include "session.h"
 #include "show.h"
+#include "sidebar.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -83,17 +84,17 @@ void person_show(FILE *out, const struct oneid_profile *p)
 
 /* --- the command --- */
 
-static void print_profile(const struct options *o, const struct oneid_profile *p)
+static void print_answer(const struct options *o, const struct oneid_result *r,
+                         const struct names *fields)
 {
     if (!o->json) {
-        person_show(stdout, p);
+        sidebar_print(stdout, r, fields);
         return;
     }
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    profile_emit(&e, p, NULL);
-    profile_emit_old_keys(&e, p);
+    sidebar_print_json(&e, r, fields);
     emit_end(&e);
 }
 
@@ -133,23 +134,33 @@ bool person_parse_key(const char *text, struct person_key *out)
     return false;
 }
 
-int run_get(const struct options *o)
+static int get_one(const struct options *o, const struct names *fields)
 {
     struct session s;
-    if (strcmp(o->args[0], "-") == 0)
-        return get_many(o);
     struct person_key key;
     if (!person_parse_key(o->args[0], &key))
         return EXIT_USAGE;
     int rc = session_open(&s, o);
     if (rc == EXIT_OK) {
-        struct oneid_result *r = session_wait(oneid_get(s.client, key.id, key.one_id, 0));
-        const struct oneid_profile *p = oneid_result_profile(r);
+        struct oneid_result *r = session_wait(sidebar_ask(s.client, key.id, key.one_id, fields));
         rc = result_check(r);
-        if (p)
-            print_profile(o, p);
+        if (oneid_result_code(r) == ONEID_OK)
+            print_answer(o, r, fields);
+        if (!sidebar_is_whole(r, true))
+            rc = EXIT_PROBLEM;
         oneid_result_free(r);
     }
     session_close(&s);
+    return rc;
+}
+
+int run_get(const struct options *o)
+{
+    struct arena arena = {0};
+    struct names fields;
+    int rc = EXIT_USAGE;
+    if (sidebar_parse_fields(o, &arena, &fields))
+        rc = strcmp(o->args[0], "-") == 0 ? get_many(o, &fields) : get_one(o, &fields);
+    arena_close(&arena);
     return rc;
 }

@@ -39,6 +39,9 @@ void operator_show(FILE *out, struct oneid_str name);
 void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_graph *g);
 void preview_emit(struct emit *e, const struct oneid_preview *p, const struct oneid_graph *g);
 
+/* --- points.c --- */
+void statement_show(FILE *out, const struct oneid_statement *s);
+
 /* --- erased.c --- */
 void receipt_print(const struct options *o, uint64_t person, const struct oneid_receipt *r);
 

@@ -4,54 +4,15 @@
 #include "session.h"
 #include "show.h"
 
-#include <base/iso_time.h>
 #include <base/wide.h>
+#include <formats/statement.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 enum { SOURCE_WIDTH = 12 };
 
-static struct iso_text text_of(struct oneid_date d)
-{
-    return iso_time_date(clock_day_of_date(d.year, d.month, d.day));
-}
-
 /* --- JSON --- */
-
-static void emit_entry(struct emit *e, const struct oneid_entry *entry)
-{
-    emit_object(e, NULL);
-    emit_string(e, "day", text_of(entry->date).text);
-    emit_integer(e, "amount", entry->amount);
-    emit_bool(e, "expired", entry->is_expiry);
-    if (!entry->is_expiry) {
-        emit_integer(e, "ts", entry->ts_ms);
-        emit_text(e, "source", bytes_of_str_of(entry->source));
-        emit_text(e, "message_id", bytes_of_str_of(entry->message_id));
-    }
-    emit_end(e);
-}
-
-static void emit_account(struct emit *e, const struct oneid_account *a)
-{
-    emit_object(e, a->counter);
-    emit_integer(e, "balance", a->balance);
-    emit_integer(e, "carried", a->carried);
-    emit_array(e, "lots");
-    for (size_t i = 0; i < a->n_lots; i++) {
-        emit_object(e, NULL);
-        emit_string(e, "last_day", text_of(a->lots[i]->last_day).text);
-        emit_integer(e, "amount", a->lots[i]->amount);
-        emit_end(e);
-    }
-    emit_end(e);
-    emit_array(e, "entries");
-    for (size_t i = 0; i < a->n_entries; i++)
-        emit_entry(e, a->entries[i]);
-    emit_end(e);
-    emit_end(e);
-}
 
 static void emit_statement(uint64_t person, const struct oneid_statement *s)
 {
@@ -59,50 +20,54 @@ static void emit_statement(uint64_t person, const struct oneid_statement *s)
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_one_id(&e, "one_id", person);
-    emit_object(&e, "counters");
-    for (size_t i = 0; i < s->n_accounts; i++)
-        emit_account(&e, s->accounts[i]);
-    emit_end(&e);
+    statement_emit(&e, "counters", s);
     emit_end(&e);
 }
 
 /* --- for people --- */
 
-static void show_entry(const struct oneid_entry *e, int64_t balance)
+static void show_entry(FILE *out, const struct oneid_entry *e, int64_t balance)
 {
-    (void)printf("  ");
+    (void)fprintf(out, "  ");
     if (e->is_expiry)
-        (void)printf("%-20s", text_of(e->date).text);
+        (void)fprintf(out, "%-20s", statement_date(e->date).text);
     else
-        show_time(stdout, e->ts_ms);
-    (void)printf(" %+9" PRId64 " %9" PRId64 "  ", e->amount, balance);
+        show_time(out, e->ts_ms);
+    (void)fprintf(out, " %+9" PRId64 " %9" PRId64 "  ", e->amount, balance);
     if (e->is_expiry) {
-        (void)printf("(expired)\n");
+        (void)fprintf(out, "(expired)\n");
         return;
     }
-    show_text(stdout, e->source);
-    (void)printf("%*s ", e->source.len < SOURCE_WIDTH ? SOURCE_WIDTH - (int)e->source.len : 0, "");
-    show_text(stdout, e->message_id);
-    (void)printf("\n");
+    show_text(out, e->source);
+    (void)fprintf(out, "%*s ", e->source.len < SOURCE_WIDTH ? SOURCE_WIDTH - (int)e->source.len : 0,
+                  "");
+    show_text(out, e->message_id);
+    (void)fprintf(out, "\n");
 }
 
-static void show_account(const struct oneid_account *a)
+static void show_account(FILE *out, const struct oneid_account *a)
 {
     wide_t balance = a->carried;
-    (void)printf("%s = %" PRId64 "\n", a->counter, a->balance);
+    (void)fprintf(out, "%s = %" PRId64 "\n", a->counter, a->balance);
     for (size_t i = 0; i < a->n_lots; i++)
-        (void)printf("  %" PRId64 " valid until %s\n", a->lots[i]->amount,
-                     text_of(a->lots[i]->last_day).text);
+        (void)fprintf(out, "  %" PRId64 " valid until %s\n", a->lots[i]->amount,
+                      statement_date(a->lots[i]->last_day).text);
     if (a->n_entries == 0)
         return;
-    (void)printf("  %-20s %9s %9s  %-*s message\n", "time", "amount", "balance", SOURCE_WIDTH,
-                 "source");
+    (void)fprintf(out, "  %-20s %9s %9s  %-*s message\n", "time", "amount", "balance", SOURCE_WIDTH,
+                  "source");
     if (a->carried != 0)
-        (void)printf("  %-30s %9" PRId64 "\n", "carried", a->carried);
+        (void)fprintf(out, "  %-30s %9" PRId64 "\n", "carried", a->carried);
     for (size_t i = 0; i < a->n_entries; i++) {
         balance += a->entries[i]->amount;
-        show_entry(a->entries[i], wide_bounded(balance));
+        show_entry(out, a->entries[i], wide_bounded(balance));
     }
+}
+
+void statement_show(FILE *out, const struct oneid_statement *s)
+{
+    for (size_t i = 0; i < s->n_accounts; i++)
+        show_account(out, s->accounts[i]);
 }
 
 static void show_statement(uint64_t person, const struct oneid_statement *s)
@@ -110,8 +75,7 @@ static void show_statement(uint64_t person, const struct oneid_statement *s)
     char id[17];
     oneid_format(person, id);
     (void)printf("One-ID %s\n", id);
-    for (size_t i = 0; i < s->n_accounts; i++)
-        show_account(s->accounts[i]);
+    statement_show(stdout, s);
 }
 
 /* --- the command --- */

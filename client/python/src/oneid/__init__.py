@@ -7,8 +7,9 @@ from typing import Any
 from ._computed import ComputedTrait, computed_traits_of
 from ._ffi import ARRAYS, CODES, STATES, ffi, lib
 from ._reports import Table, joined, table_of
+from ._sidebar import Sidebar, sidebar_of
 
-__all__ = ["Client", "ComputedTrait", "Error", "Table"]
+__all__ = ["Client", "ComputedTrait", "Error", "Sidebar", "Table"]
 
 
 class Error(Exception):
@@ -299,6 +300,25 @@ class Client:
                 return {"one_id": lib.oneid_result_one_id(r), "currency": _name(page.currency),
                         "items": [_history_item(item) for item in _items(page, "items")],
                         "cursor": _name(lib.oneid_result_cursor(r))}
+        except Error as error:
+            if error.code != "NOT_FOUND":
+                raise
+            return None
+
+    def sidebar(self, namespace: str | None = None, value: str | None = None, *, one_id: int = 0,
+                fields: str | Iterable[str], deadline_ms: int = 0) -> Sidebar | None:
+        """Returns a person's profile with the measures, segments, histories and statement that `fields` names, or
+        None if there is no such person. A misspelt name raises nothing: it is in "unknown_fields".
+        """
+        if not hasattr(lib, "oneid_get_sidebar"):
+            raise Error(lib.ONEID_ERR_USAGE, "a sidebar needs liboneid 0.5 or later")
+        a = _Arguments()
+        identity = ffi.NULL if one_id else a.array("identity", [a.identity(namespace, value)])
+        texts = [a.name(field) for field in _many(fields)]
+        try:
+            with self._call(lib.oneid_get_sidebar, identity, one_id, a.array("char *", texts), len(texts),
+                            deadline_ms) as r:
+                return sidebar_of(r, _profile, _history_item)
         except Error as error:
             if error.code != "NOT_FOUND":
                 raise

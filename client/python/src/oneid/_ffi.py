@@ -160,6 +160,64 @@ struct oneid_history_page {
     size_t n_items;
     const char *currency;
 };
+struct oneid_date {
+    int year, month, day;
+};
+struct oneid_lot {
+    struct oneid_date last_day;
+    int64_t amount;
+};
+struct oneid_entry {
+    bool is_expiry;
+    struct oneid_date date;
+    int64_t ts_ms, amount;
+    struct oneid_str source, message_id;
+};
+struct oneid_account {
+    const char *counter;
+    int64_t balance, carried;
+    const struct oneid_lot *const *lots;
+    size_t n_lots;
+    const struct oneid_entry *const *entries;
+    size_t n_entries;
+};
+struct oneid_statement {
+    const struct oneid_account *const *accounts;
+    size_t n_accounts;
+};
+struct oneid_sidebar_value {
+    struct oneid_value value;
+    bool is_boolean;
+};
+struct oneid_sidebar_history {
+    const char *event;
+    const struct oneid_history_page *page;
+    const char *cursor;
+};
+struct oneid_sidebar_note {
+    const char *name;
+    const char *text;
+};
+struct oneid_sidebar {
+    const struct oneid_profile *profile;
+    const struct oneid_sidebar_value *const *values;
+    size_t n_values;
+    bool has_segments;
+    const char *const *segments;
+    size_t n_segments;
+    const struct oneid_sidebar_history *const *histories;
+    size_t n_histories;
+    const struct oneid_statement *statement;
+    const struct oneid_sidebar_note *const *unknown_fields;
+    size_t n_unknown_fields;
+    const struct oneid_sidebar_note *const *failed_fields;
+    size_t n_failed_fields;
+    const struct oneid_sidebar_note *const *failed_segments;
+    size_t n_failed_segments;
+};
+struct oneid_call *oneid_get_sidebar(struct oneid_client *c, const struct oneid_identity *id, uint64_t one_id,
+    const char *const *fields, size_t n_fields, uint32_t deadline_ms);
+const struct oneid_sidebar *oneid_result_sidebar(const struct oneid_result *r);
 struct oneid_totals {
     uint64_t count;
     uint64_t population;

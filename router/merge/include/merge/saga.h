@@ -66,7 +66,7 @@ struct saga_read {
     size_t n_leaving;
     const struct identity *hashes; /* of `id`; they are looked up in turn if nobody has it */
     size_t n_hashes;
-    struct bytes query; /* ASPECT_HISTORY: proto/history.h */
+    struct bytes query; /* ASPECT_HISTORY: proto/history.h. ASPECT_SIDEBAR: sidebar.proto */
 };
 
 /* An UNLINK, FREE or ERASE, which lives in saga_arena(). Answered once all shards have released the

@@ -1,0 +1,63 @@
+/* liboneid: all that a sidebar shows of a person, in one read (docs/sidebar.md). oneid.h has the
+ * conventions. */
+#ifndef ONEID_SIDEBAR_H
+#define ONEID_SIDEBAR_H
+
+#include <oneid/history.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* A measure, a condition or a computed trait. */
+struct oneid_sidebar_value {
+    /* Its name is the field. ONEID_NULL: the person has no value. A date is a text. */
+    struct oneid_value value;
+    bool is_boolean; /* the integer is 1 or 0 */
+};
+
+struct oneid_sidebar_history {
+    const char *event; /* NULL: all events */
+    const struct oneid_history_page *page;
+    const char *cursor; /* for oneid_history with the same event; "": there are no older items */
+};
+
+struct oneid_sidebar_note {
+    const char *name; /* of the field or the saved segment */
+    const char *text; /* NULL: none */
+};
+
+struct oneid_sidebar {
+    const struct oneid_profile *profile;             /* all of it, as oneid_get gives it */
+    const struct oneid_sidebar_value *const *values; /* in the order of the fields */
+    size_t n_values;
+    bool has_segments;           /* they were asked for */
+    const char *const *segments; /* that the person is in, sorted */
+    size_t n_segments;
+    const struct oneid_sidebar_history *const *histories;
+    size_t n_histories;
+    const struct oneid_statement *statement;                /* NULL: it was not asked for */
+    const struct oneid_sidebar_note *const *unknown_fields; /* the text is a similar name */
+    size_t n_unknown_fields;
+    const struct oneid_sidebar_note *const *failed_fields; /* the text is the reason */
+    size_t n_failed_fields;
+    const struct oneid_sidebar_note *const *failed_segments; /* likewise */
+    size_t n_failed_segments;
+};
+
+/* Reads the person of `id`, or of `one_id` if `id` is NULL. Each of `fields` has one field, or
+ * several with commas between them, such as "tier, count(order, 30d), segments, history(order,
+ * 10)"; at most 64 in all. A misspelt name is no error, so look at `unknown_fields`.
+ * ONEID_ERR_NOT_FOUND. ONEID_ERR_SYNTAX, _INVALID or _DENIED for a measure, with its column.
+ * ONEID_ERR_CONFLICT: the router is of an earlier release. */
+ONEID_CALL struct oneid_call *oneid_get_sidebar(struct oneid_client *c,
+                                                const struct oneid_identity *id, uint64_t one_id,
+                                                const char *const *fields, size_t n_fields,
+                                                uint32_t deadline_ms);
+ONEID_API const struct oneid_sidebar *oneid_result_sidebar(const struct oneid_result *r);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

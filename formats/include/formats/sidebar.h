@@ -1,0 +1,16 @@
+/* A sidebar as JSON: the answer of `oneidctl get --fields --json` and of the gateway. */
+#ifndef FORMATS_SIDEBAR_H
+#define FORMATS_SIDEBAR_H
+
+#include <formats/profile.h>
+#include <oneid/sidebar.h>
+
+/* Writes the named parts of the profile, and all other parts that the sidebar has, into an object
+ * that is open. */
+void sidebar_emit(struct emit *e, const struct oneid_sidebar *s, const struct names *fields);
+/* The same from only a profile, as an earlier router gives it. Fields that cannot be in a profile
+ * have failed. */
+void sidebar_emit_profile(struct emit *e, const struct oneid_profile *p,
+                          const struct names *fields);
+
+#endif

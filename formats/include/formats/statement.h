@@ -1,0 +1,12 @@
+/* A statement of points as JSON, for `oneidctl points --json` and for sidebars. */
+#ifndef FORMATS_STATEMENT_H
+#define FORMATS_STATEMENT_H
+
+#include <base/iso_time.h>
+#include <formats/value.h>
+
+/* An object with a key for each counter. */
+void statement_emit(struct emit *e, const char *key, const struct oneid_statement *s);
+struct iso_text statement_date(struct oneid_date d);
+
+#endif

@@ -1,0 +1,96 @@
+#include <formats/sidebar.h>
+
+#include <formats/history.h>
+#include <formats/statement.h>
+#include <proto/sidebar.h>
+
+static void emit_measures(struct emit *e, const struct oneid_sidebar *s)
+{
+    emit_object(e, "measures");
+    for (size_t i = 0; i < s->n_values; i++) {
+        const struct oneid_value *v = &s->values[i]->value;
+        if (s->values[i]->is_boolean)
+            emit_bool(e, v->name, v->integer != 0);
+        else
+            emit_value(e, v->name, v);
+    }
+    emit_end(e);
+}
+
+static void emit_segments(struct emit *e, const struct oneid_sidebar *s)
+{
+    emit_array(e, "segments");
+    for (size_t i = 0; i < s->n_segments; i++)
+        emit_string(e, NULL, s->segments[i]);
+    emit_end(e);
+}
+
+static void emit_histories(struct emit *e, const struct oneid_sidebar *s)
+{
+    emit_object(e, "history");
+    for (size_t i = 0; i < s->n_histories; i++) {
+        const struct oneid_sidebar_history *h = s->histories[i];
+        emit_object(e, h->event ? h->event : "*");
+        if (h->page->currency)
+            emit_string(e, "currency", h->page->currency);
+        emit_array(e, "items");
+        history_emit_items(e, h->page);
+        history_emit_end(e, h->cursor);
+    }
+    emit_end(e);
+}
+
+/* The keys of a list of notes, and of a note's name and text. */
+struct note_keys {
+    const char *list, *name, *text;
+};
+static const struct note_keys UNKNOWN_FIELDS = {"unknown_fields", "field", "suggestion"};
+static const struct note_keys FAILED_FIELDS = {"failed_fields", "field", "reason"};
+static const struct note_keys FAILED_SEGMENTS = {"failed_segments", "segment", "reason"};
+
+static void emit_notes(struct emit *e, const struct note_keys *keys,
+                       const struct oneid_sidebar_note *const *notes, size_t n)
+{
+    if (n == 0)
+        return;
+    emit_array(e, keys->list);
+    for (size_t i = 0; i < n; i++) {
+        emit_object(e, NULL);
+        emit_string(e, keys->name, notes[i]->name);
+        if (notes[i]->text)
+            emit_string(e, keys->text, notes[i]->text);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+void sidebar_emit(struct emit *e, const struct oneid_sidebar *s, const struct names *fields)
+{
+    profile_emit(e, s->profile, fields);
+    if (s->n_values > 0)
+        emit_measures(e, s);
+    if (s->has_segments)
+        emit_segments(e, s);
+    if (s->n_histories > 0)
+        emit_histories(e, s);
+    if (s->statement)
+        statement_emit(e, "statement", s->statement);
+    emit_notes(e, &UNKNOWN_FIELDS, s->unknown_fields, s->n_unknown_fields);
+    emit_notes(e, &FAILED_FIELDS, s->failed_fields, s->n_failed_fields);
+    emit_notes(e, &FAILED_SEGMENTS, s->failed_segments, s->n_failed_segments);
+}
+
+void sidebar_emit_profile(struct emit *e, const struct oneid_profile *p, const struct names *fields)
+{
+    struct oneid_sidebar_note notes[NAMES_MAX];
+    const struct oneid_sidebar_note *failed[NAMES_MAX];
+    struct oneid_sidebar s = {.profile = p, .failed_fields = failed};
+    for (size_t i = 0; i < fields->n; i++) {
+        const char *name = fields->names[i];
+        bool is_section = sidebar_section_of(bytes_of_str(name)).kind != SIDEBAR_NO_SECTION;
+        notes[i] = (struct oneid_sidebar_note){name, "the router's release is too old for it"};
+        if (sidebar_is_measure(bytes_of_str(name)) || (is_section && !oneid_profile_value(p, name)))
+            failed[s.n_failed_fields++] = &notes[i];
+    }
+    sidebar_emit(e, &s, fields);
+}

@@ -1,0 +1,48 @@
+#include <formats/statement.h>
+
+struct iso_text statement_date(struct oneid_date d)
+{
+    return iso_time_date(clock_day_of_date(d.year, d.month, d.day));
+}
+
+static void emit_entry(struct emit *e, const struct oneid_entry *entry)
+{
+    emit_object(e, NULL);
+    emit_string(e, "day", statement_date(entry->date).text);
+    emit_integer(e, "amount", entry->amount);
+    emit_bool(e, "expired", entry->is_expiry);
+    if (!entry->is_expiry) {
+        emit_integer(e, "ts", entry->ts_ms);
+        emit_text(e, "source", bytes_of_str_of(entry->source));
+        emit_text(e, "message_id", bytes_of_str_of(entry->message_id));
+    }
+    emit_end(e);
+}
+
+static void emit_account(struct emit *e, const struct oneid_account *a)
+{
+    emit_object(e, a->counter);
+    emit_integer(e, "balance", a->balance);
+    emit_integer(e, "carried", a->carried);
+    emit_array(e, "lots");
+    for (size_t i = 0; i < a->n_lots; i++) {
+        emit_object(e, NULL);
+        emit_string(e, "last_day", statement_date(a->lots[i]->last_day).text);
+        emit_integer(e, "amount", a->lots[i]->amount);
+        emit_end(e);
+    }
+    emit_end(e);
+    emit_array(e, "entries");
+    for (size_t i = 0; i < a->n_entries; i++)
+        emit_entry(e, a->entries[i]);
+    emit_end(e);
+    emit_end(e);
+}
+
+void statement_emit(struct emit *e, const char *key, const struct oneid_statement *s)
+{
+    emit_object(e, key);
+    for (size_t i = 0; i < s->n_accounts; i++)
+        emit_account(e, s->accounts[i]);
+    emit_end(e);
+}
